@@ -1,12 +1,12 @@
 // Runs a command of this project on any machine with Node 20 and npm, right after `git clone`:
 //
-//   node scripts/bootstrap.mjs [--only-program] [--control-plane] [--chart-tools] COMMAND [ARGUMENT ...]
+//   node scripts/bootstrap.mjs [--only-program] [--control-plane] [--helm] COMMAND [ARGUMENT ...]
 //
 // 1. It installs the locked packages that COMMAND needs, when they are missing or stale. With --only-program
 //    it installs only the program's packages.
 // 2. With --control-plane it downloads etcd, kube-apiserver and kubectl when they are missing, or builds them
-//    if that fails, and puts their folder into KUBEBUILDER_ASSETS. With --chart-tools it does the same for
-//    helm and kubeconform, and CHART_TOOLS. Downloads run while the packages are installed.
+//    if that fails, and puts their folder into KUBEBUILDER_ASSETS. With --helm it does the same for
+//    helm and CHART_TOOLS. That happens while the packages are installed.
 // 3. It runs COMMAND with the packages' commands first on the PATH. One of them is Node 24.
 //
 // It runs before anything is installed, so it is plain JavaScript and imports only Node's own modules.
@@ -26,16 +26,16 @@ import {
   withProjectCommands,
 } from './setup/packages.mjs';
 import { PrerequisiteError, requireNode, requireNpm } from './setup/prerequisites.mjs';
-import { CHART_TOOLS } from './tools/chart-tools.mjs';
+import { HELM_ALONE } from './tools/chart-tools.mjs';
 import { CONTROL_PLANE } from './tools/control-plane.mjs';
-import { buildTools, downloadTools, findTools } from './tools/tools.mjs';
+import { downloadTools, findTools, provideTools } from './tools/tools.mjs';
 
 const ROOT = fileURLToPath(new URL('..', import.meta.url));
 
 /** @type {ReadonlyMap<string, import('./tools/tools.mjs').ToolSet>} */
 const TOOL_SETS = new Map([
   ['--control-plane', CONTROL_PLANE],
-  ['--chart-tools', CHART_TOOLS],
+  ['--helm', HELM_ALONE],
 ]);
 
 const ONLY_PROGRAM = '--only-program';
@@ -55,19 +55,17 @@ async function bootstrap(args) {
   const machine = { ...process.env, PATH: withoutPackageCommands(path) };
   // The demo builds its tools itself, so that it can show something during the build.
   const isDemo = rest[0] === 'scripts/demo.ts';
-  const needed = isDemo ? DEMO_TOOLS : toolSets;
+  const demoSets = isDemo ? DEMO_TOOLS : [];
   // Reject a directory that lacks tools before any slow work starts.
-  for (const set of needed) findTools(set, machine);
-  await Promise.all([
-    downloadTools(needed, machine),
+  for (const set of demoSets) findTools(set, machine);
+  const [toolFolders] = await Promise.all([
+    provideTools(toolSets, machine),
+    downloadTools(demoSets, machine),
     ensurePackages(isDemo || options.includes(ONLY_PROGRAM) ? PROGRAM_MANIFESTS : ALL_MANIFESTS, machine),
   ]);
 
   /** @type {NodeJS.ProcessEnv} */
-  const project = { ...process.env, PATH: withProjectCommands(ROOT, path) };
-  for (const set of toolSets) {
-    project[set.variable] = findTools(set, machine) ?? (await buildTools(set, machine));
-  }
+  const project = { ...process.env, ...toolFolders, PATH: withProjectCommands(ROOT, path) };
   // Every tool that can be downloaded is already in the cache.
   if (isDemo) project.TOOL_DOWNLOADS = 'off';
   return run(command, rest, project);

@@ -3,7 +3,7 @@
 //   node scripts/test.ts [core|extended] [lint] [unit] [property] [integration] [chart] [e2e] [image] [FILE ...] [MOCHA OPTION ...]
 //
 // `core` and `extended` select a tier (test/README.md). By default both run. A named file runs whole, and so does a
-// suite that is named after `core`, as in `npm test -- property`.
+// suite that is named after `core`, as in `npm test -- property`. The tools that the selected files need are fetched first.
 //
 // Each suite is split into parts that run concurrently, each in its own process. A part's output is printed
 // when the part ends, and the number of tests so far every few seconds.
@@ -15,6 +15,7 @@
 // suite ran no test, so name the suite when you pass --grep.
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { relative } from 'node:path';
+import { PrerequisiteError } from './setup/prerequisites.mjs';
 import {
   addCounts,
   type Counts,
@@ -28,8 +29,10 @@ import {
 } from './test/counts.ts';
 import { runLintSuite } from './test/lint-suite.ts';
 import { type MochaSuite, runMochaSuite, testFiles } from './test/mocha-suite.ts';
+import { neededTools } from './test/needed-tools.ts';
 import { type Part, runConcurrently, runSequentially, splitIntoParts } from './test/test-parts.ts';
 import { filesOfTier, TIERS } from './test/tiers.ts';
+import { provideTools } from './tools/tools.mjs';
 
 interface Suite extends MochaSuite {
   /** The number of processes outside the core tier. Each compiles the sources, and many start a control plane. */
@@ -71,15 +74,27 @@ function splitSuite({ parts, coreGroup }: Suite, files: readonly string[], isFil
   return [grouped, others].filter((part) => part !== undefined);
 }
 
+function selectedFiles(suite: Suite): readonly string[] {
+  return filesOfTier(testFiles(suite), tier).filter((file) => chosen.length === 0 || chosen.includes(file));
+}
+
+/** Fetches the tools of the suites' selected files, and passes their folders on. Exits if a tool cannot be had. */
+async function fetchTools(names: readonly string[]): Promise<void> {
+  const files = MOCHA_SUITES.filter(({ name }) => names.includes(name)).flatMap(selectedFiles);
+  try {
+    Object.assign(process.env, await provideTools(neededTools(files), process.env));
+  } catch (error) {
+    if (!(error instanceof PrerequisiteError)) throw error;
+    console.error(error.message);
+    process.exit(1);
+  }
+}
+
 function partsOf(name: string, mochaOptions: readonly string[]): readonly Part[] {
   if (tier === 'extended' && CORE_ONLY_SUITES.includes(name)) return [];
   if (name === 'lint') return [{ suite: name, title: name, run: runLintSuite }];
   return MOCHA_SUITES.filter((suite) => suite.name === name).flatMap((suite) => {
-    const all = splitSuite(
-      suite,
-      filesOfTier(testFiles(suite), tier).filter((file) => chosen.length === 0 || chosen.includes(file)),
-      mochaOptions.length + chosen.length > 0,
-    );
+    const all = splitSuite(suite, selectedFiles(suite), mochaOptions.length + chosen.length > 0);
     return all.map((files, index) => ({
       suite: name,
       title: all.length === 1 ? name : `${name}, part ${index + 1} of ${all.length}`,
@@ -122,6 +137,7 @@ if (unknown === undefined) {
   const names = [...ordered].filter((name) =>
     named.length === 0 ? partsOf(name, []).length > 0 : named.includes(name),
   );
+  await fetchTools(names);
   const parts = names.flatMap((name) => partsOf(name, mochaOptions));
   const results = await (mochaOptions.length > 0 || parts.length === 1
     ? runSequentially(parts)

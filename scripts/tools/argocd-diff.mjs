@@ -11,6 +11,7 @@ const ENGINE = 'github.com/argoproj/argo-cd/gitops-engine';
 export const ARGOCD_DIFF = {
   title: "Argo CD's diff engine",
   purpose: 'a test',
+  testsWithout: 'npm test',
   directory: fileURLToPath(new URL('./argocd-diff', import.meta.url)),
   variable: 'ARGOCD_DIFF',
   cache: 'argocd-diff',

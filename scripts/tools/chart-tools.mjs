@@ -36,6 +36,7 @@ const SHA256 = {
 export const CHART_TOOLS = {
   title: 'the chart tools',
   purpose: 'the tests and the demo',
+  testsWithout: 'npm run test:unit',
   directory: fileURLToPath(new URL('./chart-tools', import.meta.url)),
   variable: 'CHART_TOOLS',
   cache: 'chart-tools',
@@ -85,6 +86,13 @@ export const CHART_TOOLS = {
  */
 export const HELM_ALONE = only('helm');
 
+/** @type {import('./tools.mjs').ToolSet} */
+export const KUBECONFORM_ALONE = {
+  ...only('kubeconform'),
+  purpose: 'the extended tests',
+  testsWithout: 'npm test',
+};
+
 /** @param {'helm' | 'kubeconform'} name */
 function only(name) {
   return { ...CHART_TOOLS, tools: CHART_TOOLS.tools.filter((tool) => tool.name === name) };
@@ -97,5 +105,5 @@ function only(name) {
  * @param {NodeJS.ProcessEnv} environment
  */
 export async function ensureChartTool(name, environment) {
-  return join(await ensureTools(only(name), environment), name);
+  return join(await ensureTools(name === 'helm' ? HELM_ALONE : KUBECONFORM_ALONE, environment), name);
 }

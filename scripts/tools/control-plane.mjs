@@ -27,6 +27,7 @@ const KUBERNETES_OF_CONDA = '1.34.3';
 export const CONTROL_PLANE = {
   title: 'the control plane',
   purpose: 'the tests and the demo',
+  testsWithout: 'npm run test:unit',
   directory: fileURLToPath(new URL('./control-plane', import.meta.url)),
   variable: 'KUBEBUILDER_ASSETS',
   cache: 'control-plane',

@@ -10,6 +10,7 @@ const MODULE = 'sigs.k8s.io/krew';
 export const KREW = {
   title: 'krew',
   purpose: 'a test',
+  testsWithout: 'npm test',
   directory: fileURLToPath(new URL('./krew', import.meta.url)),
   variable: 'KREW_TOOLS',
   cache: 'krew',

@@ -28,6 +28,7 @@ const SCRATCH = '.download-';
  * @typedef {object} ToolSet
  * @property {string} title the name in messages, such as `the control plane`
  * @property {string} purpose what needs the tools
+ * @property {string} testsWithout the command that runs tests without these tools
  * @property {string} directory of the Go module
  * @property {string} variable the environment variable that points to existing binaries
  * @property {string} cache the folder in the project's cache
@@ -56,8 +57,45 @@ const TERMINAL = { report: (line) => console.error(line) };
  * @throws {PrerequisiteError} when a binary is missing and can neither be downloaded nor built
  */
 export async function ensureTools(set, environment) {
-  await downloadTools([set], environment);
-  return findTools(set, environment) ?? buildTools(set, environment);
+  return String((await provideTools([set], environment))[set.variable]);
+}
+
+/**
+ * Does what `ensureTools` does for several sets, whose downloads run together.
+ *
+ * @param {readonly ToolSet[]} sets
+ * @param {NodeJS.ProcessEnv} environment
+ * @returns {Promise<Record<string, string>>} each set's folder, by its environment variable
+ * @throws {PrerequisiteError} that names the tests which run without the missing tool
+ */
+export async function provideTools(sets, environment) {
+  // Reject a folder that lacks tools before any slow work starts.
+  for (const set of sets) await withAlternative(set, async () => findTools(set, environment));
+  await downloadTools(sets, environment);
+  /** @type {Record<string, string>} */
+  const folders = {};
+  for (const set of sets) {
+    folders[set.variable] =
+      findTools(set, environment) ?? (await withAlternative(set, () => buildTools(set, environment)));
+  }
+  return folders;
+}
+
+/**
+ * @template T
+ * @param {ToolSet} set
+ * @param {() => Promise<T>} work
+ */
+async function withAlternative(set, work) {
+  try {
+    return await work();
+  } catch (error) {
+    if (!(error instanceof PrerequisiteError)) throw error;
+    const separator = error.message.includes('\n') ? '\n' : ' ';
+    throw new PrerequisiteError(
+      `${error.message}${separator}\`${set.testsWithout}\` works without ${inWords(set.tools)}.`,
+    );
+  }
 }
 
 /**

@@ -48,7 +48,6 @@ const HOME_LAB: Partial<ScenarioDocument> = {
 };
 
 describe('the first hour, in a terminal of 80 columns with the default settings', () => {
-  const start = initClusters();
   let lab: ChartLab;
   let shell: PluginShell;
 
@@ -61,6 +60,9 @@ describe('the first hour, in a terminal of 80 columns with the default settings'
       await portValues(),
     );
   });
+
+  // This may skip the tests, and `after` then still needs the lab.
+  const start = initClusters();
 
   after(async () => {
     shell.close();

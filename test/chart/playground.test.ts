@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { parse, stringify } from 'yaml';
 import type { StoredPolicy } from '../../src/resources/kinds.ts';
+import { skipWithoutScript } from '../support/commands/pseudo-terminal.ts';
 import {
   allBlocksOf,
   type Block,
@@ -39,8 +40,7 @@ describe('a reader in the playground', function () {
   let playground: Playground;
 
   before(function () {
-    // The terminal needs the `script` of util-linux.
-    if (process.platform !== 'linux') this.skip();
+    skipWithoutScript(this);
   });
 
   const fileOf = (name: string) => join(playground.directory, name);

@@ -1,6 +1,5 @@
 // @extended: It is slow.
 
-import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { expect } from 'chai';
 import { API_VERSION } from '../../src/api/resource.ts';
@@ -10,6 +9,7 @@ import { NODE_MAINTENANCES } from '../../src/resources/kinds.ts';
 import { recordedIo } from '../support/commands/command-io.ts';
 import { openPluginShell, type PluginShell } from '../support/commands/kubectl-plugin.ts';
 import type { OperatorProcess } from '../support/commands/operator-process.ts';
+import { skipWithoutScript, spawnInTerminal } from '../support/commands/pseudo-terminal.ts';
 import { openTerminal } from '../support/commands/terminal.ts';
 import { isAllowed } from '../support/control-plane/access-review.ts';
 import { skewedCluster } from '../support/lab/balance-scenario.ts';
@@ -158,11 +158,14 @@ describe('kubectl cslb, with an operator running,', () => {
     for (const name of ['lab', 'slow']) expect((await lab.policy(name)).spec.suspend).to.equal(true);
   });
 
-  it('keeps a screen up to date until Ctrl-C', async () => {
+  it('keeps a screen up to date until Ctrl-C', async function () {
+    skipWithoutScript(this);
     const terminal = openTerminal({ columns: 100, rows: 30 });
     const command = `stty cols 100 rows 30; exec kubectl cslb status slow --watch --namespace ${lab.namespace}`;
-    const watching = spawn('script', ['--quiet', '--return', '--command', command, '/dev/null'], {
-      env: { ...shells.get('viewer')?.environment, TERM: 'xterm-256color', SHELL: '/bin/sh' },
+    const watching = spawnInTerminal(command, {
+      ...shells.get('viewer')?.environment,
+      TERM: 'xterm-256color',
+      SHELL: '/bin/sh',
     });
     const closed = once(watching, 'close');
     watching.stdout.setEncoding('utf8').on('data', (text: string) => terminal.write(text));

@@ -14,6 +14,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
+import { ensureControlPlane } from '../../../scripts/tools/control-plane.mjs';
 import { policyOf, vectorNamed } from '../../support/balancing/cslb-vectors.ts';
 import { liveLabs } from '../../support/commands/live-lab.ts';
 import { nodeDirectory, OLDER_NODES } from '../../support/processes/other-node.ts';
@@ -165,7 +166,7 @@ for (const { version, name, install } of CASES) {
     });
 
     it('is a plugin that kubectl finds', async () => {
-      const kubectl = join(process.env.KUBEBUILDER_ASSETS ?? '', 'kubectl');
+      const kubectl = join(await ensureControlPlane(process.env), 'kubectl');
       expect(await run(kubectl, ['cslb', '--help'], searchPath)).to.match(/^kubectl cslb /);
       expect(await run(kubectl, ['__complete', 'cslb', 'reb'], searchPath)).to.match(/^reboot\t/);
     });

@@ -1,11 +1,11 @@
 // @extended: It is slow.
 
-import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { expect } from 'chai';
 import { systemClock } from '../../../src/lib/clock.ts';
 import { checkoutProgram } from '../../support/commands/cslb-program.ts';
 import { type LiveLab, liveLabs } from '../../support/commands/live-lab.ts';
+import { skipWithoutScript, spawnInTerminal } from '../../support/commands/pseudo-terminal.ts';
 import { type CslbRun, runCslb } from '../../support/commands/run-cslb.ts';
 import { openTerminal, type TestTerminal } from '../../support/commands/terminal.ts';
 import { waitFor } from '../../support/processes/wait-for.ts';
@@ -102,20 +102,19 @@ describe('cslb balance on a terminal', () => {
     }
   });
 
-  it('ends on Ctrl-C with the table and the cursor in place', async () => {
+  it('ends on Ctrl-C with the table and the cursor in place', async function () {
+    skipWithoutScript(this);
     const { simulator, env } = await labs.start(SLOW_MIGRATIONS, { clock: systemClock });
     await simulator.clock.sleep(60_000);
     const terminal = openTerminal({ columns: 90, rows: 30 });
     const program = checkoutProgram([]);
-    // `script` gives the program a real terminal.
     const command = [program.binary, ...program.args, ...ARGS].map((word) => `'${word}'`).join(' ');
-    const typed = spawn(
-      'script',
-      ['--quiet', '--return', '--command', `stty cols 90 rows 30; exec ${command}`, '/dev/null'],
-      {
-        env: { ...program.environment, ...env, TERM: 'xterm-256color', SHELL: '/bin/sh' },
-      },
-    );
+    const typed = spawnInTerminal(`stty cols 90 rows 30; exec ${command}`, {
+      ...program.environment,
+      ...env,
+      TERM: 'xterm-256color',
+      SHELL: '/bin/sh',
+    });
     const closed = once(typed, 'close');
     typed.stdout.setEncoding('utf8').on('data', (text: string) => terminal.write(text));
     await waitFor(

@@ -9,7 +9,7 @@ import type { Simulator } from '../../../simulator/simulator.ts';
 import { shellQuote } from '../../../src/lib/text/shell-quote.ts';
 import { checkoutProgram } from '../../support/commands/cslb-program.ts';
 import { liveLabs, openLiveLab } from '../../support/commands/live-lab.ts';
-import { runInTerminal } from '../../support/commands/pseudo-terminal.ts';
+import { runInTerminal, skipWithoutScript } from '../../support/commands/pseudo-terminal.ts';
 import { OPERATOR_TOKEN } from '../../support/lab/balance-scenario.ts';
 import { ordinaryCluster, vm } from '../../support/maintenance/ordinary-clusters.ts';
 import { standaloneCommand } from '../../support/maintenance/standalone-command.ts';
@@ -85,7 +85,8 @@ describe("cslb reboot with the user's own steps, without Kubernetes,", function 
     expect((await cslb('reboot --end')).text).to.include('It has not rebooted pve1.');
   });
 
-  it('does not take keys that were pressed before --confirm-each asked as its answer', async () => {
+  it('does not take keys that were pressed before --confirm-each asked as its answer', async function () {
+    skipWithoutScript(this);
     const { env } = openLiveLab(simulator, labs.folder, clock, OPERATOR_TOKEN);
     const { binary, args } = checkoutProgram([]);
     const command = [binary, ...args, 'reboot', 'pve3', '--yes', '--confirm-each'].map(shellQuote).join(' ');

@@ -27,8 +27,11 @@ export type InitCluster = Awaited<ReturnType<typeof startInitCluster>>;
 export function initClusters(): (options?: InitClusterOptions) => Promise<InitCluster> {
   const running: InitCluster[] = [];
   before(function () {
-    // Only Linux routes all of 127.0.0.0/8 to the loopback interface.
-    if (process.platform !== 'linux') this.skip();
+    if (process.platform === 'linux') return;
+    console.log(
+      "  Skipped: the tests of init need Linux's `script`, and its loopback route for all of 127.0.0.0/8.",
+    );
+    this.skip();
   });
   afterEach(() => Promise.all(running.splice(0).map((cluster) => cluster.stop())));
   return async (options = {}) => {

@@ -2,6 +2,22 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { stripVTControlCharacters } from 'node:util';
 
+/** Skips the test on systems other than Linux, whose `script` takes other options. */
+export function skipWithoutScript(
+  context: { skip(): void },
+  platform: NodeJS.Platform = process.platform,
+  report: (line: string) => void = console.log,
+): void {
+  if (platform === 'linux') return;
+  report("  Skipped: a test in a pseudo-terminal needs Linux's `script`, from util-linux.");
+  context.skip();
+}
+
+/** Starts a shell command in a pseudo-terminal. Call `skipWithoutScript` first. */
+export function spawnInTerminal(command: string, env: NodeJS.ProcessEnv) {
+  return spawn('script', ['--quiet', '--return', '--command', command, '/dev/null'], { env });
+}
+
 /**
  * Runs a command in a pseudo-terminal, and types a reply whenever the output ends with one of the prompts.
  * @param replies The line to type, by the end of its prompt.
@@ -11,11 +27,7 @@ export function runInTerminal(
   env: NodeJS.ProcessEnv,
   replies: Readonly<Record<string, string>>,
 ) {
-  const child = spawn(
-    'script',
-    ['--quiet', '--return', '--command', `echo $$; exec ${command}`, '/dev/null'],
-    { env },
-  );
+  const child = spawnInTerminal(`echo $$; exec ${command}`, env);
   let output = '';
   child.stdout.setEncoding('utf8').on('data', (text: string) => {
     output += text;
