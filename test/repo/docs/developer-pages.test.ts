@@ -25,6 +25,10 @@ describe('CONTRIBUTING.md', () => {
 });
 
 describe('the documentation', () => {
+  it("has a page on pve-cslb's recorded decisions, and one on the field cases", () => {
+    expect(PAGES).to.include.members(['test/fixtures/cslb/README.md', 'test/fixtures/field/README.md']);
+  });
+
   for (const page of PAGES) {
     it(`names only existing files: ${page}`, () => {
       const paths = read(page).matchAll(
