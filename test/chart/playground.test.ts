@@ -16,12 +16,17 @@ import {
 } from '../support/documentation/documented-blocks.ts';
 import { PATCH_NIGHT_COMMANDS } from '../support/documentation/patch-night-commands.ts';
 import { openPlayground, type Playground, START_PLAYGROUND } from '../support/documentation/playground.ts';
+import { policyManifest } from '../support/gitops/first-policy.ts';
 import { waitFor } from '../support/processes/wait-for.ts';
 
 const README = 'README.md';
 const TUTORIAL = 'docs/getting-started.md';
 const GITOPS = 'docs/guides/gitops.md';
 const SCOPE = '--namespace pve-cslb-system';
+const [PRINT_OBJECTS = '', TAKE_OVER = '', UPGRADE = ''] = blocksBelow(
+  GITOPS,
+  'Taking over what init has created',
+);
 
 /** The lines of the README that run elsewhere. */
 const RUN_ELSEWHERE = [
@@ -88,10 +93,17 @@ describe('a reader in the playground', function () {
     for (const block of allBlocksOf(page)) await follow(block);
   }
 
-  /** Expects that the chart has taken over the policy of `policy.yaml`, with the history of its migrations. */
-  async function expectTakenOver(): Promise<void> {
+  /** Follows the GitOps guide with the spec of `policy.yaml`, and expects that the chart owns it with its history. */
+  async function takeOver(objects: 'OnlyPolicy' | 'ClusterToo'): Promise<void> {
     const { spec } = parse(readFileSync(fileOf('policy.yaml'), 'utf8'));
-    expect(parse(readFileSync(fileOf('values.yaml'), 'utf8')).policies.lab.spec).to.deep.equal(spec);
+    const [endpoint = ''] = /https:\/\/127\S+/.exec(await playground.type(PRINT_OBJECTS)) ?? [];
+    const [values = ''] = blocksOf(GITOPS, 'yaml values');
+    const { clusters } = parse(values.replace('https://pve1.example:8006', endpoint));
+    writeFileSync(
+      fileOf('values.yaml'),
+      stringify({ ...(objects === 'ClusterToo' && { clusters }), policies: { lab: { spec } } }),
+    );
+    await follow({ label: 'sh', text: TAKE_OVER });
     const { metadata, status } = await storedPolicy();
     expect(metadata.annotations).to.include({ 'meta.helm.sh/release-name': 'lab' });
     expect(status?.history?.at(-1)).to.include({ outcome: 'Succeeded' });
@@ -107,7 +119,7 @@ describe('a reader in the playground', function () {
     it('gets from an empty cluster to a migration, and to the same policy from the chart', async () => {
       expect(blocksOf(README, 'sh')).to.include(`${START_PLAYGROUND}\n`);
       await followPage(README);
-      await expectTakenOver();
+      await takeOver('ClusterToo');
     });
 
     it("was told that the operator's pod stays Pending, as it does", async () => {
@@ -115,12 +127,7 @@ describe('a reader in the playground', function () {
       expect(await playground.type(`kubectl get pods ${SCOPE}`)).to.include('Pending');
     });
 
-    it('can let the chart take over the PveCluster too, as the GitOps guide says', async () => {
-      const [print = '', takeOver = ''] = blocksBelow(GITOPS, 'Taking over what init has created');
-      const [endpoint = ''] = /https:\/\/127\S+/.exec(await playground.type(print)) ?? [];
-      const [values = ''] = blocksOf(GITOPS, 'yaml values');
-      writeFileSync(fileOf('values.yaml'), values.replace('https://pve1.example:8006', endpoint));
-      await playground.type(takeOver);
+    it('has let the chart take over the PveCluster too, as the GitOps guide says', async () => {
       expect(await playground.type(`helm get manifest lab ${SCOPE}`)).to.include('kind: PveCluster');
       await playground.type(`kubectl wait pve/lab ${SCOPE} --for condition=Ready`);
     });
@@ -140,7 +147,7 @@ describe('a reader in the playground', function () {
 
     it('gets from an empty cluster to a balanced one by editing one file, and to the same policy from the chart', async () => {
       await followPage(TUTORIAL);
-      await expectTakenOver();
+      await takeOver('OnlyPolicy');
       expect((await storedPolicy()).spec).to.include({ mode: 'Automatic', maxMigrations: 5, suspend: false });
     });
 
@@ -153,10 +160,22 @@ describe('a reader in the playground', function () {
     it('can change and remove fields of kubectl and init with a plain helm upgrade afterwards', async () => {
       const spec = { clusterRef: { name: 'lab' }, strategy: 'Cslb', mode: 'DryRun', tolerance: '30%' };
       writeFileSync(fileOf('values.yaml'), stringify({ policies: { lab: { spec } } }));
-      await playground.type(`helm upgrade lab ./helm/pve-cslb-policies ${SCOPE} --values values.yaml`);
+      await playground.type(UPGRADE);
       const stored = await storedPolicy();
       expect(stored.spec).to.deep.include(spec).and.not.have.property('weights');
       expect(stored.spec.exclusions?.vmids).to.deep.equal([]);
+    });
+
+    it('is refused a second takeover into the same release, and gets its values applied with a new release', async () => {
+      const spec = { clusterRef: { name: 'lab' }, mode: 'DryRun' };
+      writeFileSync(fileOf('two.yaml'), stringify(policyManifest({ ...spec, mode: 'Automatic' }, 'two')));
+      await playground.type('kubectl apply --filename two.yaml');
+      writeFileSync(fileOf('values.yaml'), stringify({ policies: { two: { spec } } }));
+      expect(await playground.type(`! ${TAKE_OVER}`)).to.include('still in use');
+      await playground.type(TAKE_OVER.replace(' lab ', ' two '));
+      expect(
+        await playground.type(`kubectl get bpol/two ${SCOPE} --output 'jsonpath={.spec.mode}'`),
+      ).to.include('DryRun');
     });
 
     it("finds the playground's files removed after Ctrl-C", async () => {

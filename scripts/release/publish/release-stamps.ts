@@ -13,6 +13,7 @@ export function releaseStamps(project: Project): Stamps {
     /\.\/helm\/pve-cslb-policies/g,
     `oci://${charts}/pve-cslb-policies --version ${version}`,
   ];
+  const relativeLinks: Stamp = [/(?<=\]\()\.\.\/\.\.\//g, filesOf(project)];
   const chart: readonly Stamp[] = [
     tag,
     [/(?<=artifacthub\.io\/prerelease: ')\w+/g, `${isPrerelease(project)}`],
@@ -24,12 +25,12 @@ export function releaseStamps(project: Project): Stamps {
       [/(?<=^\| `image\.repository` \| string \| `")[^"]*/gm, imageRepository],
       [LINKED_REPOSITORY, repository],
       tag,
-      [/(?<=\]\()\.\.\/\.\.\//g, filesOf(project)],
+      relativeLinks,
     ],
     'helm/pve-cslb-operator/templates/NOTES.txt': [tag, policiesChart],
     'helm/pve-cslb-operator/values.yaml': [tag],
     'helm/pve-cslb-policies/Chart.yaml': chart,
-    'helm/pve-cslb-policies/README.md': [policiesChart],
+    'helm/pve-cslb-policies/README.md': [policiesChart, relativeLinks],
     'packaging/debian/cslb.service': [tag],
   };
 }

@@ -27,13 +27,13 @@ describe('the examples of the documentation', () => {
     });
   }
 
-  it('use the strategy Optimize in every policy', () => {
-    const others = DOCUMENTED_MANIFESTS.filter((manifest) =>
-      manifest.objects
-        .map(fieldsOf)
-        .some(({ kind, spec }) => kind === 'BalancePolicy' && fieldsOf(spec).strategy !== 'Optimize'),
-    );
-    expect(others.map(({ place }) => place)).to.deep.equal([]);
+  it("include the README's policy, with the default strategy, a tolerance, weights and exclusions", () => {
+    const specOn = (wanted: string) =>
+      fieldsOf(DOCUMENTED_MANIFESTS.find(({ page }) => page === wanted)?.objects[0]).spec;
+    expect(specOn('examples/policy.yaml'))
+      .to.include({ strategy: 'Cslb' })
+      .and.include.keys('tolerance', 'weights', 'exclusions')
+      .and.deep.equal(specOn('README.md'));
   });
 
   it('have Secrets that the operator accepts', async () => {
@@ -112,7 +112,7 @@ describe('examples/', () => {
     expect(scenario.guests).to.not.be.empty;
   });
 
-  for (const policy of ['minimal', 'approval', 'rules']) {
+  for (const policy of ['minimal', 'policy', 'approval', 'rules']) {
     it(`has a snapshot for which ${policy}.yaml proposes migrations`, async () => {
       const io = recordedIo({});
       const args = ['--snapshot', `${EXAMPLES}snapshot.json`, '--policy', `${EXAMPLES}${policy}.yaml`];

@@ -54,6 +54,19 @@ describe('the manual', () => {
     expect([...new Set(pages)]).to.deep.equal(['docs/guides/install.md']);
   });
 
+  it('has the two commands, a whole policy, both strategies and their origin on the first screen of the README', () => {
+    const screen = read('README.md').split('\n').slice(0, 36).join('\n');
+    expect(screen).to.include('npm run demo\nnpm test\n');
+    expect(screen).to.match(/kind: BalancePolicy.*tolerance:.*weights:.*exclusions:.*`Cslb`.*`Optimize`/s);
+    expect(screen).to.include('(https://github.com/padthaitofuhot/pve-cslb)').and.include('Travis Wichert');
+  });
+
+  it("explains the takeover of init's objects only in the GitOps guide, with its condition", () => {
+    const pages = matchesOf(/--server-side=false/g).map(({ page }) => page);
+    expect([...new Set(pages)]).to.deep.equal(['docs/guides/gitops.md']);
+    expect(read('docs/guides/gitops.md')).to.include('The release must be new.');
+  });
+
   it('leaves what concerns earlier commits to the upgrade notes', () => {
     const commits = globSync('*/', { cwd: new URL('test/fixtures/released/', ROOT) }).join('|');
     const mentions = matchesOf(new RegExp(`(older|earlier)\\s(operator|commit|\`cslb)|${commits}`, 'gi'));

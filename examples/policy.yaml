@@ -1,0 +1,11 @@
+# The default strategy with a tolerance, weights and exclusions. Nothing migrates until `kubectl cslb approve`.
+apiVersion: pve-cslb.io/v1alpha1
+kind: BalancePolicy
+metadata: {name: lab}
+spec:
+  clusterRef: {name: lab}
+  strategy: Cslb                             # or Optimize
+  mode: Approve                              # or DryRun, or Automatic
+  tolerance: 20%                             # how uneven the nodes' loads may be
+  weights: {cpu: 40, memory: 60}             # how much each resource counts
+  exclusions: {vmids: [100], names: [db-*]}  # these guests never move
