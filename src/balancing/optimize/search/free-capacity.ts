@@ -1,4 +1,5 @@
 import { maxBy } from '../../../lib/collections.ts';
+import { takenOn } from '../problem/problem.ts';
 import { at } from '../problem/typed-arrays.ts';
 import { type Assignment, cloneAssignment, copyAssignment, moveUnit } from '../state/assignment.ts';
 import { isAllowedIgnoringMemory } from '../state/may-move.ts';
@@ -71,16 +72,21 @@ interface Exchange {
   readonly partner: number | undefined;
 }
 
-/** Returns the exchange that reduces the memory shortage of the `crowded` node most, relative to its cost. */
+/**
+ * Returns the exchange that reduces the memory shortage of the `crowded` node most, relative to its cost. It lowers the
+ * sum of all nodes' shortages by at least `MIN_BYTES`, so a series of exchanges ends.
+ */
 function bestExchange({ assignment, held }: GreedyState, crowded: number): Exchange | undefined {
   const { problem, free, place } = assignment;
-  const { taken } = problem.memoryBudget;
+  // A guest may free less on its initial node than it takes on another, so each node has an amount of its own.
+  const netBytesOn = (node: number, unit: number, partner: number | undefined) =>
+    takenOn(problem, unit, node) - (partner === undefined ? 0 : takenOn(problem, partner, node));
   const deficitBytes = memoryDeficitBytes(assignment, crowded);
   let best: Exchange | undefined;
   let most = 0;
   const consider = (unit: number, target: number, partner: number | undefined) => {
-    const bytes = at(taken, unit) - (partner === undefined ? 0 : at(taken, partner));
-    const relief = Math.min(bytes, deficitBytes) - Math.max(0, bytes - Math.max(0, at(free, target)));
+    const overflowBytes = Math.max(0, netBytesOn(target, unit, partner) - Math.max(0, at(free, target)));
+    const relief = Math.min(netBytesOn(crowded, unit, partner), deficitBytes) - overflowBytes;
     if (relief < MIN_BYTES) return;
     const cost = addedCost(assignment, unit) + (partner === undefined ? 0 : addedCost(assignment, partner));
     if (relief / cost <= most || !isAllowedIgnoringMemory(assignment, unit, target)) return;

@@ -10,7 +10,13 @@ import { evaluatePlan } from '../../../../bench/planner/oracle/verdict.ts';
 import { isWithinTolerance } from '../../../../bench/planner/score.ts';
 import { makePlan } from '../../../../src/balancing/planner.ts';
 import { createRandom, shuffled } from '../../../../src/lib/random.ts';
-import { plannerCase, printedByName, unconstrainedCase } from '../../../support/balancing/planner-cases.ts';
+import { noTimeout } from '../../../support/balancing/counted-time.ts';
+import {
+  plannerCase,
+  printedByName,
+  tightDrain,
+  unconstrainedCase,
+} from '../../../support/balancing/planner-cases.ts';
 import { findPathToTolerance } from '../../../support/balancing/reachable-placement.ts';
 
 const CASES = [
@@ -19,12 +25,12 @@ const CASES = [
 ] as const;
 
 function plan({ cluster, settings }: PlannerCase) {
-  return makePlan(cluster, settings);
+  return makePlan(cluster, settings, noTimeout());
 }
 
 /** Returns the plan without an effective migration limit. */
 function planWholeWay({ cluster, settings }: PlannerCase) {
-  return makePlan(cluster, { ...settings, maxMigrations: 1_000 });
+  return makePlan(cluster, { ...settings, maxMigrations: 1_000 }, noTimeout());
 }
 
 /** Whether the migration limit truncates the plan, so that the next plan continues it. */
@@ -78,6 +84,15 @@ describe('whatever the cluster, Optimize', () => {
       );
     });
   }
+
+  it('ends its search without a timeout, and overfills no target, if guests free less memory than they take', () => {
+    const ends = fc.property(fc.nat(), (seed) => {
+      const one = tightDrain(seed);
+      expect(evaluatePlan(one.cluster, one.settings, plan(one).migrations).overRoom).to.deep.equal([]);
+    });
+    // In the example, an exchange and its reverse both seem to free memory.
+    fc.assert(ends, { numRuns: 10, examples: [[6]] });
+  });
 
   it('fills no node above relieveAbove but for rules and drains', () => {
     alwaysHolds(plannerCase, 15, (given) => {

@@ -1,9 +1,11 @@
 import { expect } from 'chai';
 import type { Guest } from '../../../../../src/balancing/model/cluster.ts';
 import { makePlan } from '../../../../../src/balancing/planner.ts';
+import { noTimeout } from '../../../../support/balancing/counted-time.ts';
 import { loaded, vm } from '../../../../support/balancing/loaded-cluster.ts';
 import { type OptimizeTraits, optimize, rule } from '../../../../support/balancing/placement-settings.ts';
 import { planRounds } from '../../../../support/balancing/planned-rounds.ts';
+import { tightDrain } from '../../../../support/balancing/planner-cases.ts';
 
 /** Equal small guests of one node. */
 function small(on: string, first: number, count: number, memoryGib: number): readonly Guest[] {
@@ -126,6 +128,11 @@ describe('Optimize makes room for a large guest', () => {
       expect(plan.migrations).to.have.length.within(2, most);
     });
   }
+
+  it('or gives up without a timeout and moves the others, if guests free less memory than they take', () => {
+    const { cluster, settings } = tightDrain(4);
+    expect(makePlan(cluster, settings, noTimeout()).unmet).to.deep.equal({ before: 4, after: 1 });
+  });
 
   it('by runs that have one migration each', () => {
     const [{ guests, wanted }] = CASES;
