@@ -45,3 +45,13 @@ export function largeScenario(nodeCount: number, guestCount: number): ScenarioDo
     guests,
   };
 }
+
+/** Returns the VMs of `largeScenario` on local disks, which keep every VM on its node by default. */
+export function localDiskScenario(nodeCount: number, guestCount: number): ScenarioDocument {
+  const { guests = [], ...shared } = largeScenario(nodeCount, guestCount);
+  return {
+    ...shared,
+    storages: [{ name: 'local-lvm', type: 'lvmthin', content: 'images,rootdir', size: '16Ti' }],
+    guests: guests.map((guest) => ({ ...guest, disks: [{ storage: 'local-lvm', size: '8Gi' }] })),
+  };
+}

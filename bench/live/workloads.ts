@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { NODE_MAINTENANCES } from '../../src/resources/kinds.ts';
 import type { Lab } from '../../test/support/lab/lab.ts';
 import { balancePolicy, nodeMaintenance, type ObjectName } from '../../test/support/lab/lab-objects.ts';
-import { largeScenario } from './large-scenario.ts';
+import { largeScenario, localDiskScenario } from './large-scenario.ts';
 import { type ClusterSize, NAME, type Workload } from './measure.ts';
 import { mixedScenario } from './mixed-scenario.ts';
 
@@ -43,6 +43,17 @@ async function awaitPlan(lab: Lab): Promise<void> {
   await lab.policyWhen(NAME, 'has a plan', ({ status }) => (status?.plan?.migrationCount ?? 0) > 0);
   await sleep(REPORTS_MS);
 }
+
+/** The policies keep their defaults. `check` reads every guest once, which is the least that these plans can cost. */
+const LOCAL_DISKS: Workload = {
+  scenario: localDiskScenario,
+  manifests: (metadata) => [balancePolicy(metadata, { strategy: 'Optimize' })],
+  programs: {
+    'local-check': { args: ['check'] },
+    'local-plan-cslb': { args: ['plan'] },
+    'local-plan-optimize': PLAN,
+  },
+};
 
 const SHUTDOWN = { guestsThatCannotMove: 'Shutdown', haGuestsThatCannotMove: 'Shutdown' };
 /** With their overhead, VMs then fill every node to about one point below `relieveAbove`. */
@@ -100,6 +111,14 @@ export const SERIES: readonly Series[] = [
       { nodes: 100, guests: 5_000 },
     ],
     workloads: [BALANCING],
+  },
+  {
+    title: 'On local disks, where no guest may move',
+    sizes: [
+      { nodes: 5, guests: 150 },
+      { nodes: 10, guests: 500 },
+    ],
+    workloads: [LOCAL_DISKS],
   },
   {
     title: 'The preview of a rolling reboot, up to the most nodes that a maintenance handles',

@@ -52,21 +52,21 @@ function isSameGuest({ type, name }: Guest, planned: Companion): boolean {
 }
 
 /**
- * Whether a plan is still valid now that the configurations of the `examined` guests have been read. Planning
+ * Counts the `examined` guests whose configurations, now that they have been read, invalidate the plan. Planning
  * assumed that these guests can migrate, have no ties, no local disks to copy, no inflated balloon and no
  * undetected hugepages. Only the planned targets are checked.
  */
-export function isConfirmed(
+export function countRefutingGuests(
   { migrations }: Plan,
   examined: ReadonlySet<number>,
   cluster: Cluster,
   settings: BalanceSettings,
-): boolean {
+): number {
   const index = indexCluster(cluster, settings);
   const findsBalloon = cluster.guests.some(
     (guest) => examined.has(guest.vmid) && examinedGuest(guest)?.balloonedBytes,
   );
-  if (findsBalloon && !fitsHiddenMemory(migrations, cluster, settings)) return false;
+  const lacksRoomForBalloons = findsBalloon && !fitsHiddenMemory(migrations, cluster, settings);
   const isAsAssumed = (vmid: number, { source, target }: PlannedMigration) => {
     const [guest, node] = [index.guest(vmid), index.node(target)];
     return (
@@ -75,15 +75,17 @@ export function isConfirmed(
       guestBlock(guest, index) === undefined &&
       ownTargetBlock({ ...guest, node: source }, node, index) === undefined &&
       !(isDrained(source, settings.placement) && examinedGuest(guest)?.ties) &&
+      !(lacksRoomForBalloons && examinedGuest(guest)?.balloonedBytes) &&
       copiedBytes([guest], index).size === 0 &&
       hasHugepages(guest) === hasHugepages({ ...guest, examination: undefined })
     );
   };
-  return migrations.every((migration) =>
+  const refuting = migrations.flatMap((migration) =>
     [migration, ...migration.companions]
-      .filter(({ vmid }) => examined.has(vmid))
-      .every(({ vmid }) => isAsAssumed(vmid, migration)),
+      .filter(({ vmid }) => examined.has(vmid) && !isAsAssumed(vmid, migration))
+      .map(({ vmid }) => vmid),
   );
+  return new Set(refuting).size;
 }
 
 /** Whether each target has room for the hidden memory of its arrivals, even if no guest leaves it. */

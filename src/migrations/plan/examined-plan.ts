@@ -1,10 +1,11 @@
-import { isConfirmed } from '../../balancing/constraints/recheck.ts';
+import { countRefutingGuests } from '../../balancing/constraints/recheck.ts';
 import type { Cluster, Guest } from '../../balancing/model/cluster.ts';
 import { mayHideHugepages, withExaminations } from '../../balancing/model/cluster.ts';
 import type { GuestExamination } from '../../balancing/model/guest-examination.ts';
 import type { BalanceSettings, Plan } from '../../balancing/model/plan.ts';
 import { indexBy, unique } from '../../lib/collections.ts';
 import { movedGuests } from '../record/companions.ts';
+import { guestsToReadAhead } from './read-ahead.ts';
 
 /**
  * Limits how many guests are examined in one policy evaluation. To examine a guest is to read its
@@ -36,8 +37,8 @@ export interface ExaminedPlanOptions {
 
 /**
  * Makes a plan and examines each guest that the plan moves. If the results invalidate the plan, plans again.
- * This repeats until every guest to be moved has been examined or the budget is used up. Errors from
- * `examine` and `makePlan` propagate.
+ * This repeats until every guest to be moved has been examined or the budget is used up. If most guests
+ * invalidate their plan, others are read ahead. Errors from `examine` and `makePlan` propagate.
  */
 export async function makeExaminedPlan(options: ExaminedPlanOptions): Promise<Plan> {
   const { cluster, examine, makePlan, settings, budget } = options;
@@ -58,6 +59,7 @@ export async function makeExaminedPlan(options: ExaminedPlanOptions): Promise<Pl
   const isNeeded = (guest: Guest) =>
     mayHideHugepages(guest) || (guest.homeNode !== undefined && !guest.examination);
   await examineAll(known.guests.filter(isNeeded).slice(0, remaining));
+  const tally = { planned: 0, refuting: 0, readAhead: 0 };
   for (;;) {
     const plan = await makePlan(known);
     const unexamined = unexaminedOf(plan, known);
@@ -70,7 +72,13 @@ export async function makeExaminedPlan(options: ExaminedPlanOptions): Promise<Pl
     const batch = unexamined.slice(0, remaining);
     await examineAll(batch);
     if (batch.length === unexamined.length) {
-      if (isConfirmed(plan, new Set(batch.map(({ vmid }) => vmid)), known, settings)) return plan;
+      const refuting = countRefutingGuests(plan, new Set(batch.map(({ vmid }) => vmid)), known, settings);
+      if (refuting === 0) return plan;
+      tally.planned += batch.length;
+      tally.refuting += refuting;
+      const ahead = guestsToReadAhead(plan, known, settings, tally).slice(0, remaining);
+      tally.readAhead += ahead.length;
+      await examineAll(ahead);
       continue;
     }
     const found = await makePlan(withUnexaminedBlocked(known, budget.maxGuests));

@@ -15,6 +15,9 @@ import {
   settings,
   volume,
 } from '../../../support/balancing/cluster-model.ts';
+import { timeoutAfter } from '../../../support/balancing/counted-time.ts';
+import { loaded, vm } from '../../../support/balancing/loaded-cluster.ts';
+import { optimize } from '../../../support/balancing/placement-settings.ts';
 import { operatorError } from '../../../support/proxmox-api/proxmox-client.ts';
 
 /** pve1 is heavy; of its guests 101 is the lightest, then 102, 103, 104. */
@@ -133,7 +136,7 @@ describe('planning', () => {
     }
     expect(await look()).to.deep.equal({ looked: 100, later: 150, moves: [] });
     expect(await look()).to.deep.equal({ looked: 100, later: 50, moves: [] });
-    expect(await look()).to.deep.equal({ looked: 21, later: 0, moves: [320] });
+    expect(await look()).to.deep.equal({ looked: 50, later: 0, moves: [320] });
     // From the beginning again.
     expect(carriedOver.size).to.equal(0);
     expect((await look()).looked).to.equal(100);
@@ -162,5 +165,56 @@ describe('planning', () => {
       settings: settings(),
     });
     expect((await operatorError(failing)).code).to.equal('Unreachable');
+  });
+});
+
+describe('a plan for 500 guests on uneven nodes', () => {
+  const names = ['pve1', 'pve2', 'pve3', 'pve4', 'pve5'];
+  const guests = [180, 180, 100, 20, 20].flatMap((count, node) =>
+    Array.from({ length: count }, (_, at) => vm(1_000 * (node + 1) + at, `pve${node + 1}`, 0.4)),
+  );
+  const onLocalDisk = examined({ volumes: [volume({ storage: 'local', local: true })] });
+
+  async function costOf(wanted: BalanceSettings, isLocal: (vmid: number) => boolean) {
+    const readNodes: string[] = [];
+    let searches = 0;
+    const { migrations } = await makeExaminedPlan({
+      cluster: loaded(names, guests),
+      async examine({ vmid, node }) {
+        readNodes.push(node);
+        return isLocal(vmid) ? onLocalDisk : examined();
+      },
+      async makePlan(state) {
+        searches += 1;
+        // The number of searches matters here, so each may be short.
+        return makePlan(state, wanted, timeoutAfter(300));
+      },
+      settings: wanted,
+      budget: unlimitedBudget(),
+    });
+    return { searches, readNodes, migrations };
+  }
+
+  for (const strategy of ['Cslb', 'Optimize'] as const) {
+    const wanted = { ...optimize({ maxMigrations: 5, localDisks: false }), strategy };
+
+    it(`takes few searches with ${strategy} if all guests are on local disks`, async () => {
+      const { searches, migrations } = await costOf(wanted, () => true);
+      expect(migrations).to.deep.equal([]);
+      expect(searches).to.be.at.most(7);
+    });
+
+    it(`reads few guests with ${strategy} if every other guest can move`, async () => {
+      const { readNodes, migrations } = await costOf(wanted, (vmid) => vmid % 2 === 0);
+      expect(migrations).not.to.deep.equal([]);
+      expect(readNodes).to.have.length.at.most(40);
+    });
+  }
+
+  it('reads ahead only on the drained node if the drain is its only goal', async () => {
+    const draining = optimize({ maxMigrations: 5, localDisks: false, placement: { drainNodes: ['pve4'] } });
+    const { searches, readNodes } = await costOf({ ...draining, goals: ['Drain'] }, () => true);
+    expect(readNodes).to.deep.equal(Array(20).fill('pve4'));
+    expect(searches).to.equal(3);
   });
 });
