@@ -79,6 +79,8 @@ export interface BalanceSettings extends HasTerms, GrantedMoves {
   readonly sparedVmids?: readonly number[];
   /** The CPU spread for which a recent search has found no migration (see `uneven-cpu.ts`). */
   readonly acceptedCpuSpread?: number | undefined;
+  /** Whether Optimize only assesses the cluster, because a recent search has timed out (see `timed-out-search.ts`). */
+  readonly skipsTimedOutSearch?: boolean;
   /** Whether the guests that are hard to migrate may move for the plan's goals (see `last-resort.ts`). */
   readonly usesLastResort?: boolean;
   /** The nodes that guests may leave for the plan's goals although they have started recently. */

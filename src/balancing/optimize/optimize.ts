@@ -29,7 +29,7 @@ import { formUnits, unitGuests } from './problem/unit.ts';
 import { withoutBrokenPreferences } from './search/relaxed-problem.ts';
 import { type Solution, solve } from './solution.ts';
 import { type Assignment, currentAssignment } from './state/assignment.ts';
-import type { TimeCheck } from './state/deadlines.ts';
+import type { AnnealingEffort, TimeCheck } from './state/deadlines.ts';
 import { fullResources, overfullOf } from './state/full-nodes.ts';
 import {
   ignoresSpreads,
@@ -53,13 +53,13 @@ export function planOptimize(
   settings: BalanceSettings,
   shouldStop: TimeCheck = () => false,
 ): Plan {
-  let cutShort = false;
+  let cutShort = settings.skipsTimedOutSearch === true;
   const isTimeUp: TimeCheck = (fraction) => {
     const isUp = shouldStop(fraction);
     cutShort ||= isUp;
     return isUp;
   };
-  const timeoutTracker = { isTimeUp, wasUp: () => cutShort };
+  const timeoutTracker = { isTimeUp, wasUp: () => cutShort, effort: { changes: 0 } };
   const index = indexCluster(cluster, settings);
   const plan = planInStages(index, timeoutTracker);
   const overfill = plan.problems.find(({ kind }) => kind === 'Overfill');
@@ -77,8 +77,9 @@ function describeWait({ undrained }: Plan): string {
 
 interface TimeoutTracker {
   readonly isTimeUp: TimeCheck;
-  /** Whether `isTimeUp` has ever returned true. */
+  /** Whether `isTimeUp` has ever returned true, in this search or in the one that is not repeated. */
   readonly wasUp: () => boolean;
+  readonly effort: AnnealingEffort;
 }
 
 /** Makes one plan. If `whyNotDrained` is set, the guests of drained nodes are skipped with that reason. */
@@ -102,7 +103,7 @@ interface SearchOutcome {
   /** Why the cluster cannot be evaluated, if it cannot. */
   readonly undecided: string | undefined;
   readonly cpu: CpuAssessment | undefined;
-  /** Whether the search was left out, because a recent one has found nothing for the same CPU spread. */
+  /** Whether the search was left out, because a recent one has found nothing for the same loads. */
   readonly isRepeated: boolean;
   /** Why the load is not balanced yet, if the plan has that goal. */
   readonly unsettledLoad: string | undefined;
@@ -112,7 +113,7 @@ interface SearchOutcome {
 function searchAmong(
   guests: readonly Guest[],
   index: ClusterIndex,
-  { isTimeUp }: TimeoutTracker,
+  { isTimeUp, effort }: TimeoutTracker,
   {
     whyNotDrained,
     isFirstAttempt,
@@ -147,11 +148,11 @@ function searchAmong(
     return relaxed;
   };
   const present = currentAssignment(strict);
-  const isRepeated = repeatsSearch(present, settings, cpu);
+  const isRepeated = settings.skipsTimedOutSearch === true || repeatsSearch(present, settings, cpu);
   const hasBusyGuest = cpu !== undefined && findDominantGuests(cluster, present)[0]?.resource === 'cpu';
   const solution: Solution =
     undecided === undefined && !isRepeated
-      ? solve({ createProblem, settings, cpu, hasBusyGuest, isTimeUp })
+      ? solve({ createProblem, settings, cpu, hasBusyGuest, isTimeUp, effort })
       : { problem: strict, found: undefined };
   return { solution, blocked, undecided, cpu, isRepeated, unsettledLoad };
 }
@@ -227,8 +228,9 @@ function describePlan(
     return { ...plan, ...(lasts && loadFindings(index, now, blocked)), result: { kind: 'Balanced' } };
   }
   const explained = { ...plan, ...loadFindings(index, now, blocked) };
-  const isComplete = !plan.cutShort && now.unmet === 0 && whyDrainImpossible(plan.problems) === undefined;
-  const unevenCpu = isComplete ? findUnevenCpu(now.assignment, settings, cpu) : undefined;
+  // A timeout does not matter here: whether a node is short of CPU does not depend on the search.
+  const isPlacementMet = now.unmet === 0 && whyDrainImpossible(plan.problems) === undefined;
+  const unevenCpu = isPlacementMet ? findUnevenCpu(now.assignment, settings, cpu) : undefined;
   if (unevenCpu !== undefined) {
     return {
       ...explained,

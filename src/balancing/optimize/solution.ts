@@ -16,7 +16,7 @@ import {
   withRelaxedTargets,
 } from './search/relaxed-problem.ts';
 import { currentAssignment } from './state/assignment.ts';
-import { type Deadlines, deadlinesOf, type TimeCheck } from './state/deadlines.ts';
+import { type AnnealingEffort, type Deadlines, deadlinesOf, type TimeCheck } from './state/deadlines.ts';
 import { isOverfilledInSum, leavesHeadroom, overfullOf } from './state/full-nodes.ts';
 import { isBetterIgnoringCost, isSatisfied, scoreOf, withoutBalance } from './state/objective.ts';
 import { busiestCpuShare, ignoresSpreads, pursuedImbalance, withSmallestSizes } from './state/spread.ts';
@@ -42,6 +42,7 @@ export interface SolveOptions {
   /** Whether a single guest makes the CPU spread. */
   readonly hasBusyGuest: boolean;
   readonly isTimeUp: TimeCheck;
+  readonly effort: AnnealingEffort;
 }
 
 /**
@@ -162,10 +163,15 @@ function searchWithBurstyLoad(options: SolveOptions, timeline: Timeline): Soluti
  * finds no solution, the remaining time is spent searching with the normal limits.
  */
 const STRICT_TIME_FRACTION = 0.6;
+/**
+ * The search that keeps headroom replaces all earlier results, so its deadline is later than theirs. Without time of its
+ * own, it would return its first move as a partial plan, which need not reach `minimumGain`.
+ */
+const HEADROOM_TIME_FRACTION = 1.15;
 
-function search({ createProblem, settings, isTimeUp }: SolveOptions): Solution {
+function search({ createProblem, settings, isTimeUp, effort }: SolveOptions): Solution {
   const attempt = (problem: Problem, timeFraction = 1): Solution => {
-    const deadlines = deadlinesOf((fraction = 1) => isTimeUp(fraction * timeFraction));
+    const deadlines = deadlinesOf((fraction = 1) => isTimeUp(Math.min(1, fraction * timeFraction)), effort);
     return { problem, found: findPlan(problem, settings, deadlines) };
   };
   const { isStopped } = deadlinesOf(isTimeUp);
@@ -183,7 +189,9 @@ function search({ createProblem, settings, isTimeUp }: SolveOptions): Solution {
   const first = isEnough || !strict.problem.isStrict ? strict : retry(strict, () => createProblem(false));
   const relaxedProblem = first.found ? withoutSlightRelief(first.problem, first.found.whole) : first.problem;
   const best = relaxedProblem === first.problem ? first : retry(first, () => relaxedProblem);
-  const roomy = fillsMemory(best) ? attempt({ ...best.problem, keepsHeadroom: true }) : best;
+  const roomy = fillsMemory(best)
+    ? attempt({ ...best.problem, keepsHeadroom: true }, HEADROOM_TIME_FRACTION)
+    : best;
   return withoutSlightGain(roomy, settings);
 }
 

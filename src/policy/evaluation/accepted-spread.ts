@@ -16,7 +16,8 @@ export interface SpreadCache {
     | undefined;
 }
 
-interface Subject {
+/** What a search was made for, and when. */
+export interface SearchSubject {
   readonly spec: BalancePolicySpec;
   readonly cluster: Cluster;
   readonly closures?: readonly NodeClosure[];
@@ -24,14 +25,18 @@ interface Subject {
 }
 
 /** Returns the spread that was accepted recently, for the same spec, placement and passing obstacles. */
-export function recallSpread({ acceptedSpread }: SpreadCache, subject: Subject): number | undefined {
+export function recallSpread({ acceptedSpread }: SpreadCache, subject: SearchSubject): number | undefined {
   if (acceptedSpread === undefined || subject.monotonicTime - acceptedSpread.monotonicTime >= MAX_AGE_MS)
     return undefined;
   return acceptedSpread.subject === digestOfSubject(subject) ? acceptedSpread.spread : undefined;
 }
 
 /** Notes the result of a plan. A plan that has only reused the earlier result does not renew it. */
-export function rememberSpread(cache: SpreadCache, subject: Subject, { plan, coolingUntil }: LivePlan): void {
+export function rememberSpread(
+  cache: SpreadCache,
+  subject: SearchSubject,
+  { plan, coolingUntil }: LivePlan,
+): void {
   if (plan.cpuSearch === 'Reused') return;
   const spread = plan.imbalance.value;
   const isFinal = plan.cpuSearch === 'Fruitless' && coolingUntil === undefined && spread !== undefined;
@@ -40,7 +45,8 @@ export function rememberSpread(cache: SpreadCache, subject: Subject, { plan, coo
     : undefined;
 }
 
-function digestOfSubject({ spec, cluster, closures = [] }: Subject): string {
+/** Returns a digest of the spec, the placement and the passing obstacles. */
+export function digestOfSubject({ spec, cluster, closures = [] }: SearchSubject): string {
   const closed = closures.map(({ node }) => node).sort();
   return `${specDigest(spec)} ${placementDigest(cluster)} ${obstacleDigest(cluster)} ${closed.join()}`;
 }

@@ -6,6 +6,7 @@ import type { LivePlan, Planning } from '../../migrations/plan/plan-migrations.t
 import type { PolicyStore } from '../policy.ts';
 import type { PolicyAnnouncer } from '../policy-announcer.ts';
 import type { SpreadCache } from './accepted-spread.ts';
+import type { TimeoutCache } from './timed-out-search.ts';
 import type { AdviceCache } from './trials.ts';
 
 /** The dependencies for evaluating a policy. They extend the dependencies for executing a plan. */
@@ -47,7 +48,7 @@ export interface PolicyHost {
 }
 
 /** The in-memory state of a policy between evaluations. It may be lost at any moment. */
-export interface PolicyMemory extends MigrationMemory, AdviceCache, SpreadCache {
+export interface PolicyMemory extends MigrationMemory, AdviceCache, SpreadCache, TimeoutCache {
   /** The ID of the approved plan that the last evaluation saw, whether or not that plan could start. */
   knownApproval?: string | undefined;
 }

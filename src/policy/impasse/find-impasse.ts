@@ -41,7 +41,7 @@ export async function findImpasse(
     const wayOut = hasUrgentNeed(own.plan)
       ? ''
       : ' If that repeats, raise the tolerance above the imbalance.';
-    return { remedy: `The next evaluation plans again.${wayOut}`, isUntried: true };
+    return { remedy: `A policy searches again hourly, or after a change.${wayOut}`, isUntried: true };
   }
   if (result.kind === 'Exhausted' && result.isDrainImpossible) return { remedy: 'Change drainNodes.' };
   const deadline = clock.monotonic() + TRIALS_TIMEOUT_MS;

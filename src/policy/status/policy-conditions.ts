@@ -346,12 +346,10 @@ function describeUnrelieved({ unrelievedNodes, result }: Plan): readonly string[
   ];
 }
 
-/**
- * Returns a note if planning timed out but still found migrations. If it found none, the plan's result already
- * mentions the timeout.
- */
-export function describePlanningTimeout({ cutShort, migrations }: Plan): readonly string[] {
-  return cutShort && migrations.length > 0 ? ['Planning timed out, so there may be a better plan.'] : [];
+/** Returns a note if planning timed out, but found migrations or accepts a CPU spread. An exhausted plan says so itself. */
+export function describePlanningTimeout({ cutShort, migrations, cpuSearch }: Plan): readonly string[] {
+  const hasResult = migrations.length > 0 || cpuSearch !== undefined;
+  return cutShort && hasResult ? ['Planning timed out, so there may be a better plan.'] : [];
 }
 
 function describeLoad(plan: Plan): string {

@@ -39,7 +39,11 @@ export interface StartedMigration {
 export type BalancedCluster = Awaited<ReturnType<typeof startBalancedCluster>>;
 
 /** Starts the whole operator with one automatic policy, by default `Optimize`, on a simulated cluster in virtual time. */
-export async function startBalancedCluster(scenario: ScenarioDocument, spec: object = {}) {
+export async function startBalancedCluster(
+  scenario: ScenarioDocument,
+  spec: object = {},
+  planner = blockingPlanner,
+) {
   const clock = createVirtualClock(START - HISTORY_MS);
   const proxmox = await startSocketlessCluster(scenario, clock);
   await clock.advance(HISTORY_MS);
@@ -51,7 +55,7 @@ export async function startBalancedCluster(scenario: ScenarioDocument, spec: obj
   let fruitlessSearches = 0;
   const operator = startSiteOperator(api, proxmox, clock, createRandom(1), {
     async makePlan(...request) {
-      const plan = await blockingPlanner.makePlan(...request);
+      const plan = await planner.makePlan(...request);
       if (plan.cpuSearch === 'Fruitless') fruitlessSearches += 1;
       return plan;
     },
@@ -146,8 +150,8 @@ export function balancedClusters(): typeof startBalancedCluster {
     });
     if (errors.length > 0) throw new Error(`The operator logged errors: ${errors.join('\n')}`);
   });
-  return async (scenario, spec) => {
-    const world = await startBalancedCluster(scenario, spec);
+  return async (scenario, spec, planner) => {
+    const world = await startBalancedCluster(scenario, spec, planner);
     started.push(world);
     return world;
   };

@@ -7,6 +7,7 @@ import {
   currentAssignment,
   mustLeave,
 } from '../state/assignment.ts';
+import type { AnnealingEffort } from '../state/deadlines.ts';
 import { isOverfilledInSum, lacksMemoryInSum } from '../state/full-nodes.ts';
 import { totalPenalty } from '../state/load-goal.ts';
 import { isBetter, isSatisfied, isWorthwhile, type Score, scoreOf } from '../state/objective.ts';
@@ -28,6 +29,13 @@ const FINAL_TEMPERATURE = 0.05;
  */
 const CHANGES_PER_PAIR = 2_000;
 const MAX_CHANGES = 500_000;
+/**
+ * The random changes that the annealings of one plan share. Each may use a fraction of what is left. On full nodes a
+ * plan anneals a dozen times or more, and the last result may be the one that counts, so each gets a minimum.
+ */
+const PLAN_CHANGES = 2_100_000;
+const REMAINDER_FRACTION = 1 / 3;
+const MIN_CHANGES = 40_000;
 /**
  * Above this many pairs, the budget of a plan that only repairs shrinks in proportion. The greedy search then has
  * many targets to choose from, and a maintenance makes plans for every node.
@@ -66,7 +74,8 @@ export function anneal({ assignment: best, held, goal, deadlines }: GreedyState,
   // No plan can cost less than migrating just the units that must leave their nodes.
   const minCost = sumBy(problem.units.keys(), (unit) => (mustLeave(problem, unit) ? costOf(unit) : 0));
   if (isSatisfied(score) && score.cost <= minCost + 1) return;
-  for (const { initialTemperature, changes, isShort } of runsFor(pairs, problem.onlyRepairs, isBrief)) {
+  const budget = budgetFor(pairs, problem.onlyRepairs, deadlines.effort);
+  for (const { initialTemperature, changes, isShort } of runsFor(pairs, budget, isBrief)) {
     const assignment = cloneAssignment(best);
     const walk: Walk = {
       assignment,
@@ -82,6 +91,7 @@ export function anneal({ assignment: best, held, goal, deadlines }: GreedyState,
     for (let change = 0; change < changes; change += 1) {
       if (change % STRIDE === 0) {
         if (deadlines.isStopped()) return;
+        deadlines.effort.changes += STRIDE;
         walk.temperature =
           meanCost * initialTemperature * (FINAL_TEMPERATURE / initialTemperature) ** (change / changes);
         // Keep raising `penaltyPrice` while any node's load is outside its desired range.
@@ -103,9 +113,14 @@ export function anneal({ assignment: best, held, goal, deadlines }: GreedyState,
   }
 }
 
+/** Returns the most random changes that the next annealing may try. */
+function budgetFor(pairs: number, onlyRepairs: boolean, spent: AnnealingEffort): number {
+  const share = Math.max(MIN_CHANGES, (PLAN_CHANGES - spent.changes) * REMAINDER_FRACTION);
+  return Math.min(share, MAX_CHANGES * (onlyRepairs ? Math.min(1, FULL_BUDGET_PAIRS / pairs) : 1));
+}
+
 /** Divides the budget of random changes among the runs. */
-function runsFor(pairs: number, onlyRepairs: boolean, isBrief: boolean) {
-  const budget = MAX_CHANGES * (onlyRepairs ? Math.min(1, FULL_BUDGET_PAIRS / pairs) : 1);
+function runsFor(pairs: number, budget: number, isBrief: boolean) {
   const hasHotRuns = budget / pairs >= MIN_CHANGES_FOR_HOT_RUNS;
   const temperatures = hasHotRuns ? RUNS : [COOL];
   const changes = Math.min(budget, CHANGES_PER_PAIR * pairs) / temperatures.length;
