@@ -38,6 +38,16 @@ describe('after an admin has emptied a node, the operator', () => {
     expect(await run(20)).to.deep.equal([FIRST]);
   });
 
+  it('still waits after its restart, although Proxmox no longer lists the task', async () => {
+    const { world, proxmox, run } = byOperator({ ...ONLY_FIRST, interval: '1m' });
+    emptyByHand(proxmox);
+    await run(30);
+    const { readInventory } = proxmox;
+    proxmox.readInventory = async (signal) => ({ ...(await readInventory(signal)), requestedMoves: [] });
+    world.restart();
+    expect(await run(600)).to.deep.equal([]);
+  });
+
   it('sends a guest there at once after a retry', async () => {
     const { world, proxmox, run } = byOperator(ONLY_FIRST);
     emptyByHand(proxmox);
