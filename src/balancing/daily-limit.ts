@@ -1,7 +1,7 @@
 import type { Cluster } from './model/cluster.ts';
 import { withoutGoal } from './model/goals.ts';
 import { type BalanceSettings, type Plan, targetsOf, withoutMigrations } from './model/plan.ts';
-import { migrationsOffFullNodes } from './model/urgency.ts';
+import { migrationsOffFullNodes, overloadedNodes } from './model/urgency.ts';
 
 /**
  * Makes a plan that respects `remainingDailyMigrations`. Migrations that repair a rule, drain a node or
@@ -42,7 +42,7 @@ function withPostponed(limited: Plan, unlimited: Plan): Plan {
 
 /** Returns the part of a Cslb plan that relieves full or overloaded nodes. Cslb puts those migrations first. */
 function reliefOf(plan: Plan, firstOf: (count: number) => Plan): Plan | undefined {
-  const overloaded = plan.nodes.filter(({ role }) => role === 'Overloaded').map(({ name }) => name);
+  const overloaded = overloadedNodes(plan);
   const offOverloaded = plan.migrations.filter(({ source }) => overloaded.includes(source));
   const count = new Set([...migrationsOffFullNodes(plan), ...offOverloaded]).size;
   return count === 0 ? undefined : firstOf(count);

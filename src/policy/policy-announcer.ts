@@ -1,9 +1,9 @@
 import type { ErrorOutcome } from '../api/error-outcomes.ts';
 import type { HistoryEntry, MigrationEntry } from '../api/generated/balance-policy.ts';
+import { describeImbalanceChange } from '../balancing/model/forecast.ts';
 import { memoryOutlookOf } from '../balancing/model/memory-outlook.ts';
 import type { Plan } from '../balancing/model/plan.ts';
 import type { Logger } from '../lib/logger.ts';
-import { formatPercent } from '../lib/percent.ts';
 import { abbreviateList } from '../lib/text/listing.ts';
 import type { MigrationAnnouncer } from '../migrations/migration-context.ts';
 import { movedGuests, nameOf } from '../migrations/record/companions.ts';
@@ -52,12 +52,11 @@ export function createPolicyAnnouncer(
         const vmids = movedGuests(each).map(({ vmid }) => vmid);
         return `${vmids.join('+')} ${each.source} → ${each.target}`;
       });
-      const imbalanceChange = `${formatPercent(plan.imbalance.value)} → ${formatPercent(plan.predicted.value)}`;
       emit(
         'Normal',
         'Planned',
         'Plan',
-        `Plan ${planId}, imbalance ${imbalanceChange}: ${abbreviateList(migrations, 10)}. ${memoryOutlookOf(plan)}`,
+        `Plan ${planId}, imbalance ${describeImbalanceChange(plan)}: ${abbreviateList(migrations, 10)}. ${memoryOutlookOf(plan)}`,
       );
       logger.info({ planId, migrations: plan.migrations }, 'Planned migrations');
       unhonouredTags(plan);

@@ -4,7 +4,9 @@ import { MIN_RELIEF } from '../load/minimum-gain.ts';
 import type { FullNode } from '../model/plan.ts';
 import type { ClusterIndex } from '../rules/cluster-index.ts';
 import { type CslbContext, type CslbMove, lightestFirst } from './moves.ts';
-import { guestMemoryBytes, type Participant } from './weight.ts';
+import { movedLoad } from './real-use.ts';
+import type { Participant } from './weighing.ts';
+import { guestMemoryBytes } from './weight.ts';
 
 /**
  * Relieves the nodes that are nearly out of memory. A busy node can outweigh such a node for days, and pve-cslb then
@@ -26,15 +28,13 @@ export function findFullNodes(
 
 /**
  * Returns one move off each full node that can send a guest, the fullest node first. A node keeps its move in `chosen`.
- * Returns undefined if `chosen` relieves every node that can be relieved.
- *
- * @param nodes The participants with all their movable guests. A guest that no light node takes may still suit another.
+ * Returns `chosen` if that relieves every node that can be relieved.
  */
 export function relieveFullNodes(
   nodes: readonly Participant[],
   chosen: readonly CslbMove[],
   context: CslbContext,
-): readonly CslbMove[] | undefined {
+): readonly CslbMove[] {
   const moves: CslbMove[] = [];
   const { fullNodes, settings } = context;
   for (const full of fullNodes.toSorted(descending(({ usedShare }) => usedShare))) {
@@ -49,7 +49,7 @@ export function relieveFullNodes(
     const move = isStillPossible ? own : reliefMove(source, targets, moves, context);
     if (move !== undefined) moves.push(move);
   }
-  return moves.every((move) => chosen.includes(move)) ? undefined : moves;
+  return moves.every((move) => chosen.includes(move)) ? chosen : moves;
 }
 
 /** Returns the guests of a node that free enough of its memory to be worth a migration. */
@@ -68,11 +68,11 @@ function reliefMove(
   { shares, blockOf, reliefBlockOf, index }: CslbContext,
 ): CslbMove | undefined {
   const targets = emptiestFirst(candidates, index);
-  const guests = lightestFirst({ ...source, movable: guestsWorthMoving(source) }, shares);
+  const guests = lightestFirst(guestsWorthMoving(source), shares);
   for (const whyNot of [blockOf, reliefBlockOf]) {
     for (const guest of guests) {
       const target = targets.find((each) => whyNot(guest, each, earlier) === undefined);
-      if (target !== undefined) return { guest, source, target, isRelief: true };
+      if (target !== undefined) return { guest, load: movedLoad(guest), source, target, kind: 'Relief' };
     }
   }
   return undefined;

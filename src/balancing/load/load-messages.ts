@@ -1,6 +1,7 @@
 import { formatPercent } from '../../lib/percent.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
-import type { FullNode, Resource } from '../model/plan.ts';
+import type { FullNode, Plan, Resource } from '../model/plan.ts';
+import { overloadedNodes } from '../model/urgency.ts';
 
 export const RESOURCE_NAMES: Readonly<Record<Resource, string>> = { cpu: 'CPU', memory: 'memory' };
 
@@ -10,6 +11,15 @@ export const RESOURCE_NAMES: Readonly<Record<Resource, string>> = { cpu: 'CPU', 
  */
 export function describeFullNodes(nodes: readonly FullNode[]): string {
   return abbreviateList(nodes.map(describeFullNode));
+}
+
+/** Names a plan's full nodes, or the overloaded nodes that unbalance a cluster within its tolerance. */
+export function describeShortage(plan: Plan): string | undefined {
+  const { fullNodes, imbalance } = plan;
+  if (fullNodes.length > 0) return describeFullNodes(fullNodes);
+  const names = overloadedNodes(plan);
+  if (names.length === 0 || (imbalance.value ?? 0) > imbalance.tolerance) return undefined;
+  return `${abbreviateList(names)} ${names.length === 1 ? 'is' : 'are'} overloaded`;
 }
 
 function describeFullNode(node: FullNode): string {

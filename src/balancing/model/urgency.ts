@@ -10,8 +10,13 @@ export function isUrgentPlan(plan: Pick<Plan, 'strategy' | 'fullNodes' | 'unmet'
 }
 
 /** Whether the cluster needs migrations for `URGENT_GOALS`, whether or not the plan has found any. */
-export function hasUrgentNeed({ fullNodes, unmet }: Plan): boolean {
-  return fullNodes.length > 0 || unmet.before > 0;
+export function hasUrgentNeed(plan: Plan): boolean {
+  return plan.fullNodes.length > 0 || plan.unmet.before > 0 || overloadedNodes(plan).length > 0;
+}
+
+/** Returns the names of the nodes that have run out of CPU or memory. Only Cslb reports any. */
+export function overloadedNodes({ nodes }: Plan): readonly string[] {
+  return nodes.filter(({ role }) => role === 'Overloaded').map(({ name }) => name);
 }
 
 export function migrationsOffFullNodes({

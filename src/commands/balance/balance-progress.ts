@@ -1,9 +1,9 @@
 import type { MigrationEntry } from '../../api/generated/balance-policy.ts';
+import { describeImbalanceChange } from '../../balancing/model/forecast.ts';
 import { memoryOutlookOf } from '../../balancing/model/memory-outlook.ts';
 import type { Plan } from '../../balancing/model/plan.ts';
 import type { SettingTerms } from '../../balancing/model/setting-terms.ts';
 import type { Logger } from '../../lib/logger.ts';
-import { formatPercent } from '../../lib/percent.ts';
 import { describeNotConverging } from '../../migrations/record/downtime.ts';
 import { describeRecovery, describeRestart } from '../../migrations/record/harm-messages.ts';
 import type { MigrationEnd } from '../../migrations/record/migration-record.ts';
@@ -58,8 +58,7 @@ export function createBalanceProgress(
       const unmatched = describeUnmatchedExclusions(newPlan, terms);
       if (unmatched) print(warnings, `Warning: ${unmatched}`);
       for (const message of describeOtherWarnings(newPlan, terms)) print(warnings, `cslb: ${message}`);
-      const change = `${formatPercent(newPlan.imbalance.value)} → ${formatPercent(newPlan.predicted.value)}`;
-      print(plans, `Plan, imbalance ${change}:`);
+      print(plans, `Plan, imbalance ${describeImbalanceChange(newPlan)}:`);
       for (const line of planLines(viewPlanned(newPlan.migrations), view)) plans.write(`${line}\n`);
       for (const line of noteLines([memoryOutlookOf(newPlan)])) print(plans, line);
       if (newPlan.evensOut === 'InPart') print(plans, 'More follow in the next run.');

@@ -1,8 +1,9 @@
-import { describeFullNodes, describeIdleness } from '../../balancing/load/load-messages.ts';
+import { describeIdleness, describeShortage } from '../../balancing/load/load-messages.ts';
+import { announcedImbalance } from '../../balancing/model/forecast.ts';
 import { memoryOutlookOf } from '../../balancing/model/memory-outlook.ts';
 import type { Imbalance, NodeAssessment, Plan } from '../../balancing/model/plan.ts';
 import { formatPercent } from '../../lib/percent.ts';
-import { countOf, present } from '../../lib/text/listing.ts';
+import { abbreviateList, countOf, present } from '../../lib/text/listing.ts';
 import { summarizeMovability } from '../../presentation/movability-summary.ts';
 import { LOADS, NODE } from '../terminal/guest-columns.ts';
 import { plannedLines, type TableView } from '../terminal/plan-lines.ts';
@@ -67,7 +68,7 @@ export function verdict(plan: Plan, style: Style): string {
   const outlook =
     plan.migrations.length === 0
       ? nothing
-      : `${countOf(plan.migrations.length, 'migration')} ${outcome(plan.imbalance, plan.predicted)}${partialPlanClause(plan)}`;
+      : `${countOf(plan.migrations.length, 'migration')} ${outcome(plan)}${partialPlanClause(plan)}`;
   // Strategy Optimize reports a separate imbalance, called the spread, for each resource.
   const load = resources.length === 0 ? `imbalance ${percent(value)}` : `spread ${spreads(resources)}`;
   const found = present([
@@ -76,7 +77,7 @@ export function verdict(plan: Plan, style: Style): string {
       : // The tolerance is formatted as in a policy: `5%`, not `5.0%`.
         `${load}, tolerance ${Number((tolerance * 100).toFixed(2))}%`,
     plan.idleBelow !== undefined && describeIdleness(plan.idleBelow),
-    plan.fullNodes.length > 0 && describeFullNodes(plan.fullNodes),
+    describeShortage(plan),
   ]).join('; ');
   return `${styledResult(plan, style)}: ${found}; ${outlook}.`;
 }
@@ -97,7 +98,10 @@ function spreads(resources: Imbalance['resources']): string {
   return resources.map(({ name, spread }) => `${name} ${percent(spread)}`).join(', ');
 }
 
-function outcome(before: Imbalance, after: Imbalance): string {
+function outcome(plan: Plan): string {
+  const { imbalance: before, predicted: after, migrations } = plan;
+  if (after.value !== announcedImbalance(plan))
+    return `would take load off ${abbreviateList(migrations.map(({ source }) => source))}`;
   const verb = (after.value ?? 0) < (before.value ?? 0) ? 'would bring it to' : 'would make it';
   return `${verb} ${after.resources.length === 0 ? percent(after.value) : spreads(after.resources)}`;
 }

@@ -7,6 +7,7 @@ import type {
   PlanStatus,
 } from '../../api/generated/balance-policy.ts';
 import { POLICY_LIMITS } from '../../api/generated/status-limits.ts';
+import { announcedImbalance } from '../../balancing/model/forecast.ts';
 import {
   type NodeAssessment,
   type Plan,
@@ -114,13 +115,14 @@ function plannedLoadFields({ weight, cpuUsedShare, memoryUsedShare }: PlannedLoa
 }
 
 function planStatus(plan: Plan, planId: string, time: string): PlanStatus {
-  const { strategy, migrations, predicted, countsTowardsDailyLimit } = plan;
+  const { strategy, migrations, countsTowardsDailyLimit } = plan;
+  const predicted = announcedImbalance(plan);
   const stored = withinCompanionLimit(migrations.slice(0, MAX_STORED_MIGRATIONS), MAX_PLANNED_COMPANIONS);
   return {
     id: planId,
     time,
     strategy,
-    ...(predicted.value !== undefined && { predictedImbalance: formatPercent(predicted.value) }),
+    ...(predicted !== undefined && { predictedImbalance: formatPercent(predicted) }),
     migrationCount: migrations.length,
     ...(countsTowardsDailyLimit !== undefined && { countsTowardsDailyLimit }),
     migrations: stored.map(planEntry),

@@ -2,8 +2,9 @@ import { type ConditionUpdate, MAX_CONDITION_MESSAGE_LENGTH } from '../../api/co
 import type { MigrationEntry } from '../../api/generated/balance-policy.ts';
 import type { Reason } from '../../api/reasons.ts';
 import { describeWait, untilEvent, type Wait } from '../../api/wait.ts';
-import { describeFullNodes, describeIdleness } from '../../balancing/load/load-messages.ts';
+import { describeIdleness, describeShortage } from '../../balancing/load/load-messages.ts';
 import type { Cluster } from '../../balancing/model/cluster.ts';
+import { announcedImbalance } from '../../balancing/model/forecast.ts';
 import type { Plan } from '../../balancing/model/plan.ts';
 import { describeLoadFindings } from '../../balancing/model/plan-findings.ts';
 import { lacksData } from '../../balancing/model/plan-result.ts';
@@ -362,15 +363,17 @@ function describeLoad(plan: Plan): string {
   const isWithin = isWithinTolerance(plan);
   const comparison = `The imbalance of ${formatPercent(imbalance.value)} ${isWithin ? 'is within' : 'exceeds'} the tolerance of ${formatPercent(imbalance.tolerance)}`;
   const idle = isWithin || idleBelow === undefined ? '' : `, but ${describeIdleness(idleBelow)}`;
-  const full = fullNodes.length > 0 ? `, ${isWithin ? 'but' : 'and'} ${describeFullNodes(fullNodes)}` : '';
-  const prediction = migrations.length === 0 ? '' : `${outlook}, to ${formatPercent(plan.predicted.value)}`;
+  const shortage = describeShortage(plan);
+  const full = shortage === undefined ? '' : `, ${isWithin ? 'but' : 'and'} ${shortage}`;
+  const after = migrations.length === 0 ? undefined : announcedImbalance(plan);
+  const prediction = after === undefined ? outlook : `${outlook}, to ${formatPercent(after)}`;
   const burst = plan.cpuSpread === undefined || fullNodes.length > 0 ? '' : CPU_SPREADS[plan.cpuSpread].note;
   return `${comparison}${idle}${burst}${full}${prediction}.`;
 }
 
-function isWithinTolerance({ strategy, result, idleBelow, cpuSpread, imbalance }: Plan): boolean {
+function isWithinTolerance({ result, idleBelow, cpuSpread, imbalance }: Plan): boolean {
   return (
     (result.kind === 'Balanced' && idleBelow === undefined && cpuSpread === undefined) ||
-    (strategy === 'Optimize' && (imbalance.value ?? 0) <= imbalance.tolerance)
+    (imbalance.value ?? 0) <= imbalance.tolerance
   );
 }

@@ -103,7 +103,7 @@ function smallCluster(seed: number): Cluster {
     const own = guests.filter((each) => each.node === name);
     const load = own.reduce((sum, { cpuCount, cpuUsedShare }) => sum + cpuCount * cpuUsedShare, 0.2);
     const memoryUsedGib = own.reduce((sum, { memoryBytes }) => sum + memoryBytes, gib(2)) / gib(1);
-    return node(name, { load, memoryUsedGib });
+    return node(name, { load, cpuUsedShare: Math.min(1, load / 32), memoryUsedGib });
   });
   return cluster({ nodes, guests });
 }

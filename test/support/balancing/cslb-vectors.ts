@@ -83,12 +83,18 @@ const move = (type: GuestType, vmid: number, source: string, target: string) => 
   target,
 });
 
+/** The moves of Cslb in the unbalanced clusters in which pve-cslb moved nothing. */
+export const WHERE_STUCK: Readonly<Record<string, Moves>> = {
+  'tolerance-1024': [move('lxc', 101, 'pve01', 'pve02')],
+  'exclude-1038': [move('qemu', 104, 'pve02', 'pve01')],
+  'tight-1044': [move('lxc', 107, 'pve01', 'pve05'), move('qemu', 113, 'pve03', 'pve02')],
+  'sparse-1058': [move('qemu', 102, 'pve02', 'pve01'), move('qemu', 104, 'pve05', 'pve03')],
+};
+
 /** The decisions that differ because a target keeps headroom, or because a node above 92 % memory comes first. */
 const WITH_MEMORY_RULES: Readonly<Record<string, Moves>> = {
   // pve-cslb took pve01 to 92.8 %.
   'hetero-1090': [move('qemu', 123, 'pve08', 'pve05'), move('qemu', 122, 'pve07', 'pve01')],
-  // pve-cslb moved nothing, although pve01 is at 92.3 %.
-  'tight-1044': [move('lxc', 107, 'pve01', 'pve05')],
   // pve-cslb relieved pve01, but not pve02 at 92.6 %.
   'tight-1045': [move('qemu', 103, 'pve01', 'pve04'), move('qemu', 106, 'pve02', 'pve03')],
   // pve-cslb gave the only target a guest of pve04 at 93.0 %, and not one of pve02 at 95.6 %.
@@ -104,5 +110,5 @@ export function recordedMoves({ settings, expected }: CslbVector): Moves {
 
 /** Returns the moves of Cslb by default: those of pve-cslb, apart from the deliberate differences. */
 export function expectedMoves(vector: CslbVector): Moves {
-  return WITH_MEMORY_RULES[vector.name] ?? recordedMoves(vector);
+  return WITH_MEMORY_RULES[vector.name] ?? WHERE_STUCK[vector.name] ?? recordedMoves(vector);
 }

@@ -1,9 +1,10 @@
 import type { StartedMigration } from './balanced-cluster.ts';
+import type { EverydayCluster } from './everyday-cluster.ts';
 import { MARGIN, movableGuests, neededBytes, points } from './outcome-oracle.ts';
 import type { SteadyCluster } from './steady-cluster.ts';
 import type { TrueNode } from './true-loads.ts';
 
-/** Judges the two memory rules of `Cslb` by the simulator's true loads. It shares no code with the planner. */
+/** Judges `Cslb` by the simulator's true loads. It shares no code with the planner. */
 
 /** The documented defaults: how full a migration may make its target, and above which use a node is full. */
 const TARGET_LIMIT = 0.9;
@@ -45,4 +46,23 @@ export function unrelievedNodes(nodes: readonly TrueNode[], cluster: SteadyClust
         `${source.name} stays at ${points(source.memory)}% memory, although ${guest.vmid} fits elsewhere`,
       ];
     });
+}
+
+/** Returns a fault if balancing has not given the cluster what it needed, or has taken too many migrations for it. */
+export function unmetNeed(
+  { need, isLarge }: EverydayCluster,
+  [before, after]: readonly [readonly TrueNode[], readonly TrueNode[]],
+  migrations: number,
+): readonly string[] {
+  const spreadOf = (nodes: readonly TrueNode[]) => {
+    const shares = nodes.map(({ memory, merged }) => memory + merged);
+    return Math.max(...shares) - Math.min(...shares);
+  };
+  const isMet = {
+    EvenMemory: spreadOf(after) < spreadOf(before) - 0.1,
+    CpuRelief: after.every(({ cpu }) => cpu < 0.9) && migrations <= (isLarge ? 25 : 5),
+    Nothing: migrations <= 1,
+  }[need];
+  const loads = after.map(({ cpu, memory }) => `${points(cpu)}% CPU and ${points(memory)}% memory`);
+  return isMet ? [] : [`${migrations} migrations have left the nodes at ${loads.join(', ')}`];
 }

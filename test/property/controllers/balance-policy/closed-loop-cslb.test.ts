@@ -1,11 +1,14 @@
 import { expect } from 'chai';
 import { balancedClusters } from '../../../support/closed-loop/balanced-cluster.ts';
-import { overfilledTarget, unrelievedNodes } from '../../../support/closed-loop/cslb-oracle.ts';
+import { overfilledTarget, unmetNeed, unrelievedNodes } from '../../../support/closed-loop/cslb-oracle.ts';
+import { everydayCluster } from '../../../support/closed-loop/everyday-cluster.ts';
 import { balanceNextDay, balanceUntilRest, LOT_SEEDS } from '../../../support/closed-loop/rounds.ts';
 import { steadyCluster } from '../../../support/closed-loop/steady-cluster.ts';
 
 /** An overfull node beside two whose free memory is all page cache, and a VM whose load average overloads any node. */
 const CORE_SEEDS = [5];
+/** Two nodes, and busy nodes of which one is out of CPU. */
+const CORE_EVERYDAY_SEEDS = [2, 6];
 
 describe('the whole operator with Cslb under steady load, judged by the true state of the cluster', () => {
   const start = balancedClusters();
@@ -29,6 +32,31 @@ describe('the whole operator with Cslb under steady load, judged by the true sta
         ...world.proxmox.cluster.violations,
       ]).to.deep.equal([]);
       expect(world.startedMigrations, 'the judged migrations').to.have.length(world.migrations().length);
+    });
+  }
+
+  for (const seed of new Set([...CORE_EVERYDAY_SEEDS, ...LOT_SEEDS])) {
+    const cluster = everydayCluster(seed);
+    const tier = CORE_EVERYDAY_SEEDS.includes(seed) ? '' : ' @extended';
+
+    it(`balances the cluster, says so and comes to rest: seed ${seed}, ${cluster.title}${tier}`, async () => {
+      const world = await start(cluster.scenario, { strategy: 'Cslb' });
+      for (const node of world.proxmox.cluster.nodes.values()) {
+        Object.defineProperty(node, 'mhz', { get: cluster.nextMhz });
+      }
+      const before = world.nodes();
+
+      const { moves, faults } = await balanceUntilRest(world);
+
+      expect([
+        ...faults,
+        ...unmetNeed(cluster, [before, world.nodes()], moves.length),
+        ...world.startedMigrations.flatMap(overfilledTarget),
+        ...world.proxmox.cluster.violations,
+      ]).to.deep.equal([]);
+      expect(world.condition('Balanced')?.status, world.condition('Balanced')?.message).to.equal('True');
+      expect(Number.parseFloat(world.status().imbalance?.value ?? '')).to.be.at.most(20);
+      expect(world.status().nodes?.map(({ role }) => role)).not.to.include('Overloaded');
     });
   }
 });

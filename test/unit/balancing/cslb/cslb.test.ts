@@ -163,10 +163,9 @@ describe('planCslb', () => {
     ]);
   });
 
-  it('does not count such a guest among those that make a node a source', () => {
+  it("moves a node's only movable guest, and says why the other stays", () => {
     const plan = planCslb(withGuests({ replicationTargets: ['pve9'] }, 102), settings());
-    expect(movesOf(plan)).to.deep.equal([]);
-    expect(whyExhausted(plan)).to.equal('Cslb takes no guest from pve1, because fewer than two may move');
+    expect(movesOf(plan)).to.deep.equal(['101 pve1 pve2']);
     expect(plan.skipped.map(({ reason }) => reason)).to.deep.equal(['it is not replicated to pve2']);
   });
 
@@ -175,15 +174,13 @@ describe('planCslb', () => {
     expect(movesOf(planCslb(replicated, settings()))).to.deep.equal(['102 pve1 pve3']);
   });
 
-  it('does not take another guest if the lightest fits nowhere', () => {
+  it('takes another guest if the lightest fits nowhere, and names the guests if none fits', () => {
     const large = withGuests({ memoryHostBytes: gib(90) }, 102);
-    expect(movesOf(planCslb(large, settings()))).to.deep.equal([]);
-    expect(blocksOf(planCslb(large, settings()))).to.deep.equal([
-      '102 NoRoom: pve2 has no room for its memory',
-    ]);
+    expect(movesOf(planCslb(large, settings()))).to.deep.equal(['101 pve1 pve2']);
     const used = withGuests({ memoryBytes: gib(81) }, 101, 102);
     expect(blocksOf(planCslb(used, settings()))).to.deep.equal([
       '101 NoRoom: pve2 has no room for its memory',
+      '102 NoRoom: pve2 has no room for its memory',
     ]);
   });
 
@@ -236,17 +233,17 @@ describe('planCslb', () => {
     const busy = withGuests({ cpuUsedShare: 14 }, 102, 101);
     expect(movesOf(planCslb(busy, settings()))).to.deep.equal([]);
     expect(whyExhausted(planCslb(busy, settings()))).to.equal(
-      'Cslb would move the lightest guest of pve1, but no lighter node has room for it',
+      'No migration that is possible from pve1 would make the load more even',
     );
   });
 
   describe('on an overloaded node', () => {
     const overloads: readonly (readonly [string, NodeTraits])[] = [
-      ['CPU', { load: 16 }],
+      ['CPU', { load: 32 }],
       ['CPU far beyond', { load: 300 }],
       ['memory', { memoryUsedGib: 100 }],
       ['memory by what KSM shares', { memoryUsedGib: 90, ksmSharedBytes: gib(10) }],
-      ['both', { load: 20, memoryUsedGib: 100 }],
+      ['both', { load: 40, memoryUsedGib: 100 }],
     ];
     for (const [what, traits] of overloads) {
       it(`takes guests from it first and gives it none (${what})`, () => {
@@ -269,7 +266,7 @@ describe('planCslb', () => {
     it('takes guests from each of several that hide each other behind a high mean', () => {
       const plan = planCslb(
         cluster({
-          nodes: [node('pve1', { load: 20 }), node('pve2', { load: 18 }), node('pve3'), node('pve4')],
+          nodes: [node('pve1', { load: 40 }), node('pve2', { load: 36 }), node('pve3'), node('pve4')],
           guests: ['pve1', 'pve2'].flatMap((name, index) => [
             guest(101 + index, name),
             guest(201 + index, name),
@@ -345,35 +342,11 @@ describe('planCslb', () => {
   });
 
   describe('explains why nothing moves', () => {
-    it('between two nodes', () => {
-      const two = cluster({ nodes: [node('pve1', { load: 15 }), node('pve2')], guests: [] });
-      expect(whyExhausted(planCslb(two, settings()))).to.equal(
-        'Cslb never moves guests between only two nodes, because neither can weigh more than mean + deviation',
-      );
-    });
-
-    it('if no node stands out', () => {
-      const pairs = cluster({
-        nodes: ['pve1', 'pve2', 'pve3', 'pve4'].map((name, index) =>
-          node(name, { load: index < 2 ? 12 : 0 }),
-        ),
-      });
-      expect(whyExhausted(planCslb(pairs, settings()))).to.equal(
-        'Cslb finds no overloaded node: none weighs more than mean 160 + deviation 69, ' +
-          'and with 4 nodes, at most one ever can',
-      );
-    });
-
-    it('if the heavy node has too few guests that may move', () => {
-      const plan = planCslb(withGuests({ lock: 'backup' }, 101), settings());
-      expect(whyExhausted(plan)).to.equal('Cslb takes no guest from pve1, because fewer than two may move');
-      expect(plan.skipped.map(({ reason }) => reason)).to.deep.equal(['locked (backup)']);
+    it('if no guest of the heavy node may move', () => {
+      const plan = planCslb(withGuests({ lock: 'backup' }, 101, 102), settings());
+      expect(whyExhausted(plan)).to.equal('No guest of pve1 may move');
+      expect(plan.skipped.map(({ reason }) => reason)).to.deep.equal(['locked (backup)', 'locked (backup)']);
       expect(rolesOf(plan).pve1).to.equal('Neutral');
-    });
-
-    it('if Optimize could do nothing either, without naming it', () => {
-      const locked = planCslb(withGuests({ lock: 'backup' }, 101, 102), settings());
-      expect(whyExhausted(locked)).to.equal('Cslb takes no guest from pve1, because fewer than two may move');
     });
 
     it('if a move would only carry the load elsewhere', () => {
@@ -382,8 +355,9 @@ describe('planCslb', () => {
       expect(movesOf(plan)).to.deep.equal([]);
       expect(plan.predicted).to.deep.equal(plan.imbalance);
       expect(whyExhausted(plan)).to.equal(
-        'Cslb would move guest 102 from pve1 to pve2, which would only shift the load to another node',
+        'No migration that is possible from pve1 would make the load more even',
       );
+      expect(plan.skipped.map(({ block }) => block)).to.deep.equal(['NoGain', 'NoGain']);
     });
 
     it('if no node may receive any', () => {

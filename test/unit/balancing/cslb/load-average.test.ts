@@ -23,7 +23,7 @@ describe('Cslb on a node of 16 cores with a load average of 18', () => {
     expect(movedGuests(18, [9, 0])).to.deep.equal([101]);
   });
 
-  it('moves one of two VMs that cause the load average together', () => {
-    expect(movedGuests(9, [4.5, 4.5])).to.deep.equal([101]);
+  it('leaves two VMs that cause the load average together, because the CPUs have room', () => {
+    expect(movedGuests(9, [4.5, 4.5])).to.deep.equal([]);
   });
 });

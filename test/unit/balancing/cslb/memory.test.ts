@@ -27,13 +27,15 @@ function movesOf({ migrations }: Plan): readonly string[] {
 }
 
 const LIFTED = { relieveAbove: { memory: '100%' } };
-/** A node whose load average exceeds its cores. */
-const busy = (memoryUsedGib: number): NodeTraits => ({ load: 20, memoryUsedGib });
+/** A node that is out of CPU. */
+const busy = (memoryUsedGib: number): NodeTraits => ({ load: 36, memoryUsedGib });
+/** Moving the first of these guests gains most. */
+const OF_BUSY = [vm(101, 5, { cpuCount: 8, cpuUsedShare: 1 }), vm(102, 6)];
 
 describe('the headroom of Cslb', () => {
   /** The busy pve1 would send 5 GiB to pve2. pve3 is no target. */
   const withTarget = (target: NodeTraits, sourceGib = 80, traits: Partial<Cluster> = {}) =>
-    lab([busy(sourceGib), target, { uptimeSeconds: 10 }], [vm(101, 5), vm(102, 6), vm(301, 4)], traits);
+    lab([busy(sourceGib), target, { uptimeSeconds: 10 }], [...OF_BUSY, vm(301, 4)], traits);
   const incoming = { incoming: [{ node: 'pve2', vmid: 301, bytes: gib(4) }] };
 
   const CASES: Readonly<Record<string, readonly [Cluster, boolean, object?]>> = {
@@ -59,7 +61,7 @@ describe('the headroom of Cslb', () => {
       true,
       { relieveAbove: { memory: '92%' } },
     ],
-    'that ends at 95 % under relieveAbove.memory: 100%': [withTarget({ memoryUsedGib: 90 }), true, LIFTED],
+    'that ends at 93 % under relieveAbove.memory: 100%': [withTarget({ memoryUsedGib: 88 }), true, LIFTED],
     'that would end at 91 % although memory has no weight': [
       withTarget({ memoryUsedGib: 86 }),
       false,
@@ -78,8 +80,8 @@ describe('the headroom of Cslb', () => {
 
   it('takes the next lightest target if the lightest would become too full', () => {
     const given = lab(
-      [busy(80), { memoryUsedGib: 86 }, { memoryUsedGib: 70, load: 14.5 }],
-      [vm(101, 5), vm(102, 6)],
+      [busy(80), { memoryUsedGib: 86 }, { memoryUsedGib: 84, load: 19.2, cpuUsedShare: 0.6 }],
+      OF_BUSY,
     );
     expect(movesOf(makePlan(given, policy(LIFTED)))).to.deep.equal(['101 pve2']);
     expect(movesOf(makePlan(given, policy()))).to.deep.equal(['101 pve3']);
@@ -101,7 +103,6 @@ describe('the headroom of Cslb', () => {
 });
 
 describe('Cslb beside a full node', () => {
-  const OF_BUSY = [vm(101, 5), vm(102, 6)];
   /** The busy pve1 outweighs pve2, which is nearly out of memory. */
   const hidden = (guests: readonly Guest[], fullGib = 96, pve3: NodeTraits = { memoryUsedGib: 60 }) =>
     lab([busy(70), { memoryUsedGib: fullGib }, pve3], [...OF_BUSY, ...guests]);
@@ -167,7 +168,7 @@ describe('Cslb beside a full node', () => {
 
   it('relieves one of only two nodes', () => {
     const given = lab([{ memoryUsedGib: 97 }, { memoryUsedGib: 17 }], OF_BUSY);
-    expect(planned(given)).to.deep.equal(['101 pve2']);
+    expect(planned(given)).to.deep.equal(['102 pve2']);
   });
 
   it('relieves the fullest node first, and gives each full node a target of its own', () => {

@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { expect } from 'chai';
 import { validatePolicy } from '../../../../src/api/validation/validate-manifest.ts';
 import { planCslb } from '../../../../src/balancing/cslb/cslb.ts';
-import { cpuMhz, guestWeight, normalizeWeights } from '../../../../src/balancing/cslb/weight.ts';
+import { guestWeight, normalizeWeights } from '../../../../src/balancing/cslb/weight.ts';
 import type { Cluster } from '../../../../src/balancing/model/cluster.ts';
 import type { BalanceSettings } from '../../../../src/balancing/model/plan.ts';
 import { balanceSettings } from '../../../../src/policy/settings.ts';
@@ -14,6 +14,7 @@ import {
   expectedMoves,
   policyOf,
   recordedMoves,
+  WHERE_STUCK,
 } from '../../../support/balancing/cslb-vectors.ts';
 
 describe('CSLB on the states recorded with pve-cslb', () => {
@@ -21,11 +22,16 @@ describe('CSLB on the states recorded with pve-cslb', () => {
     expect(cslbVectors).to.have.length(60);
   });
 
-  it('differs from pve-cslb in five of them', () => {
+  it('goes on exactly where pve-cslb is stuck', () => {
+    const stuck = cslbVectors.filter(({ expected }) => !expected.balanced && expected.proposals.length === 0);
+    expect(Object.keys(WHERE_STUCK)).to.have.members(stuck.map(({ name }) => name));
+  });
+
+  it('differs from pve-cslb in those four, and in four more by its rules on memory', () => {
     const differing = cslbVectors.filter(
       (each) => !isDeepStrictEqual(expectedMoves(each), recordedMoves(each)),
     );
-    expect(differing).to.have.lengthOf(5);
+    expect(differing).to.have.lengthOf(8);
   });
 
   for (const vector of cslbVectors) {
@@ -34,7 +40,7 @@ describe('CSLB on the states recorded with pve-cslb', () => {
       const plan = planCslb(cluster, settingsOf(vector, { relieveAbove: { memory: '100%' } }));
       expect(
         plan.migrations.map(({ vmid, type, source, target }) => ({ vmid, type, source, target })),
-      ).to.deep.equal(recordedMoves(vector));
+      ).to.deep.equal(WHERE_STUCK[vector.name] ?? recordedMoves(vector));
     });
 
     it(`${vector.name}: weighs and moves alike`, async () => {
@@ -69,15 +75,10 @@ function weightsOf(nodes: ReturnType<typeof planCslb>['nodes']): Record<string, 
 }
 
 function guestWeights(cluster: Cluster, settings: BalanceSettings): Record<string, number> {
-  const clocks = new Map(
-    cluster.nodes.flatMap((node) =>
-      node.availability === 'Online' ? [[node.name, cpuMhz(node.stats)] as const] : [],
-    ),
-  );
   const shares = normalizeWeights(settings.weights);
   return Object.fromEntries(
     cluster.guests
       .filter(({ status }) => status === 'running')
-      .map((guest) => [guest.vmid, guestWeight(guest, clocks.get(guest.node) ?? 0, shares)]),
+      .map((guest) => [guest.vmid, guestWeight(guest, shares)]),
   );
 }

@@ -1,12 +1,11 @@
 import { expect } from 'chai';
-import { nodeLoad, normalizeWeights, weighNodes } from '../../../../src/balancing/cslb/weight.ts';
-import { gib, type NodeTraits, node } from '../../../support/balancing/cluster-model.ts';
+import { planCslb } from '../../../../src/balancing/cslb/cslb.ts';
+import { cluster, gib, type NodeTraits, node, settings } from '../../../support/balancing/cluster-model.ts';
 
-const SHARES = normalizeWeights({ cpu: 40, memory: 60 });
-
-function weigh(traits: readonly NodeTraits[], shares = SHARES) {
-  const loads = traits.map((each, index) => ({ load: nodeLoad(node(`pve${index}`, each).stats) }));
-  return weighNodes(loads, shares).map(({ weight, overloaded }) => ({ weight, overloaded }));
+function weigh(traits: readonly NodeTraits[], weights = { cpu: 40, memory: 60 }) {
+  const nodes = traits.map((each, index) => node(`pve${index}`, each));
+  const plan = planCslb(cluster({ nodes }), settings({ weights }));
+  return plan.nodes.map(({ weight, role }) => ({ weight, overloaded: role === 'Overloaded' }));
 }
 
 describe('the weight of a node', () => {
@@ -22,7 +21,7 @@ describe('the weight of a node', () => {
     expect(weigh([{ memoryUsedGib: 50, ksmSharedBytes: gib(25) }])[0]?.weight).to.equal(280);
   });
 
-  it('of an unknown clock is that of 1 MHz, so that only cores count', () => {
+  it('of an unknown clock is that of any other clock', () => {
     expect(weigh([{ cpuMhz: 0, load: 8 }])).to.deep.equal(weigh([{ cpuMhz: 2_000, load: 8 }]));
   });
 
@@ -32,34 +31,38 @@ describe('the weight of a node', () => {
     expect(weigh([{ ...arm, cpuCores: 0, cpuSockets: 0 }])[0]?.weight).to.equal(140);
   });
 
-  describe('that is overloaded', () => {
-    it('is what it would be with 1 % free', () => {
-      // 0.4 · 100 · 100 + 0.6 · 2 · 100, and 0.4 · 2 · 100 + 0.6 · 100 · 100
-      expect(weigh([{ load: 16, memoryUsedGib: 50 }])).to.deep.equal([{ weight: 4_120, overloaded: true }]);
-      expect(weigh([{ load: 8, memoryUsedGib: 100 }])).to.deep.equal([{ weight: 6_080, overloaded: true }]);
-    });
+  it('follows the use of the logical CPUs once the load average exceeds the cores', () => {
+    // 0.4 · 32/8 · 100 + 0.6 · 2 · 100
+    expect(weigh([{ load: 24, cpuUsedShare: 0.75, memoryUsedGib: 50 }])).to.deep.equal([
+      { weight: 280, overloaded: false },
+    ]);
+  });
 
-    it('does not turn negative however far the load is above the cores', () => {
-      expect(weigh([{ load: 17 }, { load: 400 }])).to.deep.equal([
-        { weight: 4_060, overloaded: true },
-        { weight: 4_060, overloaded: true },
+  describe('that is overloaded', () => {
+    it('is that of fully used CPUs, however high the load average is', () => {
+      // 0.4 · 20 · 100 + 0.6 · 100
+      expect(weigh([{ load: 32 }, { load: 400 }])).to.deep.equal([
+        { weight: 860, overloaded: true },
+        { weight: 860, overloaded: true },
       ]);
     });
 
-    it('is at least that of every other node', () => {
-      const nearlyFull = { memoryUsedBytes: gib(100) - 1 };
-      const [full, heavy] = weigh([{ load: 20 }, nearlyFull]);
-      expect(heavy?.overloaded).to.equal(false);
-      expect(full).to.deep.equal({ weight: heavy?.weight, overloaded: true });
+    it('keeps rising beyond all of the memory', () => {
+      const nodes = [9, 10, 11].map((merged) => ({ memoryUsedGib: 90, ksmSharedBytes: gib(merged) }));
+      expect(weigh(nodes)).to.deep.equal([
+        { weight: 3_373, overloaded: false },
+        { weight: 4_040, overloaded: true },
+        { weight: 4_707, overloaded: true },
+      ]);
     });
 
     it('ignores a resource with no weight', () => {
-      expect(weigh([{ load: 40, memoryUsedGib: 50 }], normalizeWeights({ cpu: 0, memory: 1 }))).to.deep.equal(
-        [{ weight: 200, overloaded: false }],
-      );
-      expect(weigh([{ load: 8, memoryUsedGib: 100 }], normalizeWeights({ cpu: 1, memory: 0 }))).to.deep.equal(
-        [{ weight: 200, overloaded: false }],
-      );
+      expect(weigh([{ load: 40, memoryUsedGib: 50 }], { cpu: 0, memory: 1 })).to.deep.equal([
+        { weight: 200, overloaded: false },
+      ]);
+      expect(weigh([{ load: 8, memoryUsedGib: 100 }], { cpu: 1, memory: 0 })).to.deep.equal([
+        { weight: 200, overloaded: false },
+      ]);
     });
   });
 });

@@ -1,0 +1,62 @@
+import { type NodeOutcome, nodeUtilization } from '../diagnostics/node-assessment.ts';
+import { memoryDemandBytes } from '../load/load.ts';
+import type { OnlineNode } from '../model/cluster.ts';
+import type { NodeRole, Utilization } from '../model/plan.ts';
+import type { ClusterIndex } from '../rules/cluster-index.ts';
+import type { CslbChoice, CslbMove } from './moves.ts';
+import { useOn } from './real-use.ts';
+import type { Participant, Weights } from './weighing.ts';
+import { guestMemoryBytes } from './weight.ts';
+
+interface Decision {
+  readonly weighing: Weights;
+  readonly predicted: Weights;
+  /** Undefined if the plan wants no migration. */
+  readonly choice: CslbChoice | undefined;
+  readonly moves: readonly CslbMove[];
+}
+
+/** Returns each participant's role, weight and predicted load, by node name. */
+export function nodeOutcomes(
+  { weighing, predicted, choice, moves }: Decision,
+  index: ClusterIndex,
+): ReadonlyMap<string, NodeOutcome> {
+  function roleOf(participant: Participant, move: CslbMove | undefined): NodeRole {
+    if (participant.overloaded) return 'Overloaded';
+    if (move !== undefined) return move.source === participant ? 'Source' : 'Target';
+    if (choice?.sources.includes(participant) && participant.movable.length > 0) return 'Source';
+    return choice?.targets.includes(participant) ? 'Target' : 'Neutral';
+  }
+  return new Map(
+    weighing.nodes.map((each, position) => {
+      const move = moves.find(({ source, target }) => source === each || target === each);
+      const planned = move && {
+        ...utilizationAfter(move, each.node, index),
+        weight: predicted.nodes[position]?.weight,
+      };
+      return [each.node.name, { role: roleOf(each, move), weight: each.weight, ...(planned && { planned }) }];
+    }),
+  );
+}
+
+/** A target also takes the guest's merged pages, and the guests that are already on their way. */
+function utilizationAfter(
+  { guest, load, source }: CslbMove,
+  node: OnlineNode,
+  index: ClusterIndex,
+): Utilization {
+  const arrivingBytes = Math.max(guestMemoryBytes(guest), memoryDemandBytes(guest));
+  const change = useOn(
+    node,
+    source.node === node
+      ? { busyCpus: -load.busyCpus, memoryBytes: -guestMemoryBytes(guest) }
+      : { busyCpus: load.busyCpus, memoryBytes: arrivingBytes + index.incomingBytes(node.name) },
+  );
+  const { cpuUsedShare, memoryUsedShare } = nodeUtilization(node);
+  const after = (share: number | undefined, more: number) =>
+    share === undefined ? undefined : Math.max(0, share + more);
+  return {
+    cpuUsedShare: after(cpuUsedShare, change.cpu),
+    memoryUsedShare: after(memoryUsedShare, change.memory),
+  };
+}

@@ -1,0 +1,123 @@
+import { currentLoad, freedMemoryBytes, mergedMemoryBytes } from '../load/load.ts';
+import type { Guest, Load, OnlineNode } from '../model/cluster.ts';
+import type { Resource } from '../model/plan.ts';
+import { type NodeWeight, type ResourceWeights, roundHalfEven } from './weight.ts';
+
+/** Applies pve-cslb's formula to what the nodes really use (docs/development/decisions/cslb-real-use.md). */
+
+/** Fractions of a node's logical CPUs and of its memory. They may exceed 1. */
+type Use = Readonly<Record<Resource, number>>;
+
+/** Above this use, the ratio of total to free capacity continues as a straight line, so that it has no pole. */
+const STRAIGHT_ABOVE: Use = { cpu: 0.9, memory: 0.97 };
+/** The use at which a resource has run out. A node whose guests wait for CPUs reports a little less than all of them. */
+const EXHAUSTED: Use = { cpu: 0.95, memory: 1 };
+/** The use above which a node is short of a resource. */
+const SHORT = 0.9;
+/** This cap keeps the weights finite whatever Proxmox reports. */
+const MAX_SHARE = 1e6;
+/**
+ * A move must also gain if its guest is larger by this factor. Loads vary between evaluations, so a move that only
+ * shifts the load and its reverse could otherwise both seem to gain.
+ */
+const SIZE_MARGIN = 1.25;
+
+/** Returns what a guest takes from one node to another. Its merged pages count, as they do in a node's weight. */
+export function movedLoad(guest: Guest): Load {
+  return {
+    busyCpus: currentLoad(guest).busyCpus,
+    memoryBytes: Math.max(guest.memoryBytes, freedMemoryBytes(guest) + mergedMemoryBytes(guest)),
+  };
+}
+
+/**
+ * Judges a move. Returns the fraction by which it lowers the combined weight of its two nodes, or 0 if it does not
+ * help. Each node counts with its size, so that unequal nodes end equally full.
+ */
+export function gainOf(load: Load, source: OnlineNode, target: OnlineNode, shares: ResourceWeights): number {
+  const [from, to] = [presentUse(source), presentUse(target)];
+  const [leaving, arriving] = [useOn(source, load), useOn(target, load)];
+  const sourcePart = {
+    cpu: partOf(source.stats.cpuThreads, target.stats.cpuThreads),
+    memory: partOf(source.stats.memoryTotalBytes, target.stats.memoryTotalBytes),
+  };
+  const ofSource = { cpu: shares.cpu * sourcePart.cpu, memory: shares.memory * sourcePart.memory };
+  const ofTarget = { cpu: shares.cpu - ofSource.cpu, memory: shares.memory - ofSource.memory };
+  const weightAfter = (factor: number) =>
+    weightAt(plus(from, leaving, -factor), ofSource) + weightAt(plus(to, arriving, factor), ofTarget);
+  const before = weightAfter(0);
+  return weightAfter(SIZE_MARGIN) < before ? 1 - weightAfter(1) / before : 0;
+}
+
+/** Weighs a node by its lasting use, after a change of its load. */
+export function weighUse(node: OnlineNode, change: Load, shares: ResourceWeights): NodeWeight {
+  const use = plus(lastingUse(node), useOn(node, change));
+  return { weight: roundHalfEven(weightAt(use, shares)), overloaded: exhaustedAt(use, shares).length > 0 };
+}
+
+/** Returns the resources that a node has run out of, among those that have a weight. */
+export function exhaustedResources(node: OnlineNode, shares: ResourceWeights): readonly Resource[] {
+  return exhaustedAt(lastingUse(node), shares);
+}
+
+/** Whether a node is short of CPU or of physical memory. */
+export function isShort(node: OnlineNode): boolean {
+  const { memoryUsedBytes, memoryTotalBytes } = node.stats;
+  return lastingUse(node).cpu > SHORT || memoryUsedBytes > SHORT * memoryTotalBytes;
+}
+
+export function useOn({ stats }: OnlineNode, { busyCpus, memoryBytes }: Load): Use {
+  return { cpu: shareOf(busyCpus, stats.cpuThreads), memory: shareOf(memoryBytes, stats.memoryTotalBytes) };
+}
+
+/** Returns a node's use once the running migrations have ended, so that a plan does not repeat their work. */
+function presentUse(node: OnlineNode, maxCpuShare = 1): Use {
+  const { cpuUsedShare, memoryUsedBytes, ksmSharedBytes, memoryTotalBytes } = node.stats;
+  // A node of unknown size has no room.
+  const memory = memoryTotalBytes > 0 ? shareOf(memoryUsedBytes + ksmSharedBytes, memoryTotalBytes) : 1;
+  const use = { cpu: Math.min(maxCpuShare, cpuUsedShare), memory };
+  return node.loadShift === undefined ? use : plus(use, useOn(node, node.loadShift));
+}
+
+/**
+ * Proxmox measures CPU use over a few seconds, so it counts only as far as the mean of the three load averages confirms
+ * it. The last minute is enough to confirm that the CPUs have run out.
+ */
+function lastingUse(node: OnlineNode): Use {
+  const { loadAverage, cpuThreads } = node.stats;
+  const [one, five, fifteen] = loadAverage;
+  const confirmedCpus = one >= EXHAUSTED.cpu * cpuThreads ? one : (one + five + fifteen) / 3;
+  return presentUse(node, shareOf(confirmedCpus, cpuThreads));
+}
+
+function exhaustedAt(use: Use, shares: ResourceWeights): readonly Resource[] {
+  return (['cpu', 'memory'] as const).filter((name) => shares[name] > 0 && use[name] >= EXHAUSTED[name]);
+}
+
+function weightAt({ cpu, memory }: Use, shares: ResourceWeights): number {
+  return (
+    shares.cpu * totalToFree(cpu, STRAIGHT_ABOVE.cpu) * 100 +
+    shares.memory * totalToFree(memory, STRAIGHT_ABOVE.memory) * 100
+  );
+}
+
+function totalToFree(used: number, straightAbove: number): number {
+  const ratio = 1 / (1 - Math.min(used, straightAbove));
+  return ratio + Math.max(0, used - straightAbove) * ratio * ratio;
+}
+
+/** The result is at least 0, because the loads of nodes and of guests are measured differently. */
+function plus(use: Use, more: Use, factor = 1): Use {
+  return {
+    cpu: Math.max(0, use.cpu + factor * more.cpu),
+    memory: Math.max(0, use.memory + factor * more.memory),
+  };
+}
+
+function shareOf(amount: number, size: number): number {
+  return Math.min(MAX_SHARE, amount / Math.max(1, size));
+}
+
+function partOf(size: number, otherSize: number): number {
+  return 1 / (1 + shareOf(otherSize, size));
+}

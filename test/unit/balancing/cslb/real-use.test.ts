@@ -1,0 +1,154 @@
+import { expect } from 'chai';
+import { describeShortage } from '../../../../src/balancing/load/load-messages.ts';
+import type { Guest } from '../../../../src/balancing/model/cluster.ts';
+import { describeImbalanceChange } from '../../../../src/balancing/model/forecast.ts';
+import type { Plan } from '../../../../src/balancing/model/plan.ts';
+import { makePlan } from '../../../../src/balancing/planner.ts';
+import { balanceSettings } from '../../../../src/policy/settings.ts';
+import { cluster, gib, guest, type NodeTraits, node } from '../../../support/balancing/cluster-model.ts';
+import { policySpec } from '../../../support/policies/policy-spec.ts';
+
+const THREADS = 32;
+
+/** A node with two threads a core, whose guests want these percentages of it. */
+function using(cpu: number, memory: number, traits: NodeTraits = {}): NodeTraits {
+  return {
+    load: (THREADS * cpu) / 100,
+    cpuUsedShare: Math.min(1, cpu / 100),
+    memoryUsedGib: memory,
+    ...traits,
+  };
+}
+
+/** A VM that uses these percentages of a node. A VMID's first digit is the guest's node. */
+function vm(vmid: number, cpu: number, memory: number, traits: Partial<Guest> = {}): Guest {
+  const load = {
+    cpuCount: THREADS,
+    cpuUsedShare: cpu / 100,
+    memoryBytes: gib(memory),
+    memoryMaxBytes: gib(20),
+  };
+  return guest(vmid, `pve${String(vmid)[0]}`, { ...load, ...traits });
+}
+
+function planFor(traits: readonly NodeTraits[], guests: readonly Guest[], spec: object = {}): Plan {
+  const nodes = traits.map((each, at) => node(`pve${at + 1}`, each));
+  return makePlan(cluster({ nodes, guests }), balanceSettings(policySpec(spec)));
+}
+
+const movesOf = ({ migrations }: Plan) => migrations.map(({ vmid, target }) => `${vmid} ${target}`);
+const rolesOf = ({ nodes }: Plan) => nodes.map(({ role, weight }) => `${role} ${weight}`);
+const gaining = (minimumGain: string) => ({ stabilization: { minimumGain } });
+
+describe('Cslb, judging by real use', () => {
+  const SIZES = [vm(101, 1, 4), vm(102, 1, 16)];
+  const ONE_FULL = [using(10, 80), using(10, 30), using(10, 35)];
+  const TWO = [using(10, 80), using(10, 15)];
+
+  it("makes pve-cslb's move if that helps, although another would help more", () => {
+    expect(movesOf(planFor(ONE_FULL, SIZES))).to.deep.equal(['101 pve2']);
+  });
+
+  it("passes over pve-cslb's move if that only lowers a load average, except with minimumGain: 0%", () => {
+    const nodes = [using(49, 30), using(5, 45), using(5, 85)];
+    const guests = [vm(101, 3, 10), vm(102, 3, 12), vm(301, 0, 8)];
+    expect(movesOf(planFor(nodes, guests))).to.deep.equal(['301 pve1']);
+    expect(movesOf(planFor(nodes, guests, gaining('0%')))).to.deep.equal(['101 pve2']);
+  });
+
+  for (const minimumGain of ['0%', '1%', '10%']) {
+    it(`sends the guest that gains most between two nodes, and to a new node, with minimumGain: ${minimumGain}`, () => {
+      const withNew = [using(10, 83), using(10, 81), using(10, 81), using(10, 82), using(0, 2)];
+      expect(movesOf(planFor(TWO, SIZES, gaining(minimumGain)))).to.deep.equal(['102 pve2']);
+      expect(movesOf(planFor(withNew, SIZES, gaining(minimumGain)))).to.deep.equal(['102 pve5']);
+    });
+  }
+
+  it('accepts the differences that the policy guide names for a tolerance of 20%', () => {
+    const verdicts = (others: number, ...thirds: number[]) =>
+      thirds.map(
+        (third) => planFor([using(10, third), using(10, others), using(10, others)], SIZES).result.kind,
+      );
+    expect(verdicts(30, 56, 58)).to.deep.equal(['Balanced', 'Imbalanced']);
+    expect(verdicts(80, 86, 87)).to.deep.equal(['Balanced', 'Imbalanced']);
+  });
+
+  it('plans the same at any clock speeds', () => {
+    const at = (...clocks: number[]) =>
+      planFor(
+        ONE_FULL.map((each, position) => ({ ...each, cpuMhz: clocks[position] ?? 0 })),
+        [vm(101, 8, 4), vm(102, 1, 16)],
+      );
+    expect(at(4_000, 800, 800)).to.deep.equal(at(800, 4_000, 2_600));
+  });
+
+  it('moves small guests that reach minimumGain together, but not a single one', () => {
+    const small = Array.from({ length: 10 }, (_, at) => vm(100 + at, 0, 0.1));
+    expect(movesOf(planFor(TWO, small))).to.deep.equal(['100 pve2']);
+    expect(planFor(TWO, small.slice(0, 1)).result).to.include({ kind: 'Exhausted', gainsTooLittle: true });
+  });
+
+  it('announces no higher imbalance when it relieves one of two heavy nodes', () => {
+    const plan = planFor([using(10, 89), using(10, 89), using(10, 40)], SIZES);
+    expect(movesOf(plan)).to.deep.equal(['102 pve3']);
+    expect(plan.predicted.value).to.be.above(plan.imbalance.value ?? 1);
+    expect(describeImbalanceChange(plan)).to.match(/^[\d.]+%$/);
+  });
+
+  describe('beside a node that is out of CPU', () => {
+    const NODES = [using(115, 50), using(58, 50), using(58, 50)];
+    const GUESTS = [vm(101, 0.5, 4), vm(102, 20, 4), vm(103, 45, 4)];
+
+    it('moves a busy guest that does not overload its target, whatever minimumGain is', () => {
+      const plan = planFor(NODES, GUESTS, gaining('100%'));
+      expect(movesOf(plan)).to.deep.equal(['102 pve2']);
+      expect(rolesOf(plan)).to.deep.equal(['Overloaded 920', 'Target 215', 'Target 215']);
+    });
+
+    it('is not balanced within any tolerance, and names the node', () => {
+      const plan = planFor(NODES, [], { tolerance: '100%' });
+      expect(plan.result.kind).to.equal('Exhausted');
+      expect(describeShortage(plan)).to.equal('pve1 is overloaded');
+    });
+
+    it('acts once the load average of the last minute confirms the shortage', () => {
+      const atLoad = (one: number) =>
+        planFor([using(100, 50, { loadAverage: [one, 12, 10] }), using(40, 50), using(40, 50)], GUESTS);
+      expect(atLoad(16).result.kind).to.equal('Balanced');
+      expect(atLoad(32).migrations).to.have.lengthOf(1);
+    });
+  });
+
+  const ONLY_LOAD_AVERAGES = {
+    'nearly reaches its cores': [using(49, 50), 198],
+    'exceeds its cores': [using(53, 50), 205],
+    'comes from waiting for a disk': [using(40, 50, { load: 90 }), 187],
+  } as const;
+  for (const [situation, [first, weight]] of Object.entries(ONLY_LOAD_AVERAGES)) {
+    it(`is balanced, and shows the weights of real use, if a node's load average ${situation}`, () => {
+      const plan = planFor([first, using(40, 50), using(38, 50)], SIZES);
+      expect(plan).to.deep.include({ result: { kind: 'Balanced' }, migrations: [] });
+      expect(rolesOf(plan)).to.deep.equal([`Neutral ${weight}`, 'Neutral 187', 'Neutral 185']);
+      expect(plan.imbalance.value).to.be.below(0.2);
+    });
+  }
+
+  describe('with guests that have left the other nodes within a day', () => {
+    const guests = [101, 102].map((vmid) => vm(vmid, 10, 8, { leftNodes: ['pve2', 'pve3'] }));
+    const beside = (first: NodeTraits, spec?: object) =>
+      planFor([first, using(10, 30), using(10, 35)], guests, spec);
+
+    for (const minimumGain of ['0%', '1%']) {
+      it(`sends none back and says why, with minimumGain: ${minimumGain}`, () => {
+        const plan = beside(using(20, 80), gaining(minimumGain));
+        expect(movesOf(plan)).to.deep.equal([]);
+        expect(plan.skipped.map(({ block }) => block)).to.deep.equal(['LeftLately', 'LeftLately']);
+      });
+    }
+
+    it('sends one back if its node is short of CPU or memory', () => {
+      expect(movesOf(beside(using(92, 40)))).to.deep.equal(['101 pve2']);
+      expect(movesOf(beside(using(20, 91)))).to.deep.equal(['101 pve2']);
+    });
+  });
+});
