@@ -51,7 +51,7 @@ export interface BalancePolicySpec {
    */
   readonly interval: string;
   /**
-   * Cslb is the default. It plans like pve-cslb, where each of the heaviest nodes sends its lightest guest to a light node, but it keeps memory free on each target. Choose Optimize if the nodes are full, if there are only two, or to enforce `placement`. It relieves more CPU with fewer migrations.
+   * Cslb is the default. It gives each node one weight, and moves single guests from heavy nodes to light ones, as pve-cslb does. Choose Optimize if the nodes are full, or to enforce `placement`. It relieves more CPU with fewer migrations.
    */
   readonly strategy: 'Cslb' | 'Optimize';
   /**
@@ -63,7 +63,7 @@ export interface BalancePolicySpec {
    */
   readonly relieveAbove?: {
     /**
-     * The memory usage threshold, from 0% to 100% (off). Defaults to 92%, which a node may exceed halfway through an exchange. By default, Cslb fills a target only to 90%. A value that you set replaces both figures. It is a hard limit for Optimize, whereas Cslb may still fill a target to what the source keeps. It also limits how far a maintenance fills a node.
+     * The memory usage threshold, from 0% to 100% (off). Defaults to 92%, which a node may exceed halfway through an exchange. By default, Cslb fills a target only to 90%. A value that you set replaces both figures. It is a hard limit for Optimize, whereas Cslb may exceed it if the source stays even fuller. It also limits how far a maintenance fills a node.
      */
     readonly memory?: string;
     /**
@@ -380,7 +380,7 @@ export interface Stabilization {
    */
   readonly guestCooldown: string;
   /**
-   * The percentage points by which a plan must lower the imbalance, from 0% to 100%. Rules and drains are exempt.
+   * The percentage points by which a plan must lower the imbalance, from 0% to 100%. Rules and drains are exempt. Cslb also accepts a move that lowers its two nodes' weight by this percentage.
    */
   readonly minimumGain: string;
 }
@@ -773,7 +773,7 @@ export interface NodeEntry {
    */
   readonly name: string;
   /**
-   * The node's load as the strategy weighs it, on a linear scale. Absent if unknown or overloaded.
+   * The node's load as Cslb weighs it: 100 is idle, 200 half used, and 400 three quarters used. Absent if unknown.
    */
   readonly weight?: number;
   /**
@@ -859,7 +859,7 @@ export interface PlanStatus {
    */
   readonly strategy: 'Cslb' | 'Optimize';
   /**
-   * The expected imbalance after the plan.
+   * The expected imbalance after the plan. Cslb leaves it out if relieving one of several heavy nodes would raise it.
    */
   readonly predictedImbalance?: string;
   /**

@@ -157,9 +157,9 @@ spec:
                       message: must be a duration such as '5m' or '1h30m', at least 10s and at most 168h
                 strategy:
                   description: >-
-                    Cslb is the default. It plans like pve-cslb, where each of the heaviest nodes sends its lightest
-                    guest to a light node, but it keeps memory free on each target. Choose Optimize if the nodes are
-                    full, if there are only two, or to enforce `placement`. It relieves more CPU with fewer migrations.
+                    Cslb is the default. It gives each node one weight, and moves single guests from heavy nodes to light
+                    ones, as pve-cslb does. Choose Optimize if the nodes are full, or to enforce `placement`. It
+                    relieves more CPU with fewer migrations.
                   type: string
                   enum: [Cslb, Optimize]
                   default: Cslb
@@ -187,8 +187,8 @@ spec:
                       description: >-
                         The memory usage threshold, from 0% to 100% (off). Defaults to 92%, which a node may exceed
                         halfway through an exchange. By default, Cslb fills a target only to 90%. A value that you set
-                        replaces both figures. It is a hard limit for Optimize, whereas Cslb may still fill a target to
-                        what the source keeps. It also limits how far a maintenance fills a node.
+                        replaces both figures. It is a hard limit for Optimize, whereas Cslb may exceed it if the source
+                        stays even fuller. It also limits how far a maintenance fills a node.
                       type: string
                       maxLength: 8
                       x-kubernetes-validations:
@@ -524,7 +524,7 @@ spec:
                     minimumGain:
                       description: >-
                         The percentage points by which a plan must lower the imbalance, from 0% to 100%. Rules
-                        and drains are exempt.
+                        and drains are exempt. Cslb also accepts a move that lowers its two nodes' weight by this percentage.
                       type: string
                       default: 1%
                       maxLength: 8
@@ -1214,8 +1214,8 @@ spec:
                         maxLength: 63
                       weight:
                         description: >-
-                          The node's load as the strategy weighs it, on a linear scale. Absent if unknown or
-                          overloaded.
+                          The node's load as Cslb weighs it: 100 is idle, 200 half used, and 400 three quarters used.
+                          Absent if unknown.
                         type: integer
                         minimum: 0
                         maximum: 9007199254740991
@@ -1325,7 +1325,7 @@ spec:
                       enum: [Cslb, Optimize]
                       maxLength: 16
                     predictedImbalance:
-                      description: The expected imbalance after the plan.
+                      description: The expected imbalance after the plan. Cslb leaves it out if relieving one of several heavy nodes would raise it.
                       type: string
                       maxLength: 16
                     countsTowardsDailyLimit:
