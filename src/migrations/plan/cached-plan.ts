@@ -107,7 +107,9 @@ export async function makeCachedPlan(
     const minAgeMs = isRequested ? 0 : MAX_DECISIVE_AGE_MS;
     const hasChanged =
       replans < MAX_REPLANS &&
-      (await reread(decisiveGuests(plan, cluster, settings), minAgeMs, (vmid) => targets.has(vmid)));
+      (await reread(decisiveGuests(plan, cluster, settings, examinations), minAgeMs, (vmid) =>
+        targets.has(vmid),
+      ));
     if (hasChanged) continue;
     const examined = withExaminations(cluster, examinations);
     const warned = withReplicaNotes(withTieWarnings(plan, examined, settings), examined);
@@ -130,14 +132,24 @@ async function awaitBackground({ proxmox, clock, signal }: ExaminationSource): P
  * cannot fix the imbalance or a placement violation, they also include the skipped guests that may be blocked
  * only by their cached examination.
  */
-function decisiveGuests(plan: Plan, cluster: Cluster, settings: BalanceSettings): readonly Guest[] {
+function decisiveGuests(
+  plan: Plan,
+  cluster: Cluster,
+  settings: BalanceSettings,
+  examinations: ReadonlyMap<number, GuestExamination>,
+): readonly Guest[] {
   const targets = targetsOf(plan.migrations);
   const moved = cluster.guests.filter(({ vmid }) => targets.has(vmid));
   if (plan.result.kind !== 'Exhausted' && plan.unmet.after === 0) return moved;
   const index = indexCluster(cluster, settings);
   const blockedGuests = plan.skipped
-    .filter(({ vmid, block }) => block !== 'NoGain' && block !== 'NoRoom' && !targets.has(vmid))
+    .filter(({ vmid, block }) => block !== 'NoGain' && !targets.has(vmid))
+    .filter(({ vmid, block }) => block !== 'NoRoom' || hasInflatedBalloon(examinations.get(vmid)))
     .flatMap(({ vmid }) => index.guest(vmid) ?? [])
     .filter((guest) => guestBlock(guest, index) === undefined);
   return [...moved, ...blockedGuests];
+}
+
+function hasInflatedBalloon(examination: GuestExamination | undefined): boolean {
+  return examination?.kind === 'Examined' && examination.balloonedBytes !== undefined;
 }

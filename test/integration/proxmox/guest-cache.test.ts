@@ -127,6 +127,17 @@ describe('evaluations with cached guests', () => {
     });
   }
 
+  it('notice that a balloon has deflated whose pages fitted on no target', async () => {
+    const base = { cpu: 0, memory: '4Gi' };
+    const { evaluate, replaced } = await connect({
+      nodes: ['pve1', 'pve2'].map((name) => ({ name, cpus: 16, memory: '34Gi', uptime: '240h', base })),
+      guests: GUESTS.map((guest) => ({ ...guest, demand: { memory: '14Gi' }, ballooned: '18Gi' })),
+    });
+    expect((await evaluate(60, STRICT)).moved).to.deep.equal([]);
+    replaced.set('/nodes/pve1/qemu/100/status/current', async () => ({ maxmem: 2 ** 35, balloon: 2 ** 35 }));
+    expect((await evaluate(270, STRICT)).moved).to.deep.equal([100]);
+  });
+
   it('make as many requests as docs/benchmarks.md states', async () => {
     const { evaluate } = await connect();
     expect((await evaluate(60)).paths.filter((path) => path === '/cluster/backup')).to.have.lengthOf(1);

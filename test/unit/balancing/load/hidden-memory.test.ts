@@ -86,6 +86,18 @@ describe('the pages in swap and balloons', () => {
     expect(migrations.map(({ vmid }) => vmid)).to.have.members(others.map(({ vmid }) => vmid));
   });
 
+  it("get room in a drain from a target's own guests", () => {
+    const names = ['pve2', 'pve3', 'pve4'];
+    const residents = names.flatMap((name, row) =>
+      Array.from({ length: 15 }, (_, column) => vm(200 + 20 * row + column, name, 1)),
+    );
+    const nodes = ['pve1', ...names].map((name) => node(name, { memoryUsedGib: 91 }));
+
+    const { unmet } = makePlan(cluster({ nodes, guests: [...ballooned(1, 12), ...residents] }), drain());
+
+    expect(unmet).to.include({ before: 1, after: 0 });
+  });
+
   it('are part of the amount that a drain asks to free', () => {
     const model = twoNodes(vms(3), 6, 15);
 
