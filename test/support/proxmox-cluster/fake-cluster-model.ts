@@ -55,6 +55,8 @@ export function fakeClusterModel(state: FakeClusterState): Cluster {
         uptimeSeconds: state.uptimeSeconds(name),
         load: own.reduce((sum, guest) => sum + guest.cpuUsedShare * guest.cpuCount, 0.5),
         memoryUsedBytes: used,
+        // With one thread a core, the node's CPU use agrees with its load average and with its guests.
+        cpuThreads: 16,
       });
     }),
     guests: model,
