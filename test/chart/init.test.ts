@@ -166,7 +166,7 @@ describe('kubectl cslb init', () => {
 
     it('advises neither another mode nor restarting containers that would find no room', async () => {
       const { stdout, stderr } = await init(await start({ scenario: FULL }), await createNamespace());
-      expect(stdout.replaceAll('\n', ' '), stderr).to.include('No safe setting helps');
+      expect(stdout.replaceAll('\n', ' '), stderr).to.include('Add memory to pve');
       expect(stderr.match(/Restart|Approve|Follow the remedy/g)).to.deep.equal(['Follow the remedy']);
     });
 

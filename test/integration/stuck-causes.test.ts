@@ -100,12 +100,12 @@ const CASES: Readonly<Record<string, Case>> = {
       [BUSY, BUSY],
       [BUSY, BUSY],
     ]),
-    says: /pve2 has no room for its memory\. No safe setting helps.*: add memory to pve2, or stop guests there/,
+    says: /pve2 has no room for its memory\. Add memory to pve2, or stop guests there/,
     follow: (site) => ({ ...site, guests: site.guests.filter(({ node }) => node !== 'pve2') }),
   },
   'a target that is too small, without advising to stop its guests': {
     site: siteOf([[31.5], [2], [2]]),
-    says: /add memory to pve2, which is too small for that guest even when empty\./,
+    says: /Add memory to pve2, which is too small for that guest even when empty\./,
     follow: (site) => withNode(site, 'pve2', { gib: 64 }),
   },
   "small containers rather than a large VM's device": {
@@ -140,7 +140,7 @@ const CASES: Readonly<Record<string, Case>> = {
   },
   'memory rather than a Pin without which the guests would fit nowhere either': {
     site: withPin(siteOf([...TWO_FULL, [14, 14]]), [100, 101, 102, 103]),
-    says: /No safe setting helps.*: add memory to pve1, or stop guests there/,
+    says: /Add memory to pve1, or stop guests there/,
     follow: (site) => withNode(site, 'pve1', { gib: 36 }),
   },
   'the exclusion of one small guest that would relieve a full node': {
@@ -180,7 +180,7 @@ const CASES: Readonly<Record<string, Case>> = {
   },
   "the memory of a VM's own node if its device keeps it there anyway": {
     site: siteOf([[[31, OBSTACLES.devices]], [8, 8], [8, 4]]),
-    says: /: add memory to pve1, or stop guests there/,
+    says: /Add memory to pve1, or stop guests there/,
     follow: (site) => withNode(site, 'pve1', { gib: 64 }),
   },
   'the architecture of the only node with room': {
@@ -257,14 +257,6 @@ describe('the cause that a stuck cluster is told', () => {
     expect(await messageOf(site)).to.include('migration succeeded');
   });
 
-  it('includes the absent node that leaves Cslb with only two', async () => {
-    const site = siteOf([...UNEVEN.slice(0, 2), []]);
-
-    expect(await messageOf(withNode(site, 'pve3', { maintenance: true }))).to.match(
-      /only two nodes.*, and pve3 is not available\./,
-    );
-  });
-
   it('is one exclusion after the other if excluded guests fit only on an excluded node', async () => {
     const site = withField(siteOf(ONE_WITH_ROOM), 'exclusions.nodes', ['pve3']);
     const both = withField(site, 'exclusions.vmids', WITHOUT_ROOM);
@@ -295,11 +287,13 @@ describe('the cause that a stuck cluster is told', () => {
       .and.not.include('stop guests');
   });
 
-  it('speaks only for the command where the operator exchanges guests', async () => {
+  it('does not deny in a command that the operator can exchange guests', async () => {
     const onNode = (cpus: number) => [[4, {}, cpus] as const, [4, {}, cpus] as const, 18];
     const site = siteOf([onNode(4), onNode(1.8), onNode(1.8)], {}, { spec: { strategy: 'Optimize' } });
 
-    expect(await messageOf(site)).to.include('No safe setting helps this command:');
+    expect(await messageOf(site))
+      .to.match(/\. Add \w+ to pve/)
+      .and.not.include('setting');
     expect((await BALANCERS['the operator'](site, labs.folder)).kind).to.equal('Moved');
   });
 
@@ -314,7 +308,7 @@ describe('the cause that a stuck cluster is told', () => {
     );
 
     expect(await messageOf(withPin(site, [100, 101])))
-      .to.match(/add memory to pve1/)
+      .to.match(/Add memory to pve1/)
       .and.not.include('of the CPU');
   });
 

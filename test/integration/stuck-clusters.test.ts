@@ -5,7 +5,7 @@ import { readerOf } from '../support/advice/reader.ts';
 import { liveLabs } from '../support/commands/live-lab.ts';
 import { MINUTE_MS } from '../support/maintenance/host-world.ts';
 import { hasMigrated, readyMessageOf, runOnSite, withOperator } from '../support/stuck/balance-site.ts';
-import { OBSTACLES, type Site, siteOf, usedVm } from '../support/stuck/stuck-site.ts';
+import { OBSTACLES, type Site, siteOf } from '../support/stuck/stuck-site.ts';
 
 const SHORTEST = { tolerance: '15%', weights: { cpu: 1, memory: 1 }, exclusions: { vmids: [100] } };
 
@@ -62,24 +62,11 @@ describe('the message of a cluster in which nothing moves', () => {
 
       for (const command of ['plan', 'balance']) {
         expect((await runOnSite(site, labs.folder, [command])).stdout.replaceAll('\n', ' '))
-          .to.include(
-            'No safe setting helps this command, and Optimize would migrate nothing either: add memory to pve2',
-          )
+          .to.include('Add memory to pve2')
           .and.not.match(/raise the tolerance|To let|Change the exclusions/);
       }
     });
   }
-
-  it('advises Optimize for two nodes, and not the restart of containers', async () => {
-    const site = routerSite(UNEVEN.slice(0, 2));
-    const guests = [...site.guests, usedVm(110, 'pve1', 1, OBSTACLES.containers)];
-
-    expect(await dryRun({ ...site, guests }))
-      .to.match(
-        /^Cslb never moves guests between only two nodes.*\. Optimize would take .*strategy: Optimize/,
-      )
-      .and.not.include('Restart');
-  });
 
   for (const [setting, spec, remedy] of [
     ['a reserve', { placement: { reserve: { memory: '80%' } } }, 'lower placement.reserve'],
@@ -139,7 +126,7 @@ describe('the message of a cluster in which nothing moves', () => {
 
   it('names the next cause at the next evaluation once memory is free', () =>
     evaluated(routerSite(FULL, OBSTACLES.containers), async (world) => {
-      expect(readyMessageOf(world)).to.include('add memory to pve2, or stop guests there');
+      expect(readyMessageOf(world)).to.include('Add memory to pve2, or stop guests there');
 
       world.simulator().control.setGuestStatus(201, 'stopped');
       await world.pass(6 * MINUTE_MS);

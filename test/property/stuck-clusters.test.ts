@@ -1,8 +1,10 @@
 import { appendFileSync } from 'node:fs';
 import { expect } from 'chai';
 import { liveLabs } from '../support/commands/live-lab.ts';
-import { BALANCERS, runOnSite } from '../support/stuck/balance-site.ts';
-import { causeIn, followRemedy, withEverySetting } from '../support/stuck/follow-remedy.ts';
+import { BALANCERS } from '../support/stuck/balance-site.ts';
+import { causeIn, followRemedy, openingOf } from '../support/stuck/follow-remedy.ts';
+import { drawOneCause } from '../support/stuck/one-cause.ts';
+import { isRelief } from '../support/stuck/relief.ts';
 import { drawSite, type Site } from '../support/stuck/stuck-site.ts';
 
 const CORE_SEEDS = 4;
@@ -14,21 +16,17 @@ const MAX_WORDS = 100;
 /** These remedies say what they achieve, so no further cause may follow. */
 const PROMISES = /Optimize would take|To accept this|To migrate for that gain|would relieve it/;
 
+/** Every third cluster has one cause, so its first message must be enough. */
+const hasOneCause = (seed: number) => seed % 3 === 1;
+
 describe('a user of a random stuck cluster who does only what the first remedy says', () => {
   const labs = liveLabs();
-
-  /** Whether one plan with the most generous settings makes an uneven cluster even. */
-  async function isCuredBySettings(site: Site): Promise<boolean> {
-    const { stdout } = await runOnSite(withEverySetting(site), labs.folder, ['plan', '--output', 'json']);
-    const { imbalance, predicted } = JSON.parse(stdout);
-    return imbalance.value > imbalance.tolerance && predicted.value <= imbalance.tolerance;
-  }
 
   for (const [balancer, balance] of Object.entries(BALANCERS)) {
     /** Draws clusters until one is stuck. An even step keeps the seed's strategy. */
     async function drawStuck(seed: number) {
       for (let attempt = 0; attempt < 20; attempt += 1) {
-        const site = drawSite(seed + attempt * 1_000_000);
+        const site = (hasOneCause(seed) ? drawOneCause : drawSite)(seed + attempt * 1_000_000);
         const outcome = await balance(site, labs.folder);
         if (outcome.kind === 'Stuck') return { site, outcome };
       }
@@ -38,7 +36,7 @@ describe('a user of a random stuck cluster who does only what the first remedy s
     for (let at = 1; at <= SEEDS; at += 1) {
       const tier = at <= CORE_SEEDS ? '' : ' @extended';
 
-      it(`gets another cause from ${balancer} each time, until a guest moves or the cluster is accepted: seed ${FIRST_SEED + at}${tier}`, async () => {
+      it(`gets another cause from ${balancer} each time, until the busy node is relieved, the empty one is filled, or the cluster is accepted: seed ${FIRST_SEED + at}${tier}`, async () => {
         const drawn = await drawStuck(FIRST_SEED + at);
         let { site, outcome }: { site: Site; outcome: typeof drawn.outcome } = drawn;
         const steps: { message: string; remedy: string }[] = [];
@@ -52,13 +50,16 @@ describe('a user of a random stuck cluster who does only what the first remedy s
           ).not.to.include(causeIn(message));
           expect(steps.length, story).to.be.below(MAX_REMEDIES);
           expect(message.split(' ').length, story).to.be.at.most(MAX_WORDS);
-          if (message.includes('No safe setting helps'))
-            expect(await isCuredBySettings(site), `a cure by settings, after ${story}`).to.equal(false);
           const followed = followRemedy(site, message);
           steps.push({ message, remedy: followed.remedy });
+          const sites = [site, followed.site];
           site = followed.site;
           outcome = await balance(site, labs.folder);
-          if (PROMISES.test(message))
+          // More hardware changes which node is the empty one.
+          const isRelieved = outcome.moves.some((move) => sites.some((each) => isRelief(each, move)));
+          if (outcome.kind === 'Moved' || hasOneCause(FIRST_SEED + at))
+            expect(isRelieved, `relief by ${JSON.stringify(outcome)}, after ${story}`).to.equal(true);
+          if (PROMISES.test(openingOf(message)))
             expect(outcome.kind, `${story}\n${outcome.message}`).not.to.equal('Stuck');
         }
 

@@ -42,11 +42,13 @@ export interface LoadFindings {
   readonly avoidedMigration?: { readonly vmid: number; readonly target: string; readonly untilMs: number };
 }
 
-/** Returns the findings as sentences, for the status and for a command's plan. */
+/** Returns the findings of an empty plan as sentences, for the status and for a command's plan. */
 export function describeLoadFindings({
   dominantGuests = [],
   missingMemory = [],
-}: LoadFindings): readonly string[] {
+  migrations,
+}: LoadFindings & { readonly migrations: readonly unknown[] }): readonly string[] {
+  if (migrations.length > 0) return [];
   return [
     ...missingMemory.map(explainMissingMemory).map(({ cause, remedy }) => `${cause} ${remedy}`),
     ...describeDominantGuests(dominantGuests),

@@ -213,7 +213,8 @@ function describePlan(
   if (undecided !== undefined) return { ...plan, result: { kind: 'Undecided', reason: undecided } };
   if (migrations.length > 0) {
     const kind = now.isAcceptable && relieved.length === 0 ? 'Balanced' : 'Imbalanced';
-    return { ...plan, result: { kind } };
+    const dominantGuests = end.isAcceptable ? [] : findDominantGuests(cluster, now.assignment);
+    return { ...plan, ...(dominantGuests.length > 0 && { dominantGuests }), result: { kind } };
   }
   if (now.isAcceptable) {
     if (unsettledLoad !== undefined && now.imbalance.value !== undefined) {

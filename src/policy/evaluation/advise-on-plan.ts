@@ -31,7 +31,8 @@ export async function adviseOnPlan(
   if (plan.result.kind === 'Exhausted') {
     if (coolingUntil !== undefined) return { advice: movesBack, impasse: coolingImpasse(coolingUntil) };
     const { comparison, impasse } = await runTrials(live, sources);
-    if (comparison?.verdict !== 'Migrates') return { advice: movesBack, impasse };
+    const isRemedy = comparison?.verdict === 'Helps' || impasse?.isStrategyFault;
+    if (!comparison || !isRemedy) return { advice: movesBack, impasse };
     const advice = movesBack ?? blame('Stuck', comparison.message, NO_MIGRATION);
     return { advice, impasse: { remedy: advice.message, isStrategyFault: true } };
   }
@@ -40,7 +41,7 @@ export async function adviseOnPlan(
   const { comparison } = await runTrials(live, sources);
   if (comparison === undefined || (lopsided !== undefined && comparison.verdict === 'Accepts')) return {};
   const finding = present([lopsided, comparison.message]).join(' ');
-  if (comparison.verdict !== 'Migrates') return { advice: { message: `${finding}.` } };
+  if (comparison.verdict !== 'Helps') return { advice: { message: `${finding}.` } };
   return {
     advice: lopsided === undefined ? blame('Stuck', finding, NO_MIGRATION) : blame('Lopsided', finding),
   };

@@ -1,4 +1,5 @@
 import type { BalancePolicySpec } from '../../api/generated/balance-policy.ts';
+import { busyNodes } from '../../balancing/diagnostics/relief.ts';
 import { describeFullNodes } from '../../balancing/load/load-messages.ts';
 import { isOpen } from '../../balancing/model/exclusions.ts';
 import type { Impasse } from '../../balancing/model/impasse.ts';
@@ -7,7 +8,6 @@ import { present } from '../../lib/text/listing.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
 import { type Emptying, findEmptying, type NodeClosure } from '../../migrations/record/emptied-nodes.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
-import { busyNodes } from '../impasse/obstacles.ts';
 import { isRetryRequested } from '../policy.ts';
 import { balanceSettings } from '../settings.ts';
 import { adviseOnPlan } from './advise-on-plan.ts';
@@ -61,7 +61,7 @@ export async function adviseDespiteClosures(
   // Planning overwrites the examinations that are carried over to the next plan.
   const budget = { ...planning.budget, carriedOver: new Map(planning.budget.carriedOver) };
   const open = await planFor(request.spec, { ...planning, budget });
-  const awaited = findAwaited(closures, open.plan);
+  const awaited = findAwaited(closures, open);
   if (awaited) return { ...plan, impasse: explainWait(awaited, plan, open.plan) };
   return { ...live.plan, ...(await adviseOnPlan(open, sources)) };
 }
@@ -71,10 +71,10 @@ export async function adviseDespiteClosures(
  *
  * @param open The plan without the closures.
  */
-function findAwaited(closures: readonly NodeClosure[], open: Plan): NodeClosure | undefined {
-  const busy = open.result.kind === 'Exhausted' ? busyNodes(open) : [];
+function findAwaited(closures: readonly NodeClosure[], open: LivePlan): NodeClosure | undefined {
+  const busy = open.plan.result.kind === 'Exhausted' ? busyNodes(open) : [];
   return (
-    closures.find(({ node }) => open.migrations.some(({ target }) => target === node)) ??
+    closures.find(({ node }) => open.plan.migrations.some(({ target }) => target === node)) ??
     closures.find(({ kind }) => kind === 'BulkTask') ??
     closures.find(({ node }) => !busy.includes(node))
   );

@@ -14,6 +14,7 @@ import { formatTime } from '../../lib/timestamp.ts';
 import type { LivePlan, Planning } from '../../migrations/plan/plan-migrations.ts';
 import type { PlanRequest } from '../../migrations/plan/planning-input.ts';
 import { findImpasse, untriedImpasse } from '../impasse/find-impasse.ts';
+import { isDecisive, weighOptimize } from '../impasse/weigh-remedies.ts';
 import type { Policy } from '../policy.ts';
 import { digestOf, placementDigest, specDigest } from '../spec-digest.ts';
 import { describeImpasse } from '../status/empty-plan.ts';
@@ -33,7 +34,8 @@ const MEMORY_DRIFT = 0.02;
 interface Comparison {
   /** Sentences, the last without its period. */
   readonly message: string;
-  readonly verdict: 'Migrates' | 'Accepts' | 'Failed' | 'Other';
+  /** `Helps` means that no other remedy needs to be tried. */
+  readonly verdict: 'Helps' | 'Accepts' | 'Failed' | 'Other';
 }
 
 interface Trials {
@@ -107,7 +109,7 @@ function isCurrent(cached: CachedTrials, now: Omit<CachedTrials, keyof Trials>):
   if (cached.specDigest !== now.specDigest || ageMs >= cached.maxAgeMs) return false;
   if (cached.placementDigest !== now.placementDigest && ageMs >= MIN_AGE_MS) return false;
   const verdict = cached.comparison?.verdict;
-  if (verdict === 'Migrates' || verdict === 'Failed') return true;
+  if (verdict === 'Helps' || verdict === 'Failed') return true;
   // A user who has followed a remedy must not read it again.
   const hasDrifted = now.memoryShares.some(
     (share, at) => Math.abs(share - (cached.memoryShares[at] ?? 0)) > MEMORY_DRIFT,
@@ -144,13 +146,13 @@ async function makeTrials(live: LivePlan, { planning, request, planFor }: Advice
       : undefined;
   const comparison = optimize && {
     message: describeOptimizePlan(optimize.plan),
-    verdict: verdictOf(optimize.plan),
+    verdict: verdictOf(optimize),
   };
   const maxAgeMs = maxAgeMsOf((optimize ?? live).plan);
   const isExhausted = live.plan.result.kind === 'Exhausted';
   // Cslb leaves a drain or a broken rule to Optimize, so the user needs to know what keeps Optimize from it.
   const repair = optimize?.plan.result.kind === 'Exhausted' && optimize.plan.unmet.before > 0 && optimize;
-  if (!(isExhausted || repair) || comparison?.verdict === 'Migrates') return { comparison, maxAgeMs };
+  if (!(isExhausted || repair) || comparison?.verdict === 'Helps') return { comparison, maxAgeMs };
   const read = [...live.cluster.guests, ...(optimize?.cluster.guests ?? [])].flatMap(
     ({ vmid, examination }) => (examination ? [[vmid, examination] as const] : []),
   );
@@ -170,9 +172,10 @@ async function makeTrials(live: LivePlan, { planning, request, planFor }: Advice
   return { comparison, impasse, maxAgeMs: shortAgeMs };
 }
 
-function verdictOf({ migrations, result }: Plan): Comparison['verdict'] {
-  if (migrations.length > 0) return 'Migrates';
-  return result.kind === 'Balanced' ? 'Accepts' : 'Other';
+function verdictOf(optimize: LivePlan): Comparison['verdict'] {
+  const remedy = weighOptimize(optimize);
+  if (remedy && isDecisive(remedy)) return 'Helps';
+  return optimize.plan.result.kind === 'Balanced' ? 'Accepts' : 'Other';
 }
 
 function maxAgeMsOf({ result, cpuSpread }: Plan): number {

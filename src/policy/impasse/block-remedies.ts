@@ -60,6 +60,9 @@ export const BLOCK_REMEDIES: Readonly<Record<BlockKind, string>> = {
   NoGain: 'Raise the tolerance, if no other guest helps either.',
 };
 
+export const BIND_MOUNT_REMEDY =
+  'If every node has the same files at that path, add `shared=1` to the mount point. Otherwise, move them to shared storage.';
+
 /** What ends each kind of tie. The table in docs/guides/node-ties.md is checked against this. */
 export const TIE_REMEDIES: Readonly<Record<NodeTie['kind'], string>> = {
   BackupJob: `Set the backup job's node to "All", and give it a storage that all nodes have.`,

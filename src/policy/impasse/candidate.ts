@@ -28,4 +28,6 @@ export interface CandidateRemedy {
   readonly change: (settings: BalanceSettings) => BalanceSettings;
   /** Explains the impasse by a migration of the trial plan. Returns undefined if the change did not cause that migration. */
   readonly explain: (migration: PlannedMigration) => ExplainedImpasse | undefined;
+  /** The explanation if the trial plan finds the cluster balanced as it is. */
+  readonly ifBalanced?: Impasse;
 }

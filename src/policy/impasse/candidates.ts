@@ -1,6 +1,8 @@
 import { TARGET_UPTIME_SECONDS, whyNotATarget } from '../../balancing/constraints/target-block.ts';
 import { findBoundGuests } from '../../balancing/diagnostics/bound-guests.ts';
+import { findReliefs } from '../../balancing/diagnostics/relief.ts';
 import { describeRemedy, remedyFor } from '../../balancing/diagnostics/remedy.ts';
+import { suspectCache } from '../../balancing/diagnostics/unstated-cache.ts';
 import { type BlockKind, isAboutPermission, isAboutTarget } from '../../balancing/model/block.ts';
 import { type Cluster, examined, onlineNodes } from '../../balancing/model/cluster.ts';
 import { exclusionOf, isOpen } from '../../balancing/model/exclusions.ts';
@@ -35,6 +37,7 @@ export function listCandidates(
   return [
     awaitTargets(stuck, now),
     awaitGuests(stuck, bound),
+    ...stateCache(stuck),
     ...loosenLimits(stuck, optimize),
     useReplicas(stuck, bound),
     permission,
@@ -86,6 +89,19 @@ function awaitGuests(
       return obstacle && { ...explainObstacle(obstacle, { cluster, settings }), freed: obstacle };
     },
   };
+}
+
+/**
+ * States the size of a ZFS cache that the nodes do not report.
+ *
+ * @param freed The trial plans with every guest free. If given, the guests are freed too, unless that alone has helped.
+ */
+export function stateCache(stuck: StuckPlan, freed?: readonly Plan[]): readonly CandidateRemedy[] {
+  const cache = suspectCache(stuck.cluster, stuck.settings);
+  if (!cache || freed?.some((plan) => findReliefs({ ...stuck, plan }).length > 0)) return [];
+  const { zfsCacheBytes, impasse } = cache;
+  const changes = { zfsCacheBytes, ...(freed && { waiver: { vmids: includedGuests(stuck) } }) };
+  return [{ change: (each) => ({ ...each, ...changes }), explain: () => impasse, ifBalanced: impasse }];
 }
 
 /** Returns a candidate for each limit of the policy that either plan has met. */
@@ -235,16 +251,16 @@ export function withoutObstacles(settings: BalanceSettings, waiver: Waiver): Bal
 /** Frees guests of whatever keeps them, and lifts the policy's limits. The cause is what keeps the guest that then moves. */
 function freeGuests(
   vmids: ReadonlySet<number>,
-  { plan, cluster, settings }: StuckPlan,
+  stuck: StuckPlan,
   permission: CandidateRemedy | undefined,
 ): CandidateRemedy {
+  const { plan, cluster, settings } = stuck;
   return {
     change: (each) => withoutObstacles(each, { vmids }),
     explain(migration) {
       const staying = findStaying(migration, cluster, settings);
       const groups = groupStaying(staying.filter(({ vmid }) => vmids.has(vmid)));
-      // Cslb may move a guest that was free already, once a second guest of its node is free too.
-      const obstacle = groups.find(([{ vmid }]) => vmid === migration.vmid) ?? groups[0];
+      const obstacle = groups.find(([{ vmid }]) => vmid === migration.vmid);
       if (obstacle === undefined) return undefined;
       const here = plan.nodes.find(({ name }) => name === migration.source)?.guests ?? 0;
       const lacksRoom = plan.skipped.some(
@@ -252,13 +268,9 @@ function freeGuests(
       );
       // One small guest that would still fit is not to blame if more guests may move and find no room.
       const isSideIssue = lacksRoom && here - staying.length > obstacle.length;
-      const found = isAboutPermission(obstacle[0].block)
-        ? permission?.explain(migration)
-        : ({
-            ...explainObstacle(obstacle, { cluster, settings }),
-            freed: obstacle,
-            effort: 'Guests',
-          } as const);
+      if (!isAboutPermission(obstacle[0].block))
+        return { ...explainObstacle(obstacle, stuck), freed: obstacle, effort: 'Guests', isSideIssue };
+      const found = permission?.explain(migration);
       return found && { ...found, isSideIssue };
     },
   };

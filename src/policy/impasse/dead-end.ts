@@ -1,5 +1,6 @@
 import { architectureMismatch } from '../../balancing/constraints/cpu-compatibility.ts';
 import { findBoundGuests } from '../../balancing/diagnostics/bound-guests.ts';
+import { busyNodes } from '../../balancing/diagnostics/relief.ts';
 import { isAboutCapacity, isAboutRules } from '../../balancing/model/block.ts';
 import { onlineNodes } from '../../balancing/model/cluster.ts';
 import { isOpen } from '../../balancing/model/exclusions.ts';
@@ -14,11 +15,11 @@ import {
 import { termsOf } from '../../balancing/model/setting-terms.ts';
 import { hasUrgentNeed } from '../../balancing/model/urgency.ts';
 import { descending, partition } from '../../lib/collections.ts';
+import { present } from '../../lib/text/listing.ts';
 import { whatToAdd } from './addition.ts';
 import type { StuckPlan } from './candidate.ts';
 import {
   absentNodes,
-  busyNodes,
   DECISIVE_LOAD_SHARE,
   describeStaying,
   explainObstacle,
@@ -29,14 +30,14 @@ import {
 } from './obstacles.ts';
 
 /**
- * Explains a plan that no candidate remedy gives a migration. What is left are the nodes' capacity, rules that
+ * Explains a plan that no candidate remedy helps. What is left are the nodes' capacity, rules that
  * cannot be repaired, and guests whose sizes allow no better placement.
  *
  * @param freed The trial plans in which every guest is free to move.
  */
 export function explainDeadEnd(
   stuck: StuckPlan,
-  optimize: StuckPlan | undefined,
+  optimize: Plan | undefined,
   freed: readonly Plan[],
 ): Impasse {
   const { plan } = stuck;
@@ -46,18 +47,20 @@ export function explainDeadEnd(
   if (obstacle && obstacle[0].block !== 'NoRoom') return explainObstacle(obstacle, stuck);
   const foreign = explainForeignNode(stuck);
   if (foreign) return foreign;
-  const [dominant, ...alsoDominant] = describeDominance(plan, optimize?.plan);
-  const acceptance = describeAcceptance(stuck, optimize?.plan);
+  const [dominant, ...alsoDominant] = describeDominance(plan, optimize);
+  const acceptance = describeAcceptance(stuck, optimize);
   if (dominant && acceptance) return { cause: dominant, remedy: [acceptance, ...alsoDominant].join(' ') };
   const cause = obstacle ? describeStaying(obstacle) : dominant;
+  const advise = (remedy: string) => ({ ...(cause && { cause }), remedy });
   const addition = whatToAdd(stuck, obstacle);
   const [absent] = absentNodes(stuck);
   // The size of an absent node is unknown, so its return has no trial plan and may not be enough.
-  if (absent)
-    return { ...(cause && { cause }), remedy: `Bring ${absent} back into service, or add ${addition}.` };
-  const otherRemedy = plan.unmet.before > 0 ? 'Change the rules or drainNodes, or add a node.' : acceptance;
-  const remedy = (obstacle ? undefined : otherRemedy) ?? adviseAddition(addition, stuck, optimize);
-  return { ...(cause && { cause }), remedy };
+  if (absent) return advise(`Bring ${absent} back into service, or add ${addition}.`);
+  if (!obstacle && plan.unmet.before > 0) return advise('Change the rules or drainNodes, or add a node.');
+  if (!obstacle) return advise(acceptance ?? `Add ${addition}.`);
+  const isNearlyEven = acceptance && optimize?.result.kind === 'Balanced';
+  if (isNearlyEven) return advise(`${acceptance} Otherwise, add ${addition}.`);
+  return advise(present([`Add ${addition}.`, acceptance ?? dominant]).join(' '));
 }
 
 /** Returns the guests whose reason explains the dead end best: those on a full node, and of these the most. */
@@ -80,13 +83,9 @@ function findObstacle(stuck: StuckPlan, freed: readonly Plan[]): StayingGroup | 
 /** Explains an imbalance by a quiet node of another architecture. A full node or a broken rule matters more. */
 function explainForeignNode({ plan, cluster, settings }: StuckPlan): Impasse | undefined {
   if (hasUrgentNeed(plan)) return undefined;
-  const busy = busyNodes(plan);
-  const [sources, others] = partition(
-    onlineNodes(cluster)
-      .filter(({ name }) => isOpen(name, settings))
-      .sort(byName),
-    ({ name }) => busy.includes(name),
-  );
+  const busy = busyNodes({ plan, settings });
+  const open = onlineNodes(cluster).filter(({ name }) => isOpen(name, settings));
+  const [sources, others] = partition(open.sort(byName), ({ name }) => busy.includes(name));
   const [source] = sources;
   const foreign = source && others.find(({ stats }) => architectureMismatch(source.stats, stats));
   return (
@@ -110,32 +109,22 @@ function describeDominance(plan: Plan, optimize = plan): readonly string[] {
 }
 
 /** Whether guests explain the dead end. They do not if they cause little load, or run on a quiet node. */
-function isToBlame(group: StayingGroup, { plan, cluster }: StuckPlan): boolean {
+function isToBlame(group: StayingGroup, { plan, cluster, settings }: StuckPlan): boolean {
   const [{ block, node }] = group;
   if (isAboutCapacity(block) || plan.unmet.before > 0) return true;
   // A trial plan without the rules has gained nothing, and only another architecture keeps a freed guest.
   if (isAboutRules(block) || block === 'CpuIncompatible') return false;
-  return busyNodes(plan).includes(node) && loadShareOf(group, cluster) >= DECISIVE_LOAD_SHARE;
+  return busyNodes({ plan, settings }).includes(node) && loadShareOf(group, cluster) >= DECISIVE_LOAD_SHARE;
 }
 
 /** Says how the policy would accept the cluster as it is. That is never advised while a node is too full. */
 function describeAcceptance({ plan, settings }: StuckPlan, optimize: Plan | undefined): string | undefined {
   if (plan.fullNodes.length + plan.unmet.before + (optimize?.fullNodes.length ?? 0) > 0) return undefined;
+  if (plan.nodes.some(({ role }) => role === 'Overloaded')) return undefined;
   // The tolerance ends at 100 %, which the imbalance of Cslb may exceed.
   if ((plan.imbalance.value ?? 0) < 1) return 'To accept this, raise the tolerance above the imbalance.';
-  if (plan.strategy === 'Optimize') return undefined;
-  return `No tolerance makes Cslb accept this, so ${termsOf(settings).chooseOptimize}.`;
-}
-
-/** Advises an addition to the cluster, and says how sure it is that no setting would do instead. */
-function adviseAddition(addition: string, stuck: StuckPlan, optimize: StuckPlan | undefined): string {
-  const { strategy, violations = [] } = stuck.plan;
-  const { plan: optimized, cluster } = optimize ?? stuck;
-  // An exchange between full nodes needs the load history, which only the operator has.
-  const scope = cluster.cpuHistory === undefined && optimized.fullNodes.length > 0 ? ' this command' : '';
-  if (strategy === 'Optimize') return `No safe setting helps${scope}: add ${addition}.`;
-  const isCompared = optimized.result.kind !== 'Undecided' && optimized.cpuSpread !== 'Unknown';
-  // A broken rule or a drain needs Optimize besides the room, and another sentence says so.
-  if (!isCompared || violations.length > 0) return `Add ${addition}.`;
-  return `No safe setting helps${scope}, and Optimize would migrate nothing either: add ${addition}.`;
+  if (optimize?.imbalance.value === undefined || optimize.imbalance.value >= 1) return undefined;
+  const percent = Math.floor(optimize.imbalance.value * 100) + 1;
+  const tolerance = optimize.result.kind === 'Balanced' ? '' : `, with a tolerance of ${percent}%`;
+  return `To accept this, ${termsOf(settings).chooseOptimize}${tolerance}.`;
 }

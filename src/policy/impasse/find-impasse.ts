@@ -1,13 +1,14 @@
+import { findReliefs } from '../../balancing/diagnostics/relief.ts';
 import type { Cluster } from '../../balancing/model/cluster.ts';
 import type { Impasse } from '../../balancing/model/impasse.ts';
 import type { BalanceSettings, Plan } from '../../balancing/model/plan.ts';
 import { hasUrgentNeed } from '../../balancing/model/urgency.ts';
 import type { Clock } from '../../lib/clock.ts';
 import type { CandidateRemedy, StuckPlan } from './candidate.ts';
-import { listCandidates } from './candidates.ts';
+import { listCandidates, stateCache } from './candidates.ts';
 import { explainDeadEnd } from './dead-end.ts';
 import { listReversals } from './reversals.ts';
-import { bestRemedy, isDecisive, type TriedRemedy, weighTrial, withRemedy } from './weigh-remedies.ts';
+import { bestRemedy, isDecisive, weighOptimize, weighTrial, withRemedy } from './weigh-remedies.ts';
 
 /** No further trial plan begins after this time, so that advice does not hold up a large cluster's evaluation. */
 const TRIALS_TIMEOUT_MS = 20_000;
@@ -29,7 +30,7 @@ interface TrialPlanner {
  * Finds the one cause of an exhausted plan. It plans with each candidate remedy in turn, and names the first that
  * makes a difference (docs/development/decisions/one-remedy.md).
  *
- * @param optimize The empty plan of Optimize, if `own` is that of Cslb. Each candidate is then tried with both.
+ * @param optimize The plan of Optimize, if `own` is that of Cslb. Each candidate is then tried with both.
  */
 export async function findImpasse(
   own: StuckPlan,
@@ -45,26 +46,27 @@ export async function findImpasse(
   }
   if (result.kind === 'Exhausted' && result.isDrainImpossible) return { remedy: 'Change drainNodes.' };
   const deadline = clock.monotonic() + TRIALS_TIMEOUT_MS;
-  const wantsMigration =
-    optimize?.plan.result.kind === 'Exhausted' || optimize?.plan.cpuSpread === 'NotWorthwhile';
-  const strategies = wantsMigration ? [own, optimize] : [own];
+  const isContent = optimize?.plan.result.kind === 'Balanced' && optimize.plan.cpuSpread !== 'NotWorthwhile';
+  const strategies =
+    !optimize || isContent || optimize.plan.result.kind === 'Undecided' ? [own] : [own, optimize];
   const lastTrials = new Map<StuckPlan, Plan>();
-  let found: readonly TriedRemedy[] = [];
+  let found = withRemedy([], optimize && weighOptimize(optimize));
 
   /** Returns the impasse once a remedy is decisive, or the time is up. */
   async function tryInTurn(candidates: readonly CandidateRemedy[]): Promise<Impasse | undefined> {
-    for (const { change, explain } of candidates) {
-      // If the policy's own strategy moves a guest, Optimize must not be called necessary.
+    for (const { change, explain, ifBalanced } of candidates) {
+      // If the policy's own strategy brings relief, Optimize must not be called necessary.
       let needsOptimize = false;
       for (const stuck of strategies) {
         if (clock.monotonic() > deadline) return bestRemedy(found) ?? TIMED_OUT;
         // A remedy also helps if its migrations have to wait for another day.
         const { remainingDailyMigrations: _, acceptedCpuSpread: __, ...settings } = stuck.settings;
         const trial = await makePlan(stuck.cluster, change(settings));
+        if (ifBalanced && stuck === own && trial.result.kind === 'Balanced') return ifBalanced;
         lastTrials.set(stuck, trial);
         found = withRemedy(found, weighTrial(trial, stuck, { explain, needsOptimize }));
         if (found.some(isDecisive) || trial.cutShort) return bestRemedy(found) ?? TIMED_OUT;
-        needsOptimize = trial.migrations.length === 0;
+        needsOptimize = findReliefs({ ...stuck, plan: trial }).length === 0;
       }
     }
     return undefined;
@@ -74,9 +76,9 @@ export async function findImpasse(
   const freed = [...lastTrials.values()];
   return (
     usual ??
-    (await tryInTurn(listReversals(own, freed))) ??
+    (await tryInTurn([...stateCache(own, freed), ...listReversals(own, freed)])) ??
     bestRemedy(found) ??
-    explainDeadEnd(own, optimize, freed)
+    explainDeadEnd(own, optimize?.plan, freed)
   );
 }
 

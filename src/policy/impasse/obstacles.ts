@@ -19,16 +19,14 @@ import { byVmid, compareNames } from '../../balancing/model/order.ts';
 import { ALL_PERMISSIONS, withPermissions } from '../../balancing/model/permissions.ts';
 import type {
   BalanceSettings,
-  Plan,
   PlannedMigration,
   Resource,
   SkippedGuest,
-  Utilization,
 } from '../../balancing/model/plan.ts';
 import { type ClusterIndex, indexCluster } from '../../balancing/rules/cluster-index.ts';
 import { descending, sumBy, unique } from '../../lib/collections.ts';
 import { countOf } from '../../lib/text/listing.ts';
-import { BLOCK_REMEDIES, TIE_REMEDIES } from './block-remedies.ts';
+import { BIND_MOUNT_REMEDY, BLOCK_REMEDIES, TIE_REMEDIES } from './block-remedies.ts';
 import type { StuckPlan } from './candidate.ts';
 
 /** The guests of one node that stay for the same kind of reason. A message names the first. */
@@ -65,19 +63,6 @@ export function loadShareOf(staying: readonly SkippedGuest[], cluster: Cluster):
   const guests = cluster.guests.filter((guest) => guest.node === node.name);
   const total = sumBy(guests, loadOf);
   return total === 0 ? 0 : sumBy(guests, (guest) => (vmids.has(guest.vmid) ? loadOf(guest) : 0)) / total;
-}
-
-/** Returns the nodes that are too full, or within the tolerance of the busiest node in the least even resource. */
-export function busyNodes({ nodes, fullNodes, imbalance }: Plan): readonly string[] {
-  const included = nodes.filter(({ role }) => role !== 'Excluded');
-  const rangeOf = (field: keyof Utilization) => {
-    const shares = included.flatMap((node) => node[field] ?? []);
-    return { field, top: Math.max(...shares), spread: Math.max(...shares) - Math.min(...shares) };
-  };
-  const [cpu, memory] = [rangeOf('cpuUsedShare'), rangeOf('memoryUsedShare')];
-  const { field, top } = cpu.spread > memory.spread ? cpu : memory;
-  const busiest = included.filter((node) => (node[field] ?? 0) >= top - imbalance.tolerance);
-  return [...fullNodes, ...busiest].map(({ name }) => name);
 }
 
 /** Returns the fractions of a node's CPUs and memory that a guest uses there. */
@@ -159,11 +144,12 @@ export function explainObstacle(
     const remedies = unique(ties.map(({ kind }) => TIE_REMEDIES[kind]));
     if (remedies.length > 0) return { cause, remedy: remedies.join(' ') };
   }
+  if (block === 'LocalImage' && guest?.type === 'lxc') return { cause, remedy: BIND_MOUNT_REMEDY };
   if (block !== 'Locked') return { cause, remedy: BLOCK_REMEDIES[block] };
+  const where = `on ${node}${second ? ', and likewise for the other guests' : ''}`;
+  // `pct mount` sets this lock without a task, and `pct unlock` would leave the volumes mounted.
+  if (guest?.lock === 'mounted')
+    return { cause, remedy: `Once nobody needs its mounted volumes, run \`pct unmount ${vmid}\` ${where}.` };
   const tool = guest?.type === 'lxc' ? 'pct' : 'qm';
-  const others = second ? ', and likewise for the other guests' : '';
-  return {
-    cause,
-    remedy: `If no task holds the lock any more, run \`${tool} unlock ${vmid}\` on ${node}${others}.`,
-  };
+  return { cause, remedy: `If no task holds the lock any more, run \`${tool} unlock ${vmid}\` ${where}.` };
 }

@@ -1,13 +1,21 @@
+import {
+  busyNodes,
+  findReliefs,
+  isCure,
+  relievedShare,
+  relievesFullNode,
+} from '../../balancing/diagnostics/relief.ts';
 import type { Impasse } from '../../balancing/model/impasse.ts';
 import type { Plan } from '../../balancing/model/plan.ts';
 import { termsOf } from '../../balancing/model/setting-terms.ts';
+import { describeOptimizePlan } from '../../balancing/optimize-advice.ts';
 import { descending, maxBy } from '../../lib/collections.ts';
 import { type CandidateRemedy, EFFORTS, type RemedyEffort, type StuckPlan } from './candidate.ts';
-import { busyNodes, DECISIVE_LOAD_SHARE, loadShareOf } from './obstacles.ts';
+import { DECISIVE_LOAD_SHARE, loadShareOf } from './obstacles.ts';
 
-/** Decides which of the remedies that move a guest matters most (docs/reference/status.md#when-nothing-moves). */
+/** Decides which of the remedies that bring relief matters most (docs/reference/status.md#when-nothing-moves). */
 
-/** A remedy with which a trial plan has moved a guest. */
+/** A remedy with which a trial plan has relieved a busy node, or filled an empty one. */
 export interface TriedRemedy {
   readonly impasse: Impasse;
   readonly effort: RemedyEffort;
@@ -28,8 +36,14 @@ export function weighTrial(
 ): TriedRemedy | undefined {
   // A broken rule or an unfinished drain matters more than balance.
   if (stuck.plan.unmet.before > 0 && trial.unmet.after >= trial.unmet.before) return undefined;
-  const busy = busyNodes(stuck.plan);
-  const found = trial.migrations
+  const busy = busyNodes(stuck);
+  const helpful = stuck.plan.unmet.before > 0 ? trial.migrations : findReliefs({ ...stuck, plan: trial });
+  // What Optimize would migrate anyway is not owed to this remedy.
+  const reliefs = helpful.filter(
+    ({ vmid, target }) => !stuck.plan.migrations.some((own) => own.vmid === vmid && own.target === target),
+  );
+  const makingRoom = trial.migrations.filter(({ source }) => reliefs.some(({ target }) => target === source));
+  const found = [...reliefs, ...makingRoom]
     .toSorted(descending(({ source }) => Number(busy.includes(source))))
     .slice(0, MAX_EXPLAINED_MIGRATIONS)
     .map(explain)
@@ -42,6 +56,15 @@ export function weighTrial(
   const loadShare = isCure(trial) ? 1 : loadShareOf(counted, stuck.cluster);
   const remedy = { impasse, effort, freedGuests: counted.length, loadShare };
   return isSideIssue && !isDecisive(remedy) && !relievesFullNode(trial) ? undefined : remedy;
+}
+
+/** Weighs the choice of Optimize, without another change, by the plan of that strategy. */
+export function weighOptimize(optimize: StuckPlan): TriedRemedy | undefined {
+  const loadShare = relievedShare(optimize);
+  if (loadShare === 0) return undefined;
+  const remedy = `${describeOptimizePlan(optimize.plan)}: ${termsOf(optimize.settings).chooseOptimize}.`;
+  const freedGuests = findReliefs(optimize).length;
+  return { impasse: { remedy, isStrategyFault: true }, effort: 'Setting', freedGuests, loadShare };
 }
 
 /** Whether a remedy matters so much that no further one is tried. */
@@ -68,24 +91,7 @@ export function bestRemedy(found: readonly TriedRemedy[]): Impasse | undefined {
   return maxBy(found, ({ loadShare }) => loadShare)?.impasse;
 }
 
-/** Whether a plan repairs a rule or a drain, or brings an uneven cluster within its tolerance. */
-function isCure({ unmet, imbalance: { value = 0, tolerance }, predicted }: Plan): boolean {
-  return unmet.after < unmet.before || (value > tolerance && (predicted.value ?? 0) <= tolerance);
-}
-
-/** Whether a plan takes a node that is too full below its threshold. */
-function relievesFullNode({ fullNodes, nodes }: Plan): boolean {
-  return fullNodes.some(({ name, resource, relieveAbove, isContended, pressure }) => {
-    const planned = nodes.find((node) => node.name === name)?.planned;
-    const usedShare = resource === 'cpu' ? planned?.cpuUsedShare : planned?.memoryUsedShare;
-    return !isContended && !pressure && usedShare !== undefined && usedShare <= relieveAbove;
-  });
-}
-
 function withOptimize({ remedy, ...impasse }: Impasse, { settings }: StuckPlan): Impasse {
-  return {
-    ...impasse,
-    remedy: `${remedy} Cslb would still move nothing, so also ${termsOf(settings).chooseOptimize}.`,
-    needsOptimize: true,
-  };
+  const also = `Cslb would still not help, so also ${termsOf(settings).chooseOptimize}.`;
+  return { ...impasse, remedy: `${remedy} ${also}`, needsOptimize: true };
 }

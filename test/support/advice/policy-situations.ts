@@ -102,6 +102,7 @@ export const dailyLimit = operatorSituation(
 export const coolingDown = operatorSituation(
   'a policy whose useful guest has just migrated',
   {
+    proxmox: { guests: { 201: { memory: '16Gi' } } },
     policy: { stabilization: { guestCooldown: '12m' } },
     async provoke(world, control) {
       await untilBalanced(world);

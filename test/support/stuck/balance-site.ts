@@ -1,5 +1,6 @@
 import { mkdtempSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import type { Simulator } from '../../../simulator/simulator.ts';
 import { findCondition } from '../../../src/api/condition-updates.ts';
 import { BALANCE_POLICIES, type StoredPolicy } from '../../../src/resources/kinds.ts';
 import { type AdviceWorld, openAdviceWorld, openSite, type SimulatedSite } from '../advice/advice-world.ts';
@@ -13,10 +14,20 @@ import { commandClock } from '../virtual-time/command-clock.ts';
 import { createVirtualClock } from '../virtual-time/virtual-clock.ts';
 import { type Site, scenarioOf } from './stuck-site.ts';
 
+export interface Move {
+  readonly source: string;
+  readonly target: string;
+}
+
 /** What the operator or a command has made of a site. */
 export interface Outcome {
   readonly kind: 'Moved' | 'Accepted' | 'Stuck';
   readonly message: string;
+  readonly moves: readonly Move[];
+}
+
+function movesOf({ cluster }: Simulator): readonly Move[] {
+  return cluster.tasks().flatMap(({ source, target }) => (source && target ? { source, target } : []));
 }
 
 export function hasMigrated({ simulator }: Pick<SimulatedSite, 'simulator'>): boolean {
@@ -58,16 +69,16 @@ export async function runOnSite(site: Site, folder: string, args: readonly strin
     const { env } = openLiveLab(simulator, own, time, MAINTAINER_TOKEN);
     const clock = commandClock(time, (milliseconds) => time.advance(Math.max(milliseconds, 16_000)));
     const result = await runCslb([...args, '--policy', policy], { env, clock });
-    return { ...result, hasMigrated: hasMigrated({ simulator: () => simulator }) };
+    return { ...result, moves: movesOf(simulator) };
   } finally {
     await simulator.stop();
   }
 }
 
-function outcomeOf(hasMoved: boolean, result: string | undefined, message: string): Outcome {
-  if (hasMoved) return { kind: 'Moved', message };
-  if (result === 'Balanced') return { kind: 'Accepted', message };
-  if (result === 'Exhausted') return { kind: 'Stuck', message };
+function outcomeOf(moves: readonly Move[], result: string | undefined, message: string): Outcome {
+  if (moves.length > 0) return { kind: 'Moved', message, moves };
+  if (result === 'Balanced') return { kind: 'Accepted', message, moves };
+  if (result === 'Exhausted') return { kind: 'Stuck', message, moves };
   throw new Error(`Nothing has moved, and the result is ${result}: ${message}`);
 }
 
@@ -78,12 +89,14 @@ export const BALANCERS = {
       await world.pass(11 * MINUTE_MS, () => hasMigrated(world));
       const isDecided = () => hasMigrated(world) || result() === 'Balanced' || result() === 'Exhausted';
       await world.pass(120 * MINUTE_MS, isDecided);
-      return outcomeOf(hasMigrated(world), result(), readyMessageOf(world));
+      // The first migration of a plan may only make room for the next.
+      if (hasMigrated(world)) await world.pass(3 * MINUTE_MS);
+      return outcomeOf(movesOf(world.simulator()), result(), readyMessageOf(world));
     }),
   async 'cslb balance'(site: Site, folder: string) {
     const run = await runOnSite(site, folder, ['balance', '--output', 'json']);
     const { found, message } =
       run.stdout === '' ? { found: undefined, message: run.stderr } : JSON.parse(run.stdout);
-    return outcomeOf(run.hasMigrated, found, message);
+    return outcomeOf(run.moves, found, message);
   },
 } as const;

@@ -51,6 +51,10 @@ const freesMemory: Action = (site, _, message) => {
 };
 
 const REMEDIES: Readonly<Record<string, readonly [RegExp, Action]>> = {
+  'tolerance of Optimize': [
+    /set spec\.strategy: Optimize, with a tolerance of (\d+%)/,
+    (site, [tolerance]) => ({ ...site, spec: { ...site.spec, strategy: 'Optimize', tolerance } }),
+  ],
   Optimize: [/set spec\.strategy: Optimize/, (site) => withField(site, 'strategy', 'Optimize')],
   permissions: [/set `migration\./, grantsPermissions],
   tolerance: [/raise the tolerance/, raisesTolerance],
@@ -67,14 +71,28 @@ const REMEDIES: Readonly<Record<string, readonly [RegExp, Action]>> = {
   device: [/Remove the device/, changesGuests(({ config: _, ...guest }) => guest)],
   'CPU type': [/Choose a CPU type/, changesGuests(({ cpuType: _, ...guest }) => guest)],
   "HA's balancer": [/Turn off `ha-auto-rebalance`/, (site) => ({ ...site, hasHaBalancer: false })],
+  'bind mount': [
+    /add `shared=1`/,
+    changesGuests((guest) => ({ ...guest, config: { mp0: `${guest.config?.mp0},shared=1` } })),
+  ],
+  storage: [/Enable the storage on more nodes/, (site) => ({ ...site, more: {} })],
+  'ZFS cache': [
+    /set load\.zfsCache to its size, such as (\w+)/,
+    (site, [size]) => withField(site, 'load.zfsCache', size),
+  ],
   'add memory': [/add memory to (\w+)/i, doubles('gib')],
   'add CPUs': [/add CPUs to (\w+)/i, doubles('cpus')],
   'free memory': [/free [\d.]+[MG]i on/, freesMemory],
 };
 
+/** Returns the cause of a message and its first remedy. */
+export function openingOf(message: string): string {
+  return message.split(/(?<=\.) /, 2).join(' ');
+}
+
 /** Returns the site after the first remedy of the message. Fails unless that stands in the first two sentences. */
 export function followRemedy(site: Site, message: string): { readonly remedy: string; readonly site: Site } {
-  const opening = message.split(/(?<=\.) /, 2).join(' ');
+  const opening = openingOf(message);
   const [first] = Object.entries(REMEDIES)
     .flatMap(([remedy, [pattern, act]]) => {
       const match = pattern.exec(opening);
@@ -88,10 +106,4 @@ export function followRemedy(site: Site, message: string): { readonly remedy: st
 /** Returns the first sentence of a message without its guests and figures, which do not make another cause. */
 export function causeIn(message: string): string {
   return (message.split(/(?<=\.) /, 1)[0] ?? '').replaceAll(/ and \d+ more guests?|(?<!pve)\d[\d.]*/g, '');
-}
-
-/** Returns the site with the settings that let most guests move, short of filling nodes beyond the defaults. */
-export function withEverySetting(site: Site): Site {
-  const migration = { containers: 'Restart', localDisks: true };
-  return { ...site, more: {}, spec: { strategy: 'Optimize', tolerance: site.spec.tolerance, migration } };
 }

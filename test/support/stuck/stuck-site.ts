@@ -41,7 +41,7 @@ export function usedVm(
 
 type Traits = Partial<GuestDocument>;
 /** A guest's memory in GiB, with its own traits and its busy CPUs. */
-type Size = number | readonly [number, Traits, number?];
+export type Size = number | readonly [number, Traits, number?];
 
 /** Returns nodes of 32 GiB with these guests. The VMIDs of pve1 begin at 100, and those of pve2 at 200. */
 export function siteOf(

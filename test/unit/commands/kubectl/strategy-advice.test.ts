@@ -33,7 +33,8 @@ async function evaluated(world: PolicyWorld, spec: object = {}): Promise<PolicyW
   return world;
 }
 
-const twoNodes = () => worldWith(times(4, 18), [8]);
+/** Any single migration would make these nodes less even. */
+const twoNodes = () => worldWith([30, 30], [17, 17]);
 /** Memory is at 77, 70 and 35 %, and CPU at 41, 66 and 78 %. */
 const lopsided = () => worldWith(times(3, 24), times(5, 13), times(6, 5));
 const LOPSIDED_SPEC = { tolerance: '15%', weights: { cpu: 1, memory: 1 } };
@@ -98,12 +99,12 @@ describe('a policy whose strategy Cslb lets the cluster down', () => {
     return why;
   }
 
-  it('names the strategy if it cannot balance two nodes', async () => {
+  it('names the strategy if only an exchange would balance two nodes', async () => {
     const world = await evaluated(twoNodes());
     const why = await expectBlamed(
       world,
       'lab is not balanced, because its strategy Cslb is stuck.',
-      /Optimize would take the spread from 64 to \d+ points with 2 migrations/,
+      /Optimize would take the spread from 26 to \d+ points with 2 migrations/,
     );
     expect(why).to.include('stays on pve1: the strategy Cslb does not move it.');
   });

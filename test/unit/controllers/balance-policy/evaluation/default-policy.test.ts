@@ -6,11 +6,13 @@ import { createPolicyWorld, type PolicyWorld } from '../../../../support/policie
 
 const MINUTE_MS = 60_000;
 
-/** Two full nodes and a new, empty one, between which Cslb moves nothing. */
-function withNewNode(spec: object = {}): PolicyWorld {
-  const world = createPolicyWorld(3, 0);
-  for (let index = 0; index < 10; index += 1)
-    world.proxmox.addGuest(100 + index, `pve${1 + (index % 2)}`, { memoryBytes: 12 * 2 ** 30 });
+/** Returns pairs of nodes that only an exchange of guests evens out, which Cslb never plans. */
+function needingExchange(spec: object = {}, nodes = 2): PolicyWorld {
+  const world = createPolicyWorld(nodes, 0);
+  for (let index = 0; index < 2 * nodes; index += 1) {
+    const memoryBytes = (index % 2 === 0 ? 30 : 17) * 2 ** 30;
+    world.proxmox.addGuest(100 + index, `pve${1 + (index % nodes)}`, { memoryBytes });
+  }
   world.apply('lab', { spec: { interval: '1m', weights: { cpu: 0, memory: 1 }, ...spec } });
   return world;
 }
@@ -39,7 +41,7 @@ describe('a policy without a mode', () => {
 
 describe('a policy whose strategy Cslb is stuck', () => {
   it('predicts the migrations and the spread that switching to Optimize then brings', async () => {
-    const world = withNewNode();
+    const world = needingExchange();
     await world.run(10 * MINUTE_MS);
     const message = messageOf(world, 'Ready');
     expect(world.proxmox.requests).to.deep.equal([]);
@@ -52,19 +54,19 @@ describe('a policy whose strategy Cslb is stuck', () => {
   });
 
   it('says if maxMigrations allows only a part of the way', async () => {
-    const world = withNewNode({ maxMigrations: 1 });
+    const world = needingExchange({ maxMigrations: 2 }, 4);
     await world.run(10 * MINUTE_MS);
-    expect(messageOf(world, 'Ready')).to.include('with 1 migration in its first run');
+    expect(messageOf(world, 'Ready')).to.include('with 2 migrations in its first run');
   });
 
   it('names the obstacle if Optimize is stuck too, until the spec removes it', async () => {
-    const world = withNewNode();
+    const world = needingExchange();
     for (const vmid of world.proxmox.guests.keys()) world.proxmox.withLocalDisks.add(vmid);
     for (let vmid = 900; vmid < 920; vmid += 1)
       world.proxmox.addGuest(vmid, 'pve1', { template: true, status: 'stopped', memoryBytes: 0 });
     await world.run(10 * MINUTE_MS);
     expect(messageOf(world, 'Ready')).to.match(
-      /To let \d+ guests move, set `migration.localDisks: true`.* Cslb would still move nothing, so also set spec.strategy/,
+      /To let \d+ guests move, set `migration.localDisks: true`.* Cslb would still not help, so also set spec.strategy/,
     );
     world.apply('lab', { spec: { migration: { localDisks: true } } });
     await world.run(1_000);
@@ -72,11 +74,11 @@ describe('a policy whose strategy Cslb is stuck', () => {
   });
 
   it('names an obstacle of Optimize that no setting removes', async () => {
-    const world = withNewNode();
+    const world = needingExchange();
     world.apply('lab', { spec: { exclusions: { types: ['qemu'] } } });
     await world.run(10 * MINUTE_MS);
     expect(messageOf(world, 'Ready')).to.match(
-      /^5 guests cannot leave pve1, .*: excluded by .* Change the exclusions/,
+      /^2 guests cannot leave pve1, .*: excluded by .* Change the exclusions/,
     );
   });
 
@@ -95,7 +97,7 @@ describe('a policy whose strategy Cslb is stuck', () => {
   });
 
   it('searches again only after an hour, on request, or some time after guests have changed', async () => {
-    const world = withNewNode();
+    const world = needingExchange();
     let searches = 0;
     onSearch(world, () => {
       searches += 1;
@@ -111,14 +113,13 @@ describe('a policy whose strategy Cslb is stuck', () => {
     expect(await searchesWithin(20)).to.equal(true);
     world.apply('lab', { annotations: { 'pve-cslb.io/requested-at': 'now' } });
     expect(await searchesWithin(1)).to.equal(true);
-    world.proxmox.removeGuest(100);
-    world.proxmox.removeGuest(101);
+    world.proxmox.addGuest(200, 'pve2', { memoryBytes: 2 ** 30 });
     expect(await searchesWithin(10)).to.equal(false);
     expect(await searchesWithin(10)).to.equal(true);
   });
 
   it('stays Ready if the comparison fails', async () => {
-    const world = withNewNode();
+    const world = needingExchange();
     onSearch(world, () => {
       throw new OperatorError('PlanningFailed', 'The planning thread has ended.');
     });
@@ -131,7 +132,7 @@ describe('a policy whose strategy Cslb is stuck', () => {
   });
 
   it('stays Ready after a programming error in the comparison, and logs that error', async () => {
-    const world = withNewNode();
+    const world = needingExchange();
     const bug = new TypeError('a bug');
     onSearch(world, () => {
       throw bug;
@@ -144,7 +145,7 @@ describe('a policy whose strategy Cslb is stuck', () => {
 describe('a policy whose search always times out', () => {
   it('says that a higher tolerance ends that, and then accepts the cluster', async () => {
     const spec = { strategy: 'Optimize', interval: '1m', weights: { cpu: 0, memory: 1 } };
-    const world = withNewNode(spec);
+    const world = needingExchange(spec);
     const { planner } = world;
     const result = { kind: 'Exhausted', reason: 'Planning timed out' } as const;
     world.planner = {

@@ -1,0 +1,92 @@
+import { indexBy } from '../../lib/collections.ts';
+import type { BalanceSettings, Plan, PlannedLoad, PlannedMigration } from '../model/plan.ts';
+
+/** Judges what a plan does for the nodes that make a cluster uneven. */
+
+interface JudgedPlan {
+  readonly plan: Plan;
+  readonly settings: Pick<BalanceSettings, 'weights'>;
+}
+
+const SHARE_FIELDS = { cpu: 'cpuUsedShare', memory: 'memoryUsedShare' } as const;
+
+function rangeOf({ nodes }: Plan, field: keyof PlannedLoad) {
+  const loads = nodes.flatMap((node) => (node.role === 'Excluded' ? [] : (node[field] ?? [])));
+  return { field, top: Math.max(...loads), spread: Math.max(...loads) - Math.min(...loads) };
+}
+
+/** Returns the range of the least even resource that the policy weighs. */
+function widestRange({ plan, settings: { weights } }: JudgedPlan) {
+  const [cpu, memory] = [rangeOf(plan, SHARE_FIELDS.cpu), rangeOf(plan, SHARE_FIELDS.memory)];
+  return weights.memory === 0 || (weights.cpu > 0 && cpu.spread > memory.spread) ? cpu : memory;
+}
+
+/** Returns the nodes that are too full, or within the tolerance of the busiest node in the least even resource. */
+export function busyNodes(judged: JudgedPlan): readonly string[] {
+  const { nodes, fullNodes, imbalance } = judged.plan;
+  const { field, top } = widestRange(judged);
+  const busiest = nodes.filter(
+    (node) => node.role !== 'Excluded' && (node[field] ?? 0) >= top - imbalance.tolerance,
+  );
+  const overloaded = nodes.filter(({ role }) => role === 'Overloaded');
+  return [...fullNodes, ...overloaded, ...busiest].map(({ name }) => name);
+}
+
+/**
+ * Returns the migrations that relieve a busy node or fill an empty one. Such a migration leaves a full node, goes from a
+ * busy node to one that is not, or bridges half of an uneven load's spread.
+ */
+export function findReliefs(judged: JudgedPlan): readonly PlannedMigration[] {
+  const { plan } = judged;
+  const { resources, tolerance } = plan.imbalance;
+  const nodes = indexBy(plan.nodes, ({ name }) => name);
+  const busy = busyNodes(judged);
+  const uneven = resources
+    .filter(({ spread }) => spread > tolerance)
+    .map(({ name }) => rangeOf(plan, SHARE_FIELDS[name]));
+  const ranges = [widestRange(judged), ...(plan.strategy === 'Cslb' ? [rangeOf(plan, 'weight')] : uneven)];
+  return plan.migrations.filter(
+    ({ source, target }) =>
+      plan.fullNodes.some(({ name }) => name === source) ||
+      (busy.includes(source) && !busy.includes(target)) ||
+      ranges.some(
+        ({ field, spread }) =>
+          (nodes.get(source)?.[field] ?? 0) - (nodes.get(target)?.[field] ?? 0) >= spread / 2,
+      ),
+  );
+}
+
+/** Shedding a smaller fraction of a node's load is no relief. */
+const MIN_RELIEVED_SHARE = 0.1;
+
+/** Returns the largest fraction of its load that a busy node sheds. It is 1 for a cure, and 0 without relief. */
+export function relievedShare(judged: JudgedPlan): number {
+  const { plan } = judged;
+  if (plan.unmet.after < plan.unmet.before) return 1;
+  const sources = new Set(findReliefs(judged).map(({ source }) => source));
+  if (sources.size > 0 && (isCure(plan) || relievesFullNode(plan))) return 1;
+  const busy = busyNodes(judged);
+  const relieved = plan.nodes.filter(({ name }) => sources.has(name) && busy.includes(name));
+  // A plan that `maxMigrations` has cut short shows only the beginning of the relief.
+  if (relieved.length > 0 && plan.evensOut === 'InPart') return 1;
+  const shares = relieved.map((node) => {
+    const full = plan.fullNodes.find(({ name }) => name === node.name);
+    const field = full ? SHARE_FIELDS[full.resource] : widestRange(judged).field;
+    return 1 - (node.planned?.[field] ?? 1) / (node[field] ?? 1);
+  });
+  return Math.max(0, ...shares.filter((share) => share >= MIN_RELIEVED_SHARE));
+}
+
+/** Whether a plan repairs a rule or a drain, or brings an uneven cluster within its tolerance. */
+export function isCure({ unmet, imbalance: { value = 0, tolerance }, predicted }: Plan): boolean {
+  return unmet.after < unmet.before || (value > tolerance && (predicted.value ?? 0) <= tolerance);
+}
+
+/** Whether a plan takes a node that is too full below its threshold. */
+export function relievesFullNode({ fullNodes, nodes }: Plan): boolean {
+  return fullNodes.some(({ name, resource, relieveAbove, isContended, pressure }) => {
+    const planned = nodes.find((node) => node.name === name)?.planned;
+    const usedShare = resource === 'cpu' ? planned?.cpuUsedShare : planned?.memoryUsedShare;
+    return !isContended && !pressure && usedShare !== undefined && usedShare <= relieveAbove;
+  });
+}

@@ -1,0 +1,217 @@
+import { expect } from 'chai';
+import { liveLabs } from '../support/commands/live-lab.ts';
+import { MINUTE_MS } from '../support/maintenance/host-world.ts';
+import { HA } from '../support/maintenance/ordinary-clusters.ts';
+import { BALANCERS, readyMessageOf, withOperator } from '../support/stuck/balance-site.ts';
+import { followRemedy } from '../support/stuck/follow-remedy.ts';
+import { BONDS, withHiddenCache, withNewNode } from '../support/stuck/one-cause.ts';
+import { isRelief } from '../support/stuck/relief.ts';
+import { OBSTACLES, type Site, type Size, siteOf, withField } from '../support/stuck/stuck-site.ts';
+
+/** Optimize would move a guest from pve2 to pve3. */
+const QUIET = [[6, 2, 1], [2]];
+const BUSY = [8, 6, 6, 4, 3];
+const UNEVEN = siteOf([BUSY, ...QUIET]);
+const BESIDE_CACHE = [BUSY, [6, 4, 1], [6, 4]];
+const FULL = siteOf([
+  [8, 8, 8, 8],
+  [14, 14],
+  [14, 14],
+]);
+const HOT = [4, {}, 2.7] as const;
+
+/** Returns a site whose pve1 has other guests, containers by default, and two VMs of one size that HA keeps together. Only Optimize moves those VMs. */
+function withHaPair(gib: number, others: readonly Size[]): Site {
+  const rules = [
+    { name: 'pair', type: 'resource-affinity', affinity: 'positive', resources: ['vm:100', 'vm:101'] },
+  ] as const;
+  return siteOf([[[gib, HA], [gib, HA], ...others], [4], [2]], OBSTACLES.containers, {
+    more: { ha: { rules } },
+  });
+}
+
+const cacheAdvice = (size: string) =>
+  new RegExp(`^[^.]*\\. If the nodes have a ZFS cache, set load.zfsCache to its size, such as ${size}`);
+
+const CASES: Readonly<Record<string, readonly [Site, RegExp]>> = {
+  'the CPU type that binds the busy node': [
+    BONDS['CPU types'](UNEVEN),
+    /^5 guests cannot leave pve1.*Choose a CPU type/,
+  ],
+  'the storage that a third node lacks': [
+    withNewNode(siteOf([BUSY, [8, 8, 8]])),
+    /pve3.* Enable the storage/,
+  ],
+  'the storage that a fourth node lacks': [
+    withNewNode(
+      siteOf([
+        [8, 8, 2, 2, 2],
+        [8, 8, 2],
+        [8, 8, 2],
+      ]),
+    ),
+    /pve4.* Enable the storage/,
+  ],
+  'the containers that cause most of the load': [
+    withHaPair(2, [6, 6, 6, 6]),
+    /^4 guests cannot leave pve1.*Restart/,
+  ],
+  'shared=1 for bind mounts': [
+    BONDS['bind mounts'](UNEVEN),
+    /If every node has the same files at that path, add `shared=1`/,
+  ],
+  'a ZFS cache that fills the targets': [withHiddenCache(siteOf(BESIDE_CACHE), '16Gi'), cacheAdvice('16Gi')],
+  'a ZFS cache beside a node that is out of CPU': [
+    withHiddenCache(
+      siteOf([
+        [HOT, HOT, HOT],
+        [8, 4],
+        [8, 4],
+      ]),
+      '16Gi',
+    ),
+    cacheAdvice('16Gi'),
+  ],
+  'a ZFS cache of a tenth of the memory': [
+    withHiddenCache(
+      siteOf([
+        [HOT, HOT, HOT, 11],
+        [11, 11],
+        [11, 11],
+      ]),
+      '3277Mi',
+    ),
+    cacheAdvice('[34]Gi'),
+  ],
+};
+
+describe('the first message of a stuck cluster with the default strategy', () => {
+  const labs = liveLabs();
+  const balance = (site: Site) => BALANCERS['cslb balance'](site, labs.folder);
+  const messageOf = async (site: Site) => (await balance(site)).message;
+
+  for (const [cause, [site, says]] of Object.entries(CASES)) {
+    it(`names ${cause} and not Optimize, and its remedy brings relief`, async () => {
+      const message = await messageOf(site);
+      expect(message).to.match(says).and.not.include('Optimize');
+
+      const after = await balance(followRemedy(site, message).site);
+      expect(
+        after.moves.some((move) => isRelief(site, move)),
+        after.message,
+      ).to.equal(true);
+    });
+  }
+
+  it("advises waiting for the busy node's backup, although Optimize would move a guest between quiet nodes", () =>
+    withOperator(BONDS.locks(UNEVEN), labs.folder, async (world) => {
+      const job = { node: 'pve1', type: 'vzdump', id: '', user: 'root@pam', durationMs: 60 * MINUTE_MS };
+      world.simulator().control.runTask(job);
+      await world.pass(11 * MINUTE_MS);
+
+      expect(readyMessageOf(world)).to.include('Wait until the task has ended.').and.not.include('Optimize');
+    }));
+
+  for (const [gib, guests, traits] of [
+    [26, 'may move', {}],
+    [26, 'are containers', OBSTACLES.containers],
+    [31, 'may move', {}],
+  ] as const) {
+    it(`names a VM of ${gib} GiB that alone fills its node, if the guests of the quiet nodes ${guests}`, async () => {
+      expect(await messageOf(siteOf([[[gib, {}]], ...QUIET], traits)))
+        .to.include("Guest 100 'vm-100' alone uses")
+        .and.not.match(/Optimize would|Restart/);
+    });
+  }
+
+  for (const [situation, site] of [
+    ['takes half of the load off the busy node', withHaPair(7, [6, 6])],
+    [
+      'brings some relief, and the only other remedy takes a device from a VM',
+      withHaPair(2, [[24, OBSTACLES.devices]]),
+    ],
+  ] as const) {
+    it(`advises Optimize, and no restart of containers, if that strategy ${situation}`, async () => {
+      const message = await messageOf(site);
+      expect(message)
+        .to.match(/Optimize would take .*strategy: Optimize/)
+        .and.not.include('Restart');
+
+      const { moves } = await balance(followRemedy(site, message).site);
+      expect(moves.map(({ source }) => source)).to.include('pve1');
+    });
+  }
+
+  it('advises no tolerance for a node that is out of CPU, because none accepts that', async () => {
+    const site = siteOf(
+      [[[4, { cpus: 8 }, 8]], [[4, { cpus: 8 }, 5]]],
+      {},
+      { spec: { weights: { cpu: 1, memory: 20 } } },
+    );
+
+    expect(await messageOf(site))
+      .to.include('Add CPUs')
+      .and.not.include('To accept this');
+  });
+
+  it('says first how to accept nodes that are nearly even', async () => {
+    const site = siteOf([
+      [8, 8, 7, 6.5],
+      [7, 7, 7, 6],
+      [7, 7, 7, 6],
+    ]);
+    const message = await messageOf(site);
+
+    expect(message).to.include(
+      'To accept this, raise the tolerance above the imbalance. Otherwise, add memory',
+    );
+    expect((await balance(followRemedy(site, message).site)).kind).to.equal('Accepted');
+  });
+
+  it('names a ZFS cache, and then the restart of containers, if both are needed', async () => {
+    const site = withHiddenCache(siteOf(BESIDE_CACHE, OBSTACLES.containers), '16Gi');
+
+    expect(await messageOf(site)).to.match(cacheAdvice('16Gi'));
+    expect(await messageOf(withField(site, 'load.zfsCache', '16Gi'))).to.include('containers: Restart');
+  });
+
+  it('names a ZFS cache without which the cluster is balanced', async () => {
+    const site = withHiddenCache(siteOf([[14], [10], [10]]), '16Gi');
+    const message = await messageOf(site);
+
+    expect(message).to.match(cacheAdvice('16Gi'));
+    expect((await balance(followRemedy(site, message).site)).kind).to.equal('Accepted');
+  });
+
+  for (const [situation, site] of [
+    ['guests fill the nodes', withHiddenCache(FULL, '1Mi')],
+    [
+      'the policy denies a cache',
+      withField(withHiddenCache(siteOf(BESIDE_CACHE), '16Gi'), 'load.zfsCache', '1Mi'),
+    ],
+  ] as const) {
+    it(`asks for memory on Proxmox VE 8 if ${situation}`, async () => {
+      expect(await messageOf(site))
+        .to.include('Add memory to')
+        .and.not.include('ZFS');
+    });
+  }
+
+  it('advises `pct unmount` for containers that `pct mount` has locked', async () => {
+    const spec = { migration: { containers: 'Restart' } };
+
+    expect(await messageOf(siteOf([BUSY, ...QUIET], { type: 'lxc', lock: 'mounted' }, { spec })))
+      .to.match(/run `pct unmount 10\d` on pve1/)
+      .and.not.include('unlock');
+  });
+
+  for (const spec of [{ load: { window: '5m' } }, { weights: { cpu: 0, memory: 100 } }]) {
+    it(`does not call the operator a command if the policy sets ${Object.keys(spec)}`, async () => {
+      const site = { ...FULL, spec: { ...spec, ...(spec.load && { strategy: 'Optimize' }) } };
+
+      expect((await BALANCERS['the operator'](site, labs.folder)).message)
+        .to.include('Add memory to pve2')
+        .and.not.match(/command|No safe setting/);
+    });
+  }
+});
