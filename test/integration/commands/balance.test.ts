@@ -108,7 +108,16 @@ describe('cslb balance', () => {
   });
 
   it('names its own options if it gives advice', async () => {
-    const lab = await labs.start();
+    // Only an exchange of guests evens out pve1 and pve3.
+    const guests = ['20Gi', '20Gi', '10Gi', '10Gi'].map((memory, at) => ({
+      vmid: 100 + at,
+      type: 'qemu' as const,
+      node: at < 2 ? 'pve1' : 'pve3',
+      cpus: 2,
+      memory,
+      demand: { cpu: 0.1, memory },
+    }));
+    const lab = await labs.start({ guests });
     const between = await run(lab, [...ARGS, '--exclude-node', 'pve2', '--exclude-vmid', '999']);
 
     expect(between.stdout + between.stderr)

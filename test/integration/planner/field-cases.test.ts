@@ -93,7 +93,7 @@ const CASES: readonly FieldCase[] = [
     right: 'does not move a guest that is most of the load of its node, and says what could help',
     check({ report, notes }) {
       expect(report).to.deep.include({ balanced: false, migrations: [], predicted: report.imbalance });
-      expect(notes).to.include('only shift the load').and.to.include('try --strategy Optimize');
+      expect(notes).to.include('No migration that is possible').and.to.include('try --strategy Optimize');
     },
   },
   {
@@ -124,11 +124,8 @@ const CASES: readonly FieldCase[] = [
   {
     name: 'two-nodes-11-and-73',
     strategy: 'Cslb',
-    right: 'says that it moves nothing between only two nodes, and names the option to try',
-    check({ report, notes }) {
-      expect(report).to.deep.include({ balanced: false, migrations: [] });
-      expect(notes).to.include('between only two nodes').and.to.include('try --strategy Optimize');
-    },
+    right: 'relieves the busier of two nodes',
+    check: relieves('n2'),
   },
   {
     name: 'two-nodes-11-and-73',

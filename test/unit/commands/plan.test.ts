@@ -57,12 +57,14 @@ Not balanced: imbalance 70.7%, tolerance 20%; 1 migration would bring it to
     expect((await lastLines('quiet-1007', '20%')).at(-1)).to.equal(
       'Balanced: imbalance 1.1%, tolerance 20%; nothing would be migrated.',
     );
-    const exhausted = await lastLines('quiet-1007', '0.5%');
-    expect(exhausted.slice(-4)).to.deep.equal([
-      'Cslb never moves guests between only two nodes, because neither can weigh more',
-      'than mean + deviation. To accept this, raise the tolerance above the imbalance.',
+    const exhausted = await lastLines('quiet-1008', '0.5%');
+    expect(exhausted.slice(-6)).to.deep.equal([
+      'The best plan would bring the imbalance from 1.6% to 1.2%, which gains less than',
+      'stabilization.minimumGain (1.0%). Optimize would take the spread from 6 to 4',
+      'points with 5 migrations in its first run: try --strategy Optimize; to keep it,',
+      'set spec.strategy: Optimize.',
       '',
-      'Not balanced: imbalance 1.1%, tolerance 0.5%; nothing would be migrated.',
+      'Not balanced: imbalance 1.6%, tolerance 0.5%; nothing would be migrated.',
     ]);
   });
 
