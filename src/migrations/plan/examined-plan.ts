@@ -64,7 +64,7 @@ export async function makeExaminedPlan(options: ExaminedPlanOptions): Promise<Pl
     const plan = await makePlan(known);
     const unexamined = unexaminedOf(plan, known);
     if (unexamined.length === 0) {
-      const last = [...lastCandidatesOf(plan, known), ...unexaminedOfTrials(plan, known)].slice(0, remaining);
+      const last = unexaminedOfTrials(plan, known).slice(0, remaining);
       if (last.length === 0) return withoutUnexaminedTrials(plan, known);
       await examineAll(last);
       continue;
@@ -97,22 +97,6 @@ function unexaminedOf({ migrations }: Plan, { guests }: Cluster): readonly Guest
   return unique(planned)
     .flatMap((vmid) => byVmid.get(vmid) ?? [])
     .filter(({ examination }) => !examination);
-}
-
-/**
- * Returns each unexamined guest that is the only remaining migration candidate on its node. The Cslb strategy
- * never picks a node's last movable guest. Without this step, that guest would never be examined and would
- * still be reported as movable.
- */
-function lastCandidatesOf({ strategy, result, skipped }: Plan, { guests }: Cluster): readonly Guest[] {
-  if (strategy !== 'Cslb' || result.kind !== 'Exhausted') return [];
-  const staying = new Set(skipped.map(({ vmid }) => vmid));
-  const running = guests.filter(({ status }) => status === 'running');
-  return [...Map.groupBy(running, ({ node }) => node).values()].flatMap((onNode) => {
-    const candidates = onNode.filter(({ vmid }) => !staying.has(vmid));
-    const isLast = candidates.length === 1 && onNode.some(({ examination }) => examination);
-    return isLast ? candidates.filter(({ examination }) => !examination) : [];
-  });
 }
 
 /** Returns the unexamined guests that would have to move for the plan's `missingMemory` to help. */

@@ -154,7 +154,7 @@ describe('a migration that would harm its guest', () => {
     expect(stdout + stderr).not.to.include(OPERATOR_TOKEN.secret);
   });
 
-  it('is ruled out for the last guest of a node too, which Cslb would never pick', async () => {
+  it('is ruled out for the last guest of a node too', async () => {
     const { cslb } = await start({}, { ...BACKUP, guests: [VM, { ...VM, vmid: 101 }] });
     const { stdout } = await cslb('balance', '--dry-run');
     expect(stdout.replaceAll('\n', ' ')).to.match(/2 guests cannot leave pve1, such as .*?: its backups/);

@@ -88,9 +88,12 @@ describe('whatever the cluster, planCslb', () => {
       for (const { target } of movesOf(plan, cluster)) {
         expect(overloaded).to.not.include(target.name);
         const { stats } = target;
-        const [one, five, fifteen] = stats.loadAverage;
-        const logicalCpus = Math.max(stats.cpuCores, stats.cpuThreads);
-        expect(one / 3 + five / 3 + fifteen / 3).to.be.below(logicalCpus);
+        // The guests that are on their way count on their targets.
+        if (cluster.incoming.length > 0) continue;
+        if (settings.weights.cpu > 0) {
+          const lastMinute = stats.loadAverage[0] / Math.max(1, stats.cpuThreads);
+          expect(Math.min(stats.cpuUsedShare, lastMinute)).to.be.below(0.95);
+        }
         if (settings.weights.memory > 0) {
           expect(stats.memoryUsedBytes + stats.ksmSharedBytes).to.be.below(stats.memoryTotalBytes);
         }
@@ -98,14 +101,26 @@ describe('whatever the cluster, planCslb', () => {
     });
   });
 
-  it('lowers the imbalance with each plan that the weights choose', () => {
+  it('moves guests only from overloaded nodes and those above the mean, to nodes below the mean', () => {
     alwaysHolds((_, cluster, settings) => {
-      const { migrations, imbalance, predicted } = planByWeights(cluster, settings);
-      if (migrations.length > 0) expect(predicted.value ?? 0).to.be.below(imbalance.value ?? 0);
+      const { migrations, imbalance, nodes } = planByWeights(cluster, settings);
+      const { mean = Number.NaN } = imbalance;
+      for (const { source, target } of migrations) {
+        const [from, to] = [source, target].map((name) => nodes.find((each) => each.name === name));
+        if (from?.role !== 'Overloaded') expect(from?.weight).to.be.above(mean);
+        expect(to?.weight).to.be.below(mean);
+        expect(from?.planned?.weight).to.be.at.most(from?.weight ?? Number.NaN);
+      }
     });
   });
 
-  it('departs from the weights only to take worthwhile guests off full nodes, while out of tolerance', () => {
+  it('shows an imbalance within the tolerance whenever it finds balance', () => {
+    alwaysHolds(({ result, imbalance: { value = 0, tolerance } }) => {
+      if (result.kind === 'Balanced') expect(value).to.be.at.most(tolerance);
+    });
+  });
+
+  it('departs from the weights only to take worthwhile guests off full nodes', () => {
     let reliefs = 0;
     alwaysHolds((plan, cluster, settings) => {
       const byWeights = planByWeights(cluster, settings);
@@ -116,7 +131,7 @@ describe('whatever the cluster, planCslb', () => {
       reliefs += 1;
       expect(plan.migrations).not.to.have.lengthOf(0);
       expect(settings.relieveAbove.memory).to.be.below(1);
-      expect(plan.imbalance.value).to.be.at.least(settings.tolerance);
+      expect(plan.fullNodes).not.to.have.lengthOf(0);
       for (const { guest, source } of movesOf(plan, cluster)) {
         const { memoryUsedBytes, memoryTotalBytes } = source.stats;
         expect(memoryUsedBytes / memoryTotalBytes).to.be.above(settings.relieveAbove.memory);

@@ -52,15 +52,15 @@ describe('the memory that guests are configured with', () => {
     };
 
     expect(planned(1).migrations).to.deep.equal([]);
-    expect(planned(1).skipped).to.deep.equal([
-      {
-        vmid: 101,
-        name: 'vm-101',
+    expect(planned(1).skipped).to.deep.equal(
+      [101, 102, 103, 104].map((vmid) => ({
+        vmid,
+        name: `vm-${vmid}`,
         node: 'pve1',
         block: 'Overcommitted',
         reason: 'the guests of pve2 would be configured with too much memory',
-      },
-    ]);
+      })),
+    );
     expect(planned(1.1).migrations).to.have.length.above(0);
   });
 

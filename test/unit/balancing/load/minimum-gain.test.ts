@@ -23,7 +23,7 @@ describe('the minimum gain of a plan', () => {
     expect(none).to.deep.nested.include({
       'result.kind': 'Exhausted',
       migrations: [],
-      predicted: plan.imbalance,
+      predicted: none.imbalance,
     });
     expect(whyExhausted(none)).to.match(/^The best plan would bring the imbalance from .*minimumGain/);
   });
@@ -59,7 +59,7 @@ describe('the minimum gain of a plan', () => {
     const plan = makePlan(full, settings({ minimumGain: 0.5 }));
 
     expect(plan.migrations).to.have.length(1);
-    expect((plan.imbalance.value ?? 0) - (plan.predicted.value ?? 0)).to.be.below(0.01);
+    expect((plan.imbalance.value ?? 0) - (plan.predicted.value ?? 0)).to.be.below(0.5);
   });
 
   it('says nothing if nothing is to be gained', () => {

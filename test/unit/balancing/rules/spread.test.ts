@@ -109,7 +109,7 @@ describe('a Spread', () => {
       makePlan(loaded(NODES, guests), { ...optimize({ placement: { rules } }), strategy: 'Cslb' });
     expect(planWith([]).migrations.map(({ vmid }) => vmid)).to.deep.equal([101]);
     const held = planWith([rule('Spread', [101, 102, 103])]);
-    expect(held.migrations).to.deep.equal([]);
+    expect(held.migrations.map(({ vmid }) => vmid)).to.deep.equal([104]);
     expect(held.skipped.map(({ vmid, block }) => [vmid, block])).to.deep.include([101, 'LessEven']);
   });
 
