@@ -25,22 +25,6 @@ export function describeLopsided(
   return `Cslb compares one score per node, which hides that memory ranges ${range(memory)} and CPU ${range(cpu)}.`;
 }
 
-/** A guest may return for a good reason, but this many returns in a day are a pattern. */
-const MIN_RETURNS = 3;
-
-/** If Cslb has moved guests back and forth in the last day, says how often. */
-export function describeReturns(
-  { strategy }: Plan,
-  { migrations, returns }: { readonly migrations: number; readonly returns: number },
-): string | undefined {
-  if (strategy !== 'Cslb' || returns < MIN_RETURNS) return undefined;
-  return `Cslb follows every burst: ${returns} of its last ${migrations} migrations took a guest back to a node that it had left within a day.`;
-}
-
-/** What Optimize does instead of moving guests back and forth. */
-export const OPTIMIZE_STAYS =
-  'Optimize waits until a load lasts, and does not move a guest back for balance within a day';
-
 /**
  * Describes what switching to the Optimize strategy would achieve, or why it would not help either. The last
  * sentence has no period.

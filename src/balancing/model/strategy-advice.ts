@@ -2,7 +2,7 @@
  * How the strategy Cslb lets a cluster down where Optimize would not.
  * - `Stuck`: it finds no migration, despite uneven load, a broken rule or an unfinished drain.
  * - `Lopsided`: its score is even, but memory is not.
- * - `MovesBack`: it keeps moving guests back to nodes that they have just left.
+ * - `MovesBack`: it moves guests back and forth. Only the status of an older operator has this fault.
  */
 export type StrategyFault = 'Stuck' | 'Lopsided' | 'MovesBack';
 

@@ -2,15 +2,9 @@ import type { Impasse } from '../../balancing/model/impasse.ts';
 import type { Plan } from '../../balancing/model/plan.ts';
 import { termsOf } from '../../balancing/model/setting-terms.ts';
 import type { StrategyAdvice, StrategyFault } from '../../balancing/model/strategy-advice.ts';
-import {
-  describeLopsided,
-  describeReturns,
-  isCslbStuck,
-  OPTIMIZE_STAYS,
-} from '../../balancing/optimize-advice.ts';
+import { describeLopsided, isCslbStuck } from '../../balancing/optimize-advice.ts';
 import { present } from '../../lib/text/listing.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
-import { countReturns } from '../../migrations/record/returns.ts';
 import { cooldownWait } from '../status/activity.ts';
 import { type AdviceSources, runTrials } from './trials.ts';
 
@@ -20,24 +14,20 @@ export async function adviseOnPlan(
   sources: AdviceSources,
 ): Promise<Pick<Plan, 'advice' | 'impasse'>> {
   const { plan, settings, coolingUntil } = live;
-  const { status, inventory } = sources.request;
   const blame = (kind: StrategyFault, finding: string, introduction = ''): StrategyAdvice => ({
     message: `${finding}: ${termsOf(settings).chooseOptimize}.`,
     fault: { kind, message: `${introduction}${finding}.` },
   });
-  // The returns come first, because they outlast the other faults, which come and go with each burst.
-  const returns = describeReturns(plan, countReturns(status.history ?? [], inventory.proxmoxTime));
-  const movesBack = returns === undefined ? undefined : blame('MovesBack', `${returns} ${OPTIMIZE_STAYS}`);
   if (plan.result.kind === 'Exhausted') {
-    if (coolingUntil !== undefined) return { advice: movesBack, impasse: coolingImpasse(coolingUntil) };
+    if (coolingUntil !== undefined) return { impasse: coolingImpasse(coolingUntil) };
     const { comparison, impasse } = await runTrials(live, sources);
     const isRemedy = comparison?.verdict === 'Helps' || impasse?.isStrategyFault;
-    if (!comparison || !isRemedy) return { advice: movesBack, impasse };
-    const advice = movesBack ?? blame('Stuck', comparison.message, NO_MIGRATION);
+    if (!comparison || !isRemedy) return { impasse };
+    const advice = blame('Stuck', comparison.message, NO_MIGRATION);
     return { advice, impasse: { remedy: advice.message, isStrategyFault: true } };
   }
   const lopsided = isCslbStuck(plan) ? undefined : describeLopsided(plan, settings);
-  if (movesBack || (!isCslbStuck(plan) && lopsided === undefined)) return { advice: movesBack };
+  if (!isCslbStuck(plan) && lopsided === undefined) return {};
   const { comparison } = await runTrials(live, sources);
   if (comparison === undefined || (lopsided !== undefined && comparison.verdict === 'Accepts')) return {};
   const finding = present([lopsided, comparison.message]).join(' ');

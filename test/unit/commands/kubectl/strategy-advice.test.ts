@@ -1,7 +1,6 @@
 import { expect } from 'chai';
 import { systemClock } from '../../../../src/lib/clock.ts';
 import { createRandom } from '../../../../src/lib/random.ts';
-import { countReturns } from '../../../../src/migrations/record/returns.ts';
 import { viewCluster } from '../../../../src/presentation/view-cluster.ts';
 import type { StoredPolicy } from '../../../../src/resources/kinds.ts';
 import { runKubectlCslb } from '../../../support/commands/run-kubectl-cslb.ts';
@@ -40,11 +39,11 @@ const lopsided = () => worldWith(times(3, 24), times(5, 13), times(6, 5));
 const LOPSIDED_SPEC = { tolerance: '15%', weights: { cpu: 1, memory: 1 } };
 
 /** Lets the memory of one guest on each of three equal nodes swing for half a day. */
-async function noisy(spec: object = {}): Promise<PolicyWorld> {
+async function noisy(): Promise<PolicyWorld> {
   const world = worldWith([30, 6, 6], [30, 6, 6], [30, 6, 6]);
   const random = createRandom(1);
   const swinging = [...world.proxmox.guests.values()].filter(({ vmid }) => vmid % 100 === 0);
-  world.apply('lab', { spec: { tolerance: '15%', ...spec } });
+  world.apply('lab', { spec: { tolerance: '15%' } });
   for (let step = 0; step < 144; step += 1) {
     for (const guest of swinging) guest.memoryBytes = Math.round(15 + 35 * random()) * GIB;
     await world.run(5 * MINUTE);
@@ -120,23 +119,15 @@ describe('a policy whose strategy Cslb lets the cluster down', () => {
     expect(world.proxmox.requests).to.deep.equal([]);
   });
 
-  it('names the strategy if it moves guests back and forth, which Optimize does not for balance @extended', async () => {
-    const world = await noisy();
-    world.apply('lab', { spec: { tolerance: '15%', mode: 'DryRun' } });
-    await world.run(5 * MINUTE);
-    await expectBlamed(
-      world,
-      'lab has guests moving back and forth, because of its strategy Cslb.',
-      /\d+ of its last \d+ migrations took a guest back.* Optimize waits until a load lasts/,
+  it('takes no guest back to a node within a day, however the loads swing @extended', async () => {
+    const moves = history(await noisy());
+    const returns = moves.filter(({ vmid, target, endTime }) =>
+      moves.some(
+        (earlier) => earlier.vmid === vmid && earlier.source === target && earlier.endTime < endTime,
+      ),
     );
-    const returnsIn = (each: PolicyWorld) => countReturns(history(each), each.proxmox.now()).returns;
-    // Optimize does move a guest back to relieve a full node.
-    const optimized = await noisy({ strategy: 'Optimize', relieveAbove: { memory: '100%', cpu: '100%' } });
-    expect(history(optimized)).not.to.have.lengthOf(0);
-    expect(returnsIn(optimized)).to.equal(0);
-
-    await world.run(24 * 60 * MINUTE);
-    expect(world.policy().status?.evaluation?.strategyFault?.kind).not.to.equal('MovesBack');
+    expect(moves).not.to.have.lengthOf(0);
+    expect(returns).to.deep.equal([]);
   });
 
   it('does not blame the strategy if no guest can move', async () => {
