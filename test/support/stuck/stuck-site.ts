@@ -29,13 +29,7 @@ type Obstacle = keyof typeof OBSTACLES;
 const HOST_GIB = 2;
 
 /** Returns a VM that uses most of its memory. */
-export function usedVm(
-  vmid: number,
-  node: string,
-  gib: number,
-  more: Partial<GuestDocument> = {},
-  cpu = 0.2,
-) {
+function usedVm(vmid: number, node: string, gib: number, more: Partial<GuestDocument> = {}, cpu = 0.2) {
   return vm(vmid, node, gib, { cpus: 4, demand: { cpu, memory: `${gib * 920}Mi` }, ...more });
 }
 
