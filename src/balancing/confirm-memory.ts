@@ -4,6 +4,7 @@ import type { Cluster } from './model/cluster.ts';
 import type { Plan, PlannedMigration } from './model/plan.ts';
 import type { MemoryEstimate, MissingMemory } from './model/plan-findings.ts';
 import type { TimeCheck } from './optimize/state/deadlines.ts';
+import type { NextStage, StageInput } from './stage.ts';
 
 /** A trial starts only within this fraction of the planning timeout. */
 const LATEST_START_FRACTION = 0.5;
@@ -15,12 +16,8 @@ const LACK_STEP_BYTES = 2 ** 30 / 10;
  * Replaces the plan's `memoryEstimates` with `missingMemory`. Each estimate costs one trial, which is a plan for the
  * cluster with the amounts freed as they will be printed. It is dropped unless that plan relieves its node in time.
  */
-export function confirmMissingMemory(
-  { memoryEstimates = [], ...plan }: Plan,
-  cluster: Cluster,
-  planFor: (cluster: Cluster, shouldStop: TimeCheck) => Plan,
-  shouldStop: TimeCheck,
-): Plan {
+export function confirmMissingMemory({ cluster, shouldStop }: StageInput, next: NextStage): Plan {
+  const { memoryEstimates = [], ...plan } = next();
   const isTrialOver: TimeCheck = (fraction = 1) =>
     shouldStop(LATEST_START_FRACTION + fraction * TRIAL_TIME_FRACTION);
   const missingMemory = memoryEstimates.flatMap((estimate): readonly MissingMemory[] => {
@@ -30,7 +27,7 @@ export function confirmMissingMemory(
       ...lack,
       bytes: roundUpBytes(lack.bytes, LACK_STEP_BYTES),
     }));
-    const trial = planFor(withFreedMemory(cluster, lacks), isTrialOver);
+    const trial = next({ cluster: withFreedMemory(cluster, lacks), shouldStop: isTrialOver });
     if (trial.cutShort || trial.nodeLoss?.isCutShort || !relievesCpu(trial, node)) return [];
     const leaving = guestsOf(trial.migrations.filter(({ source }) => source === node));
     const arriving = isExchange ? guestsOf(trial.migrations.filter(({ target }) => target === node)) : [];

@@ -1,27 +1,23 @@
-import type { Cluster } from './model/cluster.ts';
 import { withoutGoal } from './model/goals.ts';
-import { type BalanceSettings, type Plan, targetsOf, withoutMigrations } from './model/plan.ts';
+import { type Plan, targetsOf, withoutMigrations } from './model/plan.ts';
 import { migrationsOffFullNodes, overloadedNodes } from './model/urgency.ts';
+import type { NextStage, StageInput } from './stage.ts';
 
 /**
  * Makes a plan that respects `remainingDailyMigrations`. Migrations that repair a rule, drain a node or
  * relieve a node above `relieveAbove` are exempt from the limit. If any are needed, the plan contains only
  * those. Balancing and optional relief count, and are then left to a later plan.
  */
-export function planWithinDailyLimit(
-  cluster: Cluster,
-  settings: BalanceSettings,
-  planFor: (cluster: Cluster, settings: BalanceSettings) => Plan,
-): Plan {
+export function keepDailyLimit({ settings }: StageInput, next: NextStage): Plan {
   const remaining = settings.remainingDailyMigrations;
-  const plan = planFor(cluster, settings);
+  const plan = next();
   if (remaining === undefined || plan.migrations.length === 0) return plan;
   const firstOf = (maxMigrations: number) =>
-    plan.migrations.length <= maxMigrations ? plan : planFor(cluster, { ...settings, maxMigrations });
+    plan.migrations.length <= maxMigrations ? plan : next({ settings: { ...settings, maxMigrations } });
   const exempt =
     settings.strategy === 'Cslb'
       ? reliefOf(plan, firstOf)
-      : planFor(cluster, { ...withoutGoal(settings, 'Balance'), reliefScope: 'Overload' });
+      : next({ settings: { ...withoutGoal(settings, 'Balance'), reliefScope: 'Overload' } });
   if (exempt !== undefined && exempt.migrations.length > 0) {
     const urgent = plan.result.kind === 'Balanced' ? exempt : { ...exempt, result: plan.result };
     return { ...(remaining === 0 ? withPostponed(urgent, plan) : urgent), countsTowardsDailyLimit: false };

@@ -12,6 +12,7 @@ import { type BalanceSettings, type Plan, type SkippedGuest, targetsOf } from '.
 import { ignoreTiesTerm } from './model/setting-terms.ts';
 import type { TimeCheck } from './optimize/state/deadlines.ts';
 import { type ClusterIndex, indexCluster } from './rules/cluster-index.ts';
+import type { NextStage, StageInput } from './stage.ts';
 
 /**
  * Limits the targets of tied guests, so that a drain does the least harm, and takes them home afterwards
@@ -40,14 +41,9 @@ const MAX_GROUP_TARGETS = 3;
  * Plans so that a drain breaks a tie only if no target with capacity keeps it. Guests that share a private
  * network leave for one node together, and return to their home node together.
  */
-export function planKeepingTies(
-  cluster: Cluster,
-  settings: BalanceSettings,
-  planFor: PlanFor,
-  shouldStop: TimeCheck,
-): Plan {
+export function keepTies({ cluster, settings, shouldStop }: StageInput, next: NextStage): Plan {
   const tied = cluster.guests.filter((guest) => mayBeTied(guest, cluster));
-  if (tied.length === 0) return planFor(cluster, shouldStop);
+  if (tied.length === 0) return next();
   const index = indexCluster(cluster, settings);
   const leaving = tied.filter((guest) => !guest.template && leavesForDrain(guest, index));
   const returning = groupsOf(
@@ -55,7 +51,7 @@ export function planKeepingTies(
     settings,
   );
   const planWhole: PlanFor = (given, isTimeUp) => {
-    const plan = planFor(given, isTimeUp);
+    const plan = next({ cluster: given, shouldStop: isTimeUp });
     const targets = targetsOf(plan.migrations);
     const moves = ({ vmid }: Guest) => targets.has(vmid);
     const split = returning.filter(
@@ -268,12 +264,12 @@ function withStayingGroups(plan: Plan, limits: readonly Limit[], index: ClusterI
  * Adds the rules with which Optimize takes displaced guests home. Such a rule is required, so that balance
  * never outweighs it. It is only preferred for a guest that has other rules, which it must not contradict.
  */
-export function withHomeRules(cluster: Cluster, settings: BalanceSettings): BalanceSettings {
-  if (!settings.takesGuestsHome || settings.strategy !== 'Optimize') return settings;
+export function takeGuestsHome({ cluster, settings }: StageInput, next: NextStage): Plan {
+  if (!settings.takesGuestsHome || settings.strategy !== 'Optimize') return next();
   const displaced = cluster.guests.filter(
     ({ homeNode, status }) => homeNode !== undefined && status === 'running',
   );
-  if (displaced.length === 0) return settings;
+  if (displaced.length === 0) return next();
   const index = indexCluster(cluster, settings);
   const rules = displaced.flatMap(({ vmid, homeNode = '' }): readonly PlacementRule[] => {
     if (index.node(homeNode)?.availability !== 'Online' || !isOpen(homeNode, settings)) return [];
@@ -281,8 +277,6 @@ export function withHomeRules(cluster: Cluster, settings: BalanceSettings): Bala
     const enforcement = index.hasRules(vmid) ? 'Preferred' : 'Required';
     return [{ name: `${vmid}-is-tied-to-${homeNode}`, type: 'Pin', guests, nodes: [homeNode], enforcement }];
   });
-  return {
-    ...settings,
-    placement: { ...settings.placement, rules: [...settings.placement.rules, ...rules] },
-  };
+  const placement = { ...settings.placement, rules: [...settings.placement.rules, ...rules] };
+  return next({ settings: { ...settings, placement } });
 }

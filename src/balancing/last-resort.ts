@@ -4,6 +4,7 @@ import type { Cluster } from './model/cluster.ts';
 import { onlyUrgent } from './model/goals.ts';
 import { byVmid } from './model/order.ts';
 import { type BalanceSettings, type Plan, targetsOf } from './model/plan.ts';
+import type { NextStage, StageInput } from './stage.ts';
 
 /**
  * Plans without the guests that have started recently or are hard to migrate. Plans again with those guests if
@@ -13,7 +14,9 @@ import { type BalanceSettings, type Plan, targetsOf } from './model/plan.ts';
  *
  * A node that an unfinished exchange has left too full is relieved before anything else is done.
  */
-export function planWithLastResort(cluster: Cluster, settings: BalanceSettings, planFor: PlanFor): Plan {
+export function useLastResort({ cluster, settings }: StageInput, next: NextStage): Plan {
+  const planFor: PlanFor = (attempt) => next({ settings: attempt });
+  if (settings.strategy === 'Cslb') return planCslbWithLastResort(cluster, settings, planFor);
   const urgent: BalanceSettings = {
     ...onlyUrgent(settings),
     reliefScope: 'MemoryShortage',
@@ -31,7 +34,7 @@ export function planWithLastResort(cluster: Cluster, settings: BalanceSettings, 
  * Plans without the guests that have started recently. Cslb repairs no rules and drains no nodes, so they move
  * only off a full node that no other guest leaves.
  */
-export function planCslbWithLastResort(cluster: Cluster, settings: BalanceSettings, planFor: PlanFor): Plan {
+function planCslbWithLastResort(cluster: Cluster, settings: BalanceSettings, planFor: PlanFor): Plan {
   const plan = planFor(settings);
   const spared = nodesOfSparedStarts(cluster, plan);
   const relieves = ({ migrations }: Plan, node: string) => migrations.some(({ source }) => source === node);

@@ -1,10 +1,9 @@
-import { keepFailoverCapacity } from './capacity/keep-capacity.ts';
-import { evaluateNodeLoss } from './capacity/node-loss.ts';
 import { confirmMissingMemory } from './confirm-memory.ts';
 import { planCslb } from './cslb/cslb.ts';
-import { planWithinDailyLimit } from './daily-limit.ts';
-import { planKeepingTies, withHomeRules } from './keep-ties.ts';
-import { planCslbWithLastResort, planWithLastResort } from './last-resort.ts';
+import { keepDailyLimit } from './daily-limit.ts';
+import { keepFailoverCapacity } from './keep-capacity.ts';
+import { keepTies, takeGuestsHome } from './keep-ties.ts';
+import { useLastResort } from './last-resort.ts';
 import { withUrgentMemory } from './load/average-load.ts';
 import { accountMemory } from './load/memory-account.ts';
 import { withRunningMigrations } from './load/running-migrations.ts';
@@ -14,14 +13,19 @@ import { sortCluster } from './model/order.ts';
 import type { BalanceSettings, Plan } from './model/plan.ts';
 import { planOptimize } from './optimize/optimize.ts';
 import type { TimeCheck } from './optimize/state/deadlines.ts';
+import type { NextStage, StageInput } from './stage.ts';
 
-/** The fraction of the planning timeout that the failover check may use. */
-const NODE_LOSS_TIME_FRACTION = 0.1;
-/**
- * The extra time for checking that a finished plan preserves failover capacity, as a fraction of the planning
- * timeout. Without it, a plan that used the whole timeout could not be checked and would be dropped.
- */
-const RECHECK_TIME_FRACTION = 0.25;
+/** The stages around a strategy, the outermost first. Each may change the input, plan again, or amend the plan. */
+const STAGES: readonly ((input: StageInput, next: NextStage) => Plan)[] = [
+  confirmMissingMemory,
+  keepFailoverCapacity,
+  countMemory,
+  keepDailyLimit,
+  keepTies,
+  takeGuestsHome,
+  prepareCluster,
+  useLastResort,
+];
 
 /**
  * Makes a plan with the configured strategy. `shouldStop` is polled during planning. Once it returns true,
@@ -32,38 +36,24 @@ export function makePlan(
   settings: BalanceSettings,
   shouldStop: TimeCheck = () => false,
 ): Plan {
-  const planFor = (given: Cluster, isTimeUp: TimeCheck) => planWithinLimits(given, settings, isTimeUp);
-  return confirmMissingMemory(planFor(cluster, shouldStop), cluster, planFor, shouldStop);
+  return runStages(STAGES, { cluster, settings, shouldStop });
 }
 
-/** Makes a plan that keeps the daily limit, the guests' ties and the failover capacity. */
-function planWithinLimits(cluster: Cluster, settings: BalanceSettings, shouldStop: TimeCheck): Plan {
-  const replan = (given: Cluster, wanted: BalanceSettings): Plan =>
-    planWithinDailyLimit(accountMemory(given, wanted), wanted, (each, limited) =>
-      planKeepingTies(
-        each,
-        limited,
-        (tied, isTimeUp) => planByStrategy(tied, withHomeRules(tied, limited), isTimeUp),
-        shouldStop,
-      ),
-    );
-  if (settings.placement.failures === undefined) return replan(cluster, settings);
-  // The failover check runs first, because planning may use all the remaining time.
-  const { nodeLoss, capacity } = evaluateNodeLoss(cluster, settings, (fraction = 1) =>
-    shouldStop(fraction * NODE_LOSS_TIME_FRACTION),
-  );
-  const plan = replan(cluster, settings);
-  if (capacity === undefined) return { ...plan, nodeLoss };
-  const isOvertimeUp: TimeCheck = (fraction = 1) => shouldStop(1 + fraction * RECHECK_TIME_FRACTION);
-  return { ...keepFailoverCapacity(plan, { cluster, settings }, capacity, replan, isOvertimeUp), nodeLoss };
+function runStages([stage, ...later]: typeof STAGES, input: StageInput): Plan {
+  if (stage) return stage(input, (changes) => runStages(later, { ...input, ...changes }));
+  const { cluster, settings, shouldStop } = input;
+  if (settings.strategy === 'Cslb') return planCslb(cluster, settings);
+  return planOptimize(cluster, settings, shouldStop);
 }
 
-function planByStrategy(cluster: Cluster, settings: BalanceSettings, shouldStop: TimeCheck): Plan {
-  const known = sortCluster(cluster);
-  if (settings.strategy === 'Cslb')
-    return planCslbWithLastResort(known, settings, (each) => planCslb(known, each));
-  const present = withUrgentMemory(known, settings);
+function countMemory({ cluster, settings }: StageInput, next: NextStage): Plan {
+  return next({ cluster: accountMemory(cluster, settings) });
+}
+
+/** Sorts the cluster. For Optimize, it also adds the loads that the averages do not show yet. */
+function prepareCluster({ cluster, settings }: StageInput, next: NextStage): Plan {
+  if (settings.strategy === 'Cslb') return next({ cluster: sortCluster(cluster) });
+  const current = withUrgentMemory(sortCluster(cluster), settings);
   // A maintenance must not rely on a migration that may still fail.
-  const loaded = onlyRepairs(settings) ? present : withRunningMigrations(present);
-  return planWithLastResort(loaded, settings, (each) => planOptimize(loaded, each, shouldStop));
+  return next({ cluster: onlyRepairs(settings) ? current : withRunningMigrations(current) });
 }

@@ -15,12 +15,12 @@ import type { StrategyAdvice } from './strategy-advice.ts';
 
 export type StrategyName = 'Cslb' | 'Optimize';
 
-/** The settings of a policy, in the units that planning uses. */
-export interface BalanceSettings extends HasTerms, GrantedMoves {
+export interface BalanceSettings extends ChosenSettings, CarriedSettings, AttemptSettings {}
+
+/** What the user has set in a policy or a maintenance, in the units that planning uses. */
+interface ChosenSettings extends HasTerms, GrantedMoves {
   readonly strategy: StrategyName;
   readonly goals: readonly Goal[];
-  /** Narrows the goal `Relief`. Without it, optional relief is planned too. */
-  readonly reliefScope?: ReliefScope;
   /** The highest acceptable imbalance, 0.2 for `20%`. */
   readonly tolerance: number;
   /** The relative weights of the resources. At least one is above zero. */
@@ -43,13 +43,6 @@ export interface BalanceSettings extends HasTerms, GrantedMoves {
    */
   readonly targetSpread: number;
   /**
-   * Whether an earlier plan balanced the load only partly. If so, Optimize keeps balancing even if the
-   * imbalance is already within the tolerance.
-   */
-  readonly continues: boolean;
-  /** The resources that the earlier plan was evening out. If they are unknown, all are continued. */
-  readonly continuedResources?: readonly Resource[] | undefined;
-  /**
    * The utilisation threshold of each resource. Optimize moves guests off a node above the threshold
    * ("relieves" it), even in a balanced cluster. Cslb does so only for memory, and only in an unbalanced cluster. A
    * value of 1 disables the threshold.
@@ -70,26 +63,8 @@ export interface BalanceSettings extends HasTerms, GrantedMoves {
   readonly relievesTightMemory?: boolean;
   /** The fraction of its memory that a node may use halfway through an exchange (see `halfway-memory.ts`). */
   readonly halfwayMemory?: number;
-  /** The guests that an unfinished exchange has left on a node that may be too full (see `after-failures.ts`). */
-  readonly halfwayGuests?: readonly { readonly vmid: number; readonly node: string }[];
-  readonly recentFailures?: RecentFailures;
-  /** Whether the targets of `recentFailures` receive no guests. */
-  readonly avoidsFailedTargets?: boolean;
-  /** The guests that stay in this attempt, because others are tried first. */
-  readonly sparedVmids?: readonly number[];
-  /** The CPU spread for which a recent search has found no migration (see `uneven-cpu.ts`). */
-  readonly acceptedCpuSpread?: number | undefined;
-  /** Whether Optimize only assesses the cluster, because a recent search has timed out (see `timed-out-search.ts`). */
-  readonly skipsTimedOutSearch?: boolean;
-  /** Whether the guests that are hard to migrate may move for the plan's goals (see `last-resort.ts`). */
-  readonly usesLastResort?: boolean;
-  /** The nodes that guests may leave for the plan's goals although they have started recently. */
-  readonly startedGuestsMayLeave?: readonly string[];
   /** Whether Optimize takes the guests that have a `homeNode` there, as if a rule pinned them. */
   readonly takesGuestsHome?: boolean;
-  readonly waiver?: Waiver;
-  /** How many more migrations that count are allowed today. There is no limit if this is absent. */
-  readonly remainingDailyMigrations?: number;
   /**
    * The pressure (Linux PSI) threshold of each resource. Optimize moves guests off a node that exceeds it.
    */
@@ -102,6 +77,41 @@ export interface BalanceSettings extends HasTerms, GrantedMoves {
   readonly zfsCacheBytes?: number;
   /** The relative CPU speeds of nodes. The first matching entry applies, and the default speed is 1. */
   readonly cpuSpeeds?: readonly CpuSpeed[];
+}
+
+/** What earlier plans and migrations carry over to this plan. */
+interface CarriedSettings {
+  /**
+   * Whether an earlier plan balanced the load only partly. If so, Optimize keeps balancing even if the
+   * imbalance is already within the tolerance.
+   */
+  readonly continues: boolean;
+  /** The resources that the earlier plan was evening out. If they are unknown, all are continued. */
+  readonly continuedResources?: readonly Resource[] | undefined;
+  /** The guests that an unfinished exchange has left on a node that may be too full (see `after-failures.ts`). */
+  readonly halfwayGuests?: readonly { readonly vmid: number; readonly node: string }[];
+  readonly recentFailures?: RecentFailures;
+  /** The CPU spread for which a recent search has found no migration (see `uneven-cpu.ts`). */
+  readonly acceptedCpuSpread?: number | undefined;
+  /** Whether Optimize only assesses the cluster, because a recent search has timed out (see `timed-out-search.ts`). */
+  readonly skipsTimedOutSearch?: boolean;
+  /** How many more migrations that count are allowed today. There is no limit if this is absent. */
+  readonly remainingDailyMigrations?: number;
+}
+
+/** What a stage or a trial changes for one attempt. No user sets it. */
+interface AttemptSettings {
+  /** Narrows the goal `Relief`. Without it, optional relief is planned too. */
+  readonly reliefScope?: ReliefScope;
+  /** Whether the targets of `recentFailures` receive no guests. */
+  readonly avoidsFailedTargets?: boolean;
+  /** The guests that stay in this attempt, because others are tried first. */
+  readonly sparedVmids?: readonly number[];
+  /** Whether the guests that are hard to migrate may move for the plan's goals (see `last-resort.ts`). */
+  readonly usesLastResort?: boolean;
+  /** The nodes that guests may leave for the plan's goals although they have started recently. */
+  readonly startedGuestsMayLeave?: readonly string[];
+  readonly waiver?: Waiver;
 }
 
 /** Keeps a running container on its node if its disks take too long to copy, so that a reboot shuts it down instead. */

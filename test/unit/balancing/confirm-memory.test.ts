@@ -1,9 +1,8 @@
 import { expect } from 'chai';
 import { confirmMissingMemory } from '../../../src/balancing/confirm-memory.ts';
 import { halfwayLimit } from '../../../src/balancing/load/halfway-memory.ts';
-import type { Cluster } from '../../../src/balancing/model/cluster.ts';
-import type { Plan } from '../../../src/balancing/model/plan.ts';
 import { makePlan } from '../../../src/balancing/planner.ts';
+import type { NextStage } from '../../../src/balancing/stage.ts';
 import { gib } from '../../support/balancing/cluster-model.ts';
 import { steadyCpuHistory } from '../../support/balancing/cpu-histories.ts';
 import { loaded, vm } from '../../support/balancing/loaded-cluster.ts';
@@ -18,12 +17,13 @@ describe('an estimate of missing memory', () => {
     const lacks = [{ node: 'b', bytes: gib(lackGib) }];
     const memoryEstimates = [{ node: 'a', lacks, isExchange: false, countsPeaks: false }];
     let trials = 0;
-    const planFor = (given: Cluster): Plan => {
+    const next: NextStage = ({ cluster } = {}) => {
+      if (cluster === undefined) return { ...stuck, memoryEstimates };
       trials += 1;
-      return { ...makePlan(given, SETTINGS), cutShort };
+      return { ...makePlan(cluster, SETTINGS), cutShort };
     };
     const shouldStop = (fraction = 1) => elapsedFraction >= fraction;
-    const plan = confirmMissingMemory({ ...stuck, memoryEstimates }, FULL, planFor, shouldStop);
+    const plan = confirmMissingMemory({ cluster: FULL, settings: SETTINGS, shouldStop }, next);
     return { lacks: plan.missingMemory?.[0]?.lacks, trials };
   }
 

@@ -1,8 +1,8 @@
 import { expect } from 'chai';
-import { planWithinDailyLimit } from '../../../src/balancing/daily-limit.ts';
+import { keepDailyLimit } from '../../../src/balancing/daily-limit.ts';
 import { explainGuests } from '../../../src/balancing/diagnostics/explained-guests.ts';
 import type { Guest } from '../../../src/balancing/model/cluster.ts';
-import type { BalanceSettings, Plan } from '../../../src/balancing/model/plan.ts';
+import type { Plan } from '../../../src/balancing/model/plan.ts';
 import { makePlan } from '../../../src/balancing/planner.ts';
 import { explainGuest } from '../../../src/presentation/guest-reasons.ts';
 import { steadyCpuHistory } from '../../support/balancing/cpu-histories.ts';
@@ -95,7 +95,7 @@ describe('the relief of a node under a daily limit', () => {
   });
 });
 
-describe('planWithinDailyLimit', () => {
+describe('keepDailyLimit', () => {
   /** Limits a planner that moves the `urgent` guests off the overloaded pve1, and then the others for balance. */
   function limited(
     traits: OptimizeTraits,
@@ -104,26 +104,24 @@ describe('planWithinDailyLimit', () => {
     result = 'Planned',
   ) {
     let plans = 0;
-    const plan = planWithinDailyLimit(
-      CLUSTER,
-      optimize(traits),
-      (_, { strategy, goals, maxMigrations }: BalanceSettings) => {
-        plans += 1;
-        const balances = strategy === 'Cslb' || goals.includes('Balance');
-        const vmids = [...urgent, ...(balances ? forBalance : [])].slice(0, maxMigrations);
-        return {
-          migrations: vmids.map((vmid) => ({
-            vmid,
-            source: urgent.includes(vmid) ? 'pve1' : 'pve2',
-            companions: [],
-          })),
-          nodes: [{ name: 'pve1', role: 'Overloaded' }, { name: 'pve2' }],
-          fullNodes: [],
-          result: { kind: balances ? result : 'OfUrgentPlan' },
-          unmet: {},
-        } as unknown as Plan;
-      },
-    );
+    const input = { cluster: CLUSTER, settings: optimize(traits), shouldStop: () => false };
+    const plan = keepDailyLimit(input, (changes) => {
+      const { strategy, goals, maxMigrations } = changes?.settings ?? input.settings;
+      plans += 1;
+      const balances = strategy === 'Cslb' || goals.includes('Balance');
+      const vmids = [...urgent, ...(balances ? forBalance : [])].slice(0, maxMigrations);
+      return {
+        migrations: vmids.map((vmid) => ({
+          vmid,
+          source: urgent.includes(vmid) ? 'pve1' : 'pve2',
+          companions: [],
+        })),
+        nodes: [{ name: 'pve1', role: 'Overloaded' }, { name: 'pve2' }],
+        fullNodes: [],
+        result: { kind: balances ? result : 'OfUrgentPlan' },
+        unmet: {},
+      } as unknown as Plan;
+    });
     const { migrations, countsTowardsDailyLimit: counts, postponed } = plan;
     return { moved: migrations.map(({ vmid }) => vmid), counts, postponed, plans, result: plan.result.kind };
   }

@@ -1,0 +1,72 @@
+import { withGuestsMoved } from './capacity/model/what-if.ts';
+import { evaluateNodeLoss, type FailoverCapacity, findLostCapacity } from './capacity/node-loss.ts';
+import { onlyUrgent } from './model/goals.ts';
+import { type Plan, targetsOf, withoutMigrations } from './model/plan.ts';
+import { hasUrgentNeed, migrationsOffFullNodes } from './model/urgency.ts';
+import type { TimeCheck } from './optimize/state/deadlines.ts';
+import type { NextStage, StageInput } from './stage.ts';
+
+/** The fraction of the planning timeout that the failover check may use. */
+const NODE_LOSS_TIME_FRACTION = 0.1;
+/**
+ * The extra time for checking that a finished plan preserves failover capacity, as a fraction of the planning
+ * timeout. Without it, a plan that used the whole timeout could not be checked and would be dropped.
+ */
+const RECHECK_TIME_FRACTION = 0.25;
+const CAPACITY_REASON =
+  'Migrations that even out the load would leave running guests without a place if nodes fail (placement.failures)';
+
+/** Adds the result of the failover check to the plan, and keeps the capacity that the check has found. */
+export function keepFailoverCapacity(input: StageInput, next: NextStage): Plan {
+  const { cluster, settings, shouldStop } = input;
+  if (settings.placement.failures === undefined) return next();
+  const isCheckOver: TimeCheck = (fraction = 1) => shouldStop(fraction * NODE_LOSS_TIME_FRACTION);
+  // The failover check runs first, because planning may use all the remaining time.
+  const { nodeLoss, capacity } = evaluateNodeLoss(cluster, settings, isCheckOver);
+  return { ...(capacity ? planWithin(capacity, input, next) : next()), nodeLoss };
+}
+
+/**
+ * Shortens a plan, if necessary, so that the cluster keeps its failover capacity. Only migrations for
+ * `URGENT_GOALS` may use up that capacity.
+ */
+function planWithin(capacity: FailoverCapacity, input: StageInput, next: NextStage): Plan {
+  const { cluster, settings } = input;
+  const shouldStop: TimeCheck = (fraction = 1) => input.shouldStop(1 + fraction * RECHECK_TIME_FRACTION);
+  const plan = next();
+  const { migrations } = plan;
+  const survives = (made: Plan['migrations']) =>
+    findLostCapacity(withGuestsMoved(cluster, targetsOf(made)), settings, capacity, shouldStop) === undefined;
+  if (migrations.length === 0 || survives(migrations)) return plan;
+  if (settings.strategy === 'Cslb') {
+    // Cslb has no goals to choose from, but a shorter plan has the migrations off full nodes first.
+    const { length: maxMigrations } = migrationsOffFullNodes(plan);
+    if (maxMigrations > 0) return next({ settings: { ...settings, maxMigrations } });
+  } else if (hasUrgentNeed(plan)) {
+    // Do not require the plan to lower `unmet`, because it might just free capacity for a later plan that does.
+    const needed = next({ settings: onlyUrgent(settings) });
+    return needed.migrations.length > 0 ? needed : withoutBalancing(plan, shouldStop);
+  }
+  // Use a binary search to find how many of the plan's first migrations can run without losing failover
+  // capacity.
+  let [kept, lost] = [0, migrations.length];
+  while (lost - kept > 1) {
+    const middle = Math.floor((kept + lost) / 2);
+    if (survives(migrations.slice(0, middle))) kept = middle;
+    else lost = middle;
+  }
+  const shorter = kept === 0 ? undefined : next({ settings: { ...settings, maxMigrations: kept } });
+  return shorter !== undefined && survives(shorter.migrations) ? shorter : withoutBalancing(plan, shouldStop);
+}
+
+function withoutBalancing(plan: Plan, shouldStop: TimeCheck): Plan {
+  return {
+    ...withoutMigrations(plan),
+    result:
+      plan.result.kind === 'Imbalanced'
+        ? { kind: 'Exhausted', reason: CAPACITY_REASON, keepsFailoverCapacity: true }
+        : plan.result,
+    // Report a timeout of the failover check too, because with more time it might have found enough capacity.
+    cutShort: plan.cutShort || shouldStop(),
+  };
+}
