@@ -5,6 +5,7 @@ export const AREAS: Readonly<Record<string, MutationScope>> = {
   'main-job': {
     sources: [
       'src/controllers/balance-policy/policy-reconciler.ts',
+      'src/controllers/balance-policy/reporting.ts',
       'src/policy/evaluation/schedule.ts',
       'src/policy/evaluation/evaluate-policy.ts',
       'src/policy/evaluation/assess-policy.ts',

@@ -7,8 +7,8 @@ const STORES_UNDEFINED = 'It narrows a type. A field that is undefined is not st
 /** The mutants that change no decision. */
 export const HARMLESS: readonly HarmlessMutants[] = [
   {
-    file: 'src/controllers/balance-policy/policy-reconciler.ts',
-    mutants: ['fail: evaluation -> true'],
+    file: 'src/controllers/balance-policy/reporting.ts',
+    mutants: ['reportFailure: evaluation -> true'],
     reason: STORES_UNDEFINED,
   },
   {

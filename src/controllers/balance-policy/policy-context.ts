@@ -26,23 +26,28 @@ import { howToResume } from '../../resources/suspension-status.ts';
 import type { Services } from '../shared/services.ts';
 import type { PolicyRecord } from './policy-record.ts';
 
+/** What a reconcile has before its cluster is found. `logger` and `signal` are the reconcile's own. */
+export type PolicyReconcile = Pick<PolicyContext, 'record' | 'memory' | 'announce' | 'logger' | 'signal'> &
+  Pick<Services, 'clock' | 'clusters' | 'clusterLocks'>;
+
+type StepServices = Pick<Services, 'clusters' | 'clusterLocks' | 'harmKeeper'>;
+
 /** The context of one reconcile of a BalancePolicy. */
-export interface PolicyContext extends EvaluationContext, FoundCluster {
+export interface PolicyContext extends EvaluationContext, FoundCluster, StepServices {
   readonly record: PolicyRecord;
   readonly memory: ObjectMemory;
   readonly host: PolicyHost;
   situation(): Situation;
 }
 
-/** What a reconcile has before its cluster is found. `logger` and `signal` are the reconcile's own. */
-export type PolicyReconcile = Services & Pick<PolicyContext, 'record' | 'memory' | 'announce'>;
-
 export function createPolicyContext(
+  services: Services,
   reconcile: PolicyReconcile,
   cluster: FoundCluster,
   ended: AbortSignal,
 ): PolicyContext {
-  const { record, memory, clock, clusters, clusterLocks, memories, reports, kubernetesNodes } = reconcile;
+  const { record, memory, clock, clusters, clusterLocks } = reconcile;
+  const { memories, reports, kubernetesNodes, harmKeeper, leadership, graceSignal, random } = services;
   const { identity, proxmox } = cluster;
   const { namespace, name } = record.object.metadata;
   const clusterKey = clusterKeyOf(record.object);
@@ -50,22 +55,23 @@ export function createPolicyContext(
   /** The node on which a `cslb` command worked when the cluster was last read. */
   let commandNode: LockedNode | undefined;
   const activeNode = () => activeMaintenanceNode(peers().maintenances) ?? commandNode;
-  const watch = reconcile.guestWatches.of(clusterKey, cluster);
+  const watch = services.guestWatches.of(clusterKey, cluster);
   const retryCommand = `kubectl cslb run ${name} -n ${namespace} --retry-nodes`;
   return {
     ...reconcile,
     ...cluster,
+    harmKeeper,
+    leadership,
+    graceSignal,
+    random,
     purpose: 'Balancing',
     ended,
     watch,
-    planning: operatorPlanning({ ...reconcile, proxmox }, reconcile.planner, namespace),
+    planning: operatorPlanning({ ...reconcile, proxmox }, services.planner, namespace),
     sharesUserWithAdmins: false,
     async readInventory(signal, until) {
-      const inventory = withHarmfulNodes(
-        await proxmox.readInventory(signal, until),
-        watch.lists(),
-        `\`${retryCommand}\``,
-      );
+      const read = await proxmox.readInventory(signal, until);
+      const inventory = withHarmfulNodes(read, watch.lists(), `\`${retryCommand}\``);
       const known = withKubernetesNodes(inventory.cluster, kubernetesNodes.get(clusterKey));
       const byCommands = nodesHeldByCommands(inventory);
       commandNode = byCommands.length > 0 ? await readLockedNode(proxmox, inventory, signal) : undefined;
