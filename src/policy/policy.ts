@@ -1,5 +1,5 @@
 import type { BalancePolicySpec, BalancePolicyStatus } from '../api/generated/balance-policy.ts';
-import type { StatusStore } from '../api/status-store.ts';
+import type { StatusStore, StatusUpdate } from '../api/status-store.ts';
 
 /** The input of a policy evaluation. It is built from a BalancePolicy object or by `cslb balance`. */
 export interface Policy {
@@ -24,6 +24,9 @@ export interface PolicyRequests {
   /** The ID of the approved plan. */
   readonly approval?: string | undefined;
 }
+
+/** Changes the fields of one concern in a status. */
+export type PolicyUpdate = StatusUpdate<BalancePolicyStatus>;
 
 export interface PolicyStore extends StatusStore<BalancePolicyStatus> {
   /** The policy as last read or stored. */
@@ -50,6 +53,10 @@ export function handledRequests({ requests: { evaluation, retry } }: Policy) {
     ...(evaluation !== undefined && { lastHandledReconcileAt: evaluation }),
     ...(retry !== undefined && { lastHandledRetry: retry }),
   };
+}
+
+export function markHandled(policy: Policy): PolicyUpdate {
+  return (status) => ({ ...status, observedGeneration: policy.generation, ...handledRequests(policy) });
 }
 
 /** Whether a user's request for an evaluation is pending. A request to retry failed nodes also counts. */

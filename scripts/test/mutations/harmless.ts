@@ -12,8 +12,8 @@ export const HARMLESS: readonly HarmlessMutants[] = [
     reason: STORES_UNDEFINED,
   },
   {
-    file: 'src/policy/evaluation/evaluate-policy.ts',
-    mutants: ['storeEvaluation: balancingResources -> true'],
+    file: 'src/policy/evaluation/continuation.ts',
+    mutants: ['continueBalancing: balancingResources -> true'],
     reason: STORES_UNDEFINED,
   },
   {

@@ -2,7 +2,7 @@ import type { PlanStatus } from '../../api/generated/balance-policy.ts';
 import type { PlannedMigration } from '../../balancing/model/plan.ts';
 import { parseBytes } from '../../lib/bytes.ts';
 import { planId } from '../../migrations/run/run.ts';
-import type { Policy, PolicyStore } from '../policy.ts';
+import type { Policy, PolicyStore, PolicyUpdate } from '../policy.ts';
 import { specDuration } from '../settings.ts';
 import { specDigest } from '../spec-digest.ts';
 
@@ -22,6 +22,11 @@ export function planAwaitingApproval(
   if (plan.id !== planId(policy.uid, generationOf(plan), plan.time, movesOf(plan))) return undefined;
   const expires = Date.parse(plan.time) + specDuration(spec.approvalTimeout, 'spec.approvalTimeout');
   return expires > now ? { plan, expires } : undefined;
+}
+
+/** Marks an approval as used in the write that starts its run. It is valid for one run, even if that run fails. */
+export function useUpApproval(started?: { readonly id: string; readonly approved: boolean }): PolicyUpdate {
+  return (status) => (started?.approved ? { ...status, lastHandledApproval: started.id } : status);
 }
 
 /** Adds `specDigest` to a plan that an older operator stored without it. */

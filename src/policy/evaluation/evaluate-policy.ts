@@ -1,25 +1,23 @@
-import type { BalancePolicySpec } from '../../api/generated/balance-policy.ts';
-import { continuesAfter } from '../../balancing/continuation.ts';
-import { formatTime, formatTimeAfter } from '../../lib/timestamp.ts';
+import { formatTime } from '../../lib/timestamp.ts';
 import { readQuorateInventory } from '../../migrations/quorum.ts';
-import { normalizeCooldowns } from '../../migrations/record/cooldowns.ts';
-import { liveCounts } from '../../migrations/record/daily-migrations.ts';
-import { liveDepartures } from '../../migrations/record/departures.ts';
 import { abandonedGuests, describeMovedBack, type MovedBack } from '../../migrations/record/moved-back.ts';
 import { startRun } from '../../migrations/run/run.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
-import { handledRequests, isBalancing } from '../policy.ts';
+import { markHandled, type Policy } from '../policy.ts';
 import { specDigest } from '../spec-digest.ts';
 import { acquireClusterAndAdopt } from './adopt-migrations.ts';
+import { useUpApproval } from './approval.ts';
 import { assessPolicy } from './assess-policy.ts';
-import { nextOpening } from './closed-nodes.ts';
+import { continueBalancing } from './continuation.ts';
 import { decideActivity } from './decide-activity.ts';
 import type { EvaluationContext } from './evaluation-context.ts';
 import { exchangeDeadlines } from './exchange-deadlines.ts';
-import { evaluationOf, type Findings, publishFindings, startsRun, withFindings } from './findings.ts';
-import { halfwayLimits, withHalfwayMigrations } from './halfway-guests.ts';
-import { propose } from './propose.ts';
-import { endOfWait, nextEvaluation, nextReliefAttempt } from './schedule.ts';
+import { expireRecords } from './expired-records.ts';
+import { evaluationOf, type Findings, publishFindings, reportFindings, startsRun } from './findings.ts';
+import { followHalfwayGuests, halfwayLimits } from './halfway-guests.ts';
+import { propose, showProposal } from './propose.ts';
+import { recordLoads } from './refresh-loads.ts';
+import { scheduleEvaluation } from './schedule.ts';
 
 /**
  * Reads the cluster, makes a plan and stores the result. If the policy may execute the plan, also starts
@@ -46,9 +44,29 @@ export async function evaluatePolicy(context: EvaluationContext): Promise<Invent
   memory.knownApproval = proposal.approved ? proposal.id : undefined;
   publishFindings(context, findings);
   announceMovedBack(context, policy.status.movedBack, before.movedBack);
-  if (startsRun(findings)) startProposedRun(context, policy.spec, findings);
+  if (startsRun(findings)) startProposedRun(context, policy, findings);
   else host?.releaseCluster();
   return inventory;
+}
+
+/** Stores the fields of every concern in one write. */
+async function storeEvaluation(context: EvaluationContext, findings: Findings): Promise<void> {
+  const { before, live, proposal } = findings;
+  const { policy } = context.record;
+  const now = context.clock.now();
+  const started = startsRun(findings) ? proposal : undefined;
+  const updates = [
+    reportFindings(context, findings, now),
+    showProposal(proposal),
+    recordLoads(context, live, now),
+    markHandled(policy),
+    useUpApproval(started),
+    scheduleEvaluation(context, findings, now),
+    continueBalancing(policy, findings, now),
+    followHalfwayGuests(live, started?.migrations ?? []),
+    expireRecords(context, findings, now),
+  ];
+  await context.record.store(() => updates.reduce((status, update) => update(status), before));
 }
 
 /** Warns about the guests that the policy has stopped moving since its last evaluation. */
@@ -62,11 +80,7 @@ function announceMovedBack(
   for (const message of describeMovedBack(added)) announce.movedBack(message);
 }
 
-function startProposedRun(
-  context: EvaluationContext,
-  spec: BalancePolicySpec,
-  { proposal, live }: Findings,
-): void {
+function startProposedRun(context: EvaluationContext, { spec }: Policy, { proposal, live }: Findings): void {
   const { id: planId, migrations, statusFields } = proposal;
   startRun(context, {
     planId,
@@ -77,53 +91,4 @@ function startProposedRun(
     halfwayLimits: halfwayLimits(live, migrations),
     exchangeDeadlines: exchangeDeadlines(spec, live, migrations, context.clock.now()),
   });
-}
-
-async function storeEvaluation(context: EvaluationContext, findings: Findings): Promise<void> {
-  const { record, clock, random, limits } = context;
-  const { before, proposal, live, activity, failingTargets } = findings;
-  const { cluster } = live;
-  const { spec, generation } = record.policy;
-  const now = clock.now();
-  const next = nextEvaluation(record.policy, now, random);
-  const acts = startsRun(findings);
-  const continues = continuesAfter(live.plan, isBalancing(record.policy), {
-    acts: acts && spec.mode === 'Automatic',
-    isInCooldown: live.coolingUntil !== undefined,
-  });
-  const {
-    balancingSince = formatTime(now),
-    balancingResources: earlier,
-    halfwayGuests: _,
-    ...status
-  } = withFindings(before, findings, context, now);
-  const balancingResources = live.plan.evenedResources ?? earlier;
-  const halfwayGuests = withHalfwayMigrations(
-    live.settings.halfwayGuests ?? [],
-    acts ? halfwayLimits(live, proposal.migrations).keys() : [],
-  );
-  const retry = nextReliefAttempt(live, activity, now);
-  const opening = nextOpening(live.plan, findings.closures, findings.inventory.proxmoxTime, now);
-  await record.store(() => ({
-    ...status,
-    ...(halfwayGuests.length > 0 && { halfwayGuests }),
-    observedGeneration: generation,
-    ...handledRequests(record.policy),
-    // Mark the approval as used in the same status write that starts the run. An approval is valid for one
-    // run, even if that run fails.
-    ...(acts && proposal.approved && { lastHandledApproval: proposal.id }),
-    nextEvaluationTime: formatTimeAfter(Math.min(next, retry, opening, endOfWait(activity, now))),
-    ...(continues && { balancingSince, ...(balancingResources && { balancingResources }) }),
-    inFlight: status.migrations?.length ?? 0,
-    // Trim the history, because `historyLimit` may have been lowered since the entries were stored.
-    ...(status.history && { history: status.history.slice(0, spec.historyLimit) }),
-    ...(status.cooldowns && {
-      cooldowns: normalizeCooldowns(status, cluster.guests, limits().cooldownMs, now),
-    }),
-    ...(status.dailyMigrations && { dailyMigrations: liveCounts(status.dailyMigrations, now) }),
-    ...(status.exemptMigrations && { exemptMigrations: liveCounts(status.exemptMigrations, now) }),
-    ...(status.departures && { departures: liveDepartures(status, now) }),
-    ...(status.failingTargets && { failingTargets }),
-    totals: status.totals ?? { succeeded: 0, failed: 0 },
-  }));
 }

@@ -1,7 +1,6 @@
 import { withConditions } from '../../api/condition-updates.ts';
 import type { BalancePolicyStatus, PlanStatus } from '../../api/generated/balance-policy.ts';
 import { POLICY_LIMITS } from '../../api/generated/status-limits.ts';
-import { assessMovability } from '../../balancing/diagnostics/movability.ts';
 import { PERMISSIONS } from '../../balancing/model/permissions.ts';
 import type { Plan, PlannedMigration } from '../../balancing/model/plan.ts';
 import { present } from '../../lib/text/listing.ts';
@@ -11,13 +10,11 @@ import { displacedCondition, outlivingEntries } from '../../migrations/record/di
 import { describeFailingTargets } from '../../migrations/record/failing-targets.ts';
 import { describePossiblyHarmed } from '../../migrations/record/harm-messages.ts';
 import { abandonedGuests, describeMovedBack } from '../../migrations/record/moved-back.ts';
-import type { Policy } from '../policy.ts';
-import { specDuration } from '../settings.ts';
+import type { PolicyUpdate } from '../policy.ts';
 import type { Activity } from '../status/activity.ts';
 import { describeDailyLimit } from '../status/daily-limit-notes.ts';
 import { drainedCondition } from '../status/drained-condition.ts';
 import { describeExchanges } from '../status/exchange-notes.ts';
-import { appendLoadSample } from '../status/load-series.ts';
 import { nodeLossCondition } from '../status/node-loss-condition.ts';
 import {
   describeUnmatchedExclusions,
@@ -34,6 +31,8 @@ import {
 import type { Assessment } from './assess-policy.ts';
 import type { EvaluationContext } from './evaluation-context.ts';
 import type { Proposal } from './propose.ts';
+
+const MAX_FINDING_LENGTH = POLICY_LIMITS['evaluation.violations'];
 
 type Evaluation = NonNullable<BalancePolicyStatus['evaluation']>;
 
@@ -61,7 +60,7 @@ export function evaluationOf(found: Plan, before: Evaluation | undefined, now: n
       !impasse.isUntried && {
         helpfulPermissions: (impasse.permissions ?? []).map((each) => PERMISSIONS[each].storedAs),
       }),
-    ...(violations && { violations: shorten(violations, POLICY_LIMITS['evaluation.violations']) }),
+    ...(violations && { violations: shorten(violations, MAX_FINDING_LENGTH) }),
   };
   const result = awaitsCpuHistory(found) ? 'Undecided' : found.result.kind;
   if (result === 'Undecided' || result === 'Balanced') return { result, ...findings };
@@ -70,78 +69,64 @@ export function evaluationOf(found: Plan, before: Evaluation | undefined, now: n
   return { result, imbalancedSince: formatTime(since), ...findings };
 }
 
-/** Returns the status with the loads, the conditions and the plan. It changes nothing that schedules a run. */
-export function withFindings(
-  { plan: _, imbalance: __, ...status }: BalancePolicyStatus,
-  findings: Findings,
-  { record, host, others, watch }: EvaluationContext,
-  now: number,
-): BalancePolicyStatus {
-  const { proposal, live, activity, evaluation, seesAllGuests } = findings;
+/** Reports the findings in the conditions, `status.evaluation` and `status.activity`. */
+export function reportFindings(context: EvaluationContext, findings: Findings, now: number): PolicyUpdate {
+  const { proposal, live, activity, seesAllGuests } = findings;
   const { cluster, settings } = live;
-  const { spec, generation } = record.policy;
+  const { spec, generation } = context.record.policy;
   const acts = startsRun(findings);
-  const messageParts = {
-    warnings: [
-      ...(host?.warnings() ?? []),
-      ...describeExchanges({
-        live,
-        status: { ...status, failingTargets: findings.failingTargets },
-        others: others(),
-        proxmoxTime: findings.inventory.proxmoxTime,
-        retryCommand: host?.retryCommand,
-      }),
-    ],
-    notes: [
-      ...describeDailyLimit({ spec, status, plan: live.plan, activity }, now),
-      ...present([
-        describePossiblyHarmed(watch.lists().possiblyHarmedGuests ?? [], {
-          isPaused: activity.kind === 'Watching',
-        }),
-      ]),
-      ...describeFailingTargets({
-        nodes: cluster.nodes.filter(({ name }) => name !== live.plan.impasse?.closedNode),
-      }),
-      ...describeMovedBack(abandonedGuests(findings.before.movedBack ?? [])),
-      ...(host?.notes(live) ?? []),
-    ],
-    terms: settings.terms,
-    printedSeparately: host ? [] : (['unmatchedExclusions'] as const),
-  };
   const drained = drainedCondition({ spec, cluster, seesAllGuests, plan: proposal.latestPlan, activity });
-  const conditions = [
-    ...evaluatedConditions(proposal.latestPlan, activity, dataProblem(cluster), messageParts),
-    drained,
-    nodeLossCondition(spec, live.plan.nodeLoss),
-    // A drain ends by deletion, which must not silence the harm that it leaves.
-    displacedCondition(
-      outlivingEntries(status, others().maintenanceUids),
-      cluster,
-      (status.displaced?.length ?? 0) >= POLICY_LIMITS.displaced,
-    ),
-  ];
   const unmatchedExclusions = describeUnmatchedExclusions(live.plan, settings.terms);
-  // A run replaces `Ready` at once, which would outdate the summary.
-  const summary = acts ? undefined : evaluationSummary(proposal.latestPlan, activity, messageParts);
-  return {
-    ...status,
-    conditions: withConditions(status.conditions, conditions, generation, now),
-    lastEvaluationTime: formatTime(now),
-    evaluation: {
-      ...evaluation,
+  return (status) => {
+    const parts = messageParts(context, findings, status, now);
+    // A drain ends by deletion, which must not silence the harm that it leaves.
+    const displaced = outlivingEntries(status, context.others().maintenanceUids);
+    const updates = [
+      ...evaluatedConditions(proposal.latestPlan, activity, dataProblem(cluster), parts),
+      drained,
+      nodeLossCondition(spec, live.plan.nodeLoss),
+      displacedCondition(displaced, cluster, (status.displaced?.length ?? 0) >= POLICY_LIMITS.displaced),
+    ];
+    // A run replaces `Ready` at once, which would outdate the summary.
+    const summary = acts ? undefined : evaluationSummary(proposal.latestPlan, activity, parts);
+    const evaluation = {
+      ...findings.evaluation,
       ...(summary && { summary }),
       ...(unmatchedExclusions && { unmatchedExclusions }),
-      ...(drained.status === 'False' && {
-        notDrained: shorten(drained.message, POLICY_LIMITS['evaluation.violations']),
-      }),
-    },
-    activity: acts ? 'Migrating' : storedActivity(activity),
-    ...proposal.statusFields,
-    // Only the operator's views read these fields, so omit them from the state file of `cslb balance`.
-    ...(host && {
-      loadSeries: nextLoadSeries(record.policy, live.plan, now),
-      movability: assessMovability(cluster, settings),
-    }),
+      ...(drained.status === 'False' && { notDrained: shorten(drained.message, MAX_FINDING_LENGTH) }),
+    };
+    const conditions = withConditions(status.conditions, updates, generation, now);
+    return { ...status, conditions, evaluation, activity: acts ? 'Migrating' : storedActivity(activity) };
+  };
+}
+
+/** Returns the warnings and notes that `Ready` and the summary add to the result. */
+function messageParts(
+  { record, host, others, watch }: EvaluationContext,
+  { live, activity, before, failingTargets, inventory }: Findings,
+  status: BalancePolicyStatus,
+  now: number,
+) {
+  const exchanges = describeExchanges({
+    live,
+    status: { ...status, failingTargets },
+    others: others(),
+    proxmoxTime: inventory.proxmoxTime,
+    retryCommand: host?.retryCommand,
+  });
+  const { possiblyHarmedGuests = [] } = watch.lists();
+  const nodes = live.cluster.nodes.filter(({ name }) => name !== live.plan.impasse?.closedNode);
+  return {
+    warnings: [...(host?.warnings() ?? []), ...exchanges],
+    notes: [
+      ...describeDailyLimit({ spec: record.policy.spec, status, plan: live.plan, activity }, now),
+      ...present([describePossiblyHarmed(possiblyHarmedGuests, { isPaused: activity.kind === 'Watching' })]),
+      ...describeFailingTargets({ nodes }),
+      ...describeMovedBack(abandonedGuests(before.movedBack ?? [])),
+      ...(host?.notes(live) ?? []),
+    ],
+    terms: live.settings.terms,
+    printedSeparately: host ? [] : (['unmatchedExclusions'] as const),
   };
 }
 
@@ -171,16 +156,5 @@ function isSamePlan(migrations: readonly PlannedMigration[], before: PlanStatus 
   return before.migrations.every(({ vmid, source, target }, index) => {
     const now = migrations[index];
     return now?.vmid === vmid && now.source === source && now.target === target;
-  });
-}
-
-/** Returns `status.loadSeries` with the loads that the plan started from. */
-export function nextLoadSeries({ spec, status }: Policy, { nodes }: Plan, now: number): readonly string[] {
-  return appendLoadSample(status.loadSeries ?? [], {
-    timeMs: now,
-    nodes,
-    drainNodes: spec.placement.drainNodes,
-    intervalMs: specDuration(spec.interval, 'spec.interval'),
-    migrated: status.totals?.succeeded ?? 0,
   });
 }

@@ -11,6 +11,7 @@ import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
 import { movedGuests } from '../../migrations/record/companions.ts';
 import { withOnlyBackoff } from '../../migrations/record/cooldowns.ts';
 import { lastDeparture } from '../../migrations/record/departures.ts';
+import type { PolicyUpdate } from '../policy.ts';
 
 /**
  * Follows the guests whose arrival takes a node above `relieveAbove.memory` halfway through an exchange. If the exchange
@@ -59,15 +60,13 @@ export function halfwayLimits(
   return limits;
 }
 
-/** Returns `status.halfwayGuests` for a run that starts with these migrations, after the entries that still hold. */
-export function withHalfwayMigrations(
-  known: Readonly<HalfwayGuests>,
-  migrations: Iterable<PlannedMigration>,
-): HalfwayGuests {
-  const added = [...migrations].flatMap((migration) =>
+/** Sets `status.halfwayGuests` to the entries that still hold, and those of the run that starts now. */
+export function followHalfwayGuests(live: LivePlan, started: readonly PlannedMigration[]): PolicyUpdate {
+  const added = [...halfwayLimits(live, started).keys()].flatMap((migration) =>
     movedGuests(migration).map(({ vmid }) => ({ vmid, node: migration.target })),
   );
-  return [...known, ...added].slice(0, POLICY_LIMITS.halfwayGuests);
+  const all = [...(live.settings.halfwayGuests ?? []), ...added].slice(0, POLICY_LIMITS.halfwayGuests);
+  return ({ halfwayGuests: _, ...status }) => (all.length > 0 ? { ...status, halfwayGuests: all } : status);
 }
 
 /**

@@ -5,8 +5,7 @@ import { formatTime } from '../../lib/timestamp.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
 import { MAX_PLANNED_COMPANIONS, withinCompanionLimit } from '../../migrations/record/companions.ts';
 import { planId } from '../../migrations/run/run.ts';
-import type { Policy } from '../policy.ts';
-import { isApproved } from '../policy.ts';
+import { isApproved, type Policy, type PolicyUpdate } from '../policy.ts';
 import { specDuration } from '../settings.ts';
 import { specDigest } from '../spec-digest.ts';
 import { type PlanStatusFields, planStatusFields, withPredictionsOf } from '../status/plan-status.ts';
@@ -51,6 +50,10 @@ export function approvedProposal(policy: Policy, live: LivePlan, now: number): P
   const pending = planAwaitingApproval(policy, now);
   if (!pending || !isApproved(policy, pending.plan)) return undefined;
   return pendingProposal(policy, newProposal(policy, live, now), pending);
+}
+
+export function showProposal({ statusFields }: Proposal): PolicyUpdate {
+  return ({ plan: _, imbalance: __, ...status }) => ({ ...status, ...statusFields });
 }
 
 function newProposal({ uid, spec, generation }: Policy, { plan }: LivePlan, now: number): Proposal {

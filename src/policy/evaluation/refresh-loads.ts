@@ -1,11 +1,14 @@
 import type { BalancePolicyStatus } from '../../api/generated/balance-policy.ts';
 import { assessMovability } from '../../balancing/diagnostics/movability.ts';
 import { formatTime } from '../../lib/timestamp.ts';
+import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
 import { readQuorateInventory } from '../../migrations/quorum.ts';
+import type { PolicyUpdate } from '../policy.ts';
+import { specDuration } from '../settings.ts';
+import { appendLoadSample } from '../status/load-series.ts';
 import { withoutPredictions } from '../status/plan-status.ts';
 import { acquireClusterAndAdopt } from './adopt-migrations.ts';
 import type { EvaluationContext } from './evaluation-context.ts';
-import { nextLoadSeries } from './findings.ts';
 import { measurePolicy } from './plan-policy.ts';
 import { propose } from './propose.ts';
 
@@ -33,11 +36,8 @@ export async function refreshLoads(context: EvaluationContext): Promise<readonly
   const { evaluation: request } = policy.requests;
   await record.store((status) =>
     withoutPlan({
-      ...status,
+      ...recordLoads(context, live, now)(status),
       ...propose(policy, live, now).statusFields,
-      loadSeries: nextLoadSeries(policy, live.plan, now),
-      movability: assessMovability(live.cluster, live.settings),
-      lastEvaluationTime: formatTime(now),
       ...(request !== undefined && { lastHandledReconcileAt: request }),
     }),
   );
@@ -45,6 +45,23 @@ export async function refreshLoads(context: EvaluationContext): Promise<readonly
   return live.plan.fullNodes
     .filter(({ resource, isContended }) => resource === 'memory' && !isContended)
     .map(({ name }) => name);
+}
+
+/** Records when the cluster was read, the loads that the plan started from, and how many guests can move. */
+export function recordLoads({ record, host }: EvaluationContext, live: LivePlan, now: number): PolicyUpdate {
+  const lastEvaluationTime = formatTime(now);
+  // Only the operator's views read the other fields, so omit them from the state file of `cslb balance`.
+  if (!host) return (status) => ({ ...status, lastEvaluationTime });
+  const { spec, status: stored } = record.policy;
+  const loadSeries = appendLoadSample(stored.loadSeries ?? [], {
+    timeMs: now,
+    nodes: live.plan.nodes,
+    drainNodes: spec.placement.drainNodes,
+    intervalMs: specDuration(spec.interval, 'spec.interval'),
+    migrated: stored.totals?.succeeded ?? 0,
+  });
+  const movability = assessMovability(live.cluster, live.settings);
+  return (status) => ({ ...status, lastEvaluationTime, loadSeries, movability });
 }
 
 /** Removes the plan, and the loads that it predicts. */

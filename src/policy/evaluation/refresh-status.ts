@@ -2,8 +2,9 @@ import { readQuorateInventory } from '../../migrations/quorum.ts';
 import { assessPolicy, withDisplaced } from './assess-policy.ts';
 import { decideActivity } from './decide-activity.ts';
 import type { EvaluationContext } from './evaluation-context.ts';
-import { evaluationOf, publishFindings, withFindings } from './findings.ts';
-import { approvedProposal, propose } from './propose.ts';
+import { evaluationOf, publishFindings, reportFindings } from './findings.ts';
+import { approvedProposal, propose, showProposal } from './propose.ts';
+import { recordLoads } from './refresh-loads.ts';
 
 /**
  * Brings the loads, the conditions and the plan up to date between two evaluations. A refresh starts no run,
@@ -28,6 +29,11 @@ export async function refreshStatus(context: EvaluationContext, nextEvaluationTi
   const activity = isDeferred ? ({ kind: 'AwaitingEvaluation', due: nextEvaluationTime } as const) : decided;
   const findings = { ...assessment, proposal, evaluation, activity };
   const known = withDisplaced(record.status, record.policy.spec, assessment.inventory, context.others());
-  await record.store(() => withFindings(known, findings, context, now));
+  const updates = [
+    reportFindings(context, findings, now),
+    showProposal(proposal),
+    recordLoads(context, live, now),
+  ];
+  await record.store(() => updates.reduce((status, update) => update(status), known));
   publishFindings(context, findings);
 }

@@ -1,11 +1,13 @@
 import { awaitsStatistics } from '../../balancing/after-failures.ts';
 import { withJitter } from '../../lib/backoff.ts';
+import { formatTimeAfter } from '../../lib/timestamp.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
-import type { Policy } from '../policy.ts';
-import { isApproved, isEvaluationRequested } from '../policy.ts';
+import { isApproved, isEvaluationRequested, type Policy, type PolicyUpdate } from '../policy.ts';
 import { specDuration } from '../settings.ts';
 import type { Activity } from '../status/activity.ts';
-import type { PolicyMemory } from './evaluation-context.ts';
+import { nextOpening } from './closed-nodes.ts';
+import type { EvaluationContext, PolicyMemory } from './evaluation-context.ts';
+import type { Findings } from './findings.ts';
 
 const INTERVAL_JITTER = 0.1;
 /** How soon a policy plans again if an unfinished exchange has left a node too full. */
@@ -46,6 +48,16 @@ export function evaluationDelayMs(
   // If the delay exceeds the maximum, evaluate now: the clock was set back, or the status was edited or
   // restored from a backup.
   return remaining > maxDelayMs ? 0 : Math.max(0, remaining || 0);
+}
+
+export function scheduleEvaluation(context: EvaluationContext, found: Findings, now: number): PolicyUpdate {
+  const time = Math.min(
+    nextEvaluation(context.record.policy, now, context.random),
+    nextReliefAttempt(found.live, found.activity, now),
+    nextOpening(found.live.plan, found.closures, found.inventory.proxmoxTime, now),
+    endOfWait(found.activity, now),
+  );
+  return (status) => ({ ...status, nextEvaluationTime: formatTimeAfter(time) });
 }
 
 /** Returns the time of the next evaluation with jitter, in milliseconds since the epoch. */

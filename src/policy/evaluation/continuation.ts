@@ -1,0 +1,16 @@
+import { continuesAfter } from '../../balancing/continuation.ts';
+import { formatTime } from '../../lib/timestamp.ts';
+import { isBalancing, type Policy, type PolicyUpdate } from '../policy.ts';
+import { type Findings, startsRun } from './findings.ts';
+
+/** Notes whether the next plan goes on balancing within the tolerance, and for which resources. */
+export function continueBalancing(policy: Policy, findings: Findings, now: number): PolicyUpdate {
+  const { plan, coolingUntil } = findings.live;
+  const acts = startsRun(findings) && policy.spec.mode === 'Automatic';
+  const isInCooldown = coolingUntil !== undefined;
+  return ({ balancingSince = formatTime(now), balancingResources: earlier, ...status }) => {
+    if (!continuesAfter(plan, isBalancing(policy), { acts, isInCooldown })) return status;
+    const balancingResources = plan.evenedResources ?? earlier;
+    return { ...status, balancingSince, ...(balancingResources && { balancingResources }) };
+  };
+}
