@@ -16,7 +16,7 @@ import {
 } from '../../physical-cluster/held-nodes.ts';
 import type { ObjectMemory, Situation } from '../../physical-cluster/object-memory.ts';
 import { migrationsOf, peerKey, peersOf } from '../../physical-cluster/peers.ts';
-import type { EvaluationContext, PolicyHost } from '../../policy/evaluation/evaluation-context.ts';
+import type { EvaluationContext } from '../../policy/evaluation/evaluation-context.ts';
 import { migrationLimits } from '../../policy/settings.ts';
 import { specDigest } from '../../policy/spec-digest.ts';
 import { runStopReason } from '../../policy/stop-reason.ts';
@@ -36,7 +36,6 @@ type StepServices = Pick<Services, 'clusters' | 'clusterLocks' | 'harmKeeper'>;
 export interface PolicyContext extends EvaluationContext, FoundCluster, StepServices {
   readonly record: PolicyRecord;
   readonly memory: ObjectMemory;
-  readonly host: PolicyHost;
   situation(): Situation;
 }
 
@@ -96,7 +95,8 @@ export function createPolicyContext(
       return reason ?? (node && `NodeMaintenance '${node.by}' is about to work on ${node.name}`);
     },
     nodeInMaintenance: activeNode,
-    host: {
+    runner: {
+      kind: 'Operator',
       acquireCluster: () => clusterLocks.acquire(identity, record.object, peers().all, clock.now()),
       releaseCluster: () => clusterLocks.release(peerKey(record.object)),
       warnings: () => describeOwnerless(record.object.ownerlessRules ?? [], { namespace, name }),

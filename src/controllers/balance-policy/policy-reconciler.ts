@@ -125,7 +125,7 @@ async function stallIfHarmed(context: PolicyContext): StepResult {
 
 async function waitForMigrations(context: PolicyContext): StepResult {
   if (isBusy(context)) return await reportMigrating(context);
-  context.host.releaseCluster();
+  context.runner.releaseCluster();
   return context.record.object.metadata.deletionTimestamp === undefined ? undefined : { kind: 'Done' };
 }
 

@@ -12,10 +12,10 @@ export async function acquireClusterAndAdopt(
   context: EvaluationContext,
   inventory?: Inventory,
 ): Promise<boolean> {
-  const { record, host, signal } = context;
+  const { record, runner, signal } = context;
   const { spec, status } = record.policy;
   if (status.lastEvaluationTime !== undefined || spec.mode === 'DryRun') return false;
-  const obstacle = host?.acquireCluster();
+  const obstacle = runner.acquireCluster();
   if (obstacle !== undefined) return false;
   return await adoptUntrackedMigrations(context, inventory ?? (await context.readInventory(signal)));
 }

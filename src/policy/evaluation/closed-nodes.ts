@@ -17,11 +17,12 @@ import type { AdviceSources } from './trials.ts';
 /** What a policy makes of the nodes that somebody else may be emptying. */
 
 export function assessEmptying(
-  { record, proxmox, clock, others, host }: EvaluationContext,
+  { record, proxmox, clock, others, runner }: EvaluationContext,
   inventory: Inventory,
 ): Emptying {
   const own = { user: proxmox.user, status: record.status, others: others(), now: clock.now() };
-  const retryPhrase = host ? `\`${host.retryCommand}\`` : 'this command once with --retry-nodes';
+  const retryPhrase =
+    runner.kind === 'Operator' ? `\`${runner.retryCommand}\`` : 'this command once with --retry-nodes';
   return findEmptying(inventory, own, { isRetried: isRetryRequested(record.policy), retryPhrase });
 }
 

@@ -27,7 +27,7 @@ import { scheduleEvaluation } from './schedule.ts';
  * case this function only adds ("adopts") them to the status, and planning waits until they end.
  */
 export async function evaluatePolicy(context: EvaluationContext): Promise<Inventory> {
-  const { record, memory, host } = context;
+  const { record, memory, runner } = context;
   const inventory = await readQuorateInventory(context);
   const now = context.clock.now();
   if (await acquireClusterAndAdopt(context, inventory)) return inventory;
@@ -45,7 +45,7 @@ export async function evaluatePolicy(context: EvaluationContext): Promise<Invent
   publishFindings(context, findings);
   announceMovedBack(context, policy.status.movedBack, before.movedBack);
   if (startsRun(findings)) startProposedRun(context, policy, findings);
-  else host?.releaseCluster();
+  else runner.releaseCluster();
   return inventory;
 }
 

@@ -21,12 +21,12 @@ export interface EvaluationContext extends MigrationContext {
   readonly random: () => number;
   /** Returns the node that is being drained or rebooted, and the key of its maintenance. */
   nodeInMaintenance(): { readonly name: string; readonly by: string } | undefined;
-  /** The operator that runs the policy. It is absent in `cslb balance`. */
-  readonly host?: PolicyHost;
+  readonly runner: PolicyRunner;
 }
 
-/** The operator's services for an evaluation, such as coordination with other policies and maintenances. */
-export interface PolicyHost {
+/** What runs a policy: the operator, which coordinates it with other policies and maintenances, or a command. */
+export interface PolicyRunner {
+  readonly kind: 'Operator' | 'Command';
   /**
    * Tries to acquire the exclusive right to migrate guests in the Proxmox cluster. Returns undefined on
    * success. Otherwise returns the current holder, such as `BalancePolicy 'lab/lab'`.
@@ -37,10 +37,10 @@ export interface PolicyHost {
   warnings(): readonly string[];
   /** Returns notes about guests that are Kubernetes nodes, for the `Ready` condition. */
   notes(live: LivePlan): readonly string[];
-  /** Returns the command that approves the plan. */
-  approveCommand(planId: string): string;
-  /** The command that retries the nodes to which migrations have failed. */
-  readonly retryCommand: string;
+  /** Returns the command that approves the plan, if it takes another command. */
+  approveCommand?(planId: string): string;
+  /** The command that retries the nodes to which migrations have failed, if it takes another command. */
+  readonly retryCommand?: string;
   /** Returns a sentence that says how to resume the suspended policy. */
   howToResume(): string;
   /** Publishes why each guest moves or stays. */

@@ -102,7 +102,7 @@ export function reportFindings(context: EvaluationContext, findings: Findings, n
 
 /** Returns the warnings and notes that `Ready` and the summary add to the result. */
 function messageParts(
-  { record, host, others, watch }: EvaluationContext,
+  { record, runner, others, watch }: EvaluationContext,
   { live, activity, before, failingTargets, inventory }: Findings,
   status: BalancePolicyStatus,
   now: number,
@@ -112,21 +112,21 @@ function messageParts(
     status: { ...status, failingTargets },
     others: others(),
     proxmoxTime: inventory.proxmoxTime,
-    retryCommand: host?.retryCommand,
+    retryCommand: runner.retryCommand,
   });
   const { possiblyHarmedGuests = [] } = watch.lists();
   const nodes = live.cluster.nodes.filter(({ name }) => name !== live.plan.impasse?.closedNode);
   return {
-    warnings: [...(host?.warnings() ?? []), ...exchanges],
+    warnings: [...runner.warnings(), ...exchanges],
     notes: [
       ...describeDailyLimit({ spec: record.policy.spec, status, plan: live.plan, activity }, now),
       ...present([describePossiblyHarmed(possiblyHarmedGuests, { isPaused: activity.kind === 'Watching' })]),
       ...describeFailingTargets({ nodes }),
       ...describeMovedBack(abandonedGuests(before.movedBack ?? [])),
-      ...(host?.notes(live) ?? []),
+      ...runner.notes(live),
     ],
     terms: live.settings.terms,
-    printedSeparately: host ? [] : (['unmatchedExclusions'] as const),
+    printedSeparately: runner.kind === 'Operator' ? [] : (['unmatchedExclusions'] as const),
   };
 }
 
@@ -136,11 +136,11 @@ function storedActivity({ kind }: Activity): string {
 
 /** Publishes why each guest moves or stays, and reports what is new. Call it once the findings are stored. */
 export function publishFindings(
-  { record, announce, host }: EvaluationContext,
+  { record, announce, runner }: EvaluationContext,
   { live, proposal, before }: Findings,
 ): void {
   const { latestPlan, id, migrations } = proposal;
-  host?.reportGuests(live, { ...latestPlan, migrations });
+  runner.reportGuests(live, { ...latestPlan, migrations });
   const { result, ruleConflict } = record.status.evaluation ?? {};
   // Until a plan is executed, every evaluation produces the same plan again. Report it only the first time.
   if (migrations.length > 0 && !isSamePlan(migrations, before.plan)) announce.planned(latestPlan, id);

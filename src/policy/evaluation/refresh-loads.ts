@@ -19,12 +19,12 @@ import { propose } from './propose.ts';
  * @returns The nodes that are short of memory.
  */
 export async function refreshLoads(context: EvaluationContext): Promise<readonly string[]> {
-  const { record, clock, host } = context;
+  const { record, clock, runner } = context;
   const inventory = await readQuorateInventory(context);
   // Only a policy without `lastEvaluationTime` adopts migrations, so this is its last chance.
   const hasAdopted = await acquireClusterAndAdopt(context, inventory);
   if (hasAdopted) return [];
-  host?.releaseCluster();
+  runner.releaseCluster();
   const { policy } = record;
   const live = await measurePolicy(context.planning, {
     ...policy,
@@ -41,18 +41,18 @@ export async function refreshLoads(context: EvaluationContext): Promise<readonly
       ...(request !== undefined && { lastHandledReconcileAt: request }),
     }),
   );
-  host?.reportGuests(live, live.plan);
+  runner.reportGuests(live, live.plan);
   return live.plan.fullNodes
     .filter(({ resource, isContended }) => resource === 'memory' && !isContended)
     .map(({ name }) => name);
 }
 
 /** Records when the cluster was read, the loads that the plan started from, and how many guests can move. */
-export function recordLoads({ record, host }: EvaluationContext, live: LivePlan, now: number): PolicyUpdate {
+export function recordLoads(context: EvaluationContext, live: LivePlan, now: number): PolicyUpdate {
   const lastEvaluationTime = formatTime(now);
   // Only the operator's views read the other fields, so omit them from the state file of `cslb balance`.
-  if (!host) return (status) => ({ ...status, lastEvaluationTime });
-  const { spec, status: stored } = record.policy;
+  if (context.runner.kind === 'Command') return (status) => ({ ...status, lastEvaluationTime });
+  const { spec, status: stored } = context.record.policy;
   const loadSeries = appendLoadSample(stored.loadSeries ?? [], {
     timeMs: now,
     nodes: live.plan.nodes,

@@ -13,7 +13,7 @@ import { recordLoads } from './refresh-loads.ts';
  * @param nextEvaluationTime When the next evaluation is due, in milliseconds since the epoch.
  */
 export async function refreshStatus(context: EvaluationContext, nextEvaluationTime: number): Promise<void> {
-  const { record, clock, host } = context;
+  const { record, clock, runner } = context;
   const assessment = await assessPolicy(context, await readQuorateInventory(context));
   const { live, before } = assessment;
   const now = clock.now();
@@ -24,7 +24,7 @@ export async function refreshStatus(context: EvaluationContext, nextEvaluationTi
   const evaluation = { ...found, ...(since !== undefined && { imbalancedSince: since }) };
   const imbalancedSince = since === undefined ? nextEvaluationTime : Date.parse(since);
   const decided = decideActivity(context, assessment, proposal, imbalancedSince);
-  host?.releaseCluster();
+  runner.releaseCluster();
   const isDeferred = decided.kind === 'Acting' && proposal.migrations.length > 0;
   const activity = isDeferred ? ({ kind: 'AwaitingEvaluation', due: nextEvaluationTime } as const) : decided;
   const findings = { ...assessment, proposal, evaluation, activity };

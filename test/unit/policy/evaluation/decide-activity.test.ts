@@ -25,6 +25,7 @@ describe('decideActivity for an empty plan after two migrations', () => {
         record: { policy },
         clock: { now: () => msAt(60) },
         watch: { lists: () => ({}) },
+        runner: { acquireCluster: () => undefined },
         nodeInMaintenance: () => undefined,
       };
       const assessment = { inventory: inventoryAt(60, {}), untrackedMigrations: [], live: {} };
