@@ -52,12 +52,8 @@ export function createPolicyAnnouncer(
         const vmids = movedGuests(each).map(({ vmid }) => vmid);
         return `${vmids.join('+')} ${each.source} → ${each.target}`;
       });
-      emit(
-        'Normal',
-        'Planned',
-        'Plan',
-        `Plan ${planId}, imbalance ${describeImbalanceChange(plan)}: ${abbreviateList(migrations, 10)}. ${memoryOutlookOf(plan)}`,
-      );
+      const text = `Plan ${planId}, imbalance ${describeImbalanceChange(plan)}: ${abbreviateList(migrations, 10)}. ${memoryOutlookOf(plan)}`;
+      emit('Normal', 'Planned', 'Plan', text);
       logger.info({ planId, migrations: plan.migrations }, 'Planned migrations');
       unhonouredTags(plan);
     },

@@ -186,7 +186,7 @@ export async function startMigrations(
   announce.unhonouredTags(plan);
   startRun(migrations, {
     planId: planId(uid, generation, time, plan.migrations),
-    migrations: plan.migrations,
+    planned: plan.migrations,
     settings,
     specDigest: settingsDigest(context),
   });

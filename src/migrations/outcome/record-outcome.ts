@@ -117,11 +117,8 @@ function withRestrictions<S extends MigrationRecord>(
  * Adds the finished migration to the state of the plan being executed (`memory.run`). Also clears the poll
  * delay, so that migrations that were waiting for this one are checked immediately.
  */
-function recordInRun(
-  memory: MigrationMemory,
-  entry: MigrationEntry,
-  { outcome, endTime }: MigrationEnd,
-): void {
+function recordInRun(memory: MigrationMemory, entry: MigrationEntry, end: MigrationEnd): void {
+  const { outcome, endTime } = end;
   const { run } = memory;
   if (!run || !belongsToPlan(entry, run.planId)) return;
   const ended = guestMovesOf(entry).map((move) => ({ ...move, succeeded: outcome === 'Succeeded', endTime }));

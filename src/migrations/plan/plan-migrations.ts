@@ -40,16 +40,8 @@ export function commandPlanning(
     planner.makePlan(cluster, settings, { tenant, signal });
   const examineOthers: Planning['examineOthers'] = (guests) =>
     examineIfFew(guests, (guest) => proxmox.examineGuest(guest, signal));
-  return {
-    proxmox,
-    clock,
-    logger,
-    signal,
-    makePlan,
-    examineOthers,
-    loads: 'Current',
-    budget: unlimitedBudget(),
-  };
+  const budget = unlimitedBudget();
+  return { proxmox, clock, logger, signal, makePlan, examineOthers, loads: 'Current', budget };
 }
 
 /** Returns how the operator plans for a BalancePolicy or a NodeMaintenance in the namespace `tenant`. */
@@ -91,31 +83,20 @@ export async function planMigrations(
 ): Promise<LivePlan> {
   const { loads, budget, clock } = planning;
   const { inventory, history, isRequested } = request;
+  const { proxmoxTime } = inventory;
   const facts = await readFacts(planning, request);
   const now = clock.now();
   const input = planningInput(request, loads === 'Current' ? undefined : loads.loadHistory(), now);
   const { settings } = input;
   const cluster = { ...input.cluster, ...facts };
   const cooldownEnds = cooldownEndTimes(history.cooldowns, now);
-  const startCooldownEnds = startCooldownEndTimes(
-    {
-      guests: cluster.guests,
-      ended: history.ended,
-      cooldownMs: request.settings.startCooldownMs ?? 0,
-      proxmoxTime: inventory.proxmoxTime,
-    },
-    now,
-  );
+  const { startCooldownMs: cooldownMs = 0 } = request.settings;
+  const starts = { guests: cluster.guests, ended: history.ended, cooldownMs, proxmoxTime };
+  const startCooldownEnds = startCooldownEndTimes(starts, now);
   const clusterWithCooldowns = markStartCooldowns(markCooldowns(cluster, cooldownEnds), startCooldownEnds);
   const makePlan = (wanted: Cluster) => planning.makePlan(wanted, settings);
-  const { plan, examinations } = await makeExamined(planning, {
-    cluster: clusterWithCooldowns,
-    proxmoxTime: inventory.proxmoxTime,
-    isRequested,
-    makePlan,
-    settings,
-    budget,
-  });
+  const unexamined = { cluster: clusterWithCooldowns, proxmoxTime, isRequested, makePlan, settings, budget };
+  const { plan, examinations } = await makeExamined(planning, unexamined);
   const examined = withExaminations(cluster, examinations);
   const cooldownEndOf = (vmid: number) =>
     Math.max(cooldownEnds.get(vmid) ?? 0, startCooldownEnds.get(vmid) ?? 0);
@@ -124,13 +105,8 @@ export async function planMigrations(
     (plan.result.kind === 'Exhausted' || plan.cpuSearch === 'Fruitless') && hasCooldowns
       ? earliestCooldownEnd(await makePlan(examined), cooldownEndOf)
       : undefined;
-  return {
-    plan: inventory.quorate ? plan : withoutMigrations(plan),
-    settings,
-    cluster: examined,
-    clusterWithCooldowns,
-    coolingUntil,
-  };
+  const allowed = inventory.quorate ? plan : withoutMigrations(plan);
+  return { plan: allowed, settings, cluster: examined, clusterWithCooldowns, coolingUntil };
 }
 
 /** Reads the facts that only some settings need. */

@@ -11,6 +11,8 @@ import { whyStuckHalfway } from './unfinished-exchange.ts';
  * NodeMaintenance plans again after an operator restart.
  */
 
+type DropContext = Pick<MigrationContext, 'memory' | 'announce'>;
+
 /** Whether any migration is in flight or waiting to start. */
 export function isBusy({ record, memory }: Pick<MigrationContext, 'record' | 'memory'>): boolean {
   return (record.status.migrations?.length ?? 0) > 0 || (memory.run?.remaining.length ?? 0) > 0;
@@ -19,30 +21,20 @@ export function isBusy({ record, memory }: Pick<MigrationContext, 'record' | 'me
 /** Creates the run for a plan. `continueRun` then requests its migrations in order. */
 export function startRun(
   { memory, identity }: MigrationContext,
-  run: Pick<
-    Run,
-    'planId' | 'settings' | 'specDigest' | 'countsTowardsDailyLimit' | 'exchangeDeadlines' | 'halfwayLimits'
-  > & {
-    readonly migrations: readonly PlannedMigration[];
-  },
+  plan: Omit<Run, 'identity' | 'remaining' | 'ended'>,
 ): void {
-  const { migrations, ...plan } = run;
   memory.dropReason = undefined;
-  memory.run = { ...plan, identity, planned: migrations, remaining: migrations, ended: [] };
+  memory.run = { ...plan, identity, remaining: plan.planned, ended: [] };
 }
 
 /** Ends the run and reports the migrations that were not started. */
-export function dropRun(context: Pick<MigrationContext, 'memory' | 'announce'>, reason: string): void {
+export function dropRun(context: DropContext, reason: string): void {
   const count = context.memory.run?.remaining.length ?? 0;
   if (count > 0) reportDropped(context, count, reason);
   context.memory.run = undefined;
 }
 
-export function reportDropped(
-  { memory, announce }: Pick<MigrationContext, 'memory' | 'announce'>,
-  count: number,
-  reason: string,
-): void {
+export function reportDropped({ memory, announce }: DropContext, count: number, reason: string): void {
   memory.dropReason = reason;
   announce.dropped(count, reason);
 }
@@ -80,18 +72,14 @@ function stopReasonOfWatch({ watch, purpose }: MigrationContext): string | undef
  * Drops a migration that begins an exchange too late to finish it, and all later ones. Returns true if it did.
  * Earlier migrations still start, because they may complete another exchange.
  */
-export function dropLateExchange(
-  { memory, announce, clock }: Pick<MigrationContext, 'memory' | 'announce' | 'clock'>,
-  migration: PlannedMigration,
-): boolean {
+export function dropLateExchange(context: MigrationContext, migration: PlannedMigration): boolean {
+  const { memory, announce, clock } = context;
   const { run } = memory;
   const deadline = run?.exchangeDeadlines?.get(migration);
   if (run === undefined || deadline === undefined || clock.now() <= deadline) return false;
   const remaining = run.remaining.slice(0, run.remaining.indexOf(migration));
-  announce.dropped(
-    run.remaining.length - remaining.length,
-    'the window closes too soon to finish an exchange of guests',
-  );
+  const count = run.remaining.length - remaining.length;
+  announce.dropped(count, 'the window closes too soon to finish an exchange of guests');
   memory.run = { ...run, remaining };
   return true;
 }

@@ -53,11 +53,8 @@ export async function assessPolicy(context: EvaluationContext, inventory: Invent
   // If our migrations cannot be told apart from those of admins, treat all of them as another user's. This is
   // harmless for our own migrations, which are already recorded.
   const recordedUser = context.sharesUserWithAdmins ? undefined : proxmox.user;
-  const { movedBack: counted = [], ...ended } = withEndedMigrations(
-    { spec, status: withoutHalfwayBackoffs(record.status, isRetried), inventory },
-    recordedUser,
-    now,
-  );
+  const known = { spec, status: withoutHalfwayBackoffs(record.status, isRetried), inventory };
+  const { movedBack: counted = [], ...ended } = withEndedMigrations(known, recordedUser, now);
   const movedBack = countMovesBack(counted, {
     own: ended.history ?? [],
     others: others.history,
@@ -67,18 +64,12 @@ export async function assessPolicy(context: EvaluationContext, inventory: Invent
   const updated = movedBack.length === 0 ? ended : { ...ended, movedBack };
   const emptying = assessEmptying(context, inventory);
   const closures = closuresFor(spec, emptying);
-  const before = mergeHardToMigrate(
-    withDisplaced(withEmptiedNodes(updated, emptying), spec, inventory, others),
-    others.hardToMigrate,
-    now,
-  );
+  const completed = withDisplaced(withEmptiedNodes(updated, emptying), spec, inventory, others);
+  const before = mergeHardToMigrate(completed, others.hardToMigrate, now);
   const status = { ...before, failingTargets };
   const isRequested = isEvaluationRequested(policy);
-  const live = await planPolicy(
-    planning,
-    { inventory, spec, status, others, closures, isRequested, isRetried },
-    memory,
-  );
+  const request = { inventory, spec, status, others, closures, isRequested, isRetried };
+  const live = await planPolicy(planning, request, memory);
   return { inventory, before, live, failingTargets, closures, seesAllGuests, untrackedMigrations: untracked };
 }
 

@@ -84,7 +84,7 @@ function startProposedRun(context: EvaluationContext, { spec }: Policy, { propos
   const { id: planId, migrations, statusFields } = proposal;
   startRun(context, {
     planId,
-    migrations,
+    planned: migrations,
     settings: live.settings,
     specDigest: specDigest(spec),
     countsTowardsDailyLimit: statusFields.plan?.countsTowardsDailyLimit,

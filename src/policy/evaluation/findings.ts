@@ -135,10 +135,8 @@ function storedActivity({ kind }: Activity): string {
 }
 
 /** Publishes why each guest moves or stays, and reports what is new. Call it once the findings are stored. */
-export function publishFindings(
-  { record, announce, runner }: EvaluationContext,
-  { live, proposal, before }: Findings,
-): void {
+export function publishFindings(context: EvaluationContext, { live, proposal, before }: Findings): void {
+  const { record, announce, runner } = context;
   const { latestPlan, id, migrations } = proposal;
   runner.reportGuests(live, { ...latestPlan, migrations });
   const { result, ruleConflict } = record.status.evaluation ?? {};

@@ -26,12 +26,8 @@ export async function refreshLoads(context: EvaluationContext): Promise<readonly
   if (hasAdopted) return [];
   runner.releaseCluster();
   const { policy } = record;
-  const live = await measurePolicy(context.planning, {
-    ...policy,
-    inventory,
-    others: context.others(),
-    isRequested: false,
-  });
+  const others = context.others();
+  const live = await measurePolicy(context.planning, { ...policy, inventory, others, isRequested: false });
   const now = clock.now();
   const { evaluation: request } = policy.requests;
   await record.store((status) =>
