@@ -21,8 +21,7 @@ import { howToStart } from '../maintenance/status/maintenance-conditions.ts';
 import type { ClusterSource, FoundCluster } from '../physical-cluster/find-cluster.ts';
 import { peerKey } from '../physical-cluster/peers.ts';
 import { NO_CLUSTER } from '../proxmox/nodes/reboot-lock.ts';
-import type { StoredMaintenance } from '../resources/kinds.ts';
-import { clusterKeyOf } from '../resources/kinds.ts';
+import { clusterKeyOf, type StoredMaintenance } from '../resources/kinds.ts';
 import type { ConnectedObjectContext, ObjectContext } from './maintenance-services.ts';
 import { connectedContext } from './object-context.ts';
 

@@ -9,8 +9,7 @@ import { IMMEDIATE_REQUEUE_MS, REBOOT_POLL_MS } from '../maintenance/state/maint
 import { isRebootUnfinished, MAX_FAILED_NODE_WAIT_MS } from '../maintenance/state/node-entries.ts';
 import type { ReachableCluster } from '../physical-cluster/cluster-directory.ts';
 import { NO_CLUSTER, parseLock } from '../proxmox/nodes/reboot-lock.ts';
-import type { StoredMaintenance } from '../resources/kinds.ts';
-import { clusterKeyOf } from '../resources/kinds.ts';
+import { clusterKeyOf, type StoredMaintenance } from '../resources/kinds.ts';
 import { checkpointOf, parseCheckpoint } from './checkpoint.ts';
 import { cleanUp, clusterOfReboot, describeLeftovers, requeueOf } from './clean-up.ts';
 import { lookForBoot, mayAwaitBoot, nameLeftGuests } from './left-guests.ts';

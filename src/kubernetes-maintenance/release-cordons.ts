@@ -16,8 +16,7 @@ import { SKIP_REMEDIATION, skipRemediationFor } from '../kubernetes-nodes/model/
 import { sumBy, unique } from '../lib/collections.ts';
 import { present } from '../lib/text/listing.ts';
 import { allowsShutdown } from '../maintenance/drain/shutdown-consent.ts';
-import type { StoredMaintenance } from '../resources/kinds.ts';
-import { clusterKeyOf } from '../resources/kinds.ts';
+import { clusterKeyOf, type StoredMaintenance } from '../resources/kinds.ts';
 import { stalledFirst, toWaitReason } from './drain-waits.ts';
 import { retryCommand } from './retry-command.ts';
 

@@ -1,8 +1,7 @@
 import { isInMaintenance } from '../api/node-states.ts';
 import type { Cluster } from '../balancing/model/cluster.ts';
 import { objectKey } from '../kubernetes/client/kubernetes-object.ts';
-import type { HeldNode } from '../maintenance/state/held-nodes.ts';
-import { nodesHeldBy } from '../maintenance/state/held-nodes.ts';
+import { type HeldNode, nodesHeldBy } from '../maintenance/state/held-nodes.ts';
 import type { StoredMaintenance } from '../resources/kinds.ts';
 
 export function heldNodes(maintenances: readonly StoredMaintenance[]): readonly HeldNode[] {

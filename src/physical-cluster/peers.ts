@@ -4,8 +4,7 @@ import type { OtherMigrations } from '../migrations/migration-context.ts';
 import { outlivingEntries } from '../migrations/record/displaced.ts';
 import type { MigrationRecord } from '../migrations/record/migration-record.ts';
 import type { ClusterIdentity } from '../proxmox/access/identity.ts';
-import type { StoredMaintenance, StoredPolicy } from '../resources/kinds.ts';
-import { clusterKeyOf } from '../resources/kinds.ts';
+import { clusterKeyOf, type StoredMaintenance, type StoredPolicy } from '../resources/kinds.ts';
 import type { ClusterSource } from './find-cluster.ts';
 
 /** The policies and maintenances on one Proxmox cluster are peers. Only one at a time migrates guests. */

@@ -1,5 +1,4 @@
-import type { Fields } from '../../lib/fields.ts';
-import { isRecord } from '../../lib/fields.ts';
+import { type Fields, isRecord } from '../../lib/fields.ts';
 import type { BalancePolicy, BalancePolicyStatus } from '../generated/balance-policy.ts';
 import type { NodeMaintenance, NodeMaintenanceStatus } from '../generated/node-maintenance.ts';
 import type { PveCluster, PveClusterStatus } from '../generated/pve-cluster.ts';

@@ -1,6 +1,5 @@
 import { matchesAnyGlob } from '../../lib/text/glob.ts';
-import type { Cluster, Guest, UnreadableGuest } from '../model/cluster.ts';
-import { isUp } from '../model/cluster.ts';
+import { type Cluster, type Guest, isUp, type UnreadableGuest } from '../model/cluster.ts';
 import { isOpen } from '../model/exclusions.ts';
 import { matchesAnyName, matchesAnyTag } from '../model/name-matching.ts';
 import { byName, compareNames, groupPairs } from '../model/order.ts';

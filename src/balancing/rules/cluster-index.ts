@@ -1,8 +1,6 @@
 import { addTo, indexBy } from '../../lib/collections.ts';
-import type { Cluster, Guest } from '../model/cluster.ts';
-import { isUp } from '../model/cluster.ts';
-import type { NodeAffinity } from '../model/high-availability.ts';
-import { isResourceAffinity } from '../model/high-availability.ts';
+import { type Cluster, type Guest, isUp } from '../model/cluster.ts';
+import { isResourceAffinity, type NodeAffinity } from '../model/high-availability.ts';
 import { byName, byVmid, groupPairs } from '../model/order.ts';
 import type { BoundRule } from '../model/placement.ts';
 import type { BalanceSettings, PlacementSettings } from '../model/plan.ts';

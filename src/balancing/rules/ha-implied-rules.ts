@@ -1,5 +1,4 @@
-import type { HaRule } from '../model/high-availability.ts';
-import { isResourceAffinity } from '../model/high-availability.ts';
+import { type HaRule, isResourceAffinity } from '../model/high-availability.ts';
 
 /** Returns the guests that HA rules keep together with the given guest, directly or transitively. */
 export type Partners = (vmid: number) => readonly number[];

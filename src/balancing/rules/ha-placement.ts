@@ -1,7 +1,6 @@
 import type { GuestBlock, TargetBlock } from '../model/block.ts';
 import type { Guest } from '../model/cluster.ts';
-import type { HaRule, NodeAffinity } from '../model/high-availability.ts';
-import { isResourceAffinity } from '../model/high-availability.ts';
+import { type HaRule, isResourceAffinity, type NodeAffinity } from '../model/high-availability.ts';
 import type { ClusterIndex } from './cluster-index.ts';
 
 /**

@@ -9,8 +9,7 @@ import type { ClusterIdentity } from '../../proxmox/access/identity.ts';
 import { describeMissing } from '../../proxmox/access/missing-privileges.ts';
 import type { ClusterProbe } from '../../proxmox/access/probe.ts';
 import { expiresSoon } from '../../proxmox/access/token-expiry.ts';
-import type { StoredCluster } from '../../resources/kinds.ts';
-import { isInUse } from '../../resources/kinds.ts';
+import { isInUse, type StoredCluster } from '../../resources/kinds.ts';
 
 /**
  * Builds the conditions of a PveCluster after a successful or failed probe. A failed probe changes neither

@@ -5,12 +5,10 @@ import type { ReconcileContext, ReconcileResult } from '../../kubernetes/runtime
 import { WORK_ENDED } from '../../lib/abort.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { isOperatorError } from '../../lib/errors.ts';
-import type { Logger } from '../../lib/logger.ts';
-import { logIfUnexpected } from '../../lib/logger.ts';
+import { type Logger, logIfUnexpected } from '../../lib/logger.ts';
 import type { ClusterSource } from '../../physical-cluster/find-cluster.ts';
 import type { ObjectMemory } from '../../physical-cluster/object-memory.ts';
-import type { StoredMaintenance, StoredPolicy } from '../../resources/kinds.ts';
-import { clusterKeyOf } from '../../resources/kinds.ts';
+import { clusterKeyOf, type StoredMaintenance, type StoredPolicy } from '../../resources/kinds.ts';
 import type { Status, StatusRecord } from '../../resources/status-record.ts';
 import { suspensionCause } from '../../resources/suspension-status.ts';
 import { asProgress, LATE_DEPENDENCY_POLL_MS, mayDependencyArrive } from './late-dependency.ts';

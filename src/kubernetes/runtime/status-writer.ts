@@ -1,8 +1,7 @@
 import { exponentialBackoff, withJitter } from '../../lib/backoff.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { isOperatorError, messageOf } from '../../lib/errors.ts';
-import type { Fields } from '../../lib/fields.ts';
-import { isRecord } from '../../lib/fields.ts';
+import { type Fields, isRecord } from '../../lib/fields.ts';
 import type { Logger } from '../../lib/logger.ts';
 import type { ApiClient } from '../client/api-client.ts';
 import { ApiError } from '../client/api-error.ts';

@@ -12,8 +12,7 @@ import {
   type OutageFacts,
 } from '../../balancing/outage/assess-outage.ts';
 import { NO_MDS_CHECK } from '../../balancing/outage/ceph.ts';
-import type { OutageFinding } from '../../balancing/outage/outage.ts';
-import { describeFinding, type OutageSubject } from '../../balancing/outage/outage.ts';
+import { describeFinding, type OutageFinding, type OutageSubject } from '../../balancing/outage/outage.ts';
 import { ascending, indexBy, partition, unique } from '../../lib/collections.ts';
 import { matchesAnyGlob } from '../../lib/text/glob.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';

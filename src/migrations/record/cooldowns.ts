@@ -3,8 +3,7 @@ import { POLICY_LIMITS } from '../../api/generated/status-limits.ts';
 import type { Guest } from '../../balancing/model/cluster.ts';
 import { exponentialBackoff } from '../../lib/backoff.ts';
 import { formatTime } from '../../lib/timestamp.ts';
-import type { MigrationRecord, OutcomeName } from './migration-record.ts';
-import { isFailure } from './migration-record.ts';
+import { isFailure, type MigrationRecord, type OutcomeName } from './migration-record.ts';
 
 /**
  * Maintains `status.cooldowns`, which lists the guests that may not migrate for a while. The list is stored

@@ -1,6 +1,5 @@
 import { HOUR_INTERVALS } from '../../model/cpu-history.ts';
-import type { Problem } from '../problem/problem.ts';
-import { isRestarted } from '../problem/problem.ts';
+import { isRestarted, type Problem } from '../problem/problem.ts';
 import { at } from '../problem/typed-arrays.ts';
 import { MIGRATION_COST_BYTES } from '../problem/unit.ts';
 import type { Assignment } from '../state/assignment.ts';

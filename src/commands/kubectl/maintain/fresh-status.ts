@@ -6,8 +6,7 @@ import { NODE_MAINTENANCES, type StoredMaintenance } from '../../../resources/ki
 import type { Freshness } from '../../maintain/maintenance-home.ts';
 import { annotate } from '../shared/objects.ts';
 import { readOperatorLease } from '../shared/operator-lease.ts';
-import type { PluginSession } from './session.ts';
-import { readMaintenance } from './session.ts';
+import { type PluginSession, readMaintenance } from './session.ts';
 
 const POLL_MS = 500;
 /** Longer than the interval at which the operator checks a waiting maintenance by itself. */

@@ -9,8 +9,7 @@ import type { StoredMaintenance } from '../../../resources/kinds.ts';
 import { noteLines, paragraphs } from '../../terminal/table.ts';
 import type { FollowEnd } from '../follow-maintenance.ts';
 import { createGateKeeper } from '../gates/gate-keeper.ts';
-import type { GateHooks } from '../gates/gate-options.ts';
-import { flagOf } from '../gates/gate-options.ts';
+import { flagOf, type GateHooks } from '../gates/gate-options.ts';
 import type { MaintenanceSession } from '../maintenance-home.ts';
 
 const POLL_MS = 2_000;
