@@ -118,8 +118,8 @@ async function startOperator(
 
 /** Records each migration of the run as requested and as successful, and returns them. */
 async function completeRun(context: EvaluationContext) {
-  const { memory, record, clock } = context;
-  const { planId = '', remaining = [] } = memory.run ?? {};
+  const { scratch, record, clock } = context;
+  const { planId = '', remaining = [] } = scratch.run ?? {};
   for (const migration of remaining) {
     const before = { tasks: [], proxmoxTime: clock.now() };
     await requestMigration(context, planId, migration, {
@@ -133,8 +133,8 @@ async function completeRun(context: EvaluationContext) {
       await recordEnd(context, entry, { outcome: 'Succeeded', message: '', endTime: clock.now() });
     }
   }
-  memory.run = undefined;
+  scratch.run = undefined;
   // No replayed guest comes to harm, so none needs to be watched.
-  await context.watch.store(() => ({}));
+  await context.guestWatch.store(() => ({}));
   return remaining;
 }

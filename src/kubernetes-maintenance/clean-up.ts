@@ -53,15 +53,15 @@ const NOT_HANDED_OVER = 'The lock does not record the unfinished reboot.';
 
 /** Takes the next step of a cleanup. */
 export async function cleanUp(context: ObjectContext, ending: Ending): Promise<Cleanup> {
-  const { record, memory, clusters, clock } = context;
+  const { record, scratch, clusters, clock } = context;
   const awaitsReboot = () =>
     ending === 'Deleting' ? rebootingNode(record.status) : hasOpenReboot(record.status);
   if (!awaitsReboot() || !isRebootUnfinished(record.status, clock.now()))
     context.clusterLocks.release(peerKey(record.object));
   /** Releases the cordons, unless they still protect a reboot. Stalls after `timeouts.reboot`. */
   const withoutProxmox = async (cause: string, isLost: boolean): Promise<Cleanup> => {
-    memory.failingSince ??= clock.monotonic();
-    const isOverdue = clock.monotonic() - memory.failingSince > timeoutOf(record.object.spec, 'reboot');
+    scratch.failingSince ??= clock.monotonic();
+    const isOverdue = clock.monotonic() - scratch.failingSince > timeoutOf(record.object.spec, 'reboot');
     const waits = awaitsReboot();
     const release = waits && !isLost ? undefined : await releaseHold(context, undefined);
     return waits || release ? blocked(context, release, cause, isLost || isOverdue) : { kind: 'Finished' };
@@ -78,7 +78,7 @@ export async function cleanUp(context: ObjectContext, ending: Ending): Promise<C
   const ended = new AbortController();
   try {
     const cleanup = await cleanUpConnected(connectedContext(context, cluster, ended.signal), ending);
-    memory.failingSince = undefined;
+    scratch.failingSince = undefined;
     return cleanup;
   } catch (error) {
     if (isOperatorError(error, 'Conflict')) throw error;

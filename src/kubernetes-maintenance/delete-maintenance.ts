@@ -77,11 +77,11 @@ function givesUpLock(context: ObjectContext, release: ReleaseFailure | undefined
 /** Drops the in-memory state of a deleted maintenance. */
 export function forget(
   key: string,
-  { memories, clusterLocks, maintenanceMemories }: MaintenanceServices,
+  { scratches, clusterLocks, maintenanceScratches }: MaintenanceServices,
 ): ReconcileResult {
   const own = peerKeyOf('NodeMaintenance', key);
-  memories.forget(own);
+  scratches.forget(own);
   clusterLocks.release(own);
-  maintenanceMemories.forget(key);
+  maintenanceScratches.forget(key);
   return { kind: 'Done' };
 }

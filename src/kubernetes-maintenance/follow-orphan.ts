@@ -28,25 +28,25 @@ export async function followOrphan(
   options: MaintenanceServices,
 ): Promise<ReconcileResult | undefined> {
   const { checkpoints, clock } = options;
-  const memory = options.maintenanceMemories.of(key);
+  const scratch = options.maintenanceScratches.of(key);
   const stored = checkpoints.get(key);
   const checkpoint = stored && !checkpoints.isDismissed(stored) ? stored : undefined;
-  if (stored && !checkpoint && memory.last) {
+  if (stored && !checkpoint && scratch.last) {
     logger.info({}, 'A user has taken over the cleanup of a deleted maintenance');
     // Leave the guests to the user, but still try to release the lock and the cordons.
-    const { hold } = memory.last.status ?? {};
-    memory.last = { ...memory.last, status: { ...(hold && { hold }) } };
+    const { hold } = scratch.last.status ?? {};
+    scratch.last = { ...scratch.last, status: { ...(hold && { hold }) } };
   }
   /** Updates the checkpoint. An orphan that has none is cleaned up without a report. */
   const save = async (orphan: StoredMaintenance | undefined, problem = checkpoint?.problem) => {
     const maintenance = checkpoint && orphan && checkpointOf(orphan);
     await checkpoints.save(key, maintenance && { maintenance, problem }, stopSignal);
   };
-  await save(memory.last);
-  if (!memory.last) return undefined;
+  await save(scratch.last);
+  if (!scratch.last) return undefined;
 
-  const context = orphanContext(memory.last, options, { signal, logger }, save);
-  const isDeleted = memory.forbiddenSince === undefined;
+  const context = orphanContext(scratch.last, options, { signal, logger }, save);
+  const isDeleted = scratch.forbiddenSince === undefined;
   const isInDoubt = isDeleted && (await lookForBoot(context));
   if (!needsCleanup(context.record.status)) {
     if (isDeleted) await nameLeftGuests(context, isInDoubt);
@@ -68,13 +68,13 @@ export async function followOrphan(
       blocked ? describeWait(blocked.why) : describeLeftovers(context),
       checkpoint && checkpoints.howToDismiss(object),
     ]).join(' ');
-    if (memory.stalledSince === undefined)
+    if (scratch.stalledSince === undefined)
       logger.warn({ detail: problem }, 'Could not clean up after a deleted maintenance');
-    memory.stalledSince ??= clock.monotonic();
+    scratch.stalledSince ??= clock.monotonic();
     await save(object, problem);
   }
-  memory.hasGivenUp = hasGivenUp(context, isStalled);
-  return memory.hasGivenUp && !checkpoint ? undefined : requeueOf(cleanup);
+  scratch.hasGivenUp = hasGivenUp(context, isStalled);
+  return scratch.hasGivenUp && !checkpoint ? undefined : requeueOf(cleanup);
 }
 
 /**
@@ -82,7 +82,7 @@ export async function followOrphan(
  * PveCluster must not be used indefinitely, so only guests that are down justify waiting, for up to a day.
  */
 function hasGivenUp(
-  { memory: { stalledSince }, record, clusters, clock }: ObjectContext,
+  { scratch: { stalledSince }, record, clusters, clock }: ObjectContext,
   isStalled: boolean,
 ): boolean {
   if (stalledSince === undefined) return false;
@@ -102,7 +102,7 @@ function hasGivenUp(
  */
 export async function adoptOrphan(
   cluster: ProbedCluster,
-  { clusters, maintenanceMemories, checkpoints, clock }: MaintenanceServices,
+  { clusters, maintenanceScratches, checkpoints, clock }: MaintenanceServices,
   signal: AbortSignal,
 ): Promise<string | undefined> {
   const { namespace, uid, identity, proxmox } = cluster;
@@ -112,9 +112,9 @@ export async function adoptOrphan(
   const key = `${namespace}/${name}`;
   // A lock that was taken through another PveCluster is ignored, unless its operator has handed it over.
   if (lock.cluster !== uid && (lock.cluster !== NO_CLUSTER || lock.name !== key)) return undefined;
-  const memory = maintenanceMemories.of(key);
+  const scratch = maintenanceScratches.of(key);
   const isKnown = clusters.maintenances().some(({ metadata }) => metadata.uid === lock.id);
-  if (isKnown || memory.last?.status?.nodes || checkpoints.get(key)) return undefined;
+  if (isKnown || scratch.last?.status?.nodes || checkpoints.get(key)) return undefined;
   const manifest = validateManifest({
     apiVersion: API_VERSION,
     kind: 'NodeMaintenance',
@@ -125,9 +125,9 @@ export async function adoptOrphan(
   const metadata = { namespace, name, uid: lock.id, resourceVersion: '' };
   const copy = { id: lock.id, holder: lock, identity, readAt: clock.now() };
   const status = { hold: { node: lock.node, lockId: lock.id }, ...recoverHold({ metadata }, { lock: copy }) };
-  memory.last = { ...manifest.object, metadata, status };
+  scratch.last = { ...manifest.object, metadata, status };
   // The lock's comment is foreign data, so store only a checkpoint that can be read back.
-  const maintenance = parseCheckpoint(JSON.stringify(checkpointOf(memory.last)));
+  const maintenance = parseCheckpoint(JSON.stringify(checkpointOf(scratch.last)));
   await checkpoints.save(key, maintenance && { maintenance }, signal);
   return key;
 }

@@ -24,9 +24,9 @@ const NAMESPACES: ResourceKind = { apiVersion: 'v1', plural: 'namespaces', kind:
  * deleted. Removes their finalizers, which no operator could remove later. Call it after the last reconcile.
  */
 export async function handOverMaintenances(options: MaintenanceServices, logger: Logger): Promise<void> {
-  const { client, maintenanceMemories, nodeAccess, graceSignal: signal } = options;
+  const { client, maintenanceScratches, nodeAccess, graceSignal: signal } = options;
   const namespace = nodeAccess.ownPod?.namespace;
-  const active = maintenanceMemories
+  const active = maintenanceScratches
     .list()
     .filter(({ metadata, status }) => metadata.namespace === namespace && needsCleanup(status));
   if (namespace === undefined || active.length === 0) return;

@@ -31,9 +31,9 @@ export async function lookForBoot(context: ObjectContext): Promise<boolean> {
 }
 
 /** Whether to go on looking for a boot. The first call starts the timeout. */
-export function mayAwaitBoot({ memory, clock, record, clusters }: ObjectContext): boolean {
-  memory.awaitingBootSince ??= clock.monotonic();
-  const isOverdue = clock.monotonic() - memory.awaitingBootSince > timeoutOf(record.object.spec, 'reboot');
+export function mayAwaitBoot({ scratch, clock, record, clusters }: ObjectContext): boolean {
+  scratch.awaitingBootSince ??= clock.monotonic();
+  const isOverdue = clock.monotonic() - scratch.awaitingBootSince > timeoutOf(record.object.spec, 'reboot');
   return !isOverdue && clusterOfReboot(record.object, clusters) !== undefined;
 }
 
@@ -43,16 +43,16 @@ export function mayAwaitBoot({ memory, clock, record, clusters }: ObjectContext)
  * @param isInDoubt The result of `lookForBoot`.
  */
 export async function nameLeftGuests(context: ObjectContext, isInDoubt: boolean): Promise<void> {
-  const { record, memory, events, logger } = context;
+  const { record, scratch, events, logger } = context;
   const { status, object } = record;
   const down = hasOpenReboot(status) ? status.reboot : isInDoubt && status.turn;
   const mayBeAway = status.displaced !== undefined || guestsDueToReturn(object).size > 0;
-  if (memory.namedGuestsOf === object.metadata.uid || !(down || mayBeAway)) return;
+  if (scratch.namedGuestsOf === object.metadata.uid || !(down || mayBeAway)) return;
   const read = await ifReadable(context, async (connected, { cluster }) => ({
     cluster,
     ignoredTies: policySpecOf(connected).migration.ignoreTies,
   }));
-  memory.namedGuestsOf = object.metadata.uid;
+  scratch.namedGuestsOf = object.metadata.uid;
   // The guests of a node that is going down may still be reported as running.
   const guests = (read?.cluster ?? UNREAD).guests.filter(
     ({ node }) => !isInDoubt || node !== status.turn?.node,

@@ -8,25 +8,25 @@ import type { ClusterLocks } from '../physical-cluster/cluster-locks.ts';
 import type { ClusterSource } from '../physical-cluster/find-cluster.ts';
 import type { GuestWatches } from '../physical-cluster/guest-watches.ts';
 import type { HarmKeeper } from '../physical-cluster/harm-keeper.ts';
-import type { ObjectMemories } from '../physical-cluster/object-memory.ts';
+import type { ObjectScratches } from '../physical-cluster/object-scratch.ts';
 import type { Planner } from '../plan-worker/planner.ts';
 import type { StoredMaintenance } from '../resources/kinds.ts';
 import type { RecordServices, StatusRecord } from '../resources/status-record.ts';
 import type { CheckpointStore } from './checkpoint-store.ts';
-import type { MaintenanceMemories, MaintenanceObjectMemory } from './maintenance-memories.ts';
+import type { MaintenanceObjectScratch, MaintenanceScratches } from './maintenance-scratches.ts';
 
 /** What a maintenance needs from the operator's process. */
 export interface MaintenanceServices extends RecordServices {
   readonly events: EventRecorder;
   readonly clusters: ClusterSource;
-  readonly memories: ObjectMemories;
+  readonly scratches: ObjectScratches;
   readonly clusterLocks: ClusterLocks;
   readonly guestWatches: GuestWatches;
   readonly harmKeeper: HarmKeeper;
   readonly kubernetesNodes: KnownNodes;
   readonly leadership: Leadership;
   readonly planner: Planner;
-  readonly maintenanceMemories: MaintenanceMemories;
+  readonly maintenanceScratches: MaintenanceScratches;
   readonly checkpoints: CheckpointStore;
   /**
    * Whether the operator's RBAC permissions are namespace-scoped. Such an operator sets no finalizers:
@@ -39,7 +39,7 @@ export interface MaintenanceServices extends RecordServices {
 /** The part of a reconcile's context that is available without a connection to Proxmox. */
 export interface ObjectContext extends MaintenanceServices, BaseMaintenanceContext {
   readonly record: StatusRecord<StoredMaintenance, NodeMaintenanceStatus>;
-  readonly memory: MaintenanceObjectMemory;
+  readonly scratch: MaintenanceObjectScratch;
 }
 
 /** The context of a reconcile that has found its cluster. */

@@ -33,24 +33,24 @@ export function objectContext(
   services: MaintenanceServices,
   context: ReconcileContext,
 ): ObjectContext {
-  const { clock, graceSignal, maintenanceMemories, checkpoints } = services;
+  const { clock, graceSignal, maintenanceScratches, checkpoints } = services;
   const key = objectKey(object);
-  const memory = maintenanceMemories.of(key);
+  const scratch = maintenanceScratches.of(key);
   const record = createStatusRecord(services, context, {
     kind: NODE_MAINTENANCES,
     object,
     beforeWrite: (status, current) => withSuspension(status, current, clock.now()),
-    memory: {
+    scratch: {
       restore: (status: NodeMaintenanceStatus) =>
         restoreRemovedEntries(
           recoverHold(
             { ...object, status },
-            { remembered: memory.last, checkpoint: checkpoints.get(key)?.maintenance },
+            { remembered: scratch.last, checkpoint: checkpoints.get(key)?.maintenance },
           ),
-          memory.last?.status?.migrations ?? [],
+          scratch.last?.status?.migrations ?? [],
         ),
       remember(status: NodeMaintenanceStatus) {
-        memory.last = { ...object, status };
+        scratch.last = { ...object, status };
       },
     },
     async onStored(stored) {
@@ -60,7 +60,7 @@ export function objectContext(
   });
   const { logger, signal } = context;
   const announce = createMaintenanceAnnouncer((event) => services.events.record(object, event), logger);
-  return { ...services, memory, record, announce, logger, signal, host: hostOf(record, services) };
+  return { ...services, scratch, record, announce, logger, signal, host: hostOf(record, services) };
 }
 
 /**
@@ -73,8 +73,8 @@ export function orphanContext(
   { signal, logger }: Pick<ReconcileContext, 'signal' | 'logger'>,
   onStored?: (orphan: StoredMaintenance) => Promise<void>,
 ): ObjectContext {
-  const { clock, maintenanceMemories } = services;
-  const memory = maintenanceMemories.of(objectKey(last));
+  const { clock, maintenanceScratches } = services;
+  const scratch = maintenanceScratches.of(objectKey(last));
   const metadata = { deletionTimestamp: formatTime(clock.now()), ...last.metadata };
   const statusStore = {
     object: { ...last, metadata },
@@ -84,13 +84,13 @@ export function orphanContext(
   };
   async function change(update: StatusUpdate<NodeMaintenanceStatus>): Promise<void> {
     statusStore.object = { ...statusStore.object, status: update(statusStore.object.status ?? {}) };
-    memory.last = statusStore.object;
+    scratch.last = statusStore.object;
     await onStored?.(statusStore.object);
   }
   const record = recordOf(statusStore, clock);
   // Events are useless for a deleted object.
   const announce = createMaintenanceAnnouncer(() => undefined, logger);
-  return { ...services, memory, record, announce, logger, signal, host: hostOf(record, services) };
+  return { ...services, scratch, record, announce, logger, signal, host: hostOf(record, services) };
 }
 
 function hostOf(
@@ -128,7 +128,7 @@ export function connectedContext(
   cluster: FoundCluster,
   ended: AbortSignal,
 ): ConnectedObjectContext {
-  const { record, clusters, clusterLocks, memories, guestWatches, kubernetesNodes, clock } = base;
+  const { record, clusters, clusterLocks, scratches, guestWatches, kubernetesNodes, clock } = base;
   const clusterKey = clusterKeyOf(record.object);
   const found = peersOf(record.object, cluster, clusters);
   const peers: OtherOwners = {
@@ -140,7 +140,7 @@ export function connectedContext(
       ...heldNodes(found.maintenances.filter((each) => !previewsNewRound(record.object, each))),
       ...nodesHeldByCommands(inventory),
     ],
-    migrations: () => migrationsOf(found, memories.lastEnd),
+    migrations: () => migrationsOf(found, scratches.lastEnd),
     acquireCluster: () => clusterLocks.acquire(cluster.identity, record.object, found.all, clock.now()),
   };
   const workloads: Workloads = {
@@ -150,11 +150,11 @@ export function connectedContext(
       readKubernetesShutdown({ ...base, proxmox: cluster.proxmox, signal }, guests),
     isDrainLate: () => isKubernetesDrainLate(base),
   };
-  const known = { ...cluster, peers, workloads, watch: guestWatches.of(clusterKey, cluster) };
+  const known = { ...cluster, peers, workloads, guestWatch: guestWatches.of(clusterKey, cluster) };
   return {
     ...base,
-    ...createMaintenanceContext(base, known, memories.of(record.object), ended),
+    ...createMaintenanceContext(base, known, scratches.of(record.object), ended),
     record,
-    memory: base.memory,
+    scratch: base.scratch,
   };
 }

@@ -65,23 +65,23 @@ const GRACE_MS = 10_000;
  * Starts or ends the delay after a spec change. It must run before the policies are read, so that slow
  * requests to Proxmox do not use up the delay.
  */
-export function trackSpecChange({ record, memory, clock }: BaseMaintenanceContext): void {
+export function trackSpecChange({ record, scratch, clock }: BaseMaintenanceContext): void {
   const { observedGeneration } = record.status;
   const now = clock.monotonic();
   if (observedGeneration !== undefined && observedGeneration !== record.object.metadata.generation)
-    memory.specChangedAt = now;
-  else if (memory.specChangedAt !== undefined && now - memory.specChangedAt >= GRACE_MS)
-    memory.specChangedAt = undefined;
+    scratch.specChangedAt = now;
+  else if (scratch.specChangedAt !== undefined && now - scratch.specChangedAt >= GRACE_MS)
+    scratch.specChangedAt = undefined;
 }
 
 /** Returns a reason to delay a drain or a reboot that affects guests. */
 function awaitPolicies(
-  { record, memory, clock }: BaseMaintenanceContext,
+  { record, scratch, clock }: BaseMaintenanceContext,
   { guests, shutDown }: NodeReading,
 ): Wait | undefined {
   const ageMs = clock.now() - Date.parse(record.object.metadata.creationTimestamp ?? '');
   // The age can be negative, because the API server's clock may be ahead of the operator's clock.
-  const isRecent = Math.abs(ageMs) < GRACE_MS || memory.specChangedAt !== undefined;
+  const isRecent = Math.abs(ageMs) < GRACE_MS || scratch.specChangedAt !== undefined;
   if (!isRecent || guests.length + shutDown.length === 0) return undefined;
   return {
     reason: 'Maintaining',

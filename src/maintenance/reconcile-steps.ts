@@ -126,7 +126,7 @@ async function takeStep(context: MaintenanceContext, step: MaintenanceStep): Pro
     case 'Recover': {
       const change = await recoveryOf(context, step.node, step.inventory);
       if (!change) return await takeStep(context, step.otherwise);
-      context.memory.releasingSince = undefined;
+      context.scratch.releasingSince = undefined;
       await record.store(change);
       return IMMEDIATE_REQUEUE_MS;
     }
@@ -212,9 +212,9 @@ async function awaitMigrations(
     return await failNode(context, node, { ...late, message });
   }
   // After a restart, the last count stands until the next plan.
-  const { leaving: guests, drainNotes } = context.memory;
+  const { leaving: guests, drainNotes } = context.scratch;
   const notes = drainNotes ?? present([node.reason === undefined && node.message]);
-  const wait = migrations.length === 0 ? context.migrations.memory.run?.wait : undefined;
+  const wait = migrations.length === 0 ? context.migrations.scratch.run?.wait : undefined;
   const why: Wait | undefined = wait && { ...wait, reason: 'Maintaining' };
   const entry = {
     ...inState(draining, 'Draining', now, { ...(guests && { guests }), why, notes }),
@@ -226,8 +226,8 @@ async function awaitMigrations(
 /** Starts the maintenance of the first waiting node that is not blocked. */
 async function startNextNode(context: MaintenanceContext, inventory: Inventory): Promise<number> {
   const { record, clock } = context;
-  context.memory.departures = [];
-  context.memory.mayLock = await context.proxmox.mayLockReboots(context.signal);
+  context.scratch.departures = [];
+  context.scratch.mayLock = await context.proxmox.mayLockReboots(context.signal);
   const candidates = await findCandidates(context, inventory);
   for (const node of record.status.nodes ?? [])
     if (node.state === 'Waiting' && entryOf(candidates, node.name)?.state === 'Done')
@@ -322,8 +322,8 @@ async function takeNodeStep(
       const timed = withDrainTime(starts ? reset : node, !facts.isBackupRunning, now);
       const why = whyIdle(context, name, facts, inventory);
       const entry = inState(timed, 'Draining', now, { why, guests, notes });
-      context.memory.leaving = guests;
-      context.memory.drainNotes = notes;
+      context.scratch.leaving = guests;
+      context.scratch.drainNotes = notes;
       const message = `${name} is being drained, guests left: ${guests.length}.`;
       const requeueMs = await report(context, {
         node: name,

@@ -17,5 +17,5 @@ export async function followMigrations(context: MigrationContext, notReady?: Ope
   await followHarm(context);
   endRunIfStopped(context);
   await continueRun(context);
-  if (!isBusy(context)) context.memory.run = undefined;
+  if (!isBusy(context)) context.scratch.run = undefined;
 }

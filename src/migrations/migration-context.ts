@@ -6,7 +6,7 @@ import type { ClusterIdentity } from '../proxmox/access/identity.ts';
 import type { Inventory } from '../proxmox/inventory/inventory.ts';
 import type { ProxmoxCluster } from '../proxmox/proxmox-cluster.ts';
 import type { GuestWatch } from './guest-watch.ts';
-import type { MigrationMemory, Run } from './migration-memory.ts';
+import type { MigrationScratch, Run } from './migration-scratch.ts';
 import type { ConcurrencyLimits } from './record/in-flight.ts';
 import type {
   MigrationEnd,
@@ -29,8 +29,8 @@ export interface MigrationContext extends ClusterIdentity {
    */
   readInventory(signal: AbortSignal, until?: AbortSignal): Promise<Inventory>;
   readonly record: StatusStore<MigrationRecord, RecordChange>;
-  readonly memory: MigrationMemory;
-  readonly watch: GuestWatch;
+  readonly scratch: MigrationScratch;
+  readonly guestWatch: GuestWatch;
   readonly announce: MigrationAnnouncer;
   /** Returns the owner's current limits. */
   limits(): MigrationLimits;

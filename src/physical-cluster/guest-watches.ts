@@ -29,7 +29,7 @@ interface GuestWatchOptions extends RecordServices {
 }
 
 /** What this process knows about one PveCluster's watch. */
-interface WatchMemory {
+interface WatchScratch {
   readonly identity: string;
   readonly sightings: Sightings;
   /** The lists as last written. The cache may not show that write yet. */
@@ -43,20 +43,20 @@ type ChangeHandler = (key: string, mattersToOwners: boolean) => void;
 
 export function createGuestWatches(options: GuestWatchOptions) {
   const { cached, directory, client, clock, random, logger, graceSignal } = options;
-  const memories = new Map<string, WatchMemory>();
+  const scratches = new Map<string, WatchScratch>();
   const handlers: ChangeHandler[] = [];
 
-  function memoryOf(key: string, identity: string): WatchMemory {
-    const known = memories.get(key);
+  function scratchOf(key: string, identity: string): WatchScratch {
+    const known = scratches.get(key);
     if (known?.identity === identity) return known;
-    const memory = { identity, sightings: new Map(), writing: Promise.resolve() };
-    memories.set(key, memory);
-    return memory;
+    const scratch = { identity, sightings: new Map(), writing: Promise.resolve() };
+    scratches.set(key, scratch);
+    return scratch;
   }
 
   function listsOf(key: string, identity: string): WatchRecord {
-    const memory = memories.get(key);
-    return (memory?.identity === identity && memory.written) || storedLists(cached.get(key), identity);
+    const scratch = scratches.get(key);
+    return (scratch?.identity === identity && scratch.written) || storedLists(cached.get(key), identity);
   }
 
   async function write(key: string, identity: string, change: StatusUpdate<WatchRecord>): Promise<void> {
@@ -78,7 +78,7 @@ export function createGuestWatches(options: GuestWatchOptions) {
         },
       });
     }
-    memoryOf(key, identity).written = written;
+    scratchOf(key, identity).written = written;
     if (statusEquals(written, before)) return;
     const isAwaited = (guest: WatchedGuest) =>
       unprovenGuests(written).some(({ vmid }) => vmid === guest.vmid);
@@ -88,9 +88,9 @@ export function createGuestWatches(options: GuestWatchOptions) {
   }
 
   function store(key: string, identity: string, change: StatusUpdate<WatchRecord>): Promise<void> {
-    const memory = memoryOf(key, identity);
-    const result = memory.writing.then(() => write(key, identity, change));
-    memory.writing = result.catch(() => undefined);
+    const scratch = scratchOf(key, identity);
+    const result = scratch.writing.then(() => write(key, identity, change));
+    scratch.writing = result.catch(() => undefined);
     return result;
   }
 
@@ -109,14 +109,14 @@ export function createGuestWatches(options: GuestWatchOptions) {
   }
 
   function hasLists({ status = {}, metadata }: StoredCluster): boolean {
-    return !statusEquals(watchRecordOf(memories.get(objectKey({ metadata }))?.written ?? status), {});
+    return !statusEquals(watchRecordOf(scratches.get(objectKey({ metadata }))?.written ?? status), {});
   }
 
   return {
     listsOf,
     store,
-    sightingsOf: (key: string, identity: string) => memoryOf(key, identity).sightings,
-    forget: (key: string) => void memories.delete(key),
+    sightingsOf: (key: string, identity: string) => scratchOf(key, identity).sightings,
+    forget: (key: string) => void scratches.delete(key),
     /** Calls `handler` with a PveCluster's key after its lists have changed. */
     onChange: (handler: ChangeHandler) => void handlers.push(handler),
 
@@ -128,7 +128,7 @@ export function createGuestWatches(options: GuestWatchOptions) {
         lists: () => combinedRecord(keys.map((each) => listsOf(each, identity))),
         store: (change) => store(key, identity, change),
         sightingOf: (guest) =>
-          keys.flatMap((each) => sightingIn(memories.get(each)?.sightings ?? new Map(), guest) ?? []).at(0),
+          keys.flatMap((each) => sightingIn(scratches.get(each)?.sightings ?? new Map(), guest) ?? []).at(0),
         harmWait() {
           for (const each of keys) {
             const guests = openHarm(listsOf(each, identity));

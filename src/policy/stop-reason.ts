@@ -1,6 +1,6 @@
 import type { MigrationWindow } from '../api/generated/balance-policy.ts';
 import { isStopped, type Suspendable } from '../api/suspension.ts';
-import type { Run } from '../migrations/migration-memory.ts';
+import type { Run } from '../migrations/migration-scratch.ts';
 import { windowState } from './windows.ts';
 
 /** The fields of a BalancePolicy or NodeMaintenance that can stop the execution of a plan (a "run"). */

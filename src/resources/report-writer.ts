@@ -53,7 +53,7 @@ export function createReportCache(): ReportCache {
 interface Job {
   readonly policy: StoredPolicy;
   readonly found: ReportInput;
-  readonly memory: ReportCache;
+  readonly scratch: ReportCache;
 }
 
 interface WriterOptions {
@@ -85,7 +85,7 @@ export function createReportWriter(options: WriterOptions) {
         if (signal.aborted) break;
         // Ignore the error if the namespace is being deleted, because the policy is about to disappear too.
         if (messageOf(error).includes('is being terminated')) continue;
-        const message = handleWriteError(error, job.memory);
+        const message = handleWriteError(error, job.scratch);
         logger[logged.has(message) ? 'debug' : 'warn']({ error: messageOf(error) }, message);
         logged.add(message);
         logIfUnexpected(logger, error);
@@ -97,8 +97,8 @@ export function createReportWriter(options: WriterOptions) {
 
   return {
     /** Queues an evaluation's result for writing. Returns immediately and never throws. */
-    write(policy: StoredPolicy, found: ReportInput, memory: ReportCache): void {
-      jobs.set(policy.metadata.uid, { policy, found, memory });
+    write(policy: StoredPolicy, found: ReportInput, scratch: ReportCache): void {
+      jobs.set(policy.metadata.uid, { policy, found, scratch });
       working ??= work();
     },
     /** Resolves when nothing is being written. */
@@ -109,9 +109,9 @@ export function createReportWriter(options: WriterOptions) {
 }
 
 /** Returns the log message for a failed write, and records whether to suspend further writes. */
-function handleWriteError(error: unknown, memory: ReportCache): string {
+function handleWriteError(error: unknown, scratch: ReportCache): string {
   const status = error instanceof ApiError ? error.status : undefined;
-  memory.isRefused = status === 403 || status === 404;
+  scratch.isRefused = status === 403 || status === 404;
   if (status === 404) {
     return 'Cannot write GuestReports, because there is no CustomResourceDefinition guestreports.pve-cslb.io: apply the one that came with the operator';
   }
@@ -124,14 +124,14 @@ function handleWriteError(error: unknown, memory: ReportCache): string {
 /** Computes why each guest moves or stays, and writes the reports that have changed. */
 async function storeReports(job: Job, options: WriterOptions): Promise<void> {
   const { clock, signal } = options;
-  const { found, memory } = job;
-  if (memory.isRefused && clock.monotonic() < memory.nextListTime) return;
+  const { found, scratch } = job;
+  if (scratch.isRefused && clock.monotonic() < scratch.nextListTime) return;
   await yieldToEventLoop(undefined, { signal });
   const guests: ExplainedGuest[] = [];
   for (const guest of explainOneByOne(found.cluster, found.plan, found.settings)) {
     if (guests.push(guest) % BATCH_SIZE === 0) await yieldToEventLoop(undefined, { signal });
   }
-  if (clock.monotonic() >= memory.nextListTime) await listReports(job, options);
+  if (clock.monotonic() >= scratch.nextListTime) await listReports(job, options);
   try {
     await storeChanges(job, guests, options);
   } catch (error) {
@@ -143,18 +143,21 @@ async function storeReports(job: Job, options: WriterOptions): Promise<void> {
 }
 
 /** Lists the policy's reports, including those left by an earlier process or a restored backup. */
-async function listReports({ policy, memory }: Job, { client, clock, signal }: WriterOptions): Promise<void> {
-  memory.nextListTime = clock.monotonic() + RELIST_INTERVAL_MS;
+async function listReports(
+  { policy, scratch }: Job,
+  { client, clock, signal }: WriterOptions,
+): Promise<void> {
+  scratch.nextListTime = clock.monotonic() + RELIST_INTERVAL_MS;
   const { name, namespace } = policy.metadata;
   const labelSelector = `${POLICY_LABEL}=${policyLabel(name)}`;
   const options = { namespace, labelSelector, metadataOnly: true };
   const { items } = await client.list(GUEST_REPORTS, options, signal);
-  const before = new Map(memory.stored);
-  memory.stored.clear();
+  const before = new Map(scratch.stored);
+  scratch.stored.clear();
   for (const { metadata } of items) {
     const known = before.get(metadata.name);
     const isUnchanged = known?.resourceVersion === metadata.resourceVersion;
-    memory.stored.set(metadata.name, isUnchanged ? known : versionOf(metadata));
+    scratch.stored.set(metadata.name, isUnchanged ? known : versionOf(metadata));
   }
 }
 
@@ -163,7 +166,7 @@ async function storeChanges(
   guests: readonly ExplainedGuest[],
   { client, signal }: WriterOptions,
 ): Promise<void> {
-  const { stored } = job.memory;
+  const { stored } = job.scratch;
   const { namespace } = job.policy.metadata;
   const unwanted = new Set(stored.keys());
   for (const report of reportsOf(job, guests)) {
@@ -193,7 +196,7 @@ interface Report {
   readonly digest: string;
 }
 
-function* reportsOf({ policy, found, memory }: Job, guests: readonly ExplainedGuest[]): Generator<Report> {
+function* reportsOf({ policy, found, scratch }: Job, guests: readonly ExplainedGuest[]): Generator<Report> {
   const { name } = policy.metadata;
   const nodes = explainNodes(found.cluster, found.settings);
 
@@ -215,7 +218,7 @@ function* reportsOf({ policy, found, memory }: Job, guests: readonly ExplainedGu
     if (second) yield* splitToFit({ start: second.vmid, guests: guests.slice(middle) }, nextStart);
   }
 
-  const known = [...memory.stored.keys()].flatMap((each) => rangeStartOf(name, each) ?? []);
+  const known = [...scratch.stored.keys()].flatMap((each) => rangeStartOf(name, each) ?? []);
   const ranges = reportRanges(guests, known);
   for (const [index, range] of ranges.entries()) yield* splitToFit(range, ranges[index + 1]?.start);
 }

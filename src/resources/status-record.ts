@@ -68,7 +68,7 @@ interface RecordOptions<T, S> {
   readonly kind: OwnKind;
   readonly object: T;
   /** An in-memory copy of status fields, used to restore them if a user removes them. */
-  readonly memory?: { restore(status: S): S; remember(status: S): void };
+  readonly scratch?: { restore(status: S): S; remember(status: S): void };
   /** A final change that is applied to the status before every write. */
   readonly beforeWrite?: (status: S, object: T) => S;
   /** Called after every successful `store` and `storeWithRetry`, even if the write was skipped. */
@@ -79,21 +79,21 @@ interface RecordOptions<T, S> {
 export function createStatusRecord<T extends ObjectWithStatus<S>, S extends Status>(
   { client, clock, random, graceSignal }: RecordServices,
   { logger, stopSignal: signal }: ReconcileContext,
-  { kind, object: read, memory, beforeWrite, onStored }: RecordOptions<T, S>,
+  { kind, object: read, scratch, beforeWrite, onStored }: RecordOptions<T, S>,
 ): StatusRecord<T, S> {
   const target = { client, kind, fieldManager: FIELD_MANAGER };
-  const restored = (status: S) => memory?.restore(status) ?? status;
+  const restored = (status: S) => scratch?.restore(status) ?? status;
   const prepareForWrite = (status: S, current: T) => trimToMaxSize(beforeWrite?.(status, current) ?? status);
   // `written` is the status as the API server has it, without the fields restored from memory. The next
   // `store` therefore sees a difference and writes the restored fields back.
   let written = statusOf(read);
   let object: T = { ...read, status: restored(written) };
-  memory?.remember(statusOf(object));
+  scratch?.remember(statusOf(object));
 
   function remember(stored: T): void {
     object = stored;
     written = statusOf(stored);
-    memory?.remember(written);
+    scratch?.remember(written);
   }
 
   return recordOf<T, S>(

@@ -112,7 +112,7 @@ export const HARMLESS: readonly HarmlessMutants[] = [
   },
   {
     file: 'src/migrations/run/continue-run.ts',
-    mutants: ['startMigrations: memory.run -> true'],
+    mutants: ['startMigrations: scratch.run -> true'],
     reason: 'It narrows a type. Each step that ends the run returns from the function.',
   },
   {

@@ -9,7 +9,7 @@ import { type LockedNode, readLockedNode } from '../../maintenance/hold/locked-n
 import { nodesHeldByCommands } from '../../maintenance/state/held-nodes.ts';
 import { followMigrations } from '../../migrations/follow-migrations.ts';
 import { type Leadership, NO_OTHER_MIGRATIONS, SOLE_LEADERSHIP } from '../../migrations/migration-context.ts';
-import { createMigrationMemory } from '../../migrations/migration-memory.ts';
+import { createMigrationScratch } from '../../migrations/migration-scratch.ts';
 import { statisticsDelayMs } from '../../migrations/outcome/settled-statistics.ts';
 import { commandPlanning } from '../../migrations/plan/plan-migrations.ts';
 import { withHarmfulNodes } from '../../migrations/record/node-trust.ts';
@@ -97,7 +97,7 @@ export async function runBalance(run: BalanceRun): Promise<void> {
         if ((await statisticsDelayMs(context)) > 0) run.onSettling();
         else await continueRun(context, await evaluate(context, run));
       }
-      run.onProgress(context.memory.run?.remaining ?? []);
+      run.onProgress(context.scratch.run?.remaining ?? []);
       if (hasLeftMigrations(context, run.wait)) return;
       const isIdle = (record.status.migrations ?? []).length === 0 && (isHarmed || hasEvaluated(record));
       idleSince = isIdle ? (idleSince ?? clock.monotonic()) : undefined;
@@ -186,8 +186,8 @@ export function standaloneContext(
     ...run,
     purpose: 'Balancing',
     identityProven: false,
-    memory: createMigrationMemory(),
-    watch: record.watch,
+    scratch: createMigrationScratch(),
+    guestWatch: record.watch,
     async readInventory(signal, until) {
       const inventory = withHarmfulNodes(await proxmox.readInventory(signal, until), record.watch.lists());
       lockedNode = await readLockedNode(proxmox, inventory, signal);

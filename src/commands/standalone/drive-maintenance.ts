@@ -63,9 +63,9 @@ export function createDriver(engine: LocalEngine) {
      */
     async advance(): Promise<StoredMaintenance> {
       const hasSucceeded = await tolerate(async () => {
-        const { harmedGuests } = migrations.watch.lists();
+        const { harmedGuests } = migrations.guestWatch.lists();
         await engine.watchGuests();
-        const hasNewHarm = !statusEquals(harmedGuests, migrations.watch.lists().harmedGuests);
+        const hasNewHarm = !statusEquals(harmedGuests, migrations.guestWatch.lists().harmedGuests);
         if (hasNewHarm || clock.monotonic() >= dueAt) await reconcile();
       });
       return hasSucceeded && isAtRest ? record.object : withoutEnd(record.object);

@@ -10,9 +10,9 @@ import type {
   MaintenanceContext,
   OtherOwners,
 } from '../../maintenance/state/maintenance-context.ts';
-import { createMaintenanceMemory } from '../../maintenance/state/maintenance-memory.ts';
+import { createMaintenanceScratch } from '../../maintenance/state/maintenance-scratch.ts';
 import { type MigrationContext, NO_OTHER_MIGRATIONS } from '../../migrations/migration-context.ts';
-import { createMigrationMemory } from '../../migrations/migration-memory.ts';
+import { createMigrationScratch } from '../../migrations/migration-scratch.ts';
 import { isMigratingAgain } from '../../migrations/record/watched-migrations.ts';
 import { type WatchAnnouncer, watchGuests } from '../../migrations/watch/watch-guests.ts';
 import { blockingPlanner } from '../../plan-worker/planner.ts';
@@ -72,13 +72,13 @@ export function createLocalEngine(run: LocalRun, record: FiledRecord, stage: 'Op
         };
   const { proxmox, identity, clock, logger, signal, leadership, holds, state, policy } = run;
   const { name, uid } = record.object.metadata;
-  const migrationMemory = createMigrationMemory();
+  const migrationScratch = createMigrationScratch();
   const base: BaseMaintenanceContext = {
     ...{ record, clock, logger, signal, leadership },
     graceSignal: NEVER_ABORTED,
     random: Math.random,
     planner: blockingPlanner,
-    memory: createMaintenanceMemory(),
+    scratch: createMaintenanceScratch(),
     // The command shows the status, which says all that the Events would.
     announce: createMaintenanceAnnouncer(() => undefined, logger),
     host: {
@@ -110,9 +110,14 @@ export function createLocalEngine(run: LocalRun, record: FiledRecord, stage: 'Op
     identityProven: false,
     notReady: undefined,
     peers,
-    watch: state.watch,
+    guestWatch: state.watch,
   };
-  const context: MaintenanceContext = createMaintenanceContext(base, cluster, migrationMemory, NEVER_ABORTED);
+  const context: MaintenanceContext = createMaintenanceContext(
+    base,
+    cluster,
+    migrationScratch,
+    NEVER_ABORTED,
+  );
 
   /** Reads which nodes are marked as held in Proxmox, and notes which of the marks are this maintenance's. */
   async function readMarks(): Promise<ReadonlyMap<string, string>> {

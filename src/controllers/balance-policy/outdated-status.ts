@@ -3,7 +3,7 @@ import type { BalancePolicyStatus } from '../../api/generated/balance-policy.ts'
 import { isOperatorError, messageOf } from '../../lib/errors.ts';
 import { statisticsDelayMs } from '../../migrations/outcome/settled-statistics.ts';
 import { isBusy } from '../../migrations/run/run.ts';
-import type { Situation } from '../../physical-cluster/object-memory.ts';
+import type { Situation } from '../../physical-cluster/object-scratch.ts';
 import { refreshLoads } from '../../policy/evaluation/refresh-loads.ts';
 import { refreshStatus } from '../../policy/evaluation/refresh-status.ts';
 import { specDuration } from '../../policy/settings.ts';
@@ -20,20 +20,20 @@ const RETRY_MS = 60_000;
  * @returns The milliseconds until the refresh is possible, or undefined if the status is current.
  */
 export async function refreshIfOutdated(context: PolicyContext): Promise<number | undefined> {
-  const { record, memory, clock, logger } = context;
+  const { record, scratch, clock, logger } = context;
   const { activity, nextEvaluationTime = '' } = record.status;
   const situation = context.situation();
-  memory.reportedSituation ??= situationAfterRestart(record.status);
-  const reported = memory.reportedSituation;
+  scratch.reportedSituation ??= situationAfterRestart(record.status);
+  const reported = scratch.reportedSituation;
   if (activity !== 'Settling' && isDeepStrictEqual(situation, reported)) {
-    memory.refreshAfter = undefined;
+    scratch.refreshAfter = undefined;
     return undefined;
   }
   // A node that has just joined has no statistics yet.
   if (reported.offlineNodes.some((name) => !situation.offlineNodes.includes(name)))
-    memory.refreshAfter ??= clock.monotonic() + SETTLE_SECONDS * 1_000;
-  const waitMs = (memory.refreshAfter ?? 0) - clock.monotonic();
-  if (memory.refreshAfter !== undefined && waitMs > 0) return waitMs;
+    scratch.refreshAfter ??= clock.monotonic() + SETTLE_SECONDS * 1_000;
+  const waitMs = (scratch.refreshAfter ?? 0) - clock.monotonic();
+  if (scratch.refreshAfter !== undefined && waitMs > 0) return waitMs;
   try {
     const statsDelayMs = await statisticsDelayMs(context);
     if (statsDelayMs > 0) return statsDelayMs;
@@ -44,7 +44,7 @@ export async function refreshIfOutdated(context: PolicyContext): Promise<number 
     if (!isOperatorError(error) || isRequeued(error)) throw error;
     // A failed reconcile makes an evaluation due at once, so a failed refresh must not fail the reconcile.
     logger.info({ detail: messageOf(error) }, 'Could not refresh the status');
-    memory.refreshAfter = clock.monotonic() + RETRY_MS;
+    scratch.refreshAfter = clock.monotonic() + RETRY_MS;
     return RETRY_MS;
   }
 }
@@ -54,25 +54,25 @@ export async function refreshIfOutdated(context: PolicyContext): Promise<number 
  * or the situation changes. A read that fails leaves the stall as it is reported.
  */
 export async function refreshWhileStalled(context: PolicyContext): Promise<void> {
-  const { record, memory, clock, logger } = context;
+  const { record, scratch, clock, logger } = context;
   if (isBusy(context)) {
-    memory.loadsReadAt = undefined;
+    scratch.loadsReadAt = undefined;
     return;
   }
   const { spec, status, requests } = record.policy;
   const situation = context.situation();
-  const ageMs = clock.monotonic() - (memory.loadsReadAt ?? Number.NEGATIVE_INFINITY);
+  const ageMs = clock.monotonic() - (scratch.loadsReadAt ?? Number.NEGATIVE_INFINITY);
   const isRequested =
     requests.evaluation !== undefined && requests.evaluation !== status.lastHandledReconcileAt;
   const isOutdated =
     ageMs >= specDuration(spec.interval, 'spec.interval') ||
-    !isDeepStrictEqual(situation, memory.reportedSituation);
+    !isDeepStrictEqual(situation, scratch.reportedSituation);
   if (!isRequested && !isOutdated) return;
   try {
     if ((await statisticsDelayMs(context)) > 0) return;
-    memory.fullNodes = await refreshLoads(context);
-    memory.reportedSituation = situation;
-    memory.loadsReadAt = clock.monotonic();
+    scratch.fullNodes = await refreshLoads(context);
+    scratch.reportedSituation = situation;
+    scratch.loadsReadAt = clock.monotonic();
   } catch (error) {
     if (!isOperatorError(error) || isRequeued(error)) throw error;
     logger.info({ detail: messageOf(error) }, 'Could not refresh the status');
@@ -80,11 +80,11 @@ export async function refreshWhileStalled(context: PolicyContext): Promise<void>
 }
 
 /** Notes that the status describes a situation, which must have been taken before the cluster was read. */
-export function markCurrent({ memory }: PolicyContext, situation: Situation): void {
-  memory.reportedSituation = situation;
-  memory.refreshAfter = undefined;
-  memory.loadsReadAt = undefined;
-  memory.fullNodes = undefined;
+export function markCurrent({ scratch }: PolicyContext, situation: Situation): void {
+  scratch.reportedSituation = situation;
+  scratch.refreshAfter = undefined;
+  scratch.loadsReadAt = undefined;
+  scratch.fullNodes = undefined;
 }
 
 /** Returns what a status that another process wrote says. It does not say how far a maintenance had come. */

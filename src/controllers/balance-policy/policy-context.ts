@@ -14,7 +14,7 @@ import {
   maintenanceSteps,
   withoutHeldNodes,
 } from '../../physical-cluster/held-nodes.ts';
-import type { ObjectMemory, Situation } from '../../physical-cluster/object-memory.ts';
+import type { ObjectScratch, Situation } from '../../physical-cluster/object-scratch.ts';
 import { migrationsOf, peerKey, peersOf } from '../../physical-cluster/peers.ts';
 import type { EvaluationContext } from '../../policy/evaluation/evaluation-context.ts';
 import { migrationLimits } from '../../policy/settings.ts';
@@ -27,7 +27,7 @@ import type { Services } from '../shared/services.ts';
 import type { PolicyRecord } from './policy-record.ts';
 
 /** What a reconcile has before its cluster is found. `logger` and `signal` are the reconcile's own. */
-export type PolicyReconcile = Pick<PolicyContext, 'record' | 'memory' | 'announce' | 'logger' | 'signal'> &
+export type PolicyReconcile = Pick<PolicyContext, 'record' | 'scratch' | 'announce' | 'logger' | 'signal'> &
   Pick<Services, 'clock' | 'clusters' | 'clusterLocks'>;
 
 type StepServices = Pick<Services, 'clusters' | 'clusterLocks' | 'harmKeeper'>;
@@ -35,7 +35,7 @@ type StepServices = Pick<Services, 'clusters' | 'clusterLocks' | 'harmKeeper'>;
 /** The context of one reconcile of a BalancePolicy. */
 export interface PolicyContext extends EvaluationContext, FoundCluster, StepServices {
   readonly record: PolicyRecord;
-  readonly memory: ObjectMemory;
+  readonly scratch: ObjectScratch;
   situation(): Situation;
 }
 
@@ -45,8 +45,8 @@ export function createPolicyContext(
   cluster: FoundCluster,
   ended: AbortSignal,
 ): PolicyContext {
-  const { record, memory, clock, clusters, clusterLocks } = reconcile;
-  const { memories, reports, kubernetesNodes, harmKeeper, leadership, graceSignal, random } = services;
+  const { record, scratch, clock, clusters, clusterLocks } = reconcile;
+  const { scratches, reports, kubernetesNodes, harmKeeper, leadership, graceSignal, random } = services;
   const { identity, proxmox } = cluster;
   const { namespace, name } = record.object.metadata;
   const clusterKey = clusterKeyOf(record.object);
@@ -54,7 +54,7 @@ export function createPolicyContext(
   /** The node on which a `cslb` command worked when the cluster was last read. */
   let commandNode: LockedNode | undefined;
   const activeNode = () => activeMaintenanceNode(peers().maintenances) ?? commandNode;
-  const watch = services.guestWatches.of(clusterKey, cluster);
+  const guestWatch = services.guestWatches.of(clusterKey, cluster);
   const retryCommand = `kubectl cslb run ${name} -n ${namespace} --retry-nodes`;
   return {
     ...reconcile,
@@ -65,12 +65,12 @@ export function createPolicyContext(
     random,
     purpose: 'Balancing',
     ended,
-    watch,
+    guestWatch,
     planning: operatorPlanning({ ...reconcile, proxmox }, services.planner, namespace),
     sharesUserWithAdmins: false,
     async readInventory(signal, until) {
       const read = await proxmox.readInventory(signal, until);
-      const inventory = withHarmfulNodes(read, watch.lists(), `\`${retryCommand}\``);
+      const inventory = withHarmfulNodes(read, guestWatch.lists(), `\`${retryCommand}\``);
       const known = withKubernetesNodes(inventory.cluster, kubernetesNodes.get(clusterKey));
       const byCommands = nodesHeldByCommands(inventory);
       commandNode = byCommands.length > 0 ? await readLockedNode(proxmox, inventory, signal) : undefined;
@@ -78,13 +78,13 @@ export function createPolicyContext(
       return { ...inventory, cluster: withoutHeldNodes(known, held) };
     },
     limits: () => migrationLimits(record.object.spec),
-    others: () => migrationsOf(peers(), memories.lastEnd),
+    others: () => migrationsOf(peers(), scratches.lastEnd),
     situation() {
       const state = clusters.directory.get(clusterKey);
       return {
         offlineNodes: state?.kind === 'Ready' ? state.offlineNodes : [],
         maintenanceSteps: maintenanceSteps(peers().maintenances),
-        possiblyHarmed: (watch.lists().possiblyHarmedGuests ?? []).map(({ vmid }) => vmid),
+        possiblyHarmed: (guestWatch.lists().possiblyHarmedGuests ?? []).map(({ vmid }) => vmid),
       };
     },
     stopReason(run) {
@@ -105,7 +105,7 @@ export function createPolicyContext(
         `kubectl annotate --overwrite --namespace ${namespace} bpol ${name} ${APPROVE}=${planId}`,
       retryCommand,
       howToResume: () => howToResume(record.object),
-      reportGuests: (live, plan) => reports.write(record.object, { ...live, plan }, memory.reports),
+      reportGuests: (live, plan) => reports.write(record.object, { ...live, plan }, scratch.reports),
     },
   };
 }

@@ -59,20 +59,20 @@ export async function reconcilePolicy(
   services: Services,
 ): Promise<ReconcileResult> {
   const { signal, logger } = context;
-  const { client, memories, clusterLocks, events, observers, clusters, clock } = services;
+  const { client, scratches, clusterLocks, events, observers, clusters, clock } = services;
   const { namespace, name } = parseKey(key);
   const policy = await client.get<StoredPolicy>(BALANCE_POLICIES, namespace, name, signal);
   if (!policy || isDeletedAndIdle(policy)) {
     const own = peerKeyOf('BalancePolicy', key);
-    memories.forget(own);
+    scratches.forget(own);
     clusterLocks.release(own);
     return { kind: 'Done' };
   }
-  const memory = memories.of(policy);
-  const record = createPolicyRecord(policy, memory, services, context);
+  const scratch = scratches.of(policy);
+  const record = createPolicyRecord(policy, scratch, services, context);
   const announcer = createPolicyAnnouncer((event) => events.record(policy, event), logger);
   const announce = withObserver(announcer, policy.metadata, observers?.migrations);
-  const reconcile = { record, memory, announce, logger, signal, clock, clusters, clusterLocks };
+  const reconcile = { record, scratch, announce, logger, signal, clock, clusters, clusterLocks };
   const initial = initialConditions('The operator has not evaluated the policy yet.', POLICY_CONDITION_TYPES);
   return await runReconcile(context, record, {
     initialConditions: withUnknownResults(initial, record.policy),
@@ -104,10 +104,10 @@ async function runSteps(context: PolicyContext): Promise<ReconcileResult> {
 
 /** Completes an older operator's plan, keeps the record of harmed guests, and reopens nodes if a user asks. */
 async function updateRecords(context: PolicyContext): Promise<undefined> {
-  const { record, harmKeeper, notReady, watch } = context;
+  const { record, harmKeeper, notReady, guestWatch } = context;
   await backfillSpecDigest(record);
   if (!notReady) await harmKeeper.keep(context, clusterKeyOf(record.object), record, POLICY_LIMITS);
-  if (isRetryRequested(record.policy)) await watch.store(withReopenedNodes);
+  if (isRetryRequested(record.policy)) await guestWatch.store(withReopenedNodes);
 }
 
 async function trackAndStartMigrations(context: PolicyContext): Promise<undefined> {
@@ -115,7 +115,7 @@ async function trackAndStartMigrations(context: PolicyContext): Promise<undefine
 }
 
 async function stallIfHarmed(context: PolicyContext): StepResult {
-  const harm = context.watch.harmWait();
+  const harm = context.guestWatch.harmWait();
   if (harm === undefined) return undefined;
   // Report first, because a hung node delays the refresh. The second report adds the nodes that lack memory.
   await reportHarm(context, harm);
@@ -150,14 +150,14 @@ async function evaluateAndStart(context: PolicyContext): StepResult {
   const situation = context.situation();
   const inventory = await evaluatePolicy(context);
   markCurrent(context, situation);
-  const hasRun = context.memory.run !== undefined;
+  const hasRun = context.scratch.run !== undefined;
   await continueRun(context, inventory);
-  context.memory.announcedFailure = undefined;
+  context.scratch.announcedFailure = undefined;
   if (isBusy(context)) return await reportMigrating(context);
   if (hasRun) await reportNothingStarted(context);
   return undefined;
 }
 
-function msUntilDue({ record, memory, clock }: PolicyContext): number {
-  return evaluationDelayMs(record.policy, memory, clock.now());
+function msUntilDue({ record, scratch, clock }: PolicyContext): number {
+  return evaluationDelayMs(record.policy, scratch, clock.now());
 }

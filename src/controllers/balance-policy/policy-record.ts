@@ -1,7 +1,7 @@
 import type { BalancePolicyStatus } from '../../api/generated/balance-policy.ts';
 import type { ReconcileContext } from '../../kubernetes/runtime/controller.ts';
 import { restoreRemovedEntries } from '../../migrations/record/migration-record.ts';
-import type { ObjectMemory } from '../../physical-cluster/object-memory.ts';
+import type { ObjectScratch } from '../../physical-cluster/object-scratch.ts';
 import { type PolicyStore, withInFlightCount } from '../../policy/policy.ts';
 import { withSummary } from '../../policy/status/status-summary.ts';
 import { BALANCE_POLICIES, type StoredPolicy } from '../../resources/kinds.ts';
@@ -14,23 +14,23 @@ export type PolicyRecord = StatusRecord<StoredPolicy, BalancePolicyStatus> & Pol
 /** Returns a record that restores removed migrations, and adds the derived fields to each write. */
 export function createPolicyRecord(
   policy: StoredPolicy,
-  memory: Pick<ObjectMemory, 'inFlight'>,
+  scratch: Pick<ObjectScratch, 'inFlight'>,
   services: RecordServices,
   context: ReconcileContext,
 ): PolicyRecord {
   const record = createStatusRecord<StoredPolicy, BalancePolicyStatus>(services, context, {
     kind: BALANCE_POLICIES,
     object: policy,
-    memory: {
+    scratch: {
       restore(status) {
         // Do not restore single entries of `status.migrations` if the history is disabled. Without the
         // history, an entry that a user removed looks the same as a finished entry that the operator removed
         // in a write whose response was lost.
         if (status.migrations !== undefined && policy.spec.historyLimit === 0) return status;
-        return restoreRemovedEntries(status, memory.inFlight);
+        return restoreRemovedEntries(status, scratch.inFlight);
       },
       remember({ migrations = [] }) {
-        memory.inFlight = migrations;
+        scratch.inFlight = migrations;
       },
     },
     beforeWrite(before, current) {

@@ -27,10 +27,10 @@ const POLL_MS = 2_000;
 /** The poll interval for in-flight migrations while reconciles fail. */
 const POLL_AFTER_FAILURE_MS = 5_000;
 
-export async function reportMigrating({ record, memory, clock }: PolicyContext): Promise<ReconcileResult> {
+export async function reportMigrating({ record, scratch, clock }: PolicyContext): Promise<ReconcileResult> {
   await acceptSpec(record, clock.now());
   const { migrations = [] } = record.status;
-  const conditions = migratingConditions(migrations, memory.run, currentEvaluation(record)?.ruleConflict);
+  const conditions = migratingConditions(migrations, scratch.run, currentEvaluation(record)?.ruleConflict);
   await storeActivity(record, 'Migrating', withDrained(conditions, record.policy));
   return { kind: 'RequeueAfter', milliseconds: migrations.length > 0 ? POLL_MS : BUSY_CLUSTER_POLL_MS };
 }
@@ -40,8 +40,8 @@ export async function reportSettling({ record }: PolicyContext): Promise<void> {
   await storeActivity(record, 'Settling', withDrained(conditions, record.policy));
 }
 
-export async function reportNothingStarted({ record, memory }: PolicyContext): Promise<void> {
-  const conditions = nothingStartedConditions(currentEvaluation(record)?.ruleConflict, memory.dropReason);
+export async function reportNothingStarted({ record, scratch }: PolicyContext): Promise<void> {
+  const conditions = nothingStartedConditions(currentEvaluation(record)?.ruleConflict, scratch.dropReason);
   await storeActivity(record, 'Idle', conditions);
 }
 
@@ -93,7 +93,7 @@ function currentEvaluation({ object, status }: PolicyRecord) {
 }
 
 export async function reportHarm(context: PolicyContext, harm: Wait): Promise<ReconcileResult> {
-  const message = describeHarmStall(harm, context.memory.fullNodes ?? []);
+  const message = describeHarmStall(harm, context.scratch.fullNodes ?? []);
   return await reportFailure(context, new OperatorError('GuestHarmed', message));
 }
 

@@ -89,7 +89,7 @@ function mayHaveDrainMarks({ kind, store }: NodeSource): boolean {
 }
 
 function isAbandoned(source: NodeSource, node: KubernetesNode, services: Services): boolean {
-  const { nodeAccess, clusters, kubernetesNodes, caches, maintenanceMemories, clock } = services;
+  const { nodeAccess, clusters, kubernetesNodes, caches, maintenanceScratches, clock } = services;
   const by = holderOf(node);
   // While the NodeMaintenance cache is incomplete, no drain mark counts as abandoned.
   if (by === undefined || caches.maintenances.problem() !== undefined) return false;
@@ -98,7 +98,7 @@ function isAbandoned(source: NodeSource, node: KubernetesNode, services: Service
   if (source.kind === 'Other' ? !isInNamespace(source.clusterKey) : !nodeAccess.serves(namespace))
     return false;
   // A host may be rebooting although its maintenance has been deleted.
-  const needsCluster = (key: string) => maintenanceMemories.needCluster(key, clock.now());
+  const needsCluster = (key: string) => maintenanceScratches.needCluster(key, clock.now());
   if ([...kubernetesNodes.keys()].filter(isInNamespace).some(needsCluster)) return false;
   const maintenance = clusters.maintenances().find((each) => objectKey(each) === by);
   return !maintenance?.status?.nodes?.some((each) => isBeforeReboot(each) || isRebooting(each));

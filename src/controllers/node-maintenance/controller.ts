@@ -54,12 +54,12 @@ export function createMaintenanceController(services: Services): Controller {
  * step. A watch event would not do: it can arrive before the response from which the operator remembers a status.
  */
 function createStepNotifier(services: Services): (key: string) => void {
-  const { caches, maintenanceMemories, stepListeners } = services;
+  const { caches, maintenanceScratches, stepListeners } = services;
   const working = new Map<string, { readonly clusterKey: string; readonly steps: readonly string[] }>();
   return (key) => {
     const cached = caches.maintenances.get(key);
     const before = working.get(key);
-    const steps = maintenanceSteps(maintenanceMemories.known(cached ? [cached] : []));
+    const steps = maintenanceSteps(maintenanceScratches.known(cached ? [cached] : []));
     const clusterKey = cached ? clusterKeyOf(cached) : before?.clusterKey;
     if (clusterKey === undefined || isDeepStrictEqual(steps, before?.steps ?? [])) return;
     if (steps.length === 0) working.delete(key);

@@ -24,13 +24,13 @@ import { storeFailure } from '../shared/run-reconcile.ts';
  * failing for longer than `timeouts.reboot`.
  */
 export async function storeFailedReconcile(context: ObjectContext, error: unknown): Promise<ReconcileResult> {
-  const { record, memory, clock, announce, clusters, graceSignal } = context;
+  const { record, scratch, clock, announce, clusters, graceSignal } = context;
   const { spec, metadata } = record.object;
-  const runMemory = context.memories.of(record.object);
+  const runScratch = context.scratches.of(record.object);
   const rebooting = rebootingNode(record.status);
-  dropRun({ memory: runMemory, announce }, messageOf(error));
+  dropRun({ scratch: runScratch, announce }, messageOf(error));
   if (!rebooting) context.clusterLocks.release(peerKey(record.object));
-  memory.failingSince ??= clock.monotonic();
+  scratch.failingSince ??= clock.monotonic();
   const shouldRelease = isSuspended(record.object) || isOperatorError(error, 'ClusterNotFound');
   // Release the reboot lock and cordons with `graceSignal`, because the reconcile's own signal is already
   // aborted if the reconcile timed out.
@@ -43,7 +43,7 @@ export async function storeFailedReconcile(context: ObjectContext, error: unknow
       : undefined;
   const { hold, reboot, nodes = [] } = record.status;
   const isHolding = hold !== undefined || rebooting !== undefined;
-  const isOverdue = isHolding && clock.monotonic() - memory.failingSince > timeoutOf(spec, 'reboot');
+  const isOverdue = isHolding && clock.monotonic() - scratch.failingSince > timeoutOf(spec, 'reboot');
   const needsUser =
     isOverdue || releaseFailure?.stalled === true || nodes.some(({ state }) => state === 'Failed');
   const howToRelease =
@@ -59,7 +59,7 @@ export async function storeFailedReconcile(context: ObjectContext, error: unknow
     howToRelease,
   ]);
   const message = advice.length > 0 ? [asSentence(failure.message), ...advice].join(' ') : failure.message;
-  return await storeFailure({ ...context, memory: runMemory }, error, {
+  return await storeFailure({ ...context, scratch: runScratch }, error, {
     logMessage: 'Could not maintain nodes',
     conditions: failedConditions({ ...failure, stalled, message }, ['Complete']),
     change: ({ node: _, ...status }) => ({

@@ -7,7 +7,7 @@ import type { ReconcileContext, ReconcileResult } from '../../kubernetes/runtime
 import { clusterOfReboot } from '../../kubernetes-maintenance/clean-up.ts';
 import { finishDeletion, forget } from '../../kubernetes-maintenance/delete-maintenance.ts';
 import { followOrphan } from '../../kubernetes-maintenance/follow-orphan.ts';
-import type { MaintenanceObjectMemory } from '../../kubernetes-maintenance/maintenance-memories.ts';
+import type { MaintenanceObjectScratch } from '../../kubernetes-maintenance/maintenance-scratches.ts';
 import type {
   MaintenanceServices,
   ObjectContext,
@@ -39,31 +39,31 @@ export async function reconcileMaintenance(
   context: ReconcileContext,
   options: MaintenanceServices,
 ): Promise<ReconcileResult> {
-  const { clock, maintenanceMemories, checkpoints } = options;
-  const memory = maintenanceMemories.of(key);
+  const { clock, maintenanceScratches, checkpoints } = options;
+  const scratch = maintenanceScratches.of(key);
   const { object, refusal } = await readMaintenance(key, options, context.signal);
-  memory.forbiddenSince = refusal && (memory.forbiddenSince ?? clock.monotonic());
+  scratch.forbiddenSince = refusal && (scratch.forbiddenSince ?? clock.monotonic());
   if (!object) {
-    memory.last = latestCopy(undefined, {
-      remembered: memory.last,
+    scratch.last = latestCopy(undefined, {
+      remembered: scratch.last,
       checkpoint: checkpoints.get(key)?.maintenance,
     });
-    const result = awaitsPermission(memory, clock.monotonic())
+    const result = awaitsPermission(scratch, clock.monotonic())
       ? undefined
       : await followOrphan(key, context, options);
     if (!result && refusal) throw refusal;
     return result ?? forget(key, options);
   }
-  memory.hasGivenUp = false;
-  memory.stalledSince = undefined;
-  memory.awaitingBootSince = undefined;
+  scratch.hasGivenUp = false;
+  scratch.stalledSince = undefined;
+  scratch.awaitingBootSince = undefined;
   const shared = objectContext(object, options, context);
   const { record } = shared;
   const reboots = rebootingNode(record.status) !== undefined;
   if (object.metadata.deletionTimestamp !== undefined) return await finishDeletion(shared);
   const isHolding = reboots || record.status.hold !== undefined;
   await record.setFinalizer(REBOOT, isHolding && !options.isNamespaced);
-  const runMemory = options.memories.of(object);
+  const runScratch = options.scratches.of(object);
   return await runReconcile(context, record, {
     initialConditions: initialConditions('The maintenance has not been reconciled yet.', ['Complete']),
     async reconcile(ended) {
@@ -89,8 +89,8 @@ export async function reconcileMaintenance(
       const maintenance = connectedContext(shared, cluster, ended);
       await retryIfRequested(maintenance);
       const milliseconds = await takeMaintenanceSteps(maintenance);
-      runMemory.announcedFailure = undefined;
-      memory.failingSince = undefined;
+      runScratch.announcedFailure = undefined;
+      scratch.failingSince = undefined;
       return { kind: 'RequeueAfter', milliseconds };
     },
     fail: (error) => storeFailedReconcile(shared, error),
@@ -132,7 +132,7 @@ async function readMaintenance(
 }
 
 /** Whether a drain was interrupted so recently by a missing permission that it keeps its lock and cordons. */
-function awaitsPermission({ last, forbiddenSince }: MaintenanceObjectMemory, now: number): boolean {
+function awaitsPermission({ last, forbiddenSince }: MaintenanceObjectScratch, now: number): boolean {
   if (!last || forbiddenSince === undefined || now - forbiddenSince >= FORBIDDEN_GRACE_MS) return false;
   return needsHold(last) && !hasOpenReboot(last.status ?? {});
 }

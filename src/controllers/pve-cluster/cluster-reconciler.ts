@@ -69,12 +69,12 @@ export async function reconcileCluster(
   services: Services,
 ): Promise<ReconcileResult> {
   const { namespace, name } = parseKey(key);
-  const { client, clusters, connections, maintenanceMemories, clock } = services;
+  const { client, clusters, connections, maintenanceScratches, clock } = services;
   const { signal, logger } = context;
   const object = await client.get<StoredCluster>(PVE_CLUSTERS, namespace, name, signal);
   if (!object || object.metadata.deletionTimestamp !== undefined) {
     // A maintenance may still need the connection to restart the guests that a node reboot has shut down.
-    if (maintenanceMemories.needCluster(key, clock.now()))
+    if (maintenanceScratches.needCluster(key, clock.now()))
       return { kind: 'RequeueAfter', milliseconds: DELETION_POLL_MS };
     clusters.directory.delete(key);
     await connections.close(key);

@@ -7,7 +7,7 @@ import type { Clock } from '../../lib/clock.ts';
 import { isOperatorError } from '../../lib/errors.ts';
 import { type Logger, logIfUnexpected } from '../../lib/logger.ts';
 import type { ClusterSource } from '../../physical-cluster/find-cluster.ts';
-import type { ObjectMemory } from '../../physical-cluster/object-memory.ts';
+import type { ObjectScratch } from '../../physical-cluster/object-scratch.ts';
 import { clusterKeyOf, type StoredMaintenance, type StoredPolicy } from '../../resources/kinds.ts';
 import type { Status, StatusRecord } from '../../resources/status-record.ts';
 import { suspensionCause } from '../../resources/suspension-status.ts';
@@ -77,7 +77,7 @@ export async function confirmSuspension<S>(
 interface FailureContext<S> {
   readonly clock: Pick<Clock, 'now'>;
   readonly record: Pick<StatusRecord<StoredPolicy | StoredMaintenance, S>, 'object' | 'storeConditions'>;
-  readonly memory: Pick<ObjectMemory, 'announcedFailure'>;
+  readonly scratch: Pick<ObjectScratch, 'announcedFailure'>;
   readonly announce: { failed(failure: ErrorOutcome): void };
   readonly clusters: ClusterSource;
   readonly logger: Logger;
@@ -97,7 +97,7 @@ interface FailureReport<S> {
  * unless the failure is a repeat. Requests a probe after a connection error.
  */
 export async function storeFailure<S>(
-  { record, memory, announce, clusters, clock, logger }: FailureContext<S>,
+  { record, scratch, announce, clusters, clock, logger }: FailureContext<S>,
   error: unknown,
   { logMessage, conditions, change, withinMs }: FailureReport<S>,
 ): Promise<ReconcileResult> {
@@ -114,8 +114,8 @@ export async function storeFailure<S>(
   const isLate = isMissing && !hasBegun && mayDependencyArrive(object, clock.now());
   await record.storeConditions(isLate ? asProgress(conditions, message) : conditions, change);
   const announced = `${reason}: ${message}`;
-  if (memory.announcedFailure !== announced) {
-    memory.announcedFailure = announced;
+  if (scratch.announcedFailure !== announced) {
+    scratch.announcedFailure = announced;
     announce.failed(failure);
     logger[level]({ reason, detail: message }, logMessage);
     logIfUnexpected(logger, error);

@@ -9,7 +9,7 @@ import {
 } from '../../kubernetes/runtime/work-queue.ts';
 import type { CheckpointOptions, CheckpointStore } from '../../kubernetes-maintenance/checkpoint-store.ts';
 import type { ProbedCluster } from '../../kubernetes-maintenance/follow-orphan.ts';
-import { createMaintenanceMemories } from '../../kubernetes-maintenance/maintenance-memories.ts';
+import { createMaintenanceScratches } from '../../kubernetes-maintenance/maintenance-scratches.ts';
 import type { MaintenanceServices } from '../../kubernetes-maintenance/maintenance-services.ts';
 import { createNodeAccess, type NodeAccessOptions } from '../../kubernetes-nodes/access/node-access.ts';
 import type { Logger } from '../../lib/logger.ts';
@@ -18,7 +18,7 @@ import { createClusterDirectory } from '../../physical-cluster/cluster-directory
 import { createClusterLocks } from '../../physical-cluster/cluster-locks.ts';
 import { createGuestWatches } from '../../physical-cluster/guest-watches.ts';
 import { createHarmKeeper } from '../../physical-cluster/harm-keeper.ts';
-import { createObjectMemories } from '../../physical-cluster/object-memory.ts';
+import { createObjectScratches } from '../../physical-cluster/object-scratch.ts';
 import type { StoredCluster, StoredMaintenance, StoredPolicy } from '../../resources/kinds.ts';
 import { createReportWriter, type ReportWriter } from '../../resources/report-writer.ts';
 import { type Connections, createConnections, type OpenProxmox } from './connections.ts';
@@ -95,11 +95,11 @@ export function createServices(
   checkpoints: CheckpointStore,
 ): Services {
   const { client, clock, random, logger, instance, observers } = options;
-  const maintenanceMemories = createMaintenanceMemories();
+  const maintenanceScratches = createMaintenanceScratches();
   const clusters = {
     cluster: caches.clusters.get,
     policies: caches.policies.list,
-    maintenances: () => maintenanceMemories.known(caches.maintenances.list()),
+    maintenances: () => maintenanceScratches.known(caches.maintenances.list()),
     directory: createClusterDirectory(),
   };
   const guestWatches = createGuestWatches({
@@ -112,11 +112,11 @@ export function createServices(
     caches,
     checkpoints,
     clusters,
-    maintenanceMemories,
+    maintenanceScratches,
     events: createEventRecorder({ client, component: COMPONENT, instance, clock, logger }),
     connections: createConnections(options.openProxmox),
     reports: createReportWriter(options),
-    memories: createObjectMemories(),
+    scratches: createObjectScratches(),
     clusterLocks: createClusterLocks(),
     guestWatches,
     harmKeeper: createHarmKeeper(guestWatches, clusters.cluster),

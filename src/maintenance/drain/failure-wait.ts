@@ -16,7 +16,7 @@ import { isFailure } from '../../migrations/record/migration-record.ts';
 import { advise } from '../state/advice.ts';
 import { retryPhrase } from '../state/maintenance.ts';
 import { type MaintenanceContext, timeoutOf } from '../state/maintenance-context.ts';
-import type { MaintenanceMemory } from '../state/maintenance-memory.ts';
+import type { MaintenanceScratch } from '../state/maintenance-scratch.ts';
 import { type LeavingGuest, stuckGuests } from '../state/next-step.ts';
 import { nodeIn } from '../state/node-entries.ts';
 
@@ -24,8 +24,8 @@ import { nodeIn } from '../state/node-entries.ts';
 
 /** Returns the wait while so many migrations have failed in a row that none may start. */
 export function whyBackingOff(context: MaintenanceContext, proxmoxTime: number): Wait | undefined {
-  const { record, memory } = context;
-  const history = (record.status.history ?? []).filter(({ id }) => !memory.retried?.ids.includes(id));
+  const { record, scratch } = context;
+  const history = (record.status.history ?? []).filter(({ id }) => !scratch.retried?.ids.includes(id));
   const backoff = failureBackoff({ ...record.status, history }, proxmoxTime);
   const last = lastFailure(history);
   if (!backoff || !last) return undefined;
@@ -107,17 +107,17 @@ function describeFailure({ vmid, name, target, message }: HistoryEntry): string 
  * Notes the failures that a retry cannot delete, so that they no longer delay this maintenance: its own history,
  * and the cooldowns and failing targets of policies and other maintenances.
  */
-export function forgiveFailures({ record, memory, peers }: MaintenanceContext): void {
+export function forgiveFailures({ record, scratch, peers }: MaintenanceContext): void {
   const { cooldowns, failingTargets } = peers.migrations();
-  memory.retried = { ids: (record.status.history ?? []).map(({ id }) => id), cooldowns, failingTargets };
+  scratch.retried = { ids: (record.status.history ?? []).map(({ id }) => id), cooldowns, failingTargets };
 }
 
 /**
  * Lets the guests whose migrations have failed migrate again at once. A failing target is still avoided, because a
  * container that does not start there stays down.
  */
-export async function retryFailedGuests({ record, memory }: MaintenanceContext): Promise<void> {
-  memory.retried = {
+export async function retryFailedGuests({ record, scratch }: MaintenanceContext): Promise<void> {
+  scratch.retried = {
     ids: (record.status.history ?? []).map(({ id }) => id),
     cooldowns: [],
     failingTargets: [],
@@ -126,7 +126,7 @@ export async function retryFailedGuests({ record, memory }: MaintenanceContext):
 }
 
 /** Returns the other owners' migrations without the failures that a retry has forgiven. */
-export function withoutForgiven(others: OtherMigrations, { retried }: MaintenanceMemory): OtherMigrations {
+export function withoutForgiven(others: OtherMigrations, { retried }: MaintenanceScratch): OtherMigrations {
   if (!retried) return others;
   return {
     ...others,

@@ -5,7 +5,7 @@ import type { Cluster } from '../../balancing/model/cluster.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import { bulkShutdownWait } from '../../migrations/bulk-shutdown.ts';
 import type { MigrationContext, RecordChange } from '../../migrations/migration-context.ts';
-import type { MigrationMemory } from '../../migrations/migration-memory.ts';
+import type { MigrationScratch } from '../../migrations/migration-scratch.ts';
 import { adoptUntrackedMigrations } from '../../migrations/outcome/adoption.ts';
 import { statisticsDelayMs } from '../../migrations/outcome/settled-statistics.ts';
 import { type LivePlan, operatorPlanning, planMigrations } from '../../migrations/plan/plan-migrations.ts';
@@ -50,19 +50,23 @@ const HISTORY_LIMIT = 50;
 /** Creates the reconcile context for a maintenance and its cluster. */
 export function createMaintenanceContext(
   base: BaseMaintenanceContext,
-  cluster: MaintainedCluster & Pick<MigrationContext, 'watch'>,
-  memory: MigrationMemory,
+  cluster: MaintainedCluster & Pick<MigrationContext, 'guestWatch'>,
+  scratch: MigrationScratch,
   ended: AbortSignal,
 ): MaintenanceContext {
   const { record, clock } = base;
-  const { proxmox, identity, peers, watch, workloads } = cluster;
+  const { proxmox, identity, peers, guestWatch, workloads } = cluster;
   const context = { ...base, ...cluster, ended };
   const retry = retryPhrase(base.host.terms);
   const migrations: MigrationContext = {
     ...context,
     purpose: 'Maintenance',
     async readInventory(signal, until) {
-      const inventory = withHarmfulNodes(await proxmox.readInventory(signal, until), watch.lists(), retry);
+      const inventory = withHarmfulNodes(
+        await proxmox.readInventory(signal, until),
+        guestWatch.lists(),
+        retry,
+      );
       return { ...inventory, cluster: workloads?.identify(inventory.cluster) ?? inventory.cluster };
     },
     record: {
@@ -72,14 +76,14 @@ export function createMaintenanceContext(
       store: (change) => record.store(withoutPolicyFields(change)),
       storeWithRetry: (change) => record.storeWithRetry(withoutPolicyFields(change)),
     },
-    memory,
+    scratch,
     limits: () =>
       migrationLimits({
         migration: policySpecOf(context).migration,
         stabilization: { ...POLICY_DEFAULTS.stabilization, guestCooldown: '0s' },
         historyLimit: HISTORY_LIMIT,
       }),
-    others: () => withoutForgiven(peers.migrations(), base.memory),
+    others: () => withoutForgiven(peers.migrations(), base.scratch),
     stopReason(run) {
       const specDigest = settingsDigest(context);
       return runStopReason(record.object, run, { identity, specDigest }, clock.now());
@@ -172,15 +176,15 @@ export async function startMigrations(
   { plan, settings }: LivePlan,
 ): Promise<boolean> {
   const { migrations, record, clock, announce } = context;
-  const { memory } = migrations;
+  const { scratch } = migrations;
   if ((await statisticsDelayMs(migrations, inventory.proxmoxTime)) > 0) return false;
   if (await adoptUntrackedMigrations(migrations, inventory)) return false;
   const isNew = record.object.status?.lastEvaluationTime === undefined;
   const starts = plan.migrations.length > 0 && !whyNoneMayStart(context, inventory);
   const time = formatTime(clock.now());
   if (isNew || starts) await record.store((status) => ({ ...status, lastEvaluationTime: time }));
-  memory.ended.clear();
-  context.memory.hasStartedNothing = false;
+  scratch.ended.clear();
+  context.scratch.hasStartedNothing = false;
   if (!starts) return true;
   const { uid, generation = 0 } = record.object.metadata;
   announce.unhonouredTags(plan);
@@ -191,19 +195,19 @@ export async function startMigrations(
     specDigest: settingsDigest(context),
   });
   await continueRun(migrations, inventory);
-  context.memory.hasStartedNothing = !isBusy(migrations) && memory.dropReason !== undefined;
+  context.scratch.hasStartedNothing = !isBusy(migrations) && scratch.dropReason !== undefined;
   return true;
 }
 
 /** Returns why a plan's migrations may not start, or why those of the latest plan did not. */
 export function whyNotStarted(context: MaintenanceContext, inventory: Inventory): Wait | undefined {
-  const { memory, migrations, record } = context;
+  const { scratch, migrations, record } = context;
   // Before its first plan, a maintenance adopts the migrations that no status lists.
   if (isBusy(migrations) || record.status.lastEvaluationTime === undefined) return undefined;
   const barred = whyNoneMayStart(context, inventory);
-  if (barred || !memory.hasStartedNothing) return barred;
+  if (barred || !scratch.hasStartedNothing) return barred;
   const until = untilEvent('The maintenance plans again every minute.');
-  return { reason: 'GuestsLeft', cause: describeNothingStarted(migrations.memory), until };
+  return { reason: 'GuestsLeft', cause: describeNothingStarted(migrations.scratch), until };
 }
 
 /**
@@ -214,7 +218,7 @@ function whyNoneMayStart(
   context: MaintenanceContext,
   { proxmoxTime, runningMigrations, bulkShutdown }: Inventory,
 ): Wait | undefined {
-  const { record, memory, clock, proxmox, others } = context.migrations;
+  const { record, scratch, clock, proxmox, others } = context.migrations;
   const { terms } = context.host;
   const backoff = whyBackingOff(context, proxmoxTime);
   if (backoff) return backoff;
@@ -223,6 +227,6 @@ function whyNoneMayStart(
     const cause = `The migrations of ${MAX_COOLDOWNS} guests have failed, so nothing migrates.`;
     return { reason: 'CooldownsFull', cause, advice: advise(terms.program, 'RetryNow', retryPhrase(terms)) };
   }
-  const untracked = untrackedMigrations(others().entries, runningMigrations, proxmox.user, memory.ended);
+  const untracked = untrackedMigrations(others().entries, runningMigrations, proxmox.user, scratch.ended);
   return untracked.length === 0 ? undefined : untrackedWait(untracked, proxmox.user, 'maintenance');
 }

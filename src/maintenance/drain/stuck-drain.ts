@@ -24,15 +24,15 @@ export function countDepartures(
   node: string,
   before: readonly HistoryEntry[],
 ): void {
-  const { record, memory, clock } = context;
+  const { record, scratch, clock } = context;
   const ended = (record.status.history ?? []).filter(
     ({ id, source, outcome }) =>
       source === node && outcome === 'Succeeded' && !before.some((each) => each.id === id),
   );
   const added = ended.map(({ vmid }) => ({ vmid, at: clock.monotonic() }));
-  memory.departures = [...recentDepartures(context), ...added];
+  scratch.departures = [...recentDepartures(context), ...added];
   const gone = ended.flatMap(movedGuests).map(({ vmid }) => vmid);
-  if (memory.leaving) memory.leaving = memory.leaving.filter(({ vmid }) => !gone.includes(vmid));
+  if (scratch.leaving) scratch.leaving = scratch.leaving.filter(({ vmid }) => !gone.includes(vmid));
 }
 
 /** Why the drain has to stop; undefined if no guest has come back too often. */
@@ -58,10 +58,10 @@ export function whyIdle(
   facts: NodeReading,
   inventory: Inventory,
 ): Wait | undefined {
-  const { memory, clock } = context;
+  const { scratch, clock } = context;
   if (facts.drain?.plan.migrations.length) return whyNotStarted(context, inventory);
   if (facts.guests.some(({ why }) => why === undefined)) return undefined;
-  const hasJustMigrated = memory.departures.some(({ at }) => clock.monotonic() - at < SETTLE_MS);
+  const hasJustMigrated = scratch.departures.some(({ at }) => clock.monotonic() - at < SETTLE_MS);
   return hasJustMigrated ? facts.nextAttempt : whyGuestsStay(node, facts);
 }
 
@@ -69,13 +69,13 @@ export function whyIdle(
  * Returns the failure for a Kubernetes drain that has timed out. After the second timeout, the node waits for
  * the next scheduled retry. Each attempt disrupts pods, and a dry run cannot show that they have nowhere to go.
  */
-export function whyNotEvicted({ memory }: MaintenanceContext, node: string, why: Wait): NodeFailure {
-  const isRepeated = memory.timedOutNode === node;
-  memory.timedOutNode = node;
+export function whyNotEvicted({ scratch }: MaintenanceContext, node: string, why: Wait): NodeFailure {
+  const isRepeated = scratch.timedOutNode === node;
+  scratch.timedOutNode = node;
   return failureAfter(isRepeated ? { ...why, reason: 'NodeFailed' } : why);
 }
 
-function recentDepartures({ memory, clock, record }: MaintenanceContext) {
+function recentDepartures({ scratch, clock, record }: MaintenanceContext) {
   const since = clock.monotonic() - timeoutOf(record.object.spec, 'drain');
-  return memory.departures.filter(({ at }) => at > since);
+  return scratch.departures.filter(({ at }) => at > since);
 }

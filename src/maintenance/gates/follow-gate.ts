@@ -93,10 +93,10 @@ export async function followGate(
 }
 
 function pass(context: MaintenanceContext, gate: GateStatus, node: MaintainedNode): Promise<number> {
-  const { memory, record, clock } = context;
+  const { scratch, record, clock } = context;
   // The hook may have installed or removed kernels, and changed the network.
-  memory.kernels.delete(node.name);
-  memory.bridgeNames = undefined;
+  scratch.kernels.delete(node.name);
+  scratch.bridgeNames = undefined;
   const isDone = node.state === 'Returning' && guestsDueToReturn(record.object).size === 0;
   // The timeouts of what follows start now.
   const entry: MaintainedNode = {

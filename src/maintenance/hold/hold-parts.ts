@@ -94,7 +94,7 @@ export async function releaseHold(
       isLockOnly: failures.every(({ name }) => name === 'Lock'),
     };
   }
-  context.memory.releasingSince = undefined;
+  context.scratch.releasingSince = undefined;
   await context.record.store(({ hold: _, ...status }) => status);
   await context.host.setHolding(false);
   return undefined;
@@ -106,9 +106,9 @@ export function howToRelease(context: BaseMaintenanceContext): readonly string[]
 }
 
 /** Whether the release has kept failing for too long. The first call starts the timeout. */
-export function isReleaseOverdue({ memory, clock }: BaseMaintenanceContext): boolean {
-  memory.releasingSince ??= clock.monotonic();
-  return clock.monotonic() - memory.releasingSince >= RELEASE_TIMEOUT_MS;
+export function isReleaseOverdue({ scratch, clock }: BaseMaintenanceContext): boolean {
+  scratch.releasingSince ??= clock.monotonic();
+  return clock.monotonic() - scratch.releasingSince >= RELEASE_TIMEOUT_MS;
 }
 
 /** Removes the lock if this maintenance holds it. Returns the reason if that fails. */

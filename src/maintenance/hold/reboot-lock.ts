@@ -52,7 +52,7 @@ export function ownLockId({ record, host }: BaseMaintenanceContext, comment: str
  * @param inventory Saves a request if it shows that there is no lock.
  */
 export async function recoverFromLock(context: MaintenanceContext, inventory?: Inventory): Promise<void> {
-  const { record, proxmox, signal, memory, identity, clock } = context;
+  const { record, proxmox, signal, scratch, identity, clock } = context;
   const rebooting = rebootingNode(record.status);
   if (
     rebooting ? record.status.hold?.node === rebooting.name : inventory?.pools.includes(REBOOT_POOL) === false
@@ -61,7 +61,7 @@ export async function recoverFromLock(context: MaintenanceContext, inventory?: I
   const comment = (await proxmox.readRebootLock(signal)) ?? '';
   const id = ownLockId(context, comment);
   const found = id === undefined ? undefined : parseLock(comment);
-  const holder = found?.time === memory.unsentIntentTime ? undefined : found;
+  const holder = found?.time === scratch.unsentIntentTime ? undefined : found;
   const lock = { id: id ?? record.object.metadata.uid, holder, identity, readAt: clock.now() };
   const status = recoverHold(record.object, { lock });
   if (status.hold !== record.status.hold) await record.store(() => status);
@@ -80,7 +80,7 @@ export async function holdLock(
   inventory: Inventory,
   reboot?: RebootIntent,
 ): Promise<LockResult> {
-  const { proxmox, signal, record, host, leadership, memory, clock } = context;
+  const { proxmox, signal, record, host, leadership, scratch, clock } = context;
   const { proxmoxTime } = inventory;
   const heldBy = (by: string) => ({ kind: 'Held', why: assess(context, by, inventory) }) as const;
   const comment = await proxmox.readRebootLock(signal);
@@ -93,7 +93,7 @@ export async function holdLock(
   const id = ownId ?? record.object.metadata.uid;
   await host.setHolding(true);
   await record.store((status) => ({ ...status, hold: { ...status.hold, node, lockId: id } }));
-  memory.lockCheckedAt = clock.monotonic();
+  scratch.lockCheckedAt = clock.monotonic();
   if (!reboot && found?.isLease && found.id === id && found.node === node) {
     const time = Date.parse(found.time);
     if (proxmoxTime - time < RENEW_INTERVAL_MS) return { kind: 'Taken', time };
@@ -108,7 +108,7 @@ export async function holdLock(
     ...(!reboot && { isLease: true }),
   };
   const response = await proxmox.takeRebootLock(holder, signal, leadership.isCertain);
-  memory.mayLock = response.kind !== 'Forbidden';
+  scratch.mayLock = response.kind !== 'Forbidden';
   switch (response.kind) {
     case 'Taken':
       return { kind: 'Taken', time: Date.parse(holder.time) };
@@ -127,7 +127,7 @@ export async function holdLock(
 }
 
 /** Whether it is time to renew the lock with `holdLock`. This avoids a renewal on every poll. */
-export function isRenewalDue({ memory: { lockCheckedAt }, clock }: MaintenanceContext): boolean {
+export function isRenewalDue({ scratch: { lockCheckedAt }, clock }: MaintenanceContext): boolean {
   return lockCheckedAt === undefined || clock.monotonic() - lockCheckedAt > RENEW_INTERVAL_MS;
 }
 

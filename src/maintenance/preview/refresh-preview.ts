@@ -32,13 +32,13 @@ export async function refreshPreview(
   { waiting, why }: Candidates,
   inventory: Inventory,
 ): Promise<void> {
-  const { record, memory, clock } = context;
+  const { record, scratch, clock } = context;
   if (waiting.length === 0) return await record.store(({ preview: _, ...status }) => status);
   const { generation = 0, uid } = record.object.metadata;
   const digest = digestOf({ uid, generation, policy: policySpecOf(context), harm: whyHarmed(context) });
   if (isCurrent(context, digest, waiting)) return;
   const summary = await previewOrFailure(context, waiting, inventory, why);
-  memory.preview = { digest, madeAt: clock.monotonic() };
+  scratch.preview = { digest, madeAt: clock.monotonic() };
   const { gates } = record.object.spec;
   const preview: PreviewStatus = {
     observedGeneration: generation,
@@ -50,18 +50,18 @@ export async function refreshPreview(
 }
 
 function isCurrent(
-  { record, memory, clock }: MaintenanceContext,
+  { record, scratch, clock }: MaintenanceContext,
   digest: string,
   waiting: readonly MaintainedNode[],
 ): boolean {
-  if (memory.preview?.digest !== digest) return false;
+  if (scratch.preview?.digest !== digest) return false;
   // A CRD that is older than the operator stores no preview.
   const { nodes = waiting, blockers = [] } = record.status.preview ?? {};
   if (!waiting.every(({ name }) => nodes.some((node) => node.name === name))) return false;
   const isBlocked = blockers.length > 0 || waiting.some(({ reason }) => reason !== undefined);
   const isPaused = whyPaused(record.object, clock.now()) !== undefined;
   return (
-    clock.monotonic() - memory.preview.madeAt < (isBlocked && !isPaused ? BLOCKED_MAX_AGE_MS : MAX_AGE_MS)
+    clock.monotonic() - scratch.preview.madeAt < (isBlocked && !isPaused ? BLOCKED_MAX_AGE_MS : MAX_AGE_MS)
   );
 }
 

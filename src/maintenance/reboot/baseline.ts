@@ -123,18 +123,18 @@ function nodeNames({ nodes }: Cluster): readonly string[] {
 
 /** The names are read once per drain, because a node may wait many reconciles for its time slot. */
 async function bridgeNames(
-  { proxmox, signal, memory, record }: MaintenanceContext,
+  { proxmox, signal, scratch, record }: MaintenanceContext,
   node: string,
   { guests }: Cluster,
 ): Promise<readonly string[]> {
-  if (memory.bridgeNames?.node === node) return memory.bridgeNames.names;
+  if (scratch.bridgeNames?.node === node) return scratch.bridgeNames.names;
   const moved = (record.status.history ?? []).filter(({ source }) => source === node).map(({ vmid }) => vmid);
   const sample = guests
     .filter(({ status }) => status !== 'stopped' && status !== 'unknown')
     .sort(descending((guest) => Number(guest.node === node || moved.includes(guest.vmid))))
     .slice(0, MAX_GUESTS);
   const names = await proxmox.readBridgeNames(node, sample, signal);
-  memory.bridgeNames = { node, names };
+  scratch.bridgeNames = { node, names };
   return names;
 }
 

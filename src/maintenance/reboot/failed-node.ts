@@ -106,7 +106,7 @@ export async function retryIfRequested(context: MaintenanceContext): Promise<voi
   const retried = withGateRetried(record.status, now);
   if (retried) return await record.storeConditions(RETRIED_GATE, () => ({ ...retried, lastHandledRetry }));
   forgiveFailures(context);
-  await migrations.watch.store(withReopenedNodes);
+  await migrations.guestWatch.store(withReopenedNodes);
   await record.store((status) => {
     const failed = nodeIn(status, 'Failed');
     const handled = {

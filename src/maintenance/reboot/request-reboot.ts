@@ -172,7 +172,7 @@ async function send(
     },
     send: (signal, maySend) => proxmox.rebootNode(name, signal, () => maySend() && isInSlot()),
     async onNotSent() {
-      context.memory.unsentIntentTime = reboot.intentTime;
+      context.scratch.unsentIntentTime = reboot.intentTime;
       let isOurs = true;
       await record.storeWithRetry((status) => {
         const { reboot: stored, ...rest } = status;

@@ -14,14 +14,14 @@ import { restartTimeOf } from './running-guests.ts';
  * @param down The guests that were started, and may be down again. The watch finds out whether a user stopped them.
  */
 export async function watchStartedGuests(
-  { migrations: { watch } }: MaintenanceContext,
+  { migrations: { guestWatch } }: MaintenanceContext,
   reboot: RebootIntent,
   { cluster, proxmoxTime }: Inventory,
   down: readonly number[],
 ): Promise<void> {
   const { node: target, guests = [], heartbeats = [], intentTime } = reboot;
   const startTime = formatTime(Date.parse(intentTime) - MAX_NODE_CLOCK_SKEW_MS);
-  const lists = watch.lists();
+  const lists = guestWatch.lists();
   const started = cluster.guests
     .filter(
       ({ vmid, node, ha }) =>
@@ -37,5 +37,5 @@ export async function watchStartedGuests(
         ? [{ vmid, type, name, node, target, startTime, since: formatTime(since), ...heartbeat }]
         : [];
     });
-  if (started.length > 0) await watch.store((record) => withWatched(record, started));
+  if (started.length > 0) await guestWatch.store((record) => withWatched(record, started));
 }

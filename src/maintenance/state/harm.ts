@@ -12,10 +12,10 @@ import { describeKernels } from './node-defects.ts';
 type HarmContext = Pick<MaintenanceContext, 'migrations' | 'record'>;
 
 /** Returns why nothing may start, if a guest has been harmed. After a reboot, the message names both kernels. */
-export function whyHarmed({ migrations: { watch }, record }: HarmContext): Wait | undefined {
-  const harm = watch.harmWait();
+export function whyHarmed({ migrations: { guestWatch }, record }: HarmContext): Wait | undefined {
+  const harm = guestWatch.harmWait();
   if (harm === undefined) return undefined;
-  const suspected = openHarm(watch.lists()).map(suspectedNode);
+  const suspected = openHarm(guestWatch.lists()).map(suspectedNode);
   const rebooted = record.status.nodes?.find(
     ({ name, kernelAfter }) => kernelAfter && suspected.includes(name),
   );
@@ -28,7 +28,7 @@ export async function whyNotProven(
   node: string,
   inventory: Inventory,
 ): Promise<Wait | undefined> {
-  return await awaiting(context, guestsBeforeReboot(node, context.migrations.watch.lists(), inventory));
+  return await awaiting(context, guestsBeforeReboot(node, context.migrations.guestWatch.lists(), inventory));
 }
 
 /** Returns why a maintenance whose nodes are all done is not complete yet. */
@@ -39,7 +39,7 @@ export async function whyNotFinished(context: HarmContext): Promise<Wait | undef
     isStartedByReboot(guest)
       ? nodes.some(({ name }) => name === guest.target)
       : history.some(({ id }) => id === guest.migration);
-  return await awaiting(context, unprovenGuests(migrations.watch.lists()).filter(isOwn));
+  return await awaiting(context, unprovenGuests(migrations.guestWatch.lists()).filter(isOwn));
 }
 
 async function awaiting(context: HarmContext, guests: readonly WatchedGuest[]): Promise<Wait | undefined> {

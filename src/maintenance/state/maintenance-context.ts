@@ -15,7 +15,7 @@ import type { HeldNode } from './held-nodes.ts';
 import type { HostGuests, KubernetesShutdown } from './kubernetes-shutdown.ts';
 import type { Maintenance, MaintenanceTerms } from './maintenance.ts';
 import type { MaintenanceAnnouncer } from './maintenance-announcer.ts';
-import type { MaintenanceMemory } from './maintenance-memory.ts';
+import type { MaintenanceScratch } from './maintenance-scratch.ts';
 
 export interface MaintenanceRecord extends StatusStore<NodeMaintenanceStatus> {
   /** The maintenance as it was last read or written. */
@@ -64,7 +64,7 @@ export interface Cordons {
 export interface BaseMaintenanceContext
   extends Pick<MigrationContext, 'clock' | 'logger' | 'leadership' | 'signal' | 'graceSignal'> {
   readonly record: MaintenanceRecord;
-  readonly memory: MaintenanceMemory;
+  readonly scratch: MaintenanceScratch;
   readonly announce: MaintenanceAnnouncer;
   readonly host: MaintenanceHost;
   readonly planner: Planner;

@@ -49,7 +49,7 @@ export async function report(
     ? await whyNotFinished(context)
     : undefined;
   const why = escalate(context, unfinished ?? stopped);
-  const warning = context.memory.mayLock === false && rebootsNodes(spec.action) ? WITHOUT_LOCK : undefined;
+  const warning = context.scratch.mayLock === false && rebootsNodes(spec.action) ? WITHOUT_LOCK : undefined;
   const { generation = 0 } = metadata;
   if (node === undefined) host.releaseCluster();
   const messages = () =>

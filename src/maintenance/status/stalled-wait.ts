@@ -17,12 +17,12 @@ const SLOW_TIMEOUT_MS = 24 * 3_600_000;
  * maintenance window, although the time until the next window does not count.
  */
 export function escalate(
-  { memory, clock, record }: BaseMaintenanceContext,
+  { scratch, clock, record }: BaseMaintenanceContext,
   why: Wait | undefined,
 ): Wait | undefined {
   const now = clock.monotonic();
   // A wait that was stalled before an operator restart stays stalled, so that its alert keeps firing.
-  const last = memory.wait ?? {
+  const last = scratch.wait ?? {
     reason: findCondition(record.status.conditions, 'Stalled')?.reason,
     reportedAt: why?.stalled ? now : Number.NEGATIVE_INFINITY,
     waitedMs: [],
@@ -34,7 +34,7 @@ export function escalate(
   if (why?.reason === 'OutsideWindow')
     for (const [reason, milliseconds] of waitedMs)
       earlierMs.set(reason, (earlierMs.get(reason) ?? 0) + milliseconds);
-  memory.wait = { reason: why?.reason, reportedAt: now, waitedMs, earlierMs };
+  scratch.wait = { reason: why?.reason, reportedAt: now, waitedMs, earlierMs };
   // Expected waits never time out, except for `Maintaining`. A reboot that keeps being postponed reports
   // `Maintaining`, and must eventually count as stalled.
   if (!why || (why.reason !== 'Maintaining' && EXPECTED_REASONS.includes(why.reason))) {

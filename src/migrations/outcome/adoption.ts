@@ -33,11 +33,11 @@ export async function adoptUntrackedMigrations(
   context: MigrationContext,
   inventory: Inventory,
 ): Promise<boolean> {
-  const { proxmox, memory, record, announce } = context;
+  const { proxmox, scratch, record, announce } = context;
   if (record.status.lastEvaluationTime !== undefined) return false;
   const recorded = context.others().entries;
   const unrecorded = (user: string) =>
-    untrackedMigrations(recorded, inventory.runningMigrations, user, memory.ended);
+    untrackedMigrations(recorded, inventory.runningMigrations, user, scratch.ended);
   const requests = await requestsToHa(context, unrecorded(HA_USER));
   const untrackedTasks = [...unrecorded(proxmox.user), ...requests];
   const entries = untrackedTasks.flatMap((task) => adoptedEntry(context, task, inventory) ?? []);

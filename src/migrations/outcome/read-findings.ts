@@ -1,7 +1,7 @@
 import type { MigrationEntry } from '../../api/generated/balance-policy.ts';
 import { tasksNewerThan } from '../../proxmox/responses/upid.ts';
 import type { MigrationContext } from '../migration-context.ts';
-import { entryMemory } from '../migration-memory.ts';
+import { entryScratch } from '../migration-scratch.ts';
 import { type MovedGuest, movedGuests, onSource } from '../record/companions.ts';
 import { migrationStartTime, wasRunning } from '../record/migration-record.ts';
 import { mayBeOwnDoing } from '../record/own-doing.ts';
@@ -18,7 +18,7 @@ export async function readGuestFindings(
   { vmid, type }: MovedGuest,
   request: RequestEnd,
 ): Promise<GuestFindings> {
-  const { proxmox, signal, memory } = context;
+  const { proxmox, signal, scratch } = context;
   const place = onSource(entry, { vmid, type });
   const source = await proxmox.readGuest(place, signal);
   // If the guest is on the source node, it cannot be on the target node too. Skip the request to the target,
@@ -29,7 +29,7 @@ export async function readGuestFindings(
   const target = await proxmox.readGuest(onTarget, signal);
   const isExpectedUp = request.by === 'HA' || wasRunning(entry);
   if (target.kind === 'Absent' || !isExpectedUp) return { vmid, source, target, request };
-  const { unclearSince } = entryMemory(memory, entry.id);
+  const { unclearSince } = entryScratch(scratch, entry.id);
   const arrival = await readArrival(context, onTarget, target, {
     since: migrationStartTime(entry),
     unclearSince,
@@ -62,7 +62,7 @@ export async function readHaFindings(
 }
 
 async function readHaRequest(
-  { proxmox, signal, memory }: MigrationContext,
+  { proxmox, signal, scratch }: MigrationContext,
   entry: MigrationEntry,
   guest: MovedGuest,
   time: number,
@@ -75,7 +75,7 @@ async function readHaRequest(
   const newest = newerTasks.at(-1);
   const reading = newest && (await proxmox.readTask(newest.upid, signal));
   const end = reading?.kind === 'Stopped' ? reading : undefined;
-  const arrivedTime = entryMemory(memory, entry.id).arrivals.get(guest.vmid);
+  const arrivedTime = entryScratch(scratch, entry.id).arrivals.get(guest.vmid);
   return {
     by: 'HA',
     sinceRequestMs: time - migrationStartTime(entry),

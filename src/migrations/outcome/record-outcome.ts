@@ -1,6 +1,6 @@
 import type { MigrationEntry } from '../../api/generated/balance-policy.ts';
 import type { MigrationContext } from '../migration-context.ts';
-import { entryMemory, type MigrationMemory } from '../migration-memory.ts';
+import { entryScratch, type MigrationScratch } from '../migration-scratch.ts';
 import { guestMovesOf, movedGuests } from '../record/companions.ts';
 import { withCooldown } from '../record/cooldowns.ts';
 import { withDepartures } from '../record/departures.ts';
@@ -24,11 +24,11 @@ import { watchedAfter } from '../record/watched-migrations.ts';
  * clock caught up.
  */
 export function steadyProxmoxTime(
-  { memory, clock }: MigrationContext,
+  { scratch, clock }: MigrationContext,
   { id, intentTime }: MigrationEntry,
   proxmoxTime: number,
 ): number {
-  const entryState = entryMemory(memory, id);
+  const entryState = entryScratch(scratch, id);
   const now = clock.monotonic();
   entryState.trackedSince ??= now;
   return Math.max(proxmoxTime, Date.parse(intentTime) + now - entryState.trackedSince);
@@ -74,23 +74,23 @@ function withProgress(entry: MigrationEntry, change: Progress): MigrationEntry {
  * failure count. Only then is the in-memory state cleared and the outcome reported.
  */
 export async function recordEnd(
-  { record, memory, announce, clock, limits, watch, purpose }: MigrationContext,
+  { record, scratch, announce, clock, limits, guestWatch, purpose }: MigrationContext,
   entry: MigrationEntry,
   end: MigrationEnd,
 ): Promise<void> {
   const { historyLimit, cooldownMs } = limits();
   // The watch is stored first, because a crash after the outcome's write would otherwise lose it.
-  const watched = watchedAfter(entry, end, purpose, memory.entries.get(entry.id)?.arrivals);
-  if (watched.length > 0) await watch.store((lists) => withWatched(lists, watched));
+  const watched = watchedAfter(entry, end, purpose, scratch.entries.get(entry.id)?.arrivals);
+  if (watched.length > 0) await guestWatch.store((lists) => withWatched(lists, watched));
   await record.storeWithRetry((status) => {
     const ended = withEnd(status, entry.id, end, historyLimit);
     // If the entry is gone, an earlier write has already stored the outcome and the cooldowns.
     return ended === status ? status : withRestrictions(ended, entry, end, cooldownMs, clock.now());
   });
-  memory.entries.delete(entry.id);
-  if (entry.upid !== undefined) memory.ended.add(entry.upid);
-  memory.lastEnd = Math.max(memory.lastEnd ?? 0, end.endTime);
-  recordInRun(memory, entry, end);
+  scratch.entries.delete(entry.id);
+  if (entry.upid !== undefined) scratch.ended.add(entry.upid);
+  scratch.lastEnd = Math.max(scratch.lastEnd ?? 0, end.endTime);
+  recordInRun(scratch, entry, end);
   announce.ended(entry, end);
 }
 
@@ -114,13 +114,13 @@ function withRestrictions<S extends MigrationRecord>(
 }
 
 /**
- * Adds the finished migration to the state of the plan being executed (`memory.run`). Also clears the poll
+ * Adds the finished migration to the state of the plan being executed (`scratch.run`). Also clears the poll
  * delay, so that migrations that were waiting for this one are checked immediately.
  */
-function recordInRun(memory: MigrationMemory, entry: MigrationEntry, end: MigrationEnd): void {
+function recordInRun(scratch: MigrationScratch, entry: MigrationEntry, end: MigrationEnd): void {
   const { outcome, endTime } = end;
-  const { run } = memory;
+  const { run } = scratch;
   if (!run || !belongsToPlan(entry, run.planId)) return;
   const ended = guestMovesOf(entry).map((move) => ({ ...move, succeeded: outcome === 'Succeeded', endTime }));
-  memory.run = { ...run, waitsUntil: undefined, ended: [...run.ended, ...ended] };
+  scratch.run = { ...run, waitsUntil: undefined, ended: [...run.ended, ...ended] };
 }

@@ -5,7 +5,7 @@ import { formatTime } from '../../lib/timestamp.ts';
 import { isRequestToHa, tasksNewerThan } from '../../proxmox/responses/upid.ts';
 import type { GuestImpact } from '../../proxmox/tasks/migration-log.ts';
 import type { MigrationContext } from '../migration-context.ts';
-import { entryMemory } from '../migration-memory.ts';
+import { entryScratch } from '../migration-scratch.ts';
 import { movedGuests, onSource } from '../record/companions.ts';
 import { formatDowntime, worstImpact } from '../record/downtime.ts';
 import { withTask } from '../record/migration-record.ts';
@@ -29,16 +29,16 @@ import { type Progress, recordEnd, recordProgress, steadyProxmoxTime } from './r
  * polled.
  */
 export async function settleMigrations(context: MigrationContext): Promise<void> {
-  const { record, memory } = context;
+  const { record, scratch } = context;
   const entries = record.status.migrations ?? [];
   // Drop the in-memory state of any migration that a user has removed from the status.
-  for (const id of memory.entries.keys())
-    if (!entries.some((entry) => entry.id === id)) memory.entries.delete(id);
+  for (const id of scratch.entries.keys())
+    if (!entries.some((entry) => entry.id === id)) scratch.entries.delete(id);
   let forbidden: OperatorError | undefined;
   for (const entry of entries) {
     try {
       await settleEntry(context, entry);
-      const entryState = memory.entries.get(entry.id);
+      const entryState = scratch.entries.get(entry.id);
       if (entryState) entryState.pollError = undefined;
     } catch (error) {
       if (isOperatorError(error, 'Forbidden')) forbidden ??= error;
@@ -64,12 +64,12 @@ async function handlePollError(
   entry: MigrationEntry,
   error: OperatorError,
 ): Promise<void> {
-  const memory = entryMemory(context.memory, entry.id);
+  const scratch = entryScratch(context.scratch, entry.id);
   const now = context.clock.monotonic();
-  if (memory.pollError?.code !== error.code)
+  if (scratch.pollError?.code !== error.code)
     context.logger.warn({ migration: entry, error: error.message }, 'Could not follow migration');
-  const nextCheckTime = memory.pollError?.nextCheckTime ?? now + UNREACHABLE_TIMEOUT_MS;
-  memory.pollError = {
+  const nextCheckTime = scratch.pollError?.nextCheckTime ?? now + UNREACHABLE_TIMEOUT_MS;
+  scratch.pollError = {
     code: error.code,
     nextCheckTime: now < nextCheckTime ? nextCheckTime : now + GIVE_UP_CHECK_INTERVAL_MS,
   };
@@ -121,7 +121,7 @@ interface PollResult {
 }
 
 async function settleEntry(context: MigrationContext, entry: MigrationEntry): Promise<void> {
-  if (context.memory.entries.get(entry.id)?.neverSent) {
+  if (context.scratch.entries.get(entry.id)?.neverSent) {
     const message = 'Not sent: its record, or the right to migrate guests, could not be confirmed.';
     const endTime = Date.parse(entry.intentTime);
     await recordEnd(context, entry, { outcome: 'NotStarted', message, endTime });
@@ -154,8 +154,8 @@ async function settleEntry(context: MigrationContext, entry: MigrationEntry): Pr
  */
 async function findTask(context: MigrationContext, entry: MigrationEntry): Promise<PollResult | undefined> {
   const { proxmox, signal } = context;
-  const memory = entryMemory(context.memory, entry.id);
-  const user = memory.requestedAs ?? proxmox.user;
+  const scratch = entryScratch(context.scratch, entry.id);
+  const user = scratch.requestedAs ?? proxmox.user;
   const place = onSource(entry, entry);
   const { tasks, proxmoxTime } = await proxmox.listMigrateTasks(place, signal);
   const newerTasks = tasksNewerThan(entry.afterUpid, tasks);
@@ -164,13 +164,13 @@ async function findTask(context: MigrationContext, entry: MigrationEntry): Promi
   const source = await proxmox.readGuest(place, signal);
   const time = steadyProxmoxTime(context, entry, proxmoxTime);
   const isQuiet = source.kind === 'Absent' || source.lock === undefined;
-  memory.quietSince = isQuiet ? (memory.quietSince ?? time) : undefined;
+  scratch.quietSince = isQuiet ? (scratch.quietSince ?? time) : undefined;
   const verdict = evaluateLostResponse({
     ownTask,
     matchesTarget,
     newerTasks,
     waitedMs: time - Date.parse(entry.intentTime),
-    quietMs: time - (memory.quietSince ?? time),
+    quietMs: time - (scratch.quietSince ?? time),
   });
   if (verdict.kind === 'Silent') return await evaluateRequest(context, entry, { by: 'None' }, proxmoxTime);
   if (verdict.kind !== 'Found') return { verdict, proxmoxTime };
@@ -226,18 +226,18 @@ async function pollHaMigration(
   entry: MigrationEntry,
   proxmoxTime: number,
 ): Promise<PollResult> {
-  const memory = entryMemory(context.memory, entry.id);
+  const scratch = entryScratch(context.scratch, entry.id);
   const time = steadyProxmoxTime(context, entry, proxmoxTime);
   const guests = await readHaFindings(context, entry, time);
-  const verdict = evaluateMigration(entry, guests, time - (memory.apartSince ?? time));
+  const verdict = evaluateMigration(entry, guests, time - (scratch.apartSince ?? time));
   if (verdict.kind === 'Undecided') {
     for (const guest of guests) {
       // If a member of a guest group is back on the source node, forget its arrival time, because HA may move
       // it again. For a guest that migrates alone, keep the time, so that its return counts as a failure.
-      if (guest.source.kind === 'Present' && guests.length > 1) memory.arrivals.delete(guest.vmid);
-      else if (hasArrived(guest) && !memory.arrivals.has(guest.vmid)) memory.arrivals.set(guest.vmid, time);
+      if (guest.source.kind === 'Present' && guests.length > 1) scratch.arrivals.delete(guest.vmid);
+      else if (hasArrived(guest) && !scratch.arrivals.has(guest.vmid)) scratch.arrivals.set(guest.vmid, time);
     }
-    memory.apartSince = verdict.isApart ? (memory.apartSince ?? time) : undefined;
+    scratch.apartSince = verdict.isApart ? (scratch.apartSince ?? time) : undefined;
   }
   const impacts = guests.flatMap(({ request }) => (request.by === 'HA' ? (request.impact ?? []) : []));
   return { verdict, impacts, guests, progress: { state: 'Queued' }, proxmoxTime };

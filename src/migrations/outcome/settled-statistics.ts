@@ -9,11 +9,11 @@ import { latestPastTime } from '../record/migration-record.ts';
  * @param readTime When the statistics were read, on the Proxmox clock. Defaults to now.
  */
 export async function statisticsDelayMs(context: MigrationContext, readTime?: number): Promise<number> {
-  const { record, memory, proxmox, signal } = context;
+  const { record, scratch, proxmox, signal } = context;
   const { history = [] } = record.status;
   const ends = [...history.map(({ endTime }) => Date.parse(endTime) || 0), ...context.others().endTimes];
   // Also use the end time kept in memory, because `status.history` is empty if `historyLimit` is 0.
-  if (memory.lastEnd !== undefined) ends.push(memory.lastEnd);
+  if (scratch.lastEnd !== undefined) ends.push(scratch.lastEnd);
   if (ends.length === 0) return 0;
   const now = readTime ?? (await proxmox.readTime(signal));
   return Math.max(0, (latestPastTime(ends, now) ?? Number.NEGATIVE_INFINITY) + SETTLE_SECONDS * 1_000 - now);

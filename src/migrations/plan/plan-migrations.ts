@@ -46,11 +46,11 @@ export function commandPlanning(
 
 /** Returns how the operator plans for a BalancePolicy or a NodeMaintenance in the namespace `tenant`. */
 export function operatorPlanning(
-  context: Pick<MigrationContext, 'proxmox' | 'memory' | 'clock' | 'logger' | 'signal'>,
+  context: Pick<MigrationContext, 'proxmox' | 'scratch' | 'clock' | 'logger' | 'signal'>,
   planner: Planner,
   tenant: string,
 ): Planning {
-  const budget = { maxGuests: MAX_EXAMINATIONS, carriedOver: context.memory.examinations };
+  const budget = { maxGuests: MAX_EXAMINATIONS, carriedOver: context.scratch.examinations };
   // The operator examines all guests in the background.
   const examineOthers = async () => new Map();
   return { ...commandPlanning(context, planner, tenant), loads: context.proxmox, budget, examineOthers };

@@ -2,7 +2,7 @@ import type { MigrationEntry } from '../../api/generated/balance-policy.ts';
 import type { PlannedMigration } from '../../balancing/model/plan.ts';
 import type { ClusterIndex } from '../../balancing/rules/cluster-index.ts';
 import { dependsOnOtherGuests, isExclusive, keepsTogether } from '../../balancing/rules/rule-types.ts';
-import type { EndedMove, Run } from '../migration-memory.ts';
+import type { EndedMove, Run } from '../migration-scratch.ts';
 import { type GuestMove, guestMovesOf } from '../record/companions.ts';
 
 /**

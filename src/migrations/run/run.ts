@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import type { PlannedMigration } from '../../balancing/model/plan.ts';
 import type { MigrationContext } from '../migration-context.ts';
-import type { MigrationMemory, Run } from '../migration-memory.ts';
+import type { MigrationScratch, Run } from '../migration-scratch.ts';
 import { openHarm } from '../record/watch-record.ts';
 import { balancingPausedUntil } from '../watch/awaited-guests.ts';
 import { whyStuckHalfway } from './unfinished-exchange.ts';
@@ -11,36 +11,36 @@ import { whyStuckHalfway } from './unfinished-exchange.ts';
  * NodeMaintenance plans again after an operator restart.
  */
 
-type DropContext = Pick<MigrationContext, 'memory' | 'announce'>;
+type DropContext = Pick<MigrationContext, 'scratch' | 'announce'>;
 
 /** Whether any migration is in flight or waiting to start. */
-export function isBusy({ record, memory }: Pick<MigrationContext, 'record' | 'memory'>): boolean {
-  return (record.status.migrations?.length ?? 0) > 0 || (memory.run?.remaining.length ?? 0) > 0;
+export function isBusy({ record, scratch }: Pick<MigrationContext, 'record' | 'scratch'>): boolean {
+  return (record.status.migrations?.length ?? 0) > 0 || (scratch.run?.remaining.length ?? 0) > 0;
 }
 
 /** Creates the run for a plan. `continueRun` then requests its migrations in order. */
 export function startRun(
-  { memory, identity }: MigrationContext,
+  { scratch, identity }: MigrationContext,
   plan: Omit<Run, 'identity' | 'remaining' | 'ended'>,
 ): void {
-  memory.dropReason = undefined;
-  memory.run = { ...plan, identity, remaining: plan.planned, ended: [] };
+  scratch.dropReason = undefined;
+  scratch.run = { ...plan, identity, remaining: plan.planned, ended: [] };
 }
 
 /** Ends the run and reports the migrations that were not started. */
 export function dropRun(context: DropContext, reason: string): void {
-  const count = context.memory.run?.remaining.length ?? 0;
+  const count = context.scratch.run?.remaining.length ?? 0;
   if (count > 0) reportDropped(context, count, reason);
-  context.memory.run = undefined;
+  context.scratch.run = undefined;
 }
 
-export function reportDropped({ memory, announce }: DropContext, count: number, reason: string): void {
-  memory.dropReason = reason;
+export function reportDropped({ scratch, announce }: DropContext, count: number, reason: string): void {
+  scratch.dropReason = reason;
   announce.dropped(count, reason);
 }
 
 /** Says why the latest run has ended without a migration. */
-export function describeNothingStarted({ dropReason }: Pick<MigrationMemory, 'dropReason'>): string {
+export function describeNothingStarted({ dropReason }: Pick<MigrationScratch, 'dropReason'>): string {
   const why = dropReason === undefined ? '; the Events and `status.history` say why' : ` (${dropReason})`;
   return `None of the planned migrations could start${why}.`;
 }
@@ -50,7 +50,7 @@ export function describeNothingStarted({ dropReason }: Pick<MigrationMemory, 'dr
  * already in flight are still tracked until they finish.
  */
 export function endRunIfStopped(context: MigrationContext): boolean {
-  const { run } = context.memory;
+  const { run } = context.scratch;
   const reason =
     run &&
     (stopReasonOfWatch(context) ??
@@ -61,8 +61,8 @@ export function endRunIfStopped(context: MigrationContext): boolean {
   return true;
 }
 
-function stopReasonOfWatch({ watch, purpose }: MigrationContext): string | undefined {
-  const lists = watch.lists();
+function stopReasonOfWatch({ guestWatch, purpose }: MigrationContext): string | undefined {
+  const lists = guestWatch.lists();
   if (openHarm(lists).length > 0) return 'a guest was harmed';
   const isPaused = purpose === 'Balancing' && balancingPausedUntil(lists) !== undefined;
   return isPaused ? 'a guest may have been harmed' : undefined;
@@ -73,21 +73,21 @@ function stopReasonOfWatch({ watch, purpose }: MigrationContext): string | undef
  * Earlier migrations still start, because they may complete another exchange.
  */
 export function dropLateExchange(context: MigrationContext, migration: PlannedMigration): boolean {
-  const { memory, announce, clock } = context;
-  const { run } = memory;
+  const { scratch, announce, clock } = context;
+  const { run } = scratch;
   const deadline = run?.exchangeDeadlines?.get(migration);
   if (run === undefined || deadline === undefined || clock.now() <= deadline) return false;
   const remaining = run.remaining.slice(0, run.remaining.indexOf(migration));
   const count = run.remaining.length - remaining.length;
   announce.dropped(count, 'the window closes too soon to finish an exchange of guests');
-  memory.run = { ...run, remaining };
+  scratch.run = { ...run, remaining };
   return true;
 }
 
 /** Removes a migration from the run's pending list, after it was started or dropped. */
-export function removeFromRun(memory: MigrationMemory, migration: PlannedMigration): void {
-  const { run } = memory;
-  if (run) memory.run = { ...run, remaining: run.remaining.filter((other) => other !== migration) };
+export function removeFromRun(scratch: MigrationScratch, migration: PlannedMigration): void {
+  const { run } = scratch;
+  if (run) scratch.run = { ...run, remaining: run.remaining.filter((other) => other !== migration) };
 }
 
 /**

@@ -1,6 +1,6 @@
 import type { MigrationEntry } from '../../api/generated/balance-policy.ts';
 import type { PlannedMigration } from '../../balancing/model/plan.ts';
-import type { Run } from '../migration-memory.ts';
+import type { Run } from '../migration-scratch.ts';
 
 /**
  * Returns why a run must end, if one of its migrations has overfilled a node and a migration that was to relieve

@@ -19,7 +19,7 @@ import { isMigratingAgain } from '../record/watched-migrations.ts';
 
 /** Decides which watched guests a migration or a reboot has to wait for. */
 
-type DoubtContext = Pick<MigrationContext, 'watch' | 'proxmox' | 'signal' | 'record' | 'others'>;
+type DoubtContext = Pick<MigrationContext, 'guestWatch' | 'proxmox' | 'signal' | 'record' | 'others'>;
 
 export const UNTIL_CHECKED = untilEvent('The work goes on once that guest is found well.');
 
@@ -32,13 +32,13 @@ const PROOF = `${PROOF_MS / 1_000} s`;
  * @param inventory If it is given, a guest that looks well in it costs no request.
  */
 export async function readDoubt(context: DoubtContext, inventory?: Inventory): Promise<string | undefined> {
-  const { watch, record } = context;
-  const { watchedGuests = [] } = watch.lists();
+  const { guestWatch, record } = context;
+  const { watchedGuests = [] } = guestWatch.lists();
   if (watchedGuests.length === 0) return undefined;
   const inFlight = [...(record.status.migrations ?? []), ...context.others().entries];
   const listed = indexBy(inventory?.cluster.guests ?? [], ({ vmid }) => vmid);
   for (const guest of watchedGuests.filter((each) => !isMigratingAgain(each, inFlight))) {
-    const sighting = watch.sightingOf(guest);
+    const sighting = guestWatch.sightingOf(guest);
     const { status, lock } = listed.get(guest.vmid) ?? {};
     const looksWell = sighting !== undefined && status === 'running' && lock !== 'migrate';
     if (sighting?.suspectSince !== undefined || (!looksWell && (await readsAsDown(context, guest, sighting))))

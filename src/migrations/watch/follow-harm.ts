@@ -8,9 +8,9 @@ import { withHarmInHistory } from '../record/watched-migrations.ts';
 
 /** Brings an owner's record in line with the watch of its cluster. It makes no request if nothing is harmed. */
 export async function followHarm(context: MigrationContext): Promise<void> {
-  const { record, watch, clock } = context;
+  const { record, guestWatch, clock } = context;
   await adoptDownGuests(context);
-  const { harmedGuests = [], possiblyHarmedGuests = [] } = watch.lists();
+  const { harmedGuests = [], possiblyHarmedGuests = [] } = guestWatch.lists();
   const change: RecordChange = (status) =>
     withHarmedAsHardToMigrate(
       withHarmInHistory(status, harmedGuests),
@@ -22,7 +22,7 @@ export async function followHarm(context: MigrationContext): Promise<void> {
 
 /** Hands the guests that an earlier release stored in `failingTargets[].downGuest` over to the watch. */
 async function adoptDownGuests(context: MigrationContext): Promise<void> {
-  const { record, watch, signal, ended } = context;
+  const { record, guestWatch, signal, ended } = context;
   const { failingTargets = [], history = [] } = record.status;
   if (!failingTargets.some(({ downGuest }) => downGuest !== undefined)) return;
   const { cluster, proxmoxTime } = await context.readInventory(signal, ended);
@@ -35,7 +35,7 @@ async function adoptDownGuests(context: MigrationContext): Promise<void> {
     const place = { node, target, ...(source !== undefined && { source }) };
     return [{ vmid, type, name, ...place, migration, startTime, since: formatTime(proxmoxTime) }];
   });
-  await watch.store((lists) => withWatched(lists, guests));
+  await guestWatch.store((lists) => withWatched(lists, guests));
   const isUnreadable = (vmid: number | undefined) => cluster.unreadable.some((guest) => guest.vmid === vmid);
   await record.store((status) => ({
     ...status,

@@ -38,13 +38,13 @@ export interface Assessment {
 
 /** Makes the plan for an evaluation or for a refresh of the status. */
 export async function assessPolicy(context: EvaluationContext, inventory: Inventory): Promise<Assessment> {
-  const { record, memory, proxmox, planning } = context;
+  const { record, scratch, proxmox, planning } = context;
   const { proxmoxTime, runningMigrations } = inventory;
   const now = context.clock.now();
   const { policy } = record;
   const { spec } = policy;
   const others = context.others();
-  const untracked = untrackedMigrations(others.entries, runningMigrations, proxmox.user, memory.ended);
+  const untracked = untrackedMigrations(others.entries, runningMigrations, proxmox.user, scratch.ended);
   const seesAllGuests =
     spec.placement.drainNodes.length === 0 || (await proxmox.seesAllGuests(context.signal));
   // A user can clear `status.failingTargets` with the `retry-nodes` annotation.
@@ -69,7 +69,7 @@ export async function assessPolicy(context: EvaluationContext, inventory: Invent
   const status = { ...before, failingTargets };
   const isRequested = isEvaluationRequested(policy);
   const request = { inventory, spec, status, others, closures, isRequested, isRetried };
-  const live = await planPolicy(planning, request, memory);
+  const live = await planPolicy(planning, request, scratch);
   return { inventory, before, live, failingTargets, closures, seesAllGuests, untrackedMigrations: untracked };
 }
 

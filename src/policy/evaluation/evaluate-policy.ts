@@ -27,7 +27,7 @@ import { scheduleEvaluation } from './schedule.ts';
  * case this function only adds ("adopts") them to the status, and planning waits until they end.
  */
 export async function evaluatePolicy(context: EvaluationContext): Promise<Inventory> {
-  const { record, memory, runner } = context;
+  const { record, scratch, runner } = context;
   const inventory = await readQuorateInventory(context);
   const now = context.clock.now();
   if (await acquireClusterAndAdopt(context, inventory)) return inventory;
@@ -40,8 +40,8 @@ export async function evaluatePolicy(context: EvaluationContext): Promise<Invent
   const activity = decideActivity(context, assessment, proposal, imbalancedSince);
   const findings = { ...assessment, proposal, evaluation, activity };
   await storeEvaluation(context, findings);
-  memory.ended.clear();
-  memory.knownApproval = proposal.approved ? proposal.id : undefined;
+  scratch.ended.clear();
+  scratch.knownApproval = proposal.approved ? proposal.id : undefined;
   publishFindings(context, findings);
   announceMovedBack(context, policy.status.movedBack, before.movedBack);
   if (startsRun(findings)) startProposedRun(context, policy, findings);

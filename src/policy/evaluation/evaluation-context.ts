@@ -1,7 +1,7 @@
 import type { GuestDecisions } from '../../balancing/diagnostics/explained-guests.ts';
 import type { HasTerms } from '../../balancing/model/setting-terms.ts';
 import type { MigrationContext } from '../../migrations/migration-context.ts';
-import type { MigrationMemory } from '../../migrations/migration-memory.ts';
+import type { MigrationScratch } from '../../migrations/migration-scratch.ts';
 import type { LivePlan, Planning } from '../../migrations/plan/plan-migrations.ts';
 import type { PolicyStore } from '../policy.ts';
 import type { PolicyAnnouncer } from '../policy-announcer.ts';
@@ -12,7 +12,7 @@ import type { AdviceCache } from './trials.ts';
 /** The dependencies for evaluating a policy. They extend the dependencies for executing a plan. */
 export interface EvaluationContext extends MigrationContext {
   readonly record: PolicyStore;
-  readonly memory: PolicyMemory;
+  readonly scratch: PolicyScratch;
   readonly announce: PolicyAnnouncer;
   readonly planning: Planning & HasTerms;
   /** Whether admins migrate guests as our Proxmox user, too, as when `cslb balance` runs as root@pam. */
@@ -48,7 +48,7 @@ export interface PolicyRunner {
 }
 
 /** The in-memory state of a policy between evaluations. It may be lost at any moment. */
-export interface PolicyMemory extends MigrationMemory, AdviceCache, SpreadCache, TimeoutCache {
+export interface PolicyScratch extends MigrationScratch, AdviceCache, SpreadCache, TimeoutCache {
   /** The ID of the approved plan that the last evaluation saw, whether or not that plan could start. */
   knownApproval?: string | undefined;
 }

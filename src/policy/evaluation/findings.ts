@@ -102,7 +102,7 @@ export function reportFindings(context: EvaluationContext, findings: Findings, n
 
 /** Returns the warnings and notes that `Ready` and the summary add to the result. */
 function messageParts(
-  { record, runner, others, watch }: EvaluationContext,
+  { record, runner, others, guestWatch }: EvaluationContext,
   { live, activity, before, failingTargets, inventory }: Findings,
   status: BalancePolicyStatus,
   now: number,
@@ -114,7 +114,7 @@ function messageParts(
     proxmoxTime: inventory.proxmoxTime,
     retryCommand: runner.retryCommand,
   });
-  const { possiblyHarmedGuests = [] } = watch.lists();
+  const { possiblyHarmedGuests = [] } = guestWatch.lists();
   const nodes = live.cluster.nodes.filter(({ name }) => name !== live.plan.impasse?.closedNode);
   return {
     warnings: [...runner.warnings(), ...exchanges],

@@ -6,7 +6,7 @@ import { isApproved, isEvaluationRequested, type Policy, type PolicyUpdate } fro
 import { specDuration } from '../settings.ts';
 import type { Activity } from '../status/activity.ts';
 import { nextOpening } from './closed-nodes.ts';
-import type { EvaluationContext, PolicyMemory } from './evaluation-context.ts';
+import type { EvaluationContext, PolicyScratch } from './evaluation-context.ts';
 import type { Findings } from './findings.ts';
 
 const INTERVAL_JITTER = 0.1;
@@ -30,7 +30,7 @@ const ANNOUNCED_WAITS: readonly Activity['kind'][] = [
  */
 export function evaluationDelayMs(
   policy: Policy,
-  { knownApproval }: Pick<PolicyMemory, 'knownApproval'>,
+  { knownApproval }: Pick<PolicyScratch, 'knownApproval'>,
   now: number,
 ): number {
   const { status, generation } = policy;

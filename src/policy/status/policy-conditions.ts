@@ -12,7 +12,7 @@ import type { SettingTerms } from '../../balancing/model/setting-terms.ts';
 import { formatPercent } from '../../lib/percent.ts';
 import { abbreviateList, countOf, present } from '../../lib/text/listing.ts';
 import { shorten } from '../../lib/text/shortened-text.ts';
-import type { Run } from '../../migrations/migration-memory.ts';
+import type { Run } from '../../migrations/migration-scratch.ts';
 import { nameOf } from '../../migrations/record/companions.ts';
 import { describeNotConverging } from '../../migrations/record/downtime.ts';
 import { describeNothingStarted } from '../../migrations/run/run.ts';

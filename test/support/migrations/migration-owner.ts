@@ -5,7 +5,7 @@ import {
   NO_OTHER_MIGRATIONS,
   SOLE_LEADERSHIP,
 } from '../../../src/migrations/migration-context.ts';
-import { createMigrationMemory, type Run } from '../../../src/migrations/migration-memory.ts';
+import { createMigrationScratch, type Run } from '../../../src/migrations/migration-scratch.ts';
 import { settleMigrations } from '../../../src/migrations/outcome/settle-migrations.ts';
 import type { MigrationRecord } from '../../../src/migrations/record/migration-record.ts';
 import type { WatchRecord } from '../../../src/migrations/record/watch-record.ts';
@@ -59,8 +59,8 @@ export function createOwner(traits: Partial<MigrationContext> = {}) {
       store,
       storeWithRetry: store,
     },
-    memory: createMigrationMemory(),
-    watch: {
+    scratch: createMigrationScratch(),
+    guestWatch: {
       lists: () => stored.watch,
       async store(change) {
         stored.watch = change(stored.watch);
@@ -96,8 +96,8 @@ export function createOwner(traits: Partial<MigrationContext> = {}) {
     /** Makes these migrations the plan that is being executed. */
     plan(migrations: readonly PlannedMigration[], more: Partial<Run> = {}): Run {
       const plan = { planId: 'plan', identity: proxmox.identity, settings: optimize(), specDigest: '' };
-      context.memory.run = { ...plan, planned: migrations, remaining: migrations, ended: [], ...more };
-      return context.memory.run;
+      context.scratch.run = { ...plan, planned: migrations, remaining: migrations, ended: [], ...more };
+      return context.scratch.run;
     },
     /** Requests a migration without a preflight check, and returns its entry unless it has already ended. */
     async request(migration: PlannedMigration, tieWarnings: readonly string[] = []) {

@@ -208,7 +208,7 @@ async function forgetReturnedGuests({ record }: LocalEngine, { guests }: Cluster
 
 /** Names the harmed guests, and the stopped guests that the watch has yet to judge. */
 function describeUnwell({ context }: LocalEngine, cluster: Cluster): readonly string[] {
-  const { watchedGuests = [] } = context.migrations.watch.lists();
+  const { watchedGuests = [] } = context.migrations.guestWatch.lists();
   const stopped = cluster.guests.filter(
     ({ vmid, status }) => status === 'stopped' && watchedGuests.some((each) => each.vmid === vmid),
   );

@@ -114,7 +114,7 @@ async function repeatUntil(engine: LocalEngine, step: () => Promise<boolean>): P
       const { migrations: inFlight = [] } = record.status;
       if (inFlight.length > 0) isOver = inFlight.every(({ state }) => state === 'Overdue');
       else if (whyHarmed(context) || clock.monotonic() > endsAt) isOver = true;
-      else if (migrations.memory.run === undefined) isOver = await step();
+      else if (migrations.scratch.run === undefined) isOver = await step();
     });
     if (isOver) return;
   }

@@ -37,7 +37,10 @@ function setUp() {
       return proxmox;
     },
   });
-  const maintenanceMemories = { ...services.maintenanceMemories, needCluster: (): boolean => world.isNeeded };
+  const maintenanceScratches = {
+    ...services.maintenanceScratches,
+    needCluster: (): boolean => world.isNeeded,
+  };
   const { directory } = services.clusters;
   directory.onChange((key) => told.push(directory.get(key)));
   const stored = (key = KEY) => {
@@ -63,7 +66,7 @@ function setUp() {
     async reconcile(key = KEY, signal = new AbortController().signal) {
       const stopSignal = new AbortController().signal;
       const context = { signal, stopSignal, logger };
-      const result = await reconcileCluster(key, context, { ...services, maintenanceMemories });
+      const result = await reconcileCluster(key, context, { ...services, maintenanceScratches });
       const problems = client
         .all<StoredCluster>('PveCluster')
         .flatMap(({ status }) => statusProblems('PveCluster', status));

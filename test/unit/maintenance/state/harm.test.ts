@@ -16,8 +16,8 @@ const HARMED: HarmedGuest = {
 
 describe('a guest that is listed as harmed at the last moment', () => {
   const lists = () => ({ harmedGuests: [HARMED] });
-  const watch = createRunWatch({ lists, store: async () => undefined }, []);
-  const context = { migrations: { watch }, record: { status: {} } } as unknown as MaintenanceContext;
+  const guestWatch = createRunWatch({ lists, store: async () => undefined }, []);
+  const context = { migrations: { guestWatch }, record: { status: {} } } as unknown as MaintenanceContext;
 
   it('keeps a node from rebooting, with the reason GuestHarmed', async () => {
     const inventory = inventoryAt(0, { pve1: 1_000, pve2: 1_000 });
@@ -31,7 +31,7 @@ describe('a guest that is listed as harmed at the last moment', () => {
 
 /** Returns the context of a maintenance with this status, in which every watched guest runs. */
 function contextWith(lists: WatchRecord, status: object = {}) {
-  const watch = {
+  const guestWatch = {
     lists: () => lists,
     sightingOf: () => undefined,
     harmWait: () =>
@@ -39,7 +39,7 @@ function contextWith(lists: WatchRecord, status: object = {}) {
   };
   const record = { status };
   return {
-    migrations: { ...lookContext({}), watch, record, others: () => ({ entries: [] }) },
+    migrations: { ...lookContext({}), guestWatch, record, others: () => ({ entries: [] }) },
     record,
   } as unknown as MaintenanceContext;
 }

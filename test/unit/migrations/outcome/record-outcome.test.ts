@@ -24,7 +24,7 @@ describe('the end of a migration to a node with two failures', () => {
       const { stored, context } = owner;
       stored.status = failingTarget(owner.proxmox, 'pve2');
       let writes = 0;
-      context.watch.store = async () => {
+      context.guestWatch.store = async () => {
         writes += 1;
       };
       await (await begin(owner, guest === 'running' ? 4 : 0)).end(outcome);
@@ -54,7 +54,7 @@ describe('the end of a migration', () => {
         if (!hasTask) owner.proxmox.nextStart(101, { kind: 'LostBefore' });
         const { entry, end } = await begin(owner);
         await end('Failed');
-        expect([...owner.context.memory.ended]).to.deep.equal(hasTask ? [entry.upid] : []);
+        expect([...owner.context.scratch.ended]).to.deep.equal(hasTask ? [entry.upid] : []);
       },
     );
   }
@@ -68,7 +68,7 @@ describe('the end of a migration', () => {
       const owner = createOwner();
       owner.plan([], { planId });
       await (await begin(owner)).end(outcome);
-      expect(owner.context.memory.run?.ended.map(({ succeeded }) => succeeded)).to.deep.equal(successes);
+      expect(owner.context.scratch.run?.ended.map(({ succeeded }) => succeeded)).to.deep.equal(successes);
     });
   }
 });

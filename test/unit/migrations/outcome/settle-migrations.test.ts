@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { entryMemory } from '../../../../src/migrations/migration-memory.ts';
+import { entryScratch } from '../../../../src/migrations/migration-scratch.ts';
 import { changeGuest } from '../../../support/guards/small-cluster.ts';
 import { createOwner, type Owner, planned } from '../../../support/migrations/migration-owner.ts';
 
@@ -61,9 +61,9 @@ describe('a poll of a migration', () => {
   it('forgets a migration that a user has removed from the status', async () => {
     const { context, request, poll } = createOwner();
     const entry = await request(MOVE);
-    entryMemory(context.memory, 'removed');
+    entryScratch(context.scratch, 'removed');
     await poll(1);
-    expect([...context.memory.entries.keys()]).to.deep.equal([entry?.id]);
+    expect([...context.scratch.entries.keys()]).to.deep.equal([entry?.id]);
   });
 
   it("does not take a user's task for that of a lost request, even if it has the same target", async () => {

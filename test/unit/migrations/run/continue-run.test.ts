@@ -120,7 +120,7 @@ describe('a run', () => {
     const { context, plan } = createOwner();
     plan([]);
     await followMigrations(context);
-    expect(context.memory.run).to.equal(undefined);
+    expect(context.scratch.run).to.equal(undefined);
   });
 
   it('that has started nothing says why, or where to look', () => {

@@ -25,7 +25,7 @@ describe("the first half of Optimize's exchange, while another guest is on its w
       await continueRun(context);
 
       expect(requestsOf(proxmox)).to.deep.equal(requests);
-      expect(context.memory.run?.wait?.cause ?? 'none').to.match(why);
+      expect(context.scratch.run?.wait?.cause ?? 'none').to.match(why);
     });
   }
 });

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import type { PlannedMigration } from '../../../../src/balancing/model/plan.ts';
-import type { Run } from '../../../../src/migrations/migration-memory.ts';
+import type { Run } from '../../../../src/migrations/migration-scratch.ts';
 import { plannedStatus, runPreflight } from '../../../../src/migrations/run/preflight.ts';
 import { gib } from '../../../support/balancing/cluster-model.ts';
 import { optimize } from '../../../support/balancing/placement-settings.ts';

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
 import { indexCluster } from '../../../../src/balancing/rules/cluster-index.ts';
-import type { EndedMove } from '../../../../src/migrations/migration-memory.ts';
+import type { EndedMove } from '../../../../src/migrations/migration-scratch.ts';
 import type { GuestMove } from '../../../../src/migrations/record/companions.ts';
 import type { GuestRelations } from '../../../../src/migrations/run/run-order.ts';
 import {

@@ -197,7 +197,7 @@ interface Doubt {
 /** Returns a context in which VM 101 is watched, and its node answers with `reading`. */
 function contextOf({ sighting, node = 'pve2', inFlight = [], ...answers }: Doubt) {
   return {
-    watch: { lists: () => ({ watchedGuests: [watched({ node })] }), sightingOf: () => sighting },
+    guestWatch: { lists: () => ({ watchedGuests: [watched({ node })] }), sightingOf: () => sighting },
     proxmox: lookContext(answers).proxmox,
     record: { status: {} },
     others: () => ({ entries: inFlight }),

@@ -24,7 +24,7 @@ describe('decideActivity for an empty plan after two migrations', () => {
       const context = {
         record: { policy },
         clock: { now: () => msAt(60) },
-        watch: { lists: () => ({}) },
+        guestWatch: { lists: () => ({}) },
         runner: { acquireCluster: () => undefined },
         nodeInMaintenance: () => undefined,
       };

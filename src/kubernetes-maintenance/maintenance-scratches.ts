@@ -1,11 +1,14 @@
 import { objectKey } from '../kubernetes/client/kubernetes-object.ts';
 import { getOrCreate } from '../lib/collections.ts';
-import { createMaintenanceMemory, type MaintenanceMemory } from '../maintenance/state/maintenance-memory.ts';
+import {
+  createMaintenanceScratch,
+  type MaintenanceScratch,
+} from '../maintenance/state/maintenance-scratch.ts';
 import { isRebootUnfinished } from '../maintenance/state/node-entries.ts';
 import { clusterKeyOf, type StoredMaintenance } from '../resources/kinds.ts';
 
 /** The in-memory state of a NodeMaintenance. Its numeric times use the monotonic clock. */
-export interface MaintenanceObjectMemory extends MaintenanceMemory {
+export interface MaintenanceObjectScratch extends MaintenanceScratch {
   /** The NodeMaintenance as last stored. It is used to restore the status if a user removes the status. */
   last: StoredMaintenance | undefined;
   /** When the current series of failed reconciles started. */
@@ -22,24 +25,24 @@ export interface MaintenanceObjectMemory extends MaintenanceMemory {
   namedGuestsOf?: string;
 }
 
-export type MaintenanceMemories = ReturnType<typeof createMaintenanceMemories>;
+export type MaintenanceScratches = ReturnType<typeof createMaintenanceScratches>;
 
-export function createMaintenanceMemories() {
-  const memories = new Map<string, MaintenanceObjectMemory>();
+export function createMaintenanceScratches() {
+  const scratches = new Map<string, MaintenanceObjectScratch>();
   return {
     /**
      * Returns the state for `namespace/name`. The key has no UID, so a recreated maintenance still knows about
      * its predecessor's reboot.
      */
     of: (key: string) =>
-      getOrCreate(memories, key, () => ({ ...createMaintenanceMemory(), last: undefined })),
-    forget: (key: string) => memories.delete(key),
+      getOrCreate(scratches, key, () => ({ ...createMaintenanceScratch(), last: undefined })),
+    forget: (key: string) => scratches.delete(key),
     /** Returns each maintenance as last stored, including deleted ones that are still being cleaned up. */
-    list: (): readonly StoredMaintenance[] => [...memories.values()].flatMap(({ last }) => last ?? []),
+    list: (): readonly StoredMaintenance[] => [...scratches.values()].flatMap(({ last }) => last ?? []),
 
     /** Whether this PveCluster's connection is still needed to release a lock or to start guests. */
     needCluster(key: string, now: number): boolean {
-      return [...memories.values()].some(
+      return [...scratches.values()].some(
         ({ last, hasGivenUp }) =>
           last &&
           !hasGivenUp &&
@@ -54,7 +57,7 @@ export function createMaintenanceMemories() {
      */
     known(listed: readonly StoredMaintenance[]): readonly StoredMaintenance[] {
       return listed.map((maintenance) => {
-        const status = memories.get(objectKey(maintenance))?.last?.status;
+        const status = scratches.get(objectKey(maintenance))?.last?.status;
         return status ? { ...maintenance, status } : maintenance;
       });
     },

@@ -3,7 +3,7 @@ import type { NodeKernels } from '../../proxmox/nodes/reboot.ts';
 import type { LeavingGuest } from './next-step.ts';
 
 /** A maintenance's in-memory state between reconciles. It is lost when the operator restarts. */
-export interface MaintenanceMemory {
+export interface MaintenanceScratch {
   /** Whether the Proxmox credentials may take the cluster-wide reboot lock. Undefined until checked. */
   mayLock?: boolean;
   /**
@@ -52,6 +52,6 @@ export interface MaintenanceMemory {
   readonly kernels: Map<string, { readonly kernels: NodeKernels; readonly readAt: number }>;
 }
 
-export function createMaintenanceMemory(): MaintenanceMemory {
+export function createMaintenanceScratch(): MaintenanceScratch {
   return { departures: [], kernels: new Map() };
 }

@@ -1,5 +1,5 @@
-import { createMigrationMemory } from '../migrations/migration-memory.ts';
-import type { PolicyMemory } from '../policy/evaluation/evaluation-context.ts';
+import { createMigrationScratch } from '../migrations/migration-scratch.ts';
+import type { PolicyScratch } from '../policy/evaluation/evaluation-context.ts';
 import { createReportCache, type ReportCache } from '../resources/report-writer.ts';
 import { type Peer, peerKey } from './peers.ts';
 
@@ -13,7 +13,7 @@ export interface Situation {
 }
 
 /** The in-memory state of a policy or a maintenance between reconciles. It may be lost at any moment. */
-export interface ObjectMemory extends PolicyMemory {
+export interface ObjectScratch extends PolicyScratch {
   /** The reason and message of the last failure reported in an Event. */
   announcedFailure?: string | undefined;
   readonly reports: ReportCache;
@@ -27,25 +27,25 @@ export interface ObjectMemory extends PolicyMemory {
   fullNodes?: readonly string[] | undefined;
 }
 
-export type ObjectMemories = ReturnType<typeof createObjectMemories>;
+export type ObjectScratches = ReturnType<typeof createObjectScratches>;
 
-export function createObjectMemories() {
-  const memories = new Map<string, { readonly uid: string; readonly memory: ObjectMemory }>();
+export function createObjectScratches() {
+  const scratches = new Map<string, { readonly uid: string; readonly scratch: ObjectScratch }>();
   return {
     /** Returns the object's state. A recreated object gets a new state. */
-    of(peer: Peer): ObjectMemory {
+    of(peer: Peer): ObjectScratch {
       const key = peerKey(peer);
       const { uid } = peer.metadata;
-      const known = memories.get(key);
-      if (known?.uid === uid) return known.memory;
-      const memory = { ...createMigrationMemory(), reports: createReportCache() };
-      memories.set(key, { uid, memory });
-      return memory;
+      const known = scratches.get(key);
+      if (known?.uid === uid) return known.scratch;
+      const scratch = { ...createMigrationScratch(), reports: createReportCache() };
+      scratches.set(key, { uid, scratch });
+      return scratch;
     },
     /** Returns when the object's last migration ended, if known. */
-    lastEnd: (key: string) => memories.get(key)?.memory.lastEnd,
+    lastEnd: (key: string) => scratches.get(key)?.scratch.lastEnd,
     forget(key: string): void {
-      memories.delete(key);
+      scratches.delete(key);
     },
   };
 }

@@ -10,14 +10,14 @@ import type { GuestMove } from './record/companions.ts';
  * is lost when the process restarts: planned migrations that were not requested yet are dropped, and all
  * timers start over. Safety must therefore never depend on this state.
  */
-export interface MigrationMemory {
+export interface MigrationScratch {
   /** Why a migration of the latest run was dropped, as a phrase. */
   dropReason?: string | undefined;
   run: Run | undefined;
   /** The in-flight entries last seen in the status, kept in case a user removes the status. */
   inFlight: readonly MigrationEntry[];
-  /** The state of each in-flight migration, by entry ID. Read it with `entryMemory`. */
-  readonly entries: Map<string, EntryMemory>;
+  /** The state of each in-flight migration, by entry ID. Read it with `entryScratch`. */
+  readonly entries: Map<string, EntryScratch>;
   /**
    * The IDs (UPIDs) of tasks that have ended since the last plan. They are remembered because Proxmox's
    * cluster-wide task list keeps showing a finished task as running for a while.
@@ -36,7 +36,7 @@ export interface MigrationMemory {
 }
 
 /** The in-memory state of one in-flight migration. Times are Proxmox time unless marked as monotonic. */
-export interface EntryMemory {
+export interface EntryScratch {
   /** When this process started to track the migration (monotonic). */
   trackedSince?: number;
   /** True if the migrate request was certainly not sent, even though the status may have an entry for it. */
@@ -92,7 +92,7 @@ export interface EndedMove extends GuestMove {
   readonly endTime: number;
 }
 
-export function createMigrationMemory(): MigrationMemory {
+export function createMigrationScratch(): MigrationScratch {
   return {
     run: undefined,
     inFlight: [],
@@ -104,6 +104,6 @@ export function createMigrationMemory(): MigrationMemory {
 }
 
 /** Returns the state of the migration with this entry ID, and creates it on first use. */
-export function entryMemory({ entries }: MigrationMemory, id: string): EntryMemory {
+export function entryScratch({ entries }: MigrationScratch, id: string): EntryScratch {
   return getOrCreate(entries, id, () => ({ arrivals: new Map(), unclearSince: new Map() }));
 }
