@@ -42,6 +42,27 @@ describe('the documentation', () => {
   }
 });
 
+describe('the architecture page', () => {
+  const page = read('docs/development/architecture.md');
+
+  it('begins with at most twelve functions, each linked to the file that declares it', () => {
+    const [, opening = ''] = page.split(/^## /m);
+    const items = opening.match(/^\d+\. .*/gm) ?? [];
+    expect(items).to.have.lengthOf.within(1, 12);
+    for (const item of items) {
+      const [, name, file = ''] = /\[`(\w+)`\]\(\.\.\/\.\.\/(src\/.+?)\)/.exec(item) ?? expect.fail(item);
+      expect(read(file), item).to.include(`function ${name}(`);
+    }
+  });
+
+  it("lists the steps of a policy's reconcile in their order", () => {
+    const reconciler = read('src/controllers/balance-policy/policy-reconciler.ts');
+    const [, steps = ''] = /^const STEPS.* = \[([^\]]+)\]/m.exec(reconciler) ?? [];
+    const listed = Array.from(page.matchAll(/^\d+\. `(\w+)`:/gm), ([, name]) => name);
+    expect(listed).to.deep.equal(steps.match(/\w+/g));
+  });
+});
+
 describe('README.md', () => {
   it('has the results of docs/benchmarks.md for no balancing, the simple rule and both strategies', () => {
     const resultsOf = (page: string) => {
