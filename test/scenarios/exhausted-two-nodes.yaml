@@ -1,5 +1,6 @@
-title: On two nodes CSLB can never move anything, and says so
+title: Cslb says so if no guest of the heavier of two nodes may move
 proxmox: {nodes: {pve3: {maintenance: true}, pve4: {maintenance: true}}}
+policies: {lab: {exclusions: {types: [qemu]}}}
 steps:
   - wait: {within: 1m, conditions: {Ready: True StrategyExhausted, Balanced: False StrategyExhausted}}
 expect:

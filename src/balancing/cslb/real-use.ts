@@ -60,10 +60,13 @@ export function exhaustedResources(node: OnlineNode, shares: ResourceWeights): r
   return exhaustedAt(lastingUse(node), shares);
 }
 
-/** Whether a node is short of CPU or of physical memory. */
-export function isShort(node: OnlineNode): boolean {
-  const { memoryUsedBytes, memoryTotalBytes } = node.stats;
-  return lastingUse(node).cpu > SHORT || memoryUsedBytes > SHORT * memoryTotalBytes;
+export function isShortOf(resource: Resource, node: OnlineNode): boolean {
+  return lastingUse(node)[resource] > SHORT;
+}
+
+/** Whether a node has enough free CPUs for a further load. */
+export function hasCpusFor(load: Load, node: OnlineNode): boolean {
+  return presentUse(node).cpu + useOn(node, load).cpu < 1;
 }
 
 export function useOn({ stats }: OnlineNode, { busyCpus, memoryBytes }: Load): Use {
@@ -73,8 +76,13 @@ export function useOn({ stats }: OnlineNode, { busyCpus, memoryBytes }: Load): U
 /** Returns a node's use once the running migrations have ended, so that a plan does not repeat their work. */
 function presentUse(node: OnlineNode, maxCpuShare = 1): Use {
   const { cpuUsedShare, memoryUsedBytes, ksmSharedBytes, memoryTotalBytes } = node.stats;
-  // A node of unknown size has no room.
-  const memory = memoryTotalBytes > 0 ? shareOf(memoryUsedBytes + ksmSharedBytes, memoryTotalBytes) : 1;
+  // What KSM saves counts as further memory that is in use. A node of unknown size has no room.
+  const memory =
+    1 -
+    shareOf(
+      memoryTotalBytes - Math.min(memoryTotalBytes, memoryUsedBytes),
+      memoryTotalBytes + ksmSharedBytes,
+    );
   const use = { cpu: Math.min(maxCpuShare, cpuUsedShare), memory };
   return node.loadShift === undefined ? use : plus(use, useOn(node, node.loadShift));
 }

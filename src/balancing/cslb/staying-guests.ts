@@ -4,6 +4,7 @@ import type { Guest } from '../model/cluster.ts';
 import type { SkippedGuest } from '../model/plan.ts';
 import { helpfulMoves } from './best-moves.ts';
 import { type CslbChoice, type CslbContext, findLighter, isCapacityBlock, isStranded } from './moves.ts';
+import { hasCpusFor, movedLoad } from './real-use.ts';
 import type { Participant } from './weighing.ts';
 
 /**
@@ -23,8 +24,10 @@ export function findStayingGuests(choice: CslbChoice, context: CslbContext): rea
     return source.movable.flatMap((guest) => {
       const wanted = helpful.get(guest)?.map(({ target }) => target);
       if (wanted !== undefined) return rejectionOf(guest, wanted, context) ?? [];
+      // More memory would not help a guest for which a target also lacks the CPUs.
+      const withCpus = targets.filter(({ node }) => hasCpusFor(movedLoad(guest), node));
       return (
-        rejectionOf(guest, targets, context) ??
+        rejectionOf(guest, withCpus, context) ??
         skippedGuest(guest, 'NoGain', describeTargetBlock({ kind: 'NoGain' }, ''))
       );
     });

@@ -68,7 +68,7 @@ export function weighCluster(
   return { byLoadAverage: [byLoadAverage, byUse].some(hasOverload) ? undefined : byLoadAverage, byUse };
 }
 
-export function hasOverload({ nodes }: Weights): boolean {
+function hasOverload({ nodes }: Weights): boolean {
   return nodes.some(({ overloaded }) => overloaded);
 }
 

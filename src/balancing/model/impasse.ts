@@ -23,6 +23,8 @@ export interface Waiver {
   readonly vmids?: ReadonlySet<number>;
   /** Whether nodes receive guests although they have just booted, or are closed for a time. */
   readonly opensTargets?: boolean;
+  /** Whether Cslb sends guests back to nodes that they have left within a day. */
+  readonly allowsReturns?: boolean;
   /** Whether HA's rules and the policy's required rules do not count. */
   readonly liftsRules?: boolean;
 }

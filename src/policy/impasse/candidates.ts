@@ -15,6 +15,7 @@ import { maxBy } from '../../lib/collections.ts';
 import { present } from '../../lib/text/listing.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import { TARGET_MEMORY_LIMIT } from '../settings.ts';
+import { BLOCK_REMEDIES } from './block-remedies.ts';
 import type { CandidateRemedy, StuckPlan } from './candidate.ts';
 import {
   describeStaying,
@@ -118,27 +119,20 @@ function loosenLimits({ plan, settings }: StuckPlan, optimize = plan): readonly 
       : [];
   const { placement, relieveAbove, maxMigrations } = settings;
   const { failures, ...withoutFailures } = placement;
+  const capacity: typeof limit = (isMet, action, change) =>
+    limit(isMet, `To let nodes take more, ${action}.`, change);
+  const noRoom = stays('NoRoom');
+  const isHeadroomLarge = relieveAbove.memory < TARGET_MEMORY_LIMIT;
   return [
+    ...limit(stays('LeftLately'), BLOCK_REMEDIES.LeftLately, withReturns),
     ...limit(
       maxMigrations === 1 && plan.fullNodes.some(({ resource }) => resource === 'cpu'),
       'To allow an exchange of guests, raise maxMigrations above 1.',
       (each) => ({ ...each, maxMigrations: 2 }),
     ),
-    ...limit(
-      stays('Overcommitted'),
-      'To let nodes take more, raise placement.overcommit.',
-      withoutOvercommit,
-    ),
-    ...limit(
-      placement.memoryReserveFraction > 0 && stays('NoRoom'),
-      'To let nodes take more, lower placement.reserve.',
-      withoutReserve,
-    ),
-    ...limit(
-      relieveAbove.memory < TARGET_MEMORY_LIMIT && stays('NoRoom'),
-      'To let nodes take more, raise relieveAbove.memory.',
-      withUsualHeadroom,
-    ),
+    ...capacity(stays('Overcommitted'), 'raise placement.overcommit', withoutOvercommit),
+    ...capacity(placement.memoryReserveFraction > 0 && noRoom, 'lower placement.reserve', withoutReserve),
+    ...capacity(isHeadroomLarge && noRoom, 'raise relieveAbove.memory', withUsualHeadroom),
     ...limit(
       failures !== undefined && plan.result.kind === 'Exhausted' && plan.result.keepsFailoverCapacity,
       'To balance at that risk, remove placement.failures.',
@@ -150,6 +144,10 @@ function loosenLimits({ plan, settings }: StuckPlan, optimize = plan): readonly 
 function withoutOvercommit(settings: BalanceSettings): BalanceSettings {
   const { memoryOvercommitRatio: _, cpuOvercommitRatio: __, ...placement } = settings.placement;
   return { ...settings, placement };
+}
+
+function withReturns(settings: BalanceSettings): BalanceSettings {
+  return { ...settings, waiver: { allowsReturns: true } };
 }
 
 function withoutReserve(settings: BalanceSettings): BalanceSettings {

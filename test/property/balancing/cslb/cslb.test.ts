@@ -95,7 +95,7 @@ describe('whatever the cluster, planCslb', () => {
           expect(Math.min(stats.cpuUsedShare, lastMinute)).to.be.below(0.95);
         }
         if (settings.weights.memory > 0) {
-          expect(stats.memoryUsedBytes + stats.ksmSharedBytes).to.be.below(stats.memoryTotalBytes);
+          expect(stats.memoryUsedBytes).to.be.below(stats.memoryTotalBytes);
         }
       }
     });

@@ -242,7 +242,7 @@ describe('planCslb', () => {
       ['CPU', { load: 32 }],
       ['CPU far beyond', { load: 300 }],
       ['memory', { memoryUsedGib: 100 }],
-      ['memory by what KSM shares', { memoryUsedGib: 90, ksmSharedBytes: gib(10) }],
+      ['memory despite KSM', { memoryUsedGib: 100, ksmSharedBytes: gib(10) }],
       ['both', { load: 40, memoryUsedGib: 100 }],
     ];
     for (const [what, traits] of overloads) {

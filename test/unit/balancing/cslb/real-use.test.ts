@@ -73,6 +73,23 @@ describe('Cslb, judging by real use', () => {
     expect(verdicts(80, 86, 87)).to.deep.equal(['Balanced', 'Imbalanced']);
   });
 
+  it('sees through high load averages that make a full node weigh as much as the others', () => {
+    expect(movesOf(planFor([using(6, 95), using(48.4, 29), using(48.4, 29)], SIZES))).to.deep.equal([
+      '102 pve2',
+    ]);
+    expect(movesOf(planFor([using(48, 82), using(48, 30), using(48, 30)], SIZES))).to.deep.equal([
+      '102 pve2',
+    ]);
+  });
+
+  it('takes no node for overloaded whose guests fit only thanks to KSM, and sends it a guest that lacks CPU', () => {
+    const merged = (cpu: number) => using(cpu, 75, { ksmSharedBytes: gib(30) });
+    expect(planFor([merged(11), merged(11), merged(11)], SIZES).result.kind).to.equal('Balanced');
+    expect(movesOf(planFor([merged(111), merged(11), merged(11)], [vm(101, 10, 4)]))).to.deep.equal([
+      '101 pve2',
+    ]);
+  });
+
   it('plans the same at any clock speeds', () => {
     const at = (...clocks: number[]) =>
       planFor(
@@ -109,6 +126,16 @@ describe('Cslb, judging by real use', () => {
       const plan = planFor(NODES, [], { tolerance: '100%' });
       expect(plan.result.kind).to.equal('Exhausted');
       expect(describeShortage(plan)).to.equal('pve1 is overloaded');
+    });
+
+    it('relieves a full node that weighs as much', () => {
+      const nodes = [using(113, 8), using(11, 93), using(11, 93)];
+      expect(movesOf(planFor(nodes, [vm(201, 1, 8)]))).to.deep.equal(['201 pve1']);
+    });
+
+    it('blames no lack of memory for a guest that would overload any target', () => {
+      const plan = planFor([using(105, 40), using(12, 75), using(12, 75)], [vm(101, 98, 20)]);
+      expect(plan.skipped.map(({ block }) => block)).to.deep.equal(['NoGain']);
     });
 
     it('acts once the load average of the last minute confirms the shortage', () => {

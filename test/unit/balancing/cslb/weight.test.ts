@@ -47,12 +47,10 @@ describe('the weight of a node', () => {
       ]);
     });
 
-    it('keeps rising beyond all of the memory', () => {
-      const nodes = [9, 10, 11].map((merged) => ({ memoryUsedGib: 90, ksmSharedBytes: gib(merged) }));
-      expect(weigh(nodes)).to.deep.equal([
+    it('is finite with all of the memory in use', () => {
+      expect(weigh([{ memoryUsedGib: 99 }, { memoryUsedGib: 100 }])).to.deep.equal([
         { weight: 3_373, overloaded: false },
         { weight: 4_040, overloaded: true },
-        { weight: 4_707, overloaded: true },
       ]);
     });
 

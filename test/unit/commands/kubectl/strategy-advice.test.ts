@@ -130,6 +130,18 @@ describe('a policy whose strategy Cslb lets the cluster down', () => {
     expect(returns).to.deep.equal([]);
   });
 
+  it('names the wait if only a guest that has left the lighter node within a day would help', async () => {
+    const world = await evaluated(worldWith([50, 15], [10]), { exclusions: { vmids: [100, 200] } });
+    for (const guest of world.proxmox.guests.values()) {
+      if (guest.vmid !== 101) guest.memoryBytes = (guest.vmid === 100 ? 10 : 50) * GIB;
+    }
+    await world.run(75 * MINUTE);
+    expect(history(world)).to.have.lengthOf(1);
+    expect(messageOf(world, 'Ready')).to.include(
+      'it left pve1 less than a day ago. Wait until that day has passed.',
+    );
+  });
+
   it('does not blame the strategy if no guest can move', async () => {
     for (const [world, spec, cause] of [
       [twoNodes(), {}, 'it has disks on local storage'],
