@@ -99,7 +99,8 @@ export function createMembership(endpoints: Endpoints) {
 
   /** Reads the endpoint's /cluster/status, and returns a failure instead if it cannot speak for the cluster. */
   async function readStatus(request: ExchangeRequest, signal: AbortSignal): Promise<Exchange> {
-    const status = await get(request, STATUS_PATH, signal);
+    const isAsked = request.path === STATUS_PATH;
+    const status = await (isAsked ? endpoints.send(request, signal) : get(request, STATUS_PATH, signal));
     if (status.kind === 'Failed') return status;
     const rejection = await findRejection(status, request, signal);
     return rejection ? endpointFailure(rejection, true) : status;
