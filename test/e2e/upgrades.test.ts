@@ -24,6 +24,16 @@ const never = new AbortController().signal;
 /** The oldest and the newest release. `test/unit/released/` checks all releases in the core tier. */
 const CORE_RELEASES = ['7f9d7f4', '7c49f37'];
 
+/** Part of the recorded imbalance comes from a load average, and real use is within the recorded tolerance. */
+function withLowerTolerance({ objects = [], ...situation }: Situation): Situation {
+  const lowered = objects.map((object) =>
+    object.kind === 'BalancePolicy'
+      ? { ...object, spec: { ...(object as StoredPolicy).spec, tolerance: '18%' } }
+      : object,
+  );
+  return { ...situation, objects: lowered };
+}
+
 for (const release of readReleases()) {
   describe(`an upgrade from ${release.name}${CORE_RELEASES.includes(release.name) ? '' : ' @extended'}`, () => {
     let controlPlane: ControlPlane;
@@ -97,8 +107,10 @@ for (const release of readReleases()) {
     });
 
     it("preserves the guests' cooldowns", async () => {
-      const before = await open('resting');
-      await world.pass(3 * MINUTE);
+      const before = await open('resting', withLowerTolerance);
+      // On the recorded targets, the resting guest would only shift the load.
+      for (const vmid of [301, 401]) world.simulator.control.setDemand(vmid, { memory: 2 ** 29 });
+      await world.pass(7 * MINUTE);
       const policy = await read<StoredPolicy>(BALANCE_POLICIES);
 
       expect(policy.status?.lastEvaluationTime).not.to.equal(before.status?.lastEvaluationTime);

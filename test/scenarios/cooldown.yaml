@@ -1,4 +1,5 @@
 title: A guest that was moved is in cooldown, though moving it again would help
+proxmox: {guests: {201: {memory: 16Gi}}}
 policies: {lab: {stabilization: {guestCooldown: 10m}}}
 steps:
   - wait: {within: 3m, conditions: {Balanced: True Balanced}, resting: [101]}

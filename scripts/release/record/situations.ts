@@ -26,6 +26,7 @@ export const SITUATIONS: Readonly<Record<string, ScenarioScript>> = {
   },
   resting: {
     title: 'A guest rests that would migrate again',
+    proxmox: { guests: { 201: { memory: '16Gi' } } },
     steps: [
       { wait: { within: '3m', conditions: { Balanced: 'True Balanced' }, resting: [101] } },
       { pve: { demand: { vmid: 201, memory: '14Gi' } } },

@@ -26,7 +26,8 @@ describe('the whole operator with the default strategy', () => {
   }
 
   for (const [situation, scenario] of Object.entries(TIGHT_TARGETS)) {
-    const spec = { strategy, tolerance: '15%', weights: { cpu: 1, memory: 1 }, exclusions: { vmids: [100] } };
+    // Memory has no weight, so that only the headroom protects the targets.
+    const spec = { strategy, tolerance: '15%', weights: { cpu: 1, memory: 0 }, exclusions: { vmids: [100] } };
 
     it(`fills no target to relieve CPU, with ${situation}`, async () => {
       const world = await start(scenario, spec);

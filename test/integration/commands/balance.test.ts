@@ -89,7 +89,7 @@ describe('cslb balance', () => {
 
   it('migrates nothing under a policy without a mode, and says how to change that', async () => {
     const lab = await labs.start();
-    const spec = { clusterRef: { name: 'lab' }, tolerance: '30%' };
+    const spec = { clusterRef: { name: 'lab' } };
     const policy = {
       apiVersion: 'pve-cslb.io/v1alpha1',
       kind: 'BalancePolicy',

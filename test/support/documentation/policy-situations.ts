@@ -32,7 +32,10 @@ function planOf(loads: readonly number[], unknown = 0): Plan {
   const guests = names.flatMap((name, index) =>
     [0, 1, 2].map((each) => guest(100 + 10 * index + each, name)),
   );
-  const nodes = [...names.map((name, index) => node(name, { load: loads[index] ?? 0, cpuThreads: 16 })), ...lost];
+  const nodes = [
+    ...names.map((name, index) => node(name, { load: loads[index] ?? 0, cpuThreads: 16 })),
+    ...lost,
+  ];
   return planCslb(cluster({ nodes, guests }), settings());
 }
 

@@ -159,6 +159,10 @@ describe('a rolling reboot', () => {
     expect(rebooted(world)).to.deep.equal([]);
     const arrivals = () => world.proxmox.requests.filter(({ target }) => target === 'pve1').length;
     expect(arrivals()).to.equal(0);
+    // An empty node needs guests, so balancing shows whether it is open again.
+    for (const { vmid, node } of world.proxmox.guests.values()) {
+      if (node === 'pve1') world.proxmox.removeGuest(vmid);
+    }
     world.apply('lab', {
       spec: { interval: '1m', strategy: 'Optimize', tolerance: '0%', maxMigrations: 100 },
     });
