@@ -24,13 +24,13 @@ const never = new AbortController().signal;
 /** The oldest and the newest release. `test/unit/released/` checks all releases in the core tier. */
 const CORE_RELEASES = ['7f9d7f4', '7c49f37'];
 
-/** Part of the recorded imbalance comes from a load average, and real use is within the recorded tolerance. */
+/** Real use is within the recorded tolerance. With a lower one, only the resting guest may be left to move. */
 function withLowerTolerance({ objects = [], ...situation }: Situation): Situation {
-  const lowered = objects.map((object) =>
-    object.kind === 'BalancePolicy'
-      ? { ...object, spec: { ...(object as StoredPolicy).spec, tolerance: '18%' } }
-      : object,
-  );
+  const lowered = objects.map((object) => {
+    if (object.kind !== 'BalancePolicy') return object;
+    const { spec } = object as StoredPolicy;
+    return { ...object, spec: { ...spec, tolerance: '18%', exclusions: { vmids: [102, 103, 201] } } };
+  });
   return { ...situation, objects: lowered };
 }
 
