@@ -30,6 +30,7 @@ const BALANCING: Workload = {
   manifests: (metadata) => [balancePolicy(metadata, POLICY)],
   programs: {
     plan: PLAN,
+    'plan-cslb': { args: ['plan'] },
     balance: { args: ['balance', '--dry-run', '--policy', 'manifests.yaml'] },
     check: { args: ['check'] },
     place: { args: ['place', '--memory', '8Gi', '--cpus', '2'] },
