@@ -65,12 +65,20 @@ describe('the architecture page', () => {
 
 describe('README.md', () => {
   it('has the results of docs/benchmarks.md for no balancing, the simple rule and both strategies', () => {
-    const resultsOf = (page: string) => {
-      const [table = ''] = /^\| Clusters \|.*\n(?:\|.*\n)+/m.exec(read(page)) ?? [];
-      return table.replaceAll(' %', '%');
+    const cellsOf = (page: string, title: string) => {
+      const row = read(page)
+        .split('\n')
+        .find((line) => line.startsWith(`| ${title} |`));
+      return row?.split('|').slice(2, -1) ?? expect.fail(`${page} has no row ${title}`);
     };
-    expect(resultsOf('README.md'))
-      .to.include('| No balancing | Simple rule | `Cslb` (default) | `Optimize` |')
-      .and.equal(resultsOf('docs/benchmarks.md'));
+    const rounded = (figure: string) => Math.round(Number(figure.replaceAll(',', '')));
+    const balancers = cellsOf('docs/benchmarks.md', 'Clusters').map((name) => name.trim());
+    // The README leaves out each cell's second figure, the hours above 95 % memory.
+    const totals = cellsOf('docs/benchmarks.md', '**All 24**').map((cell) =>
+      cell.split('/').toSpliced(1, 1).map(rounded),
+    );
+
+    expect(balancers).to.deep.equal(['No balancing', 'Simple rule', '`Cslb` (default)', '`Optimize`']);
+    expect(balancers.map((name) => cellsOf('README.md', name).map(rounded))).to.deep.equal(totals);
   });
 });
