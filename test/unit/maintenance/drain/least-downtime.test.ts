@@ -234,6 +234,20 @@ describe('when not all guests fit on the other nodes, a drain', () => {
     expect(stuck[0]).to.include('lack free memory (3Gi on pve2)');
   });
 
+  it("names the source's swap only if free memory is what the other nodes lack", async () => {
+    const stuckBeside = async (roomGib: number, swapGib: number) => {
+      const cluster = withRoom([roomGib], [{ ...liveVm(100, 8), memoryMaxBytes: gib(40) }]);
+      const swapping = withStats(cluster, ({ name }) => ({
+        swapUsedBytes: name === 'pve1' ? gib(swapGib) : 0,
+      }));
+      return (await outcomeOf(swapping, { spec: DRAIN })).stuck[0];
+    };
+    expect(await stuckBeside(9, 30)).to.match(/lack free memory.* with the pages in .*swap/);
+    expect(await stuckBeside(6, 2))
+      .to.include('below relieveAbove')
+      .and.not.include('swap');
+  });
+
   it('names the storage that lacks space, and suggests no shutdown, because stopped guests move too', async () => {
     const cluster = withRoom([50], [localVm(100, 2, 40), localVm(101, 1, 30)]);
     expect((await outcomeOf(cluster, { spec: DRAIN })).stuck).to.deep.equal([
