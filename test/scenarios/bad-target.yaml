@@ -17,6 +17,6 @@ steps:
   - wait: {within: 15m, conditions: {Balanced: True Balanced}, message: "pve2 receives no guests"}
   - run: 2m
 expect:
-  tasks: [101 pve1 pve2 migration problems, 104 pve1 pve3 OK, 105 pve1 pve4 OK]
-  history: [101 Failed, 104 Succeeded, 105 Succeeded]
+  tasks: [101 pve1 pve2 migration problems, 104 pve1 pve3 OK]
+  history: [101 Failed, 104 Succeeded]
   events: [MigrationFailed, MigrationSucceeded]

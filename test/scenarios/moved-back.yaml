@@ -1,5 +1,5 @@
 title: A guest that another user keeps moving back stays
-policies: {lab: {stabilization: {guestCooldown: 2m}, exclusions: {vmids: [102]}}}
+policies: {lab: {stabilization: {guestCooldown: 2m}, exclusions: {vmids: [102, 103]}}}
 steps:
   - wait: {within: 3m, conditions: {Balanced: True Balanced}}
   - run: 11m

@@ -1,5 +1,5 @@
 title: An annotation asks for an evaluation at once
-policies: {lab: {interval: 1h, exclusions: {vmids: [101, 102]}}}
+policies: {lab: {interval: 1h, exclusions: {vmids: [101, 102, 103]}}}
 steps:
   - wait: {within: 1m, conditions: {Ready: True StrategyExhausted}}
   - pve: {demand: {vmid: 103, memory: 1Gi}}

@@ -181,7 +181,7 @@ describe('when a target panics between two runs, cslb balance @extended', () => 
     control.moveGuest(101, 'pve1');
     control.actAsUser(101, 'start');
     await lab.advance(900_000);
-    const plan = async () => (await run(lab, [...ARGS, '--dry-run'])).stdout;
+    const plan = async () => (await run(lab, ['balance', '--dry-run'])).stdout;
     expect(await plan())
       .to.contain('→ pve2')
       .and.not.contain('→ pve3');

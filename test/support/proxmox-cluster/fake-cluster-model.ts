@@ -33,6 +33,7 @@ export function fakeClusterModel(state: FakeClusterState): Cluster {
       template: each.template ?? false,
       uptimeSeconds: status === 'running' ? (state.proxmoxTime - each.startTime) / 1_000 : 0,
       ...(each.memoryBytes === undefined ? {} : { memoryBytes: each.memoryBytes }),
+      ...(each.cpuUsedShare !== undefined && { cpuUsedShare: each.cpuUsedShare }),
       ha: each.haManaged ? haService({ state: haStateOf(each) }) : undefined,
       activeTask: running.find((task) => task.vmid === vmid) && 'qmigrate',
     });

@@ -1,6 +1,8 @@
 import type { GuestType } from '../../../src/balancing/model/cluster.ts';
 
 export interface FakeGuest {
+  /** The busy fraction of the guest's four CPUs; half by default. */
+  cpuUsedShare?: number;
   readonly vmid: number;
   readonly type: GuestType;
   readonly name: string;
