@@ -1,7 +1,7 @@
 title: A guest stays if no target has room for its memory
 proxmox:
   nodes:
-    pve1: {memory: 88Gi}
+    pve1: {memory: 128Gi, base: {memory: 38Gi}}
     pve2: {memory: 64Gi, base: {memory: 33Gi}}
     pve3: {memory: 64Gi, base: {memory: 33Gi}}
     pve4: {memory: 64Gi, base: {memory: 33Gi}}
