@@ -180,7 +180,7 @@ spec:
                   description: >-
                     The thresholds above which guests leave a node. Optimize applies them even in a balanced cluster,
                     ignores resources with weight 0, and with a tolerance of 100% applies only those that are set.
-                    Cslb accepts only `memory`, and applies it while the imbalance exceeds the tolerance.
+                    Cslb accepts only `memory`, and applies it unless both load averages and real use are even.
                   type: object
                   properties:
                     memory:
