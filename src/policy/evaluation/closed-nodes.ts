@@ -54,14 +54,12 @@ export async function adviseDespiteClosures(
   live: LivePlan,
   closures: readonly NodeClosure[],
   sources: AdviceSources,
+  planWithoutClosures: () => Promise<LivePlan>,
 ): Promise<Plan> {
-  const { planning, request, planFor } = sources;
   const { missingMemory: _, ...plan } = live.plan;
   if (plan.result.kind !== 'Exhausted') return plan;
   if (live.coolingUntil !== undefined) return { ...plan, ...(await adviseOnPlan(live, sources)) };
-  // Planning overwrites the examinations that are carried over to the next plan.
-  const budget = { ...planning.budget, carriedOver: new Map(planning.budget.carriedOver) };
-  const open = await planFor(request.spec, { ...planning, budget });
+  const open = await planWithoutClosures();
   const awaited = findAwaited(closures, open);
   if (awaited) return { ...plan, impasse: explainWait(awaited, plan, open.plan) };
   return { ...live.plan, ...(await adviseOnPlan(open, sources)) };

@@ -19,7 +19,7 @@ import { propose } from './propose.ts';
  * @returns The nodes that are short of memory.
  */
 export async function refreshLoads(context: EvaluationContext): Promise<readonly string[]> {
-  const { record, clock, runner } = context;
+  const { record, clock, runner, planning, scratch } = context;
   const inventory = await readQuorateInventory(context);
   // Only a policy without `lastEvaluationTime` adopts migrations, so this is its last chance.
   const hasAdopted = await acquireClusterAndAdopt(context, inventory);
@@ -27,7 +27,7 @@ export async function refreshLoads(context: EvaluationContext): Promise<readonly
   runner.releaseCluster();
   const { policy } = record;
   const others = context.others();
-  const live = await measurePolicy(context.planning, { ...policy, inventory, others, isRequested: false });
+  const live = await measurePolicy(planning, { ...policy, inventory, others, isRequested: false }, scratch);
   const now = clock.now();
   const { evaluation: request } = policy.requests;
   await record.store((status) =>

@@ -3,86 +3,140 @@ import type { BalanceSettings, Plan } from '../../balancing/model/plan.ts';
 import { hasUrgentNeed } from '../../balancing/model/urgency.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
 import { digestOf } from '../spec-digest.ts';
+import { windowState } from '../windows.ts';
 import { digestOfSubject, type SearchSubject } from './accepted-spread.ts';
 
-/** Remembers that a search has timed out without a migration, so that it is not repeated at every interval. */
+/** Remembers that a search has timed out, so that it is not repeated at every interval. */
 
 const REST_MS = 3_600_000;
-/** The rest is shorter while a node is full or short of CPU, a rule is broken or a drain is unfinished. */
-const URGENT_REST_MS = 900_000;
+/**
+ * The rest is shorter if the search has found migrations, and while a node is full or short of CPU, a rule is broken or
+ * a drain is unfinished.
+ */
+const SHORT_REST_MS = 900_000;
 /** The rest ends once a node's memory usage has changed by this fraction of its memory. */
 const MEMORY_DRIFT = 0.02;
-/** It also ends once a spread has widened by this much. */
+/** It also ends once a spread has widened by this much, or narrowed if the search has found migrations. */
 const SPREAD_DRIFT = 0.05;
 
-interface TimedOutSearch extends Pick<LivePlan, 'coolingUntil'>, Pick<Plan, 'nodes' | 'imbalance'> {
+/** What a plan is made for. Each purpose has another input or output, and so a record of its own. */
+type SearchPurpose = 'Proposal' | 'WithoutClosures' | 'Loads';
+
+interface TimedOutSearch extends Pick<LivePlan, 'plan' | 'coolingUntil'> {
   readonly subject: string;
-  readonly findings: string;
+  readonly obstacles: string;
   /** When the rest ends at the latest, on the monotonic clock. */
   readonly restsUntil: number;
 }
 
 export interface TimeoutCache {
-  timedOutSearch?: TimedOutSearch | undefined;
+  timedOutSearches?: Partial<Record<SearchPurpose, TimedOutSearch | undefined>>;
+}
+
+interface SearchRequest extends SearchSubject {
+  readonly purpose: SearchPurpose;
+  /** Whether a user has asked for this plan, which always searches. */
+  readonly isRequested: boolean;
+  /** The time on the operator's clock. */
+  readonly now: number;
 }
 
 /**
  * Makes a plan, and leaves out the search if it has recently timed out on much the same cluster. The plan has the
  * present loads either way.
- *
- * @param isRequested Whether a user has asked for this plan, which always searches.
  */
 export async function planUnlessTimedOut(
   cache: TimeoutCache,
-  subject: SearchSubject,
-  isRequested: boolean,
+  request: SearchRequest,
   planWith: (settings: Pick<BalanceSettings, 'skipsTimedOutSearch'>) => Promise<LivePlan>,
 ): Promise<LivePlan> {
-  const earlier = isRequested ? undefined : cache.timedOutSearch;
-  if (earlier && subject.monotonicTime < earlier.restsUntil && earlier.subject === digestOfSubject(subject)) {
+  const earlier = cache.timedOutSearches?.[request.purpose];
+  if (earlier && isResting(earlier, request)) {
     const assessed = await planWith({ skipsTimedOutSearch: true });
-    if (isUnchanged(earlier, assessed.plan)) return { ...assessed, coolingUntil: earlier.coolingUntil };
+    if (isUnchanged(earlier, assessed)) {
+      const plan = hasFound(earlier.plan) ? withLoadsOf(assessed.plan, earlier.plan) : assessed.plan;
+      return { ...assessed, plan, coolingUntil: earlier.coolingUntil };
+    }
   }
   const live = await planWith({});
-  cache.timedOutSearch = mayRest(live) ? recordOf(live, subject) : undefined;
+  const record = mayRest(live) ? recordOf(live, request) : undefined;
+  cache.timedOutSearches = { ...cache.timedOutSearches, [request.purpose]: record };
   return live;
 }
 
-/** Whether the search has timed out with nothing to show. The relief after an unfinished exchange never rests. */
+/** The relief after an unfinished exchange never rests. */
 function mayRest({ plan, settings }: LivePlan): boolean {
-  const isEmpty = plan.migrations.length === 0 && plan.postponed === undefined;
-  return plan.strategy === 'Optimize' && plan.cutShort && isEmpty && settings.halfwayGuests === undefined;
+  return plan.strategy === 'Optimize' && plan.cutShort && settings.halfwayGuests === undefined;
 }
 
-function recordOf({ plan, coolingUntil }: LivePlan, subject: SearchSubject): TimedOutSearch {
-  const isUrgent = hasUrgentNeed(plan) || plan.unrelievedNodes !== undefined;
+function isResting(earlier: TimedOutSearch, request: SearchRequest): boolean {
+  if (request.isRequested || request.monotonicTime >= earlier.restsUntil) return false;
+  if (earlier.plan.migrations.length > 0 && mayStart(request)) return false;
+  return earlier.subject === digestOfSubject(request);
+}
+
+/** Whether the plan's migrations could start now. An approved plan is read from the status instead. */
+function mayStart({ purpose, spec, now }: SearchRequest): boolean {
+  if (purpose !== 'Proposal' || spec.mode !== 'Automatic' || spec.suspend) return false;
+  return windowState(spec.windows, now).kind !== 'Closed';
+}
+
+/** Whether the search has found migrations, even if the plan leaves them out. */
+function hasFound({ result, migrations, postponed }: Plan): boolean {
+  return result.kind === 'Imbalanced' || migrations.length > 0 || postponed !== undefined;
+}
+
+function recordOf(live: LivePlan, subject: SearchSubject): TimedOutSearch {
+  const { plan, coolingUntil } = live;
+  const isShort = hasFound(plan) || hasUrgentNeed(plan) || plan.unrelievedNodes !== undefined;
   return {
-    subject: digestOfSubject(subject),
-    findings: findingsDigest(plan),
-    nodes: plan.nodes,
-    imbalance: plan.imbalance,
+    plan,
     coolingUntil,
-    restsUntil: subject.monotonicTime + (isUrgent ? URGENT_REST_MS : REST_MS),
+    subject: digestOfSubject(subject),
+    obstacles: obstaclesDigest(live),
+    restsUntil: subject.monotonicTime + (isShort ? SHORT_REST_MS : REST_MS),
   };
 }
 
-function isUnchanged(earlier: TimedOutSearch, plan: Plan): boolean {
+function isUnchanged({ plan: earlier, obstacles }: TimedOutSearch, assessed: LivePlan): boolean {
+  const { plan } = assessed;
   const hasDrifted = plan.nodes.some(
     ({ memoryUsedShare = 0 }, at) =>
       Math.abs(memoryUsedShare - (earlier.nodes[at]?.memoryUsedShare ?? 0)) > MEMORY_DRIFT,
   );
-  const hasWidened = plan.imbalance.resources.some(
-    ({ spread }, at) => spread > (earlier.imbalance.resources[at]?.spread ?? 0) + SPREAD_DRIFT,
+  if (hasDrifted || obstacles !== obstaclesDigest(assessed)) return false;
+  const widenings = plan.imbalance.resources.map(
+    ({ spread }, at) => spread - (earlier.imbalance.resources[at]?.spread ?? 0),
   );
-  return !hasDrifted && !hasWidened && earlier.findings === findingsDigest(plan);
+  if (hasFound(earlier)) return widenings.every((widening) => Math.abs(widening) <= SPREAD_DRIFT);
+  return (
+    widenings.every((widening) => widening <= SPREAD_DRIFT) && needsDigest(earlier) === needsDigest(plan)
+  );
 }
 
-/** Returns a digest of what the cluster needs and of the guests that may not move. Neither depends on a search. */
-function findingsDigest({ result, unmet, fullNodes, unrelievedNodes, skipped }: Plan): string {
+/** Returns a digest of what keeps guests from moving, and of how many must move. Neither depends on a search. */
+function obstaclesDigest({ plan: { result, unmet, skipped }, settings }: LivePlan): string {
   const blocked = skipped.filter(({ block }) => block !== 'NoGain' && !isAboutTarget(block));
   return digestOf([
-    [result.kind, unmet.before, unrelievedNodes],
-    fullNodes.map(({ name }) => name),
+    [result.kind === 'Undecided', unmet.before, settings.remainingDailyMigrations],
     blocked.map(({ vmid }) => vmid),
   ]);
+}
+
+/** Returns a digest of what a plan without migrations says that the cluster needs. */
+function needsDigest({ result, fullNodes, unrelievedNodes }: Plan): string {
+  return digestOf([result.kind, unrelievedNodes, fullNodes.map(({ name }) => name)]);
+}
+
+/** Returns the earlier plan with what has been measured since. */
+function withLoadsOf({ imbalance, nodes, nodeLoss }: Plan, earlier: Plan): Plan {
+  return {
+    ...earlier,
+    imbalance,
+    nodes: nodes.map((node) => {
+      const before = earlier.nodes.find(({ name }) => name === node.name);
+      return before?.planned ? { ...node, role: before.role, planned: before.planned } : node;
+    }),
+    ...(nodeLoss && { nodeLoss }),
+  };
 }

@@ -136,13 +136,15 @@ function obstacleDigest({ plan, cluster, settings }: LivePlan): string {
   ]);
 }
 
+/** Gives a trial its own copy of the examinations that are carried over, because planning overwrites them. */
+export function trialPlanning(planning: Planning): Planning {
+  return { ...planning, budget: { ...planning.budget, carriedOver: new Map(planning.budget.carriedOver) } };
+}
+
 async function makeTrials(live: LivePlan, { planning, request, planFor }: AdviceSources): Promise<Trials> {
-  // Optimize gets its own copy of the examinations that are carried over. Planning overwrites that map, and the next
-  // Cslb plan needs the original contents.
-  const budget = { ...planning.budget, carriedOver: new Map(planning.budget.carriedOver) };
   const optimize =
     live.plan.strategy === 'Cslb'
-      ? await planFor({ ...request.spec, strategy: 'Optimize' }, { ...planning, budget })
+      ? await planFor({ ...request.spec, strategy: 'Optimize' }, trialPlanning(planning))
       : undefined;
   const comparison = optimize && {
     message: describeOptimizePlan(optimize.plan),

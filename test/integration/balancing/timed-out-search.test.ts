@@ -10,17 +10,18 @@ import { nodes, ordinaryCluster, vm } from '../../support/maintenance/ordinary-c
 describe('an operator whose every search times out', () => {
   const startCluster = balancedClusters();
 
-  async function start(scenario: ScenarioDocument, spec: object = {}) {
+  /** @param isInterrupted Whether a search times out at once, or only after it has found its migrations. */
+  async function start(scenario: ScenarioDocument, spec: object = {}, isInterrupted = true) {
     let searches = 0;
     const world = await startCluster(scenario, spec, {
       async makePlan(cluster, settings) {
         let hasSearched = false;
         const plan = makePlan(cluster, settings, () => {
           hasSearched = true;
-          return true;
+          return isInterrupted;
         });
         searches += Number(hasSearched);
-        return plan;
+        return { ...plan, cutShort: plan.cutShort || hasSearched };
       },
     });
     async function searchesIn(minutes: number): Promise<number> {
@@ -77,5 +78,57 @@ describe('an operator whose every search times out', () => {
 
     expect(await world.searchesIn(13)).to.equal(0);
     expect(await world.searchesIn(8)).to.equal(1);
+  });
+
+  it('does not search at each interval for what a closed node would change', async () => {
+    const world = await start(twoNodesWith(24, 24, 24));
+    world.proxmox.control.runTask({
+      node: 'pve2',
+      type: 'migrateall',
+      id: '',
+      user: 'root@pam',
+      durationMs: 60 * MINUTE_MS,
+    });
+
+    expect(await world.searchesIn(6)).to.be.above(0);
+    expect(await world.searchesIn(20)).to.equal(0);
+    expect(world.condition('Ready')?.message).to.include('Bulk Migrate');
+  });
+
+  describe('after it has found migrations', () => {
+    const uneven = () => twoNodesWith(10, 2, 10, 2, 10, 2, 10, 2, 10, 2);
+
+    for (const mode of ['DryRun', 'Approve']) {
+      it(`shows them with the present loads in the mode ${mode}, and searches again after a quarter of an hour`, async () => {
+        const world = await start(uneven(), { mode }, false);
+        const { plan, nodes: loads } = world.status();
+        world.proxmox.control.setDemand(101, { memory: gib(3) });
+
+        expect(await world.searchesIn(12)).to.equal(0);
+        expect(plan?.migrations).not.to.be.empty;
+        expect(world.status().plan?.migrations).to.deep.equal(plan?.migrations);
+        expect(world.status().nodes).not.to.deep.equal(loads);
+        expect(await world.searchesIn(9)).to.equal(1);
+      });
+    }
+
+    it('rests while its window is closed, and searches again before it migrates', async () => {
+      const world = await start(uneven(), { windows: [{ schedule: '12 0 * * *', duration: '1h' }] }, false);
+
+      expect(await world.searchesIn(10)).to.equal(0);
+      await world.pass(0.5 * MINUTE_MS);
+      expect(await world.searchesIn(1)).to.be.above(0);
+      expect(world.migrations()).not.to.be.empty;
+    });
+
+    it('does not search at each interval while a harmed guest stalls it', async () => {
+      const world = await start({ ...uneven(), nodes: nodes(3, 16, '64Gi') }, { mode: 'DryRun' }, false);
+      world.proxmox.control.addHarm({ effect: 'pause', after: '10s' });
+      world.edit({ spec: { tolerance: '5%', maxMigrations: 1 } });
+      expect(await world.pass(20 * MINUTE_MS, () => world.condition('Stalled') !== undefined)).to.equal(true);
+      await world.pass(20 * MINUTE_MS);
+
+      expect(await world.searchesIn(30)).to.be.within(1, 2);
+    });
   });
 });
