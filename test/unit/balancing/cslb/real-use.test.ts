@@ -90,6 +90,11 @@ describe('Cslb, judging by real use', () => {
     ]);
   });
 
+  it('is balanced if all nodes are equally far above a low relieveAbove.memory, whatever their load averages', () => {
+    const nodes = [using(53, 85), using(40, 85), using(38, 85)];
+    expect(planFor(nodes, SIZES, { relieveAbove: { memory: '80%' } }).result.kind).to.equal('Balanced');
+  });
+
   it('plans the same at any clock speeds', () => {
     const at = (...clocks: number[]) =>
       planFor(
@@ -136,6 +141,18 @@ describe('Cslb, judging by real use', () => {
     it('blames no lack of memory for a guest that would overload any target', () => {
       const plan = planFor([using(105, 40), using(12, 75), using(12, 75)], [vm(101, 98, 20)]);
       expect(plan.skipped.map(({ block }) => block)).to.deep.equal(['NoGain']);
+    });
+
+    it('moves small guests only if they can end the shortage together, or even out the memory', () => {
+      const beside = (memory: number, cpuOfEach: number) =>
+        planFor(
+          [using(103, memory), using(18, 45), using(18, 45)],
+          [vm(100, 90, 20), ...[101, 102, 103, 104].map((vmid) => vm(vmid, cpuOfEach, 3))],
+        );
+      expect(movesOf(beside(50, 0.5))).to.deep.equal([]);
+      expect(beside(50, 0.5).result.kind).to.equal('Exhausted');
+      expect(movesOf(beside(50, 2))).to.deep.equal(['101 pve2']);
+      expect(movesOf(beside(85, 0.5))).to.deep.equal(['101 pve2']);
     });
 
     it('acts once the load average of the last minute confirms the shortage', () => {
