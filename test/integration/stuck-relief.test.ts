@@ -154,6 +154,19 @@ describe('the first message of a stuck cluster with the default strategy', () =>
       .and.not.include('To accept this');
   });
 
+  it('advises neither restarts nor memory for idle containers beside a VM that saturates their node', async () => {
+    const idle = [1, OBSTACLES.containers, 0.04] as const;
+    const site = siteOf([
+      [[8, { cpus: 8 }, 7.9], idle, idle, idle, idle],
+      [4, 4, 4],
+      [4, 4, 4],
+    ]);
+
+    expect(await messageOf(site))
+      .to.include('Add CPUs')
+      .and.not.match(/Restart|memory|5 guests/);
+  });
+
   it('says first how to accept nodes that are nearly even', async () => {
     const site = siteOf([
       [8, 8, 7, 6.5],

@@ -1,11 +1,11 @@
 import { indexBy } from '../../lib/collections.ts';
-import type { BalanceSettings, Plan, PlannedLoad, PlannedMigration } from '../model/plan.ts';
+import type { BalanceSettings, NodeAssessment, Plan, PlannedLoad, PlannedMigration } from '../model/plan.ts';
 
 /** Judges what a plan does for the nodes that make a cluster uneven. */
 
 interface JudgedPlan {
   readonly plan: Plan;
-  readonly settings: Pick<BalanceSettings, 'weights'>;
+  readonly settings: Pick<BalanceSettings, 'weights' | 'maxMigrations'>;
 }
 
 const SHARE_FIELDS = { cpu: 'cpuUsedShare', memory: 'memoryUsedShare' } as const;
@@ -45,7 +45,8 @@ export function findReliefs(judged: JudgedPlan): readonly PlannedMigration[] {
     .filter(({ spread }) => spread > tolerance)
     .map(({ name }) => rangeOf(plan, SHARE_FIELDS[name]));
   const ranges = [widestRange(judged), ...(plan.strategy === 'Cslb' ? [rangeOf(plan, 'weight')] : uneven)];
-  return plan.migrations.filter(
+  const noticeable = plan.migrations.filter(({ source }) => !isAsBusyAfter(nodes.get(source), judged));
+  return noticeable.filter(
     ({ source, target }) =>
       plan.fullNodes.some(({ name }) => name === source) ||
       (busy.includes(source) && !busy.includes(target)) ||
@@ -54,6 +55,18 @@ export function findReliefs(judged: JudgedPlan): readonly PlannedMigration[] {
           (nodes.get(source)?.[field] ?? 0) - (nodes.get(target)?.[field] ?? 0) >= spread / 2,
       ),
   );
+}
+
+/** A node that is out of CPU does not notice the loss of less than this fraction of its CPUs. */
+const NOTICEABLE_CPU_SHARE = 0.05;
+
+/** Whether a node that lacks only CPU hardly sheds any in a complete plan. A plan of Cslb is only one step. */
+function isAsBusyAfter(node: NodeAssessment | undefined, { plan, settings }: JudgedPlan): boolean {
+  const isComplete = plan.strategy === 'Optimize' && plan.migrations.length < settings.maxMigrations;
+  if (!isComplete || node?.role !== 'Overloaded') return false;
+  const lacks = plan.fullNodes.filter(({ name }) => name === node.name);
+  if (lacks.length === 0 || lacks.some(({ resource }) => resource !== 'cpu')) return false;
+  return (node.cpuUsedShare ?? 0) - (node.planned?.cpuUsedShare ?? 0) < NOTICEABLE_CPU_SHARE;
 }
 
 /** Shedding a smaller fraction of a node's load is no relief. */

@@ -16,9 +16,10 @@ import { type ClusterIndex, indexCluster } from '../../rules/cluster-index.ts';
 import { type Problem, slotOf } from '../problem/problem.ts';
 import { at } from '../problem/typed-arrays.ts';
 import { unitGuests } from '../problem/unit.ts';
+import { isSlightRelief } from '../search/relaxed-problem.ts';
 import { type Assignment, brokenSeparation, isMisplaced } from '../state/assignment.ts';
 import { rulesOf } from '../state/counted-rules.ts';
-import { fullResources } from '../state/full-nodes.ts';
+import { fullResources, staysWithinThresholds } from '../state/full-nodes.ts';
 import { utilizationOf } from '../state/spread.ts';
 
 /**
@@ -144,6 +145,8 @@ function skipReasonOf(
   }
   if (free.length === 0) return undefined;
   if (free.every(({ position }) => isUnderPressure(reached.problem, position))) return UNDER_PRESSURE;
+  const fits = free.some(({ position }) => staysWithinThresholds(reached, unit, position));
+  if (fits && isSlightRelief(reached.problem, reached, unit)) return SLIGHT_RELIEF;
   if (isFull) return NO_CAPACITY_BELOW_THRESHOLD;
   return reached.problem.resources.some(({ isIgnored }) => isIgnored) ? NO_PAYOFF : NO_GAIN;
 }

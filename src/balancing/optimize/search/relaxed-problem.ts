@@ -66,15 +66,19 @@ export function withoutCpuRelief(problem: Problem): Problem {
  */
 export function withoutSlightRelief(problem: Problem, whole: Assignment): Problem {
   if (overfullOf(whole) === 0 || scoreOf(currentAssignment(problem)).intolerable > 0) return problem;
-  const isSlight = (unit: number) => {
-    const full = [...problem.resources.keys()].filter((resource) => {
-      const slot = slotOf(problem, at(problem.origin, unit), resource);
-      return at(whole.used, slot) > at(problem.threshold, slot) + EPSILON;
-    });
-    return full.length > 0 && full.every((resource) => usesLess(problem, unit, resource, MIN_RELIEF));
-  };
-  const held = problem.held.map((value, unit) => (isSlight(unit) && !mustLeave(problem, unit) ? 1 : value));
+  const held = problem.held.map((value, unit) =>
+    isSlightRelief(problem, whole, unit) && !mustLeave(problem, unit) ? 1 : value,
+  );
   return held.some((value, unit) => value !== problem.held[unit]) ? { ...problem, held } : problem;
+}
+
+/** Whether the unit's initial node is too full after the plan, but only in resources that the unit hardly uses. */
+export function isSlightRelief(problem: Problem, whole: Assignment, unit: number): boolean {
+  const full = [...problem.resources.keys()].filter((resource) => {
+    const slot = slotOf(problem, at(problem.origin, unit), resource);
+    return at(whole.used, slot) > at(problem.threshold, slot) + EPSILON;
+  });
+  return full.length > 0 && full.every((resource) => usesLess(problem, unit, resource, MIN_RELIEF));
 }
 
 /** A guest is small if it uses less than these fractions of its node's capacity. */
