@@ -12,8 +12,8 @@ import {
   describeBody,
   type HttpResponse,
   hasProxmoxServerHeader,
-  isHtml,
   isSuccess,
+  lacksEnvelope,
   notProxmoxError,
 } from './http-response.ts';
 import { createMembership, STATUS_PATH } from './membership.ts';
@@ -149,8 +149,10 @@ export function createFailover(
     if (isFromFailedEndpoint(response)) return toError(response);
     // Giving up the only endpoint for one error page would just fail the calls in its queue.
     if (!hasChoice || hasProxmoxServerHeader(response) || isTimeoutOfNode(response)) return undefined;
-    if (isSuccess(response))
-      return isHtml(response) ? notProxmoxError(response, describeBody(response)) : undefined;
+    const needsEnvelope =
+      isSuccess(response) || (response.status === 500 && nodeOfPath(response.path) === undefined);
+    if (needsEnvelope && lacksEnvelope(response)) return notProxmoxError(response, describeBody(response));
+    if (isSuccess(response)) return undefined;
     // A proxy also puts its name on the errors of Proxmox VE that it passes on. Those have other codes.
     const error = toError(response);
     return error.code === 'UnexpectedAnswer' ? error : undefined;

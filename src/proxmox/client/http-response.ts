@@ -120,8 +120,13 @@ export function notProxmoxError(response: HttpResponse, what: string): OperatorE
   );
 }
 
-export function isHtml({ body }: HttpResponse): boolean {
+function isHtml({ body }: HttpResponse): boolean {
   return /^\s*</.test(body);
+}
+
+/** Whether the body is plainly not PVE's envelope. It is not parsed for that, because it may be large. */
+export function lacksEnvelope(response: HttpResponse): boolean {
+  return isHtml(response) || !response.body.includes('"data"');
 }
 
 export function describeBody(response: HttpResponse): string {

@@ -77,12 +77,13 @@ describe('Proxmox client: several endpoints', () => {
 
   describe('behind a reverse proxy', () => {
     const PAGE = '<html><body>Sorry</body></html>';
-    async function proxied(status: number, body: string) {
+    const NGINX = { Server: 'nginx', 'Content-Type': 'text/html' };
+    async function proxied(status: number, body: string, headers: Record<string, string> = NGINX) {
       const calls: string[] = [];
       const proxy = await start({
         handler(_request, response) {
           calls.push('proxy');
-          response.writeHead(status, { Server: 'nginx', 'Content-Type': 'text/html' }).end(body);
+          response.writeHead(status, headers).end(body);
         },
       });
       const next = await start({
@@ -99,6 +100,9 @@ describe('Proxmox client: several endpoints', () => {
       [502, PAGE, '/nodes/pve1/status'],
       [503, '', '/cluster/status'],
       [200, PAGE, '/version'],
+      [200, '', '/cluster/status'],
+      [200, 'Down for maintenance', '/cluster/tasks'],
+      [200, '{"status":"maintenance"}', '/cluster/resources'],
     ] as const) {
       it(`leaves an endpoint whose proxy answers ${path} itself, with status ${status}`, async () => {
         const { calls, client } = await proxied(status, body);
@@ -119,6 +123,12 @@ describe('Proxmox client: several endpoints', () => {
         expect(calls).not.to.include('next');
       });
     }
+
+    it('leaves an endpoint whose proxy answers with status 500 in plain text, and does not name itself', async () => {
+      const { calls, client } = await proxied(500, 'Internal Server Error', {});
+      await client.get('/cluster/resources');
+      expect(calls).to.deep.equal(['proxy', 'next']);
+    });
 
     it('does not repeat a write that got an error page, and sends the next write elsewhere', async () => {
       const { calls, client } = await proxied(502, PAGE);
