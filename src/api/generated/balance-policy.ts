@@ -674,7 +674,7 @@ export interface BalancePolicyStatus {
    */
   readonly cooldowns?: readonly CooldownEntry[];
   /**
-   * Operator's bookkeeping. The nodes that guests left in the last day. Optimize returns a guest only for a rule, a drain or a full node. The newest are kept, and come first.
+   * Operator's bookkeeping. The nodes that guests left in the last day. A guest returns only for a rule, a drain or a node that is short of CPU or memory. The newest are kept, and come first.
    */
   readonly departures?: readonly Departure[];
   /**
@@ -1208,7 +1208,7 @@ export interface EmptiedNode {
    */
   readonly until: string;
   /**
-   * The fewest guests that the series has left on the node. After three hours, only a migration that leaves fewer closes the node.
+   * The fewest guests that the series has left on the node. It rises to three quarters of the guests while the node is open. After three hours, only a migration that leaves fewer closes the node.
    */
   readonly fewestGuests: number;
   /**

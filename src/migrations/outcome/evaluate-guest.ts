@@ -2,7 +2,7 @@ import { HA_IDLE_STATES } from '../../balancing/model/high-availability.ts';
 import type { GuestReading } from '../../proxmox/guests/guest.ts';
 import { HA_PICKUP_TIMEOUT_MS, parseUpid } from '../../proxmox/responses/upid.ts';
 import type { GuestImpact } from '../../proxmox/tasks/migration-log.ts';
-import { type MigrateTask, succeeded } from '../../proxmox/tasks/tasks.ts';
+import { INCONCLUSIVE_EXIT_STATUSES, type MigrateTask, succeeded } from '../../proxmox/tasks/tasks.ts';
 import type { MigrationEnd, OutcomeName } from '../record/migration-record.ts';
 import type { Arrival } from './arrival.ts';
 import type { PresentGuest } from './guest-state.ts';
@@ -111,12 +111,6 @@ const NEVER_ARRIVED: Readonly<Record<GuestLocation, Verdict>> = {
     'The guest is neither on the source nor on the target, and no task log explains why.',
   ),
 };
-
-/**
- * Exit statuses that reveal neither the guest's location nor its state (docs/development/proxmox-api.md
- * §6.6).
- */
-const INCONCLUSIVE_EXIT_STATUSES = ['migration problems', 'unexpected status'];
 
 function evaluateTask(
   { exitStatus, errorText, restartedOnSource }: TaskEnd,

@@ -22,6 +22,8 @@ const CLOSED_MS = HOUR_MS;
 const PAUSE_MS = 2 * HOUR_MS;
 /** A longer series is taken for a tool's routine, unless the node still gets emptier. */
 const ROUTINE_AFTER_MS = 3 * HOUR_MS;
+/** Even a routine closes a node that keeps less than this fraction of the guests that it had while it was open. */
+const ROUTINE_KEEPS_FRACTION = 0.75;
 /** A run that comes once a day cannot see the pauses in between, and must recognise a routine all the same. */
 const MAX_UNSEEN_MS = 27 * HOUR_MS;
 
@@ -69,8 +71,9 @@ export function findEmptying(inventory: Tasks, own: OwnWork, retry: RetryOptions
     user: shorten(move.user, POLICY_LIMITS['emptiedNodes[].user']),
   }));
   const nodes = cluster.nodes.map((node) => factsOf(node, stored, moves, inventory));
-  const entries = nodes
-    .flatMap(entriesOf)
+  // An endpoint that has been separated from the cluster lists only itself.
+  const unlisted = stored.filter(({ node }) => !nodes.some((facts) => facts.node === node));
+  const entries = [...nodes.flatMap(entriesOf), ...unlisted]
     .filter(({ time }) => isWithin(PAUSE_MS, Date.parse(time), proxmoxTime))
     .map((entry) => (retry.isRetried ? { ...entry, reopened: true } : entry))
     .sort(descending(({ time }) => Date.parse(time)))
@@ -100,10 +103,23 @@ function factsOf(
     node: name,
     isOnline,
     guests: cluster.guests.filter(({ node }) => node === name).length,
-    stored: stored.filter(({ node, time }) => node === name && counts(Date.parse(time), MAX_UNSEEN_MS)),
+    stored: stored.filter(
+      (entry) =>
+        entry.node === name && counts(Date.parse(entry.time), MAX_UNSEEN_MS) && !hasPaused(entry, moves),
+    ),
     moves: moves.filter((move) => move.state === 'Running' || counts(move.endTime, PAUSE_MS)),
     proxmoxTime,
   };
+}
+
+/** Whether the task list shows a pause in the series since its entry was stored. */
+function hasPaused({ node, user, time }: EmptiedNode, moves: readonly RequestedMove[]): boolean {
+  const times = moves
+    .filter((move) => move.source === node && move.user === user)
+    .map((move) => (move.state === 'Succeeded' ? move.endTime : move.startTime))
+    .filter((each) => each >= Date.parse(time))
+    .sort((left, right) => left - right);
+  return times.some((each, at) => each - (times[at - 1] ?? each) >= PAUSE_MS);
 }
 
 /** A time in the future also has to be near, because a clock may have been set back. */
@@ -125,10 +141,22 @@ function entriesOf(facts: NodeFacts): readonly EmptiedNode[] {
     );
     const entry = last ? withDeparture(earlier, last, facts) : earlier;
     if (entry === undefined) return [];
-    return arrived.some(({ endTime }) => endTime > Date.parse(entry.time))
-      ? { ...entry, reopened: true }
-      : entry;
+    const isReopened = arrived.some(({ endTime }) => endTime > Date.parse(entry.time));
+    return withRefill(isReopened ? { ...entry, reopened: true } : entry, facts);
   });
+}
+
+/** Raises `fewestGuests` as an open node fills, so that emptying it once more is no routine. */
+function withRefill(entry: EmptiedNode, { guests, proxmoxTime }: NodeFacts): EmptiedNode {
+  if (isClosing(entry, proxmoxTime)) return entry;
+  return {
+    ...entry,
+    fewestGuests: Math.max(entry.fewestGuests, Math.floor(ROUTINE_KEEPS_FRACTION * guests)),
+  };
+}
+
+function isClosing({ until, reopened }: EmptiedNode, proxmoxTime: number): boolean {
+  return !reopened && Date.parse(until) > proxmoxTime;
 }
 
 function withDeparture(
@@ -185,7 +213,7 @@ function afterMove(
   entries: readonly EmptiedNode[],
   { retryPhrase }: RetryOptions,
 ): NodeClosure | undefined {
-  const closing = entries.filter(({ until, reopened }) => !reopened && Date.parse(until) > proxmoxTime);
+  const closing = entries.filter((each) => isClosing(each, proxmoxTime));
   const entry = maxBy(closing, ({ until }) => Date.parse(until));
   if (entry === undefined) return undefined;
   const wayOut = retryPhrase === undefined ? '' : `; to end that now, run ${retryPhrase}`;

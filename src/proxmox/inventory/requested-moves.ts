@@ -3,10 +3,10 @@ import { partnersByRules } from '../../balancing/rules/ha-implied-rules.ts';
 import { indexBy, partition } from '../../lib/collections.ts';
 import type { TaskEntry } from '../responses/cluster.ts';
 import { HA_PICKUP_TIMEOUT_MS, HA_USER } from '../responses/upid.ts';
-import { succeeded } from '../tasks/tasks.ts';
+import { INCONCLUSIVE_EXIT_STATUSES, succeeded } from '../tasks/tasks.ts';
 import { type ListedTask, matchRequests, mayHaveDroppedRequest, migrateTasks } from './ended-migrations.ts';
 
-/** A migration that a user has asked for, and that is under way or has succeeded. Times use the Proxmox clock. */
+/** A migration that a user has asked for, and that is under way or has moved its guest. Times use the Proxmox clock. */
 export type RequestedMove = {
   readonly vmid: number;
   readonly user: string;
@@ -38,6 +38,9 @@ export function nodeBulkTasks(running: readonly TaskEntry[]): readonly NodeBulkT
   });
 }
 
+/** A node counts as emptied if at most so many HA guests stay for each listed migration, because some cannot move. */
+const MAX_STAYING_PER_MOVE = 0.25;
+
 /** Returns the migrations in the task list, without those that HA has decided itself. */
 export function requestedMoves(
   tasks: readonly TaskEntry[],
@@ -50,9 +53,29 @@ export function requestedMoves(
   const byVmid = indexBy(guests, ({ vmid }) => vmid);
   const movesOf = Map.groupBy(moves, ({ vmid }) => vmid);
   const tasksOf = Map.groupBy(tasks, ({ node }) => node);
-  const keepingHaGuests = new Set(
-    guests.filter((each) => each.ha && !isLeaving(each)).map(({ node }) => node),
+  const movesOff = Map.groupBy(moves, ({ node }) => node);
+  const stayingHaGuests = Map.groupBy(
+    guests.filter((each) => each.ha && !isLeaving(each)),
+    ({ node }) => node,
   );
+
+  function isNearlyEmptied(node: string): boolean {
+    return (
+      (stayingHaGuests.get(node)?.length ?? 0) <= MAX_STAYING_PER_MOVE * (movesOff.get(node)?.length ?? 0)
+    );
+  }
+
+  /** Only a task's log names its target, but the guest has stayed there until its next migration. */
+  function nodeAfter({ vmid, startTime }: ListedTask): string | undefined {
+    return (movesOf.get(vmid)?.find((each) => each.startTime > startTime) ?? byVmid.get(vmid))?.node;
+  }
+
+  function takesGuest(task: ListedTask): boolean {
+    return (
+      hasNotFailed(task) ||
+      (INCONCLUSIVE_EXIT_STATUSES.includes(task.status ?? '') && nodeAfter(task) !== task.node)
+    );
+  }
 
   function isRequested(task: ListedTask): boolean {
     const service = byVmid.get(task.vmid)?.ha;
@@ -61,7 +84,7 @@ export function requestedMoves(
     const ofNode = tasksOf.get(task.node) ?? [];
     const hasLostRequests =
       mayHaveDroppedRequest(task, ofNode) && ofNode.every(({ type }) => type !== 'hamigrate');
-    return hasLostRequests && service.maintenanceNode === undefined && !keepingHaGuests.has(task.node);
+    return hasLostRequests && service.maintenanceNode === undefined && isNearlyEmptied(task.node);
   }
 
   function isQueued({ vmid, node, startTime }: ListedTask): boolean {
@@ -74,12 +97,10 @@ export function requestedMoves(
     const { vmid, type, node: source, startTime, endTime } = task;
     const move = { vmid, user: (requestOf.get(task) ?? task).user, source, startTime };
     if (endTime === undefined || type === 'hamigrate') return { ...move, state: 'Running' };
-    // Only a task's log names its target, but the guest has stayed there until its next migration.
-    const next = movesOf.get(vmid)?.find((each) => each.startTime > startTime);
-    return { ...move, state: 'Succeeded', endTime, target: (next ?? byVmid.get(vmid))?.node };
+    return { ...move, state: 'Succeeded', endTime, target: nodeAfter(task) };
   }
 
-  return [...moves.filter(hasNotFailed).filter(isRequested), ...requests.filter(isQueued)].map(moveOf);
+  return [...moves.filter(takesGuest).filter(isRequested), ...requests.filter(isQueued)].map(moveOf);
 }
 
 function hasNotFailed({ endTime, status }: ListedTask): boolean {

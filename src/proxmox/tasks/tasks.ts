@@ -156,6 +156,12 @@ export async function readNodeTasks(reader: BoundReader, node: string, query: Qu
   return (await reader.read(taskList, path, { ...query, limit: MAX_LISTED_TASKS })).data;
 }
 
+/**
+ * Exit statuses of a migration that reveal neither the guest's location nor its state (docs/development/proxmox-api.md
+ * §6.6).
+ */
+export const INCONCLUSIVE_EXIT_STATUSES: readonly string[] = ['migration problems', 'unexpected status'];
+
 /** Whether an exit status means success, with or without warnings (docs/development/proxmox-api.md §7.2). */
 export function succeeded(exitStatus: string | undefined): boolean {
   return exitStatus === 'OK' || /^WARNINGS: \d+$/.test(exitStatus ?? '');

@@ -1836,8 +1836,8 @@ spec:
                         maximum: 1000
                 departures:
                   description: >-
-                    Operator's bookkeeping. The nodes that guests left in the last day. Optimize returns a guest
-                    only for a rule, a drain or a full node. The newest are kept, and come first.
+                    Operator's bookkeeping. The nodes that guests left in the last day. A guest returns only for a
+                    rule, a drain or a node that is short of CPU or memory. The newest are kept, and come first.
                   type: array
                   maxItems: 64
                   x-kubernetes-list-type: atomic
@@ -1898,8 +1898,8 @@ spec:
                         maxLength: 20
                       fewestGuests:
                         description: >-
-                          The fewest guests that the series has left on the node. After three hours, only a migration
-                          that leaves fewer closes the node.
+                          The fewest guests that the series has left on the node. It rises to three quarters of the guests
+                          while the node is open. After three hours, only a migration that leaves fewer closes the node.
                         type: integer
                         minimum: 0
                         maximum: 1000000

@@ -64,6 +64,30 @@ describe('a node from which somebody else takes a guest', () => {
     expect(isClosed(11, [])).to.equal(true);
   });
 
+  it('stays closed after an evaluation whose endpoint did not list the node', () => {
+    const isClosed = evaluations();
+    isClosed(1, [moved(0)]);
+    isClosed(10, [], { pve3: node('pve2'), guests: 0 });
+    expect(isClosed(11, [])).to.equal(true);
+  });
+
+  for (const guests of [0, 1]) {
+    it(`closes each time that it has been refilled and is emptied again, with ${guests} left behind`, () => {
+      const isClosed = evaluations();
+      const closed = [0, 95, 190, 285].map((minute) => [
+        isClosed(minute + 1, [moved(minute)], { guests }),
+        isClosed(minute + 80, [moved(minute)], { guests: 5 }),
+      ]);
+      expect(closed).to.deep.equal(closed.map(() => [true, false]));
+    });
+  }
+
+  it('closes again if only the task list shows the pause between two emptyings', () => {
+    const isClosed = evaluations();
+    isClosed(1, [moved(0)], { guests: 0 });
+    expect(isClosed(301, [moved(0), moved(300)], { guests: 0 })).to.equal(true);
+  });
+
   it('opens with its next boot', () => {
     const isClosed = evaluations();
     const closed = [21, 19].map((minutes) => isClosed(20, [moved(0)], { pve3: upFor(minutes) }));
@@ -115,6 +139,16 @@ describe('a node from which a tool takes guests all day', () => {
   it('closes again after the tool has paused for two hours', () => {
     const { isClosed } = afterFiveHours();
     expect([isClosed(420, [moved(300)]), isClosed(421, [moved(421)])]).to.deep.equal([false, true]);
+  });
+
+  it('opens although the task list also shows an earlier series', () => {
+    const isClosed = evaluations();
+    const moves = [moved(-300)];
+    const closed = [0, 90, 180].map((minute) => {
+      moves.push(moved(minute));
+      return isClosed(minute, moves);
+    });
+    expect(closed).to.deep.equal([true, true, false]);
   });
 
   it('is open for the second of two daily runs', () => {

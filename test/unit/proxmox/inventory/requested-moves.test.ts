@@ -27,6 +27,15 @@ describe('the requested migrations in the task list', () => {
   const cases: Readonly<Record<string, readonly [readonly TaskEntry[], readonly Guest[], ...string[]]>> = {
     'include a running migration': [[running(9, 'vzmigrate')], plain, 'root@pam pve1 Running'],
     'leave out a failed migration': [[{ ...move, status: 'migration aborted' }], plain],
+    'include a migration that has ended with problems after the guest had left': [
+      [{ ...move, status: 'migration problems' }],
+      plain,
+      'root@pam pve1 pve2',
+    ],
+    'leave out a migration that has ended with problems before the guest could leave': [
+      [{ ...move, status: 'migration problems' }],
+      [guest(100, 'pve1')],
+    ],
     'name each target of a guest that has moved twice': [
       [move, ended(30, 'qmigrate', 'root@pam', 'pve3')],
       plain,
@@ -65,4 +74,21 @@ describe('the requested migrations in the task list', () => {
       expect(found).to.deep.equal(expected);
     });
   }
+
+  it('include 25 HA guests that have filled the list, if a few others stay behind, but not if many do', () => {
+    const vmids = Array.from({ length: 25 }, (_, index) => 100 + index);
+    const tasks = vmids.map((vmid) => ({
+      ...move,
+      id: `${vmid}`,
+      upid: move.upid.replace(':100:', `:${vmid}:`),
+    }));
+    const countBeside = (staying: number) => {
+      const guests = [
+        ...vmids.map((vmid) => guest(vmid, 'pve2', { ha: haService() })),
+        ...vmids.slice(0, staying).map((vmid) => guest(vmid + 100, 'pve1', { ha: haService() })),
+      ];
+      return requestedMoves(tasks, { guests, ha: NO_HA }, NOW_SECONDS * 1_000).length;
+    };
+    expect([1, 6, 7].map(countBeside)).to.deep.equal([25, 25, 0]);
+  });
 });
