@@ -1,4 +1,5 @@
 import { fileURLToPath } from 'node:url';
+import { QUICK_COMPILER_FLAGS } from './go-build.mjs';
 import { ensureTools } from './tools.mjs';
 
 const ENGINE = 'github.com/argoproj/argo-cd/gitops-engine';
@@ -20,7 +21,14 @@ export const ARGOCD_DIFF = {
   archives: {},
   condaPackages: {},
   tools: [
-    { name: 'argocd-diff', package: '.', module: ENGINE, linkerFlags: () => '-s -w', buildSeconds: 150 },
+    {
+      name: 'argocd-diff',
+      package: '.',
+      module: ENGINE,
+      compilerFlags: QUICK_COMPILER_FLAGS,
+      linkerFlags: () => '-s -w',
+      buildSeconds: 150,
+    },
   ],
 };
 

@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { QUICK_COMPILER_FLAGS } from './go-build.mjs';
 import { ensureTools } from './tools.mjs';
 
 const HELM = 'helm.sh/helm/v4';
@@ -46,6 +47,7 @@ export const CHART_TOOLS = {
       name: 'kubeconform',
       package: `${KUBECONFORM}/cmd/kubeconform`,
       module: KUBECONFORM,
+      compilerFlags: QUICK_COMPILER_FLAGS,
       linkerFlags: (version) => `-s -w -X main.version=${version}`,
       buildSeconds: 15,
     },

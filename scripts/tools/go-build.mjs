@@ -7,6 +7,12 @@ import { PrerequisiteError } from '../setup/prerequisites.mjs';
 const PROGRESS_MS = 10_000;
 
 /**
+ * Turns off optimisation, inlining and debug information, which saves a third of a build's time. Tools that run only
+ * briefly use the same flags, so that they share compiled packages in Go's cache.
+ */
+export const QUICK_COMPILER_FLAGS = '-N -l -dwarf=false';
+
+/**
  * One run of `go build`.
  *
  * @typedef {object} GoBuild
@@ -14,6 +20,7 @@ const PROGRESS_MS = 10_000;
  * @property {string} directory the Go module's directory
  * @property {string} package
  * @property {string} target the path of the binary
+ * @property {string | undefined} compilerFlags
  * @property {string} linkerFlags
  */
 
@@ -24,7 +31,7 @@ const PROGRESS_MS = 10_000;
  * @throws {PrerequisiteError} when `go build` fails
  */
 export async function goBuild(
-  { label, directory, package: goPackage, target, linkerFlags },
+  { label, directory, package: goPackage, target, compilerFlags, linkerFlags },
   environment,
   { report, signal },
 ) {
@@ -37,6 +44,7 @@ export async function goBuild(
     '-mod=readonly',
     '-trimpath',
     '-buildvcs=false',
+    ...(compilerFlags === undefined ? [] : [`-gcflags=all=${compilerFlags}`]),
     '-ldflags',
     linkerFlags,
     '-o',

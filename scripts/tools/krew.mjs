@@ -1,4 +1,5 @@
 import { fileURLToPath } from 'node:url';
+import { QUICK_COMPILER_FLAGS } from './go-build.mjs';
 
 const MODULE = 'sigs.k8s.io/krew';
 
@@ -22,6 +23,7 @@ export const KREW = {
       name: 'kubectl-krew',
       package: `${MODULE}/cmd/krew`,
       module: MODULE,
+      compilerFlags: QUICK_COMPILER_FLAGS,
       linkerFlags: () => '-s -w',
       buildSeconds: 40,
     },

@@ -17,6 +17,7 @@ const SCRATCH = '.download-';
  * @property {string} name of the binary
  * @property {string} package that is built
  * @property {string} module the module whose version is passed to the linker
+ * @property {string} [compilerFlags] for the package and all its dependencies
  * @property {(version: string) => string} linkerFlags
  * @property {number} buildSeconds about how long a first build takes on two cores
  */
@@ -344,6 +345,7 @@ async function buildMissing(set, directory, environment, watcher) {
         directory: set.directory,
         package: tool.package,
         target,
+        compilerFlags: tool.compilerFlags,
         linkerFlags: tool.linkerFlags(String(versions.get(tool.module))),
       };
       await goBuild(build, environment, watcher);
