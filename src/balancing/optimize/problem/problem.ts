@@ -298,9 +298,9 @@ export function slotOf({ resources }: Problem, row: number, resource: number): n
 
 /** Returns how much of a resource the unit's arrival on the node takes, which is what its departure frees. */
 export function demandOn(problem: Problem, unit: number, resource: number, node: number): number {
-  const amount = at(problem.demand, slotOf(problem, unit, resource));
-  const isShared = node === at(problem.origin, unit) && problem.resources[resource]?.name === 'memory';
-  return isShared ? amount - at(problem.memoryBudget.retained, unit) : amount;
+  const amount = problem.demand[slotOf(problem, unit, resource)] ?? 0;
+  const isShared = node === (problem.origin[unit] ?? 0) && problem.resources[resource]?.name === 'memory';
+  return isShared ? amount - (problem.memoryBudget.retained[unit] ?? 0) : amount;
 }
 
 /** Like `demandOn`, for `MemoryBudget.free`. */
@@ -309,7 +309,7 @@ export function takenOn(
   unit: number,
   node: number,
 ): number {
-  return at(taken, unit) - (node === at(origin, unit) ? at(retained, unit) : 0);
+  return (taken[unit] ?? 0) - (node === (origin[unit] ?? 0) ? (retained[unit] ?? 0) : 0);
 }
 
 /** Returns how much of `MemoryBudget.free` a target must have before the unit joins the arrivals in the tally. */

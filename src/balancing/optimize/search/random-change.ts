@@ -85,7 +85,8 @@ function changeLevel(walk: Walk): void {
 function migrate(walk: Walk, unit: number): boolean {
   const { assignment, random } = walk;
   const { problem, place } = assignment;
-  const [source, home] = [at(place, unit), at(problem.origin, unit)];
+  const source = place[unit] ?? 0;
+  const home = problem.origin[unit] ?? 0;
   const target = source !== home && random() < 0.4 ? home : randomBelow(problem.nodes.length, random);
   if (target === source || !accepts(walk, priceOf(walk, unit, target))) return false;
   if (!mayMoveUnit(assignment, unit, target)) return false;
@@ -98,10 +99,10 @@ function migrate(walk: Walk, unit: number): boolean {
 function priceOf(walk: Walk, unit: number, target: number): number {
   const { assignment, unmetPrice, penaltyPrice } = walk;
   const { problem, place } = assignment;
-  const home = at(problem.origin, unit);
-  const migrations = Number(at(place, unit) === home) - Number(target === home);
+  const home = problem.origin[unit] ?? 0;
+  const migrations = Number((place[unit] ?? 0) === home) - Number(target === home);
   return (
-    migrations * at(problem.migrationCost, unit) +
+    migrations * (problem.migrationCost[unit] ?? 0) +
     unmetChange(assignment, unit, target) * unmetPrice +
     unpreferredChange(assignment, unit, target) * (unmetPrice / 2) -
     reliefOf(walk, unit, target) * penaltyPrice
@@ -127,19 +128,20 @@ function exchange(walk: Walk, unit: number): boolean {
   const { assignment, units, random } = walk;
   const { place, problem } = assignment;
   const other = drawFrom(units, random);
-  const [source, target] = [at(place, unit), at(place, other)];
+  const source = place[unit] ?? 0;
+  const target = place[other] ?? 0;
   if (source === target) return false;
   const sizes = problem.committedMemory.demand;
   const moves = [
     { unit, source, target },
     { unit: other, source: target, target: source },
   ];
-  let missing = random() < 0.5 ? at(sizes, unit) / 2 - at(sizes, other) : 0;
+  let missing = random() < 0.5 ? (sizes[unit] ?? 0) / 2 - (sizes[other] ?? 0) : 0;
   for (let draw = 0; draw < MAX_DRAWS && missing > 0; draw += 1) {
     const next = drawFrom(units, random);
-    if (at(place, next) !== target || moves.some((move) => move.unit === next)) continue;
+    if ((place[next] ?? 0) !== target || moves.some((move) => move.unit === next)) continue;
     moves.push({ unit: next, source: target, target: source });
-    missing -= at(sizes, next);
+    missing -= sizes[next] ?? 0;
   }
   return moveTogether(walk, moves);
 }

@@ -96,7 +96,7 @@ export function cloneAssignment(source: Assignment): Assignment {
 
 export function moveUnit(assignment: Assignment, unit: number, target: number): void {
   const { problem, place, used, rated, free, uncommittedBytes, uncommittedCpus, rules } = assignment;
-  const source = at(place, unit);
+  const source = place[unit] ?? 0;
   if (source === target) return;
   assignment.unmet += unmetChange(assignment, unit, target);
   place[unit] = target;
@@ -104,20 +104,20 @@ export function moveUnit(assignment: Assignment, unit: number, target: number): 
   for (let resource = 0; resource < count; resource += 1) {
     add(used, target * count + resource, demandOn(problem, unit, resource, target));
     add(used, source * count + resource, -demandOn(problem, unit, resource, source));
-    const size = at(problem.rated.size, unit * count + resource);
+    const size = problem.rated.size[unit * count + resource] ?? 0;
     shift(rated, size, target * count + resource, source * count + resource);
   }
   add(free, source, takenOn(problem, unit, source));
   add(free, target, -takenOn(problem, unit, target));
-  shift(uncommittedBytes, at(problem.committedMemory.demand, unit), source, target);
-  shift(uncommittedCpus, at(problem.committedCpus.demand, unit), source, target);
+  shift(uncommittedBytes, problem.committedMemory.demand[unit] ?? 0, source, target);
+  shift(uncommittedCpus, problem.committedCpus.demand[unit] ?? 0, source, target);
   moveGuests(rules.separations, unit, source, target);
   moveGuests(rules.affinities, unit, source, target);
   moveGuests(rules.preferred, unit, source, target);
-  const home = at(problem.origin, unit);
-  if (source === home) assignment.cost += at(problem.migrationCost, unit);
+  const home = problem.origin[unit] ?? 0;
+  if (source === home) assignment.cost += problem.migrationCost[unit] ?? 0;
   else tallyArrival(problem.memoryBudget.hidden, assignment.hidden, unit, source, -1);
-  if (target === home) assignment.cost -= at(problem.migrationCost, unit);
+  if (target === home) assignment.cost -= problem.migrationCost[unit] ?? 0;
   else tallyArrival(problem.memoryBudget.hidden, assignment.hidden, unit, target, 1);
 }
 
@@ -139,16 +139,16 @@ function shift(values: Float64Array, amount: number, to: number, from: number): 
 }
 
 function add(values: Float64Array, position: number, amount: number): void {
-  values[position] = at(values, position) + amount;
+  values[position] = (values[position] ?? 0) + amount;
 }
 
 /** Returns the change in `unmet` if the unit moves to the target. */
 export function unmetChange({ problem, place, rules }: Assignment, unit: number, target: number): number {
-  const source = at(place, unit);
+  const source = place[unit] ?? 0;
   if (source === target) return 0;
-  const home = at(problem.origin, unit);
+  const home = problem.origin[unit] ?? 0;
   return (
-    (Number(target === home) - Number(source === home)) * at(problem.misplaced, unit) +
+    (Number(target === home) - Number(source === home)) * (problem.misplaced[unit] ?? 0) +
     totalViolationChange(rules.separations, unit, source, target) +
     totalViolationChange(rules.affinities, unit, source, target)
   );
@@ -158,7 +158,7 @@ export function unmetChange({ problem, place, rules }: Assignment, unit: number,
  * Returns how moving the unit to the target would change the number of guests that violate preferred rules.
  */
 export function unpreferredChange({ place, rules }: Assignment, unit: number, target: number): number {
-  return totalViolationChange(rules.preferred, unit, at(place, unit), target);
+  return totalViolationChange(rules.preferred, unit, place[unit] ?? 0, target);
 }
 
 /** Whether the unit is still on the node that it must leave. */

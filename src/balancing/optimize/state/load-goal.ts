@@ -128,7 +128,7 @@ export function penaltyOf(
   let sum = 0;
   for (let resource = 0; resource < weight.length; resource += 1) {
     const here = node * weight.length + resource;
-    sum += outside(at(rated, here), at(low, here), at(high, here)) * at(weight, resource);
+    sum += outside(rated[here] ?? 0, low[here] ?? 0, high[here] ?? 0) * (weight[resource] ?? 0);
   }
   return sum;
 }
@@ -155,15 +155,15 @@ export function penaltyWith(
   let sum = 0;
   for (let resource = 0; resource < count; resource += 1) {
     const here = node * count + resource;
-    const amount = at(rated, here) + times * at(problem.rated.size, unit * count + resource);
-    sum += outside(amount, at(low, here), at(high, here)) * at(weight, resource);
+    const amount = (rated[here] ?? 0) + times * (problem.rated.size[unit * count + resource] ?? 0);
+    sum += outside(amount, low[here] ?? 0, high[here] ?? 0) * (weight[resource] ?? 0);
   }
   return sum;
 }
 
 /** Returns the relief of a move: how much it lowers the penalties of source and target together. */
 export function reliefOf(balancing: BalancingState, unit: number, target: number): number {
-  const source = at(balancing.assignment.place, unit);
+  const source = balancing.assignment.place[unit] ?? 0;
   return (
     penaltyOf(balancing, source) -
     penaltyWith(balancing, source, unit, -1) +
