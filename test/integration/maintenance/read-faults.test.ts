@@ -57,7 +57,7 @@ describe('a maintenance', () => {
   afterEach(() => world.close());
 
   async function open(hazard: Hazard) {
-    world = await openOutageWorld({ seed: SEED, scenario: emptyCluster(hazard) });
+    world = await openOutageWorld({ seed: SEED, scenario: emptyCluster(hazard), readsDirectly: true });
     world.api.remove('BalancePolicy', 'lab/lab');
     return createMaintenanceObjects(world.api, world.clock, () => undefined);
   }

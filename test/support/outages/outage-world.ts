@@ -8,6 +8,7 @@ import { createFakeApiClient, type FakeApiClient } from '../kubernetes/fake-api-
 import { OPERATOR_TOKEN, skewedCluster } from '../lab/balance-scenario.ts';
 import { authority, CREDENTIALS_TYPE, stateOf } from '../lab/lab-objects.ts';
 import { policySpec } from '../policies/policy-spec.ts';
+import { startDirectSimulator } from '../simulator/direct-reads.ts';
 import { type OperatorRun, startOperatorRun } from '../virtual-time/operator-run.ts';
 import { passTime } from '../virtual-time/pass-time.ts';
 import { createTraffic } from '../virtual-time/traffic.ts';
@@ -47,6 +48,8 @@ export interface OutageWorldOptions {
   readonly policy?: object;
   /** Whether the operator looks for guests that are Kubernetes nodes. */
   readonly looksForNodes?: boolean;
+  /** Whether reads skip the socket, which suits a test that is not about connections. */
+  readonly readsDirectly?: boolean;
   /** The Secret's data. Defaults to an API token. */
   readonly credentials?: Readonly<Record<string, string>>;
 }
@@ -60,7 +63,8 @@ export async function openOutageWorld(options: OutageWorldOptions = {}): Promise
   const clock = createVirtualClock();
   const traffic = createTraffic();
   const api = createFakeApiClient();
-  const simulator = await startSimulator({ scenario, clock: traffic.serverClock(clock) });
+  const simulate = options.readsDirectly ? startDirectSimulator : startSimulator;
+  const simulator = await simulate({ scenario, clock: traffic.serverClock(clock) });
   putObjects(api, simulator, options);
 
   function startOperator(): OperatorRun {
