@@ -1,4 +1,4 @@
-import { sumBy, unique } from '../../lib/collections.ts';
+import { maxBy, sumBy, unique } from '../../lib/collections.ts';
 import { expectedHiddenMemory, hiddenMemoriesOf, totalHiddenBytes } from '../load/hidden-memory.ts';
 import { memoryDemandBytes } from '../load/load.ts';
 import type { TargetBlock } from '../model/block.ts';
@@ -302,4 +302,11 @@ function isSameHardware(source: NodeStats | undefined, target: NodeStats): boole
     source.cpuSockets === target.cpuSockets &&
     source.cpuThreads === target.cpuThreads
   );
+}
+
+/** Returns a block if one of the guests has recently left the target. It names the time at which all may return. */
+export function returnBlock(guests: readonly Guest[], target: ClusterNode): TargetBlock | undefined {
+  const bans = guests.flatMap(({ leftNodes = [] }) => leftNodes.filter(({ name }) => name === target.name));
+  const last = maxBy(bans, ({ until }) => Date.parse(until));
+  return last && { kind: 'LeftLately', until: last.until };
 }

@@ -189,10 +189,10 @@ export interface Guest {
   /** Until this time, in RFC 3339 format, a guest that has started recently migrates only as a last resort. */
   readonly startCooldownUntil?: string;
   /**
-   * The nodes that the guest left recently. Optimize moves the guest back to one of them only to satisfy a
-   * rule, drain a node or relieve a full node.
+   * The nodes that the guest left recently. Until each one's time, in RFC 3339 format, the guest moves back only to
+   * satisfy a rule, drain a node or relieve a full node.
    */
-  readonly leftNodes?: readonly string[];
+  readonly leftNodes?: readonly { readonly name: string; readonly until: string }[];
   /**
    * Until this time, the VM migrates only as a last resort (see `last-resort.ts`). The time is formatted for
    * use in messages.

@@ -342,7 +342,12 @@ export const TARGET_REASONS = reasonTable({
       `storage ${storage} of ${target} has no space for its disks`,
   ),
   /** The guest would return to a node that it left less than a day ago. */
-  LeftLately: reason('Passing', 'Momentary', (_: object, target) => `it left ${target} less than a day ago`),
+  LeftLately: reason(
+    'Passing',
+    'Momentary',
+    ({ until }: { until: string }, target) =>
+      `it left ${target} less than a day ago, and may return at ${until}`,
+  ),
   /** The move would only shift the imbalance to another node. */
   NoGain: reason('Passing', 'Momentary', () => 'the load would be no more even on any target'),
 });

@@ -6,8 +6,8 @@ import type { PastMove } from './cooldowns.ts';
 import type { MigrationRecord } from './migration-record.ts';
 
 /**
- * Maintains `status.departures`, which records which guest left which node in the last 24 hours. The Optimize
- * strategy does not move a guest back to such a node just to balance load. If the list is full, the oldest
+ * Maintains `status.departures`, which records which guest left which node in the last 24 hours. A policy
+ * does not move a guest back to such a node just to balance load. If the list is full, the oldest
  * entry is dropped. Times use the operator's clock.
  */
 
@@ -18,8 +18,13 @@ const RETENTION_MS = 86_400_000;
  */
 const CLOCK_DRIFT_TOLERANCE_MS = 60_000;
 
+/** Returns the time from which the guest may return to the node. */
+export function expiryOf({ time }: Departure): number {
+  return Date.parse(time) + RETENTION_MS;
+}
+
 export function liveDepartures({ departures = [] }: MigrationRecord, now: number): readonly Departure[] {
-  return departures.filter(({ time }) => now - Date.parse(time) < RETENTION_MS);
+  return departures.filter((each) => now < expiryOf(each));
 }
 
 /** Returns which node the guest has left last, and when. */

@@ -55,7 +55,7 @@ export const BLOCK_REMEDIES: Readonly<Record<BlockKind, string>> = {
   NoRoom: 'Add memory, or stop guests.',
   HardToMigrate: 'Wait, or clear the list of guests that are hard to migrate.',
   MovedBack: "Stop that user's tool, and wait or clear the list of guests that were moved back.",
-  LeftLately: 'Wait until that day has passed.',
+  LeftLately: 'Wait until the guest may return.',
   StorageFull: 'Free space on that storage.',
   NoGain: 'Raise the tolerance, if no other guest helps either.',
 };

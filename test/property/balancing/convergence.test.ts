@@ -7,6 +7,7 @@ import { continuesAfter } from '../../../src/balancing/continuation.ts';
 import type { Cluster, Guest } from '../../../src/balancing/model/cluster.ts';
 import type { BalanceSettings } from '../../../src/balancing/model/plan.ts';
 import { makePlan } from '../../../src/balancing/planner.ts';
+import { havingLeft } from '../../support/balancing/cluster-model.ts';
 import { loaded, vm } from '../../support/balancing/loaded-cluster.ts';
 import { optimize, rule } from '../../support/balancing/placement-settings.ts';
 
@@ -57,7 +58,7 @@ function settle(start: Cluster, settings: BalanceSettings): Cluster {
   const told: string[] = [];
   for (let plans = 0; plans < MAX_PLANS; plans += 1) {
     const remembering = cluster.guests.map(
-      (guest): Guest => ({ ...guest, leftNodes: moved.get(guest.vmid) ?? [] }),
+      (guest): Guest => ({ ...guest, ...havingLeft(...(moved.get(guest.vmid) ?? [])) }),
     );
     const plan = makePlan({ ...cluster, guests: remembering }, { ...settings, continues });
     continues = continuesAfter(plan, continues, { acts: true, isInCooldown: false });

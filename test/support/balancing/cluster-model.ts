@@ -170,3 +170,8 @@ export function settings({ exclusions, ...traits }: SettingsTraits = {}): Balanc
 
 /** A cluster that does not use HA. */
 export const NO_HA: ClusterHa = { hold: undefined, nativeRebalancing: false, rules: [], services: [] };
+
+/** Returns the traits of a guest that has left these nodes within a day. */
+export function havingLeft(...names: readonly string[]): Pick<Guest, 'leftNodes'> {
+  return { leftNodes: names.map((name) => ({ name, until: '2026-01-06T12:00:00Z' })) };
+}

@@ -3,7 +3,7 @@ import type { Guest } from '../../../src/balancing/model/cluster.ts';
 import type { NodeTie } from '../../../src/balancing/model/guest-examination.ts';
 import { type BalanceSettings, targetsOf } from '../../../src/balancing/model/plan.ts';
 import { makePlan } from '../../../src/balancing/planner.ts';
-import { cluster, examined, gib, guest, node } from '../../support/balancing/cluster-model.ts';
+import { cluster, examined, gib, guest, havingLeft, node } from '../../support/balancing/cluster-model.ts';
 import { optimize, rule } from '../../support/balancing/placement-settings.ts';
 
 const DRAIN = optimize({ placement: { drainNodes: ['a'] } });
@@ -96,7 +96,7 @@ describe('the drain of tied guests', () => {
   });
 
   it('follows the guests of its private network that have left already', () => {
-    const guests = [vm(1, 10, [bridge('x')]), vm(2, 10, [bridge('x')], { node: 'b', leftNodes: ['a'] })];
+    const guests = [vm(1, 10, [bridge('x')]), vm(2, 10, [bridge('x')], { node: 'b', ...havingLeft('a') })];
     expect(plan(guests, [50, 0]).targets).to.deep.equal({ 1: 'b' });
   });
 

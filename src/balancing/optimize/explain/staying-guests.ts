@@ -5,7 +5,7 @@ import {
   type Overcommitment,
   overcommitmentBlock,
 } from '../../constraints/overcommitment.ts';
-import { targetBlock } from '../../constraints/target-block.ts';
+import { returnBlock, targetBlock } from '../../constraints/target-block.ts';
 import { withHiddenMemoryMoved } from '../../load/hidden-memory.ts';
 import { describeTargetBlock, type TargetBlock } from '../../model/block.ts';
 import { type Cluster, type ClusterNode, type Guest, withStats } from '../../model/cluster.ts';
@@ -155,10 +155,6 @@ function isUnderPressure(problem: Problem, node: number): boolean {
   return problem.resources.some(
     (_, resource) => problem.pressure[slotOf(problem, node, resource)] !== undefined,
   );
-}
-
-function returnBlock(moved: readonly Guest[], { name }: ClusterNode): TargetBlock | undefined {
-  return moved.some(({ leftNodes = [] }) => leftNodes.includes(name)) ? { kind: 'LeftLately' } : undefined;
 }
 
 interface BlockedTarget extends Target {

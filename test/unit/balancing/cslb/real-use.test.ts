@@ -5,7 +5,14 @@ import { describeImbalanceChange } from '../../../../src/balancing/model/forecas
 import type { Plan } from '../../../../src/balancing/model/plan.ts';
 import { makePlan } from '../../../../src/balancing/planner.ts';
 import { balanceSettings } from '../../../../src/policy/settings.ts';
-import { cluster, gib, guest, type NodeTraits, node } from '../../../support/balancing/cluster-model.ts';
+import {
+  cluster,
+  gib,
+  guest,
+  havingLeft,
+  type NodeTraits,
+  node,
+} from '../../../support/balancing/cluster-model.ts';
 import { policySpec } from '../../../support/policies/policy-spec.ts';
 
 const THREADS = 32;
@@ -178,7 +185,7 @@ describe('Cslb, judging by real use', () => {
   }
 
   describe('with guests that have left the other nodes within a day', () => {
-    const guests = [101, 102].map((vmid) => vm(vmid, 10, 8, { leftNodes: ['pve2', 'pve3'] }));
+    const guests = [101, 102].map((vmid) => vm(vmid, 10, 8, havingLeft('pve2', 'pve3')));
     const beside = (first: NodeTraits, spec?: object) =>
       planFor([first, using(10, 30), using(10, 35)], guests, spec);
 

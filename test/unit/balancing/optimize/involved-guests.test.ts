@@ -1,6 +1,7 @@
 import { expect } from 'chai';
 import type { Guest } from '../../../../src/balancing/model/cluster.ts';
 import { makePlan } from '../../../../src/balancing/planner.ts';
+import { havingLeft } from '../../../support/balancing/cluster-model.ts';
 import { loaded, vm } from '../../../support/balancing/loaded-cluster.ts';
 import { type OptimizeTraits, optimize, rule } from '../../../support/balancing/placement-settings.ts';
 
@@ -68,7 +69,7 @@ describe('the drain of a node in a large cluster', () => {
 
   it('explains its own guest first if more guests stay than a policy explains @extended', () => {
     const huge = vm(9_000, 'pve0', 95);
-    const guests = [huge, ...others((node) => (node === 0 ? 10 : 80), 60, { leftNodes: NODES })];
+    const guests = [huge, ...others((node) => (node === 0 ? 10 : 80), 60, havingLeft(...NODES))];
     const { skipped } = drain(guests, { goals: ['Drain', 'Balance'] });
 
     expect(skipped.find(({ vmid }) => vmid === 9_000)?.block).to.equal('NoRoom');

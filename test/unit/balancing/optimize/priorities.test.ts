@@ -1,6 +1,7 @@
 import { expect } from 'chai';
 import type { Plan } from '../../../../src/balancing/model/plan.ts';
 import { planOptimize } from '../../../../src/balancing/optimize/optimize.ts';
+import { havingLeft } from '../../../support/balancing/cluster-model.ts';
 import { loaded, vm } from '../../../support/balancing/loaded-cluster.ts';
 import { optimize, rule } from '../../../support/balancing/placement-settings.ts';
 
@@ -51,7 +52,7 @@ describe('a preferred rule', () => {
   });
 
   it('brings a guest back that left its node recently', () => {
-    const away = vm(102, 'pve2', 10, 0, { leftNodes: ['pve1'] });
+    const away = vm(102, 'pve2', 10, 0, havingLeft('pve1'));
     const guests = [vm(101, 'pve1', 10), away, vm(104, 'pve3', 10)];
     const plan = planOptimize(
       loaded(THREE, guests),

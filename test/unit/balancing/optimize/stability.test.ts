@@ -2,6 +2,7 @@ import { expect } from 'chai';
 import type { Guest } from '../../../../src/balancing/model/cluster.ts';
 import type { Plan } from '../../../../src/balancing/model/plan.ts';
 import { planOptimize } from '../../../../src/balancing/optimize/optimize.ts';
+import { havingLeft } from '../../../support/balancing/cluster-model.ts';
 import { loaded, vm } from '../../../support/balancing/loaded-cluster.ts';
 import { type OptimizeTraits, optimize, rule } from '../../../support/balancing/placement-settings.ts';
 
@@ -69,14 +70,14 @@ describe('Optimize, between the tolerance and its goal', () => {
 });
 
 describe('Optimize, with a guest that has left a node recently', () => {
-  const back = vm(101, 'pve1', 30, 0, { leftNodes: ['pve2'] });
+  const back = vm(101, 'pve1', 30, 0, havingLeft('pve2'));
   const fixed = vm(102, 'pve1', 25, 0, { lock: 'backup' });
 
   it('does not bring it back to even out the load', () => {
     const stays = plan([back, fixed]);
     expect(stays).to.deep.nested.include({ 'result.kind': 'Exhausted', migrations: [] });
     expect(stays.skipped.map(({ block, reason }) => `${block}: ${reason}`)).to.include(
-      'LeftLately: it left pve2 less than a day ago',
+      'LeftLately: it left pve2 less than a day ago, and may return at 2026-01-06T12:00:00Z',
     );
     expect(movesOf(plan([{ ...back, leftNodes: [] }, fixed]))).to.deep.equal(['101 pve1 pve2']);
     const three = plan([back, fixed], {}, ['pve1', 'pve2', 'pve3']);

@@ -104,7 +104,7 @@ const ROWS: Readonly<Record<BlockKind, Row>> = {
   HardToMigrate: ['Passing', { ofGuest: { kind: 'HardToMigrate', until: '' } }],
   KubernetesNode: ['Passing', { ofGuest: { kind: 'KubernetesNode', name: 'worker', why: 'is cordoned' } }],
   MovedBack: ['Passing', { ofGuest: { kind: 'MovedBack', user: 'terraform@pve', until: '' } }],
-  LeftLately: ['Passing', { ofTarget: { kind: 'LeftLately' } }],
+  LeftLately: ['Passing', { ofTarget: { kind: 'LeftLately', until: '2026-01-06T12:00:00Z' } }],
   NoGain: ['Passing', { ofTarget: { kind: 'NoGain' } }],
 
   NoRoom: ['Capacity', { target: { memoryUsedGib: 100 } }],

@@ -5,6 +5,7 @@ import { type LoadSample, packLoads, splitLoads } from '../../../../../src/balan
 import type { Cluster } from '../../../../../src/balancing/model/cluster.ts';
 import { makePlan } from '../../../../../src/balancing/planner.ts';
 import { createRandom } from '../../../../../src/lib/random.ts';
+import { havingLeft } from '../../../../support/balancing/cluster-model.ts';
 import { loaded, vm } from '../../../../support/balancing/loaded-cluster.ts';
 import { optimize } from '../../../../support/balancing/placement-settings.ts';
 
@@ -29,7 +30,7 @@ function migrationsWith(windowMinutes: number, hours: number, seed: number): num
       const isIdle = minute >= (busyUntil[index] ?? 0);
       if (isIdle && random() < 1 / (9 * BURST)) busyUntil[index] = minute + BURST;
       const resting = minute < (restsUntil[index] ?? 0) ? { cooldownUntil: 'later' } : {};
-      const left = { leftNodes: leftNodes[index] ?? [] };
+      const left = havingLeft(...(leftNodes[index] ?? []));
       return vm(100 + index, place, 2, minute < (busyUntil[index] ?? 0) ? 3.8 : 0.1, { ...resting, ...left });
     });
     const model = loaded(NODES, guests);
