@@ -5,6 +5,7 @@ import { descending, indexBy, maxBy, unique } from '../../lib/collections.ts';
 import { shorten } from '../../lib/text/shortened-text.ts';
 import { withoutBackticks } from '../../lib/text/untrusted-text.ts';
 import { formatTime } from '../../lib/timestamp.ts';
+import { RECENT_MOVE_MS } from '../../proxmox/inventory/dropped-tasks.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import type { RequestedMove } from '../../proxmox/inventory/requested-moves.ts';
 import { listedBootTime } from '../../proxmox/responses/node-status.ts';
@@ -16,8 +17,6 @@ import { foreignMoves, type OwnWork } from './foreign-moves.ts';
  */
 
 const HOUR_MS = 3_600_000;
-/** How long a node stays closed after a guest has left it. */
-const CLOSED_MS = HOUR_MS;
 /** A pause of this length ends a user's series of migrations off a node. */
 const PAUSE_MS = 2 * HOUR_MS;
 /** A longer series is taken for a tool's routine, unless the node still gets emptier. */
@@ -34,7 +33,7 @@ export type NodeClosure = {
   readonly reason: string;
 } & (
   | { readonly kind: 'BulkTask'; readonly task: string }
-  | { readonly kind: 'GuestLeaves' }
+  | { readonly kind: 'GuestLeaves' | 'TasksUnread' }
   | { readonly kind: 'GuestHasLeft'; readonly until: number }
 );
 
@@ -51,7 +50,10 @@ export interface RetryOptions {
   readonly retryPhrase?: string;
 }
 
-type Tasks = Pick<Inventory, 'cluster' | 'requestedMoves' | 'nodeBulkTasks' | 'proxmoxTime'>;
+type Tasks = Pick<
+  Inventory,
+  'cluster' | 'requestedMoves' | 'taskReadFailures' | 'nodeBulkTasks' | 'proxmoxTime'
+>;
 
 /** What has happened on a node since its boot. */
 interface NodeFacts {
@@ -83,7 +85,11 @@ export function findEmptying(inventory: Tasks, own: OwnWork, retry: RetryOptions
     .flatMap((facts) => {
       const ofNode = entries.filter(({ node }) => node === facts.node);
       return (
-        duringBulkTask(facts, inventory) ?? duringMove(facts, ofNode) ?? afterMove(facts, ofNode, retry) ?? []
+        duringBulkTask(facts, inventory) ??
+        duringMove(facts, ofNode) ??
+        afterMove(facts, ofNode, retry) ??
+        whileUnread(facts, inventory) ??
+        []
       );
     });
   return { entries, closures };
@@ -172,7 +178,7 @@ function withDeparture(
     user,
     since: earlier?.since ?? time,
     time,
-    until: formatTime(endTime + CLOSED_MS),
+    until: formatTime(endTime + RECENT_MOVE_MS),
     fewestGuests: Math.min(guests, earlier?.fewestGuests ?? POLICY_LIMITS['emptiedNodes[].fewestGuests']),
   };
 }
@@ -219,6 +225,13 @@ function afterMove(
   const wayOut = retryPhrase === undefined ? '' : `; to end that now, run ${retryPhrase}`;
   const reason = `receives no guests until ${entry.until} or its next boot, because ${withoutBackticks(entry.user)} has migrated a guest away and may be emptying it${wayOut}`;
   return { kind: 'GuestHasLeft', node, until: Date.parse(entry.until), reason };
+}
+
+function whileUnread({ node }: NodeFacts, { taskReadFailures }: Tasks): NodeClosure | undefined {
+  const failure = taskReadFailures.get(node);
+  if (failure === undefined) return undefined;
+  const reason = `receives no guests until its tasks can be read, because somebody may be emptying it: ${failure}`;
+  return { kind: 'TasksUnread', node, reason };
 }
 
 /** Closes the nodes for the planner and the preflight check. A node's bulk task also occupies all of its guests. */

@@ -4,6 +4,7 @@ import { ascending, partition } from '../../lib/collections.ts';
 import type { TaskEntry } from '../responses/cluster.ts';
 import { HA_PICKUP_TIMEOUT_MS, HA_USER, isMigrateTask, parseUpid, parseVmid } from '../responses/upid.ts';
 import { succeeded } from '../tasks/tasks.ts';
+import { mayLackTasksSince } from './dropped-tasks.ts';
 
 /** A successful migration in Proxmox's list of recent tasks. */
 export interface ListedMigration {
@@ -23,8 +24,6 @@ export interface ListedMigration {
   readonly cause: 'User' | 'Companion' | 'Ha';
 }
 
-/** The number of tasks that Proxmox lists for a node, beyond which it drops the oldest. */
-const LISTED_TASKS_PER_NODE = 25;
 /** How long a request may wait for one of HA's workers. An older request is taken for one that HA has ignored. */
 const MAX_QUEUE_MS = 600_000;
 
@@ -50,7 +49,8 @@ export function endedMigrations(
     const request = requestOf.get(task);
     if (request) return request.vmid === vmid ? [] : [{ ...listed, user: request.user, cause: 'Companion' }];
     if (type === 'hamigrate' || user !== HA_USER || !haVmids.has(vmid)) return [{ ...listed, cause: 'User' }];
-    return mayHaveDroppedRequest(task, byNode.get(node) ?? []) ? [] : [{ ...listed, cause: 'Ha' }];
+    const mayLackRequest = mayLackTasksSince(task.startTime - HA_PICKUP_TIMEOUT_MS, byNode.get(node) ?? []);
+    return mayLackRequest ? [] : [{ ...listed, cause: 'Ha' }];
   });
 }
 
@@ -89,11 +89,4 @@ export function matchRequests(
     }
   }
   return requestOf;
-}
-
-/** Whether a node's list of tasks is full, and no longer reaches back to the time of a request for this task. */
-export function mayHaveDroppedRequest({ startTime }: ListedTask, ofNode: readonly TaskEntry[]): boolean {
-  const isOlder = ({ endtime }: TaskEntry) =>
-    endtime !== undefined && endtime * 1_000 < startTime - HA_PICKUP_TIMEOUT_MS;
-  return ofNode.length >= LISTED_TASKS_PER_NODE && !ofNode.some(isOlder);
 }

@@ -10,6 +10,7 @@ import { type BulkShutdown, findBulkShutdown } from '../tasks/bulk-shutdown.ts';
 import { isShutdownTask } from '../tasks/power-tasks.ts';
 import { createTargetCache, type TargetCache } from '../tasks/task-log.ts';
 import { type ClusterReads, readClusterWide, storagesOf, zonesOf } from './cluster-reads.ts';
+import { type DroppedTasks, readDroppedTasks } from './dropped-tasks.ts';
 import { endedMigrations, type ListedMigration } from './ended-migrations.ts';
 import { readGuests } from './guest-entry.ts';
 import { closedIfHeld } from './hold-pools.ts';
@@ -36,6 +37,8 @@ export interface Inventory extends ClusterStatus {
   readonly endedMigrations: readonly ListedMigration[];
   /** The running and the recent successful migrations that a user has asked for. */
   readonly requestedMoves: readonly RequestedMove[];
+  /** The busy nodes for which `requestedMoves` may be incomplete. */
+  readonly taskReadFailures: DroppedTasks['failures'];
   readonly nodeBulkTasks: readonly NodeBulkTask[];
   /** No migration may start while this is set. */
   readonly bulkShutdown?: BulkShutdown;
@@ -57,7 +60,7 @@ const MAX_PLACEMENTS = 4_000_000;
 
 /**
  * Reads a cluster of N nodes in at most 9 + N calls. Before Proxmox VE 9, `hostMemory` adds up to one call
- * per node. The reader limits concurrency.
+ * per node, and so does a node that has run 25 tasks within an hour. The reader limits concurrency.
  *
  * Throws if a cluster-wide read fails or is malformed, because incomplete data must not cause a migration. An
  * error about a single node or guest excludes only that node or guest, and its `detail` gives the reason.
@@ -117,6 +120,7 @@ export async function readInventory(
   const guests = hostMemory.apply(listed, hostMemory.estimate(reads.resources, unread));
   const ha = reads.ha.clusterHa(nodes);
   rejectOversizedRules({ nodes, ha });
+  const dropped = await readDroppedTasks(counted, reads.tasks, onlineNodes({ nodes }), reads.resourcesTime);
   const zones = zonesOf(reads.resources);
   // Pool names appear both in the pools' own entries and in guest entries.
   const pools = unique(reads.resources.flatMap(({ pool }) => (typeof pool === 'string' ? [pool] : [])));
@@ -138,7 +142,8 @@ export async function readInventory(
     proxmoxTime,
     runningMigrations: migrations,
     endedMigrations: endedMigrations(reads.tasks, { guests, ha }),
-    requestedMoves: requestedMoves(reads.tasks, { guests, ha }, proxmoxTime),
+    requestedMoves: requestedMoves([...reads.tasks, ...dropped.tasks], { guests, ha }, proxmoxTime),
+    taskReadFailures: dropped.failures,
     nodeBulkTasks: nodeBulkTasks(running),
     ...(bulkShutdown && { bulkShutdown }),
     apiCalls,

@@ -4,7 +4,7 @@ import { indexBy, partition } from '../../lib/collections.ts';
 import type { TaskEntry } from '../responses/cluster.ts';
 import { HA_PICKUP_TIMEOUT_MS, HA_USER } from '../responses/upid.ts';
 import { INCONCLUSIVE_EXIT_STATUSES, succeeded } from '../tasks/tasks.ts';
-import { type ListedTask, matchRequests, mayHaveDroppedRequest, migrateTasks } from './ended-migrations.ts';
+import { type ListedTask, matchRequests, migrateTasks } from './ended-migrations.ts';
 
 /** A migration that a user has asked for, and that is under way or has moved its guest. Times use the Proxmox clock. */
 export type RequestedMove = {
@@ -38,9 +38,6 @@ export function nodeBulkTasks(running: readonly TaskEntry[]): readonly NodeBulkT
   });
 }
 
-/** A node counts as emptied if at most so many HA guests stay for each listed migration, because some cannot move. */
-const MAX_STAYING_PER_MOVE = 0.25;
-
 /** Returns the migrations in the task list, without those that HA has decided itself. */
 export function requestedMoves(
   tasks: readonly TaskEntry[],
@@ -52,18 +49,6 @@ export function requestedMoves(
   const requestOf = matchRequests(requests, moves, partnersByRules(ha.rules));
   const byVmid = indexBy(guests, ({ vmid }) => vmid);
   const movesOf = Map.groupBy(moves, ({ vmid }) => vmid);
-  const tasksOf = Map.groupBy(tasks, ({ node }) => node);
-  const movesOff = Map.groupBy(moves, ({ node }) => node);
-  const stayingHaGuests = Map.groupBy(
-    guests.filter((each) => each.ha && !isLeaving(each)),
-    ({ node }) => node,
-  );
-
-  function isNearlyEmptied(node: string): boolean {
-    return (
-      (stayingHaGuests.get(node)?.length ?? 0) <= MAX_STAYING_PER_MOVE * (movesOff.get(node)?.length ?? 0)
-    );
-  }
 
   /** Only a task's log names its target, but the guest has stayed there until its next migration. */
   function nodeAfter({ vmid, startTime }: ListedTask): string | undefined {
@@ -78,13 +63,7 @@ export function requestedMoves(
   }
 
   function isRequested(task: ListedTask): boolean {
-    const service = byVmid.get(task.vmid)?.ha;
-    if (requestOf.has(task) || task.user !== HA_USER || service === undefined) return true;
-    // A Bulk Migrate sends all of its requests at once, so HA's tasks push them out of a large node's list.
-    const ofNode = tasksOf.get(task.node) ?? [];
-    const hasLostRequests =
-      mayHaveDroppedRequest(task, ofNode) && ofNode.every(({ type }) => type !== 'hamigrate');
-    return hasLostRequests && service.maintenanceNode === undefined && isNearlyEmptied(task.node);
+    return requestOf.has(task) || task.user !== HA_USER || byVmid.get(task.vmid)?.ha === undefined;
   }
 
   function isQueued({ vmid, node, startTime }: ListedTask): boolean {

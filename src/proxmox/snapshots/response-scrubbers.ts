@@ -219,7 +219,7 @@ const SCRUBBERS: readonly (readonly [RegExp, Scrubber])[] = [
     /^\/cluster\/status$/,
     listOf((entry, rename) => (Object(entry).type === 'cluster' ? clusterEntry : member)(entry, rename)),
   ],
-  [/^\/cluster\/tasks$/, listOf(task)],
+  [/^\/(cluster|nodes\/[^/]+)\/tasks$/, listOf(task)],
   [/^\/cluster\/options$/, datacenterOptions],
   [/^\/cluster\/replication$/, listOf(replicationJob)],
   [/^\/cluster\/backup$/, listOf(backupJob)],

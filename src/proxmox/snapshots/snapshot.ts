@@ -147,7 +147,7 @@ const DEFAULT_RESPONSES: Readonly<Record<string, unknown>> = {
 
 /** Optional paths, which only make a plan more accurate. */
 const OPTIONAL_PATH =
-  /^\/(nodes\/[^/]+\/(network|sdn|capabilities|rrddata|storage|replication|qemu$)|cluster\/(qemu|backup|sdn))\b/;
+  /^\/(nodes\/[^/]+\/(network|sdn|capabilities|rrddata|storage|replication|qemu$|tasks$)|cluster\/(qemu|backup|sdn))\b/;
 
 /** The paths that `examineGuest` reads. */
 const GUEST_PATH = /^\/nodes\/[^/]+\/(qemu|lxc)\/\d+\/(config|migrate|status\/current)$/;

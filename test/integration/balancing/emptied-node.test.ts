@@ -73,9 +73,9 @@ describe('the commands on a cluster with work by hand', () => {
   const labs = liveLabs();
 
   /** Starts the cluster with the token that the lab gives to commands. */
-  function start(counts: readonly number[]): Promise<LiveLab> {
+  function start(...cluster: Parameters<typeof smallCluster>): Promise<LiveLab> {
     const own = userWithToken(OPERATOR_TOKEN, [{ path: '/', privileges: MAINTENANCE_PRIVILEGES }]);
-    return labs.start({ ...smallCluster(counts), users: [own, ...ADMINS] });
+    return labs.start({ ...smallCluster(...cluster), users: [own, ...ADMINS] });
   }
 
   async function output(lab: LiveLab, args: readonly string[], env = lab.env): Promise<string> {
@@ -102,6 +102,54 @@ describe('the commands on a cluster with work by hand', () => {
     await output(lab, ['balance', '--retry-nodes', '--max-migrations', '1']);
     expect(vmsOn(lab.simulator, 'pve3')).to.have.lengthOf(1);
     expect(await output(lab, ['balance', '--dry-run'])).to.not.include('receives no guests');
+  });
+
+  describe('after so many further tasks that the cluster no longer lists the migrations', () => {
+    async function openConsoles(lab: LiveLab): Promise<void> {
+      await lab.advance(120_000);
+      for (let count = 0; count < 25; count += 1) startTask(lab, 'pve3', 'vncproxy', '399');
+      await lab.advance(180_000);
+    }
+
+    for (const [kind, traits] of [
+      ['plain guests', {}],
+      ['HA guests', HA],
+    ] as const) {
+      it(`balance and a snapshot still find the node that an admin has emptied of ${kind}`, async () => {
+        const lab = await start([8, 2, 1], traits);
+        await emptyByHand(lab.simulator);
+        await openConsoles(lab);
+
+        const snapshot = labs.save('lab.json', await output(lab, ['snapshot', '--anonymise']));
+        expect(await output(lab, ['plan', '--snapshot', snapshot])).to.include('node3 receives no guests');
+        await output(lab, ['balance', '--max-migrations', '1']);
+        expect(vmsOn(lab.simulator, 'pve3')).to.deep.equal([]);
+      });
+    }
+
+    it('balance sends the node no guest while its tasks cannot be read, and uses it once they can', async () => {
+      const lab = await start([9, 9, 0]);
+      await openConsoles(lab);
+      const effect = { kind: 'answer', status: 500, reason: 'Input/output error', body: undefined } as const;
+      lab.simulator.control.addFault({ matches: { path: /^\/nodes\/pve3\/tasks$/ }, times: 99, effect });
+
+      expect(await output(lab, ['plan'])).to.include('pve3 receives no guests until its tasks can be read');
+
+      lab.simulator.control.clearFaults();
+      await output(lab, ['balance', '--max-migrations', '1']);
+      expect(vmsOn(lab.simulator, 'pve3')).to.have.lengthOf(1);
+    });
+
+    it('plan opens a snapshot of an earlier release, which lacks the tasks of the node', async () => {
+      const lab = await start([9, 9, 0]);
+      await openConsoles(lab);
+      const snapshot = JSON.parse(await output(lab, ['snapshot']));
+      expect(snapshot.responses).to.have.property('/nodes/pve3/tasks');
+      delete snapshot.responses['/nodes/pve3/tasks'];
+
+      const plan = await output(lab, ['plan', '--snapshot', labs.save('old.json', JSON.stringify(snapshot))]);
+      expect(plan).to.include('→ pve3');
+    });
   });
 
   it("an anonymised snapshot still tells an admin's migration from ours and from HA's", async () => {

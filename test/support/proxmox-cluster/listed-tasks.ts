@@ -6,13 +6,14 @@ import type { FakeTask } from './fake-task.ts';
 export function listedTasks(
   listed: readonly FakeTask[],
   now: number,
-): Pick<Inventory, 'endedMigrations' | 'requestedMoves' | 'nodeBulkTasks'> {
+): Pick<Inventory, 'endedMigrations' | 'requestedMoves' | 'taskReadFailures' | 'nodeBulkTasks'> {
   return {
     endedMigrations: listed
       .filter(({ endTime, moves, taskType }) => endTime <= now && moves && taskType !== 'hamigrate')
       .filter(({ request }) => request === undefined)
       .map(({ vmid, user, endTime, source }) => ({ vmid, user, endTime, source, cause: 'User' })),
     requestedMoves: requestedMoves(listed, now),
+    taskReadFailures: new Map(),
     nodeBulkTasks: [],
   };
 }

@@ -37,7 +37,7 @@ function evaluations() {
     const staying = Array.from({ length: guests }, (_, index) => guest(301 + index, 'pve3'));
     const known = cluster({ nodes: [node('pve1'), pve3], guests: staying });
     const found = findEmptying(
-      { cluster: known, requestedMoves, nodeBulkTasks: [], proxmoxTime: now },
+      { cluster: known, requestedMoves, taskReadFailures: new Map(), nodeBulkTasks: [], proxmoxTime: now },
       { user: OUR_USER, status: { emptiedNodes: entries }, others: NO_OTHER_MIGRATIONS, now, ...own },
       { isRetried },
     );

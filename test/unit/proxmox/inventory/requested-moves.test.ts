@@ -23,7 +23,6 @@ describe('the requested migrations in the task list', () => {
   const managed = (node: string, traits = {}) => [guest(100, node, { ha: haService(traits) })];
   const request = (secondsAgo: number) => ended(secondsAgo, 'hamigrate', 'jane@pve');
   const move = ended(90, 'qmigrate');
-  const fullList = [move, ...Array.from({ length: 24 }, (_, index) => ended(80 - index, 'vncproxy'))];
   const cases: Readonly<Record<string, readonly [readonly TaskEntry[], readonly Guest[], ...string[]]>> = {
     'include a running migration': [[running(9, 'vzmigrate')], plain, 'root@pam pve1 Running'],
     'leave out a failed migration': [[{ ...move, status: 'migration aborted' }], plain],
@@ -51,19 +50,6 @@ describe('the requested migrations in the task list', () => {
       'jane@pve pve1 Running',
     ],
     'leave out a request that HA has ignored': [[request(99)], managed('pve1')],
-    'include the last HA guest of a node whose list may have lost the request': [
-      fullList,
-      managed('pve2'),
-      'root@pam pve1 pve2',
-    ],
-    "leave out HA's maintenance mode although the list is full": [
-      fullList,
-      managed('pve2', { maintenanceNode: 'pve1' }),
-    ],
-    'leave out a move in a full list if another HA guest stays': [
-      fullList,
-      [...managed('pve2'), guest(101, 'pve1', { ha: haService() })],
-    ],
   };
 
   for (const [title, [tasks, guests, ...expected]] of Object.entries(cases)) {
@@ -74,21 +60,4 @@ describe('the requested migrations in the task list', () => {
       expect(found).to.deep.equal(expected);
     });
   }
-
-  it('include 25 HA guests that have filled the list, if a few others stay behind, but not if many do', () => {
-    const vmids = Array.from({ length: 25 }, (_, index) => 100 + index);
-    const tasks = vmids.map((vmid) => ({
-      ...move,
-      id: `${vmid}`,
-      upid: move.upid.replace(':100:', `:${vmid}:`),
-    }));
-    const countBeside = (staying: number) => {
-      const guests = [
-        ...vmids.map((vmid) => guest(vmid, 'pve2', { ha: haService() })),
-        ...vmids.slice(0, staying).map((vmid) => guest(vmid + 100, 'pve1', { ha: haService() })),
-      ];
-      return requestedMoves(tasks, { guests, ha: NO_HA }, NOW_SECONDS * 1_000).length;
-    };
-    expect([1, 6, 7].map(countBeside)).to.deep.equal([25, 25, 0]);
-  });
 });
