@@ -201,9 +201,7 @@ function nodeOfFirstLeavers(
 ): string | undefined {
   const networks = group.flatMap((guest) => privateNetworksOf(guest, settings.ignoredTies));
   const hasLeft = ({ node, homeNode, leftNodes = [] }: Guest) =>
-    group.some(
-      (each) => each.node !== node && [homeNode, ...leftNodes.map(({ name }) => name)].includes(each.node),
-    );
+    group.some((each) => each.node !== node && [homeNode, ...leftNodes].includes(each.node));
   return cluster.guests.find(
     (guest) =>
       hasLeft(guest) &&

@@ -306,7 +306,7 @@ function isSameHardware(source: NodeStats | undefined, target: NodeStats): boole
 
 /** Returns a block if one of the guests has recently left the target. It names the time at which all may return. */
 export function returnBlock(guests: readonly Guest[], target: ClusterNode): TargetBlock | undefined {
-  const bans = guests.flatMap(({ leftNodes = [] }) => leftNodes.filter(({ name }) => name === target.name));
+  const bans = guests.flatMap(({ returnBans = [] }) => returnBans.filter(({ node }) => node === target.name));
   const last = maxBy(bans, ({ until }) => Date.parse(until));
   return last && { kind: 'LeftLately', until: last.until };
 }

@@ -188,11 +188,13 @@ export interface Guest {
   readonly cooldownUntil?: string;
   /** Until this time, in RFC 3339 format, a guest that has started recently migrates only as a last resort. */
   readonly startCooldownUntil?: string;
+  /** The nodes that the guest has left within a day. */
+  readonly leftNodes?: readonly string[];
   /**
-   * The nodes that the guest left recently. Until each one's time, in RFC 3339 format, the guest moves back only to
-   * satisfy a rule, drain a node or relieve a full node.
+   * The nodes among those that have not booted since. Until each one's time, in RFC 3339 format, the guest moves back
+   * only to satisfy a rule, drain a node or relieve a full node.
    */
-  readonly leftNodes?: readonly { readonly name: string; readonly until: string }[];
+  readonly returnBans?: readonly { readonly node: string; readonly until: string }[];
   /**
    * Until this time, the VM migrates only as a last resort (see `last-resort.ts`). The time is formatted for
    * use in messages.

@@ -67,6 +67,28 @@ describe('a policy whose node an admin empties and reboots', () => {
       expect(await world.minutes(25, () => vmsOn(world.simulator, 'pve3').length > 0)).to.equal(true);
     });
   }
+
+  for (const [strategy, tag] of [
+    ['Cslb', ''],
+    ['Optimize', ' @extended'],
+  ] as const) {
+    it(`brings the admin's VMs back after the boot if no other guest may move, with ${strategy}${tag}`, async () => {
+      const scenario = smallCluster([0, 0, 5]);
+      const bound = guestsOn(container, [2, 2, 0], { ...OLD, ...ON_ZFS });
+      // pve2 has too few CPUs for any VM, so only pve3 can relieve pve1.
+      const hosts = nodes(3, 8, '32Gi').map((node) => (node.name === 'pve2' ? { ...node, cpus: 1 } : node));
+      const guests = [...(scenario.guests ?? []), ...bound];
+      const world = await open({ ...scenario, nodes: hosts, guests }, { suspend: true });
+      world.removeMaintenance();
+      await emptyByHand(world.simulator);
+      world.balance({ strategy, stabilization: { guestCooldown: '5m' } });
+      await world.minutes(8);
+
+      world.control.reboot('pve3');
+
+      expect(await world.minutes(30, () => vmsOn(world.simulator, 'pve3').length > 0)).to.equal(true);
+    });
+  }
 });
 
 describe('the commands on a cluster with work by hand', () => {

@@ -172,6 +172,6 @@ export function settings({ exclusions, ...traits }: SettingsTraits = {}): Balanc
 export const NO_HA: ClusterHa = { hold: undefined, nativeRebalancing: false, rules: [], services: [] };
 
 /** Returns the traits of a guest that has left these nodes within a day. */
-export function havingLeft(...names: readonly string[]): Pick<Guest, 'leftNodes'> {
-  return { leftNodes: names.map((name) => ({ name, until: '2026-01-06T12:00:00Z' })) };
+export function havingLeft(...names: readonly string[]): Pick<Guest, 'leftNodes' | 'returnBans'> {
+  return { leftNodes: names, returnBans: names.map((node) => ({ node, until: '2026-01-06T12:00:00Z' })) };
 }

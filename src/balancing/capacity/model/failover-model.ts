@@ -112,6 +112,7 @@ const TEMPORARY_BLOCKS = [
   'hardToMigrateUntil',
   'movedBack',
   'leftNodes',
+  'returnBans',
 ] as const;
 
 /**

@@ -255,8 +255,8 @@ export function buildProblem(
     isLastResort: units.map((unit) => unitGuests(unit).some((guest) => movesAsLastResort(guest, settings))),
     withStopped: loadsWithStopped(cluster, nodes, units, loads),
     left: units.map((unit) => {
-      const left = unitGuests(unit).flatMap((guest) => guest.leftNodes ?? []);
-      return left.flatMap(({ name }) => nodeOf.get(name) ?? []);
+      const bans = unitGuests(unit).flatMap((guest) => guest.returnBans ?? []);
+      return bans.flatMap(({ node }) => nodeOf.get(node) ?? []);
     }),
   };
 }
