@@ -60,11 +60,6 @@ export function exhaustedResources(node: OnlineNode, shares: ResourceWeights): r
   return exhaustedAt(lastingUse(node), shares);
 }
 
-/** Whether a node would still be out of CPU without a load. */
-export function staysOutOfCpu(node: OnlineNode, load: Load, shares: ResourceWeights): boolean {
-  return exhaustedAt(plus(lastingUse(node), useOn(node, load), -1), shares).includes('cpu');
-}
-
 export function isShortOf(resource: Resource, node: OnlineNode): boolean {
   return lastingUse(node)[resource] > SHORT;
 }

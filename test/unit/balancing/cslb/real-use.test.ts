@@ -150,7 +150,7 @@ describe('Cslb, judging by real use', () => {
       expect(plan.skipped.map(({ block }) => block)).to.deep.equal(['NoGain']);
     });
 
-    it('moves small guests only if they can end the shortage together, or even out the memory', () => {
+    it('moves small guests only if they use 5% of the CPUs together, or even out the memory', () => {
       const beside = (memory: number, cpuOfEach: number) =>
         planFor(
           [using(103, memory), using(18, 45), using(18, 45)],
@@ -161,6 +161,14 @@ describe('Cslb, judging by real use', () => {
       expect(movesOf(beside(50, 2))).to.deep.equal(['101 pve2']);
       expect(movesOf(beside(85, 0.5))).to.deep.equal(['101 pve2']);
     });
+
+    for (const cpu of [93, 97]) {
+      it(`leaves nearly idle guests on a node that another guest takes to ${cpu}% CPU`, () => {
+        const idle = [101, 102, 103, 104].map((vmid) => vm(vmid, 0.9, 3));
+        const nodes = [using(cpu, 50), using(18, 45), using(18, 45)];
+        expect(movesOf(planFor(nodes, [vm(100, cpu - 5, 20), ...idle]))).to.deep.equal([]);
+      });
+    }
 
     it('acts once the load average of the last minute confirms the shortage', () => {
       const atLoad = (one: number) =>
