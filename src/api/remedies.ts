@@ -9,7 +9,7 @@ export const REMEDIES = {
     'Let HA stop them for the reboot: `pvesh set /cluster/options --ha shutdown_policy=conditional`.',
   UseHaMaintenance: "Move the node's other guests away, and then put it into HA's maintenance mode.",
   FreeCapacity:
-    'Shut guests down, or accept fuller nodes with `placement.overfill: Allow` in a BalancePolicy, which may be a DryRun.',
+    'Shut guests down. If only `relieveAbove` is in the way, accept fuller nodes with `placement.overfill: Allow` in a BalancePolicy, which may be a DryRun.',
   ActOnGuests: 'Remove the cause, or move these guests yourself.',
   RestartContainers: 'Set `migration.containers: Restart` in the maintenance.',
   UseReplicas: 'Set `migration.replicatedDisks: true` in the maintenance.',
