@@ -19,6 +19,12 @@ const FULL = siteOf([
   [14, 14],
 ]);
 const HOT = [4, {}, 2.7] as const;
+const LOCAL_HOT = [4, OBSTACLES['local disks'], 3.65] as const;
+const TEN_SMALL = Array.from({ length: 10 }, () => [2, {}, 0.05] as const);
+const RESTARTS = { migration: { containers: 'Restart' } };
+
+const idleContainers = (count: number, cpu = 0.03) =>
+  Array.from({ length: count }, () => [1, OBSTACLES.containers, cpu] as const);
 
 /** Returns a site whose pve1 has other guests, containers by default, and two VMs of one size that HA keeps together. Only Optimize moves those VMs. */
 function withHaPair(gib: number, others: readonly Size[]): Site {
@@ -58,7 +64,15 @@ const CASES: Readonly<Record<string, readonly [Site, RegExp]>> = {
   ],
   'shared=1 for bind mounts': [
     BONDS['bind mounts'](UNEVEN),
-    /If every node has the same files at that path, add `shared=1`/,
+    /If every node has the same files at that path, add `shared=1`.* Then set `migration.containers: Restart`/,
+  ],
+  'the CPU type and the local disks that both bind the same VMs': [
+    BONDS['CPU types'](BONDS['local disks'](UNEVEN)),
+    /Choose a CPU type.* Then set `migration.localDisks: true`/,
+  ],
+  'the local disks of the VMs that nearly saturate a node with twelve idle containers': [
+    siteOf([[LOCAL_HOT, LOCAL_HOT, ...idleContainers(12)], TEN_SMALL, TEN_SMALL], {}, { spec: RESTARTS }),
+    /^2 guests cannot leave pve1.*localDisks/,
   ],
   'a ZFS cache that fills the targets': [withHiddenCache(siteOf(BESIDE_CACHE), '16Gi'), cacheAdvice('16Gi')],
   'a ZFS cache beside a node that is out of CPU': [
@@ -167,6 +181,43 @@ describe('the first message of a stuck cluster with the default strategy', () =>
       .and.not.match(/Restart|memory|5 guests/);
   });
 
+  it('advises restarts for many small containers that relieve a node only together', async () => {
+    const device = [4, OBSTACLES.devices, 3.2] as const;
+    const site = siteOf(
+      [[device, device, ...idleContainers(22, 0.07)], [14, 14], [4]],
+      {},
+      { spec: { strategy: 'Optimize', weights: { cpu: 1, memory: 0 } } },
+    );
+
+    expect(await messageOf(site)).to.match(/^22 guests cannot leave pve1.*Restart/);
+  });
+
+  it("names the full node's guests, although a modest CPU load could be evened out between the other nodes", async () => {
+    const warm = [3, OBSTACLES.containers, 0.4] as const;
+    const cool = [4, OBSTACLES.containers, 0.25] as const;
+    const large = [15.5, OBSTACLES.containers, 0.1] as const;
+    const site = siteOf([[large, large], Array(8).fill(warm), Array(6).fill(cool)]);
+
+    expect(await messageOf(site))
+      .to.include('cannot leave pve1')
+      .and.not.include('cannot leave pve2');
+  });
+
+  it('names the guests that stay on a drained node before those of a full node', async () => {
+    const spec = { strategy: 'Optimize', placement: { drainNodes: ['pve1'] } };
+    const site = siteOf(
+      [
+        [14, 14],
+        [10, 10, 10],
+        [8, 8, 8, 7.5],
+      ],
+      {},
+      { spec },
+    );
+
+    expect(await messageOf(site)).to.match(/^2 guests cannot leave pve1/);
+  });
+
   it('says first how to accept nodes that are nearly even', async () => {
     const site = siteOf([
       [8, 8, 7, 6.5],
@@ -186,6 +237,21 @@ describe('the first message of a stuck cluster with the default strategy', () =>
 
     expect(await messageOf(site)).to.match(cacheAdvice('16Gi'));
     expect(await messageOf(withField(site, 'load.zfsCache', '16Gi'))).to.include('containers: Restart');
+  });
+
+  it('names a ZFS cache, although Optimize would find an exchange with the false figures', async () => {
+    const site = withHiddenCache(
+      siteOf([
+        [9, 6],
+        [6, 2, 2],
+        [6, 2, 2],
+      ]),
+      '14Gi',
+    );
+    const message = await messageOf(site);
+
+    expect(message).to.match(cacheAdvice('14Gi')).and.not.include('Optimize');
+    expect((await balance(followRemedy(site, message).site)).kind).to.equal('Accepted');
   });
 
   it('names a ZFS cache without which the cluster is balanced', async () => {
@@ -211,9 +277,7 @@ describe('the first message of a stuck cluster with the default strategy', () =>
   }
 
   it('advises `pct unmount` for containers that `pct mount` has locked', async () => {
-    const spec = { migration: { containers: 'Restart' } };
-
-    expect(await messageOf(siteOf([BUSY, ...QUIET], { type: 'lxc', lock: 'mounted' }, { spec })))
+    expect(await messageOf(siteOf([BUSY, ...QUIET], { type: 'lxc', lock: 'mounted' }, { spec: RESTARTS })))
       .to.match(/run `pct unmount 10\d` on pve1/)
       .and.not.include('unlock');
   });

@@ -2,9 +2,10 @@ import { formatBytes } from '../../lib/bytes.ts';
 import { type GuestBlock, traitsOfGuestBlock } from '../model/block.ts';
 import { examined, type Guest, onlineNodes } from '../model/cluster.ts';
 import { exclusionOf, isDrained, isExcludedNode } from '../model/exclusions.ts';
-import type { GuestExamination } from '../model/guest-examination.ts';
+import type { GuestExamination, GuestVolume } from '../model/guest-examination.ts';
 import { type HaService, serviceId } from '../model/high-availability.ts';
 import { isWaived } from '../model/impasse.ts';
+import type { MovePermission } from '../model/permissions.ts';
 import type { BalanceSettings } from '../model/plan.ts';
 import { termsOf } from '../model/setting-terms.ts';
 import type { ClusterIndex } from '../rules/cluster-index.ts';
@@ -87,7 +88,7 @@ function setUpBlock(
 ): GuestBlock | undefined {
   const { status, ha, examination } = guest;
   const { settings } = index;
-  if (guest.type === 'lxc' && status !== 'stopped' && settings.containers === 'Never')
+  if (needsForbiddenRestart(guest, settings))
     return { kind: 'ContainerNeedsRestart', ban: termsOf(settings).containersNever };
   return (
     counted(keptTogether(guest, index)) ??
@@ -142,7 +143,7 @@ function haBlock(ha: HaService, status: string, index: ClusterIndex): GuestBlock
  */
 export function examinationBlock(
   examination: GuestExamination,
-  { replicationTargets }: Guest,
+  guest: Guest,
   index: ClusterIndex,
 ): GuestBlock | undefined {
   if (examination.kind === 'Refused') return { kind: 'RefusedByProxmox', detail: examination.detail };
@@ -155,11 +156,30 @@ export function examinationBlock(
   const disks = localDisks(examination, index);
   const fixed = disks.find((disk) => disk.fixed !== undefined);
   if (fixed) return { kind: 'FixedDisk', volume: fixed };
-  if (disks.length === 0 || index.settings.localDisks) return undefined;
+  return copyBlock(disks, guest, index.settings);
+}
+
+function copyBlock(disks: readonly GuestVolume[], { replicationTargets }: Guest, settings: BalanceSettings) {
+  if (disks.length === 0 || settings.localDisks) return undefined;
   // A replicated guest goes to its replication targets only.
   const isReplicated = replicationTargets !== undefined && disks.every(({ replicated }) => replicated);
-  if (isReplicated && index.settings.replicatedDisks) return undefined;
-  return { kind: 'LocalDisk', volumes: disks, ...(isReplicated && { isReplicated }) };
+  if (isReplicated && settings.replicatedDisks) return undefined;
+  return { kind: 'LocalDisk', volumes: disks, ...(isReplicated && { isReplicated }) } as const;
+}
+
+function needsForbiddenRestart({ type, status }: Guest, { containers }: BalanceSettings): boolean {
+  return type === 'lxc' && status !== 'stopped' && containers === 'Never';
+}
+
+/** Returns the permissions that the guest lacks, whatever else keeps it. A disk that cannot be copied asks for none. */
+export function lackingPermissions(guest: Guest, index: ClusterIndex): readonly MovePermission[] {
+  const examination = examined(guest);
+  const disks = examination ? localDisks(examination, index).filter(({ fixed }) => fixed === undefined) : [];
+  const copy = copyBlock(disks, guest, index.settings);
+  return [
+    ...(needsForbiddenRestart(guest, index.settings) ? (['RestartContainers'] as const) : []),
+    ...(copy ? ([copy.isReplicated ? 'UseReplicas' : 'CopyLocalDisks'] as const) : []),
+  ];
 }
 
 /**

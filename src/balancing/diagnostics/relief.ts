@@ -1,11 +1,15 @@
-import { indexBy } from '../../lib/collections.ts';
-import type { BalanceSettings, NodeAssessment, Plan, PlannedLoad, PlannedMigration } from '../model/plan.ts';
+import { indexBy, sumBy } from '../../lib/collections.ts';
+import { comparedLoad } from '../load/load.ts';
+import { NOTICEABLE_CPU_SHARE } from '../load/minimum-gain.ts';
+import { type Cluster, onlineNodes } from '../model/cluster.ts';
+import type { BalanceSettings, Plan, PlannedLoad, PlannedMigration } from '../model/plan.ts';
 
 /** Judges what a plan does for the nodes that make a cluster uneven. */
 
 interface JudgedPlan {
   readonly plan: Plan;
-  readonly settings: Pick<BalanceSettings, 'weights' | 'maxMigrations'>;
+  readonly settings: Pick<BalanceSettings, 'weights'>;
+  readonly cluster: Cluster;
 }
 
 const SHARE_FIELDS = { cpu: 'cpuUsedShare', memory: 'memoryUsedShare' } as const;
@@ -15,10 +19,18 @@ function rangeOf({ nodes }: Plan, field: keyof PlannedLoad) {
   return { field, top: Math.max(...loads), spread: Math.max(...loads) - Math.min(...loads) };
 }
 
+/** Beside a node that is too full, a resource does not matter unless some node uses more than this fraction of it. */
+const MODEST_SHARE = 0.5;
+
+function isSideIssue({ top }: ReturnType<typeof rangeOf>, { fullNodes }: Plan): boolean {
+  return fullNodes.length > 0 && top <= MODEST_SHARE;
+}
+
 /** Returns the range of the least even resource that the policy weighs. */
 function widestRange({ plan, settings: { weights } }: JudgedPlan) {
   const [cpu, memory] = [rangeOf(plan, SHARE_FIELDS.cpu), rangeOf(plan, SHARE_FIELDS.memory)];
-  return weights.memory === 0 || (weights.cpu > 0 && cpu.spread > memory.spread) ? cpu : memory;
+  const isCpuWider = cpu.spread > memory.spread && !isSideIssue(cpu, plan);
+  return weights.memory === 0 || (weights.cpu > 0 && isCpuWider) ? cpu : memory;
 }
 
 /** Returns the nodes that are too full, or within the tolerance of the busiest node in the least even resource. */
@@ -43,9 +55,11 @@ export function findReliefs(judged: JudgedPlan): readonly PlannedMigration[] {
   const busy = busyNodes(judged);
   const uneven = resources
     .filter(({ spread }) => spread > tolerance)
-    .map(({ name }) => rangeOf(plan, SHARE_FIELDS[name]));
+    .map(({ name }) => rangeOf(plan, SHARE_FIELDS[name]))
+    .filter((range) => !isSideIssue(range, plan));
   const ranges = [widestRange(judged), ...(plan.strategy === 'Cslb' ? [rangeOf(plan, 'weight')] : uneven)];
-  const noticeable = plan.migrations.filter(({ source }) => !isAsBusyAfter(nodes.get(source), judged));
+  const unrelievable = findUnrelievable(judged);
+  const noticeable = plan.migrations.filter(({ source }) => !unrelievable.includes(source));
   return noticeable.filter(
     ({ source, target }) =>
       plan.fullNodes.some(({ name }) => name === source) ||
@@ -57,16 +71,19 @@ export function findReliefs(judged: JudgedPlan): readonly PlannedMigration[] {
   );
 }
 
-/** A node that is out of CPU does not notice the loss of less than this fraction of its CPUs. */
-const NOTICEABLE_CPU_SHARE = 0.05;
-
-/** Whether a node that lacks only CPU hardly sheds any in a complete plan. A plan of Cslb is only one step. */
-function isAsBusyAfter(node: NodeAssessment | undefined, { plan, settings }: JudgedPlan): boolean {
-  const isComplete = plan.strategy === 'Optimize' && plan.migrations.length < settings.maxMigrations;
-  if (!isComplete || node?.role !== 'Overloaded') return false;
-  const lacks = plan.fullNodes.filter(({ name }) => name === node.name);
-  if (lacks.length === 0 || lacks.some(({ resource }) => resource !== 'cpu')) return false;
-  return (node.cpuUsedShare ?? 0) - (node.planned?.cpuUsedShare ?? 0) < NOTICEABLE_CPU_SHARE;
+/** Returns the nodes that lack only CPU, and would hardly notice the loss of all guests that the plan does not keep there. */
+function findUnrelievable({ plan, cluster }: JudgedPlan): readonly string[] {
+  const staying = new Set(plan.skipped.map(({ vmid }) => vmid));
+  const leaving = Map.groupBy(
+    cluster.guests.filter(({ vmid }) => !staying.has(vmid)),
+    ({ node }) => node,
+  );
+  return onlineNodes(cluster).flatMap(({ name, stats }) => {
+    const lacks = plan.fullNodes.filter((full) => full.name === name);
+    if (lacks.length === 0 || lacks.some(({ resource }) => resource !== 'cpu')) return [];
+    const busyCpus = sumBy(leaving.get(name) ?? [], (guest) => comparedLoad(guest).busyCpus);
+    return busyCpus < NOTICEABLE_CPU_SHARE * stats.cpuThreads ? [name] : [];
+  });
 }
 
 /** Shedding a smaller fraction of a node's load is no relief. */

@@ -1,4 +1,6 @@
 import { countOf, present } from '../../lib/text/listing.ts';
+import { lackingPermissions } from '../constraints/guest-block.ts';
+import type { Impasse } from '../model/impasse.ts';
 import {
   ALL_PERMISSIONS,
   type MovePermission,
@@ -7,7 +9,8 @@ import {
   permissionTerm,
 } from '../model/permissions.ts';
 import type { BalanceSettings } from '../model/plan.ts';
-import type { SettingTerms } from '../model/setting-terms.ts';
+import { type SettingTerms, termsOf } from '../model/setting-terms.ts';
+import { type ClusterIndex, indexCluster } from '../rules/cluster-index.ts';
 import type { BoundGuest } from './bound-guests.ts';
 
 /** The one change of settings that frees every guest that permissions can free. */
@@ -39,15 +42,39 @@ export function describeRemedy(
   { permissions, guests, isCertain, mayNeedCopies }: PermissionRemedy,
   terms: SettingTerms,
 ): string {
+  return present([
+    `To let ${isCertain ? countOf(guests, 'guest') : 'more guests'} move, set ${listSettings(permissions, terms)}.`,
+    mayNeedCopies && `Containers on local disks also need \`${PERMISSIONS.CopyLocalDisks.field}\`.`,
+    (needsNewPolicy(permissions, terms) || mayNeedCopies) && terms.addPolicy,
+  ]).join(' ');
+}
+
+/** Adds the permissions that a guest needs once the impasse's own remedy has freed it. */
+export function withFurtherPermissions(
+  impasse: Impasse,
+  vmid: number,
+  { cluster, settings }: Pick<ClusterIndex, 'cluster' | 'settings'>,
+): Impasse {
+  const index = indexCluster(cluster, settings);
+  const guest = index.guest(vmid);
+  const permissions = guest ? lackingPermissions(guest, index) : [];
+  if (permissions.length === 0) return impasse;
+  const terms = termsOf(settings);
+  const sentences = present([
+    impasse.remedy,
+    `Then set ${listSettings(permissions, terms)}.`,
+    needsNewPolicy(permissions, terms) && terms.addPolicy,
+  ]);
+  return { ...impasse, remedy: sentences.join(' ') };
+}
+
+/** Names each permission's setting with its cost. */
+function listSettings(permissions: readonly MovePermission[], terms: SettingTerms): string {
   const isNew = needsNewPolicy(permissions, terms);
   const settings = permissions.map((each) => {
     const { field, costPerMove } = PERMISSIONS[each];
     const isInPolicy = isNew && !(each === 'RestartContainers' && terms.overridesContainers);
     return `${isInPolicy ? `\`${field}\`` : permissionTerm(each, terms)} (${costPerMove})`;
   });
-  return present([
-    `To let ${isCertain ? countOf(guests, 'guest') : 'more guests'} move, set ${settings.join(' and ')}.`,
-    mayNeedCopies && `Containers on local disks also need \`${PERMISSIONS.CopyLocalDisks.field}\`.`,
-    (isNew || mayNeedCopies) && terms.addPolicy,
-  ]).join(' ');
+  return settings.join(' and ');
 }

@@ -21,7 +21,7 @@ export async function adviseOnPlan(
   if (plan.result.kind === 'Exhausted') {
     if (coolingUntil !== undefined) return { impasse: coolingImpasse(coolingUntil) };
     const { comparison, impasse } = await runTrials(live, sources);
-    const isRemedy = comparison?.verdict === 'Helps' || impasse?.isStrategyFault;
+    const isRemedy = impasse ? impasse.isStrategyFault : comparison?.verdict === 'Helps';
     if (!comparison || !isRemedy) return { impasse };
     const advice = blame('Stuck', comparison.message, NO_MIGRATION);
     return { advice, impasse: { remedy: advice.message, isStrategyFault: true } };

@@ -1,11 +1,14 @@
 import type { BalancePolicySpec } from '../../api/generated/balance-policy.ts';
 import { whyNotATarget } from '../../balancing/constraints/target-block.ts';
 import { findBoundGuests } from '../../balancing/diagnostics/bound-guests.ts';
+import { findReliefs } from '../../balancing/diagnostics/relief.ts';
+import { suspectCache } from '../../balancing/diagnostics/unstated-cache.ts';
 import { isAboutTarget } from '../../balancing/model/block.ts';
 import { onlineNodes, withExaminations } from '../../balancing/model/cluster.ts';
 import type { Impasse } from '../../balancing/model/impasse.ts';
 import type { Plan } from '../../balancing/model/plan.ts';
 import { describeOptimizePlan } from '../../balancing/optimize-advice.ts';
+import { formatBytes } from '../../lib/bytes.ts';
 import { unique } from '../../lib/collections.ts';
 import { messageOf } from '../../lib/errors.ts';
 import { logIfUnexpected } from '../../lib/logger.ts';
@@ -34,14 +37,14 @@ const MEMORY_DRIFT = 0.02;
 interface Comparison {
   /** Sentences, the last without its period. */
   readonly message: string;
-  /** `Helps` means that no other remedy needs to be tried. */
+  /** `Helps` means that no remedy but the size of a ZFS cache needs to be tried. */
   readonly verdict: 'Helps' | 'Accepts' | 'Failed' | 'Other';
 }
 
 interface Trials {
   /** Set under the strategy Cslb. */
   readonly comparison?: Comparison | undefined;
-  /** Set if the plan is exhausted, and choosing Optimize is not enough. */
+  /** Set if the plan is exhausted, and choosing Optimize is not the best remedy. */
   readonly impasse?: Impasse;
   readonly maxAgeMs: number;
 }
@@ -141,7 +144,8 @@ export function trialPlanning(planning: Planning): Planning {
   return { ...planning, budget: { ...planning.budget, carriedOver: new Map(planning.budget.carriedOver) } };
 }
 
-async function makeTrials(live: LivePlan, { planning, request, planFor }: AdviceSources): Promise<Trials> {
+async function makeTrials(live: LivePlan, sources: AdviceSources): Promise<Trials> {
+  const { planning, request, planFor } = sources;
   const optimize =
     live.plan.strategy === 'Cslb'
       ? await planFor({ ...request.spec, strategy: 'Optimize' }, trialPlanning(planning))
@@ -154,7 +158,11 @@ async function makeTrials(live: LivePlan, { planning, request, planFor }: Advice
   const isExhausted = live.plan.result.kind === 'Exhausted';
   // Cslb leaves a drain or a broken rule to Optimize, so the user needs to know what keeps Optimize from it.
   const repair = optimize?.plan.result.kind === 'Exhausted' && optimize.plan.unmet.before > 0 && optimize;
-  if (!(isExhausted || repair) || comparison?.verdict === 'Helps') return { comparison, maxAgeMs };
+  if (!(isExhausted || repair)) return { comparison, maxAgeMs };
+  if (comparison?.verdict === 'Helps') {
+    const impasse = isExhausted && (await tryStatedCache(live, sources));
+    return { comparison, ...(impasse && { impasse }), maxAgeMs };
+  }
   const read = [...live.cluster.guests, ...(optimize?.cluster.guests ?? [])].flatMap(
     ({ vmid, examination }) => (examination ? [[vmid, examination] as const] : []),
   );
@@ -172,6 +180,18 @@ async function makeTrials(live: LivePlan, { planning, request, planFor }: Advice
   }
   const impasse = await findImpasse(stuck(live), optimize && stuck(optimize), planning);
   return { comparison, impasse, maxAgeMs: shortAgeMs };
+}
+
+/** Returns the advice to state a ZFS cache if that is enough for Cslb. Optimize would balance the same false figures. */
+async function tryStatedCache(
+  { cluster, settings }: LivePlan,
+  { planning, request: { spec }, planFor }: AdviceSources,
+): Promise<Impasse | undefined> {
+  const cache = suspectCache(cluster, settings);
+  if (cache === undefined) return undefined;
+  const load = { ...spec.load, zfsCache: formatBytes(cache.zfsCacheBytes) };
+  const trial = await planFor({ ...spec, load }, trialPlanning(planning));
+  return trial.plan.result.kind === 'Balanced' || findReliefs(trial).length > 0 ? cache.impasse : undefined;
 }
 
 function verdictOf(optimize: LivePlan): Comparison['verdict'] {

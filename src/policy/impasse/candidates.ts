@@ -1,7 +1,7 @@
 import { TARGET_UPTIME_SECONDS, whyNotATarget } from '../../balancing/constraints/target-block.ts';
 import { findBoundGuests } from '../../balancing/diagnostics/bound-guests.ts';
 import { findReliefs } from '../../balancing/diagnostics/relief.ts';
-import { describeRemedy, remedyFor } from '../../balancing/diagnostics/remedy.ts';
+import { describeRemedy, remedyFor, withFurtherPermissions } from '../../balancing/diagnostics/remedy.ts';
 import { suspectCache } from '../../balancing/diagnostics/unstated-cache.ts';
 import { type BlockKind, isAboutPermission, isAboutTarget } from '../../balancing/model/block.ts';
 import { type Cluster, examined, onlineNodes } from '../../balancing/model/cluster.ts';
@@ -266,9 +266,9 @@ function freeGuests(
       );
       // One small guest that would still fit is not to blame if more guests may move and find no room.
       const isSideIssue = lacksRoom && here - staying.length > obstacle.length;
-      if (!isAboutPermission(obstacle[0].block))
-        return { ...explainObstacle(obstacle, stuck), freed: obstacle, effort: 'Guests', isSideIssue };
-      const found = permission?.explain(migration);
+      const impasse = withFurtherPermissions(explainObstacle(obstacle, stuck), migration.vmid, stuck);
+      const own = { ...impasse, freed: obstacle, effort: 'Guests' } as const;
+      const found = isAboutPermission(obstacle[0].block) ? permission?.explain(migration) : own;
       return found && { ...found, isSideIssue };
     },
   };

@@ -3,7 +3,7 @@ import { findBoundGuests } from '../../balancing/diagnostics/bound-guests.ts';
 import { busyNodes } from '../../balancing/diagnostics/relief.ts';
 import { isAboutCapacity, isAboutRules } from '../../balancing/model/block.ts';
 import { onlineNodes } from '../../balancing/model/cluster.ts';
-import { isOpen } from '../../balancing/model/exclusions.ts';
+import { isDrained, isOpen } from '../../balancing/model/exclusions.ts';
 import type { Impasse } from '../../balancing/model/impasse.ts';
 import { byName } from '../../balancing/model/order.ts';
 import type { Plan, SkippedGuest } from '../../balancing/model/plan.ts';
@@ -63,7 +63,7 @@ export function explainDeadEnd(
   return advise(present([`Add ${addition}.`, acceptance ?? dominant]).join(' '));
 }
 
-/** Returns the guests whose reason explains the dead end best: those on a full node, and of these the most. */
+/** Returns the guests whose reason explains the dead end best: those on a drained or else a full node, and of these the most. */
 function findObstacle(stuck: StuckPlan, freed: readonly Plan[]): StayingGroup | undefined {
   const { plan, cluster, settings } = stuck;
   // More room does not free a guest that a device or a rule binds, so only its own node can be enlarged.
@@ -77,13 +77,14 @@ function findObstacle(stuck: StuckPlan, freed: readonly Plan[]): StayingGroup | 
     .flatMap((staying) => groupStaying(staying.filter(isRelevant)))
     .filter((group) => isToBlame(group, stuck))
     .sort(descending(({ length }) => length))
-    .sort(descending(isOnFullNode))[0];
+    .sort(descending(isOnFullNode))
+    .sort(descending(([{ node }]) => Number(isDrained(node, settings.placement))))[0];
 }
 
 /** Explains an imbalance by a quiet node of another architecture. A full node or a broken rule matters more. */
 function explainForeignNode({ plan, cluster, settings }: StuckPlan): Impasse | undefined {
   if (hasUrgentNeed(plan)) return undefined;
-  const busy = busyNodes({ plan, settings });
+  const busy = busyNodes({ plan, cluster, settings });
   const open = onlineNodes(cluster).filter(({ name }) => isOpen(name, settings));
   const [sources, others] = partition(open.sort(byName), ({ name }) => busy.includes(name));
   const [source] = sources;
@@ -109,18 +110,17 @@ function describeDominance(plan: Plan, optimize = plan): readonly string[] {
 }
 
 /** Whether guests explain the dead end. They do not if they cause little load, or run on a quiet node. */
-function isToBlame(group: StayingGroup, { plan, cluster, settings }: StuckPlan): boolean {
+function isToBlame(group: StayingGroup, stuck: StuckPlan): boolean {
   const [{ block, node }] = group;
-  if (isAboutCapacity(block) || plan.unmet.before > 0) return true;
+  if (isAboutCapacity(block) || stuck.plan.unmet.before > 0) return true;
   // A trial plan without the rules has gained nothing, and only another architecture keeps a freed guest.
   if (isAboutRules(block) || block === 'CpuIncompatible') return false;
-  return busyNodes({ plan, settings }).includes(node) && loadShareOf(group, cluster) >= DECISIVE_LOAD_SHARE;
+  return busyNodes(stuck).includes(node) && loadShareOf(group, stuck.cluster) >= DECISIVE_LOAD_SHARE;
 }
 
 /** Says how the policy would accept the cluster as it is. That is never advised while a node is too full. */
 function describeAcceptance({ plan, settings }: StuckPlan, optimize: Plan | undefined): string | undefined {
-  if (plan.fullNodes.length + plan.unmet.before + (optimize?.fullNodes.length ?? 0) > 0) return undefined;
-  if (plan.nodes.some(({ role }) => role === 'Overloaded')) return undefined;
+  if (hasUrgentNeed(plan) || (optimize?.fullNodes.length ?? 0) > 0) return undefined;
   // The tolerance ends at 100 %, which the imbalance of Cslb may exceed.
   if ((plan.imbalance.value ?? 0) < 1) return 'To accept this, raise the tolerance above the imbalance.';
   if (optimize?.imbalance.value === undefined || optimize.imbalance.value >= 1) return undefined;

@@ -90,7 +90,10 @@ export function openingOf(message: string): string {
   return message.split(/(?<=\.) /, 2).join(' ');
 }
 
-/** Returns the site after the first remedy of the message. Fails unless that stands in the first two sentences. */
+/**
+ * Returns the site after the first remedy of the message, with the permissions that complete it. Fails unless the remedy
+ * stands in the first two sentences.
+ */
 export function followRemedy(site: Site, message: string): { readonly remedy: string; readonly site: Site } {
   const opening = openingOf(message);
   const [first] = Object.entries(REMEDIES)
@@ -100,7 +103,8 @@ export function followRemedy(site: Site, message: string): { readonly remedy: st
     })
     .sort((left, right) => left.match.index - right.match.index);
   const { remedy, match, act } = first ?? expect.fail(`No remedy follows the cause: ${message}`);
-  return { remedy, site: act(site, match.slice(1), message) };
+  const [further = ''] = /Then set .*/.exec(message) ?? [];
+  return { remedy, site: grantsPermissions(act(site, match.slice(1), message), [], further) };
 }
 
 /** Returns the first sentence of a message without its guests and figures, which do not make another cause. */

@@ -40,10 +40,8 @@ export const BONDS = {
     ...withBoundGuests(site, OBSTACLES['CPU types']),
     nodes: site.nodes.map((node) => ({ ...node, cpuModel: node.name === 'pve1' ? 'New' : 'Old' })),
   }),
-  'bind mounts': (site) => ({
-    ...withBoundGuests(site, { type: 'lxc', config: { mp0: '/mnt/pve/nas/media,mp=/media' } }),
-    spec: { migration: { containers: 'Restart' } },
-  }),
+  'bind mounts': (site) =>
+    withBoundGuests(site, { type: 'lxc', config: { mp0: '/mnt/pve/nas/media,mp=/media' } }),
   'a Pin': (site) => withPin(site, busyVmids(site)),
   'an HA rule': (site) => withHaRule(site, busyVmids(site)),
 } as const satisfies Record<string, (site: Site) => Site>;
