@@ -1,4 +1,5 @@
 import { currentLoad, freedMemoryBytes, mergedMemoryBytes } from '../load/load.ts';
+import { NOTICEABLE_CPU_SHARE } from '../load/minimum-gain.ts';
 import type { Guest, Load, OnlineNode } from '../model/cluster.ts';
 import type { Resource } from '../model/plan.ts';
 import { type NodeWeight, type ResourceWeights, roundHalfEven } from './weight.ts';
@@ -58,6 +59,12 @@ export function weighUse(node: OnlineNode, change: Load, shares: ResourceWeights
 /** Returns the resources that a node has run out of, among those that have a weight. */
 export function exhaustedResources(node: OnlineNode, shares: ResourceWeights): readonly Resource[] {
   return exhaustedAt(lastingUse(node), shares);
+}
+
+/** Whether a node would hardly notice the loss of a load, and would still be short of CPU without it. */
+export function staysShortOfCpu(node: OnlineNode, load: Load): boolean {
+  const { cpu } = useOn(node, load);
+  return cpu < NOTICEABLE_CPU_SHARE && lastingUse(node).cpu - cpu > SHORT;
 }
 
 export function isShortOf(resource: Resource, node: OnlineNode): boolean {
