@@ -24,7 +24,7 @@ export interface ListedMigration {
   readonly cause: 'User' | 'Companion' | 'Ha';
 }
 
-/** How long a request may wait for one of HA's workers. An older request is taken for one that HA has ignored. */
+/** How long a request may wait while HA migrates nothing off its node. After that, HA is taken to have ignored it. */
 const MAX_QUEUE_MS = 600_000;
 
 export type ListedTask = ReturnType<typeof migrateTasks>[number];
@@ -81,12 +81,34 @@ export function matchRequests(
   companionsOf: (vmid: number) => readonly number[],
 ): ReadonlyMap<ListedTask, ListedTask> {
   const byVmid = Map.groupBy(moves, ({ vmid }) => vmid);
+  const busySince = startsOfSeries(moves);
   const requestOf = new Map<ListedTask, ListedTask>();
   for (const request of requests) {
     for (const vmid of [request.vmid, ...companionsOf(request.vmid)]) {
       const next = byVmid.get(vmid)?.find(({ startTime }) => startTime >= request.startTime);
-      if (next && next.startTime - request.startTime <= MAX_QUEUE_MS) requestOf.set(next, request);
+      if (next === undefined) continue;
+      const idleMs = (busySince.get(next) ?? next.startTime) - request.startTime;
+      if (idleMs <= MAX_QUEUE_MS) requestOf.set(next, request);
     }
   }
   return requestOf;
+}
+
+/**
+ * Maps each migration to the time since which its node has migrated guests without a pause. HA has few workers, so the
+ * last request of a Bulk Migrate may wait for hours.
+ *
+ * @param moves The oldest first.
+ */
+function startsOfSeries(moves: readonly ListedTask[]): ReadonlyMap<ListedTask, number> {
+  const starts = new Map<ListedTask, number>();
+  const series = new Map<string, { readonly startTime: number; readonly endTime: number }>();
+  for (const move of moves) {
+    const { node, startTime, endTime = Number.POSITIVE_INFINITY } = move;
+    const last = series.get(node);
+    const earlier = last && startTime - last.endTime <= HA_PICKUP_TIMEOUT_MS ? last : { startTime, endTime };
+    series.set(node, { startTime: earlier.startTime, endTime: Math.max(earlier.endTime, endTime) });
+    starts.set(move, earlier.startTime);
+  }
+  return starts;
 }

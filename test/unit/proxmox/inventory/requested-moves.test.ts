@@ -23,6 +23,17 @@ describe('the requested migrations in the task list', () => {
   const managed = (node: string, traits = {}) => [guest(100, node, { ha: haService(traits) })];
   const request = (secondsAgo: number) => ended(secondsAgo, 'hamigrate', 'jane@pve');
   const move = ended(90, 'qmigrate');
+  /** HA migrates another guest from right after a request of an hour ago. */
+  const otherMoveUntil = (secondsAgo: number) => {
+    const task = ended(3_590, 'qmigrate');
+    return {
+      ...task,
+      id: '101',
+      upid: task.upid.replace(':100:', ':101:'),
+      endtime: NOW_SECONDS - secondsAgo,
+    };
+  };
+  const twoManaged = [...managed('pve2'), guest(101, 'pve2', { ha: haService() })];
   const cases: Readonly<Record<string, readonly [readonly TaskEntry[], readonly Guest[], ...string[]]>> = {
     'include a running migration': [[running(9, 'vzmigrate')], plain, 'root@pam pve1 Running'],
     'leave out a failed migration': [[{ ...move, status: 'migration aborted' }], plain],
@@ -42,6 +53,15 @@ describe('the requested migrations in the task list', () => {
       'root@pam pve3 pve2',
     ],
     "give HA's task to the user who has asked": [[request(99), move], managed('pve2'), 'jane@pve pve1 pve2'],
+    "give HA's task to a request that has waited an hour for other migrations off its node": [
+      [request(3_600), otherMoveUntil(100), move],
+      twoManaged,
+      'jane@pve pve1 pve2',
+    ],
+    "leave out HA's task if its node has been idle since an old request": [
+      [request(3_600), otherMoveUntil(3_000), move],
+      twoManaged,
+    ],
     "leave out HA's own move": [[move], managed('pve2')],
     'include a request that HA has yet to see': [[request(9)], managed('pve1'), 'jane@pve pve1 Running'],
     'include a request that waits for a worker': [
