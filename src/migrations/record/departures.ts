@@ -47,6 +47,13 @@ export function hasDeparture(
   );
 }
 
+/** Whether the list is full of later departures, so that it has dropped any from that time. */
+export function hasForgotten({ departures = [] }: MigrationRecord, time: number): boolean {
+  return (
+    departures.length >= POLICY_LIMITS.departures && departures.every((each) => Date.parse(each.time) > time)
+  );
+}
+
 /** Returns the status with another record's departures. Of a guest's departures from one node, the last is kept. */
 export function mergeDepartures<S extends MigrationRecord>(status: S, added: readonly Departure[]): S {
   const timeOf = ({ time }: Departure) => Date.parse(time);

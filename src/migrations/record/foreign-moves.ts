@@ -3,7 +3,7 @@ import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import type { RequestedMove } from '../../proxmox/inventory/requested-moves.ts';
 import { HA_USER, parseUpid } from '../../proxmox/responses/upid.ts';
 import { type GuestMove, guestMovesOf } from './companions.ts';
-import { hasDeparture, mergeDepartures } from './departures.ts';
+import { hasDeparture, hasForgotten, mergeDepartures } from './departures.ts';
 import type { MigrationRecord } from './migration-record.ts';
 
 /** What tells our migrations from those of somebody else. */
@@ -37,7 +37,10 @@ export function foreignMoves(
     const isSame = (ours: GuestMove) => ours.vmid === vmid && ours.source === source;
     if (inFlight.some(isSame) || ended.some((ours) => isSame(ours) && ours.endTime >= startTime)) return true;
     if (move.user !== user) return false;
-    return user !== HA_USER || hasDeparture(status, { vmid, node: source }, startTime - proxmoxTime + now);
+    const time = startTime - proxmoxTime + now;
+    return (
+      user !== HA_USER || hasDeparture(status, { vmid, node: source }, time) || hasForgotten(status, time)
+    );
   }
 
   return requestedMoves.filter((move) => !isOurs(move));

@@ -162,6 +162,8 @@ describe('the source of a migration', () => {
   const entry = { vmid: 300, source: 'pve3', outcome: 'Succeeded', endTime: time } as HistoryEntry;
   const others = { entries: [], history: [entry] };
   const asRoot = { user: 'root@pam', status: { departures: [{ vmid: 300, node: 'pve3', time }] } };
+  const departures = Array.from({ length: 64 }, (_, index) => ({ vmid: 400 + index, node: 'pve3', time }));
+  const afterLargeDrain = { user: 'root@pam', status: { departures } };
 
   for (const [outcome, move, own, expected] of [
     ['stays open if our user has asked for it', moved(10, OUR_USER), {}, false],
@@ -169,6 +171,18 @@ describe('the source of a migration', () => {
     ['closes if that history lists only an earlier migration', moved(15), { others }, true],
     ['stays open if we have recorded it as root', moved(10, 'root@pam'), asRoot, false],
     ['closes if we work as root, but have not recorded it', moved(15, 'root@pam'), asRoot, true],
+    [
+      'stays open if our record as root is full of later migrations',
+      moved(5, 'root@pam'),
+      afterLargeDrain,
+      false,
+    ],
+    [
+      'closes if our record as root is full of earlier migrations',
+      moved(15, 'root@pam'),
+      afterLargeDrain,
+      true,
+    ],
   ] as const) {
     it(outcome, () => expect(evaluations()(20, [move], { own })).to.equal(expected));
   }
