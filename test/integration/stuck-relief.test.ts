@@ -27,11 +27,11 @@ const idleContainers = (count: number, cpu = 0.03) =>
   Array.from({ length: count }, () => [1, OBSTACLES.containers, cpu] as const);
 
 /** Returns a site whose pve1 has other guests, containers by default, and two VMs of one size that HA keeps together. Only Optimize moves those VMs. */
-function withHaPair(gib: number, others: readonly Size[]): Site {
+function withHaPair(gib: number, others: readonly Size[], quiet = [[4], [2]]): Site {
   const rules = [
     { name: 'pair', type: 'resource-affinity', affinity: 'positive', resources: ['vm:100', 'vm:101'] },
   ] as const;
-  return siteOf([[[gib, HA], [gib, HA], ...others], [4], [2]], OBSTACLES.containers, {
+  return siteOf([[[gib, HA], [gib, HA], ...others], ...quiet], OBSTACLES.containers, {
     more: { ha: { rules } },
   });
 }
@@ -239,19 +239,23 @@ describe('the first message of a stuck cluster with the default strategy', () =>
     expect(await messageOf(withField(site, 'load.zfsCache', '16Gi'))).to.include('containers: Restart');
   });
 
-  it('names a ZFS cache, although Optimize would find an exchange with the false figures', async () => {
+  it('names a ZFS cache, although Optimize would move a guest because of the false figures', async () => {
     const site = withHiddenCache(
-      siteOf([
-        [9, 6],
-        [6, 2, 2],
-        [6, 2, 2],
-      ]),
-      '14Gi',
+      withHaPair(
+        2,
+        [
+          [5, {}],
+          [18, OBSTACLES.devices],
+        ],
+        [[23], [23]],
+      ),
+      '4Gi',
     );
     const message = await messageOf(site);
 
-    expect(message).to.match(cacheAdvice('14Gi')).and.not.include('Optimize');
-    expect((await balance(followRemedy(site, message).site)).kind).to.equal('Accepted');
+    expect(message).to.match(cacheAdvice('4Gi')).and.not.include('Optimize');
+    const { moves } = await balance(followRemedy(site, message).site);
+    expect(moves.map(({ source }) => source)).to.include('pve1');
   });
 
   it('names a ZFS cache without which the cluster is balanced', async () => {

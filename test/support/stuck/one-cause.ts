@@ -17,7 +17,7 @@ const busyVmids = ({ guests }: Site) => guests.filter(({ node }) => node === 'pv
 /** Gives the nodes Proxmox VE 8, which does not report their ZFS cache. */
 export function withHiddenCache(site: Site, zfsCache: string): Site {
   const nodes = site.nodes.map((node) => ({ ...node, zfsCache }));
-  return { ...site, nodes, more: { cluster: { name: 'lab', version: '8.4' } } };
+  return { ...site, nodes, more: { ...site.more, cluster: { name: 'lab', version: '8.4' } } };
 }
 
 /** Adds an empty node that lacks the storages of the others. */
