@@ -51,7 +51,7 @@ function nodeEntry(node: string, random: () => number) {
 function guestEntry(index: number, nodes: readonly string[], random: () => number) {
   const type = index % 4 === 0 ? 'lxc' : 'qemu';
   const maxmem = 2 ** (31 + Math.floor(random() * 4));
-  return {
+  const entry = {
     id: `${type}/${100 + index}`,
     type,
     vmid: 100 + index,
@@ -67,6 +67,7 @@ function guestEntry(index: number, nodes: readonly string[], random: () => numbe
     tags: index % 10 === 0 ? 'web;pinned' : 'web',
     ...(isHaManaged(index) ? { hastate: 'started' } : {}),
   };
+  return type === 'qemu' ? { ...entry, memhost: entry.mem } : entry;
 }
 
 /** HA manages every fifth guest. */

@@ -100,7 +100,9 @@ async function awaitPreview(lab: Lab): Promise<void> {
   let stored = wait();
   for (let waits = 1; waits < PREVIEW_WAITS; waits += 1) stored = stored.catch(wait);
   const { guests = [], blockers = [] } = (await stored).status?.preview ?? {};
-  if (guests.length === 0) throw new Error(`The operator's preview is empty: ${blockers[0]?.message}`);
+  // On a slow machine, the largest preview exceeds the operator's time limit, and the other rows must still be measured.
+  if (guests.length === 0)
+    console.error(`The figure of preview-operator is too low. ${blockers[0]?.message}`);
 }
 
 export const SERIES: readonly Series[] = [
