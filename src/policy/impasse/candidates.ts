@@ -266,10 +266,12 @@ function freeGuests(
       );
       // One small guest that would still fit is not to blame if more guests may move and find no room.
       const isSideIssue = lacksRoom && here - staying.length > obstacle.length;
+      if (isAboutPermission(obstacle[0].block)) {
+        const found = permission?.explain(migration);
+        return found && { ...found, isSideIssue };
+      }
       const impasse = withFurtherPermissions(explainObstacle(obstacle, stuck), migration.vmid, stuck);
-      const own = { ...impasse, freed: obstacle, effort: 'Guests' } as const;
-      const found = isAboutPermission(obstacle[0].block) ? permission?.explain(migration) : own;
-      return found && { ...found, isSideIssue };
+      return { ...impasse, freed: obstacle, effort: 'Guests', isSideIssue };
     },
   };
 }
