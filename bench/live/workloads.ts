@@ -100,9 +100,10 @@ async function awaitPreview(lab: Lab): Promise<void> {
   let stored = wait();
   for (let waits = 1; waits < PREVIEW_WAITS; waits += 1) stored = stored.catch(wait);
   const { guests = [], blockers = [] } = (await stored).status?.preview ?? {};
-  // On a slow machine, the largest preview exceeds the operator's time limit, and the other rows must still be measured.
-  if (guests.length === 0)
-    console.error(`The figure of preview-operator is too low. ${blockers[0]?.message}`);
+  if (guests.length > 0) return;
+  // On a slow machine, the largest preview exceeds the operator's time limit. The other rows are still measured.
+  console.error(`The operator's preview is empty, so its figure is too low: ${blockers[0]?.message}`);
+  process.exitCode = 1;
 }
 
 export const SERIES: readonly Series[] = [
