@@ -22,14 +22,14 @@ function rangeOf({ nodes }: Plan, field: keyof PlannedLoad) {
 /** Beside a node that is too full, a resource does not matter unless some node uses more than this fraction of it. */
 const MODEST_SHARE = 0.5;
 
-function isSideIssue({ top }: ReturnType<typeof rangeOf>, { fullNodes }: Plan): boolean {
+function isNegligible({ top }: ReturnType<typeof rangeOf>, { fullNodes }: Plan): boolean {
   return fullNodes.length > 0 && top <= MODEST_SHARE;
 }
 
 /** Returns the range of the least even resource that the policy weighs. */
 function widestRange({ plan, settings: { weights } }: JudgedPlan) {
   const [cpu, memory] = [rangeOf(plan, SHARE_FIELDS.cpu), rangeOf(plan, SHARE_FIELDS.memory)];
-  const isCpuWider = cpu.spread > memory.spread && !isSideIssue(cpu, plan);
+  const isCpuWider = cpu.spread > memory.spread && !isNegligible(cpu, plan);
   return weights.memory === 0 || (weights.cpu > 0 && isCpuWider) ? cpu : memory;
 }
 
@@ -56,7 +56,7 @@ export function findReliefs(judged: JudgedPlan): readonly PlannedMigration[] {
   const uneven = resources
     .filter(({ spread }) => spread > tolerance)
     .map(({ name }) => rangeOf(plan, SHARE_FIELDS[name]))
-    .filter((range) => !isSideIssue(range, plan));
+    .filter((range) => !isNegligible(range, plan));
   const ranges = [widestRange(judged), ...(plan.strategy === 'Cslb' ? [rangeOf(plan, 'weight')] : uneven)];
   const unrelievable = findUnrelievable(judged);
   const noticeable = plan.migrations.filter(({ source }) => !unrelievable.includes(source));

@@ -60,7 +60,7 @@ const MAX_PLACEMENTS = 4_000_000;
 
 /**
  * Reads a cluster of N nodes in at most 9 + N calls. Before Proxmox VE 9, `hostMemory` adds up to one call
- * per node, and so does a node that has run 25 tasks within an hour. The reader limits concurrency.
+ * per node. A node that has run 25 tasks within an hour takes one more. The reader limits concurrency.
  *
  * Throws if a cluster-wide read fails or is malformed, because incomplete data must not cause a migration. An
  * error about a single node or guest excludes only that node or guest, and its `detail` gives the reason.
