@@ -4,7 +4,7 @@ import type { Reason } from './reasons.ts';
 
 /**
  * Why a policy or a maintenance has work and does not do it, and how that ends. Conditions, Events and commands
- * print it with `describeWait` (docs/development/decisions/waits.md).
+ * print it with `describeWait` (docs/development/decisions/advice.md#waits).
  */
 export type Wait = { readonly reason: Reason } & Explanation;
 

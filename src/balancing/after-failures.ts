@@ -4,7 +4,7 @@ import { onlyUrgent } from './model/goals.ts';
 import { type BalanceSettings, type Plan, targetsOf } from './model/plan.ts';
 import { failuresAgainst, makesFailureLikely } from './model/recent-failures.ts';
 
-/** Plans the relief of nodes after migrations have failed (docs/development/decisions/exchanges-after-failures.md). */
+/** Plans the relief of nodes after migrations have failed (docs/development/decisions/exchanges.md#after-failures). */
 
 export type PlanFor = (settings: BalanceSettings) => Plan;
 

@@ -7,7 +7,7 @@ import type { StoredMaintenance } from '../resources/kinds.ts';
 
 /**
  * A checkpoint is the part of a NodeMaintenance that the operator needs to clean up after the object is
- * deleted (docs/development/decisions/maintenance-checkpoints.md). This module does no I/O.
+ * deleted (docs/development/decisions/maintenance-deletion.md#checkpoints). This module does no I/O.
  */
 
 export interface Checkpoint {

@@ -18,7 +18,7 @@ import { orphanContext } from './object-context.ts';
 
 /**
  * Cleans up after an orphan: a NodeMaintenance that was deleted, or that the operator may no longer read.
- * Whatever is left is reported in its checkpoint (docs/development/decisions/maintenance-checkpoints.md).
+ * Whatever is left is reported in its checkpoint (docs/development/decisions/maintenance-deletion.md#checkpoints).
  */
 
 /** Takes the next step for an orphan. Returns undefined if nothing is left to do. */

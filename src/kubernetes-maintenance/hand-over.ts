@@ -14,7 +14,7 @@ import { orphanContext } from './object-context.ts';
 /**
  * Prepares the deletion of the operator's own namespace. Kubernetes 1.33 and newer delete a namespace's pods
  * first, so the operator still has its permissions while it shuts down
- * (docs/development/decisions/maintenance-finalizer.md).
+ * (docs/development/decisions/maintenance-deletion.md#finalizer).
  */
 
 const NAMESPACES: ResourceKind = { apiVersion: 'v1', plural: 'namespaces', kind: 'Namespace' };

@@ -69,7 +69,7 @@ export function createOperatorMetrics(options: OperatorMetricsOptions) {
     /**
      * The registry for `/metrics/detailed`: everything in `/metrics`, plus the series omitted there to limit
      * cardinality. Alerts and dashboards written for the first release need those series
-     * (docs/development/decisions/detailed-metrics.md).
+     * (docs/development/decisions/monitoring.md#two-endpoints).
      */
     detailed,
     observers: { controllers, queue, migrations } satisfies OperatorObservers,

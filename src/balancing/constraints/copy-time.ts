@@ -7,7 +7,7 @@ import { type ClusterIndex, indexCluster } from '../rules/cluster-index.ts';
 import { withNotes } from './migration-notes.ts';
 import { copiedBytes } from './volumes.ts';
 
-/** Estimates what a migration of local disks costs (docs/development/decisions/long-copies.md). */
+/** Estimates what a migration of local disks costs (docs/development/decisions/guest-shutdown.md#long-copies). */
 
 /** The speed of a 1 Gbit/s network. Proxmox does not report the speed of the migration network. */
 const ASSUMED_BYTES_PER_SECOND = 100 * 2 ** 20;

@@ -7,7 +7,7 @@ import type { ClusterIndex } from '../rules/cluster-index.ts';
 import { availableMemoryBytes } from './target-block.ts';
 
 /**
- * How full the strategy Cslb lets a target's memory become (docs/development/decisions/cslb-memory.md). Cslb's weights
+ * How full the strategy Cslb lets a target's memory become (docs/development/decisions/cslb.md#memory). Cslb's weights
  * leave out swap, as those of pve-cslb do, so it is added here.
  */
 

@@ -11,7 +11,7 @@ import { withNotes } from './migration-notes.ts';
 
 /**
  * Names the replication jobs that are not known to work. Such a job blocks nothing, because jobs also fail while
- * their target reboots (docs/development/decisions/failing-replication.md).
+ * their target reboots (docs/development/decisions/node-ties.md#failing-replication).
  */
 
 type DoubtfulJob = ReplicaDoubt & { readonly guest: Guest };

@@ -10,7 +10,7 @@ import { guestMemoryBytes } from './weight.ts';
 
 /**
  * Relieves the nodes that are nearly out of memory. A busy node can outweigh such a node for days, and pve-cslb then
- * takes no guest from it (docs/development/decisions/cslb-memory.md).
+ * takes no guest from it (docs/development/decisions/cslb.md#memory).
  */
 
 /** Returns the nodes whose memory is above `relieveAbove`, sorted by name. */

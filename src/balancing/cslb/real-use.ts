@@ -4,7 +4,7 @@ import type { Guest, Load, OnlineNode } from '../model/cluster.ts';
 import type { Resource } from '../model/plan.ts';
 import { type NodeWeight, type ResourceWeights, roundHalfEven } from './weight.ts';
 
-/** Applies pve-cslb's formula to what the nodes really use (docs/development/decisions/cslb-real-use.md). */
+/** Applies pve-cslb's formula to what the nodes really use (docs/development/decisions/cslb.md#real-use). */
 
 /** Fractions of a node's logical CPUs and of its memory. They may exceed 1. */
 type Use = Readonly<Record<Resource, number>>;

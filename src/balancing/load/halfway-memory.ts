@@ -5,7 +5,7 @@ import { memoryDemandBytes } from './load.ts';
 
 /**
  * Halfway through an exchange, a node may exceed `relieveAbove.memory`, if it stays below a higher limit even when all
- * its guests return to their recent peaks (docs/development/decisions/halfway-memory.md).
+ * its guests return to their recent peaks (docs/development/decisions/exchanges.md#halfway-memory).
  */
 
 /** Returns that limit as a fraction of a node's memory. Without a load history there is none, because no peak is known. */

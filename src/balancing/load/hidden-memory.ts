@@ -5,7 +5,7 @@ import { MAX_BYTES, memoryDemandBytes } from './load.ts';
 
 /**
  * A VM's pages in swap and in its balloon take physical memory on a target. They are an upper bound, so they are no
- * load, and may use the reserve (docs/development/decisions/hidden-memory.md).
+ * load, and may use the reserve (docs/development/decisions/memory-account.md#swap-and-balloons).
  */
 
 /** Most nodes have a little swap in use. It is ignored up to this fraction of their memory, and this amount. */

@@ -1,6 +1,6 @@
 import type { MovePermission } from './permissions.ts';
 
-/** Why an exhausted plan moves nothing, and what ends that (docs/development/decisions/one-remedy.md). */
+/** Why an exhausted plan moves nothing, and what ends that (docs/development/decisions/advice.md#one-remedy). */
 export interface Impasse {
   /** Whole sentences, or a clause that the remedy continues. If it is absent, the cause is the reason in the plan's result. */
   readonly cause?: string;

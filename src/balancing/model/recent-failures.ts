@@ -1,6 +1,6 @@
 /**
  * The failed migrations that make another failure likely. They order the steps of an exchange, and choose between guests
- * (docs/development/decisions/exchanges-after-failures.md).
+ * (docs/development/decisions/exchanges.md#after-failures).
  */
 export interface RecentFailures {
   /** The guests whose last migrations have failed. */

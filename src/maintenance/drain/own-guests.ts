@@ -5,7 +5,7 @@ import type { LeavingGuest } from '../state/next-step.ts';
 
 /**
  * Keeps a maintenance from stopping the guest in which its command runs. The command would die, and nothing would
- * start the node's guests again (docs/development/decisions/own-guest.md).
+ * start the node's guests again (docs/development/decisions/maintenance-without-kubernetes.md#its-own-guest).
  */
 
 const CAUSE = 'this command runs in it';

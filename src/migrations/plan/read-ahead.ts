@@ -22,7 +22,7 @@ interface ReadingTally {
 
 /**
  * Returns the guests to examine before the search that replaces a refuted plan, the likeliest to move first. A search
- * costs as much as reading dozens of guests (docs/development/decisions/reading-ahead.md).
+ * costs as much as reading dozens of guests (docs/development/decisions/guest-cache.md#reading-ahead).
  */
 export function guestsToReadAhead(
   refuted: Plan,

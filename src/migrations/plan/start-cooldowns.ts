@@ -7,7 +7,7 @@ import { wasRunning } from '../record/migration-record.ts';
 
 /**
  * A guest's start begins a cooldown for balancing, because a new guest may be gone again soon
- * (docs/development/decisions/start-cooldown.md). It follows from the uptime, so nothing is stored.
+ * (docs/development/decisions/other-actors.md#started-guests). It follows from the uptime, so nothing is stored.
  */
 
 /** An uptime lags by some seconds. A cooldown ends on a full minute, so that every plan names the same time. */

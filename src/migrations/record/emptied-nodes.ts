@@ -13,7 +13,7 @@ import { foreignMoves, type OwnWork } from './foreign-moves.ts';
 
 /**
  * Finds the nodes that somebody else may be emptying, to which balancing sends no guest
- * (docs/development/decisions/emptied-nodes.md). Times use the Proxmox clock.
+ * (docs/development/decisions/other-actors.md#emptied-nodes). Times use the Proxmox clock.
  */
 
 const HOUR_MS = 3_600_000;

@@ -11,7 +11,7 @@ import { openHarm, WATCH_MS, type WatchRecord, withoutGuests, withState } from '
 
 /**
  * Decides whether a guest that is unwell is a hint, which lists it as possibly harmed, or evidence, which stalls the
- * cluster (docs/development/decisions/hints-and-evidence.md). This file does no I/O.
+ * cluster (docs/development/decisions/guest-watch.md#hints-and-evidence). This file does no I/O.
  */
 
 /** What was found about a watched guest. */

@@ -15,7 +15,7 @@ import type { PolicyUpdate } from '../policy.ts';
 
 /**
  * Follows the guests whose arrival takes a node above `relieveAbove.memory` halfway through an exchange. If the exchange
- * does not finish, they may leave again at once (docs/development/decisions/halfway-memory.md).
+ * does not finish, they may leave again at once (docs/development/decisions/exchanges.md#halfway-memory).
  */
 
 export type HalfwayGuests = NonNullable<BalancePolicyStatus['halfwayGuests']>;

@@ -8,7 +8,7 @@ import { recordLoads } from './refresh-loads.ts';
 
 /**
  * Brings the loads, the conditions and the plan up to date between two evaluations. A refresh starts no run,
- * and cannot make the next one start earlier (docs/development/decisions/status-refresh.md).
+ * and cannot make the next one start earlier (docs/development/decisions/status.md#refreshes).
  *
  * @param nextEvaluationTime When the next evaluation is due, in milliseconds since the epoch.
  */

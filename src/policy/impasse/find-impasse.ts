@@ -28,7 +28,7 @@ interface TrialPlanner {
 
 /**
  * Finds the one cause of an exhausted plan. It plans with each candidate remedy in turn, and names the first that
- * makes a difference (docs/development/decisions/one-remedy.md).
+ * makes a difference (docs/development/decisions/advice.md#one-remedy).
  *
  * @param optimize The plan of Optimize, if `own` is that of Cslb. Each candidate is then tried with both.
  */

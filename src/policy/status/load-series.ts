@@ -12,7 +12,7 @@ export interface LoadRange {
   readonly highest: number;
 }
 
-/** One line of `status.loadSeries` (docs/development/decisions/load-series.md). */
+/** One line of `status.loadSeries` (docs/development/decisions/web-ui.md#the-load-series). */
 export interface SeriesSample {
   readonly timeMs: number;
   readonly memory: LoadRange;

@@ -6,7 +6,7 @@ import { envelopeOf, isSuccess } from './http-response.ts';
 import type { Exchange, ExchangeRequest } from './transport.ts';
 
 /**
- * Recognises an endpoint that answers, but cannot speak for its cluster (docs/development/decisions/endpoint-standing.md).
+ * Recognises an endpoint that answers, but cannot speak for its cluster (docs/development/decisions/proxmox-client.md#choice-of-endpoint).
  * Only its /cluster/status shows that (docs/development/proxmox-api.md §4.2).
  */
 

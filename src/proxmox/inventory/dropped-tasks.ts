@@ -7,7 +7,7 @@ import { apiPath, type BoundReader, orError, unlessError } from '../responses/re
 
 /**
  * Reads the tasks that a busy node has dropped from /cluster/tasks, because they may show that somebody is emptying it
- * (docs/development/decisions/emptied-nodes.md). Times use the Proxmox clock.
+ * (docs/development/decisions/other-actors.md#emptied-nodes). Times use the Proxmox clock.
  */
 
 /** The number of tasks that Proxmox lists for a node, beyond which it drops the oldest. */

@@ -35,7 +35,7 @@ const MAX_VOTES_AGE_MS = 240_000;
 
 /**
  * Looks in a node's system report, because no other API shows these details. A report takes seconds, so the
- * results are cached (docs/development/decisions/stopped-qdevice.md).
+ * results are cached (docs/development/decisions/failover-check.md#a-stopped-qdevice).
  */
 export function createQDeviceLookup(): QDeviceLookup {
   const readCached = cacheReport();

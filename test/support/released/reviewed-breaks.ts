@@ -114,7 +114,7 @@ export function reviewedBreaks(release: string, kind: string): readonly string[]
 
 /**
  * The endpoint that serves all of a release's series. One endpoint cannot serve both releases
- * (docs/development/decisions/detailed-metrics.md).
+ * (docs/development/decisions/monitoring.md#two-endpoints).
  */
 export const METRICS_ENDPOINTS: Readonly<Record<string, '/metrics/detailed'>> = {
   '7f9d7f4': '/metrics/detailed',

@@ -8,7 +8,7 @@ import { type CpuUse, latestLoad, type NodeTimeline } from './timeline.ts';
 
 /**
  * Weighs the CPU contention that a migration prevents against the migration's price
- * (docs/development/decisions/cpu-bursts.md). Contention and prices use the same scale: 1 equals one node
+ * (docs/development/decisions/load-history.md#cpu-bursts). Contention and prices use the same scale: 1 equals one node
  * spending one five-minute interval at `SEVERE_LOAD`.
  */
 
