@@ -4,7 +4,6 @@ kind: BalancePolicy
 metadata: {name: lab}
 spec:
   clusterRef: {name: lab}
-  strategy: Optimize
   mode: Approve
   approvalTimeout: 12h # then a new plan replaces it
   maxMigrations: 3

@@ -4,7 +4,6 @@ kind: BalancePolicy
 metadata: {name: lab-by-night}
 spec:
   clusterRef: {name: lab}
-  strategy: Optimize
   mode: Automatic
   tolerance: 10%
   windows:
@@ -15,7 +14,6 @@ kind: BalancePolicy
 metadata: {name: lab-by-day}
 spec:
   clusterRef: {name: lab}
-  strategy: Optimize
   mode: Automatic
   tolerance: 50%
   maxMigrations: 1

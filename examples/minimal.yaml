@@ -25,5 +25,4 @@ kind: BalancePolicy
 metadata: {name: lab}
 spec:
   clusterRef: {name: lab}
-  strategy: Optimize
   mode: DryRun

@@ -14,7 +14,6 @@ metadata:
   name: lab
 spec:
   clusterRef: {name: lab}
-  strategy: Optimize
   mode: Approve
 ---
 # Optional: monthly kernel reboots.

@@ -43,5 +43,4 @@ spec:
       lab:
         spec:
           clusterRef: {name: lab}
-          strategy: Optimize
           mode: Approve

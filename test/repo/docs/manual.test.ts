@@ -96,6 +96,20 @@ describe('the manual', () => {
     }
   });
 
+  it('asks for the same oldest version of Helm on every page', () => {
+    expect(new Set(matchesOf(/Helm 3\.\d+/g).map(({ text }) => text))).to.have.lengthOf(1);
+  });
+
+  it('sets the strategy Optimize only in guides and examples that need it or follow init', () => {
+    const files = globSync(['docs/guides/*.md', 'examples/**/*.{yaml,md}'], { cwd: ROOT });
+    const setsOptimize = /^ +strategy: Optimize(?! +# as init)|strategy[ =]Optimize/m;
+    const needsOptimize = /^ +rules:|drainNodes:|kubernetesNodes: Apart|proxlbTags:|ignoreBelow:/m;
+    const needless = [...files, ...CHART_PAGES].filter(
+      (file) => setsOptimize.test(read(file)) && !needsOptimize.test(read(file)),
+    );
+    expect(needless).to.deep.equal([]);
+  });
+
   it('agrees with kubectl explain on what the ratio of the weights does', () => {
     const { schema } = CRD_FILES.find(({ kind }) => kind === 'BalancePolicy') ?? expect.fail('no CRD');
     for (const text of [
