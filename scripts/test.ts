@@ -66,7 +66,7 @@ const SUITES: readonly string[] = [...MOCHA_SUITES.map(({ name }) => name), 'lin
 /** The core tier keeps the cores busy from the start, so its longest parts come first. */
 const FIRST_IN_CORE: readonly string[] = ['integration', 'e2e', 'unit', 'property', 'lint'];
 /** These suites run completely in the core tier. */
-const CORE_ONLY_SUITES: readonly string[] = ['lint', 'repo'];
+const CORE_ONLY_SUITES: readonly string[] = ['lint'];
 
 function splitSuite({ parts, coreGroup }: Suite, files: readonly string[], isFiltered: boolean) {
   if (isFiltered || tier !== 'core') return splitIntoParts(files, isFiltered ? 1 : parts);

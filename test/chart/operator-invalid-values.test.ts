@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { expect } from 'chai';
 import { checkLeaseTiming } from '../../src/kubernetes/leader/lease-timing.ts';
 import { parseDuration } from '../../src/lib/duration.ts';

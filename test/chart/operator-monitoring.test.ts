@@ -111,7 +111,7 @@ describe('the alerts of the operator chart', () => {
     expect(sections).to.deep.equal((await alerts()).map(({ alert }) => alert));
   });
 
-  it("each have a row in the runbook's first table, with their severity and their delay @core", async () => {
+  it("each have a row in the runbook's first table, with their severity and their delay", async () => {
     const [opening = ''] = RUNBOOK.split('\n## ');
     const rows = [...opening.matchAll(/\| \[`(\w+)`\]\(#(\w+)\) \| (\w+) \| (.+) \|$/gm)];
     expect(rows.map(([, ...cells]) => cells)).to.have.deep.members(
@@ -211,7 +211,7 @@ describe('the operator chart, without a cluster,', () => {
     ['serviceMonitor', 'ServiceMonitor'],
     ['podMonitor', 'PodMonitor'],
   ] as const) {
-    it(`renders the alerts and a ${kind} with no further value, and without a warning${kind === 'PodMonitor' ? '' : ' @core'}`, async () => {
+    it(`renders the alerts and a ${kind} with no further value, and without a warning`, async () => {
       const rendering = { chart: CHART, values: { metrics: { [monitor]: on, prometheusRule: on } } };
       const kinds = (await renderChart(rendering)).map((object) => object.kind);
       expect(kinds).to.include.members([kind, 'PrometheusRule']);

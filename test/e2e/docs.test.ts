@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
 import { parse } from 'yaml';

@@ -105,7 +105,7 @@ for (const tool of [FLUX, ARGO_CD]) {
       });
     }
 
-    it(`does not change when the same manifest is applied again, and shows no difference${tool === FLUX ? ' @core' : ''}`, async () => {
+    it('does not change when the same manifest is applied again, and shows no difference', async () => {
       const { proxy } = await lab.addCluster('same', skewedCluster('same'));
       const cluster = pveCluster(lab.named('same'), proxy.url, { probeInterval: '1h' });
       // The policy is evaluated only once, so that only the applies could change it.

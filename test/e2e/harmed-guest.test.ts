@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { expect } from 'chai';
 import { sharedControlPlane } from '../support/control-plane/shared-control-plane.ts';
 import { type CommandWorld, openCommandWorld } from '../support/maintenance/command-world.ts';

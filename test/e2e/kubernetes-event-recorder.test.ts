@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { expect } from 'chai';
 import { createEventRecorder, type EventRecorder } from '../../src/kubernetes/events/event-recorder.ts';
 import { systemClock } from '../../src/lib/clock.ts';

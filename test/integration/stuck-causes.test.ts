@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { expect } from 'chai';
 import { liveLabs } from '../support/commands/live-lab.ts';
 import { HA } from '../support/maintenance/ordinary-clusters.ts';
@@ -218,10 +219,9 @@ describe('the cause that a stuck cluster is told', () => {
   for (const [balancer, balance] of Object.entries(BALANCERS)) {
     for (const strategy of ['Cslb', 'Optimize']) {
       const run = (site: Site) => balance({ ...site, spec: { ...site.spec, strategy } }, labs.folder);
-      const tier = balancer === 'cslb balance' && strategy === 'Cslb' ? '' : ' @extended';
 
       for (const [cause, { site, says, follow }] of Object.entries(CASES)) {
-        it(`is ${cause}, and its remedy works for ${balancer} with ${strategy}${tier}`, async () => {
+        it(`is ${cause}, and its remedy works for ${balancer} with ${strategy}`, async () => {
           expect((await run(site)).message).to.match(says);
 
           const { kind, message } = await run(follow(site));

@@ -7,7 +7,7 @@ import { drawOneCause } from '../support/stuck/one-cause.ts';
 import { isRelief } from '../support/stuck/relief.ts';
 import { drawSite, type Site } from '../support/stuck/stuck-site.ts';
 
-const CORE_SEEDS = 4;
+const CORE_SEEDS = 1;
 const SEEDS = Number(process.env.STUCK_SEEDS ?? 30);
 const FIRST_SEED = (Number(process.env.PROPERTY_SEED ?? 1) - 1) * SEEDS;
 /** A drawn guest has at most three obstacles besides its user's choices, and its cluster may lack memory, CPUs and the right strategy too. */

@@ -24,7 +24,7 @@ const LINEAR = [
 
 describe('regular expressions', () => {
   // Otherwise a crafted Secret, ConfigMap, spec or Proxmox response could stall the operator for all tenants.
-  it('take linear time for any text, in all of src and simulator', () => {
+  it('take linear time for any text, in all of src and simulator @extended', () => {
     const expressions = FOLDERS.flatMap(regularExpressionsIn);
     expect(expressions.length).to.be.greaterThan(100);
     const slow = expressions.flatMap((expression) => {

@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { expect } from 'chai';
 import type { Simulator } from '../../../simulator/simulator.ts';
 import { type LiveLab, liveLabs } from '../../support/commands/live-lab.ts';
@@ -46,7 +47,7 @@ describe('a policy whose node an admin empties and reboots', () => {
 
   for (const [strategy, kind, traits] of [
     ['Cslb', 'HA guests', HA],
-    ['Optimize', 'plain guests @extended', {}],
+    ['Optimize', 'plain guests', {}],
   ] as const) {
     it(`refills the node only after its boot, with ${strategy} and ${kind}`, async () => {
       // pve2 has too few CPUs for any VM, so only pve3 can relieve pve1.
@@ -68,11 +69,8 @@ describe('a policy whose node an admin empties and reboots', () => {
     });
   }
 
-  for (const [strategy, tag] of [
-    ['Cslb', ''],
-    ['Optimize', ' @extended'],
-  ] as const) {
-    it(`brings the admin's VMs back after the boot if no other guest may move, with ${strategy}${tag}`, async () => {
+  for (const strategy of ['Cslb', 'Optimize'] as const) {
+    it(`brings the admin's VMs back after the boot if no other guest may move, with ${strategy}`, async () => {
       const scenario = smallCluster([0, 0, 5]);
       const bound = guestsOn(container, [2, 2, 0], { ...OLD, ...ON_ZFS });
       // pve2 has too few CPUs for any VM, so only pve3 can relieve pve1.

@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { expect } from 'chai';
 import { RETRY_NODES } from '../../../src/api/resource.ts';
 import {
@@ -177,7 +178,7 @@ describe('an exchange whose second migration has failed before', () => {
     expect(highest(world, 'cpu')).to.be.below(0.6);
   });
 
-  it('finds the one partner that can migrate, although the others leave their backoff first @extended', async () => {
+  it('finds the one partner that can migrate, although the others leave their backoff first', async () => {
     const world = await start(fullCluster({ quietPerNode: 3 }), SLOW);
     failAlways(world, (vmid) => isQuiet(vmid) && vmid !== 107);
 
@@ -191,7 +192,7 @@ describe('an exchange whose second migration has failed before', () => {
     ['both partners', fullCluster(), SLOW, 12, 2],
     ['both partners, and no other order is possible', oneOrder(), SLOW, 6, 4],
   ] as const) {
-    it(`costs at most ${migrations} migrations in a day if it always fails with ${situation} @extended`, async () => {
+    it(`costs at most ${migrations} migrations in a day if it always fails with ${situation}`, async () => {
       const world = await start(scenario, spec);
       failAlways(world, isQuiet);
 

@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { expect } from 'chai';
 import {
   type BalancedCluster,
@@ -77,7 +78,7 @@ describe('a node that is out of CPU while all nodes are full', () => {
       expect(world.condition('Ready')?.message).to.include(lack('3.3Gi')).and.not.include('after an hour');
     });
 
-    it('if a node would exceed 96 % halfway, until that memory is freed @extended', async () => {
+    it('if a node would exceed 96 % halfway, until that memory is freed', async () => {
       const world = await start(fullCluster({ vmGib: 10 }));
       await world.pass(10 * MINUTE_MS);
       expect(moves(world)).to.deep.equal([]);
@@ -150,7 +151,7 @@ describe('a node that is out of CPU while all nodes are full', () => {
       expect(moves(world)).to.deep.equal(['100 to pve2: OK', '102 to pve1: OK']);
     });
 
-    it('leaves the target full while the policy is a dry run, and relieves it once the mode is Automatic again @extended', async () => {
+    it('leaves the target full while the policy is a dry run, and relieves it once the mode is Automatic again', async () => {
       const world = await start(fullCluster());
       await world.pass(MINUTE_MS, () => moves(world).length === 1);
 
@@ -167,7 +168,7 @@ describe('a node that is out of CPU while all nodes are full', () => {
       expect(highest(world, 'memory')).to.be.below(0.89);
     });
 
-    it('is finished by the next operator if this one is killed @extended', async () => {
+    it('is finished by the next operator if this one is killed', async () => {
       const world = await start(fullCluster(), { interval: '30m' });
       await world.pass(MINUTE_MS, () => moves(world).length === 1);
 

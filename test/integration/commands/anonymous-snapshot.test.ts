@@ -85,7 +85,7 @@ describe('cslb snapshot --anonymise', () => {
   });
 
   for (const release of ['8.4', '9.2'] as const) {
-    it(`leaves no name, address or comment of a cluster of ${release}, and its plan the same @core`, async () => {
+    it(`leaves no name, address or comment of a cluster of ${release}, and its plan the same`, async () => {
       const scenario = everythingScenario(release);
       const named = JSON.stringify(scenario)
         .replaceAll(/\bpve(\d)\b/g, 'zebra$1')

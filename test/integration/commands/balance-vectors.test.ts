@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { expect } from 'chai';
 import { isOperatorError } from '../../../src/lib/errors.ts';
 import { createSnapshotReader, type SnapshotReader } from '../../../src/proxmox/snapshots/snapshot.ts';

@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { expect } from 'chai';
 import type { Simulator } from '../../../simulator/simulator.ts';
 import { liveLabs, openLiveLab } from '../../support/commands/live-lab.ts';

@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { globSync, mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { mock } from 'node:test';

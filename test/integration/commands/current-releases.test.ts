@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { join } from 'node:path';
 import { expect } from 'chai';
 import type { ScenarioDocument } from '../../../simulator/scenario/document.ts';
@@ -159,7 +160,7 @@ describe('cslb reboot on current releases of Ceph and Proxmox VE', () => {
 describe('a NodeMaintenance on current Ceph', () => {
   const open = hostWorlds();
 
-  it('reboots the remaining nodes if the errors for old keys appear after the first @extended', async () => {
+  it('reboots the remaining nodes if the errors for old keys appear after the first', async () => {
     const world = await open(WITH_CEPH);
 
     await world.pass(3_600_000, () => world.boots('pve1') === 1 || world.boots('pve2') === 1);
@@ -195,7 +196,7 @@ describe('a NodeMaintenance on current Ceph', () => {
       .and.include('name MDS_ALL_DOWN in spec.ignoredCephWarnings');
   });
 
-  it('reboots a node in spite of a flag if its spec ignores OSDMAP_FLAGS @extended', async () => {
+  it('reboots a node in spite of a flag if its spec ignores OSDMAP_FLAGS', async () => {
     const world = await open(WITH_CEPH, { ignoredCephWarnings: ['OSDMAP_FLAGS'] });
     world.simulator.control.setCephFlags(['nodown']);
 

@@ -100,7 +100,7 @@ describe('cslb drain and cslb reboot, without Kubernetes,', function () {
     expect(await world.minutes(45, () => onHeldNode().length > 0)).to.equal(true);
   });
 
-  it('warn that no pod is evicted, and continue an interrupted reboot without rebooting again @core', async () => {
+  it('warn that no pod is evicted, and continue an interrupted reboot without rebooting again', async () => {
     const { cslb, reboots, down, cluster } = await open(WITH_BOUND_GUEST);
     const refused = await cslb('reboot pve1 --yes');
     expect(refused.code).to.equal(2);
@@ -144,7 +144,7 @@ describe('cslb drain and cslb reboot, without Kubernetes,', function () {
     expect((await cslb(accept.replaceAll("'", ''))).text).to.include('Accepted 1 harmed guest.');
   });
 
-  it('reboot no node if --before-reboot fails, and reboot once a repeated run passes that step @core', async () => {
+  it('reboot no node if --before-reboot fails, and reboot once a repeated run passes that step', async () => {
     const { cslb, reboots } = await open(ordinaryCluster(guestsOn(vm, [1])));
     const failed = await cslb('reboot pve1 --yes --before-reboot false');
     expect(failed.code, failed.text).not.to.equal(0);

@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { expect } from 'chai';
 import { statusError } from '../../../src/kubernetes/client/api-error.ts';
 import { createRedaction } from '../../../src/proxmox/client/redaction.ts';

@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { container, ordinaryCluster, vm } from '../../support/maintenance/ordinary-clusters.ts';
@@ -23,7 +24,7 @@ describe('cslb reboot --end and cslb drain --end', function () {
     expect((await cslb('reboot --end')).text).not.to.include('204');
   });
 
-  it('name the hold, the lock and the guest that is down if the state file is lost @extended', async () => {
+  it('name the hold, the lock and the guest that is down if the state file is lost', async () => {
     const { cslb, clock, down, folder } = await open();
     await cslb(NIGHT, { stopsWhen: () => down().includes(103) });
     await clock.advance(600_000);
@@ -47,7 +48,7 @@ describe('cslb reboot --end and cslb drain --end', function () {
     await end();
   });
 
-  it('start the guests of a node that was rebooted by hand after its step had failed @extended', async () => {
+  it('start the guests of a node that was rebooted by hand after its step had failed', async () => {
     const { cslb, control, clock, down } = await open();
     await cslb([...NIGHT, '--before-reboot', 'false']);
     control.reboot('pve2');
@@ -56,7 +57,7 @@ describe('cslb reboot --end and cslb drain --end', function () {
     expect([code, down()], text).to.deep.equal([0, []]);
   });
 
-  it('name the guests of a node that has gone off in its turn, and exit with 3 @extended', async () => {
+  it('name the guests of a node that has gone off in its turn, and exit with 3', async () => {
     const { cslb, control, clock } = await open();
     await cslb([...NIGHT, '--before-reboot', 'false']);
     control.setNodeOffline('pve2');
@@ -66,7 +67,7 @@ describe('cslb reboot --end and cslb drain --end', function () {
     expect(text).to.match(/Guests of pve2 (are|may be) down: 103/);
   });
 
-  it('bring back running and stopped guests with --return once the drained node is on again @extended', async () => {
+  it('bring back running and stopped guests with --return once the drained node is on again', async () => {
     const guests = [vm(100, 'pve2', 2), vm(101, 'pve2', 1, { status: 'stopped' }), container(204, 'pve2', 1)];
     const { cslb, control, clock, nodeOf } = await open(ordinaryCluster([...guests, vm(300, 'pve1', 1)]));
     expect((await cslb('drain pve2 --yes --restart-containers')).text).to.include(

@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
@@ -69,7 +70,7 @@ describe('cslb reboot --return', function () {
     expect(text).to.include('Every guest that was migrated is back on its node.').and.not.include('are away');
   });
 
-  it('has every guest at home at the end if it reboots three full nodes @extended', async () => {
+  it('has every guest at home at the end if it reboots three full nodes', async () => {
     const { cslb, absent, reboots } = await open(FULL_HOME_LAB);
     const { code, text } = await cslb([
       'reboot',
@@ -82,7 +83,7 @@ describe('cslb reboot --return', function () {
     expect(text).not.to.include('stays on');
   });
 
-  it('leaves a guest where a user has moved it after its return @extended', async () => {
+  it('leaves a guest where a user has moved it after its return', async () => {
     const { cslb, absent, control, clock, reboots, nodeOf } = await open(FULL_WITH_CONTAINERS);
     const words = ['reboot', 'pve1', 'pve2', '--return', '--shut-down-guests', ...CONSENT];
     await cslb(words, { stopsWhen: () => reboots().length === 2 });
@@ -119,7 +120,7 @@ describe('cslb reboot --return', function () {
     expect([code, absent()], text).to.deep.equal([0, []]);
   });
 
-  it('with --end advises itself during a backoff, and not a retry that would drain the node again @extended', async () => {
+  it('with --end advises itself during a backoff, and not a retry that would drain the node again', async () => {
     const guests = [1, 2].flatMap((node) =>
       [1, 2].map((at) => container(10 * node + 100 + at, `pve${node}`, 2)),
     );
@@ -138,7 +139,7 @@ describe('cslb reboot --return', function () {
       .and.not.include('--retry');
   });
 
-  it('with --end says until when a home receives no guests, and brings the guest back after that @extended', async () => {
+  it('with --end says until when a home receives no guests, and brings the guest back after that', async () => {
     const { cslb, absent, control, clock, migrationsOf } = await open(FULL_UNTIL_ROOM_IS_MADE);
     control.failStarts('pve2', { vmid: 101 });
     await cslb(['drain', 'pve1', ...CONSENT], { stopsWhen: () => migrationsOf(101) === 2 });
@@ -151,7 +152,7 @@ describe('cslb reboot --return', function () {
     expect([later.code, absent()], later.text).to.deep.equal([0, []]);
   });
 
-  it('brings a container back that a user has shut down while it was away @extended', async () => {
+  it('brings a container back that a user has shut down while it was away', async () => {
     const { cslb, absent, control, clock, reboots, down } = await open(FULL_UNTIL_ROOM_IS_MADE);
     const words = ['reboot', 'pve1', '--return', ...CONSENT];
     await cslb(words, { stopsWhen: () => reboots().length > 0 });
@@ -163,7 +164,7 @@ describe('cslb reboot --return', function () {
     expect(text).to.include('Back, but stopped: 202 media.');
   });
 
-  it('does not wait for a VM that a user has hibernated while it was away, and names its lock @extended', async () => {
+  it('does not wait for a VM that a user has hibernated while it was away, and names its lock', async () => {
     const { cslb, control, clock, reboots } = await open(FULL_UNTIL_ROOM_IS_MADE);
     const words = ['reboot', 'pve1', '--return', ...CONSENT];
     await cslb(words, { stopsWhen: () => reboots().length > 0 });
@@ -176,7 +177,7 @@ describe('cslb reboot --return', function () {
       .and.not.include('cannot return yet');
   });
 
-  it('names a guest as down that has returned after the boot of a waiting node had stopped it @extended', async () => {
+  it('names a guest as down that has returned after the boot of a waiting node had stopped it', async () => {
     const { cslb, control, clock, reboots, nodeOf } = await open(FULL_WITH_CONTAINERS);
     const words = ['reboot', 'pve1', 'pve3', '--return', '--shut-down-guests', ...CONSENT];
     await cslb(words, { stopsWhen: () => reboots().length > 0 });
@@ -189,7 +190,7 @@ describe('cslb reboot --return', function () {
     expect(text).to.match(/Warning: .*Guests of pve1 are down: 211 proxy\./);
   });
 
-  it('with --end leaves a new guest alone that has the VMID of a deleted one, but returns a renamed guest @extended', async () => {
+  it('with --end leaves a new guest alone that has the VMID of a deleted one, but returns a renamed guest', async () => {
     const { cslb, control, clock, nodeOf } = await open(FULL_UNTIL_ROOM_IS_MADE);
     await cslb(['drain', 'pve1', ...CONSENT]);
     for (const action of ['stop', 'destroy'] as const) {
@@ -203,7 +204,7 @@ describe('cslb reboot --return', function () {
     expect([code, nodeOf(101), nodeOf(202)], text).to.deep.equal([0, 'pve1', 'pve3']);
   });
 
-  it('with --end leaves a guest where a user has moved it after it was seen at home @extended', async () => {
+  it('with --end leaves a guest where a user has moved it after it was seen at home', async () => {
     const { cslb, absent, control, clock } = await open(FULL_UNTIL_ROOM_IS_MADE);
     await cslb(['drain', 'pve1', ...CONSENT]);
     control.moveGuest(202, 'pve2');
@@ -214,7 +215,7 @@ describe('cslb reboot --return', function () {
     expect([code, absent()], text).to.deep.equal([0, [202]]);
   });
 
-  it('with --end names the lock that it waits for, reads the cluster once a minute, and says why it gives up @extended', async () => {
+  it('with --end names the lock that it waits for, reads the cluster once a minute, and says why it gives up', async () => {
     const { cslb, control, requestCount } = await open(FULL_UNTIL_ROOM_IS_MADE);
     await cslb(['drain', 'pve1', ...CONSENT]);
     control.lockGuest(101, 'backup');
@@ -230,7 +231,7 @@ describe('cslb reboot --return', function () {
     ['leaves the guests where a drain has put them days ago', 72, CONSENT, [101, 202]],
     ['takes over no homes from a drain that had more consent', 1, ['--yes'], [101, 202]],
   ] as const) {
-    it(`${result} @extended`, async () => {
+    it(`${result}`, async () => {
       const { cslb, absent, clock } = await open(FULL_UNTIL_ROOM_IS_MADE);
       await cslb(['drain', 'pve1', ...CONSENT]);
       await cslb('drain --end');
@@ -240,11 +241,11 @@ describe('cslb reboot --return', function () {
     });
   }
 
-  for (const [stored, hasAnnotation, tier] of [
-    ['in an annotation', true, ''],
-    ['only in the history', false, ' @extended'],
+  for (const [stored, hasAnnotation] of [
+    ['in an annotation', true],
+    ['only in the history', false],
   ] as const) {
-    it(`brings every guest home if it continues a reboot with the homes ${stored}${tier}`, async () => {
+    it(`brings every guest home if it continues a reboot with the homes ${stored}`, async () => {
       const { cslb, absent, reboots, editState, clock } = await open(FULL_UNTIL_ROOM_IS_MADE);
       const words = ['reboot', 'pve1', '--return', ...CONSENT];
       await cslb(words, { stopsWhen: () => reboots().length > 0 });
@@ -254,7 +255,7 @@ describe('cslb reboot --return', function () {
       expect([code, absent()], text).to.deep.equal([0, []]);
     });
 
-    it(`with --end brings every guest home from an ended drain with the homes ${stored} @extended`, async () => {
+    it(`with --end brings every guest home from an ended drain with the homes ${stored}`, async () => {
       const { cslb, absent, editState } = await open(FULL_UNTIL_ROOM_IS_MADE);
       await cslb(['drain', 'pve1', ...CONSENT]);
       await cslb('drain --end');

@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
@@ -36,7 +37,7 @@ describe('cslb reboot that finds the maintenance of an earlier command', functio
     expect([nodeOf(204), down()]).to.deep.equal(['pve2', []]);
   });
 
-  it('reboots no node without a new yes if its first gate was passed a day ago, and repeats the step @extended', async () => {
+  it('reboots no node without a new yes if its first gate was passed a day ago, and repeats the step', async () => {
     const { cslb, steps, clock, reboots } = await open();
     const night = ['reboot', 'pve2', ...ACCEPTED_DOWNTIME, ...steps.flags];
     await cslb([...night, '--yes'], { stopsWhen: () => steps.takeRuns().length > 0 });
@@ -50,7 +51,7 @@ describe('cslb reboot that finds the maintenance of an earlier command', functio
     expect(steps.takeRuns()).to.deep.equal(['before pve2', 'after pve2']);
   });
 
-  it('starts the guests of a reboot from a day ago and takes its second step, but starts no other reboot @extended', async () => {
+  it('starts the guests of a reboot from a day ago and takes its second step, but starts no other reboot', async () => {
     const { cslb, steps, clock, reboots, down } = await open();
     const night = ['reboot', 'pve2', ...ACCEPTED_DOWNTIME, ...steps.flags];
     await cslb([...night, '--yes'], { stopsWhen: () => down().includes(103) });
@@ -64,7 +65,7 @@ describe('cslb reboot that finds the maintenance of an earlier command', functio
     expect(reboots().length).to.be.at.most(1);
   });
 
-  it('starts the guests of a node that was rebooted by hand a day ago, and does not exit with 0 @extended', async () => {
+  it('starts the guests of a node that was rebooted by hand a day ago, and does not exit with 0', async () => {
     const { cslb, steps, control, clock, down } = await open();
     const night = ['reboot', 'pve2', ...ACCEPTED_DOWNTIME, ...steps.flags];
     steps.failOn('pve2');
@@ -75,7 +76,7 @@ describe('cslb reboot that finds the maintenance of an earlier command', functio
     expect([code, down(), steps.takeRuns()], text).to.deep.equal([2, [], ['before pve2', 'after pve2']]);
   });
 
-  it('continues from a state file of 3a1ffec9 within the night, and reboots no node from it a day later @extended', async () => {
+  it('continues from a state file of 3a1ffec9 within the night, and reboots no node from it a day later', async () => {
     const { cslb, steps, clock, reboots, folder } = await open();
     const file = join(folder, 'released.json');
     await cslb(`balance --state ${file}`);
@@ -89,7 +90,7 @@ describe('cslb reboot that finds the maintenance of an earlier command', functio
     expect(text).to.include('24 hours ago');
   });
 
-  it('says in a dry run for other nodes that the real command would start nothing @extended', async () => {
+  it('says in a dry run for other nodes that the real command would start nothing', async () => {
     const { cslb } = await open();
     await cslb('reboot pve1 --yes --before-reboot false');
     const { text } = await cslb('reboot pve3 --dry-run');

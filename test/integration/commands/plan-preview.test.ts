@@ -190,7 +190,7 @@ describe('cslb plan for a pull request', function () {
     });
 
     for (const output of ['table', 'json', 'yaml', 'markdown', 'html']) {
-      it(`mentions a drain and a reboot in ${output} output @core`, async () => {
+      it(`mentions a drain and a reboot in ${output} output`, async () => {
         const { plan } = await start();
         const reboot = drain({ action: 'Reboot', nodes: ['*'] }, { name: 'kernel' });
         const { stdout, code } = await plan([policy(), drain(), reboot], '-o', output);

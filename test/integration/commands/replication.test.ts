@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
@@ -112,7 +113,7 @@ describe('the commands with a replicated container', () => {
     });
   }
 
-  it('drain the node although the state cannot be read @extended', async () => {
+  it('drain the node although the state cannot be read', async () => {
     const { cslb, simulator } = await start([{ guest: 102, target: 'pve2' }]);
     failReads(simulator, STATE_PATH);
 
@@ -139,7 +140,7 @@ describe('the commands with a replicated container', () => {
 
   for (const [kind, traits] of [
     ['a container', {}],
-    ['an HA container @extended', HA],
+    ['an HA container', HA],
   ] as const) {
     it(`say that a failed migration has restarted ${kind}`, async () => {
       const { cslb, simulator } = await broken(traits);
@@ -153,7 +154,7 @@ describe('the commands with a replicated container', () => {
     });
   }
 
-  it('move a guest back at once whose job has failed while its target rebooted @extended', async () => {
+  it('move a guest back at once whose job has failed while its target rebooted', async () => {
     const { cslb, simulator } = await start([{ guest: 102, target: 'pve2' }]);
     const failed = { guest: 102, fail_count: 1, last_sync: 1, error: 'exit code 255' };
     answerWith(
@@ -173,7 +174,7 @@ describe('the commands with a replicated container', () => {
 describe('the operator with a container whose replication fails', () => {
   const open = harmWorlds();
 
-  it("names the job in a maintenance's preview, a plan and SurvivesNodeLoss, until it works again @extended", async () => {
+  it("names the job in a maintenance's preview, a plan and SurvivesNodeLoss, until it works again", async () => {
     const replication = [{ guest: 102, target: 'pve2', error: ERROR }];
     const migration = { containers: 'Restart', replicatedDisks: true };
     const scenario = outdatedCluster([container(102, 'pve1', 4, ON_ZFS)], { replication });

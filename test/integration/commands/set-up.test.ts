@@ -23,7 +23,7 @@ describe('the commands after cslb init', () => {
     expect((await run(args, { CSLB_PROXMOX_PASS: ADMIN_PASSWORD })).code).to.equal(0);
   });
 
-  it('read the cluster without a flag, and name it and the file @core', async () => {
+  it('read the cluster without a flag, and name it and the file', async () => {
     for (const args of [['plan'], ['check'], ['place', '--memory', '1Gi', '--cpus', '1'], ['snapshot']]) {
       const { code, stderr } = await run(args);
       expect(stderr, args[0]).to.equal(`Using cluster lab from ${configFile()}.\n`);
@@ -93,7 +93,7 @@ describe('the commands after cslb init', () => {
     expect(stderr).to.include(`press Ctrl-C and add --config-file ${configFile()}\nPassword of root@pam: `);
   });
 
-  it("refuse a file that has lost its settings, instead of asking for root's password @core", async () => {
+  it("refuse a file that has lost its settings, instead of asking for root's password", async () => {
     writeFileSync(configFile(), '');
     for (const args of [['plan'], ['reboot', '--dry-run'], ['balance', '--config-file', configFile()]]) {
       const { code, stderr } = await run(args);

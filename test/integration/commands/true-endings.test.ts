@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { expect } from 'chai';
 import { FULL_WITH_CONTAINERS } from '../../support/maintenance/full-clusters.ts';
 import { patchNightLabs } from '../../support/maintenance/patch-night-lab.ts';
@@ -51,7 +52,7 @@ describe('the ending of cslb reboot', function () {
     expect(text).to.match(/Warning: .* Guests of pve2 are down: 222 mqtt\./);
   });
 
-  it('names the guests that stay down after a power failure before their turn @extended', async () => {
+  it('names the guests that stay down after a power failure before their turn', async () => {
     const { cslb, control, clock, words } = await pauseBeforeSecondNode();
     control.setNodeOffline('pve2');
     await clock.advance(5 * MINUTE);
@@ -62,7 +63,7 @@ describe('the ending of cslb reboot', function () {
     expect(text).to.match(/Guests of pve2 are down: 102 large2, 222 mqtt\./);
   });
 
-  it('names no guest that a user has started again after such a reboot, and exits with 0 @extended', async () => {
+  it('names no guest that a user has started again after such a reboot, and exits with 0', async () => {
     const { cslb, control, clock, words, down, nodeOf } = await pauseBeforeSecondNode();
     control.reboot('pve2');
     await clock.advance(10 * MINUTE);
@@ -72,7 +73,7 @@ describe('the ending of cslb reboot', function () {
     expect([code, down()], text).to.deep.equal([0, []]);
   });
 
-  it('with --end names the guests that stay down after a reboot before their turn, and exits with 3 @extended', async () => {
+  it('with --end names the guests that stay down after a reboot before their turn, and exits with 3', async () => {
     const { cslb, control, clock } = await pauseBeforeSecondNode();
     control.reboot('pve2');
     await clock.advance(10 * MINUTE);
@@ -85,7 +86,7 @@ describe('the ending of cslb reboot', function () {
     ['continues', ['pve2', 'pve3', '--yes']],
     ['is ended', ['--end']],
   ] as const) {
-    it(`names the guests that stay down after a reboot after their turn, if the maintenance ${ending} @extended`, async () => {
+    it(`names the guests that stay down after a reboot after their turn, if the maintenance ${ending}`, async () => {
       const { cslb, control, clock, reboots } = await open(FULL_WITH_CONTAINERS);
       await cslb('reboot pve2 pve3 --yes --shut-down-guests', { stopsWhen: () => reboots().length > 1 });
       expect(reboots()).to.deep.equal(['pve2', 'pve3']);
@@ -98,7 +99,7 @@ describe('the ending of cslb reboot', function () {
     });
   }
 
-  it('says until when it waits for its only endpoint, whose node reboots, and gives up then @extended', async () => {
+  it('says until when it waits for its only endpoint, whose node reboots, and gives up then', async () => {
     const { cslb, control, clock } = await open(FULL_WITH_CONTAINERS);
     control.failBoot('pve1');
     const { code, text } = await cslb('reboot pve1 --yes --shut-down-guests');
@@ -117,7 +118,7 @@ describe('the ending of cslb reboot', function () {
       .and.not.include('go down with it');
   });
 
-  it('lists no guests as at stake after Ctrl-C without those that have returned @extended', async () => {
+  it('lists no guests as at stake after Ctrl-C without those that have returned', async () => {
     const { cslb, nodeOf, reboots } = await open(FULL_WITH_CONTAINERS);
     const { text } = await cslb(['reboot', 'pve3', '--return', ...CONSENT], {
       stopsWhen: () => reboots().length > 0 && (nodeOf(231) === 'pve3' || nodeOf(232) === 'pve3'),

@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { expect } from 'chai';
 import { type LiveLab, liveLabs } from '../../support/commands/live-lab.ts';
 import { runCslb } from '../../support/commands/run-cslb.ts';
@@ -154,7 +155,7 @@ describe('when a migrated VM has left its target between two runs, cslb balance'
   });
 });
 
-describe('when a target panics between two runs, cslb balance @extended', () => {
+describe('when a target panics between two runs, cslb balance', () => {
   const labs = liveLabs();
   const run = ({ env, clock }: LiveLab, args = ARGS) => runCslb(args, { env, clock: clock() });
 

@@ -16,7 +16,7 @@ describe('a policy that fills an empty node', () => {
     ['io-error', 'IoError', 'qm resume'],
     ['lock', 'Locked', 'qm unlock'],
   ] as const) {
-    it(`stalls after the simulated fault '${effect}' has harmed one VM, and suggests \`${command}\`${effect === 'pause' ? ' @core' : ''}`, async () => {
+    it(`stalls after the simulated fault '${effect}' has harmed one VM, and suggests \`${command}\``, async () => {
       const world = await open();
       world.control.addHarm({ effect, node: 'pve3', after: '1m' });
       await world.minutes(20);
@@ -77,7 +77,7 @@ describe('a policy that fills an empty node', () => {
     ['VM', vm],
     ['container', container],
   ] as const) {
-    it(`does not list a ${kind} as harmed if it stops after a user's shutdown has timed out @core`, async () => {
+    it(`does not list a ${kind} as harmed if it stops after a user's shutdown has timed out`, async () => {
       const slow = { shutdown: '150s', demand: { cpu: 0.15, memory: '3Gi' } };
       const world = await open(guestsOn(make, [12, 12], slow), { ...RESTART, maxMigrations: 1 });
       await world.minutes(30, () => world.watched().length > 0);
@@ -149,7 +149,7 @@ describe('a policy that fills an empty node', () => {
     expect(world.migrations()).to.have.lengthOf(2);
   });
 
-  it('sends the second guest 90 seconds after the first has arrived, and the third at once @core', async () => {
+  it('sends the second guest 90 seconds after the first has arrived, and the third at once', async () => {
     const world = await open();
     await world.minutes(30, () => world.migrations().length === 3);
     const [first, second, third] = world.migrations();

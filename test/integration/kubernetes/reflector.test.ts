@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { expect } from 'chai';
 import { createApiClient } from '../../../src/kubernetes/client/api-client.ts';
 import type { KubeConnection } from '../../../src/kubernetes/kubeconfig/kube-connection.ts';

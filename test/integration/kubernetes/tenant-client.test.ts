@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { expect } from 'chai';
 import { listNodes } from '../../../src/kubernetes-nodes/access/node-api.ts';
 import { openTenantClient } from '../../../src/kubernetes-nodes/access/tenant-client.ts';

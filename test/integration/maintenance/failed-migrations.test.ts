@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { expect } from 'chai';
 import { liveLabs } from '../../support/commands/live-lab.ts';
 import { type HostWorld, hostWorlds, MINUTE_MS } from '../../support/maintenance/host-world.ts';
@@ -71,7 +72,7 @@ describe('a NodeMaintenance whose targets refuse every start', () => {
     expect(attempts(world)).to.be.above(before);
   });
 
-  it('says that the drain times out before the next attempt, and names the failure in its stall @extended', async () => {
+  it('says that the drain times out before the next attempt, and names the failure in its stall', async () => {
     const world = await refusedDrain(1);
     world.edit({ timeouts: { drain: '15m' } });
     await world.pass(7 * MINUTE_MS);

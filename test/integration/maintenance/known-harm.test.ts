@@ -51,7 +51,7 @@ describe('a maintenance', () => {
     expect(isComplete, JSON.stringify(world.maintenance().status?.conditions)).to.equal(true);
   }
 
-  it('pauses its drain during a backup job, even beyond timeouts.drain, so that the job saves every guest @core', async () => {
+  it('pauses its drain during a backup job, even beyond timeouts.drain, so that the job saves every guest', async () => {
     const spec = { ...DRAIN, timeouts: { drain: '15m' } };
     world = await openRebootWorld(threeNodes([vm(100), vm(101), vm(102)]), { spec });
     await world.pass(HOUR_MS, () => posts('/migrate').length === 1);

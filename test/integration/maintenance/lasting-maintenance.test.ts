@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { expect } from 'chai';
 import { findCondition } from '../../../src/api/condition-updates.ts';
 import {
@@ -59,7 +60,7 @@ describe('a NodeMaintenance that reboots pve1 for a further kernel', () => {
     expect([await world.finish(60), interrupted(world)]).to.deep.equal([true, undefined]);
   });
 
-  it('names only the guest that a boot of pve3 in this round has stopped @extended', async () => {
+  it('names only the guest that a boot of pve3 in this round has stopped', async () => {
     const world = await inSecondRound();
     await world.pass(MINUTE_MS);
     world.simulator.control.reboot('pve3');

@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { expect } from 'chai';
 import type { ScenarioDocument } from '../../../simulator/scenario/document.ts';
 import { guestsOn, type HarmWorld, harmWorlds } from '../../support/maintenance/harm-world.ts';
@@ -56,7 +57,7 @@ describe('a policy whose HA guests are moved by others', () => {
     expect(world.policy().movedBack?.map(({ vmid }) => vmid)).to.have.members(moved);
   });
 
-  it("gives way to an hourly move back through HA's API, and says so @extended", async () => {
+  it("gives way to an hourly move back through HA's API, and says so", async () => {
     const world = await balanced();
     const counts: number[] = [];
 
@@ -73,7 +74,7 @@ describe('a policy whose HA guests are moved by others', () => {
     );
   });
 
-  it("counts nothing for the operator's own migrations of guests that HA keeps together @extended", async () => {
+  it("counts nothing for the operator's own migrations of guests that HA keeps together", async () => {
     const rules = [100, 102, 104, 106].map((vmid) => ({
       ...({ name: `pair-${vmid}`, type: 'resource-affinity', affinity: 'positive' } as const),
       resources: [`vm:${vmid}`, `vm:${vmid + 1}`],
@@ -89,7 +90,7 @@ describe('a policy whose HA guests are moved by others', () => {
     ['maintenance mode', {}, (world: HarmWorld) => world.control.setMaintenance('pve2', true)],
     ['reboot', { ha: { shutdown_policy: 'migrate' } }, (world: HarmWorld) => world.control.reboot('pve2')],
   ] as const) {
-    it(`counts no move back when HA empties a node for its ${event} @extended`, async () => {
+    it(`counts no move back when HA empties a node for its ${event}`, async () => {
       // With two nodes for guests, HA has to take the moved guests to the policy's source.
       const resources = GUESTS.filter(({ node }) => node !== 'pve3').map(({ vmid }) => `vm:${vmid}`);
       const rule = { name: 'two', type: 'node-affinity', strict: true, resources } as const;

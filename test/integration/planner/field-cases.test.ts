@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { expect } from 'chai';
 import type { StrategyName } from '../../../src/balancing/model/plan.ts';
 import { type FieldResponse, planFieldCase } from '../../support/commands/field-case.ts';

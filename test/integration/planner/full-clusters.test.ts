@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { expect } from 'chai';
 import { hotHours, type Replay } from '../../../bench/time/replay.ts';
 import type { Trace } from '../../../bench/time/trace.ts';

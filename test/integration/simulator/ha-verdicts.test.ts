@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { expect } from 'chai';
 import { selectNode } from '../../../simulator/ha/placement.ts';
 import { queueMove } from '../../../simulator/ha/requests.ts';

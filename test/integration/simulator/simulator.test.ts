@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { X509Certificate } from 'node:crypto';
 import { Agent, request } from 'node:https';
 import { connect, type TLSSocket } from 'node:tls';

@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { expect } from 'chai';
 import { type BalanceWorld, createBalanceWorld } from '../../support/commands/balance-world.ts';
 import type { CrashPoint } from '../../support/policies/killable-calls.ts';

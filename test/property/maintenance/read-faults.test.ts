@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { expect } from 'chai';
 import fc from 'fast-check';
 import { createRandom } from '../../../src/lib/random.ts';
@@ -168,10 +169,10 @@ describe('when one read fails, is stale or is incomplete, a maintenance', () => 
       hazard: pick(Object.keys(HAZARDS)),
     })));
 
-  it('completes and cleans up if the fault is temporary @extended', () =>
+  it('completes and cleans up if the fault is temporary', () =>
     tryEachFault((pick, states) => ({ from: pickCall(pick, states), count: pick([1, 2, 4]) })));
 
-  it('either stalls or leaves nothing cordoned, locked or stopped if the fault is permanent @extended', () =>
+  it('either stalls or leaves nothing cordoned, locked or stopped if the fault is permanent', () =>
     tryEachFault((pick, states, read) => ({
       from: pickCall(pick, states),
       count: read === OWN_OBJECT || read === WATCH_LIST ? 6 : Number.POSITIVE_INFINITY,

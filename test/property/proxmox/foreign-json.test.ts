@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import fc from 'fast-check';
 import { OperatorError } from '../../../src/lib/errors.ts';
 import { probe } from '../../../src/proxmox/access/probe.ts';

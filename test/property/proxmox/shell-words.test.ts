@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { execFileSync } from 'node:child_process';
 import { expect } from 'chai';
 import fc from 'fast-check';

@@ -6,7 +6,7 @@ import { KUBECTL_COMMANDS } from '../../../src/commands/kubectl/kubectl-commands
 describe('docs/reference/cslb.md', () => {
   const page = readFileSync(new URL('../../../docs/reference/cslb.md', import.meta.url), 'utf8');
 
-  it('speaks only of options that its commands have', async () => {
+  it('speaks only of options that its commands have @extended', async () => {
     const commands = await Promise.all([...COMMANDS, ...KUBECTL_COMMANDS].map(({ load }) => load()));
     const known = commands.flatMap(({ options = {} }) => Object.keys(options));
     const named = [...page.matchAll(/(?<![\w-])--([a-z][a-z-]+)/g)].map(({ 1: name }) => name);

@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { expect } from 'chai';
 import { fieldSnapshot } from '../../support/commands/field-case.ts';
 import { createPlanFolder, type PlanFolder, SKEWED } from '../../support/commands/plan-folder.ts';

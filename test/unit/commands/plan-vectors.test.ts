@@ -1,4 +1,4 @@
-// @extended: The core tier plans the same states with `cslb balance`.
+// @extended: The core tier gives the same states to the planner.
 
 import { expect } from 'chai';
 import { cslbVectors, expectedMoves, policyOf } from '../../support/balancing/cslb-vectors.ts';

@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { expect } from 'chai';
 import { STOPPED } from '../../../src/api/resource.ts';
 import { stateOf as conditionOf, isObserved } from '../../support/lab/lab-objects.ts';

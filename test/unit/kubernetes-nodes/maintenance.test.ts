@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { expect } from 'chai';
 import { apiError, forbiddenEviction } from '../../support/kubernetes/fake-api-client.ts';
 import {
@@ -204,7 +205,7 @@ describe('a maintenance that shuts down a Kubernetes Node', () => {
     expect(nodeOf(world).metadata.annotations).to.deep.equal({});
   });
 
-  it('completes without harm if the operator is killed after any one of its calls @extended', async () => {
+  it('completes without harm if the operator is killed after any one of its calls', async () => {
     const whole = worldWithWorker();
     await runUntil(whole, () => stateOf(whole, 'pve3') === 'Drained');
     const first = whole.ioCalls;

@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { expect } from 'chai';
 import { addKubernetesNode, type NodeTraits } from '../../support/policies/kubernetes-nodes.ts';
 import { isComplete } from '../../support/policies/maintenance-assertions.ts';

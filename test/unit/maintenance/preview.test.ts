@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { expect } from 'chai';
 import { DRAFT } from '../../../src/api/resource.ts';
 import { OperatorError } from '../../../src/lib/errors.ts';

@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { expect } from 'chai';
 import { RETRY_NODES } from '../../../src/api/resource.ts';
 import { cephWith } from '../../support/balancing/cluster-services.ts';
@@ -101,7 +102,7 @@ describe('a rolling reboot', () => {
     expect(rebooted(world)).to.have.lengthOf(4);
   });
 
-  it('reboots nodes that exceed the maximum uptime @extended', async () => {
+  it('reboots nodes that exceed the maximum uptime', async () => {
     const world = createPolicyWorld(4, 0);
     world.proxmox.power.rebootByHand('pve1');
     await world.run(HOUR);
@@ -247,7 +248,7 @@ describe('a rolling reboot', () => {
     expect(rebooted(world)).to.have.members(['pve2', 'pve3', 'pve4']);
   });
 
-  it('starts a drain only if the durations of earlier nodes suggest that it will finish within the window @extended', async () => {
+  it('starts a drain only if the durations of earlier nodes suggest that it will finish within the window', async () => {
     const world = createPolicyWorld(4, 2);
     for (const vmid of world.proxmox.guests.keys()) world.proxmox.course(vmid, { milliseconds: 4 * MINUTE });
     const windows = [{ schedule: '0 1 * * *', duration: '40m' }];

@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { expect } from 'chai';
 import { findFamily } from '../../../bench/planner/families.ts';
 import { generateCase } from '../../../bench/planner/generator.ts';

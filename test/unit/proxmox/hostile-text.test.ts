@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { expect } from 'chai';
 import { parseBytes } from '../../../src/lib/bytes.ts';
 import { parseDuration } from '../../../src/lib/duration.ts';

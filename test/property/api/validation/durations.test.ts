@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { expect } from 'chai';
 import fc from 'fast-check';
 import { validatePolicy } from '../../../../src/api/validation/validate-manifest.ts';

@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { expect } from 'chai';
 import { assessFailover } from '../../../../src/balancing/capacity/failover.ts';
 import { buildFailoverModel } from '../../../../src/balancing/capacity/model/failover-model.ts';

@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { readFile } from 'node:fs/promises';
 import { expect } from 'chai';
 import { generateTypes } from '../../../../scripts/generate/types/generated-files.ts';

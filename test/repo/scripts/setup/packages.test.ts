@@ -43,7 +43,7 @@ describe('installed packages', () => {
 });
 
 describe('package.json', () => {
-  it('lists what the program, its build and the demo import, since they run without other packages', async () => {
+  it('lists what the program, its build and the demo import, since they run without other packages @extended', async () => {
     const { metafile } = await build({
       absWorkingDir: fileURLToPath(new URL('../../../../', import.meta.url)),
       entryPoints: ['src/main.ts', 'scripts/build/program.ts', 'scripts/demo.ts'],

@@ -11,7 +11,7 @@ describe('npm run test:deflake', () => {
   const deflake = (...args: readonly string[]) =>
     spawnSync(process.execPath, ['scripts/test/deflake.ts', FILE, ...args], { encoding: 'utf8' });
 
-  it('repeats the tests in another order for each of --rounds', () => {
+  it('repeats the tests in another order for each of --rounds @extended', () => {
     const { status, stdout } = deflake('--rounds', '2', '--seed', '7');
     const [, first, second] = stripVTControlCharacters(stdout)
       .split(/^Round \d, with the seed [78]$/m)
@@ -22,7 +22,7 @@ describe('npm run test:deflake', () => {
     expect(status).to.equal(0);
   });
 
-  it('stops at the first failure, and prints the command that repeats it', () => {
+  it('stops at the first failure, and prints the command that repeats it @extended', () => {
     const { status, stderr } = deflake('--seed', '7', '--grep', 'no such test');
     expect(stderr).to.include(`npm run test:deflake -- --rounds 1 --seed 7 ${FILE} --grep 'no such test'`);
     expect(status).to.equal(1);
@@ -34,7 +34,7 @@ describe('npm run test:deflake', () => {
 });
 
 describe('the developer commands', () => {
-  it('run only the named file, whatever suites the npm script names', () => {
+  it('run only the named file, whatever suites the npm script names @extended', () => {
     const { status, stdout } = runTests('core', 'lint', 'repo', './test/unit/lib/clock.test.ts');
     expect(stdout.match(/^\w+(?=: \d+ passed)/gm)).to.deep.equal(['unit']);
     expect(

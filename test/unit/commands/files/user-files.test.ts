@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';

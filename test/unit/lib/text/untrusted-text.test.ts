@@ -33,7 +33,7 @@ describe('foreign text', () => {
     );
   });
 
-  it('of only escapes is cleaned in bounded memory', async () => {
+  it('of only escapes is cleaned in bounded memory @extended', async () => {
     const repeated = JSON.stringify(['\\n', '\\"', '\\u001b', '\u009b']);
     const clean = `import('${MODULE}').then(({ printableJson }) => {
       for (const part of ${repeated}) printableJson(Buffer.alloc(28 * 1024 ** 2, part).toString());

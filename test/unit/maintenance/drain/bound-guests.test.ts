@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { expect } from 'chai';
 import { RETRY_NODES } from '../../../../src/api/resource.ts';
 import { examined, volume } from '../../../support/balancing/cluster-model.ts';
@@ -220,7 +221,7 @@ describe('when guests cannot leave the node to be rebooted, a maintenance', () =
     'has no room': ({ proxmox }) => proxmox.addGuest(250, 'pve2', { memoryBytes: 88 * 2 ** 30 }),
   };
   for (const [title, happens] of Object.entries(passing)) {
-    it(`does not shut down a guest whose only possible target ${title} @extended`, async () => {
+    it(`does not shut down a guest whose only possible target ${title}`, async () => {
       const world = createPolicyWorld();
       showCluster(world.proxmox, (cluster) => ({
         ...cluster,

@@ -31,7 +31,7 @@ async function rebootWithUnreadableGuest(milliseconds: number) {
 }
 
 describe("guests that were migrated away for a node's reboot", () => {
-  it('return before the next node is drained, regardless of cooldowns', async () => {
+  it('return before the next node is drained, regardless of cooldowns @extended', async () => {
     const world = createPolicyWorld(4, 3);
     world.apply('lab', { spec: { mode: 'DryRun', stabilization: { guestCooldown: '24h' } } });
     const before = new Map([...world.proxmox.guests.values()].map(({ vmid, node }) => [vmid, node]));
@@ -86,7 +86,7 @@ describe("guests that were migrated away for a node's reboot", () => {
     expect(guestsOn(world, 'pve1')).to.deep.equal(home);
   });
 
-  it('are reported as staying away if they remain unreadable', async () => {
+  it('are reported as staying away if they remain unreadable @extended', async () => {
     const { world, home } = await rebootWithUnreadableGuest(9 * HOUR);
     expect(world.maintenance().status?.nodes?.[0]?.message).to.include(`guest (${home[0]}) stays on pve`);
   });

@@ -57,7 +57,7 @@ describe('a request to reboot a node', () => {
     expect(viewMaintenance(world.maintenance()).down).to.deep.equal([]);
   });
 
-  it('stalls the maintenance if Proxmox refuses it, until a user retries the node', async () => {
+  it('stalls the maintenance if Proxmox refuses it, until a user retries the node @extended', async () => {
     const world = createPolicyWorld();
     world.proxmox.power.faults.set('pve3', 'Refused');
     world.maintain({ onlyIf: 'Always' });
@@ -75,7 +75,7 @@ describe('a request to reboot a node', () => {
 });
 
 describe('a node whose reboot fails', () => {
-  it('stalls the maintenance with a Warning Event while the node stays off, but no longer once the node is back', async () => {
+  it('stalls the maintenance with a Warning Event while the node stays off, but no longer once the node is back @extended', async () => {
     const world = createPolicyWorld();
     world.proxmox.power.broken.add('pve3');
     world.maintain({ onlyIf: 'Always' });

@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { expect } from 'chai';
 import type { CephHealthIssue } from '../../../../src/balancing/outage/ceph-state.ts';
 import type { ShutdownImpact } from '../../../../src/proxmox/nodes/shutdown-impact.ts';
@@ -232,7 +233,7 @@ describe('a maintenance', () => {
     expectNoHarm(world);
   });
 
-  it('takes turns with another maintenance of the same nodes, so that each node reboots twice @extended', async () => {
+  it('takes turns with another maintenance of the same nodes, so that each node reboots twice', async () => {
     const world = createPolicyWorld();
     world.maintain({ onlyIf: 'Always' }, 'one');
     world.maintain({ onlyIf: 'Always' }, 'two');

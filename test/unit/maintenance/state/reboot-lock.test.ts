@@ -18,7 +18,7 @@ const ONE = { nodes: ['pve3'], onlyIf: 'Always' };
 const ELSEWHERE = "pve5 reboots. NodeMaintenance 'rack/kernel', another-uid";
 
 describe('the reboot lock of a cluster', () => {
-  it('keeps maintenances in different namespaces from taking two nodes down at once', async () => {
+  it('keeps maintenances in different namespaces from taking two nodes down at once @extended', async () => {
     const world = createPolicyWorld(4, 2);
     addTenant(world);
     world.maintain({ onlyIf: 'Always' });

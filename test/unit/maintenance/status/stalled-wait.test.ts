@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { expect } from 'chai';
 import { apiError } from '../../../support/kubernetes/fake-api-client.ts';
 import {
@@ -21,7 +22,7 @@ const cordonsOf = ({ events }: PolicyWorld) =>
   events.filter(({ reason }) => reason === 'NodeCordoned').length;
 
 describe('when it is blocked for longer than one window, a maintenance', () => {
-  it('stalls once the blocked time in all windows adds up to the timeout @extended', async () => {
+  it('stalls once the blocked time in all windows adds up to the timeout', async () => {
     const world = outdatedWorld();
     world.proxmox.power.stake = { tasks: ['vzdump 100'] };
     world.maintain({ nodes: ['pve1'], windows: nightly('10h') });

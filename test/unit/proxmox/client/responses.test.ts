@@ -320,7 +320,7 @@ describe('Proxmox client: responses', () => {
     expect(written).to.be.greaterThan(1024 ** 2);
   });
 
-  it('does not parse what would fill the memory, however small it is on the wire', async () => {
+  it('does not parse what would fill the memory, however small it is on the wire @extended', async () => {
     const body = `{"data":[${'[[]],'.repeat(6_700_000)}0]}`;
     const packed = gzipSync(body);
     expect(packed.length).to.be.lessThan(64 * 1024);
@@ -340,7 +340,7 @@ describe('Proxmox client: responses', () => {
     expect(error.message).to.contain('It is nested too deeply');
   });
 
-  it('recognizes an error page without reading all of it', async () => {
+  it('recognizes an error page without reading all of it @extended', async () => {
     reply(
       502,
       'Bad Gateway',

@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { expect } from 'chai';
 import { withAverageLoads } from '../../../../../src/balancing/load/average-load.ts';
 import { currentLoad, currentNodeLoad } from '../../../../../src/balancing/load/load.ts';
@@ -66,7 +67,7 @@ describe('36 guests that are each busy a tenth of the time', () => {
     });
   }
 
-  it('would migrate constantly if instantaneous loads were compared @extended', () => {
+  it('would migrate constantly if instantaneous loads were compared', () => {
     expect(migrationsWith(0, 3, 1)).to.be.above(12);
   });
 });
