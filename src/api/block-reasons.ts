@@ -35,6 +35,8 @@ export const BLOCK_REASONS = {
   KeptTogether: 'A required Affinity keeps it with other guests on its node.',
   PinnedElsewhere: 'A required Pin allows none of the targets.',
   KeptApart: 'A required AntiAffinity rules out every target.',
+  BreaksPreferredRule: 'The move would break a preferred rule, which `Cslb` does not do for balance.',
+  JoinsControlPlane: 'The target has another control-plane VM of the same Kubernetes cluster.',
   RuleUncertain: 'An unreadable guest may belong to one of its required rules.',
   LessEven: 'A required Spread would become less even on every target.',
   InNoDomain: 'A required rule counts by domain, and no target is in one.',

@@ -17,7 +17,9 @@ export function keepDailyLimit({ settings }: StageInput, next: NextStage): Plan 
   const exempt =
     settings.strategy === 'Cslb'
       ? reliefOf(plan, firstOf)
-      : next({ settings: { ...withoutGoal(settings, 'Balance'), reliefScope: 'Overload' } });
+      : next({
+          settings: { ...withoutGoal(settings, 'Balance'), reliefScope: settings.reliefScope ?? 'Overload' },
+        });
   if (exempt !== undefined && exempt.migrations.length > 0) {
     const urgent = plan.result.kind === 'Balanced' ? exempt : { ...exempt, result: plan.result };
     return { ...(remaining === 0 ? withPostponed(urgent, plan) : urgent), countsTowardsDailyLimit: false };

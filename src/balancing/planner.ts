@@ -1,6 +1,7 @@
 import { confirmMissingMemory } from './confirm-memory.ts';
 import { planCslb } from './cslb/cslb.ts';
 import { keepDailyLimit } from './daily-limit.ts';
+import { joinControlPlanesLast } from './join-control-planes.ts';
 import { keepFailoverCapacity } from './keep-capacity.ts';
 import { keepTies, takeGuestsHome } from './keep-ties.ts';
 import { useLastResort } from './last-resort.ts';
@@ -19,6 +20,7 @@ import type { NextStage, StageInput } from './stage.ts';
 const STAGES: readonly ((input: StageInput, next: NextStage) => Plan)[] = [
   confirmMissingMemory,
   keepFailoverCapacity,
+  joinControlPlanesLast,
   countMemory,
   keepDailyLimit,
   keepTies,

@@ -5,6 +5,7 @@ import { type Cluster, examined as examinedGuest, type Guest, hasHugepages } fro
 import { isDrained } from '../model/exclusions.ts';
 import type { BalanceSettings, Companion, Plan, PlannedMigration } from '../model/plan.ts';
 import { indexCluster } from '../rules/cluster-index.ts';
+import { controlPlaneBlock } from './control-planes.ts';
 import { companionsOf, guestBlock } from './guest-block.ts';
 import { headroomBlock } from './headroom.ts';
 import { hiddenMemoryBlock, ownTargetBlock, targetBlock } from './target-block.ts';
@@ -35,6 +36,7 @@ export function whyNoLongerPossible(
   if (!isSameGroup(companions, migration)) return 'Proxmox HA would now move other guests along';
   const targetsBlock =
     targetBlock(guest, target, index, companions) ??
+    controlPlaneBlock([guest, ...companions], target.name, index) ??
     (target.availability === 'Online' ? headroomBlock(guest, target, index) : undefined);
   return targetsBlock && describeTargetBlock(targetsBlock, target.name);
 }

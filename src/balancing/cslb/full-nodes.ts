@@ -59,7 +59,7 @@ function guestsWorthMoving({ node, movable }: Participant): Participant['movable
 
 /**
  * Sends the lightest guest that fits somewhere to the emptiest node that takes it, however busy that node's CPUs are.
- * The move exceeds an overcommit limit only if every move would.
+ * The move breaks a preferred rule or exceeds an overcommit limit only if every move would.
  */
 function reliefMove(
   source: Participant,

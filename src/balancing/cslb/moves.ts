@@ -29,7 +29,7 @@ export interface CslbContext extends Weighings {
     target: Participant,
     after?: readonly CslbMove[],
   ) => TargetBlock | undefined;
-  /** Like `blockOf`, but without the overcommit limits, which must not keep a node from being relieved. */
+  /** Like `blockOf`, but without preferred rules and overcommit limits, which must not keep a node from being relieved. */
   readonly reliefBlockOf: CslbContext['blockOf'];
 }
 

@@ -268,9 +268,7 @@ export interface Cluster {
   readonly nodes: readonly ClusterNode[];
   /** Every guest that could be read, in no particular order. */
   readonly guests: readonly Guest[];
-  /**
-   * Guests that exist but could not be read. They never move, and the condition `DataComplete` names them.
-   */
+  /** Guests that exist but could not be read. They never move, and the condition `DataComplete` names them. */
   readonly unreadable: readonly UnreadableGuest[];
   /**
    * The memory of all in-flight migrations, including those that the operator did not start. This memory
@@ -303,7 +301,7 @@ export interface FailoverFacts extends ClusterServices {
  * A guest without usable stats. Its optional fields are undefined if they are unknown. Proxmox reports tags
  * and pool even without stats, but not the name or the template flag.
  */
-export interface UnreadableGuest {
+export interface UnreadableGuest extends Pick<Guest, 'kubernetesNode'> {
   readonly vmid: number;
   readonly node: string;
   readonly detail: string;

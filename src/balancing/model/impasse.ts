@@ -25,7 +25,7 @@ export interface Waiver {
   readonly opensTargets?: boolean;
   /** Whether Cslb sends guests back to nodes that they have left within a day. */
   readonly allowsReturns?: boolean;
-  /** Whether HA's rules and the policy's required rules do not count. */
+  /** Whether the rules of HA and of the policy block no move, and control-plane VMs may share a node. */
   readonly liftsRules?: boolean;
 }
 

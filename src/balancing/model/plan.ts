@@ -1,8 +1,9 @@
+import type { AttemptSettings } from './attempt-settings.ts';
 import type { BlockKind } from './block.ts';
 import type { GuestType, Pressure, UnavailableNode } from './cluster.ts';
 import type { ExclusionLists } from './exclusion-kinds.ts';
 import type { FailoverAnswer, FailoverProblem, NodeVerdict } from './failover-verdict.ts';
-import type { Goal, ReliefScope } from './goals.ts';
+import type { Goal } from './goals.ts';
 import type { NodeTie } from './guest-examination.ts';
 import type { Impasse, Waiver } from './impasse.ts';
 import type { GrantedMoves } from './permissions.ts';
@@ -97,21 +98,6 @@ interface CarriedSettings {
   readonly skipsTimedOutSearch?: boolean;
   /** How many more migrations that count are allowed today. There is no limit if this is absent. */
   readonly remainingDailyMigrations?: number;
-}
-
-/** What a stage or a trial changes for one attempt. No user sets it. */
-interface AttemptSettings {
-  /** Narrows the goal `Relief`. Without it, optional relief is planned too. */
-  readonly reliefScope?: ReliefScope;
-  /** Whether the targets of `recentFailures` receive no guests. */
-  readonly avoidsFailedTargets?: boolean;
-  /** The guests that stay in this attempt, because others are tried first. */
-  readonly sparedVmids?: readonly number[];
-  /** Whether the guests that are hard to migrate may move for the plan's goals (see `last-resort.ts`). */
-  readonly usesLastResort?: boolean;
-  /** The nodes that guests may leave for the plan's goals although they have started recently. */
-  readonly startedGuestsMayLeave?: readonly string[];
-  readonly waiver?: Waiver;
 }
 
 /** Keeps a running container on its node if its disks take too long to copy, so that a reboot shuts it down instead. */

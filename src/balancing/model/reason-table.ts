@@ -233,6 +233,17 @@ export const TARGET_REASONS = reasonTable({
     ({ rule }: { rule: string }, target) =>
       `rule '${rule}' of the policy keeps it together with guests that are not on ${target}`,
   ),
+  BreaksPreferredRule: reason(
+    'Lasting',
+    'Rules',
+    ({ rule }: { rule: string }, target) => `it would break the preferred rule '${rule}' on ${target}`,
+  ),
+  JoinsControlPlane: reason(
+    'Lasting',
+    'Rules',
+    ({ partner }: { partner: number }, target) =>
+      `it would share ${target} with guest ${partner}, another control-plane node of its Kubernetes cluster`,
+  ),
   RuleUncertain: reason(
     'Passing',
     'Unexamined',

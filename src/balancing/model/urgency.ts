@@ -19,9 +19,17 @@ export function overloadedNodes({ nodes }: Plan): readonly string[] {
   return nodes.filter(({ role }) => role === 'Overloaded').map(({ name }) => name);
 }
 
-export function migrationsOffFullNodes({
-  fullNodes,
-  migrations,
-}: Pick<Plan, 'fullNodes' | 'migrations'>): readonly PlannedMigration[] {
-  return migrations.filter(({ source }) => fullNodes.some(({ name }) => name === source));
+/** Returns the names of the nodes that use more memory than `relieveAbove` allows. */
+export function nodesOutOfMemory({ fullNodes }: Pick<Plan, 'fullNodes'>): readonly string[] {
+  return fullNodes
+    .filter(({ resource, isContended, pressure }) => resource === 'memory' && !isContended && !pressure)
+    .map(({ name }) => name);
+}
+
+/** Returns the migrations off the `nodesOutOfMemory`. */
+export function migrationsOffFullNodes(
+  plan: Pick<Plan, 'fullNodes' | 'migrations'>,
+): readonly PlannedMigration[] {
+  const full = nodesOutOfMemory(plan);
+  return plan.migrations.filter(({ source }) => full.includes(source));
 }

@@ -37,6 +37,7 @@ export function indexCluster<Settings extends PlacementSettings>(cluster: Cluste
     ({ enforcement }) => !liftsRules || enforcement !== 'Required',
   );
   const required = byGuest(placementRules.filter(({ enforcement }) => enforcement === 'Required'));
+  const preferred = byGuest(placementRules.filter(({ enforcement }) => enforcement === 'Preferred'));
   const named = placementRules.flatMap(({ vmids }) => vmids);
   const places = placesOf(cluster, new Set([...rules.keys(), ...named]));
   const byNode = memoize((rule: GuestRule) => byPlace(rule, places, (node) => node));
@@ -102,6 +103,7 @@ export function indexCluster<Settings extends PlacementSettings>(cluster: Cluste
     placementRules,
     /** Returns the required placement rules that apply to the guest. */
     requiredRulesOf: (vmid: number) => required.get(vmid) ?? [],
+    preferredRulesOf: (vmid: number) => preferred.get(vmid) ?? [],
     /** Whether an HA rule or a required placement rule applies to the guest. */
     hasRules: (vmid: number) => rules.has(vmid) || required.has(vmid),
   };

@@ -1,8 +1,5 @@
 import { APPROVE } from '../../api/resource.ts';
-import {
-  describeControlPlanesTogether,
-  withKubernetesNodes,
-} from '../../kubernetes-nodes/discovery/guest-roles.ts';
+import { withKubernetesNodes } from '../../kubernetes-nodes/discovery/guest-roles.ts';
 import { type LockedNode, readLockedNode } from '../../maintenance/hold/locked-node.ts';
 import { nodesHeldByCommands } from '../../maintenance/state/held-nodes.ts';
 import { operatorPlanning } from '../../migrations/plan/plan-migrations.ts';
@@ -19,6 +16,7 @@ import { migrationsOf, peerKey, peersOf } from '../../physical-cluster/peers.ts'
 import type { EvaluationContext } from '../../policy/evaluation/evaluation-context.ts';
 import { migrationLimits } from '../../policy/settings.ts';
 import { specDigest } from '../../policy/spec-digest.ts';
+import { describeControlPlanesTogether } from '../../policy/status/control-plane-notes.ts';
 import { runStopReason } from '../../policy/stop-reason.ts';
 import { clusterKeyOf } from '../../resources/kinds.ts';
 import { describeOwnerless } from '../../resources/ownerless-rules.ts';
@@ -100,7 +98,7 @@ export function createPolicyContext(
       acquireCluster: () => clusterLocks.acquire(identity, record.object, peers().all, clock.now()),
       releaseCluster: () => clusterLocks.release(peerKey(record.object)),
       warnings: () => describeOwnerless(record.object.ownerlessRules ?? [], { namespace, name }),
-      notes: (live) => describeControlPlanesTogether(live.cluster, live.settings),
+      notes: describeControlPlanesTogether,
       approveCommand: (planId) =>
         `kubectl annotate --overwrite --namespace ${namespace} bpol ${name} ${APPROVE}=${planId}`,
       retryCommand,

@@ -1,7 +1,5 @@
 import type { Cluster, KubernetesNodeRole } from '../../balancing/model/cluster.ts';
-import type { PlacementSettings } from '../../balancing/model/plan.ts';
-import { indexCluster } from '../../balancing/rules/cluster-index.ts';
-import { abbreviateList, present } from '../../lib/text/listing.ts';
+import { present } from '../../lib/text/listing.ts';
 import { etcdMembers, type KubernetesNode, unavailableReason } from '../model/kubernetes-node.ts';
 import type { FoundNodes } from './find-nodes.ts';
 import type { NodeMatch } from './match-nodes.ts';
@@ -10,36 +8,11 @@ import type { NodeMatch } from './match-nodes.ts';
 export function withKubernetesNodes(cluster: Cluster, found: FoundNodes | undefined): Cluster {
   const roles = found && rolesOf(found);
   if (!roles?.size) return cluster;
-  return {
-    ...cluster,
-    guests: cluster.guests.map((guest) => {
-      const kubernetesNode = roles.get(guest.vmid);
-      return kubernetesNode === undefined ? guest : { ...guest, kubernetesNode };
-    }),
+  const withRole = <T extends { readonly vmid: number }>(guest: T): T => {
+    const kubernetesNode = roles.get(guest.vmid);
+    return kubernetesNode === undefined ? guest : { ...guest, kubernetesNode };
   };
-}
-
-/**
- * Warns about control-plane nodes that share a Proxmox host. There is no warning if
- * `placement.kubernetesNodes` or a placement rule already covers those nodes.
- */
-export function describeControlPlanesTogether(
-  cluster: Cluster,
-  settings: PlacementSettings,
-): readonly string[] {
-  if (settings.placement.spreadsKubernetesNodes) return [];
-  const controlPlanes = cluster.guests.filter(({ kubernetesNode }) => kubernetesNode?.isControlPlane);
-  const together = [...Map.groupBy(controlPlanes, ({ node }) => node)].filter(([, { length }]) => length > 1);
-  if (together.length === 0) return [];
-  const { placementRules } = indexCluster(cluster, settings);
-  return together
-    .filter(([, guests]) =>
-      placementRules.every(({ vmids }) => guests.filter(({ vmid }) => vmids.includes(vmid)).length < 2),
-    )
-    .map(([node, guests]) => {
-      const names = abbreviateList(guests.map(({ kubernetesNode }) => kubernetesNode?.name ?? ''));
-      return `The Kubernetes control-plane nodes ${names} are all on ${node}: set placement.kubernetesNodes: Apart to keep them apart.`;
-    });
+  return { ...cluster, guests: cluster.guests.map(withRole), unreadable: cluster.unreadable.map(withRole) };
 }
 
 function rolesOf({ matches, unreadable }: FoundNodes): ReadonlyMap<number, KubernetesNodeRole> {

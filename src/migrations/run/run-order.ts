@@ -1,4 +1,5 @@
 import type { MigrationEntry } from '../../api/generated/balance-policy.ts';
+import { controlPlaneOf } from '../../balancing/constraints/control-planes.ts';
 import type { PlannedMigration } from '../../balancing/model/plan.ts';
 import type { ClusterIndex } from '../../balancing/rules/cluster-index.ts';
 import { dependsOnOtherGuests, isExclusive, keepsTogether } from '../../balancing/rules/rule-types.ts';
@@ -140,15 +141,11 @@ export function guestRelations({ placementRules, ha, guest }: ClusterIndex): Gue
   const strict = rules.filter(({ relation }) => relation !== undefined);
   const shared = (among: typeof rules, left: number, right: number) =>
     left === right ? undefined : among.find(({ vmids }) => vmids.has(left) && vmids.has(right));
-  const controlPlaneOf = (vmid: number) => {
-    const role = guest(vmid)?.kubernetesNode;
-    return role?.isControlPlane ? role.cluster : undefined;
-  };
   return {
     shareRule: (left, right) => shared(rules, left, right) !== undefined,
     concurrencyConflict(left, right) {
-      const cluster = left === right ? undefined : controlPlaneOf(left);
-      const shareControlPlane = cluster !== undefined && cluster === controlPlaneOf(right);
+      const cluster = left === right ? undefined : controlPlaneOf(guest(left));
+      const shareControlPlane = cluster !== undefined && cluster === controlPlaneOf(guest(right));
       return shared(strict, left, right)?.relation ?? (shareControlPlane ? CONTROL_PLANE : undefined);
     },
   };

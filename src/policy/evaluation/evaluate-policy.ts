@@ -1,3 +1,4 @@
+import { preflightSettings } from '../../balancing/preflight-settings.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import { readQuorateInventory } from '../../migrations/quorum.ts';
 import { abandonedGuests, describeMovedBack, type MovedBack } from '../../migrations/record/moved-back.ts';
@@ -85,7 +86,7 @@ function startProposedRun(context: EvaluationContext, { spec }: Policy, { propos
   startRun(context, {
     planId,
     planned: migrations,
-    settings: live.settings,
+    settings: preflightSettings(live),
     specDigest: specDigest(spec),
     countsTowardsDailyLimit: statusFields.plan?.countsTowardsDailyLimit,
     halfwayLimits: halfwayLimits(live, migrations),

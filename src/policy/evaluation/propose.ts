@@ -1,6 +1,7 @@
 import type { BalancePolicySpec, PlanStatus } from '../../api/generated/balance-policy.ts';
 import { whyNoLongerPossible } from '../../balancing/constraints/recheck.ts';
 import type { Plan, PlannedMigration } from '../../balancing/model/plan.ts';
+import { preflightSettings } from '../../balancing/preflight-settings.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
 import { MAX_PLANNED_COMPANIONS, withinCompanionLimit } from '../../migrations/record/companions.ts';
@@ -30,15 +31,15 @@ export interface Proposal {
 
 /** If a stored plan awaits approval and is still feasible, proposes it. Otherwise proposes the new plan. */
 export function propose(policy: Policy, live: LivePlan, now: number): Proposal {
-  const { clusterWithCooldowns, settings } = live;
   const fresh = newProposal(policy, live, now);
   const { result, migrations } = fresh.latestPlan;
   const pending =
     result.kind === 'Balanced' && migrations.length === 0 ? undefined : planAwaitingApproval(policy, now);
   if (!pending) return fresh;
+  const settings = preflightSettings(live);
   const isFeasible =
     result.kind === 'Undecided' ||
-    movesOf(pending.plan).some((move) => !whyNoLongerPossible(move, clusterWithCooldowns, settings));
+    movesOf(pending.plan).some((move) => !whyNoLongerPossible(move, live.clusterWithCooldowns, settings));
   return isFeasible ? pendingProposal(policy, fresh, pending) : fresh;
 }
 

@@ -33,6 +33,8 @@ export const BLOCK_REMEDIES: Readonly<Record<BlockKind, string>> = {
   LessEven: "Raise the rule's `maxSkew`.",
   InNoDomain: 'Extend `placement.domains`.',
   FurtherApart: 'Make the rule `Preferred`.',
+  BreaksPreferredRule: 'Change that rule, or use `Optimize`, which ranks balance above it.',
+  JoinsControlPlane: 'Add a node, or move the VM yourself if Kubernetes may depend on one host.',
   Passthrough:
     'Remove the device if the guest can do without it, or give a VM a resource mapping that supports live migration.',
   TiedToNode: 'Remove or ignore the tie.',

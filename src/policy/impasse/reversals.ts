@@ -1,9 +1,11 @@
+import { controlPlaneBlock, controlPlaneOf } from '../../balancing/constraints/control-planes.ts';
 import { skippedGuest } from '../../balancing/constraints/movable-guests.ts';
 import {
   keptTogether,
   placementTargetBlock,
   ruleAgainstNode,
 } from '../../balancing/constraints/placement-block.ts';
+import { preferenceBlock } from '../../balancing/constraints/preferences.ts';
 import {
   type BlockKind,
   describeGuestBlock,
@@ -112,11 +114,15 @@ function includeGuests(stuck: StuckPlan, included: ReadonlySet<number>): Candida
   };
 }
 
-/** Lifts HA's rules and the policy's required rules. */
+/** Lifts the rules of HA and of the policy, and lets control-plane VMs share a node. */
 function liftRules(stuck: StuckPlan): CandidateRemedy | undefined {
   const { cluster, settings } = stuck;
   const index = indexCluster(cluster, settings);
-  if (!cluster.guests.some(({ vmid }) => index.hasRules(vmid))) return undefined;
+  const isRuled = (guest: Guest) =>
+    index.hasRules(guest.vmid) ||
+    index.preferredRulesOf(guest.vmid).length > 0 ||
+    controlPlaneOf(guest) !== undefined;
+  if (!cluster.guests.some(isRuled)) return undefined;
   return {
     change: (each) => ({ ...each, waiver: { ...each.waiver, liftsRules: true } }),
     explain(migration) {
@@ -148,7 +154,11 @@ function keptByRule(guest: Guest, target: string, index: ClusterIndex): SkippedG
   }
   const own = keptTogether(guest, index) ?? (guest.ha && followerBlock([guest], index));
   if (own) return skippedGuest(guest, own.kind, describeGuestBlock(own));
-  const block = haTargetBlock(guest, target, index) ?? placementTargetBlock(guest, target, index);
+  const block =
+    haTargetBlock(guest, target, index) ??
+    placementTargetBlock(guest, target, index) ??
+    controlPlaneBlock([guest], target, index) ??
+    preferenceBlock(guest, target, index);
   return block && skippedGuest(guest, block.kind, describeTargetBlock(block, target));
 }
 

@@ -1,4 +1,5 @@
 import { ascending, indexBy, partition, sumBy } from '../../../lib/collections.ts';
+import { controlPlaneBlock } from '../../constraints/control-planes.ts';
 import { skippedGuest } from '../../constraints/movable-guests.ts';
 import {
   measureOvercommitment,
@@ -129,7 +130,9 @@ function skipReasonOf(
       targetBlock(guest, node, index, companions) ??
       (unmet || node.availability !== 'Online'
         ? undefined
-        : (overcommitmentBlock(moved, node, overcommitment) ?? returnBlock(moved, node))),
+        : (controlPlaneBlock(moved, node.name, index) ??
+          overcommitmentBlock(moved, node, overcommitment) ??
+          returnBlock(moved, node))),
   }));
   const free = blocks.filter(({ block }) => block === undefined);
   const first = (unmet ? mostWantedFirst(blocks, unit, reached) : blocks).find(

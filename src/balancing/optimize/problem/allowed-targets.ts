@@ -1,4 +1,5 @@
 import { getOrCreate } from '../../../lib/collections.ts';
+import { controlPlaneBlock, controlPlaneOf } from '../../constraints/control-planes.ts';
 import { possibleMemberBlock } from '../../constraints/placement-block.ts';
 import { ownTargetBlock } from '../../constraints/target-block.ts';
 import { targetProfile } from '../../constraints/target-profile.ts';
@@ -11,7 +12,7 @@ import { dependsOnOtherGuests, forbidsNode } from '../../rules/rule-types.ts';
 import { type Unit, unitGuests } from './unit.ts';
 
 /**
- * The nodes to which each unit may move, regardless of where other units are. The allowed nodes depend on HA
+ * The nodes to which each unit may move. The allowed nodes depend on HA
  * node affinities, required Pin rules, storages and hardware. A large cluster has a million unit-node pairs,
  * so results are computed lazily and cached.
  */
@@ -23,6 +24,8 @@ export interface AllowedTargets {
    * `allows`, because CPU compatibility depends on the source node.
    */
   allowsFrom(unit: number, source: number, node: number): boolean;
+  /** Whether the unit would join a control-plane VM on `node`, if the other units are where `place` has them. */
+  joinsControlPlane(unit: number, node: number, place: Int16Array): boolean;
 }
 
 const ALLOWED = 1;
@@ -64,7 +67,23 @@ export function findAllowedTargets(
     );
   }
 
-  return { allows, allowsFrom };
+  const controlPlanes = new Map(
+    [...units.map(unitGuests).entries()].filter(([, guests]) =>
+      guests.some((guest) => controlPlaneOf(guest) !== undefined),
+    ),
+  );
+
+  function joinsControlPlane(unit: number, node: number, place: Int16Array): boolean {
+    const moved = controlPlanes.get(unit);
+    if (moved === undefined) return false;
+    const arrivals: Guest[] = [];
+    for (const [other, guests] of controlPlanes) {
+      if (other !== unit && place[other] === node) arrivals.push(...guests);
+    }
+    return controlPlaneBlock(moved, nodes[node]?.name ?? '', index, arrivals) !== undefined;
+  }
+
+  return { allows, allowsFrom, joinsControlPlane };
 }
 
 /**

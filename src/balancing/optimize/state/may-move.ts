@@ -42,7 +42,9 @@ export function isAllowedIgnoringMemory(assignment: Assignment, unit: number, ta
   if (!keepsSeparations(assignment, unit, target)) return false;
   if (target === at(problem.origin, unit)) return !mustLeave(problem, unit);
   return (
-    problem.allowedTargets.allows(unit, target) && hasDiskSpace(problem.copiedDisks, place, unit, target)
+    problem.allowedTargets.allows(unit, target) &&
+    keepsControlPlanesApart(assignment, unit, target) &&
+    hasDiskSpace(problem.copiedDisks, place, unit, target)
   );
 }
 
@@ -54,6 +56,7 @@ function fits(assignment: Assignment, unit: number, target: number): boolean {
     (isRoomy(assignment, unit, target) || isNecessary(assignment, unit, target)) &&
     problem.allowedTargets.allows(unit, target) &&
     keepsSeparations(assignment, unit, target) &&
+    keepsControlPlanesApart(assignment, unit, target) &&
     hasDiskSpace(problem.copiedDisks, place, unit, target)
   );
 }
@@ -148,6 +151,15 @@ function hasFreeMemory({ problem, free, hidden }: Assignment, unit: number, targ
 /** Whether all required anti-affinity and Spread rules allow the unit on the target. */
 function keepsSeparations({ rules, place }: Assignment, unit: number, target: number): boolean {
   return keepsApart(rules.separations, unit, at(place, unit), target);
+}
+
+/** Whether the unit joins no control-plane VM on the target, or does so for a drain or a rule. */
+function keepsControlPlanesApart(assignment: Assignment, unit: number, target: number): boolean {
+  return (
+    !assignment.problem.allowedTargets.joinsControlPlane(unit, target, assignment.place) ||
+    isNecessary(assignment, unit, target) ||
+    unpreferredChange(assignment, unit, target) < 0
+  );
 }
 
 /** Whether the unit can move without adding a violation to any required Affinity rule. */
