@@ -1,4 +1,5 @@
 import { unique } from '../lib/collections.ts';
+import { withSpared } from './model/attempt-settings.ts';
 import type { Cluster } from './model/cluster.ts';
 import { onlyUrgent } from './model/goals.ts';
 import { type BalanceSettings, type Plan, targetsOf } from './model/plan.ts';
@@ -65,7 +66,7 @@ function undoExchange({ cluster, urgent, planFor }: ReliefInput): Plan {
   const sparedVmids = cluster.guests
     .map(({ vmid }) => vmid)
     .filter((vmid) => recentFailures?.guests.has(vmid) || !halfwayGuests.some((each) => each.vmid === vmid));
-  return planFor({ ...urgent, sparedVmids });
+  return planFor(withSpared(urgent, sparedVmids));
 }
 
 function retryFailedTargets({ urgent, planFor }: ReliefInput): Plan {
@@ -100,7 +101,12 @@ export function planAroundFailures(settings: BalanceSettings, planFor: PlanFor):
   if (worst === 0 || plan.fullNodes.length === 0) return plan;
   const failed = [...recentFailures.guests.keys()];
   for (const limit of unique([1, worst])) {
-    const other = planFor({ ...settings, sparedVmids: failed.filter((vmid) => countOf(vmid) >= limit) });
+    const other = planFor(
+      withSpared(
+        settings,
+        failed.filter((vmid) => countOf(vmid) >= limit),
+      ),
+    );
     const relieves = other.migrations.some(({ source }) =>
       plan.fullNodes.some(({ name }) => name === source),
     );

@@ -2,7 +2,7 @@ import { withFullNodesOf } from './after-failures.ts';
 import { controlPlaneOf } from './constraints/control-planes.ts';
 import { onlyRepairs, onlyUrgent, withoutGoal } from './model/goals.ts';
 import type { Plan } from './model/plan.ts';
-import { nodesOutOfMemory } from './model/urgency.ts';
+import { movesGuestOff, nodesOutOfMemory } from './model/urgency.ts';
 import type { NextStage, StageInput } from './stage.ts';
 
 /**
@@ -17,10 +17,10 @@ export function joinControlPlanesLast({ cluster, settings }: StageInput, next: N
     const repair = next({ settings: withoutGoal(onlyUrgent(settings), 'Relief') });
     if (repair.unmet.after < plan.unmet.after) return withFullNodesOf(plan, repair);
   }
-  const full = nodesOutOfMemory(plan).filter((name) => hosts.includes(name));
+  const full = [plan, plan.relief ?? plan].flatMap(nodesOutOfMemory).filter((name) => hosts.includes(name));
   if (full.length === 0) return plan;
   const relief = next({
     settings: { ...onlyUrgent(settings), reliefScope: 'MemoryShortage', controlPlanesMayLeave: full },
   });
-  return relief.migrations.some(({ source }) => full.includes(source)) ? relief : plan;
+  return full.some((name) => movesGuestOff(relief, name)) ? relief : plan;
 }

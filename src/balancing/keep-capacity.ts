@@ -41,7 +41,10 @@ function planWithin(capacity: FailoverCapacity, input: StageInput, next: NextSta
   if (settings.strategy === 'Cslb') {
     // Cslb has no goals to choose from, but a shorter plan has the migrations off full nodes first.
     const { length: maxMigrations } = migrationsOffFullNodes(plan);
-    if (maxMigrations > 0) return next({ settings: { ...settings, maxMigrations } });
+    if (maxMigrations > 0) {
+      const limit = plan.relief ? ({ reliefScope: 'MemoryShortage' } as const) : { maxMigrations };
+      return next({ settings: { ...settings, ...limit } });
+    }
   } else if (hasUrgentNeed(plan)) {
     // Do not require the plan to lower `unmet`, because it might just free capacity for a later plan that does.
     const needed = next({ settings: onlyUrgent(settings) });
@@ -56,7 +59,10 @@ function planWithin(capacity: FailoverCapacity, input: StageInput, next: NextSta
     else lost = middle;
   }
   const shorter = kept === 0 ? undefined : next({ settings: { ...settings, maxMigrations: kept } });
-  return shorter !== undefined && survives(shorter.migrations) ? shorter : withoutBalancing(plan, shouldStop);
+  const isEmptyRelief = plan.relief !== undefined && shorter?.migrations.length === 0;
+  return shorter !== undefined && !isEmptyRelief && survives(shorter.migrations)
+    ? shorter
+    : withoutBalancing(plan, shouldStop);
 }
 
 function withoutBalancing(plan: Plan, shouldStop: TimeCheck): Plan {

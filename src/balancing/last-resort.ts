@@ -4,6 +4,7 @@ import type { Cluster } from './model/cluster.ts';
 import { onlyUrgent } from './model/goals.ts';
 import { byVmid } from './model/order.ts';
 import { type BalanceSettings, type Plan, targetsOf } from './model/plan.ts';
+import { movesGuestOff } from './model/urgency.ts';
 import type { NextStage, StageInput } from './stage.ts';
 
 /**
@@ -37,13 +38,12 @@ export function useLastResort({ cluster, settings }: StageInput, next: NextStage
 function planCslbWithLastResort(cluster: Cluster, settings: BalanceSettings, planFor: PlanFor): Plan {
   const plan = planFor(settings);
   const spared = nodesOfSparedStarts(cluster, plan);
-  const relieves = ({ migrations }: Plan, node: string) => migrations.some(({ source }) => source === node);
   const full = plan.fullNodes
     .map(({ name }) => name)
-    .filter((name) => spared.includes(name) && !relieves(plan, name));
+    .filter((name) => spared.includes(name) && !movesGuestOff(plan, name));
   if (full.length === 0) return plan;
   const forced = planFor({ ...settings, startedGuestsMayLeave: full });
-  return full.some((name) => relieves(forced, name)) ? forced : plan;
+  return full.some((name) => movesGuestOff(forced, name)) ? forced : plan;
 }
 
 /** Returns the nodes on which a guest that has started recently waits for the end of a cooldown. */

@@ -14,6 +14,8 @@ import { sortCluster } from './model/order.ts';
 import type { BalanceSettings, Plan } from './model/plan.ts';
 import { planOptimize } from './optimize/optimize.ts';
 import type { TimeCheck } from './optimize/state/deadlines.ts';
+import { shareRelief } from './shared-relief.ts';
+import { spareContainers } from './spare-containers.ts';
 import type { NextStage, StageInput } from './stage.ts';
 
 /** The stages around a strategy, the outermost first. Each may change the input, plan again, or amend the plan. */
@@ -21,6 +23,8 @@ const STAGES: readonly ((input: StageInput, next: NextStage) => Plan)[] = [
   confirmMissingMemory,
   keepFailoverCapacity,
   joinControlPlanesLast,
+  spareContainers,
+  shareRelief,
   countMemory,
   keepDailyLimit,
   keepTies,

@@ -1,6 +1,7 @@
 import { controlPlaneBlock, controlPlaneOf } from './constraints/control-planes.ts';
 import type { Cluster } from './model/cluster.ts';
 import { type BalanceSettings, type Plan, targetsOf } from './model/plan.ts';
+import { reliefSettings } from './shared-relief.ts';
 
 interface LatestPlan {
   readonly plan: Plan;
@@ -14,7 +15,7 @@ interface LatestPlan {
  * still needed.
  */
 export function preflightSettings(latest: LatestPlan): BalanceSettings {
-  const { settings } = latest;
+  const settings = latest.plan.relief ? reliefSettings(latest.settings) : latest.settings;
   return { ...settings, controlPlanesMayLeave: sourcesOfJoins(latest) };
 }
 

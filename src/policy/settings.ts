@@ -19,6 +19,8 @@ export const DEFAULT_WEIGHTS = { cpu: 40, memory: 60 };
 // because a value that a user has set is stricter than the same default.
 const DEFAULT_LOAD_WINDOW = '15m';
 const DEFAULT_RELIEVE_ABOVE = { memory: '92%', cpu: '95%' };
+/** The moves of Cslb use no history. */
+const CURRENT_LOADS = { usesCpuHistory: false, loadWindowMs: 0 };
 /**
  * The CPU load above which a node counts as contended (see `BalanceSettings.contentionThreshold`). It applies
  * only if `relieveAbove.cpu` is unset.
@@ -44,7 +46,11 @@ export function balanceSettings(spec: Omit<BalancePolicySpec, 'clusterRef' | 'mo
   }
   const isOptimize = spec.strategy === 'Optimize';
   // The CPU history tells short bursts from lasting load. With `load.window`, that window's average does.
-  const usesCpuHistory = isOptimize && load?.window === undefined && cpu !== 0;
+  const usesCpuHistory = load?.window === undefined && cpu !== 0;
+  const history = {
+    usesCpuHistory,
+    loadWindowMs: specDuration(load?.window ?? DEFAULT_LOAD_WINDOW, 'spec.load.window'),
+  };
   const tolerance = fractionOf(spec.tolerance, 'tolerance');
   // A tolerance of 100% means "enforce rules, but do not balance". It also disables the default thresholds.
   const isBalancingOff = tolerance === 1;
@@ -54,6 +60,11 @@ export function balanceSettings(spec: Omit<BalancePolicySpec, 'clusterRef' | 'mo
   );
   const relievesEarly = (name: 'memory' | 'cpu') =>
     usesCpuHistory && !isBalancingOff && unsetThresholds.includes(name);
+  const optionalRelief = {
+    ...(relievesEarly('cpu') && { contentionThreshold: CONTENTION_THRESHOLD }),
+    ...(relievesEarly('memory') && memory > 0 && { relievesTightMemory: true }),
+  };
+  const minimumGain = fractionOf(spec.stabilization.minimumGain, 'stabilization.minimumGain');
   const { memoryPressure, cpuPressure } = relieveAbove;
   const pressureAbove = {
     ...(memoryPressure && { memory: fractionOf(memoryPressure, 'relieveAbove.memoryPressure') }),
@@ -71,9 +82,10 @@ export function balanceSettings(spec: Omit<BalancePolicySpec, 'clusterRef' | 'mo
       object,
     maxMigrations: spec.maxMigrations,
     maxMigrationsPerDay: spec.maxMigrationsPerDay,
-    // The Cslb strategy uses the current loads.
-    loadWindowMs: isOptimize ? specDuration(load?.window ?? DEFAULT_LOAD_WINDOW, 'spec.load.window') : 0,
-    usesCpuHistory,
+    ...(isOptimize ? { ...history, ...optionalRelief } : CURRENT_LOADS),
+    ...(!isOptimize &&
+      !isBalancingOff &&
+      minimumGain > 0 && { sharedRelief: { ...history, ...optionalRelief } }),
     containers: migration.containers,
     localDisks: migration.localDisks,
     ...(migration.replicatedDisks && { replicatedDisks: true }),
@@ -82,16 +94,14 @@ export function balanceSettings(spec: Omit<BalancePolicySpec, 'clusterRef' | 'mo
     }),
     ...(migration.ignoreTies && { ignoredTies: migration.ignoreTies }),
     placement: placementOf(spec.placement),
-    minimumGain: fractionOf(spec.stabilization.minimumGain, 'stabilization.minimumGain'),
+    minimumGain,
     relieveAbove: {
       memory: fractionOf(relieveAbove.memory, 'relieveAbove.memory'),
       cpu: fractionOf(relieveAbove.cpu, 'relieveAbove.cpu'),
     },
     ...(!isOptimize && unsetThresholds.includes('memory') && { targetMemoryLimit: TARGET_MEMORY_LIMIT }),
     ...(isBalancingOff && { targetOnlyThresholds: unsetThresholds }),
-    ...(relievesEarly('cpu') && { contentionThreshold: CONTENTION_THRESHOLD }),
-    ...(relievesEarly('memory') &&
-      memory > 0 && { relievesTightMemory: true, halfwayMemory: HALFWAY_MEMORY }),
+    ...(isOptimize && optionalRelief.relievesTightMemory && { halfwayMemory: HALFWAY_MEMORY }),
     ...(Object.keys(pressureAbove).length > 0 && { pressureAbove }),
     ...(load?.window && { pressureWindowMs: specDuration(load.window, 'spec.load.window') }),
     ignoreBelow: fractionOf(spec.ignoreBelow ?? '0%', 'ignoreBelow'),

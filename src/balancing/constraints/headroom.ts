@@ -13,24 +13,32 @@ import { availableMemoryBytes } from './target-block.ts';
 
 /**
  * Returns a block if the guest would take the target above its limit, and above what the guest's node keeps. The plan
- * and the preflight check both ask this. Optimize has limits of its own, and gets no block.
+ * and the preflight check both ask this. Optimize has limits of its own, and gets a block only for `memoryCeiling`.
  */
 export function headroomBlock(
   guest: Guest,
   target: OnlineNode,
   index: ClusterIndex,
 ): TargetBlock | undefined {
-  const { strategy, relieveAbove, targetMemoryLimit: limit = relieveAbove.memory } = index.settings;
-  if (strategy !== 'Cslb' || limit >= 1) return undefined;
+  const {
+    strategy,
+    relieveAbove,
+    targetMemoryLimit = relieveAbove.memory,
+    memoryCeiling = 1,
+  } = index.settings;
+  const limit = strategy === 'Cslb' ? targetMemoryLimit : memoryCeiling;
+  if (limit >= 1) return undefined;
   const { memoryTotalBytes, swappedBytes = 0 } = target.stats;
   const guestBytes = requiredMemoryBytes(guest);
-  const takenBytes = memoryTotalBytes - availableMemoryBytes(target, index, NO_PLACEMENT) + swappedBytes;
+  const takenBytes = memoryTotalBytes - availableMemoryBytes(target, index, NO_PLACEMENT);
+  const filledShare = (takenBytes + guestBytes) / memoryTotalBytes;
+  if (strategy !== 'Cslb') return filledShare <= limit ? undefined : { kind: 'NoRoom', limit };
   const source = index.node(guest.node);
   const keptShare =
     source?.availability === 'Online'
       ? remainingMemoryShare(source, index) - memoryShare(guestBytes, source)
       : 0;
-  const fits = (takenBytes + guestBytes) / memoryTotalBytes <= Math.max(limit, keptShare);
+  const fits = (takenBytes + swappedBytes + guestBytes) / memoryTotalBytes <= Math.max(limit, keptShare);
   return fits ? undefined : { kind: 'NoRoom', limit };
 }
 

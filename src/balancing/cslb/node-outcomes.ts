@@ -1,5 +1,5 @@
 import { type NodeOutcome, nodeUtilization } from '../diagnostics/node-assessment.ts';
-import { memoryDemandBytes } from '../load/load.ts';
+import { memoryDemandBytes, sumOfLoads } from '../load/load.ts';
 import type { OnlineNode } from '../model/cluster.ts';
 import type { NodeRole, Utilization } from '../model/plan.ts';
 import type { ClusterIndex } from '../rules/cluster-index.ts';
@@ -11,7 +11,7 @@ import { guestMemoryBytes } from './weight.ts';
 interface Decision {
   readonly weighing: Weights;
   readonly predicted: Weights;
-  /** Undefined if the plan wants no migration. */
+  /** Undefined if CSLB wants no migration of its own. */
   readonly choice: CslbChoice | undefined;
   readonly moves: readonly CslbMove[];
 }
@@ -21,37 +21,34 @@ export function nodeOutcomes(
   { weighing, predicted, choice, moves }: Decision,
   index: ClusterIndex,
 ): ReadonlyMap<string, NodeOutcome> {
-  function roleOf(participant: Participant, move: CslbMove | undefined): NodeRole {
+  function roleOf(participant: Participant, own: readonly CslbMove[]): NodeRole {
     if (participant.overloaded) return 'Overloaded';
-    if (move !== undefined) return move.source === participant ? 'Source' : 'Target';
+    if (own.length > 0) return own.some(({ source }) => source === participant) ? 'Source' : 'Target';
     if (choice?.sources.includes(participant) && participant.movable.length > 0) return 'Source';
     return choice?.targets.includes(participant) ? 'Target' : 'Neutral';
   }
   return new Map(
     weighing.nodes.map((each, position) => {
-      const move = moves.find(({ source, target }) => source === each || target === each);
-      const planned = move && {
-        ...utilizationAfter(move, each.node, index),
+      const own = moves.filter(({ source, target }) => source === each || target === each);
+      const planned = own.length > 0 && {
+        ...utilizationAfter(own, each.node, index),
         weight: predicted.nodes[position]?.weight,
       };
-      return [each.node.name, { role: roleOf(each, move), weight: each.weight, ...(planned && { planned }) }];
+      return [each.node.name, { role: roleOf(each, own), weight: each.weight, ...(planned && { planned }) }];
     }),
   );
 }
 
 /** A target also takes the guest's merged pages, and the guests that are already on their way. */
-function utilizationAfter(
-  { guest, load, source }: CslbMove,
-  node: OnlineNode,
-  index: ClusterIndex,
-): Utilization {
-  const arrivingBytes = Math.max(guestMemoryBytes(guest), memoryDemandBytes(guest));
-  const change = useOn(
-    node,
+function utilizationAfter(moves: readonly CslbMove[], node: OnlineNode, index: ClusterIndex): Utilization {
+  const changes = moves.map(({ guest, load, source }) =>
     source.node === node
       ? { busyCpus: -load.busyCpus, memoryBytes: -guestMemoryBytes(guest) }
-      : { busyCpus: load.busyCpus, memoryBytes: arrivingBytes + index.incomingBytes(node.name) },
+      : { busyCpus: load.busyCpus, memoryBytes: Math.max(guestMemoryBytes(guest), memoryDemandBytes(guest)) },
   );
+  const isTarget = moves.some(({ target }) => target.node === node);
+  const incoming = { busyCpus: 0, memoryBytes: isTarget ? index.incomingBytes(node.name) : 0 };
+  const change = useOn(node, sumOfLoads([...changes, incoming]));
   const { cpuUsedShare, memoryUsedShare } = nodeUtilization(node);
   const after = (share: number | undefined, more: number) =>
     share === undefined ? undefined : Math.max(0, share + more);

@@ -14,7 +14,7 @@ const STRAIGHT_ABOVE: Use = { cpu: 0.9, memory: 0.97 };
 /** The use at which a resource has run out. A node whose guests wait for CPUs reports a little less than all of them. */
 const EXHAUSTED: Use = { cpu: 0.95, memory: 1 };
 /** The use above which a node is short of a resource. */
-const SHORT = 0.9;
+export const SHORT_SHARE = 0.9;
 /** This cap keeps the weights finite whatever Proxmox reports. */
 const MAX_SHARE = 1e6;
 /**
@@ -64,11 +64,11 @@ export function exhaustedResources(node: OnlineNode, shares: ResourceWeights): r
 /** Whether a node would hardly notice the loss of a load, and would still be short of CPU without it. */
 export function staysShortOfCpu(node: OnlineNode, load: Load): boolean {
   const { cpu } = useOn(node, load);
-  return cpu < NOTICEABLE_CPU_SHARE && lastingUse(node).cpu - cpu > SHORT;
+  return cpu < NOTICEABLE_CPU_SHARE && lastingUse(node).cpu - cpu > SHORT_SHARE;
 }
 
 export function isShortOf(resource: Resource, node: OnlineNode): boolean {
-  return lastingUse(node)[resource] > SHORT;
+  return lastingUse(node)[resource] > SHORT_SHARE;
 }
 
 /** Whether a node has enough free CPUs for a further load. */

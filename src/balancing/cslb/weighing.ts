@@ -1,3 +1,4 @@
+import { sumOfLoads } from '../load/load.ts';
 import { withRunningMigrations } from '../load/running-migrations.ts';
 import { type Guest, type Load, type OnlineNode, onlineNodes } from '../model/cluster.ts';
 import { isExcludedNode } from '../model/exclusions.ts';
@@ -34,7 +35,7 @@ export interface Weights {
 
 /** The nodes' weights by one measure of their CPU load. */
 export interface Weighing extends Weights {
-  /** Predicts the weights after transfers, of which no two share a node. */
+  /** Predicts the weights after transfers. */
   after(transfers: readonly Transfer[]): Weights;
 }
 
@@ -74,8 +75,10 @@ function hasOverload({ nodes }: Weights): boolean {
 
 /** Returns the load that a node gains by the transfers. It is negative for a source. */
 function changeOn(node: OnlineNode, transfers: readonly Transfer[]): Load {
-  const own = transfers.find(({ source, target }) => source.node === node || target.node === node);
-  if (own === undefined) return { busyCpus: 0, memoryBytes: 0 };
-  const { load, target } = own;
-  return target.node === node ? load : { busyCpus: -load.busyCpus, memoryBytes: -load.memoryBytes };
+  return sumOfLoads(
+    transfers.flatMap(({ load, source, target }) => {
+      if (target.node === node) return [load];
+      return source.node === node ? [{ busyCpus: -load.busyCpus, memoryBytes: -load.memoryBytes }] : [];
+    }),
+  );
 }

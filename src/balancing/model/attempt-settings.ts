@@ -15,5 +15,10 @@ export interface AttemptSettings {
   readonly startedGuestsMayLeave?: readonly string[];
   /** The nodes that control-plane VMs may leave although they then join another (see `join-control-planes.ts`). */
   readonly controlPlanesMayLeave?: readonly string[];
+  /** The fraction of its memory above which no step may take a target, even if memory has no weight. */
+  readonly memoryCeiling?: number;
   readonly waiver?: Waiver;
+}
+export function withSpared<S extends AttemptSettings>(settings: S, vmids: readonly number[]): S {
+  return { ...settings, sparedVmids: [...(settings.sparedVmids ?? []), ...vmids] };
 }

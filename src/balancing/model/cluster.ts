@@ -288,6 +288,8 @@ export interface Cluster {
   readonly unsettledLoad?: string;
   /** The CPU usage of the last day. If it is absent, Optimize treats the given loads as steady. */
   readonly cpuHistory?: CpuHistory;
+  /** The average loads by VMID or node name, for the relief that Cslb shares. Its own moves use the current loads. */
+  readonly reliefAverages?: ReadonlyMap<number | string, Load | undefined>;
   /** The data that is read only for the failover check. The check cannot pass without it. */
   readonly failoverFacts?: FailoverFacts | undefined;
 }

@@ -45,7 +45,7 @@ interface ChosenSettings extends HasTerms, GrantedMoves {
   readonly targetSpread: number;
   /**
    * The utilisation threshold of each resource. Optimize moves guests off a node above the threshold
-   * ("relieves" it), even in a balanced cluster. Cslb does so only for memory, and only in an unbalanced cluster. A
+   * ("relieves" it), even in a balanced cluster. Cslb's own moves do so only for memory, in an unbalanced cluster. A
    * value of 1 disables the threshold.
    */
   readonly relieveAbove: Readonly<Record<Resource, number>>;
@@ -64,6 +64,8 @@ interface ChosenSettings extends HasTerms, GrantedMoves {
   readonly relievesTightMemory?: boolean;
   /** The fraction of its memory that a node may use halfway through an exchange (see `halfway-memory.ts`). */
   readonly halfwayMemory?: number;
+  /** Set if Cslb may use the relief of Optimize, with these settings (see `shared-relief.ts`). */
+  readonly sharedRelief?: Pick<ChosenSettings, 'contentionThreshold' | 'relievesTightMemory'>;
   /** Whether Optimize takes the guests that have a `homeNode` there, as if a rule pinned them. */
   readonly takesGuestsHome?: boolean;
   /**
@@ -358,6 +360,8 @@ export interface Plan extends LoadFindings {
   readonly undrained?: number;
   /** The required rules that are broken now and the drained nodes that have guests. Only Cslb lists them. */
   readonly violations?: readonly Violation[];
+  /** Set if Cslb has asked for the relief of Optimize, whose findings these are. Any migrations are then that relief. */
+  readonly relief?: Pick<Plan, 'result' | 'imbalance' | 'fullNodes' | 'unrelievedNodes'>;
   /** What Optimize would do. It is set only under Cslb (see `optimize-advice.ts`). */
   readonly advice?: StrategyAdvice | undefined;
   /** Set if the plan is a policy's, and is exhausted. */

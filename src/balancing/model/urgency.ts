@@ -33,3 +33,7 @@ export function migrationsOffFullNodes(
   const full = nodesOutOfMemory(plan);
   return plan.migrations.filter(({ source }) => full.includes(source));
 }
+
+export function movesGuestOff({ migrations }: Plan, node: string): boolean {
+  return migrations.some(({ source }) => source === node);
+}

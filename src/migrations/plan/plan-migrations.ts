@@ -1,7 +1,15 @@
-import { type Cluster, type Guest, withExaminations } from '../../balancing/model/cluster.ts';
+import { withAverageLoads } from '../../balancing/load/average-load.ts';
+import {
+  type Cluster,
+  type Guest,
+  type Load,
+  onlineNodes,
+  withExaminations,
+} from '../../balancing/model/cluster.ts';
 import { pursues } from '../../balancing/model/goals.ts';
 import type { GuestExamination } from '../../balancing/model/guest-examination.ts';
 import { type BalanceSettings, type Plan, withoutMigrations } from '../../balancing/model/plan.ts';
+import { scarceResources } from '../../balancing/shared-relief.ts';
 import type { Logger } from '../../lib/logger.ts';
 import type { Planner } from '../../plan-worker/planner.ts';
 import type { ProxmoxCluster } from '../../proxmox/proxmox-cluster.ts';
@@ -88,7 +96,11 @@ export async function planMigrations(
   const now = clock.now();
   const input = planningInput(request, loads === 'Current' ? undefined : loads.loadHistory(), now);
   const { settings } = input;
-  const cluster = { ...input.cluster, ...facts };
+  const cluster = {
+    ...input.cluster,
+    ...facts,
+    ...(await readReliefFacts(planning, request, input.cluster)),
+  };
   const cooldownEnds = cooldownEndTimes(history.cooldowns, now);
   const { startCooldownMs: cooldownMs = 0 } = request.settings;
   const starts = { guests: cluster.guests, ended: history.ended, cooldownMs, proxmoxTime };
@@ -123,6 +135,27 @@ async function readFacts(
     ...(needsCpuHistory &&
       loads !== 'Current' && { cpuHistory: await loads.readCpuHistory(inventory, signal) }),
   };
+}
+
+/** Reads the history for the relief that Cslb shares, but only while a node may need that relief. */
+async function readReliefFacts(
+  { loads, signal }: Planning,
+  { inventory, settings }: PlanRequest,
+  cluster: Cluster,
+): Promise<Pick<Cluster, 'cpuHistory' | 'reliefAverages'>> {
+  if (loads === 'Current' || settings.sharedRelief === undefined) return {};
+  const { usesCpuHistory, loadWindowMs: milliseconds } = settings.sharedRelief;
+  if (scarceResources(cluster, settings, { hasHistory: usesCpuHistory }).length === 0) return {};
+  const history = usesCpuHistory && { cpuHistory: await loads.readCpuHistory(inventory, signal) };
+  const averaged = withAverageLoads(cluster, loads.loadHistory(), {
+    now: inventory.proxmoxTime,
+    milliseconds,
+  });
+  const reliefAverages = new Map<number | string, Load | undefined>([
+    ...averaged.guests.map(({ vmid, average }) => [vmid, average] as const),
+    ...onlineNodes(averaged).map(({ name, average }) => [name, average] as const),
+  ]);
+  return { ...history, reliefAverages };
 }
 
 /**

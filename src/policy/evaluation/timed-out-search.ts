@@ -6,7 +6,7 @@ import { digestOf } from '../spec-digest.ts';
 import { windowState } from '../windows.ts';
 import { digestOfSubject, type SearchSubject } from './accepted-spread.ts';
 
-/** Remembers that a search has timed out, so that it is not repeated at every interval. */
+/** Remembers that a search has timed out, or has found no relief for Cslb, so that it is not repeated at every interval. */
 
 const REST_MS = 3_600_000;
 /**
@@ -42,8 +42,8 @@ interface SearchRequest extends SearchSubject {
 }
 
 /**
- * Makes a plan, and leaves out the search if it has recently timed out on much the same cluster. The plan has the
- * present loads either way.
+ * Makes a plan, and leaves out the search if it has recently been in vain on much the same cluster. The plan has
+ * the present loads either way.
  */
 export async function planUnlessTimedOut(
   cache: TimeoutCache,
@@ -66,7 +66,10 @@ export async function planUnlessTimedOut(
 
 /** The relief after an unfinished exchange never rests. */
 function mayRest({ plan, settings }: LivePlan): boolean {
-  return plan.strategy === 'Optimize' && plan.cutShort && settings.halfwayGuests === undefined;
+  const isFruitless =
+    plan.relief !== undefined && plan.relief.result.kind !== 'Imbalanced' && plan.migrations.length === 0;
+  const hasTimedOut = plan.cutShort && (plan.strategy === 'Optimize' || plan.relief !== undefined);
+  return (isFruitless || hasTimedOut) && settings.halfwayGuests === undefined;
 }
 
 function isResting(earlier: TimedOutSearch, request: SearchRequest): boolean {
@@ -88,7 +91,9 @@ function hasFound({ result, migrations, postponed }: Plan): boolean {
 
 function recordOf(live: LivePlan, subject: SearchSubject): TimedOutSearch {
   const { plan, coolingUntil } = live;
-  const isShort = hasFound(plan) || hasUrgentNeed(plan) || plan.unrelievedNodes !== undefined;
+  const { fullNodes, unrelievedNodes } = searchOf(plan);
+  const isShort =
+    hasFound(plan) || hasUrgentNeed(plan) || fullNodes.length > 0 || unrelievedNodes !== undefined;
   return {
     plan,
     coolingUntil,
@@ -105,13 +110,20 @@ function isUnchanged({ plan: earlier, obstacles }: TimedOutSearch, assessed: Liv
       Math.abs(memoryUsedShare - (earlier.nodes[at]?.memoryUsedShare ?? 0)) > MEMORY_DRIFT,
   );
   if (hasDrifted || obstacles !== obstaclesDigest(assessed)) return false;
-  const widenings = plan.imbalance.resources.map(
-    ({ spread }, at) => spread - (earlier.imbalance.resources[at]?.spread ?? 0),
+  // Cslb may have a move of its own again, or no longer need relief.
+  if (earlier.relief && !plan.relief) return false;
+  const widenings = searchOf(plan).imbalance.resources.map(
+    ({ spread }, at) => spread - (searchOf(earlier).imbalance.resources[at]?.spread ?? 0),
   );
   if (hasFound(earlier)) return widenings.every((widening) => Math.abs(widening) <= SPREAD_DRIFT);
   return (
     widenings.every((widening) => widening <= SPREAD_DRIFT) && needsDigest(earlier) === needsDigest(plan)
   );
+}
+
+/** Returns the findings of Optimize, whose search is the one that rests. */
+function searchOf(plan: Plan) {
+  return plan.relief ?? plan;
 }
 
 /** Returns a digest of what keeps guests from moving, and of how many must move. Neither depends on a search. */
@@ -124,7 +136,8 @@ function obstaclesDigest({ plan: { result, unmet, skipped }, settings }: LivePla
 }
 
 /** Returns a digest of what a plan without migrations says that the cluster needs. */
-function needsDigest({ result, fullNodes, unrelievedNodes }: Plan): string {
+function needsDigest(plan: Plan): string {
+  const { result, fullNodes, unrelievedNodes } = searchOf(plan);
   return digestOf([result.kind, unrelievedNodes, fullNodes.map(({ name }) => name)]);
 }
 

@@ -8,10 +8,10 @@ import { type Cluster, examined, onlineNodes } from '../../balancing/model/clust
 import { exclusionOf, isOpen } from '../../balancing/model/exclusions.ts';
 import { guestLabel } from '../../balancing/model/guest-name.ts';
 import type { Waiver } from '../../balancing/model/impasse.ts';
-import { withPermissions } from '../../balancing/model/permissions.ts';
+import { type MovePermission, withPermissions } from '../../balancing/model/permissions.ts';
 import type { BalanceSettings, Plan, PlannedMigration } from '../../balancing/model/plan.ts';
 import { termsOf } from '../../balancing/model/setting-terms.ts';
-import { maxBy } from '../../lib/collections.ts';
+import { indexBy, maxBy } from '../../lib/collections.ts';
 import { present } from '../../lib/text/listing.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import { TARGET_MEMORY_LIMIT } from '../settings.ts';
@@ -40,7 +40,7 @@ export function listCandidates(
     awaitGuests(stuck, bound),
     ...stateCache(stuck),
     ...loosenLimits(stuck, optimize),
-    useReplicas(stuck, bound),
+    ...grantFewerPermissions(stuck, bound),
     permission,
     lowerMinimumGain(stuck),
     ...guestsToFree(stuck).map((vmids) => freeGuests(vmids, stuck, permission)),
@@ -126,7 +126,7 @@ function loosenLimits({ plan, settings }: StuckPlan, optimize = plan): readonly 
   return [
     ...limit(stays('LeftLately'), BLOCK_REMEDIES.LeftLately, withReturns),
     ...limit(
-      maxMigrations === 1 && plan.fullNodes.some(({ resource }) => resource === 'cpu'),
+      maxMigrations === 1 && (plan.relief ?? plan).fullNodes.some(({ resource }) => resource === 'cpu'),
       'To allow an exchange of guests, raise maxMigrations above 1.',
       (each) => ({ ...each, maxMigrations: 2 }),
     ),
@@ -171,12 +171,29 @@ function lowerMinimumGain({ plan: { result } }: StuckPlan): CandidateRemedy | un
   };
 }
 
-/** Grants no copies of whole disks, in case the guests that have replicas are enough. */
-function useReplicas(stuck: StuckPlan, bound: BoundGuests): CandidateRemedy | undefined {
-  const uncopied = bound.filter(({ needed }) => !needed.includes('CopyLocalDisks'));
-  const isCheaper =
-    uncopied.length < bound.length && uncopied.some(({ needed }) => needed.includes('UseReplicas'));
-  return isCheaper ? grantPermissions(stuck, uncopied) : undefined;
+/** The permissions that are withheld in turn, in case the guests that do not need them are enough. */
+const COSTLY_PERMISSIONS: readonly (readonly MovePermission[])[] = [
+  ['RestartContainers', 'CopyLocalDisks'],
+  ['RestartContainers'],
+  ['CopyLocalDisks'],
+];
+
+/** Grants only a part of the permissions. Live migrations come before restarts, and replicas before whole copies. */
+function grantFewerPermissions(
+  stuck: StuckPlan,
+  bound: BoundGuests,
+): readonly (CandidateRemedy | undefined)[] {
+  const parts = COSTLY_PERMISSIONS.map((withheld) =>
+    bound.filter(({ needed }) => !needed.some((each) => withheld.includes(each))),
+  );
+  const keyOf = (guests: BoundGuests) => remedyFor(guests, stuck.settings)?.permissions.join();
+  return [...indexBy(parts, keyOf).values()]
+    .filter(
+      (part) =>
+        part.length < bound.length &&
+        part.some(({ needed }) => needed.some((each) => each !== 'RestartContainers')),
+    )
+    .map((part) => grantPermissions(stuck, part));
 }
 
 function grantPermissions({ cluster, settings }: StuckPlan, bound: BoundGuests): CandidateRemedy | undefined {

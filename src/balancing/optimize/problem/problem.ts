@@ -47,6 +47,7 @@ export interface Problem {
   readonly tightMemory: number;
   /** How full a node may be halfway through an exchange. It is absent if the thresholds apply then too. */
   readonly halfway: Halfway | undefined;
+  readonly memoryCeiling: BalanceSettings['memoryCeiling'];
   readonly recentFailures: BalanceSettings['recentFailures'];
   readonly copiedDisks: CopiedDisks;
   readonly committedMemory: Commitments;
@@ -219,6 +220,7 @@ export function buildProblem(
     },
     tightMemory: Math.max(TIGHT_MEMORY, settings.relieveAbove.memory - TIGHT_MEMORY_MARGIN),
     halfway: halfwayOf(cluster, nodes, units, settings),
+    memoryCeiling: settings.memoryCeiling,
     recentFailures: settings.recentFailures,
     copiedDisks: findCopiedDisks(units, nodes, origin, index),
     committedMemory: {

@@ -4,7 +4,7 @@ import { neededOn, type Problem, takenOn } from '../problem/problem.ts';
 import { at } from '../problem/typed-arrays.ts';
 import { type Assignment, leastFreeBytes, mustLeave, unmetChange, unpreferredChange } from './assignment.ts';
 import { brokenChange, keepsApart, rulesOf } from './counted-rules.ts';
-import { isFromFullNode, leavesHeadroom, staysWithinThresholds } from './full-nodes.ts';
+import { isFromFullNode, leavesHeadroom, memoryShare, staysWithinThresholds } from './full-nodes.ts';
 
 /** The rounding tolerance for memory amounts, which accumulate floating-point errors. */
 const SLACK_BYTES = 1;
@@ -65,8 +65,14 @@ function fits(assignment: Assignment, unit: number, target: number): boolean {
 function isRoomy(assignment: Assignment, unit: number, target: number): boolean {
   const { problem, free } = assignment;
   if (!staysWithinThresholds(assignment, unit, target)) return false;
+  const { memoryCeiling, memoryBudget } = problem;
+  if (
+    memoryCeiling !== undefined &&
+    memoryShare(problem, target, at(free, target) - at(memoryBudget.demand, unit)) > memoryCeiling
+  )
+    return false;
   if (!problem.keepsHeadroom) return true;
-  const freeBytes = at(free, target) - at(problem.memoryBudget.taken, unit);
+  const freeBytes = at(free, target) - at(memoryBudget.taken, unit);
   return leavesHeadroom(problem, { source: at(problem.origin, unit), target }, freeBytes);
 }
 

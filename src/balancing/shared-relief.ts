@@ -1,0 +1,107 @@
+import { remainingMemoryShare } from './constraints/headroom.ts';
+import { weighRelief } from './cslb/cslb.ts';
+import { isShortOf, SHORT_SHARE } from './cslb/real-use.ts';
+import { accountMemory } from './load/memory-account.ts';
+import { withSpared } from './model/attempt-settings.ts';
+import { type Cluster, type OnlineNode, onlineNodes } from './model/cluster.ts';
+import { isOpen } from './model/exclusions.ts';
+import { type BalanceSettings, type Plan, type Resource, targetsOf } from './model/plan.ts';
+import { indexCluster } from './rules/cluster-index.ts';
+import { keepsTogether } from './rules/rule-types.ts';
+import type { NextStage, StageInput } from './stage.ts';
+
+/**
+ * Uses the relief of Optimize if Cslb has no move while a node is short of a resource. The plan keeps the name, the
+ * weights and the scale of Cslb (docs/development/decisions/shared-relief.md).
+ */
+export function shareRelief({ cluster, settings }: StageInput, next: NextStage): Plan {
+  const own = next();
+  if (own.migrations.length > 0 || own.result.kind === 'Undecided') return own;
+  const scarce = scarceResources(cluster, settings, { hasHistory: cluster.cpuHistory !== undefined });
+  if (scarce.length === 0) return own;
+  const relief = next({
+    cluster: withReliefAverages(cluster),
+    settings: {
+      ...withSpared(reliefSettings(settings), guestsKeptTogether(cluster, settings)),
+      // A shortage of memory must not turn another node's short CPU burst into a reason to migrate.
+      ...(!scarce.includes('cpu') && { targetOnlyThresholds: ['cpu'] }),
+    },
+  });
+  const plan = withRelief(own, relief);
+  if (plan.migrations.length === 0) return plan;
+  return { ...plan, ...weighRelief(accountMemory(cluster, settings), settings, plan.migrations) };
+}
+
+/**
+ * Returns the weighted resources that a node is short of, if the settings share the relief. Without a CPU history
+ * to recognize a burst, the load averages have to confirm a shortage of CPU.
+ */
+export function scarceResources(
+  cluster: Cluster,
+  settings: BalanceSettings,
+  { hasHistory }: { readonly hasHistory: boolean },
+): readonly Resource[] {
+  const { strategy, sharedRelief, weights, relieveAbove, targetMemoryLimit = relieveAbove.memory } = settings;
+  if (strategy !== 'Cslb' || sharedRelief === undefined) return [];
+  const index = indexCluster(accountMemory(cluster, settings), settings);
+  const nodes = onlineNodes(index).filter(({ name }) => isOpen(name, settings));
+  const isShort: Readonly<Record<Resource, (node: OnlineNode) => boolean>> = {
+    cpu: (node) => (hasHistory ? node.stats.cpuUsedShare > SHORT_SHARE : isShortOf('cpu', node)),
+    memory: (node) => remainingMemoryShare(node, index) > Math.max(SHORT_SHARE, targetMemoryLimit),
+  };
+  return (['cpu', 'memory'] as const).filter((name) => weights[name] > 0 && nodes.some(isShort[name]));
+}
+
+/** Returns the settings with which Optimize plans the relief for Cslb, and with which its migrations are checked. */
+export function reliefSettings(settings: BalanceSettings): BalanceSettings {
+  return {
+    ...settings,
+    ...settings.sharedRelief,
+    strategy: 'Optimize',
+    goals: ['Relief'],
+    takesGuestsHome: false,
+    memoryCeiling: settings.relieveAbove.memory,
+  };
+}
+
+/** Returns the guests that HA or a required rule wants with others. Cslb neither moves nor gathers such a group. */
+function guestsKeptTogether(cluster: Cluster, settings: BalanceSettings): readonly number[] {
+  const { partnersOf, requiredRulesOf } = indexCluster(cluster, settings);
+  const hasAffinity = (vmid: number) =>
+    requiredRulesOf(vmid).some((rule) => keepsTogether(rule) && rule.vmids.length > 1);
+  return cluster.guests
+    .filter(({ vmid, ha }) => (ha !== undefined && partnersOf(vmid).length > 0) || hasAffinity(vmid))
+    .map(({ vmid }) => vmid);
+}
+
+function withReliefAverages(cluster: Cluster): Cluster {
+  const averaged = <T>(subject: T, key: number | string): T => {
+    const average = cluster.reliefAverages?.get(key);
+    return average ? { ...subject, average } : subject;
+  };
+  return {
+    ...cluster,
+    nodes: cluster.nodes.map((node) => averaged(node, node.name)),
+    guests: cluster.guests.map((guest) => averaged(guest, guest.vmid)),
+  };
+}
+
+/** Adds what the relief has found to the empty plan of Cslb. */
+function withRelief(own: Plan, found: Plan): Plan {
+  const { result, imbalance, fullNodes, unrelievedNodes, migrations, postponed, countsTowardsDailyLimit } =
+    found;
+  const relief = { result, imbalance, fullNodes, ...(unrelievedNodes && { unrelievedNodes }) };
+  const wanted = new Set([...targetsOf(migrations).keys(), ...(postponed ?? [])]);
+  if (wanted.size === 0) return { ...own, relief };
+  const { postponed: ownPostponed = [], ...plan } = own;
+  const waiting = [...ownPostponed.filter((vmid) => !wanted.has(vmid)), ...(postponed ?? [])];
+  return {
+    ...plan,
+    ...{ relief, migrations, fullNodes },
+    result: { kind: 'Imbalanced' },
+    cutShort: found.cutShort,
+    skipped: own.skipped.filter(({ vmid }) => !wanted.has(vmid)),
+    ...(waiting.length > 0 && { postponed: waiting }),
+    ...(countsTowardsDailyLimit !== undefined && { countsTowardsDailyLimit }),
+  };
+}

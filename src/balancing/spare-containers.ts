@@ -1,0 +1,32 @@
+import type { BalanceSettings, Plan } from './model/plan.ts';
+import { movesGuestOff, nodesOutOfMemory, overloadedNodes } from './model/urgency.ts';
+import { mustRestart } from './optimize/problem/unit.ts';
+import type { NextStage, StageInput } from './stage.ts';
+
+/**
+ * Lets Cslb restart a container only once no live migration is left, or for a full or overloaded node that no live
+ * migration relieves. Optimize weighs restarts in its search, and `minimumGain: 0%` asks for pve-cslb's order.
+ */
+export function spareContainers({ cluster, settings }: StageInput, next: NextStage): Plan {
+  if (settings.strategy !== 'Cslb' || settings.minimumGain === 0 || settings.containers === 'Never')
+    return next();
+  const containers = cluster.guests.filter(mustRestart);
+  if (containers.length === 0) return next();
+  const restartingOn = (nodes: readonly string[]): BalanceSettings => ({
+    ...settings,
+    sparedVmids: containers.filter(({ node }) => !nodes.includes(node)).map(({ vmid }) => vmid),
+  });
+  const live = next({ settings: restartingOn([]) });
+  if (live.result.kind === 'Exhausted') return next();
+  if (live.result.kind === 'Balanced') {
+    // Optional relief is not worth a restart in a balanced cluster.
+    const reliefScope = settings.reliefScope ?? 'Overload';
+    return live.relief?.fullNodes.length ? next({ settings: { ...settings, reliefScope } }) : live;
+  }
+  const waiting = [...nodesOutOfMemory(live), ...overloadedNodes(live)].filter(
+    (node) => !movesGuestOff(live, node),
+  );
+  if (waiting.length === 0) return live;
+  const restarting = next({ settings: restartingOn(waiting) });
+  return waiting.some((node) => movesGuestOff(restarting, node)) ? restarting : live;
+}
