@@ -1,11 +1,13 @@
 import { remainingMemoryShare } from './constraints/headroom.ts';
 import { weighRelief } from './cslb/cslb.ts';
-import { isShortOf, SHORT_SHARE } from './cslb/real-use.ts';
+import { isShortOf, movedLoad, SHORT_SHARE, staysShortOfCpu } from './cslb/real-use.ts';
+import { sumOfLoads } from './load/load.ts';
 import { accountMemory } from './load/memory-account.ts';
 import { withSpared } from './model/attempt-settings.ts';
 import { type Cluster, type OnlineNode, onlineNodes } from './model/cluster.ts';
 import { isOpen } from './model/exclusions.ts';
 import { type BalanceSettings, type Plan, type Resource, targetsOf } from './model/plan.ts';
+import { mustRestart } from './optimize/problem/unit.ts';
 import { indexCluster } from './rules/cluster-index.ts';
 import { keepsTogether } from './rules/rule-types.ts';
 import type { NextStage, StageInput } from './stage.ts';
@@ -22,7 +24,10 @@ export function shareRelief({ cluster, settings }: StageInput, next: NextStage):
   const relief = next({
     cluster: withReliefAverages(cluster),
     settings: {
-      ...withSpared(reliefSettings(settings), guestsKeptTogether(cluster, settings)),
+      ...withSpared(reliefSettings(settings), [
+        ...guestsKeptTogether(cluster, settings),
+        ...(scarce.includes('memory') ? [] : idleContainers(cluster)),
+      ]),
       // A shortage of memory must not turn another node's short CPU burst into a reason to migrate.
       ...(!scarce.includes('cpu') && { targetOnlyThresholds: ['cpu'] }),
     },
@@ -72,6 +77,15 @@ function guestsKeptTogether(cluster: Cluster, settings: BalanceSettings): readon
   return cluster.guests
     .filter(({ vmid, ha }) => (ha !== undefined && partnersOf(vmid).length > 0) || hasAffinity(vmid))
     .map(({ vmid }) => vmid);
+}
+
+/** Returns the nearly idle containers of each node that would stay short of CPU even if all of them restarted elsewhere. */
+function idleContainers(cluster: Cluster): readonly number[] {
+  const byNode = Map.groupBy(cluster.guests.filter(mustRestart), ({ node }) => node);
+  return onlineNodes(cluster).flatMap((node) => {
+    const idle = (byNode.get(node.name) ?? []).filter((guest) => staysShortOfCpu(node, movedLoad(guest)));
+    return staysShortOfCpu(node, sumOfLoads(idle.map(movedLoad))) ? idle.map(({ vmid }) => vmid) : [];
+  });
 }
 
 function withReliefAverages(cluster: Cluster): Cluster {

@@ -34,7 +34,8 @@ export const BLOCK_REMEDIES: Readonly<Record<BlockKind, string>> = {
   InNoDomain: 'Extend `placement.domains`.',
   FurtherApart: 'Make the rule `Preferred`.',
   BreaksPreferredRule: 'Change that rule, or use `Optimize`, which ranks balance above it.',
-  JoinsControlPlane: 'Add a node, or move the VM yourself if Kubernetes may depend on one host.',
+  JoinsControlPlane:
+    'Add a node, or raise the tolerance to accept uneven load. Move the VM yourself only if Kubernetes may depend on one host.',
   Passthrough:
     'Remove the device if the guest can do without it, or give a VM a resource mapping that supports live migration.',
   TiedToNode: 'Remove or ignore the tie.',

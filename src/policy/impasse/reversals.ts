@@ -54,7 +54,7 @@ export function listReversals(stuck: StuckPlan, trials: readonly Plan[]): readon
       reversals.reduce((changed, { change }) => change(changed), withoutObstacles(settings, { vmids })),
     explain(migration) {
       const found = reversals.map(({ explain }) => explain(migration)).find(Boolean);
-      return found && { ...found, effort: 'Reversal', isSideIssue: true };
+      return found && { effort: 'Reversal', isSideIssue: true, ...found };
     },
   }));
 }
@@ -135,7 +135,13 @@ function liftRules(stuck: StuckPlan): CandidateRemedy | undefined {
       const need = groupStaying(findStaying(migration, cluster, settings)).find(
         ([{ vmid, block }]) => vmid === obstacle[0].vmid && isOwnNeed(block),
       );
-      return { ...(need ? explainObstacle(need, stuck) : explainRule(obstacle, index)), freed };
+      if (need) return { ...explainObstacle(need, stuck), freed };
+      // No user has written the rule on control planes, so it is named even if it keeps little load.
+      return {
+        ...explainRule(obstacle, index),
+        freed,
+        isSideIssue: obstacle[0].block !== 'JoinsControlPlane',
+      };
     },
   };
 }

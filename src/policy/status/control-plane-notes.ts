@@ -1,4 +1,5 @@
 import { controlPlaneBlock, controlPlaneOf } from '../../balancing/constraints/control-planes.ts';
+import { lastingBlock } from '../../balancing/constraints/guest-block.ts';
 import { targetBlock } from '../../balancing/constraints/target-block.ts';
 import { localDisks } from '../../balancing/constraints/volumes.ts';
 import { accountMemory } from '../../balancing/load/memory-account.ts';
@@ -56,7 +57,7 @@ function adviseSeparation(group: readonly Guest[], index: ClusterIndex): string 
   const examination = examined(guest);
   const copies = examination && localDisks(examination, index).length > 0 ? ' --with-local-disks' : '';
   const byHand = `run \`qm migrate ${guest.vmid} ${target} --online${copies}\` there`;
-  return wouldApartApply(group, index)
+  return wouldApartApply(group, index) && lastingBlock(guest, index) === undefined
     ? `${byHand}, or set placement.kubernetesNodes: Apart to keep them apart`
     : `to separate them, ${byHand}`;
 }

@@ -30,12 +30,17 @@ describe('the whole operator with the default strategy', () => {
     const spec = { strategy, tolerance: '15%', weights: { cpu: 1, memory: 0 }, exclusions: { vmids: [100] } };
 
     it(`fills no target to relieve CPU, with ${situation}`, async () => {
-      const world = await start(scenario, spec);
+      const world = await start(scenario, { ...spec, maxMigrations: 1 });
 
       await world.pass(2 * MINUTE_MS);
 
       expect(world.migrations()).to.deep.equal([]);
       expect(world.status().plan?.blocked?.map(({ reason }) => reason)).to.include('NoRoom');
+
+      world.edit({ spec });
+      await world.pass(2 * MINUTE_MS);
+
+      expect(world.fullestMemory(), 'with exchanges').to.be.at.most(0.92);
     });
 
     it(`shows before the first migration how full a target gets without headroom, with ${situation} @extended`, async () => {
@@ -65,9 +70,9 @@ describe('the whole operator with the default strategy', () => {
 
     const PERMISSIONS = {
       'a VM if local disks may move': [{ localDisks: true }, '102 moved to pve2'],
-      'a container if it may also restart': [
+      'the same VM if containers may also restart': [
         { localDisks: true, containers: 'Restart' },
-        '101 moved to pve2',
+        '102 moved to pve2',
       ],
     } as const;
     for (const [what, [migration, move]] of Object.entries(PERMISSIONS)) {

@@ -1,9 +1,11 @@
+import { systemUuid } from '../../../simulator/endpoints/guests/guest-config.ts';
 import type { ScenarioDocument } from '../../../simulator/scenario/document.ts';
 import { findCondition } from '../../../src/api/condition-updates.ts';
 import { createRandom } from '../../../src/lib/random.ts';
 import { blockingPlanner } from '../../../src/plan-worker/planner.ts';
 import type { StoredPolicy } from '../../../src/resources/kinds.ts';
 import { createFakeApiClient } from '../kubernetes/fake-api-client.ts';
+import { addKubernetesNode } from '../policies/kubernetes-nodes.ts';
 import { policySpec } from '../policies/policy-spec.ts';
 import { putSiteObjects, startSiteOperator } from '../soak/sites/site-operator.ts';
 import { startSocketlessCluster } from '../soak/sites/socketless-cluster.ts';
@@ -14,6 +16,8 @@ export const MINUTE_MS = 60_000;
 export const HOUR_MS = 60 * MINUTE_MS;
 /** How long the cluster has run when the operator starts, so that Proxmox has a history of its loads. */
 export const HISTORY_MS = 4 * HOUR_MS;
+/** A VM with this tag is a control-plane Node of the operator's own Kubernetes cluster. */
+export const CONTROL_PLANE_TAG = 'control-plane';
 const START = Date.UTC(2026, 0, 5);
 const LOOK_MS = 10_000;
 const AVERAGED_MS = 15 * MINUTE_MS;
@@ -34,6 +38,8 @@ export interface StartedMigration {
   readonly vmid: number;
   readonly source: TrueNode;
   readonly target: TrueNode;
+  /** The highest use of CPU or memory on any node when the migration's plan began. */
+  readonly highestUse: number;
 }
 
 export type BalancedCluster = Awaited<ReturnType<typeof startBalancedCluster>>;
@@ -52,6 +58,10 @@ export async function startBalancedCluster(
   const fullSpec = (own: object) =>
     policySpec({ clusterRef: { name: 'soak' }, strategy: 'Optimize', ...own });
   putSiteObjects(api, proxmox, fullSpec(spec), START);
+  for (const { vmid, tags } of scenario.guests ?? []) {
+    const traits = { roles: [CONTROL_PLANE_TAG], systemUuid: systemUuid(vmid) };
+    if (tags?.includes(CONTROL_PLANE_TAG)) addKubernetesNode(api, `cp-${vmid}`, vmid, traits);
+  }
   let fruitlessSearches = 0;
   const operator = startSiteOperator(api, proxmox, clock, createRandom(1), {
     async makePlan(...request) {
@@ -92,7 +102,8 @@ export async function startBalancedCluster(
     );
     if (source === undefined || target === undefined)
       throw new Error(`${migration.vmid} has an unknown node`);
-    startedMigrations.push({ vmid: migration.vmid, source, target });
+    const highestUse = Math.max(...(running?.before ?? now).flatMap(({ cpu, memory }) => [cpu, memory]));
+    startedMigrations.push({ vmid: migration.vmid, source, target, highestUse });
   });
 
   function look(): void {

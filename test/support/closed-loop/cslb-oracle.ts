@@ -9,18 +9,21 @@ import type { TrueNode } from './true-loads.ts';
 /** The documented defaults: how full a migration may make its target, and above which use a node is full. */
 const TARGET_LIMIT = 0.9;
 const FULL = 0.92;
+/** While a node uses more of a resource than this, its relief may fill a target up to `FULL`. */
+const SHORT = 0.9;
 /** A node has room up to this memory use. Two such nodes put a full node's weight out of the default tolerance. */
 const ROOMY = 0.8;
 /** A guest that frees this fraction of its node's memory is certainly worth a migration. */
 const WORTHWHILE = 0.02;
 
 /** Returns a fault if the migration takes its target above the limit, and above what its source keeps. */
-export function overfilledTarget({ vmid, source, target }: StartedMigration): readonly string[] {
+export function overfilledTarget({ vmid, source, target, highestUse }: StartedMigration): readonly string[] {
   const guest = source.guests.find((each) => each.vmid === vmid);
   if (guest === undefined) return [`${vmid} was not on its source ${source.name}`];
   const filled = target.memory + guest.hostBytes / target.memoryBytes;
   const kept = source.memory - guest.freedBytes / source.memoryBytes;
   if (filled <= Math.max(TARGET_LIMIT, kept) + MARGIN) return [];
+  if (highestUse > SHORT && filled <= FULL) return [];
   return [
     `${vmid} took ${target.name} to ${points(filled)}% memory, and ${source.name} kept ${points(kept)}%`,
   ];

@@ -25,6 +25,8 @@ export interface NodeTraits {
   readonly spec?: object;
   readonly allocatable?: object;
   readonly kernelVersion?: string;
+  /** It defaults to the guest's UUID in the fake Proxmox cluster. */
+  readonly systemUuid?: string;
 }
 
 /** Adds a guest with a local disk, which a reboot of its host may shut down. */
@@ -45,7 +47,7 @@ export function addKubernetesNode(
   const metadata = { name, namespace: '', annotations, labels: { ...roleLabels, ...traits.labels } };
   const conditions = [{ type: 'Ready', status: isReady ? 'True' : 'Unknown' }];
   const status = {
-    nodeInfo: { systemUUID: systemUuidOf(vmid), kernelVersion: traits.kernelVersion },
+    nodeInfo: { systemUUID: traits.systemUuid ?? systemUuidOf(vmid), kernelVersion: traits.kernelVersion },
     conditions,
     allocatable,
   };

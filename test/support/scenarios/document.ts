@@ -25,7 +25,9 @@ export interface ScenarioScript {
   readonly maintenances?: Readonly<Record<string, object>>;
   readonly credentials?: CredentialsPart;
   /** The nodes of the operator's own Kubernetes cluster, by name. If absent, node discovery is off. */
-  readonly kubernetesNodes?: Readonly<Record<string, { readonly vmid: number; readonly ready: boolean }>>;
+  readonly kubernetesNodes?: Readonly<
+    Record<string, { readonly vmid: number; readonly ready: boolean; readonly controlPlane?: boolean }>
+  >;
   /** Whether the nodes serve certificates from a CA other than the cluster's. Defaults to false. */
   readonly foreignCertificates?: boolean;
   /** Whether operators act only while they hold the lease; false when absent. */

@@ -241,10 +241,16 @@ function refusing(client: ApiClient, refusals: ReadonlyMap<string, number>): Api
 
 /** Wraps a client with fake Nodes, because real ones would be shared by all scenarios. */
 function withNodes(client: ApiClient, nodes: ScenarioScript['kubernetesNodes'] = {}): ApiClient {
-  const items = Object.entries(nodes).map(([name, { vmid, ready }]) => ({
+  const items = Object.entries(nodes).map(([name, { vmid, ready, controlPlane }]) => ({
     apiVersion: 'v1',
     kind: 'Node',
-    metadata: { name, namespace: '', uid: name, resourceVersion: '1' },
+    metadata: {
+      name,
+      namespace: '',
+      uid: name,
+      resourceVersion: '1',
+      labels: controlPlane ? { 'node-role.kubernetes.io/control-plane': '' } : {},
+    },
     status: {
       nodeInfo: { systemUUID: systemUuid(vmid) },
       conditions: [{ type: 'Ready', status: ready ? 'True' : 'False' }],

@@ -104,7 +104,12 @@ export const SCENARIO_FILE = record(
     }),
     foreignCertificates: { type: 'boolean' },
     leaderElection: { type: 'boolean' },
-    kubernetesNodes: byName(record({ vmid: VMID, ready: { type: 'boolean' } }, ['vmid', 'ready'])),
+    kubernetesNodes: byName(
+      record({ vmid: VMID, ready: { type: 'boolean' }, controlPlane: { type: 'boolean' } }, [
+        'vmid',
+        'ready',
+      ]),
+    ),
     steps: { ...list({ ...record(STEPS), minProperties: 1, maxProperties: 1 }), minItems: 1 },
     expect: record(
       {

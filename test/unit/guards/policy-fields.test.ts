@@ -181,10 +181,12 @@ const EFFECTS: Readonly<Record<FieldPath<BalancePolicySpec>, Effect | string>> =
     seconds: 80,
   },
   'migration.containers': {
-    given: (proxmox) => changeGuest(proxmox, 101, { type: 'lxc' }),
-    before: WITHOUT_101,
+    given(proxmox) {
+      for (const vmid of proxmox.guests.keys()) changeGuest(proxmox, vmid, { type: 'lxc' });
+    },
+    before: [],
     change: { migration: { containers: 'Restart' } },
-    after: [`${FIRST} container`, SECOND],
+    after: ['104 pve1 pve4 container', '203 pve2 pve3 container'],
   },
   'migration.localDisks': {
     given: (proxmox) => proxmox.withLocalDisks.add(101),

@@ -35,6 +35,12 @@ describe('balanceSettings', () => {
       continues: false,
       relieveAbove: { memory: 0.92, cpu: 0.95 },
       targetMemoryLimit: 0.9,
+      sharedRelief: {
+        contentionThreshold: 0.85,
+        loadWindowMs: 900_000,
+        relievesTightMemory: true,
+        usesCpuHistory: true,
+      },
       ignoreBelow: 0,
     });
   });

@@ -79,7 +79,8 @@ export function startSiteOperator(
       openKubernetes: noOtherCluster,
       planner,
       instance: 'operator',
-      namespaces: [NAMESPACE],
+      // The chart watches all namespaces by default, and only then does the operator list Nodes.
+      namespaces: [],
       signal: AbortSignal.any([stopping.signal, killed.signal]),
       graceSignal: killed.signal,
     });

@@ -42,7 +42,7 @@ describe('the headroom of Cslb', () => {
     'that ends at 90 %': [withTarget({ memoryUsedGib: 85 }), true],
     'that would end at 91 %': [withTarget({ memoryUsedGib: 86 }), false],
     'that ends as full as the source stays': [withTarget({ memoryUsedGib: 86 }, 96.1), true],
-    'that would end fuller than the source stays': [withTarget({ memoryUsedGib: 87 }, 96.1), false],
+    'that would end fuller than the source stays': [withTarget({ memoryUsedGib: 88 }, 97.1), false],
     'whose ZFS cache makes it look full': [withTarget({ memoryUsedGib: 94, zfsCacheBytes: gib(30) }), true],
     'that an incoming guest would take above 90 %': [withTarget({ memoryUsedGib: 82 }, 80, incoming), false],
     'that swaps': [withTarget({ memoryUsedGib: 82, swappedBytes: gib(4) }), false],
@@ -133,9 +133,12 @@ describe('Cslb beside a full node', () => {
     expect(planned(hidden([vm(201, 3)], 81), spec)).to.deep.equal(['201 pve3']);
   });
 
-  it('relieves no node while the cluster is within its tolerance', () => {
+  it('relieves a node of a cluster within its tolerance, but not with minimumGain: 0%', () => {
     const given = lab([{ memoryUsedGib: 93 }, { memoryUsedGib: 85 }, { memoryUsedGib: 85 }], OF_BUSY);
-    expect(makePlan(given, policy({ tolerance: '60%' }))).to.deep.include({ migrations: [], fullNodes: [] });
+    expect(planned(given, { tolerance: '60%' })).to.deep.equal(['101 pve2']);
+    expect(
+      makePlan(given, policy({ tolerance: '60%', stabilization: { minimumGain: '0%' } })),
+    ).to.deep.include({ migrations: [], fullNodes: [] });
   });
 
   it('passes over a guest that frees one point or less, and a guest that fits nowhere', () => {

@@ -104,6 +104,8 @@ const ROWS: Readonly<Record<BlockKind, Row>> = {
   HardToMigrate: ['Passing', { ofGuest: { kind: 'HardToMigrate', until: '' } }],
   KubernetesNode: ['Passing', { ofGuest: { kind: 'KubernetesNode', name: 'worker', why: 'is cordoned' } }],
   MovedBack: ['Passing', { ofGuest: { kind: 'MovedBack', user: 'terraform@pve', until: '' } }],
+  BreaksPreferredRule: ['Lasting', { ofTarget: { kind: 'BreaksPreferredRule', rule: 'db' } }],
+  JoinsControlPlane: ['Lasting', { ofTarget: { kind: 'JoinsControlPlane', partner: 102 } }],
   LeftLately: ['Passing', { ofTarget: { kind: 'LeftLately', until: '2026-01-06T12:00:00Z' } }],
   NoGain: ['Passing', { ofTarget: { kind: 'NoGain' } }],
 
