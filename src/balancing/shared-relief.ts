@@ -1,6 +1,7 @@
 import { remainingMemoryShare } from './constraints/headroom.ts';
 import { weighRelief } from './cslb/cslb.ts';
 import { isShortOf, movedLoad, SHORT_SHARE, staysShortOfCpu } from './cslb/real-use.ts';
+import { suspectCache } from './diagnostics/unstated-cache.ts';
 import { sumOfLoads } from './load/load.ts';
 import { accountMemory } from './load/memory-account.ts';
 import { withSpared } from './model/attempt-settings.ts';
@@ -12,9 +13,11 @@ import { indexCluster } from './rules/cluster-index.ts';
 import { keepsTogether } from './rules/rule-types.ts';
 import type { NextStage, StageInput } from './stage.ts';
 
+const RESOURCES: readonly Resource[] = ['cpu', 'memory'];
+
 /**
  * Uses the relief of Optimize if Cslb has no move while a node is short of a resource. The plan keeps the name, the
- * weights and the scale of Cslb (docs/development/decisions/shared-relief.md).
+ * weights and the scale of Cslb (docs/development/decisions/cslb.md).
  */
 export function shareRelief({ cluster, settings }: StageInput, next: NextStage): Plan {
   const own = next();
@@ -28,8 +31,9 @@ export function shareRelief({ cluster, settings }: StageInput, next: NextStage):
         ...guestsKeptTogether(cluster, settings),
         ...(scarce.includes('memory') ? [] : idleContainers(cluster)),
       ]),
-      // A shortage of memory must not turn another node's short CPU burst into a reason to migrate.
-      ...(!scarce.includes('cpu') && { targetOnlyThresholds: ['cpu'] }),
+      // A shortage of one resource must not turn a CPU burst or a ZFS cache into a reason to migrate.
+      targetOnlyThresholds: RESOURCES.filter((name) => !scarce.includes(name)),
+      ...(!scarce.includes('memory') && { relievesTightMemory: false }),
     },
   });
   const plan = withRelief(own, relief);
@@ -39,7 +43,7 @@ export function shareRelief({ cluster, settings }: StageInput, next: NextStage):
 
 /**
  * Returns the weighted resources that a node is short of, if the settings share the relief. Without a CPU history
- * to recognize a burst, the load averages have to confirm a shortage of CPU.
+ * to recognize a burst, the load averages have to confirm a shortage of CPU. What may be an unstated ZFS cache is no shortage.
  */
 export function scarceResources(
   cluster: Cluster,
@@ -48,13 +52,16 @@ export function scarceResources(
 ): readonly Resource[] {
   const { strategy, sharedRelief, weights, relieveAbove, targetMemoryLimit = relieveAbove.memory } = settings;
   if (strategy !== 'Cslb' || sharedRelief === undefined) return [];
-  const index = indexCluster(accountMemory(cluster, settings), settings);
+  const index = indexCluster(
+    accountMemory(cluster, { ...settings, ...suspectCache(cluster, settings) }),
+    settings,
+  );
   const nodes = onlineNodes(index).filter(({ name }) => isOpen(name, settings));
   const isShort: Readonly<Record<Resource, (node: OnlineNode) => boolean>> = {
     cpu: (node) => (hasHistory ? node.stats.cpuUsedShare > SHORT_SHARE : isShortOf('cpu', node)),
     memory: (node) => remainingMemoryShare(node, index) > Math.max(SHORT_SHARE, targetMemoryLimit),
   };
-  return (['cpu', 'memory'] as const).filter((name) => weights[name] > 0 && nodes.some(isShort[name]));
+  return RESOURCES.filter((name) => weights[name] > 0 && nodes.some(isShort[name]));
 }
 
 /** Returns the settings with which Optimize plans the relief for Cslb, and with which its migrations are checked. */

@@ -51,7 +51,7 @@ export interface BalancePolicySpec {
    */
   readonly interval: string;
   /**
-   * Cslb is the default. It gives each node one weight, and moves single guests from heavy nodes to light ones, as pve-cslb does. Choose Optimize if the nodes are full, or to enforce `placement`. It relieves more CPU with fewer migrations.
+   * Cslb is the default. It gives each node one weight, and moves single guests from heavy nodes to light ones, as pve-cslb does. It also relieves a node above 90%, if necessary by exchanging guests. Choose Optimize to repair the rules in `placement`, to drain nodes, or to even out CPU and memory separately.
    */
   readonly strategy: 'Cslb' | 'Optimize';
   /**
@@ -59,11 +59,11 @@ export interface BalancePolicySpec {
    */
   readonly tolerance: string;
   /**
-   * The thresholds above which guests leave a node. Optimize applies them even in a balanced cluster, ignores resources with weight 0, and with a tolerance of 100% applies only those that are set. Cslb accepts only `memory`, and applies it unless both load averages and real use are even.
+   * The thresholds above which guests leave a node. Optimize applies them even in a balanced cluster, ignores resources with weight 0, and with a tolerance of 100% applies only those that are set. Cslb accepts only `memory`, and in a balanced cluster relieves only a node above 90%.
    */
   readonly relieveAbove?: {
     /**
-     * The memory usage threshold, from 0% to 100% (off). Defaults to 92%, which a node may exceed halfway through an exchange. By default, Cslb fills a target only to 90%. A value that you set replaces both figures. It is a hard limit for Optimize, whereas Cslb may exceed it if the source stays even fuller. It also limits how far a maintenance fills a node.
+     * The memory usage threshold, from 0% to 100% (off). Defaults to 92%, which a node may exceed halfway through an exchange of Optimize. By default, Cslb fills a target only to 90% for balance. A value that you set replaces both figures. It is a hard limit for Optimize, whereas Cslb may exceed it if the source stays even fuller. It also limits how far a maintenance fills a node.
      */
     readonly memory?: string;
     /**

@@ -5,7 +5,7 @@ import { onlyRepairs } from '../model/goals.ts';
 import { byVmid } from '../model/order.ts';
 import type { ClusterIndex } from '../rules/cluster-index.ts';
 
-/** Keeps migrations for load from bringing control-plane VMs together (docs/development/decisions/control-planes.md). */
+/** Keeps migrations for load from bringing control-plane VMs together (docs/development/decisions/kubernetes-nodes.md). */
 
 /** A guest on a node where it runs, or is about to run. */
 export type PlacedVm = Pick<Guest, 'vmid' | 'node' | 'kubernetesNode'>;
