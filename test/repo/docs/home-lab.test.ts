@@ -68,7 +68,7 @@ describe(PAGE, function () {
       ...['--ca-file', labs.save('ca.pem', simulator.caCertificate)],
     ]);
     expect(connected)
-      .to.include('To let 7 guests move')
+      .to.include('To let 4 guests move, set `migration.localDisks: true`')
       .and.include(`cslb plan --config-file ${configFile}`)
       .and.not.match(/cslb balance|containers: restart|no room/);
     expectShown(await type('cslb plan'), stuck);
