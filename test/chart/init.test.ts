@@ -153,8 +153,8 @@ describe('kubectl cslb init', () => {
       );
       expect(stdout.replaceAll('\n', ' '), stderr).to.include('None of 7 running guests can move');
       expect(stderr)
-        .to.include('\n  migration: {containers: Restart, localDisks: true}\n')
-        .and.include('{"spec":{"migration":{"containers":"Restart","localDisks":true}}}')
+        .to.include('\n  migration: {localDisks: true}\n')
+        .and.include('{"spec":{"migration":{"localDisks":true}}}')
         .and.not.include('"mode":"Approve"');
       const allowing = DOCUMENTED_MANIFESTS.filter(({ page }) => page === PAGE).at(-1)?.objects[0];
       await lab.kubectl(['apply', '--filename=-'], JSON.stringify(allowing).replace(SYSTEM, namespace));

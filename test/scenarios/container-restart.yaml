@@ -1,6 +1,6 @@
-title: A container moves by restart if the policy allows it
+title: A container moves by restart if the policy allows it, and no VM may move
 proxmox: {guests: {"101": {type: lxc}}}
-policies: {lab: {migration: {containers: Restart}}}
+policies: {lab: {exclusions: {types: [qemu]}, migration: {containers: Restart}}}
 steps:
   - wait: {within: 3m, conditions: {Balanced: True Balanced}}
 expect:
