@@ -6,7 +6,7 @@ import { chartFolder } from '../support/chart/helm.ts';
 import { policiesValues } from '../support/chart/policies-values.ts';
 import { parseSamples } from '../support/commands/scrape.ts';
 import { isAllowed } from '../support/control-plane/access-review.ts';
-import { skewedCluster } from '../support/lab/balance-scenario.ts';
+import { LIGHTEST_FIRST, skewedCluster } from '../support/lab/balance-scenario.ts';
 import type { LabCluster } from '../support/lab/lab-cluster.ts';
 import { stateOf } from '../support/lab/lab-objects.ts';
 import type { DeployedOperator } from '../support/pods/deployed-operator.ts';
@@ -72,7 +72,7 @@ describe('the charts, installed with their defaults on a real API server,', () =
     pve = await lab.simulate(skewedCluster('lab', { hotNodes: 2 }));
     await lab.helm(
       ['install', 'lab', chartFolder('pve-cslb-policies'), '--namespace=proxmox', '--create-namespace'],
-      policiesValues('lab', pve, { migration: { containers: 'Restart' } }),
+      policiesValues('lab', pve, { ...LIGHTEST_FIRST, migration: { containers: 'Restart' } }),
     );
     await lab
       .objects('proxmox')

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import type { StoredCluster, StoredPolicy } from '../../src/resources/kinds.ts';
 import type { OperatorProcess } from '../support/commands/operator-process.ts';
-import { OPERATOR_TOKEN, skewedCluster } from '../support/lab/balance-scenario.ts';
+import { LIGHTEST_FIRST, OPERATOR_TOKEN, skewedCluster } from '../support/lab/balance-scenario.ts';
 import { type Lab, openLab } from '../support/lab/lab.ts';
 import type { LabCluster } from '../support/lab/lab-cluster.ts';
 import { isObserved, stateOf } from '../support/lab/lab-objects.ts';
@@ -28,7 +28,7 @@ describe('the operator balances a cluster and', () => {
       tags: ['pve-cslb-ignore'],
     } as const;
     pve = await lab.addCluster('lab', skewedCluster('lab', { hotNodes: 2, guests: [ignored] }));
-    await lab.addPolicy('lab', { migration: { containers: 'Restart' } });
+    await lab.addPolicy('lab', { ...LIGHTEST_FIRST, migration: { containers: 'Restart' } });
     operator = lab.startOperator();
     planned = await lab.policyWhen('lab', 'has a plan', ({ status }) => status?.plan !== undefined);
     policy = await lab.policyWhen(

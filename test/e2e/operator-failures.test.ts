@@ -2,7 +2,7 @@
 
 import { expect } from 'chai';
 import type { StoredPolicy } from '../../src/resources/kinds.ts';
-import { skewedCluster } from '../support/lab/balance-scenario.ts';
+import { LIGHTEST_FIRST, skewedCluster } from '../support/lab/balance-scenario.ts';
 import { type Lab, openLab } from '../support/lab/lab.ts';
 import { holdMigrateRequest } from '../support/lab/operator-requests.ts';
 import { waitFor } from '../support/processes/wait-for.ts';
@@ -24,6 +24,7 @@ describe('an unsuccessful migration', () => {
     const cluster = await lab.addCluster('failed', skewedCluster('failed', { hotNodes: 2 }));
     cluster.simulator.control.failNextMigration(101, 'migration aborted', 'no space left on the moon');
     await lab.addPolicy('failed', {
+      ...LIGHTEST_FIRST,
       interval: '1h',
       historyLimit: 2,
       // Migrate serially, so that the second migration starts after the failure.

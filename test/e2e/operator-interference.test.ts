@@ -3,7 +3,7 @@
 import { expect } from 'chai';
 import { BALANCE_POLICIES, type StoredPolicy } from '../../src/resources/kinds.ts';
 import type { OperatorProcess } from '../support/commands/operator-process.ts';
-import { skewedCluster } from '../support/lab/balance-scenario.ts';
+import { LIGHTEST_FIRST, skewedCluster } from '../support/lab/balance-scenario.ts';
 import { type Lab, openLab } from '../support/lab/lab.ts';
 import type { LabCluster } from '../support/lab/lab-cluster.ts';
 import { stateOf } from '../support/lab/lab-objects.ts';
@@ -36,7 +36,7 @@ describe('when a user interferes with a migration', () => {
     const cluster = await lab.addCluster(name, scenario);
     // The second planned migration must still be waiting while the first is in flight.
     const migration = { containers: 'Restart', concurrency: { total: 1 } } as const;
-    await lab.addPolicy(name, { interval: '1h', migration });
+    await lab.addPolicy(name, { ...LIGHTEST_FIRST, interval: '1h', migration });
     await lab.policyWhen(name, 'is migrating', isRunning);
     return cluster;
   }

@@ -2,7 +2,7 @@
 
 import { expect } from 'chai';
 import { BALANCE_POLICIES, type StoredPolicy } from '../../src/resources/kinds.ts';
-import { skewedCluster } from '../support/lab/balance-scenario.ts';
+import { LIGHTEST_FIRST, skewedCluster } from '../support/lab/balance-scenario.ts';
 import { type Lab, openLab } from '../support/lab/lab.ts';
 import { isObserved, type PolicySpec, stateOf } from '../support/lab/lab-objects.ts';
 
@@ -65,7 +65,7 @@ describe('the operator does what a policy says:', () => {
     const scenario = skewedCluster('suspended', { hotNodes: 2, migrationBandwidth: '2Mi' });
     const cluster = await lab.addCluster('suspended', scenario);
     const migration = { containers: 'Restart', concurrency: { total: 1 } } as const;
-    await lab.addPolicy('suspended', { interval: '1h', migration });
+    await lab.addPolicy('suspended', { ...LIGHTEST_FIRST, interval: '1h', migration });
     await lab.policyWhen(
       'suspended',
       'is migrating',
@@ -120,6 +120,7 @@ describe('the operator does what a policy says:', () => {
           cluster: 'exclusions',
           mode: 'DryRun',
           interval: '1h',
+          ...LIGHTEST_FIRST,
           migration: containers,
         } as const;
         await lab.addPolicy(`without-${name}`, { ...common, ...spec });

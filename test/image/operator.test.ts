@@ -4,7 +4,7 @@ import { expect } from 'chai';
 import type { OperatorProcess } from '../support/commands/operator-process.ts';
 import { containerProgram } from '../support/image/container.ts';
 import { sharedImage } from '../support/image/shared-image.ts';
-import { skewedCluster } from '../support/lab/balance-scenario.ts';
+import { LIGHTEST_FIRST, skewedCluster } from '../support/lab/balance-scenario.ts';
 import { type Lab, openLab } from '../support/lab/lab.ts';
 import type { LabCluster } from '../support/lab/lab-cluster.ts';
 import { stateOf } from '../support/lab/lab-objects.ts';
@@ -20,7 +20,7 @@ describe('the operator in a container of the image', () => {
     const image = await sharedImage(this);
     lab = await openLab('image', { program: (files) => containerProgram(image, files) });
     pve = await lab.addCluster('lab', skewedCluster('lab', { hotNodes: 2 }));
-    await lab.addPolicy('lab', { migration: { containers: 'Restart' } });
+    await lab.addPolicy('lab', { ...LIGHTEST_FIRST, migration: { containers: 'Restart' } });
     operator = lab.startOperator([
       ...['--leader-elect', '--leader-election-namespace', lab.namespace],
       ...['--health-address', '127.0.0.1:0', '--metrics-address', '127.0.0.1:0'],

@@ -28,6 +28,9 @@ export const MAINTAINER_TOKEN: ApiToken = {
   secret: '1f2e3d4c-5b6a-4798-8a7b-6c5d4e3f2a1b',
 };
 
+/** Lets a policy take the lightest guest even if it is a container, as pve-cslb does. */
+export const LIGHTEST_FIRST = { stabilization: { minimumGain: '0%' } } as const;
+
 export interface SkewedClusterOptions {
   /** Nodes with three guests, from pve1 on; the others have one. */
   readonly hotNodes?: 1 | 2;
@@ -43,7 +46,7 @@ export interface SkewedClusterOptions {
  * pve1 hot, or six with pve1 and pve2 hot. A hot node has three guests.
  *
  * VM 101 leaves pve1, or 102 if 101 may not move. Container 201 leaves pve2, which needs `containers:
- * Restart`. They go to the first of the other nodes.
+ * Restart` and `LIGHTEST_FIRST`. They go to the first of the other nodes.
  */
 export function skewedCluster(name: string, options: SkewedClusterOptions = {}): ScenarioDocument {
   const { hotNodes = 1, guests = [], pools = [] } = options;
