@@ -23,7 +23,7 @@ export interface Option {
   readonly aliases?: readonly string[];
   /**
    * The option's environment variables, in order of precedence. By default, `variableOf` derives one variable
-   * from the option's name.
+   * from the option's name. With `many`, all of them count.
    */
   readonly variables?: readonly string[];
   /** Whether quotes around the environment variable's value are part of the value, as in a password. */
@@ -142,14 +142,24 @@ export function variableOf(name: string): string {
  */
 export function optionsInEnvironment<T extends OptionTable>(table: T, env: Environment): OptionValues<T> {
   const entries = Object.entries(table).flatMap(([name, option]) => {
-    const variable = variablesOf(name, option).find((each) => env[each]);
-    const given = variable === undefined ? '' : (env[variable] ?? '');
-    const text = option.keepsQuotes ? given : unquoted(given);
-    return variable && text
-      ? [[name, parseOptionValue(withHome(text, option, env), variable, option)] as const]
-      : [];
+    const given = variablesOf(name, option).filter((each) => env[each]);
+    return (option.many ? given : given.slice(0, 1)).flatMap((variable) => {
+      const raw = env[variable] ?? '';
+      const text = option.keepsQuotes ? raw : unquoted(raw);
+      return text ? [[name, parseOptionValue(withHome(text, option, env), variable, option)] as const] : [];
+    });
   });
-  return Object.fromEntries(entries) as OptionValues<T>;
+  return collectOptions<T>(entries);
+}
+
+/** Collects the values of one source by option. Lists that it gives under several spellings add up. */
+export function collectOptions<T extends OptionTable>(entries: readonly (readonly [string, unknown])[]) {
+  const values: Record<string, unknown> = {};
+  for (const [name, value] of entries) {
+    const earlier = values[name];
+    values[name] = Array.isArray(earlier) ? earlier.concat(value) : value;
+  }
+  return values as OptionValues<T>;
 }
 
 export function takesPath({ value }: Pick<Option, 'value'>): boolean {

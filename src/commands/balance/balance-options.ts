@@ -20,6 +20,7 @@ import {
   type OptionValues,
   optionsInEnvironment,
   parseOptions,
+  variableOf,
 } from '../option-table.ts';
 import { FRACTION } from '../option-values.ts';
 import { optionsInFile } from './config-file.ts';
@@ -39,7 +40,7 @@ function oneOf<const T extends readonly string[]>(...choices: T) {
 
 function includeOption(kind: 'node' | 'vmid' | 'type') {
   return {
-    variables: [`CSLB_INCLUDE_${kind.toUpperCase()}S`],
+    variables: [variableOf(`include-${kind}`), variableOf(`include-${kind}s`)],
     help: `cancels --exclude-${kind} of the file or the environment, and what a policy excludes`,
   };
 }
@@ -100,24 +101,24 @@ export const BALANCE_OPTIONS = {
     value: 'KIND',
     many: true,
     ...oneOf(...TIE_KINDS),
-    variables: ['CSLB_IGNORE_TIES'],
+    variables: ['CSLB_IGNORE_TIE', 'CSLB_IGNORE_TIES'],
     help: `migrate guests despite this tie to their node: ${TIE_KINDS.join(', ')}`,
   },
   ...PROXLB_OPTION,
   'exclude-node': {
     value: 'NODE',
     many: true,
-    variables: ['CSLB_EXCLUDE_NODES'],
+    variables: ['CSLB_EXCLUDE_NODE', 'CSLB_EXCLUDE_NODES'],
     help: 'migrate nothing to or from this node; a name or a pattern such as pve-test*',
   },
   'exclude-vmid': {
     ...VMIDS,
-    variables: ['CSLB_EXCLUDE_VMIDS'],
+    variables: ['CSLB_EXCLUDE_VMID', 'CSLB_EXCLUDE_VMIDS'],
     help: 'never migrate this guest',
   },
   'exclude-type': {
     ...TYPES,
-    variables: ['CSLB_EXCLUDE_TYPES'],
+    variables: ['CSLB_EXCLUDE_TYPE', 'CSLB_EXCLUDE_TYPES'],
     help: 'never migrate guests of this type, qemu or lxc',
   },
   'include-node': { value: 'NODE', many: true, ...includeOption('node') },

@@ -4,6 +4,7 @@ import { isRecord } from '../../lib/fields.ts';
 import type { CommandIo } from '../command.ts';
 import { nameOf, readManifestFile } from '../files/manifest-file.ts';
 import {
+  collectOptions,
   type Option,
   type OptionTable,
   type OptionValues,
@@ -43,7 +44,7 @@ export async function optionsInFile<T extends OptionTable>(
   );
   const entries = Object.entries(settings).flatMap(([key, value]) => {
     const [name, option] = known.get(key) ?? [];
-    if (option === undefined) throw invalidInput(`${nameOf(file)}: there is no key '${key}'.`);
+    if (!name || !option) throw invalidInput(`${nameOf(file)}: there is no key '${key}'.`);
     const texts = [value].flat();
     if (!texts.every((each) => typeof each === 'string')) {
       const expected = option.many ? 'a list of strings' : 'one value';
@@ -52,5 +53,5 @@ export async function optionsInFile<T extends OptionTable>(
     const text = withHome(texts.join(' '), option, io.env);
     return text === '' ? [] : [[name, parseOptionValue(text, `${nameOf(file)}: ${key}`, option)] as const];
   });
-  return Object.fromEntries(entries) as OptionValues<T>;
+  return collectOptions<T>(entries);
 }
