@@ -3,15 +3,17 @@ import type { Clock } from '../../lib/clock.ts';
 import { getOrCreate } from '../../lib/collections.ts';
 import { type ErrorCode, OperatorError } from '../../lib/errors.ts';
 import type { Logger } from '../../lib/logger.ts';
+import { asSentence } from '../../lib/text/sentence.ts';
 import { nodeOfPath } from '../responses/reader.ts';
 import type { ProxmoxClientObserver } from './client-observer.ts';
-import { createConcurrencyLimit } from './concurrency-limit.ts';
+import { createBulkDetector, createConcurrencyLimit } from './concurrency-limit.ts';
 import { EndpointError, endpointFailure } from './connection-failure.ts';
 import { createEndpointSelector } from './endpoint-selector.ts';
 import {
   describeBody,
   type HttpResponse,
   hasProxmoxServerHeader,
+  isFileSystemDown,
   isSuccess,
   lacksEnvelope,
   notProxmoxError,
@@ -110,7 +112,7 @@ export function createFailover(
     signal: AbortSignal,
   ): Promise<Exchange> {
     const limit = getOrCreate(limits, endpoint, () =>
-      createConcurrencyLimit(MAX_IN_FLIGHT, CONNECTION_REUSE_WAIT_MS),
+      createConcurrencyLimit(MAX_IN_FLIGHT, CONNECTION_REUSE_WAIT_MS, createBulkDetector(clock)),
     );
     const limited: typeof limit = transport.batchesReads && call.method === 'GET' ? (task) => task() : limit;
     return limited(async () => {
@@ -141,12 +143,23 @@ export function createFailover(
     if (status?.kind === 'Failed') return { ...status, neverConnected: true };
     if (maySend?.() === false)
       throw new NotSentError(`${call.method} ${call.path} may not be sent any more.`);
-    return await exchangeObserved(request, signal);
+    const exchange = await exchangeObserved(request, signal);
+    const readsNode = call.method === 'GET' && nodeOfPath(call.path) !== undefined;
+    const isDown = exchange.kind === 'Answered' && isFileSystemDown(exchange.response);
+    if (!hasChoice || !readsNode || !isDown) return exchange;
+    // Only a request that the endpoint answers itself shows whose pve-cluster is down.
+    const own = await exchangeObserved({ ...request, path: '/version', query: {} }, signal);
+    const error = own.kind === 'Answered' && endpointErrorIn(own.response);
+    return error ? endpointFailure(error, false) : exchange;
   }
 
   /** Returns an error if the response shows that the endpoint itself does not work. */
   function endpointErrorIn(response: HttpResponse): OperatorError | undefined {
     if (isFromFailedEndpoint(response)) return toError(response);
+    if (isFileSystemDown(response) && nodeOfPath(response.path) === undefined) {
+      const advice = 'Run `systemctl status pve-cluster` there.';
+      return new OperatorError('Unreachable', `${asSentence(toError(response).message)} ${advice}`);
+    }
     // Giving up the only endpoint for one error page would just fail the calls in its queue.
     if (!hasChoice || hasProxmoxServerHeader(response) || isTimeoutOfNode(response)) return undefined;
     const needsEnvelope =

@@ -67,6 +67,14 @@ export function hasProxmoxServerHeader({ server }: HttpResponse): boolean {
   return server?.startsWith('pve-api-daemon') ?? false;
 }
 
+/** Whether the response says that pve-cluster is down: on the endpoint, or on the node that it has asked. */
+export function isFileSystemDown(response: HttpResponse): boolean {
+  if (response.status < 500) return false;
+  return [response.reason, envelopeOf(response)?.message ?? response.body].some((each) =>
+    /^(?:RPCEnvironment init request|ipcc_send_rec\S*) failed: /.test(each),
+  );
+}
+
 /** The content of a 2xx response. Throws `UnexpectedAnswer` when it is not from PVE. */
 export function contentOf(response: HttpResponse): ProxmoxResponse {
   const envelope = envelopeOf(response);

@@ -40,7 +40,7 @@ export function toHttpResponse(request: PveshRequest, result: ScriptResult, chan
     method,
     path,
     status,
-    reason: '',
+    reason: result.stderr.split('\n').find((line) => FILE_SYSTEM_DOWN.test(line)) ?? '',
     // Use pveproxy's `Server` header, because the output does come from Proxmox VE.
     server: 'pve-api-daemon',
     contentType: 'application/json',

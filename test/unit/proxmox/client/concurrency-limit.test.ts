@@ -1,5 +1,8 @@
 import { expect } from 'chai';
-import { createConcurrencyLimit } from '../../../../src/proxmox/client/concurrency-limit.ts';
+import {
+  createBulkDetector,
+  createConcurrencyLimit,
+} from '../../../../src/proxmox/client/concurrency-limit.ts';
 
 const LONG_MS = 1_000_000;
 
@@ -43,5 +46,24 @@ describe('a concurrency limit', () => {
     const next = limit(async () => 'done');
     expect(await failing.catch((error: Error) => error.message)).to.equal('a fault');
     expect(await next).to.equal('done');
+  });
+
+  it('runs three tasks at once from a long queue until the next pause, and otherwise one', async () => {
+    let now = 0;
+    const limit = createConcurrencyLimit(3, LONG_MS, createBulkDetector({ monotonic: () => now }));
+    async function peakOf(length: number, pauseMs: number): Promise<number> {
+      now += pauseMs;
+      let running = 0;
+      const task = async () => {
+        running += 1;
+        await Promise.resolve();
+        return running--;
+      };
+      return Math.max(...(await Promise.all(Array.from({ length }, () => limit(task)))));
+    }
+    expect(await peakOf(12, 0)).to.equal(1);
+    expect(await peakOf(50, 0)).to.equal(3);
+    expect(await peakOf(12, 1_000)).to.equal(3);
+    expect(await peakOf(12, 5_000)).to.equal(1);
   });
 });

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { contentOf } from '../../../../src/proxmox/client/http-response.ts';
+import { contentOf, isFileSystemDown } from '../../../../src/proxmox/client/http-response.ts';
 import { errorOf, ProxmoxError } from '../../../../src/proxmox/client/proxmox-error.ts';
 import { toHttpResponse } from '../../../../src/proxmox/pvesh/pvesh-response.ts';
 
@@ -148,4 +148,10 @@ describe('the responses of pvesh', () => {
       expect(error.message).to.match(says);
     });
   }
+
+  it('tell a stopped pve-cluster from an unreachable node, so that the next host is tried', () => {
+    const isDown = (stderr: string) => isFileSystemDown(answer({ stderr }, 111, '/nodes/pve2/status'));
+    expect(isDown('ipcc_send_rec[1] failed: Connection refused\n')).to.equal(true);
+    expect(isDown('ssh: connect to host pve2 port 22: No route to host\n')).to.equal(false);
+  });
 });
