@@ -55,3 +55,15 @@ export function localDiskScenario(nodeCount: number, guestCount: number): Scenar
     guests: guests.map((guest) => ({ ...guest, disks: [{ storage: 'local-lvm', size: '8Gi' }] })),
   };
 }
+
+/** Returns equal VMs, spread evenly, and a token that may reboot their nodes. */
+export function evenScenario(nodeCount: number, count: number): ScenarioDocument {
+  const names = Array.from({ length: nodeCount }, (_, index) => `pve${index + 1}`);
+  const size = { cpus: 2, memory: '4Gi', demand: { cpu: 0.2, memory: '3Gi' } };
+  return {
+    cluster: { name: 'large' },
+    users: operatorUsers(['VM.PowerMgmt', 'Sys.PowerMgmt', 'Pool.Allocate']),
+    nodes: names.map((name) => ({ name, cpus: 64, memory: '512Gi' })),
+    guestGroups: [{ count, firstVmid: 100, type: 'qemu', node: names, ...size }],
+  };
+}

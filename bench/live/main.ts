@@ -38,6 +38,8 @@ async function printSeries(series: Series): Promise<void> {
   }
 
   const rows = subjects.map((subject) => row(`${subject}, CPU seconds`, subject, 'cpuSeconds', 1));
+  if (series.showsElapsedTime)
+    rows.push(...subjects.map((subject) => row(`${subject}, elapsed seconds`, subject, 'elapsedSeconds', 1)));
   if (subjects.includes('operator')) {
     rows.push(
       row('operator, longest block in seconds', 'operator', 'longestBlockSeconds', 2),

@@ -18,8 +18,14 @@ export interface ClusterSize {
   readonly guests: number;
 }
 
-/** What is measured: a command with these arguments, or the operator until `until` has returned. */
-type Program = { readonly args: readonly string[] } | { readonly until: (lab: Lab) => Promise<void> };
+interface MeasuredCommand {
+  readonly args: readonly string[];
+  /** The exit codes of a valid run. By default, they include 3: a complete result that needs attention. */
+  readonly exitCodes?: readonly number[];
+}
+
+/** What is measured: a command, or the operator until `until` has returned. */
+type Program = MeasuredCommand | { readonly until: (lab: Lab) => Promise<void> };
 
 /** A cluster, the manifests that `manifests.yaml` holds, and the programs that run against it by name. */
 export interface Workload {
@@ -66,7 +72,7 @@ export async function measureLive(
     });
     const usages = new Map<string, ProcessUsage>();
     for (const [subject, program] of programs) {
-      await ('args' in program ? runCommand(command, program.args, folder) : runOperator(lab, program.until));
+      await ('args' in program ? runCommand(command, program, folder) : runOperator(lab, program.until));
       usages.set(subject, JSON.parse(readFileSync(usageFile, 'utf8')));
       rmSync(usageFile);
     }
@@ -77,7 +83,11 @@ export async function measureLive(
   }
 }
 
-async function runCommand(program: CslbProgram, args: readonly string[], cwd: string): Promise<void> {
+async function runCommand(
+  program: CslbProgram,
+  { args, exitCodes = [0, 3] }: MeasuredCommand,
+  cwd: string,
+): Promise<void> {
   const child = spawn(program.binary, [...program.args, ...args], {
     cwd,
     env: program.environment,
@@ -85,8 +95,7 @@ async function runCommand(program: CslbProgram, args: readonly string[], cwd: st
     timeout: TIMEOUT_MS,
   });
   const [stderr, [code]] = await Promise.all([text(child.stderr), once(child, 'exit')]);
-  // Exit code 3 is a complete result that needs attention.
-  if (code !== 0 && code !== 3) throw new Error(`cslb ${args.join(' ')} ended with ${code}: ${stderr}`);
+  if (!exitCodes.includes(code)) throw new Error(`cslb ${args.join(' ')} ended with ${code}: ${stderr}`);
 }
 
 async function runOperator(lab: Lab, until: (lab: Lab) => Promise<void>): Promise<void> {

@@ -7,6 +7,7 @@ import { isMainThread } from 'node:worker_threads';
 export interface ProcessUsage {
   /** User and system time of all threads, without Node's own start. */
   readonly cpuSeconds: number;
+  readonly elapsedSeconds: number;
   /** The longest time for which the main thread ran no timer, on the wall clock. */
   readonly longestBlockSeconds: number;
   readonly peakMemoryMiB: number;
@@ -20,6 +21,7 @@ if (isMainThread && file !== undefined) {
   process.on('exit', () => {
     const { user, system } = process.cpuUsage(start);
     const usage: ProcessUsage = {
+      elapsedSeconds: process.uptime(),
       cpuSeconds: (user + system) / 1e6,
       longestBlockSeconds: delays.max / 1e9,
       peakMemoryMiB: process.resourceUsage().maxRSS / 1024,

@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { NODE_MAINTENANCES } from '../../src/resources/kinds.ts';
 import type { Lab } from '../../test/support/lab/lab.ts';
 import { balancePolicy, nodeMaintenance, type ObjectName } from '../../test/support/lab/lab-objects.ts';
-import { largeScenario, localDiskScenario } from './large-scenario.ts';
+import { evenScenario, largeScenario, localDiskScenario } from './large-scenario.ts';
 import { type ClusterSize, NAME, type Workload } from './measure.ts';
 import { mixedScenario } from './mixed-scenario.ts';
 
@@ -11,6 +11,7 @@ export interface Series {
   readonly title: string;
   readonly sizes: readonly ClusterSize[];
   readonly workloads: readonly Workload[];
+  readonly showsElapsedTime?: true;
 }
 
 const PLAN = { args: ['plan', '--policy', 'manifests.yaml'] };
@@ -90,6 +91,18 @@ const PREVIEWS: readonly Workload[] = [
   },
 ];
 
+const DISTANT_PREVIEW: Workload = {
+  scenario: (nodes, guests) => ({
+    ...evenScenario(nodes, guests),
+    events: [{ at: '0s', slowNode: { node: 'pve1', delay: '50ms' } }],
+  }),
+  manifests: () => [],
+  programs: {
+    'latency-reboot': { args: ['reboot', '--dry-run'], exitCodes: [0] },
+    'latency-operator': { until: awaitPreview },
+  },
+};
+
 /** A large preview may take longer than one wait of the lab, so this waits several times. */
 const PREVIEW_WAITS = 4;
 
@@ -125,11 +138,20 @@ export const SERIES: readonly Series[] = [
     workloads: [LOCAL_DISKS],
   },
   {
-    title: 'The preview of a rolling reboot, up to the most nodes that a maintenance handles',
+    title: 'The preview of a rolling reboot',
     sizes: [
       { nodes: 6, guests: 300 },
-      { nodes: 64, guests: 3_200 },
+      { nodes: 32, guests: 1_600 },
     ],
     workloads: PREVIEWS,
+  },
+  {
+    title: 'The preview of a rolling reboot, at 50 ms an answer',
+    sizes: [
+      { nodes: 5, guests: 150 },
+      { nodes: 10, guests: 500 },
+    ],
+    workloads: [DISTANT_PREVIEW],
+    showsElapsedTime: true,
   },
 ];

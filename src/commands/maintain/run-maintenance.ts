@@ -1,7 +1,7 @@
 import { stringify } from 'yaml';
 import { findCondition } from '../../api/condition-updates.ts';
 import { rebootsNodes } from '../../api/maintenance-actions.ts';
-import { needsPerson } from '../../api/remedies.ts';
+import { isWhollyRead, needsPerson } from '../../api/remedies.ts';
 import { orAborted } from '../../lib/abort.ts';
 import { usageError } from '../../lib/errors.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
@@ -46,6 +46,7 @@ export interface MaintenanceOrder {
 
 const BLOCKED =
   'It cannot finish yet, so nothing was started. Remove what blocks it, and run this command again.';
+const UNREAD = 'The preview is incomplete, so nothing was started. See why above, and try again.';
 const UNCONFIRMED =
   'The operator has not confirmed the status, which may be outdated: check the operator with `kubectl cslb status`.';
 const NEW_ROUND =
@@ -147,7 +148,7 @@ async function startRound(
       ...alternatives(proposal, wish),
       ...present([describeShorterWay(proposal, wish)]),
     ]),
-    isBlocked ? noteLines([BLOCKED]) : [],
+    isBlocked ? noteLines([isWhollyRead(preview.blockers) ? BLOCKED : UNREAD]) : [],
   ]);
   const once = reboots ? oneRound(preview.time) : {};
   const complete = { ...spec, ...once, ...proposal.settings };

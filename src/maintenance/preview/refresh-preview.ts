@@ -1,5 +1,6 @@
 import type { MaintainedNode, PreviewStatus } from '../../api/generated/node-maintenance.ts';
 import { announcedOrder } from '../../api/turn-order.ts';
+import { findUnmatchedExclusions } from '../../balancing/diagnostics/unmatched-exclusions.ts';
 import type { GuestExamination } from '../../balancing/model/guest-examination.ts';
 import { withTimeout } from '../../lib/abort.ts';
 import { isOperatorError, OperatorError } from '../../lib/errors.ts';
@@ -71,19 +72,28 @@ async function previewOrFailure(
   inventory: Inventory,
   why: Candidates['why'],
 ): Promise<PreviewSummary> {
-  const reason = new OperatorError('DeadlineExceeded', `It took longer than ${TIMEOUT_MS / 1_000} s.`);
+  const advice = `${waiting.length > 1 ? 'Name fewer nodes at a time' : 'Try again'}, or connect over a faster link.`;
+  const reason = new OperatorError(
+    'DeadlineExceeded',
+    `It took longer than ${TIMEOUT_MS / 1_000} s. ${advice}`,
+  );
   try {
     const turns = await withTimeout(
       { clock: context.clock, milliseconds: TIMEOUT_MS, reason },
       context.signal,
       (signal) => readTurns({ ...context, signal }, waiting, inventory),
     );
-    return summarizePreview(
+    const summary = summarizePreview(
       turns,
       [whyHarmed(context), why, whyDefective(context.record.object, context.host.terms)].filter(
         (each) => each !== undefined,
       ),
     );
+    const node = turns[0]?.node ?? '';
+    const unmatched = findUnmatchedExclusions(inventory.cluster, policySpecOf(context).exclusions).map(
+      ({ subject, reason }) => ({ node, message: `In the exclusions, ${subject} ${reason}.` }),
+    );
+    return { ...summary, notes: [...unmatched, ...summary.notes] };
   } catch (error) {
     if (context.signal.aborted || !isOperatorError(error)) throw error;
     const blockers = [{ remedy: 'ReadAgain', message: `The preview failed: ${error.message}` }];

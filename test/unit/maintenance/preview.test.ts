@@ -120,7 +120,10 @@ describe("a maintenance's preview", () => {
     world.maintain({ nodes: ['pve3'], onlyIf: 'Always', guestsThatCannotMove: 'Shutdown', suspend: true });
     await world.run(MINUTE, () => previewOf(world) !== undefined);
     expect(previewOf(world)?.blockers).to.deep.equal([
-      { remedy: 'ReadAgain', message: 'The preview failed: It took longer than 60 s.' },
+      {
+        remedy: 'ReadAgain',
+        message: 'The preview failed: It took longer than 60 s. Try again, or connect over a faster link.',
+      },
     ]);
   });
 
