@@ -21,6 +21,7 @@ export interface PolicyAnnouncer extends MigrationAnnouncer {
   unhonouredTags(plan: Plan): void;
   balanced(message: string): void;
   ruleConflict(message: string): void;
+  unmatchedExclusions(message: string): void;
   movedBack(message: string): void;
   exhausted(message: string): void;
   failed(failure: ErrorOutcome): void;
@@ -103,6 +104,10 @@ export function createPolicyAnnouncer(
     ruleConflict(message) {
       emit('Warning', 'RuleConflict', 'Evaluate', message);
       logger.warn({ detail: message }, 'Cannot satisfy the placement');
+    },
+    unmatchedExclusions(message) {
+      emit('Warning', 'ExclusionUnmatched', 'Evaluate', message);
+      logger.warn({ detail: message }, 'Exclusions match nothing');
     },
     movedBack(message) {
       emit('Warning', 'GuestMovedBack', 'Evaluate', message);

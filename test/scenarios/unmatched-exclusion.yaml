@@ -1,9 +1,9 @@
 title: Exclusions that match nothing are named, and hold up nothing
-policies: {lab: {exclusions: {nodes: [PVE1], tags: [prod]}}}
+policies: {lab: {exclusions: {nodes: [pve01], tags: [prod]}}}
 steps:
-  - wait: {within: 1m, plan: [101 pve1 pve2], message: "nodes has entries that match nothing now: PVE1 .did you mean pve1..; tags has"}
+  - wait: {within: 1m, plan: [101 pve1 pve2], message: "nodes has entries that match nothing now: pve01 .did you mean pve1..; tags has"}
   - wait: {within: 3m, conditions: {Balanced: True Balanced}}
 expect:
   tasks: [101 pve1 pve2 OK]
   history: [101 Succeeded]
-  events: [Planned, MigrationSucceeded, Balanced]
+  events: [ExclusionUnmatched, Planned, MigrationSucceeded, Balanced]

@@ -40,7 +40,7 @@ export function listProblem(
     : [{ subject, kind, reason: `${reason}: ${withoutBackticks(abbreviateList(entries))}` }];
 }
 
-/** Returns the unmatched exclusions that resemble an existing name: `PVE1 (did you mean pve1?)`. */
+/** Returns the unmatched exclusions that resemble an existing name: `pve01 (did you mean pve1?)`. */
 export function misspelledExclusions(cluster: Cluster, exclusions: ExclusionLists): readonly string[] {
   return unmatchedByList(cluster, exclusions).flatMap(([, entries]) =>
     entries.filter(({ similar }) => similar !== undefined).map(describeUnmatched),

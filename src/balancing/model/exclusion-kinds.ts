@@ -40,7 +40,7 @@ const isListed = (entries: readonly ExclusionEntry[], value: ExclusionEntry) => 
 const EXCLUSION_KINDS = {
   nodes: {
     valuesIn: ({ nodes }) => nodes.map(({ name }) => name),
-    matches: matchesAnyGlob,
+    matches: matchesAnyName,
     namesOf: 'node',
   },
   vmids: {

@@ -1,7 +1,7 @@
 import { matchesAnyGlob } from '../../lib/text/glob.ts';
 import type { Guest } from './cluster.ts';
 import { EXCLUSION_LISTS } from './exclusion-kinds.ts';
-import { matchesAnyTag, type TagStyle } from './name-matching.ts';
+import { matchesAnyName, matchesAnyTag, type TagStyle } from './name-matching.ts';
 import type { Placement } from './placement.ts';
 import type { BalanceSettings, Exclusions, PlacementSettings } from './plan.ts';
 
@@ -13,7 +13,7 @@ export const STAY_TAG = 'pve-cslb-stay';
 export const PROXLB_IGNORE_PREFIX = 'plb_ignore';
 
 export function isExcludedNode(name: string, exclusions: Pick<Exclusions, 'nodes'>): boolean {
-  return matchesAnyGlob(exclusions.nodes, name);
+  return matchesAnyName(exclusions.nodes, name);
 }
 
 /** Whether the policy wants all guests to leave the node. */

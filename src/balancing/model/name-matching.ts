@@ -1,9 +1,9 @@
 import { matchesAnyGlob } from '../../lib/text/glob.ts';
 import type { Cluster } from './cluster.ts';
 
-/** Whether a guest's name matches one of the globs. It is a host name, so case does not matter. */
+/** Whether a guest's or node's name matches one of the globs. It is a host name, so case does not matter. */
 export function matchesAnyName(globs: readonly string[], name: string): boolean {
-  return matchesAnyTag(globs, name, { caseSensitiveTags: false });
+  return globs.length > 0 && matchesAnyTag(globs, name, { caseSensitiveTags: false });
 }
 
 export type TagStyle = Pick<Cluster, 'caseSensitiveTags'>;

@@ -76,10 +76,11 @@ export function createBalanceProgress(
       print(warnings, `${describeMigration(entry)} has exceeded its timeout and is left running (${task})`);
     },
     tieOverridden: (warning) => print(warnings, warning),
-    // Print nothing for these three events, because the final summary reports them.
+    // Print nothing for these events, because the plan or the final summary reports them.
     balanced: () => undefined,
     exhausted: () => undefined,
     ruleConflict: () => undefined,
+    unmatchedExclusions: () => undefined,
   };
   const announceWatch: WatchAnnouncer = {
     // The final summary names the harmed guests.

@@ -88,7 +88,7 @@ function withoutOptimize(policy: Partial<BalancePolicySpec> = {}): Partial<Balan
 /**
  * Returns the excluded nodes, VMIDs or guest types. The list starts as the policy's exclusions. Each option
  * source (file, environment, command line) then adds its `exclude-*` values and removes its `include-*`
- * values.
+ * values, in any letter case.
  */
 function effectiveExclusions<T>(
   byPolicy: readonly T[] = [],
@@ -96,12 +96,13 @@ function effectiveExclusions<T>(
   kind: 'node' | 'vmid' | 'type',
   parse: (text: string) => T,
 ): readonly T[] {
-  const excluded = new Set(byPolicy);
+  const keyOf = (entry: T) => String(entry).toLowerCase();
+  const excluded = new Map(byPolicy.map((entry) => [keyOf(entry), entry]));
   for (const source of sources) {
-    for (const text of source[`exclude-${kind}`] ?? []) excluded.add(parse(text));
-    for (const text of source[`include-${kind}`] ?? []) excluded.delete(parse(text));
+    for (const text of source[`exclude-${kind}`] ?? []) excluded.set(keyOf(parse(text)), parse(text));
+    for (const text of source[`include-${kind}`] ?? []) excluded.delete(keyOf(parse(text)));
   }
-  return [...excluded];
+  return [...excluded.values()];
 }
 
 /**

@@ -52,19 +52,19 @@ const same = (value: string | number | boolean | readonly (string | number)[]) =
 const dropped = () => undefined;
 
 /** Replaces a list of names or patterns with the new names of everything that they match. */
-type Replace = (patterns: readonly string[]) => readonly string[];
+type Replace = (patterns: readonly string[], matches?: typeof matchesAnyTag) => readonly string[];
 type Replacers = Readonly<Record<Exclude<ExclusionKind['namesOf'], 'nothing'>, Replace>>;
 
 function replacersOf(names: Replacements, style: TagStyle): Replacers {
-  function replacer(kind: keyof Replacers, matches: typeof matchesAnyTag): Replace {
+  function replacer(kind: keyof Replacers, usualMatches: typeof matchesAnyTag): Replace {
     // Different patterns that match nothing stay different, because no two domains may list the same node.
     const unmatched = new Map<string, string>();
-    const replace = (pattern: string) => {
+    const replace = (pattern: string, matches = usualMatches) => {
       const found = names(kind).filter(([name]) => matches([pattern], name, style));
       if (found.length > 0) return found.map(([, replacement]) => replacement);
       return getOrCreate(unmatched, pattern, () => `no-${kind}-${unmatched.size + 1}`);
     };
-    return (patterns) => unique(patterns.flatMap(replace));
+    return (patterns, matches) => unique(patterns.flatMap((pattern) => replace(pattern, matches)));
   }
   return {
     node: replacer('node', matchesAnyGlob),
@@ -136,10 +136,10 @@ function anonymousPolicy({ spec }: BalancePolicy, replace: Replacers): BalancePo
 
 function anonymousExclusions(exclusions: ExclusionLists, replace: Replacers): object {
   return Object.fromEntries(
-    EXCLUSION_LISTS.flatMap(([list, { namesOf }]) => {
+    EXCLUSION_LISTS.flatMap(([list, { namesOf, matches }]) => {
       const entries = exclusions[list];
       if (entries === undefined) return [];
-      return [[list, namesOf === 'nothing' ? entries : replace[namesOf](entries.map(String))]];
+      return [[list, namesOf === 'nothing' ? entries : replace[namesOf](entries.map(String), matches)]];
     }),
   );
 }

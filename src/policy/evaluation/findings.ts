@@ -136,10 +136,14 @@ function storedActivity({ kind }: Activity): string {
 
 /** Publishes why each guest moves or stays, and reports what is new. Call it once the findings are stored. */
 export function publishFindings(context: EvaluationContext, { live, proposal, before }: Findings): void {
-  const { record, announce, runner } = context;
+  const { record, scratch, announce, runner } = context;
   const { latestPlan, id, migrations } = proposal;
   runner.reportGuests(live, { ...latestPlan, migrations });
   const { result, ruleConflict } = record.status.evaluation ?? {};
+  const unmatchedExclusions = describeUnmatchedExclusions(live.plan, live.settings.terms);
+  const known = (scratch.announced ?? before.evaluation)?.unmatchedExclusions;
+  if (unmatchedExclusions && unmatchedExclusions !== known) announce.unmatchedExclusions(unmatchedExclusions);
+  scratch.announced = { unmatchedExclusions };
   // Until a plan is executed, every evaluation produces the same plan again. Report it only the first time.
   if (migrations.length > 0 && !isSamePlan(migrations, before.plan)) announce.planned(latestPlan, id);
   const isNew = result !== before.evaluation?.result;

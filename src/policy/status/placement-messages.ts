@@ -7,8 +7,8 @@ import { shorten } from '../../lib/text/shortened-text.ts';
 /** Messages about a policy's placement rules and drained nodes. */
 
 const MAX_LISTED_PROBLEMS = 3;
-// Each reason is truncated so that all fit into one condition message.
-const MAX_REASON_LENGTH = 240;
+// The listed reasons share this many characters, so that all fit into one condition message.
+const MAX_REASONS_LENGTH = 720;
 
 /**
  * Describes the rules and drains that cannot be satisfied. Returns undefined if there are none, or if the
@@ -35,9 +35,8 @@ export function describeSpecWarnings(
     const found = problems.filter(({ kind }) => kind === wanted);
     const field = wanted === 'Unmatched' ? terms.exclusions : `spec.${fieldOf(wanted)}`;
     if (found.length === 0) return [];
-    return present([`In ${field}, ${listOf(found)}.`, wanted === 'UnstatedCache' && terms.addPolicy]).join(
-      ' ',
-    );
+    const list = listOf(found, wanted === 'Unmatched' ? found.length : MAX_LISTED_PROBLEMS);
+    return present([`In ${field}, ${list}.`, wanted === 'UnstatedCache' && terms.addPolicy]).join(' ');
   });
 }
 
@@ -94,10 +93,11 @@ export function describeViolations({ violations = [] }: Pick<Plan, 'violations'>
     : `Not as required: ${listOf(violations)}. Only Optimize repairs that.`;
 }
 
-function listOf(problems: readonly Violation[]): string {
+function listOf(problems: readonly Violation[], maxListed = MAX_LISTED_PROBLEMS): string {
+  const maxLength = Math.floor(MAX_REASONS_LENGTH / Math.max(maxListed, MAX_LISTED_PROBLEMS));
   const named = problems
-    .slice(0, MAX_LISTED_PROBLEMS)
-    .map(({ subject, reason }) => `${subject} ${shorten(reason, MAX_REASON_LENGTH)}`);
-  const more = problems.length - MAX_LISTED_PROBLEMS;
+    .slice(0, maxListed)
+    .map(({ subject, reason }) => `${subject} ${shorten(reason, maxLength)}`);
+  const more = problems.length - maxListed;
   return `${named.join('; ')}${more > 0 ? `; and ${more} more` : ''}`;
 }

@@ -292,7 +292,7 @@ describe('cslb plan for a pull request', function () {
     it('accepts a change that corrects a misspelled exclusion, but not one that adds it', async () => {
       const { compare } = await start();
       const [wrong, right] = [
-        policy({ exclusions: { nodes: ['PVE3'] } }),
+        policy({ exclusions: { nodes: ['pve03'] } }),
         policy({ exclusions: { nodes: ['pve3'] } }),
       ];
       expect((await compare([wrong], [right])).code).to.equal(0);

@@ -92,7 +92,7 @@ describe('an exclusion that matches nothing', () => {
 
   const CASES: readonly (readonly [Partial<Exclusions>, string])[] = [
     [{ nodes: ['pve2', 'pve9', 'old*'] }, 'nodes has entries that match nothing now: pve9, old*'],
-    [{ nodes: ['PVE2'] }, 'nodes has entries that match nothing now: PVE2 (did you mean pve2?)'],
+    [{ nodes: ['PVE1', 'pve02'] }, 'nodes has entries that match nothing now: pve02 (did you mean pve2?)'],
     [{ vmids: [101, 900] }, 'vmids has entries that match nothing now: 900'],
     [{ types: ['lxc'] }, 'types has entries that match nothing now: lxc'],
     [{ tags: ['db'] }, 'tags has entries that match nothing now: db'],

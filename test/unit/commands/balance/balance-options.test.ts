@@ -22,6 +22,12 @@ interface Case {
 const CASES: readonly Case[] = [
   { what: 'nothing', gives: {} },
   {
+    what: 'an included node as cancelling its exclusion in another letter case',
+    file: 'exclude_nodes: [PVE2, pve3]',
+    args: ['--include-node', 'pve2,PVE3'],
+    gives: {},
+  },
+  {
     what: 'all that a file of pve-cslb can have',
     file: `---
 proxmox_backend: https
