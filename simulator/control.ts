@@ -1,6 +1,7 @@
 import type { Accounts } from './access/accounts.ts';
 import type { Tickets } from './access/tickets.ts';
 import { type ClusterAccess, createClusterAccess } from './cluster-access.ts';
+import { startBulkMigration } from './ha/bulk-migrate.ts';
 import { enterState } from './ha/service.ts';
 import { createHarmControl } from './harm-control.ts';
 import type { Fault, Faults, RequestMatch } from './http/faults.ts';
@@ -41,6 +42,7 @@ export function createControl(dependencies: ControlDependencies) {
   return {
     ...createNodeControl(access, dependencies.setListening),
     ...createGuestControl(access),
+    ...createBulkControl(access),
     ...createHarmControl(access),
     ...createClusterControl(access),
     ...createApiControl(dependencies),
@@ -194,6 +196,26 @@ function createGuestControl({ cluster, nodeOf, guestOf }: ClusterAccess) {
       const guest = guestOf(vmid);
       if (guest.service) enterState(cluster, guest.service, state);
       else guest.service = createService(resourceInState(state), state, guest.node);
+    },
+  };
+}
+
+function createBulkControl({ cluster, nodeOf, guestOf }: ClusterAccess) {
+  return {
+    /** Runs a node's Bulk Migrate for all of its guests. Returns the task's UPID. */
+    migrateAll(source: string, target: string, user = 'root@pam'): string {
+      const bulk = {
+        node: nodeOf(source),
+        target: nodeOf(target),
+        guests: [...cluster.guestsOn(source)],
+        user,
+      };
+      return startBulkMigration(cluster, { ...bulk, type: 'migrateall' }).upid;
+    },
+    /** Runs the datacenter's Bulk Migrate on the node that takes the request. Returns the task's UPID. */
+    bulkMigrate(node: string, vmids: readonly number[], target: string, user = 'root@pam'): string {
+      const bulk = { node: nodeOf(node), target: nodeOf(target), guests: vmids.map(guestOf), user };
+      return startBulkMigration(cluster, { ...bulk, type: 'bulk-migrate' }).upid;
     },
   };
 }

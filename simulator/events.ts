@@ -10,6 +10,9 @@ export function applyEvent(control: Control, event: ScenarioEvent): void {
   applyToCeph(control, event);
   if (event.bulkShutdown)
     control.runTask({ ...event.bulkShutdown, type: 'bulk-shutdown', id: '', user: 'root@pam' });
+  const { migrateAll: all, bulkMigrate: bulk } = event;
+  if (all) control.migrateAll(all.node, all.target);
+  if (bulk) control.bulkMigrate(bulk.node, bulk.guests, bulk.target);
   if (event.disarmHa) control.disarmHa(event.disarmHa === 'off' ? undefined : event.disarmHa);
   if (event.options) control.setOptions(event.options);
   if (event.revokeToken !== undefined) control.revokeToken(event.revokeToken);

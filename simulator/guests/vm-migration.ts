@@ -4,6 +4,7 @@ import { cpuTypeOf, type Guest, hostMemoryBytes, MEMORY_ON_ARRIVAL } from '../wo
 import { moveGuest } from '../world/guest-changes.ts';
 import { runsMachine } from '../world/machine.ts';
 import { cpuFlagsOf, type Node, nextPid } from '../world/node.ts';
+import { TaskFailure } from '../world/tasks/task.ts';
 import { harmNewProcess, scheduleHarm, takeHarmRule } from './harm.ts';
 import {
   connect,
@@ -74,8 +75,9 @@ export function* migrateVm(work: MigrationContext): Process {
 function* moveLive(work: MigrationContext, diskBytes: number): Process {
   const { cluster, task, guest, target, options, log } = work;
   log.line(`starting VM ${guest.vmid} on remote node '${target.name}'`);
-  yield delay(cluster.timeline, START_REMOTE_MS);
   const supportsOptions = !options.withConntrackState || target.profile.features.has('conntrackState');
+  if (supportsOptions && target.online) startOnTarget(work);
+  yield delay(cluster.timeline, START_REMOTE_MS);
   const failure = supportsOptions ? failureOnTarget(cluster, guest, target) : UNKNOWN_OPTION;
   for (const line of failure ?? []) log.line(`[${target.name}] ${line}`);
   if (failure) throw log.liveFailure('remote command failed with exit code 255');
@@ -120,6 +122,18 @@ function* moveLive(work: MigrationContext, diskBytes: number): Process {
     transfer.cancel();
     cluster.arrivals.delete(guest.vmid);
   }
+}
+
+/** Runs the `qmstart` task of the process that receives the VM. It belongs to root, whoever migrates the VM. */
+function startOnTarget({ cluster, guest, target }: MigrationContext): void {
+  const request = { node: target, type: 'qmstart', id: String(guest.vmid), user: 'root@pam' };
+  cluster.tasks.start(request, function* (task) {
+    yield delay(cluster.timeline, START_REMOTE_MS);
+    const failure = failureOnTarget(cluster, guest, target);
+    if (!failure) return;
+    task.log.push(...failure.slice(0, -1));
+    throw new TaskFailure(failure.at(-1) ?? 'start failed');
+  });
 }
 
 /**

@@ -92,6 +92,10 @@ const FIELDS = record(
     backupJob: record({ node: NAME, duration: TIME }, { guests: list(VMID, 1), mode: BACKUP_MODE }),
     /** Runs the task of the datacenter's Bulk Shutdown on the node. It stops no guest. */
     bulkShutdown: record({ node: NAME, duration: TIME }, {}),
+    /** Runs the node's Bulk Migrate for all of its guests. */
+    migrateAll: record({ node: NAME, target: NAME }, {}),
+    /** Runs the datacenter's Bulk Migrate on the node. The guests may be on any node. */
+    bulkMigrate: record({ node: NAME, guests: list(VMID, 1), target: NAME }, {}),
     /** Starts a snapshot task, which locks the guest, and keeps a VM's QEMU from answering. */
     snapshot: record({ vmid: VMID, duration: TIME }, {}),
     user: record({ vmid: VMID, action: USER_ACTION }, {}),

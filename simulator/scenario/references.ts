@@ -128,7 +128,9 @@ function unknownNode(event: EventDocument, nodes: ReadonlySet<string>): string |
       event.harm ??
       event.bootFault
     )?.node;
-  return node === undefined || nodes.has(node) ? undefined : `there is no node '${node}'`;
+  const bulk = event.migrateAll ?? event.bulkMigrate;
+  const unknown = [node, bulk?.node, bulk?.target].find((name) => name !== undefined && !nodes.has(name));
+  return unknown === undefined ? undefined : `there is no node '${unknown}'`;
 }
 
 function guestsOf(event: EventDocument): readonly number[] {
@@ -137,7 +139,7 @@ function guestsOf(event: EventDocument): readonly number[] {
   const action =
     failNextMigration ?? failStarts ?? lock ?? backup ?? demand ?? haServiceState ?? event.failReplication;
   const vmid = event.unlock ?? (action ?? event.snapshot ?? user ?? harm ?? harmGuest)?.vmid;
-  return event.backupJob?.guests ?? (vmid === undefined ? [] : [vmid]);
+  return (event.backupJob ?? event.bulkMigrate)?.guests ?? (vmid === undefined ? [] : [vmid]);
 }
 
 function unknownGuest(event: EventDocument, vmids: ReadonlySet<number>): string | undefined {

@@ -5,6 +5,8 @@ import { COUNT, FLAG, TEXT, VMID } from '../common/parameters.ts';
 import { type Call, type Delayed, get, type Paged, paged, type Route, remove } from '../common/route.ts';
 
 const CLUSTER_TASKS_PER_NODE = 25;
+/** How long a new task lacks the field `saved` in the cluster's list. */
+const UNSAVED_MS = 1_000;
 
 /**
  * GET /cluster/tasks: lists all running tasks, plus each node's most recently finished tasks
@@ -28,7 +30,7 @@ function clusterTasks(call: Call) {
       id: task.id,
       ...userAndToken(task),
       ...(isRunning(task)
-        ? { pid: task.pid, saved: '0' }
+        ? { pid: task.pid, ...(call.cluster.now() - task.startedAt >= UNSAVED_MS && { saved: '0' }) }
         : { endtime: seconds(task.endedAt), status: task.exitStatus, saved: '1' }),
     })),
   );

@@ -157,7 +157,10 @@ for (const { version, name, install } of CASES) {
       for (const step of ['starts the migration', 'follows it']) {
         const result = await runCommand('cslb', args, { ...env, PATH: searchPath });
         expect(result, step).to.include({ code: 0, stdout: '', stderr: '' });
-        expect(simulator.cluster.tasks(), step).to.have.length(1);
+        expect(
+          simulator.cluster.tasks().filter(({ source }) => source !== undefined),
+          step,
+        ).to.have.length(1);
       }
     });
 

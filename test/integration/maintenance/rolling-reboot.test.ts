@@ -51,7 +51,12 @@ describe('a maintenance on a simulated cluster', () => {
     const { cluster: simulated } = world.simulator;
     expect(simulated.violations()).to.deep.equal([]);
     expect(simulated.guests().filter(({ status }) => status !== 'running')).to.deep.equal([]);
-    const started = simulated.tasks().filter(({ type }) => type === 'qmstart' || type === 'vzstart');
+    // A live migration also starts its VM, on the target.
+    const arrivals = simulated.tasks().filter(({ type }) => type === 'qmigrate');
+    const started = simulated
+      .tasks()
+      .filter(({ type }) => type === 'qmstart' || type === 'vzstart')
+      .filter(({ vmid, node }) => !arrivals.some((move) => move.vmid === vmid && move.target === node));
     expect(started.map(({ vmid, user }) => [vmid, user])).to.deep.equal([
       [901, 'root@pam'],
       [902, 'balancer@pve!operator'],

@@ -129,7 +129,7 @@ describe('a simulated cluster', () => {
     simulator.control.loseNextResponse({ method: 'POST', path: /\/lxc\/200\// }, { afterActing: false });
     const lost = pvePost(simulator, '/nodes/pve1/lxc/200/migrate', { target: 'pve3', restart: '1' });
     expect(await failureOf(lost)).to.equal('ECONNRESET');
-    expect(simulator.cluster.tasks()).to.have.length(1);
+    expect(simulator.cluster.tasks().filter(({ source }) => source !== undefined)).to.have.length(1);
     expect(simulator.requests().map(({ status }) => status)).to.deep.equal([undefined, undefined]);
   });
 

@@ -39,7 +39,10 @@ describe('an unreliable simulated cluster', () => {
     const expected = errorFixture('596_node_hangs');
     expect([answer.status, answer.reason, answer.body]).to.deep.equal([expected.status, expected.reason, '']);
     expect(running.clock.now() - begun).to.be.within(30_000, 32_000);
-    expect(simulator.cluster.tasks().map(({ vmid }) => vmid)).to.deep.equal([103]);
+    expect(simulator.cluster.tasks().map(({ type, vmid }) => `${type} ${vmid}`)).to.deep.equal([
+      'qmigrate 103',
+      'qmstart 103',
+    ]);
     expect((await pveRequest(simulator, '/cluster/resources')).status).to.equal(200);
     simulator.control.setSlow('pve2', 10_000);
     expect((await advanceUntil(pveRequest(simulator, '/nodes/pve2/status'))).status).to.equal(200);

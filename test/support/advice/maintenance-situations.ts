@@ -317,7 +317,7 @@ export const behindPolicy = operatorSituation(
       user.waitsFor(/BalancePolicy 'proxmox\/lab'.* (?:until|once|when) /, () =>
         simulator()
           .cluster.tasks()
-          .some(({ vmid, endTime }) => vmid === 101 && endTime !== undefined),
+          .some(({ vmid, type, endTime }) => vmid === 101 && type !== 'qmstart' && endTime !== undefined),
       ),
   },
 );

@@ -90,7 +90,11 @@ describe('simulated HA, if guests do not start on a node,', () => {
     wait(cluster, 120);
     const guest = guestOf(cluster, 100);
     expect([guest.node, guest.status, guest.service?.state]).to.deep.equal(['pve1', 'running', 'started']);
-    expect(cluster.tasks.all().map((task) => task.exitStatus)).to.deep.equal(['OK', 'migration problems']);
+    expect(cluster.tasks.all().map((task) => task.exitStatus)).to.deep.equal([
+      'OK',
+      'migration problems',
+      'start failed: QEMU exited with code 1',
+    ]);
   });
 });
 

@@ -38,9 +38,15 @@ function states(cluster: Cluster): (string | undefined)[] {
   return [...cluster.guests.values()].map((guest) => guest.service?.state);
 }
 
-/** Types of the tasks that HA started. */
+/** Types of the tasks that HA started, without a migration's start of its VM on the target. */
 function workers(cluster: Cluster): string[] {
-  return cluster.tasks.all().flatMap((task) => (task.user === 'root@pam' ? [`${task.type} ${task.id}`] : []));
+  return cluster.tasks
+    .all()
+    .flatMap((task) =>
+      task.user === 'root@pam' && task.log[0] === 'task started by HA resource agent'
+        ? [`${task.type} ${task.id}`]
+        : [],
+    );
 }
 
 describe('simulated HA moves', () => {
@@ -291,7 +297,7 @@ describe('simulated HA', () => {
     let most = 0;
     for (let second = 0; second < 600; second += 5) {
       wait(cluster, 5);
-      most = Math.max(most, cluster.tasks.running().length);
+      most = Math.max(most, cluster.tasks.running().filter(({ migration }) => migration).length);
     }
     expect([...where(cluster)].sort()).to.deep.equal(['pve1', 'pve1', 'pve2', 'pve3']);
     expect([most, workers(cluster).length]).to.deep.equal([1, 2]);
