@@ -141,7 +141,7 @@ export function connectedContext(
       ...nodesHeldByCommands(inventory),
     ],
     migrations: () => migrationsOf(found, scratches.lastEnd),
-    acquireCluster: () => clusterLocks.acquire(cluster.identity, record.object, found.all, clock.now()),
+    acquireCluster: () => clusterLocks.acquire(cluster.identity, record.object, found.all, clock.now())?.by,
   };
   const workloads: Workloads = {
     identify: (model) => withKubernetesNodes(model, kubernetesNodes.get(clusterKey)),

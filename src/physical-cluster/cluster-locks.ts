@@ -14,24 +14,32 @@ export type ClusterLocks = ReturnType<typeof createClusterLocks>;
 
 export function createClusterLocks() {
   const held = new Map<string, string>();
+
+  /**
+   * Returns the peer that keeps `own` from the lock. The holder is the oldest peer with migrations in flight. If
+   * there is none, a maintenance gets the lock at once, and a policy only if no older policy could start a
+   * migration. All peers therefore agree on the holder.
+   */
+  function findHolder(identity: string, own: Peer, others: readonly Peer[], now: number) {
+    const byAge = [own, ...others].sort((one, other) => compareAge(one.metadata, other.metadata));
+    const isMigrating = (peer: Peer) =>
+      held.get(peerKey(peer)) === identity ||
+      peer.status?.migrations?.some((entry) => entry.identity === identity);
+    const isRival = (peer: Peer) =>
+      own.kind === 'BalancePolicy' && peer.kind === 'BalancePolicy' && couldStart(peer, now);
+    // Skip `couldStart` for `own`, because the caller has already checked it.
+    const next = byAge.find((peer) => peer === own || isRival(peer)) ?? own;
+    const holder = byAge.find(isMigrating) ?? next;
+    return holder === own ? undefined : { by: peerKey(holder), hasPrecedence: holder === next };
+  }
+
   return {
-    /**
-     * Acquires the lock for `own`. If another peer holds the lock, returns that peer's key instead. The holder
-     * is the oldest peer with migrations in flight. If there is none, a maintenance gets the lock at once, and
-     * a policy only if no older policy could start a migration. All peers therefore agree on the holder.
-     */
-    acquire(identity: string, own: Peer, others: readonly Peer[], now: number): string | undefined {
-      const byAge = [own, ...others].sort((one, other) => compareAge(one.metadata, other.metadata));
-      const isMigrating = (peer: Peer) =>
-        held.get(peerKey(peer)) === identity ||
-        peer.status?.migrations?.some((entry) => entry.identity === identity);
-      const isRival = (peer: Peer) =>
-        own.kind === 'BalancePolicy' && peer.kind === 'BalancePolicy' && couldStart(peer, now);
-      // Skip `couldStart` for `own`, because the caller has already checked it.
-      const holder = byAge.find(isMigrating) ?? byAge.find((peer) => peer === own || isRival(peer));
-      if (holder !== undefined && holder !== own) return peerKey(holder);
-      held.set(peerKey(own), identity);
-      return undefined;
+    findHolder,
+    /** Acquires the lock for `own`. If another peer holds the lock, returns that peer instead. */
+    acquire(identity: string, own: Peer, others: readonly Peer[], now: number) {
+      const holder = findHolder(identity, own, others, now);
+      if (holder === undefined) held.set(peerKey(own), identity);
+      return holder;
     },
     /** Releases the cluster held by the peer with this key. */
     release(key: string): void {

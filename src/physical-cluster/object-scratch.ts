@@ -1,5 +1,6 @@
 import { createMigrationScratch } from '../migrations/migration-scratch.ts';
 import type { PolicyScratch } from '../policy/evaluation/evaluation-context.ts';
+import type { ClusterHolder } from '../policy/status/activity.ts';
 import { createReportCache, type ReportCache } from '../resources/report-writer.ts';
 import { type Peer, peerKey } from './peers.ts';
 
@@ -19,6 +20,8 @@ export interface ObjectScratch extends PolicyScratch {
   readonly reports: ReportCache;
   /** The situation in which a policy's status was last evaluated or refreshed. */
   reportedSituation?: Situation;
+  /** The object that held the cluster when a policy last asked for it. */
+  holder?: ClusterHolder | undefined;
   /** The monotonic time before which a policy's outdated status is not refreshed. */
   refreshAfter?: number | undefined;
   /** The monotonic time at which a stalled policy last read the loads. Undefined if they are outdated. */

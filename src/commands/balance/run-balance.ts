@@ -23,6 +23,7 @@ import { withoutHeldNodes } from '../../physical-cluster/held-nodes.ts';
 import { createBlockingPlanner, type Planner } from '../../plan-worker/planner.ts';
 import { evaluatePolicy } from '../../policy/evaluation/evaluate-policy.ts';
 import type { EvaluationContext } from '../../policy/evaluation/evaluation-context.ts';
+import { unrecordedPeriodMs } from '../../policy/evaluation/schedule.ts';
 import type { PolicyStore } from '../../policy/policy.ts';
 import { migrationLimits } from '../../policy/settings.ts';
 import { specDigest } from '../../policy/spec-digest.ts';
@@ -189,7 +190,8 @@ export function standaloneContext(
     scratch: createMigrationScratch(),
     guestWatch: record.watch,
     async readInventory(signal, until) {
-      const inventory = withHarmfulNodes(await proxmox.readInventory(signal, until), record.watch.lists());
+      const read = await proxmox.readInventory(signal, until, unrecordedPeriodMs(record.policy, clock.now()));
+      const inventory = withHarmfulNodes(read, record.watch.lists());
       lockedNode = await readLockedNode(proxmox, inventory, signal);
       return { ...inventory, cluster: withoutHeldNodes(inventory.cluster, nodesHeldByCommands(inventory)) };
     },

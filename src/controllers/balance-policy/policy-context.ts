@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import { APPROVE } from '../../api/resource.ts';
 import { withKubernetesNodes } from '../../kubernetes-nodes/discovery/guest-roles.ts';
 import { type LockedNode, readLockedNode } from '../../maintenance/hold/locked-node.ts';
@@ -14,6 +15,7 @@ import {
 import type { ObjectScratch, Situation } from '../../physical-cluster/object-scratch.ts';
 import { migrationsOf, peerKey, peersOf } from '../../physical-cluster/peers.ts';
 import type { EvaluationContext } from '../../policy/evaluation/evaluation-context.ts';
+import { unrecordedPeriodMs } from '../../policy/evaluation/schedule.ts';
 import { migrationLimits } from '../../policy/settings.ts';
 import { specDigest } from '../../policy/spec-digest.ts';
 import { describeControlPlanesTogether } from '../../policy/status/control-plane-notes.ts';
@@ -35,6 +37,8 @@ export interface PolicyContext extends EvaluationContext, FoundCluster, StepServ
   readonly record: PolicyRecord;
   readonly scratch: ObjectScratch;
   situation(): Situation;
+  /** Whether the caches show that the holder for which the policy waits has given way. */
+  hasHolderChanged(): boolean;
 }
 
 export function createPolicyContext(
@@ -67,7 +71,7 @@ export function createPolicyContext(
     planning: operatorPlanning({ ...reconcile, proxmox }, services.planner, namespace),
     sharesUserWithAdmins: false,
     async readInventory(signal, until) {
-      const read = await proxmox.readInventory(signal, until);
+      const read = await proxmox.readInventory(signal, until, unrecordedPeriodMs(record.policy, clock.now()));
       const inventory = withHarmfulNodes(read, guestWatch.lists(), `\`${retryCommand}\``);
       const known = withKubernetesNodes(inventory.cluster, kubernetesNodes.get(clusterKey));
       const byCommands = nodesHeldByCommands(inventory);
@@ -85,6 +89,10 @@ export function createPolicyContext(
         possiblyHarmed: (guestWatch.lists().possiblyHarmedGuests ?? []).map(({ vmid }) => vmid),
       };
     },
+    hasHolderChanged() {
+      const holder = clusterLocks.findHolder(identity, record.object, peers().all, clock.now());
+      return holder === undefined || !isDeepStrictEqual(holder, scratch.holder);
+    },
     stopReason(run) {
       const policy = record.object;
       const current = { identity, specDigest: specDigest(policy.spec) };
@@ -95,7 +103,10 @@ export function createPolicyContext(
     nodeInMaintenance: activeNode,
     runner: {
       kind: 'Operator',
-      acquireCluster: () => clusterLocks.acquire(identity, record.object, peers().all, clock.now()),
+      acquireCluster() {
+        scratch.holder = clusterLocks.acquire(identity, record.object, peers().all, clock.now());
+        return scratch.holder;
+      },
       releaseCluster: () => clusterLocks.release(peerKey(record.object)),
       warnings: () => describeOwnerless(record.object.ownerlessRules ?? [], { namespace, name }),
       notes: describeControlPlanesTogether,

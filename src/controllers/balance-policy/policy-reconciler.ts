@@ -35,6 +35,8 @@ import {
 
 /** The poll interval while waiting for fresh statistics, which Proxmox updates every 10 s. */
 const SETTLE_POLL_MS = 5_000;
+/** How often a policy that reports `ClusterHeld` looks at the holder. That takes no request to Proxmox. */
+const HOLDER_POLL_MS = 30_000;
 
 /** A step returns a result to end the reconcile, or undefined to go on. What it throws is stored in the status. */
 type StepResult = Promise<ReconcileResult | undefined>;
@@ -99,7 +101,7 @@ async function runSteps(context: PolicyContext): Promise<ReconcileResult> {
     const result = await step(context);
     if (result) return result;
   }
-  return { kind: 'RequeueAfter', milliseconds: Math.max(1_000, msUntilDue(context)) };
+  return { kind: 'RequeueAfter', milliseconds: Math.max(1_000, msUntilNextCheck(context)) };
 }
 
 /** Completes an older operator's plan, keeps the record of harmed guests, and reopens nodes if a user asks. */
@@ -131,9 +133,9 @@ async function waitForMigrations(context: PolicyContext): StepResult {
 
 async function waitUntilDue(context: PolicyContext): StepResult {
   if (context.record.status.activity === 'Migrating') await reportSettling(context);
-  if (msUntilDue(context) === 0) return undefined;
+  if (msUntilNextCheck(context) === 0) return undefined;
   const refreshDelayMs = (await refreshIfOutdated(context)) ?? Number.POSITIVE_INFINITY;
-  return { kind: 'RequeueAfter', milliseconds: Math.min(refreshDelayMs, msUntilDue(context)) };
+  return { kind: 'RequeueAfter', milliseconds: Math.min(refreshDelayMs, msUntilNextCheck(context)) };
 }
 
 async function waitForStatistics(context: PolicyContext): StepResult {
@@ -158,6 +160,9 @@ async function evaluateAndStart(context: PolicyContext): StepResult {
   return undefined;
 }
 
-function msUntilDue({ record, scratch, clock }: PolicyContext): number {
-  return evaluationDelayMs(record.policy, scratch, clock.now());
+/** Returns 0 if an evaluation is due. */
+function msUntilNextCheck({ record, scratch, clock, hasHolderChanged }: PolicyContext): number {
+  const delayMs = evaluationDelayMs(record.policy, scratch, clock.now());
+  if (record.status.activity !== 'ClusterHeld') return delayMs;
+  return hasHolderChanged() ? 0 : Math.min(delayMs, HOLDER_POLL_MS);
 }

@@ -2,6 +2,7 @@ import type { CooldownEntry, MigrationEntry } from '../../api/generated/balance-
 import { POLICY_LIMITS } from '../../api/generated/status-limits.ts';
 import type { Guest } from '../../balancing/model/cluster.ts';
 import { exponentialBackoff } from '../../lib/backoff.ts';
+import { ascending } from '../../lib/collections.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import { isFailure, type MigrationRecord, type OutcomeName } from './migration-record.ts';
 
@@ -99,8 +100,7 @@ export function withCooldown<S extends MigrationRecord>(
 /** A guest that has migrated. */
 export interface PastMove {
   readonly vmid: number;
-  /** The node that the guest left, if known. */
-  readonly source: string | undefined;
+  readonly source: string;
   readonly millisecondsAgo: number;
 }
 
@@ -112,14 +112,16 @@ export function withForeignMoves<S extends MigrationRecord>(
   now: number,
 ): S {
   const { cooldowns = [] } = status;
-  const added = moves.flatMap(({ vmid, millisecondsAgo }): readonly CooldownEntry[] => {
+  const active = cooldownEndTimes(cooldowns, now);
+  const added = new Map<number, CooldownEntry>();
+  for (const { vmid, millisecondsAgo } of moves.toSorted(ascending((move) => move.millisecondsAgo))) {
     const end = now + cooldownMs - Math.max(0, millisecondsAgo);
-    const known = cooldowns.some((entry) => entry.vmid === vmid && Date.parse(entry.until) > now);
-    return end <= now || known ? [] : [{ vmid, until: formatTime(end), failures: 0 }];
-  });
-  if (added.length === 0) return status;
-  const others = cooldowns.filter(({ vmid }) => !added.some((entry) => entry.vmid === vmid));
-  return { ...status, cooldowns: [...added, ...others].slice(0, MAX_COOLDOWNS) };
+    if (end <= now || active.has(vmid) || added.has(vmid)) continue;
+    added.set(vmid, { vmid, until: formatTime(end), failures: 0 });
+  }
+  if (added.size === 0) return status;
+  const others = cooldowns.filter(({ vmid }) => !added.has(vmid));
+  return { ...status, cooldowns: [...added.values(), ...others].slice(0, MAX_COOLDOWNS) };
 }
 
 function cooldownDurationMs(failures: number, cooldownMs: number): number {

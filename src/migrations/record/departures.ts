@@ -1,6 +1,6 @@
 import type { Departure } from '../../api/generated/balance-policy.ts';
 import { POLICY_LIMITS } from '../../api/generated/status-limits.ts';
-import { ascending, descending, indexBy, minBy } from '../../lib/collections.ts';
+import { descending, minBy } from '../../lib/collections.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import type { PastMove } from './cooldowns.ts';
 import type { MigrationRecord } from './migration-record.ts';
@@ -57,9 +57,9 @@ export function hasForgotten({ departures = [] }: MigrationRecord, time: number)
 /** Returns the status with another record's departures. Of a guest's departures from one node, the last is kept. */
 export function mergeDepartures<S extends MigrationRecord>(status: S, added: readonly Departure[]): S {
   const timeOf = ({ time }: Departure) => Date.parse(time);
-  const all = [...(status.departures ?? []), ...added].sort(ascending(timeOf));
-  const last = [...indexBy(all, ({ vmid, node }) => `${vmid} ${node}`).values()];
-  return { ...status, departures: last.sort(descending(timeOf)).slice(0, POLICY_LIMITS.departures) };
+  const all = [...added, ...(status.departures ?? [])].sort(descending(timeOf));
+  const groups = [...Map.groupBy(all, ({ vmid, node }) => `${vmid} ${node}`).values()];
+  return { ...status, departures: groups.flatMap(([last]) => last ?? []).slice(0, POLICY_LIMITS.departures) };
 }
 
 /** Returns the status with a departure added for each move that is not recorded yet. */
@@ -70,15 +70,11 @@ export function withDepartures<S extends MigrationRecord>(
 ): S {
   const known = liveDepartures(status, now);
   const added = moves.flatMap(({ vmid, source: node, millisecondsAgo }): readonly Departure[] => {
-    if (node === undefined || millisecondsAgo >= RETENTION_MS) return [];
+    if (millisecondsAgo >= RETENTION_MS) return [];
     const time = now - Math.max(0, millisecondsAgo);
     return hasDeparture({ departures: known }, { vmid, node }, time)
       ? []
       : [{ vmid, node, time: formatTime(time) }];
   });
-  if (added.length === 0) return status;
-  const others = known.filter(
-    ({ vmid, node }) => !added.some((each) => each.vmid === vmid && each.node === node),
-  );
-  return { ...status, departures: [...added, ...others].slice(0, POLICY_LIMITS.departures) };
+  return added.length === 0 ? status : mergeDepartures({ ...status, departures: known }, added);
 }

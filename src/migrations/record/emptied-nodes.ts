@@ -7,7 +7,7 @@ import { withoutBackticks } from '../../lib/text/untrusted-text.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import { RECENT_MOVE_MS } from '../../proxmox/inventory/dropped-tasks.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
-import type { RequestedMove } from '../../proxmox/inventory/requested-moves.ts';
+import type { ListedMigration } from '../../proxmox/inventory/listed-migrations.ts';
 import { listedBootTime } from '../../proxmox/responses/node-status.ts';
 import { foreignMoves, type OwnWork } from './foreign-moves.ts';
 
@@ -52,7 +52,7 @@ export interface RetryOptions {
 
 type Tasks = Pick<
   Inventory,
-  'cluster' | 'requestedMoves' | 'taskReadFailures' | 'nodeBulkTasks' | 'proxmoxTime'
+  'cluster' | 'listedMigrations' | 'taskReadFailures' | 'nodeBulkTasks' | 'proxmoxTime'
 >;
 
 /** What has happened on a node since its boot. */
@@ -61,7 +61,8 @@ interface NodeFacts {
   readonly isOnline: boolean;
   readonly guests: number;
   readonly stored: readonly EmptiedNode[];
-  readonly moves: readonly RequestedMove[];
+  /** The migrations from the node and to it. */
+  readonly moves: readonly ListedMigration[];
   readonly proxmoxTime: number;
 }
 
@@ -72,7 +73,10 @@ export function findEmptying(inventory: Tasks, own: OwnWork, retry: RetryOptions
     ...move,
     user: shorten(move.user, POLICY_LIMITS['emptiedNodes[].user']),
   }));
-  const nodes = cluster.nodes.map((node) => factsOf(node, stored, moves, inventory));
+  const bySource = Map.groupBy(moves, ({ source }) => source);
+  const byTarget = Map.groupBy(moves, (move) => (move.state === 'Succeeded' ? move.target : undefined));
+  const movesOf = ({ name }: ClusterNode) => [bySource, byTarget].flatMap((index) => index.get(name) ?? []);
+  const nodes = cluster.nodes.map((node) => factsOf(node, stored, movesOf(node), inventory));
   // An endpoint that has been separated from the cluster lists only itself.
   const unlisted = stored.filter(({ node }) => !nodes.some((facts) => facts.node === node));
   const entries = [...nodes.flatMap(entriesOf), ...unlisted]
@@ -98,7 +102,7 @@ export function findEmptying(inventory: Tasks, own: OwnWork, retry: RetryOptions
 function factsOf(
   { name, uptimeSeconds, availability }: ClusterNode,
   stored: readonly EmptiedNode[],
-  moves: readonly RequestedMove[],
+  moves: readonly ListedMigration[],
   { cluster, proxmoxTime }: Tasks,
 ): NodeFacts {
   const isOnline = availability === 'Online';
@@ -108,7 +112,7 @@ function factsOf(
   return {
     node: name,
     isOnline,
-    guests: cluster.guests.filter(({ node }) => node === name).length,
+    guests: [...cluster.guests, ...cluster.unreadable].filter(({ node }) => node === name).length,
     stored: stored.filter(
       (entry) =>
         entry.node === name && counts(Date.parse(entry.time), MAX_UNSEEN_MS) && !hasPaused(entry, moves),
@@ -119,7 +123,7 @@ function factsOf(
 }
 
 /** Whether the task list shows a pause in the series since its entry was stored. */
-function hasPaused({ node, user, time }: EmptiedNode, moves: readonly RequestedMove[]): boolean {
+function hasPaused({ node, user, time }: EmptiedNode, moves: readonly ListedMigration[]): boolean {
   const times = moves
     .filter((move) => move.source === node && move.user === user)
     .map((move) => (move.state === 'Succeeded' ? move.endTime : move.startTime))
@@ -139,15 +143,14 @@ function entriesOf(facts: NodeFacts): readonly EmptiedNode[] {
   const ended = facts.moves.filter((move) => move.state === 'Succeeded');
   const left = ended.filter(({ source }) => source === node);
   const arrived = ended.filter(({ source, target }) => target === node && source !== node);
+  const lastArrival = maxBy(arrived, ({ endTime }) => endTime)?.endTime ?? 0;
+  const byUser = Map.groupBy(left, ({ user }) => user);
   return unique([...stored, ...left].map(({ user }) => user)).flatMap((user) => {
     const earlier = stored.find((entry) => entry.user === user);
-    const last = maxBy(
-      left.filter((move) => move.user === user),
-      ({ endTime }) => endTime,
-    );
+    const last = maxBy(byUser.get(user) ?? [], ({ endTime }) => endTime);
     const entry = last ? withDeparture(earlier, last, facts) : earlier;
     if (entry === undefined) return [];
-    const isReopened = arrived.some(({ endTime }) => endTime > Date.parse(entry.time));
+    const isReopened = lastArrival > Date.parse(entry.time);
     return withRefill(isReopened ? { ...entry, reopened: true } : entry, facts);
   });
 }

@@ -1,6 +1,6 @@
 import type { HistoryEntry, MigrationEntry } from '../../api/generated/balance-policy.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
-import type { RequestedMove } from '../../proxmox/inventory/requested-moves.ts';
+import type { ListedMigration } from '../../proxmox/inventory/listed-migrations.ts';
 import { HA_USER, parseUpid } from '../../proxmox/responses/upid.ts';
 import { type GuestMove, guestMovesOf } from './companions.ts';
 import { hasDeparture, hasForgotten, mergeDepartures } from './departures.ts';
@@ -19,20 +19,20 @@ export interface OwnWork {
 }
 
 /**
- * Returns the migrations that no policy, maintenance or earlier command has asked for. Admins work as root too, so
+ * Returns the migrations that a user has asked for, but no policy, maintenance or command. Admins work as root too, so
  * only our records tell root's migrations apart. Those that an earlier evaluation has recorded may be left out.
  */
 export function foreignMoves(
-  { requestedMoves, proxmoxTime }: Pick<Inventory, 'requestedMoves' | 'proxmoxTime'>,
+  { listedMigrations, proxmoxTime }: Pick<Inventory, 'listedMigrations' | 'proxmoxTime'>,
   { user, status, others, now }: OwnWork,
-): readonly RequestedMove[] {
+): readonly ListedMigration[] {
   const inFlight = [...(status.migrations ?? []), ...others.entries].flatMap(guestMovesOf);
   // A migration also counts as failed if its task has succeeded, but the guest is unwell.
   const ended = [...(status.history ?? []), ...others.history]
     .filter(({ outcome }) => outcome === 'Succeeded' || outcome === 'Failed')
     .flatMap((entry) => guestMovesOf(entry).map((move) => ({ ...move, endTime: Date.parse(entry.endTime) })));
 
-  function isOurs(move: RequestedMove): boolean {
+  function isOurs(move: ListedMigration): boolean {
     const { vmid, source, startTime } = move;
     const isSame = (ours: GuestMove) => ours.vmid === vmid && ours.source === source;
     if (inFlight.some(isSame) || ended.some((ours) => isSame(ours) && ours.endTime >= startTime)) return true;
@@ -43,7 +43,9 @@ export function foreignMoves(
     );
   }
 
-  return requestedMoves.filter((move) => !isOurs(move));
+  return listedMigrations.filter(
+    (move) => (move.cause === 'User' || move.cause === 'Companion') && !isOurs(move),
+  );
 }
 
 /**

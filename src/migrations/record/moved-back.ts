@@ -7,8 +7,8 @@ import { abbreviateList } from '../../lib/text/listing.ts';
 import { shorten } from '../../lib/text/shortened-text.ts';
 import { withoutBackticks } from '../../lib/text/untrusted-text.ts';
 import { formatTime } from '../../lib/timestamp.ts';
-import { isForeign, type ListedMigration } from '../../proxmox/inventory/ended-migrations.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
+import { isForeign, type ListedMigration } from '../../proxmox/inventory/listed-migrations.ts';
 import { HA_USER } from '../../proxmox/responses/upid.ts';
 import { movedGuests } from './companions.ts';
 
@@ -29,7 +29,7 @@ export interface MovedBackInput {
   readonly own: readonly HistoryEntry[];
   /** The ended migrations of other policies and of maintenances, which undo nothing. */
   readonly others: readonly HistoryEntry[];
-  readonly inventory: Pick<Inventory, 'cluster' | 'endedMigrations' | 'proxmoxTime'>;
+  readonly inventory: Pick<Inventory, 'cluster' | 'listedMigrations' | 'proxmoxTime'>;
   /** The Proxmox user that only we migrate as, if there is one. */
   readonly recordedUser: string | undefined;
 }
@@ -62,7 +62,8 @@ function undoneMigrations({ own, others, inventory, recordedUser }: MovedBackInp
     .filter(({ outcome }) => outcome === 'Succeeded')
     .flatMap((entry) => movedGuests(entry).map(({ vmid }) => ({ vmid, entry })));
   const byVmid = Map.groupBy(moves, ({ vmid }) => vmid);
-  const tasks = Map.groupBy(inventory.endedMigrations, ({ vmid }) => vmid);
+  const ended = inventory.listedMigrations.filter((move) => move.state === 'Succeeded');
+  const tasks = Map.groupBy(ended, ({ vmid }) => vmid);
   return inventory.cluster.guests.flatMap((guest) => {
     const { vmid, node } = guest;
     const ours = maxBy(byVmid.get(vmid) ?? [], ({ entry }) => Date.parse(entry.endTime))?.entry;
@@ -89,6 +90,7 @@ function wasAskedFor({ cause }: ListedMigration, { ha }: Guest, isDirect: boolea
     case 'User':
       return true;
     case 'Companion':
+    case 'Unknown':
       return false;
     case 'Ha':
       // HA names the node that it has emptied until it returns the guest, and that return is a second migration.

@@ -1,6 +1,7 @@
 import type { BalancePolicySpec } from '../../api/generated/balance-policy.ts';
 import { busyNodes } from '../../balancing/diagnostics/relief.ts';
 import { describeFullNodes } from '../../balancing/load/load-messages.ts';
+import { onlineNodes } from '../../balancing/model/cluster.ts';
 import { isOpen } from '../../balancing/model/exclusions.ts';
 import type { Impasse } from '../../balancing/model/impasse.ts';
 import type { Plan } from '../../balancing/model/plan.ts';
@@ -10,6 +11,7 @@ import { type Emptying, findEmptying, type NodeClosure } from '../../migrations/
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { isRetryRequested } from '../policy.ts';
 import { balanceSettings } from '../settings.ts';
+import { describeImpasse } from '../status/empty-plan.ts';
 import { adviseOnPlan } from './advise-on-plan.ts';
 import type { EvaluationContext } from './evaluation-context.ts';
 import type { AdviceSources } from './trials.ts';
@@ -45,7 +47,7 @@ export function nextOpening(
 }
 
 /**
- * Returns the plan with its advice. If a closed node may be what the plan lacks, the advice is to wait: nobody should
+ * Returns the plan with its advice. If a closed node is what the plan lacks, the advice is to wait: nobody should
  * change a setting or buy memory to get round that.
  *
  * @param sources Its `planFor` plans without the closures.
@@ -60,23 +62,34 @@ export async function adviseDespiteClosures(
   if (plan.result.kind !== 'Exhausted') return plan;
   if (live.coolingUntil !== undefined) return { ...plan, ...(await adviseOnPlan(live, sources)) };
   const open = await planWithoutClosures();
-  const awaited = findAwaited(closures, open);
-  if (awaited) return { ...plan, impasse: explainWait(awaited, plan, open.plan) };
-  return { ...live.plan, ...(await adviseOnPlan(open, sources)) };
+  if (open.plan.result.kind !== 'Exhausted') {
+    const awaited = closures.find((closure) => obstructs(closure, open.plan)) ?? closures[0];
+    return { ...plan, impasse: awaited && explainWait(awaited, plan, open.plan) };
+  }
+  const { result, missingMemory } = open.plan;
+  const advised = {
+    ...plan,
+    result,
+    ...(missingMemory && { missingMemory }),
+    ...(await adviseOnPlan(open, sources)),
+  };
+  const needed = findOnlyTarget(closures, open);
+  if (needed === undefined) return advised;
+  const remedy = `Opening it is not enough. ${describeImpasse(advised)}`;
+  return { ...plan, impasse: { ...explainWait(needed, plan, open.plan), remedy } };
 }
 
-/**
- * Returns the closure that matters most. That of a busy node does not matter if nothing would move anyway.
- *
- * @param open The plan without the closures.
- */
-function findAwaited(closures: readonly NodeClosure[], open: LivePlan): NodeClosure | undefined {
-  const busy = open.plan.result.kind === 'Exhausted' ? busyNodes(open) : [];
-  return (
-    closures.find(({ node }) => open.plan.migrations.some(({ target }) => target === node)) ??
-    closures.find(({ kind }) => kind === 'BulkTask') ??
-    closures.find(({ node }) => !busy.includes(node))
-  );
+function obstructs({ kind, node }: NodeClosure, { migrations }: Plan): boolean {
+  return migrations.some(({ source, target }) => target === node || (kind === 'BulkTask' && source === node));
+}
+
+/** Returns the closure of a quiet node if all quiet nodes are closed, so that no remedy works before one opens. */
+function findOnlyTarget(closures: readonly NodeClosure[], open: LivePlan): NodeClosure | undefined {
+  const busy = busyNodes(open);
+  const ofQuietNodes = onlineNodes(open.cluster)
+    .filter(({ name }) => isOpen(name, open.settings) && !busy.includes(name))
+    .map(({ name }) => closures.find(({ node }) => node === name));
+  return ofQuietNodes.includes(undefined) ? undefined : ofQuietNodes[0];
 }
 
 function explainWait({ node, reason }: NodeClosure, { fullNodes }: Plan, open: Plan): Impasse {

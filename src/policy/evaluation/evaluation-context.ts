@@ -5,6 +5,7 @@ import type { MigrationScratch } from '../../migrations/migration-scratch.ts';
 import type { LivePlan, Planning } from '../../migrations/plan/plan-migrations.ts';
 import type { PolicyStore } from '../policy.ts';
 import type { PolicyAnnouncer } from '../policy-announcer.ts';
+import type { ClusterHolder } from '../status/activity.ts';
 import type { SpreadCache } from './accepted-spread.ts';
 import type { TimeoutCache } from './timed-out-search.ts';
 import type { AdviceCache } from './trials.ts';
@@ -29,9 +30,9 @@ export interface PolicyRunner {
   readonly kind: 'Operator' | 'Command';
   /**
    * Tries to acquire the exclusive right to migrate guests in the Proxmox cluster. Returns undefined on
-   * success. Otherwise returns the current holder, such as `BalancePolicy 'lab/lab'`.
+   * success. Otherwise returns the current holder.
    */
-  acquireCluster(): string | undefined;
+  acquireCluster(): ClusterHolder | undefined;
   releaseCluster(): void;
   /** Returns warnings about the stored object, for the `Ready` condition. */
   warnings(): readonly string[];

@@ -12,8 +12,8 @@ import type { Findings } from './findings.ts';
 const INTERVAL_JITTER = 0.1;
 /** How soon a policy plans again if an unfinished exchange has left a node too full. */
 const HALFWAY_RETRY_MS = 60_000;
-/** How often a policy looks whether a Bulk Shutdown has ended. */
-const BULK_SHUTDOWN_POLL_MS = 60_000;
+/** How often a policy looks whether a Bulk Shutdown, or a migration that no status lists, has ended. */
+const TASK_POLL_MS = 60_000;
 /** Proxmox updates its statistics this often. */
 const STATISTICS_RETRY_MS = 10_000;
 /** The waits whose end makes an evaluation due by itself. */
@@ -71,7 +71,7 @@ export function nextEvaluation(policy: Policy, now: number, random: () => number
  */
 export function endOfWait(activity: Activity, now: number): number {
   if (activity.kind === 'OutsideWindow') return activity.opens;
-  if (activity.kind === 'BulkShutdown') return now + BULK_SHUTDOWN_POLL_MS;
+  if (activity.kind === 'BulkShutdown' || activity.kind === 'ForeignMigrations') return now + TASK_POLL_MS;
   return 'until' in activity && activity.until > now ? activity.until : Number.POSITIVE_INFINITY;
 }
 
@@ -88,6 +88,15 @@ export function nextReliefAttempt(
   if (awaitsStatistics(plan, settings)) return now + STATISTICS_RETRY_MS;
   const isAwaited = plan.migrations.length > 0 && ANNOUNCED_WAITS.includes(kind);
   return isAwaited ? Number.POSITIVE_INFINITY : now + HALFWAY_RETRY_MS;
+}
+
+/**
+ * Returns how far back there may be migrations that the policy has not recorded. An interval is added, because a
+ * refresh advances `lastEvaluationTime` too, and records no migration.
+ */
+export function unrecordedPeriodMs(policy: Policy, now: number): number {
+  const lastTime = Date.parse(policy.status.lastEvaluationTime ?? '') || 0;
+  return now - lastTime + intervalMs(policy) * (1 + INTERVAL_JITTER);
 }
 
 function intervalMs({ spec }: Policy): number {

@@ -9,6 +9,14 @@ import type { RunningMigration } from '../../proxmox/inventory/running-migration
 import type { BulkShutdown } from '../../proxmox/tasks/bulk-shutdown.ts';
 import { closedWindowWait, untilNextWindow } from '../windows.ts';
 
+/** Another object that has the exclusive right to migrate guests in the cluster. */
+export interface ClusterHolder {
+  /** Names the object, such as `BalancePolicy 'lab/lab'`. */
+  readonly by: string;
+  /** Whether it is a policy that keeps the right after its migrations have ended. */
+  readonly hasPrecedence: boolean;
+}
+
 /** Whether a policy executes its plan, or why it does not. */
 export type Activity =
   | { readonly kind: 'Suspended'; readonly howToResume?: string | undefined }
@@ -38,11 +46,7 @@ export type Activity =
       /** The ID of another plan that a user has approved. */
       readonly stray?: string | undefined;
     }
-  /**
-   * Another object has the exclusive right to migrate guests in the cluster. `by` names that object, such as
-   * `BalancePolicy 'lab/lab'`.
-   */
-  | { readonly kind: 'ClusterHeld'; readonly by: string }
+  | ({ readonly kind: 'ClusterHeld' } & ClusterHolder)
   /** `by` is the key of the NodeMaintenance that drains or reboots the node. */
   | { readonly kind: 'NodeMaintenance'; readonly by: string; readonly node: string }
   | {
@@ -143,7 +147,9 @@ function explain(activity: Idle, terms: SettingTerms): Explanation {
     case 'ClusterHeld':
       return {
         cause: `${activity.by} acts on this cluster. Only one at a time may migrate guests.`,
-        advice: 'If it is a policy and this one should act instead, suspend it.',
+        ...(activity.hasPrecedence
+          ? { advice: 'If this policy should act instead, suspend the other one.' }
+          : { until: untilEvent('The wait ends once its migrations have finished.') }),
       };
     case 'NodeMaintenance':
       return {

@@ -6,7 +6,7 @@ import { listedBootTime } from '../responses/node-status.ts';
 import { apiPath, type BoundReader, orError, unlessError } from '../responses/reader.ts';
 
 /**
- * Reads the tasks that a busy node has dropped from /cluster/tasks, because they may show that somebody is emptying it
+ * Reads the tasks that a busy node has dropped from /cluster/tasks, because they may show that somebody has moved a guest
  * (docs/development/decisions/other-actors.md#emptied-nodes). Times use the Proxmox clock.
  */
 
@@ -20,39 +20,48 @@ const MAX_READ_TASKS = 500;
 
 export interface DroppedTasks {
   readonly tasks: readonly TaskEntry[];
-  /** Why a node's tasks could not be read, as a phrase, by the node's name. */
+  /** Why a node's tasks of the last hour could not be read, as a phrase, by the node's name. */
   readonly failures: ReadonlyMap<string, string>;
 }
 
-/** Makes one call for each node whose listed tasks reach back neither an hour nor to its boot. */
+/**
+ * Makes one call for each node whose listed tasks reach back neither far enough nor to its boot.
+ *
+ * @param lookBackMs How far back the caller needs the tasks. It counts as an hour at least, and a day at most.
+ */
 export async function readDroppedTasks(
   reader: BoundReader,
   listed: readonly TaskEntry[],
   nodes: readonly OnlineNode[],
   proxmoxTime: number,
+  lookBackMs: number,
 ): Promise<DroppedTasks> {
-  const byNode = Map.groupBy(listed, ({ node }) => node);
+  const listedSince = completeSince(listed);
   const upids = new Set(listed.map(({ upid }) => upid));
   const since = Math.max(0, Math.floor((proxmoxTime - MAX_TASK_AGE_MS) / 1_000));
   const failures = new Map<string, string>();
 
   async function droppedOn({ name, uptimeSeconds }: OnlineNode): Promise<readonly TaskEntry[]> {
     const bootTime = listedBootTime(uptimeSeconds, proxmoxTime) ?? 0;
-    if (!mayLackTasksSince(Math.max(bootTime, proxmoxTime - RECENT_MOVE_MS), byNode.get(name) ?? []))
-      return [];
+    const covers = (periodMs: number) => listedSince(name) < Math.max(bootTime, proxmoxTime - periodMs);
+    if (covers(RECENT_MOVE_MS) && covers(Math.min(lookBackMs, MAX_TASK_AGE_MS))) return [];
     const read = reader.read(taskList, apiPath('nodes', name, 'tasks'), { since, limit: MAX_READ_TASKS });
     // A snapshot of an earlier release lacks this response.
     const result = await orError(unlessError(read, 'NotImplemented'), reader.signal);
     if (!isOperatorError(result)) return result?.data.filter(({ upid }) => !upids.has(upid)) ?? [];
-    failures.set(name, asPhrase(result.message));
+    if (!covers(RECENT_MOVE_MS)) failures.set(name, asPhrase(result.message));
     return [];
   }
 
   return { tasks: (await Promise.all(nodes.map(droppedOn))).flat(), failures };
 }
 
-/** Whether a node's list of tasks is full, and no longer reaches back to that time. */
-export function mayLackTasksSince(time: number, ofNode: readonly TaskEntry[]): boolean {
-  const isOlder = ({ endtime }: TaskEntry) => endtime !== undefined && endtime * 1_000 < time;
-  return ofNode.length >= LISTED_TASKS_PER_NODE && !ofNode.some(isOlder);
+/** Returns a lookup of the time after which a list has all tasks of a node. Only a full list may lack any. */
+export function completeSince(tasks: readonly TaskEntry[]): (node: string) => number {
+  const times = new Map<string, number>();
+  for (const [node, own] of Map.groupBy(tasks, (task) => task.node)) {
+    const firstEnd = own.reduce((first, { endtime = first }) => Math.min(first, endtime), Infinity);
+    if (own.length >= LISTED_TASKS_PER_NODE) times.set(node, firstEnd * 1_000);
+  }
+  return (node) => times.get(node) ?? -Infinity;
 }

@@ -1,22 +1,22 @@
 import { type Cluster, type ClusterNode, onlineNodes } from '../../balancing/model/cluster.ts';
 import { NEVER_ABORTED } from '../../lib/abort.ts';
-import { sum, unique } from '../../lib/collections.ts';
+import { indexBy, sum, unique } from '../../lib/collections.ts';
 import { OperatorError } from '../../lib/errors.ts';
 import { type ClusterStatus, MAX_NODES, type TaskEntry } from '../responses/cluster.ts';
 import { isGuest } from '../responses/cluster-resources.ts';
 import { listedBootTime } from '../responses/node-status.ts';
 import { bind, ifReadable, type ProxmoxReader, type ProxmoxResponse } from '../responses/reader.ts';
 import { type BulkShutdown, findBulkShutdown } from '../tasks/bulk-shutdown.ts';
+import { type NodeBulkTask, nodeBulkTasks } from '../tasks/node-bulk-tasks.ts';
 import { isShutdownTask } from '../tasks/power-tasks.ts';
 import { createTargetCache, type TargetCache } from '../tasks/task-log.ts';
 import { type ClusterReads, readClusterWide, storagesOf, zonesOf } from './cluster-reads.ts';
 import { type DroppedTasks, readDroppedTasks } from './dropped-tasks.ts';
-import { endedMigrations, type ListedMigration } from './ended-migrations.ts';
 import { readGuests } from './guest-entry.ts';
 import { closedIfHeld } from './hold-pools.ts';
 import { createHostMemory, type HostMemory } from './host-memory.ts';
+import { type ListedMigration, listMigrations } from './listed-migrations.ts';
 import { readNodes, unreadNode } from './node-availability.ts';
-import { type NodeBulkTask, nodeBulkTasks, type RequestedMove, requestedMoves } from './requested-moves.ts';
 import {
   incomingMemory,
   type RunningMigration,
@@ -33,11 +33,9 @@ export interface Inventory extends ClusterStatus {
   readonly proxmoxTime: number;
   /** The running migrate tasks of all users in the cluster. */
   readonly runningMigrations: readonly RunningMigration[];
-  /** The recent successful migrations of all users. */
-  readonly endedMigrations: readonly ListedMigration[];
-  /** The running and the recent successful migrations that a user has asked for. */
-  readonly requestedMoves: readonly RequestedMove[];
-  /** The busy nodes for which `requestedMoves` may be incomplete. */
+  /** The running and the recent migrations of all users. Cooldowns, departures and closed nodes follow from them. */
+  readonly listedMigrations: readonly ListedMigration[];
+  /** The busy nodes for which `listedMigrations` may be incomplete. */
   readonly taskReadFailures: DroppedTasks['failures'];
   readonly nodeBulkTasks: readonly NodeBulkTask[];
   /** No migration may start while this is set. */
@@ -60,7 +58,7 @@ const MAX_PLACEMENTS = 4_000_000;
 
 /**
  * Reads a cluster of N nodes in at most 9 + N calls. Before Proxmox VE 9, `hostMemory` adds up to one call
- * per node. A node that has run 25 tasks within an hour takes one more. The reader limits concurrency.
+ * per node. A node that has run 25 tasks within an hour, or within `lookBackMs`, takes one more.
  *
  * Throws if a cluster-wide read fails or is malformed, because incomplete data must not cause a migration. An
  * error about a single node or guest excludes only that node or guest, and its `detail` gives the reason.
@@ -72,6 +70,7 @@ export async function readInventory(
   signal = NEVER_ABORTED,
   targets: TargetCache = createTargetCache(),
   hostMemory: HostMemory = createHostMemory(),
+  lookBackMs = 0,
 ): Promise<Inventory> {
   let apiCalls = 0;
   let proxmoxTime = Number.POSITIVE_INFINITY;
@@ -120,7 +119,13 @@ export async function readInventory(
   const guests = hostMemory.apply(listed, hostMemory.estimate(reads.resources, unread));
   const ha = reads.ha.clusterHa(nodes);
   rejectOversizedRules({ nodes, ha });
-  const dropped = await readDroppedTasks(counted, reads.tasks, onlineNodes({ nodes }), reads.resourcesTime);
+  const dropped = await readDroppedTasks(
+    counted,
+    reads.tasks,
+    onlineNodes({ nodes }),
+    reads.resourcesTime,
+    lookBackMs,
+  );
   const zones = zonesOf(reads.resources);
   // Pool names appear both in the pools' own entries and in guest entries.
   const pools = unique(reads.resources.flatMap(({ pool }) => (typeof pool === 'string' ? [pool] : [])));
@@ -141,12 +146,22 @@ export async function readInventory(
     corosync,
     proxmoxTime,
     runningMigrations: migrations,
-    endedMigrations: endedMigrations(reads.tasks, { guests, ha }),
-    requestedMoves: requestedMoves([...reads.tasks, ...dropped.tasks], { guests, ha }, proxmoxTime),
+    listedMigrations: listMigrations([...reads.tasks, ...dropped.tasks], guestFacts(reads, ha), proxmoxTime),
     taskReadFailures: dropped.failures,
     nodeBulkTasks: nodeBulkTasks(running),
     ...(bulkShutdown && { bulkShutdown }),
     apiCalls,
+  };
+}
+
+/** Takes the facts from the raw entries and HA's configuration, which also cover a guest without statistics. */
+function guestFacts({ resources, ha }: ClusterReads, { rules }: Cluster['ha']) {
+  const entries = indexBy(resources.filter(isGuest), ({ vmid }) => vmid);
+  const textOf = (value: unknown) => (typeof value === 'string' ? value : undefined);
+  return {
+    nodeOf: (vmid: number) => textOf(entries.get(vmid)?.node),
+    serviceOf: (vmid: number) => ha.serviceOf(vmid, textOf(entries.get(vmid)?.hastate)),
+    rules,
   };
 }
 

@@ -49,13 +49,13 @@ export function activeTasks(running: readonly TaskEntry[]): ReadonlyMap<number, 
  * so the type comes from `resources`.
  */
 export function runningMigrations(running: readonly TaskEntry[], resources: readonly ResourceEntry[]) {
+  const guests = indexBy(resources.filter(isGuest), ({ vmid }) => vmid);
   return running.flatMap((task) => {
     const upid = parseUpid(task.upid);
     if (!upid || !isMigrateTask(upid.type)) return [];
     const vmid = parseVmid(upid.id);
     if (vmid === undefined) return [];
-    const listed = resources.find((entry) => entry.vmid === vmid && isGuest(entry));
-    const type = guestTypeOfTask(upid.type) ?? (listed?.type === 'lxc' ? 'lxc' : 'qemu');
+    const type = guestTypeOfTask(upid.type) ?? (guests.get(vmid)?.type === 'lxc' ? 'lxc' : 'qemu');
     const { node, user, startTime } = upid;
     return [{ upid: task.upid, vmid, node, type, user, startTime, target: undefined }];
   });

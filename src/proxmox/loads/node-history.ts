@@ -7,6 +7,7 @@ import {
 } from '../../balancing/model/cluster.ts';
 import { NEVER_ABORTED } from '../../lib/abort.ts';
 import { getOrCreate, sum, sumBy } from '../../lib/collections.ts';
+import { DAY_MS } from '../../lib/duration.ts';
 import { createHostMemory } from '../inventory/host-memory.ts';
 import { type Inventory, readInventory } from '../inventory/inventory.ts';
 import { withIoWait } from '../inventory/node-availability.ts';
@@ -126,7 +127,7 @@ export async function readInventoryOnce(reader: ProxmoxReader, signal = NEVER_AB
   const historyOf = (node: string) =>
     getOrCreate(reads, node, () => readNodeMinutes(bind(reader, signal), node).then(summarizeHistory));
   const hostMemory = createHostMemory(async (node) => (await historyOf(node)).zfsCacheBytes);
-  const inventory = await readInventory(reader, signal, createTargetCache(), hostMemory);
+  const inventory = await readInventory(reader, signal, createTargetCache(), hostMemory, DAY_MS);
   const histories = await Promise.all(
     onlineNodes(inventory.cluster).map(async ({ name }) => [name, await historyOf(name)] as const),
   );

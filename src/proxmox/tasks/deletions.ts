@@ -2,7 +2,7 @@ import type { GuestOnNode } from '../responses/guest-responses.ts';
 import type { BoundReader } from '../responses/reader.ts';
 import { readTaskList } from './tasks.ts';
 
-const DELETE_TASK_TYPES = ['qmdestroy', 'vzdestroy'];
+export const DELETE_TASK_TYPES = ['qmdestroy', 'vzdestroy'];
 
 /**
  * Whether a guest with this VMID has been deleted on this node.

@@ -189,7 +189,7 @@ export const POLICY_SITUATIONS: readonly (readonly [
   ],
   [
     'held off by another policy',
-    evaluatedConditions(imbalanced, { kind: 'ClusterHeld', by: 'lab/other' }, undefined),
+    evaluatedConditions(imbalanced, { kind: 'ClusterHeld', by: 'lab/other', hasPrecedence: true }, undefined),
     { Ready: 'True ClusterHeld', Balanced: 'False Imbalanced', kstatus: 'Current', argoCd: 'Healthy' },
   ],
   [

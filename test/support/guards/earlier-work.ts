@@ -101,12 +101,23 @@ export function possibleHarm(proxmox: FakeProxmoxCluster): WatchRecord {
   return { watchedGuests: [watched], ...incidents(proxmox, 'pve6', [901]) };
 }
 
-/** Lists a migration by which root has brought guest 101 from pve4 to its node. */
-export function migratedByRoot(proxmox: FakeProxmoxCluster, secondsAgo: number): void {
+/** Lists a migration by which root has brought guest 101 to its node. By default, it came from a node that no plan uses. */
+export function migratedByRoot(proxmox: FakeProxmoxCluster, secondsAgo: number, source = 'pve6'): void {
   const { readInventory } = proxmox;
   const endTime = proxmox.now() - secondsAgo * 1_000;
-  const endedMigrations = [{ vmid: 101, user: 'root@pam', source: 'pve4', endTime, cause: 'User' }] as const;
-  proxmox.readInventory = async (signal) => ({ ...(await readInventory(signal)), endedMigrations });
+  const listedMigrations = [
+    {
+      vmid: 101,
+      user: 'root@pam',
+      source,
+      target: 'pve1',
+      startTime: endTime,
+      endTime,
+      state: 'Succeeded',
+      cause: 'User',
+    },
+  ] as const;
+  proxmox.readInventory = async (signal) => ({ ...(await readInventory(signal)), listedMigrations });
 }
 
 /** Marks a node as a maintenance of `cslb` does while it keeps the node empty. */

@@ -43,7 +43,7 @@ describe('after an admin has emptied a node, the operator', () => {
     emptyByHand(proxmox);
     await run(30);
     const { readInventory } = proxmox;
-    proxmox.readInventory = async (signal) => ({ ...(await readInventory(signal)), requestedMoves: [] });
+    proxmox.readInventory = async (signal) => ({ ...(await readInventory(signal)), listedMigrations: [] });
     world.restart();
     expect(await run(600)).to.deep.equal([]);
   });
@@ -66,7 +66,11 @@ describe('after an admin has emptied a node, the operator', () => {
   });
 
   for (const [outcome, node, expected] of [
-    ['advises no setting while the only target is closed', 'pve4', /^pve4 receives no guests/],
+    [
+      'names both obstacles if guests are bound and the only target is closed',
+      'pve4',
+      /^pve4 receives no guests.* Opening it is not enough\. [^.]*cannot leave pve1/,
+    ],
     ['still names the true obstacle if only the busy node is closed', 'pve1', /^[^.]*cannot leave pve1/],
   ] as const) {
     it(outcome, async () => {

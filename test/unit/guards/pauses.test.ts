@@ -188,7 +188,7 @@ for (const [name, create] of BALANCERS) {
 
     it('brings no guest back to a node that a user has taken it from within a day', async () => {
       const { proxmox, run } = create(ONLY_FIRST);
-      migratedByRoot(proxmox, 7_200);
+      migratedByRoot(proxmox, 7_200, 'pve4');
       expect(await run(1)).to.deep.equal([]);
     });
 

@@ -60,7 +60,7 @@ describe('the lock of a physical cluster', () => {
   /** Returns the lock's holder after the first claimant tries to acquire it. */
   function holderOf([own, ...others]: readonly Claim[]): string | undefined {
     const holder = own && createClusterLocks().acquire(PROVEN.identity, peer(own), others.map(peer), 0);
-    return (others.find((other) => peerKey(peer(other)) === holder) ?? own)?.uid;
+    return (others.find((other) => peerKey(peer(other)) === holder?.by) ?? own)?.uid;
   }
 
   const cases: readonly (readonly [string, readonly Claim[], string])[] = [
@@ -172,7 +172,7 @@ describe('the policies of one physical cluster', () => {
     const old = policyIn('old');
     expect(holds.acquire(identity, young, [], 0)).to.equal(undefined);
     expect(holds.acquire(identity, policyIn('tenant'), [], 0)).to.equal(undefined);
-    expect(holds.acquire(identity, old, [young], 0)).to.equal("BalancePolicy 'young/lab'");
+    expect(holds.acquire(identity, old, [young], 0)?.by).to.equal("BalancePolicy 'young/lab'");
     holds.release(peerKey(young));
     expect(holds.acquire(identity, old, [young], 0)).to.equal(undefined);
   });

@@ -5,20 +5,29 @@ import { formatTime } from '../../../../src/lib/timestamp.ts';
 import { NO_OTHER_MIGRATIONS } from '../../../../src/migrations/migration-context.ts';
 import { type Emptying, findEmptying } from '../../../../src/migrations/record/emptied-nodes.ts';
 import type { OwnWork } from '../../../../src/migrations/record/foreign-moves.ts';
-import type { RequestedMove } from '../../../../src/proxmox/inventory/requested-moves.ts';
+import type { ListedMigration } from '../../../../src/proxmox/inventory/listed-migrations.ts';
 import { absentNode, cluster, guest, node } from '../../../support/balancing/cluster-model.ts';
 
 const timeAt = (minute: number) => Date.UTC(2026, 0, 5) + minute * 60_000;
 const OUR_USER = 'cslb@pve!operator';
 const upFor = (minutes: number) => ({ ...node('pve3'), uptimeSeconds: minutes * 60 });
 
-function moved(minute: number, user = 'jane@pve', source = 'pve3', target = 'pve1'): RequestedMove {
+function moved(minute: number, user = 'jane@pve', source = 'pve3', target = 'pve1'): ListedMigration {
   const endTime = timeAt(minute);
-  return { state: 'Succeeded', vmid: 300, user, source, target, startTime: endTime - 5_000, endTime };
+  return {
+    state: 'Succeeded',
+    cause: 'User',
+    vmid: 300,
+    user,
+    source,
+    target,
+    startTime: endTime - 5_000,
+    endTime,
+  };
 }
 
-function moving(minute: number, user = 'jane@pve'): RequestedMove {
-  return { state: 'Running', vmid: 301, user, source: 'pve3', startTime: timeAt(minute) };
+function moving(minute: number, user = 'jane@pve'): ListedMigration {
+  return { state: 'Running', cause: 'User', vmid: 301, user, source: 'pve3', startTime: timeAt(minute) };
 }
 
 interface Circumstances {
@@ -31,13 +40,17 @@ interface Circumstances {
 /** Returns a function that evaluates at a minute, keeps the record, and says whether pve3 is closed. */
 function evaluations() {
   let entries: Emptying['entries'] = [];
-  return (minute: number, requestedMoves: readonly RequestedMove[], circumstances: Circumstances = {}) => {
+  return (
+    minute: number,
+    listedMigrations: readonly ListedMigration[],
+    circumstances: Circumstances = {},
+  ) => {
     const { guests = 2, pve3 = upFor(100_000), isRetried = false, own } = circumstances;
     const now = timeAt(minute);
     const staying = Array.from({ length: guests }, (_, index) => guest(301 + index, 'pve3'));
     const known = cluster({ nodes: [node('pve1'), pve3], guests: staying });
     const found = findEmptying(
-      { cluster: known, requestedMoves, taskReadFailures: new Map(), nodeBulkTasks: [], proxmoxTime: now },
+      { cluster: known, listedMigrations, taskReadFailures: new Map(), nodeBulkTasks: [], proxmoxTime: now },
       { user: OUR_USER, status: { emptiedNodes: entries }, others: NO_OTHER_MIGRATIONS, now, ...own },
       { isRetried },
     );

@@ -6,7 +6,7 @@ import {
   countMovesBack,
   type MovedBack,
 } from '../../../../src/migrations/record/moved-back.ts';
-import type { ListedMigration } from '../../../../src/proxmox/inventory/ended-migrations.ts';
+import type { ListedMigration } from '../../../../src/proxmox/inventory/listed-migrations.ts';
 import { cluster, guest, haService } from '../../../support/balancing/cluster-model.ts';
 
 const NOW = Date.parse('2026-01-10T12:00:00Z');
@@ -27,26 +27,34 @@ interface Situation {
   readonly own?: readonly HistoryEntry[];
   readonly others?: readonly HistoryEntry[];
   readonly node?: string;
-  readonly task?: Partial<ListedMigration>;
-  readonly earlierTask?: Partial<ListedMigration>;
+  readonly task?: Partial<ListedMigration & { state: 'Succeeded' }>;
+  readonly earlierTask?: Partial<ListedMigration & { state: 'Succeeded' }>;
   readonly maintenanceNode?: string;
 }
 
 /** By default, the policy moved guest 100 off pve1 30 minutes ago, and Terraform took it back 20 minutes later. */
 function countIn({ entries = [], own = [migration(30)], others = [], node = 'pve1', ...seen }: Situation) {
   const { task = {}, earlierTask, maintenanceNode } = seen;
-  const back = { vmid: 100, user: 'terraform@pve', source: 'pve2', endTime: ago(10), cause: 'User' } as const;
-  const endedMigrations = [task, earlierTask ?? []].flat().map((each) => ({ ...back, ...each }));
+  const back = {
+    vmid: 100,
+    user: 'terraform@pve',
+    source: 'pve2',
+    target: node,
+    state: 'Succeeded',
+    startTime: ago(61),
+    endTime: ago(10),
+    cause: 'User',
+  } as const;
+  const listedMigrations = [task, earlierTask ?? []].flat().map((each) => ({ ...back, ...each }));
   const traits = maintenanceNode ? { ha: haService({ maintenanceNode }) } : {};
   const guests = [guest(100, node, traits)];
-  const inventory = { cluster: cluster({ guests }), endedMigrations, proxmoxTime: NOW };
+  const inventory = { cluster: cluster({ guests }), listedMigrations, proxmoxTime: NOW };
   return countMovesBack(entries, { own, others, inventory, recordedUser: 'cslb@pve' });
 }
 
 describe('the count of migrations that another user has undone', () => {
   const counted: Readonly<Record<string, readonly [Situation, number]>> = {
     'after the first move back': [{}, 1],
-    'after a move back through HA, whose task names no source': [{ task: { source: undefined } }, 1],
     'after a move back that was requested from HA directly': [{ task: { cause: 'Ha' } }, 1],
     'if the same move back is seen again': [{ entries: [entry(1, 10)] }, 1],
     'after a second move back': [{ entries: [entry(1, 90)] }, 2],
@@ -69,6 +77,7 @@ describe('the count of migrations that another user has undone', () => {
     'a guest that a maintenance has moved since': {
       others: [migration(9, { source: 'pve2', target: 'pve1' })],
     },
+    'a migration whose cause is unknown': { task: { cause: 'Unknown' } },
     'a guest that HA has taken along with another': { task: { cause: 'Companion' } },
     'a guest that HA has taken off a node in maintenance': { task: { cause: 'Ha' }, maintenanceNode: 'pve2' },
     'a guest that HA has brought from a third node': { task: { cause: 'Ha', source: 'pve3' } },

@@ -164,12 +164,14 @@ describe('inventory', () => {
         ended('hamigrate', ofHa, 'OK'),
       ];
 
-      const { endedMigrations } = await inventoryOf(responses);
+      const { listedMigrations } = await inventoryOf(responses);
       const endTime = (0x6921a596 + 60) * 1_000;
-      expect(endedMigrations).to.deep.equal([
-        { vmid: one, user: 'jane@pam', endTime, source: 'pve1', cause: 'User' },
-        { vmid: ofHa, user: 'jane@pam', endTime, source: undefined, cause: 'User' },
-      ]);
+      expect(listedMigrations)
+        .to.have.lengthOf(2)
+        .and.containSubset([
+          { vmid: one, user: 'jane@pam', endTime, source: 'pve1', cause: 'User' },
+          { vmid: ofHa, user: 'jane@pam', endTime, source: 'pve1', cause: 'User' },
+        ]);
       expect(ofHa).to.be.greaterThan(0);
     });
 
@@ -180,7 +182,7 @@ describe('inventory', () => {
 
       const inventory = await inventoryOf(responses);
 
-      expect(inventory.endedMigrations.map(({ vmid }) => vmid)).to.deep.equal([102]);
+      expect(inventory.listedMigrations.map(({ vmid }) => vmid)).to.deep.equal([102]);
       expect(guest(inventory, 102)?.arrivedLive).to.equal(true);
     });
 

@@ -1,8 +1,8 @@
 import { expect } from 'chai';
-import { endedMigrations } from '../../../../src/proxmox/inventory/ended-migrations.ts';
 import type { TaskEntry } from '../../../../src/proxmox/responses/cluster.ts';
 import { formatUpid } from '../../../../src/proxmox/responses/upid.ts';
 import { guest, haService, NO_HA } from '../../../support/balancing/cluster-model.ts';
+import { migrationsIn } from '../../../support/proxmox-cluster/listed-migrations.ts';
 
 const START_SECONDS = 1_800_000_000;
 
@@ -24,7 +24,7 @@ function listed(tasks: readonly TaskEntry[]): readonly string[] {
   const guests = [100, 101].map((vmid) => guest(vmid, 'pve2', { ha: haService() }));
   const rule = { kind: 'ResourceAffinity', name: 'pair', affinity: 'Positive', vmids: [100, 101] } as const;
   const cluster = { guests: [...guests, guest(200, 'pve2')], ha: { ...NO_HA, rules: [rule] } };
-  return endedMigrations(tasks, cluster)
+  return migrationsIn(tasks, cluster, (START_SECONDS + 7_200) * 1_000)
     .map(({ vmid, user, cause }) => `${vmid} ${user} ${cause}`)
     .sort();
 }
@@ -34,26 +34,42 @@ describe('the ended migrations in the task list', () => {
   const byHa = '100 root@pam Ha';
   const cases: Readonly<Record<string, readonly [readonly TaskEntry[], readonly string[]]>> = {
     "include HA's task if no task has requested it": [[move(0)], [byHa]],
-    "have the request instead of HA's task": [[move(20), request(0)], [requested]],
+    "list HA's task under the requester's name": [[move(20), request(0)], [requested]],
     "include HA's second task after one request": [
       [request(0), move(20), move(90)],
       [requested, byHa],
     ],
     "include HA's task after a requested migration that failed": [
       [request(0), task(20, 'qmigrate', 100, 'root@pam', 'migration aborted'), move(90)],
-      [requested, byHa],
+      [byHa],
     ],
     "include HA's task after a request that failed": [[request(0, 'exit code 255'), move(20)], [byHa]],
-    "include HA's task an hour after a request that HA has ignored": [
-      [request(0), move(3_600)],
-      [requested, byHa],
-    ],
+    "include HA's task an hour after a request that HA has ignored": [[request(0), move(3_600)], [byHa]],
     "list a companion under the requester's name": [
       [request(0), move(20), move(20, 101)],
       [requested, '101 jane@pve Companion'],
     ],
     "take root's migration of a guest outside HA for a person's": [[move(0, 200)], ['200 root@pam User']],
-    "leave out HA's task if a full list may have dropped its request": [[move(0), ...consoles(24, 60)], []],
+    "name no cause for HA's task if a full list may have dropped its request": [
+      [move(0), ...consoles(24, 60)],
+      ['100 root@pam Unknown'],
+    ],
+    "name no cause for root's migration of a guest that has been deleted": [
+      [move(0, 400), task(60, 'qmdestroy', 400)],
+      ['400 root@pam Unknown'],
+    ],
+    "take root's migration of a guest that neither the token nor HA knows for a person's": [
+      [move(0, 400)],
+      ['400 root@pam User'],
+    ],
+    "prefer a guest's own request to a later request for its companion": [
+      [request(0), task(5, 'hamigrate', 101, 'joe@pve'), move(20), move(20, 101)],
+      [requested, '101 joe@pve User'],
+    ],
+    "include HA's second task of a companion after one request": [
+      [request(0), move(20), move(20, 101), move(90, 101)],
+      [requested, '101 jane@pve Companion', '101 root@pam Ha'],
+    ],
     "include HA's task if a full list reaches back far enough": [[...consoles(24, 0), move(600)], [byHa]],
   };
   for (const [title, [tasks, expected]] of Object.entries(cases)) {

@@ -1,9 +1,9 @@
 import { expect } from 'chai';
 import type { Guest } from '../../../../src/balancing/model/cluster.ts';
-import { requestedMoves } from '../../../../src/proxmox/inventory/requested-moves.ts';
 import type { TaskEntry } from '../../../../src/proxmox/responses/cluster.ts';
 import { formatUpid } from '../../../../src/proxmox/responses/upid.ts';
 import { guest, haService, NO_HA } from '../../../support/balancing/cluster-model.ts';
+import { migrationsIn } from '../../../support/proxmox-cluster/listed-migrations.ts';
 
 const NOW_SECONDS = 1_800_000_000;
 
@@ -69,14 +69,19 @@ describe('the requested migrations in the task list', () => {
       managed('pve1', { state: 'migrate' }),
       'jane@pve pve1 Running',
     ],
+    'include a request whose guest has left without a listed task': [
+      [request(99)],
+      managed('pve2'),
+      'jane@pve pve1 pve2',
+    ],
     'leave out a request that HA has ignored': [[request(99)], managed('pve1')],
   };
 
   for (const [title, [tasks, guests, ...expected]] of Object.entries(cases)) {
     it(title, () => {
-      const found = requestedMoves(tasks, { guests, ha: NO_HA }, NOW_SECONDS * 1_000).map(
-        (each) => `${each.user} ${each.source} ${each.state === 'Running' ? each.state : each.target}`,
-      );
+      const found = migrationsIn(tasks, { guests, ha: NO_HA }, NOW_SECONDS * 1_000)
+        .filter(({ cause }) => cause !== 'Ha')
+        .map((each) => `${each.user} ${each.source} ${each.state === 'Running' ? each.state : each.target}`);
       expect(found).to.deep.equal(expected);
     });
   }
