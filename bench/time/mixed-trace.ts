@@ -12,7 +12,7 @@ const CPU_LOAD = 0.7;
  * Two of three seeds fill its memory to between 82 and 86 %, and the others to 65 %. The first placement evens
  * out memory only.
  */
-export function mixedTrace(sources: readonly Trace[], seed: number): Trace {
+export function mixedTrace(sources: readonly Pick<Trace, 'guests'>[], seed: number): Trace {
   const random = createRandom(seed);
   const count = seed % 2 === 0 ? 3 : 5;
   const memoryLoad = seed % 3 === 0 ? 0.65 : 0.82 + 0.04 * random();

@@ -2,6 +2,7 @@ import { basename } from 'node:path';
 import { parse } from 'yaml';
 import { invalidInput } from '../../src/lib/errors.ts';
 import { isRecord } from '../../src/lib/fields.ts';
+import { generatedGuests } from './generated-guests.ts';
 import { mixedTrace } from './mixed-trace.ts';
 import { readTrace, type Trace } from './trace.ts';
 
@@ -21,6 +22,8 @@ export interface NamedTrace {
 }
 
 const MAX_MIXES = 200;
+/** These seeds draw three full clusters of both sizes, and one with room to spare. */
+const GENERATED_MIXES = '1-4';
 
 /** Reads trace files, and returns them or the mixes of their guests. Throws `InvalidInput`. */
 export function chosenTraces(paths: readonly string[], { mixes }: TraceOptions): readonly NamedTrace[] {
@@ -29,7 +32,18 @@ export function chosenTraces(paths: readonly string[], { mixes }: TraceOptions):
     trace: readTrace(path),
   }));
   if (mixes === undefined) return files;
-  const sources = files.map(({ trace }) => trace);
+  return mixesOf(
+    files.map(({ trace }) => trace),
+    mixes,
+  );
+}
+
+/** Returns mixes of generated guests, with one day of load after their history. Throws `InvalidInput`. */
+export function generatedTraces({ mixes = GENERATED_MIXES }: TraceOptions): readonly NamedTrace[] {
+  return mixesOf([generatedGuests(1)], mixes);
+}
+
+function mixesOf(sources: readonly Pick<Trace, 'guests'>[], mixes: string): readonly NamedTrace[] {
   return mixes
     .split(',')
     .flatMap(seedsOf)

@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { invalidInput } from '../../../src/lib/errors.ts';
 import { specOf } from '../policy-balancer.ts';
-import { chosenFields, chosenTraces, type TraceOptions } from '../trace-options.ts';
+import { chosenFields, chosenTraces, generatedTraces, type TraceOptions } from '../trace-options.ts';
 import { BALANCERS, type BalancerName } from './balancers.ts';
 import { figuresOf, type Run, withTotals } from './report.ts';
 import { runTrace } from './run-trace.ts';
@@ -11,7 +11,10 @@ interface ComparisonOptions extends TraceOptions {
   readonly balancers?: string;
 }
 
-/** Runs each chosen balancer on each chosen trace. Throws `InvalidInput` before the first run. */
+/**
+ * Runs each chosen balancer on each chosen trace, or on generated load if there is no trace. Throws
+ * `InvalidInput` before the first run.
+ */
 export async function compareBalancers(
   paths: readonly string[],
   options: ComparisonOptions,
@@ -21,7 +24,7 @@ export async function compareBalancers(
   const fields = chosenFields(options);
   if ('strategy' in fields) throw invalidInput('Choose the strategy with --balancers, and not with --spec.');
   const spec = specOf(fields);
-  const traces = chosenTraces(paths, options);
+  const traces = paths.length === 0 ? generatedTraces(options) : chosenTraces(paths, options);
   const runs: Run[] = [];
   const save = () => {
     if (options.moves === undefined) return;

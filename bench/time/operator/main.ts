@@ -1,12 +1,12 @@
-// Runs balancers on a simulated cluster under recorded load, and scores what the cluster does (docs/benchmarks.md).
+// Runs balancers on a simulated cluster, and scores what the cluster does (docs/benchmarks.md).
 //
-//   npm run bench:time:operator -- --trace FILE...
+//   npm run bench:time:operator           compares all balancers on generated load
+//       --trace FILE...                   uses recorded load instead
 //       --mixes 101-112,119               runs the clusters that these seeds draw from the traces' guests
 //       --balancers rule,Optimize         runs only some of none, rule, early-rule, Cslb and Optimize
 //       --spec '{tolerance: 15%}'         changes fields of the policy
 //       --moves OUT.json                  also writes every run's figures, migrations and saturated periods, and the totals
 import { parseArgs } from 'node:util';
-import { invalidInput } from '../../../src/lib/errors.ts';
 import { print, runCommand } from '../command.ts';
 import { compareBalancers } from './compare-balancers.ts';
 import { scoreTable, targetLines } from './report.ts';
@@ -24,8 +24,12 @@ await runCommand(async () => {
   const { values, positionals } = parseArgs({ options, allowPositionals: true });
   const { trace = [], ...others } = values;
   const paths = [...trace, ...positionals];
-  if (paths.length === 0) throw invalidInput('Name at least one trace with --trace FILE.');
+  const isRecorded = paths.length > 0;
+  if (!isRecorded)
+    console.error('Comparing the balancers on generated load. For recorded load, add --trace FILE.');
   const runs = await compareBalancers(paths, others, console.error);
   print(scoreTable(runs));
+  // The targets were set for the recorded traces.
+  if (!isRecorded) return;
   for (const line of targetLines(runs)) console.log(line);
 });

@@ -1,14 +1,17 @@
 // @extended: It is slow.
+
+import { execFile } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { promisify } from 'node:util';
 import { expect } from 'chai';
 import { BALANCERS, type BalancerName } from '../../../bench/time/operator/balancers.ts';
 import { compareBalancers } from '../../../bench/time/operator/compare-balancers.ts';
 import { type Run, scoreTable, targetLines, withTotals } from '../../../bench/time/operator/report.ts';
 import { runTrace } from '../../../bench/time/operator/run-trace.ts';
 import type { Trace } from '../../../bench/time/trace.ts';
-import { chosenTraces } from '../../../bench/time/trace-options.ts';
+import { chosenTraces, generatedTraces } from '../../../bench/time/trace-options.ts';
 import { messageOf } from '../../../src/lib/errors.ts';
 import { DAY, during, steady, times, traceOf } from '../../support/balancing/made-up-trace.ts';
 
@@ -137,6 +140,21 @@ describe('the benchmark of the whole operator', () => {
 
     expect(names).to.deep.equal(['mix 7', 'mix 311', 'mix 312']);
   });
+
+  it('generates the same four clusters each time, and the same cluster for a seed in --mixes', () => {
+    const traces = generatedTraces({});
+
+    expect(traces.map(({ trace }) => trace.nodes.count)).to.deep.equal([5, 3, 5, 3]);
+    expect(JSON.stringify(generatedTraces({ mixes: '2' }))).to.equal(JSON.stringify([traces[1]]));
+  });
+
+  it('compares balancers on generated load, with progress, if its command names no trace', async () => {
+    const args = ['bench/time/operator/main.ts', '--mixes=2', '--balancers=none,rule'];
+    const { stdout, stderr } = await promisify(execFile)(process.execPath, args);
+
+    expect(stderr).to.include('generated load').and.include('[2/2] mix 2, rule: day 1 of 1');
+    expect(stdout).to.match(/^mix 2 +none +[\d.]+ +0 .*\nmix 2 +rule +[\d.]+ +[1-9]/m);
+  }).timeout(120_000);
 
   it('rejects an unknown balancer, and a strategy in --spec', async () => {
     const errorOf = (options: object) => compareBalancers([file], options, () => undefined).catch(messageOf);
