@@ -10,6 +10,8 @@ import type { PreviewView } from './view-preview.ts';
 export interface ClusterView extends NodesView {
   /** A unique, stable ID. */
   readonly id: string;
+  /** The PveCluster's namespace and name, which the views of its policies share. Absent without Kubernetes. */
+  readonly clusterKey?: string;
   readonly name: string;
   readonly indicator: Indicator;
   /** The cluster's state in one sentence. */

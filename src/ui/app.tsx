@@ -1,11 +1,12 @@
 import { useEffect, useState } from 'preact/hooks';
 import { type ClusterView, isOutdated } from '../presentation/cluster-view.ts';
+import { overviewHeadline } from '../presentation/overview-headline.ts';
 import type { UiState } from '../presentation/ui-data.ts';
 import { ClusterPage } from './cluster-page.tsx';
 import { Message } from './components/quoted-code.tsx';
 import { StatusIcon } from './components/status-icon.tsx';
 import type { Source } from './data/source.ts';
-import { Overview, overviewHeadline } from './overview.tsx';
+import { Overview } from './overview.tsx';
 import { useActions } from './sections/actions.tsx';
 import { StopEverything } from './sections/controls.tsx';
 import { asLastKnown, StaleBanner } from './sections/problems.tsx';

@@ -1,24 +1,11 @@
 import { rankNodes } from '../presentation/charts/node-summaries.ts';
 import type { ClusterView, Indicator } from '../presentation/cluster-view.ts';
+import { overviewHeadline } from '../presentation/overview-headline.ts';
 import { QuotedCode } from './components/quoted-code.tsx';
 import { StatusIcon } from './components/status-icon.tsx';
 import { ProblemMessage } from './sections/problems.tsx';
 
 const URGENCY: readonly Indicator[] = ['Wrong', 'Warning', 'Asking', 'Unknown', 'Working', 'Paused', 'Good'];
-
-/**
- * Returns a headline with the number of clusters that need attention. It reports that none do only if every
- * cluster's state is known.
- */
-export function overviewHeadline(clusters: readonly ClusterView[]): string {
-  const total = `of ${clusters.length} clusters`;
-  const urgent = clusters.filter(
-    ({ indicator, problems }) => problems.length > 0 || indicator === 'Asking',
-  ).length;
-  if (urgent > 0) return `${urgent} ${total} ${urgent === 1 ? 'needs' : 'need'} you.`;
-  const unknown = clusters.filter(({ indicator }) => indicator === 'Unknown').length;
-  return unknown > 0 ? `The state of ${unknown} ${total} is unknown.` : `None ${total} needs you.`;
-}
 
 function Details({ problems: [worst, ...others], why }: ClusterView) {
   return (
