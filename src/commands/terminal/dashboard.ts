@@ -73,7 +73,8 @@ export function dashboard(
 ): readonly string[] {
   const { status } = observation;
   const above = [...nodeTable(observation, nodes, view), '', ...imbalanceLines(observation, view)];
-  const waiting = status.activity === 'Migrating' ? waitingMigrations(status) : [];
+  const showsPlan = status.activity === 'Migrating' || status.activity === 'AwaitingApproval';
+  const waiting = showsPlan ? waitingMigrations(status) : [];
   return [...above, ...migrationTable(observation, waiting, { ...view, rows: view.rows - above.length })];
 }
 

@@ -4,6 +4,7 @@ import fc from 'fast-check';
 import type { BalancePolicyStatus } from '../../../../src/api/generated/balance-policy.ts';
 import { dashboard, observe } from '../../../../src/commands/terminal/dashboard.ts';
 import { styleFor } from '../../../../src/commands/terminal/style.ts';
+import { planFor } from '../../../support/policies/cluster-states.ts';
 import { endedEntry, runningEntry } from '../../../support/policies/demo-policy.ts';
 
 const plain = styleFor({ env: {}, isTerminal: false });
@@ -37,6 +38,16 @@ describe('the dashboard of a policy', () => {
     expect(length(light)).to.equal(Math.floor(length(heavy) / 4));
     expect(light.indexOf('╎')).to.equal('pve2  Target   '.length + Math.round(length(heavy) / 2));
     expect(heavy).to.not.include('╎');
+  });
+
+  it('lists the migrations that await approval above the finished migrations', () => {
+    const lines = screenOf({
+      nodes: NODES,
+      activity: 'AwaitingApproval',
+      plan: planFor(101),
+      history: [endedEntry(102)],
+    });
+    expect(lines.join('\n')).to.match(/qemu\/101 .*Waiting.*\nqemu\/102 .*Succeeded/);
   });
 
   it('marks no mean if the status has none', () => {
