@@ -192,7 +192,7 @@ describe('a policy that has moved from kubectl into Git', () => {
   });
 
   describe('as a plain manifest under a Kustomization', () => {
-    it("loses kubectl's fields when a commit removes them, but keeps the value of init, as the guide warns", async () => {
+    it("loses kubectl's fields when a commit removes them, but keeps the value of an earlier init, as the upgrade notes warn", async () => {
       const flux = createGitOpsManager(lab, FLUX);
       // Flux labels what it applies, so its first sync always writes.
       const labels = { 'kustomize.toolkit.fluxcd.io/name': 'proxmox' };

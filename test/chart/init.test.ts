@@ -6,18 +6,16 @@ import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
 import { parse, stringify } from 'yaml';
 import { findCondition } from '../../src/api/condition-updates.ts';
-import { runCommandLine } from '../../src/commands/command-line.ts';
-import { KUBECTL_COMMANDS, KUBECTL_CSLB } from '../../src/commands/kubectl/kubectl-commands.ts';
 import { type ChartLab, openChartLab, portValues } from '../support/chart/chart-lab.ts';
 import { chartTool } from '../support/chart/helm.ts';
 import { builtMain } from '../support/commands/built-program.ts';
-import { recordedIo } from '../support/commands/command-io.ts';
 import {
   ADMIN_PASSWORD,
   type InitCluster,
   initClusters,
   TOTP_CODE,
 } from '../support/commands/init-cluster.ts';
+import { kubectlInit } from '../support/commands/kubectl-init.ts';
 import { openPluginShell, type PluginShell } from '../support/commands/kubectl-plugin.ts';
 import { runInTerminal } from '../support/commands/pseudo-terminal.ts';
 import { kubernetesNode } from '../support/control-plane/kubernetes-node.ts';
@@ -67,17 +65,8 @@ describe('kubectl cslb init', () => {
     return stdout;
   }
 
-  async function init({ host, fingerprint }: InitCluster, namespace: string, ...flags: string[]) {
-    const io = recordedIo({
-      env: {
-        KUBECONFIG: lab.controlPlane.adminKubeconfig,
-        HOME: lab.directory,
-        CSLB_PROXMOX_PASS: ADMIN_PASSWORD,
-      },
-    });
-    const args = ['init', host, '--fingerprint', fingerprint, '--yes', '--namespace', namespace, ...flags];
-    return { code: await runCommandLine(args, io, KUBECTL_COMMANDS, KUBECTL_CSLB), ...io.written };
-  }
+  const init = (cluster: InitCluster, namespace: string, ...flags: string[]) =>
+    kubectlInit(lab, cluster, namespace, ...flags);
 
   async function createNamespace(): Promise<string> {
     namespaces += 1;
@@ -305,6 +294,8 @@ describe('kubectl cslb init', () => {
         await create('rolebinding', role, `--role=${role}`, `--serviceaccount=${namespace}:tenant`);
       }
       const { stdout, stderr } = await run();
+      expect(missing).to.not.include('patch balancepolicies');
+      expect(stderr).to.include('apply your first manifest of it without --server-side');
       expect(stdout, stderr).to.match(PLANNED_MIGRATION);
     });
 

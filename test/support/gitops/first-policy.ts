@@ -22,7 +22,10 @@ export function policyManifest(spec: object, name = 'lab') {
   return { apiVersion: 'pve-cslb.io/v1alpha1', kind: 'BalancePolicy', metadata, spec };
 }
 
-/** Creates the policy as `init` does, applies `FIELDS_BY_HAND` with kubectl, and returns the applied spec. */
+/**
+ * Creates the policy as an earlier `init` did, which owns its fields. Then applies `FIELDS_BY_HAND` with kubectl,
+ * and returns the applied spec.
+ */
 export async function applyByHand({ kubectl }: ChartLab): Promise<object> {
   const ofInit = { ...PLAIN_SPEC, ...FIELD_OF_INIT };
   const create = ['create', '--save-config', '--field-manager=cslb', '--filename=-'];

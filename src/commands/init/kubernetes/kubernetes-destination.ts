@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { permissionsStoredAs, withPermissions } from '../../../balancing/model/permissions.ts';
+import { disownSpec } from '../../../kubernetes/client/field-owners.ts';
 import { type KubernetesObject, objectKey } from '../../../kubernetes/client/kubernetes-object.ts';
 import type { ResourceKind } from '../../../kubernetes/client/resource-kind.ts';
 import { NEVER_ABORTED } from '../../../lib/abort.ts';
@@ -17,6 +18,7 @@ import {
 import { currentPlan } from '../../kubectl/plan.ts';
 import { type ClusterAccess, type ClusterName, type Destination, isSameCluster } from '../destination.ts';
 import { printSection, report } from '../progress.ts';
+import { handOver, leavePolicyToKubectl } from './hand-over.ts';
 import { accessInSecret, CREATED_FOR, manifestsFor, requireValid } from './manifests.ts';
 import { type KubernetesTarget, orForbidden } from './preflight.ts';
 import { awaitsLoadHistory, waitForCluster, waitForPlan } from './readiness.ts';
@@ -109,7 +111,11 @@ export async function openKubernetes(cluster: ClusterName, options: KubernetesOp
       }
       report(io, 'waiting', `waiting for PveCluster ${namespace}/${name}`);
       report(io, 'done', `Ready: ${await waitForCluster({ ...options, name })}`);
-      if (!policy) await client.create(BALANCE_POLICIES, manifests.policy, NEVER_ABORTED);
+      await handOver(options, PVE_CLUSTERS, name, disownSpec);
+      if (!policy) {
+        await client.create(BALANCE_POLICIES, manifests.policy, NEVER_ABORTED);
+        await handOver(options, BALANCE_POLICIES, name, leavePolicyToKubectl);
+      }
       report(io, 'waiting', `waiting for BalancePolicy ${namespace}/${name}`);
       const stored = await waitForPlan({ ...options, name });
       io.stderr.write('\n');

@@ -9,7 +9,7 @@ import type { ClusterAccess, ClusterName } from '../destination.ts';
 export const CREATED_FOR = `${GROUP}/init-cluster`;
 
 /** `kubectl apply` warns about an object without this annotation, and cannot remove the object's fields. */
-const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration';
+export const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration';
 
 /** The values of `--namespace` and `--name`. */
 export interface ObjectNames {

@@ -1,7 +1,7 @@
 import { hasPermission, type Permission } from '../../../kubernetes/client/access-review.ts';
 import { type ApiClient, createApiClient } from '../../../kubernetes/client/api-client.ts';
 import { type ApiClientOptions, createApiTransport } from '../../../kubernetes/client/api-transport.ts';
-import { disownFields } from '../../../kubernetes/client/disown-fields.ts';
+import { changeOwnership, type OwnershipChange } from '../../../kubernetes/client/field-owners.ts';
 import type { NamespacedName } from '../../../kubernetes/client/kubernetes-object.ts';
 import type { ResourceKind } from '../../../kubernetes/client/resource-kind.ts';
 import type { KubeConnection } from '../../../kubernetes/kubeconfig/kube-connection.ts';
@@ -36,8 +36,13 @@ export interface CommandClient extends ApiClient {
   /** The name of the kubeconfig context. Undefined if a pod's ServiceAccount is used. */
   readonly context: string | undefined;
   readonly server: string;
-  /** Gives up ownership of the spec fields that this command changed. See `disownFields`. */
-  disown(kind: ResourceKind, object: NamespacedName, signal: AbortSignal): Promise<void>;
+  /** Changes who owns the fields that our commands have written. */
+  changeOwnership(
+    kind: ResourceKind,
+    object: NamespacedName,
+    change: OwnershipChange,
+    signal: AbortSignal,
+  ): Promise<void>;
   /** Whether the user has an RBAC permission. */
   may(permission: Permission, signal: AbortSignal): Promise<boolean>;
 }
@@ -107,7 +112,8 @@ export async function withKubernetes<T>(
     ...createApiClient(options),
     context: kubeConfig.context,
     server: kubeConfig.server,
-    disown: (kind, object, signal) => disownFields(transport, kind, object, MANAGER, signal),
+    changeOwnership: (kind, object, change, signal) =>
+      changeOwnership(transport, kind, object, { manager: MANAGER, change }, signal),
     may: (permission, signal) => hasPermission(transport, permission, signal),
   };
   try {

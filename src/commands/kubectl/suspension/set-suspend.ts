@@ -1,6 +1,7 @@
 import { findCondition } from '../../../api/condition-updates.ts';
 import { STOPPED } from '../../../api/resource.ts';
 import { isStopped, isSuspended } from '../../../api/suspension.ts';
+import { disownSpec } from '../../../kubernetes/client/field-owners.ts';
 import { objectKey } from '../../../kubernetes/client/kubernetes-object.ts';
 import type { ResourceKind } from '../../../kubernetes/client/resource-kind.ts';
 import { NEVER_ABORTED } from '../../../lib/abort.ts';
@@ -58,7 +59,7 @@ async function patchAndDisown(
   const changed = await client.patch<Pausable>(kind, object.metadata, patch, NEVER_ABORTED);
   // If the command kept its ownership, a Helm 4 upgrade that sets the field would fail with a conflict. Errors
   // are ignored, because the patch has already succeeded.
-  await client.disown(kind, changed.metadata, NEVER_ABORTED).catch(() => undefined);
+  await client.changeOwnership(kind, changed.metadata, disownSpec, NEVER_ABORTED).catch(() => undefined);
   return changed;
 }
 

@@ -1,0 +1,88 @@
+// @extended: It is slow.
+
+import { expect } from 'chai';
+import { parse } from 'yaml';
+import { type ChartLab, openChartLab, portValues } from '../support/chart/chart-lab.ts';
+import { chartFolder } from '../support/chart/helm.ts';
+import { initClusters } from '../support/commands/init-cluster.ts';
+import { kubectlInit } from '../support/commands/kubectl-init.ts';
+import { blocksOf } from '../support/documentation/documented-blocks.ts';
+import { createGitOpsManager, FLUX } from '../support/third-party/gitops-manager.ts';
+
+const OPERATOR = 'pve-cslb-operator';
+const namespace = 'pve-cslb-system';
+
+describe("kubectl cslb init, followed by the user's manifest", () => {
+  let lab: ChartLab;
+
+  before(async () => {
+    lab = await openChartLab();
+    await lab.helm(
+      ['install', OPERATOR, chartFolder(OPERATOR), '-n', namespace, '--create-namespace'],
+      await portValues(),
+    );
+    await lab.startOperator(namespace, OPERATOR);
+  });
+
+  afterEach(() => lab.kubectl(['delete', 'bpol/lab', 'pve/lab', 'secret/lab-pve', '-n', namespace]));
+  const start = initClusters();
+  after(() => lab.close());
+
+  const ofReadme = parse(blocksOf('README.md', 'yaml')[0] ?? '');
+  const SERVER_SIDE = ['apply', '--server-side'];
+
+  async function specAfter(command: readonly string[], manifest: object): Promise<object> {
+    const args = [...command, '--filename=-', '--output=jsonpath={.spec}'];
+    return JSON.parse(await lab.kubectl(args, JSON.stringify(manifest)));
+  }
+
+  async function setUp() {
+    const cluster = await start();
+    await kubectlInit(lab, cluster, namespace);
+    const policyWith = (strategy: string | undefined, name = 'lab') => ({
+      ...ofReadme,
+      metadata: { name, namespace },
+      spec: { ...ofReadme.spec, strategy },
+    });
+    const fresh = await specAfter(['create', '--dry-run=server'], policyWith(undefined, 'new'));
+    return { cluster, policyWith, fresh };
+  }
+
+  it("gives the README's policy with and without --server-side and a strategy, and can run again", async () => {
+    const { cluster, policyWith, fresh } = await setUp();
+    for (const command of [['apply'], SERVER_SIDE, [...SERVER_SIDE, '--force-conflicts']]) {
+      for (const strategy of [ofReadme.spec.strategy, undefined]) {
+        const spec = await specAfter([...command, '--dry-run=server'], policyWith(strategy));
+        expect(spec, `${command} with the strategy ${strategy}`).to.deep.equal(fresh);
+      }
+    }
+    await specAfter(SERVER_SIDE, policyWith(undefined));
+    expect((await kubectlInit(lab, cluster, namespace)).stderr).to.include('everything is already set up');
+    expect((await lab.objects(namespace).policy('lab')).spec).to.deep.equal(fresh);
+  });
+
+  it('gives the default strategy once a commit under Flux removes the line', async () => {
+    const { policyWith, fresh } = await setUp();
+    const flux = createGitOpsManager(lab, FLUX);
+    await flux.apply(policyWith('Optimize'));
+    expect((await flux.apply(policyWith(undefined))).spec).to.deep.equal(fresh);
+  });
+
+  it("lets --server-side change the PveCluster's endpoints", async () => {
+    const { cluster, policyWith } = await setUp();
+    const { credentialsSecretRef } = (await lab.objects(namespace).cluster('lab')).spec;
+    const spec = { credentialsSecretRef, endpoints: cluster.endpoints.slice(1) };
+    const manifest = { ...policyWith(undefined), kind: 'PveCluster', spec };
+    expect(await specAfter(SERVER_SIDE, manifest)).to.deep.include(spec);
+  });
+
+  it('leaves the owners of an existing policy as they are', async () => {
+    const { cluster } = await setUp();
+    const policy = ['bpol/lab', '-n', namespace];
+    const patch = '--patch={"spec":{"strategy":"Cslb"}}';
+    await lab.kubectl(['patch', ...policy, '--type=merge', '--field-manager=cslb', patch]);
+    expect((await kubectlInit(lab, cluster, namespace)).code).to.equal(0);
+    const owners = '--output=jsonpath={.metadata.managedFields[?(@.fieldsV1.f:spec)].manager}';
+    expect(await lab.kubectl(['get', ...policy, owners])).to.equal('cslb');
+  });
+});
