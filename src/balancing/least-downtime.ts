@@ -3,7 +3,8 @@ import { type Effort, excessBytes, guestsIn, type Packing, pack, type Room } fro
 import { at } from './optimize/problem/typed-arrays.ts';
 
 /**
- * Chooses the guests that stay on a drained node so that the others fit (docs/development/decisions/guest-shutdown.md#fewest-shutdowns).
+ * Chooses the guests that stay on a drained node so that the others fit
+ * (docs/development/decisions/guest-shutdown.md#fewest-shutdowns).
  */
 
 /**

@@ -15,7 +15,8 @@ import { formatHarmCopy, type HarmCopy, lostHarm, parseHarmCopy, selectHarm } fr
 
 /**
  * Lists harmed guests again in a PveCluster that was deleted and created again. This process remembers them, and
- * each policy and maintenance stores a copy for later processes (docs/development/decisions/guest-watch.md#copies-of-harm).
+ * each policy and maintenance stores a copy for later processes
+ * (docs/development/decisions/guest-watch.md#copies-of-harm).
  */
 export type HarmKeeper = ReturnType<typeof createHarmKeeper>;
 

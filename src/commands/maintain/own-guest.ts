@@ -6,7 +6,10 @@ import { containerConfig, guestPath, vmConfig } from '../../proxmox/responses/gu
 import { type BoundReader, ifReadable } from '../../proxmox/responses/reader.ts';
 import type { ProcessIo } from '../command.ts';
 
-/** Finds the guest in which a command runs (docs/development/decisions/maintenance-without-kubernetes.md#its-own-guest). */
+/**
+ * Finds the guest in which a command runs
+ * (docs/development/decisions/maintenance-without-kubernetes.md#its-own-guest).
+ */
 
 interface MachineIdentity {
   readonly hostName: string;

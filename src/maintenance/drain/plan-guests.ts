@@ -14,7 +14,10 @@ import { type DrainQuestion, guestsOn, type NodeGuests, sortGuests } from './lea
 import { assessRoom, type RoomQuestion, type RoomShortage, shortageReason } from './room-shortage.ts';
 import { allowsShutdown } from './shutdown-consent.ts';
 
-/** Plans a drain that leaves as few guests behind as it can (docs/development/decisions/guest-shutdown.md#fewest-shutdowns). */
+/**
+ * Plans a drain that leaves as few guests behind as it can
+ * (docs/development/decisions/guest-shutdown.md#fewest-shutdowns).
+ */
 
 export interface PlanSource {
   plan(settings: PlanSettings): Promise<LivePlan>;

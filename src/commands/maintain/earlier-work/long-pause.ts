@@ -7,7 +7,10 @@ import { MAX_PAUSE_MS } from '../../../maintenance/gates/gate-outcome.ts';
 import type { Maintenance } from '../../../maintenance/state/maintenance.ts';
 import { describeGuestsToStart } from '../../../presentation/maintenance-progress.ts';
 
-/** Judges the age of an earlier command's reboot (docs/development/decisions/maintenance-without-kubernetes.md#consent-expires). It does no I/O. */
+/**
+ * Judges the age of an earlier command's reboot
+ * (docs/development/decisions/maintenance-without-kubernetes.md#consent-expires). It does no I/O.
+ */
 
 const HOUR_MS = 3_600_000;
 
