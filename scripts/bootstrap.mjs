@@ -28,6 +28,7 @@ import {
 import { PrerequisiteError, requireNode, requireNpm } from './setup/prerequisites.mjs';
 import { HELM_ALONE } from './tools/chart-tools.mjs';
 import { CONTROL_PLANE } from './tools/control-plane.mjs';
+import { ANSWER_MS } from './tools/patience.mjs';
 import { downloadTools, findTools, provideTools } from './tools/tools.mjs';
 
 const ROOT = fileURLToPath(new URL('..', import.meta.url));
@@ -56,11 +57,12 @@ async function bootstrap(args) {
   // The demo builds its tools itself, so that it can show something during the build.
   const isDemo = rest[0] === 'scripts/demo.ts';
   const demoSets = isDemo ? DEMO_TOOLS : [];
+  const demoNeed = rest.includes('--playground') ? 'required' : 'optional';
   // Reject a directory that lacks tools before any slow work starts.
   for (const set of demoSets) findTools(set, machine);
   const [toolFolders] = await Promise.all([
     provideTools(toolSets, machine),
-    downloadTools(demoSets, machine),
+    downloadTools(demoSets, machine, { report: console.error, programAnswerMs: ANSWER_MS[demoNeed] }),
     ensurePackages(isDemo || options.includes(ONLY_PROGRAM) ? PROGRAM_MANIFESTS : ALL_MANIFESTS, machine),
   ]);
 

@@ -4,6 +4,7 @@
 //   node scripts/demo.ts [--maintenance] [--keep]
 //   node scripts/demo.ts --playground
 //
+// If no API server can be fetched, `cslb balance` balances the cluster instead, and a playground fails.
 // Exits with 0 if the cluster was balanced, or at the end of a playground. Otherwise prints the error and exits with 1.
 import { parseArgs } from 'node:util';
 import { styleFor } from '../src/commands/terminal/style.ts';
@@ -43,7 +44,9 @@ async function runDemo({ keep, maintenance, playground }: Options): Promise<numb
   let lab: Lab | undefined;
   let closePage = async () => {};
   try {
-    await ensureDemoTools({ output, style, env: process.env, clock: systemClock, signal: interrupted });
+    const audience = { output, style, env: process.env, clock: systemClock, signal: interrupted };
+    const hasTools = await ensureDemoTools(audience, playground ? 'required' : 'optional');
+    if (!hasTools) return 0;
     if (playground) {
       await runPlayground(step, output, interrupted);
       return 0;

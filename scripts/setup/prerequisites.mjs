@@ -6,6 +6,7 @@ import { spawnSync } from 'node:child_process';
  * @typedef {object} Watcher
  * @property {(line: string) => void} report prints a progress line
  * @property {AbortSignal} [signal] cancels the work
+ * @property {number} [programAnswerMs] how long conda and Go may wait for the network's first answer
  */
 
 /** A prerequisite is missing. Print only the message, because the stack does not help the user. */

@@ -1,8 +1,9 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { constants, setPriority } from 'node:os';
+import { constants, setPriority, tmpdir } from 'node:os';
 import { text } from 'node:stream/consumers';
 import { PrerequisiteError } from '../setup/prerequisites.mjs';
+import { ANSWER_MS } from './patience.mjs';
 
 const PROGRESS_MS = 10_000;
 
@@ -74,6 +75,43 @@ export async function goBuild(
     process.off('SIGTERM', stop);
   }
   report(`Built ${label} in ${elapsed()}.`);
+}
+
+/**
+ * Asks Go for the metadata of one module, from its cache or from the user's module proxy. `go build` itself would wait
+ * for ever for a proxy that does not answer.
+ *
+ * @param {string} module with its version, such as `k8s.io/kubernetes@v1.36.3`
+ * @param {NodeJS.ProcessEnv} environment
+ * @param {import('../setup/prerequisites.mjs').Watcher} watcher
+ * @returns {Promise<string | undefined>} why Go cannot get the module; undefined if it can, or if there is no Go
+ */
+export async function findProxyProblem(
+  module,
+  environment,
+  { signal, programAnswerMs = ANSWER_MS.required },
+) {
+  // Inside our module, an older Go would first try to download a newer toolchain. Outside it, Go would ask the checksum
+  // database, which the build does not need because it has go.sum.
+  const child = spawn('go', ['list', '-m', module], {
+    cwd: tmpdir(),
+    env: { ...goEnvironment(environment), GONOSUMDB: module.split('@')[0] },
+    stdio: ['ignore', 'ignore', 'pipe'],
+    signal,
+  });
+  const patience = setTimeout(() => child.kill('SIGKILL'), programAnswerMs);
+  const output = text(child.stderr).catch(() => '');
+  try {
+    const [code] = await once(child, 'exit');
+    if (code === 0) return undefined;
+    return child.killed ? 'it does not answer' : (await output).trim();
+  } catch {
+    signal?.throwIfAborted();
+    return undefined;
+  } finally {
+    clearTimeout(patience);
+    child.stderr.destroy();
+  }
 }
 
 /**

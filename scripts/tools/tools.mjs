@@ -5,7 +5,7 @@ import { basename, join } from 'node:path';
 import { withLock } from '../setup/lock.mjs';
 import { PrerequisiteError, requireGo } from '../setup/prerequisites.mjs';
 import { findInstaller, installFromCondaForge } from './conda-forge.mjs';
-import { goBuild, goEnvironment, pinnedVersion, platform } from './go-build.mjs';
+import { findProxyProblem, goBuild, goEnvironment, pinnedVersion, platform } from './go-build.mjs';
 import { unpackArchive } from './tool-archive.mjs';
 
 const SCRATCH = '.download-';
@@ -131,6 +131,8 @@ export async function downloadTools(sets, environment, watcher = TERMINAL) {
   const incomplete = () => sets.filter((set) => findTools(set, environment) === undefined);
   if (incomplete().length === 0 || environment.TOOL_DOWNLOADS === 'off') return;
   const cache = cacheDirectory(environment);
+  // `requireBuild` reports this failure.
+  if (!tryToCreate(cache)) return;
   await withLock(
     join(cache, 'download.lock'),
     async () => {
@@ -151,7 +153,7 @@ export async function downloadTools(sets, environment, watcher = TERMINAL) {
  * @throws {PrerequisiteError}
  */
 export async function buildTools(set, environment, watcher = TERMINAL) {
-  requireBuild(set, environment);
+  await requireBuild(set, environment, watcher);
   const directory = toolDirectory(set, environment);
   await withLock(
     join(directory, 'build.lock'),
@@ -165,28 +167,46 @@ export async function buildTools(set, environment, watcher = TERMINAL) {
 /**
  * @param {ToolSet} set
  * @param {NodeJS.ProcessEnv} environment
- * @returns {readonly Tool[]} the missing tools
+ * @param {Watcher} watcher
+ * @returns {Promise<readonly Tool[]>} the missing tools
  * @throws {PrerequisiteError} when this machine cannot build them
  */
-export function requireBuild(set, environment) {
+export async function requireBuild(set, environment, watcher) {
+  const cache = cacheDirectory(environment);
+  if (!tryToCreate(cache))
+    throw new PrerequisiteError(
+      `${cache} cannot be created for the tools: set XDG_CACHE_HOME to a writable folder.`,
+    );
   const missing = missingTools(set, toolDirectory(set, environment));
   const isOnConda = missing.every(({ name }) => set.condaPackages[name] !== undefined);
   const hint =
     isOnConda && findInstaller(environment) === undefined ? 'install micromamba to download them, or ' : '';
-  requireGo(
-    {
-      needed: `${inWords(missing)} for ${set.purpose}`,
-      remedy: `${hint}set ${set.variable} to ${folderWith(set)}`,
-    },
-    set.directory,
-    goEnvironment(environment),
-  );
+  const needed = `${inWords(missing)} for ${set.purpose}`;
+  const remedy = `${hint}set ${set.variable} to ${folderWith(set)}`;
+  const [pin = []] = pinnedVersions(set);
+  const problem = await findProxyProblem(pin.join('@'), environment, watcher);
+  if (problem !== undefined) {
+    throw new PrerequisiteError(
+      `Go needs its module proxy to build ${needed}, and cannot use it (${problem}): correct GOPROXY, or ${remedy}.`,
+    );
+  }
+  requireGo({ needed, remedy }, set.directory, goEnvironment(environment));
   return missing;
 }
 
 /** @param {NodeJS.ProcessEnv} environment */
 function cacheDirectory(environment) {
   return join(environment.XDG_CACHE_HOME || join(homedir(), '.cache'), 'pve-cslb-operator');
+}
+
+/** @param {string} directory */
+function tryToCreate(directory) {
+  try {
+    mkdirSync(directory, { recursive: true });
+    return true;
+  } catch {
+    return false;
+  }
 }
 
 /**
@@ -320,7 +340,7 @@ function folderWith({ tools }) {
 }
 
 /** @param {readonly Tool[]} tools */
-function inWords(tools) {
+export function inWords(tools) {
   const names = tools.map(({ name }) => name);
   return [names.slice(0, -1).join(', '), ...names.slice(-1)].filter((part) => part !== '').join(' and ');
 }

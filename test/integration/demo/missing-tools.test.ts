@@ -8,7 +8,8 @@ import { type DemoIo, ensureDemoTools } from '../../../scripts/demo/missing-tool
 import { DEMO_TOOLS } from '../../../scripts/demo/tools.mjs';
 import { findTools } from '../../../scripts/tools/tools.mjs';
 import { scaledClock, systemClock } from '../../../src/lib/clock.ts';
-import { installGo } from '../../support/processes/tool-programs.ts';
+import { runCommand } from '../../support/processes/run-command.ts';
+import { installFailingGo, installGo } from '../../support/processes/tool-programs.ts';
 
 describe('the demo on a machine that cannot download its tools', () => {
   let folder: string;
@@ -33,7 +34,7 @@ describe('the demo on a machine that cannot download its tools', () => {
     const given = audience((text) => {
       written += text;
     });
-    await ensureDemoTools(given);
+    expect(await ensureDemoTools(given, 'optional')).to.equal(true);
 
     expect(written).to.include('It is built now, which takes about 10 minutes on 2 cores, once.');
     expect(written)
@@ -47,16 +48,52 @@ describe('the demo on a machine that cannot download its tools', () => {
     for (const set of DEMO_TOOLS) expect(findTools(set, given.env)).to.be.a('string');
   });
 
-  it('says immediately what to install if they cannot be built either, and balances anyway', async () => {
+  it('stops balancing when it is interrupted', async () => {
     const interrupted = new AbortController();
-    let written = '';
     const given = audience((text) => {
-      written += text;
       if (text.includes('Plan, imbalance')) interrupted.abort(new Error('seen enough'));
     }, interrupted.signal);
-    const problem = await ensureDemoTools(given).catch((error) => error.message);
+    expect(await ensureDemoTools(given, 'optional').catch((error) => error.message)).to.equal('seen enough');
+  });
 
-    expect(problem).to.equal('seen enough');
-    expect(written).to.match(/Go 1\.26 or newer is not on the PATH .* install micromamba to download them/);
+  it('ends after the balancing if their build fails, and announces no operator', async () => {
+    installFailingGo(join(folder, 'bin'));
+    const written: string[] = [];
+    expect(
+      await ensureDemoTools(
+        audience((text) => written.push(text)),
+        'optional',
+      ),
+    ).to.equal(false);
+    expect(written.join(''))
+      .to.match(/migrations succeeded.*could not be built/s)
+      .and.not.include('What follows');
+  });
+
+  const runDemo = (args: readonly string[], variables: NodeJS.ProcessEnv = {}) =>
+    runCommand(process.execPath, ['scripts/demo.ts', ...args], { ...audience(() => {}).env, ...variables });
+
+  it('balances the cluster if they cannot be built either, says once what to install, and exits with 0', async () => {
+    const { code, stdout, stderr } = await runDemo([]);
+    expect({ code, stderr }, stdout).to.deep.equal({ code: 0, stderr: '' });
+    expect(stdout)
+      .to.match(/^(\d+) of \1 migrations succeeded\.$/m)
+      .and.not.match(/What follows|Until then/);
+    expect(
+      stdout.match(/Go 1\.26 or newer is not on the PATH .* install micromamba to download them/g),
+    ).to.have.length(1);
+  });
+
+  it('fails at once with --playground', async () => {
+    const { code, stdout, stderr } = await runDemo(['--playground']);
+    expect(stderr).to.include('install micromamba');
+    expect(stdout).to.not.include('cslb balance');
+    expect(code).to.equal(1);
+  });
+
+  it('fails if KUBEBUILDER_ASSETS names a folder without the tools', async () => {
+    const { code, stderr } = await runDemo([], { KUBEBUILDER_ASSETS: folder });
+    expect(stderr).to.include('which has no etcd');
+    expect(code).to.equal(1);
   });
 });

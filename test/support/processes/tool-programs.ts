@@ -7,6 +7,7 @@ export function installGo(folder: string): void {
     folder,
     'go',
     `[ "$1" = version ] && { echo 'go version go1.26.0 linux/amd64'; exit; }
+[ "$1" = list ] && exit
 while [ "$1" != -o ]; do shift; done
 printf built > "$2"`,
   );
@@ -37,6 +38,18 @@ ${cases.join('\n')}
   esac
 done`,
   );
+}
+
+/** Installs a fake `go` that reaches its proxy, and whose builds fail. */
+export function installFailingGo(folder: string): void {
+  install(folder, 'go', `echo 'go version go1.26.0 linux/amd64'; [ "$1" != build ]`);
+}
+
+/** Installs a fake `go` and `micromamba` that request `url`, wait for as long as that takes, and then fail. */
+export function installNetworkClients(folder: string, url: string): void {
+  const request = `http.get("${url}").on("error", ({ code }) => { console.error(code); process.exit(1); })`;
+  for (const name of ['go', 'micromamba'])
+    install(folder, name, `exec '${process.execPath}' --eval '${request}'`);
 }
 
 function install(folder: string, name: string, script: string): void {

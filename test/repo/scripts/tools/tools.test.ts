@@ -12,8 +12,12 @@ import { CHART_TOOLS } from '../../../../scripts/tools/chart-tools.mjs';
 import { CONTROL_PLANE } from '../../../../scripts/tools/control-plane.mjs';
 import { pinnedVersion, platform } from '../../../../scripts/tools/go-build.mjs';
 import { unpackArchive } from '../../../../scripts/tools/tool-archive.mjs';
-import { ensureTools } from '../../../../scripts/tools/tools.mjs';
-import { installGo, installMicromamba } from '../../../support/processes/tool-programs.ts';
+import { buildTools, downloadTools, ensureTools } from '../../../../scripts/tools/tools.mjs';
+import {
+  installGo,
+  installMicromamba,
+  installNetworkClients,
+} from '../../../support/processes/tool-programs.ts';
 
 const ONE_LINE = '[^\\n]$';
 
@@ -32,7 +36,7 @@ describe('tools of the tests and the demo', () => {
     archive = packedTools(folder, { 'release/bin/etcd': 'downloaded', 'release/bin/kubectl': 'downloaded' });
     server = createServer((request, response) => {
       if (request.url === '/tools.tar.gz') response.end(archive);
-      else response.writeHead(404).end();
+      else if (request.url !== '/silence') response.writeHead(404).end();
     });
     server.listen(0, '127.0.0.1');
     await once(server, 'listening');
@@ -147,6 +151,25 @@ describe('tools of the tests and the demo', () => {
       silent.close();
     }
   });
+
+  for (const [network, programAnswerMs, reason] of [
+    ['never answers', 500, 'does not answer'],
+    ['refuses connections', 600_000, 'ECONNREFUSED'],
+  ] as const) {
+    it(`are given up by conda and Go if the network ${network} @extended`, async () => {
+      installNetworkClients(join(folder, 'bin'), new URL('/silence', url).href);
+      if (network === 'refuses connections') server.close();
+      const { set, environment } = given(new URL('/missing.tar.gz', url).href);
+      const watcher = { report: (line: string) => progress.push(line), programAnswerMs };
+      await downloadTools([set], environment, watcher);
+      expect(progress.at(-1))
+        .to.include(reason)
+        .and.match(/conda-forge|micromamba/);
+      expect(await failure(buildTools(set, environment, watcher)))
+        .to.include(reason)
+        .and.include('GOPROXY');
+    });
+  }
 
   it('are rejected in one line if they can neither be downloaded nor built', async () => {
     const { set, environment } = given(new URL('/missing.tar.gz', url).href);
