@@ -13,7 +13,29 @@ concurrency:
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
-  test:
+  core:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@d23441a48e516b6c34aea4fa41551a30e30af803 # v6.1.0
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@249970729cb0ef3589644e2896645e5dc5ba9c38 # v6.5.0
+        with:
+          node-version: 24
+          cache: npm
+      - name: Cache the tools of the tests
+        uses: actions/cache@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
+        with:
+          path: ~/.cache/pve-cslb-operator
+          key: tools-core-${{ runner.os }}-${{ runner.arch }}-${{ hashFiles('scripts/tools/*/go.mod') }}
+      - run: npm test -- --all-tools
+
+  extended:
+    strategy:
+      fail-fast: false
+      matrix:
+        suite: [chart, e2e, integration, property, repo, unit]
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     steps:
@@ -24,20 +46,33 @@ jobs:
         with:
           node-version: 24
           cache: npm
-      - name: Cache the control plane of the tests
+      - name: Cache the tools of the tests
         uses: actions/cache@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
         with:
           path: ~/.cache/pve-cslb-operator
-          key: tools-${{ runner.os }}-${{ runner.arch }}-${{ hashFiles('scripts/tools/*/go.mod') }}
-      - run: npm test
-      - run: npm run test:extended
+          key: tools-${{ matrix.suite }}-${{ runner.os }}-${{ runner.arch }}-${{ hashFiles('scripts/tools/*/go.mod') }}
+      - run: npm run test:extended -- --all-tools "$SUITE"
+        env:
+          SUITE: ${{ matrix.suite }}
+
+  as-root:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@d23441a48e516b6c34aea4fa41551a30e30af803 # v6.1.0
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@249970729cb0ef3589644e2896645e5dc5ba9c38 # v6.5.0
+        with:
+          node-version: 24
+          cache: npm
       # As root, which buildah needs to build and run an image without a container engine, and sshd to let somebody in.
       - name: Test the image, and cslb over SSH
         run: |
           sudo apt-get update
           sudo apt-get install --yes --no-install-recommends buildah busybox-static cron docker-registry openssh-server
-          sudo env "PATH=$PATH" "XDG_CACHE_HOME=$HOME/.cache" npm test -- image
-          sudo env "PATH=$PATH" "XDG_CACHE_HOME=$HOME/.cache" npm test -- integration --grep 'over SSH'
+          sudo env "PATH=$PATH" npm test -- --all-tools image
+          sudo env "PATH=$PATH" npm test -- --all-tools integration --grep 'over SSH'
 
   image:
     runs-on: ubuntu-24.04

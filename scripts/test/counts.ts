@@ -4,7 +4,12 @@ export interface Counts {
   /** One text for each failure: the name of the test and its message. */
   readonly failures: readonly string[];
   readonly skipped: number;
+  /** The file of each skipped test. */
+  readonly skippedIn: readonly string[];
+  readonly skipReasons: readonly string[];
   readonly files: readonly FileTime[];
+  /** The CPU time of the processes that ran the tests, with their descendants. */
+  readonly cpuSeconds: number;
 }
 
 /** How long the tests of a file took, with their hooks. */
@@ -13,14 +18,25 @@ export interface FileTime {
   readonly seconds: number;
 }
 
-export const NOTHING: Counts = { passed: 0, failures: [], skipped: 0, files: [] };
+export const NOTHING: Counts = {
+  passed: 0,
+  failures: [],
+  skipped: 0,
+  skippedIn: [],
+  skipReasons: [],
+  files: [],
+  cpuSeconds: 0,
+};
 
 export function addCounts(one: Counts, other: Counts): Counts {
   return {
     passed: one.passed + other.passed,
     failures: [...one.failures, ...other.failures],
     skipped: one.skipped + other.skipped,
+    skippedIn: [...one.skippedIn, ...other.skippedIn],
+    skipReasons: [...one.skipReasons, ...other.skipReasons],
     files: [...one.files, ...other.files],
+    cpuSeconds: one.cpuSeconds + other.cpuSeconds,
   };
 }
 
@@ -39,6 +55,15 @@ export function slowestFiles({ files }: Counts): string[] {
   return ['The slowest test files:', ...lines];
 }
 
+/** Lists the number of skipped tests in each file, and the reasons that tests have given. */
+export function skipLines({ skippedIn, skipReasons }: Counts): string[] {
+  if (skippedIn.length === 0) return [];
+  const lines = [...Map.groupBy(skippedIn.toSorted(), (file) => file)].map(
+    ([file, { length }]) => `${String(length).padStart(6)} in ${file}`,
+  );
+  return ['Skipped tests:', ...lines, ...new Set(skipReasons)];
+}
+
 /** Formats the seconds of every file as tab-separated lines, slowest first. */
 export function fileTimes({ files }: Counts): string {
   return files
@@ -54,7 +79,7 @@ export function requireTests(suite: Counts): Counts {
 }
 
 /** The time budget of `npm test` (test/README.md). */
-const BUDGET_MINUTES = 5;
+const BUDGET_MINUTES = 3;
 
 export function timeLine(milliseconds: number): string {
   const minutes = (milliseconds / 60_000).toFixed(1);

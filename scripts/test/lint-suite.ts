@@ -2,6 +2,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { writeSync } from 'node:fs';
 import { addCounts, type Counts, NOTHING } from './counts.ts';
+import { takeChildCpuSeconds } from './cpu-time.ts';
 import type { Output } from './test-parts.ts';
 
 interface Check {
@@ -33,5 +34,6 @@ async function runCheck(check: Check, output: Output): Promise<Counts> {
   const [code] = await once(spawn(command, args, { stdio: ['ignore', output, output] }), 'exit');
   const passed = code === 0;
   print(passed ? '  passed' : `  FAILED: ${check.command.join(' ')}`);
-  return passed ? { ...NOTHING, passed: 1 } : { ...NOTHING, failures: [check.title] };
+  const timed = { ...NOTHING, cpuSeconds: takeChildCpuSeconds() };
+  return passed ? { ...timed, passed: 1 } : { ...timed, failures: [check.title] };
 }

@@ -4,6 +4,7 @@ import { globSync, mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { type Counts, evaluateMochaRun } from './counts.ts';
+import { takeChildCpuSeconds } from './cpu-time.ts';
 import type { TestListener } from './progress.ts';
 import type { Output } from './test-parts.ts';
 import type { Tier } from './tiers.ts';
@@ -24,8 +25,18 @@ interface Selection {
   readonly mochaOptions: readonly string[];
   /** Shuffles the tests. */
   readonly shuffleSeed?: string | undefined;
+  /** Prints every test, and not only the failures. */
+  readonly listsTests?: boolean;
+  /** Counts the tests as skipped, and runs none. */
+  readonly isSkipped?: boolean;
 }
 
+/**
+ * The tests make many short-lived objects, and a larger young generation saves an eighth of their CPU time. Unlike
+ * NODE_OPTIONS, these options do not reach the programs that tests start.
+ */
+const HEAP_OPTIONS = ['--min-semi-space-size=64', '--max-semi-space-size=64'];
+const MOCHA = 'node_modules/mocha/bin/mocha.js';
 const CHECK_MS = 500;
 const LINGER_MS = 15_000;
 
@@ -36,18 +47,23 @@ export function testFiles({ name }: MochaSuite): readonly string[] {
 /** Runs some files of a suite in one process. */
 export async function runMochaSuite(
   suite: MochaSuite,
-  { files, tier, mochaOptions, shuffleSeed }: Selection,
+  { files, tier, mochaOptions, shuffleSeed, listsTests, isSkipped }: Selection,
   output: Output,
   onTest: TestListener = () => undefined,
 ): Promise<Counts> {
   const scratch = mkdtempSync(join(tmpdir(), 'pve-cslb-test-'));
   const countsFile = join(scratch, 'counts.json');
-  const tierHooks = tier === undefined ? [] : ['--require=scripts/test/tier-hooks.ts'];
-  const shuffleHooks = shuffleSeed === undefined ? [] : ['--require=scripts/test/shuffle-hooks.ts'];
+  const options = [
+    ...(tier === undefined ? [] : ['--require=scripts/test/tier-hooks.ts']),
+    ...(shuffleSeed === undefined ? [] : ['--require=scripts/test/shuffle-hooks.ts']),
+    ...(isSkipped ? ['--require=scripts/test/skip-hooks.ts'] : []),
+    ...(listsTests ? ['--reporter-option=list'] : []),
+    ...mochaOptions,
+  ];
   try {
     const child = spawn(
-      'mocha',
-      [...mochaArguments(suite, countsFile), ...tierHooks, ...shuffleHooks, ...mochaOptions, ...files],
+      process.execPath,
+      [...HEAP_OPTIONS, MOCHA, ...mochaArguments(suite, countsFile), ...options, ...files],
       {
         // The compile cache halves the startup time of mocha and of each `cslb` that a test runs from source.
         env: {
@@ -63,7 +79,10 @@ export async function runMochaSuite(
     const watch = killWhenItLingers(child, countsFile, suite.name);
     const [exitCode]: (number | null)[] = await once(child, 'exit');
     clearInterval(watch);
-    return evaluateMochaRun(readCounts(countsFile), exitCode ?? null);
+    return {
+      ...evaluateMochaRun(readCounts(countsFile), exitCode ?? null),
+      cpuSeconds: takeChildCpuSeconds(),
+    };
   } finally {
     rmSync(scratch, { recursive: true, force: true });
   }

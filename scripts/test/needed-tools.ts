@@ -1,7 +1,9 @@
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { ARGOCD_DIFF } from '../tools/argocd-diff.mjs';
 import { HELM_ALONE, KUBECONFORM_ALONE } from '../tools/chart-tools.mjs';
 import { CONTROL_PLANE } from '../tools/control-plane.mjs';
+import { KREW } from '../tools/krew.mjs';
 import type { ToolSet } from '../tools/tools.mjs';
 
 /** The other suites run no tool, although some of their tests import the code that fetches tools. */
@@ -20,6 +22,8 @@ const MODULES: readonly (readonly [ToolSet, readonly string[]])[] = [
   [CONTROL_PLANE, ['scripts/tools/control-plane.mjs', ...STARTING_DEMO]],
   [HELM_ALONE, ['scripts/tools/chart-tools.mjs', ...STARTING_DEMO]],
   [KUBECONFORM_ALONE, ['test/support/chart/kubeconform.ts']],
+  [KREW, ['scripts/tools/krew.mjs']],
+  [ARGOCD_DIFF, ['scripts/tools/argocd-diff.mjs']],
 ];
 
 /**

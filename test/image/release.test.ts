@@ -5,6 +5,7 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect } from 'chai';
 import { addressesOf, readProject } from '../../scripts/generate/addresses.ts';
+import { explainSkip } from '../../scripts/test/skip-reasons.ts';
 import { ensureControlPlane } from '../../scripts/tools/control-plane.mjs';
 import { KREW } from '../../scripts/tools/krew.mjs';
 import { ensureTools } from '../../scripts/tools/tools.mjs';
@@ -44,7 +45,7 @@ describe(`a release of the repository ${REPOSITORY}, which package.json does not
     const missing =
       missingForImage() ?? (hasRegistry ? undefined : "Install Debian's package docker-registry.");
     if (missing !== undefined) {
-      process.stdout.write(`  Skipped: ${missing}\n`);
+      explainSkip(missing);
       this.skip();
     }
     this.timeout('40m');

@@ -2,6 +2,7 @@ import { existsSync, globSync, readFileSync } from 'node:fs';
 import { matchesGlob } from 'node:path';
 import { expect } from 'chai';
 import { parse } from 'yaml';
+import { MOCHA_SUITES } from '../../scripts/test/suites.ts';
 import type { Workflow } from '../support/release/run-workflow.ts';
 
 const PROJECT = new URL('../../', import.meta.url);
@@ -62,6 +63,19 @@ describe('the workflows', () => {
       });
     });
   }
+
+  it('ask for all tools whenever they run tests', () => {
+    const commands = [...workflows.keys()].flatMap((path) => read(path).match(/npm (run )?test.*/g) ?? []);
+    expect(commands).to.include('npm test -- --all-tools');
+    for (const command of commands) expect(command).to.include(' -- --all-tools');
+  });
+
+  it("run each suite's extended tests in a separate job, and the image's tests as root", () => {
+    const { extended, 'as-root': asRoot } = workflow('ci').jobs;
+    const suites = MOCHA_SUITES.map(({ name }) => name).filter((name) => name !== 'image');
+    expect(extended?.strategy?.matrix.suite).to.have.members(suites);
+    expect(asRoot?.steps?.at(-1)?.run).to.match(/^sudo .* npm test -- --all-tools image$/m);
+  });
 
   it('start no job of a release before the tests have passed', () => {
     const { jobs } = workflow('release');

@@ -18,6 +18,7 @@ import { gunzipSync } from 'node:zlib';
 import { expect } from 'chai';
 import { buildDebianPackage } from '../../../scripts/build/debian-package.ts';
 import { buildExecutable } from '../../../scripts/build/executable.ts';
+import { explainSkip } from '../../../scripts/test/skip-reasons.ts';
 import { COMMANDS } from '../../../src/commands/commands.ts';
 import { builtMain } from '../../support/commands/built-program.ts';
 import { runCommand } from '../../support/processes/run-command.ts';
@@ -65,7 +66,7 @@ describe('the Debian package, installed by dpkg into a root of its own', () => {
         (tool) => spawnSync(tool, ['--version']).status !== 0,
       )
     ) {
-      process.stdout.write("  Skipped: install Debian's packages dpkg-dev, man-db and systemd.\n");
+      explainSkip("Install Debian's packages dpkg-dev, man-db and systemd.");
       this.skip();
     }
     folder = mkdtempSync(join(tmpdir(), 'cslb-debian-'));

@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import axe from 'axe-core';
 import { type Browser, chromium, type Page } from 'playwright-core';
+import { explainSkip } from '../../../scripts/test/skip-reasons.ts';
 
 const PROGRAMS = ['chromium', 'chromium-browser', 'google-chrome'];
 /** Flags that keep the browser from contacting anything but the web UI. */
@@ -26,7 +27,7 @@ export async function findBrowser(): Promise<Browser | undefined> {
 export async function startBrowser(context: Mocha.Context): Promise<Browser> {
   const browser = await findBrowser();
   if (browser) return browser;
-  console.log("  Skipped: these tests need a browser, such as Debian's package chromium.");
+  explainSkip("The tests of the web UI need a browser, such as Debian's package chromium.");
   return context.skip();
 }
 

@@ -2,6 +2,7 @@ import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
 import { connect, createServer, type Socket } from 'node:net';
 import { pipeline } from 'node:stream';
+import { explainSkip } from '../../../scripts/test/skip-reasons.ts';
 import { createIdentity, fingerprintOf } from '../../../simulator/access/certificates.ts';
 import type { ScenarioDocument } from '../../../simulator/scenario/document.ts';
 import { startSimulator } from '../../../simulator/simulator.ts';
@@ -28,9 +29,7 @@ export function initClusters(): (options?: InitClusterOptions) => Promise<InitCl
   const running: InitCluster[] = [];
   before(function () {
     if (process.platform === 'linux') return;
-    console.log(
-      "  Skipped: the tests of init need Linux's `script`, and its loopback route for all of 127.0.0.0/8.",
-    );
+    explainSkip("The tests of init need Linux's `script`, and its loopback route for all of 127.0.0.0/8.");
     this.skip();
   });
   afterEach(() => Promise.all(running.splice(0).map((cluster) => cluster.stop())));

@@ -1,15 +1,16 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { stripVTControlCharacters } from 'node:util';
+import { explainSkip } from '../../../scripts/test/skip-reasons.ts';
 
 /** Skips the test on systems other than Linux, whose `script` takes other options. */
 export function skipWithoutScript(
   context: { skip(): void },
   platform: NodeJS.Platform = process.platform,
-  report: (line: string) => void = console.log,
+  report: (line: string) => void = explainSkip,
 ): void {
   if (platform === 'linux') return;
-  report("  Skipped: a test in a pseudo-terminal needs Linux's `script`, from util-linux.");
+  report("A test in a pseudo-terminal needs Linux's `script`, from util-linux.");
   context.skip();
 }
 

@@ -1,3 +1,4 @@
+import { explainSkip } from '../../../scripts/test/skip-reasons.ts';
 import { type BuiltImage, buildImage } from './built-image.ts';
 import { missingForImage } from './requirements.ts';
 
@@ -10,7 +11,7 @@ let shared: Promise<BuiltImage> | undefined;
 export function sharedImage(context: Mocha.Context): Promise<BuiltImage> {
   const missing = missingForImage();
   if (missing !== undefined) {
-    console.log(`  Skipped: ${missing}`);
+    explainSkip(missing);
     context.skip();
   }
   shared ??= buildImage();

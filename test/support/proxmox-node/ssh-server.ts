@@ -1,6 +1,7 @@
 import { chmodSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { delimiter, join } from 'node:path';
+import { explainSkip } from '../../../scripts/test/skip-reasons.ts';
 import { freePort } from '../processes/free-port.ts';
 import type { Reaper } from '../processes/reaper.ts';
 import { runCommand } from '../processes/run-command.ts';
@@ -11,7 +12,7 @@ import { waitFor } from '../processes/wait-for.ts';
 export function skipWithoutSsh(context: Mocha.Context): void {
   const missing = missingForSsh();
   if (missing === undefined) return;
-  console.log(`  Skipped: ${missing}`);
+  explainSkip(missing);
   context.skip();
 }
 

@@ -10,7 +10,7 @@ import {
   timeLine,
 } from '../../../../scripts/test/counts.ts';
 
-const PASSED = { passed: 5, failures: [], skipped: 1, files: [] };
+const PASSED = { ...NOTHING, passed: 5, skipped: 1 };
 
 describe('counts of a test run', () => {
   it('close a run with one line that tools can read', () => {
@@ -45,7 +45,7 @@ describe('counts of a test run', () => {
   });
 
   it('say how much of their time the tests took', () => {
-    expect(timeLine(504_000)).to.equal('The core tests took 8.4 minutes. On two cores, their budget is 5.');
+    expect(timeLine(504_000)).to.equal('The core tests took 8.4 minutes. On two cores, their budget is 3.');
   });
 
   it('are what mocha reported', () => {

@@ -62,6 +62,15 @@ describe('the test tiers', () => {
     ).to.deep.equal([]);
   });
 
+  it('keep the main job in `npm test`: a real API server, a killed operator, a closed loop and the chart', () => {
+    expect(core).to.include.members([
+      'test/e2e/operator-balances.test.ts',
+      'test/e2e/operator-killed.test.ts',
+      'test/property/controllers/balance-policy/closed-loop.test.ts',
+      'test/chart/operator-deployment.test.ts',
+    ]);
+  });
+
   it('keep the compatibility guard in `npm test`', () => {
     expect(importing('released/')).to.not.have.length(0);
     expect(core).to.include.members(importing('released/'));

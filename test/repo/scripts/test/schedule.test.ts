@@ -1,0 +1,46 @@
+import { expect } from 'chai';
+import { testFiles } from '../../../../scripts/test/mocha-suite.ts';
+import { limitsOf, runWithinLimits } from '../../../../scripts/test/schedule.ts';
+import { LONG_FILES, MOCHA_SUITES, splitSuite } from '../../../../scripts/test/suites.ts';
+import { TIERS } from '../../../../scripts/test/tiers.ts';
+import { createVirtualClock } from '../../../support/virtual-time/virtual-clock.ts';
+
+describe('the parts of a test run', () => {
+  /** Runs parts of one second each, and returns those that start together: `w` waits, and `c` computes. */
+  async function waves(letters: string, memoryGib: number): Promise<readonly string[]> {
+    const clock = createVirtualClock();
+    const parts = [...letters].map(
+      (letter) => ({ letter, workload: letter === 'w' ? 'waiting' : 'computing' }) as const,
+    );
+    const started = new Map<number, string>();
+    const run = runWithinLimits(parts, limitsOf('extended', 2, memoryGib * 2 ** 30), ({ letter }) => {
+      started.set(clock.monotonic(), (started.get(clock.monotonic()) ?? '') + letter);
+      return clock.sleep(1_000, new AbortController().signal);
+    });
+    await clock.advance(60_000);
+    await run;
+    return [...started.values()];
+  }
+
+  it('mix waiting with computing on two cores, and at most three compute', async () => {
+    expect(await waves('wwwwwwwwcccccc', 16)).to.deep.equal(['wwwwc', 'wwwwc', 'ccc', 'c']);
+  });
+
+  it('run one after the other on a machine with little memory', async () => {
+    expect(await waves('wwc', 1)).to.deep.equal(['w', 'w', 'c']);
+  });
+
+  for (const tier of TIERS) {
+    it(`contain each file once in the ${tier} tier`, () => {
+      for (const suite of MOCHA_SUITES) {
+        const files = testFiles(suite);
+        expect(splitSuite(suite, files, tier).flat().toSorted()).to.deep.equal(files);
+      }
+    });
+  }
+
+  it('give each long file a process of its own in the extended tier', () => {
+    const parts = MOCHA_SUITES.flatMap((suite) => splitSuite(suite, testFiles(suite), 'extended'));
+    expect(parts).to.include.deep.members(LONG_FILES.map((file) => [file]));
+  });
+});

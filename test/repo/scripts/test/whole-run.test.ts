@@ -1,0 +1,137 @@
+// @extended: It starts the test runner many times.
+import { spawnSync } from 'node:child_process';
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join, resolve } from 'node:path';
+import { expect } from 'chai';
+import { installGo } from '../../../support/processes/tool-programs.ts';
+
+const UNIT = 'test/unit/sample.test.ts';
+const E2E = `import '../../scripts/tools/control-plane.mjs';
+import assert from 'node:assert';
+describe('an API server', () => {
+  before(() => assert(process.env.KUBEBUILDER_ASSETS));
+  after(() => assert(process.env.KUBEBUILDER_ASSETS));
+  it('starts', () => {});
+  describe('later', () => it('stops', () => {}));
+  it('is slow @extended', () => {});
+});`;
+
+describe('in a sample project without tools,', () => {
+  let cwd: string;
+
+  function write(file: string, text: string): void {
+    mkdirSync(dirname(join(cwd, file)), { recursive: true });
+    writeFileSync(join(cwd, file), text, { mode: 0o755 });
+  }
+
+  const install = (name: string, script = '') => write(`bin/${name}`, `#!/bin/sh\n${script}\n`);
+
+  beforeEach(() => {
+    cwd = mkdtempSync(join(tmpdir(), 'cslb-project-'));
+    for (const name of ['scripts', 'node_modules']) symlinkSync(resolve(name), join(cwd, name));
+    for (const linter of ['biome', 'tsc', 'knip', 'node']) install(linter);
+    for (const hooks of ['properties/seed', 'control-plane/e2e']) write(`test/support/${hooks}-hooks.ts`, '');
+    write(UNIT, "it('is green', () => console.log('chatter'));");
+    write('test/e2e/sample.test.ts', E2E);
+  });
+  afterEach(() => rmSync(cwd, { recursive: true }));
+
+  describe('the test runner', () => {
+    function run(line: string, variables: NodeJS.ProcessEnv = {}) {
+      const env = { PATH: join(cwd, 'bin'), XDG_CACHE_HOME: cwd, TOOL_DOWNLOADS: 'off', ...variables };
+      return spawnSync(process.execPath, ['scripts/test.ts', ...line.split(' ')], {
+        cwd,
+        env,
+        encoding: 'utf8',
+      });
+    }
+
+    it('runs the core tests that need no tool, and ends with the skipped files and how to get their tools', () => {
+      const { status, stdout } = run('core');
+      expect(stdout).to.match(
+        /\nSkipped tests:\n +2 in test\/e2e\/sample.test.ts\nTo get etcd.*micromamba.*\n.*KUBEBUILDER_ASSETS.*\n\n7 passed, 0 failed, 2 skipped\n$/,
+      );
+      expect(stdout).to.not.match(/is green|chatter/);
+      expect(status).to.equal(0);
+    });
+
+    it('skips no test if it can build the tools', () => {
+      installGo(join(cwd, 'bin'));
+      expect(run('core').stdout).to.include('9 passed, 0 failed, 0 skipped').and.not.include('To get');
+    });
+
+    it('skips the tests of the tools if their cache cannot be created', () => {
+      installGo(join(cwd, 'bin'));
+      const { stdout, stderr } = run('core', { XDG_CACHE_HOME: join(cwd, UNIT) });
+      expect(stderr).to.include('set XDG_CACHE_HOME');
+      expect(stdout).to.include('7 passed, 0 failed, 2 skipped');
+    });
+
+    for (const line of ['core --all-tools', 'core e2e', 'extended', 'extended --all-tools e2e']) {
+      it(`fails before the first test if it is asked for \`${line}\``, () => {
+        const result = run(line);
+        expect(result.stderr).to.include('needed to build etcd');
+        expect(result).to.include({ status: 1, stdout: '' });
+      });
+    }
+
+    it('fails if KUBEBUILDER_ASSETS names a folder without the tools', () => {
+      const result = run('core', { KUBEBUILDER_ASSETS: cwd });
+      expect(result.stderr).to.include('which has no etcd');
+      expect(result).to.include({ status: 1, stdout: '' });
+    });
+
+    it("prints a failure's stack when its part ends, and no test that has passed", () => {
+      write(UNIT, "it('is green', () => {}); it('is red', () => { throw new Error('no luck'); });");
+      const { status, stdout } = run('unit');
+      expect(stdout)
+        .to.match(/=== unit .*Error: no luck\s+at .*sample.test.ts.*All parts/s)
+        .and.not.include('is green');
+      expect(status).to.equal(1);
+    });
+
+    it('repeats in the summary why a test has skipped itself', () => {
+      write(
+        UNIT,
+        `import { explainSkip } from '../../scripts/test/skip-reasons.ts';
+        it('browses', function () { explainSkip('Install a browser.'); this.skip(); });`,
+      );
+      expect(run('unit').stdout).to.include(`1 in ${UNIT}\nInstall a browser.\n`);
+    });
+
+    it("prints a part's CPU time on Linux, with the time of the programs that its tests start", function () {
+      if (process.platform !== 'linux') this.skip();
+      write(
+        UNIT,
+        `import { execFileSync } from 'node:child_process';
+        const BUSY = 'while (process.cpuUsage().user + process.cpuUsage().system < 2e6);';
+        it('computes', () => execFileSync(process.execPath, ['--eval', BUSY]));`,
+      );
+      const [, seconds] = /=== unit \(\d+ s, (\d+) s of CPU/.exec(run('unit').stdout) ?? [];
+      expect(Number(seconds)).to.be.within(2, 20);
+    });
+  });
+
+  describe('.ci/run', () => {
+    function run(aptExitCode: number) {
+      cpSync('.ci', join(cwd, '.ci'), { recursive: true });
+      install('dpkg-query');
+      install('timeout', 'shift; exec "$@"');
+      install('apt-get', `exit ${aptExitCode}`);
+      install('npm', 'echo "$@" >> npm.log; echo "2 passed, 0 failed, 0 skipped"');
+      return spawnSync(join(cwd, '.ci/run'), { env: { PATH: `${cwd}/bin:/usr/bin:/bin` }, encoding: 'utf8' });
+    }
+
+    it('asks for all tools in both tiers, and adds up their counts', () => {
+      expect(run(0).stdout).to.match(/\n4 passed, 0 failed, 0 skipped\n$/);
+      expect(readFileSync(join(cwd, 'npm.log'), 'utf8')).to.equal(
+        'test -- --all-tools\nrun test:extended -- --all-tools\n',
+      );
+    });
+
+    it("fails if Debian's packages cannot be installed", () => {
+      expect(run(100)).to.include({ status: 1, stdout: '' });
+    });
+  });
+});
