@@ -139,11 +139,7 @@ describe('harm in the simulator', () => {
       await migrate(100, 'pve3');
       await migrate(200, 'pve3');
       expect([stateOf(100), stateOf(200)]).to.deep.equal(['pve1 stopped', 'pve1 stopped']);
-      expect(tasks()).to.deep.equal([
-        'qmigrate migration problems',
-        'qmstart OK',
-        'vzmigrate migration aborted',
-      ]);
+      expect(tasks().join()).to.equal('qmigrate migration problems,qmstart OK,vzmigrate migration aborted');
     });
 
     it('harms only on its node, and only as many times as it says', async () => {
@@ -202,11 +198,7 @@ describe('harm in the simulator', () => {
   it('a live migration fails if the VM crashes during the copy', async () => {
     await start([{ at: '5s', harmGuest: { vmid: 101, effect: 'crash' } }]);
     await migrate(101, 'pve3');
-    expect([stateOf(101), ...tasks()]).to.deep.equal([
-      'pve1 stopped',
-      'qmigrate migration problems',
-      'qmstart OK',
-    ]);
+    expect([stateOf(101), ...tasks()].join()).to.equal('pve1 stopped,qmigrate migration problems,qmstart OK');
   });
 
   describe('the balloon heartbeat', () => {

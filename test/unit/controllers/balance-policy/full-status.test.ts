@@ -23,6 +23,8 @@ describe('a policy whose status is full', () => {
     const full = fullStatus();
     world.editStatus('lab', ({ migrations, observedGeneration }) => ({
       ...full,
+      // Equal departures would be merged, which frees space.
+      departures: full.departures?.map((each, at) => ({ ...each, vmid: each.vmid - at })),
       migrations: [...(migrations ?? []), ...(full.migrations ?? [])]
         .slice(0, full.migrations?.length)
         .map((each) => ({ ...each, identity: entry?.identity })),
