@@ -33,7 +33,7 @@ describe('the CRDs', () => {
     const { schema } = FIELDS.find(({ path }) => path.endsWith('.spec.strategy')) ?? expect.fail('no field');
     expect(schema.description)
       .to.include(`${schema.default} is the default.`)
-      .and.include('Choose Optimize if');
+      .and.include('Choose Optimize to');
   });
 
   it('bound every string, list and number', () => {

@@ -42,7 +42,8 @@ describe('cslb plan with Optimize', () => {
       return String(skipped.find(({ vmid }: { vmid: number }) => vmid === 105)?.reason);
     };
     const soonAfter = Object.keys(snapshot.responses).map((path) => [path, '2026-12-17T16:05:00Z']);
-    expect(await reasonOf(Object.fromEntries(soonAfter))).to.equal('in cooldown until 2026-12-17T16:44:53Z');
+    // The cooldown starts when the qmigrate task ends, which is 36 seconds after HA's request.
+    expect(await reasonOf(Object.fromEntries(soonAfter))).to.equal('in cooldown until 2026-12-17T16:45:29Z');
     expect(await reasonOf({})).to.not.include('cooldown');
   });
 
