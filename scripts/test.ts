@@ -40,9 +40,9 @@ import { filesOfTier, TIERS } from './test/tiers.ts';
 import { provideTools, type ToolSet } from './tools/tools.mjs';
 
 const ALL_TOOLS = '--all-tools';
-const SUITES: readonly string[] = [...MOCHA_SUITES.map(({ name }) => name), 'lint'];
+const SUITES: readonly string[] = ['lint', ...MOCHA_SUITES.map(({ name }) => name)];
 /** The core tier keeps the cores busy from the start, so its longest parts come first. */
-const FIRST_IN_CORE: readonly string[] = ['unit', 'e2e', 'lint', 'integration', 'property'];
+const FIRST_IN_CORE: readonly string[] = ['unit', 'e2e', 'integration', 'property', 'chart', 'repo'];
 
 function selectedFiles(suite: Suite): readonly string[] {
   return filesOfTier(testFiles(suite), tier).filter((file) => chosen.length === 0 || chosen.includes(file));
@@ -70,7 +70,7 @@ async function fetchTools(names: readonly string[]): Promise<readonly ToolSet[]>
 function partsOf(name: string, missing: readonly ToolSet[]): readonly Part[] {
   const suite = MOCHA_SUITES.find((each) => each.name === name);
   if (suite !== undefined) return mochaParts(suite, missing);
-  return tier === 'extended' ? [] : [{ suite: name, title: name, workload: 'computing', run: runLintSuite }];
+  return [{ suite: name, title: name, workload: 'computing', run: (output) => runLintSuite(tier, output) }];
 }
 
 function mochaParts(suite: Suite, missing: readonly ToolSet[]): readonly Part[] {

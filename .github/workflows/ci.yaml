@@ -35,7 +35,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        suite: [chart, e2e, integration, property, repo, unit]
+        suite: [chart, e2e, integration, lint, property, repo, unit]
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     steps:

@@ -73,7 +73,7 @@ describe('the workflows', () => {
   it("run each suite's extended tests in a separate job, and the image's tests as root", () => {
     const { extended, 'as-root': asRoot } = workflow('ci').jobs;
     const suites = MOCHA_SUITES.map(({ name }) => name).filter((name) => name !== 'image');
-    expect(extended?.strategy?.matrix.suite).to.have.members(suites);
+    expect(extended?.strategy?.matrix.suite).to.have.members([...suites, 'lint']);
     expect(asRoot?.steps?.at(-1)?.run).to.match(/^sudo .* npm test -- --all-tools image$/m);
   });
 

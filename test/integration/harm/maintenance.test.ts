@@ -36,7 +36,7 @@ describe('a rolling reboot into a kernel that harms guests', () => {
     });
   }
 
-  it('does not reboot the second node even if its only guest crashes 80 seconds after migrating @core', async () => {
+  it('does not reboot the second node even if its only guest crashes 80 seconds after migrating', async () => {
     const world = await open(outdatedCluster(guestsOn(vm, [0, 1, 4])));
     world.control.addHarm({ effect: 'crash', fromNextBoot: true, after: '80s' });
     await expectNeverComplete(world, 20);
@@ -112,14 +112,14 @@ describe('a rolling reboot into a kernel that harms guests', () => {
 describe('a drain', () => {
   const open = harmWorlds();
 
-  it('is complete 90 seconds after its last migration, and not much later @core', async () => {
+  it('is complete 90 seconds after its last migration, and not much later', async () => {
     const world = await open(outdatedCluster(guestsOn(vm, [3])), DRAIN);
     expect(await world.finish(20)).to.equal(true);
     const last = Math.max(...world.migrations().map(({ endTime = 0 }) => endTime));
     expect((world.clock.now() - last) / 1_000).to.be.within(90, 105);
   });
 
-  it('stalls if a VM crashes on its source during the migration, and does not move that VM as a stopped guest @core', async () => {
+  it('stalls if a VM crashes on its source during the migration, and does not move that VM as a stopped guest', async () => {
     const world = await open(outdatedCluster(guestsOn(vm, [3])), DRAIN);
     world.control.addHarm({ effect: 'crash', when: 'departure', times: 1 });
     await expectNeverComplete(world, 20);

@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { expect } from 'chai';
 import { nodesStatus } from '../../../src/kubernetes-nodes/discovery/nodes-status.ts';
 import { apiError, type FakeApiClient } from '../../support/kubernetes/fake-api-client.ts';

@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { expect } from 'chai';
 import { RETRY_NODES } from '../../../src/api/resource.ts';
 import { nextSlot } from '../../../src/maintenance/reboot/reboot-slot.ts';
@@ -37,7 +38,7 @@ async function expectBothComplete(world: PolicyWorld): Promise<void> {
 }
 
 describe('two maintenances in different namespaces for one Proxmox cluster', () => {
-  it('drain their nodes one after the other @extended', async () => {
+  it('drain their nodes one after the other', async () => {
     const world = twoTenants(4);
     await runUntil(world, 'Drained');
     expect(stateOf(world, 'pve2', 'other/kernel')).to.equal('Waiting');
@@ -68,7 +69,7 @@ describe('two maintenances in different namespaces for one Proxmox cluster', () 
     expect(migrations).to.be.at.most(32);
   });
 
-  it('reboot each node in its own time slot if the token may not take the lock @extended', async () => {
+  it('reboot each node in its own time slot if the token may not take the lock', async () => {
     for (let offsetMs = 0; offsetMs < 3 * MINUTE; offsetMs += 35_000) {
       const world = twoTenants(0);
       world.proxmox.power.mayLock = false;

@@ -50,7 +50,7 @@ describe('in a sample project without tools,', () => {
     it('runs the core tests that need no tool, and ends with the skipped files and how to get their tools', () => {
       const { status, stdout } = run('core');
       expect(stdout).to.match(
-        /\nSkipped tests:\n +2 in test\/e2e\/sample.test.ts\nTo get etcd.*micromamba.*\n.*KUBEBUILDER_ASSETS.*\n\n7 passed, 0 failed, 2 skipped\n$/,
+        /\nSkipped tests:\n +2 in test\/e2e\/sample.test.ts\nTo get etcd.*micromamba.*\n.*KUBEBUILDER_ASSETS.*\n\n3 passed, 0 failed, 2 skipped\n$/,
       );
       expect(stdout).to.not.match(/is green|chatter/);
       expect(status).to.equal(0);
@@ -58,14 +58,20 @@ describe('in a sample project without tools,', () => {
 
     it('skips no test if it can build the tools', () => {
       installGo(join(cwd, 'bin'));
-      expect(run('core').stdout).to.include('9 passed, 0 failed, 0 skipped').and.not.include('To get');
+      expect(run('core').stdout).to.include('5 passed, 0 failed, 0 skipped').and.not.include('To get');
+    });
+
+    it('runs the remaining tests and linters in the extended tier, and all linters if lint is named', () => {
+      installGo(join(cwd, 'bin'));
+      expect(run('extended --all-tools e2e lint').stdout).to.match(/lint: 4 passed.*\ne2e: 1 passed/);
+      expect(run('lint').stdout).to.include('lint: 6 passed');
     });
 
     it('skips the tests of the tools if their cache cannot be created', () => {
       installGo(join(cwd, 'bin'));
       const { stdout, stderr } = run('core', { XDG_CACHE_HOME: join(cwd, UNIT) });
       expect(stderr).to.include('set XDG_CACHE_HOME');
-      expect(stdout).to.include('7 passed, 0 failed, 2 skipped');
+      expect(stdout).to.include('3 passed, 0 failed, 2 skipped');
     });
 
     for (const line of ['core --all-tools', 'core e2e', 'extended', 'extended --all-tools e2e']) {

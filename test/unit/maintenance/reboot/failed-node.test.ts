@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { expect } from 'chai';
 import { RETRY_NODES } from '../../../../src/api/resource.ts';
 import {
@@ -118,7 +119,7 @@ describe('a node that a maintenance has marked Failed', () => {
 });
 
 describe('a node under maintenance', () => {
-  it('is marked Failed after timeouts.drain if a guest cannot move, and is drained and rebooted once the guest can @extended', async () => {
+  it('is marked Failed after timeouts.drain if a guest cannot move, and is drained and rebooted once the guest can', async () => {
     const world = createPolicyWorld();
     world.maintain({ nodes: ['pve1'], onlyIf: 'Always' });
     await world.run(HOUR, () => stateOf(world, 'pve1') === 'Draining');
@@ -148,7 +149,7 @@ describe('a node under maintenance', () => {
     expect(power.starts).to.deep.equal([900]);
   });
 
-  it('is not marked Failed after timeouts.drain while a running backup blocks the drain @extended', async () => {
+  it('is not marked Failed after timeouts.drain while a running backup blocks the drain', async () => {
     const world = createPolicyWorld();
     world.maintain({ nodes: ['pve1'], onlyIf: 'Always' });
     await world.run(HOUR, () => stateOf(world, 'pve1') === 'Draining');
@@ -162,7 +163,7 @@ describe('a node under maintenance', () => {
     expect(world.events.filter(({ reason }) => reason === 'NodeFailed')).to.deep.equal([]);
   });
 
-  it('is marked Failed if a hanging backup blocks the drain @extended', async () => {
+  it('is marked Failed if a hanging backup blocks the drain', async () => {
     const world = createPolicyWorld();
     world.maintain({ nodes: ['pve1'], onlyIf: 'Always' });
     await world.run(HOUR, () => stateOf(world, 'pve1') === 'Draining');
@@ -207,7 +208,7 @@ describe('a maintenance with a slow task', () => {
     expect(maintainedNode(world, 'pve3')?.message).to.contain('Guests are starting: 900.');
   });
 
-  it('marks the node Failed and names the guest if a migration outlasts timeouts.drain, and still follows the migration to its end @extended', async () => {
+  it('marks the node Failed and names the guest if a migration outlasts timeouts.drain, and still follows the migration to its end', async () => {
     const world = createPolicyWorld();
     world.proxmox.course(103, { milliseconds: 4 * HOUR });
     world.maintain({ nodes: ['pve1'], onlyIf: 'Always' });
@@ -218,7 +219,7 @@ describe('a maintenance with a slow task', () => {
     expect(world.maintenance().status?.migrations ?? []).to.deep.equal([]);
   });
 
-  it('shows the number of guests left on the node while the migrations run @extended', async () => {
+  it('shows the number of guests left on the node while the migrations run', async () => {
     const world = createPolicyWorld();
     for (const vmid of world.proxmox.guests.keys()) world.proxmox.course(vmid, { milliseconds: 10 * MINUTE });
     world.maintain({ nodes: ['pve1'], onlyIf: 'Always' });
