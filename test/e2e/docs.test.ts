@@ -72,6 +72,7 @@ describe('the examples of the documentation, on an API server', () => {
     const [, command = ''] = /^kubectl (apply .*) policy\.yaml$/m.exec(blocksOf(page, 'sh').join('')) ?? [];
     const args = [...command.split(' '), '-', `--namespace=${namespace}`, '--output=json'];
     const { spec } = JSON.parse(await kubectl(args, [parse(blocksOf(page, 'yaml')[0] ?? '')]));
+    await kubectl(['delete', 'bpol', '--all', `--namespace=${namespace}`]);
     expect(spec).to.include.keys('tolerance', 'weights', 'exclusions').and.include({ mode: 'DryRun' });
   });
 });
