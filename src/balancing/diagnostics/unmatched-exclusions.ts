@@ -23,9 +23,11 @@ export function findUnmatchedExclusions(
   cluster: Cluster,
   exclusions: ExclusionLists,
 ): readonly PlacementProblem[] {
-  return unmatchedByList(cluster, exclusions).flatMap(([subject, entries]) =>
-    listProblem(subject, 'has entries that match nothing now', entries.map(describeUnmatched), 'Unmatched'),
-  );
+  return unmatchedByList(cluster, exclusions).flatMap(([subject, entries, isUncertain]) => {
+    const reason = `has entries that match ${isUncertain ? 'none of the guests that could be read' : 'nothing now'}`;
+    const problems = listProblem(subject, reason, entries.map(describeUnmatched), 'Unmatched');
+    return isUncertain ? problems.map((problem) => ({ ...problem, isUncertain })) : problems;
+  });
 }
 
 /** Returns one problem that lists the entries, or no problem if there are no entries. */
@@ -47,14 +49,15 @@ export function misspelledExclusions(cluster: Cluster, exclusions: ExclusionList
   );
 }
 
-/** Returns each list's name with its unmatched entries, sorted by that name. */
+/** Returns each list's name, its unmatched entries and whether they are uncertain, sorted by that name. */
 function unmatchedByList(cluster: Cluster, exclusions: ExclusionLists) {
-  return EXCLUSION_LISTS.map(([list, { valuesIn, matches, namesOf }]) => {
+  return EXCLUSION_LISTS.map(([list, { valuesIn, lacksValuesIn, matches, namesOf }]) => {
     const entries = exclusions[list] ?? [];
     const values = entries.length === 0 ? [] : unique(valuesIn(cluster));
     const isMatched = (entry: ExclusionEntry) => values.some((value) => matches([entry], value, cluster));
     const names = namesOf === 'nothing' ? [] : values.map(String);
-    return [list, withSuggestions(entries.filter((entry) => !isMatched(entry)).map(String), names)] as const;
+    const missing = entries.filter((entry) => !isMatched(entry)).map(String);
+    return [list, withSuggestions(missing, names), lacksValuesIn?.(cluster)] as const;
   }).sort(([left], [right]) => compareNames(left, right));
 }
 

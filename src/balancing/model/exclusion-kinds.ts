@@ -10,6 +10,8 @@ export type ExclusionEntry = string | number;
 export interface ExclusionKind<Entry extends ExclusionEntry = ExclusionEntry> {
   /** Returns every value in the cluster that an entry could match. */
   valuesIn(cluster: Cluster): readonly Entry[];
+  /** Whether `valuesIn` may lack a value, as it does while a node reports no statistics. */
+  lacksValuesIn?(cluster: Cluster): boolean;
   matches(entries: readonly Entry[], value: Entry, style: TagStyle): boolean;
   /** Absent if the list excludes nodes. */
   readonly ofGuest?: {
@@ -56,6 +58,7 @@ const EXCLUSION_KINDS = {
       (guest) => ('type' in guest ? [guest.type] : []),
       () => 'type',
     ),
+    lacksValuesIn: ({ unreadable }) => unreadable.length > 0,
     matches: isListed,
     namesOf: 'nothing',
   },
@@ -64,6 +67,8 @@ const EXCLUSION_KINDS = {
       ({ name }) => (name === undefined ? [] : [name]),
       () => 'name',
     ),
+    lacksValuesIn: ({ guests, unreadable }) =>
+      guests.some(({ isNameUnknown }) => isNameUnknown) || unreadable.some(({ name }) => name === undefined),
     matches: matchesAnyName,
     namesOf: 'guest',
   },

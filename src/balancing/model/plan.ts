@@ -261,6 +261,8 @@ export interface PlacementProblem {
    * list such as `tags`.
    */
   readonly subject: string;
+  /** Set if an `Unmatched` exclusion may match a guest that could not be read. */
+  readonly isUncertain?: true;
   /**
    * - `Conflict`: the setting contradicts itself, another rule, HA or the cluster;
    * - `NoGuests`: the setting currently matches nothing, or omits part of the cluster;

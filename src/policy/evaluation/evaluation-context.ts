@@ -53,5 +53,5 @@ export interface PolicyScratch extends MigrationScratch, AdviceCache, SpreadCach
   /** The ID of the approved plan that the last evaluation saw, whether or not that plan could start. */
   knownApproval?: string | undefined;
   /** What was last announced. Unlike `status.evaluation`, it outlasts an error and a change of the spec. */
-  announced?: { readonly unmatchedExclusions: string | undefined };
+  announced?: { readonly exclusions: object; readonly unmatchedExclusions: string | undefined };
 }

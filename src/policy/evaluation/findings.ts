@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import { withConditions } from '../../api/condition-updates.ts';
 import type { BalancePolicyStatus, PlanStatus } from '../../api/generated/balance-policy.ts';
 import { POLICY_LIMITS } from '../../api/generated/status-limits.ts';
@@ -136,14 +137,11 @@ function storedActivity({ kind }: Activity): string {
 
 /** Publishes why each guest moves or stays, and reports what is new. Call it once the findings are stored. */
 export function publishFindings(context: EvaluationContext, { live, proposal, before }: Findings): void {
-  const { record, scratch, announce, runner } = context;
+  const { record, announce, runner } = context;
   const { latestPlan, id, migrations } = proposal;
   runner.reportGuests(live, { ...latestPlan, migrations });
   const { result, ruleConflict } = record.status.evaluation ?? {};
-  const unmatchedExclusions = describeUnmatchedExclusions(live.plan, live.settings.terms);
-  const known = (scratch.announced ?? before.evaluation)?.unmatchedExclusions;
-  if (unmatchedExclusions && unmatchedExclusions !== known) announce.unmatchedExclusions(unmatchedExclusions);
-  scratch.announced = { unmatchedExclusions };
+  announceUnmatchedExclusions(context, { live, before });
   // Until a plan is executed, every evaluation produces the same plan again. Report it only the first time.
   if (migrations.length > 0 && !isSamePlan(migrations, before.plan)) announce.planned(latestPlan, id);
   const isNew = result !== before.evaluation?.result;
@@ -151,6 +149,23 @@ export function publishFindings(context: EvaluationContext, { live, proposal, be
   if (isNew && result === 'Exhausted') announce.exhausted(summarize(latestPlan));
   if (ruleConflict !== undefined && ruleConflict !== before.evaluation?.ruleConflict)
     announce.ruleConflict(ruleConflict);
+}
+
+/** Announces a changed finding. An outage that hides guests' names changes nothing about exclusions that were checked before. */
+function announceUnmatchedExclusions(
+  { record, scratch, announce }: EvaluationContext,
+  { live, before }: Pick<Findings, 'live' | 'before'>,
+): void {
+  const { exclusions } = record.policy.spec;
+  const known = scratch.announced ?? (before.evaluation && { ...before.evaluation, exclusions });
+  const keepsFinding =
+    live.plan.problems.some(({ isUncertain }) => isUncertain) &&
+    isDeepStrictEqual(known?.exclusions, exclusions);
+  const found = keepsFinding
+    ? known?.unmatchedExclusions
+    : describeUnmatchedExclusions(live.plan, live.settings.terms);
+  if (found && found !== known?.unmatchedExclusions) announce.unmatchedExclusions(found);
+  scratch.announced = { exclusions, unmatchedExclusions: found };
 }
 
 function isSamePlan(migrations: readonly PlannedMigration[], before: PlanStatus | undefined): boolean {
