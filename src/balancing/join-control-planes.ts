@@ -1,15 +1,36 @@
+import { capitalize } from '../lib/text/sentence.ts';
 import { withFullNodesOf } from './after-failures.ts';
-import { controlPlaneOf } from './constraints/control-planes.ts';
+import { controlPlaneOf, findJoins } from './constraints/control-planes.ts';
+import { withNotes } from './constraints/migration-notes.ts';
+import { certainMemoryShares } from './diagnostics/unstated-cache.ts';
+import { describeTargetBlock } from './model/block.ts';
 import { onlyRepairs, onlyUrgent, withoutGoal } from './model/goals.ts';
 import type { Plan } from './model/plan.ts';
 import { movesGuestOff, nodesOutOfMemory } from './model/urgency.ts';
 import type { NextStage, StageInput } from './stage.ts';
+import { planAfterWaits } from './worth-waiting.ts';
+
+/** A node that uses more than this fraction of its memory does not wait for another guest to become movable. */
+const CRITICAL_MEMORY_SHARE = 0.96;
 
 /**
  * Lets control-plane VMs share a node once no other migration is left: to make room for a drain or a required rule, or
- * to relieve a node above `relieveAbove.memory`. Such a plan serves only that need.
+ * to relieve a node above `relieveAbove.memory`. Such a plan serves only that need. Each migration that joins such VMs says so.
  */
-export function joinControlPlanesLast({ cluster, settings }: StageInput, next: NextStage): Plan {
+export function joinControlPlanesLast(input: StageInput, next: NextStage): Plan {
+  const plan = planWithJoins(input, next);
+  const joins = findJoins({ ...input, plan });
+  const migrations = plan.migrations.map((migration) => {
+    const block = joins.get(migration);
+    return withNotes(
+      migration,
+      block ? [`${capitalize(describeTargetBlock(block, migration.target))}.`] : [],
+    );
+  });
+  return { ...plan, migrations };
+}
+
+function planWithJoins({ cluster, settings }: StageInput, next: NextStage): Plan {
   const plan = next();
   const hosts = cluster.guests.filter((guest) => controlPlaneOf(guest) !== undefined).map(({ node }) => node);
   if (hosts.length === 0 || plan.migrations.length > 0 || onlyRepairs(settings)) return plan;
@@ -17,10 +38,21 @@ export function joinControlPlanesLast({ cluster, settings }: StageInput, next: N
     const repair = next({ settings: withoutGoal(onlyUrgent(settings), 'Relief') });
     if (repair.unmet.after < plan.unmet.after) return withFullNodesOf(plan, repair);
   }
-  const full = [plan, plan.relief ?? plan].flatMap(nodesOutOfMemory).filter((name) => hosts.includes(name));
-  if (full.length === 0) return plan;
-  const relief = next({
-    settings: { ...onlyUrgent(settings), reliefScope: 'MemoryShortage', controlPlanesMayLeave: full },
+  const candidates = [plan, plan.relief ?? plan]
+    .flatMap(nodesOutOfMemory)
+    .filter((name) => hosts.includes(name));
+  if (candidates.length === 0) return plan;
+  const urgent = { ...onlyUrgent(settings), reliefScope: 'MemoryShortage' } as const;
+  const shares = certainMemoryShares(cluster, settings);
+  const later = planAfterWaits(cluster, urgent, next);
+  const full = candidates.filter((name) => {
+    const awaitsOtherGuest = later !== undefined && movesGuestOff(later, name);
+    return (
+      (shares.get(name) ?? 0) >
+      Math.max(settings.relieveAbove.memory, awaitsOtherGuest ? CRITICAL_MEMORY_SHARE : 0)
+    );
   });
+  if (full.length === 0) return plan;
+  const relief = next({ settings: { ...urgent, controlPlanesMayLeave: full } });
   return full.some((name) => movesGuestOff(relief, name)) ? relief : plan;
 }

@@ -1,7 +1,6 @@
-import { remainingMemoryShare } from './constraints/headroom.ts';
 import { weighRelief } from './cslb/cslb.ts';
 import { isShortOf, movedLoad, SHORT_SHARE, staysShortOfCpu } from './cslb/real-use.ts';
-import { suspectCache } from './diagnostics/unstated-cache.ts';
+import { certainMemoryShares } from './diagnostics/unstated-cache.ts';
 import { sumOfLoads } from './load/load.ts';
 import { accountMemory } from './load/memory-account.ts';
 import { withSpared } from './model/attempt-settings.ts';
@@ -52,14 +51,11 @@ export function scarceResources(
 ): readonly Resource[] {
   const { strategy, sharedRelief, weights, relieveAbove, targetMemoryLimit = relieveAbove.memory } = settings;
   if (strategy !== 'Cslb' || sharedRelief === undefined) return [];
-  const index = indexCluster(
-    accountMemory(cluster, { ...settings, ...suspectCache(cluster, settings) }),
-    settings,
-  );
-  const nodes = onlineNodes(index).filter(({ name }) => isOpen(name, settings));
+  const memoryShares = certainMemoryShares(cluster, settings);
+  const nodes = onlineNodes(cluster).filter(({ name }) => isOpen(name, settings));
   const isShort: Readonly<Record<Resource, (node: OnlineNode) => boolean>> = {
     cpu: (node) => (hasHistory ? node.stats.cpuUsedShare > SHORT_SHARE : isShortOf('cpu', node)),
-    memory: (node) => remainingMemoryShare(node, index) > Math.max(SHORT_SHARE, targetMemoryLimit),
+    memory: ({ name }) => (memoryShares.get(name) ?? 0) > Math.max(SHORT_SHARE, targetMemoryLimit),
   };
   return RESOURCES.filter((name) => weights[name] > 0 && nodes.some(isShort[name]));
 }

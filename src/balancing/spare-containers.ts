@@ -2,9 +2,10 @@ import type { BalanceSettings, Plan } from './model/plan.ts';
 import { movesGuestOff, nodesOutOfMemory, overloadedNodes } from './model/urgency.ts';
 import { mustRestart } from './optimize/problem/unit.ts';
 import type { NextStage, StageInput } from './stage.ts';
+import { planAfterWaits } from './worth-waiting.ts';
 
 /**
- * Lets Cslb restart a container only once no live migration is left, or for a full or overloaded node that no live
+ * Lets Cslb restart a container only once no live migration is left or worth a wait, or for a full or overloaded node that no live
  * migration relieves. Optimize weighs restarts in its search, and `minimumGain: 0%` asks for pve-cslb's order.
  */
 export function spareContainers({ cluster, settings }: StageInput, next: NextStage): Plan {
@@ -17,7 +18,10 @@ export function spareContainers({ cluster, settings }: StageInput, next: NextSta
     sparedVmids: containers.filter(({ node }) => !nodes.includes(node)).map(({ vmid }) => vmid),
   });
   const live = next({ settings: restartingOn([]) });
-  if (live.result.kind === 'Exhausted') return next();
+  if (live.result.kind === 'Exhausted') {
+    const later = planAfterWaits(cluster, restartingOn([]), next);
+    if (later?.result.kind !== 'Imbalanced') return next();
+  }
   if (live.result.kind === 'Balanced') {
     // Optional relief is not worth a restart in a balanced cluster.
     const reliefScope = settings.reliefScope ?? 'Overload';

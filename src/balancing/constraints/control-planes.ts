@@ -3,12 +3,13 @@ import type { TargetBlock } from '../model/block.ts';
 import type { Cluster, Guest } from '../model/cluster.ts';
 import { onlyRepairs } from '../model/goals.ts';
 import { byVmid } from '../model/order.ts';
+import { type Plan, type PlannedMigration, targetsOf } from '../model/plan.ts';
 import type { ClusterIndex } from '../rules/cluster-index.ts';
 
 /** Keeps migrations for load from bringing control-plane VMs together (docs/development/decisions/kubernetes-nodes.md). */
 
 /** A guest on a node where it runs, or is about to run. */
-export type PlacedVm = Pick<Guest, 'vmid' | 'node' | 'kubernetesNode'>;
+type PlacedVm = Pick<Guest, 'vmid' | 'node' | 'kubernetesNode'>;
 
 /** Returns the Kubernetes cluster whose control plane runs in the guest, if there is one. */
 export function controlPlaneOf(guest: PlacedVm | undefined): string | undefined {
@@ -39,6 +40,23 @@ export function controlPlaneBlock(
     if (partner) return { kind: 'JoinsControlPlane', partner: partner.vmid };
   }
   return undefined;
+}
+
+/** Returns the migrations of a plan that take a control-plane VM to the node of another, each with the block that it overrides. */
+export function findJoins(
+  scope: Pick<ClusterIndex, 'cluster' | 'settings'> & { readonly plan: Plan },
+): ReadonlyMap<PlannedMigration, TargetBlock> {
+  const { migrations } = scope.plan;
+  const vms = scope.cluster.guests.filter((guest) => controlPlaneOf(guest) !== undefined);
+  const targets = targetsOf(migrations);
+  return new Map(
+    migrations.flatMap((migration) => {
+      const moved = vms.filter(({ vmid }) => targetsOf([migration]).has(vmid));
+      const arrivals = vms.filter((vm) => targets.get(vm.vmid) === migration.target && !moved.includes(vm));
+      const block = controlPlaneBlock(moved, migration.target, scope, arrivals);
+      return block ? [[migration, block] as const] : [];
+    }),
+  );
 }
 
 const knownPlaces = new WeakMap<Cluster, ReadonlyMap<string, readonly PlacedVm[]>>();

@@ -10,8 +10,7 @@ import { RULE_TYPES } from '../rules/rule-types.ts';
  * such rules against its other goals.
  */
 export function preferenceBlock(guest: Guest, target: string, index: ClusterIndex): TargetBlock | undefined {
-  const { strategy, waiver } = index.settings;
-  if (strategy !== 'Cslb' || waiver?.liftsRules) return undefined;
+  if (index.settings.strategy !== 'Cslb') return undefined;
   const broken = index.preferredRulesOf(guest.vmid).find((rule) => {
     const { counts, positionOf } = getOrCreate(knownCounts, rule, () => countByDomain(rule, index));
     const move = { guests: 1, source: positionOf(guest.node), target: positionOf(target) };

@@ -1,12 +1,15 @@
 import { formatBytes } from '../../lib/bytes.ts';
 import { sumBy } from '../../lib/collections.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
+import { remainingMemoryShare } from '../constraints/headroom.ts';
 import { freedMemoryBytes, memoryDemandBytes } from '../load/load.ts';
+import { accountMemory } from '../load/memory-account.ts';
 import { type Cluster, type Guest, type OnlineNode, onlineNodes } from '../model/cluster.ts';
 import { isExcludedNode } from '../model/exclusions.ts';
 import type { Impasse } from '../model/impasse.ts';
 import { byName } from '../model/order.ts';
 import type { BalanceSettings, PlacementProblem } from '../model/plan.ts';
+import { indexCluster } from '../rules/cluster-index.ts';
 
 /** A node uses far more than its guests if the difference exceeds these bytes plus this fraction of its memory. */
 const USUAL_HOST_BYTES = 2 * 2 ** 30;
@@ -86,4 +89,19 @@ function surplusOf({ name, stats }: OnlineNode, guests: readonly Guest[]) {
     likelyBytes: stats.memoryUsedBytes - (leastHeldBytes + mostHeldBytes) / 2,
     mostBytes: stats.memoryUsedBytes - leastHeldBytes,
   };
+}
+
+/** Returns the fraction of its memory that each online node uses even if it has the suspected cache, by name. */
+export function certainMemoryShares(
+  cluster: Cluster,
+  settings: BalanceSettings,
+): ReadonlyMap<string, number> {
+  // Swap is added once, by `remainingMemoryShare`.
+  const accounted = accountMemory(
+    cluster,
+    { ...settings, ...suspectCache(cluster, settings) },
+    { countsSwap: false },
+  );
+  const index = indexCluster(accounted, settings);
+  return new Map(onlineNodes(accounted).map((node) => [node.name, remainingMemoryShare(node, index)]));
 }

@@ -33,9 +33,7 @@ export function indexCluster<Settings extends PlacementSettings>(cluster: Cluste
   const partners = partnersByRules(explicitRules);
   const haRules = withImpliedRules(explicitRules, partners);
   const rules = byGuest(haRules);
-  const placementRules = bindRules(cluster, settings).filter(
-    ({ enforcement }) => !liftsRules || enforcement !== 'Required',
-  );
+  const placementRules = liftsRules ? [] : bindRules(cluster, settings);
   const required = byGuest(placementRules.filter(({ enforcement }) => enforcement === 'Required'));
   const preferred = byGuest(placementRules.filter(({ enforcement }) => enforcement === 'Preferred'));
   const named = placementRules.flatMap(({ vmids }) => vmids);

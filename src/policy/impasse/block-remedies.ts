@@ -33,9 +33,9 @@ export const BLOCK_REMEDIES: Readonly<Record<BlockKind, string>> = {
   LessEven: "Raise the rule's `maxSkew`.",
   InNoDomain: 'Extend `placement.domains`.',
   FurtherApart: 'Make the rule `Preferred`.',
-  BreaksPreferredRule: 'Change that rule, or use `Optimize`, which ranks balance above it.',
+  BreaksPreferredRule: 'Change or remove that rule.',
   JoinsControlPlane:
-    'Add a node, or raise the tolerance to accept uneven load. Move the VM yourself only if Kubernetes may depend on one host.',
+    'Add a node, or stop guests. If no node is short of CPU or memory, you can raise the tolerance instead.',
   Passthrough:
     'Remove the device if the guest can do without it, or give a VM a resource mapping that supports live migration.',
   TiedToNode: 'Remove or ignore the tie.',

@@ -1,14 +1,18 @@
-import { controlPlaneBlock, controlPlaneOf } from '../../balancing/constraints/control-planes.ts';
-import { lastingBlock } from '../../balancing/constraints/guest-block.ts';
+import { controlPlaneOf } from '../../balancing/constraints/control-planes.ts';
+import { examinationBlock, lastingBlock } from '../../balancing/constraints/guest-block.ts';
+import { headroomBlock } from '../../balancing/constraints/headroom.ts';
 import { targetBlock } from '../../balancing/constraints/target-block.ts';
 import { localDisks } from '../../balancing/constraints/volumes.ts';
 import { accountMemory } from '../../balancing/load/memory-account.ts';
-import { describeTargetBlock } from '../../balancing/model/block.ts';
-import { examined, type Guest } from '../../balancing/model/cluster.ts';
+import { describeGuestBlock, describeTargetBlock } from '../../balancing/model/block.ts';
+import { type ClusterNode, examined, type Guest } from '../../balancing/model/cluster.ts';
 import { byName, byVmid } from '../../balancing/model/order.ts';
+import { ALL_PERMISSIONS, withPermissions } from '../../balancing/model/permissions.ts';
 import { targetsOf } from '../../balancing/model/plan.ts';
 import { type ClusterIndex, indexCluster } from '../../balancing/rules/cluster-index.ts';
 import { dependsOnOtherGuests, keepsTogether } from '../../balancing/rules/rule-types.ts';
+import { reliefSettings } from '../../balancing/shared-relief.ts';
+import { ascending } from '../../lib/collections.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
 
@@ -27,8 +31,8 @@ export function describeControlPlanesTogether({ cluster, settings, plan }: LiveP
       const leaving = group.find(({ vmid }) => targets.has(vmid));
       const remedy = leaving
         ? `the plan moves ${nameOf(leaving)} to ${targets.get(leaving.vmid)}`
-        : adviseSeparation(group, index);
-      return `The Kubernetes control-plane nodes ${abbreviateList(group.map(nameOf))} are all on ${group[0]?.node}: ${remedy}.`;
+        : adviseSeparation(group, vms, index);
+      return `The Kubernetes control-plane nodes ${abbreviateList(group.map(nameOf))} are ${group.length === 2 ? 'both' : 'all'} on ${group[0]?.node}: ${remedy}.`;
     });
 }
 
@@ -41,25 +45,39 @@ function isWantedTogether(group: readonly Guest[], index: ClusterIndex): boolean
 }
 
 /** Returns the remedy as a clause. A migration by hand lasts under either strategy, because balancing does not undo it. */
-function adviseSeparation(group: readonly Guest[], index: ClusterIndex): string {
+function adviseSeparation(group: readonly Guest[], vms: readonly Guest[], index: ClusterIndex): string {
+  const peers = vms.filter((vm) => controlPlaneOf(vm) === controlPlaneOf(group[0]));
+  const countOn = ({ name }: ClusterNode) => peers.filter(({ node }) => node === name).length;
+  const permitted = withPermissions(reliefSettings(index.settings), ALL_PERMISSIONS);
+  const byHand = indexCluster(index.cluster, permitted);
   const options = index.nodes
-    .toSorted(byName)
+    .filter((node) => countOn(node) + 1 < group.length)
+    .sort(byName)
+    .sort(ascending(countOn))
     .flatMap((node) =>
-      group
-        .filter((guest) => guest.node !== node.name && !controlPlaneBlock([guest], node.name, index))
-        .map((guest) => ({ guest, target: node.name, block: targetBlock(guest, node, index) })),
+      group.map((guest) => ({ guest, target: node.name, obstacle: obstacleTo(guest, node, byHand) })),
     );
-  const option = options.find(({ block }) => block === undefined) ?? options[0];
-  if (option === undefined) return 'every other host has one too, so add a host to separate them';
-  const { guest, target, block } = option;
-  if (block)
-    return `move ${nameOf(guest)} to ${target} once that is possible (${describeTargetBlock(block, target)})`;
+  const option = options.find(({ obstacle }) => obstacle === undefined) ?? options[0];
+  if (option === undefined)
+    return 'they are spread as evenly as the hosts allow, so only a further host separates them';
+  const { guest, target, obstacle } = option;
+  if (obstacle) return `move ${nameOf(guest)} to ${target} once that is possible (${obstacle})`;
   const examination = examined(guest);
   const copies = examination && localDisks(examination, index).length > 0 ? ' --with-local-disks' : '';
-  const byHand = `run \`qm migrate ${guest.vmid} ${target} --online${copies}\` there`;
+  const command = `run \`qm migrate ${guest.vmid} ${target} --online${copies}\` on ${guest.node}`;
   return wouldApartApply(group, index) && lastingBlock(guest, index) === undefined
-    ? `${byHand}, or set placement.kubernetesNodes: Apart to keep them apart`
-    : `to separate them, ${byHand}`;
+    ? `${command}, or set placement.kubernetesNodes: Apart to keep them apart`
+    : `to separate them, ${command}`;
+}
+
+/** Says why a live migration would fail, or would fill its target so far that a relief undoes it. */
+function obstacleTo(guest: Guest, node: ClusterNode, index: ClusterIndex): string | undefined {
+  const own = guest.examination && examinationBlock(guest.examination, guest, index);
+  if (own) return describeGuestBlock(own);
+  const block =
+    targetBlock(guest, node, index) ??
+    (node.availability === 'Online' ? headroomBlock(guest, node, index) : undefined);
+  return block && describeTargetBlock(block, node.name);
 }
 
 /** Only Optimize follows `Apart` by moving guests, and a rule of the user takes its place. */

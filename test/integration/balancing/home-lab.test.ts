@@ -57,7 +57,7 @@ describe('the whole operator in a home lab', () => {
       const world = await start(together(ON_ZFS), { strategy: 'Cslb', placement });
       await world.pass(6 * MINUTE_MS);
       expect(world.condition('Ready')?.message).to.include(
-        'cp-101, cp-102 are all on pve1: to separate them, run `qm migrate 101 pve3 --online --with-local-disks` there.',
+        'cp-101, cp-102 are both on pve1: to separate them, run `qm migrate 101 pve3 --online --with-local-disks` on pve1.',
       );
 
       Object.assign(world.proxmox.cluster.guests.get(101) ?? {}, { node: 'pve3' });
@@ -82,6 +82,32 @@ describe('the whole operator in a home lab', () => {
     expect(moves(world)).to.have.lengthOf(1);
     expect(world.condition('Ready')?.message).not.to.include('control-plane');
   });
+
+  const SHARED_HOSTS = {
+    'a move that overfills its target': [
+      [controlPlane(101, 1), controlPlane(102, 1), controlPlane(103, 2), using(111, 3, 25)],
+      'move cp-101 to pve3 once that is possible (it would take pve3 above 92.0% of its memory)',
+    ],
+    'three of five members': [
+      [1, 1, 1, 2, 3].map((host, at) => controlPlane(101 + at, host)),
+      'qm migrate 101 pve2 --online',
+    ],
+    'two of five members': [
+      [1, 1, 2, 2, 3].map((host, at) => controlPlane(101 + at, host)),
+      'only a further host separates them',
+    ],
+    'VMs with devices': [
+      [101, 102].map((vmid) => controlPlane(vmid, 1, 3, { config: { hostpci0: '0000:01:00' } })),
+      'once that is possible (it uses devices of its node',
+    ],
+  } as const;
+  for (const [situation, [guests, advice]] of Object.entries(SHARED_HOSTS)) {
+    it(`adapts the advice on a shared host to ${situation}`, async () => {
+      const world = await start(lab(guests), { strategy: 'Cslb', mode: 'DryRun' });
+      await world.pass(MINUTE_MS);
+      expect(world.condition('Ready')?.message).to.include(advice);
+    });
+  }
 
   const services = lab([
     ...[200, 201, 202, 203].map((vmid) => container(vmid, 'pve1', 1, ON_ZFS)),

@@ -28,6 +28,28 @@ describe('the whole operator with Cslb on full nodes, of which one is out of CPU
     expect(world.fullestMemory()).to.be.within(0.9, 0.92);
   });
 
+  it('brings no guest to the busy node if the first half of the exchange has failed', async () => {
+    const world = await start(CURABLE, CSLB);
+    for (const vmid of [100, 101])
+      world.proxmox.control.failNextMigration(vmid, 'migration aborted', 'no space left');
+    await world.pass(3 * MINUTE_MS);
+    expect(world.migrations()[0]).to.include({ source: 'pve1', exitStatus: 'migration aborted' });
+    expect(world.migrations().map(({ target }) => target)).not.to.include('pve1');
+  });
+
+  it('names the preferred rule that prevents the exchange', async () => {
+    const rule = {
+      name: 'home',
+      type: 'Pin',
+      enforcement: 'Preferred',
+      guests: { vmids: [100, 101] },
+      nodes: ['pve1'],
+    };
+    const world = await start(CURABLE, { ...CSLB, placement: { rules: [rule] } });
+    await world.pass(MINUTE_MS);
+    expect(world.condition('Ready')?.message).to.include("it would break the preferred rule 'home'");
+  });
+
   it('names the exclusion that prevents the exchange, and not Optimize', async () => {
     const world = await start(CURABLE, { ...CSLB, exclusions: { vmids: [100, 101] } });
     for (const minutes of [1, 16, 16]) {

@@ -1,5 +1,6 @@
 import { expect } from 'chai';
 import { whyNoLongerPossible } from '../../../src/balancing/constraints/recheck.ts';
+import { withStats } from '../../../src/balancing/model/cluster.ts';
 import { preflightSettings } from '../../../src/balancing/preflight-settings.ts';
 import { createRandom } from '../../../src/lib/random.ts';
 import { ballast, planWith, steadyNodes, vm } from '../../support/balancing/steady-nodes.ts';
@@ -58,10 +59,33 @@ for (const strategy of ['Cslb', 'Optimize']) {
       expect(planWith(steadyNodes([...guests, vm(102, 10)]), spec).moves).to.deep.equal(['102 pve2']);
       const forced = planWith(steadyNodes([...guests, ballast(102, 10)]), spec);
       expect(forced.moves).to.deep.equal(['101 pve2']);
+      expect(forced.plan.migrations[0]?.purpose).to.include('It would share pve2 with guest 201');
       const reasons = forced.plan.migrations.map((each) =>
         whyNoLongerPossible(each, forced.cluster, preflightSettings(forced)),
       );
       expect(reasons).to.deep.equal([undefined]);
+    });
+
+    it('wait for another guest that is busy with a task, unless their node is above 96 % memory', () => {
+      const busy = vm(102, 10, 0, { lock: 'snapshot', activeTask: 'qmsnapshot' });
+      const others = [controlPlane(101, 5), busy, ballast(200, 70), controlPlane(201, 4)];
+      expect(planWith(steadyNodes([ballast(100, 80), ...others]), spec).moves).to.deep.equal([]);
+      expect(planWith(steadyNodes([ballast(100, 82), ...others]), spec).moves).to.deep.equal(['101 pve2']);
+    });
+
+    it('do not join each other for memory that may be a ZFS cache on Proxmox VE 8', () => {
+      const even = steadyNodes([
+        ballast(100, 50),
+        controlPlane(101, 5),
+        ballast(200, 50),
+        controlPlane(201, 5),
+      ]);
+      const cached = withStats(even, ({ name }) => ({
+        pveVersion: '8.4.1',
+        ...(name === 'pve1' && { memoryUsedBytes: 95 * 2 ** 30 }),
+      }));
+      expect(planWith(cached, spec).moves).to.deep.equal([]);
+      expect(planWith(cached, { ...spec, load: { zfsCache: '1Mi' } }).moves).to.deep.equal(['101 pve2']);
     });
 
     it('fail the preflight check if another has come to the target since the plan', () => {

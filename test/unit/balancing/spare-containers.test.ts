@@ -28,6 +28,28 @@ describe('Cslb with containers: Restart', () => {
     expect(movesOf(mixed, { exclusions: { vmids: [103] } })).to.deep.equal(['102 pve3']);
   });
 
+  const WAITS = {
+    'a backup': { lock: 'backup', activeTask: 'vzdump' },
+    'its cooldown': { cooldownUntil: '2026-01-05T12:00:00Z' },
+    'the cooldown after its start': { startCooldownUntil: '2026-01-05T12:00:00Z' },
+  };
+  for (const [wait, traits] of Object.entries(WAITS)) {
+    it(`waits for a VM in ${wait}, unless its node is out of memory`, () => {
+      const waiting = mixed.with(3, vm(103, 15, 1, traits));
+      expect(movesOf(waiting)).to.deep.equal([]);
+      expect(movesOf([...waiting, ballast(104, 17)])).to.have.lengthOf(1);
+    });
+  }
+
+  it('does not wait for a VM with a leftover lock, or one that keeps failing', () => {
+    expect(movesOf(mixed.with(3, vm(103, 15, 1, { lock: 'backup' })))).to.deep.equal(['102 pve3']);
+    const recentFailures = { guests: new Map([[103, { count: 2, untilMs: 1 }]]), targets: new Map() };
+    const failing = steadyNodes(mixed.with(3, vm(103, 15, 1, WAITS['its cooldown'])));
+    expect(
+      planWith(failing, { migration: { containers: 'Restart' } }, { recentFailures }).moves,
+    ).to.deep.equal(['102 pve3']);
+  });
+
   it('relieves a full node with a VM before a container', () => {
     expect(movesOf([...mixed, ballast(104, 17)])).to.deep.equal(['103 pve3']);
   });
