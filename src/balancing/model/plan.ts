@@ -96,8 +96,8 @@ interface CarriedSettings {
   readonly recentFailures?: RecentFailures;
   /** The CPU spread for which a recent search has found no migration (see `uneven-cpu.ts`). */
   readonly acceptedCpuSpread?: number | undefined;
-  /** Whether Optimize only assesses the cluster, because a recent search has timed out (see `timed-out-search.ts`). */
-  readonly skipsTimedOutSearch?: boolean;
+  /** Whether Optimize only assesses the cluster, because a recent search was in vain (see `resting-search.ts`). */
+  readonly skipsSearch?: boolean;
   /** How many more migrations that count are allowed today. There is no limit if this is absent. */
   readonly remainingDailyMigrations?: number;
 }

@@ -53,7 +53,7 @@ export function planOptimize(
   settings: BalanceSettings,
   shouldStop: TimeCheck = () => false,
 ): Plan {
-  let cutShort = settings.skipsTimedOutSearch === true;
+  let cutShort = settings.skipsSearch === true;
   const isTimeUp: TimeCheck = (fraction) => {
     const isUp = shouldStop(fraction);
     cutShort ||= isUp;
@@ -148,7 +148,7 @@ function searchAmong(
     return relaxed;
   };
   const present = currentAssignment(strict);
-  const isRepeated = settings.skipsTimedOutSearch === true || repeatsSearch(present, settings, cpu);
+  const isRepeated = settings.skipsSearch === true || repeatsSearch(present, settings, cpu);
   const hasBusyGuest = cpu !== undefined && findDominantGuests(cluster, present)[0]?.resource === 'cpu';
   const solution: Solution =
     undecided === undefined && !isRepeated

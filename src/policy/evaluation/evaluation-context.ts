@@ -7,7 +7,7 @@ import type { PolicyStore } from '../policy.ts';
 import type { PolicyAnnouncer } from '../policy-announcer.ts';
 import type { ClusterHolder } from '../status/activity.ts';
 import type { SpreadCache } from './accepted-spread.ts';
-import type { TimeoutCache } from './timed-out-search.ts';
+import type { RestCache } from './resting-search.ts';
 import type { AdviceCache } from './trials.ts';
 
 /** The dependencies for evaluating a policy. They extend the dependencies for executing a plan. */
@@ -49,7 +49,7 @@ export interface PolicyRunner {
 }
 
 /** The in-memory state of a policy between evaluations. It may be lost at any moment. */
-export interface PolicyScratch extends MigrationScratch, AdviceCache, SpreadCache, TimeoutCache {
+export interface PolicyScratch extends MigrationScratch, AdviceCache, SpreadCache, RestCache {
   /** The ID of the approved plan that the last evaluation saw, whether or not that plan could start. */
   knownApproval?: string | undefined;
   /** What was last announced. Unlike `status.evaluation`, it outlasts an error and a change of the spec. */

@@ -63,7 +63,7 @@ export async function findImpasse(
         const {
           remainingDailyMigrations: _,
           acceptedCpuSpread: __,
-          skipsTimedOutSearch: ___,
+          skipsSearch: ___,
           ...settings
         } = stuck.settings;
         const trial = await makePlan(stuck.cluster, change(settings));

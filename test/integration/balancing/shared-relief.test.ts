@@ -63,7 +63,7 @@ describe('the whole operator with Cslb on full nodes, of which one is out of CPU
     const planner: Planner = {
       async makePlan(cluster, settings, options) {
         const plan = await blockingPlanner.makePlan(cluster, settings, options);
-        if (plan.relief && !settings.skipsTimedOutSearch) searches += 1;
+        if (plan.relief && !settings.skipsSearch) searches += 1;
         return plan;
       },
     };

@@ -22,15 +22,15 @@ const SPREAD_DRIFT = 0.05;
 /** What a plan is made for. Each purpose has another input or output, and so a record of its own. */
 type SearchPurpose = 'Proposal' | 'WithoutClosures' | 'Loads';
 
-interface TimedOutSearch extends Pick<LivePlan, 'plan' | 'coolingUntil'> {
+interface RestingSearch extends Pick<LivePlan, 'plan' | 'coolingUntil'> {
   readonly subject: string;
   readonly obstacles: string;
   /** When the rest ends at the latest, on the monotonic clock. */
   readonly restsUntil: number;
 }
 
-export interface TimeoutCache {
-  timedOutSearches?: Partial<Record<SearchPurpose, TimedOutSearch | undefined>>;
+export interface RestCache {
+  restingSearches?: Partial<Record<SearchPurpose, RestingSearch | undefined>>;
 }
 
 interface SearchRequest extends SearchSubject {
@@ -45,14 +45,14 @@ interface SearchRequest extends SearchSubject {
  * Makes a plan, and leaves out the search if it has recently been in vain on much the same cluster. The plan has
  * the present loads either way.
  */
-export async function planUnlessTimedOut(
-  cache: TimeoutCache,
+export async function planUnlessResting(
+  cache: RestCache,
   request: SearchRequest,
-  planWith: (settings: Pick<BalanceSettings, 'skipsTimedOutSearch'>) => Promise<LivePlan>,
+  planWith: (settings: Pick<BalanceSettings, 'skipsSearch'>) => Promise<LivePlan>,
 ): Promise<LivePlan> {
-  const earlier = cache.timedOutSearches?.[request.purpose];
+  const earlier = cache.restingSearches?.[request.purpose];
   if (earlier && isResting(earlier, request)) {
-    const assessed = await planWith({ skipsTimedOutSearch: true });
+    const assessed = await planWith({ skipsSearch: true });
     if (isUnchanged(earlier, assessed)) {
       const plan = hasFound(earlier.plan) ? withLoadsOf(assessed.plan, earlier.plan) : assessed.plan;
       return { ...assessed, plan, coolingUntil: earlier.coolingUntil };
@@ -60,7 +60,7 @@ export async function planUnlessTimedOut(
   }
   const live = await planWith({});
   const record = mayRest(live) ? recordOf(live, request) : undefined;
-  cache.timedOutSearches = { ...cache.timedOutSearches, [request.purpose]: record };
+  cache.restingSearches = { ...cache.restingSearches, [request.purpose]: record };
   return live;
 }
 
@@ -72,7 +72,7 @@ function mayRest({ plan, settings }: LivePlan): boolean {
   return (isFruitless || hasTimedOut) && settings.halfwayGuests === undefined;
 }
 
-function isResting(earlier: TimedOutSearch, request: SearchRequest): boolean {
+function isResting(earlier: RestingSearch, request: SearchRequest): boolean {
   if (request.isRequested || request.monotonicTime >= earlier.restsUntil) return false;
   if (earlier.plan.migrations.length > 0 && mayStart(request)) return false;
   return earlier.subject === digestOfSubject(request);
@@ -89,7 +89,7 @@ function hasFound({ result, migrations, postponed }: Plan): boolean {
   return result.kind === 'Imbalanced' || migrations.length > 0 || postponed !== undefined;
 }
 
-function recordOf(live: LivePlan, subject: SearchSubject): TimedOutSearch {
+function recordOf(live: LivePlan, subject: SearchSubject): RestingSearch {
   const { plan, coolingUntil } = live;
   const { fullNodes, unrelievedNodes } = searchOf(plan);
   const isShort =
@@ -103,7 +103,7 @@ function recordOf(live: LivePlan, subject: SearchSubject): TimedOutSearch {
   };
 }
 
-function isUnchanged({ plan: earlier, obstacles }: TimedOutSearch, assessed: LivePlan): boolean {
+function isUnchanged({ plan: earlier, obstacles }: RestingSearch, assessed: LivePlan): boolean {
   const { plan } = assessed;
   const hasDrifted = plan.nodes.some(
     ({ memoryUsedShare = 0 }, at) =>
