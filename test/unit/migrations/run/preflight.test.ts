@@ -29,6 +29,12 @@ describe('the preflight check of a migration whose plan counted on room on its t
   const cases: readonly (readonly [string, Partial<Run>, number, string])[] = [
     ['the earlier guest is still there', {}, 48, LACK],
     ['the guest fits all the same', {}, 30, 'Clear'],
+    [
+      'the guest fits, but comes for the relief under Cslb',
+      { settings: optimize({ relieveAbove, memoryCeiling: 0.5 }) },
+      30,
+      LACK,
+    ],
     ['the earlier guest has left', left({}), 48, 'Clear'],
     ['only another guest has left', left({ vmid: 202 }), 48, LACK],
     ['the earlier guest has left only another node', left({ source: 'pve4' }), 48, LACK],
