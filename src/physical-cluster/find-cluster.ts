@@ -62,7 +62,7 @@ export function findCluster(
   if (!cluster) {
     throw new OperatorError(
       'ClusterNotFound',
-      `There is no PveCluster '${name}' in namespace '${namespace}': create it, or create the ${noun} again with the right spec.clusterRef`,
+      `There is no PveCluster '${name}' in namespace '${namespace}'. Apply the ${noun} in its PveCluster's namespace, create that PveCluster, or create the ${noun} again with the right spec.clusterRef`,
     );
   }
   if (cluster.metadata.deletionTimestamp !== undefined) {

@@ -30,6 +30,8 @@ export interface GuestExplanation {
   readonly rules: readonly string[];
   /** The nodes that could take the guest, given enough free memory. */
   readonly possible: readonly string[];
+  /** The words before the `possible` nodes, such as `Without the exclusion, it could go to`. */
+  readonly possibleLead: string;
   /** A message that replaces `possible` if the possible targets are unknown. */
   readonly uncertainty?: string;
   /** Why the other nodes cannot take the guest. Nodes with the same obstacle share one entry. */
@@ -62,6 +64,7 @@ export function explainGuest(
     ...(concernsGuest(strategyAdvice, guest) && { strategyAdvice }),
     rules: [...rules.map((name) => `rule '${name}'`), ...haRules.map((name) => `HA rule '${name}'`)],
     possible: isUncertain ? [] : open,
+    possibleLead: introduceTargets(guest),
     ...(isUncertain && {
       uncertainty: `Its configuration has not been read yet, so it is unknown whether ${abbreviateList(open)} can take it.`,
     }),
@@ -73,6 +76,12 @@ export function explainGuest(
       ...closed,
     ].sort((left, right) => compareNames(left.nodes[0] ?? '', right.nodes[0] ?? '')),
   };
+}
+
+function introduceTargets({ reason }: ExplainedGuest): string {
+  if (reason === 'Excluded' || reason === 'NodeExcluded') return 'Without the exclusion, it could go to';
+  const isFree = reason === 'NotNeeded' || reason === 'Planned' || reason === 'Stopped';
+  return isFree ? 'It could go to' : 'Otherwise, it could go to';
 }
 
 /** Whether the advice is about this guest. No strategy would move a guest that is blocked. */

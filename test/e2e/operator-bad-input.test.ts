@@ -107,7 +107,9 @@ describe('bad input has a reason of its own, moves nothing, and the operator rec
       'misses its cluster',
       (current) => stateOf(current, 'Ready') === 'False ClusterNotFound',
     );
-    expect(conditionOf(policy, 'Ready')?.message).to.match(/There is no PveCluster 'early' .*: create it/);
+    expect(conditionOf(policy, 'Ready')?.message).to.match(
+      /There is no PveCluster 'early' .* Apply the policy in its PveCluster's namespace, create that PveCluster/,
+    );
     expect(stateOf(policy, 'Reconciling')).to.equal('True Progressing');
     await lab.addCluster('early', skewedCluster('early'));
     await lab.policyWhen('early', 'has migrated', ({ status }) => status?.totals?.succeeded === 1);

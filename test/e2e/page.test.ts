@@ -178,7 +178,7 @@ describe('the web UI, in a real browser,', () => {
       const { page, faults } = await openAs('editor');
       await headline(page, 'lab has a plan for you: 1 migration.');
       const step = page.getByRole('listitem').filter({ hasText: 'guest-101' });
-      expect(await step.textContent()).to.match(/pve1 → pve2.*planned.*pve1 is busier.*It weighs/);
+      expect(await step.textContent()).to.match(/pve1 → pve2.*planned.*pve1 is busier.*Load score/);
       expect(await accessibilityViolations(page)).to.deep.equal([]);
 
       await page.getByRole('button', { name: 'Approve the plan' }).press('Enter');
@@ -193,7 +193,7 @@ describe('the web UI, in a real browser,', () => {
 
       await page.getByRole('searchbox').fill('guest-102');
       await page.getByText('guest-102 (102) stays on pve1').waitFor();
-      await page.getByText('it could go to pve2, pve3, pve4').waitFor();
+      await page.getByText('could go to pve2, pve3 or pve4').waitFor();
 
       await page.getByRole('button', { name: 'Stop everything' }).click();
       await page.getByRole('dialog').getByRole('button', { name: 'Stop everything' }).click();

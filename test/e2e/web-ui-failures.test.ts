@@ -234,7 +234,7 @@ describe('the web UI in a real browser, when things go wrong,', () => {
   it("follows a guest's report, and offers no target on a dead node", async () => {
     await open(policyWith(), reportWith([DB]));
     await page.getByRole('searchbox').fill('db');
-    await sees('it could go to pve1, pve2');
+    await sees('could go to pve1 or pve2');
     server.put(reportWith([{ ...DB, reason: 'NodeUnavailable' }], 'pve3'));
     await sees('It cannot migrate until pve3 is back online.');
     expect(await section('why')).not.to.include('could go');

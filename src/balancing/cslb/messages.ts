@@ -42,8 +42,8 @@ export function explainMove(
       : `${excess < 1 ? 'just' : excess} above the limit of mean ${mean} + deviation ${deviation}; this is its lightest guest worth moving, and ${to} (${target.weight}) the lightest node with room`;
   return {
     purpose: `${from} is busier than the rest.`,
-    evidence: `It weighs ${source.weight}, and ${to} ${target.weight}.`,
-    reason: `${from} weighs ${source.weight}, ${choice}`,
+    evidence: `Load score: ${source.weight} on ${from}, ${target.weight} on ${to}.`,
+    reason: `${from} has a load score of ${source.weight}, ${choice}`,
   };
 }
 

@@ -9,7 +9,7 @@ import type {
 import { objectKey } from '../../kubernetes/client/kubernetes-object.ts';
 import { descending } from '../../lib/collections.ts';
 import { invalidInput } from '../../lib/errors.ts';
-import { abbreviateList, present } from '../../lib/text/listing.ts';
+import { abbreviateList, listAlternatives, present } from '../../lib/text/listing.ts';
 import { describeProgress } from '../../migrations/record/downtime.ts';
 import { acceptHarmCommand, describeHarm } from '../../migrations/record/harm-messages.ts';
 import { belongsToPlan } from '../../migrations/record/migration-record.ts';
@@ -180,12 +180,17 @@ function reportedFacts(
   nodes: ExplainedGuests['nodes'],
   advice: StrategyAdviceView | undefined,
 ): readonly GuestFact[] {
-  const { why, rules, possible, uncertainty, obstacles } = explainGuest(guest, nodes, advice, MAX_NODES);
+  const { why, rules, possible, possibleLead, uncertainty, obstacles } = explainGuest(
+    guest,
+    nodes,
+    advice,
+    MAX_NODES,
+  );
   const rulesNote = rules.length === 0 ? '' : ` Rules that apply to it: ${rules.join(', ')}.`;
   const where =
     possible.length === 0
       ? 'It could go to no other node.'
-      : `It could go to ${abbreviateList(possible)}, if enough memory is free.`;
+      : `${possibleLead} ${listAlternatives(possible)}, if enough memory is free.`;
   const others =
     obstacles.length === 0 ? '' : ` Other nodes: ${abbreviateList(obstacles.map((each) => each.why))}.`;
   const isFree = guest.reason === 'NotNeeded' || guest.reason === 'Stopped';

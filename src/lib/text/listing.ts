@@ -4,6 +4,13 @@ export function abbreviateList(items: readonly (string | number)[], maxItems = 5
   return items.slice(0, maxItems).join(separator) + (more > 0 ? ` and ${more} more` : '');
 }
 
+/** Names alternatives: `pve1, pve2 or pve3`, or `pve1, pve2, pve3, pve4, pve5 or 7 more`. */
+export function listAlternatives(items: readonly string[], maxItems = 5): string {
+  const more = items.length - maxItems;
+  const named = more > 0 ? [...items.slice(0, maxItems), `${more} more`] : items;
+  return named.length < 2 ? named.join('') : `${named.slice(0, -1).join(', ')} or ${named.at(-1)}`;
+}
+
 /** Formats a count with its noun: `1 guest` or `3 guests`. */
 export function countOf(number: number, noun: string): string {
   return `${number} ${noun}${number === 1 ? '' : 's'}`;

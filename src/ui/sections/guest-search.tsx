@@ -1,5 +1,5 @@
 import { useMemo, useState } from 'preact/hooks';
-import { abbreviateList, countOf } from '../../lib/text/listing.ts';
+import { abbreviateList, countOf, listAlternatives } from '../../lib/text/listing.ts';
 import type { ClusterView } from '../../presentation/cluster-view.ts';
 import { migrationSinceReport } from '../../presentation/guest-migrations.ts';
 import {
@@ -97,7 +97,7 @@ function searchTextOf({ vmid, name = '', tags, kubernetesNode = '' }: ExplainedG
 
 /** Shows why a guest stays and where it could go. */
 export function GuestExplanationPanel(explanation: GuestExplanation) {
-  const { why, strategyAdvice, rules, possible, uncertainty, obstacles } = explanation;
+  const { why, strategyAdvice, rules, possible, possibleLead, uncertainty, obstacles } = explanation;
   return (
     <div class="answer" role="status">
       <Message class="said" text={why} />
@@ -111,7 +111,7 @@ export function GuestExplanationPanel(explanation: GuestExplanation) {
         <Message text={uncertainty ?? 'It could go to no other node.'} />
       ) : (
         <p>
-          If enough memory is free, it could go to <b>{abbreviateList(possible)}</b>.
+          {possibleLead} <b>{listAlternatives(possible)}</b>, if enough memory is free.
         </p>
       )}
       {obstacles.length > 0 && (

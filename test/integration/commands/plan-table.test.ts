@@ -14,7 +14,7 @@ describe('the plan on a terminal of 80 columns', () => {
 
       expect(table)
         .to.match(/^qemu\/\d+ .* → .* [A-Za-z].*\.$/m)
-        .and.not.match(/%|weighs/);
+        .and.not.match(/%|load score/i);
       expect(table.split('\n').filter((line) => line.length >= 80)).to.deep.equal([]);
       expect(await outputOf('balance', '--dry-run')).to.include(table);
       for (const command of [['plan'], ['balance', '--dry-run']])

@@ -113,7 +113,7 @@ export const missingCluster = operatorSituation(
   { policy: { cluster: 'home' }, prepare: ({ remove }) => remove(PVE_CLUSTERS, 'lab') },
   {
     'once that is created': (user, { addCluster }) =>
-      addCluster(user.reads(/no PveCluster '(\w+)'.*: create it/)),
+      addCluster(user.reads(/no PveCluster '(\w+)'.* create that PveCluster/)),
     async 'once it is created again for another'(user, world) {
       user.reads(/create the policy again with the right spec\.clusterRef/);
       await world.addCluster('lab');

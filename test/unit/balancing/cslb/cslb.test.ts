@@ -76,9 +76,9 @@ describe('planCslb', () => {
       memoryBytes: gib(1),
       companions: [],
       purpose: 'pve1 is busier than the rest.',
-      evidence: 'It weighs 460, and pve2 121.',
+      evidence: 'Load score: 460 on pve1, 121 on pve2.',
       reason:
-        'pve1 weighs 460, 79 above the limit of mean 222 + deviation 160; ' +
+        'pve1 has a load score of 460, 79 above the limit of mean 222 + deviation 160; ' +
         'this is its lightest guest worth moving, and pve2 (121) the lightest node with room',
     });
   });

@@ -195,9 +195,20 @@ describe('kubectl cslb', () => {
       it('explains any guest, by VMID or name, and says where it could go', async () => {
         const { stdout } = await run('why', '500');
         expect(stdout.replaceAll('\n', ' ')).to.equal(
-          "db-500 (500) stays on pve1: locked (backup). Rules that apply to it: rule 'db'. It could go to pve3, if enough memory is free. Other nodes: rule 'db' of the policy does not allow this node (pve2), pve4 is offline. ",
+          "db-500 (500) stays on pve1: locked (backup). Rules that apply to it: rule 'db'. Otherwise, it could go to pve3, if enough memory is free. Other nodes: rule 'db' of the policy does not allow this node (pve2), pve4 is offline. ",
         );
         expect(await run('why', 'db-500')).to.include({ stdout });
+      });
+
+      it('says where an excluded guest could go without the exclusion', async () => {
+        const router = { vmid: 500, type: 'qemu', name: 'router', node: 'pve1' } as const;
+        server.put({
+          ...report('lab-500', 500),
+          guests: [{ ...router, reason: 'Excluded', detail: 'excluded by VMID' }],
+        });
+        expect((await run('why', '500')).stdout.replaceAll('\n', ' ')).to.include(
+          'router (500) stays on pve1: excluded by VMID. Without the exclusion, it could go to pve2 or pve3, if enough memory is free.',
+        );
       });
 
       it('asks for the VMID if several guests have the name', async () => {

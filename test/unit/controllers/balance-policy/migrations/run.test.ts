@@ -41,7 +41,7 @@ describe('a policy', () => {
       '202 Succeeded',
     ]);
     for (const { reason } of history(world))
-      expect(reason).to.match(/^pve\d is busier than the rest\. It weighs \d+, and pve\d \d+\.$/);
+      expect(reason).to.match(/^pve\d is busier than the rest\. Load score: \d+ on pve\d, \d+ on pve\d\.$/);
     expect(world.policy().status).to.deep.include({
       inFlight: 0,
       migrations: [],
