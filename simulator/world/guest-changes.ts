@@ -43,7 +43,10 @@ export function setStatus(cluster: Cluster, guest: Guest, status: Guest['status'
     guest.bootTime = cluster.now();
     guest.migratedMtus = undefined;
     guest.machine = machineOf(guest.config, node);
+    const stop = guest.stops.at(-1);
+    if (stop) stop.until = cluster.now();
   }
+  if (guest.status !== 'stopped' && status === 'stopped') guest.stops.push({ from: cluster.now() });
   guest.status = status;
   if (status === 'stopped') {
     guest.hanging = undefined;

@@ -55,6 +55,8 @@ export interface Guest
    * When the guest's load history (RRD) starts. The history is stored per VMID, so it survives migrations.
    */
   readonly historyStartTime: number;
+  /** The periods in which the guest was stopped, oldest first. The last one has no end while it still is. */
+  readonly stops: { readonly from: number; until?: number }[];
   pid: number;
   /**
    * A VM's machine type, such as `pc-q35-10.1+pve0`. It is set when the VM starts and does not change in a
@@ -104,6 +106,7 @@ export function createGuest(specification: GuestSpecification, node: Node, start
     startTime: start - specification.uptimeMs,
     bootTime: start - specification.uptimeMs,
     historyStartTime: start - specification.uptimeMs,
+    stops: specification.status === 'stopped' ? [{ from: Number.NEGATIVE_INFINITY }] : [],
     pid: 2000 + (specification.vmid % 1_000_000),
     machine: machineOf(specification.config, node),
     statistics: undefined,

@@ -1,3 +1,4 @@
+import { sumBy } from '../../../src/lib/collections.ts';
 import { demandAt } from '../../scenario/demand.ts';
 import type { Guest } from '../../world/guest.ts';
 import { reportedMemory } from '../../world/guest-memory.ts';
@@ -32,10 +33,14 @@ const FRAMES_8: Readonly<Record<string, readonly [number, number]>> = {
   decade: [7 * 24 * HOUR, 570],
 };
 
+function frameOf(call: Call): readonly [number, number] {
+  const frames = call.profile.features.has('pressure') ? FRAMES_9 : FRAMES_8;
+  return frames[call.parameters.text('timeframe') ?? 'hour'] ?? [MINUTE, 60];
+}
+
 /** Returns the timestamps of the RRD rows, oldest first. The newest row is at most one step old. */
 function times(call: Call): number[] {
-  const frames = call.profile.features.has('pressure') ? FRAMES_9 : FRAMES_8;
-  const [step, rows] = frames[call.parameters.text('timeframe') ?? 'hour'] ?? [MINUTE, 60];
+  const [step, rows] = frameOf(call);
   const newest = Math.floor(call.cluster.now() / 1000 / step) * step;
   return Array.from({ length: rows }, (_, index) => newest - (rows - 1 - index) * step);
 }
@@ -83,17 +88,29 @@ function nodeRows(call: Call) {
 
 /**
  * Returns a guest's load history as RRD rows, computed from its simulated CPU and memory demand. Rows from
- * before the guest's first start contain only `time`.
+ * before the guest's first start contain only `time`. If the guest was stopped for most of a row's period, the row has
+ * its size, but no usage.
  */
 function guestRows(call: Call, type: GuestType) {
   const { cluster } = call;
   const guest = cluster.guests.get(call.parameters.number('vmid') ?? 0);
   const known = guest?.type === type && hasStatistics(cluster, cluster.node(guest.node));
   const mergedFraction = guest ? nodeLoad(cluster, cluster.node(guest.node)).mergedFraction : 0;
+  const [step] = frameOf(call);
   return times(call).map((time) => {
     const since = Math.floor((guest?.historyStartTime ?? 0) / 1000);
-    if (!guest || !known || guest.status === 'stopped' || time < since) return { time };
-    return row(call, guest, time, mergedFraction);
+    if (!guest || !known || time < since) return { time };
+    const stoppedSeconds = sumBy(guest.stops, ({ from, until = Number.POSITIVE_INFINITY }) =>
+      Math.max(0, Math.min(time, until / 1000) - Math.max(time - step, from / 1000)),
+    );
+    if (stoppedSeconds > step / 2)
+      return { time, maxcpu: guest.cpus, maxmem: guest.memoryBytes, maxdisk: diskBytes(guest), disk: 0 };
+    return row(
+      call,
+      guest.status === 'stopped' ? { ...guest, status: 'running' } : guest,
+      time,
+      mergedFraction,
+    );
   });
 }
 
