@@ -171,7 +171,8 @@ spec:
                   format: date-time
                   maxLength: 40
                 maxUptime:
-                  description: Nodes with a longer uptime reboot regardless of `onlyIf`. From 1d to 3650d.
+                  description: >-
+                    Nodes with a longer uptime reboot regardless of `onlyIf`. From 1d to 3650d. Defaults to no limit.
                   type: string
                   maxLength: 5
                   x-kubernetes-validations:
@@ -187,8 +188,8 @@ spec:
                   maxLength: 16
                 haGuestsThatCannotMove:
                   description: >-
-                    The same for guests that Proxmox HA manages. Shutdown needs the HA shutdown policy
-                    `conditional` or `freeze`, with which HA starts them again on their node.
+                    The same for guests that Proxmox HA manages. Shutdown needs the HA shutdown policy `conditional` or
+                    `freeze`, with which HA starts them again on their node. Defaults to `Wait`.
                   type: string
                   enum: [Wait, Shutdown]
                   maxLength: 16
@@ -423,7 +424,8 @@ spec:
                   default: {}
                   properties:
                     drain:
-                      description: The drain timeout, from 10m to 168h. Time outside windows does not count.
+                      description: >-
+                        The drain timeout, from 10m to 168h. Time outside windows does not count. Defaults to `2h`.
                       type: string
                       default: 2h
                       maxLength: 20
@@ -434,8 +436,8 @@ spec:
                           message: must be a duration such as '2h' or '1h30m', at least 10m and at most 168h
                     reboot:
                       description: >-
-                        The time from the reboot until the node is usable, from 5m to 24h. Guests that were
-                        shut down get the same time again to start.
+                        The time from the reboot until the node is usable, from 5m to 24h. Guests that were shut down
+                        get the same time again to start. Defaults to `20m`.
                       type: string
                       default: 20m
                       maxLength: 20
@@ -454,7 +456,7 @@ spec:
                             && duration(self) >= duration('1m') && duration(self) <= duration('168h')
                           message: must be a duration such as '2h' or '1h30m', at least 1m and at most 168h
                 suspend:
-                  description: If true, no migration or reboot starts. Those in flight finish.
+                  description: If true, no migration or reboot starts. Those in flight finish. Defaults to `false`.
                   type: boolean
                   default: false
             status:

@@ -73,7 +73,8 @@ function typeOf(schema: StructuralSchema, isSetting: boolean): string {
 function presenceOf(schema: StructuralSchema, isRequired: boolean): string {
   if (schema.default === undefined) return isRequired ? ' Required.' : '';
   const value = stringify(schema.default, { collectionStyle: 'flow', lineWidth: 0 }).trim();
-  return value === '{}' || value === '[]' ? '' : ` Defaults to ${code(value)}.`;
+  const sentence = ` Defaults to ${code(value)}.`;
+  return value === '{}' || value === '[]' || schema.description?.endsWith(sentence) ? '' : sentence;
 }
 
 function constraintsOf(schema: StructuralSchema): readonly string[] {

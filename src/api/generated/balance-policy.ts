@@ -39,23 +39,23 @@ export interface BalancePolicySpec {
     readonly name: string;
   };
   /**
-   * DryRun only shows plans. Approve executes a plan once the `pve-cslb.io/approve` annotation has its ID. Automatic executes every plan.
+   * DryRun only shows plans. Approve executes a plan once the `pve-cslb.io/approve` annotation has its ID. Automatic executes every plan. Defaults to `DryRun`.
    */
   readonly mode: 'Automatic' | 'Approve' | 'DryRun';
   /**
-   * If true, the policy still plans but starts no migration. Migrations in flight finish.
+   * If true, the policy still plans but starts no migration. Migrations in flight finish. Defaults to `false`.
    */
   readonly suspend: boolean;
   /**
-   * The time between evaluations, from 10s to 168h, with up to 10% jitter.
+   * The time between evaluations, from 10s to 168h, with up to 10% jitter. Defaults to `5m`.
    */
   readonly interval: string;
   /**
-   * Cslb is the default. It gives each node one weight, and moves single guests from heavy nodes to light ones, as pve-cslb does. It also relieves a node above 90%, if necessary by exchanging guests. Choose Optimize to repair the rules in `placement`, to drain nodes, or to even out CPU and memory separately.
+   * Cslb is the default. It gives each node a load score, and moves single guests from busy nodes to quiet ones, as pve-cslb does. It also relieves a node above 90%, if necessary by exchanging guests. Choose Optimize to repair the rules in `placement`, to drain nodes, or to even out CPU and memory separately.
    */
   readonly strategy: 'Cslb' | 'Optimize';
   /**
-   * The accepted imbalance, from 0% to 100%. For Cslb, the imbalance is the standard deviation of the node weights divided by their mean. For Optimize, it is the difference in usage between the fullest and the emptiest node.
+   * The accepted imbalance, from 0% to 100%. For Cslb, the imbalance is the standard deviation of the nodes' load scores divided by their mean. For Optimize, it is the difference in usage between the fullest and the emptiest node. Defaults to `20%`.
    */
   readonly tolerance: string;
   /**
@@ -75,7 +75,7 @@ export interface BalancePolicySpec {
      */
     readonly memoryPressure?: string;
     /**
-     * Like `memoryPressure`, for CPU.
+     * Like `memoryPressure`, for CPU. Off by default.
      */
     readonly cpuPressure?: string;
   };
@@ -128,7 +128,7 @@ export interface BalancePolicySpec {
   };
   readonly exclusions: PolicyExclusions;
   /**
-   * The maximum number of migrations per run.
+   * The maximum number of migrations per run. Defaults to `5`.
    */
   readonly maxMigrations: number;
   /**
@@ -137,7 +137,7 @@ export interface BalancePolicySpec {
   readonly maxMigrationsPerDay?: number;
   readonly migration: MigrationSettings;
   /**
-   * How long a plan waits for approval before it is replaced, from 1m to 168h.
+   * How long a plan waits for approval before it is replaced, from 1m to 168h. Defaults to `24h`.
    */
   readonly approvalTimeout: string;
   readonly stabilization: Stabilization;
@@ -239,7 +239,7 @@ export interface BalancePolicySpec {
      */
     readonly drainNodes: readonly string[];
     /**
-     * Apart spreads the control-plane nodes of each Kubernetes cluster, and the workers of each MachineDeployment, like a preferred Spread rule. It uses `domains` if set. Explicit rules take precedence.
+     * Apart spreads the control-plane nodes of each Kubernetes cluster, and the workers of each MachineDeployment, like a preferred Spread rule. It uses `domains` if set. Explicit rules take precedence. Off by default.
      */
     readonly kubernetesNodes?: 'Apart';
     /**
@@ -251,7 +251,7 @@ export interface BalancePolicySpec {
      */
     readonly reserve: {
       /**
-       * The reserved memory, from 0% to 90%.
+       * The reserved memory, from 0% to 90%. Defaults to `0%`.
        */
       readonly memory: string;
     };
@@ -260,7 +260,7 @@ export interface BalancePolicySpec {
      */
     readonly overcommit: {
       /**
-       * The memory limit, from 10% to 1000%, or Unlimited. If a node already exceeds it, that node's ratio is the limit. If the load then stays uneven, guests that have run for a day count with their actual usage.
+       * The memory limit, from 10% to 1000%, or Unlimited. If a node already exceeds it, that node's ratio is the limit. If the load then stays uneven, guests that have run for a day count with their actual usage. Defaults to `100%`.
        */
       readonly memory: string;
       /**
@@ -269,7 +269,7 @@ export interface BalancePolicySpec {
       readonly cpu?: string;
     };
     /**
-     * How many simultaneous node failures the cluster should survive (1 for N+1). Enables the SurvivesNodeLoss condition. Balancing preserves this capacity.
+     * How many simultaneous node failures the cluster should survive (1 for N+1). Enables the SurvivesNodeLoss condition. Balancing preserves this capacity. Off by default.
      */
     readonly failures?: number;
   };
@@ -278,7 +278,7 @@ export interface BalancePolicySpec {
    */
   readonly windows: readonly MigrationWindow[];
   /**
-   * How many migrations `status.history` keeps.
+   * How many migrations `status.history` keeps. Defaults to `50`.
    */
   readonly historyLimit: number;
 }
@@ -332,24 +332,24 @@ export interface MigrationSettings {
    */
   readonly concurrency: {
     /**
-     * The limit for the cluster.
+     * The limit for the cluster. Defaults to `2`.
      */
     readonly total: number;
     /**
-     * The limit for each node, as source or target.
+     * The limit for each node, as source or target. Defaults to `1`.
      */
     readonly perNode: number;
   };
   /**
-   * Never leaves running containers in place. Restart stops, migrates and starts them, because Proxmox cannot migrate them live.
+   * Never leaves running containers in place. Restart stops, migrates and starts them, because Proxmox cannot migrate them live. Defaults to `Never`.
    */
   readonly containers: 'Never' | 'Restart';
   /**
-   * Whether guests with local disks migrate. Proxmox copies the disks to the target's storage of the same name, which can take hours.
+   * Whether guests with local disks migrate. Proxmox copies the disks to the target's storage of the same name, which can take hours. Defaults to `false`.
    */
   readonly localDisks: boolean;
   /**
-   * Whether guests migrate to nodes that have replicas of all their local disks, even without `localDisks`.
+   * Whether guests migrate to nodes that have replicas of all their local disks, even without `localDisks`. Defaults to `false`.
    */
   readonly replicatedDisks?: boolean;
   /**
@@ -359,11 +359,11 @@ export interface MigrationSettings {
    */
   readonly ignoreTies?: readonly ('BackupJob' | 'Snippet' | 'LocalNetwork' | 'HostResource' | 'OlderRelease' | 'CpuVendor')[];
   /**
-   * The bytes per second for each migration, as a quantity from 1Mi to 9999Gi. Proxmox's own limits still apply. HA ignores this limit.
+   * The bytes per second for each migration, as a quantity from 1Mi to 9999Gi. Proxmox's own limits still apply. HA ignores this limit. Defaults to no limit.
    */
   readonly bandwidthLimit?: string;
   /**
-   * The time after which a migration is overdue, from 1m to 168h. An overdue migration is not aborted, but blocks new ones.
+   * The time after which a migration is overdue, from 1m to 168h. An overdue migration is not aborted, but blocks new ones. Defaults to `2h`.
    */
   readonly timeout: string;
 }
@@ -372,15 +372,15 @@ export interface MigrationSettings {
  */
 export interface Stabilization {
   /**
-   * How long the imbalance must exceed the tolerance before guests migrate, from 0s to 168h.
+   * How long the imbalance must exceed the tolerance before guests migrate, from 0s to 168h. Defaults to `0s`.
    */
   readonly window: string;
   /**
-   * How long a guest stays in place after a migration, from 0s to 720h. Failures extend the cooldown. After its start, a guest does not move for balance for as long.
+   * How long a guest stays in place after a migration, from 0s to 720h. Failures extend the cooldown. After its start, a guest does not move for balance for as long. Defaults to `1h`.
    */
   readonly guestCooldown: string;
   /**
-   * The percentage points by which a plan must lower the imbalance, from 0% to 100%. Rules and drains are exempt. Cslb also accepts a move that lowers its two nodes' weight by this percentage.
+   * The percentage points by which a plan must lower the imbalance, from 0% to 100%. Rules and drains are exempt. Cslb also accepts a move that lowers its two nodes' load score by this percentage. Defaults to `1%`.
    */
   readonly minimumGain: string;
 }
@@ -501,6 +501,10 @@ export interface BalancePolicyStatus {
      * The message of `Ready` without its command and without what the other fields here report. Absent if nothing had to be left out.
      */
     readonly summary?: string;
+    /**
+     * What `Ready` adds to a waiting plan's mode and imbalance. Empty if nothing.
+     */
+    readonly remarks?: string;
     /**
      * Why `drainNodes` are not empty yet, if known.
      */
@@ -733,11 +737,11 @@ export interface ImbalanceStatus {
    */
   readonly tolerance: string;
   /**
-   * The mean node weight (Cslb only).
+   * The mean load score (Cslb only).
    */
   readonly mean?: string;
   /**
-   * The standard deviation of the node weights (Cslb only).
+   * The standard deviation of the nodes' load scores (Cslb only).
    */
   readonly deviation?: string;
   /**
@@ -773,7 +777,7 @@ export interface NodeEntry {
    */
   readonly name: string;
   /**
-   * The node's load as Cslb weighs it: 100 is idle, 200 half used, and 400 three quarters used. Absent if unknown.
+   * The node's load score under Cslb: 100 is idle, 200 half used, and 400 three quarters used. Absent if unknown.
    */
   readonly weight?: number;
   /**
@@ -793,7 +797,7 @@ export interface NodeEntry {
    */
   readonly presentMemory?: string;
   /**
-   * The weight after the plan, if different.
+   * The load score after the plan, if different.
    */
   readonly plannedWeight?: number;
   /**

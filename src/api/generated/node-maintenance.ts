@@ -55,7 +55,7 @@ export interface NodeMaintenanceSpec {
    */
   readonly bootedBefore?: string;
   /**
-   * Nodes with a longer uptime reboot regardless of `onlyIf`. From 1d to 3650d.
+   * Nodes with a longer uptime reboot regardless of `onlyIf`. From 1d to 3650d. Defaults to no limit.
    */
   readonly maxUptime?: string;
   /**
@@ -63,7 +63,7 @@ export interface NodeMaintenanceSpec {
    */
   readonly guestsThatCannotMove?: 'Wait' | 'Shutdown';
   /**
-   * The same for guests that Proxmox HA manages. Shutdown needs the HA shutdown policy `conditional` or `freeze`, with which HA starts them again on their node.
+   * The same for guests that Proxmox HA manages. Shutdown needs the HA shutdown policy `conditional` or `freeze`, with which HA starts them again on their node. Defaults to `Wait`.
    */
   readonly haGuestsThatCannotMove?: 'Wait' | 'Shutdown';
   /**
@@ -175,11 +175,11 @@ export interface NodeMaintenanceSpec {
    */
   readonly timeouts: {
     /**
-     * The drain timeout, from 10m to 168h. Time outside windows does not count.
+     * The drain timeout, from 10m to 168h. Time outside windows does not count. Defaults to `2h`.
      */
     readonly drain: string;
     /**
-     * The time from the reboot until the node is usable, from 5m to 24h. Guests that were shut down get the same time again to start.
+     * The time from the reboot until the node is usable, from 5m to 24h. Guests that were shut down get the same time again to start. Defaults to `20m`.
      */
     readonly reboot: string;
     /**
@@ -188,7 +188,7 @@ export interface NodeMaintenanceSpec {
     readonly gate?: string;
   };
   /**
-   * If true, no migration or reboot starts. Those in flight finish.
+   * If true, no migration or reboot starts. Those in flight finish. Defaults to `false`.
    */
   readonly suspend: boolean;
 }

@@ -47,7 +47,7 @@ export interface PveClusterSpec {
      */
     readonly fingerprints?: readonly string[];
     /**
-     * Accepts any certificate, which exposes the credentials to anyone on the network path. Prefer `fingerprints`.
+     * Accepts any certificate, which exposes the credentials to anyone on the network path. Prefer `fingerprints`. Defaults to `false`.
      */
     readonly insecureSkipVerify: boolean;
   };
@@ -72,11 +72,11 @@ export interface PveClusterSpec {
     };
   }[];
   /**
-   * The request timeout, from 1s to 5m. Proxmox reports an unreachable node after 30 seconds and wrong credentials after 3, so shorter timeouts hide those errors.
+   * The request timeout, from 1s to 5m. Proxmox reports an unreachable node after 30 seconds and wrong credentials after 3, so shorter timeouts hide those errors. Defaults to `35s`.
    */
   readonly requestTimeout: string;
   /**
-   * How often the operator checks connectivity, version and privileges, from 10s to 1h.
+   * How often the operator checks connectivity, version and privileges, from 10s to 1h. Defaults to `60s`.
    */
   readonly probeInterval: string;
 }
@@ -93,7 +93,7 @@ export interface CertificateAuthorityRef {
    */
   readonly name: string;
   /**
-   * The key that holds the certificate.
+   * The key that holds the certificate. Defaults to `ca.crt`.
    */
   readonly key: string;
 }

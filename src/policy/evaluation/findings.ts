@@ -27,6 +27,7 @@ import {
   dataProblem,
   evaluatedConditions,
   evaluationSummary,
+  planRemarks,
   summarize,
 } from '../status/policy-conditions.ts';
 import type { Assessment } from './assess-policy.ts';
@@ -93,6 +94,8 @@ export function reportFindings(context: EvaluationContext, findings: Findings, n
     const evaluation = {
       ...findings.evaluation,
       ...(summary && { summary }),
+      ...(!acts &&
+        proposal.migrations.length > 0 && { remarks: planRemarks(proposal.latestPlan, activity, parts) }),
       ...(unmatchedExclusions && { unmatchedExclusions }),
       ...(drained.status === 'False' && { notDrained: shorten(drained.message, MAX_FINDING_LENGTH) }),
     };

@@ -119,6 +119,24 @@ export function evaluationSummary(
   return shorten([...(parts.warnings ?? []), message].join(' '), MAX_CONDITION_MESSAGE_LENGTH);
 }
 
+/** Returns `status.evaluation.remarks`: the summary for a view that also shows the plan's mode and imbalance itself. */
+export function planRemarks(plan: Plan, activity: Activity, parts: ReadyMessageParts): string {
+  const wait = activity.kind === 'Acting' ? undefined : waitDuring(activity, parts.terms);
+  const isMode = activity.kind === 'AwaitingApproval' || activity.kind === 'DryRun';
+  const shortage = describeShortage(plan);
+  const remarks = present([
+    ...(parts.warnings ?? []),
+    ...(isMode ? [wait?.advice, wait?.details] : [wait && describeWait(wait)]),
+    shortage && `${shortage}.`,
+    describeViolations(plan) === undefined && describeUnmet(plan),
+    ...describeUnrelieved(plan),
+    ...describePlanningTimeout(plan),
+    ...(parts.notes ?? []),
+    ...describeOtherWarnings(plan, parts.terms),
+  ]);
+  return shorten(remarks.join(' '), MAX_CONDITION_MESSAGE_LENGTH);
+}
+
 /** The findings that have their own field in `status.evaluation`, and that views show by themselves. */
 export const SHOWN_SEPARATELY = [
   'ruleConflict',

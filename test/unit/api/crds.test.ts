@@ -36,6 +36,16 @@ describe('the CRDs', () => {
       .and.include('Choose Optimize to');
   });
 
+  it('state the default of every setting in its description, which is all that kubectl explain shows', () => {
+    const statesDefault = ({ path, schema: { default: value, description = '' } }: Field) =>
+      !path.includes('.spec.') ||
+      value === undefined ||
+      ['{}', '[]'].includes(JSON.stringify(value)) ||
+      description.endsWith(` Defaults to \`${value}\`.`) ||
+      description.startsWith(`${value} is the default.`);
+    expect(offenders(statesDefault)).to.deep.equal([]);
+  });
+
   it('bound every string, list and number', () => {
     const isBound = ({ schema }: Field) => {
       if (schema.type === 'string') return schema.maxLength !== undefined;

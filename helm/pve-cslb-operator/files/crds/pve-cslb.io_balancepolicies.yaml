@@ -133,8 +133,8 @@ spec:
                           message: must be the name of a PveCluster, of lower case letters, digits, '-' and '.', such as 'lab'
                 mode:
                   description: >-
-                    DryRun only shows plans. Approve executes a plan once the `pve-cslb.io/approve` annotation
-                    has its ID. Automatic executes every plan.
+                    DryRun only shows plans. Approve executes a plan once the `pve-cslb.io/approve` annotation has its
+                    ID. Automatic executes every plan. Defaults to `DryRun`.
                   type: string
                   enum: [Automatic, Approve, DryRun]
                   # The API server must store this default: older operators migrate unless they read DryRun.
@@ -142,11 +142,13 @@ spec:
                   maxLength: 16
                 suspend:
                   description: >-
-                    If true, the policy still plans but starts no migration. Migrations in flight finish.
+                    If true, the policy still plans but starts no migration. Migrations in flight finish. Defaults to
+                    `false`.
                   type: boolean
                   default: false
                 interval:
-                  description: The time between evaluations, from 10s to 168h, with up to 10% jitter.
+                  description: >-
+                    The time between evaluations, from 10s to 168h, with up to 10% jitter. Defaults to `5m`.
                   type: string
                   default: 5m
                   maxLength: 20
@@ -157,18 +159,19 @@ spec:
                       message: must be a duration such as '5m' or '1h30m', at least 10s and at most 168h
                 strategy:
                   description: >-
-                    Cslb is the default. It gives each node one weight, and moves single guests from heavy nodes to light
-                    ones, as pve-cslb does. It also relieves a node above 90%, if necessary by exchanging guests. Choose
-                    Optimize to repair the rules in `placement`, to drain nodes, or to even out CPU and memory separately.
+                    Cslb is the default. It gives each node a load score, and moves single guests from busy nodes to
+                    quiet ones, as pve-cslb does. It also relieves a node above 90%, if necessary by exchanging guests.
+                    Choose Optimize to repair the rules in `placement`, to drain nodes, or to even out CPU and memory
+                    separately.
                   type: string
                   enum: [Cslb, Optimize]
                   default: Cslb
                   maxLength: 16
                 tolerance:
                   description: >-
-                    The accepted imbalance, from 0% to 100%. For Cslb, the imbalance is the standard deviation
-                    of the node weights divided by their mean. For Optimize, it is the difference in usage
-                    between the fullest and the emptiest node.
+                    The accepted imbalance, from 0% to 100%. For Cslb, the imbalance is the standard deviation of the
+                    nodes' load scores divided by their mean. For Optimize, it is the difference in usage between the
+                    fullest and the emptiest node. Defaults to `20%`.
                   type: string
                   default: 20%
                   maxLength: 8
@@ -213,7 +216,7 @@ spec:
                         - rule: self.matches('^(100([.]0{1,2})?|[0-9]{1,2}([.][0-9]{1,2})?)%$')
                           message: must be a percentage from '0%' to '100%', such as '10%' or '2.5%'
                     cpuPressure:
-                      description: Like `memoryPressure`, for CPU.
+                      description: Like `memoryPressure`, for CPU. Off by default.
                       type: string
                       maxLength: 8
                       x-kubernetes-validations:
@@ -387,7 +390,7 @@ spec:
                         minLength: 1
                         maxLength: 128
                 maxMigrations:
-                  description: The maximum number of migrations per run.
+                  description: The maximum number of migrations per run. Defaults to `5`.
                   type: integer
                   default: 5
                   minimum: 1
@@ -413,35 +416,35 @@ spec:
                       default: {}
                       properties:
                         total:
-                          description: The limit for the cluster.
+                          description: The limit for the cluster. Defaults to `2`.
                           type: integer
                           default: 2
                           minimum: 1
                           maximum: 64
                         perNode:
-                          description: The limit for each node, as source or target.
+                          description: The limit for each node, as source or target. Defaults to `1`.
                           type: integer
                           default: 1
                           minimum: 1
                           maximum: 64
                     containers:
                       description: >-
-                        Never leaves running containers in place. Restart stops, migrates and starts them,
-                        because Proxmox cannot migrate them live.
+                        Never leaves running containers in place. Restart stops, migrates and starts them, because
+                        Proxmox cannot migrate them live. Defaults to `Never`.
                       type: string
                       enum: [Never, Restart]
                       default: Never
                       maxLength: 16
                     localDisks:
                       description: >-
-                        Whether guests with local disks migrate. Proxmox copies the disks to the target's
-                        storage of the same name, which can take hours.
+                        Whether guests with local disks migrate. Proxmox copies the disks to the target's storage of
+                        the same name, which can take hours. Defaults to `false`.
                       type: boolean
                       default: false
                     replicatedDisks:
                       description: >-
-                        Whether guests migrate to nodes that have replicas of all their local disks, even
-                        without `localDisks`.
+                        Whether guests migrate to nodes that have replicas of all their local disks, even without
+                        `localDisks`. Defaults to `false`.
                       type: boolean
                     ignoreTies:
                       description: >-
@@ -460,8 +463,8 @@ spec:
                         maxLength: 12
                     bandwidthLimit:
                       description: >-
-                        The bytes per second for each migration, as a quantity from 1Mi to 9999Gi. Proxmox's own
-                        limits still apply. HA ignores this limit.
+                        The bytes per second for each migration, as a quantity from 1Mi to 9999Gi. Proxmox's own limits
+                        still apply. HA ignores this limit. Defaults to no limit.
                       type: string
                       maxLength: 20
                       x-kubernetes-validations:
@@ -474,8 +477,8 @@ spec:
                             (a number of bytes needs quotes)
                     timeout:
                       description: >-
-                        The time after which a migration is overdue, from 1m to 168h. An overdue migration is
-                        not aborted, but blocks new ones.
+                        The time after which a migration is overdue, from 1m to 168h. An overdue migration is not
+                        aborted, but blocks new ones. Defaults to `2h`.
                       type: string
                       default: 2h
                       maxLength: 20
@@ -485,7 +488,8 @@ spec:
                             && duration(self) >= duration('1m') && duration(self) <= duration('168h')
                           message: must be a duration such as '2h' or '1h30m', at least 1m and at most 168h
                 approvalTimeout:
-                  description: How long a plan waits for approval before it is replaced, from 1m to 168h.
+                  description: >-
+                    How long a plan waits for approval before it is replaced, from 1m to 168h. Defaults to `24h`.
                   type: string
                   default: 24h
                   maxLength: 20
@@ -501,8 +505,8 @@ spec:
                   properties:
                     window:
                       description: >-
-                        How long the imbalance must exceed the tolerance before guests migrate, from 0s to
-                        168h.
+                        How long the imbalance must exceed the tolerance before guests migrate, from 0s to 168h.
+                        Defaults to `0s`.
                       type: string
                       default: 0s
                       maxLength: 20
@@ -512,8 +516,8 @@ spec:
                           message: must be a duration such as '15m' or '0s', at most 168h
                     guestCooldown:
                       description: >-
-                        How long a guest stays in place after a migration, from 0s to 720h. Failures extend
-                        the cooldown. After its start, a guest does not move for balance for as long.
+                        How long a guest stays in place after a migration, from 0s to 720h. Failures extend the
+                        cooldown. After its start, a guest does not move for balance for as long. Defaults to `1h`.
                       type: string
                       default: 1h
                       maxLength: 20
@@ -523,8 +527,9 @@ spec:
                           message: must be a duration such as '1h' or '30m', at most 720h
                     minimumGain:
                       description: >-
-                        The percentage points by which a plan must lower the imbalance, from 0% to 100%. Rules
-                        and drains are exempt. Cslb also accepts a move that lowers its two nodes' weight by this percentage.
+                        The percentage points by which a plan must lower the imbalance, from 0% to 100%. Rules and
+                        drains are exempt. Cslb also accepts a move that lowers its two nodes' load score by this
+                        percentage. Defaults to `1%`.
                       type: string
                       default: 1%
                       maxLength: 8
@@ -760,7 +765,7 @@ spec:
                       description: >-
                         Apart spreads the control-plane nodes of each Kubernetes cluster, and the workers of
                         each MachineDeployment, like a preferred Spread rule. It uses `domains` if set.
-                        Explicit rules take precedence.
+                        Explicit rules take precedence. Off by default.
                       type: string
                       enum: [Apart]
                       maxLength: 16
@@ -777,7 +782,7 @@ spec:
                       default: {}
                       properties:
                         memory:
-                          description: The reserved memory, from 0% to 90%.
+                          description: The reserved memory, from 0% to 90%. Defaults to `0%`.
                           type: string
                           default: 0%
                           maxLength: 8
@@ -793,9 +798,9 @@ spec:
                       properties:
                         memory:
                           description: >-
-                            The memory limit, from 10% to 1000%, or Unlimited. If a node already exceeds it,
-                            that node's ratio is the limit. If the load then stays uneven, guests that have
-                            run for a day count with their actual usage.
+                            The memory limit, from 10% to 1000%, or Unlimited. If a node already exceeds it, that
+                            node's ratio is the limit. If the load then stays uneven, guests that have run for a day
+                            count with their actual usage. Defaults to `100%`.
                           type: string
                           default: 100%
                           maxLength: 9
@@ -811,8 +816,8 @@ spec:
                               message: must be a percentage from '10%' to '10000%', such as '400%'
                     failures:
                       description: >-
-                        How many simultaneous node failures the cluster should survive (1 for N+1). Enables
-                        the SurvivesNodeLoss condition. Balancing preserves this capacity.
+                        How many simultaneous node failures the cluster should survive (1 for N+1). Enables the
+                        SurvivesNodeLoss condition. Balancing preserves this capacity. Off by default.
                       type: integer
                       minimum: 1
                       maximum: 2
@@ -861,7 +866,7 @@ spec:
                               || timestamp('2000-01-01T00:00:00Z').getFullYear(self) > 0)
                             message: must be the name of a time zone, such as 'Europe/Berlin' or 'UTC'
                 historyLimit:
-                  description: How many migrations `status.history` keeps.
+                  description: How many migrations `status.history` keeps. Defaults to `50`.
                   type: integer
                   default: 50
                   minimum: 0
@@ -993,6 +998,10 @@ spec:
                       description: >-
                         The message of `Ready` without its command and without what the other fields here
                         report. Absent if nothing had to be left out.
+                      type: string
+                      maxLength: 1024
+                    remarks:
+                      description: What `Ready` adds to a waiting plan's mode and imbalance. Empty if nothing.
                       type: string
                       maxLength: 1024
                     notDrained:
@@ -1161,11 +1170,11 @@ spec:
                       type: string
                       maxLength: 16
                     mean:
-                      description: The mean node weight (Cslb only).
+                      description: The mean load score (Cslb only).
                       type: string
                       maxLength: 16
                     deviation:
-                      description: The standard deviation of the node weights (Cslb only).
+                      description: The standard deviation of the nodes' load scores (Cslb only).
                       type: string
                       maxLength: 16
                     unmet:
@@ -1214,7 +1223,7 @@ spec:
                         maxLength: 63
                       weight:
                         description: >-
-                          The node's load as Cslb weighs it: 100 is idle, 200 half used, and 400 three quarters used.
+                          The node's load score under Cslb: 100 is idle, 200 half used, and 400 three quarters used.
                           Absent if unknown.
                         type: integer
                         minimum: 0
@@ -1237,7 +1246,7 @@ spec:
                         type: string
                         maxLength: 16
                       plannedWeight:
-                        description: The weight after the plan, if different.
+                        description: The load score after the plan, if different.
                         type: integer
                         minimum: 0
                         maximum: 9007199254740991

@@ -144,7 +144,7 @@ spec:
                                 must be the name of a ConfigMap or Secret, of lower case letters, digits, '-' and '.',
                                 such as 'lab-ca'
                         key:
-                          description: The key that holds the certificate.
+                          description: The key that holds the certificate. Defaults to `ca.crt`.
                           type: string
                           default: ca.crt
                           minLength: 1
@@ -171,8 +171,8 @@ spec:
                               'AB:CD:EF:01:23:45:67:89:AB:CD:EF:01:23:45:67:89:AB:CD:EF:01:23:45:67:89:AB:CD:EF:01:23:45:67:89'
                     insecureSkipVerify:
                       description: >-
-                        Accepts any certificate, which exposes the credentials to anyone on the network path.
-                        Prefer `fingerprints`.
+                        Accepts any certificate, which exposes the credentials to anyone on the network path. Prefer
+                        `fingerprints`. Defaults to `false`.
                       type: boolean
                       default: false
                 kubernetesClusters:
@@ -212,8 +212,8 @@ spec:
                                 message: must be the name of a Secret, of lower case letters, digits, '-' and '.', such as 'shop-nodes'
                 requestTimeout:
                   description: >-
-                    The request timeout, from 1s to 5m. Proxmox reports an unreachable node after 30 seconds
-                    and wrong credentials after 3, so shorter timeouts hide those errors.
+                    The request timeout, from 1s to 5m. Proxmox reports an unreachable node after 30 seconds and wrong
+                    credentials after 3, so shorter timeouts hide those errors. Defaults to `35s`.
                   type: string
                   default: 35s
                   maxLength: 20
@@ -224,7 +224,8 @@ spec:
                       message: must be a duration such as '35s' or '1m30s', at least 1s and at most 5m
                 probeInterval:
                   description: >-
-                    How often the operator checks connectivity, version and privileges, from 10s to 1h.
+                    How often the operator checks connectivity, version and privileges, from 10s to 1h. Defaults to
+                    `60s`.
                   type: string
                   default: 60s
                   maxLength: 20
