@@ -7,18 +7,25 @@ export function isCslbStuck({ strategy, migrations, result, violations = [] }: P
   return result.kind === 'Exhausted' || violations.length > 0;
 }
 
+/** A node is near a shortage once it uses this fraction of its memory, or comes this close to `relieveAbove.memory`. */
+const NEAR_SHORTAGE = { usedShare: 0.8, margin: 0.1 };
+
 /**
- * If Cslb counts the cluster as balanced although memory is further apart than the tolerance, describes the loads.
+ * Describes the loads if Cslb counts the cluster as balanced, although a node is near a shortage of memory and memory is
+ * further apart than the tolerance.
  * CPU alone does not count, because Cslb sees only its current use.
  */
 export function describeLopsided(
   { strategy, result, nodes }: Plan,
-  { weights, tolerance }: BalanceSettings,
+  { weights, tolerance, relieveAbove }: BalanceSettings,
 ): string | undefined {
   if (strategy !== 'Cslb' || result.kind !== 'Balanced' || weights.memory === 0) return undefined;
   const scored = nodes.filter(({ weight }) => weight !== undefined);
   const memory = scored.flatMap(({ memoryUsedShare }) => memoryUsedShare ?? []);
-  if (Math.max(...memory) - Math.min(...memory) <= tolerance) return undefined;
+  const fullest = Math.max(...memory);
+  if (fullest < Math.min(NEAR_SHORTAGE.usedShare, relieveAbove.memory - NEAR_SHORTAGE.margin))
+    return undefined;
+  if (fullest - Math.min(...memory) <= tolerance) return undefined;
   const cpu = scored.flatMap(({ cpuUsedShare }) => cpuUsedShare ?? []);
   const range = (shares: readonly number[]) =>
     `from ${Math.round(Math.min(...shares) * 100)}% to ${Math.round(Math.max(...shares) * 100)}%`;

@@ -34,8 +34,8 @@ async function evaluated(world: PolicyWorld, spec: object = {}): Promise<PolicyW
 
 /** Any single migration would make these nodes less even. */
 const twoNodes = () => worldWith([30, 30], [17, 17]);
-/** Memory is at 77, 70 and 35 %, and CPU at 41, 66 and 78 %. */
-const lopsided = () => worldWith(times(3, 24), times(5, 13), times(6, 5));
+/** Memory is at 83, 70 and 35 %, and CPU at 41, 66 and 78 %. */
+const lopsided = () => worldWith(times(3, 26), times(5, 13), times(6, 5));
 const LOPSIDED_SPEC = { tolerance: '15%', weights: { cpu: 1, memory: 1 } };
 
 /** Lets the memory of one guest on each of three equal nodes swing for half a day. */
@@ -113,10 +113,23 @@ describe('a policy whose strategy Cslb lets the cluster down', () => {
     await expectBlamed(
       world,
       'lab has uneven memory, but its strategy Cslb counts it as balanced.',
-      /memory ranges from 35% to 77% and CPU from 41% to 78%\..* Optimize would take the spread from/,
+      /memory ranges from 35% to 83% and CPU from 41% to 78%\..* Optimize would take the spread from/,
     );
     expect(conditionOf(world, 'Balanced')).to.equal('True Balanced');
     expect(world.proxmox.requests).to.deep.equal([]);
+  });
+
+  it('gives no advice if memory is uneven, but no node is near a shortage', async () => {
+    const world = await evaluated(worldWith(times(3, 22), times(5, 13), times(6, 5)), LOPSIDED_SPEC);
+    const { status, why, view } = await shown(world);
+    expect(view).to.include({ headline: 'lab is balanced.', indicator: 'Good' });
+    expect(`${status} ${why} ${messageOf(world, 'Ready')}`).not.to.match(/Optimize|hides/);
+  });
+
+  it('names the strategy if uneven memory is near a lowered relieveAbove.memory', async () => {
+    const spec = { ...LOPSIDED_SPEC, relieveAbove: { memory: '80%' } };
+    const world = await evaluated(worldWith(times(3, 24), times(5, 13), times(6, 5)), spec);
+    expect(messageOf(world, 'Ready')).to.include('hides that memory ranges from 35% to 77%');
   });
 
   it('takes no guest back to a node within a day, however the loads swing @extended', async () => {
