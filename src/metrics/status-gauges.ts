@@ -70,7 +70,7 @@ export const POLICY_GAUGES: StatusGauges<BalancePolicyStatus> = {
     read: ({ lastEvaluationTime }, clock) => ageSeconds(lastEvaluationTime, clock),
   },
   pve_cslb_node_weight: {
-    help: 'The load of the node as the strategy weighs it: 200 is twice as heavy as 100. Absent when it is unknown.',
+    help: 'The load score of the node under Cslb: 100 is idle, and 200 half used. Absent when it is unknown.',
     labels: ['node'],
     read: ({ nodes = [] }) => nodes.map(({ name, weight }) => ({ labels: { node: name }, value: weight })),
   },

@@ -27,14 +27,18 @@ const HIDES_ACTIVITY: readonly ProblemView['kind'][] = [
   'PolicyNotReady',
 ];
 
-/** Summarizes a cluster. The headline is its worst problem, or its current activity if it has no problems. */
+/**
+ * Summarizes a cluster. The headline is its worst problem, or its current activity if it has no problems.
+ * @param messageOf Chooses how much of the policy's Ready message explains the activity.
+ */
 export function summarizeCluster(
   facts: ClusterFacts,
   now: number,
   namesSettings = true,
+  messageOf = readyMessage,
 ): Headline & Pick<ClusterView, 'problems' | 'movability'> {
   const problems = findProblems(facts, now);
-  const described = describeActivity(facts);
+  const described = describeActivity(facts, messageOf);
   const activity = { ...described, why: withLeaseCaveat(described.why, facts) };
   const [worst] = problems;
   // A maintenance has settings of its own, so it may move the guests that the policy cannot.
@@ -68,7 +72,7 @@ export function leadingMaintenance({ policy, maintenances }: ClusterFacts): Stor
   return maintenances.find(({ status }) => status?.node !== undefined);
 }
 
-function describeActivity(facts: ClusterFacts): Headline {
+function describeActivity(facts: ClusterFacts, messageOf: typeof readyMessage): Headline {
   const { name, policy } = facts;
   const maintenance = leadingMaintenance(facts);
   if (maintenance) {
@@ -82,7 +86,7 @@ function describeActivity(facts: ClusterFacts): Headline {
       why: isProblem ? '' : maintenanceMessage(maintenance),
     };
   }
-  if (policy) return describePolicy(name, policy);
+  if (policy) return describePolicy(name, policy, messageOf(policy));
   return {
     indicator: 'Unknown',
     headline: `Nothing balances ${name}.`,
@@ -116,12 +120,12 @@ const FAULTS: Readonly<
   },
 };
 
-function describePolicy(name: string, policy: PolicyFacts): Headline {
+function describePolicy(name: string, policy: PolicyFacts, message: string): Headline {
   const { metadata, status = {} } = policy;
   const state = (indicator: Indicator, text: string): Headline => ({
     indicator,
     headline: `${name} ${text}.`,
-    why: withSuspensionNote(readyMessage(policy), policy),
+    why: withSuspensionNote(message, policy),
   });
   const working = isSuspended(policy) ? 'is suspended, and starts no further migration' : 'is being balanced';
   if (status.migrations?.length) return state('Working', `${working}. ${describeInFlight(policy)}`);

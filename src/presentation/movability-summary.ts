@@ -37,6 +37,8 @@ export interface MovabilitySummary {
   readonly count: string;
   /** What the other guests need, in sentences. Empty if all can move. */
   readonly others: string;
+  /** The part of `others` about the guests that only need a setting. */
+  readonly settings: string;
 }
 
 /**
@@ -59,14 +61,11 @@ export function summarizeMovability(
   const described = others.filter(
     ({ reasons }) => namesSettings || permissionsStoredAs(reasons).length === 0,
   );
-  const phrases = described.map((group, position) => {
-    const earlier = described.slice(0, position).flatMap(({ reasons }) => reasons);
-    return describeGroup(group, earlier);
-  });
   return {
     isFew,
     count: `${describeCount(movable, unknown, isFew)} of ${countOf(guests, 'running guest')} can move.`,
-    others: phrases.length === 0 ? '' : `${phrases.join('; ')}.`,
+    others: describeGroups(described),
+    settings: describeGroups(described.filter(({ reasons }) => permissionsStoredAs(reasons).length > 0)),
   };
 }
 
@@ -78,6 +77,14 @@ function describeCount(movable: number, unknown: number, isFew: boolean): string
   if (unknown > 0) return `${movable === 0 ? 'Up' : movable} to ${movable + unknown}`;
   if (movable === 0) return 'None';
   return isFew ? `Only ${movable}` : String(movable);
+}
+
+function describeGroups(groups: Movability['others']): string {
+  const phrases = groups.map((group, position) => {
+    const earlier = groups.slice(0, position).flatMap(({ reasons }) => reasons);
+    return describeGroup(group, earlier);
+  });
+  return phrases.length === 0 ? '' : `${phrases.join('; ')}.`;
 }
 
 /** @param earlier The reasons of the groups before this one. A cost is stated once. */

@@ -22,9 +22,19 @@ export function notReconciledMessage(subject: string): string {
  * wrote it.
  */
 export function readyMessage(policy: PolicyFacts): string {
-  const { activity, evaluation } = policy.status ?? {};
-  const isFromEvaluation = activity !== undefined && !['Migrating', 'Settling', 'Stalled'].includes(activity);
-  return (isFromEvaluation ? evaluation?.summary : undefined) ?? readyOf(policy).message;
+  return readyEvaluation(policy)?.summary ?? readyOf(policy).message;
+}
+
+/** Returns what `readyMessage` adds to a plan's heading. It is that whole message if no remarks are stored. */
+export function readyRemarks(policy: PolicyFacts): string {
+  return readyEvaluation(policy)?.remarks ?? readyMessage(policy);
+}
+
+/** Returns the last evaluation, if the Ready message is still the one that it wrote. */
+function readyEvaluation({ status: { activity, evaluation } = {} }: PolicyFacts) {
+  return activity === undefined || ['Migrating', 'Settling', 'Stalled'].includes(activity)
+    ? undefined
+    : evaluation;
 }
 
 /** Returns the warning about exclusions that match nothing, unless the policy has changed since its evaluation. */

@@ -21,6 +21,12 @@ function formatCoarseDuration(milliseconds: number): string {
   return formatDuration(Math.floor(milliseconds / unit) * unit);
 }
 
+/** Formats a duration in one unit, such as `16s`, `5m` or `24h`. A negative one, from a clock that lags, is `0s`. */
+export function formatRoundedDuration(milliseconds: number): string {
+  const unit = [3_600_000, 60_000].find((each) => milliseconds >= each) ?? 1_000;
+  return formatCoarseDuration(Math.round(Math.max(0, milliseconds) / unit) * unit);
+}
+
 /** Returns the migration's duration by the Proxmox clock, or an empty string if its start is unknown. */
 export function durationOf({ startTime, endTime }: Pick<HistoryEntry, 'startTime' | 'endTime'>): string {
   return startTime === undefined ? '' : formatDuration(Date.parse(endTime) - Date.parse(startTime));

@@ -5,6 +5,7 @@ import { planAwaitingApproval } from '../../policy/evaluation/approval.ts';
 import { BALANCE_POLICIES, type StoredPolicy } from '../../resources/kinds.ts';
 import { policyOf } from '../../resources/stored-policy.ts';
 import { fitTerminal } from '../terminal/fit-terminal.ts';
+import { planLines, tableViewOf } from '../terminal/plan-lines.ts';
 import { annotate } from './shared/objects.ts';
 import { policyCommand, reportOf, titleOf } from './shared/policy-command.ts';
 import { selectedPolicy } from './shared/selection.ts';
@@ -15,17 +16,27 @@ export const approve = policyCommand({
   options: { plan: { value: 'ID', help: 'approve only this plan; default: the pending one' } },
   examples: ['approve', 'approve lab --plan 1-31fe5a8bf287'],
   async execute(request) {
-    const { client, values, io, commandFor } = request;
+    const { client, values, io, style, commandFor } = request;
     const policy = await selectedPolicy(request);
-    const { id, migrationCount } = pendingPlan(policy, io.clock.now());
+    const { id, migrations } = pendingPlan(policy, io.clock.now());
     if (values.plan !== undefined && values.plan !== id) {
       const advice = `Look at it: ${commandFor('plan', policy)}`;
       throw invalidInput(`another plan waits now, ${id}. ${advice}`);
     }
     await annotate(client, BALANCE_POLICIES, policy.metadata, { [APPROVE]: id });
-    const approved = `Approved plan ${id} of ${titleOf(policy)}. Migrations: ${migrationCount}.`;
+    const approved = `Approved plan ${id} of ${titleOf(policy)}. These guests will move:`;
+    const table = planLines(
+      migrations.map((entry) => ({ ...entry, state: 'Waiting' })),
+      tableViewOf(io, style),
+    );
     return {
-      lines: [fitTerminal(io, 'stdout', approved), `Watch it with: ${commandFor('status', policy)} --watch`],
+      lines: [
+        fitTerminal(io, 'stdout', approved),
+        '',
+        ...table,
+        '',
+        `Watch it with: ${commandFor('status', policy)} --watch`,
+      ],
       reports: [reportOf(policy, { approved: id })],
     };
   },

@@ -2,12 +2,16 @@ import { meaningOf } from '../../api/block-reasons.ts';
 import type { BlockedEntry, PlanStatus } from '../../api/generated/balance-policy.ts';
 import { isAboutPermission } from '../../balancing/model/block.ts';
 import { present } from '../../lib/text/listing.ts';
+import { planAwaitingApproval } from '../../policy/evaluation/approval.ts';
 import { type ClusterFacts, factsOfPolicy } from '../../presentation/cluster-facts.ts';
 import type { PlanView } from '../../presentation/cluster-view.ts';
 import { summarizeMovability } from '../../presentation/movability-summary.ts';
+import { planHeading } from '../../presentation/plan-heading.ts';
+import { readyRemarks } from '../../presentation/readiness.ts';
 import { relativeTime } from '../../presentation/relative-time.ts';
 import { viewPlan } from '../../presentation/view-migrations.ts';
 import type { StoredPolicy } from '../../resources/kinds.ts';
+import { policyOf } from '../../resources/stored-policy.ts';
 import { planLines, type TableView, tableViewOf } from '../terminal/plan-lines.ts';
 import { wrapText } from '../terminal/table.ts';
 import { outputPerPolicy, type PolicyCommandInput, policyCommand } from './shared/policy-command.ts';
@@ -36,16 +40,81 @@ function clusterLines(
   facts: ClusterFacts,
   request: PolicyCommandInput,
 ): readonly string[] {
-  const { verdict, movability, activity } = verdictLines(facts, request);
-  const table = tableViewOf(request.io, request.style);
-  const listsPermissions = table.isVerbose || needsMigrations(policy);
-  const plan = [...maintenanceLines(facts, table), ...policyLines(policy, request, listsPermissions)];
-  return [...verdict, ...movability, ...activity, ...(plan.length > 0 ? ['', ...plan] : [])];
+  const plan = policy.status?.plan;
+  const view = viewPlan({ policy, maintenances: [] });
+  const sections =
+    plan && plan.migrationCount > 0 && view
+      ? planSections({ policy, plan, view }, facts, request)
+      : verdictSections(policy, facts, request);
+  return sections
+    .filter((lines) => lines.length > 0)
+    .flatMap((lines, index) => (index === 0 ? lines : ['', ...lines]));
 }
 
-function needsMigrations({ status }: StoredPolicy): boolean {
+type Sections = readonly (readonly string[])[];
+
+/** Shows a plan that has migrations. Only warnings and a maintenance's migrations precede its heading. */
+function planSections(
+  shown: { readonly policy: StoredPolicy; readonly plan: PlanStatus; readonly view: PlanView },
+  facts: ClusterFacts,
+  request: PolicyCommandInput,
+): Sections {
+  const { policy, plan, view } = shown;
+  const { io, style, wrap, commandFor } = request;
+  const now = io.clock.now();
+  const table = tableViewOf(io, style);
+  const { warnings, activity, isStale } = verdictLines(facts, request, readyRemarks);
+  const awaitsApproval = policy.status?.activity === 'AwaitingApproval';
+  const expires = awaitsApproval ? planAwaitingApproval(policyOf(policy), now)?.expires : undefined;
+  const movability = isStale ? undefined : summarizeMovability(policy.status?.movability);
+  const staying = describeStaying(
+    listedBlocks(policy, table),
+    listsPermissions(policy, table) && movability?.settings,
+  );
+  return [
+    warnings,
+    maintenanceLines(facts, table),
+    planHeading({ ...shown, name: facts.name, expires, isStale }, now).flatMap((line) => wrap(line)),
+    migrationLines(view, table),
+    [...(view.outlook ? wrap(view.outlook) : []), ...activity],
+    awaitsApproval ? [`Approve it with: ${commandFor('approve', policy)} --plan ${plan.id}`] : [],
+    [...stayingLines(staying, table), ...(movability ? wrap(movability.count) : [])],
+  ];
+}
+
+/** Shows whether the cluster is balanced, and why the policy plans no migration. */
+function verdictSections(policy: StoredPolicy, facts: ClusterFacts, request: PolicyCommandInput): Sections {
+  const { io, style, wrap } = request;
+  const { plan, evaluation } = policy.status ?? {};
+  const table = tableViewOf(io, style);
+  const { verdict, movability, activity } = verdictLines(facts, request);
+  const view = viewPlan(facts);
+  const running =
+    view && view.maintenance === undefined ? migrationLines(view, table) : maintenanceLines(facts, table);
+  const details = [...movability, ...activity];
+  // If few guests can move, the details name everything that the others need. An exhausted plan names one cause instead.
+  const isSummarized =
+    evaluation?.result !== 'Exhausted' && summarizeMovability(policy.status?.movability)?.isFew;
+  const blocked = listedBlocks(policy, table).filter(
+    ({ reason }) => !isSummarized || !isAboutPermission(reason),
+  );
+  const made = plan && relativeTime(plan.time, io.clock.now(), 'is made', 'was made');
+  return [
+    ...(view ? [verdict, running, details] : [[...verdict, ...details]]),
+    plan ? wrap(`Plan ${plan.id} ${made} and migrates nothing.`) : [],
+    stayingLines(blocked.map(describeBlock), table),
+  ];
+}
+
+/** Whether to suggest restarts and copies, which a cluster that needs no migration is spared. */
+function listsPermissions({ status }: StoredPolicy, { isVerbose }: TableView): boolean {
   const result = status?.evaluation?.result;
-  return result !== 'Balanced' && result !== 'Undecided';
+  return isVerbose || (result !== 'Balanced' && result !== 'Undecided');
+}
+
+function listedBlocks(policy: StoredPolicy, table: TableView): readonly BlockedEntry[] {
+  const blocked = policy.status?.plan?.blocked ?? [];
+  return blocked.filter(({ reason }) => listsPermissions(policy, table) || !isAboutPermission(reason));
 }
 
 function maintenanceLines(facts: ClusterFacts, table: TableView): readonly string[] {
@@ -54,53 +123,7 @@ function maintenanceLines(facts: ClusterFacts, table: TableView): readonly strin
   return [
     `Maintenance ${view.maintenance}: ${view.summary}. The policy waits until it is done.`,
     ...migrationLines(view, table),
-    '',
   ];
-}
-
-function policyLines(
-  policy: StoredPolicy,
-  { io, style, wrap, commandFor }: PolicyCommandInput,
-  listsPermissions: boolean,
-): readonly string[] {
-  const { plan, activity, movability, evaluation } = policy.status ?? {};
-  if (!plan) return [];
-  const view = viewPlan({ policy, maintenances: [] });
-  // If few guests can move, the output opens with everything that the others need. An exhausted plan opens with
-  // one cause instead.
-  const isSummarized = evaluation?.result !== 'Exhausted' && summarizeMovability(movability)?.isFew === true;
-  const hidesPermissions = !listsPermissions || isSummarized;
-  const blocked = (plan.blocked ?? []).filter(
-    ({ reason }) => !hidesPermissions || !isAboutPermission(reason),
-  );
-  return [
-    ...wrap(headline(policy, plan, view, io.clock.now())),
-    ...(view ? migrationLines(view, tableViewOf(io, style)) : []),
-    ...(view?.outlook ? wrap(view.outlook) : []),
-    ...(activity === 'AwaitingApproval'
-      ? ['', `Approve it with: ${commandFor('approve', policy)} --plan ${plan.id}`]
-      : []),
-    ...blocked.flatMap((entry, index) => [
-      ...(index === 0 ? ['', style('bold', 'Guests that may not migrate at present')] : []),
-      ...blockedLines(entry, io.screenSize().columns),
-    ]),
-  ];
-}
-
-function headline(
-  { status }: StoredPolicy,
-  plan: PlanStatus,
-  view: PlanView | undefined,
-  now: number,
-): string {
-  const made = `Plan ${plan.id} ${relativeTime(plan.time, now, 'is made', 'was made')}`;
-  if (plan.migrationCount === 0) return `${made} and migrates nothing.`;
-  if (view?.migrations.some(({ state }) => state === 'Failed'))
-    return `${made}. Migrations: ${view.summary}.`;
-  const after = plan.predictedImbalance;
-  const trend = present([status?.imbalance?.value, after]).join(' → ');
-  const effect = after === undefined ? '' : ` Imbalance: ${trend} afterwards.`;
-  return `${made}. Migrations: ${plan.migrationCount}.${effect}`;
 }
 
 function migrationLines({ migrations, count }: PlanView, table: TableView): readonly string[] {
@@ -110,10 +133,33 @@ function migrationLines({ migrations, count }: PlanView, table: TableView): read
   return [...planLines(shown, table), ...(hidden > 0 ? [`and ${hidden} more${advice}`] : [])];
 }
 
-function blockedLines({ reason, count, examples = [] }: BlockedEntry, columns: number): readonly string[] {
+/** @param settings The settings that would free guests. They share one entry, because a guest may need several. */
+function describeStaying(
+  blocked: readonly BlockedEntry[],
+  settings: string | false | undefined,
+): readonly string[] {
+  if (!settings) return blocked.map(describeBlock);
+  const labels = blocked.filter(({ reason }) => isAboutPermission(reason)).map(labelOf);
+  return [
+    ...blocked.filter(({ reason }) => !isAboutPermission(reason)).map(describeBlock),
+    labels.length === 0 ? settings : `${labels.join(', ')}: ${settings}`,
+  ];
+}
+
+function describeBlock(entry: BlockedEntry): string {
+  return `${labelOf(entry)}: ${meaningOf(entry.reason)}`;
+}
+
+function labelOf({ reason, count, examples = [] }: BlockedEntry): string {
   const named = examples.length > 0 && examples.map(({ vmid }) => vmid).join(', ');
   const more = count > examples.length && `${count - examples.length} more`;
-  const guests = present([named, more]).join(' and ');
-  const [first = '', ...rest] = wrapText(`${reason} (${guests}): ${meaningOf(reason)}`, columns - 1, '    ');
-  return [first.slice(2), ...rest];
+  return `${reason} (${present([named, more]).join(' and ')})`;
+}
+
+function stayingLines(entries: readonly string[], { columns, style }: TableView): readonly string[] {
+  const lines = entries.flatMap((entry) => {
+    const [first = '', ...rest] = wrapText(entry, columns - 1, '    ');
+    return [first.slice(2), ...rest];
+  });
+  return lines.length === 0 ? [] : [style('bold', 'Guests that may not migrate at present'), ...lines];
 }

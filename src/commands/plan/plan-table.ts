@@ -49,7 +49,7 @@ export function nodeLines(nodes: readonly NodeAssessment[], style: Style): strin
       },
     },
     nodes.some(({ weight }) => weight !== undefined) && {
-      title: 'WEIGHT',
+      title: 'SCORE',
       align: 'right',
       cell: ({ weight }) => String(weight ?? '-'),
     },

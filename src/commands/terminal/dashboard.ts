@@ -100,7 +100,7 @@ export function nodeTable(
       { title: 'NODE', cell: ({ name }) => shortenName(printable(name), nameWidth) },
       { title: 'ROLE', cell: ({ role }) => style(formatOf(role), role.padEnd(MIN_ROLE_WIDTH)) },
       { title: 'LOAD', cell: (node) => style(formatOf(node.role), barOf(loadOf(node), width)) },
-      hasWeights && { title: 'WEIGHT', align: 'right', cell: ({ weight }) => String(weight ?? '-') },
+      hasWeights && { title: 'SCORE', align: 'right', cell: ({ weight }) => String(weight ?? '-') },
       { title: 'CPU', align: 'right', cell: ({ cpu, presentCpu }) => withCurrent(cpu, presentCpu) },
       { title: 'MEMORY', align: 'right', cell: (node) => withCurrent(node.memory, node.presentMemory) },
       {

@@ -162,7 +162,7 @@ function Legend({ nodes, scales }: NodesView) {
       </ul>
       {scales.some(({ name }) => name === 'weight') && (
         <p class="chart-note">
-          <b>Load score</b> is the weight that the Cslb strategy gives a node for its CPU and memory: 100 is
+          <b>Load score</b> is the number that the Cslb strategy gives a node for its CPU and memory: 100 is
           idle, 200 half used, 400 three quarters used.
         </p>
       )}

@@ -18,10 +18,10 @@ describe('cslb plan', () => {
 
   it('prints a table that ends with the result', async () => {
     const { code, stdout, stderr } = await folder.planOf({});
-    expect(stdout).to.equal(`NODE   ROLE    WEIGHT    CPU  MEMORY  GUESTS
-pve01  Source     416  77.3%   71.8%       8
-pve02  Target     125  11.5%   24.3%       6
-pve03  Target     147  21.2%   37.8%       6
+    expect(stdout).to.equal(`NODE   ROLE    SCORE    CPU  MEMORY  GUESTS
+pve01  Source    416  77.3%   71.8%       8
+pve02  Target    125  11.5%   24.3%       6
+pve03  Target    147  21.2%   37.8%       6
 
 GUEST     NAME    MIGRATION       MEMORY  REASON
 qemu/104  vm-104  pve01 → pve02  793.8Mi  pve01 is busier than the rest.

@@ -1,7 +1,7 @@
 import type { ClusterFacts } from '../../../presentation/cluster-facts.ts';
 import { summarizeCluster } from '../../../presentation/cluster-headline.ts';
 import { isOutdated, type ProblemView } from '../../../presentation/cluster-view.ts';
-import { exclusionWarnings } from '../../../presentation/readiness.ts';
+import { exclusionWarnings, readyMessage } from '../../../presentation/readiness.ts';
 import { lastingSince, nextEvaluation } from '../../../presentation/relative-time.ts';
 import { viewStrategyAdvice } from '../../../presentation/strategy-advice.ts';
 import { isMaintaining } from '../../../presentation/view-maintenance.ts';
@@ -9,14 +9,14 @@ import { printable } from '../../terminal/table.ts';
 import type { PolicyCommandInput } from './policy-command.ts';
 
 /** Returns what `status` and `plan` both say of a cluster. */
-export function verdictLines(facts: ClusterFacts, request: PolicyCommandInput) {
+export function verdictLines(facts: ClusterFacts, request: PolicyCommandInput, messageOf = readyMessage) {
   const { io, style, wrap } = request;
   const now = io.clock.now();
   // Settings that restart containers or copy disks have a cost, which a cluster that needs no migration is spared. The
   // message of a strategy that is stuck names them itself.
   const result = facts.policy?.status?.evaluation?.result;
   const namesSettings = io.isVerbose || result === undefined || result === 'Imbalanced';
-  const { headline, why, movability, problems } = summarizeCluster(facts, now, namesSettings);
+  const { headline, why, movability, problems } = summarizeCluster(facts, now, namesSettings, messageOf);
   const isStale = isOutdated(problems);
   const advice = isMaintaining(facts) ? undefined : viewStrategyAdvice(facts.policy);
   const nextEvaluationTime = facts.policy?.status?.nextEvaluationTime;
@@ -25,15 +25,18 @@ export function verdictLines(facts: ClusterFacts, request: PolicyCommandInput) {
   const next = isStale && Date.parse(nextEvaluationTime ?? '') > now ? undefined : nextEvaluationTime;
   const activity = `${why} ${next ? nextEvaluation(next, now) : ''}`.trim();
   const movabilityLines = movability ? wrap(movability) : [];
+  const warnings = [
+    ...problemLines(problems, request),
+    ...exclusionWarnings(facts.policy)
+      .flatMap((text) => wrap(text))
+      .map((line) => style('yellow', line)),
+  ];
   return {
     isStale,
-    /** The problems, or else whether the cluster is balanced. */
-    verdict: [
-      ...(problems.length === 0 ? wrap(headline) : problemLines(problems, request)),
-      ...exclusionWarnings(facts.policy)
-        .flatMap((text) => wrap(text))
-        .map((line) => style('yellow', line)),
-    ],
+    /** The problems, and the exclusions that match nothing. */
+    warnings,
+    /** The warnings. Without a problem, they follow whether the cluster is balanced. */
+    verdict: [...(problems.length === 0 ? wrap(headline) : []), ...warnings],
     movability: result === 'Exhausted' ? [] : movabilityLines,
     /** What the policy does or waits for, with its warnings. */
     activity: [

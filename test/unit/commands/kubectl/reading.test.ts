@@ -252,7 +252,7 @@ describe('kubectl cslb', () => {
     server.put(inNamespace('proxmox'));
     const { stdout } = await run('plan');
 
-    expect(stdout).to.include('Plan 1-31fe5a8bf287 was made 3m ago. Migrations: 1.');
+    expect(stdout).to.include('Plan 1-31fe5a8bf287 for lab awaits approval (made 3m ago).');
     expect(stdout).to.match(
       /qemu\/104 +db +pve1 → pve2 +8Gi +Waiting +pve1 uses the most memory\. HA\n +moves qemu\/105 db-log along\.\n/,
     );

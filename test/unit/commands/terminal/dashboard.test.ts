@@ -86,7 +86,7 @@ describe('the dashboard of a policy', () => {
       },
       { columns: 77, rows: 24 },
     );
-    expect(titles).not.to.include('WEIGHT');
+    expect(titles).not.to.include('SCORE');
     expect(line).to.match(/ 34\.5% \(now 91\.0%\) +76\.2% \(now 75\.9%\) +18$/);
     expect(line.length).to.be.at.most(76);
   });
