@@ -72,13 +72,10 @@ describe('README.md', () => {
       return row?.split('|').slice(2, -1) ?? expect.fail(`${page} has no row ${title}`);
     };
     const rounded = (figure: string) => Math.round(Number(figure.replaceAll(',', '')));
-    const balancers = cellsOf('docs/benchmarks.md', 'Clusters').map((name) => name.trim());
-    // The README leaves out each cell's second figure, the hours above 95 % memory.
-    const totals = cellsOf('docs/benchmarks.md', '**All 24**').map((cell) =>
-      cell.split('/').toSpliced(1, 1).map(rounded),
-    );
+    const balancers = ['No balancing', 'Simple rule', '`Cslb` (default)', '`Optimize`'];
+    // The README leaves out the second column, the hours above 95 % memory.
+    const totals = balancers.map((name) => cellsOf('docs/benchmarks.md', name).toSpliced(1, 1).map(rounded));
 
-    expect(balancers).to.deep.equal(['No balancing', 'Simple rule', '`Cslb` (default)', '`Optimize`']);
     expect(balancers.map((name) => cellsOf('README.md', name).map(rounded))).to.deep.equal(totals);
   });
 });
