@@ -1,0 +1,29 @@
+// @extended
+import { expect } from 'chai';
+import { balancedClusters } from '../../../support/closed-loop/balanced-cluster.ts';
+import { drawDay } from '../../../support/closed-loop/drawn-day.ts';
+import { playWithoutPolicy, playWithPolicy } from '../../../support/closed-loop/played-day.ts';
+
+const KEPT_SEEDS = [0, 1];
+const { DAY_SEEDS } = process.env;
+const SEEDS = DAY_SEEDS ? Array.from({ length: Number(DAY_SEEDS) }, (_, seed) => seed) : KEPT_SEEDS;
+
+describe('a day of changing load, with and without a policy', () => {
+  const start = balancedClusters();
+
+  for (const seed of SEEDS) {
+    const day = drawDay(seed);
+
+    it(`takes no further node out of memory, and no guest to a saturated node: seed ${seed}, ${day.title}`, async () => {
+      const anyway = await playWithoutPolicy(day);
+
+      const { outOfMemory, excused, ontoSaturated } = await playWithPolicy(
+        day,
+        await start(day.scenario, day.spec),
+      );
+
+      const harmed = outOfMemory.filter((node) => !anyway.includes(node) && !excused.includes(node));
+      expect({ harmed, ontoSaturated }).to.deep.equal({ harmed: [], ontoSaturated: [] });
+    });
+  }
+});
