@@ -37,6 +37,7 @@ export async function scoreRecordedCase(shared: RecordedCase): Promise<Score> {
     examineGuest: shared.examine,
     cachedExaminations: () => new Map(),
     refreshExaminations: () => undefined,
+    readRoomFacts: async () => ({ hostBytes: new Map(), dormantVmids: new Set<number>() }),
     readFailoverFacts: () => Promise.reject(new Error(`${shared.name} has no failover facts.`)),
   };
   // There is no timeout, so that results do not depend on the machine.

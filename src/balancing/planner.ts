@@ -1,4 +1,5 @@
 import { confirmMissingMemory } from './confirm-memory.ts';
+import { saturatedNodes } from './constraints/saturated-nodes.ts';
 import { planCslb } from './cslb/cslb.ts';
 import { keepDailyLimit } from './daily-limit.ts';
 import { joinControlPlanesLast } from './join-control-planes.ts';
@@ -10,7 +11,7 @@ import { accountMemory } from './load/memory-account.ts';
 import { withRunningMigrations } from './load/running-migrations.ts';
 import type { Cluster } from './model/cluster.ts';
 import { onlyRepairs } from './model/goals.ts';
-import { sortCluster } from './model/order.ts';
+import { compareNames, sortCluster } from './model/order.ts';
 import type { BalanceSettings, Plan } from './model/plan.ts';
 import { planOptimize } from './optimize/optimize.ts';
 import type { TimeCheck } from './optimize/state/deadlines.ts';
@@ -20,6 +21,7 @@ import type { NextStage, StageInput } from './stage.ts';
 
 /** The stages around a strategy, the outermost first. Each may change the input, plan again, or amend the plan. */
 const STAGES: readonly ((input: StageInput, next: NextStage) => Plan)[] = [
+  nameSaturations,
   confirmMissingMemory,
   keepFailoverCapacity,
   joinControlPlanesLast,
@@ -50,6 +52,16 @@ function runStages([stage, ...later]: typeof STAGES, input: StageInput): Plan {
   const { cluster, settings, shouldStop } = input;
   if (settings.strategy === 'Cslb') return planCslb(cluster, settings);
   return planOptimize(cluster, settings, shouldStop);
+}
+
+/** More saturated nodes than this would not fit into a message. */
+const MAX_NAMED_SATURATIONS = 2;
+
+function nameSaturations(input: StageInput, next: NextStage): Plan {
+  const saturations = [...saturatedNodes(input).values()]
+    .sort((left, right) => compareNames(left.node, right.node))
+    .slice(0, MAX_NAMED_SATURATIONS);
+  return { ...next(), ...(saturations.length > 0 && input.settings.weights.cpu > 0 && { saturations }) };
 }
 
 function countMemory({ cluster, settings }: StageInput, next: NextStage): Plan {

@@ -1,8 +1,9 @@
 import { weighRelief } from './cslb/cslb.ts';
-import { isShortOf, movedLoad, SHORT_SHARE, staysShortOfCpu } from './cslb/real-use.ts';
+import { isShortOf, movedLoad, staysShortOfCpu } from './cslb/real-use.ts';
 import { certainMemoryShares } from './diagnostics/unstated-cache.ts';
 import { sumOfLoads } from './load/load.ts';
 import { accountMemory } from './load/memory-account.ts';
+import { SHORT_SHARE } from './load/minimum-gain.ts';
 import { withSpared } from './model/attempt-settings.ts';
 import { type Cluster, type OnlineNode, onlineNodes } from './model/cluster.ts';
 import { isOpen } from './model/exclusions.ts';

@@ -28,7 +28,7 @@ export interface Overcommitment {
 export const CPU_EPSILON = 1e-6;
 
 /** The uptime after which a guest's memory usage is assumed to have stopped growing: one full day. */
-const WARM_UP_SECONDS = 86_400;
+export const WARM_UP_SECONDS = 86_400;
 
 /**
  * Measures the committed resources of each node.
@@ -52,6 +52,11 @@ export function measureOvercommitment(index: ClusterIndex, isStrictMode = false)
     limitBytes: ({ stats }) => Math.max(share, maxRatio) * stats.memoryTotalBytes,
     isStrict: isExceeded && isStrictMode,
   };
+}
+
+/** Whether the running guests of an open node are configured with more memory than that node has. */
+export function isOvercommitted(index: ClusterIndex): boolean {
+  return measureMemory(index, configuredMemoryBytes).share > 1;
 }
 
 /**

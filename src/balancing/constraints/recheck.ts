@@ -1,13 +1,20 @@
 import { matchesShortened } from '../../lib/text/shortened-text.ts';
 import { accountMemory } from '../load/memory-account.ts';
-import { describeGuestBlock, describeTargetBlock } from '../model/block.ts';
-import { type Cluster, examined as examinedGuest, type Guest, hasHugepages } from '../model/cluster.ts';
+import { describeGuestBlock, describeTargetBlock, type TargetBlock } from '../model/block.ts';
+import {
+  type Cluster,
+  examined as examinedGuest,
+  type Guest,
+  hasHugepages,
+  type OnlineNode,
+} from '../model/cluster.ts';
 import { isDrained } from '../model/exclusions.ts';
 import type { BalanceSettings, Companion, Plan, PlannedMigration } from '../model/plan.ts';
-import { indexCluster } from '../rules/cluster-index.ts';
+import { type ClusterIndex, indexCluster } from '../rules/cluster-index.ts';
 import { controlPlaneBlock } from './control-planes.ts';
 import { companionsOf, guestBlock } from './guest-block.ts';
-import { headroomBlock } from './headroom.ts';
+import { headroomBlock, remainingMemoryShare } from './headroom.ts';
+import { saturatedNodes, saturationBlock } from './saturated-nodes.ts';
 import { hiddenMemoryBlock, ownTargetBlock, targetBlock } from './target-block.ts';
 import { copiedBytes } from './volumes.ts';
 
@@ -37,8 +44,33 @@ export function whyNoLongerPossible(
   const targetsBlock =
     targetBlock(guest, target, index, companions) ??
     controlPlaneBlock([guest, ...companions], target.name, index) ??
-    (target.availability === 'Online' ? headroomBlock(guest, target, index) : undefined);
+    (target.availability === 'Online'
+      ? (headroomBlock(guest, target, index) ?? saturatedTargetBlock([guest, ...companions], target, index))
+      : undefined);
   return targetsBlock && describeTargetBlock(targetsBlock, target.name);
+}
+
+/**
+ * Rejects a target that a guest has come to saturate since the plan, unless the migration may be urgent. The host's own
+ * load does not count, because a guest that has just left looks like it.
+ */
+function saturatedTargetBlock(
+  moved: readonly Guest[],
+  target: OnlineNode,
+  index: ClusterIndex,
+): TargetBlock | undefined {
+  const { placement, relieveAbove, strategy } = index.settings;
+  const saturations = saturatedNodes(index);
+  if (saturations.get(target.name)?.guest === undefined) return undefined;
+  const mayBeUrgent = ({ vmid, node, homeNode }: Guest) => {
+    const source = index.node(node);
+    const isFull =
+      source?.availability === 'Online' && remainingMemoryShare(source, index) > relieveAbove.memory;
+    const mayRepair =
+      isDrained(node, placement) || homeNode !== undefined || index.requiredRulesOf(vmid).length > 0;
+    return isFull || (strategy === 'Optimize' && mayRepair);
+  };
+  return moved.some(mayBeUrgent) ? undefined : saturationBlock(moved, target, saturations);
 }
 
 function isSameGroup(companions: readonly Guest[], migration: PlannedMigration): boolean {

@@ -1,5 +1,6 @@
 import { descending } from '../../lib/collections.ts';
 import { memoryShare, remainingMemoryShare } from '../constraints/headroom.ts';
+import { saturationBlock } from '../constraints/saturated-nodes.ts';
 import { MIN_RELIEF } from '../load/minimum-gain.ts';
 import type { FullNode } from '../model/plan.ts';
 import type { ClusterIndex } from '../rules/cluster-index.ts';
@@ -59,17 +60,19 @@ function guestsWorthMoving({ node, movable }: Participant): Participant['movable
 
 /**
  * Sends the lightest guest that fits somewhere to the emptiest node that takes it, however busy that node's CPUs are.
- * The move breaks a preferred rule or exceeds an overcommit limit only if every move would.
+ * The move breaks a preferred rule, exceeds an overcommit limit or goes to a saturated node only if every move would.
  */
 function reliefMove(
   source: Participant,
   candidates: readonly Participant[],
   earlier: readonly CslbMove[],
-  { shares, blockOf, reliefBlockOf, index }: CslbContext,
+  { shares, blockOf, reliefBlockOf, index, saturations }: CslbContext,
 ): CslbMove | undefined {
   const targets = emptiestFirst(candidates, index);
   const guests = lightestFirst(guestsWorthMoving(source), shares);
-  for (const whyNot of [blockOf, reliefBlockOf]) {
+  const unlessSaturated: typeof blockOf = (guest, target, after) =>
+    saturationBlock([guest], target.node, saturations) ?? reliefBlockOf(guest, target, after);
+  for (const whyNot of [blockOf, unlessSaturated, reliefBlockOf]) {
     for (const guest of guests) {
       const target = targets.find((each) => whyNot(guest, each, earlier) === undefined);
       if (target !== undefined) return { guest, load: movedLoad(guest), source, target, kind: 'Relief' };

@@ -1,4 +1,5 @@
 import { ascending, descending } from '../../lib/collections.ts';
+import type { Saturations } from '../constraints/saturated-nodes.ts';
 import { whyNotATarget } from '../constraints/target-block.ts';
 import type { TargetBlock } from '../model/block.ts';
 import type { Guest } from '../model/cluster.ts';
@@ -23,13 +24,14 @@ export interface CslbContext extends Weighings {
   readonly trustsOriginal: boolean;
   /** The nodes that are nearly out of memory. */
   readonly fullNodes: readonly FullNode[];
+  readonly saturations: Saturations;
   /** Returns why a guest may not go to a target after the given moves. The target's free CPU is not checked. */
   readonly blockOf: (
     guest: Guest,
     target: Participant,
     after?: readonly CslbMove[],
   ) => TargetBlock | undefined;
-  /** Like `blockOf`, but without preferred rules and overcommit limits, which must not keep a node from being relieved. */
+  /** Like `blockOf`, but without preferred rules, overcommit limits and saturations, which must not keep a full node from being relieved. */
   readonly reliefBlockOf: CslbContext['blockOf'];
 }
 

@@ -1,5 +1,6 @@
 import { currentLoad, freedMemoryBytes, mergedMemoryBytes } from '../load/load.ts';
-import { NOTICEABLE_CPU_SHARE } from '../load/minimum-gain.ts';
+import { NOTICEABLE_CPU_SHARE, SHORT_SHARE } from '../load/minimum-gain.ts';
+import { SATURATED_SHARE } from '../load/saturation.ts';
 import type { Guest, Load, OnlineNode } from '../model/cluster.ts';
 import type { Resource } from '../model/plan.ts';
 import { type NodeWeight, type ResourceWeights, roundHalfEven } from './weight.ts';
@@ -11,10 +12,8 @@ type Use = Readonly<Record<Resource, number>>;
 
 /** Above this use, the ratio of total to free capacity continues as a straight line, so that it has no pole. */
 const STRAIGHT_ABOVE: Use = { cpu: 0.9, memory: 0.97 };
-/** The use at which a resource has run out. A node whose guests wait for CPUs reports a little less than all of them. */
-const EXHAUSTED: Use = { cpu: 0.95, memory: 1 };
-/** The use above which a node is short of a resource. */
-export const SHORT_SHARE = 0.9;
+/** The use at which a resource has run out. */
+const EXHAUSTED: Use = { cpu: SATURATED_SHARE, memory: 1 };
 /** This cap keeps the weights finite whatever Proxmox reports. */
 const MAX_SHARE = 1e6;
 /**

@@ -3,7 +3,7 @@ import { sumBy } from '../../lib/collections.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
 import { remainingMemoryShare } from '../constraints/headroom.ts';
 import { freedMemoryBytes, memoryDemandBytes } from '../load/load.ts';
-import { accountMemory } from '../load/memory-account.ts';
+import { accountMemory, hidesCache } from '../load/memory-account.ts';
 import { type Cluster, type Guest, type OnlineNode, onlineNodes } from '../model/cluster.ts';
 import { isExcludedNode } from '../model/exclusions.ts';
 import type { Impasse } from '../model/impasse.ts';
@@ -72,11 +72,6 @@ function findSurpluses(cluster: Cluster, exclusions: BalanceSettings['exclusions
     )
     .sort(byName)
     .map((node) => surplusOf(node, byNode.get(node.name) ?? []));
-}
-
-/** Whether the node may have a ZFS cache of unknown size. A node that swaps has none left. */
-function hidesCache({ stats: { pveVersion, zfsCacheBytes, swappedBytes } }: OnlineNode): boolean {
-  return Number.parseInt(pveVersion, 10) < 9 && zfsCacheBytes === undefined && swappedBytes === undefined;
 }
 
 /** Returns what the node uses beyond its guests. They likely hold halfway between their least and their most. */

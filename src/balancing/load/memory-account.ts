@@ -5,7 +5,7 @@ import { comparedLoad, freedMemoryBytes, heldLoad, memoryDemandBytes } from './l
 import { MIN_HOST_BYTES } from './vm-memory.ts';
 
 /** The default minimum size of the ZFS ARC, as a fraction of the node's memory. */
-const MIN_ARC_FRACTION = 1 / 32;
+export const MIN_ARC_FRACTION = 1 / 32;
 
 /**
  * Returns the cluster with the memory that each node truly uses. Every decision about memory starts here, and
@@ -79,4 +79,9 @@ function withSwap(node: OnlineNode): OnlineNode {
   const { memoryUsedBytes, swappedBytes } = node.stats;
   if (swappedBytes === undefined) return node;
   return { ...node, stats: { ...node.stats, memoryUsedBytes: memoryUsedBytes + swappedBytes } };
+}
+
+/** Whether the node may have a ZFS cache of unknown size. A node that swaps has none left. */
+export function hidesCache({ stats: { pveVersion, zfsCacheBytes, swappedBytes } }: OnlineNode): boolean {
+  return Number.parseInt(pveVersion, 10) < 9 && zfsCacheBytes === undefined && swappedBytes === undefined;
 }

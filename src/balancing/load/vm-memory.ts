@@ -149,7 +149,7 @@ function mostResidentBytes({
 }
 
 /** Returns what a VM holds once it has touched all of its memory. */
-function fullBytes({ maxBytes }: ReportedVm): number {
+export function fullBytes({ maxBytes }: Pick<ReportedVm, 'maxBytes'>): number {
   return maxBytes * (1 + OVERHEAD_FRACTION) + OVERHEAD_BYTES;
 }
 

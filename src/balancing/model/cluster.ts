@@ -3,6 +3,7 @@ import type { CpuHistory } from './cpu-history.ts';
 import type { ExaminedGuest, GuestExamination } from './guest-examination.ts';
 import type { HiddenMemory } from './hidden-memory.ts';
 import type { ClusterHa, HaService } from './high-availability.ts';
+import type { RoomFacts } from './room-facts.ts';
 
 /**
  * The model of a Proxmox cluster that all planning uses. It is plain data. Its producers
@@ -290,6 +291,8 @@ export interface Cluster {
   readonly cpuHistory?: CpuHistory;
   /** The average loads by VMID or node name, for the relief that Cslb shares. Its own moves use the current loads. */
   readonly reliefAverages?: ReadonlyMap<number | string, Load | undefined>;
+  /** Set for the plans in which nodes keep room for their own guests (see `kept-room.ts`). */
+  readonly roomFacts?: RoomFacts;
   /** The data that is read only for the failover check. The check cannot pass without it. */
   readonly failoverFacts?: FailoverFacts | undefined;
 }
@@ -357,9 +360,7 @@ export function hasHugepages(guest: Guest): boolean {
 
 /** Even an idle system uses more than this fraction of its memory. */
 const MIN_USED_FRACTION = 0.04;
-/**
- * The minimum VM size that `mayHideHugepages` considers. In a smaller VM, QEMU's overhead distorts the usage.
- */
+/** The minimum VM size that `mayHideHugepages` considers. In a smaller VM, QEMU's overhead distorts the usage. */
 const MIN_HUGEPAGE_SUSPECT_BYTES = 8 * 2 ** 30;
 
 /**

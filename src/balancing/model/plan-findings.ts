@@ -3,7 +3,7 @@ import { formatPercent } from '../../lib/percent.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
 import type { Guest } from './cluster.ts';
 
-/** What Optimize has found out about a load that it leaves as it is. */
+/** What a plan has found out about a load that it leaves as it is. */
 
 type NamedGuest = Pick<Guest, 'vmid' | 'name'>;
 
@@ -13,6 +13,18 @@ export interface DominantGuest extends NamedGuest {
   readonly resource: 'cpu' | 'memory';
   /** The fraction of its node that the guest uses. */
   readonly usedShare: number;
+}
+
+/** A node whose CPUs one guest, or the host itself, would use up even if all other guests left. */
+export interface Saturation {
+  readonly node: string;
+  readonly cpuThreads: number;
+  /** Absent if the load is the host's own. */
+  readonly guest?: NamedGuest;
+  /** The CPUs that the guest or the host gets now. */
+  readonly usedCpus: number;
+  /** The CPUs that it may use once it need not wait. */
+  readonly wantedCpus: number;
 }
 
 /** The memory that seems to be missing to relieve a node that is out of CPU. It is never printed. */
@@ -34,6 +46,7 @@ export interface MissingMemory extends Omit<MemoryEstimate, 'isExchange'> {
 }
 
 export interface LoadFindings {
+  readonly saturations?: readonly Saturation[];
   readonly dominantGuests?: readonly DominantGuest[];
   /** Only a strategy's own plan has these. `makePlan` confirms or drops them. */
   readonly memoryEstimates?: readonly MemoryEstimate[];
@@ -46,13 +59,22 @@ export interface LoadFindings {
 export function describeLoadFindings({
   dominantGuests = [],
   missingMemory = [],
+  saturations = [],
   migrations,
 }: LoadFindings & { readonly migrations: readonly unknown[] }): readonly string[] {
   if (migrations.length > 0) return [];
+  const isNamed = ({ vmid, resource }: DominantGuest) =>
+    resource === 'cpu' && saturations.some(({ guest }) => guest?.vmid === vmid);
   return [
+    ...saturations.map(describeSaturation),
     ...missingMemory.map(explainMissingMemory).map(({ cause, remedy }) => `${cause} ${remedy}`),
-    ...describeDominantGuests(dominantGuests),
+    ...describeDominantGuests(dominantGuests.filter((guest) => !isNamed(guest))),
   ];
+}
+
+export function describeSaturation({ node, guest, usedCpus, cpuThreads }: Saturation): string {
+  const subject = guest ? `Guest ${nameOf(guest)} alone` : "The host's own load";
+  return `${subject} uses ${formatPercent(Math.min(1, usedCpus / cpuThreads))} of the CPU of ${node}, and would take whatever other guests free there.`;
 }
 
 /** Returns a sentence for each resource. */

@@ -5,8 +5,8 @@ import type { UnavailableNode } from './cluster.ts';
 import type { GuestVolume, NeededRelease } from './guest-examination.ts';
 import { describeHidingPlaces, type HiddenMemory } from './hidden-memory.ts';
 import { describeLack, type NetworkLack } from './network-defect.ts';
-
 import { reason, reasonTable } from './reason-row.ts';
+import { describeKeptRoom } from './room-facts.ts';
 
 /**
  * One row for each reason why a guest cannot migrate, with its nature, its group and its message. Guests in the same
@@ -339,12 +339,17 @@ export const TARGET_REASONS = reasonTable({
       return `${target} has ${isReserved ? 'room for its memory only in its reserve (placement.reserve)' : 'no room for its memory'}`;
     },
   ),
-  /** The target's running guests would be configured with more memory or CPUs than the policy allows. */
+  /**
+   * The target's guests would be configured with more memory or CPUs than the policy allows. `keptFor` is set if only
+   * the target's kept room is in the way, and names its stopped guests.
+   */
   Overcommitted: reason(
     'Capacity',
     'Momentary',
-    ({ resource }: { resource?: 'cpu' }, target) =>
-      `the guests of ${target} would be configured with too ${resource === 'cpu' ? 'many CPUs' : 'much memory'}`,
+    ({ resource, keptFor }: { resource?: 'cpu'; keptFor?: readonly string[] }, target) =>
+      keptFor
+        ? describeKeptRoom(target, keptFor)
+        : `the guests of ${target} would be configured with too ${resource === 'cpu' ? 'many CPUs' : 'much memory'}`,
   ),
   StorageFull: reason(
     'Capacity',
@@ -359,8 +364,10 @@ export const TARGET_REASONS = reasonTable({
     ({ until }: { until: string }, target) =>
       `it left ${target} less than a day ago, and may return at ${until}`,
   ),
-  /** The move would only shift the imbalance to another node. */
-  NoGain: reason('Passing', 'Momentary', () => 'the load would be no more even on any target'),
+  /** The move would only shift the imbalance to another node, or would go to a node that is saturated. */
+  NoGain: reason('Passing', 'Momentary', ({ isSaturated }: { isSaturated?: true }, target) =>
+    isSaturated ? `the CPUs of ${target} are saturated` : 'the load would be no more even on any target',
+  ),
 });
 
 function guestList(vmids: readonly number[]): string {

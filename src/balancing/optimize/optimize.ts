@@ -1,4 +1,5 @@
 import { partitionGuests } from '../constraints/movable-guests.ts';
+import { saturatedNodes } from '../constraints/saturated-nodes.ts';
 import { describeMissingStats } from '../diagnostics/missing-stats.ts';
 import { assessNodes, type NodeOutcome } from '../diagnostics/node-assessment.ts';
 import { whyDrainImpossible } from '../diagnostics/node-problems.ts';
@@ -131,6 +132,7 @@ function searchAmong(
   const searched = {
     ...(unsettledLoad === undefined ? settings : withoutGoal(settings, 'Balance')),
     ignoresCpuSpread: cpu?.isSteady === false,
+    saturations: saturatedNodes(index),
   };
   const problemIn = (isStrictMode: boolean) => {
     const built = {

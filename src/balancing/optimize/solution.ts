@@ -15,6 +15,7 @@ import {
   withoutSmallGuests,
   withRelaxedTargets,
 } from './search/relaxed-problem.ts';
+import { URGENT_EXCEPTIONS } from './search/urgent-exceptions.ts';
 import { currentAssignment } from './state/assignment.ts';
 import { type AnnealingEffort, type Deadlines, deadlinesOf, type TimeCheck } from './state/deadlines.ts';
 import { isOverfilledInSum, leavesHeadroom, overfullOf } from './state/full-nodes.ts';
@@ -192,7 +193,32 @@ function search({ createProblem, settings, isTimeUp, effort }: SolveOptions): So
   const roomy = fillsMemory(best)
     ? attempt({ ...best.problem, keepsHeadroom: true }, HEADROOM_TIME_FRACTION)
     : best;
-  return withoutSlightGain(roomy, settings);
+  return withoutSlightGain(withExceptions(roomy, retry), settings);
+}
+
+/**
+ * Searches again with each exception that an unmet urgent goal may need. Such a search does not balance, so that it
+ * uses the exception for nothing else. It counts only if it does more for those goals.
+ */
+function withExceptions(
+  solution: Solution,
+  retry: (earlier: Solution, problem: () => Problem) => Solution,
+): Solution {
+  const { problem } = solution;
+  if (problem.room.length === 0 && problem.saturated === undefined) return solution;
+  return URGENT_EXCEPTIONS.reduce((best, exceptionFor) => {
+    const end = best.found?.whole ?? currentAssignment(problem);
+    const urgent = exceptionFor(problem, end);
+    const found = urgent && retry(best, () => urgent).found;
+    if (found === undefined) return best;
+    // The result is judged and reported by the goals of the whole plan.
+    const [reached, whole] = [
+      { ...found.reached, problem },
+      { ...found.whole, problem },
+    ];
+    const helps = (whole.unmet - end.unmet || overfullOf(whole) - overfullOf(end)) < 0;
+    return helps ? { problem, found: { ...found, reached, whole } } : best;
+  }, solution);
 }
 
 /**

@@ -8,6 +8,7 @@ import {
 } from '../../balancing/model/cluster.ts';
 import type { GuestExamination } from '../../balancing/model/guest-examination.ts';
 import type { BalanceSettings } from '../../balancing/model/plan.ts';
+import type { RoomFacts } from '../../balancing/model/room-facts.ts';
 import type { SettingTerms } from '../../balancing/model/setting-terms.ts';
 import { NEVER_ABORTED } from '../../lib/abort.ts';
 import { getOrCreate } from '../../lib/collections.ts';
@@ -20,6 +21,7 @@ import { type Permissions, readPermissions } from '../../proxmox/access/missing-
 import { createExaminer } from '../../proxmox/access/read-only-user.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { readInventoryOnce } from '../../proxmox/loads/node-history.ts';
+import { createRoomStore } from '../../proxmox/loads/room-store.ts';
 import { readFailoverFacts } from '../../proxmox/nodes/failover-facts.ts';
 import { type FitnessQuestion, type NodeFitness, readFitness } from '../../proxmox/nodes/node-fitness.ts';
 import { readOnbootGuests } from '../../proxmox/nodes/restart.ts';
@@ -64,6 +66,8 @@ export interface LoadedCluster {
    * are returned and `assumption` holds a warning.
    */
   failoverFacts(): Promise<{ readonly facts: FailoverFacts; readonly assumption?: string }>;
+  /** Reads what the nodes keep room for. */
+  roomFacts(): Promise<RoomFacts>;
   /** Reads what a NodeMaintenance needs to know besides the failover facts. */
   rebootFacts(): Promise<RebootFacts>;
   /** Returns a note that lists the API paths that the snapshot lacks, for which harmless defaults were used. */
@@ -190,10 +194,12 @@ async function readInventoryIn(json: unknown, file: string) {
 /** Returns the part of a `LoadedCluster` that reads a live cluster and a snapshot alike. */
 function readsOf(inventory: Inventory, given: ProxmoxReader, signal: AbortSignal) {
   const bound = bind(given, signal);
+  const room = createRoomStore();
   return {
     inventory,
     signal,
     failoverFacts: async () => ({ facts: await readFailoverFacts(bound, inventory) }),
+    roomFacts: () => room.read(inventory, bound),
     rebootFacts: () => readRebootFacts(bound, inventory),
     ...createExaminer(given, inventory.cluster, signal),
   };

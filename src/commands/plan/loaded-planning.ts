@@ -23,6 +23,7 @@ export function planningFor(
     },
     cachedExaminations: () => new Map(),
     refreshExaminations: () => undefined,
+    readRoomFacts: cluster.roomFacts,
     readFailoverFacts: () => failoverFactsOf(cluster),
   };
   const clock = { ...systemClock, now: () => cluster.inventory.proxmoxTime };

@@ -1,3 +1,4 @@
+import { keepsRoom } from '../../balancing/constraints/kept-room.ts';
 import { withAverageLoads } from '../../balancing/load/average-load.ts';
 import {
   type Cluster,
@@ -9,6 +10,7 @@ import {
 import { pursues } from '../../balancing/model/goals.ts';
 import type { GuestExamination } from '../../balancing/model/guest-examination.ts';
 import { type BalanceSettings, type Plan, withoutMigrations } from '../../balancing/model/plan.ts';
+import { indexCluster } from '../../balancing/rules/cluster-index.ts';
 import { scarceResources } from '../../balancing/shared-relief.ts';
 import type { Logger } from '../../lib/logger.ts';
 import type { Planner } from '../../plan-worker/planner.ts';
@@ -24,7 +26,8 @@ import { markStartCooldowns, startCooldownEndTimes } from './start-cooldowns.ts'
 
 /** What a plan is made with, besides its request. */
 export interface Planning extends ExaminationSource {
-  readonly proxmox: ExaminationSource['proxmox'] & Pick<ProxmoxCluster, 'readFailoverFacts'>;
+  readonly proxmox: ExaminationSource['proxmox'] &
+    Pick<ProxmoxCluster, 'readFailoverFacts' | 'readRoomFacts'>;
   /** The recorded loads. A command has recorded none, and plans with the `Current` loads. */
   readonly loads: Pick<ProxmoxCluster, 'loadHistory' | 'readCpuHistory'> | 'Current';
   readonly budget: ExaminationBudget;
@@ -125,10 +128,13 @@ export async function planMigrations(
 async function readFacts(
   { proxmox, loads, signal }: Planning,
   { inventory, settings, isRequested }: PlanRequest,
-): Promise<Pick<Cluster, 'failoverFacts' | 'cpuHistory'>> {
+): Promise<Pick<Cluster, 'failoverFacts' | 'roomFacts' | 'cpuHistory'>> {
   const needsCpuHistory =
     settings.usesCpuHistory && (pursues(settings, 'Balance') || pursues(settings, 'Relief'));
   return {
+    ...(keepsRoom(indexCluster(inventory.cluster, settings)) && {
+      roomFacts: await proxmox.readRoomFacts(inventory, signal),
+    }),
     ...(settings.placement.failures !== undefined && {
       failoverFacts: await proxmox.readFailoverFacts(inventory, isRequested, signal),
     }),

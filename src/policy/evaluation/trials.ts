@@ -135,6 +135,7 @@ function obstacleDigest({ plan, cluster, settings }: LivePlan): string {
       .sort(),
     plan.fullNodes.map(({ name }) => name),
     plan.missingMemory,
+    plan.saturations?.map(({ node, guest }) => [node, guest]),
     [plan.cutShort, plan.result.gainsTooLittle, (plan.imbalance.value ?? 0) < 1],
   ]);
 }

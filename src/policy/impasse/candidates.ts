@@ -1,3 +1,4 @@
+import { keptRoomBlock, measureKeptRoom } from '../../balancing/constraints/kept-room.ts';
 import { TARGET_UPTIME_SECONDS, whyNotATarget } from '../../balancing/constraints/target-block.ts';
 import { findBoundGuests } from '../../balancing/diagnostics/bound-guests.ts';
 import { findReliefs } from '../../balancing/diagnostics/relief.ts';
@@ -10,7 +11,9 @@ import { guestLabel } from '../../balancing/model/guest-name.ts';
 import type { Waiver } from '../../balancing/model/impasse.ts';
 import { type MovePermission, withPermissions } from '../../balancing/model/permissions.ts';
 import type { BalanceSettings, Plan, PlannedMigration } from '../../balancing/model/plan.ts';
+import { describeKeptRoom } from '../../balancing/model/room-facts.ts';
 import { termsOf } from '../../balancing/model/setting-terms.ts';
+import { indexCluster } from '../../balancing/rules/cluster-index.ts';
 import { indexBy, maxBy } from '../../lib/collections.ts';
 import { present } from '../../lib/text/listing.ts';
 import { formatTime } from '../../lib/timestamp.ts';
@@ -39,6 +42,7 @@ export function listCandidates(
     awaitTargets(stuck, now),
     awaitGuests(stuck, bound),
     ...stateCache(stuck),
+    useKeptRoom(stuck),
     ...loosenLimits(stuck, optimize),
     ...grantFewerPermissions(stuck, bound),
     permission,
@@ -103,6 +107,30 @@ export function stateCache(stuck: StuckPlan, freed?: readonly Plan[]): readonly 
   const { zfsCacheBytes, impasse } = cache;
   const changes = { zfsCacheBytes, ...(freed && { waiver: { vmids: includedGuests(stuck) } }) };
   return [{ change: (each) => ({ ...each, ...changes }), explain: () => impasse, ifBalanced: impasse }];
+}
+
+/** The least `overcommit.memory` in whole percent with which the nodes keep no room. */
+const ROOMLESS_RATIO = 1.01;
+
+function useKeptRoom({ cluster, settings }: StuckPlan): CandidateRemedy | undefined {
+  const room = measureKeptRoom(indexCluster(cluster, settings));
+  if (room === undefined) return undefined;
+  return {
+    change: (each) => ({ ...each, placement: { ...each.placement, memoryOvercommitRatio: ROOMLESS_RATIO } }),
+    explain({ vmid, source, target }) {
+      const node = onlineNodes(cluster).find(({ name }) => name === target);
+      const moved = cluster.guests.filter((guest) => guest.vmid === vmid);
+      const stopped = room.stoppedOn(target).map(guestLabel);
+      // A plan may need the room only for its later migrations to the same target.
+      const isOnlyLimit = settings.placement.memoryOvercommitRatio === 1;
+      if (!isOnlyLimit && !(node && keptRoomBlock(moved, node, room, 'None'))) return undefined;
+      const lapse = stopped.length > 0 ? ' A guest that has not run for a week needs no room.' : '';
+      return {
+        cause: `Guests could leave ${source}, but ${describeKeptRoom(target, stopped)}.`,
+        remedy: `To use that room at the risk of running out of memory, raise placement.overcommit.memory above 100%.${lapse}`,
+      };
+    },
+  };
 }
 
 /** Returns a candidate for each limit of the policy that either plan has met. */

@@ -10,6 +10,7 @@ import type { Plan, SkippedGuest } from '../../balancing/model/plan.ts';
 import {
   type DominantGuest,
   describeDominantGuests,
+  describeSaturation,
   explainMissingMemory,
 } from '../../balancing/model/plan-findings.ts';
 import { termsOf } from '../../balancing/model/setting-terms.ts';
@@ -43,6 +44,8 @@ export function explainDeadEnd(
   const { plan } = stuck;
   const [missing] = plan.missingMemory ?? [];
   if (missing) return explainMissingMemory(missing);
+  const saturation = explainSaturation(plan);
+  if (saturation) return saturation;
   const obstacle = findObstacle(stuck, freed);
   if (obstacle && obstacle[0].block !== 'NoRoom') return explainObstacle(obstacle, stuck);
   const foreign = explainForeignNode(stuck);
@@ -61,6 +64,19 @@ export function explainDeadEnd(
   const isNearlyEven = acceptance && optimize?.result.kind === 'Balanced';
   if (isNearlyEven) return advise(`${acceptance} Otherwise, add ${addition}.`);
   return advise(present([`Add ${addition}.`, acceptance ?? dominant]).join(' '));
+}
+
+/** Explains an imbalance by what saturates a node. A lack of memory or a broken rule matters more. */
+function explainSaturation({ saturations = [], fullNodes, unmet }: Plan): Impasse | undefined {
+  const [first] = saturations;
+  if (!first || unmet.before > 0 || fullNodes.some(({ resource }) => resource === 'memory')) return undefined;
+  const action = first.guest
+    ? `set a CPU limit for guest ${first.guest.vmid}, or add CPUs to ${first.node}`
+    : `run \`top\` on ${first.node} to find its cause`;
+  return {
+    cause: saturations.map(describeSaturation).join(' '),
+    remedy: `If that load does not pass, ${action}.`,
+  };
 }
 
 /** Returns the guests whose reason explains the dead end best: those on a drained or else a full node, and of these the most. */

@@ -32,6 +32,7 @@ import {
   summarizeHistory,
   uncachedBytes,
 } from './node-history.ts';
+import { createRoomStore } from './room-store.ts';
 
 /**
  * How often each node's statistics history is read. The interval is long because a read costs one call per
@@ -64,6 +65,7 @@ export function createLoadStore(reader: ProxmoxReader, openAccount?: OpenAccount
   const samples = (): readonly LoadSample[] => stored.map(({ sample }) => sample);
   const cpu = createCpuRecorder(openAccount);
   const restoreCpu = createHistoryRestorer(cpu);
+  const room = createRoomStore();
   // CPU history is recorded only once a policy has asked for it.
   let recordsCpu = false;
 
@@ -120,6 +122,7 @@ export function createLoadStore(reader: ProxmoxReader, openAccount?: OpenAccount
     },
     /** Returns the samples of about the last hour, oldest first. */
     samples,
+    readRoomFacts: room.read,
     /** Returns the CPU use of the last day. `now` is Proxmox time, in milliseconds since the epoch. */
     async readCpuHistory(cluster: Cluster, now: number, signal: AbortSignal): Promise<CpuHistory> {
       // With a long `probeInterval`, the last sample may be too old to represent the current load.
@@ -154,7 +157,9 @@ export function createLoadStore(reader: ProxmoxReader, openAccount?: OpenAccount
         for (const [time, loads] of estimatePastLoads(observed, histories, since, now))
           store(time, loads, placement);
       }
-      store(now, splitObservedLoads(observed, nodeByVmid), placement);
+      const present = splitObservedLoads(observed, nodeByVmid);
+      store(now, present, placement);
+      room.observe(present, nodeHistories);
       if (recordsCpu) cpu.record(samples());
       nodeByVmid = new Map(observed.guests.map(({ vmid, node }) => [vmid, node]));
     },

@@ -111,7 +111,11 @@ function presentCacheBytes(
 }
 
 /** Returns a guest's memory as `observeLoads` counts it. Hugepages are then part of the host's own memory. */
-function reportedMemoryBytes({ memoryBytes, memoryHostBytes, memoryRetainedBytes = 0 }: Guest): number {
+export function reportedMemoryBytes({
+  memoryBytes,
+  memoryHostBytes,
+  memoryRetainedBytes = 0,
+}: Guest): number {
   return memoryHostBytes > 0 ? memoryHostBytes - memoryRetainedBytes : memoryBytes;
 }
 

@@ -2,6 +2,7 @@ import { onlineNodes } from '../../balancing/model/cluster.ts';
 import { isOperatorError, type OperatorError } from '../../lib/errors.ts';
 import { createExaminer } from '../access/read-only-user.ts';
 import { ProxmoxError } from '../client/proxmox-error.ts';
+import { createDormancyCache } from '../loads/dormant-guests.ts';
 import { readInventoryOnce } from '../loads/node-history.ts';
 import { readFailoverFacts } from '../nodes/failover-facts.ts';
 import { reduceReport } from '../nodes/system-report.ts';
@@ -41,6 +42,14 @@ export async function recordSnapshot(reader: ProxmoxReader, signal: AbortSignal)
   // The failover check examines locked guests again.
   await Promise.all(guests.filter(({ lock }) => lock !== undefined).map(examineLocked));
   await readFailoverFacts(bind(recorder, signal), inventory);
+  // A guest's timeframes share one path. The last one that is read decides, so it replaces the others.
+  const overwriting: ProxmoxReader = {
+    get(path, ...rest) {
+      delete responses[path];
+      return recorder.get(path, ...rest);
+    },
+  };
+  await createDormancyCache().read(inventory.cluster, inventory.proxmoxTime, bind(overwriting, signal));
   return { times, responses, errors, ...(Object.keys(changes).length > 0 && { changes }) };
 }
 

@@ -4,6 +4,7 @@ import type { BackupJob } from '../guests/ties/backup-jobs.ts';
 import type { haGroup, haResource, haRule } from '../inventory/ha-rules.ts';
 import type { HaManagerStatus } from '../inventory/ha-state.ts';
 import type { vmList } from '../inventory/host-memory.ts';
+import type { memoryRows } from '../loads/dormant-guests.ts';
 import type { NodeMinute } from '../loads/node-history.ts';
 import type { storageConfigs } from '../nodes/storage-servers.ts';
 import type { clusterStatus, DatacenterOptions, replicationJobs, TaskEntry } from '../responses/cluster.ts';
@@ -228,6 +229,10 @@ const SCRUBBERS: readonly (readonly [RegExp, Scrubber])[] = [
   [/^\/cluster\/ha\/(rules|groups)$/, listOf(haRuleOrGroup)],
   [/^\/nodes\/[^/]+\/status$/, nodeStatus],
   [/^\/nodes\/[^/]+\/rrddata$/, listOf(nodeMinute)],
+  [
+    /^\/nodes\/[^/]+\/(qemu|lxc)\/\d+\/rrddata$/,
+    listOf(record<Infer<typeof memoryRows>>(numeric('time', 'mem', 'maxmem'))),
+  ],
   [/^\/nodes\/[^/]+\/qemu$/, listOf(record<Infer<typeof vmList>>(numeric('vmid', 'mem', 'memhost')))],
   [
     /^\/nodes\/[^/]+\/capabilities\/qemu\/machines$/,

@@ -1,5 +1,6 @@
-import { ascending, descending, sum, sumBy, unique } from '../../../lib/collections.ts';
-import { MIN_RELIEF } from '../../load/minimum-gain.ts';
+import { ascending, descending, partition, sum, sumBy, unique } from '../../../lib/collections.ts';
+import { MIN_RELIEF, NOTICEABLE_CPU_SHARE } from '../../load/minimum-gain.ts';
+import { staysSaturated } from '../../load/saturation.ts';
 import type { FullNode, Resource } from '../../model/plan.ts';
 import { isRestarted } from '../problem/problem.ts';
 import { at } from '../problem/typed-arrays.ts';
@@ -70,8 +71,8 @@ export function bestExchange(
   const { assignment } = state;
   const { problem, free } = assignment;
   const source = strained.timeline;
-  const relievesEnough = createReliefCheck(state, strained);
-  const candidates = state.candidatesOn(source.node);
+  const candidates = usefulCandidates(state, strained);
+  const relievesEnough = createReliefCheck(state, strained, candidates);
   const priceFraction = candidates.some(({ unit }) => isFromFullNode(assignment, unit))
     ? URGENT_PRICE_FRACTION
     : 1;
@@ -204,14 +205,36 @@ function netArrival(
 }
 
 /**
+ * Returns the units whose departure really relieves a strained node. Nearly idle guests free no CPU if one or several busy
+ * guests take whatever is freed.
+ */
+function usefulCandidates(
+  state: CpuState,
+  { timeline, resource, usedShare }: StrainedNode,
+): readonly Candidate[] {
+  const all = state.candidatesOn(timeline.node);
+  if (resource === 'memory') return all;
+  const { problem } = state.assignment;
+  const shareOf = (candidate: Candidate) => loadShare(state, timeline, candidate, resource);
+  const freeing = all.filter(({ unit }) => !problem.saturated?.freesNoCpu[unit]);
+  const [idle, busy] = partition(freeing, (each) => shareOf(each) < NOTICEABLE_CPU_SHARE);
+  const node = problem.nodes[timeline.node];
+  return node && staysSaturated(node, usedShare, sumBy(idle, shareOf)) ? busy : freeing;
+}
+
+/**
  * Returns a check of whether moves take at least `MIN_RELIEF` of the scarce resource off a strained node, less
  * what they bring back. A small guest may leave for less if the small guests together can end the strain.
  */
-function createReliefCheck(state: CpuState, { timeline, resource, usedShare, relieveAbove }: StrainedNode) {
+function createReliefCheck(
+  state: CpuState,
+  { timeline, resource, usedShare, relieveAbove }: StrainedNode,
+  useful: readonly Candidate[],
+) {
   const shareOf = (candidate: Candidate) => loadShare(state, timeline, candidate, resource);
   const full = fullResources(state.assignment, timeline.node).find((each) => each.resource === resource);
   const excess = full ? full.usedShare - full.relieveAbove : Math.max(MIN_RELIEF, usedShare - relieveAbove);
-  const shares = state.candidatesOn(timeline.node).map(shareOf);
+  const shares = useful.map(shareOf);
   const smallGuestsSuffice = sum(shares.filter((share) => share < MIN_RELIEF)) >= excess;
   return (moves: readonly Move[]) => {
     const relief = -netArrival(moves, timeline, shareOf);

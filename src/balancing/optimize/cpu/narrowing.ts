@@ -37,7 +37,7 @@ function bestNarrowing({ assignment, candidatesOn }: CpuState, gap: LastingGap):
   let best: CpuRemedy | undefined;
   let bestScore = 0;
   for (const { unit, use } of candidatesOn(busy.node)) {
-    if (isTolerable && isRestarted(problem, unit)) continue;
+    if ((isTolerable && isRestarted(problem, unit)) || problem.saturated?.freesNoCpu[unit]) continue;
     const move = { unit, use, source: busy.node, target: idle.node };
     const surcharge = sequenceOf(assignment, [move])?.surcharge;
     if (surcharge === undefined) continue;

@@ -33,7 +33,7 @@ export function estimateMissingMemory(present: Assignment, mayExchange: boolean)
   const isOutOfCpu = (node: number) =>
     fullResources(present, node).some(({ resource, pressure }) => resource === 'cpu' && !pressure);
   return [...problem.nodes.keys()]
-    .filter(isOutOfCpu)
+    .filter((node) => isOutOfCpu(node) && !problem.saturated?.isSaturated[node])
     .slice(0, MAX_NODES)
     .flatMap((source) => {
       const rated = curesFor(present, source, mayExchange).map((cure) => ({

@@ -1,11 +1,13 @@
 import { ascending, indexBy, partition, sumBy } from '../../../lib/collections.ts';
 import { controlPlaneBlock } from '../../constraints/control-planes.ts';
+import { type KeptRoom, keptRoomBlock, measureKeptRoom } from '../../constraints/kept-room.ts';
 import { skippedGuest } from '../../constraints/movable-guests.ts';
 import {
   measureOvercommitment,
   type Overcommitment,
   overcommitmentBlock,
 } from '../../constraints/overcommitment.ts';
+import { type Saturations, saturatedNodes, saturationBlock } from '../../constraints/saturated-nodes.ts';
 import { returnBlock, targetBlock } from '../../constraints/target-block.ts';
 import { withHiddenMemoryMoved } from '../../load/hidden-memory.ts';
 import { describeTargetBlock, type TargetBlock } from '../../model/block.ts';
@@ -53,6 +55,8 @@ export function explainStayingGuests(before: ClusterIndex, reached: Assignment):
     reached,
     index,
     overcommitment: measureOvercommitment(index),
+    room: measureKeptRoom(index),
+    saturations: saturatedNodes(before),
     targets: emptiestFirst(after, reached),
   };
   return staying.flatMap((unit) => {
@@ -71,6 +75,8 @@ interface Situation {
   readonly reached: Assignment;
   readonly index: ClusterIndex;
   readonly overcommitment: Overcommitment;
+  readonly room: KeptRoom | undefined;
+  readonly saturations: Saturations;
   /** All nodes, least utilised first. */
   readonly targets: readonly Target[];
 }
@@ -99,6 +105,8 @@ const SLIGHT_RELIEF: Reason = {
   text: 'its node would stay too full, and its load would drop by less than a point',
 };
 
+const FREES_NO_CPU: Reason = { kind: 'NoGain', text: 'its node would stay saturated without it' };
+
 const UNDER_PRESSURE: Reason = {
   kind: 'NoRoom',
   text: 'every node with capacity for it is under memory or CPU pressure, or was within the last hour',
@@ -115,11 +123,13 @@ function skipReasonOf(
   unit: number,
   situation: Situation,
 ): Reason | undefined {
-  const { reached, index, overcommitment, targets } = situation;
-  const isFull = fullResources(reached, at(reached.place, unit)).length > 0;
+  const { reached, index, overcommitment, room, saturations, targets } = situation;
+  const lacking = fullResources(reached, at(reached.place, unit)).map(({ resource }) => resource);
+  const [isFull, lacksMemory] = [lacking.length > 0, lacking.includes('memory')];
   if (reached.problem.held[unit] === 1 && isFull) return SLIGHT_RELIEF;
   const moved = [guest, ...companions];
   const unmet = isUnmet(reached, unit);
+  if (!unmet && !lacksMemory && reached.problem.saturated?.freesNoCpu[unit]) return FREES_NO_CPU;
   const others = targets.filter(({ node }) => node.name !== guest.node);
   const receiving = others.filter(({ position }) => reached.problem.mayReceive[position] === true);
   // If no other node accepts guests, check those nodes anyway, to report why they accept none.
@@ -132,6 +142,10 @@ function skipReasonOf(
         ? undefined
         : (controlPlaneBlock(moved, node.name, index) ??
           overcommitmentBlock(moved, node, overcommitment) ??
+          (lacksMemory
+            ? undefined
+            : (saturationBlock(moved, node, saturations) ??
+              keptRoomBlock(moved, node, room, isFull ? 'Host' : 'None'))) ??
           returnBlock(moved, node))),
   }));
   const free = blocks.filter(({ block }) => block === undefined);

@@ -1,4 +1,5 @@
 import { measureOvercommitment } from '../../constraints/overcommitment.ts';
+import type { Saturations } from '../../constraints/saturated-nodes.ts';
 import { availableMemoryBytes, whyNotATarget } from '../../constraints/target-block.ts';
 import { expectedGrowthBytes, halfwayLimit } from '../../load/halfway-memory.ts';
 import { memoryDemandBytes, requiredFreeBytes, retainedMemoryBytes } from '../../load/load.ts';
@@ -8,6 +9,7 @@ import { isDrained, isExcludedNode } from '../../model/exclusions.ts';
 import { onlyRepairs, pursues } from '../../model/goals.ts';
 import { compareGuests, compareNames } from '../../model/order.ts';
 import type { BalanceSettings, Resource } from '../../model/plan.ts';
+import type { UsableRoom } from '../../model/room-facts.ts';
 import type { ClusterIndex } from '../../rules/cluster-index.ts';
 import { type AllowedTargets, findAllowedTargets } from './allowed-targets.ts';
 import { type CopiedDisks, findCopiedDisks } from './copied-disks.ts';
@@ -15,7 +17,9 @@ import { findHiddenBudget, type HiddenBudget, hiddenBytesWith } from './hidden-b
 import { countMisplaced, ruleAgainst } from './must-leave.ts';
 import { reachableSpread } from './reachable-spread.ts';
 import { loadsWithStopped, type ResourceLoad, reliefThresholds, resourceLoads } from './resource-load.ts';
+import { findRoomBudgets, type RoomArrays } from './room-budgets.ts';
 import { findRules, type Rules, withoutRepairs } from './rules.ts';
+import { findSaturatedUnits, type SaturatedUnits } from './saturated-units.ts';
 import { countedFractions, spreadGoals } from './spread-goals.ts';
 import { at, interleaved } from './typed-arrays.ts';
 import { migrationCostBytes, mustRestart, sumsOf, type Unit, unitGuests } from './unit.ts';
@@ -52,6 +56,12 @@ export interface Problem {
   readonly copiedDisks: CopiedDisks;
   readonly committedMemory: Commitments;
   readonly committedCpus: Commitments;
+  readonly room: readonly RoomArrays[];
+  /** The part of the nodes' kept room that every migration may use. One for a rule or a drain may use all. */
+  readonly usableRoom: UsableRoom;
+  readonly saturated: SaturatedUnits | undefined;
+  /** Whether saturated nodes receive guests, because nothing else ends a lack of memory. */
+  readonly allowsSaturatedTargets?: boolean;
   readonly resources: readonly CountedResource[];
   /** The capacity by node and resource (see `slotOf`). Every value is positive. */
   readonly capacity: Float64Array;
@@ -175,7 +185,7 @@ export function buildProblem(
   cluster: Cluster,
   movable: readonly Unit[],
   index: ClusterIndex,
-  settings: BalanceSettings & { readonly ignoresCpuSpread?: boolean },
+  settings: BalanceSettings & { readonly ignoresCpuSpread?: boolean; readonly saturations?: Saturations },
   isStrictMode = false,
 ): Problem {
   const nodes = countedNodes(cluster, settings);
@@ -187,7 +197,8 @@ export function buildProblem(
   const origin = new Int16Array(units.map(({ guest }) => nodeOf.get(guest.node) ?? 0));
   const isCounted = names.map((name) => !isDrained(name, settings.placement));
   const mayReceive = nodes.map((node) => whyNotATarget(node, settings) === undefined);
-  const loads = resourceLoads(nodes, units, settings);
+  const saturated = settings.saturations && findSaturatedUnits(units, nodes, settings.saturations);
+  const loads = resourceLoads(nodes, units, settings, saturated?.freesNoCpu);
   const isIdle = loads.every((load) =>
     countedFractions(load, isCounted).every((share) => share < settings.ignoreBelow),
   );
@@ -231,6 +242,9 @@ export function buildProblem(
       left: Float64Array.from(nodes, remainingCpus),
       demand: sumsOf(units, guestCommittedCpus),
     },
+    room: findRoomBudgets(units, nodes, index),
+    usableRoom: 'None',
+    saturated,
     resources: spreadGoals(loads, isCounted, settings).map(({ load, ...goal }) => ({
       ...goal,
       name: load.name,
@@ -301,8 +315,20 @@ export function slotOf({ resources }: Problem, row: number, resource: number): n
 /** Returns how much of a resource the unit's arrival on the node takes, which is what its departure frees. */
 export function demandOn(problem: Problem, unit: number, resource: number, node: number): number {
   const amount = problem.demand[slotOf(problem, unit, resource)] ?? 0;
-  const isShared = node === (problem.origin[unit] ?? 0) && problem.resources[resource]?.name === 'memory';
-  return isShared ? amount - (problem.memoryBudget.retained[unit] ?? 0) : amount;
+  if (node !== (problem.origin[unit] ?? 0)) return amount;
+  if (problem.resources[resource]?.name === 'memory')
+    return amount - (problem.memoryBudget.retained[unit] ?? 0);
+  return problem.saturated?.freesNoCpu[unit] ? 0 : amount;
+}
+
+/** Like `demandOn`, for a budget of `Problem.room`. */
+export function roomOn(
+  { origin }: Problem,
+  { taken, freed }: RoomArrays,
+  unit: number,
+  node: number,
+): number {
+  return (node === origin[unit] ? freed : taken)[unit] ?? 0;
 }
 
 /** Like `demandOn`, for `MemoryBudget.free`. */

@@ -33,11 +33,16 @@ export function cpuSpeedOf(node: string, { cpuSpeeds = [] }: Pick<BalanceSetting
   return cpuSpeeds.find(({ nodes }) => matchesAnyGlob(nodes, node))?.speed ?? 1;
 }
 
-/** Returns the loads of the resources whose weight is not 0. */
+/**
+ * Returns the loads of the resources whose weight is not 0.
+ *
+ * @param freesNoCpu Marks the units whose move does not even out the CPU load, because their node is saturated.
+ */
 export function resourceLoads(
   nodes: readonly OnlineNode[],
   units: readonly Unit[],
   settings: Pick<BalanceSettings, 'weights' | 'cpuSpeeds'>,
+  freesNoCpu?: readonly boolean[],
 ): readonly ResourceLoad[] {
   const { weights } = settings;
   const total = weights.cpu + weights.memory;
@@ -49,7 +54,7 @@ export function resourceLoads(
     capacity: Float64Array.from(nodes, ({ name, stats }) => stats.cpuThreads * speedOf(name)),
     used: Float64Array.from(nodes, (node) => comparedNodeLoad(node).busyCpus * speedOf(node.name)),
     demand: busyCpus,
-    size: busyCpus,
+    size: freesNoCpu ? busyCpus.map((cpus, unit) => (freesNoCpu[unit] ? 0 : cpus)) : busyCpus,
   };
   const memory: ResourceLoad = {
     name: 'memory',

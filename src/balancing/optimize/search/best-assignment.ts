@@ -1,5 +1,6 @@
 import { type Migration, type MigrationOrder, orderMigrations, reachedBy } from '../order/migration-order.ts';
 import type { Problem } from '../problem/problem.ts';
+import { roomOn } from '../problem/problem.ts';
 import { reachableSpread } from '../problem/reachable-spread.ts';
 import { type Assignment, currentAssignment, isOnDrainedNode, moveUnit } from '../state/assignment.ts';
 import type { Deadlines } from '../state/deadlines.ts';
@@ -117,7 +118,7 @@ function joinRounds(
 /** Returns the problem with the given assignment as its starting point. */
 function startingFrom(
   problem: Problem,
-  { place, used, rated, free, hidden, uncommittedBytes, uncommittedCpus }: Assignment,
+  { place, used, rated, free, hidden, uncommittedBytes, uncommittedCpus, room }: Assignment,
 ): Problem {
   return {
     ...problem,
@@ -133,6 +134,11 @@ function startingFrom(
     },
     committedMemory: { ...problem.committedMemory, left: Float64Array.from(uncommittedBytes) },
     committedCpus: { ...problem.committedCpus, left: Float64Array.from(uncommittedCpus) },
+    room: problem.room.map((budget, position) => ({
+      ...budget,
+      left: Float64Array.from(room[position] ?? []),
+      freed: budget.freed.map((_, unit) => roomOn(problem, budget, unit, place[unit] ?? 0)),
+    })),
     used: Float64Array.from(used),
     rated: { ...problem.rated, used: Float64Array.from(rated) },
   };

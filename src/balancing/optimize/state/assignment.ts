@@ -1,5 +1,5 @@
 import { hiddenBytesOn, initialTally, tallyArrival } from '../problem/hidden-budget.ts';
-import { demandOn, type Problem, takenOn } from '../problem/problem.ts';
+import { demandOn, type Problem, roomOn, takenOn } from '../problem/problem.ts';
 import type { Rule, Rules } from '../problem/rules.ts';
 import { at } from '../problem/typed-arrays.ts';
 import {
@@ -32,6 +32,8 @@ export interface Assignment {
   readonly uncommittedBytes: Float64Array;
   /** The CPUs that each node may still commit to guests. */
   readonly uncommittedCpus: Float64Array;
+  /** What each node has left of each budget in `Problem.room`. */
+  readonly room: readonly Float64Array[];
   /** For each rule in `Problem.rules`, the number of its guests on each node or in each failure domain. */
   readonly rules: Readonly<Record<keyof Rules, CountedRules>>;
   /** The total migration cost of all units that have left their initial node, in bytes. */
@@ -57,6 +59,7 @@ export function currentAssignment(problem: Problem): Assignment {
     hidden: initialTally(memoryBudget.hidden),
     uncommittedBytes: committedMemory.left.slice(),
     uncommittedCpus: committedCpus.left.slice(),
+    room: problem.room.map(({ left }) => left.slice()),
     rules,
     cost: 0,
     unmet:
@@ -75,6 +78,7 @@ export function copyAssignment(source: Assignment, target: Assignment): void {
   target.hidden.set(source.hidden);
   target.uncommittedBytes.set(source.uncommittedBytes);
   target.uncommittedCpus.set(source.uncommittedCpus);
+  for (const [budget, left] of source.room.entries()) target.room[budget]?.set(left);
   copyCounts(source.rules.separations, target.rules.separations);
   copyCounts(source.rules.affinities, target.rules.affinities);
   copyCounts(source.rules.preferred, target.rules.preferred);
@@ -111,6 +115,13 @@ export function moveUnit(assignment: Assignment, unit: number, target: number): 
   add(free, target, -takenOn(problem, unit, target));
   shift(uncommittedBytes, problem.committedMemory.demand[unit] ?? 0, source, target);
   shift(uncommittedCpus, problem.committedCpus.demand[unit] ?? 0, source, target);
+  for (let position = 0; position < problem.room.length; position += 1) {
+    const budget = problem.room[position];
+    const left = assignment.room[position];
+    if (budget === undefined || left === undefined) continue;
+    add(left, source, roomOn(problem, budget, unit, source));
+    add(left, target, -roomOn(problem, budget, unit, target));
+  }
   moveGuests(rules.separations, unit, source, target);
   moveGuests(rules.affinities, unit, source, target);
   moveGuests(rules.preferred, unit, source, target);

@@ -1,6 +1,6 @@
 import { CPU_EPSILON } from '../../constraints/overcommitment.ts';
 import { hasDiskSpace } from '../problem/copied-disks.ts';
-import { neededOn, type Problem, takenOn } from '../problem/problem.ts';
+import { neededOn, type Problem, roomOn, takenOn } from '../problem/problem.ts';
 import { at } from '../problem/typed-arrays.ts';
 import { type Assignment, leastFreeBytes, mustLeave, unmetChange, unpreferredChange } from './assignment.ts';
 import { brokenChange, keepsApart, rulesOf } from './counted-rules.ts';
@@ -27,13 +27,14 @@ export function mayMoveUnit(assignment: Assignment, unit: number, target: number
       (!problem.keepsHeadroom ||
         leavesHeadroom(problem, { source: target, target }, freeBytes + SLACK_BYTES)) &&
       isWithinOvercommit(assignment, unit, target) &&
+      leavesRoom(assignment, unit, target) &&
       keepsSeparations(assignment, unit, target)
     );
   }
   if (!fits(assignment, unit, target)) return false;
   if (isSuitable(assignment, unit, target)) return true;
   // An urgent move may violate the soft constraints, but only if no node satisfies them.
-  return isUrgentMove(assignment, unit, target) && !hasSuitableTarget(assignment, unit);
+  return mayBeUnsuitable(assignment, unit, target) && !hasSuitableTarget(assignment, unit);
 }
 
 /** Whether the unit may be on the target, ignoring free memory. */
@@ -78,7 +79,35 @@ function isRoomy(assignment: Assignment, unit: number, target: number): boolean 
 
 /** Whether the unit meets the soft constraints on the target. Only urgent migrations may ignore them. */
 function isSuitable(assignment: Assignment, unit: number, target: number): boolean {
-  return isWelcome(assignment, unit, target) && isWithinOvercommit(assignment, unit, target);
+  return (
+    isWelcome(assignment, unit, target) &&
+    isWithinOvercommit(assignment, unit, target) &&
+    leavesRoom(assignment, unit, target) &&
+    !isSaturatedFor(assignment, unit, target)
+  );
+}
+
+/** Whether the move may ignore the soft constraints. For a full node, the problem decides on room and saturations. */
+function mayBeUnsuitable(assignment: Assignment, unit: number, target: number): boolean {
+  return (
+    isNecessary(assignment, unit, target) ||
+    (isFromFullNode(assignment, unit) &&
+      leavesRoom(assignment, unit, target) &&
+      !isSaturatedFor(assignment, unit, target))
+  );
+}
+
+function isSaturatedFor({ problem, place }: Assignment, unit: number, target: number): boolean {
+  return !problem.allowsSaturatedTargets && problem.saturated?.rejects(unit, target, place) === true;
+}
+
+/** Whether the unit needs no more than the usable part of the room that the target keeps. */
+function leavesRoom({ problem, room, place }: Assignment, unit: number, target: number): boolean {
+  return problem.room.every((budget, position) => {
+    const bytes = roomOn(problem, budget, unit, target);
+    if (budget.usable !== problem.usableRoom || bytes === 0) return true;
+    return (room[position]?.[target] ?? 0) >= (at(place, unit) === target ? 0 : bytes) - SLACK_BYTES;
+  });
 }
 
 /** Whether the unit meets the soft constraints that do not depend on what else the target runs. */
@@ -133,7 +162,7 @@ function hasSuitableTarget(assignment: Assignment, unit: number): boolean {
 export function mayMigrate(reached: Assignment, unit: number, target: number): boolean {
   return (
     fits(reached, unit, target) &&
-    (isSuitable(reached, unit, target) || isUrgentMove(reached, unit, target)) &&
+    (isSuitable(reached, unit, target) || mayBeUnsuitable(reached, unit, target)) &&
     reached.problem.allowedTargets.allowsFrom(unit, at(reached.place, unit), target) &&
     keepsAffinities(reached, unit, target)
   );

@@ -17,7 +17,7 @@ export interface Score {
   /** How far nodes exceed `relieveAbove`, in half percentage points, rounded up. */
   readonly overfull: number;
   /**
-   * How far nodes exceed the overcommit limits, as the sum of GiB and CPUs. Only migrations for a rule, a
+   * How far nodes exceed the overcommit limits and use their kept room, as the sum of GiB and CPUs. Only migrations for a rule, a
    * drain or a full node can raise this value.
    */
   readonly overcommitted: number;
@@ -87,12 +87,20 @@ export function isSatisfied({ unmet, overfull, overcommitted, unpreferred, exces
 
 const GIB = 2 ** 30;
 
-function overcommittedOf({ problem: { isCounted }, uncommittedBytes, uncommittedCpus }: Assignment): number {
+function overcommittedOf({
+  problem: { isCounted },
+  uncommittedBytes,
+  uncommittedCpus,
+  room,
+}: Assignment): number {
   const beyond = (left: number) => Math.max(0, Math.ceil(-left - EPSILON));
   return isCounted.reduce(
     (sum, counted, node) =>
       counted
-        ? sum + beyond(at(uncommittedBytes, node) / GIB) + beyond(at(uncommittedCpus, node) + CPU_EPSILON)
+        ? sum +
+          beyond(at(uncommittedBytes, node) / GIB) +
+          beyond(at(uncommittedCpus, node) + CPU_EPSILON) +
+          room.reduce((gib, left) => gib + beyond(at(left, node) / GIB), 0)
         : sum,
     0,
   );

@@ -154,7 +154,11 @@ describe('Cslb, judging by real use', () => {
       const beside = (memory: number, cpuOfEach: number) =>
         planFor(
           [using(103, memory), using(18, 45), using(18, 45)],
-          [vm(100, 90, 20), ...[101, 102, 103, 104].map((vmid) => vm(vmid, cpuOfEach, 3))],
+          [
+            vm(100, 45, 10, { lock: 'backup' }),
+            vm(105, 45, 10, { lock: 'backup' }),
+            ...[101, 102, 103, 104].map((vmid) => vm(vmid, cpuOfEach, 3)),
+          ],
         );
       expect(movesOf(beside(50, 0.5))).to.deep.equal([]);
       expect(beside(50, 0.5).result.kind).to.equal('Exhausted');

@@ -1,0 +1,37 @@
+import type { Resource } from '../../model/plan.ts';
+import type { Problem } from '../problem/problem.ts';
+import { type Assignment, currentAssignment } from '../state/assignment.ts';
+import { fullResources } from '../state/full-nodes.ts';
+import { withoutBrokenPreferences, withoutCpuRelief } from './relaxed-problem.ts';
+
+/** Returns the problem with an exception, or undefined if the best assignment so far has no need for it. */
+type Exception = (problem: Problem, best: Assignment) => Problem | undefined;
+
+/** The limits that give way to urgent goals, the most harmless first (docs/development/decisions/kept-room.md). */
+export const URGENT_EXCEPTIONS: readonly Exception[] = [useHostRoom, useAllRoom, useSaturatedTargets];
+
+function useHostRoom(problem: Problem, best: Assignment): Problem | undefined {
+  if (problem.room.length === 0 || !lacks('cpu', best)) return undefined;
+  return { ...onlyUrgentGoals(problem), usableRoom: 'Host' };
+}
+
+function useAllRoom(problem: Problem, best: Assignment): Problem | undefined {
+  if (problem.room.length === 0 || (best.unmet === 0 && !lacks('memory', best))) return undefined;
+  return { ...withoutCpuRelief(onlyUrgentGoals(problem)), usableRoom: 'All' };
+}
+
+function useSaturatedTargets(problem: Problem, best: Assignment): Problem | undefined {
+  if (problem.saturated === undefined || !lacks('memory', best)) return undefined;
+  return { ...withoutCpuRelief(onlyUrgentGoals(problem)), usableRoom: 'All', allowsSaturatedTargets: true };
+}
+
+function onlyUrgentGoals(problem: Problem): Problem {
+  const keepsHeadroom = currentAssignment(problem).unmet === 0;
+  return { ...withoutBrokenPreferences(problem), evensOutLoad: false, keepsHeadroom };
+}
+
+function lacks(resource: Resource, assignment: Assignment): boolean {
+  return assignment.problem.nodes.some((_, node) =>
+    fullResources(assignment, node).some((full) => full.resource === resource),
+  );
+}
