@@ -44,10 +44,9 @@ function registerSeries(
 
   /**
    * Initializes the policy's missing series to 0. To limit cardinality, the histograms are initialized only
-   * once a migration is in flight. That is early enough, because nothing is observed until the migration
-   * ends.
+   * once a migration awaits approval or is in flight. PromQL misses a first migration if no scrape falls into that time.
    */
-  function initializeSeries({ namespace, name }: NamespacedName, isMigrating: boolean): PolicyLabels {
+  function initializeSeries({ namespace, name }: NamespacedName, withHistograms: boolean): PolicyLabels {
     const key = objectKey({ metadata: { namespace, name } });
     const labels = { namespace, policy: name };
     if (!counted.has(key)) {
@@ -55,7 +54,7 @@ function registerSeries(
       for (const outcome of OUTCOMES) migrations.inc({ ...labels, outcome }, 0);
       bytes.inc(labels, 0);
     }
-    if (isMigrating && !timed.has(key)) {
+    if (withHistograms && !timed.has(key)) {
       timed.add(key);
       duration.zero(labels);
       for (const type of GUEST_TYPES) downtimes.zero({ ...labels, type });
@@ -78,7 +77,8 @@ function registerSeries(
     }
     for (const { metadata, spec, status } of present) {
       const isMigrating = start === 'FromStart' || (status?.migrations ?? []).length > 0;
-      if (isMigrating || spec.mode !== 'DryRun') initializeSeries(metadata, isMigrating);
+      const isPending = status?.activity === 'AwaitingApproval';
+      if (isMigrating || spec.mode !== 'DryRun') initializeSeries(metadata, isMigrating || isPending);
     }
   }
 
@@ -97,13 +97,13 @@ function registerSeries(
   const duration = new Histogram({
     ...common,
     name: 'pve_cslb_migration_duration_seconds',
-    help: 'How long the migration tasks of the policy took, in seconds of Proxmox time, including failed ones. Absent before the first migration.',
+    help: 'How long the migration tasks of the policy took, in seconds of Proxmox time, including failed ones. Absent until a migration is pending.',
     buckets: DURATION_BUCKETS_SECONDS,
   });
   const downtimes = new Histogram({
     ...common,
     name: 'pve_cslb_migration_downtime_seconds',
-    help: 'How long the migrations of the policy paused a VM or stopped a container, in seconds, by the task log. Absent before the first migration.',
+    help: 'How long the migrations of the policy paused a VM or stopped a container, in seconds, by the task log. Absent until a migration is pending.',
     labelNames: ['namespace', 'policy', 'type'],
     buckets: DOWNTIME_BUCKETS_SECONDS,
   });

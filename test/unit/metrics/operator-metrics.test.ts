@@ -202,6 +202,14 @@ describe('the metrics', () => {
     });
   });
 
+  it('have the histograms of migrations at 0 once a plan awaits approval', async () => {
+    const series = 'pve_cslb_migration_downtime_seconds_sum{namespace="lab",policy="lab",type="qemu"}';
+    policies = [policy('lab', { activity: 'Idle' })];
+    expect(await sampleOf(series)).to.equal(undefined);
+    policies = [policy('lab', { activity: 'AwaitingApproval' })];
+    expect(await sampleOf(series)).to.equal(0);
+  });
+
   it('count migrations by outcome, from 0 on', async () => {
     policies = [policy('lab')];
     const outcome = (name: string) =>
