@@ -18,7 +18,8 @@ COPY scripts/build.ts scripts/build.ts
 COPY scripts/build scripts/build
 COPY src src
 COPY simulator simulator
-RUN node scripts/build.ts
+ARG REVISION=unknown
+RUN BUILD_COMMIT="$REVISION" node scripts/build.ts
 # The final image has no `env` that would find Node. Node keeps 1 MB for new objects instead of 16, which saves 15 MB.
 RUN mkdir -p /image/usr/local/bin \
  && mv dist /image/app \

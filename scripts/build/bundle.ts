@@ -4,6 +4,7 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build, type Metafile, type Plugin } from 'esbuild';
 import { parse } from 'yaml';
+import { buildCommit } from '../../src/commands/build-commit.ts';
 import { bundlePage, type UiAssets } from '../../src/commands/ui/assets.ts';
 import { writePackageLists } from './bundled-packages.ts';
 
@@ -42,6 +43,7 @@ export async function bundleProgram(folder: string): Promise<Metafile> {
     define: { 'Intl.ListFormat': 'LateListFormat' },
     inject: ['scripts/build/polyfills.ts', 'scripts/build/late-list-format.ts'],
     plugins: [
+      includeCommit,
       includeCrds,
       includePage(page.assets),
       dropUnusedKubernetesParts,
@@ -54,6 +56,16 @@ export async function bundleProgram(folder: string): Promise<Metafile> {
   writePackageLists(ROOT, [metafile, page.metafile], folder);
   return metafile;
 }
+
+/** The image's build sees no repository, so the Dockerfile passes the commit in `BUILD_COMMIT`. */
+const includeCommit: Plugin = {
+  name: 'include-commit',
+  setup({ onLoad }) {
+    onLoad({ filter: /[/\\]build-commit\.ts$/ }, () => ({
+      contents: `export const buildCommit = () => ${JSON.stringify(process.env.BUILD_COMMIT || buildCommit())};`,
+    }));
+  },
+};
 
 const includeCrds: Plugin = {
   name: 'include-crds',

@@ -1,6 +1,7 @@
 import project from '../../package.json' with { type: 'json' };
 import type { Environment } from '../lib/environment.ts';
 import { isOperatorError, messageOf, usageError } from '../lib/errors.ts';
+import { buildCommit } from './build-commit.ts';
 import type { Command, CommandEntry, ExitCode, ProcessIo } from './command.ts';
 import { loadCommandSpec } from './completion/completed-program.ts';
 import { completePlugin, optionAwaitingValue } from './completion/plugin-completion.ts';
@@ -52,6 +53,7 @@ export async function runCommandLine(
     }
     if (name === '--version' || name === 'version') {
       io.stdout.write(`cslb ${project.version}\n`);
+      if (isVerbose) io.stdout.write(`commit ${buildCommit()}\n`);
       return 0;
     }
     if (name === COMPLETE_COMMAND) {
@@ -142,7 +144,7 @@ function overview(
 ): string {
   const summaries = commands.map(({ name, summary }) => [name, summary] as const);
   const hints =
-    `\`${program} COMMAND --help\` describes a command, and \`${program} --version\` prints the version. ` +
+    `\`${program} COMMAND --help\` describes a command. \`${program} --version\` prints the version, and with --verbose the commit. ` +
     'With --verbose, a command also prints its requests and the stack trace of an error.';
   return paragraphs([
     wrapText(`${program} ${purpose}.`, width),

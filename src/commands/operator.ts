@@ -21,6 +21,7 @@ import {
   createMemoryBudget,
   type OpenAccount,
 } from '../proxmox/responses/memory-budget.ts';
+import { buildCommit } from './build-commit.ts';
 import type { Command, CommandIo, TextSink } from './command.ts';
 import { FLAGS, type OperatorFlags, readFlags } from './operator/flags.ts';
 import { healthRoutes, monitorEventLoop } from './operator/health.ts';
@@ -112,6 +113,7 @@ async function runOperator(
       logger,
       observer: metrics.leader,
     });
+  logger.info({ version: project.version, commit: buildCommit() }, 'Starting pve-cslb-operator');
   const responseMemory = createMemoryBudget();
   const cacheMemory = createCacheBudget();
   const operator = createOperator({

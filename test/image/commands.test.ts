@@ -7,6 +7,7 @@ import { expect } from 'chai';
 import { stringify } from 'yaml';
 import { cslbVectors, expectedMoves, policyOf } from '../support/balancing/cslb-vectors.ts';
 import type { BuiltImage } from '../support/image/built-image.ts';
+import { BUILD_ARGUMENTS } from '../support/image/built-image.ts';
 import { containerProgram, runNodeIn } from '../support/image/container.ts';
 import { sharedImage } from '../support/image/shared-image.ts';
 import { balancePolicy, pveCluster } from '../support/lab/lab-objects.ts';
@@ -74,7 +75,13 @@ describe('a container of the image', () => {
     });
   });
 
-  it('does so for buildah as well', async () => {
+  it('knows the commit that its build was given', async () => {
+    expect((await cslb(() => ['--version', '--verbose'])).stdout).to.include(
+      `commit ${BUILD_ARGUMENTS.REVISION}\n`,
+    );
+  });
+
+  it('prints its version for buildah as well', async () => {
     expect(await image.run(['cslb', '--version'])).to.equal(`cslb ${version}\n`);
   });
 

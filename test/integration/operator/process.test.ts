@@ -5,6 +5,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { stringify } from 'yaml';
+import project from '../../../package.json' with { type: 'json' };
+import { buildCommit } from '../../../src/commands/build-commit.ts';
 import { type OperatorProcess, startOperatorProcess } from '../../support/commands/operator-process.ts';
 import { freePort } from '../../support/processes/free-port.ts';
 import { createReaper, type Reaper } from '../../support/processes/reaper.ts';
@@ -45,6 +47,13 @@ describe('the process of the operator', () => {
       () => operator.logs(),
       (lines) => lines.some(({ msg }) => msg === text),
     );
+
+  it('logs its version and commit first', async () => {
+    const operator = start();
+    await hasLogged(operator, 'Starting pve-cslb-operator');
+    await operator.kill();
+    expect(operator.logs()[0]).to.include({ version: project.version, commit: buildCommit() });
+  });
 
   it('is healthy but not ready without an API server, and stops with exit code 0', async () => {
     const operator = start(['--health-address', '127.0.0.1:0']);

@@ -14,6 +14,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { bundleProgram } from '../../../scripts/build/bundle.ts';
 import { withLock } from '../../../scripts/setup/lock.mjs';
+import { buildCommit } from '../../../src/commands/build-commit.ts';
 
 const ROOT = fileURLToPath(new URL('../../../', import.meta.url));
 const CACHE = join(ROOT, '.cache', 'program');
@@ -59,7 +60,7 @@ function removeOldBuilds(): void {
 }
 
 function digestOfSources(): string {
-  const digest = createHash('sha256');
+  const digest = createHash('sha256').update(buildCommit());
   for (const file of globSync(SOURCES, { cwd: ROOT }).sort()) {
     digest
       .update(`${file}\0`)
