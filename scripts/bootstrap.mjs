@@ -1,4 +1,4 @@
-// Runs a command of this project on any machine with Node 20 and npm, right after `git clone`:
+// Runs a command of this project on Linux or macOS with Node 20 and npm, right after `git clone`:
 //
 //   node scripts/bootstrap.mjs [--only-program] [--control-plane] [--helm] COMMAND [ARGUMENT ...]
 //
@@ -25,7 +25,13 @@ import {
   withoutPackageCommands,
   withProjectCommands,
 } from './setup/packages.mjs';
-import { PrerequisiteError, requireNode, requireNpm } from './setup/prerequisites.mjs';
+import {
+  PrerequisiteError,
+  requireNode,
+  requireNpm,
+  requirePlatform,
+  requireProjectNode,
+} from './setup/prerequisites.mjs';
 import { HELM_ALONE } from './tools/chart-tools.mjs';
 import { CONTROL_PLANE } from './tools/control-plane.mjs';
 import { ANSWER_MS } from './tools/patience.mjs';
@@ -50,6 +56,7 @@ async function bootstrap(args) {
   if (command === undefined)
     throw new PrerequisiteError('Name the command to run: node scripts/bootstrap.mjs COMMAND.');
 
+  requirePlatform(process.platform);
   requireNode(process.versions.node);
   const path = process.env.PATH ?? '';
   /** @type {NodeJS.ProcessEnv} */
@@ -68,6 +75,7 @@ async function bootstrap(args) {
 
   /** @type {NodeJS.ProcessEnv} */
   const project = { ...process.env, ...toolFolders, PATH: withProjectCommands(ROOT, path) };
+  requireProjectNode(project);
   // Every tool that can be downloaded is already in the cache.
   if (isDemo) project.TOOL_DOWNLOADS = 'off';
   return run(command, rest, project);

@@ -13,6 +13,33 @@ import { spawnSync } from 'node:child_process';
 export class PrerequisiteError extends Error {}
 
 /**
+ * @param {string} platform such as `linux`
+ * @throws {PrerequisiteError} when the project's commands do not run on it
+ */
+export function requirePlatform(platform) {
+  if (platform === 'linux' || platform === 'darwin') return;
+  throw new PrerequisiteError(
+    platform === 'win32'
+      ? 'This project needs Linux or macOS: on Windows, clone and run it inside WSL.'
+      : `This project does not run on ${platform}: use Linux or macOS.`,
+  );
+}
+
+/**
+ * Checks the Node that commands will get. npm's Node 24 needs glibc, and on Alpine the system's Node runs instead.
+ *
+ * @param {NodeJS.ProcessEnv} environment
+ * @throws {PrerequisiteError} when `node` on the PATH does not start, or is older than 24
+ */
+export function requireProjectNode(environment) {
+  const version = run('node', ['--version'], environment) ?? '';
+  if (Number.parseInt(version.slice(1), 10) >= 24) return;
+  throw new PrerequisiteError(
+    'The Node 24 from npm does not start on this system: install Node 24 or newer with your package manager, and delete node_modules/.bin/node.',
+  );
+}
+
+/**
  * @param {string} version such as `20.11.1`
  * @throws {PrerequisiteError} when it is too old to run the bootstrap
  */
