@@ -53,7 +53,7 @@ async function runDemo({ keep, maintenance, playground }: Options): Promise<numb
     }
     lab = await startLab(step, interrupted);
     await connect(lab, step, interrupted);
-    closePage = await startWebUi(lab, output);
+    closePage = await startWebUi(lab, output, describeEnd({ keep, maintenance }));
     output.write(`\nTo look at it from another terminal:\n${shellInstructions(lab, 'get bpol --watch')}\n`);
     const start = performance.now();
     const policy = await balance(lab, output, style, interrupted);
@@ -72,7 +72,9 @@ async function runDemo({ keep, maintenance, playground }: Options): Promise<numb
       output.write(style('green', '\nRebooted two nodes. No guest was shut down.'));
     }
     if (!keep) {
-      output.write(' Try next: npm run demo -- --playground\n');
+      output.write(
+        ` The demo and its web UI end here.\n${keepAdvice(maintenance)}\nTry next: npm run demo -- --playground\n`,
+      );
       return 0;
     }
     output.write(' Everything goes on running until Ctrl-C.\n');
@@ -93,6 +95,15 @@ async function runDemo({ keep, maintenance, playground }: Options): Promise<numb
     await closePage();
     await lab?.stop();
   }
+}
+
+function describeEnd({ keep, maintenance }: Pick<Options, 'keep' | 'maintenance'>): string {
+  if (keep) return 'The demo runs until Ctrl-C.';
+  return `The demo ends once ${maintenance ? 'two nodes have rebooted' : 'the cluster is balanced'}.\n${keepAdvice(maintenance)}`;
+}
+
+function keepAdvice(maintenance: boolean): string {
+  return `To keep the web UI open: npm run demo -- ${maintenance ? '--maintenance ' : ''}--keep`;
 }
 
 /**

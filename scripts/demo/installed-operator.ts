@@ -3,6 +3,7 @@ import type { TextSink } from '../../src/commands/command.ts';
 import { OPERATOR_SELECTOR } from '../../src/commands/init/kubernetes/preflight.ts';
 import { systemClock } from '../../src/lib/clock.ts';
 import { messageOf } from '../../src/lib/errors.ts';
+import { shellQuote } from '../../src/lib/text/shell-quote.ts';
 import type { ControlPlane } from '../../test/support/control-plane/control-plane.ts';
 import { reportReady } from '../../test/support/pods/deployed-operator.ts';
 import { freePort } from '../../test/support/processes/free-port.ts';
@@ -56,6 +57,7 @@ async function start(
     const operator = await startOperator(controlPlane, { namespace, name, adapt }, instance);
     await reportReady(controlPlane, namespace, name);
     output.write(`\nThe operator of Deployment ${namespace}/${name} runs, as a process of this machine.\n`);
+    output.write(`To follow its log: tail -f ${shellQuote(operator.logPath)}\n`);
     return operator;
   } catch (error) {
     output.write(`\nDeployment ${namespace}/${name} does not start: ${messageOf(error)}\n`);

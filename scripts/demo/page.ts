@@ -8,11 +8,13 @@ import { NAMESPACE } from './values.ts';
 /**
  * Opens the lab's web UI in a browser, or prints its URL. Resolves as soon as the server listens.
  *
+ * @param stopHint A sentence that says when the web UI closes.
  * @returns A function that stops the server.
  */
 export async function startWebUi(
   { adminKubeconfig }: Pick<Lab, 'adminKubeconfig'>,
   output: NodeJS.WriteStream,
+  stopHint: string,
 ): Promise<() => Promise<void>> {
   const over = new AbortController();
   const said = Promise.withResolvers<void>();
@@ -34,6 +36,7 @@ export async function startWebUi(
     readStdin: async () => '',
     prompt: async () => undefined,
     stopSignal: () => over.signal,
+    stopHint,
     runShell: () => Promise.reject(new Error('The demo runs no shell command.')),
     beforeCrash: () => undefined,
   };

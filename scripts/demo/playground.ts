@@ -82,8 +82,8 @@ The playground is ready. Open another terminal in this directory, and paste:
 
 That terminal then has helm, kubectl and cslb. Go on there with step 1 of README.md or docs/getting-started.md.
 
-The playground has no kubelet, so the operator's pod stays Pending, and its log stays empty. That is no fault: once you
-have installed the chart, the playground itself runs the operator.
+The playground has no kubelet, so the operator's pod stays Pending, and kubectl logs shows nothing. Once you
+have installed the chart, the playground itself runs the operator, and prints here where its log is.
 
 The password of ${admin?.name} is: ${admin?.password}
 The node's certificate has this fingerprint:

@@ -14,6 +14,7 @@ import { createReaper, type Reaper } from '../../test/support/processes/reaper.t
 export interface RunningOperator {
   /** Aborts with an error if the operator exits unexpectedly. */
   readonly ended: AbortSignal;
+  readonly logPath: string;
   /** Returns the last lines of the operator's log. */
   logTail(): readonly string[];
   /** Ends the operator and removes its log. This also happens when this process ends in any way. */
@@ -51,6 +52,7 @@ function watched({ process }: DeployedOperator, reaper: Reaper): RunningOperator
   }, CHECK_MS);
   return {
     ended: ended.signal,
+    logPath: process.logPath,
     logTail: () => lastLines(process),
     async stop() {
       clearInterval(check);

@@ -42,6 +42,8 @@ export interface ProcessIo {
    * Only long-running commands may call this method, because it replaces the default signal handlers.
    */
   stopSignal(): AbortSignal;
+  /** A sentence that says when `stopSignal` aborts, if a host such as the demo decides that. */
+  readonly stopHint?: string;
   /**
    * Runs a user's shell command with our stdin, stdout and stderr. Ctrl-C ends neither the command nor this
    * process meanwhile, but still aborts the `stopSignal`.

@@ -26,6 +26,10 @@ describe('npm run demo, to its end,', function () {
     expect(output).to.match(/^No kubelet is here: .* just as its Deployment says \.\.\. \d+\.\d s$/m);
     expect(output).to.match(/^helm install pve-cslb-policies: .* ready: Proxmox VE \S+, 6 nodes$/m);
     expect(output).to.match(/^Open this in a browser: http:\/\/127\.0\.0\.1:\d+\/#secret=/m);
+    expect(output)
+      .to.include('The demo ends once two nodes have rebooted.')
+      .and.include('To keep the web UI open: npm run demo -- --maintenance --keep')
+      .and.not.include('Ctrl-C');
     expect(output).to.match(
       /^ +\d+\.\d s {2}Imbalance [56]\d\.\d%, tolerated 20\.0%; memory: pve1 \d+\.\d%, /m,
     );

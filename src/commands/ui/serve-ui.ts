@@ -39,7 +39,7 @@ export async function serveUi(feed: UiFeed, values: UiOptionValues, io: CommandI
       ? 'The web UI opens in your browser. If it does not, open'
       : 'Open this in a browser:';
     io.stdout.write(
-      `${fitTerminal(io, 'stdout', `${intro} ${server.address}`)}\nKeep the address private. Press Ctrl-C to stop.\n`,
+      `${fitTerminal(io, 'stdout', `${intro} ${server.address}`)}\nKeep the address private. ${io.stopHint ?? 'Press Ctrl-C to stop.'}\n`,
     );
     void server.opened.then(() => browser?.cleanUp());
     if (!signal.aborted) await once(signal, 'abort');

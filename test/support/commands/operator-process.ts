@@ -11,6 +11,7 @@ export interface OperatorProcess {
   isBusy(): boolean;
   /** Everything it wrote, to stdout and stderr. */
   output(): string;
+  readonly logPath: string;
   /** Returns the parsed log lines. Throws if the process printed anything else. */
   logs(): readonly LogLine[];
   /** Sends SIGTERM, as Kubernetes does, and returns the exit code. */
@@ -97,6 +98,7 @@ export function startCslb(options: {
     isRunning: child.isRunning,
     isBusy: () => child.isRunning() && isRunnable(child.pid),
     output: child.log,
+    logPath: child.logPath,
     logs,
     stop: child.terminate,
     pause: () => child.signal('SIGSTOP'),

@@ -76,6 +76,7 @@ export function inlineCommandsOf(page: string): readonly string[] {
 /** Normalizes output so that line breaks, times, generated names and measured fractions do not matter. */
 function shapeOf(output: string): string {
   return output
+    .replaceAll(/\b\d+-[\da-f]{12}\b/g, 'PLAN')
     .replaceAll(/\d{4}-\d\d-\d\dT[\d:.]+Z|\d\d:\d\d:\d\d/g, 'TIME')
     .replaceAll(/\d{4}-\d\d-\d\d \d\d:\d\d\b/g, 'TIME')
     .replaceAll(/\b(\d+(ms|[hms]))+\b/g, 'DURATION')

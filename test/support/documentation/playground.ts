@@ -18,6 +18,8 @@ export interface Playground {
   readonly directory: string;
   /** What the playground printed when it was ready. */
   readonly instructions: string;
+  /** Returns everything that the playground has printed so far. */
+  output(): string;
   /** Runs a script in a terminal, answers its questions, and returns the screen. The script must succeed. */
   type(script: string): Promise<string>;
   /** Presses Ctrl-C in the playground's terminal, and waits until the playground has ended. */
@@ -47,6 +49,7 @@ export async function openPlayground(): Promise<Playground> {
   return {
     directory,
     instructions: output,
+    output: () => output,
     async type(script) {
       const whole = `stty cols 80 rows 24; cd ${shellQuote(directory)}\n${exports}${script}`;
       const replies = { '[y/N] ': 'y', 'root@pam: ': password };

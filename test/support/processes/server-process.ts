@@ -11,6 +11,7 @@ export interface ServerProcess {
   isRunning(): boolean;
   /** Returns stdout and stderr so far. */
   log(): string;
+  readonly logPath: string;
   /** The last lines of its log. */
   logTail(): string;
   /** Sends SIGTERM, then resolves like `ended`. */
@@ -58,6 +59,7 @@ export function startServerProcess(options: ServerProcessOptions): ServerProcess
     name: options.name,
     pid: pid ?? 0,
     isRunning: () => running,
+    logPath,
     log: () => readFileSync(logPath, 'utf8'),
     logTail: () => readFileSync(logPath, 'utf8').split('\n').slice(-20).join('\n'),
     async terminate() {
