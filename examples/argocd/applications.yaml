@@ -28,6 +28,10 @@ kind: Application
 metadata:
   name: proxmox
   namespace: argocd
+  annotations:
+    # Keep both options. Without the first, a list without items is never in sync. Without the second,
+    # a commit that only removes settings is not applied.
+    argocd.argoproj.io/compare-options: ServerSideDiff=true,IncludeMutationWebhook=true
 spec:
   project: default
   source:

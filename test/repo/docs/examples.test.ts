@@ -88,6 +88,13 @@ describe('the examples of the documentation', () => {
     );
   });
 
+  it('let Argo CD compare policies on the server, with the defaults of removed fields', () => {
+    const application = ofKind('Application').find(({ metadata }) => fieldsOf(metadata).name === 'proxmox');
+    expect(fieldsOf(application?.metadata).annotations).to.include({
+      'argocd.argoproj.io/compare-options': 'ServerSideDiff=true,IncludeMutationWebhook=true',
+    });
+  });
+
   it("use the tutorial's namespace for GitOps, which Flux never deletes", () => {
     const gitOps = DOCUMENTED_MANIFESTS.filter(({ page }) => /^examples\/(flux|argocd|secrets)/.test(page));
     const text = JSON.stringify(gitOps.map((manifest) => manifest.objects));

@@ -41,8 +41,15 @@ async function install({ kubectl }: ChartLab, settingsFile: string): Promise<voi
   });
 }
 
-/** Starts Argo CD with `settingsFile` as its argocd-cm. It ends with the lab. */
-export async function startArgoCd(lab: ChartLab, settingsFile: string): Promise<ArgoCd> {
+/**
+ * Starts Argo CD with `settingsFile` as its argocd-cm. It ends with the lab. `hasServerSideDiff` is the setting of the
+ * whole installation.
+ */
+export async function startArgoCd(
+  lab: ChartLab,
+  settingsFile: string,
+  { hasServerSideDiff = false } = {},
+): Promise<ArgoCd> {
   const { directory, reaper, controlPlane } = lab;
   await install(lab, settingsFile);
   const kubeconfig = join(directory, 'argocd-kubeconfig');
@@ -77,7 +84,11 @@ export async function startArgoCd(lab: ChartLab, settingsFile: string): Promise<
   const processes = [
     start('redis', 'redis-server', ['--bind', '127.0.0.1', '--port', String(redisPort), '--save', '']),
     start('argocd-repo-server', 'argocd', [...listen, `--port=${repoPort}`, '--disable-tls', redis]),
-    start('argocd-application-controller', 'argocd', [...backends, '--persist-resource-health']),
+    start('argocd-application-controller', 'argocd', [
+      ...backends,
+      '--persist-resource-health',
+      `--server-side-diff-enabled=${hasServerSideDiff}`,
+    ]),
     start('argocd-server', 'argocd', [
       ...listen,
       `--port=${apiPort}`,
