@@ -14,10 +14,17 @@ import { backendOf, CONNECTION_OPTIONS, namesCluster } from './connection/connec
 import type { LiveCluster } from './connection/live-cluster.ts';
 import { readingTerms } from './files/advice-terms.ts';
 import { defaultPolicy, readPolicyFile } from './files/policy-file.ts';
-import { readSetUp, SET_UP_OPTION, withSetUpCluster } from './files/set-up.ts';
+import { readSetUp, SET_UP_OPTION, warnOfIgnored, withSetUpCluster } from './files/set-up.ts';
 import { SHARED_DRAIN_OPTIONS, SHARED_REBOOT_OPTIONS, wishOf } from './maintain/maintenance-options.ts';
 import { createOwnGuestFinder, identifyMachine } from './maintain/own-guest.ts';
-import { type OptionTable, type OptionValues, parseOptions, withoutSecrets } from './option-table.ts';
+import {
+  isTrueText,
+  type OptionTable,
+  type OptionValues,
+  parseOptions,
+  variableText,
+  withoutSecrets,
+} from './option-table.ts';
 import { endLocally } from './standalone/ending/end-maintenance.ts';
 import { type LocalWish, maintainLocally } from './standalone/file-home.ts';
 import type { LocalRun } from './standalone/local-engine.ts';
@@ -138,10 +145,12 @@ async function maintain(
   const mountPoint =
     values['shared-state'] ??
     (values.state === undefined
-      ? io.env.CSLB_SHARED_STATE || setUp.fileSettings?.['shared-state']
+      ? (setUp.variables.sharedState ?? setUp.fileSettings?.['shared-state'])
       : undefined);
   const location = stateLocation(values.state, mountPoint);
   const isDryRun = wish !== undefined && wish.goal !== 'Follow';
+  if (wish && !isDryRun && isTrueText(variableText(io.env, 'CSLB_DRY_RUN')))
+    warnOfIgnored(['CSLB_DRY_RUN'], 'and migrates guests: for a preview, give --dry-run', io);
   const placeArgs = argumentsOf(values);
   const commandFor = (words: readonly string[]) =>
     ['cslb', ...[...words, ...placeArgs].map(shellQuote)].join(' ');

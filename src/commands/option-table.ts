@@ -142,14 +142,31 @@ export function variableOf(name: string): string {
  */
 export function optionsInEnvironment<T extends OptionTable>(table: T, env: Environment): OptionValues<T> {
   const entries = Object.entries(table).flatMap(([name, option]) => {
-    const given = variablesOf(name, option).filter((each) => env[each]);
-    return (option.many ? given : given.slice(0, 1)).flatMap((variable) => {
-      const raw = env[variable] ?? '';
-      const text = option.keepsQuotes ? raw : unquoted(raw);
-      return text ? [[name, parseOptionValue(withHome(text, option, env), variable, option)] as const] : [];
+    const given = variablesOf(name, option).filter((each) => variableText(env, each, option));
+    return (option.many ? given : given.slice(0, 1)).map((variable) => {
+      const text = withHome(variableText(env, variable, option), option, env);
+      return [name, parseOptionValue(text, variable, option)] as const;
     });
   });
   return collectOptions<T>(entries);
+}
+
+/**
+ * Returns a variable's value without the quotes, spaces and Windows line end that an env file leaves around it.
+ * A password loses only the line end. The result is empty if the variable is not set.
+ */
+export function variableText(
+  env: Environment,
+  variable: string,
+  { keepsQuotes }: Pick<Option, 'keepsQuotes'> = {},
+): string {
+  const raw = env[variable] ?? '';
+  return keepsQuotes ? raw.replace(/\r$/, '') : unquoted(raw.trim());
+}
+
+/** Returns the variables of all options. */
+export function variablesOfTable(table: OptionTable): readonly string[] {
+  return Object.entries(table).flatMap(([name, option]) => variablesOf(name, option));
 }
 
 /** Collects the values of one source by option. Lists that it gives under several spellings add up. */

@@ -6,12 +6,12 @@ import type { Command, CommandIo, ExitCode } from './command.ts';
 import { CONNECTION_OPTIONS } from './connection/connection-options.ts';
 import { type PlanInput, readPlanInput } from './files/plan-input.ts';
 import { policyCountError } from './files/policy-file.ts';
-import { withConfiguredPolicy } from './files/set-up.ts';
 import { type OptionValues, outputFormat, parseOptions } from './option-table.ts';
 import {
   clusterSource,
   describeClusterOptions,
   PLANNED_CLUSTER_OPTIONS,
+  rejectSharedStdin,
   withLoadedCluster,
 } from './plan/cluster-source.ts';
 import { type Comparison, comparePlans } from './plan/compare-outcomes.ts';
@@ -80,12 +80,11 @@ export async function showPlan(
   io: CommandIo,
 ): Promise<{ readonly code: ExitCode; readonly preview: PlanPreview }> {
   const { values } = parseOptions(args, { ...OPTIONS, ...CONNECTION_OPTIONS });
-  const source = await clusterSource('plan', values, io);
   const output = outputFormat(values.output, OUTPUT_FORMATS);
   const { input, earlier, options } = await readRequest(values, io);
   // Maintenances without a policy beside them leave the policy of the configuration file in force.
-  const setUp = input.policy === undefined ? await withConfiguredPolicy(source, io) : source;
-  const preview = await withLoadedCluster({ ...source, ...setUp }, options, io, async (loaded) => {
+  const source = await clusterSource('plan', values, io, input.policy !== undefined);
+  const preview = await withLoadedCluster(source, options, io, async (loaded) => {
     const cluster = readingOnce(loaded);
     const scope = { cluster, policy: cluster.policy, subject: input.policy };
     const maintenances = await previewMaintenances(input.maintenances, scope);
@@ -113,6 +112,7 @@ function unmatchedWarnings(input: PlanInput, preview: PlanPreview): readonly str
 
 async function readRequest(values: OptionValues<typeof OPTIONS>, io: CommandIo) {
   const { snapshot, policy, compare, output, 'proxlb-tags': proxlbTags } = values;
+  rejectSharedStdin(values);
   if (compare !== undefined && policy === undefined)
     throw usageError('--compare needs the changed manifests too: add --policy FILE.');
   if (compare !== undefined && output === 'html')

@@ -21,9 +21,13 @@ import {
   optionsInEnvironment,
   parseOptions,
   variableOf,
+  variablesOfTable,
+  variableText,
 } from '../option-table.ts';
 import { FRACTION } from '../option-values.ts';
+import { printable } from '../terminal/table.ts';
 import { optionsInFile } from './config-file.ts';
+import { intendedVariable } from './misspelled-variables.ts';
 
 function wholeNumber(min: number, max: number): OptionFormat {
   return {
@@ -170,6 +174,36 @@ export const DEFAULT_CONNECTION: ConnectionSettings = {
 
 const SETTINGS = { ...BALANCE_OPTIONS, ...CONNECTION_OPTIONS };
 
+export type Variables = ReturnType<typeof readVariables>;
+
+/** Returns what the environment says about balancing, and warns of misspelled variables. A command calls it once. */
+export function readVariables(io: Pick<CommandIo, 'env' | 'stderr'>) {
+  warnOfMisspelledVariables(io);
+  const { 'dry-run': _, 'shared-state': sharedState, ...policyOptions } = BALANCE_OPTIONS;
+  return {
+    /** The names of the variables that are set and change the policy. */
+    policyNames: variablesOfTable(policyOptions).filter((name) => variableText(io.env, name)),
+    sharedState: optionsInEnvironment({ 'shared-state': sharedState }, io.env)['shared-state'],
+    /**
+     * Parses the values on demand, so that an invalid variable stops only a command that obeys it.
+     * @throws OperatorError `Usage`
+     */
+    values: (): BalanceValues => optionsInEnvironment(BALANCE_OPTIONS, io.env),
+  };
+}
+
+/** Names each variable that resembles one of ours. It never prints a value, which may be a secret. */
+export function warnOfMisspelledVariables({ env, stderr }: Pick<CommandIo, 'env' | 'stderr'>): void {
+  const known = [...variablesOfTable(SETTINGS), variableOf('config-file')];
+  for (const name of Object.keys(env).filter((each) => variableText(env, each))) {
+    const intended = intendedVariable(name, known);
+    if (intended === undefined) continue;
+    stderr.write(
+      `cslb: warning: ${printable(name)} is unknown and has no effect: did you mean ${intended}?\n`,
+    );
+  }
+}
+
 /** What `cslb init` records in a file beside the settings. */
 const RECORDED = {
   'token-expires': {
@@ -219,11 +253,11 @@ export async function readConfigFile(
 export async function readBalanceOptions(args: readonly string[], io: CommandIo) {
   const { values } = parseOptions(args, { ...RUN_OPTIONS, ...SETTINGS });
   const run = mergeOptions(RUN_OPTIONS, values);
+  const environment = readVariables(io).values();
   const configFile = run['config-file'] ?? configFileOf(io.env);
   const needsFile = !namesLogin(values, io.env);
   const file = configFile === undefined ? {} : await readConfigFile(configFile, io, needsFile);
   if (configFile === undefined && needsFile) mentionUnreadFile(io);
-  const environment = optionsInEnvironment(BALANCE_OPTIONS, io.env);
   const sources: readonly BalanceValues[] = [file, environment, values];
   return {
     connection: connectionSettings(values, io, DEFAULT_CONNECTION, file),

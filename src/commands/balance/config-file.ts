@@ -1,8 +1,9 @@
 import { unique } from '../../lib/collections.ts';
 import { invalidInput } from '../../lib/errors.ts';
-import { isRecord } from '../../lib/fields.ts';
+import { fieldsOf, isRecord } from '../../lib/fields.ts';
+import { YAML_FILE } from '../../lib/limited-yaml.ts';
 import type { CommandIo } from '../command.ts';
-import { nameOf, readManifestFile } from '../files/manifest-file.ts';
+import { nameOf, parseManifests, readText } from '../files/manifest-file.ts';
 import {
   collectOptions,
   type Option,
@@ -12,19 +13,20 @@ import {
   variablesOf,
   withHome,
 } from '../option-table.ts';
+import { VARIABLE_PREFIX } from './misspelled-variables.ts';
 
 /**
  * Returns an option's keys in a configuration file: `exclude_nodes` for the variable `CSLB_EXCLUDE_NODES`.
  */
 export function keysOf(name: string, option: Option): readonly string[] {
   const keys = variablesOf(name, option).map((variable) =>
-    variable.replace(/^C(?:SL|LS)B_/, '').toLowerCase(),
+    variable.replace(VARIABLE_PREFIX, '').toLowerCase(),
   );
   return unique(keys);
 }
 
 /**
- * Reads options from a YAML file. An empty value counts as absent.
+ * Reads options from a YAML file. An empty value or a null counts as absent.
  * @throws OperatorError `InvalidInput` if the file is malformed or has an unknown key
  * @throws OperatorError `Usage` if an option's value is invalid
  */
@@ -33,9 +35,10 @@ export async function optionsInFile<T extends OptionTable>(
   file: string,
   io: CommandIo,
 ): Promise<OptionValues<T>> {
+  const yaml = await readText(file, io, YAML_FILE);
   // The failsafe schema reads every value as a string, so the password 0123 keeps its leading zero.
-  const documents = await readManifestFile(file, io, { schema: 'failsafe' });
-  const [settings = {}] = documents.map(({ value }) => value).filter((value) => value !== '');
+  const documents = parseManifests(file, yaml, { schema: 'failsafe', customTags: ['null'] });
+  const settings = documents[0]?.value ?? {};
   if (documents.length > 1 || !isRecord(settings)) {
     throw invalidInput(`${nameOf(file)}: must be one YAML document with lines of \`key: value\`.`);
   }
@@ -45,7 +48,8 @@ export async function optionsInFile<T extends OptionTable>(
   const entries = Object.entries(settings).flatMap(([key, value]) => {
     const [name, option] = known.get(key) ?? [];
     if (!name || !option) throw invalidInput(`${nameOf(file)}: there is no key '${key}'.`);
-    const texts = [value].flat();
+    const given = value === null && option.keepsQuotes ? literalValue(file, yaml, key) : value;
+    const texts = [given].flat().filter((each) => each !== null);
     if (!texts.every((each) => typeof each === 'string')) {
       const expected = option.many ? 'a list of strings' : 'one value';
       throw invalidInput(`${nameOf(file)}: ${key} must be ${expected}.`);
@@ -54,4 +58,10 @@ export async function optionsInFile<T extends OptionTable>(
     return text === '' ? [] : [[name, parseOptionValue(text, `${nameOf(file)}: ${key}`, option)] as const];
   });
   return collectOptions<T>(entries);
+}
+
+/** Returns a key's value as it is written, because a password may be `null` or `~`. */
+function literalValue(file: string, yaml: string, key: string): unknown {
+  const documents = parseManifests(file, yaml, { schema: 'failsafe' });
+  return fieldsOf(documents.map(({ value }) => value).find(isRecord))[key];
 }

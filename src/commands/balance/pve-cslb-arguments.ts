@@ -1,4 +1,5 @@
 import type { Environment } from '../../lib/environment.ts';
+import { configFileOf } from '../files/config-directory.ts';
 
 const CONFIG_FILE = '/etc/pve-cslb.yml';
 
@@ -12,6 +13,6 @@ export function pveCslbArguments(
   exists: (file: string) => boolean,
 ): readonly string[] {
   if (args[0] === '--version') return args;
-  const skipsDefaultFile = Boolean(env.CSLB_CONFIG_FILE) || !exists(CONFIG_FILE);
+  const skipsDefaultFile = configFileOf(env) !== undefined || !exists(CONFIG_FILE);
   return ['balance', ...(skipsDefaultFile ? [] : ['--config-file', CONFIG_FILE]), ...args];
 }

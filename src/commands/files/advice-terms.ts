@@ -98,7 +98,15 @@ export function readingTerms(sources: SettingSources): SettingTerms {
     return { ...terms, chooseOptimize, ...(sources.hasPolicy && { exclusions }), history, cooldowns };
   }
   const { chooseOptimize, honourProxlbTags } = terms;
-  return { ...SPEC_TERMS, chooseOptimize, honourProxlbTags };
+  if (sources.environment === undefined) return { ...SPEC_TERMS, chooseOptimize, honourProxlbTags };
+  // The advice names variables, because `--policy` would replace the exclusions in the environment.
+  const { restartContainers, ignoreTie, kindSeparator } = TERMS.Environment;
+  return {
+    ...terms,
+    ...{ restartContainers, ignoreTie, kindSeparator, history, cooldowns },
+    containersNever: `the environment does not allow (${restartContainers})`,
+    addPolicy: 'To use a policy, name its file in CSLB_POLICY.',
+  };
 }
 
 /** Names everything that asks for a dry run, because each place alone prevents migrations. */

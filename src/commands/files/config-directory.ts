@@ -1,5 +1,6 @@
 import { isAbsolute, join } from 'node:path';
 import type { Environment } from '../../lib/environment.ts';
+import { variableText } from '../option-table.ts';
 import { expandHome } from './home-path.ts';
 
 /** The name of the file that `cslb init` writes by default. */
@@ -17,7 +18,8 @@ export function userFile(
 
 /** Returns the configuration file that the variable `CSLB_CONFIG_FILE` names. */
 export function configFileOf(env: Environment): string | undefined {
-  return env.CSLB_CONFIG_FILE ? expandHome(env.CSLB_CONFIG_FILE, env) : undefined;
+  const file = variableText(env, 'CSLB_CONFIG_FILE');
+  return file ? expandHome(file, env) : undefined;
 }
 
 /**

@@ -6,6 +6,8 @@ import {
   DEFAULT_CONNECTION,
   namesLogin,
   readConfigFile,
+  readVariables,
+  type Variables,
 } from '../balance/balance-options.ts';
 import { balancePolicy } from '../balance/balance-spec.ts';
 import type { CommandIo } from '../command.ts';
@@ -45,37 +47,74 @@ export interface SetUp {
   readonly configFile: string | undefined;
   /** What that file says about balancing. */
   readonly fileSettings: BalanceValues | undefined;
-  /** The policy that `cslb balance` follows with that file. Undefined if `--policy` replaces it. */
+  readonly variables: Variables;
+  /**
+   * The policy that `cslb balance` follows with that file and the variables. Undefined if they describe none, or if
+   * another policy replaces it.
+   */
   readonly configuredPolicy: BalancePolicy | undefined;
   /** Where the settings of `configuredPolicy` come from. */
   readonly configuredSources?: SettingSources;
 }
 
 /**
- * Combines the options with a configuration file. A file that the command line does not name is used only if
- * neither options nor variables select a cluster, so that its token and exclusions never apply to another.
+ * Combines the options with the variables and a configuration file. A file that the command line does not name is used
+ * only if neither options nor variables select a cluster, so that its token and exclusions never apply to another.
+ * @param hasOwnPolicy Whether `--policy` gives a BalancePolicy, which replaces the configured policy.
  * @throws OperatorError `Usage` or `InvalidInput`
  */
-export async function readSetUp(options: SetUpOptions, io: CommandIo): Promise<SetUp> {
+export async function readSetUp(
+  options: SetUpOptions,
+  io: CommandIo,
+  hasOwnPolicy = options.policy !== undefined,
+): Promise<SetUp> {
+  const variables = readVariables(io);
+  const setUp = { ...(await readConnection(options, io)), variables, configuredPolicy: undefined };
+  const { policyNames } = variables;
+  if (hasOwnPolicy) {
+    warnOfIgnored(policyNames, 'beside --policy: put the settings into that policy', io);
+    return setUp;
+  }
+  if (setUp.configFile !== undefined) return withConfiguredPolicy(setUp, io);
+  if (options.snapshot !== undefined) {
+    warnOfIgnored(policyNames, 'beside --snapshot: give the settings with --policy or --config-file', io);
+    return setUp;
+  }
+  return policyNames.length === 0 ? setUp : withConfiguredPolicy(setUp, io);
+}
+
+/** Names the variables that `cslb balance` obeys and this command does not. `rest` says when, and what to do. */
+export function warnOfIgnored(names: readonly string[], rest: string, { stderr }: CommandIo): void {
+  if (names.length > 0) stderr.write(`cslb: warning: this command ignores ${names.join(', ')} ${rest}.\n`);
+}
+
+async function readConnection(
+  options: SetUpOptions,
+  io: CommandIo,
+): Promise<Pick<SetUp, 'connection' | 'configFile' | 'fileSettings'>> {
   const hasCluster = options.snapshot !== undefined || namesCluster(options, io.env);
   const configFile =
     options['config-file'] ??
     (hasCluster ? undefined : (configFileOf(io.env) ?? defaultConfigFiles(io.env).find(existsSync)));
-  const bare = { configFile, fileSettings: undefined, configuredPolicy: undefined };
-  if (configFile === undefined) return { ...bare, connection: connectionSettings(options, io) };
+  if (configFile === undefined) {
+    if (configFileOf(io.env) !== undefined)
+      warnOfIgnored(
+        ['CSLB_CONFIG_FILE'],
+        'if you name a cluster or a snapshot: name that file with --config-file',
+        io,
+      );
+    return { configFile, fileSettings: undefined, connection: connectionSettings(options, io) };
+  }
   const file = await readConfigFile(configFile, io, !hasCluster && !namesLogin(options, io.env));
   const tokenId = options['token-id'] ?? optionsInEnvironment(CONNECTION_OPTIONS, io.env)['token-id'];
   const connection = connectionSettings(options, io, DEFAULT_CONNECTION, withoutOtherSecret(file, tokenId));
-  const setUp = { ...bare, connection, fileSettings: file };
-  return options.policy === undefined ? withConfiguredPolicy(setUp, io) : setUp;
+  return { configFile, connection, fileSettings: file };
 }
 
-/** Adds the policy of the configuration file, if there is such a file and its policy has not been read yet. */
-export async function withConfiguredPolicy(setUp: SetUp, io: CommandIo): Promise<SetUp> {
-  if (setUp.fileSettings === undefined || setUp.configuredPolicy !== undefined) return setUp;
+async function withConfiguredPolicy(setUp: SetUp, io: CommandIo): Promise<SetUp> {
   const file = setUp.fileSettings;
-  const environment = optionsInEnvironment(BALANCE_OPTIONS, io.env);
-  const sources = [file, environment];
+  const environment = setUp.variables.values();
+  const sources = [file ?? {}, environment];
   const { policy } = mergeOptions(BALANCE_OPTIONS, ...sources);
   const base = policy === undefined ? undefined : await readPolicyFile(policy, io);
   const configuredSources = { hasPolicy: base !== undefined, file, environment };

@@ -5,6 +5,7 @@ import { fieldsOf, textOf } from '../../lib/fields.ts';
 import { shellQuote } from '../../lib/text/shell-quote.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import { commandLine } from '../../proxmox/pvesh/node-shell.ts';
+import { VARIABLE_PREFIX } from '../balance/misspelled-variables.ts';
 import type { CommandIo } from '../command.ts';
 import { isTrueText } from '../option-table.ts';
 import { isBlockedByBoundGuests, type PlanPreview } from '../plan/plan-preview.ts';
@@ -80,7 +81,7 @@ async function showFirstPlan(
   { endpoints }: ClusterAccess,
   io: CommandIo,
 ): Promise<PlanPreview> {
-  const env = Object.fromEntries(Object.entries(io.env).filter(([name]) => !name.startsWith('CSLB_')));
+  const env = Object.fromEntries(Object.entries(io.env).filter(([name]) => !VARIABLE_PREFIX.test(name)));
   io.stderr.write('\n');
   const { preview } = await showPlan(['--config-file', file], { ...io, env }).catch((error: unknown) => {
     if (!isOperatorError(error, 'Unreachable')) throw error;

@@ -1,9 +1,10 @@
 import { randomBytes } from 'node:crypto';
 import { usageError } from '../../lib/errors.ts';
+import { warnOfMisspelledVariables } from '../balance/balance-options.ts';
 import type { CommandIo } from '../command.ts';
 import { endpointOf } from '../connection/connection.ts';
 import { backendOf, CONNECTION_OPTIONS, connectionSettings } from '../connection/connection-options.ts';
-import { type OptionValues, patternFormat, variablesOf } from '../option-table.ts';
+import { type OptionValues, patternFormat, variablesOfTable } from '../option-table.ts';
 import { MAX_ENDPOINTS } from './discovery.ts';
 
 const ACCOUNT = patternFormat(
@@ -69,8 +70,8 @@ export function readInitOptions(
   io: CommandIo,
 ) {
   const hosts = positionals.map((text) => parseAddress(text, 'HOST'));
-  const variables = Object.entries(LOGIN_OPTIONS).flatMap(([name, option]) => variablesOf(name, option));
-  const env = Object.fromEntries(variables.map((name) => [name, io.env[name]]));
+  warnOfMisspelledVariables(io);
+  const env = Object.fromEntries(variablesOfTable(LOGIN_OPTIONS).map((name) => [name, io.env[name]]));
   // Accept `--ca-file` even with the ssh and local backends, because the CA is stored for later HTTPS
   // connections.
   const { 'ca-file': caFile, ...others } = values;

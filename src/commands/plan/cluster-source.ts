@@ -66,15 +66,17 @@ export function describeClusterOptions(own: OptionTable): Help['body'] {
 /**
  * Resolves the options that select a cluster and a policy. `snapshot` is undefined for a live cluster.
  * @param command The command's name, for error messages.
+ * @param hasOwnPolicy As for `readSetUp`.
  * @throws OperatorError `Usage` unless the options select exactly one cluster
  */
 export async function clusterSource(
   command: string,
   options: SetUpOptions & OptionValues<typeof PROXLB_OPTION>,
   io: CommandIo,
+  hasOwnPolicy?: boolean,
 ) {
   const { snapshot, policy } = options;
-  const setUp = await readSetUp(options, io);
+  const setUp = await readSetUp(options, io, hasOwnPolicy);
   if (snapshot === undefined && setUp.configFile === undefined && !namesCluster(options, io.env)) {
     throw usageError(
       `${command} needs a cluster: run \`cslb init HOST\` once, or give --proxmox-node HOST or --snapshot FILE.`,
@@ -84,10 +86,15 @@ export async function clusterSource(
   if (snapshot !== undefined && live !== undefined) {
     throw usageError(`--snapshot and --${live} exclude each other: give only one of them.`);
   }
+  rejectSharedStdin(options);
+  return { ...setUp, snapshot, policy };
+}
+
+/** @throws OperatorError `Usage` */
+export function rejectSharedStdin({ snapshot, policy }: SetUpOptions): void {
   if (snapshot === '-' && policy === '-') {
     throw usageError('only one of --snapshot and --policy can be read from standard input.');
   }
-  return { ...setUp, snapshot, policy };
 }
 
 /** What the options change about the policy of a loaded cluster. */
