@@ -27,6 +27,8 @@ export interface Sighting {
   readonly wellSince: number | undefined;
   /** Since when the guest has looked harmed, in Proxmox time. */
   readonly suspectSince: number | undefined;
+  /** Whether the target of the guest's failed migration seems to be down. */
+  readonly doubtsTarget?: boolean | undefined;
 }
 
 /** The sightings of one list of guests, by VMID. */

@@ -50,6 +50,7 @@ export const AREAS: Readonly<Record<string, MutationScope>> = {
       'src/migrations/watch/judge-look.ts',
       'src/migrations/watch/locate-guest.ts',
       'src/migrations/watch/look-at-guest.ts',
+      'src/migrations/watch/lost-target.ts',
       'src/migrations/watch/watch-guests.ts',
       'src/migrations/watch/weigh-harm.ts',
     ],

@@ -13,6 +13,12 @@ export interface GuestHarm {
   readonly detail?: string | undefined;
 }
 
+/**
+ * The state of an entry with `lostTarget` whose guest needs no repair. Every released CRD accepts it, and every released
+ * operator keeps it listed while the guest runs.
+ */
+export const ONLY_TARGET_HARMED: GuestHarm = { state: 'Restarted' };
+
 type HarmOnNode = GuestHarm & Pick<HarmedGuest, 'vmid' | 'type' | 'node'>;
 
 interface HarmKind {
@@ -113,8 +119,26 @@ function doubtOf(state: HarmedGuest['state'], locked: boolean | undefined): stri
   return locked && state !== 'Frozen' ? undefined : doubt;
 }
 
+/** Returns a phrase that says why work has stopped. */
+export function summarizeHarm({ lostTarget, target }: HarmedGuest): string {
+  return lostTarget ? `${target} went down during a migration` : 'a guest was harmed';
+}
+
+function describeLostTarget(guest: HarmedGuest): string {
+  const { vmid, name, node, source, target } = guest;
+  const command = repairCommand(guest);
+  const state = guest.state === ONLY_TARGET_HARMED.state ? `is locked on ${node}` : describeState(guest);
+  return present([
+    `${target} went down during the migration of guest ${vmid} (${name}) from ${source}.`,
+    `\`journalctl -b -1 -e\` on ${target} may show why.`,
+    "If migrations share a link with Corosync, give them their own network, or set the datacenter's `bwlimit`.",
+    command && `The guest ${state}: run \`${command}\` there.`,
+  ]).join(' ');
+}
+
 /** Says what has happened to a guest, and what to do about it. */
 export function describeHarmedGuest(guest: HarmedGuest): string {
+  if (guest.lostTarget) return describeLostTarget(guest);
   const { node, target, state, locked, detail, nodeWentDown, follows } = guest;
   const command = repairCommand(guest);
   const doubt = nodeWentDown

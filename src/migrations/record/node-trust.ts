@@ -134,7 +134,9 @@ function closureOf(record: WatchRecord, node: BootedNode, now: number): Closure 
   if (wentDown) {
     const ownBootUntil = Date.parse(wentDown.time) + OWN_BOOT_WITHIN_MS;
     return {
-      cause: `it went down with guests that had just arrived (${vmidsOf(incidents)})`,
+      cause: wentDown.lostTarget
+        ? `it went down during a migration to it (guest ${wentDown.vmid})`
+        : `it went down with guests that had just arrived (${vmidsOf(incidents)})`,
       remedy: now < ownBootUntil ? `${remedy}, but not before ${formatTime(ownBootUntil)}` : remedy,
     };
   }

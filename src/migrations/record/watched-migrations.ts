@@ -16,7 +16,8 @@ import {
 /** Connects an owner's migrations with the watch of the cluster. This file does no I/O. */
 
 /**
- * Returns the guests to watch after a migration. A request that Proxmox never acted on has touched none.
+ * Returns the guests to watch after a migration. A request that Proxmox never acted on has touched none. A stopped
+ * guest is listed only after a failure, so that its target is checked.
  *
  * @param arrivals When HA's guests were first seen on the target. A VM runs from then on, but a container starts later.
  */
@@ -26,7 +27,9 @@ export function watchedAfter(
   purpose: MigrationPurpose,
   arrivals: ReadonlyMap<number, number> = new Map(),
 ): readonly WatchedGuest[] {
-  if (!wasRunning(entry) || outcome === 'Refused' || outcome === 'NotStarted') return [];
+  if (outcome === 'Refused' || outcome === 'NotStarted') return [];
+  const wasStopped = !wasRunning(entry);
+  if (wasStopped && outcome !== 'Failed') return [];
   const { id: migration, source, target } = entry;
   const hasArrived = (vmid: number) => outcome === 'Succeeded' || arrived.includes(vmid);
   return movedGuests(entry).map((guest) => ({
@@ -43,11 +46,13 @@ export function watchedAfter(
         (guest.type === 'qemu' && hasArrived(guest.vmid) && arrivals.get(guest.vmid)) || endTime,
       ),
     ),
+    ...(wasStopped && { wasStopped }),
     ...(purpose === 'Balancing' && { balancing: true }),
     // A migration succeeds only if its guests have been seen running on the target, or have had time to run unseen.
     ...(purpose === 'Balancing' && outcome === 'Succeeded' && { hasRun: true }),
     ...(entry.heartbeat && guest.vmid === entry.vmid && { heartbeat: true }),
     ...(outcome === 'Failed' &&
+      !wasStopped &&
       guest.type === 'lxc' &&
       !hasArrived(guest.vmid) && { restart: 'Allowed' as const }),
   }));

@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto';
 import type { PlannedMigration } from '../../balancing/model/plan.ts';
 import type { MigrationContext } from '../migration-context.ts';
 import type { MigrationScratch, Run } from '../migration-scratch.ts';
+import { summarizeHarm } from '../record/harm-messages.ts';
 import { openHarm } from '../record/watch-record.ts';
 import { balancingPausedUntil } from '../watch/awaited-guests.ts';
 import { whyStuckHalfway } from './unfinished-exchange.ts';
@@ -63,7 +64,8 @@ export function endRunIfStopped(context: MigrationContext): boolean {
 
 function stopReasonOfWatch({ guestWatch, purpose }: MigrationContext): string | undefined {
   const lists = guestWatch.lists();
-  if (openHarm(lists).length > 0) return 'a guest was harmed';
+  const [harmed] = openHarm(lists);
+  if (harmed) return summarizeHarm(harmed);
   const isPaused = purpose === 'Balancing' && balancingPausedUntil(lists) !== undefined;
   return isPaused ? 'a guest may have been harmed' : undefined;
 }

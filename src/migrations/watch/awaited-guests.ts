@@ -16,6 +16,7 @@ import { isUndisturbedArrival, trustIn } from '../record/node-trust.ts';
 import { isStartedByReboot } from '../record/watch-cause.ts';
 import { PROOF_MS, unprovenGuests, WATCH_MS, type WatchRecord } from '../record/watch-record.ts';
 import { isMigratingAgain } from '../record/watched-migrations.ts';
+import { hasNeverArrived, readTargetLoss } from './lost-target.ts';
 
 /** Decides which watched guests a migration or a reboot has to wait for. */
 
@@ -34,17 +35,36 @@ const PROOF = `${PROOF_MS / 1_000} s`;
 export async function readDoubt(context: DoubtContext, inventory?: Inventory): Promise<string | undefined> {
   const { guestWatch, record } = context;
   const { watchedGuests = [] } = guestWatch.lists();
-  if (watchedGuests.length === 0) return undefined;
   const inFlight = [...(record.status.migrations ?? []), ...context.others().entries];
+  // A task may take minutes to notice that its target is gone.
+  const stranded = inFlight.find(({ target }) =>
+    inventory?.cluster.nodes.some(({ name, availability }) => name === target && availability === 'Offline'),
+  );
+  if (stranded) return describeDoubtedTarget(stranded);
+  if (watchedGuests.length === 0) return undefined;
   const listed = indexBy(inventory?.cluster.guests ?? [], ({ vmid }) => vmid);
   for (const guest of watchedGuests.filter((each) => !isMigratingAgain(each, inFlight))) {
     const sighting = guestWatch.sightingOf(guest);
+    if (sighting ? sighting.doubtsTarget : await mayHaveLostTarget(context, guest))
+      return describeDoubtedTarget(guest);
+    if (guest.wasStopped) continue;
     const { status, lock } = listed.get(guest.vmid) ?? {};
     const looksWell = sighting !== undefined && status === 'running' && lock !== 'migrate';
     if (sighting?.suspectSince !== undefined || (!looksWell && (await readsAsDown(context, guest, sighting))))
       return `guest ${guest.vmid} on ${guest.node} may have been harmed, and is being checked`;
   }
   return undefined;
+}
+
+function describeDoubtedTarget({ vmid, target }: Pick<WatchedGuest, 'vmid' | 'target'>): string {
+  return `${target} may have gone down during the migration of guest ${vmid}, and is being checked`;
+}
+
+/** Asks the target of a failed migration, which the watch has not looked at yet. */
+async function mayHaveLostTarget({ proxmox, signal }: DoubtContext, guest: WatchedGuest): Promise<boolean> {
+  if (!hasNeverArrived(guest)) return false;
+  const looking = { proxmox, signal, inventory: () => proxmox.readInventory(signal) };
+  return (await readTargetLoss(looking, guest, await proxmox.readTime(signal))) !== undefined;
 }
 
 /** Asks the guest's node, because the cluster's statistics lag behind a migration. */

@@ -26,6 +26,8 @@ export type GuestFinding =
       readonly confirmMs: number;
       readonly isHaManaged: boolean;
       readonly nodeWentDown?: boolean;
+      /** Whether the node in question is a target that the guest has not reached. */
+      readonly lostTarget?: boolean;
       /** The node on which HA has recovered the guest, if it has. */
       readonly node?: string;
     };

@@ -11,6 +11,7 @@ import { isStartedByReboot } from '../record/watch-cause.ts';
 import { isHarmed, type ListedGuest } from '../record/watch-record.ts';
 import { CONFIRM_MS, type GuestFinding, type Look, type LookContext } from './guest-finding.ts';
 import { hasFailedOnTarget, locateGuest, readNodeFate } from './locate-guest.ts';
+import { withLostTarget } from './lost-target.ts';
 
 /** Takes one look at a watched or harmed guest. All times are on the Proxmox clock. */
 
@@ -36,6 +37,19 @@ export async function lookAtGuest(
   guest: ListedGuest,
   last: Sighting | undefined,
 ): Promise<Look> {
+  const look = await lookAtGuestItself(context, guest, last);
+  return isHarmed(guest) ? look : { ...look, finding: await withLostTarget(context, guest, look, last) };
+}
+
+async function lookAtGuestItself(
+  context: LookContext,
+  guest: ListedGuest,
+  last: Sighting | undefined,
+): Promise<Look> {
+  if (guest.wasStopped) {
+    const proxmoxTime = await context.proxmox.readTime(context.signal);
+    return { finding: { kind: 'Released' }, heartbeatTime: undefined, proxmoxTime };
+  }
   if (!isHarmed(guest) && (await hasFailedOnTarget(context, guest))) {
     // The next look begins on the target, so that the harm counts against that node.
     const { proxmoxTime } = await context.inventory();

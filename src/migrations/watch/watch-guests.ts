@@ -125,6 +125,7 @@ async function storeLooks(
       wellSince: look.wellSince,
       // The container gets the usual time to show that its start has worked.
       suspectSince: isRestarted ? look.proxmoxTime : suspectSince,
+      doubtsTarget: 'lostTarget' in look.finding,
     });
     // Nothing is known about the guest on its new node, so it is due at once.
     if (look.finding.kind === 'Moved') sightings.delete(guest.vmid);

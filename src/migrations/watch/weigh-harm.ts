@@ -20,6 +20,8 @@ export interface FoundHarm {
   /** Where the guest is now. */
   readonly node: string;
   readonly nodeWentDown: boolean;
+  /** Whether the target went down before the guest arrived. */
+  readonly lostTarget?: boolean | undefined;
   /** On the Proxmox clock. */
   readonly time: number;
   /** Whether a maintenance is working on a node of the cluster. Its next step may be a reboot. */
@@ -50,7 +52,11 @@ function mayBeHint({ balancing, hasRun, restart }: WatchedGuest, found: FoundHar
 }
 
 /** A guest that has left its target may have been started elsewhere because it crashed there. */
-function isBlamedOnTarget({ node, target, disturbed }: WatchedGuest, { harm }: FoundHarm): boolean {
+function isBlamedOnTarget(
+  { node, target, disturbed }: WatchedGuest,
+  { harm, lostTarget }: FoundHarm,
+): boolean {
+  if (lostTarget) return true;
   return harm.state !== 'Locked' && (node === target || disturbed === true);
 }
 
@@ -63,6 +69,7 @@ function incidentOf(guest: WatchedGuest, found: FoundHarm): Incident | undefined
     type,
     time: formatTime(found.time),
     ...(found.nodeWentDown && { nodeWentDown: true }),
+    ...(found.lostTarget && { lostTarget: true }),
   };
 }
 
@@ -79,12 +86,18 @@ function incidentsInARow(record: WatchRecord, { node, vmid, type, time }: Incide
   return recent.length + 1 >= CLUSTER_THRESHOLD ? recent : [];
 }
 
-function entryOf(guest: WatchedGuest, { harm, node, nodeWentDown, time }: FoundHarm): HarmedGuest {
+function entryOf(
+  guest: WatchedGuest,
+  { harm, node, nodeWentDown, lostTarget, time }: FoundHarm,
+): HarmedGuest {
   const { proven: _, restart: _1, balancing: _2, hasRun: _3, disturbed: _4, ...kept } = guest;
   // HA may have recovered the guest on its source, where our migration's tasks would explain that start.
   const startTime = node !== guest.node && node === guest.source ? guest.since : guest.startTime;
   const entry = { ...kept, node, startTime, state: harm.state, harmTime: formatTime(time) };
-  return withState({ ...entry, ...(nodeWentDown && { nodeWentDown }) }, harm);
+  return withState(
+    { ...entry, ...(nodeWentDown && { nodeWentDown }), ...(lostTarget && { lostTarget }) },
+    harm,
+  );
 }
 
 /** A full list loses its oldest entries. */

@@ -6,6 +6,7 @@ import {
   acceptHarmCommand,
   describeHarm,
   describePossiblyHarmed,
+  summarizeHarm,
 } from '../../migrations/record/harm-messages.ts';
 import { belongsToPlan } from '../../migrations/record/migration-record.ts';
 import { openHarm } from '../../migrations/record/watch-record.ts';
@@ -32,8 +33,9 @@ function harmedGuests({ cluster }: ClusterFacts): readonly ProblemView[] {
   const guests = openHarm(cluster?.status ?? {});
   const [first] = guests;
   if (!cluster || !first) return [];
-  const title =
+  const harmed =
     guests.length === 1 ? `Guest ${guestLabel(first)} was harmed` : `${guests.length} guests were harmed`;
+  const title = first.lostTarget ? summarizeHarm(first) : harmed;
   const message = describeHarm(guests, acceptHarmCommand(cluster.metadata, guests));
   return [{ kind: 'GuestHarmed', severity: 'Critical', title, message, since: first.harmTime }];
 }

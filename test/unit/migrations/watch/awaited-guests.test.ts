@@ -191,18 +191,47 @@ interface Doubt {
   readonly reading?: object;
   readonly node?: string;
   readonly handedOverAt?: number;
+  readonly bootedAt?: number;
+  readonly wasStopped?: boolean;
   readonly inFlight?: readonly MigrationEntry[];
 }
 
 /** Returns a context in which VM 101 is watched, and its node answers with `reading`. */
-function contextOf({ sighting, node = 'pve2', inFlight = [], ...answers }: Doubt) {
+function contextOf({ sighting, wasStopped, node = 'pve2', inFlight = [], ...answers }: Doubt) {
   return {
-    guestWatch: { lists: () => ({ watchedGuests: [watched({ node })] }), sightingOf: () => sighting },
+    guestWatch: {
+      lists: () => ({ watchedGuests: [watched({ node, wasStopped })] }),
+      sightingOf: () => sighting,
+    },
     proxmox: lookContext(answers).proxmox,
     record: { status: {} },
     others: () => ({ entries: inFlight }),
   } as unknown as Parameters<typeof readDoubt>[0];
 }
+
+describe('readDoubt about the target of a migration', () => {
+  const DOUBT = 'pve2 may have gone down during the migration of guest 101, and is being checked';
+
+  it('names a target that has reset before the first look', async () =>
+    expect(await readDoubt(contextOf({ node: 'pve1', bootedAt: 30 }))).to.equal(DOUBT));
+
+  it('names a target that the last look has suspected', async () =>
+    expect(await readDoubt(contextOf({ sighting: { doubtsTarget: true } }))).to.equal(DOUBT));
+
+  for (const [name, availability, doubt] of [
+    ['pve2', 'Offline', DOUBT],
+    ['pve2', 'Maintenance', undefined],
+    ['pve3', 'Offline', undefined],
+  ] as const)
+    it(`${doubt ? 'doubts' : 'does not doubt'} a running migration to pve2 while ${name} is ${availability}`, async () => {
+      const inventory = {
+        ...inventoryAt(0, {}),
+        cluster: cluster({ nodes: [absentNode(name, availability)] }),
+      };
+      const inFlight = [flying({ vmid: 101, target: 'pve2' })];
+      expect(await readDoubt(contextOf({ inFlight }), inventory)).to.equal(doubt);
+    });
+});
 
 describe('readDoubt', () => {
   const STOPPED = { status: 'stopped' };
@@ -218,6 +247,8 @@ describe('readDoubt', () => {
       { node: 'pve1', handedOverAt: 0, sighting: {} },
       false,
     ],
+    ['has no doubt about a guest that was stopped before', { reading: STOPPED, wasStopped: true }, false],
+    ['leaves the boot of a target that the guest has reached to the watch', { bootedAt: 30 }, false],
     ['doubts a stopped guest', { reading: STOPPED }, true],
     ['doubts a guest that is being resumed', { reading: { status: 'inmigrate' } }, true],
     ['doubts a locked guest', { reading: { lock: 'migrate' } }, true],

@@ -27,6 +27,12 @@ describe('watchedAfter', () => {
   for (const [title, changes, end, expected] of [
     ['watches a VM on its target', {}, { outcome: 'Succeeded' }, [watched()]],
     ['watches no stopped guest', { memory: '0' }, { outcome: 'Succeeded' }, []],
+    [
+      'lists a stopped container after a failure, and allows no start',
+      { ...LXC, memory: '0' },
+      { outcome: 'Failed' },
+      [watched({ ...LXC, ...ON_SOURCE, wasStopped: true })],
+    ],
     ['watches no guest after a refusal', {}, { outcome: 'Refused' }, []],
     ['watches no guest after a lost request', {}, { outcome: 'NotStarted' }, []],
     ['watches a VM on its source after a failure', {}, { outcome: 'Failed' }, [watched(ON_SOURCE)]],

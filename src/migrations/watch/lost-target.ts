@@ -1,0 +1,63 @@
+import type { WatchedGuest } from '../../api/generated/pve-cluster.ts';
+import type { Sighting } from '../guest-watch.ts';
+import { ONLY_TARGET_HARMED } from '../record/harm-messages.ts';
+import { CONFIRM_MS, type GuestFinding, type Look, type LookContext } from './guest-finding.ts';
+import { readTargetFate } from './locate-guest.ts';
+
+/**
+ * Finds out whether the target of a failed migration has gone down during it
+ * (docs/development/decisions/guest-watch.md#lost-targets). All times are on the Proxmox clock.
+ */
+
+/** What has become of a target that has not been shut down in order. */
+type TargetLoss = 'Reset' | 'Offline' | 'Silent';
+
+/** For how long after a failed migration its target is in doubt. A node resets itself a minute after it has lost its quorum. */
+const DOUBT_MS = 180_000;
+
+const LOSS_CONFIRM_MS: Readonly<Record<TargetLoss, number>> = {
+  Reset: 0,
+  Offline: CONFIRM_MS.nodeOffline,
+  // Silence holds up new work, but proves nothing.
+  Silent: Number.POSITIVE_INFINITY,
+};
+
+/** Whether the guest is watched for a migration that has left it on its source. The watch after a repair spans no migration. */
+export function hasNeverArrived({ node, source, disturbed, startTime, since }: WatchedGuest): boolean {
+  return node === source && !disturbed && startTime !== since;
+}
+
+/** Returns undefined if nothing suggests that the guest's failed migration has taken its target down. */
+export async function readTargetLoss(
+  context: LookContext,
+  guest: WatchedGuest,
+  now: number,
+  last?: Sighting,
+): Promise<TargetLoss | undefined> {
+  const { fate, bootTime } = await readTargetFate(context, guest);
+  if (fate === 'Up' || fate === 'ShutDown') return undefined;
+  const doubtEnd = Date.parse(guest.since) + DOUBT_MS;
+  // If an earlier look has found nothing wrong, the target has failed later, for another reason.
+  const wasCleared = guest.proven || (guest.hasRun && now > doubtEnd && !last?.doubtsTarget);
+  if (bootTime !== undefined) return wasCleared && bootTime > doubtEnd ? undefined : 'Reset';
+  if (wasCleared) return undefined;
+  if (fate === 'WentDown') return 'Offline';
+  return now > doubtEnd && (await context.inventory()).quorate ? undefined : 'Silent';
+}
+
+/** Adds the loss of its migration's target to what was found about a guest. */
+export async function withLostTarget(
+  context: LookContext,
+  guest: WatchedGuest,
+  { finding, proxmoxTime }: Look,
+  last: Sighting | undefined,
+): Promise<GuestFinding> {
+  if (!hasNeverArrived(guest)) return finding;
+  if (finding.kind === 'Moved' && finding.node === guest.target) return finding;
+  const loss = await readTargetLoss(context, guest, proxmoxTime, last);
+  if (loss === undefined) return finding;
+  const lost = { nodeWentDown: true, lostTarget: true };
+  if (finding.kind === 'Suspect') return loss === 'Silent' ? finding : { ...finding, ...lost };
+  const confirmMs = LOSS_CONFIRM_MS[loss];
+  return { kind: 'Suspect', harm: ONLY_TARGET_HARMED, confirmMs, isHaManaged: false, ...lost };
+}
