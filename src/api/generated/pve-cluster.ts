@@ -300,6 +300,14 @@ export interface HarmedGuest {
    */
   readonly nodeWentDown?: boolean;
   /**
+   * Whether the target went down during the migration, before the guest arrived. The state Restarted then refers to that node, and not to the guest.
+   */
+  readonly lostTarget?: boolean;
+  /**
+   * Operator's bookkeeping. Whether the guest was stopped before its migration.
+   */
+  readonly wasStopped?: boolean;
+  /**
    * The VMID of the guest that came to harm before this one. Set if that makes this guest count as harmed.
    */
   readonly follows?: number;
@@ -398,6 +406,10 @@ export interface Incident {
    */
   readonly nodeWentDown?: boolean;
   /**
+   * Whether the node went down before the guest arrived.
+   */
+  readonly lostTarget?: boolean;
+  /**
    * Whether a later guest of the other type has run there for ten minutes. The incident then counts only for guests of its own type.
    */
   readonly otherTypePassed?: boolean;
@@ -454,6 +466,10 @@ export interface WatchedGuest {
    * Whether a policy or `cslb balance` has migrated the guest, and not a maintenance.
    */
   readonly balancing?: boolean;
+  /**
+   * Whether the guest was stopped before its failed migration. Only its target is checked.
+   */
+  readonly wasStopped?: boolean;
   /**
    * Whether the guest has been seen running after its migration.
    */

@@ -483,6 +483,15 @@ spec:
                         description: >-
                           Whether the target node went down with the guest, without a shutdown.
                         type: boolean
+                      lostTarget:
+                        description: >-
+                          Whether the target went down during the migration, before the guest arrived.
+                          The state Restarted then refers to that node, and not to the guest.
+                        type: boolean
+                      wasStopped:
+                        description: >-
+                          Operator's bookkeeping. Whether the guest was stopped before its migration.
+                        type: boolean
                       follows:
                         description: >-
                           The VMID of the guest that came to harm before this one. Set if that makes
@@ -624,6 +633,10 @@ spec:
                       nodeWentDown:
                         description: Whether the node went down with the guest, without a shutdown.
                         type: boolean
+                      lostTarget:
+                        description: >-
+                          Whether the node went down before the guest arrived.
+                        type: boolean
                       otherTypePassed:
                         description: >-
                           Whether a later guest of the other type has run there for ten minutes. The
@@ -701,6 +714,10 @@ spec:
                         description: >-
                           Whether a policy or `cslb balance` has migrated the guest, and not a
                           maintenance.
+                        type: boolean
+                      wasStopped:
+                        description: >-
+                          Whether the guest was stopped before its failed migration. Only its target is checked.
                         type: boolean
                       hasRun:
                         description: >-
