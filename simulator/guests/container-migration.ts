@@ -56,7 +56,7 @@ export function* migrateContainer(work: MigrationContext): Process {
     log.line(`starting migration of CT ${guest.vmid} to node '${target.name}' (${target.ip})`);
     checkVolumes(work, cleanup);
     replicate(work, cleanup);
-    yield* transferBytes(work, bytesToCopy(cluster, guest, target.name));
+    yield* transferBytes(work, bytesToCopy(cluster, guest, target.name), cleanup);
     logCopiedVolumes(work);
     yield delay(cluster.timeline, MOVE_MS);
     throwInjectedFailure(work, 'transfer', cleanup);

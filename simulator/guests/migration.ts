@@ -1,5 +1,5 @@
 import type { Cluster, InjectedFailure } from '../world/cluster.ts';
-import { delay, type Process } from '../world/engine/process.ts';
+import { delay, firstOf, type Process } from '../world/engine/process.ts';
 import type { Guest } from '../world/guest.ts';
 import { setStatus } from '../world/guest-changes.ts';
 import type { Node } from '../world/node.ts';
@@ -147,16 +147,22 @@ export function replicate(
   if (job.error !== undefined) throw log.phaseOneFailure(job.error, cleanup);
 }
 
-/** Transfers bytes over the migration network, as fast as the links and the bandwidth limit allow. */
+/** Transfers bytes over the migration network, as fast as the links and the bandwidth limit allow. Fails if the target goes down. */
 export function* transferBytes(
-  { cluster, guest, target, options }: MigrationContext,
+  { cluster, guest, target, options, log }: MigrationContext,
   bytes: number,
+  cleanup: readonly string[] = [],
 ): Process {
   if (bytes === 0) return;
+  const { boots } = target;
   const limit = options.bandwidthLimit;
   const transfer = cluster.network.start({ source: guest.node, target: target.name, bytes, limit });
   try {
-    yield transfer.completion;
+    while (!transfer.completed) {
+      yield firstOf(transfer.completion, delay(cluster.timeline, CONNECT_TIMEOUT_MS));
+      if (!target.online || target.boots !== boots)
+        throw log.phaseOneFailure('lost connection to target', cleanup);
+    }
   } finally {
     transfer.cancel();
   }

@@ -81,7 +81,7 @@ describe('when the target of a running migration', () => {
   });
 
   it('resets and boots while the operator is down, the policy stalls, and a retry opens the node', async () => {
-    const { world, control, target } = await midMigration();
+    const { world, control, target } = await midMigration({}, { strategy: 'Optimize', tolerance: '15%' });
     const restarted = world.operator.restart('ByKill', 10 * MINUTE_MS);
     control.panic(target);
     await expectStall(world, target);
@@ -133,7 +133,7 @@ describe('when the target of a migration goes down, cslb balance', () => {
       const { users: _, ...scenario } = slowCluster();
       const { simulator, env, clock, advance } = await labs.start(scenario);
       const run = (args: readonly string[]) => runCslb(args, { env, clock: clock() });
-      const targets = () => simulator.cluster.tasks().flatMap(({ migration }) => migration?.target ?? []);
+      const targets = () => simulator.cluster.tasks().flatMap(({ target }) => target ?? []);
       await run(['balance', '--no-wait']);
       await advance(30_000);
       const [target = ''] = targets();

@@ -17,7 +17,7 @@ describe('the end of a migration to a node with two failures', () => {
     ['Succeeded', 'running', undefined, 1, 1],
     ['Succeeded', 'stopped', 2, 1, 0],
     ['Failed', 'running', 3, 0, 1],
-    ['Failed', 'stopped', 3, 0, 0],
+    ['Failed', 'stopped', 3, 0, 1],
   ] as const) {
     it(`leaves ${failures ?? 'no'} failures and ${departures} departures if it has ${outcome} with a ${guest} guest`, async () => {
       const owner = createOwner();
