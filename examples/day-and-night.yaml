@@ -1,4 +1,5 @@
 # Balances thoroughly at night. During the day, it corrects only a large imbalance.
+# Each policy obeys only its own exclusions: repeat those of your other policies in both.
 apiVersion: pve-cslb.io/v1alpha1
 kind: BalancePolicy
 metadata: {name: lab-by-night}

@@ -4,12 +4,14 @@ import { validateManifest } from '../api/validation/validate-manifest.ts';
 import { invalidInput, isOperatorError, usageError } from '../lib/errors.ts';
 import { fieldsOf, isRecord } from '../lib/fields.ts';
 import { countOf, present } from '../lib/text/listing.ts';
+import { describeUnshared, unsharedEntries } from '../policy/unshared-exclusions.ts';
 import { windowProblem } from '../policy/windows.ts';
 import { commandLine } from '../proxmox/pvesh/node-shell.ts';
 import type { Command, CommandIo } from './command.ts';
 import { findManifests, type ManifestSource, RENDER_COMMANDS } from './files/manifest-directory.ts';
 import { type ManifestDocument, nameOf, readManifestFile } from './files/manifest-file.ts';
 import { isOurs, KIND_NAMES, titleOfDocument } from './files/own-manifests.ts';
+import { type ClusterName, maybeSame, referenceOf } from './files/plan-input.ts';
 import { parseOptions } from './option-table.ts';
 
 export const validate: Command = {
@@ -17,11 +19,12 @@ export const validate: Command = {
     usage: ['cslb validate FILE...'],
     body: [
       'Checks YAML or JSON files as `kubectl apply` would, without a Kubernetes cluster: fields, bounds ' +
-        'and rules of the CRDs. It also finds schedules that never match. A file may have several ' +
+        'and rules of the CRDs. It also finds schedules that never match, and exclusions that another ' +
+        'policy of the same cluster lacks. A file may have several ' +
         'documents or lists; `-` is standard input. A directory stands for the files in and below it, ' +
         'except Helm charts and Kustomize patches: render those first.',
       `It checks these kinds and skips all others: ${KIND_NAMES.join(', ')}. It does not check what ` +
-        'depends on other objects, or on an earlier version of the object.',
+        'depends on objects outside the input, or on an earlier version of the object.',
       'Exit code: 0 when everything is valid, 2 when something is not or the input has no Kubernetes object.',
     ],
     examples: [
@@ -42,6 +45,7 @@ export const validate: Command = {
         for (const line of result.messages) io.stderr.write(`${line}\n`);
       }
     }
+    for (const line of exclusionWarnings(results)) io.stderr.write(`${line}\n`);
     const count = (...kinds: readonly Result['kind'][]) =>
       results.filter(({ kind }) => kinds.includes(kind)).length;
     // Empty input is an error, because it is what a failed `helm template` leaves in a pipe.
@@ -60,9 +64,29 @@ export const validate: Command = {
 
 /** The result for one document or path, with the errors or warnings to print. */
 type Result = { readonly messages: readonly string[] } & (
-  | { readonly kind: 'Valid'; readonly title: string }
+  | { readonly kind: 'Valid'; readonly title: string; readonly policy: ValidPolicy | undefined }
   | { readonly kind: 'Invalid' | 'Unreadable' | 'OtherKind' | 'NotRendered' }
 );
+
+interface ValidPolicy {
+  readonly name: string;
+  readonly cluster: ClusterName;
+  readonly spec: BalancePolicySpec;
+}
+
+/** Compares the policies of each cluster. Manifests of one name are versions of one policy, as in overlays. */
+function exclusionWarnings(results: readonly Result[]): readonly string[] {
+  const policies = results.flatMap((each) =>
+    each.kind === 'Valid' && each.policy ? [{ ...each.policy, title: each.title }] : [],
+  );
+  return policies.flatMap(({ title, name, cluster, spec }) => {
+    const found = policies
+      .filter((other) => other.name !== name && maybeSame(other.cluster, cluster))
+      .map((other) => ({ excludedBy: other.name, subjects: unsharedEntries(spec, other.spec) }))
+      .filter(({ subjects }) => subjects.length > 0);
+    return found.length === 0 ? [] : [`${title}: WARNING: ${describeUnshared(name, found)}`];
+  });
+}
 
 async function validatePath(path: string, io: CommandIo): Promise<readonly Result[]> {
   try {
@@ -125,7 +149,14 @@ function validateDocument(file: string, document: ManifestDocument): Result {
   );
   const notes =
     'strategy' in spec ? present([weightsNote(spec)]).map((note) => `${prefix}: NOTE: ${note}`) : [];
-  return { kind: 'Valid', title: prefix, messages: [...messages, ...notes] };
+  const { object } = validation;
+  const name = String(fieldsOf(fieldsOf(object).metadata).name);
+  // The policy is copied, because a parsed string can keep the whole text of its file in memory.
+  const policy =
+    object.kind === 'BalancePolicy'
+      ? structuredClone({ name, cluster: referenceOf(object), spec: object.spec })
+      : undefined;
+  return { kind: 'Valid', title: prefix, policy, messages: [...messages, ...notes] };
 }
 
 function weightsNote({ strategy, weights }: BalancePolicySpec): string | undefined {

@@ -1,3 +1,4 @@
+import type { Cluster } from '../balancing/model/cluster.ts';
 import { createMigrationScratch } from '../migrations/migration-scratch.ts';
 import type { PolicyScratch } from '../policy/evaluation/evaluation-context.ts';
 import type { ClusterHolder } from '../policy/status/activity.ts';
@@ -20,6 +21,8 @@ export interface ObjectScratch extends PolicyScratch {
   readonly reports: ReportCache;
   /** The situation in which a policy's status was last evaluated or refreshed. */
   reportedSituation?: Situation;
+  /** The cluster as it was when a policy's active run started. */
+  runCluster?: Cluster | undefined;
   /** The object that held the cluster when a policy last asked for it. */
   holder?: ClusterHolder | undefined;
   /** The monotonic time before which a policy's outdated status is not refreshed. */

@@ -22,6 +22,7 @@ export interface PolicyAnnouncer extends MigrationAnnouncer {
   balanced(message: string): void;
   ruleConflict(message: string): void;
   unmatchedExclusions(message: string): void;
+  unsharedExclusions(message: string): void;
   movedBack(message: string): void;
   exhausted(message: string): void;
   failed(failure: ErrorOutcome): void;
@@ -108,6 +109,10 @@ export function createPolicyAnnouncer(
     unmatchedExclusions(message) {
       emit('Warning', 'ExclusionUnmatched', 'Evaluate', message);
       logger.warn({ detail: message }, 'Exclusions match nothing');
+    },
+    unsharedExclusions(message) {
+      emit('Warning', 'ExclusionNotShared', 'Evaluate', message);
+      logger.warn({ detail: message }, 'Policy may move what another policy excludes');
     },
     movedBack(message) {
       emit('Warning', 'GuestMovedBack', 'Evaluate', message);

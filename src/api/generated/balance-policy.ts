@@ -439,6 +439,10 @@ export interface BalancePolicyStatus {
    */
   readonly lastHandledApproval?: string;
   /**
+   * Operator's bookkeeping. Identifies the specs of the last `ExclusionNotShared` Event.
+   */
+  readonly exclusionWarningDigest?: string;
+  /**
    * Operator's bookkeeping. A copy of the PveCluster's harmed guests. The operator lists them again if the PveCluster is deleted and created again.
    */
   readonly harmCopy?: string;

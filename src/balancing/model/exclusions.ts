@@ -3,7 +3,7 @@ import type { Guest } from './cluster.ts';
 import { EXCLUSION_LISTS } from './exclusion-kinds.ts';
 import { matchesAnyName, matchesAnyTag, type TagStyle } from './name-matching.ts';
 import type { Placement } from './placement.ts';
-import type { BalanceSettings, Exclusions, PlacementSettings } from './plan.ts';
+import type { Exclusions, PlacementSettings } from './plan.ts';
 
 /** A guest with this tag is excluded, regardless of the policy. */
 export const IGNORE_TAG = 'pve-cslb-ignore';
@@ -17,7 +17,7 @@ export function isExcludedNode(name: string, exclusions: Pick<Exclusions, 'nodes
 }
 
 /** Whether the policy wants all guests to leave the node. */
-export function isDrained(name: string, { drainNodes }: Placement): boolean {
+export function isDrained(name: string, { drainNodes }: Pick<Placement, 'drainNodes'>): boolean {
   return matchesAnyGlob(drainNodes, name);
 }
 
@@ -27,15 +27,26 @@ export function isOpen(name: string, { exclusions, placement }: PlacementSetting
 }
 
 /** Describes the setting or tag that excludes the guest. Returns undefined if the guest is not excluded. */
-export function exclusionOf(
-  guest: Guest,
-  { exclusions, placement }: Pick<BalanceSettings, 'exclusions' | 'placement'>,
-  style: TagStyle,
-): string | undefined {
+export function exclusionOf(guest: Guest, settings: ExcludingSettings, style: TagStyle): string | undefined {
   const has = (tag: string) => guest.tags.some((each) => matchesAnyTag([tag], each, style));
   if (has(IGNORE_TAG)) return `its tag ${IGNORE_TAG}`;
-  if (has(STAY_TAG) && !isDrained(guest.node, placement))
+  if (has(STAY_TAG) && !isDrained(guest.node, settings.placement))
     return `its tag ${STAY_TAG}, unless its node is drained`;
+  return policyExclusionOf(guest, settings, style);
+}
+
+/** The settings with which a policy excludes guests. */
+interface ExcludingSettings {
+  readonly exclusions: Exclusions;
+  readonly placement: Pick<Placement, 'proxlbTags' | 'drainNodes'>;
+}
+
+/** Like `exclusionOf`, without the tags that count under every policy. */
+export function policyExclusionOf(
+  guest: Guest,
+  { exclusions, placement }: ExcludingSettings,
+  style: TagStyle,
+): string | undefined {
   for (const [list, { ofGuest, matches }] of EXCLUSION_LISTS) {
     const entries = exclusions[list];
     if (!ofGuest || !entries?.length) continue;

@@ -30,7 +30,7 @@ export interface InputMaintenance {
 }
 
 /** A PveCluster, or a reference to one. A manifest without a namespace may be applied to any. */
-interface ClusterName {
+export interface ClusterName {
   readonly name: unknown;
   readonly namespace: unknown;
 }
@@ -102,10 +102,10 @@ function keep(file: string, document: ManifestDocument): Kept {
   }
 }
 
-function referenceOf(object: BalancePolicy | NodeMaintenance): ClusterName {
+export function referenceOf(object: BalancePolicy | NodeMaintenance): ClusterName {
   return { name: object.spec.clusterRef.name, namespace: fieldsOf(fieldsOf(object).metadata).namespace };
 }
 
-function maybeSame(one: ClusterName, other: ClusterName): boolean {
+export function maybeSame(one: ClusterName, other: ClusterName): boolean {
   return one.name === other.name && (!one.namespace || !other.namespace || one.namespace === other.namespace);
 }

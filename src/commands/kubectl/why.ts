@@ -30,6 +30,7 @@ import { clusterKeyOf, PVE_CLUSTERS, type StoredCluster } from '../../resources/
 import { printable } from '../terminal/table.ts';
 import { findVmid, guestsOf, hasGuestReports } from './shared/find-guest.ts';
 import { listIfPermitted } from './shared/objects.ts';
+import { describeDisagreements, withOtherPolicies } from './shared/other-policies.ts';
 import { outputPerPolicy, policyCommand } from './shared/policy-command.ts';
 import { readPoliciesAndMaintenances } from './shared/selection.ts';
 
@@ -66,9 +67,16 @@ export const why = policyCommand({
     if (isComplete && [...facts.values()].flat().every(({ kind }) => kind === 'NotNamed')) {
       throw invalidInput(`there is no guest ${vmid}, or the operator has not seen it yet.`);
     }
+    const all = await withOtherPolicies(request, explained);
     return outputPerPolicy(selected, style, (policy) => {
       const cluster = clusters.find((each) => objectKey(each) === clusterKeyOf(policy));
-      const found = [...harmFacts(vmid, cluster), ...(facts.get(policy) ?? [])];
+      const found = [
+        ...harmFacts(vmid, cluster),
+        ...(facts.get(policy) ?? []),
+        ...describeDisagreements(vmid, policy, all).map(
+          (message): GuestFact => ({ kind: 'ExclusionNotShared', message }),
+        ),
+      ];
       return {
         lines: found.flatMap(({ message, change }) => [
           ...wrap(message),

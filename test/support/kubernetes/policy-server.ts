@@ -86,8 +86,12 @@ export async function startPolicyServer(): Promise<PolicyServer> {
       return failure(overload.status, 'too many requests');
     }
     if (request.method === 'GET' && name === undefined) {
+      const [label = '', value] = searchParams.get('labelSelector')?.split('=') ?? [];
+      // A fixture without the label matches every selector.
       const matches = ({ kind, metadata }: Stored) =>
-        kind === KINDS[plural ?? ''] && (namespace === undefined || metadata.namespace === namespace);
+        (metadata.labels?.[label] ?? value) === value &&
+        kind === KINDS[plural ?? ''] &&
+        (namespace === undefined || metadata.namespace === namespace);
       const items = [...stored.values()].filter(matches);
       if (!searchParams.has('watch')) return [200, { metadata: { resourceVersion: String(version) }, items }];
       response.writeHead(200, { 'Content-Type': 'application/json' }).write(items.map(watchEvent).join(''));

@@ -24,6 +24,23 @@ describe('cslb validate', () => {
     return { code, ...io.written };
   }
 
+  it('warns of each policy that may move what another policy of its cluster excludes', async () => {
+    const policy = (name: string, spec: object, namespace = 'lab') =>
+      stringify({ ...parse(policyManifest({ mode: 'Automatic', ...spec })), metadata: { name, namespace } });
+    const policies = [
+      policy('day', { exclusions: { vmids: [100], names: ['db-*'] } }),
+      policy('night', { exclusions: { names: ['DB-*'] } }),
+      policy('trial', { mode: 'DryRun' }),
+      policy('east', { clusterRef: { name: 'east' } }),
+      policy('tenant', {}, 'other'),
+    ];
+    expect(await run(['-'], policies.join('---\n'))).to.include({
+      code: 0,
+      stderr:
+        "standard input: BalancePolicy 'night': WARNING: Each policy obeys only its own exclusions, so 'night' may move what 'day' excludes (vmids: 100). If that is not intended, repeat those exclusions in 'night'.\n",
+    });
+  });
+
   it('says of each object in a file of several documents that it is valid, and skips other kinds', async () => {
     const secret = JSON.stringify({ apiVersion: 'v1', kind: 'Secret', metadata: { name: 'other' } });
     // A dump of a whole namespace also contains GuestReports.

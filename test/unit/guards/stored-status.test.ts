@@ -21,7 +21,7 @@ describe('the status after an evaluation', () => {
     expect(await run(3)).to.deep.equal(BOTH);
     expect(status()).to.not.have.any.keys(
       ...['cooldowns', 'dailyMigrations', 'exemptMigrations', 'departures', 'failingTargets'],
-      ...['movedBack', 'displaced', 'lastHandledApproval'],
+      ...['movedBack', 'displaced', 'lastHandledApproval', 'exclusionWarningDigest'],
     );
     expect(status().plan).to.not.have.property('specDigest');
     expect(proxmox.calls).to.not.include('seesAllGuests');

@@ -920,6 +920,11 @@ spec:
                     Operator's bookkeeping. The ID of the last approved plan that was started.
                   type: string
                   maxLength: 64
+                exclusionWarningDigest:
+                  description: >-
+                    Operator's bookkeeping. Identifies the specs of the last `ExclusionNotShared` Event.
+                  type: string
+                  maxLength: 12
                 harmCopy:
                   description: >-
                     Operator's bookkeeping. A copy of the PveCluster's harmed guests. The operator lists them again
