@@ -34,6 +34,8 @@ const KINDS = [
       'movedBack[].user',
       'nodes',
       'nodes[].failover.message',
+      'plan.basis.controlPlanesMayLeave',
+      'plan.basis.relieves',
       'plan.blocked',
       'plan.blocked[].examples',
       'plan.blocked[].examples[].name',

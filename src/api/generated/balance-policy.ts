@@ -871,6 +871,48 @@ export interface PlanStatus {
    */
   readonly predictedImbalance?: string;
   /**
+   * Operator's bookkeeping. What a plan for approval was made for.
+   */
+  readonly basis?: {
+    /**
+     * The nodes that the plan relieves.
+     *
+     * Items: A relieved node.
+     */
+    readonly relieves: {
+      /**
+       * The node's name.
+       */
+      readonly node: string;
+      /**
+       * What the node was short of.
+       */
+      readonly resource: 'cpu' | 'memory';
+      /**
+       * Whether the node was above `relieveAbove`.
+       */
+      readonly isAboveLimit: boolean;
+    }[];
+    /**
+     * Whether Cslb has used the relief of Optimize.
+     */
+    readonly isSharedRelief: boolean;
+    /**
+     * Whether the plan skips `stabilization.window`.
+     */
+    readonly isUrgent: boolean;
+    /**
+     * For how many guests the plan fulfils a drain or a required rule.
+     */
+    readonly repairedGuests: number;
+    /**
+     * The nodes whose control-plane VMs may join another.
+     *
+     * Items: A node's name.
+     */
+    readonly controlPlanesMayLeave: readonly string[];
+  };
+  /**
    * Whether the plan counts towards `maxMigrationsPerDay`. False means that it is exempt.
    */
   readonly countsTowardsDailyLimit?: boolean;

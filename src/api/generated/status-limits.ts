@@ -27,6 +27,8 @@ export const POLICY_LIMITS = {
   'movedBack[].user': 64,
   'nodes': 128,
   'nodes[].failover.message': 384,
+  'plan.basis.controlPlanesMayLeave': 8,
+  'plan.basis.relieves': 16,
   'plan.blocked': 52,
   'plan.blocked[].examples': 5,
   'plan.blocked[].examples[].name': 48,

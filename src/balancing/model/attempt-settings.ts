@@ -1,5 +1,6 @@
 import type { ReliefScope } from './goals.ts';
 import type { Waiver } from './impasse.ts';
+import type { PlanBasis } from './plan-basis.ts';
 
 /** What a stage or a trial changes for one attempt. No user sets it. */
 export interface AttemptSettings {
@@ -18,7 +19,10 @@ export interface AttemptSettings {
   /** The fraction of its memory above which no step may take a target, even if memory has no weight. */
   readonly memoryCeiling?: number;
   readonly waiver?: Waiver;
+  /** What the plan was made for. Only the preflight check of a policy's migrations has it. */
+  readonly planBasis?: PlanBasis;
 }
+
 export function withSpared<S extends AttemptSettings>(settings: S, vmids: readonly number[]): S {
   return { ...settings, sparedVmids: [...(settings.sparedVmids ?? []), ...vmids] };
 }

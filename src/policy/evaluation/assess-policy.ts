@@ -4,6 +4,8 @@ import type {
   FailingTarget,
 } from '../../api/generated/balance-policy.ts';
 import { POLICY_LIMITS } from '../../api/generated/status-limits.ts';
+import type { LoadSample } from '../../balancing/load/load-history.ts';
+import { QUIET_MS } from '../../balancing/load/quiet-node.ts';
 import type { OtherMigrations } from '../../migrations/migration-context.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
 import { outlivingEntries, stillDisplaced } from '../../migrations/record/displaced.ts';
@@ -26,6 +28,8 @@ export interface Assessment {
   /** The previous status, updated with other users' recent migrations. */
   readonly before: BalancePolicyStatus;
   readonly live: LivePlan;
+  /** The recorded loads of the last `QUIET_MS`. A command has none. */
+  readonly recentLoads: readonly LoadSample[];
   /** The target nodes of this policy's failed migrations, excluding those recorded by other objects. */
   readonly failingTargets: readonly FailingTarget[];
   /** The nodes that somebody else may be emptying. */
@@ -70,7 +74,17 @@ export async function assessPolicy(context: EvaluationContext, inventory: Invent
   const isRequested = isEvaluationRequested(policy);
   const request = { inventory, spec, status, others, closures, isRequested, isRetried };
   const live = await planPolicy(planning, request, scratch);
-  return { inventory, before, live, failingTargets, closures, seesAllGuests, untrackedMigrations: untracked };
+  const recentLoads = proxmox.loadHistory().filter(({ time }) => time > proxmoxTime - QUIET_MS);
+  return {
+    recentLoads,
+    inventory,
+    before,
+    live,
+    failingTargets,
+    closures,
+    seesAllGuests,
+    untrackedMigrations: untracked,
+  };
 }
 
 /** Copies the guests that maintenances have displaced, so that the policy knows them after those are deleted. */

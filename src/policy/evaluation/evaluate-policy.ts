@@ -35,8 +35,8 @@ export async function evaluatePolicy(context: EvaluationContext): Promise<Invent
   const { policy } = record;
   const assessment = await assessPolicy(context, inventory);
   const { live, before } = assessment;
-  const proposal = propose(policy, live, now);
-  const evaluation = evaluationOf(proposal.latestPlan, before.evaluation, now);
+  const proposal = propose(policy, live, now, assessment.recentLoads);
+  const evaluation = evaluationOf(proposal.shownPlan, before.evaluation, now);
   const imbalancedSince = Date.parse(evaluation.imbalancedSince ?? formatTime(now));
   const activity = decideActivity(context, assessment, proposal, imbalancedSince);
   const findings = { ...assessment, proposal, evaluation, activity };
@@ -64,7 +64,7 @@ async function storeEvaluation(context: EvaluationContext, findings: Findings): 
     useUpApproval(started),
     scheduleEvaluation(context, findings, now),
     continueBalancing(policy, findings, now),
-    followHalfwayGuests(live, started?.migrations ?? []),
+    followHalfwayGuests(live, started?.migrations ?? [], proposal.basis),
     expireRecords(context, findings, now),
   ];
   await context.record.store(() => updates.reduce((status, update) => update(status), before));
@@ -82,14 +82,15 @@ function announceMovedBack(
 }
 
 function startProposedRun(context: EvaluationContext, { spec }: Policy, { proposal, live }: Findings): void {
-  const { id: planId, migrations, statusFields } = proposal;
+  const { id: planId, migrations, statusFields, basis, approved } = proposal;
   startRun(context, {
     planId,
     planned: migrations,
-    settings: preflightSettings(live),
+    settings: preflightSettings(live, basis),
+    isApproved: approved,
     specDigest: specDigest(spec),
     countsTowardsDailyLimit: statusFields.plan?.countsTowardsDailyLimit,
-    halfwayLimits: halfwayLimits(live, migrations),
-    exchangeDeadlines: exchangeDeadlines(spec, live, migrations, context.clock.now()),
+    halfwayLimits: halfwayLimits(live, migrations, basis),
+    exchangeDeadlines: exchangeDeadlines(spec, live, proposal, context.clock.now()),
   });
 }

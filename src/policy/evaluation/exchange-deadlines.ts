@@ -2,6 +2,7 @@ import type { BalancePolicySpec } from '../../api/generated/balance-policy.ts';
 import { migrationSpeed } from '../../balancing/constraints/copy-time.ts';
 import { copiedBytes } from '../../balancing/constraints/volumes.ts';
 import type { Plan, PlannedMigration } from '../../balancing/model/plan.ts';
+import { type PlanBasis, relievesNode } from '../../balancing/model/plan-basis.ts';
 import { type ClusterIndex, indexCluster } from '../../balancing/rules/cluster-index.ts';
 import { descending, sum, sumBy } from '../../lib/collections.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
@@ -9,6 +10,7 @@ import { movedBytes, movedGuests } from '../../migrations/record/companions.ts';
 import { migrationLimits } from '../settings.ts';
 import { nextGap } from '../windows.ts';
 import { halfwayLimits } from './halfway-guests.ts';
+import type { Proposal } from './propose.ts';
 
 /**
  * An exchange may first bring a guest to a busy node, to make room for one that leaves it, or overfill a node. If the window closed
@@ -21,17 +23,15 @@ const OVERHEAD_MS = 60_000;
 /**
  * Returns the migrations that begin such an exchange, each with the last time at which it may start. Times are
  * on the operator's clock. The result is empty if the policy's window does not close.
- *
- * @param migrations The proposed migrations, which may be those of an earlier plan that a user has approved.
  */
 export function exchangeDeadlines(
   spec: BalancePolicySpec,
   live: LivePlan,
-  migrations: readonly PlannedMigration[],
+  { migrations, basis }: Pick<Proposal, 'migrations' | 'basis'>,
   now: number,
 ): ReadonlyMap<PlannedMigration, number> {
   const { plan, cluster, settings } = live;
-  const exchanges = [...findExchanges(migrations, plan), ...findOverfills(migrations, live)];
+  const exchanges = [...findExchanges(migrations, plan, basis), ...findOverfills(migrations, live, basis)];
   const gap = exchanges.length === 0 ? undefined : nextGap(spec.windows, now);
   if (gap === undefined) return new Map();
   const index = indexCluster(cluster, settings);
@@ -46,8 +46,8 @@ export function exchangeDeadlines(
 }
 
 /** Like `findExchanges`, for each migration that takes its target above `relieveAbove.memory` for a while. */
-function findOverfills(migrations: readonly PlannedMigration[], live: LivePlan) {
-  return [...halfwayLimits(live, migrations).keys()].map((first) => {
+function findOverfills(migrations: readonly PlannedMigration[], live: LivePlan, basis: PlanBasis) {
+  return [...halfwayLimits(live, migrations, basis).keys()].map((first) => {
     const last = migrations.findLastIndex(({ source }) => source === first.target);
     return { first, migrations: migrations.slice(migrations.indexOf(first), last) };
   });
@@ -57,13 +57,13 @@ function findOverfills(migrations: readonly PlannedMigration[], live: LivePlan) 
  * Finds each busy node that receives a guest before any guest leaves it. Its `migrations` go from that
  * first one up to the node's last one, which is left out because it only has to start within the window.
  */
-function findExchanges(migrations: readonly PlannedMigration[], plan: Plan) {
+function findExchanges(migrations: readonly PlannedMigration[], plan: Plan, basis: PlanBasis) {
   return migrations.flatMap((first, position) => {
     const node = first.target;
     const concernsNode = ({ source, target }: PlannedMigration) => source === node || target === node;
     const beginsExchange =
       migrations.findIndex(concernsNode) === position && migrations.some(({ source }) => source === node);
-    if (!beginsExchange || !burdensBusyNode(first, plan)) return [];
+    if (!beginsExchange || !(relievesNode(basis, node) || burdensBusyNode(first, plan))) return [];
     return [{ first, migrations: migrations.slice(position, migrations.findLastIndex(concernsNode)) }];
   });
 }

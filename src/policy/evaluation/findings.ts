@@ -1,9 +1,9 @@
 import { isDeepStrictEqual } from 'node:util';
 import { withConditions } from '../../api/condition-updates.ts';
-import type { BalancePolicyStatus, PlanStatus } from '../../api/generated/balance-policy.ts';
+import type { BalancePolicyStatus } from '../../api/generated/balance-policy.ts';
 import { POLICY_LIMITS } from '../../api/generated/status-limits.ts';
 import { PERMISSIONS } from '../../balancing/model/permissions.ts';
-import type { Plan, PlannedMigration } from '../../balancing/model/plan.ts';
+import type { Plan } from '../../balancing/model/plan.ts';
 import { present } from '../../lib/text/listing.ts';
 import { shorten } from '../../lib/text/shortened-text.ts';
 import { formatTime } from '../../lib/timestamp.ts';
@@ -33,6 +33,7 @@ import {
 import type { Assessment } from './assess-policy.ts';
 import type { EvaluationContext } from './evaluation-context.ts';
 import type { Proposal } from './propose.ts';
+import { describeDip, isSamePlan } from './waiting-plan.ts';
 
 const MAX_FINDING_LENGTH = POLICY_LIMITS['evaluation.violations'];
 
@@ -77,25 +78,25 @@ export function reportFindings(context: EvaluationContext, findings: Findings, n
   const { cluster, settings } = live;
   const { spec, generation } = context.record.policy;
   const acts = startsRun(findings);
-  const drained = drainedCondition({ spec, cluster, seesAllGuests, plan: proposal.latestPlan, activity });
+  const drained = drainedCondition({ spec, cluster, seesAllGuests, plan: proposal.shownPlan, activity });
   const unmatchedExclusions = describeUnmatchedExclusions(live.plan, settings.terms);
   return (status) => {
     const parts = messageParts(context, findings, status, now);
     // A drain ends by deletion, which must not silence the harm that it leaves.
     const displaced = outlivingEntries(status, context.others().maintenanceUids);
     const updates = [
-      ...evaluatedConditions(proposal.latestPlan, activity, dataProblem(cluster), parts),
+      ...evaluatedConditions(proposal.shownPlan, activity, dataProblem(cluster), parts),
       drained,
       nodeLossCondition(spec, live.plan.nodeLoss),
       displacedCondition(displaced, cluster, (status.displaced?.length ?? 0) >= POLICY_LIMITS.displaced),
     ];
     // A run replaces `Ready` at once, which would outdate the summary.
-    const summary = acts ? undefined : evaluationSummary(proposal.latestPlan, activity, parts);
+    const summary = acts ? undefined : evaluationSummary(proposal.shownPlan, activity, parts);
     const evaluation = {
       ...findings.evaluation,
       ...(summary && { summary }),
       ...(!acts &&
-        proposal.migrations.length > 0 && { remarks: planRemarks(proposal.latestPlan, activity, parts) }),
+        proposal.migrations.length > 0 && { remarks: planRemarks(proposal.shownPlan, activity, parts) }),
       ...(unmatchedExclusions && { unmatchedExclusions }),
       ...(drained.status === 'False' && { notDrained: shorten(drained.message, MAX_FINDING_LENGTH) }),
     };
@@ -107,27 +108,28 @@ export function reportFindings(context: EvaluationContext, findings: Findings, n
 /** Returns the warnings and notes that `Ready` and the summary add to the result. */
 function messageParts(
   { record, runner, others, guestWatch }: EvaluationContext,
-  { live, activity, before, failingTargets, inventory }: Findings,
+  { live, activity, before, failingTargets, inventory, proposal }: Findings,
   status: BalancePolicyStatus,
   now: number,
 ) {
   const exchanges = describeExchanges({
-    live,
+    live: { ...live, plan: proposal.shownPlan },
     status: { ...status, failingTargets },
     others: others(),
     proxmoxTime: inventory.proxmoxTime,
     retryCommand: runner.retryCommand,
   });
   const { possiblyHarmedGuests = [] } = guestWatch.lists();
-  const nodes = live.cluster.nodes.filter(({ name }) => name !== live.plan.impasse?.closedNode);
+  const nodes = live.cluster.nodes.filter(({ name }) => name !== proposal.shownPlan.impasse?.closedNode);
   return {
     warnings: [...runner.warnings(), ...exchanges],
     notes: [
+      ...describeDip(proposal.basis, live),
       ...describeDailyLimit({ spec: record.policy.spec, status, plan: live.plan, activity }, now),
       ...present([describePossiblyHarmed(possiblyHarmedGuests, { isPaused: activity.kind === 'Watching' })]),
       ...describeFailingTargets({ nodes }),
       ...describeMovedBack(abandonedGuests(before.movedBack ?? [])),
-      ...runner.notes(live),
+      ...runner.notes({ ...live, plan: proposal.shownPlan }),
     ],
     terms: live.settings.terms,
     printedSeparately: runner.kind === 'Operator' ? [] : (['unmatchedExclusions'] as const),
@@ -141,15 +143,15 @@ function storedActivity({ kind }: Activity): string {
 /** Publishes why each guest moves or stays, and reports what is new. Call it once the findings are stored. */
 export function publishFindings(context: EvaluationContext, { live, proposal, before }: Findings): void {
   const { record, announce, runner } = context;
-  const { latestPlan, id, migrations } = proposal;
-  runner.reportGuests(live, { ...latestPlan, migrations });
+  const { shownPlan, id, migrations } = proposal;
+  runner.reportGuests(live, { ...shownPlan, migrations });
   const { result, ruleConflict } = record.status.evaluation ?? {};
   announceUnmatchedExclusions(context, { live, before });
   // Until a plan is executed, every evaluation produces the same plan again. Report it only the first time.
-  if (migrations.length > 0 && !isSamePlan(migrations, before.plan)) announce.planned(latestPlan, id);
+  if (migrations.length > 0 && !isSamePlan(migrations, before.plan)) announce.planned(shownPlan, id);
   const isNew = result !== before.evaluation?.result;
-  if (isNew && result === 'Balanced') announce.balanced(summarize(latestPlan));
-  if (isNew && result === 'Exhausted') announce.exhausted(summarize(latestPlan));
+  if (isNew && result === 'Balanced') announce.balanced(summarize(shownPlan));
+  if (isNew && result === 'Exhausted') announce.exhausted(summarize(shownPlan));
   if (ruleConflict !== undefined && ruleConflict !== before.evaluation?.ruleConflict)
     announce.ruleConflict(ruleConflict);
 }
@@ -169,12 +171,4 @@ function announceUnmatchedExclusions(
     : describeUnmatchedExclusions(live.plan, live.settings.terms);
   if (found && found !== known?.unmatchedExclusions) announce.unmatchedExclusions(found);
   scratch.announced = { exclusions, unmatchedExclusions: found };
-}
-
-function isSamePlan(migrations: readonly PlannedMigration[], before: PlanStatus | undefined): boolean {
-  if (before?.migrationCount !== migrations.length) return false;
-  return before.migrations.every(({ vmid, source, target }, index) => {
-    const now = migrations[index];
-    return now?.vmid === vmid && now.source === source && now.target === target;
-  });
 }

@@ -5,6 +5,7 @@ import { memoryChanges } from '../../balancing/load/load.ts';
 import { accountMemory } from '../../balancing/load/memory-account.ts';
 import { type Cluster, onlineNodes } from '../../balancing/model/cluster.ts';
 import type { BalanceSettings, PlannedMigration } from '../../balancing/model/plan.ts';
+import type { PlanBasis } from '../../balancing/model/plan-basis.ts';
 import { isRecent } from '../../lib/clock.ts';
 import { addTo, indexBy } from '../../lib/collections.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
@@ -30,12 +31,13 @@ const GROWTH_MS = 900_000;
  * @param migrations The proposed migrations, which may be those of an earlier plan that a user has approved.
  */
 export function halfwayLimits(
-  { plan, clusterWithCooldowns, settings }: LivePlan,
+  { clusterWithCooldowns, settings }: LivePlan,
   migrations: readonly PlannedMigration[],
+  basis: PlanBasis,
 ): ReadonlyMap<PlannedMigration, number> {
   const limits = new Map<PlannedMigration, number>();
   // A migration for a rule or a drain may fill its target further, and is not undone.
-  const repairs = plan.unmet.after < plan.unmet.before;
+  const repairs = basis.repairedGuests > 0;
   if (settings.halfwayMemory === undefined || migrations.length < 2 || repairs) return limits;
   const cluster = accountMemory(clusterWithCooldowns, settings);
   const limit = halfwayLimit(cluster, settings) ?? settings.relieveAbove.memory;
@@ -61,8 +63,12 @@ export function halfwayLimits(
 }
 
 /** Sets `status.halfwayGuests` to the entries that still hold, and those of the run that starts now. */
-export function followHalfwayGuests(live: LivePlan, started: readonly PlannedMigration[]): PolicyUpdate {
-  const added = [...halfwayLimits(live, started).keys()].flatMap((migration) =>
+export function followHalfwayGuests(
+  live: LivePlan,
+  started: readonly PlannedMigration[],
+  basis: PlanBasis,
+): PolicyUpdate {
+  const added = [...halfwayLimits(live, started, basis).keys()].flatMap((migration) =>
     movedGuests(migration).map(({ vmid }) => ({ vmid, node: migration.target })),
   );
   const all = [...(live.settings.halfwayGuests ?? []), ...added].slice(0, POLICY_LIMITS.halfwayGuests);

@@ -1,7 +1,8 @@
 import type { BalancePolicySpec, PlanStatus } from '../../api/generated/balance-policy.ts';
-import { whyNoLongerPossible } from '../../balancing/constraints/recheck.ts';
+import type { LoadSample } from '../../balancing/load/load-history.ts';
 import type { Plan, PlannedMigration } from '../../balancing/model/plan.ts';
-import { preflightSettings } from '../../balancing/preflight-settings.ts';
+import type { PlanBasis } from '../../balancing/model/plan-basis.ts';
+import { basisOf } from '../../balancing/preflight-settings.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
 import { MAX_PLANNED_COMPANIONS, withinCompanionLimit } from '../../migrations/record/companions.ts';
@@ -11,6 +12,13 @@ import { specDuration } from '../settings.ts';
 import { specDigest } from '../spec-digest.ts';
 import { type PlanStatusFields, planStatusFields, withPredictionsOf } from '../status/plan-status.ts';
 import { movesOf, planAwaitingApproval } from './approval.ts';
+import {
+  keepsWaiting,
+  storedBasis,
+  withBasis,
+  withRecoveredBasis,
+  withStoredMigrations,
+} from './waiting-plan.ts';
 
 /**
  * The result of a policy evaluation. The proposed plan is the only plan that may be executed. It is either
@@ -19,6 +27,10 @@ import { movesOf, planAwaitingApproval } from './approval.ts';
 export interface Proposal {
   /** The newly computed plan, whether or not it is the proposed one. */
   readonly latestPlan: Plan;
+  /** The present loads with the proposed migrations. Conditions and reports describe this plan. */
+  readonly shownPlan: Plan;
+  /** What the proposed plan was made for. */
+  readonly basis: PlanBasis;
   /** The status fields to store, including the proposed plan if there is one. */
   readonly statusFields: PlanStatusFields;
   /** The ID of the proposed plan. */
@@ -29,18 +41,21 @@ export interface Proposal {
   readonly expires: number;
 }
 
-/** If a stored plan awaits approval and is still feasible, proposes it. Otherwise proposes the new plan. */
-export function propose(policy: Policy, live: LivePlan, now: number): Proposal {
-  const fresh = newProposal(policy, live, now);
-  const { result, migrations } = fresh.latestPlan;
-  const pending =
-    result.kind === 'Balanced' && migrations.length === 0 ? undefined : planAwaitingApproval(policy, now);
-  if (!pending) return fresh;
-  const settings = preflightSettings(live);
-  const isFeasible =
-    result.kind === 'Undecided' ||
-    movesOf(pending.plan).some((move) => !whyNoLongerPossible(move, live.clusterWithCooldowns, settings));
-  return isFeasible ? pendingProposal(policy, fresh, pending) : fresh;
+/**
+ * If a stored plan awaits approval and is still needed and feasible, proposes it. Otherwise proposes the new plan.
+ *
+ * @param recent The loads of the last `QUIET_MS`, as far as they have been recorded.
+ */
+export function propose(
+  policy: Policy,
+  live: LivePlan,
+  now: number,
+  recent: readonly LoadSample[] = [],
+): Proposal {
+  const pending = planAwaitingApproval(policy, now);
+  return pending && keepsWaiting(pending.plan, live, recent, now)
+    ? pendingProposal(policy, live, pending, now)
+    : newProposal(policy, live, now);
 }
 
 /**
@@ -50,14 +65,15 @@ export function propose(policy: Policy, live: LivePlan, now: number): Proposal {
 export function approvedProposal(policy: Policy, live: LivePlan, now: number): Proposal | undefined {
   const pending = planAwaitingApproval(policy, now);
   if (!pending || !isApproved(policy, pending.plan)) return undefined;
-  return pendingProposal(policy, newProposal(policy, live, now), pending);
+  return pendingProposal(policy, live, pending, now);
 }
 
 export function showProposal({ statusFields }: Proposal): PolicyUpdate {
   return ({ plan: _, imbalance: __, ...status }) => ({ ...status, ...statusFields });
 }
 
-function newProposal({ uid, spec, generation }: Policy, { plan }: LivePlan, now: number): Proposal {
+function newProposal({ uid, spec, generation }: Policy, live: LivePlan, now: number): Proposal {
+  const { plan } = live;
   // A plan can be approved only if all of it fits in `status.plan`. Leave any excess migrations to the next
   // plan.
   const storable = withinCompanionLimit(plan.migrations, MAX_PLANNED_COMPANIONS);
@@ -65,9 +81,13 @@ function newProposal({ uid, spec, generation }: Policy, { plan }: LivePlan, now:
   const time = formatTime(now);
   const id = planId(uid, generation, time, latestPlan.migrations);
   const fields = planStatusFields(latestPlan, id, time);
+  const basis = basisOf({ ...live, plan: latestPlan });
+  const waiting = spec.mode === 'Approve' && fields.plan;
   return {
     latestPlan,
-    statusFields: fields.plan ? { ...fields, plan: withSpecDigest(fields.plan, spec) } : fields,
+    shownPlan: latestPlan,
+    basis,
+    statusFields: waiting ? { ...fields, plan: withSpecDigest(withBasis(waiting, basis), spec) } : fields,
     id,
     migrations: latestPlan.migrations,
     approved: false,
@@ -77,14 +97,19 @@ function newProposal({ uid, spec, generation }: Policy, { plan }: LivePlan, now:
 
 function pendingProposal(
   policy: Policy,
-  { latestPlan, statusFields }: Proposal,
+  live: LivePlan,
   { plan, expires }: { readonly plan: PlanStatus; readonly expires: number },
+  now: number,
 ): Proposal {
+  const { latestPlan, statusFields } = newProposal(policy, live, now);
+  const basis = storedBasis(plan, live);
   return {
     latestPlan,
+    shownPlan: withStoredMigrations(latestPlan, plan, basis),
+    basis,
     statusFields: {
       ...withPredictionsOf(policy.status, statusFields),
-      plan: withSpecDigest(plan, policy.spec),
+      plan: withSpecDigest(withRecoveredBasis(plan, basis), policy.spec),
     },
     id: plan.id,
     // Start nothing while cluster data is missing. The plan stays pending for the next evaluation.
@@ -95,9 +120,9 @@ function pendingProposal(
 }
 
 /**
- * In Approve mode, adds a digest of the spec to the plan. The plan then stays valid if `metadata.generation`
+ * Adds a digest of the spec to the plan. The plan then stays valid if `metadata.generation`
  * changes but the spec still means the same.
  */
 function withSpecDigest(plan: PlanStatus, spec: BalancePolicySpec): PlanStatus {
-  return spec.mode === 'Approve' ? { ...plan, specDigest: specDigest(spec) } : plan;
+  return { ...plan, specDigest: specDigest(spec) };
 }

@@ -17,8 +17,9 @@ export async function refreshStatus(context: EvaluationContext, nextEvaluationTi
   const assessment = await assessPolicy(context, await readQuorateInventory(context));
   const { live, before } = assessment;
   const now = clock.now();
-  const proposal = approvedProposal(record.policy, live, now) ?? propose(record.policy, live, now);
-  const { imbalancedSince: _, ...found } = evaluationOf(proposal.latestPlan, before.evaluation, now);
+  const proposal =
+    approvedProposal(record.policy, live, now) ?? propose(record.policy, live, now, assessment.recentLoads);
+  const { imbalancedSince: _, ...found } = evaluationOf(proposal.shownPlan, before.evaluation, now);
   // Only an evaluation starts a stabilization window. A refresh ends it if it finds the cluster balanced.
   const since = found.result === 'Balanced' ? undefined : before.evaluation?.imbalancedSince;
   const evaluation = { ...found, ...(since !== undefined && { imbalancedSince: since }) };

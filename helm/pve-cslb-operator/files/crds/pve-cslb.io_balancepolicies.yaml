@@ -1342,6 +1342,53 @@ spec:
                       description: The expected imbalance after the plan. Cslb leaves it out if relieving one of several heavy nodes would raise it.
                       type: string
                       maxLength: 16
+                    basis:
+                      description: Operator's bookkeeping. What a plan for approval was made for.
+                      type: object
+                      required: [relieves, isSharedRelief, isUrgent, repairedGuests, controlPlanesMayLeave]
+                      properties:
+                        relieves:
+                          description: The nodes that the plan relieves.
+                          type: array
+                          maxItems: 16
+                          x-kubernetes-list-type: atomic
+                          items:
+                            description: A relieved node.
+                            type: object
+                            required: [node, resource, isAboveLimit]
+                            properties:
+                              node:
+                                description: The node's name.
+                                type: string
+                                maxLength: 63
+                              resource:
+                                description: What the node was short of.
+                                type: string
+                                enum: [cpu, memory]
+                                maxLength: 6
+                              isAboveLimit:
+                                description: Whether the node was above `relieveAbove`.
+                                type: boolean
+                        isSharedRelief:
+                          description: Whether Cslb has used the relief of Optimize.
+                          type: boolean
+                        isUrgent:
+                          description: Whether the plan skips `stabilization.window`.
+                          type: boolean
+                        repairedGuests:
+                          description: For how many guests the plan fulfils a drain or a required rule.
+                          type: integer
+                          minimum: 0
+                          maximum: 1000000
+                        controlPlanesMayLeave:
+                          description: The nodes whose control-plane VMs may join another.
+                          type: array
+                          maxItems: 8
+                          x-kubernetes-list-type: atomic
+                          items:
+                            description: A node's name.
+                            type: string
+                            maxLength: 63
                     countsTowardsDailyLimit:
                       description: Whether the plan counts towards `maxMigrationsPerDay`. False means that it is exempt.
                       type: boolean

@@ -1,0 +1,24 @@
+/** A node that a plan takes guests from, because the node is short of a resource. */
+export interface RelievedNode {
+  readonly node: string;
+  readonly resource: 'cpu' | 'memory';
+  /** Whether the node was above `relieveAbove` for that resource, and not only close to it. */
+  readonly isAboveLimit: boolean;
+}
+
+/** What a plan was made for. Its limits and its lifetime follow from this, however the load changes afterwards. */
+export interface PlanBasis {
+  readonly relieves: readonly RelievedNode[];
+  /** Whether Optimize has planned the migrations for the strategy Cslb, with `reliefSettings`. */
+  readonly isSharedRelief: boolean;
+  /** See `isUrgentPlan`. */
+  readonly isUrgent: boolean;
+  /** By how many guests the plan lowers the number of those that break required rules or are on drained nodes. */
+  readonly repairedGuests: number;
+  /** The nodes that control-plane VMs leave although they then join another. */
+  readonly controlPlanesMayLeave: readonly string[];
+}
+
+export function relievesNode({ relieves }: PlanBasis, name: string): boolean {
+  return relieves.some(({ node }) => node === name);
+}

@@ -1,0 +1,118 @@
+import type { PlanStatus } from '../../api/generated/balance-policy.ts';
+import { POLICY_LIMITS } from '../../api/generated/status-limits.ts';
+import { whyNoLongerPossible } from '../../balancing/constraints/recheck.ts';
+import type { LoadSample } from '../../balancing/load/load-history.ts';
+import { RESOURCE_NAMES } from '../../balancing/load/load-messages.ts';
+import { hasBeenQuiet, QUIET_MS } from '../../balancing/load/quiet-node.ts';
+import { type Plan, type PlannedMigration, targetsOf } from '../../balancing/model/plan.ts';
+import type { PlanBasis } from '../../balancing/model/plan-basis.ts';
+import { basisOf, preflightSettings, shortNodes } from '../../balancing/preflight-settings.ts';
+import { formatPercent } from '../../lib/percent.ts';
+import { abbreviateList } from '../../lib/text/listing.ts';
+import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
+import { movesOf } from './approval.ts';
+
+/** Decides how long a stored plan waits for approval, and what is said about it (docs/development/decisions/status.md#waiting-plans). */
+
+export function isSamePlan(migrations: readonly PlannedMigration[], stored: PlanStatus | undefined): boolean {
+  if (stored?.migrationCount !== migrations.length) return false;
+  return stored.migrations.every(({ vmid, source, target }, index) => {
+    const now = migrations[index];
+    return now?.vmid === vmid && now.source === source && now.target === target;
+  });
+}
+
+/** Returns the plan with its basis, cut to the CRD's limits. A plan without migrations needs none. */
+export function withBasis(plan: PlanStatus, basis: PlanBasis): PlanStatus {
+  if (plan.migrationCount === 0) return plan;
+  const relieves = basis.relieves.slice(0, POLICY_LIMITS['plan.basis.relieves']);
+  const controlPlanesMayLeave = basis.controlPlanesMayLeave.slice(
+    0,
+    POLICY_LIMITS['plan.basis.controlPlanesMayLeave'],
+  );
+  return { ...plan, basis: { ...basis, relieves, controlPlanesMayLeave } };
+}
+
+/** Returns what a stored plan was made for. An older operator or CRD has not stored that, so the present needs stand in. */
+export function storedBasis(stored: PlanStatus, live: LivePlan): PlanBasis {
+  if (stored.basis) return stored.basis;
+  const { migrations, strategy } = stored;
+  const latest = basisOf(live);
+  const isSource = (name: string) => migrations.some(({ source }) => source === name);
+  // None of Cslb's own plans both takes a guest from a node and brings one to it.
+  const isExchange = strategy === 'Cslb' && migrations.some(({ target }) => isSource(target));
+  return {
+    ...latest,
+    relieves: shortNodes(live).filter(({ node }) => isSource(node)),
+    isSharedRelief: latest.isSharedRelief || isExchange,
+  };
+}
+
+/** Completes a relief that was stored without its basis, so that it outlasts the next dip. */
+export function withRecoveredBasis(stored: PlanStatus, basis: PlanBasis): PlanStatus {
+  return basis.relieves.length > 0 ? withBasis(stored, basis) : stored;
+}
+
+/** Whether a stored plan is still needed, and at least one of its migrations is possible. `now` is on the operator's clock. */
+export function keepsWaiting(
+  stored: PlanStatus,
+  live: LivePlan,
+  recent: readonly LoadSample[],
+  now: number,
+): boolean {
+  if (live.plan.result.kind === 'Undecided') return true;
+  const settings = preflightSettings(live, storedBasis(stored, live));
+  return (
+    isNeeded(stored, live, recent, now) &&
+    movesOf(stored).some((move) => !whyNoLongerPossible(move, live.clusterWithCooldowns, settings))
+  );
+}
+
+function isNeeded(stored: PlanStatus, live: LivePlan, recent: readonly LoadSample[], now: number): boolean {
+  const { result, migrations, unmet } = live.plan;
+  const { relieves, repairedGuests } = storedBasis(stored, live);
+  if (relieves.length === 0) return result.kind !== 'Balanced' || migrations.length > 0;
+  if (isSamePlan(migrations, stored) || (repairedGuests > 0 && unmet.before > 0)) return true;
+  // The plan itself shows that its nodes were short at its time, even if no load has been recorded.
+  if (now - Date.parse(stored.time) < QUIET_MS) return true;
+  const short = shortNodes(live);
+  return relieves.some(
+    (relief) =>
+      short.some(({ node, resource }) => node === relief.node && resource === relief.resource) ||
+      !hasBeenQuiet(relief, live, recent),
+  );
+}
+
+/** Returns the present loads with the stored plan's migrations, and without what only the latest search has concluded. */
+export function withStoredMigrations(latest: Plan, stored: PlanStatus, basis: PlanBasis): Plan {
+  if (latest.result.kind === 'Undecided') return latest;
+  const { impasse: _, missingMemory: _1, unrelievedNodes: _2, avoidedMigration: _3, ...measured } = latest;
+  const { advice: _4, cpuSpread: _5, ...withoutVerdicts } = measured;
+  const hasMigrations = latest.migrations.length > 0;
+  const isSame = isSamePlan(latest.migrations, stored);
+  const migrations = isSame ? latest.migrations : movesOf(stored);
+  const moved = targetsOf(migrations);
+  // An outdated prediction may be higher than the present imbalance.
+  const predictionHolds = isSame && formatPercent(latest.predicted.value) === stored.predictedImbalance;
+  return {
+    ...(hasMigrations ? measured : withoutVerdicts),
+    migrations,
+    result: hasMigrations ? latest.result : { kind: 'Imbalanced' },
+    predicted: predictionHolds ? latest.predicted : { ...latest.predicted, value: undefined },
+    skipped: latest.skipped.filter(({ vmid }) => !moved.has(vmid)),
+    cutShort: isSame && latest.cutShort,
+    unmet: { ...latest.unmet, after: Math.max(0, latest.unmet.before - basis.repairedGuests) },
+  };
+}
+
+/** Says what a plan is for, if the present load does not show that. */
+export function describeDip({ relieves }: PlanBasis, live: LivePlan): readonly string[] {
+  const short = shortNodes(live).map(({ node }) => node);
+  if (relieves.length === 0 || relieves.some(({ node }) => short.includes(node))) return [];
+  const names = abbreviateList(
+    relieves.map(({ node, resource }) => `the ${RESOURCE_NAMES[resource]} of ${node}`),
+  );
+  return [
+    `The plan relieves ${names}, and is withdrawn once that load has been low for ${QUIET_MS / 60_000} minutes.`,
+  ];
+}
