@@ -19,7 +19,7 @@ export async function withOtherPolicies(
   selected: GuestsByPolicy,
 ): Promise<GuestsByPolicy> {
   if (selection.policyName === undefined) return selected;
-  const clusterKeys = new Set(selected.keys().map(clusterKeyOf));
+  const clusterKeys = new Set([...selected.keys()].map(clusterKeyOf));
   const all = new Map(selected);
   for (const policy of await listObjects<StoredPolicy>(selection.client, BALANCE_POLICIES, selection.scope)) {
     if (policy.metadata.name !== selection.policyName && clusterKeys.has(clusterKeyOf(policy)))
