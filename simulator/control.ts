@@ -174,6 +174,15 @@ function createGuestControl({ cluster, nodeOf, guestOf }: ClusterAccess) {
         merged.flatMap(([key, value]) => (value === undefined ? [] : [[key, value]])),
       );
     },
+    /** Moves all of the guest's disks to another storage immediately, and deletes the old volumes. */
+    moveDisks(vmid: number, storage: string): void {
+      const guest = guestOf(vmid);
+      guest.disks = guest.disks.map((disk) => ({
+        ...disk,
+        storage,
+        volumeId: disk.volumeId.replace(/^[^:]+/, storage),
+      }));
+    },
     /** Moves the guest immediately and without a task, as if another client had migrated it. */
     moveGuest(vmid: number, target: string): void {
       const guest = guestOf(vmid);

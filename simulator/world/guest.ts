@@ -15,6 +15,7 @@ export interface Guest
     | 'ha'
     | 'haState'
     | 'config'
+    | 'disks'
     | 'template'
     | 'swappedBytes'
     | 'balloonedBytes'
@@ -30,6 +31,7 @@ export interface Guest
   lastRanOn: string;
   lock: string | undefined;
   name: GuestSpecification['name'];
+  disks: GuestSpecification['disks'];
   template: boolean;
   /** Whether a snapshot task is working on the guest. A lock alone may be left over. */
   isInSnapshot?: boolean;

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { withCopyCosts } from '../../balancing/constraints/copy-time.ts';
-import { guestBlock } from '../../balancing/constraints/guest-block.ts';
+import { examinationBlock, guestBlock } from '../../balancing/constraints/guest-block.ts';
 import { withTieWarnings } from '../../balancing/constraints/node-ties.ts';
 import { withReplicaNotes } from '../../balancing/constraints/replica-notes.ts';
 import { type Cluster, type Guest, withExaminations } from '../../balancing/model/cluster.ts';
@@ -64,11 +64,10 @@ export async function makeCachedPlan(
     if (cached.isRoutine) routine.add(vmid);
     if (earlier.get(vmid)?.time !== cached.time) earlier.delete(vmid);
   }
-  const ageOf = ({ vmid }: Guest) => Math.abs(proxmoxTime - (earlier.get(vmid)?.time ?? proxmoxTime));
   let rereadsLeft = MAX_REREADS;
 
-  async function examine(guest: Guest): Promise<GuestExamination> {
-    const examination = await proxmox.examineGuest(guest, signal);
+  async function examine(guest: Guest, when?: 'IfConfigChanged'): Promise<GuestExamination> {
+    const examination = await proxmox.examineGuest(guest, signal, when);
     examinations.set(guest.vmid, examination);
     earlier.delete(guest.vmid);
     routine.delete(guest.vmid);
@@ -78,8 +77,19 @@ export async function makeCachedPlan(
   /**
    * Rereads guests whose cache entry is at least `minAgeMs` old, oldest first, and those that would move on a
    * routine examination. Returns whether any guest has changed.
+   *
+   * @param diskBound The guests that are examined only if their configuration has changed.
    */
-  async function reread(guests: readonly Guest[], minAgeMs: number, moves: (vmid: number) => boolean) {
+  async function reread(
+    guests: readonly Guest[],
+    minAgeMs: number,
+    moves: (vmid: number) => boolean,
+    diskBound?: ReadonlySet<Guest>,
+  ) {
+    function ageOf(guest: Guest): number {
+      const { time = proxmoxTime, confirmedTime = time } = earlier.get(guest.vmid) ?? {};
+      return Math.abs(proxmoxTime - (diskBound?.has(guest) ? confirmedTime : time));
+    }
     const isStale = (guest: Guest) => earlier.has(guest.vmid) && ageOf(guest) >= minAgeMs;
     const staleGuests = guests
       .filter((guest) => isStale(guest) || (routine.has(guest.vmid) && moves(guest.vmid)))
@@ -87,7 +97,10 @@ export async function makeCachedPlan(
       .slice(0, rereadsLeft);
     rereadsLeft -= staleGuests.length;
     const before = staleGuests.map(({ vmid }) => examinations.get(vmid));
-    return !isDeepStrictEqual(before, await Promise.all(staleGuests.map(examine)));
+    const after = staleGuests.map((guest) =>
+      examine(guest, diskBound?.has(guest) ? 'IfConfigChanged' : undefined),
+    );
+    return !isDeepStrictEqual(before, await Promise.all(after));
   }
 
   // Never use cached data for guests on a node that is being drained. If such a guest were wrongly considered
@@ -105,12 +118,10 @@ export async function makeCachedPlan(
     const plan = await makeExaminedPlan({ ...options, cluster: known, examine });
     const targets = targetsOf(plan.migrations);
     const minAgeMs = isRequested ? 0 : MAX_DECISIVE_AGE_MS;
-    const hasChanged =
-      replans < MAX_REPLANS &&
-      (await reread(decisiveGuests(plan, cluster, settings, examinations), minAgeMs, (vmid) =>
-        targets.has(vmid),
-      ));
-    if (hasChanged) continue;
+    const decisive = replans < MAX_REPLANS ? decisiveGuests(plan, cluster, settings, examinations) : [];
+    const staying = decisive.filter(({ vmid }) => !targets.has(vmid));
+    const diskBound = isRequested ? undefined : diskBoundGuests(staying, cluster, settings, examinations);
+    if (await reread(decisive, minAgeMs, (vmid) => targets.has(vmid), diskBound)) continue;
     const examined = withExaminations(cluster, examinations);
     const warned = withReplicaNotes(withTieWarnings(plan, examined, settings), examined);
     return { plan: withCopyCosts(warned, examined, settings), examinations };
@@ -148,6 +159,27 @@ function decisiveGuests(
     .flatMap(({ vmid }) => index.guest(vmid) ?? [])
     .filter((guest) => guestBlock(guest, index) === undefined);
   return [...moved, ...blockedGuests];
+}
+
+/** Returns the guests that their own volumes keep in place, so that only a new configuration can free them. */
+function diskBoundGuests(
+  guests: readonly Guest[],
+  cluster: Cluster,
+  settings: BalanceSettings,
+  examinations: ReadonlyMap<number, GuestExamination>,
+): ReadonlySet<Guest> {
+  if (guests.length === 0) return new Set();
+  const index = indexCluster(cluster, settings);
+  function isDiskBound(guest: Guest): boolean {
+    const examination = examinations.get(guest.vmid);
+    if (examination?.kind !== 'Examined') return false;
+    // A user may mark a storage as shared, which changes no guest's configuration.
+    if (examination.volumes.some(({ local, storage = '' }) => local && index.storage(storage)?.shared))
+      return false;
+    const kind = examinationBlock(examination, guest, index)?.kind;
+    return kind === 'LocalDisk' || kind === 'LocalImage' || kind === 'FixedDisk';
+  }
+  return new Set(guests.filter(isDiskBound));
 }
 
 function hasInflatedBalloon(examination: GuestExamination | undefined): boolean {

@@ -22,7 +22,13 @@ export interface CachedExamination {
   readonly time: number;
   /** Whether it was read in the background, where some network checks are left out (`GuestToCheck`). */
   readonly isRoutine?: boolean;
+  /** When the guest's configuration was last found unchanged since `time`, in Proxmox time. */
+  readonly confirmedTime?: number;
 }
+
+/** Gets the digest of the configuration that an examination has read. */
+type ConfigListener = (digest: string) => void;
+type Examine = (onConfig?: ConfigListener) => Promise<GuestExamination>;
 
 /** How often each guest is read again in the background. */
 const REFRESH_INTERVAL_MS = 3_600_000;
@@ -41,6 +47,7 @@ interface Entry {
   /** The nodes that were online when the guest was read. The examination covers only these nodes. */
   nodes: ReadonlySet<string>;
   cached: CachedExamination | undefined;
+  configDigest?: string | undefined;
   reservation: Reservation | undefined;
   dueTime: number;
   failures: number;
@@ -55,7 +62,7 @@ interface Entry {
  * @param onError Gets the error that has ended a batch of background reads.
  */
 export function createExaminationCache(
-  examineInBackground: (guest: GuestOnNode) => Promise<GuestExamination>,
+  examineInBackground: (guest: GuestOnNode, onConfig?: ConfigListener) => Promise<GuestExamination>,
   openAccount?: OpenAccount,
   onError: (error: unknown) => void = () => undefined,
 ) {
@@ -78,14 +85,18 @@ export function createExaminationCache(
   }
 
   /** Runs one examination and stores its result. The old result survives only a first, routine failure. */
-  async function read(entry: Entry, examine: () => Promise<GuestExamination>, isRoutine: boolean) {
+  async function read(entry: Entry, examine: Examine, isRoutine: boolean) {
     const keepsOld = isRoutine && entry.failures === 0;
     const [time, checkedNodes] = [now, nodes];
-    const examination = await examine();
+    let configDigest: string | undefined;
+    const examination = await examine((digest) => {
+      configDigest = digest;
+    });
     if (!isCurrent(entry)) return examination;
     if (examination.kind === 'Examined' || !keepsOld) clear(entry);
     if (examination.kind === 'Examined' && reserve(entry, examination, openAccount)) {
       entry.cached = { examination: deduplicate(examination), time, isRoutine };
+      entry.configDigest = configDigest;
       entry.nodes = checkedNodes;
       entry.dueTime = time + (maySoonChange(examination) ? SHORT_TTL_MS : REFRESH_INTERVAL_MS);
       entry.failures = 0;
@@ -102,7 +113,7 @@ export function createExaminationCache(
       if (entry === undefined) return;
       if (!isCurrent(entry) || !isDue(entry)) continue;
       tokens -= 1;
-      await read(entry, () => examineInBackground(entry.guest), true);
+      await read(entry, (onConfig) => examineInBackground(entry.guest, onConfig), true);
     }
   }
 
@@ -159,9 +170,19 @@ export function createExaminationCache(
       start();
     },
     /** Runs an examination that a caller needs now, outside the rate limit, and caches its result. */
-    readThrough({ vmid, node }: GuestOnNode, examine: () => Promise<GuestExamination>) {
+    readThrough({ vmid, node }: GuestOnNode, examine: Examine) {
       const entry = entries.get(vmid);
       return entry?.guest.node === node ? read(entry, examine, false) : examine();
+    },
+    /** Returns the cached examination if the guest's configuration has not changed since. */
+    async confirm({ vmid, node }: GuestOnNode, readDigest: () => Promise<string | undefined>) {
+      const entry = entries.get(vmid);
+      if (entry?.guest.node !== node) return undefined;
+      const confirmedTime = now;
+      const digest = await readDigest();
+      if (!entry.cached || digest === undefined || digest !== entry.configDigest) return undefined;
+      entry.cached = { ...entry.cached, confirmedTime };
+      return entry.cached.examination;
     },
     examinations(): ReadonlyMap<number, CachedExamination> {
       const found = new Map<number, CachedExamination>();

@@ -1,3 +1,4 @@
+import { hash } from 'node:crypto';
 import type { GuestExamination, GuestVolume } from '../../balancing/model/guest-examination.ts';
 import { compareNames } from '../../balancing/model/order.ts';
 import { isLocalOrForbidden } from '../../lib/local-error.ts';
@@ -8,6 +9,7 @@ import {
   containerPrecondition,
   type GuestConfig,
   guestPath,
+  vmConfig,
 } from '../responses/guest-responses.ts';
 import { type BoundReader, bind, type ProxmoxReader, unlessError } from '../responses/reader.ts';
 import { examineVm } from './examine-vm.ts';
@@ -25,18 +27,22 @@ import { parseVolumeValue, volumeOf, volumesIn } from './volume-value.ts';
  * part of the result. Cluster-wide errors are thrown.
  *
  * This takes 3 calls for a VM and 2 for a container, plus one for each cache miss in `targetChecks`.
+ *
+ * @param onConfig Gets the digest of the configuration on which the result rests.
  */
 export async function examineGuest(
   reader: ProxmoxReader,
   guest: GuestToCheck,
   signal: AbortSignal,
   targetChecks: TargetChecks = createTargetChecks(reader),
+  onConfig?: (digest: string) => void,
 ): Promise<GuestExamination> {
   const bound = bind(reader, signal);
   try {
     const { config, machine, proxmoxTime, ...found } = await (guest.type === 'qemu'
       ? examineVm(bound, guest)
       : examineContainer(bound, guest));
+    onConfig?.(configDigest(config));
     return {
       kind: 'Examined',
       ...found,
@@ -52,6 +58,25 @@ export async function examineGuest(
     if (!isLocalOrForbidden(error)) throw error;
     return { kind: 'Unread', detail: asPhrase(error.message) };
   }
+}
+
+/** Reads the digest of a guest's configuration with one call. Returns undefined if only this guest cannot be read. */
+export async function readConfigDigest(
+  reader: BoundReader,
+  guest: GuestToExamine,
+): Promise<string | undefined> {
+  const schema = guest.type === 'qemu' ? vmConfig : containerConfig;
+  try {
+    return configDigest((await reader.read(schema, guestPath(guest, 'config'), { current: 1 })).data);
+  } catch (error) {
+    if (!isLocalOrForbidden(error)) throw error;
+    return undefined;
+  }
+}
+
+/** Proxmox lists the options in random order. Its own `digest` is among them, and covers the guest's snapshots. */
+function configDigest(config: GuestConfig): string {
+  return hash('sha256', JSON.stringify(config, Object.keys(config).sort()), 'base64');
 }
 
 async function examineContainer(reader: BoundReader, guest: GuestToExamine) {

@@ -149,6 +149,49 @@ describe('evaluations with cached guests', () => {
     expect((await evaluate(300, STRICT)).paths).to.have.lengthOf(8 + 3 + 1 + 3);
   });
 
+  describe('of which one is stuck on a local disk', () => {
+    const guests = [{ ...VM, disks: [{ storage: 'local', size: '8Gi' }] }, ...GUESTS.slice(1)];
+    const readsOf = ({ paths }: { readonly paths: readonly string[] }) =>
+      paths.filter((path) => path.includes('/qemu/100/'));
+
+    it('read only its configuration, at most every four minutes', async () => {
+      const { evaluate } = await connect({ guests });
+      await evaluate(60, STRICT);
+      expect(readsOf(await evaluate(300, STRICT))).to.deep.equal(['/nodes/pve1/qemu/100/config']);
+      expect(readsOf(await evaluate(60, STRICT))).to.deep.equal([]);
+    });
+
+    for (const [situation, traits, isRequested] of [
+      ['on request', STRICT, true],
+      ['in a drain', { placement: { ...settings().placement, drainNodes: ['pve1'] } }, false],
+      ['once the policy may copy disks', { ...STRICT, localDisks: true }, false],
+    ] as const) {
+      it(`read the whole guest ${situation}`, async () => {
+        const { evaluate } = await connect({ guests });
+        for (const afterSeconds of [60, 300]) await evaluate(afterSeconds, STRICT);
+        expect(readsOf(await evaluate(10, traits, isRequested))).to.have.lengthOf(3);
+      });
+    }
+
+    it('do not take an unreadable configuration for an unchanged one', async () => {
+      const { evaluate, replaced, proxmox } = await connect({ guests });
+      await evaluate(60, STRICT);
+      replaced.set('/nodes/pve1/qemu/100/config', () => Promise.reject(fixtureError('596_node_hangs')));
+      await evaluate(300, STRICT);
+      expect(proxmox.cachedExaminations().has(100)).to.equal(false);
+    });
+  });
+
+  it('notice that the storage of a local disk has been marked as shared', async () => {
+    const { evaluate, replaced, proxmox } = await connect();
+    await evaluate(60);
+    const volid = proxmox.cachedExaminations().get(100)?.examination.volumes[0]?.volume;
+    replaced.set(PRECONDITION, async () => ({ local_disks: [{ volid }], local_resources: [] }));
+    expect((await evaluate(300, STRICT)).moved).to.deep.equal([]);
+    replaced.clear();
+    expect((await evaluate(300, STRICT)).moved).to.deep.equal([100]);
+  });
+
   it("read a node's unapplied network changes only once a plan moves a guest, and then keep that guest", async () => {
     const tagged = { ...VM, config: { net0: 'virtio,bridge=vmbr0,tag=30' } };
     const { evaluate } = await connect({
