@@ -138,6 +138,15 @@ describe('the notes of the operator chart', () => {
     expect(text.match(/--namespace one\b/g)).to.have.length(4);
   });
 
+  it('name the missing protection of Nodes and its remedy, unless the chart grants the permission', async () => {
+    const text = await notes('watchNamespaces={one}');
+    expect(text.match(/join control-plane VMs/g)).to.have.length(1);
+    expect(text).to.include('--serviceaccount=pve-cslb-system:lab-pve-cslb-operator');
+    expect(await notes('watchNamespaces={pve-cslb-system},rbac.labelNodes=true')).to.not.include(
+      'control-plane',
+    );
+  });
+
   it('name what the operator may read, if the values say so', async () => {
     const text = await notes('rbac.secretNames={east-pve}');
     expect(text).to.include('kubectl cslb init HOST --name east ');

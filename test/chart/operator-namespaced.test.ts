@@ -62,7 +62,12 @@ describe('the operator, installed for one namespace of two,', () => {
     const resources = new Set(
       elsewhere.map(({ resource }) => resource).filter((name) => !name.startsWith('/')),
     );
-    expect([...resources]).to.deep.equal([]);
+    expect([...resources]).to.deep.equal(['selfsubjectaccessreviews']);
+  });
+
+  it('logs once that control-plane VMs are not protected', () => {
+    const lines = operator.process.logs().filter(({ msg }) => msg.includes('control-plane VMs'));
+    expect(lines.map(({ level }) => level)).to.deep.equal(['warn']);
   });
 
   it('is denied no request', () => {

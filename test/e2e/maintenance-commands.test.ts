@@ -128,7 +128,8 @@ describe('kubectl cslb drain and reboot', function () {
         await world.pass(180_000);
         expect(await world.maintenances()).to.deep.equal([]);
         const lines = world.operators.flatMap(({ logger }) => logger.lines);
-        expect(lines.filter(({ level }) => level === 'warn' || level === 'error')).to.deep.equal([]);
+        const warnings = lines.filter(({ level }) => level === 'warn' || level === 'error');
+        expect(warnings.filter(({ message }) => !message.startsWith('May not list Nodes'))).to.deep.equal([]);
       });
 
       it('leave a draft that starts nothing even if it is resumed and loses its draft annotation', async () => {

@@ -244,7 +244,10 @@ describe('the operator balances a cluster and', () => {
       expect(line.object).to.deep.equal({ namespace: lab.namespace, name: 'lab' });
       expect(line.reconcileID).to.match(/^[0-9a-f-]{36}$/);
     }
-    expect(operator.logs().filter(({ level }) => level === 'warn' || level === 'error')).to.deep.equal([]);
+    // The lab's operator has only a Role.
+    const warnings = operator.logs().filter(({ level }) => level === 'warn' || level === 'error');
+    expect(warnings).to.have.lengthOf(1);
+    expect(warnings[0]?.msg).to.match(/^May not list Nodes/);
   });
 
   it('shows the secret nowhere', async () => {

@@ -1,14 +1,15 @@
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import { type NamespacedName, parseKey } from '../../kubernetes/client/kubernetes-object.ts';
+import { type Logger, silentLogger } from '../../lib/logger.ts';
 import type { ClusterSource } from '../../physical-cluster/find-cluster.ts';
 import type { NodeLabels } from '../model/node-labels.ts';
 import type { ApiServer } from './api-server.ts';
+import { createListPermission } from './list-permission.ts';
 import {
   type DrainAuthority,
   drainAuthority,
   type LabelAuthority,
   listMachines,
-  listNodes,
   type MachineAuthority,
   machineAuthority,
   machineLabelAuthority,
@@ -65,6 +66,7 @@ export interface OtherNodes extends Source {
 
 export interface NodeAccessOptions extends OtherClusterOptions {
   readonly client: ApiClient;
+  readonly logger?: Logger;
   readonly clusters: Pick<ClusterSource, 'cluster'>;
   /** The label settings. Absent if the operator does not label its own cluster's Nodes. */
   readonly nodeLabels?: NodeLabels | undefined;
@@ -81,7 +83,8 @@ export type NodeAccess = ReturnType<typeof createNodeAccess>;
 export function createNodeAccess(options: NodeAccessOptions) {
   const { client, clock, clusters, nodeLabels, evictsPodsFor = [], ownPod, namespaces } = options;
   const server: ApiServer = { cluster: '', client, clock };
-  const nodes = createNodeStore((signal) => listNodes(server, signal), clock);
+  const permission = createListPermission(server, options.logger ?? silentLogger);
+  const nodes = createNodeStore(permission.list, clock);
   const machines = createNodeStore((signal) => listMachines(server, signal), clock, MAX_EMPTY_AGE_MS);
   const changesNodes = nodeLabels !== undefined || evictsPodsFor.length > 0;
   const others = new Map<string, OtherNodes>();
@@ -142,8 +145,9 @@ export function createNodeAccess(options: NodeAccessOptions) {
   return {
     ownPod,
     labels: nodeLabels,
-    /** Whether to poll the operator's own Nodes. A namespace-scoped operator usually may not list them. */
-    pollsOwnNodes: namespaces.length === 0 || changesNodes,
+    /** Whether to poll the operator's own Nodes. A namespace-scoped operator often may not list them, so it asks first. */
+    pollsOwnNodes: async (signal: AbortSignal) =>
+      namespaces.length === 0 || changesNodes || (await permission.isWorthListing(signal)),
 
     /** Returns the sources whose nodes may be guests of a PveCluster. The operator's own cluster is first. */
     sourcesOf(clusterKey: string): readonly NodeSource[] {

@@ -59,6 +59,12 @@ export function listNodes(server: ApiServer, signal: AbortSignal, account?: Memo
   return listBounded(server, { kind: NODES, parse, account }, signal);
 }
 
+/** Asks for the permission to list Nodes. Unlike an attempt, this leaves no denial in the audit log. */
+export function mayListNodes(server: ApiServer, signal: AbortSignal): Promise<boolean> {
+  const review = server.client.may({ verb: 'list', kind: NODES, namespace: undefined }, signal);
+  return request(server, 'create selfsubjectaccessreviews', review);
+}
+
 /** Lists the Machines. The list is empty if Cluster API is not installed. */
 export async function listMachines(server: ApiServer, signal: AbortSignal) {
   const list = (kind: ResourceKind) => listBounded(server, { kind, parse: parseMachine }, signal);

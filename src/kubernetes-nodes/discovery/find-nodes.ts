@@ -51,7 +51,8 @@ export async function findNodes(
   signal: AbortSignal,
 ): Promise<FoundNodes> {
   const { clock, kubernetesNodes, nodeAccess } = options;
-  const sources = nodeAccess.sourcesOf(key).filter(({ kind }) => kind !== 'Own' || nodeAccess.pollsOwnNodes);
+  const pollsOwnNodes = await nodeAccess.pollsOwnNodes(signal);
+  const sources = nodeAccess.sourcesOf(key).filter(({ kind }) => kind !== 'Own' || pollsOwnNodes);
   const lists = await Promise.all(
     sources.map(async (source) => {
       const list = await source.store.poll(signal);

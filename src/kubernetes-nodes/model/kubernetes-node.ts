@@ -67,6 +67,13 @@ export interface DrainMark {
 export type RawObject = KubernetesObject & { readonly spec?: unknown; readonly status?: unknown };
 
 const ROLE = 'node-role.kubernetes.io/';
+/** The labels of a Node that runs an API server. MicroK8s sets no role. */
+const CONTROL_PLANE_LABELS = [
+  `${ROLE}control-plane`,
+  `${ROLE}controlplane`,
+  `${ROLE}master`,
+  'node.kubernetes.io/microk8s-controlplane',
+];
 
 export function parseNode({ metadata, spec, status }: RawObject, cluster: string): KubernetesNode {
   const labels = stringsOf(metadata.labels);
@@ -83,7 +90,7 @@ export function parseNode({ metadata, spec, status }: RawObject, cluster: string
     systemUuid: textOf(systemUUID)?.toLowerCase(),
     providerId: textOf(providerID),
     kernelVersion: textOf(kernelVersion),
-    runsApiServer: ['control-plane', 'controlplane', 'master'].some((role) => ROLE + role in labels),
+    runsApiServer: CONTROL_PLANE_LABELS.some((label) => label in labels),
     hasEtcdRole: `${ROLE}etcd` in labels,
     // Cluster API names a MachineSet after its MachineDeployment, with a random suffix.
     pool: annotations['cluster.x-k8s.io/owner-name']?.replace(/-[^-]*$/, '') ?? '',

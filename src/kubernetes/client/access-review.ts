@@ -1,3 +1,5 @@
+import { fieldsOf } from '../../lib/fields.ts';
+import { toDocument } from './api-response.ts';
 import type { ApiTransport } from './api-transport.ts';
 import type { ResourceKind } from './resource-kind.ts';
 
@@ -22,6 +24,6 @@ export async function hasPermission(
     spec: { resourceAttributes: { verb, group, resource, namespace } },
   };
   const path = '/apis/authorization.k8s.io/v1/selfsubjectaccessreviews';
-  const { text } = await transport.send({ method: 'POST', path, body }, signal);
-  return JSON.parse(text).status.allowed === true;
+  const response = await transport.send({ method: 'POST', path, body }, signal);
+  return fieldsOf(toDocument(response).status).allowed === true;
 }

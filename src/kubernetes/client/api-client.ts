@@ -1,3 +1,4 @@
+import { hasPermission, type Permission } from './access-review.ts';
 import { ApiError } from './api-error.ts';
 import {
   type ObjectList,
@@ -80,6 +81,9 @@ export function createApiClient(options: ApiClientOptions) {
       const response = await find(path, signal);
       return response && toDocument(response);
     },
+
+    /** Whether the client's user has an RBAC permission. */
+    may: (permission: Permission, signal: AbortSignal) => hasPermission(transport, permission, signal),
 
     /** Reads one page. */
     async list<T extends KubernetesObject>(

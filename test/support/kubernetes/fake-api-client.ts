@@ -283,6 +283,7 @@ export function createFakeApiClient(uidPrefix = 'uid'): FakeApiClient {
     protectedPods,
     rejectedEvictions,
     getDocument: async () => undefined,
+    may: async ({ verb, kind }) => fieldsOf(kindFaults.get(`${verb} ${kind.kind}`)).status !== 403,
     put(object) {
       const known = objects.get(`${object.kind} ${objectKey(object)}`);
       if (!known) uids += 1;

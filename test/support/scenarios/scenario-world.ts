@@ -217,6 +217,7 @@ function refusing(client: ApiClient, refusals: ReadonlyMap<string, number>): Api
     get: client.get,
     list: client.list,
     watch: client.watch,
+    may: client.may,
     getDocument: client.getDocument,
     async applyStatus(kind, ...call) {
       checked(kind);

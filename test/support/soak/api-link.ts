@@ -37,6 +37,7 @@ export function createApiLink(clock: Clock, random: () => number): ApiLink {
       patch: (...call) => write(() => client.patch(...call), call[3]),
       delete: (...call) => write(() => client.delete(...call), call[2]),
       evict: (...call) => write(() => client.evict(...call), call[1]),
+      may: (...call) => read(() => client.may(...call), call[1]),
       getDocument: (...call) => read(() => client.getDocument(...call), call[1]),
     }),
   };

@@ -72,7 +72,8 @@ export function startOperatorRun(options: OperatorRunOptions): OperatorRun {
     election &&
     createLeaderElector({ timing: DEFAULT_LEASE_TIMING, ...election, client, clock, random, logger });
   const operator = createOperator({
-    client,
+    // Worlds may share an API server, and must not find each other's Nodes.
+    client: { ...client, may: async () => options.looksForNodes === true },
     openProxmox: (connection) => {
       const clientClock = traffic.clientClock(options.clock);
       const real = createProxmoxClient(

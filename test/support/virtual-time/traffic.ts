@@ -116,6 +116,7 @@ export function createTraffic(): Traffic {
       patch: (kind, ...call) => write(kind, () => client.patch(kind, ...call)),
       delete: (...call) => counted('api', () => client.delete(...call)),
       evict: (...call) => counted('api', () => client.evict(...call)),
+      may: (...call) => counted('api', () => client.may(...call)),
       getDocument: (...call) => counted('api', () => client.getDocument(...call)),
     }),
     ofProxmox: (client) => ({

@@ -48,6 +48,18 @@ describe('the reboot of a host with control-plane Nodes', () => {
     await expectUntouched(controlPlanesOn('pve3', 'pve4'), '1 of its 2 etcd members and needs 2');
   });
 
+  it('does not start if it would take down two of three members of MicroK8s, whose workers do not count', async () => {
+    const world = worldWithGuest();
+    for (const [at, host] of ['pve3', 'pve3', 'pve4', 'pve1', 'pve2'].entries()) {
+      const role = at < 3 ? 'microk8s-controlplane' : 'microk8s-worker';
+      addBoundGuest(world, 900 + at, host);
+      addKubernetesNode(world.api, `server-${at}`, 900 + at, {
+        labels: { [`node.kubernetes.io/${role}`]: role },
+      });
+    }
+    await expectUntouched(world, 'Without server-0, server-1, this Kubernetes cluster would have 1 of its 3');
+  });
+
   it("counts etcd members and API servers separately, by the Nodes' roles", async () => {
     await expectUntouched(
       worldWith([

@@ -1,4 +1,3 @@
-import { hasPermission, type Permission } from '../../../kubernetes/client/access-review.ts';
 import { type ApiClient, createApiClient } from '../../../kubernetes/client/api-client.ts';
 import { type ApiClientOptions, createApiTransport } from '../../../kubernetes/client/api-transport.ts';
 import { changeOwnership, type OwnershipChange } from '../../../kubernetes/client/field-owners.ts';
@@ -43,8 +42,6 @@ export interface CommandClient extends ApiClient {
     change: OwnershipChange,
     signal: AbortSignal,
   ): Promise<void>;
-  /** Whether the user has an RBAC permission. */
-  may(permission: Permission, signal: AbortSignal): Promise<boolean>;
 }
 
 export type KubernetesValues = OptionValues<typeof KUBERNETES_OPTIONS>;
@@ -114,7 +111,6 @@ export async function withKubernetes<T>(
     server: kubeConfig.server,
     changeOwnership: (kind, object, change, signal) =>
       changeOwnership(transport, kind, object, { manager: MANAGER, change }, signal),
-    may: (permission, signal) => hasPermission(transport, permission, signal),
   };
   try {
     await logIn(kubeConfig);

@@ -49,14 +49,17 @@ export function startSiteOperator(
   trueClock: Clock,
   random: () => number,
   planner = blockingPlanner,
+  namespaces: readonly string[] = [],
 ) {
   const clock = createPausableClock(trueClock);
   const link = createApiLink(trueClock, random);
   /** The errors in the log, and the exits. */
   const errors: string[] = [];
+  const warnings: string[] = [];
   const logger: Logger = {
     ...silentLogger,
     error: (fields, message) => void errors.push(`${message} ${inspect(fields)}`),
+    warn: (_fields, message) => void warnings.push(message),
     child: () => logger,
   };
 
@@ -79,8 +82,7 @@ export function startSiteOperator(
       openKubernetes: noOtherCluster,
       planner,
       instance: 'operator',
-      // The chart watches all namespaces by default, and only then does the operator list Nodes.
-      namespaces: [],
+      namespaces,
       signal: AbortSignal.any([stopping.signal, killed.signal]),
       graceSignal: killed.signal,
     });
@@ -93,7 +95,7 @@ export function startSiteOperator(
   let run = start();
   const kill = () => run.killed.abort(new ProcessEnded('the operator was killed'));
   return {
-    ...{ errors, link, kill },
+    ...{ errors, warnings, link, kill },
     leapWall: clock.leapWall,
     /** Ends the process, and starts another after `downMs`. Does nothing during another restart. */
     async restart(how: 'Gracefully' | 'ByKill', downMs: number): Promise<void> {
