@@ -42,7 +42,7 @@ export const init: Command = {
       return 0;
     }
     const file = resolve(given || defaultFile(io.env, CONFIG_FILE_NAME, '--config-file'));
-    await runInit(options, io, (cluster) => openConfigFile(file, cluster, io));
+    await runInit(options, io, (cluster) => openConfigFile(file, cluster, io, options.strategy));
     return 0;
   },
 };

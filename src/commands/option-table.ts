@@ -278,3 +278,9 @@ export function withoutSecrets(args: readonly string[], table: OptionTable): rea
     return !isSecret(flag, value) && !isSecret(args[at - 1], arg);
   });
 }
+
+/** Builds an option that accepts one of `choices`, ignoring case as pve-cslb does. */
+export function oneOf<const T extends readonly string[]>(...choices: T) {
+  const matches = (text: string) => choices.some((each) => each.toLowerCase() === text.toLowerCase());
+  return { choices, form: { name: choices.join(' or '), matches } };
+}

@@ -131,6 +131,14 @@ describe('kubectl cslb init', () => {
       expect(cluster.writes().filter(({ path }) => path.endsWith('/migrate'))).to.deep.equal([]);
     });
 
+    it('creates the policy with the chosen strategy, and warns if a later run chooses another @extended', async () => {
+      const [cluster, namespace] = [await start(), await createNamespace()];
+      await init(cluster, namespace, '--strategy', 'Cslb');
+      const { stderr } = await init(cluster, namespace, '--strategy', 'Optimize');
+      expect(stderr.replaceAll(/\s+/g, ' ')).to.include('keeps its strategy Cslb');
+      expect((await lab.objects(namespace).policy('lab')).spec).to.include({ strategy: 'Cslb' });
+    });
+
     it("has a plan for the home lab's cluster once the tutorial's policy allows restarts and copies", async () => {
       const { nodes, storages, guests } = parse(
         blocksOf('docs/guides/home-lab.md', 'yaml scenario')[0] ?? '',

@@ -18,6 +18,7 @@ import {
   mergeOptions,
   type OptionFormat,
   type OptionValues,
+  oneOf,
   optionsInEnvironment,
   parseOptions,
   variableOf,
@@ -34,12 +35,6 @@ function wholeNumber(min: number, max: number): OptionFormat {
     name: `a whole number from ${min} to ${max}`,
     matches: (text) => /^\d{1,9}$/.test(text) && Number(text) >= min && Number(text) <= max,
   };
-}
-
-/** Builds an option that accepts one of `choices`, ignoring case as pve-cslb does. */
-function oneOf<const T extends readonly string[]>(...choices: T) {
-  const matches = (text: string) => choices.some((each) => each.toLowerCase() === text.toLowerCase());
-  return { choices, form: { name: choices.join(' or '), matches } };
 }
 
 function includeOption(kind: 'node' | 'vmid' | 'type') {

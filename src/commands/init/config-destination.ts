@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import { type Document, parseDocument } from 'yaml';
+import { POLICY_DEFAULTS } from '../../api/generated/balance-policy-defaults.ts';
 import { invalidInput, isOperatorError } from '../../lib/errors.ts';
 import { fieldsOf, textOf } from '../../lib/fields.ts';
 import { shellQuote } from '../../lib/text/shell-quote.ts';
@@ -19,9 +20,10 @@ import {
   writePrivateFile,
 } from './private-file.ts';
 import { printSection } from './progress.ts';
+import { type ChosenStrategy, INIT_STRATEGY, warnOfKeptStrategy } from './strategy.ts';
 
-const INITIAL_SETTINGS = `
-strategy: Optimize
+const initialSettings = (strategy: ChosenStrategy) => `
+strategy: ${strategy ?? INIT_STRATEGY}
 # While dry_run is true, cslb balance only shows its plan. Remove it to let that command migrate guests.
 # It does not affect cslb drain or cslb reboot, which ask before they act.
 dry_run: true
@@ -32,10 +34,13 @@ export async function openConfigFile(
   file: string,
   cluster: ClusterName,
   io: CommandIo,
+  strategy: ChosenStrategy,
 ): Promise<Destination> {
   await rejectPackageConfig(file);
   const existing = await readOwnFile(file, cluster, '--config-file');
-  const document = existing?.document ?? parseDocument(fileHeader(cluster.identity) + INITIAL_SETTINGS);
+  const document =
+    existing?.document ?? parseDocument(fileHeader(cluster.identity) + initialSettings(strategy));
+  warnOfKeptStrategy(io, file, textOf(document.get('strategy')) ?? POLICY_DEFAULTS.strategy, strategy);
   const stored = existing && (await accessIn(existing.document, file));
   const set = (key: string, value: unknown) =>
     value === undefined ? document.delete(key) : document.set(key, value);

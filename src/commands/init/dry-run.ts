@@ -40,6 +40,7 @@ export function printDryRun(
     '--ca-file': login['ca-file'],
     '--fingerprint': login.fingerprint?.join(','),
     '--endpoint': endpoints?.join(','),
+    '--strategy': options.strategy,
   }).flatMap(([flag, value]) => (value ? [flag, value] : []));
   const lines = [
     '# Run these commands as root on any node. `token add` prints the secret once.',

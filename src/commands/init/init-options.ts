@@ -4,8 +4,9 @@ import { warnOfMisspelledVariables } from '../balance/balance-options.ts';
 import type { CommandIo } from '../command.ts';
 import { endpointOf } from '../connection/connection.ts';
 import { backendOf, CONNECTION_OPTIONS, connectionSettings } from '../connection/connection-options.ts';
-import { type OptionValues, patternFormat, variablesOfTable } from '../option-table.ts';
+import { type OptionValues, oneOf, patternFormat, variablesOfTable } from '../option-table.ts';
 import { MAX_ENDPOINTS } from './discovery.ts';
+import { STRATEGIES } from './strategy.ts';
 
 const ACCOUNT = patternFormat(
   "a name of letters, digits and dashes that does not start with 'pve'",
@@ -21,6 +22,11 @@ export const INIT_OPTIONS = {
   'dry-run': { help: 'print the `pveum` commands instead; connects to nothing' },
   maintenance: {
     help: 'also grant the privileges to reboot nodes, take the reboot lock and start guests again',
+  },
+  strategy: {
+    value: 'NAME',
+    ...oneOf(...STRATEGIES),
+    help: 'the strategy of a new policy or file: Cslb or Optimize; default Optimize',
   },
   endpoint: { value: 'HOST', many: true, help: 'store these endpoints instead of the discovered ones' },
   account: {
@@ -90,6 +96,7 @@ export function readInitOptions(
     login,
     endpoints,
     account: values.account,
+    strategy: STRATEGIES.find((name) => name.toLowerCase() === values.strategy?.toLowerCase()),
     /** The name for a new token. It is random, so that each installation has its own token. */
     tokenName: `init-${randomBytes(4).toString('hex')}`,
     tokenDays: values['token-days'] === undefined ? undefined : Number(values['token-days']),

@@ -4,9 +4,9 @@ import type { CommandIo } from '../../command.ts';
 import type { ClusterName, Destination } from '../destination.ts';
 import { defaultFile, fileHeader, readOwnFile, writePrivateFile } from '../private-file.ts';
 import { printSection } from '../progress.ts';
-import { accessInSecret, manifestsFor, type ObjectNames, requireValid } from './manifests.ts';
+import { accessInSecret, type ManifestOptions, manifestsFor, requireValid } from './manifests.ts';
 
-interface ExportOptions extends ObjectNames {
+interface ExportOptions extends ManifestOptions {
   readonly secretFile: string | undefined;
 }
 

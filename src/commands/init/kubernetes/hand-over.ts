@@ -11,7 +11,7 @@ import { CREATED_FOR, LAST_APPLIED } from './manifests.ts';
 
 /**
  * Leaves init only its annotation on a new policy, and gives the strategy to kubectl. The strategy is the one
- * field that differs from its default, and a server-side apply removes only what its own manager owns.
+ * field that may differ from its default, and a server-side apply removes only what its own manager owns.
  */
 export function leavePolicyToKubectl(entry: Fields): readonly Fields[] {
   const annotation = (name: string) => ({ 'f:metadata': { 'f:annotations': { [`f:${name}`]: {} } } });

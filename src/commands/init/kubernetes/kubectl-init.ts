@@ -71,6 +71,7 @@ export const kubectlInit: Command = {
     const { values, positionals } = parseOptions(args, ALL_OPTIONS, { allowPositionals: true });
     const options = readInitOptions(values, positionals, io);
     const { name, 'secret-file': secretFile } = values;
+    const { strategy } = options;
     if (secretFile !== undefined && !values.export) throw usageError('--secret-file needs --export.');
     if (values['dry-run']) {
       const flags = repeatedFlags(
@@ -85,7 +86,9 @@ export const kubectlInit: Command = {
       printDryRun(options, io, 'kubectl cslb', flags);
     } else if (values.export) {
       const { namespace = OPERATOR_NAMESPACE } = values;
-      await runInit(options, io, (cluster) => openExport(cluster, { name, namespace, secretFile }, io));
+      await runInit(options, io, (cluster) =>
+        openExport(cluster, { name, namespace, strategy, secretFile }, io),
+      );
     } else {
       await withKubernetes(values, io, async (session) => {
         const target = { ...session, timeoutMs: parseDuration(values.timeout ?? '') ?? DEFAULT_TIMEOUT_MS };
@@ -93,7 +96,7 @@ export const kubectlInit: Command = {
         const findsEarlier = name === undefined && values.namespace === undefined;
         await checkKubernetes(target, values['skip-operator-check'] === true);
         await runInit(options, io, (cluster) =>
-          openKubernetes(cluster, { ...target, name, replacesEndpoints, findsEarlier }),
+          openKubernetes(cluster, { ...target, name, strategy, replacesEndpoints, findsEarlier }),
         );
       });
     }

@@ -18,6 +18,7 @@ import {
 import { currentPlan } from '../../kubectl/plan.ts';
 import { type ClusterAccess, type ClusterName, type Destination, isSameCluster } from '../destination.ts';
 import { printSection, report } from '../progress.ts';
+import { type ChosenStrategy, warnOfKeptStrategy } from '../strategy.ts';
 import { handOver, leavePolicyToKubectl } from './hand-over.ts';
 import { accessInSecret, CREATED_FOR, manifestsFor, requireValid } from './manifests.ts';
 import { type KubernetesTarget, orForbidden } from './preflight.ts';
@@ -25,6 +26,7 @@ import { awaitsLoadHistory, waitForCluster, waitForPlan } from './readiness.ts';
 
 interface KubernetesOptions extends KubernetesTarget {
   readonly name: string | undefined;
+  readonly strategy: ChosenStrategy;
   /** Whether `--endpoint` was given. Otherwise an existing PveCluster keeps its endpoints. */
   readonly replacesEndpoints: boolean;
   /** Whether neither `--name` nor `--namespace` was given, so that an earlier set-up is used wherever it is. */
@@ -67,7 +69,9 @@ export async function openKubernetes(cluster: ClusterName, options: KubernetesOp
   }
   let secret = await readOwn(SECRETS, secretName);
   const pveCluster = await readOwn<StoredCluster>(PVE_CLUSTERS, name);
-  const policy = await readOwn(BALANCE_POLICIES, name);
+  const policy = await readOwn<StoredPolicy>(BALANCE_POLICIES, name);
+  if (policy)
+    warnOfKeptStrategy(io, `BalancePolicy ${namespace}/${name}`, policy.spec.strategy, options.strategy);
   const wasSingleNode =
     secret !== undefined && secret.metadata.annotations?.[CREATED_FOR] !== cluster.identity;
   const hasOtherEndpoints = ({ endpoints }: ClusterAccess) =>

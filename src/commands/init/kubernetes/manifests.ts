@@ -4,6 +4,7 @@ import { invalidInput } from '../../../lib/errors.ts';
 import { fieldsOf, textOf } from '../../../lib/fields.ts';
 import { decodeSecretValue, SECRET_TYPE } from '../../../resources/secret-data.ts';
 import type { ClusterAccess, ClusterName } from '../destination.ts';
+import { type ChosenStrategy, INIT_STRATEGY } from '../strategy.ts';
 
 /** The annotation that identifies an object as created by init. Its value is the cluster's identity. */
 export const CREATED_FOR = `${GROUP}/init-cluster`;
@@ -11,10 +12,11 @@ export const CREATED_FOR = `${GROUP}/init-cluster`;
 /** `kubectl apply` warns about an object without this annotation, and cannot remove the object's fields. */
 export const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration';
 
-/** The values of `--namespace` and `--name`. */
-export interface ObjectNames {
+/** The values of `--namespace`, `--name` and `--strategy`. */
+export interface ManifestOptions {
   readonly namespace: string;
   readonly name: string | undefined;
+  readonly strategy: ChosenStrategy;
 }
 
 /**
@@ -23,7 +25,7 @@ export interface ObjectNames {
  */
 export function manifestsFor(
   cluster: ClusterName,
-  { namespace, name = cluster.name.toLowerCase() }: ObjectNames,
+  { namespace, name = cluster.name.toLowerCase(), strategy = INIT_STRATEGY }: ManifestOptions,
 ) {
   const secretName = `${name}-pve`;
   const metadata = { name, namespace, annotations: { [CREATED_FOR]: cluster.identity } };
@@ -31,7 +33,7 @@ export function manifestsFor(
     apiVersion: API_VERSION,
     kind: 'BalancePolicy',
     metadata,
-    spec: { clusterRef: { name }, strategy: 'Optimize', mode: 'DryRun' },
+    spec: { clusterRef: { name }, strategy, mode: 'DryRun' },
   };
   // `CREATED_FOR` is left out, or `kubectl apply` of the user's own manifest would remove it.
   const applied = JSON.stringify({ ...policy, metadata: { name, namespace } });
