@@ -64,7 +64,7 @@ export function isPrerelease({ version }: Project): boolean {
   return version.includes('-');
 }
 
-/** Returns the shell variables that the commands of the installation guide use. */
+/** Returns the shell variables that the commands for installing a release use. */
 export function installVariables(project: Project): string {
   const { image, charts } = addressesOf(project);
   return [

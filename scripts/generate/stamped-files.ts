@@ -15,19 +15,17 @@ export const LINKED_REPOSITORY = new RegExp(`${REPOSITORY.source}(?=/blob/)`, 'g
 /** Every place that repeats the version or the repository of `package.json`. */
 export function projectStamps(project: Project): Stamps {
   const { version, repository } = project;
-  const { owner, name, image, imageRepository } = addressesOf(project);
+  const { owner, image, imageRepository } = addressesOf(project);
   const chart: readonly Stamp[] = [
     [/(?<=^(?:version|appVersion): ).*/gm, version],
     [REPOSITORY, repository],
   ];
-  const clone: readonly Stamp[] = [[/(?<=^git clone ).*/gm, `${repository} && cd ${name}`]];
   return {
     Dockerfile: [
       [/(?<=^ARG VERSION=).*/gm, version],
       [/(?<=^ARG SOURCE=).*/gm, repository],
     ],
-    'README.md': clone,
-    'docs/guides/install.md': [...clone, [/^VERSION=[^`]*(?=\n```)/gm, installVariables(project)]],
+    'docs/development/releasing.md': [[/^VERSION=[^`]*(?=\n```)/gm, installVariables(project)]],
     // An annotation tells catalogues of charts which image the chart uses.
     'helm/pve-cslb-operator/Chart.yaml': [...chart, [/(?<=^ {6}image: ).*/gm, `${image}:${version}`]],
     'helm/pve-cslb-operator/values.yaml': [

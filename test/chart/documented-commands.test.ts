@@ -5,7 +5,6 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
-import { addressesOf, readProject } from '../../scripts/generate/addresses.ts';
 import { ensureControlPlane } from '../../scripts/tools/control-plane.mjs';
 import { createIdentity } from '../../simulator/access/certificates.ts';
 import { chartTool } from '../support/chart/helm.ts';
@@ -24,7 +23,6 @@ const PAGE = 'docs/guides/install.md';
 const guide = (heading: string) => blocksBelow(PAGE, heading);
 
 describe(`the commands of ${PAGE} for a clone, on an empty cluster,`, () => {
-  const [clone = ''] = guide('Choose a release or a clone');
   // Later blocks use the variables of earlier ones.
   const fromClone = (...headings: readonly string[]) =>
     ['The operator from a clone', ...headings].flatMap(guide).join('');
@@ -41,8 +39,6 @@ describe(`the commands of ${PAGE} for a clone, on an empty cluster,`, () => {
     writeFileSync(join(directory, 'pve-root-ca.pem'), authority.certificate);
     const [, values = ''] = /^```yaml values\n(.*?)^```$/ms.exec(read(PAGE)) ?? [];
     writeFileSync(join(directory, 'lab.yaml'), values);
-    // Imitate the directory layout after `git clone` and `cd`.
-    symlinkSync('.', join(directory, addressesOf(readProject(ROOT)).name));
     symlinkSync(fileURLToPath(new URL('helm', ROOT)), join(directory, 'helm'));
     // Docker is a stub, because the image tests cover the build.
     stub('docker', 'echo "docker $*"');
@@ -63,7 +59,7 @@ describe(`the commands of ${PAGE} for a clone, on an empty cluster,`, () => {
 
   /** Makes `git` report this commit, which becomes the image's tag. */
   function checkOut(commit: string): void {
-    stub('git', `[ $1 = clone ] || echo ${commit}`);
+    stub('git', `echo ${commit}`);
   }
 
   function stub(program: string, script: string): void {
@@ -84,7 +80,7 @@ describe(`the commands of ${PAGE} for a clone, on an empty cluster,`, () => {
       KUBECONFIG: controlPlane.adminKubeconfig,
       KUBERC: 'off',
     };
-    return runCommand('sh', ['-e', '-c', `cd '${directory}'\n${clone}${script}`], environment);
+    return runCommand('sh', ['-e', '-c', `cd '${directory}'\n${script}`], environment);
   }
 
   async function names(...kinds: readonly string[]): Promise<readonly string[]> {
@@ -114,7 +110,9 @@ describe(`the commands of ${PAGE} for a clone, on an empty cluster,`, () => {
     const { code, stdout, stderr } = await type(fromClone('Into k3s without a registry'));
     expect(code, stderr).to.equal(0);
     const image = await deployed('image');
-    expect(stdout).to.include(`docker buildx build --platform linux/arm64 --tag ${image} --load .`);
+    expect(stdout).to.include(
+      `docker buildx build --platform linux/arm64 --build-arg REVISION=1234567 --tag ${image} --load .`,
+    );
     expect(await deployed('imagePullPolicy')).to.equal('IfNotPresent');
     const copies = globSync('*/images/*.tar', { cwd: directory });
     expect(copies.map((file) => readFileSync(join(directory, file), 'utf8'))).to.deep.equal(
@@ -128,7 +126,9 @@ describe(`the commands of ${PAGE} for a clone, on an empty cluster,`, () => {
       login + fromClone('Through a registry', 'If the registry needs a login'),
     );
     expect(code, stderr).to.equal(0);
-    expect(stdout).to.include(`--platform linux/arm64 --tag ${await deployed('image')} --push .`);
+    expect(stdout).to.include(
+      `--platform linux/arm64 --build-arg REVISION=1234567 --tag ${await deployed('image')} --push .`,
+    );
     expect(await names('secrets')).to.include(`secret/${await deployed('imagePullSecrets[0].name')}`);
   });
 

@@ -47,7 +47,7 @@ describe('what the documentation installs', () => {
     expect(commands).to.not.be.empty;
     for (const [verb = '', ...options] of commands) {
       const [release = '', chart = ''] = options.filter((word) => !word.startsWith('--'));
-      const [, name] = /^(?:\.\/helm|"\$CHARTS)\/(pve-cslb-(?:operator|policies))"?$/.exec(chart) ?? [];
+      const [, name] = /^\.\/helm\/(pve-cslb-(?:operator|policies))$/.exec(chart) ?? [];
       expect(name, chart).to.be.a('string');
       expect(release).to.equal(name === 'pve-cslb-operator' ? name : 'lab');
       const { stdout } = await runHelm([verb, '--help']);

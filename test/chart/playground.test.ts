@@ -30,8 +30,6 @@ const [PRINT_OBJECTS = '', TAKE_OVER = '', UPGRADE = ''] = blocksBelow(
 
 /** The lines of the README that run elsewhere. */
 const RUN_ELSEWHERE = [
-  // test/chart/documented-commands.test.ts
-  blocksBelow('docs/guides/install.md', 'Choose a release or a clone')[0]?.split('\n')[0],
   // test/e2e/demo.test.ts, and the suite itself.
   ...['npm run demo', 'npm test'],
   // `openPlayground`
@@ -125,6 +123,11 @@ describe('a reader in the playground', function () {
     it("was told that the operator's pod stays Pending, as it does", async () => {
       expect(playground.instructions).to.include("the operator's pod stays Pending");
       expect(await playground.type(`kubectl get pods ${SCOPE}`)).to.include('Pending');
+    });
+
+    it("was told where the operator's log is", async () => {
+      const [, file] = /its log: tail -f (.*)/.exec(playground.output()) ?? [];
+      expect(await playground.type(`head -1 ${file}`)).to.include('Starting pve-cslb-operator');
     });
 
     it('has let the chart take over the PveCluster too, as the GitOps guide says', async () => {

@@ -28,8 +28,7 @@ const WAYS_TO_INSTALL = [
   'Debian package, for Proxmox nodes',
 ];
 
-const guide = (heading: string) => blocksBelow('docs/guides/install.md', heading);
-/** A section shows the way from a clone first, and ends with the way from a release. */
+const guide = (heading: string) => blocksBelow('docs/development/releasing.md', heading);
 const fromRelease = (heading: string) => guide(heading).at(-1);
 
 describe(`a release of the repository ${REPOSITORY}, which package.json does not name,`, () => {
@@ -173,7 +172,7 @@ describe(`a release of the repository ${REPOSITORY}, which package.json does not
     expect(release.notes + release.image.description).to.not.match(former);
     expect(release.image.description).to.include(`${hosts.serverUrl}/${REPOSITORY}`);
     expect(release.printed).to.include(
-      `::warning::The README and the guides still name ${PROJECT.repository}`,
+      `::warning::The charts and the manual in Git still name ${PROJECT.repository}`,
     );
   });
 

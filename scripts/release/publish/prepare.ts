@@ -51,7 +51,7 @@ function prepare(): void {
   for (const [name, value] of Object.entries(outputs)) appendFileSync(outputFile, `${name}=${value}\n`);
   if (committed.repository !== repository) {
     console.log(
-      `::warning::The README and the guides still name ${committed.repository}: run \`npm pkg set repository=${repository} && npm run generate\`, and commit the result.`,
+      `::warning::The charts and the manual in Git still name ${committed.repository}: run \`npm pkg set repository=${repository} && npm run generate\`, and commit the result.`,
     );
   }
 }

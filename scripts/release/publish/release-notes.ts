@@ -17,7 +17,7 @@ export function releaseNotes(changelog: string, project: Project): string {
     );
   }
   const text = [
-    'To install this version, set these variables, and follow the [installation guide](docs/guides/install.md#install-cslb-and-the-kubectl-plugin):',
+    'To install this version, set these variables, and follow the [instructions](docs/development/releasing.md#installing-a-release):',
     '',
     '```sh',
     installVariables(project),

@@ -28,12 +28,12 @@ describe('the examples of the documentation', () => {
   }
 
   it("include the README's policy, with the default strategy, a tolerance, weights and exclusions", () => {
-    const specOn = (wanted: string) =>
-      fieldsOf(DOCUMENTED_MANIFESTS.find(({ page }) => page === wanted)?.objects[0]).spec;
-    expect(specOn('examples/policy.yaml'))
+    const policyOn = (wanted: string) =>
+      fieldsOf(DOCUMENTED_MANIFESTS.find(({ page }) => page === wanted)?.objects[0]);
+    expect(policyOn('examples/policy.yaml')).to.deep.equal(policyOn('README.md'));
+    expect(policyOn('README.md').spec)
       .to.include({ strategy: 'Cslb' })
-      .and.include.keys('tolerance', 'weights', 'exclusions')
-      .and.deep.equal(specOn('README.md'));
+      .and.include.keys('tolerance', 'weights', 'exclusions');
   });
 
   it('have Secrets that the operator accepts', async () => {

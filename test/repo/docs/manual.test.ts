@@ -47,17 +47,33 @@ describe('the manual', () => {
     expect(blocks.filter(({ text }) => /\s# /.test(text))).to.deep.equal([]);
   });
 
-  it('has the commands that install the plugin, and the operator with its image, only in the installation guide', () => {
+  it('has the commands that install the plugin, and the operator with its image, only on the pages on installing and releasing', () => {
     const commands =
       /^(npm pack|npm install|docker build|apt install|helm .*--install pve-cslb-operator).*/gm;
     const pages = matchesOf(commands).map(({ page }) => page);
-    expect([...new Set(pages)]).to.deep.equal(['docs/guides/install.md']);
+    expect([...new Set(pages)]).to.have.members(['docs/guides/install.md', 'docs/development/releasing.md']);
   });
 
-  it('has the two commands, a whole policy, both strategies and their origin on the first screen of the README', () => {
+  it('needs no published release for a command of the README or a guide', () => {
+    const mentions = matchesOf(/git clone|ghcr\.io|\$(DOWNLOADS|VERSION|CHARTS)/g);
+    expect(
+      mentions.filter(({ page }) => /^(README|docs\/(guides|getting-started))/.test(page)),
+    ).to.deep.equal([]);
+  });
+
+  it("uses Cslb in the README's five steps, and mentions Optimize only after them", () => {
+    const [steps, rest] = read('README.md').split('**5. ');
+    expect(steps)
+      .to.match(/cslb init .* --strategy Cslb/)
+      .and.not.include('Optimize');
+    expect(rest).to.include('`Optimize`');
+  });
+
+  it('has the two commands, a whole policy, the platforms and the origin on the first screen of the README', () => {
     const screen = read('README.md').split('\n').slice(0, 36).join('\n');
     expect(screen).to.include('npm run demo\nnpm test\n');
-    expect(screen).to.match(/kind: BalancePolicy.*tolerance:.*weights:.*exclusions:.*`Cslb`.*`Optimize`/s);
+    expect(screen).to.match(/kind: BalancePolicy.*tolerance:.*weights:.*exclusions:/s);
+    expect(screen).to.match(/In a clone of this repository.*Linux or macOS.*WSL/s);
     expect(screen).to.include('(https://github.com/padthaitofuhot/pve-cslb)').and.include('Travis Wichert');
   });
 

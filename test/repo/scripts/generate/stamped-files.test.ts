@@ -36,8 +36,8 @@ describe('stamping the files from package.json', () => {
   it("writes the image's name in lower case, and keeps the capitals of web addresses", () => {
     const stamped = stampedWith({ repository: 'https://github.com/Acme-Labs/Balancer' });
     expect(stamped.get('helm/pve-cslb-operator/values.yaml')).to.include('repository: acme-labs/balancer\n');
-    expect(stamped.get('README.md')).to.include(
-      'git clone https://github.com/Acme-Labs/Balancer && cd Balancer\n',
+    expect(stamped.get('docs/development/releasing.md')).to.include(
+      'REPOSITORY=https://github.com/Acme-Labs/Balancer\n',
     );
   });
 
