@@ -1,0 +1,72 @@
+// @extended
+import { join } from 'node:path';
+import { expect } from 'chai';
+import { withWindowsVm } from '../../support/closed-loop/sized-cluster.ts';
+import { type LiveLab, liveLabs } from '../../support/commands/live-lab.ts';
+import { runCslb } from '../../support/commands/run-cslb.ts';
+
+const POLICY = `{apiVersion: pve-cslb.io/v1alpha1, kind: BalancePolicy, metadata: {name: lab},
+  spec: {clusterRef: {name: lab}}}`;
+const MINUTE_MS = 60_000;
+
+describe('the commands, beside a stopped guest', () => {
+  const labs = liveLabs();
+
+  function startLab(version: '8.4' | '9.2', traits = {}) {
+    const { users: _, ...scenario } = withWindowsVm({ status: 'stopped', ...traits });
+    return labs.start({ ...scenario, cluster: { name: 'lab', version } });
+  }
+
+  /** Returns whether `balance`, `plan`, and `plan` for an anonymised snapshot keep room for guest 100. */
+  async function keepsRoom({ env }: LiveLab) {
+    const [policy, file] = [labs.save('policy.yaml', POLICY), join(labs.folder, 'lab.json')];
+    expect(await runCslb(['snapshot', '--anonymise', file], { env })).to.include({ code: 0 });
+    const outputs = [
+      await runCslb(['balance', '--policy', policy], { env }),
+      await runCslb(['plan', '--policy', policy], { env }),
+      await runCslb(['plan', '--policy', policy, '--snapshot', file]),
+    ];
+    expect(outputs.map(({ code }) => code)).not.to.include(2);
+    return outputs.map(({ stdout, stderr }) =>
+      /keeps room for \S+ \(100\)/.test(`${stdout}${stderr}`.replace(/\s+/g, ' ')),
+    );
+  }
+
+  for (const [version, traits] of [
+    ['9.2', {}],
+    ['8.4', { type: 'lxc', config: {} }],
+  ] as const) {
+    it(`keep room only once the guest has run, if only for five minutes, on version ${version}`, async () => {
+      const lab = await startLab(version, traits);
+      expect(await keepsRoom(lab)).to.deep.equal([false, false, false]);
+
+      for (const status of ['running', 'stopped'] as const) {
+        lab.simulator.control.setGuestStatus(100, status);
+        await lab.advance(5 * MINUTE_MS);
+      }
+
+      expect(await keepsRoom(lab)).to.deep.equal([true, true, true]);
+    });
+  }
+
+  it('keep room for a guest that last ran more than a day ago', async () => {
+    const lab = await startLab('9.2', { status: 'running' });
+    lab.simulator.control.setGuestStatus(100, 'stopped');
+    await lab.advance(26 * 60 * MINUTE_MS);
+    expect(await keepsRoom(lab)).to.deep.equal([true, true, true]);
+  });
+
+  it('keep room if most of the week was not recorded', async () => {
+    expect(await keepsRoom(await startLab('9.2', { uptime: '24h' }))).to.deep.equal([true, true, true]);
+  });
+
+  it("keep room if the guest's statistics cannot be read", async () => {
+    const lab = await startLab('9.2');
+    lab.simulator.control.addFault({
+      matches: { path: /100\/rrddata$/ },
+      times: 100,
+      effect: { kind: 'nullData' },
+    });
+    expect(await keepsRoom(lab)).to.deep.equal([true, true, true]);
+  });
+});
