@@ -1,0 +1,50 @@
+import { expect } from 'chai';
+import type { PlannedMigration } from '../../../../src/balancing/model/plan.ts';
+import type { PlanBasis } from '../../../../src/balancing/model/plan-basis.ts';
+import { runPreflight } from '../../../../src/migrations/run/preflight.ts';
+import { optimize } from '../../../support/balancing/placement-settings.ts';
+import { createOwner, planned } from '../../../support/migrations/migration-owner.ts';
+
+const BALANCE: PlanBasis = {
+  relieves: [],
+  isSharedRelief: false,
+  isUrgent: false,
+  repairedGuests: 0,
+  controlPlanesMayLeave: [],
+};
+const REPAIR: PlanBasis = { ...BALANCE, repairedGuests: 1 };
+const MOVE = planned('101 pve1 pve2');
+/** The migration of a guest that no longer exists. */
+const RETURN = planned('999 pve2 pve1');
+
+async function verdictOf(migrations: readonly PlannedMigration[], planBasis: PlanBasis, isApproved = false) {
+  const { context, proxmox, plan } = createOwner();
+  const { cluster } = await proxmox.readInventory(context.signal);
+  const run = plan([...migrations], { settings: optimize({ planBasis }), isApproved });
+  const result = await runPreflight(context, run, MOVE, [], cluster);
+  return result.kind === 'Clear' ? result.kind : result.reason;
+}
+
+describe('the preflight check of a guest that fits its target', () => {
+  const STAYED = 'guest 999 has not made room on pve2';
+  const EARLIER = planned('102 pve1 pve2');
+
+  it('refuses the guest in return for one that has stayed', async () =>
+    expect(await verdictOf([RETURN, MOVE], BALANCE)).to.equal(STAYED));
+
+  it('allows that guest for a drain or a rule, unless the plan relieves its target', async () => {
+    const relieves = [{ node: 'pve2', resource: 'cpu', isAboveLimit: true }] as const;
+    expect(await verdictOf([RETURN, MOVE], REPAIR)).to.equal('Clear');
+    expect(await verdictOf([RETURN, MOVE], { ...REPAIR, relieves })).to.equal(STAYED);
+  });
+
+  it('refuses the second of two guests that make room together, if the first has stayed', async () => {
+    expect(await verdictOf([EARLIER, MOVE, RETURN], BALANCE)).to.equal('guest 102 has not made room on pve1');
+    expect(await verdictOf([EARLIER, MOVE], BALANCE)).to.equal('Clear');
+  });
+
+  it('refuses to begin an approved exchange whose other half has become impossible', async () =>
+    expect(await verdictOf([MOVE, RETURN], BALANCE, true)).to.contain(
+      'guest 999 could not leave pve2 in return: the guest is gone',
+    ));
+});
