@@ -213,6 +213,7 @@ async function balanceOnce(
     await proxmox.probe(signal);
     await runBalance({
       proxmox,
+      missingHistory: cluster.missingHistory,
       identity: cluster.probe.identity,
       record,
       announce: progress.announce,

@@ -1,6 +1,6 @@
 import { formatBytes } from '../../lib/bytes.ts';
 import { formatPercent } from '../../lib/percent.ts';
-import { abbreviateList } from '../../lib/text/listing.ts';
+import { abbreviateList, present } from '../../lib/text/listing.ts';
 import type { Guest } from './cluster.ts';
 
 /** What a plan has found out about a load that it leaves as it is. */
@@ -51,6 +51,8 @@ export interface LoadFindings {
   /** Only a strategy's own plan has these. `makePlan` confirms or drops them. */
   readonly memoryEstimates?: readonly MemoryEstimate[];
   readonly missingMemory?: readonly MissingMemory[];
+  /** Sentences that say why a command has not searched for an exchange that relieves a node's CPU. */
+  readonly untriedExchange?: string;
   /** The later step of an exchange that does not begin, because that step is expected to fail until `untilMs`. */
   readonly avoidedMigration?: { readonly vmid: number; readonly target: string; readonly untilMs: number };
 }
@@ -60,6 +62,7 @@ export function describeLoadFindings({
   dominantGuests = [],
   missingMemory = [],
   saturations = [],
+  untriedExchange,
   migrations,
 }: LoadFindings & { readonly migrations: readonly unknown[] }): readonly string[] {
   if (migrations.length > 0) return [];
@@ -69,6 +72,7 @@ export function describeLoadFindings({
     ...saturations.map(describeSaturation),
     ...missingMemory.map(explainMissingMemory).map(({ cause, remedy }) => `${cause} ${remedy}`),
     ...describeDominantGuests(dominantGuests.filter((guest) => !isNamed(guest))),
+    ...present([untriedExchange]),
   ];
 }
 

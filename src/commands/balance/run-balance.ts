@@ -11,6 +11,7 @@ import { followMigrations } from '../../migrations/follow-migrations.ts';
 import { type Leadership, NO_OTHER_MIGRATIONS, SOLE_LEADERSHIP } from '../../migrations/migration-context.ts';
 import { createMigrationScratch } from '../../migrations/migration-scratch.ts';
 import { statisticsDelayMs } from '../../migrations/outcome/settled-statistics.ts';
+import { historyFrom, type MissingHistory } from '../../migrations/plan/history-source.ts';
 import { commandPlanning } from '../../migrations/plan/plan-migrations.ts';
 import { withHarmfulNodes } from '../../migrations/record/node-trust.ts';
 import { unprovenGuests } from '../../migrations/record/watch-record.ts';
@@ -40,6 +41,8 @@ export interface BalanceRun
     Pick<EvaluationContext, 'proxmox' | 'identity' | 'announce' | 'clock' | 'logger' | 'signal'> {
   readonly record: PolicyStore & Pick<RunRecord, 'watch'>;
   readonly announceWatch: WatchAnnouncer;
+  /** Set if the guests' history costs too much to read. */
+  readonly missingHistory?: MissingHistory | undefined;
   /** Whether to wait until all migrations have ended, and their guests have run for a while. */
   readonly wait: boolean;
   /**
@@ -207,7 +210,12 @@ export function standaloneContext(
       );
     },
     leadership: run.leadership ?? SOLE_LEADERSHIP,
-    planning: { ...commandPlanning(run, planner), terms: run.terms },
+    planning: {
+      ...commandPlanning(run, planner),
+      terms: run.terms,
+      historySource:
+        run.missingHistory ?? historyFrom((inventory) => proxmox.readPastLoads(inventory, run.signal)),
+    },
     sharesUserWithAdmins: proxmox.user === 'root@pam',
     runner: {
       kind: 'Command',

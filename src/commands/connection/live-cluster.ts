@@ -4,6 +4,7 @@ import { NEVER_ABORTED } from '../../lib/abort.ts';
 import { systemClock } from '../../lib/clock.ts';
 import { invalidInput, isOperatorError, OperatorError } from '../../lib/errors.ts';
 import { fieldsOf } from '../../lib/fields.ts';
+import { MISSING_HISTORY, type MissingHistory } from '../../migrations/plan/history-source.ts';
 import { MissingPrivilegesError } from '../../proxmox/access/missing-privileges.ts';
 import { type ClusterProbe, probe } from '../../proxmox/access/probe.ts';
 import {
@@ -27,6 +28,8 @@ export interface LiveCluster {
   readonly client: ProxmoxClient;
   /** The cluster's state at the time of connecting. */
   readonly probe: ClusterProbe;
+  /** Set if the guests' history costs too much to read. */
+  readonly missingHistory?: MissingHistory | undefined;
   /** Stops showing the progress of reading, for a command that goes on after its first result. */
   readonly endProgress: () => void;
 }
@@ -75,7 +78,8 @@ export async function withLiveCluster<T>(
     );
     if (missing.length > 0) throw new MissingPrivilegesError(missing);
     const [name = ''] = probed.identity.split('/');
-    return await use({ name, client, probe: probed, endProgress: progress.end });
+    const missingHistory = connection ? undefined : MISSING_HISTORY.pvesh;
+    return await use({ name, client, probe: probed, missingHistory, endProgress: progress.end });
   } catch (error) {
     // Add no advice if a proxy is used, because `withAdvice` needs to resolve and contact the nodes directly.
     throw connection && connection.proxy === undefined ? await withAdvice(error, connection) : error;

@@ -16,11 +16,13 @@ import { invalidInput, isOperatorError, orInvalidInput } from '../../lib/errors.
 import type { Logger } from '../../lib/logger.ts';
 import { startsOnlyByOnboot } from '../../maintenance/drain/node-facts.ts';
 import { examineAll } from '../../migrations/plan/examine-guests.ts';
+import { type HistorySource, historyFrom, MISSING_HISTORY } from '../../migrations/plan/history-source.ts';
 import { balanceSettings } from '../../policy/settings.ts';
 import { type Permissions, readPermissions } from '../../proxmox/access/missing-privileges.ts';
 import { createExaminer } from '../../proxmox/access/read-only-user.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { readInventoryOnce } from '../../proxmox/loads/node-history.ts';
+import { readPastLoads } from '../../proxmox/loads/past-loads.ts';
 import { createRoomStore } from '../../proxmox/loads/room-store.ts';
 import { readFailoverFacts } from '../../proxmox/nodes/failover-facts.ts';
 import { type FitnessQuestion, type NodeFitness, readFitness } from '../../proxmox/nodes/node-fitness.ts';
@@ -52,6 +54,7 @@ export interface LoadedCluster {
   readonly signal: AbortSignal;
   /** Gets the programming errors after which the command goes on. */
   readonly logger: Logger;
+  readonly historySource: HistorySource;
   /** Whether the guest's configuration and migration preconditions are available. */
   hasExamination(guest: GuestOnNode): boolean;
   /** Reads the guest's configuration and migration preconditions, which show whether it can leave its node. */
@@ -101,14 +104,16 @@ export function readTimeOf({ inventory }: LoadedCluster): string {
 }
 
 export async function readLiveCluster(
-  { name, client }: LiveCluster,
+  { name, client, missingHistory }: LiveCluster,
   logger: Logger,
   signal: AbortSignal,
 ): Promise<LoadedCluster> {
+  const inventory = await readInventoryOnce(client, signal);
   return {
-    ...readsOf(await readInventoryOnce(client, signal), client, signal),
+    ...readsOf(inventory, client, signal),
     name,
     user: client.user,
+    historySource: missingHistory ?? historyFrom(() => readPastLoads(client, inventory, signal)),
     logger,
     policy: defaultPolicy(),
     hasExamination: () => true,
@@ -133,6 +138,7 @@ export async function readSnapshot(file: string, io: CommandIo): Promise<LoadedC
     ...reads,
     logger: loggerFor(io),
     user: reader.user,
+    historySource: MISSING_HISTORY.snapshot,
     name: file === '-' ? 'cluster' : basename(file, '.json'),
     policy: reader.policy === undefined ? defaultPolicy() : checkPolicy(nameOf(file), reader.policy),
     // A container needs only its configuration, because Proxmox VE 8 has no migration precondition endpoint

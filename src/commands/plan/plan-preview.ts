@@ -78,7 +78,7 @@ export async function previewPlan(
   const own = { user: cluster.user, status: {}, others: NO_OTHER_MIGRATIONS, now: inventory.proxmoxTime };
   const closures = closuresFor(spec, findEmptying(inventory, own));
   const made = await planPolicy(
-    { ...planning, examineOthers, terms: cluster.terms },
+    { ...planning, examineOthers, terms: cluster.terms, historySource: cluster.historySource },
     { inventory, spec, status, others: NO_OTHER_MIGRATIONS, closures, isRequested: false },
     {},
   );

@@ -21,6 +21,7 @@ import { cooldownEndTimes } from '../record/cooldowns.ts';
 import { type ExaminationSource, makeCachedPlan } from './cached-plan.ts';
 import { examineIfFew, MAX_EXAMINATIONS } from './examine-guests.ts';
 import { type ExaminationBudget, unlimitedBudget } from './examined-plan.ts';
+import type { HistorySource } from './history-source.ts';
 import { markCooldowns, type PlanRequest, planningInput } from './planning-input.ts';
 import { markStartCooldowns, startCooldownEndTimes } from './start-cooldowns.ts';
 
@@ -30,6 +31,8 @@ export interface Planning extends ExaminationSource {
     Pick<ProxmoxCluster, 'readFailoverFacts' | 'readRoomFacts'>;
   /** The recorded loads. A command has recorded none, and plans with the `Current` loads. */
   readonly loads: Pick<ProxmoxCluster, 'loadHistory' | 'readCpuHistory'> | 'Current';
+  /** Set for a command that balances. See `planWithHistoryIfNeeded`. */
+  readonly historySource?: HistorySource;
   readonly budget: ExaminationBudget;
   readonly logger: Logger;
   makePlan(cluster: Cluster, settings: BalanceSettings): Promise<Plan>;

@@ -12,7 +12,7 @@ import { type AdviceSources, runTrials } from './trials.ts';
 export async function adviseOnPlan(
   live: LivePlan,
   sources: AdviceSources,
-): Promise<Pick<Plan, 'advice' | 'impasse'>> {
+): Promise<Pick<Plan, 'advice' | 'impasse' | 'untriedExchange'>> {
   const { plan, settings, coolingUntil } = live;
   const blame = (kind: StrategyFault, finding: string, introduction = ''): StrategyAdvice => ({
     message: `${finding}: ${termsOf(settings).chooseOptimize}.`,
@@ -20,9 +20,9 @@ export async function adviseOnPlan(
   });
   if (plan.result.kind === 'Exhausted') {
     if (coolingUntil !== undefined) return { impasse: coolingImpasse(coolingUntil) };
-    const { comparison, impasse } = await runTrials(live, sources);
+    const { comparison, impasse, untriedExchange } = await runTrials(live, sources);
     const isRemedy = impasse ? impasse.isStrategyFault : comparison?.verdict === 'Helps';
-    if (!comparison || !isRemedy) return { impasse };
+    if (!comparison || !isRemedy) return { impasse, ...(untriedExchange && { untriedExchange }) };
     const advice = blame('Stuck', comparison.message, NO_MIGRATION);
     return { advice, impasse: { remedy: advice.message, isStrategyFault: true } };
   }

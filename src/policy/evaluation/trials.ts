@@ -46,6 +46,8 @@ interface Trials {
   readonly comparison?: Comparison | undefined;
   /** Set if the plan is exhausted, and choosing Optimize is not the best remedy. */
   readonly impasse?: Impasse;
+  /** See `LoadFindings`. It is that of the compared plan of Optimize. */
+  readonly untriedExchange?: string | undefined;
   readonly maxAgeMs: number;
 }
 
@@ -180,7 +182,7 @@ async function makeTrials(live: LivePlan, sources: AdviceSources): Promise<Trial
     return { comparison: { ...comparison, message }, maxAgeMs: shortAgeMs };
   }
   const impasse = await findImpasse(stuck(live), optimize && stuck(optimize), planning);
-  return { comparison, impasse, maxAgeMs: shortAgeMs };
+  return { comparison, impasse, untriedExchange: optimize?.plan.untriedExchange, maxAgeMs: shortAgeMs };
 }
 
 /** Returns the advice to state a ZFS cache if that is enough for Cslb. Optimize would balance the same false figures. */

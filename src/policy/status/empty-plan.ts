@@ -17,7 +17,9 @@ export function undecidedWait({
 }
 
 /** Returns the cause of an exhausted plan, and then its remedy. */
-export function describeImpasse({ result, impasse }: Plan): string | undefined {
+export function describeImpasse({ result, impasse, untriedExchange }: Plan): string | undefined {
   if (result.kind !== 'Exhausted') return undefined;
-  return present([impasse?.cause ?? `${result.reason}.`, impasse?.remedy]).join(' ');
+  return present([impasse?.cause ?? `${result.reason}.`, impasse?.remedy, impasse && untriedExchange]).join(
+    ' ',
+  );
 }

@@ -1,0 +1,68 @@
+import { isShortOf } from '../../balancing/cslb/real-use.ts';
+import { SHORT_SHARE } from '../../balancing/load/minimum-gain.ts';
+import { type OnlineNode, onlineNodes } from '../../balancing/model/cluster.ts';
+import { isOpen } from '../../balancing/model/exclusions.ts';
+import { movesGuestOff } from '../../balancing/model/urgency.ts';
+import { abbreviateList, countOf } from '../../lib/text/listing.ts';
+import { MISSING_HISTORY, type MissingHistory } from './history-source.ts';
+import { type LivePlan, type Planning, planMigrations } from './plan-migrations.ts';
+import type { PlanRequest } from './planning-input.ts';
+
+/**
+ * Makes a plan. If that is a command's, and relieves no node that is short of CPU, plans again with the history
+ * that the search for exchanges needs (docs/development/decisions/load-history.md#commands).
+ */
+export async function planWithHistoryIfNeeded(planning: Planning, request: PlanRequest): Promise<LivePlan> {
+  const first = await planMigrations(planning, request);
+  const { historySource } = planning;
+  if (historySource === undefined || !mayExchange(request, first)) return first;
+  const short = onlineNodes(first.cluster).filter(
+    (node) => isOpen(node.name, first.settings) && isShortOf('cpu', node),
+  );
+  const relieves = ({ plan }: LivePlan) => short.some(({ name }) => movesGuestOff(plan, name));
+  if (short.length === 0 || relieves(first)) return first;
+  if (historySource.kind === 'Missing') return withUntriedExchange(first, short, historySource);
+  if (!short.some(hasLastingShortage)) return withUntriedExchange(first, short, MISSING_HISTORY.burst);
+
+  const { samples, cpuHistory } = await historySource.read(request.inventory);
+  if (cpuHistory.unread.size > 0) {
+    const cause = `the CPU history of ${countOf(cpuHistory.unread.size, 'guest')} could not be read`;
+    return withUntriedExchange(first, short, { cause, remedy: 'check rrdcached on the nodes' });
+  }
+  const loads = { loadHistory: () => samples, readCpuHistory: async () => cpuHistory };
+  const second = await planMigrations({ ...planning, loads }, request);
+  // An exhausted plan with a history knows what an exchange lacks. Otherwise the command's own verdict stands.
+  const explainsMore = [first, second].every(({ plan }) => plan.result.kind === 'Exhausted');
+  return relieves(second) || explainsMore ? second : first;
+}
+
+/** Whether the policy would relieve a node with the help of a CPU history. Cslb does so only once it has no move of its own. */
+function mayExchange({ settings, inventory }: PlanRequest, { plan }: LivePlan): boolean {
+  if (
+    !inventory.quorate ||
+    plan.result.kind === 'Undecided' ||
+    settings.targetOnlyThresholds?.includes('cpu')
+  )
+    return false;
+  return (plan.relief ? settings.sharedRelief : settings)?.usesCpuHistory === true;
+}
+
+/** Whether the load average of five minutes confirms the shortage. */
+function hasLastingShortage({ stats: { loadAverage, cpuThreads } }: OnlineNode): boolean {
+  return loadAverage[1] > SHORT_SHARE * cpuThreads;
+}
+
+/** A saturated node is not named, because the plan already says why it stays busy. */
+function withUntriedExchange(
+  live: LivePlan,
+  short: readonly OnlineNode[],
+  { cause, remedy }: Omit<MissingHistory, 'kind'>,
+): LivePlan {
+  const { plan } = live;
+  const names = short
+    .map(({ name }) => name)
+    .filter((name) => !plan.saturations?.some(({ node }) => node === name));
+  if (names.length === 0) return live;
+  const untriedExchange = `No exchange of guests was tried for ${abbreviateList(names)}, because ${cause}. Before you add hardware, ${remedy}.`;
+  return { ...live, plan: { ...plan, untriedExchange } };
+}
