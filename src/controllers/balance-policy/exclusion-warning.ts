@@ -6,8 +6,24 @@ import { digestOf, specDigest } from '../../policy/spec-digest.ts';
 import { describeUnshared, unprotectedIn, unsharedEntries } from '../../policy/unshared-exclusions.ts';
 import type { PolicyContext } from './policy-context.ts';
 
+/** Compares the policy's exclusions with those of the others, before a plan's first migration. */
+export async function checkExclusionsAfterEvaluation(
+  context: PolicyContext,
+  cluster: Cluster,
+): Promise<void> {
+  context.scratch.runCluster = context.scratch.run && cluster;
+  await warnOfUnsharedExclusions(context, cluster);
+}
+
+/** Compares the exclusions again, because another policy may get a new one while this policy's plan runs. */
+export async function checkExclusionsDuringRun(context: PolicyContext): Promise<void> {
+  const { scratch } = context;
+  if (scratch.run === undefined) scratch.runCluster = undefined;
+  if (scratch.runCluster) await warnOfUnsharedExclusions(context, scratch.runCluster);
+}
+
 /** Warns if the policy may move what another policy excludes, once for each change of their specs. */
-export async function warnOfUnsharedExclusions(context: PolicyContext, cluster: Cluster): Promise<void> {
+async function warnOfUnsharedExclusions(context: PolicyContext, cluster: Cluster): Promise<void> {
   const { record, clusters, announce } = context;
   const { name, namespace } = record.object.metadata;
   const own = specInForce(record.object);

@@ -20,7 +20,7 @@ import { BALANCE_POLICIES, clusterKeyOf, type StoredPolicy } from '../../resourc
 import { withObserver } from '../shared/migration-observer.ts';
 import { confirmSuspension, runReconcile } from '../shared/run-reconcile.ts';
 import type { Services } from '../shared/services.ts';
-import { warnOfUnsharedExclusions } from './exclusion-warning.ts';
+import { checkExclusionsAfterEvaluation, checkExclusionsDuringRun } from './exclusion-warning.ts';
 import { markCurrent, refreshIfOutdated, refreshWhileStalled } from './outdated-status.ts';
 import { createPolicyContext, type PolicyContext } from './policy-context.ts';
 import { createPolicyRecord } from './policy-record.ts';
@@ -114,9 +114,7 @@ async function updateRecords(context: PolicyContext): Promise<undefined> {
 }
 
 async function trackAndStartMigrations(context: PolicyContext): Promise<undefined> {
-  // Another policy may get an exclusion while this policy's plan runs.
-  const { runCluster } = context.scratch;
-  if (runCluster) await warnOfUnsharedExclusions(context, runCluster);
+  await checkExclusionsDuringRun(context);
   await followMigrations(context, context.notReady);
 }
 
@@ -131,7 +129,6 @@ async function stallIfHarmed(context: PolicyContext): StepResult {
 
 async function waitForMigrations(context: PolicyContext): StepResult {
   if (isBusy(context)) return await reportMigrating(context);
-  context.scratch.runCluster = undefined;
   context.runner.releaseCluster();
   return context.record.object.metadata.deletionTimestamp === undefined ? undefined : { kind: 'Done' };
 }
@@ -158,8 +155,7 @@ async function evaluateAndStart(context: PolicyContext): StepResult {
   const inventory = await evaluatePolicy(context);
   markCurrent(context, situation);
   const hasRun = context.scratch.run !== undefined;
-  context.scratch.runCluster = context.scratch.run && inventory.cluster;
-  await warnOfUnsharedExclusions(context, inventory.cluster);
+  await checkExclusionsAfterEvaluation(context, inventory.cluster);
   await continueRun(context, inventory);
   context.scratch.announcedFailure = undefined;
   if (isBusy(context)) return await reportMigrating(context);

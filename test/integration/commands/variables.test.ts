@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { liveLabs } from '../../support/commands/live-lab.ts';
@@ -28,7 +29,7 @@ describe('variables without a configuration file', () => {
   }
 
   for (const args of [['plan'], ['drain', 'pve1', '--dry-run'], ['reboot', 'pve1', '--dry-run']]) {
-    it(`exclude a guest in cslb ${args[0]}, directly or through CSLB_POLICY${args[0] === 'drain' ? '' : ' @extended'}`, async () => {
+    it(`exclude a guest in cslb ${args[0]}, directly or through CSLB_POLICY${args[0] === 'drain' ? ' @core' : ''}`, async () => {
       const run = await start();
       const policy = labs.save('policy.yaml', policyText({ vmids: [100] }));
       expect((await run(args)).stdout).to.not.match(/excluded/i);
