@@ -1,8 +1,15 @@
 import { indexBy, sumBy } from '../../lib/collections.ts';
 import { comparedLoad } from '../load/load.ts';
 import { NOTICEABLE_CPU_SHARE } from '../load/minimum-gain.ts';
+import { gainsNoCpu } from '../load/saturation.ts';
 import { type Cluster, onlineNodes } from '../model/cluster.ts';
-import type { BalanceSettings, Plan, PlannedLoad, PlannedMigration } from '../model/plan.ts';
+import {
+  type BalanceSettings,
+  type Plan,
+  type PlannedLoad,
+  type PlannedMigration,
+  targetsOf,
+} from '../model/plan.ts';
 
 /** Judges what a plan does for the nodes that make a cluster uneven. */
 
@@ -59,7 +66,9 @@ export function findReliefs(judged: JudgedPlan): readonly PlannedMigration[] {
     .filter((range) => !isNegligible(range, plan));
   const ranges = [widestRange(judged), ...(plan.strategy === 'Cslb' ? [rangeOf(plan, 'weight')] : uneven)];
   const unrelievable = findUnrelievable(judged);
-  const noticeable = plan.migrations.filter(({ source }) => !unrelievable.includes(source));
+  const noticeable = plan.migrations.filter(
+    (migration) => !unrelievable.includes(migration.source) && !leavesSaturation(migration, judged),
+  );
   return noticeable.filter(
     ({ source, target }) =>
       plan.fullNodes.some(({ name }) => name === source) ||
@@ -68,6 +77,20 @@ export function findReliefs(judged: JudgedPlan): readonly PlannedMigration[] {
         ({ field, spread }) =>
           (nodes.get(source)?.[field] ?? 0) - (nodes.get(target)?.[field] ?? 0) >= spread / 2,
       ),
+  );
+}
+
+/** Whether the migration does nothing for its source, which is saturated and has enough memory. */
+function leavesSaturation(migration: PlannedMigration, { plan, cluster }: JudgedPlan): boolean {
+  const saturation = plan.saturations?.find(({ node }) => node === migration.source);
+  const lacksMemory = plan.fullNodes.some(
+    ({ name, resource }) => name === migration.source && resource === 'memory',
+  );
+  if (saturation === undefined || lacksMemory) return false;
+  const moved = targetsOf([migration]);
+  return gainsNoCpu(
+    cluster.guests.filter(({ vmid }) => moved.has(vmid)),
+    saturation,
   );
 }
 

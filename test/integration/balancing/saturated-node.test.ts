@@ -1,7 +1,13 @@
 // @extended
 import { expect } from 'chai';
 import { balancedClusters, MINUTE_MS } from '../../support/closed-loop/balanced-cluster.ts';
-import { nodes, ordinaryCluster, vm } from '../../support/maintenance/ordinary-clusters.ts';
+import {
+  container,
+  nodes,
+  ON_ZFS,
+  ordinaryCluster,
+  vm,
+} from '../../support/maintenance/ordinary-clusters.ts';
 
 /** Returns three full nodes with nearly idle VMs. VM 100 has as many CPUs as its node. */
 function quietCluster(cpus: number, hostCpus = 0.1) {
@@ -37,6 +43,19 @@ for (const strategy of ['Cslb', 'Optimize']) {
         expect(world.condition('Balanced')?.status).to.equal('True');
       });
     }
+
+    it("names the job's VM, and advises no restarts of the idle containers beside it", async () => {
+      const idle = { ...ON_ZFS, demand: { cpu: 0.1, memory: '2Gi' } };
+      const guests = [
+        vm(100, 'pve1', 6, { ...ON_ZFS, cpus: 4, demand: { cpu: 4, memory: '6Gi' } }),
+        ...[1, 2, 3].flatMap((node) =>
+          [1, 2, 3, 4, 5, 6].map((at) => container(100 * node + at, `pve${node}`, 3, idle)),
+        ),
+      ];
+      const world = await start(ordinaryCluster(guests, { nodes: nodes(3, 4, '32Gi') }), { strategy });
+      await world.pass(6 * MINUTE_MS);
+      expect(world.condition('Ready')?.message).to.match(/^Guest 100 'vm-100' alone uses/);
+    });
 
     it("moves no idle guest for the host's own load, and names that load", async () => {
       const world = await start(quietCluster(8, 8), { strategy });

@@ -48,6 +48,11 @@ const CASES: readonly (readonly [string, boolean, readonly Guest[], object?])[] 
   ['keeps no room in an overcommitted cluster', true, [...UNEVEN, vm(102, 40, 1), ...RESERVED]],
   ["uses a stopped guest's part for a node that is out of memory", true, [...OUT_OF_MEMORY, ...RESERVED]],
   ["uses the host's part for a node that is out of CPU", true, [...OUT_OF_CPU, GROWING]],
+  [
+    "keeps the host's part from an idle guest of that node",
+    false,
+    [vm(100, 30, 30, 16), vm(102, 35, 35, 16), vm(101, 10, 10), GROWING],
+  ],
   ["uses the host's part for that node beside a stopped guest", true, [...OUT_OF_CPU, GROWING, stopped(5)]],
   [
     "keeps a stopped guest's part despite a node that is out of CPU",
