@@ -287,13 +287,11 @@ describe('the cause that a stuck cluster is told', () => {
       .and.not.include('stop guests');
   });
 
-  it('does not deny in a command that the operator can exchange guests', async () => {
+  it('is none in a command either, if the operator can exchange guests', async () => {
     const onNode = (cpus: number) => [[4, {}, cpus] as const, [4, {}, cpus] as const, 18];
     const site = siteOf([onNode(4), onNode(1.8), onNode(1.8)], {}, { spec: { strategy: 'Optimize' } });
 
-    expect(await messageOf(site))
-      .to.match(/\. Add \w+ to pve/)
-      .and.not.include('setting');
+    expect(await messageOf(site)).to.equal('2 of 2 migrations succeeded.');
     expect((await BALANCERS['the operator'](site, labs.folder)).kind).to.equal('Moved');
   });
 

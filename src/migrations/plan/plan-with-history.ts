@@ -31,9 +31,19 @@ export async function planWithHistoryIfNeeded(planning: Planning, request: PlanR
   }
   const loads = { loadHistory: () => samples, readCpuHistory: async () => cpuHistory };
   const second = await planMigrations({ ...planning, loads }, request);
-  // An exhausted plan with a history knows what an exchange lacks. Otherwise the command's own verdict stands.
-  const explainsMore = [first, second].every(({ plan }) => plan.result.kind === 'Exhausted');
-  return relieves(second) || explainsMore ? second : first;
+  return relieves(second) || explainsMore(second, first) ? second : first;
+}
+
+/**
+ * Whether a plan with a history has better advice, without changing the command's verdict. If both ask for memory, that
+ * for a plain move is preferred, because the next run can use it at once.
+ */
+function explainsMore(second: LivePlan, first: LivePlan): boolean {
+  const plans = [first.plan, second.plan];
+  return (
+    plans.every(({ result }) => result.kind === 'Exhausted') &&
+    !plans.every(({ missingMemory }) => missingMemory?.length)
+  );
 }
 
 /** Whether the policy would relieve a node with the help of a CPU history. Cslb does so only once it has no move of its own. */
