@@ -142,6 +142,11 @@ export const HARMLESS: readonly HarmlessMutants[] = [
     reason: 'The new entry is a copy of the old one, and so keeps the field.',
   },
   {
+    file: 'src/migrations/watch/lost-target.ts',
+    mutants: ["withLostTarget: finding.kind === 'Moved' -> true"],
+    reason: NARROWS,
+  },
+  {
     file: 'src/migrations/watch/look-at-guest.ts',
     mutants: [
       'hasFreshHeartbeat: heartbeatTime !== undefined -> true',

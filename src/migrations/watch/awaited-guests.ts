@@ -35,13 +35,13 @@ const PROOF = `${PROOF_MS / 1_000} s`;
 export async function readDoubt(context: DoubtContext, inventory?: Inventory): Promise<string | undefined> {
   const { guestWatch, record } = context;
   const { watchedGuests = [] } = guestWatch.lists();
+  if (watchedGuests.length === 0 && !inventory) return undefined;
   const inFlight = [...(record.status.migrations ?? []), ...context.others().entries];
   // A task may take minutes to notice that its target is gone.
   const stranded = inFlight.find(({ target }) =>
     inventory?.cluster.nodes.some(({ name, availability }) => name === target && availability === 'Offline'),
   );
   if (stranded) return describeDoubtedTarget(stranded);
-  if (watchedGuests.length === 0) return undefined;
   const listed = indexBy(inventory?.cluster.guests ?? [], ({ vmid }) => vmid);
   for (const guest of watchedGuests.filter((each) => !isMigratingAgain(each, inFlight))) {
     const sighting = guestWatch.sightingOf(guest);

@@ -63,6 +63,8 @@ const HANG_FACTOR = 2;
 const WATCHED_MS = 8 * 60_000;
 /** An HA container is stopped for some seconds between its migration and its start. */
 const NORMAL_GAP_MS = 20_000;
+/** A migration can take its target down this long after its own failure. */
+const LOST_TARGET_MS = 180_000;
 
 export function createHarmOracle(cluster: ClusterView, now: () => number): HarmOracle {
   const touches = new Map<number, Touch>();
@@ -151,6 +153,14 @@ export function createHarmOracle(cluster: ClusterView, now: () => number): HarmO
     if (isGreen()) broken.add(`the web UI was green ${when}`);
   }
 
+  /** A well guest may be listed if its target is down during its migration, or right after that has failed. */
+  function noteLostTargets(offline: readonly string[]): void {
+    for (const { vmid = 0, target = '', endTime, exitStatus } of cluster.tasks()) {
+      if (offline.includes(target) && exitStatus !== 'OK' && !lasts(endTime, LOST_TARGET_MS))
+        suspects.add(vmid);
+    }
+  }
+
   function checkAlarms({ harmedVmids, possiblyHarmedVmids = [] }: HarmMoment): void {
     for (const vmid of [...harmedVmids, ...possiblyHarmedVmids].filter((each) => !suspects.has(each))) {
       if (touches.get(vmid)?.unwellSince === undefined)
@@ -170,6 +180,7 @@ export function createHarmOracle(cluster: ClusterView, now: () => number): HarmO
           suspects.add(guest.vmid);
         } else if (touched) follow(guest, touched, moment);
       }
+      if (offline.length > 0) noteLostTargets(offline);
       checkAlarms(moment);
     },
     handOver: (vmid) => void touches.delete(vmid),

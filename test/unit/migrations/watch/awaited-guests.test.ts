@@ -229,7 +229,9 @@ describe('readDoubt about the target of a migration', () => {
         cluster: cluster({ nodes: [absentNode(name, availability)] }),
       };
       const inFlight = [flying({ vmid: 101, target: 'pve2' })];
-      expect(await readDoubt(contextOf({ inFlight }), inventory)).to.equal(doubt);
+      const context = contextOf({ inFlight });
+      context.guestWatch.lists = () => ({});
+      expect(await readDoubt(context, inventory)).to.equal(doubt);
     });
 });
 

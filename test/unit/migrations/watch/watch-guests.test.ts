@@ -55,6 +55,14 @@ const CONFIRMED = { ...stoppedAt(60), last: { suspectSince: msAt(40) } };
 const WATCHED = { watchedGuests: [watched()] };
 const HARMED = { harmedGuests: [harmed()] };
 
+describe('watchGuests after a failed migration', () => {
+  it('remembers a doubt about the target only while that node does not respond', async () => {
+    const record = { watchedGuests: [watched({ node: 'pve1' })] };
+    const rounds = [await round(record, { answers: { bootedAt: 'Unreachable' } }), await round(record)];
+    expect(rounds.map(({ sightings }) => sightings.get(101)?.doubtsTarget)).to.deep.equal([true, false]);
+  });
+});
+
 describe('the next look of watchGuests', () => {
   const PROVEN = { watchedGuests: [watched({ proven: true })] };
   for (const [title, record, situation, seconds] of [
