@@ -22,9 +22,7 @@ const MAX_MIGRATIONS = 12;
 
 export const currentPlan = policyCommand({
   name: 'plan',
-  about: [
-    'Shows whether the cluster is balanced, the plan of the last evaluation, and why guests do not migrate.',
-  ],
+  about: ['Shows the current plan or whether the cluster is balanced, and why guests do not migrate.'],
   examples: ['plan', 'plan lab --output json'],
   async execute(request) {
     const objects = await readVisibleObjects(request);
