@@ -11,7 +11,7 @@ import type { Command, CommandIo } from './command.ts';
 import { findManifests, type ManifestSource, RENDER_COMMANDS } from './files/manifest-directory.ts';
 import { type ManifestDocument, nameOf, readManifestFile } from './files/manifest-file.ts';
 import { isOurs, KIND_NAMES, titleOfDocument } from './files/own-manifests.ts';
-import { type ClusterName, maybeSame, referenceOf } from './files/plan-input.ts';
+import { maybeSame, type PveClusterName, referenceOf } from './files/plan-input.ts';
 import { parseOptions } from './option-table.ts';
 
 export const validate: Command = {
@@ -70,7 +70,7 @@ type Result = { readonly messages: readonly string[] } & (
 
 interface ValidPolicy {
   readonly name: string;
-  readonly cluster: ClusterName;
+  readonly cluster: PveClusterName;
   readonly spec: BalancePolicySpec;
 }
 

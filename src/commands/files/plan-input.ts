@@ -30,7 +30,7 @@ export interface InputMaintenance {
 }
 
 /** A PveCluster, or a reference to one. A manifest without a namespace may be applied to any. */
-export interface ClusterName {
+export interface PveClusterName {
   readonly name: unknown;
   readonly namespace: unknown;
 }
@@ -38,7 +38,7 @@ export interface ClusterName {
 /** What a plan needs of one document. */
 type Kept =
   | { readonly kind: 'BalancePolicy'; readonly policy: BalancePolicy }
-  | { readonly kind: 'PveCluster'; readonly cluster: ClusterName }
+  | { readonly kind: 'PveCluster'; readonly cluster: PveClusterName }
   | ({ readonly kind: 'NodeMaintenance' } & Pick<InputMaintenance, 'name' | 'object'>);
 
 /**
@@ -102,10 +102,10 @@ function keep(file: string, document: ManifestDocument): Kept {
   }
 }
 
-export function referenceOf(object: BalancePolicy | NodeMaintenance): ClusterName {
+export function referenceOf(object: BalancePolicy | NodeMaintenance): PveClusterName {
   return { name: object.spec.clusterRef.name, namespace: fieldsOf(fieldsOf(object).metadata).namespace };
 }
 
-export function maybeSame(one: ClusterName, other: ClusterName): boolean {
+export function maybeSame(one: PveClusterName, other: PveClusterName): boolean {
   return one.name === other.name && (!one.namespace || !other.namespace || one.namespace === other.namespace);
 }
