@@ -34,3 +34,21 @@ describe('decideActivity for an empty plan after two migrations', () => {
       expect(decideActivity(...inputs)).to.deep.equal(expected);
     });
 });
+
+describe('decideActivity for an approved plan', () => {
+  it('is Acting although cooldowns keep the latest search from finding a migration', () => {
+    const context = {
+      record: { policy: { spec: { mode: 'Approve', windows: [] }, status: {}, requests: {} } },
+      clock: { now: () => msAt(60) },
+      guestWatch: { lists: () => ({}) },
+      runner: { acquireCluster: () => undefined },
+      nodeInMaintenance: () => undefined,
+    };
+    const live = { coolingUntil: msAt(600), settings: {} };
+    const assessment = { inventory: inventoryAt(60, {}), untrackedMigrations: [], live };
+    const migrations = [{ source: 'pve1', target: 'pve2' }];
+    const proposal = { migrations, approved: true, basis: { isUrgent: true } };
+    const inputs = [context, assessment, proposal, 0] as unknown as Parameters<typeof decideActivity>;
+    expect(decideActivity(...inputs)).to.deep.equal({ kind: 'Acting' });
+  });
+});
