@@ -20,7 +20,7 @@ const RISING_FACTOR = 1.25;
 
 /** Returns the saturated nodes by name. */
 export function findSaturations(cluster: Cluster): ReadonlyMap<string, Saturation> {
-  const busy = onlineNodes(cluster).filter(({ stats }) => stats.cpuUsedShare >= SATURATED_SHARE);
+  const busy = onlineNodes(cluster).filter(({ stats }) => stats.cpuUsedShare > SHORT_SHARE);
   if (busy.length === 0) return new Map();
   const byNode = Map.groupBy(cluster.guests, ({ node }) => node);
   const unread = [...cluster.unreadable, ...cluster.guests.filter(({ settling }) => settling)];
@@ -43,7 +43,7 @@ function saturationOf(node: OnlineNode, guests: readonly Guest[]): Saturation | 
     Math.min(guest?.cpuCount ?? cpuThreads, usedCpus + waitingCpus(node)),
   );
   const aloneCpus = wantedCpus + (guest ? hostCpus : 0);
-  if (usedCpus <= DOMINANT_SHARE * cpuThreads || aloneCpus < SATURATED_SHARE * cpuThreads) return undefined;
+  if (usedCpus <= DOMINANT_SHARE * cpuThreads || aloneCpus <= SHORT_SHARE * cpuThreads) return undefined;
   return {
     ...{ node: node.name, cpuThreads, usedCpus, wantedCpus },
     ...(guest && { guest: { vmid: guest.vmid, name: guest.name } }),
@@ -51,7 +51,8 @@ function saturationOf(node: OnlineNode, guests: readonly Guest[]): Saturation | 
 }
 
 /** Returns how many more CPUs the node's tasks may want. A load average that has yet to catch up sets no bound. */
-function waitingCpus({ stats: { loadAverage, cpuThreads } }: OnlineNode): number {
+function waitingCpus({ stats: { loadAverage, cpuThreads, cpuUsedShare } }: OnlineNode): number {
+  if (cpuUsedShare < SATURATED_SHARE) return 0;
   const [one, five] = loadAverage;
   const isRising = one > RISING_FACTOR * five || one < SHORT_SHARE * cpuThreads;
   return isRising ? cpuThreads : Math.max(0, one - cpuThreads);
@@ -81,6 +82,6 @@ export function shiftsSaturation(
   if (source === undefined || !moved.some(({ vmid }) => vmid === source.guest?.vmid)) return false;
   const { cpuThreads } = target.stats;
   const { busyCpus } = currentNodeLoad(target);
-  const fits = busyCpus + source.wantedCpus < SATURATED_SHARE * cpuThreads;
+  const fits = busyCpus + source.wantedCpus <= SHORT_SHARE * cpuThreads;
   return !fits && cpuThreads - busyCpus - source.usedCpus < WORTHWHILE_SHARE * source.cpuThreads;
 }

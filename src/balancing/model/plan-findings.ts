@@ -15,7 +15,7 @@ export interface DominantGuest extends NamedGuest {
   readonly usedShare: number;
 }
 
-/** A node whose CPUs one guest, or the host itself, would use up even if all other guests left. */
+/** A node that one guest, or the host itself, would keep short of CPU even if all other guests left. */
 export interface Saturation {
   readonly node: string;
   readonly cpuThreads: number;
@@ -78,7 +78,7 @@ export function describeLoadFindings({
 
 export function describeSaturation({ node, guest, usedCpus, cpuThreads }: Saturation): string {
   const subject = guest ? `Guest ${nameOf(guest)} alone` : "The host's own load";
-  return `${subject} uses ${formatPercent(Math.min(1, usedCpus / cpuThreads))} of the CPU of ${node}, and would take whatever other guests free there.`;
+  return `${subject} uses ${formatPercent(Math.min(1, usedCpus / cpuThreads))} of the CPU of ${node}, which would stay short of CPU even if ${guest ? 'all other' : 'all'} guests left.`;
 }
 
 /** Returns a sentence for each resource. */

@@ -58,7 +58,7 @@ for (const strategy of ['Cslb', 'Optimize']) {
     });
 
     it("moves no idle guest for the host's own load, and names that load", async () => {
-      const world = await start(quietCluster(8, 8), { strategy });
+      const world = await start(quietCluster(8, 7.4), { strategy });
       await world.pass(20 * MINUTE_MS);
       expect(world.migrations()).to.deep.equal([]);
       expect(world.condition('Ready')?.message)

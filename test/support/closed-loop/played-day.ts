@@ -52,10 +52,13 @@ export async function playWithPolicy(day: DrawnDay, world: BalancedCluster) {
   return { outOfMemory, excused: [...excused], ontoSaturated };
 }
 
-/** Returns the nodes that need relief. Moving idle guests does not relieve a node that one guest saturates. */
+/** Returns the nodes that need relief. Moving idle guests does not relieve a node that one guest or the host saturates. */
 function needsOf(cluster: Cluster) {
   const nodes = trueNodes(cluster);
-  const lacksCpu = nodes.filter(({ name, cpu }) => cpu > OUT_OF_CPU && !isSaturated(cluster, name));
+  const lacksCpu = nodes.filter(
+    ({ name, cpu, cpus }) =>
+      cpu > OUT_OF_CPU && cluster.node(name).base.cpu <= OUT_OF_CPU * cpus && !isSaturated(cluster, name),
+  );
   return {
     memory: nodes.filter(({ memory }) => memory > FULL_MEMORY).map(({ name }) => name),
     cpu: lacksCpu.map(({ name }) => name),

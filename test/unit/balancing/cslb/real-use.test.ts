@@ -169,7 +169,12 @@ describe('Cslb, judging by real use', () => {
     it('moves guests with less than 5% of the CPUs only if that takes their node below 90%, or below relieveAbove', () => {
       const small = [101, 102, 103, 104].map((vmid) => vm(vmid, 0.9, 3));
       const movesAt = (cpu: number) =>
-        movesOf(planFor([using(cpu, 50), using(18, 45), using(18, 45)], [vm(100, cpu - 5, 20), ...small]));
+        movesOf(
+          planFor(
+            [using(cpu, 50), using(18, 45), using(18, 45)],
+            [...[100, 105].map((vmid) => vm(vmid, (cpu - 5) / 2, 10, { lock: 'backup' })), ...small],
+          ),
+        );
       expect([99, 94.5, 93].map(movesAt)).to.deep.equal([[], [], ['101 pve2']]);
       expect(movesAt(97)).to.have.lengthOf(3);
     });
