@@ -13,6 +13,6 @@ policies: {lab: {strategy: Optimize, tolerance: 30%, interval: 30s, migration: {
 steps:
   - wait: {within: 10m, conditions: {Balanced: True Balanced, Ready: True Balanced}}
 expect:
-  tasks: [102 pve1 pve4 OK, 202 pve2 pve1 OK, 101 pve1 pve3 OK]
+  tasks: [102 pve1 pve4 OK, 101 pve1 pve3 OK, 202 pve2 pve1 OK]
   history: [102 Succeeded, 101 Succeeded, 202 Succeeded]
   events: [Planned, Balanced]
