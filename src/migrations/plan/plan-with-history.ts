@@ -34,6 +34,20 @@ export async function planWithHistoryIfNeeded(planning: Planning, request: PlanR
   return relieves(second) || explainsMore(second, first) ? second : first;
 }
 
+/** Returns how to make trial plans. A command plans with and without a history, so a remedy helps if it does in either plan. */
+export function withAndWithoutHistory(planning: Planning): Planning {
+  if (planning.historySource === undefined) return planning;
+  return {
+    ...planning,
+    async makePlan(cluster, settings) {
+      const { cpuHistory, reliefAverages: _, ...present } = cluster;
+      const plan = await planning.makePlan(present, settings);
+      if (cpuHistory === undefined || plan.migrations.length > 0) return plan;
+      return await planning.makePlan(cluster, settings);
+    },
+  };
+}
+
 /**
  * Whether a plan with a history has better advice, without changing the command's verdict. If both ask for memory, that
  * for a plain move is preferred, because the next run can use it at once.

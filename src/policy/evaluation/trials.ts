@@ -15,6 +15,7 @@ import { logIfUnexpected } from '../../lib/logger.ts';
 import { asPhrase } from '../../lib/text/sentence.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import type { LivePlan, Planning } from '../../migrations/plan/plan-migrations.ts';
+import { withAndWithoutHistory } from '../../migrations/plan/plan-with-history.ts';
 import type { PlanRequest } from '../../migrations/plan/planning-input.ts';
 import { findImpasse, untriedImpasse } from '../impasse/find-impasse.ts';
 import { isDecisive, weighOptimize } from '../impasse/weigh-remedies.ts';
@@ -181,7 +182,11 @@ async function makeTrials(live: LivePlan, sources: AdviceSources): Promise<Trial
     const message = asPhrase(`${comparison.message}. ${describeImpasse({ ...repair.plan, impasse })}`);
     return { comparison: { ...comparison, message }, maxAgeMs: shortAgeMs };
   }
-  const impasse = await findImpasse(stuck(live), optimize && stuck(optimize), planning);
+  const impasse = await findImpasse(
+    stuck(live),
+    optimize && stuck(optimize),
+    withAndWithoutHistory(planning),
+  );
   return { comparison, impasse, untriedExchange: optimize?.plan.untriedExchange, maxAgeMs: shortAgeMs };
 }
 
