@@ -53,7 +53,11 @@ describe('the examples of the documentation, on an API server', () => {
   }
 
   it('are stored when the files in examples/ are applied one after the other', async () => {
-    const scope = `--namespace=${await createTestNamespace('examples')}`;
+    const scope = '--namespace=pve-cslb-system';
+    await kubectl(
+      ['apply', '--filename=-'],
+      [{ apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'pve-cslb-system' } }],
+    );
     const files = [...EXAMPLES.keys()]
       .filter((page) => /^examples\/[\w-]+\.yaml$/.test(page))
       .map((page) => `--filename=${fileURLToPath(new URL(`../../${page}`, import.meta.url))}`);
