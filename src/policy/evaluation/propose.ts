@@ -53,7 +53,7 @@ export function propose(
   recent: readonly LoadSample[] = [],
 ): Proposal {
   const pending = planAwaitingApproval(policy, now);
-  return pending && keepsWaiting(pending.plan, live, recent, now)
+  return pending && keepsWaiting(pending.plan, live, recent, now, isApproved(policy, pending.plan))
     ? pendingProposal(policy, live, pending, now)
     : newProposal(policy, live, now);
 }

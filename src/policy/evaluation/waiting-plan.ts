@@ -6,7 +6,10 @@ import { RESOURCE_NAMES } from '../../balancing/load/load-messages.ts';
 import { hasBeenQuiet, QUIET_MS } from '../../balancing/load/quiet-node.ts';
 import { type Plan, type PlannedMigration, targetsOf } from '../../balancing/model/plan.ts';
 import type { PlanBasis } from '../../balancing/model/plan-basis.ts';
+import { movesGuestOff, nodesOutOfMemory } from '../../balancing/model/urgency.ts';
+import { harmsTarget } from '../../balancing/outdated-plan.ts';
 import { basisOf, preflightSettings, shortNodes } from '../../balancing/preflight-settings.ts';
+import { indexCluster } from '../../balancing/rules/cluster-index.ts';
 import { formatPercent } from '../../lib/percent.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
@@ -53,18 +56,33 @@ export function withRecoveredBasis(stored: PlanStatus, basis: PlanBasis): PlanSt
   return basis.relieves.length > 0 ? withBasis(stored, basis) : stored;
 }
 
-/** Whether a stored plan is still needed, and at least one of its migrations is possible. `now` is on the operator's clock. */
+/** Whether a stored plan is still needed and harmless, and at least one of its migrations is possible. `now` is on the operator's clock. */
 export function keepsWaiting(
   stored: PlanStatus,
   live: LivePlan,
   recent: readonly LoadSample[],
   now: number,
+  isApproved: boolean,
 ): boolean {
   if (live.plan.result.kind === 'Undecided') return true;
-  const settings = preflightSettings(live, storedBasis(stored, live));
+  if (!isApproved && delaysRelief(stored, live.plan)) return false;
+  const basis = storedBasis(stored, live);
+  const isConfirmed = isSamePlan(live.plan.migrations, stored);
+  if (!isConfirmed && harmsTarget(movesOf(stored), basis, indexCluster(live.cluster, live.settings)))
+    return false;
+  const settings = preflightSettings(live, basis);
   return (
     isNeeded(stored, live, recent, now) &&
     movesOf(stored).some((move) => !whyNoLongerPossible(move, live.clusterWithCooldowns, settings))
+  );
+}
+
+/** Whether the latest plan relieves a node that is out of memory, while the stored plan relieves no such node. */
+function delaysRelief(stored: PlanStatus, latest: Plan): boolean {
+  const full = nodesOutOfMemory(latest);
+  return (
+    full.some((node) => movesGuestOff(latest, node)) &&
+    !stored.migrations.some(({ source }) => full.includes(source))
   );
 }
 
