@@ -71,11 +71,11 @@ function explainSaturation({ saturations = [], fullNodes, unmet }: Plan): Impass
   const [first] = saturations;
   if (!first || unmet.before > 0 || fullNodes.some(({ resource }) => resource === 'memory')) return undefined;
   const action = first.guest
-    ? `set a CPU limit for guest ${first.guest.vmid}, or add CPUs to ${first.node}`
-    : `run \`top\` on ${first.node} to find its cause`;
+    ? `Add CPUs to ${first.node} or set a CPU limit for guest ${first.guest.vmid}`
+    : `Run \`top\` on ${first.node} to find the cause`;
   return {
     cause: saturations.map(describeSaturation).join(' '),
-    remedy: `If that load does not pass, ${action}.`,
+    remedy: `${action}, unless that load will pass.`,
   };
 }
 
