@@ -34,7 +34,8 @@ describe('a command that goes on after a programming error', () => {
 
   it('reports it once if it occurs in the comparison with Optimize', async () => {
     const { cluster, written } = await loadStuckCluster();
-    const spec = { ...cluster.policy.spec, strategy: 'Cslb' } as const;
+    const placement = { ...cluster.policy.spec.placement, drainNodes: ['pve1'] };
+    const spec = { ...cluster.policy.spec, strategy: 'Cslb', placement } as const;
     const broken = { ...cluster, policy: { ...cluster.policy, spec }, onSearching: fail };
     const { plan } = await previewPlan(broken, [], 'ReadIfFew');
     await previewPlan(broken, [], 'ReadIfFew');
