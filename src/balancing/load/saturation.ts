@@ -1,5 +1,6 @@
 import { maxBy, sumBy } from '../../lib/collections.ts';
 import { type Cluster, type Guest, type OnlineNode, onlineNodes } from '../model/cluster.ts';
+import { compareGuests } from '../model/order.ts';
 import type { Saturation } from '../model/plan-findings.ts';
 import { currentLoad, currentNodeLoad } from './load.ts';
 import { NOTICEABLE_CPU_SHARE, SHORT_SHARE } from './minimum-gain.ts';
@@ -25,7 +26,7 @@ export function findSaturations(cluster: Cluster): ReadonlyMap<string, Saturatio
   const byNode = Map.groupBy(cluster.guests, ({ node }) => node);
   const unread = [...cluster.unreadable, ...cluster.guests.filter(({ settling }) => settling)];
   const found = busy
-    .flatMap((node) => saturationOf(node, byNode.get(node.name) ?? []) ?? [])
+    .flatMap((node) => saturationOf(node, byNode.get(node.name)?.sort(compareGuests) ?? []) ?? [])
     // The load of a guest without current statistics looks like the host's own.
     .filter(({ node, guest }) => guest !== undefined || !unread.some((each) => each.node === node));
   return new Map(found.map((saturation) => [saturation.node, saturation]));
