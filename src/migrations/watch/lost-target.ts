@@ -34,9 +34,11 @@ export async function readTargetLoss(
   now: number,
   last?: Sighting,
 ): Promise<TargetLoss | undefined> {
+  const doubtEnd = Date.parse(guest.since) + DOUBT_MS;
+  // Earlier looks have cleared the target, so the rest of the watch is spared these reads.
+  if (guest.proven && now > doubtEnd && last !== undefined && !last.doubtsTarget) return undefined;
   const { fate, bootTime } = await readTargetFate(context, guest);
   if (fate === 'Up' || fate === 'ShutDown') return undefined;
-  const doubtEnd = Date.parse(guest.since) + DOUBT_MS;
   // If an earlier look has found nothing wrong, the target has failed later, for another reason.
   const wasCleared = guest.proven || (guest.hasRun && now > doubtEnd && !last?.doubtsTarget);
   if (bootTime !== undefined) return wasCleared && bootTime > doubtEnd ? undefined : 'Reset';
