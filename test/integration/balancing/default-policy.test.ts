@@ -44,7 +44,11 @@ describe('the whole operator with the default strategy', () => {
     });
 
     it(`shows before the first migration how full a target gets without headroom, with ${situation} @extended`, async () => {
-      const lifted = { ...spec, relieveAbove: { memory: '100%' } };
+      const lifted = {
+        ...spec,
+        relieveAbove: { memory: '100%' },
+        placement: { overcommit: { memory: 'Unlimited' } },
+      };
       const world = await start(scenario, { ...lifted, mode: 'DryRun' });
       await world.pass(MINUTE_MS);
       const outlook = viewPlan({ policy: world.policy(), maintenances: [] })?.outlook;
