@@ -13,6 +13,9 @@ import { type CpuRemedy, type CpuSearch, type CpuState, chooseRemedies, type Mov
 import { bestExchange, type StrainedNode } from './exchange.ts';
 import { latestLoad, type NodeTimeline } from './timeline.ts';
 
+/** A burst is over once its node uses less than this fraction of its CPUs. */
+const ENDED_SHARE = 0.5;
+
 /**
  * Returns the nodes whose CPU utilisation exceeded `contentionThreshold` in the last five-minute interval, and
  * those that are nearly out of memory both now and on average, busiest first. A node can be listed twice.
@@ -40,8 +43,10 @@ export function strainedNodes(
       fullResources(assignment, timeline.node).find((full) => full.resource === 'cpu' && !full.pressure)
         ?.relieveAbove ??
       Number.POSITIVE_INFINITY;
+    // Only the present load shows whether one guest saturates a node, so a job that has just ended would look curable.
+    const hasEnded = online.stats.cpuUsedShare < Math.min(ENDED_SHARE, contentionThreshold);
     const found: StrainedNode[] = [];
-    if (cpu > contentionThreshold) {
+    if (cpu > contentionThreshold && !hasEnded) {
       found.push({
         ...node,
         resource: 'cpu',
