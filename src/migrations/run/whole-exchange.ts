@@ -1,5 +1,4 @@
 import { withGuestsMoved } from '../../balancing/capacity/model/what-if.ts';
-import { whyNoLongerPossible } from '../../balancing/constraints/recheck.ts';
 import type { Cluster } from '../../balancing/model/cluster.ts';
 import { type PlannedMigration, targetsOf } from '../../balancing/model/plan.ts';
 import { relievesNode } from '../../balancing/model/plan-basis.ts';
@@ -36,13 +35,14 @@ export function whyNoDepartureFollows(
   migration: PlannedMigration,
   run: Run,
   cluster: Cluster,
+  whyPrevented: (later: PlannedMigration, predicted: Cluster) => string | undefined,
 ): string | undefined {
-  const { remaining, ended, settings, isApproved } = run;
+  const { remaining, ended, isApproved } = run;
   if (!isApproved || ended.length + cluster.incoming.length > 0 || !needsWholeExchange(migration, run))
     return undefined;
   for (const later of laterDepartures(migration, run)) {
     const before = remaining.slice(0, Math.max(0, remaining.indexOf(later)));
-    const reason = whyNoLongerPossible(later, withGuestsMoved(cluster, targetsOf(before)), settings);
+    const reason = whyPrevented(later, withGuestsMoved(cluster, targetsOf(before)));
     if (reason !== undefined)
       return `guest ${later.vmid} could not leave ${later.source} in return: ${reason}`;
   }

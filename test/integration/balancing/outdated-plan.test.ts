@@ -6,19 +6,28 @@ import { nodes, ordinaryCluster, vm } from '../../support/maintenance/ordinary-c
 
 const using = (cpu: number, gib: number) => ({ cpus: 4, demand: { cpu, memory: `${gib}Gi` } });
 const CROWDED = [101, 102, 103].map((vmid) => vm(vmid, 'pve1', 8, using(0.2, 7.5)));
+/** pve1 is out of CPU, and a guest has to leave pve2 before VM 101 fits there. */
+const SWAPPABLE = [
+  vm(100, 'pve1', 20.5, using(3, 20.5)),
+  vm(101, 'pve1', 3.75, using(1.1, 3.75)),
+  vm(200, 'pve2', 23, using(0.25, 21)),
+  ...[201, 202].map((vmid) => vm(vmid, 'pve2', 1.75, using(0.1, 1.75))),
+  vm(300, 'pve3', 29, using(0.4, 22.5)),
+  vm(301, 'pve3', 2, using(0.1, 2)),
+].map((guest) => ({ ...guest, uptime: '240h' }));
 
 for (const strategy of ['Cslb', 'Optimize']) {
   describe(`a plan of ${strategy} that awaits approval while the cluster changes`, () => {
     const start = balancedClusters();
 
-    async function waiting(guests: readonly GuestDocument[], nodeCount = 2) {
+    async function waiting(guests: readonly GuestDocument[], nodeCount = 2, source = 'pve1') {
       const world = await start(ordinaryCluster(guests, { nodes: nodes(nodeCount, 4, '32Gi') }), {
         strategy,
         mode: 'Approve',
       });
       await world.pass(MINUTE_MS);
       const { id = '', migrations = [] } = world.status().plan ?? {};
-      expect(migrations[0]).to.include({ source: 'pve1' });
+      expect(migrations[0]).to.include({ source });
       async function approve() {
         world.edit({ annotations: { 'pve-cslb.io/approve': id } });
         await world.pass(2 * MINUTE_MS);
@@ -43,6 +52,14 @@ for (const strategy of ['Cslb', 'Optimize']) {
       const busy = [101, 102, 103].map((vmid) => vm(vmid, 'pve1', 4, using(1.35, 3)));
       const { world, control, approve } = await waiting([...busy, vm(200, 'pve2', 8, using(0.2, 6))]);
       control.setDemand(200, { cpu: 3.2 });
+      await world.pass(20 * MINUTE_MS);
+      await approve();
+      expect(world.migrations()).to.deep.equal([]);
+    });
+
+    it('begins no exchange whose second step no longer fits its target', async () => {
+      const { world, control, approve } = await waiting(SWAPPABLE, 3, 'pve2');
+      control.setDemand(200, { memory: 23 * 2 ** 30 });
       await world.pass(20 * MINUTE_MS);
       await approve();
       expect(world.migrations()).to.deep.equal([]);
