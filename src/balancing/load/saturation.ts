@@ -12,7 +12,7 @@ import { NOTICEABLE_CPU_SHARE, SHORT_SHARE } from './minimum-gain.ts';
 
 /** The use at which a node's CPUs have run out. A node whose guests wait for CPUs reports a little less than all of them. */
 export const SATURATED_SHARE = 0.95;
-/** If no guest gets this fraction of the node's CPUs, several busy guests overload the node. */
+/** If no guest gets this fraction of the CPUs that the host leaves, several busy guests overload the node. */
 const DOMINANT_SHARE = 0.6;
 /** A migration that leaves a node saturated has to put this fraction of that node's CPUs to work elsewhere. */
 const WORTHWHILE_SHARE = 0.1;
@@ -43,8 +43,9 @@ function saturationOf(node: OnlineNode, guests: readonly Guest[]): Saturation | 
     usedCpus,
     Math.min(guest?.cpuCount ?? cpuThreads, usedCpus + waitingCpus(node)),
   );
-  const aloneCpus = wantedCpus + (guest ? hostCpus : 0);
-  if (usedCpus <= DOMINANT_SHARE * cpuThreads || aloneCpus <= SHORT_SHARE * cpuThreads) return undefined;
+  const fixedCpus = guest ? hostCpus : 0;
+  const isDominant = usedCpus > DOMINANT_SHARE * (cpuThreads - fixedCpus);
+  if (!isDominant || wantedCpus + fixedCpus <= SHORT_SHARE * cpuThreads) return undefined;
   return {
     ...{ node: node.name, cpuThreads, usedCpus, wantedCpus },
     ...(guest && { guest: { vmid: guest.vmid, name: guest.name } }),

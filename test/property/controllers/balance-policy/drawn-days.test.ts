@@ -5,7 +5,7 @@ import { drawDay } from '../../../support/closed-loop/drawn-day.ts';
 import { playWithoutPolicy, playWithPolicy } from '../../../support/closed-loop/played-day.ts';
 
 /** These days tempt a policy to overfill a node (6 and 13), or to use a saturated one (7 and 14). Day 12 has approvals. */
-const KEPT_SEEDS = [6, 7, 12, 13, 14, 29];
+const KEPT_SEEDS = [6, 7, 12, 13, 14, 29, 96];
 const { DAY_SEEDS } = process.env;
 const SEEDS = DAY_SEEDS ? Array.from({ length: Number(DAY_SEEDS) }, (_, seed) => seed) : KEPT_SEEDS;
 
