@@ -36,7 +36,8 @@ export function dropRun(context: DropContext, reason: string): void {
 }
 
 export function reportDropped({ scratch, announce }: DropContext, count: number, reason: string): void {
-  scratch.dropReason = reason;
+  // Later reasons may only be consequences of the first, as in an exchange.
+  scratch.dropReason ??= reason;
   announce.dropped(count, reason);
 }
 

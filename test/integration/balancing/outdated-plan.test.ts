@@ -63,6 +63,7 @@ for (const strategy of ['Cslb', 'Optimize']) {
       await world.pass(20 * MINUTE_MS);
       await approve();
       expect(world.migrations()).to.deep.equal([]);
+      expect(world.condition('Ready')?.message).to.include('guest 101 could not leave pve1 in return');
     });
 
     it('gives way to the relief of another node that runs out of memory', async () => {
