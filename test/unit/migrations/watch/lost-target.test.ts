@@ -25,12 +25,23 @@ const listed = (changes: object = {}) => harmed({ node: 'pve1', state: 'Restarte
 
 describe('readTargetLoss', () => {
   const RAN = { hasRun: true };
+  const CLEARED = { doubtsTarget: false };
   for (const [situation, answers, entry, seconds, loss, last] of [
     ['has kept running', {}, {}, 60, undefined],
     ['an admin has rebooted', { ...RESET, hasShutdownTask: true }, {}, 60, undefined],
     ['booted long before the first look', { bootedAt: 300 }, {}, 900, 'Reset'],
     ['booted soon, and was unreadable until now', RESET, { proven: true }, 400, 'Reset'],
     ['booted long after the guest was proven', { bootedAt: 300 }, { proven: true }, 400, undefined],
+    ['boots soon after a look has cleared it', { bootedAt: 100 }, { proven: true }, 120, 'Reset', CLEARED],
+    [
+      'booted soon, and was in doubt until now',
+      RESET,
+      { proven: true },
+      400,
+      'Reset',
+      { doubtsTarget: true },
+    ],
+    ['boots before its guest has run', { bootedAt: 300 }, {}, 400, 'Reset', CLEARED],
     ['goes offline a minute after the failure', OFFLINE, RAN, 60, 'Offline'],
     ['is still offline', OFFLINE, RAN, 200, 'Offline', { doubtsTarget: true }],
     ['goes offline long after the failure', OFFLINE, RAN, 200, undefined],
@@ -44,6 +55,14 @@ describe('readTargetLoss', () => {
         await readTargetLoss(lookContext(answers), stayed, msAt(seconds), last as Sighting | undefined),
       ).to.equal(loss);
     });
+
+  it('reads nothing more about a target that earlier looks have cleared', async () => {
+    const unreadable = new Proxy(lookContext({}), {
+      get: (_, key) => expect.fail(`It uses ${String(key)}.`),
+    });
+    const proven = watched({ node: 'pve1', proven: true });
+    expect(await readTargetLoss(unreadable, proven, msAt(400), CLEARED as Sighting)).to.equal(undefined);
+  });
 });
 
 describe('a look after a failed migration', () => {
