@@ -22,7 +22,7 @@ const MINUTE = 60_000;
 const never = new AbortController().signal;
 
 /** The oldest and the newest release. `test/unit/released/` checks all releases in the core tier. */
-const CORE_RELEASES = ['7f9d7f4', '4082fe9'];
+const CORE_RELEASES = ['7f9d7f4', '2deae9c'];
 
 /** Real use is within the recorded tolerance. With a lower one, only the resting guest may be left to move. */
 function withLowerTolerance({ objects = [], ...situation }: Situation): Situation {
