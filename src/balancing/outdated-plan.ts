@@ -1,11 +1,12 @@
 import { sumBy } from '../lib/collections.ts';
+import { exceeds } from './constraints/budget.ts';
 import { measureKeptRoom } from './constraints/kept-room.ts';
+import { limitsFor, purposeOf } from './constraints/target-limits.ts';
 import { currentLoad, currentNodeLoad } from './load/load.ts';
 import { NOTICEABLE_CPU_SHARE } from './load/minimum-gain.ts';
 import { type Guest, onlineNodes } from './model/cluster.ts';
 import { type PlannedMigration, targetsOf } from './model/plan.ts';
 import type { PlanBasis } from './model/plan-basis.ts';
-import type { UsableRoom } from './model/room-facts.ts';
 import type { ClusterIndex } from './rules/cluster-index.ts';
 
 /**
@@ -17,11 +18,17 @@ export function harmsTarget(
   basis: PlanBasis,
   index: ClusterIndex,
 ): boolean {
-  const usable = usableRoomOf(basis);
-  if (usable === 'All') return false;
+  const lacking = basis.relieves.filter(({ resource, isAboveLimit }) => isAboveLimit || resource === 'cpu');
+  const limits = limitsFor(
+    purposeOf(
+      lacking.map(({ resource }) => resource),
+      basis.repairedGuests > 0,
+    ),
+  );
+  if (!limits.includes('Saturation')) return false;
   const targets = targetsOf(migrations);
   const moved = index.cluster.guests.filter(({ vmid }) => targets.has(vmid));
-  const budgets = measureKeptRoom(index)?.budgets[usable] ?? [];
+  const budgets = measureKeptRoom(index).filter(({ limit }) => limits.includes(limit));
   return onlineNodes(index.cluster).some((node) => {
     const added = (amountOf: (guest: Guest) => number) =>
       sumBy(
@@ -30,10 +37,7 @@ export function harmsTarget(
           amountOf(guest) *
           (Number(targets.get(guest.vmid) === node.name) - Number(guest.node === node.name)),
       );
-    if (
-      budgets.some(({ takenBytes, leftBytes }) => Math.round(added(takenBytes)) > Math.ceil(leftBytes(node)))
-    )
-      return true;
+    if (budgets.some(({ taken, left }) => exceeds(added(taken), left(node)))) return true;
     const { cpuThreads, loadAverage } = node.stats;
     // The load average of five minutes keeps a burst from costing the plan.
     const lastingCpus = Math.min(currentNodeLoad(node).busyCpus, loadAverage[1]);
@@ -44,13 +48,4 @@ export function harmsTarget(
       lastingCpus + addedCpus > cpuThreads
     );
   });
-}
-
-function usableRoomOf({ relieves, repairedGuests }: PlanBasis): UsableRoom {
-  if (
-    repairedGuests > 0 ||
-    relieves.some(({ resource, isAboveLimit }) => resource === 'memory' && isAboveLimit)
-  )
-    return 'All';
-  return relieves.some(({ resource }) => resource === 'cpu') ? 'Host' : 'None';
 }

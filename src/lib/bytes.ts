@@ -1,3 +1,4 @@
+export const GIB = 2 ** 30;
 const UNITS = ['Ki', 'Mi', 'Gi', 'Ti', 'Pi'] as const;
 
 /** Formats bytes as a Kubernetes quantity, rounded to at most one decimal: `512Mi`, `1.5Gi`. */

@@ -1,3 +1,4 @@
+import { GIB } from '../../lib/bytes.ts';
 import { descending } from '../../lib/collections.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
 import { placementTargetBlock } from '../constraints/placement-block.ts';
@@ -12,8 +13,6 @@ import type { LossPlacement, UnplacedGuest } from './model/verdict.ts';
 import { placeAfterLoss } from './recovery/place-after-loss.ts';
 import { openNodes, staticObstacle } from './recovery/quick-placement.ts';
 import { asRestarted, localDependency } from './recovery/restart.ts';
-
-const GIB = 2 ** 30;
 
 /**
  * Returns the cheapest known fix for guests that could not restart anywhere after a node failure. Changing a

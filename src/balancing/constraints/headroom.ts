@@ -16,7 +16,7 @@ import { availableMemoryBytes } from './target-block.ts';
  * and the preflight check both ask this. Optimize has limits of its own, and gets a block only for `memoryCeiling`.
  */
 export function headroomBlock(
-  guest: Guest,
+  moved: readonly Guest[],
   target: OnlineNode,
   index: ClusterIndex,
 ): TargetBlock | undefined {
@@ -29,11 +29,11 @@ export function headroomBlock(
   const limit = strategy === 'Cslb' ? targetMemoryLimit : memoryCeiling;
   if (limit >= 1) return undefined;
   const { memoryTotalBytes, swappedBytes = 0 } = target.stats;
-  const guestBytes = requiredMemoryBytes(guest);
+  const guestBytes = sumBy(moved, requiredMemoryBytes);
   const takenBytes = memoryTotalBytes - availableMemoryBytes(target, index, NO_PLACEMENT);
   const filledShare = (takenBytes + guestBytes) / memoryTotalBytes;
   if (strategy !== 'Cslb') return filledShare <= limit ? undefined : { kind: 'NoRoom', limit };
-  const source = index.node(guest.node);
+  const source = moved[0] && index.node(moved[0].node);
   const keptShare =
     source?.availability === 'Online'
       ? remainingMemoryShare(source, index) - memoryShare(guestBytes, source)

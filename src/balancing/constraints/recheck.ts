@@ -45,7 +45,7 @@ export function whyNoLongerPossible(
     targetBlock(guest, target, index, companions) ??
     controlPlaneBlock([guest, ...companions], target.name, index) ??
     (target.availability === 'Online'
-      ? (headroomBlock(guest, target, index) ?? saturatedTargetBlock([guest, ...companions], target, index))
+      ? (headroomBlock([guest], target, index) ?? saturatedTargetBlock([guest, ...companions], target, index))
       : undefined);
   return targetsBlock && describeTargetBlock(targetsBlock, target.name);
 }

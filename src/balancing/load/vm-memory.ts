@@ -1,3 +1,4 @@
+import { GIB } from '../../lib/bytes.ts';
 import { sumBy } from '../../lib/collections.ts';
 import { type Guest, HUGEPAGES_RATIO } from '../model/cluster.ts';
 
@@ -7,7 +8,6 @@ import { type Guest, HUGEPAGES_RATIO } from '../model/cluster.ts';
  */
 
 const MIB = 2 ** 20;
-const GIB = 2 ** 30;
 /** The least that Proxmox VE's own services use. */
 export const MIN_HOST_BYTES = GIB;
 /** What QEMU holds beyond the memory of a full VM: a fixed amount, and a share for page tables. */

@@ -8,9 +8,6 @@ export interface RoomFacts {
   readonly dormantVmids: ReadonlySet<number>;
 }
 
-/** The part of a node's kept room that a migration may use. `Host` is the part for the host and QEMU. */
-export type UsableRoom = 'None' | 'Host' | 'All';
-
 /**
  * Says in a clause what a node keeps room for.
  *

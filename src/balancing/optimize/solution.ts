@@ -205,7 +205,6 @@ function withExceptions(
   retry: (earlier: Solution, problem: () => Problem) => Solution,
 ): Solution {
   const { problem } = solution;
-  if (problem.room.length === 0 && problem.saturated === undefined) return solution;
   return URGENT_EXCEPTIONS.reduce((best, exceptionFor) => {
     const end = best.found?.whole ?? currentAssignment(problem);
     const urgent = exceptionFor(problem, end);

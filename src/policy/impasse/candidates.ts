@@ -1,4 +1,5 @@
-import { keptRoomBlock, measureKeptRoom } from '../../balancing/constraints/kept-room.ts';
+import { exceeds } from '../../balancing/constraints/budget.ts';
+import { measureKeptRoom } from '../../balancing/constraints/kept-room.ts';
 import { TARGET_UPTIME_SECONDS, whyNotATarget } from '../../balancing/constraints/target-block.ts';
 import { findBoundGuests } from '../../balancing/diagnostics/bound-guests.ts';
 import { findReliefs } from '../../balancing/diagnostics/relief.ts';
@@ -14,7 +15,7 @@ import type { BalanceSettings, Plan, PlannedMigration } from '../../balancing/mo
 import { describeKeptRoom } from '../../balancing/model/room-facts.ts';
 import { termsOf } from '../../balancing/model/setting-terms.ts';
 import { indexCluster } from '../../balancing/rules/cluster-index.ts';
-import { indexBy, maxBy } from '../../lib/collections.ts';
+import { indexBy, maxBy, sumBy } from '../../lib/collections.ts';
 import { present } from '../../lib/text/listing.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import { TARGET_MEMORY_LIMIT } from '../settings.ts';
@@ -114,16 +115,18 @@ const ROOMLESS_RATIO = 1.01;
 
 function useKeptRoom({ cluster, settings }: StuckPlan): CandidateRemedy | undefined {
   const room = measureKeptRoom(indexCluster(cluster, settings));
-  if (room === undefined) return undefined;
+  if (room.length === 0) return undefined;
   return {
     change: (each) => ({ ...each, placement: { ...each.placement, memoryOvercommitRatio: ROOMLESS_RATIO } }),
     explain({ vmid, source, target }) {
       const node = onlineNodes(cluster).find(({ name }) => name === target);
       const moved = cluster.guests.filter((guest) => guest.vmid === vmid);
-      const stopped = room.stoppedOn(target).map(guestLabel);
       // A plan may need the room only for its later migrations to the same target.
       const isOnlyLimit = settings.placement.memoryOvercommitRatio === 1;
-      if (!isOnlyLimit && !(node && keptRoomBlock(moved, node, room, 'None'))) return undefined;
+      const full =
+        node && room.find(({ taken, left }) => isOnlyLimit || exceeds(sumBy(moved, taken), left(node)));
+      const stopped = node && full?.block(node).keptFor;
+      if (stopped === undefined) return undefined;
       const lapse = stopped.length > 0 ? ' A guest that has not run for a week needs no room.' : '';
       return {
         cause: `Guests could leave ${source}, but ${describeKeptRoom(target, stopped)}.`,

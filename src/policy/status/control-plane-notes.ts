@@ -76,7 +76,7 @@ function obstacleTo(guest: Guest, node: ClusterNode, index: ClusterIndex): strin
   if (own) return describeGuestBlock(own);
   const block =
     targetBlock(guest, node, index) ??
-    (node.availability === 'Online' ? headroomBlock(guest, node, index) : undefined);
+    (node.availability === 'Online' ? headroomBlock([guest], node, index) : undefined);
   return block && describeTargetBlock(block, node.name);
 }
 

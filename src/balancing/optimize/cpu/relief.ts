@@ -1,10 +1,10 @@
 import { descending } from '../../../lib/collections.ts';
 import { formatPercent } from '../../../lib/percent.ts';
+import { limitsFor, purposeOf } from '../../constraints/target-limits.ts';
 import { comparedNodeLoad } from '../../load/load.ts';
 import { SHORT_SHARE } from '../../load/minimum-gain.ts';
 import { pursues, relieves } from '../../model/goals.ts';
 import type { BalanceSettings } from '../../model/plan.ts';
-import type { UsableRoom } from '../../model/room-facts.ts';
 import { at } from '../problem/typed-arrays.ts';
 import type { FoundAssignment } from '../search/best-assignment.ts';
 import type { Assignment } from '../state/assignment.ts';
@@ -81,14 +81,9 @@ function bestRelief(state: CpuState, strained: StrainedNode, maxMoves: number): 
     source === timeline.node
       ? relief
       : `makes room on ${state.assignment.problem.nodes[source]?.name} for another guest`;
-  const problem = { ...state.assignment.problem, usableRoom: usableRoomFor(state.assignment, strained) };
+  const isFull = fullResources(state.assignment, timeline.node).some((full) => full.resource === resource);
+  const isShort = isFull || (resource === 'cpu' && usedShare > SHORT_SHARE);
+  const problem = { ...state.assignment.problem, limits: limitsFor(purposeOf(isShort ? [resource] : [])) };
   const moves = bestExchange({ ...state, assignment: { ...state.assignment, problem } }, strained, maxMoves);
   return moves?.map((move) => ({ ...move, purpose: { phrase: phraseOf(move), resource } }));
-}
-
-/** Returns the part of the other nodes' kept room that a node's relief may use. Optional relief uses none. */
-function usableRoomFor(assignment: Assignment, { timeline, resource, usedShare }: StrainedNode): UsableRoom {
-  const isFull = fullResources(assignment, timeline.node).some((full) => full.resource === resource);
-  if (resource === 'memory') return isFull ? 'All' : 'None';
-  return isFull || usedShare > SHORT_SHARE ? 'Host' : 'None';
 }

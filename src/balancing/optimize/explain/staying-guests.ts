@@ -1,14 +1,9 @@
 import { ascending, indexBy, partition, sumBy } from '../../../lib/collections.ts';
 import { controlPlaneBlock } from '../../constraints/control-planes.ts';
-import { type KeptRoom, keptRoomBlock, measureKeptRoom } from '../../constraints/kept-room.ts';
 import { skippedGuest } from '../../constraints/movable-guests.ts';
-import {
-  measureOvercommitment,
-  type Overcommitment,
-  overcommitmentBlock,
-} from '../../constraints/overcommitment.ts';
-import { type Saturations, saturatedNodes, saturationBlock } from '../../constraints/saturated-nodes.ts';
+import { saturatedNodes } from '../../constraints/saturated-nodes.ts';
 import { returnBlock, targetBlock } from '../../constraints/target-block.ts';
+import { createLimitCheck, limitsFor, purposeOf } from '../../constraints/target-limits.ts';
 import { withHiddenMemoryMoved } from '../../load/hidden-memory.ts';
 import { describeTargetBlock, type TargetBlock } from '../../model/block.ts';
 import { type Cluster, type ClusterNode, type Guest, withStats } from '../../model/cluster.ts';
@@ -54,9 +49,7 @@ export function explainStayingGuests(before: ClusterIndex, reached: Assignment):
   const situation: Situation = {
     reached,
     index,
-    overcommitment: measureOvercommitment(index),
-    room: measureKeptRoom(index),
-    saturations: saturatedNodes(before),
+    limitBlock: createLimitCheck(index, saturatedNodes(before)),
     targets: emptiestFirst(after, reached),
   };
   return staying.flatMap((unit) => {
@@ -74,9 +67,7 @@ export function explainStayingGuests(before: ClusterIndex, reached: Assignment):
 interface Situation {
   readonly reached: Assignment;
   readonly index: ClusterIndex;
-  readonly overcommitment: Overcommitment;
-  readonly room: KeptRoom | undefined;
-  readonly saturations: Saturations;
+  readonly limitBlock: ReturnType<typeof createLimitCheck>;
   /** All nodes, least utilised first. */
   readonly targets: readonly Target[];
 }
@@ -123,7 +114,7 @@ function skipReasonOf(
   unit: number,
   situation: Situation,
 ): Reason | undefined {
-  const { reached, index, overcommitment, room, saturations, targets } = situation;
+  const { reached, index, limitBlock, targets } = situation;
   const lacking = fullResources(reached, at(reached.place, unit)).map(({ resource }) => resource);
   const [isFull, lacksMemory] = [lacking.length > 0, lacking.includes('memory')];
   if (reached.problem.held[unit] === 1 && isFull) return SLIGHT_RELIEF;
@@ -141,11 +132,7 @@ function skipReasonOf(
       (unmet || node.availability !== 'Online'
         ? undefined
         : (controlPlaneBlock(moved, node.name, index) ??
-          overcommitmentBlock(moved, node, overcommitment) ??
-          (lacksMemory
-            ? undefined
-            : (saturationBlock(moved, node, saturations) ??
-              keptRoomBlock(moved, node, room, isFull ? 'Host' : 'None'))) ??
+          limitBlock(moved, node, limitsFor(purposeOf(lacking))) ??
           returnBlock(moved, node))),
   }));
   const free = blocks.filter(({ block }) => block === undefined);

@@ -1,6 +1,7 @@
 import { measureOvercommitment } from '../../constraints/overcommitment.ts';
 import type { Saturations } from '../../constraints/saturated-nodes.ts';
 import { availableMemoryBytes, whyNotATarget } from '../../constraints/target-block.ts';
+import { limitsFor, measureBudgets, type TargetLimit } from '../../constraints/target-limits.ts';
 import { expectedGrowthBytes, halfwayLimit } from '../../load/halfway-memory.ts';
 import { memoryDemandBytes, requiredFreeBytes, retainedMemoryBytes } from '../../load/load.ts';
 import { type ExcessPressure, excessPressure } from '../../load/pressure.ts';
@@ -9,15 +10,14 @@ import { isDrained, isExcludedNode } from '../../model/exclusions.ts';
 import { onlyRepairs, pursues } from '../../model/goals.ts';
 import { compareGuests, compareNames } from '../../model/order.ts';
 import type { BalanceSettings, Resource } from '../../model/plan.ts';
-import type { UsableRoom } from '../../model/room-facts.ts';
 import type { ClusterIndex } from '../../rules/cluster-index.ts';
 import { type AllowedTargets, findAllowedTargets } from './allowed-targets.ts';
+import { type BudgetArrays, compileBudgets } from './budget-arrays.ts';
 import { type CopiedDisks, findCopiedDisks } from './copied-disks.ts';
 import { findHiddenBudget, type HiddenBudget, hiddenBytesWith } from './hidden-budget.ts';
 import { countMisplaced, ruleAgainst } from './must-leave.ts';
 import { reachableSpread } from './reachable-spread.ts';
 import { loadsWithStopped, type ResourceLoad, reliefThresholds, resourceLoads } from './resource-load.ts';
-import { findRoomBudgets, type RoomArrays } from './room-budgets.ts';
 import { findRules, type Rules, withoutRepairs } from './rules.ts';
 import { findSaturatedUnits, type SaturatedUnits } from './saturated-units.ts';
 import { countedFractions, spreadGoals } from './spread-goals.ts';
@@ -54,11 +54,11 @@ export interface Problem {
   readonly memoryCeiling: BalanceSettings['memoryCeiling'];
   readonly recentFailures: BalanceSettings['recentFailures'];
   readonly copiedDisks: CopiedDisks;
-  readonly committedMemory: Commitments;
-  readonly committedCpus: Commitments;
-  readonly room: readonly RoomArrays[];
-  /** The part of the nodes' kept room that every migration may use. One for a rule or a drain may use all. */
-  readonly usableRoom: UsableRoom;
+  /** The memory with which each unit counts towards the overcommit limit, in GiB. */
+  readonly committedGib: Float64Array;
+  readonly budgets: readonly BudgetArrays[];
+  /** The limits for the purpose of this search. An urgent migration may have fewer (see `mayMoveUnit`). */
+  readonly limits: readonly TargetLimit[];
   readonly saturated: SaturatedUnits | undefined;
   /** Whether saturated nodes receive guests, because nothing else ends a lack of memory. */
   readonly allowsSaturatedTargets?: boolean;
@@ -166,17 +166,6 @@ export interface MemoryBudget {
   readonly stopped: readonly boolean[];
 }
 
-/**
- * The amount of one resource that is committed to running guests (see `Overcommitment`). Memory is in bytes,
- * and CPU is a number of CPUs.
- */
-export interface Commitments {
-  /** The amount that each node may still commit, or Infinity without a limit. */
-  readonly left: Float64Array;
-  /** The amount committed to each unit. */
-  readonly demand: Float64Array;
-}
-
 /** `Problem.tightMemory` is this value, or higher if the policy raises `relieveAbove` to run fuller nodes. */
 const TIGHT_MEMORY = 0.89;
 const TIGHT_MEMORY_MARGIN = 0.03;
@@ -205,10 +194,9 @@ export function buildProblem(
   const pressures = loads.map(({ name }) => nodes.map((node) => excessPressure(node, name, settings)));
   const used = interleaved(loads.map((load) => load.used));
   const rules = findRules(units, names, index);
-  const { guestCommittedBytes, nodeCommittedBytes, limitBytes, guestCommittedCpus, remainingCpus, isStrict } =
-    measureOvercommitment(index, isStrictMode);
+  const overcommitment = measureOvercommitment(index, isStrictMode);
   return {
-    isStrict,
+    isStrict: overcommitment.isStrict,
     nodes,
     isCounted,
     units,
@@ -234,16 +222,9 @@ export function buildProblem(
     memoryCeiling: settings.memoryCeiling,
     recentFailures: settings.recentFailures,
     copiedDisks: findCopiedDisks(units, nodes, origin, index),
-    committedMemory: {
-      left: Float64Array.from(nodes, (node) => limitBytes(node) - nodeCommittedBytes(node.name)),
-      demand: sumsOf(units, guestCommittedBytes),
-    },
-    committedCpus: {
-      left: Float64Array.from(nodes, remainingCpus),
-      demand: sumsOf(units, guestCommittedCpus),
-    },
-    room: findRoomBudgets(units, nodes, index),
-    usableRoom: 'None',
+    committedGib: sumsOf(units, overcommitment.memory.taken),
+    budgets: compileBudgets(measureBudgets(index, overcommitment), units, nodes),
+    limits: limitsFor('Balance'),
     saturated,
     resources: spreadGoals(loads, isCounted, settings).map(({ load, ...goal }) => ({
       ...goal,
@@ -321,10 +302,10 @@ export function demandOn(problem: Problem, unit: number, resource: number, node:
   return problem.saturated?.freesNoCpu[unit] ? 0 : amount;
 }
 
-/** Like `demandOn`, for a budget of `Problem.room`. */
-export function roomOn(
+/** Like `demandOn`, for one of `Problem.budgets`. */
+export function spentOn(
   { origin }: Problem,
-  { taken, freed }: RoomArrays,
+  { taken, freed }: BudgetArrays,
   unit: number,
   node: number,
 ): number {

@@ -1,6 +1,6 @@
 import { type Migration, type MigrationOrder, orderMigrations, reachedBy } from '../order/migration-order.ts';
 import type { Problem } from '../problem/problem.ts';
-import { roomOn } from '../problem/problem.ts';
+import { spentOn } from '../problem/problem.ts';
 import { reachableSpread } from '../problem/reachable-spread.ts';
 import { type Assignment, currentAssignment, isOnDrainedNode, moveUnit } from '../state/assignment.ts';
 import type { Deadlines } from '../state/deadlines.ts';
@@ -116,10 +116,7 @@ function joinRounds(
 }
 
 /** Returns the problem with the given assignment as its starting point. */
-function startingFrom(
-  problem: Problem,
-  { place, used, rated, free, hidden, uncommittedBytes, uncommittedCpus, room }: Assignment,
-): Problem {
+function startingFrom(problem: Problem, { place, used, rated, free, hidden, room }: Assignment): Problem {
   return {
     ...problem,
     origin: Int16Array.from(place),
@@ -132,12 +129,10 @@ function startingFrom(
         place[unit] === problem.origin[unit] ? bytes : 0,
       ),
     },
-    committedMemory: { ...problem.committedMemory, left: Float64Array.from(uncommittedBytes) },
-    committedCpus: { ...problem.committedCpus, left: Float64Array.from(uncommittedCpus) },
-    room: problem.room.map((budget, position) => ({
+    budgets: problem.budgets.map((budget, position) => ({
       ...budget,
       left: Float64Array.from(room[position] ?? []),
-      freed: budget.freed.map((_, unit) => roomOn(problem, budget, unit, place[unit] ?? 0)),
+      freed: budget.freed.map((_, unit) => spentOn(problem, budget, unit, place[unit] ?? 0)),
     })),
     used: Float64Array.from(used),
     rated: { ...problem.rated, used: Float64Array.from(rated) },

@@ -131,7 +131,7 @@ function exchange(walk: Walk, unit: number): boolean {
   const source = place[unit] ?? 0;
   const target = place[other] ?? 0;
   if (source === target) return false;
-  const sizes = problem.committedMemory.demand;
+  const sizes = problem.committedGib;
   const moves = [
     { unit, source, target },
     { unit: other, source: target, target: source },

@@ -1,3 +1,4 @@
+import { limitsFor } from '../../constraints/target-limits.ts';
 import type { Resource } from '../../model/plan.ts';
 import type { Problem } from '../problem/problem.ts';
 import { type Assignment, currentAssignment } from '../state/assignment.ts';
@@ -11,18 +12,26 @@ type Exception = (problem: Problem, best: Assignment) => Problem | undefined;
 export const URGENT_EXCEPTIONS: readonly Exception[] = [useHostRoom, useAllRoom, useSaturatedTargets];
 
 function useHostRoom(problem: Problem, best: Assignment): Problem | undefined {
-  if (problem.room.length === 0 || !lacks('cpu', best)) return undefined;
-  return { ...onlyUrgentGoals(problem), usableRoom: 'Host' };
+  if (!hasKeptRoom(problem) || !lacks('cpu', best)) return undefined;
+  return { ...onlyUrgentGoals(problem), limits: limitsFor('CpuRelief') };
 }
 
 function useAllRoom(problem: Problem, best: Assignment): Problem | undefined {
-  if (problem.room.length === 0 || (best.unmet === 0 && !lacks('memory', best))) return undefined;
-  return { ...withoutCpuRelief(onlyUrgentGoals(problem)), usableRoom: 'All' };
+  if (!hasKeptRoom(problem) || (best.unmet === 0 && !lacks('memory', best))) return undefined;
+  return { ...withoutCpuRelief(onlyUrgentGoals(problem)), limits: limitsFor('MemoryRelief') };
 }
 
 function useSaturatedTargets(problem: Problem, best: Assignment): Problem | undefined {
   if (problem.saturated === undefined || !lacks('memory', best)) return undefined;
-  return { ...withoutCpuRelief(onlyUrgentGoals(problem)), usableRoom: 'All', allowsSaturatedTargets: true };
+  return {
+    ...withoutCpuRelief(onlyUrgentGoals(problem)),
+    limits: limitsFor('MemoryRelief'),
+    allowsSaturatedTargets: true,
+  };
+}
+
+function hasKeptRoom({ budgets }: Problem): boolean {
+  return budgets.some(({ limit }) => limit !== 'Overcommit');
 }
 
 function onlyUrgentGoals(problem: Problem): Problem {

@@ -1,5 +1,5 @@
 import { hiddenBytesOn, initialTally, tallyArrival } from '../problem/hidden-budget.ts';
-import { demandOn, type Problem, roomOn, takenOn } from '../problem/problem.ts';
+import { demandOn, type Problem, spentOn, takenOn } from '../problem/problem.ts';
 import type { Rule, Rules } from '../problem/rules.ts';
 import { at } from '../problem/typed-arrays.ts';
 import {
@@ -28,11 +28,7 @@ export interface Assignment {
   readonly free: Float64Array;
   /** The tally of `MemoryBudget.hidden`. */
   readonly hidden: Float64Array;
-  /** The memory that each node may still commit to guests. */
-  readonly uncommittedBytes: Float64Array;
-  /** The CPUs that each node may still commit to guests. */
-  readonly uncommittedCpus: Float64Array;
-  /** What each node has left of each budget in `Problem.room`. */
+  /** What each node has left of each budget in `Problem.budgets`. */
   readonly room: readonly Float64Array[];
   /** For each rule in `Problem.rules`, the number of its guests on each node or in each failure domain. */
   readonly rules: Readonly<Record<keyof Rules, CountedRules>>;
@@ -44,7 +40,7 @@ export interface Assignment {
 
 /** Returns the assignment before any move. */
 export function currentAssignment(problem: Problem): Assignment {
-  const { origin, memoryBudget, committedMemory, committedCpus, misplaced } = problem;
+  const { origin, memoryBudget, misplaced } = problem;
   const rules = {
     separations: countRules(problem.rules.separations, origin),
     affinities: countRules(problem.rules.affinities, origin),
@@ -57,9 +53,7 @@ export function currentAssignment(problem: Problem): Assignment {
     rated: problem.rated.used.slice(),
     free: memoryBudget.free.slice(),
     hidden: initialTally(memoryBudget.hidden),
-    uncommittedBytes: committedMemory.left.slice(),
-    uncommittedCpus: committedCpus.left.slice(),
-    room: problem.room.map(({ left }) => left.slice()),
+    room: problem.budgets.map(({ left }) => left.slice()),
     rules,
     cost: 0,
     unmet:
@@ -76,8 +70,6 @@ export function copyAssignment(source: Assignment, target: Assignment): void {
   target.rated.set(source.rated);
   target.free.set(source.free);
   target.hidden.set(source.hidden);
-  target.uncommittedBytes.set(source.uncommittedBytes);
-  target.uncommittedCpus.set(source.uncommittedCpus);
   for (const [budget, left] of source.room.entries()) target.room[budget]?.set(left);
   copyCounts(source.rules.separations, target.rules.separations);
   copyCounts(source.rules.affinities, target.rules.affinities);
@@ -99,7 +91,7 @@ export function cloneAssignment(source: Assignment): Assignment {
 }
 
 export function moveUnit(assignment: Assignment, unit: number, target: number): void {
-  const { problem, place, used, rated, free, uncommittedBytes, uncommittedCpus, rules } = assignment;
+  const { problem, place, used, rated, free, rules } = assignment;
   const source = place[unit] ?? 0;
   if (source === target) return;
   assignment.unmet += unmetChange(assignment, unit, target);
@@ -113,14 +105,12 @@ export function moveUnit(assignment: Assignment, unit: number, target: number): 
   }
   add(free, source, takenOn(problem, unit, source));
   add(free, target, -takenOn(problem, unit, target));
-  shift(uncommittedBytes, problem.committedMemory.demand[unit] ?? 0, source, target);
-  shift(uncommittedCpus, problem.committedCpus.demand[unit] ?? 0, source, target);
-  for (let position = 0; position < problem.room.length; position += 1) {
-    const budget = problem.room[position];
+  for (let position = 0; position < problem.budgets.length; position += 1) {
+    const budget = problem.budgets[position];
     const left = assignment.room[position];
     if (budget === undefined || left === undefined) continue;
-    add(left, source, roomOn(problem, budget, unit, source));
-    add(left, target, -roomOn(problem, budget, unit, target));
+    add(left, source, spentOn(problem, budget, unit, source));
+    add(left, target, -spentOn(problem, budget, unit, target));
   }
   moveGuests(rules.separations, unit, source, target);
   moveGuests(rules.affinities, unit, source, target);

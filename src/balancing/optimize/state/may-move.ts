@@ -1,6 +1,7 @@
-import { CPU_EPSILON } from '../../constraints/overcommitment.ts';
+import { exceeds } from '../../constraints/budget.ts';
+import { limitsThatHold, type TargetLimit } from '../../constraints/target-limits.ts';
 import { hasDiskSpace } from '../problem/copied-disks.ts';
-import { neededOn, type Problem, roomOn, takenOn } from '../problem/problem.ts';
+import { neededOn, type Problem, spentOn, takenOn } from '../problem/problem.ts';
 import { at } from '../problem/typed-arrays.ts';
 import { type Assignment, leastFreeBytes, mustLeave, unmetChange, unpreferredChange } from './assignment.ts';
 import { brokenChange, keepsApart, rulesOf } from './counted-rules.ts';
@@ -8,6 +9,8 @@ import { isFromFullNode, leavesHeadroom, memoryShare, staysWithinThresholds } fr
 
 /** The rounding tolerance for memory amounts, which accumulate floating-point errors. */
 const SLACK_BYTES = 1;
+/** The limits that a unit of a full node may exceed in every search, whichever resource that node lacks. */
+const RELIEF_EXCEPTIONS = limitsThatHold('IfPossible', 'CpuRelief');
 
 /**
  * Whether the search may assign a unit to the target node. Affinity rules are not checked here. `mayMigrate`
@@ -26,7 +29,6 @@ export function mayMoveUnit(assignment: Assignment, unit: number, target: number
       // Other units may have arrived meanwhile, and relied on the memory that this unit had freed.
       (!problem.keepsHeadroom ||
         leavesHeadroom(problem, { source: target, target }, freeBytes + SLACK_BYTES)) &&
-      isWithinOvercommit(assignment, unit, target) &&
       leavesRoom(assignment, unit, target) &&
       keepsSeparations(assignment, unit, target)
     );
@@ -81,7 +83,6 @@ function isRoomy(assignment: Assignment, unit: number, target: number): boolean 
 function isSuitable(assignment: Assignment, unit: number, target: number): boolean {
   return (
     isWelcome(assignment, unit, target) &&
-    isWithinOvercommit(assignment, unit, target) &&
     leavesRoom(assignment, unit, target) &&
     !isSaturatedFor(assignment, unit, target)
   );
@@ -92,7 +93,7 @@ function mayBeUnsuitable(assignment: Assignment, unit: number, target: number): 
   return (
     isNecessary(assignment, unit, target) ||
     (isFromFullNode(assignment, unit) &&
-      leavesRoom(assignment, unit, target) &&
+      leavesRoom(assignment, unit, target, RELIEF_EXCEPTIONS) &&
       !isSaturatedFor(assignment, unit, target))
   );
 }
@@ -101,12 +102,19 @@ function isSaturatedFor({ problem, place }: Assignment, unit: number, target: nu
   return !problem.allowsSaturatedTargets && problem.saturated?.rejects(unit, target, place) === true;
 }
 
-/** Whether the unit needs no more than the usable part of the room that the target keeps. */
-function leavesRoom({ problem, room, place }: Assignment, unit: number, target: number): boolean {
-  return problem.room.every((budget, position) => {
-    const bytes = roomOn(problem, budget, unit, target);
-    if (budget.usable !== problem.usableRoom || bytes === 0) return true;
-    return (room[position]?.[target] ?? 0) >= (at(place, unit) === target ? 0 : bytes) - SLACK_BYTES;
+/** Whether the target stays within the budgets of the problem's limits with the unit on it. */
+function leavesRoom(
+  { problem, room, place }: Assignment,
+  unit: number,
+  target: number,
+  exceptions?: readonly TargetLimit[],
+): boolean {
+  return problem.budgets.every((budget, position) => {
+    const amount = spentOn(problem, budget, unit, target);
+    const left = (room[position]?.[target] ?? 0) + (at(place, unit) === target ? amount : 0);
+    return (
+      !exceeds(amount, left) || !problem.limits.includes(budget.limit) || exceptions?.includes(budget.limit)
+    );
   });
 }
 
@@ -120,20 +128,6 @@ function isWelcome(assignment: Assignment, unit: number, target: number): boolea
 /** Whether the unit has left the target recently, or the target cannot absorb the unit's CPU peaks. */
 export function isAvoided({ left, absorbsPeaks }: Problem, unit: number, target: number): boolean {
   return left[unit]?.includes(target) === true || absorbsPeaks?.(unit, target) === false;
-}
-
-/** Whether the target stays within the policy's overcommit limits with the unit on it. */
-function isWithinOvercommit(
-  { problem, uncommittedBytes, uncommittedCpus, place }: Assignment,
-  unit: number,
-  target: number,
-): boolean {
-  const [bytes, cpus] = [at(problem.committedMemory.demand, unit), at(problem.committedCpus.demand, unit)];
-  const isThere = at(place, unit) === target;
-  return (
-    (bytes === 0 || at(uncommittedBytes, target) >= (isThere ? 0 : bytes) - SLACK_BYTES) &&
-    (cpus === 0 || at(uncommittedCpus, target) >= (isThere ? 0 : cpus) - CPU_EPSILON)
-  );
 }
 
 /** Whether a rule or a drain requires the move, as opposed to load balancing alone. */

@@ -1,4 +1,3 @@
-import { CPU_EPSILON } from '../../constraints/overcommitment.ts';
 import type { Problem } from '../problem/problem.ts';
 import { EPSILON } from '../problem/spread-goals.ts';
 import { at } from '../problem/typed-arrays.ts';
@@ -85,25 +84,10 @@ export function isSatisfied({ unmet, overfull, overcommitted, unpreferred, exces
   return unmet + overfull + overcommitted + unpreferred + excess === 0;
 }
 
-const GIB = 2 ** 30;
-
-function overcommittedOf({
-  problem: { isCounted },
-  uncommittedBytes,
-  uncommittedCpus,
-  room,
-}: Assignment): number {
-  const beyond = (left: number) => Math.max(0, Math.ceil(-left - EPSILON));
-  return isCounted.reduce(
-    (sum, counted, node) =>
-      counted
-        ? sum +
-          beyond(at(uncommittedBytes, node) / GIB) +
-          beyond(at(uncommittedCpus, node) + CPU_EPSILON) +
-          room.reduce((gib, left) => gib + beyond(at(left, node) / GIB), 0)
-        : sum,
-    0,
-  );
+function overcommittedOf({ problem: { isCounted }, room }: Assignment): number {
+  const excessOn = (node: number) =>
+    room.reduce((sum, left) => sum + Math.max(0, Math.ceil(-at(left, node) - EPSILON)), 0);
+  return isCounted.reduce((sum, counted, node) => (counted ? sum + excessOn(node) : sum), 0);
 }
 
 /** Whether no node is too full and no spread exceeds its target. */
