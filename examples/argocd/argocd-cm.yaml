@@ -46,7 +46,9 @@ data:
       local isStopped = (obj.metadata.annotations or {})["pve-cslb.io/stopped"] ~= nil
       local actions = { stop = { disabled = isStopped }, resume = { disabled = not isStopped } }
       if obj.kind == "BalancePolicy" then
-        actions.approve = { disabled = isStopped or status.activity ~= "AwaitingApproval" }
+        local isEarly = status.activity == "OutsideWindow" and obj.spec.mode == "Approve"
+          and status.plan ~= nil and status.plan.migrationCount > 0
+        actions.approve = { disabled = isStopped or not (isEarly or status.activity == "AwaitingApproval") }
       end
       return actions
     definitions:

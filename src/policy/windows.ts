@@ -3,7 +3,7 @@ import type { MigrationWindow } from '../api/generated/balance-policy.ts';
 import { isTimeZone } from '../api/validation/schedule-warnings.ts';
 import { type Until, untilTime, type Wait } from '../api/wait.ts';
 import { getOrCreate } from '../lib/collections.ts';
-import { parseDuration } from '../lib/duration.ts';
+import { DAY_MS, parseDuration } from '../lib/duration.ts';
 import { messageOf, OperatorError } from '../lib/errors.ts';
 
 export type WindowState =
@@ -92,6 +92,18 @@ export function nextGap(
     if (state.kind === 'Closed') return { closes, opens: state.opens };
   }
   return undefined;
+}
+
+/** Returns `now` if a window is open, and otherwise when the next one opens. */
+export function earliestOpenTime(windows: readonly MigrationWindow[], now: number): number {
+  const state = windowState(windows, now);
+  return state.kind === 'Closed' ? state.opens : now;
+}
+
+/** Returns when the first window that opens after `now` closes. One whose end is not in sight counts as a day long. */
+export function endOfNextWindow(windows: readonly MigrationWindow[], now: number): number | undefined {
+  const opens = nextGap(windows, now)?.opens ?? earliestOpenTime(windows, now);
+  return opens > now ? (nextGap(windows, opens)?.closes ?? opens + DAY_MS) : undefined;
 }
 
 /** Returns an error message if a window is invalid. The CRD schema cannot detect hour 25 or 30 February. */

@@ -10,7 +10,7 @@ import { type MovabilitySummary, movabilityText, summarizeMovability } from './m
 import { maintenanceProblems } from './problems/condition-problems.ts';
 import { findProblems } from './problems/find-problems.ts';
 import { withLeaseCaveat } from './problems/staleness.ts';
-import { maintenanceMessage, readyMessage, withSuspensionNote } from './readiness.ts';
+import { approvalState, maintenanceMessage, readyMessage, withSuspensionNote } from './readiness.ts';
 import { isMaintaining } from './view-maintenance.ts';
 
 type Headline = Pick<ClusterView, 'indicator' | 'headline' | 'why'>;
@@ -130,9 +130,8 @@ function describePolicy(name: string, policy: PolicyFacts, message: string): Hea
   const working = isSuspended(policy) ? 'is suspended, and starts no further migration' : 'is being balanced';
   if (status.migrations?.length) return state('Working', `${working}. ${describeInFlight(policy)}`);
   if (status.lastEvaluationTime === undefined) return state('Unknown', 'has not been evaluated yet');
-  if (status.activity === 'AwaitingApproval' && !isSuspended(policy)) {
-    return state('Asking', `has a plan for you: ${countOf(status.plan?.migrationCount ?? 0, 'migration')}`);
-  }
+  const planned = countOf(status.plan?.migrationCount ?? 0, 'migration');
+  if (approvalState(policy) === 'Awaited') return state('Asking', `has a plan for you: ${planned}`);
   if (status.activity === 'Settling') return state('Working', working);
   const balanced = findCondition(status.conditions, 'Balanced')?.status ?? 'Unknown';
   const balance = BALANCES[balanced];
@@ -140,6 +139,7 @@ function describePolicy(name: string, policy: PolicyFacts, message: string): Hea
   if (status.observedGeneration !== undefined && status.observedGeneration !== metadata?.generation) {
     return state('Unknown', 'has not been evaluated since its policy changed');
   }
+  if (approvalState(policy) === 'Approved') return state('Paused', `has an approved plan: ${planned}`);
   const fault = status.evaluation?.strategyFault?.kind;
   if (fault !== undefined && FAULTS[fault].balanced.includes(balanced))
     return state(FAULTS[fault].indicator, FAULTS[fault].text);

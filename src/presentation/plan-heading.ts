@@ -3,6 +3,7 @@ import { isSuspended } from '../api/suspension.ts';
 import { present } from '../lib/text/listing.ts';
 import type { PolicyFacts } from './cluster-facts.ts';
 import type { PlanView } from './cluster-view.ts';
+import { approvalState } from './readiness.ts';
 import { formatRoundedDuration } from './relative-time.ts';
 
 interface ShownPlan {
@@ -10,7 +11,7 @@ interface ShownPlan {
   readonly policy: PolicyFacts;
   readonly plan: PlanStatus;
   readonly view: PlanView;
-  /** When the plan can no longer be approved, in epoch milliseconds. Undefined if it cannot be approved now. */
+  /** When the plan or its approval expires, in epoch milliseconds. Undefined if neither applies. */
   readonly expires: number | undefined;
   /** Whether the operator has stopped updating the status. */
   readonly isStale: boolean;
@@ -37,7 +38,8 @@ function describeState({ policy, isStale }: ShownPlan): string {
   if (status.activity === 'Settling') return 'has ended';
   if (status.observedGeneration !== undefined && status.observedGeneration !== metadata?.generation)
     return 'predates a policy change';
-  if (status.activity === 'AwaitingApproval') return 'awaits approval';
+  const approval = approvalState(policy);
+  if (approval) return approval === 'Approved' ? 'is approved' : 'awaits approval';
   return status.activity === 'DryRun' ? 'is a dry run' : 'is on hold';
 }
 

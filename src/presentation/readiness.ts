@@ -1,5 +1,7 @@
 import { findCondition } from '../api/condition-updates.ts';
 import type { Condition } from '../api/generated/condition.ts';
+import { APPROVE } from '../api/resource.ts';
+import { isSuspended } from '../api/suspension.ts';
 import type { StoredMaintenance } from '../resources/kinds.ts';
 import type { PolicyFacts } from './cluster-facts.ts';
 
@@ -35,6 +37,15 @@ function readyEvaluation({ status: { activity, evaluation } = {} }: PolicyFacts)
   return activity === undefined || ['Migrating', 'Settling', 'Stalled'].includes(activity)
     ? undefined
     : evaluation;
+}
+
+/** Returns whether a plan that has not started is approved, or whether the user is asked to approve it. */
+export function approvalState(policy: PolicyFacts): 'Approved' | 'Awaited' | undefined {
+  const { metadata, spec, status: { plan, activity, lastHandledApproval } = {} } = policy;
+  if (isSuspended(policy) || !plan?.migrationCount || plan.id === lastHandledApproval) return undefined;
+  if (spec.mode === 'Approve' && metadata?.annotations?.[APPROVE] === plan.id) return 'Approved';
+  const isEarly = spec.mode === 'Approve' && activity === 'OutsideWindow';
+  return isEarly || activity === 'AwaitingApproval' ? 'Awaited' : undefined;
 }
 
 /** Returns the warning about exclusions that match nothing, unless the policy has changed since its evaluation. */

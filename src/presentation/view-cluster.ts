@@ -16,7 +16,7 @@ import {
 import { leadingMaintenance, summarizeCluster } from './cluster-headline.ts';
 import type { ClusterView, PlanView, PolicyView } from './cluster-view.ts';
 import { currentNodes, offlineNames } from './current-nodes.ts';
-import { exclusionWarnings } from './readiness.ts';
+import { approvalState, exclusionWarnings } from './readiness.ts';
 import { viewStrategyAdvice } from './strategy-advice.ts';
 import { viewFailover } from './view-failover.ts';
 import { isMaintaining, viewMaintenance } from './view-maintenance.ts';
@@ -88,7 +88,8 @@ function withOfflineNodes(plan: PlanView | undefined, facts: ClusterFacts): Plan
 }
 
 function approvablePlan(policy: StoredPolicy, now: number): ClusterView['approvable'] {
-  const pending = isSuspended(policy) ? undefined : planAwaitingApproval(policyOf(policy), now);
+  if (isSuspended(policy) || approvalState(policy) === 'Approved') return undefined;
+  const pending = planAwaitingApproval(policyOf(policy), now);
   return pending && { id: pending.plan.id, expires: formatTime(pending.expires) };
 }
 

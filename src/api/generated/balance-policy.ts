@@ -859,6 +859,10 @@ export interface PlanStatus {
    */
   readonly time: string;
   /**
+   * When the plan's approval expires. Only set for a policy with windows.
+   */
+  readonly approvedUntil?: string;
+  /**
    * Operator's bookkeeping. In Approve mode, a digest of the spec, so that reapplying an equivalent spec keeps the plan valid.
    */
   readonly specDigest?: string;

@@ -1,7 +1,10 @@
 import { APPROVE } from '../../api/resource.ts';
 import { isSuspended } from '../../api/suspension.ts';
 import { invalidInput } from '../../lib/errors.ts';
+import { formatTime } from '../../lib/timestamp.ts';
 import { planAwaitingApproval } from '../../policy/evaluation/approval.ts';
+import { earliestOpenTime } from '../../policy/windows.ts';
+import { relativeTime } from '../../presentation/relative-time.ts';
 import { BALANCE_POLICIES, type StoredPolicy } from '../../resources/kinds.ts';
 import { policyOf } from '../../resources/stored-policy.ts';
 import { fitTerminal } from '../terminal/fit-terminal.ts';
@@ -24,7 +27,7 @@ export const approve = policyCommand({
       throw invalidInput(`another plan waits now, ${id}. ${advice}`);
     }
     await annotate(client, BALANCE_POLICIES, policy.metadata, { [APPROVE]: id });
-    const approved = `Approved plan ${id} of ${titleOf(policy)}. These guests will move:`;
+    const approved = `Approved plan ${id} of ${titleOf(policy)}. ${describeStart(policy, io.clock.now())}:`;
     const table = planLines(
       migrations.map((entry) => ({ ...entry, state: 'Waiting' })),
       tableViewOf(io, style),
@@ -41,6 +44,13 @@ export const approve = policyCommand({
     };
   },
 });
+
+function describeStart({ spec }: StoredPolicy, now: number): string {
+  const start = earliestOpenTime(spec.windows, now);
+  if (start === now) return 'These guests will move';
+  const time = formatTime(start);
+  return `The next window ${relativeTime(time, now, 'opens', 'opened')}, at ${time}. These guests will move then, if that is still needed and harmless`;
+}
 
 /**
  * Returns the plan that awaits approval.

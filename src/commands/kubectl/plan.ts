@@ -7,7 +7,7 @@ import { type ClusterFacts, factsOfPolicy } from '../../presentation/cluster-fac
 import type { PlanView } from '../../presentation/cluster-view.ts';
 import { summarizeMovability } from '../../presentation/movability-summary.ts';
 import { planHeading } from '../../presentation/plan-heading.ts';
-import { readyRemarks } from '../../presentation/readiness.ts';
+import { approvalState, readyRemarks } from '../../presentation/readiness.ts';
 import { relativeTime } from '../../presentation/relative-time.ts';
 import { viewPlan } from '../../presentation/view-migrations.ts';
 import type { StoredPolicy } from '../../resources/kinds.ts';
@@ -62,8 +62,8 @@ function planSections(
   const now = io.clock.now();
   const table = tableViewOf(io, style);
   const { warnings, activity, isStale } = verdictLines(facts, request, readyRemarks);
-  const awaitsApproval = policy.status?.activity === 'AwaitingApproval';
-  const expires = awaitsApproval ? planAwaitingApproval(policyOf(policy), now)?.expires : undefined;
+  const approval = approvalState(policy);
+  const expires = approval ? planAwaitingApproval(policyOf(policy), now)?.expires : undefined;
   const movability = isStale ? undefined : summarizeMovability(policy.status?.movability);
   const staying = describeStaying(
     listedBlocks(policy, table),
@@ -75,7 +75,7 @@ function planSections(
     planHeading({ ...shown, name: facts.name, expires, isStale }, now).flatMap((line) => wrap(line)),
     migrationLines(view, table),
     [...(view.outlook ? wrap(view.outlook) : []), ...activity],
-    awaitsApproval ? [`Approve it with: ${commandFor('approve', policy)} --plan ${plan.id}`] : [],
+    approval === 'Awaited' ? [`Approve it with: ${commandFor('approve', policy)} --plan ${plan.id}`] : [],
     [...stayingLines(staying, table), ...(movability ? wrap(movability.count) : [])],
   ];
 }

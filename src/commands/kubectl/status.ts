@@ -10,7 +10,7 @@ import {
 import { summarizeCluster } from '../../presentation/cluster-headline.ts';
 import { currentNodes } from '../../presentation/current-nodes.ts';
 import { findProblems } from '../../presentation/problems/find-problems.ts';
-import { readyOf } from '../../presentation/readiness.ts';
+import { approvalState, readyOf } from '../../presentation/readiness.ts';
 import { isRunning } from '../../presentation/view-maintenance.ts';
 import { clusterHistory, statusesOf, viewPlan } from '../../presentation/view-migrations.ts';
 import type { StoredPolicy } from '../../resources/kinds.ts';
@@ -181,9 +181,7 @@ function onePolicy(
     ...movability,
     ...activity,
     ...(outlook ? request.wrap(outlook) : []),
-    ...(policy.status?.activity === 'AwaitingApproval'
-      ? [`Approve it with: ${commandFor('approve', policy)}`]
-      : []),
+    ...(approvalState(policy) === 'Awaited' ? [`Approve it with: ${commandFor('approve', policy)}`] : []),
     '',
   ];
   const caption = isStale ? ['Last known state, which may have changed:'] : [];

@@ -73,7 +73,7 @@ export function dashboard(
 ): readonly string[] {
   const { status } = observation;
   const above = [...nodeTable(observation, nodes, view), '', ...imbalanceLines(observation, view)];
-  const showsPlan = status.activity === 'Migrating' || status.activity === 'AwaitingApproval';
+  const showsPlan = ['Migrating', 'AwaitingApproval', 'OutsideWindow'].includes(status.activity ?? '');
   const waiting = showsPlan ? waitingMigrations(status) : [];
   return [...above, ...migrationTable(observation, waiting, { ...view, rows: view.rows - above.length })];
 }

@@ -10,7 +10,7 @@ import { isBusy } from '../../migrations/run/run.ts';
 import { findCluster, REQUEUE_UNTIL_PROBED } from '../../physical-cluster/find-cluster.ts';
 import { peerKeyOf } from '../../physical-cluster/peers.ts';
 import { acquireClusterAndAdopt } from '../../policy/evaluation/adopt-migrations.ts';
-import { backfillSpecDigest } from '../../policy/evaluation/approval.ts';
+import { backfillSpecDigest, recordApproval } from '../../policy/evaluation/approval.ts';
 import { evaluatePolicy } from '../../policy/evaluation/evaluate-policy.ts';
 import { evaluationDelayMs } from '../../policy/evaluation/schedule.ts';
 import { isRetryRequested } from '../../policy/policy.ts';
@@ -105,10 +105,11 @@ async function runSteps(context: PolicyContext): Promise<ReconcileResult> {
   return { kind: 'RequeueAfter', milliseconds: Math.max(1_000, msUntilNextCheck(context)) };
 }
 
-/** Completes an older operator's plan, keeps the record of harmed guests, and reopens nodes if a user asks. */
+/** Completes the waiting plan, keeps the record of harmed guests, and reopens nodes if a user asks. */
 async function updateRecords(context: PolicyContext): Promise<undefined> {
   const { record, harmKeeper, notReady, guestWatch } = context;
   await backfillSpecDigest(record);
+  await recordApproval(record, context.clock.now());
   if (!notReady) await harmKeeper.keep(context, clusterKeyOf(record.object), record, POLICY_LIMITS);
   if (isRetryRequested(record.policy)) await guestWatch.store(withReopenedNodes);
 }

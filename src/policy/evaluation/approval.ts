@@ -1,14 +1,14 @@
 import type { PlanStatus } from '../../api/generated/balance-policy.ts';
 import type { PlannedMigration } from '../../balancing/model/plan.ts';
 import { parseBytes } from '../../lib/bytes.ts';
+import { formatTime } from '../../lib/timestamp.ts';
 import { planId } from '../../migrations/run/run.ts';
-import type { Policy, PolicyStore, PolicyUpdate } from '../policy.ts';
+import { isApproved, type Policy, type PolicyStore, type PolicyUpdate } from '../policy.ts';
 import { specDuration } from '../settings.ts';
 import { specDigest } from '../spec-digest.ts';
+import { earliestOpenTime, endOfNextWindow } from '../windows.ts';
 
-/**
- * Returns the stored plan that awaits approval and its expiry time, or undefined if no plan can be approved.
- */
+/** Returns the stored plan and its expiry time if it can be approved, or if it is approved and can still start. */
 export function planAwaitingApproval(
   policy: Policy,
   now: number,
@@ -20,8 +20,26 @@ export function planAwaitingApproval(
   // Recompute the plan ID, which contains a digest of the migrations. A mismatch means that a user has edited
   // `status.plan`, and an edited plan must not run.
   if (plan.id !== planId(policy.uid, generationOf(plan), plan.time, movesOf(plan))) return undefined;
+  if (plan.approvedUntil !== undefined && isApproved(policy, plan)) {
+    const expires = Date.parse(plan.approvedUntil);
+    return expires > earliestOpenTime(spec.windows, now) ? { plan, expires } : undefined;
+  }
   const expires = Date.parse(plan.time) + specDuration(spec.approvalTimeout, 'spec.approvalTimeout');
   return expires > now ? { plan, expires } : undefined;
+}
+
+/**
+ * Extends a plan that was approved in time to the end of its next window, and undoes that if the approval is removed.
+ * The end is stored, because the annotation does not say when it was set.
+ */
+export async function recordApproval({ policy, store }: PolicyStore, now: number): Promise<void> {
+  const pending = planAwaitingApproval(policy, now);
+  if (!pending) return;
+  const { approvedUntil, ...plan } = pending.plan;
+  if (isApproved(policy, plan) === (approvedUntil !== undefined)) return;
+  const end = isApproved(policy, plan) && endOfNextWindow(policy.spec.windows, now);
+  const extension = end && { approvedUntil: formatTime(Math.max(pending.expires, end)) };
+  await store((stored) => ({ ...stored, plan: { ...plan, ...extension } }));
 }
 
 /** Marks an approval as used in the write that starts its run. It is valid for one run, even if that run fails. */

@@ -39,9 +39,10 @@ export function evaluationDelayMs(
   // An exchange that has not finished leaves a node too full, which must not last for an interval.
   if (status.activity === 'Settling' && status.halfwayGuests !== undefined) return 0;
   const { plan } = status;
-  // Only a new approval triggers an evaluation. If the last evaluation already saw the approval, the plan is
+  // Only a new or removed approval triggers an evaluation. If the last evaluation already saw the approval, the plan is
   // waiting for something else, such as a migration window to open.
-  if (plan && isApproved(policy, plan) && plan.id !== knownApproval) return 0;
+  const isWaiting = plan && plan.id !== status.lastHandledApproval;
+  if (isWaiting && isApproved(policy, plan) !== (plan.id === knownApproval)) return 0;
   const remaining = Date.parse(status.nextEvaluationTime) - now;
   // Allow one extra second, because `nextEvaluationTime` is rounded up to a whole second.
   const maxDelayMs = intervalMs(policy) * (1 + INTERVAL_JITTER) + 1_000;

@@ -1,4 +1,4 @@
-import { type Explanation, untilEvent, untilTime, type Wait } from '../../api/wait.ts';
+import { describeWait, type Explanation, untilEvent, untilTime, type Wait } from '../../api/wait.ts';
 import { type SettingTerms, SPEC_TERMS } from '../../balancing/model/setting-terms.ts';
 import { shorten } from '../../lib/text/shortened-text.ts';
 import { withoutBackticks } from '../../lib/text/untrusted-text.ts';
@@ -15,6 +15,16 @@ export interface ClusterHolder {
   readonly by: string;
   /** Whether it is a policy that keeps the right after its migrations have ended. */
   readonly hasPrecedence: boolean;
+}
+
+export interface ApprovalRequest {
+  readonly kind: 'AwaitingApproval';
+  /** The command that approves the plan. */
+  readonly command: string | undefined;
+  readonly planId: string;
+  readonly expires: number;
+  /** The ID of another plan that a user has approved. */
+  readonly stray?: string | undefined;
 }
 
 /** Whether a policy executes its plan, or why it does not. */
@@ -34,18 +44,16 @@ export type Activity =
   | { readonly kind: 'Watching'; readonly until: number }
   | { readonly kind: 'CooldownsFull' }
   | { readonly kind: 'DailyLimitReached'; readonly limit: number; readonly until: number }
-  /** `closes` is set if a window is still open, but leaves too little time for the plan's exchange. */
-  | { readonly kind: 'OutsideWindow'; readonly opens: number; readonly closes?: number }
-  | { readonly kind: 'Stabilizing'; readonly until: number }
   | {
-      readonly kind: 'AwaitingApproval';
-      /** The command that approves the plan. */
-      readonly command: string | undefined;
-      readonly planId: string;
-      readonly expires: number;
-      /** The ID of another plan that a user has approved. */
-      readonly stray?: string | undefined;
+      readonly kind: 'OutsideWindow';
+      readonly opens: number;
+      /** Set if a window is still open, but leaves too little time for the plan's exchange. */
+      readonly closes?: number;
+      readonly request?: ApprovalRequest | undefined;
+      readonly approvedPlanId?: string | undefined;
     }
+  | { readonly kind: 'Stabilizing'; readonly until: number }
+  | ApprovalRequest
   | ({ readonly kind: 'ClusterHeld' } & ClusterHolder)
   /** `by` is the key of the NodeMaintenance that drains or reboots the node. */
   | { readonly kind: 'NodeMaintenance'; readonly by: string; readonly node: string }
@@ -123,12 +131,16 @@ function explain(activity: Idle, terms: SettingTerms): Explanation {
           (time) => `until ${time}, guests migrate only for rules, drains and nodes above relieveAbove.`,
         ),
       };
-    case 'OutsideWindow':
-      if (activity.closes === undefined) return closedWindowWait(activity.opens);
+    case 'OutsideWindow': {
+      const { request, approvedPlanId: id } = activity;
+      const approved = id && `Plan ${id} is approved, and runs then if it is still needed and harmless.`;
+      const details = request ? describeWait(explain(request, terms)) : approved;
+      if (activity.closes === undefined) return { ...closedWindowWait(activity.opens), details };
       return {
         cause: `The window closes at ${formatTime(activity.closes)}, too soon to finish an exchange of guests.`,
         until: untilNextWindow(activity.opens),
       };
+    }
     case 'Stabilizing':
       return {
         cause: 'Guests migrate if the imbalance lasts',
@@ -176,12 +188,22 @@ export function cooldownWait(endTime: number) {
   };
 }
 
+/** Describes a wait for a view that already says whether the plan is a dry run, is approved, or awaits approval. */
+export function waitRemarks(activity: Activity, terms = SPEC_TERMS): readonly (string | undefined)[] {
+  if (activity.kind === 'Acting') return [];
+  const wait = explain(activity, terms);
+  if (activity.kind === 'AwaitingApproval' || activity.kind === 'DryRun') return [wait.advice, wait.details];
+  if (activity.kind !== 'OutsideWindow') return [describeWait(wait)];
+  return [wait.cause, wait.until?.text, activity.request && explain(activity.request, terms).details];
+}
+
 /**
  * Returns the advice that closes the message of `Ready`, because it ends with a command that can be pasted. Views
  * leave it out, and offer their own way to approve or resume.
  */
 export function closingAdvice(activity: Activity): string | undefined {
   if (activity.kind === 'Suspended') return activity.howToResume;
+  if (activity.kind === 'OutsideWindow') return activity.request && closingAdvice(activity.request);
   if (activity.kind !== 'AwaitingApproval') return undefined;
   return activity.command && `To approve it, run: ${activity.command}`;
 }

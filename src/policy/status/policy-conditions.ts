@@ -16,7 +16,7 @@ import type { Run } from '../../migrations/migration-scratch.ts';
 import { nameOf } from '../../migrations/record/companions.ts';
 import { describeNotConverging } from '../../migrations/record/downtime.ts';
 import { describeNothingStarted } from '../../migrations/run/run.ts';
-import { type Activity, closingAdvice, isReadyDuring, waitDuring } from './activity.ts';
+import { type Activity, closingAdvice, isReadyDuring, waitDuring, waitRemarks } from './activity.ts';
 import { describeImpasse, undecidedWait } from './empty-plan.ts';
 import {
   describeOtherWarnings,
@@ -121,12 +121,10 @@ export function evaluationSummary(
 
 /** Returns `status.evaluation.remarks`: the summary for a view that also shows the plan's mode and imbalance itself. */
 export function planRemarks(plan: Plan, activity: Activity, parts: ReadyMessageParts): string {
-  const wait = activity.kind === 'Acting' ? undefined : waitDuring(activity, parts.terms);
-  const isMode = activity.kind === 'AwaitingApproval' || activity.kind === 'DryRun';
   const shortage = describeShortage(plan);
   const remarks = present([
     ...(parts.warnings ?? []),
-    ...(isMode ? [wait?.advice, wait?.details] : [wait && describeWait(wait)]),
+    ...waitRemarks(activity, parts.terms),
     shortage && `${shortage}.`,
     describeViolations(plan) === undefined && describeUnmet(plan),
     ...describeUnrelieved(plan),

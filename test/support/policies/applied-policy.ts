@@ -4,6 +4,7 @@ import { policySpec } from './policy-spec.ts';
 export interface PolicyChange {
   readonly spec?: object;
   readonly annotations?: Readonly<Record<string, string>>;
+  readonly removedAnnotation?: string;
   readonly creationTimestamp?: string;
 }
 
@@ -16,6 +17,7 @@ export function appliedPolicy(
 ) {
   const spec = { ...(known?.spec ?? policySpec()), ...(change.spec && policySpec(change.spec)) };
   const annotations = { ...known?.metadata.annotations, ...change.annotations };
+  if (change.removedAnnotation !== undefined) delete annotations[change.removedAnnotation];
   const { generation = 0 } = known?.metadata ?? {};
   const creationTimestamp =
     change.creationTimestamp ??

@@ -1328,6 +1328,11 @@ spec:
                       type: string
                       format: date-time
                       maxLength: 20
+                    approvedUntil:
+                      description: When the plan's approval expires. Only set for a policy with windows.
+                      type: string
+                      format: date-time
+                      maxLength: 20
                     specDigest:
                       description: >-
                         Operator's bookkeeping. In Approve mode, a digest of the spec, so that reapplying an

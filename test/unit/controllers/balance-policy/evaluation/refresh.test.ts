@@ -190,7 +190,7 @@ describe('a refresh of the status between evaluations', () => {
       setOffline(world, target);
       await world.run(MINUTE);
       expect(roleOf(world, target)).to.equal('Offline');
-      expect(statusOf(world).plan).to.deep.equal(plan);
+      expect(statusOf(world).plan).to.deep.equal({ ...plan, approvedUntil: '2026-01-02T00:00:00Z' });
 
       if (isBack) setOffline(world);
       await world.run(5 * MINUTE);
