@@ -66,10 +66,14 @@ function refusalOf(cluster: Cluster, guest: Guest, { node, mode }: Backup): stri
   return undefined;
 }
 
-/** In stop mode, a container is down throughout. It is unlocked before it starts, and leaves no task. */
+/**
+ * In stop mode, a container is down throughout. It is unlocked before it starts, and leaves no task. A stopped VM
+ * is started paused without a task, and stopped again unless somebody has let it run.
+ */
 function* save(cluster: Cluster, task: Task, guest: Guest, { mode, durationMs }: Backup): Process {
   const isStopped = mode === 'stop' && guest.status !== 'stopped';
   guest.lock = 'backup';
+  if (guest.type === 'qemu' && guest.status === 'stopped') setStatus(cluster, guest, 'prelaunch');
   try {
     if (isStopped) {
       task.log.push('INFO: stopping virtual guest');
@@ -77,6 +81,7 @@ function* save(cluster: Cluster, task: Task, guest: Guest, { mode, durationMs }:
     }
     yield delay(cluster.timeline, durationMs);
   } finally {
+    if (guest.status === 'prelaunch') setStatus(cluster, guest, 'stopped');
     guest.lock = undefined;
   }
   if (!isStopped || guest.type === 'qemu') return;

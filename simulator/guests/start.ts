@@ -18,7 +18,7 @@ export const START_MS = 3_000;
 
 /**
  * Starts a `qmstart` or `vzstart` task, which fails if the guest is running or locked
- * (docs/development/proxmox-api.md §14.3).
+ * (docs/development/proxmox-api.md §14.3). It resumes a VM that a backup has started paused.
  */
 export function requestStart(cluster: Cluster, guest: Guest, user: string): Task {
   const node = cluster.node(guest.node);
@@ -27,6 +27,7 @@ export function requestStart(cluster: Cluster, guest: Guest, user: string): Task
     const { vmid, lock, template, status } = guest;
     if (template)
       throw new TaskFailure(`you can't start a ${guest.type === 'qemu' ? 'vm' : 'CT'} if it's a template`);
+    if (lock === 'backup' && status === 'prelaunch') return setStatus(cluster, guest, 'running');
     if (lock !== undefined) throw new TaskFailure(`${kindOf(guest)} is locked (${lock})`);
     if (status !== 'stopped') throw new TaskFailure(`${kindOf(guest)} ${vmid} already running`);
     yield* runStartTask(cluster, task, guest);

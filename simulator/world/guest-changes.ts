@@ -47,12 +47,18 @@ export function setStatus(cluster: Cluster, guest: Guest, status: Guest['status'
     if (stop) stop.until = cluster.now();
   }
   if (guest.status !== 'stopped' && status === 'stopped') guest.stops.push({ from: cluster.now() });
+  const prelaunch = guest.prelaunches.at(-1);
+  if (guest.status === 'prelaunch' && prelaunch) {
+    prelaunch.until = cluster.now();
+    guest.bootTime = cluster.now();
+  }
+  if (status === 'prelaunch') guest.prelaunches.push({ from: cluster.now() });
   guest.status = status;
   if (status === 'stopped') {
     guest.hanging = undefined;
     guest.swappedBytes = 0;
     guest.balloonedBytes = 0;
   }
-  const isHalted = status === 'paused' || status === 'io-error' || guest.hanging !== undefined;
+  const isHalted = ['paused', 'prelaunch', 'io-error'].includes(status) || guest.hanging !== undefined;
   guest.haltedSince = isHalted ? (guest.haltedSince ?? cluster.now()) : undefined;
 }

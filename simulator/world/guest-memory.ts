@@ -21,7 +21,8 @@ export function reportedMemory(guest: Guest, node: Node, mergedFraction: number,
   const hostView = node.profile.features.has('pressure')
     ? Math.round(residentBytes - mergedFraction * mergeableBytes(guest, elapsedMs))
     : scaledToSize(guest, residentBytes);
-  return { memoryBytes: reportsMemory(guest) ? insideBytes : hostView, hostMemoryBytes: hostView };
+  const hasOwnView = reportsMemory(guest) && guest.status !== 'prelaunch';
+  return { memoryBytes: hasOwnView ? insideBytes : hostView, hostMemoryBytes: hostView };
 }
 
 /**

@@ -22,7 +22,7 @@ export interface Guest
   > {
   node: string;
   /** QEMU's run state for a VM. A container is only ever running or stopped. */
-  status: 'running' | 'stopped' | 'paused' | 'io-error';
+  status: 'running' | 'stopped' | 'paused' | 'prelaunch' | 'io-error';
   /** The part of a VM that hangs, which its status does not show. */
   hanging: 'kernel' | 'qemu' | undefined;
   /** Since when a VM has done no work, because it hangs or is halted. */
@@ -59,6 +59,8 @@ export interface Guest
   readonly historyStartTime: number;
   /** The periods in which the guest was stopped, oldest first. The last one has no end while it still is. */
   readonly stops: { readonly from: number; until?: number }[];
+  /** The periods in which a VM's process existed only for a backup, in the form of `stops`. */
+  readonly prelaunches: Guest['stops'];
   pid: number;
   /**
    * A VM's machine type, such as `pc-q35-10.1+pve0`. It is set when the VM starts and does not change in a
@@ -109,6 +111,7 @@ export function createGuest(specification: GuestSpecification, node: Node, start
     bootTime: start - specification.uptimeMs,
     historyStartTime: start - specification.uptimeMs,
     stops: specification.status === 'stopped' ? [{ from: Number.NEGATIVE_INFINITY }] : [],
+    prelaunches: [],
     pid: 2000 + (specification.vmid % 1_000_000),
     machine: machineOf(specification.config, node),
     statistics: undefined,
@@ -128,7 +131,7 @@ export function demandedCores(guest: Guest, elapsedMs: number): number {
 
 /** The memory use that the guest itself sees. A paused guest keeps its memory. */
 export function guestMemoryBytes(guest: Guest, elapsedMs: number): number {
-  if (guest.status === 'stopped') return 0;
+  if (guest.status === 'stopped' || guest.status === 'prelaunch') return 0;
   return Math.round(Math.min(balloonSizeBytes(guest), demandAt(guest.memoryDemand, elapsedMs)));
 }
 
@@ -148,6 +151,11 @@ const QEMU_OVERHEAD_FRACTION = 0.01;
 export function hostMemoryBytes(guest: Guest, elapsedMs: number): number {
   const memory = guestMemoryBytes(guest, elapsedMs);
   if (guest.type === 'lxc' || guest.status === 'stopped') return memory;
+  if (guest.status === 'prelaunch') {
+    // PCI passthrough pins all memory before the VM runs.
+    const isPinned = Object.keys(guest.config).some((key) => key.startsWith('hostpci'));
+    return QEMU_OVERHEAD_BYTES + (isPinned ? guest.memoryBytes : 0);
+  }
   // A Windows VM occupies all its memory, because Windows zeroes it at boot. The host can reclaim the unused
   // part only if ballooning is configured.
   const keptBytes = Number(guest.config.balloon ?? 0) * 1024 ** 2 || guest.memoryBytes;

@@ -100,19 +100,21 @@ function guestRows(call: Call, type: GuestType) {
   return times(call).map((time) => {
     const since = Math.floor((guest?.historyStartTime ?? 0) / 1000);
     if (!guest || !known || time < since) return { time };
-    const stoppedSeconds = sumBy(guest.stops, ({ from, until = Number.POSITIVE_INFINITY }) =>
-      Math.max(0, Math.min(time, until / 1000) - Math.max(time - step, from / 1000)),
-    );
+    const secondsOf = (periods: Guest['stops']) =>
+      sumBy(periods, ({ from, until = Number.POSITIVE_INFINITY }) =>
+        Math.max(0, Math.min(time, until / 1000) - Math.max(time - step, from / 1000)),
+      );
+    const stoppedSeconds = secondsOf(guest.stops);
     if (stoppedSeconds > step / 2)
       return { time, maxcpu: guest.cpus, maxmem: guest.memoryBytes, maxdisk: diskBytes(guest), disk: 0 };
-    return row(
-      call,
-      guest.status === 'stopped' ? { ...guest, status: 'running' } : guest,
-      time,
-      mergedFraction,
-    );
+    const hasRun = Math.round(stoppedSeconds + secondsOf(guest.prelaunches)) < step;
+    if (hasRun) return row(call, { ...guest, status: 'running' }, time, mergedFraction);
+    return { ...row(call, { ...guest, status: 'prelaunch' }, time, mergedFraction), ...PAUSED_USAGE };
   });
 }
+
+/** A backup's reads do not pass through the VM's devices, so they are not counted. */
+const PAUSED_USAGE = { cpu: 0, netin: 0, netout: 0, diskread: 0, diskwrite: 0 };
 
 function row(call: Call, guest: Guest, time: number, mergedFraction: number) {
   const elapsed = Math.max(0, time * 1000 - (call.cluster.now() - call.cluster.elapsedMs()));

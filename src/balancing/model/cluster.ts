@@ -137,7 +137,7 @@ export interface Guest {
    */
   readonly isNameUnknown?: boolean;
   readonly node: string;
-  /** The status as PVE reports it: `running`, `stopped`, `paused`, `unknown`, ... */
+  /** The status as PVE reports it: `running`, `stopped`, `paused`, `unknown`, ... A stopped VM stays `stopped` during its backup. */
   readonly status: string;
   readonly template: boolean;
   readonly lock: string | undefined;

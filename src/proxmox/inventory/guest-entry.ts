@@ -13,7 +13,7 @@ import {
 import { isSet } from '../responses/lenient.ts';
 import { describeMismatch, matches } from '../responses/schema.ts';
 import { isMigrateTask, parseVmid } from '../responses/upid.ts';
-import { isBackupOfMany } from '../tasks/backups.ts';
+import { isBackupOfMany, mayBackUp } from '../tasks/backups.ts';
 import { succeeded } from '../tasks/tasks.ts';
 import type { ClusterReads } from './cluster-reads.ts';
 import { activeTasks } from './running-migration.ts';
@@ -54,6 +54,12 @@ function contextOf(reads: ClusterReads, nodes: readonly ClusterNode[], running: 
     nodesInBackup: new Set(
       running.filter((task) => isBackupOfMany(task, reads.resourcesTime)).map(({ node }) => node),
     ),
+    recentBackups: reads.tasks.filter(
+      ({ type, endtime }) =>
+        type === 'vzdump' &&
+        (endtime === undefined || isRecent(endtime * 1_000, reads.resourcesTime, SETTLE_SECONDS * 1_000)),
+    ),
+    timeSeconds: reads.resourcesTime / 1_000,
     justMigrated: justMigrated(reads.tasks, reads.resourcesTime),
     justStarted: justStarted(reads.tasks, reads.resourcesTime),
     secondsSinceMigration: secondsSinceMigration(reads.tasks, reads.resourcesTime),
@@ -86,6 +92,20 @@ function missingStat(entry: GuestResource): string | undefined {
   if (!Number(entry.maxcpu ?? 0)) return 'maxcpu';
   if (!entry.mem) return 'mem';
   return entry.maxmem ? undefined : 'maxmem';
+}
+
+/**
+ * Whether a VM's process exists only for a backup, which starts a stopped VM paused (docs/development/proxmox-api.md
+ * §4.9). The listed status outlasts the backup's lock by some seconds.
+ */
+function isStartedForBackup(entry: GuestResource, { recentBackups, timeSeconds }: GuestContext): boolean {
+  const { status, lock, node, vmid, uptime = 0 } = entry;
+  if (status !== 'prelaunch') return false;
+  if (lock) return lock === 'backup';
+  return recentBackups.some(
+    (task) =>
+      task.node === node && mayBackUp(task, vmid) && uptime <= timeSeconds - task.starttime + SETTLE_SECONDS,
+  );
 }
 
 function guestOf(entry: GuestResource, context: GuestContext): Guest | UnreadableGuest {
@@ -136,6 +156,7 @@ function guestOf(entry: GuestResource, context: GuestContext): Guest | Unreadabl
     settling:
       entry.status === 'running' ? isFresh : entry.status === 'stopped' && context.justStarted.has(vmid),
     examination: undefined,
+    ...(isStartedForBackup(entry, context) && { status: 'stopped', uptimeSeconds: 0, settling: !entry.lock }),
   };
 }
 

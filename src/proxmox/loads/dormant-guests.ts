@@ -1,85 +1,96 @@
 import { type Cluster, type Guest, onlineNodes } from '../../balancing/model/cluster.ts';
 import { isRecent } from '../../lib/clock.ts';
 import { descending } from '../../lib/collections.ts';
+import { DAY_MS } from '../../lib/duration.ts';
+import { isOperatorError } from '../../lib/errors.ts';
+import { type TaskEntry, taskList } from '../responses/cluster.ts';
 import { guestPath } from '../responses/guest-responses.ts';
-import { type BoundReader, ifReadable } from '../responses/reader.ts';
-import { BYTES, integer, list, object } from '../responses/schema.ts';
-
-/**
- * GET /nodes/{node}/{type}/{vmid}/rrddata. A row has `mem` if the guest ran for most of its period, `maxmem` alone if
- * the guest was stopped, and neither if nothing was recorded (docs/development/proxmox-api.md §4.9).
- */
-export const memoryRows = list(object({ time: integer(0, 1e11) }, { mem: BYTES, maxmem: BYTES }), {
-  maxItems: 3_000,
-});
-
-/** The rows of a week are up to three hours long, so only the finer rows show a short or a very recent run. */
-const TIMEFRAMES = ['hour', 'day', 'week'] as const;
-
-type Activity = 'Recent' | 'Dormant' | 'Unread';
+import { apiPath, type BoundReader, ifReadable, orError } from '../responses/reader.ts';
+import { judgeCoverage, judgeRows, type LastRun, stepSecondsOf, usageRows, wasStarted } from './last-run.ts';
 
 /** For how long a result holds, unless the guest is seen running. */
-const MAX_AGE_MS: Readonly<Record<Activity, number>> = {
+const MAX_AGE_MS: Readonly<Record<LastRun, number>> = {
   Recent: 21_600_000,
   Dormant: 86_400_000,
   Unread: 1_800_000,
 };
-/** The requests share pvedaemon's three workers with logins and migrations. */
-const CONCURRENT_READS = 2;
-/** No further guest is read for a plan after this time. */
-const MAX_READ_MS = 30_000;
+/** Each failure may take a whole timeout, so only this many guests are read before a node's first response. */
+const FIRST_BATCH_SIZE = 3;
+/** Guests that are read together share one load of the API over pvesh. Their rows have to fit into one script's output. */
+const BATCH_SIZE = 40;
+/** This is more than a node keeps. */
+const MAX_TASKS = 2_000;
 
 /** Finds the stopped guests that have not run for a week, and caches the results. */
 export function createDormancyCache() {
-  const known = new Map<number, { readonly activity: Activity; readonly time: number }>();
+  const known = new Map<number, { readonly lastRun: LastRun; readonly time: number }>();
+
+  /** Reads the largest guests first, and gives up once a whole batch has had no response. */
+  async function readNode(node: string, guests: readonly Guest[], now: number, reader: BoundReader) {
+    const tasks = await readWeekOfTasks(node, now, reader);
+    const queue = guests.toSorted(descending(({ memoryMaxBytes }) => memoryMaxBytes));
+    for (let size = FIRST_BATCH_SIZE; queue.length > 0; size = BATCH_SIZE) {
+      const reads = queue.splice(0, size).map(async (guest) => {
+        const result = await orError(readLastRun(guest, tasks, reader), reader.signal);
+        known.set(guest.vmid, { lastRun: isOperatorError(result) ? 'Unread' : result, time: now });
+        return result;
+      });
+      const results = await Promise.all(reads);
+      if (results.every((result) => isOperatorError(result, 'Unreachable', 'NodeUnreachable'))) break;
+    }
+    for (const { vmid } of queue) known.set(vmid, { lastRun: 'Unread', time: now });
+  }
+
   return {
     /** Drops the results for guests that run. */
     forget(runningVmids: readonly number[]): void {
       for (const vmid of runningVmids) known.delete(vmid);
     },
-    /** Returns the VMIDs. The largest guests are read first. `now` is on the Proxmox clock. */
+    /** Returns the VMIDs. `now` is on the Proxmox clock. */
     async read(cluster: Cluster, now: number, reader: BoundReader): Promise<ReadonlySet<number>> {
       const online = new Set(onlineNodes(cluster).map(({ name }) => name));
       const stopped = cluster.guests.filter(
         ({ status, template, node }) => status === 'stopped' && !template && online.has(node),
       );
       const vmids = new Set(stopped.map(({ vmid }) => vmid));
-      for (const [vmid, { activity, time }] of known) {
-        if (!vmids.has(vmid) || !isRecent(time, now, MAX_AGE_MS[activity])) known.delete(vmid);
+      for (const [vmid, { lastRun, time }] of known) {
+        if (!vmids.has(vmid) || !isRecent(time, now, MAX_AGE_MS[lastRun])) known.delete(vmid);
       }
-      const queue = stopped
-        .filter(({ vmid }) => !known.has(vmid))
-        .sort(descending(({ memoryMaxBytes }) => memoryMaxBytes));
-      let startTime: number | undefined;
-      const work = async () => {
-        for (let guest = queue.shift(); guest !== undefined; guest = queue.shift()) {
-          const { activity, proxmoxTime } = await readActivity(guest, reader);
-          known.set(guest.vmid, { activity, time: now });
-          startTime ??= proxmoxTime;
-          // Each failure may take a whole timeout.
-          if (activity === 'Unread' || (proxmoxTime ?? 0) - (startTime ?? 0) > MAX_READ_MS) return;
-        }
-      };
-      await Promise.all(Array.from({ length: CONCURRENT_READS }, work));
-      return new Set([...vmids].filter((vmid) => known.get(vmid)?.activity === 'Dormant'));
+      const due = stopped.filter(({ vmid }) => !known.has(vmid));
+      const byNode = [...Map.groupBy(due, ({ node }) => node)];
+      await Promise.all(byNode.map(([node, guests]) => readNode(node, guests, now, reader)));
+      return new Set([...vmids].filter((vmid) => known.get(vmid)?.lastRun === 'Dormant'));
     },
   };
 }
 
-async function readActivity(
+/** Returns undefined if the tasks cannot be read. */
+async function readWeekOfTasks(node: string, now: number, reader: BoundReader) {
+  const secondsAgo = (days: number) => Math.max(0, Math.floor((now - days * DAY_MS) / 1_000));
+  // Proxmox filters tasks by their start, and a backup that began earlier may reach into the oldest rows.
+  const query = { source: 'all', since: secondsAgo(14), limit: MAX_TASKS };
+  const response = await ifReadable(
+    reader.read(taskList, apiPath('nodes', node, 'tasks'), query),
+    reader.signal,
+  );
+  return response?.data.filter(({ type, starttime }) => type === 'vzdump' || starttime >= secondsAgo(7));
+}
+
+/** The rows of a week are up to three hours long, so only the finer rows show a short or a very recent run. */
+async function readLastRun(
   guest: Guest,
+  tasks: readonly TaskEntry[] | undefined,
   reader: BoundReader,
-): Promise<{ readonly activity: Activity; readonly proxmoxTime?: number }> {
-  for (const timeframe of TIMEFRAMES) {
-    const read = reader.read(memoryRows, guestPath(guest, 'rrddata'), { timeframe, cf: 'AVERAGE' });
-    const response = await ifReadable(read, reader.signal);
-    if (response === undefined) break;
-    const { data: rows, proxmoxTime } = response;
-    if (rows.some(({ mem }) => mem !== undefined)) return { activity: 'Recent', proxmoxTime };
-    if (timeframe !== 'week') continue;
-    // A node records nothing while it is off, so a few gaps are usual.
-    const isCovered = 2 * rows.filter(({ maxmem }) => maxmem !== undefined).length > rows.length;
-    return { activity: isCovered ? 'Dormant' : 'Recent', proxmoxTime };
-  }
-  return { activity: 'Unread' };
+): Promise<LastRun> {
+  if (tasks && wasStarted(guest, tasks)) return 'Recent';
+  const read = async (timeframe: 'hour' | 'day' | 'week') => {
+    const { data } = await reader.read(usageRows, guestPath(guest, 'rrddata'), { timeframe, cf: 'AVERAGE' });
+    const lastRun = judgeRows(guest, data, tasks);
+    const needsCoverage = timeframe === 'week' && lastRun === 'Dormant';
+    return { lastRun: needsCoverage ? judgeCoverage(data) : lastRun, stepSeconds: stepSecondsOf(data) };
+  };
+  const day = await read('day');
+  // On Proxmox VE 9, the rows of a day are as fine as those of an hour.
+  const { lastRun } = day.lastRun === 'Dormant' && day.stepSeconds > 60 ? await read('hour') : day;
+  return lastRun === 'Dormant' ? (await read('week')).lastRun : lastRun;
 }

@@ -145,6 +145,7 @@ export function createLoadStore(reader: ProxmoxReader, openAccount?: OpenAccount
         nodeHistories.delete(known);
         hostReadings.delete(known);
       }
+      room.observeRunning(observed.guests.filter((guest) => !guest.isPrelaunch).map(({ vmid }) => vmid));
       const histories = await readHistories(observed, now, signal);
       if (!takesSamples) return;
       while ((stored.at(-1)?.sample.time ?? now) > now) stored.pop()?.reservation.close();
@@ -225,6 +226,11 @@ function ratio(pastValue: number, now: number): number {
   return now > 0 ? pastValue / now : 0;
 }
 
+interface ObservedGuest extends GuestWithLoad {
+  /** Whether the VM has a process that has not run yet, as in the backup of a stopped VM. */
+  readonly isPrelaunch?: boolean;
+}
+
 export type ObservedLoads = ReturnType<typeof observeLoads>;
 
 /** Extracts the loads of online nodes and active guests from /cluster/resources. Skips malformed entries. */
@@ -235,7 +241,7 @@ export function observeLoads(resources: readonly ResourceEntry[], memories?: VmM
     const load = { busyCpus: Math.min(1, cpu) * maxcpu, memoryBytes: mem };
     return [[node, { load, cpus: maxcpu, uptimeSeconds: uptime }] as const];
   });
-  const guests = resources.flatMap((entry): readonly GuestWithLoad[] => {
+  const guests = resources.flatMap((entry): readonly ObservedGuest[] => {
     if (!matches(guestResource, entry)) return [];
     const { vmid, node, status, cpu = 0, maxcpu = 0, mem = 0, memhost = 0, uptime = 0 } = entry;
     if (status === 'stopped' || status === 'unknown') return [];
@@ -243,7 +249,16 @@ export function observeLoads(resources: readonly ResourceEntry[], memories?: VmM
     const memoryBytes = memoryHostBytes > 0 ? memoryHostBytes - (memoryRetainedBytes ?? 0) : mem;
     const load = { busyCpus: cpu * Number(maxcpu), memoryBytes };
     const isEstimated = memoryRetainedBytes !== undefined;
-    return [{ vmid, node, load, settling: uptime < SETTLE_SECONDS, isEstimated }];
+    return [
+      {
+        vmid,
+        node,
+        load,
+        settling: uptime < SETTLE_SECONDS,
+        isEstimated,
+        ...(status === 'prelaunch' && { isPrelaunch: true }),
+      },
+    ];
   });
   return { nodes: new Map(nodes), guests };
 }

@@ -24,9 +24,10 @@ export function createRoomStore() {
   const hosts = new Map<string, HostRecord>();
   const dormancy = createDormancyCache();
   return {
+    /** Records that these guests run. */
+    observeRunning: dormancy.forget,
     /** Records a sample of the loads. `histories` has the nodes that are online. */
     observe(loads: Loads, histories: NodeHistories): void {
-      dormancy.forget([...loads.keys()].filter((key) => typeof key === 'number'));
       for (const name of hosts.keys()) if (!histories.has(name)) hosts.delete(name);
       for (const [name, { zfsCacheBytes = 0 }] of histories) {
         const own = loads.get(name);

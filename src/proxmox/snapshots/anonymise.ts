@@ -104,7 +104,8 @@ function renamed(snapshot: Snapshot, rename: Rename): Snapshot {
   };
 }
 
-function renamedPath(path: string, rename: Rename): string {
+function renamedPath(key: string, rename: Rename): string {
+  const [path = '', ...query] = key.split('?');
   const parts = path.split('/').slice(1).map(decodeURIComponent);
   const changed = parts.map((part, index) => {
     switch (parts[index - 1]) {
@@ -124,7 +125,7 @@ function renamedPath(path: string, rename: Rename): string {
         return part;
     }
   });
-  return apiPath(...changed);
+  return [apiPath(...changed), ...query].join('?');
 }
 
 /** The phrases that are kept in error messages, because errors are classified by them. */

@@ -7,7 +7,13 @@ import { readInventoryOnce } from '../loads/node-history.ts';
 import { readFailoverFacts } from '../nodes/failover-facts.ts';
 import { reduceReport } from '../nodes/system-report.ts';
 import { bind, type ProxmoxReader } from '../responses/reader.ts';
-import { INTERFACE_LIST, joinInterfaces, type RecordedError, type Snapshot } from './snapshot.ts';
+import {
+  INTERFACE_LIST,
+  joinInterfaces,
+  type RecordedError,
+  recordedPath,
+  type Snapshot,
+} from './snapshot.ts';
 
 /**
  * Records every API response that a migration plan may need, including each guest's configuration and
@@ -19,9 +25,10 @@ export async function recordSnapshot(reader: ProxmoxReader, signal: AbortSignal)
   const changes: Record<string, readonly string[]> = {};
   const times: Record<string, string> = {};
   const recorder: ProxmoxReader = {
-    async get(path, query, requestSignal) {
+    async get(requested, query, requestSignal) {
+      const path = recordedPath(requested, query);
       try {
-        const response = await reader.get(path, query, requestSignal);
+        const response = await reader.get(requested, query, requestSignal);
         // Keep the first response, because the inventory was built from it.
         responses[path] ??= path.endsWith('/report') ? reduceReport(response.data) : response.data;
         if (INTERFACE_LIST.test(path)) responses[path] = joinInterfaces(responses[path], response.data);
@@ -44,9 +51,9 @@ export async function recordSnapshot(reader: ProxmoxReader, signal: AbortSignal)
   await readFailoverFacts(bind(recorder, signal), inventory);
   // A guest's timeframes share one path. The last one that is read decides, so it replaces the others.
   const overwriting: ProxmoxReader = {
-    get(path, ...rest) {
-      delete responses[path];
-      return recorder.get(path, ...rest);
+    get(path, query, requestSignal) {
+      delete responses[recordedPath(path, query)];
+      return recorder.get(path, query, requestSignal);
     },
   };
   await createDormancyCache().read(inventory.cluster, inventory.proxmoxTime, bind(overwriting, signal));

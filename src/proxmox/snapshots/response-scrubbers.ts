@@ -4,7 +4,7 @@ import type { BackupJob } from '../guests/ties/backup-jobs.ts';
 import type { haGroup, haResource, haRule } from '../inventory/ha-rules.ts';
 import type { HaManagerStatus } from '../inventory/ha-state.ts';
 import type { vmList } from '../inventory/host-memory.ts';
-import type { memoryRows } from '../loads/dormant-guests.ts';
+import type { usageRows } from '../loads/last-run.ts';
 import type { NodeMinute } from '../loads/node-history.ts';
 import type { storageConfigs } from '../nodes/storage-servers.ts';
 import type { clusterStatus, DatacenterOptions, replicationJobs, TaskEntry } from '../responses/cluster.ts';
@@ -220,7 +220,7 @@ const SCRUBBERS: readonly (readonly [RegExp, Scrubber])[] = [
     /^\/cluster\/status$/,
     listOf((entry, rename) => (Object(entry).type === 'cluster' ? clusterEntry : member)(entry, rename)),
   ],
-  [/^\/(cluster|nodes\/[^/]+)\/tasks$/, listOf(task)],
+  [/^\/(cluster|nodes\/[^/]+)\/tasks(\?source=all)?$/, listOf(task)],
   [/^\/cluster\/options$/, datacenterOptions],
   [/^\/cluster\/replication$/, listOf(replicationJob)],
   [/^\/cluster\/backup$/, listOf(backupJob)],
@@ -231,7 +231,7 @@ const SCRUBBERS: readonly (readonly [RegExp, Scrubber])[] = [
   [/^\/nodes\/[^/]+\/rrddata$/, listOf(nodeMinute)],
   [
     /^\/nodes\/[^/]+\/(qemu|lxc)\/\d+\/rrddata$/,
-    listOf(record<Infer<typeof memoryRows>>(numeric('time', 'mem', 'maxmem'))),
+    listOf(record<Infer<typeof usageRows>>(numeric('time', 'mem', 'maxmem', 'netout', 'diskwrite'))),
   ],
   [/^\/nodes\/[^/]+\/qemu$/, listOf(record<Infer<typeof vmList>>(numeric('vmid', 'mem', 'memhost')))],
   [

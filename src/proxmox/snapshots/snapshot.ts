@@ -2,7 +2,7 @@ import { OperatorError } from '../../lib/errors.ts';
 import { fieldsOf, listOf } from '../../lib/fields.ts';
 import { REQUEST_FAILURES } from '../client/client-observer.ts';
 import { ProxmoxError } from '../client/proxmox-error.ts';
-import type { ProxmoxReader } from '../responses/reader.ts';
+import type { ProxmoxReader, Query } from '../responses/reader.ts';
 import {
   ANYTHING,
   describeMismatch,
@@ -81,7 +81,8 @@ export function createSnapshotReader(json: unknown, defaultTime = 0): SnapshotRe
   const { responses, errors = {}, changes = {}, times = {}, policy, user } = json;
   const assumed = new Set<string>();
 
-  async function get(path: string) {
+  async function get(requested: string, query?: Query) {
+    const path = recordedPath(requested, query);
     const proxmoxTime = Date.parse(times[path] ?? '') || defaultTime;
     if (path === '/cluster/resources') return { data: resourcesOf(responses), proxmoxTime };
     if (Object.hasOwn(responses, path))
@@ -116,6 +117,14 @@ export function createSnapshotReader(json: unknown, defaultTime = 0): SnapshotRe
     has: (path) => Object.hasOwn(responses, path),
     assumed: () => [...assumed].sort(),
   };
+}
+
+/**
+ * Returns the path under which a snapshot has a response. It ignores the query, except that a node's whole list of
+ * recent tasks is kept apart from the shorter list that the inventory reads.
+ */
+export function recordedPath(path: string, { source, since }: Query = {}): string {
+  return source === 'all' && since !== undefined ? `${path}?source=all` : path;
 }
 
 /** Returns /cluster/resources. If it has no storage entries, derives them from the storage configuration. */

@@ -12,6 +12,11 @@ export function isBackupOfMany({ type, id, starttime }: TaskEntry, proxmoxTime: 
   return type === 'vzdump' && parseVmid(id) === undefined && proxmoxTime - starttime * 1_000 <= DAY_MS;
 }
 
+/** Whether a task of the guest's node is the guest's own backup, or a job that may include the guest. */
+export function mayBackUp({ type, id }: TaskEntry, vmid: number): boolean {
+  return type === 'vzdump' && (parseVmid(id) ?? vmid) === vmid;
+}
+
 /** Asks the node itself whether a backup job of several guests runs on it. */
 export async function runsBackupOfMany(reader: BoundReader, node: string): Promise<boolean> {
   const query = { source: 'active', typefilter: 'vzdump' };

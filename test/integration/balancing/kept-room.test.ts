@@ -2,6 +2,7 @@
 import { expect } from 'chai';
 import { balancedClusters, MINUTE_MS } from '../../support/closed-loop/balanced-cluster.ts';
 import { sizedCluster, warmVms, withWindowsVm } from '../../support/closed-loop/sized-cluster.ts';
+import { vm } from '../../support/maintenance/ordinary-clusters.ts';
 
 for (const strategy of ['Cslb', 'Optimize']) {
   describe(`the whole operator with ${strategy}, on nodes that are sized for their own guests`, () => {
@@ -39,6 +40,16 @@ for (const strategy of ['Cslb', 'Optimize']) {
       const world = await start(withWindowsVm({ status: 'stopped' }), { strategy });
       await world.pass(MINUTE_MS);
       expect(world.migrations()[0]).to.include({ target: 'pve1' });
+    });
+
+    it("keeps a stopped VM's room while a retired VM on a full node is backed up", async () => {
+      const retired = vm(900, 'pve2', 16, { status: 'stopped' });
+      const world = await start(sizedCluster([...(withWindowsVm().guests ?? []), retired]), { strategy });
+      await world.pass(3 * MINUTE_MS);
+      world.proxmox.control.setGuestStatus(100, 'stopped');
+      world.proxmox.control.backup(900, 20 * MINUTE_MS);
+      await world.pass(25 * MINUTE_MS);
+      expect(world.migrations()).to.deep.equal([]);
     });
 
     it('leaves booted VMs the memory to grow after the window, and trades none for a warm VM', async () => {

@@ -49,6 +49,35 @@ describe('the commands, beside a stopped guest', () => {
     });
   }
 
+  for (const [version, minutes] of [
+    ['9.2', 4],
+    ['8.4', 200],
+  ] as const) {
+    it(`keep no room during or after a backup of ${minutes} minutes, on version ${version}`, async () => {
+      const lab = await startLab(version);
+      lab.simulator.control.backup(100, minutes * MINUTE_MS);
+      await lab.advance((minutes - 1) * MINUTE_MS);
+      expect(lab.simulator.cluster.guests().find(({ vmid }) => vmid === 100)).to.include({
+        status: 'prelaunch',
+        lock: 'backup',
+      });
+      expect((await runCslb(['plan', '--exit-code'], { env: lab.env })).code).to.equal(3);
+
+      await lab.advance(5 * MINUTE_MS);
+
+      expect(await keepsRoom(lab)).to.deep.equal([false, false, false]);
+    });
+  }
+
+  it('keep room for a VM whose run is too short for the statistics, but shows in the tasks', async () => {
+    const lab = await startLab('8.4');
+    lab.simulator.control.actAsUser(100, 'start');
+    await lab.advance(5 * MINUTE_MS);
+    lab.simulator.control.setGuestStatus(100, 'stopped');
+    await lab.advance(90 * MINUTE_MS);
+    expect(await keepsRoom(lab)).to.deep.equal([true, true, true]);
+  });
+
   it('keep room for a guest that last ran more than a day ago', async () => {
     const lab = await startLab('9.2', { status: 'running' });
     lab.simulator.control.setGuestStatus(100, 'stopped');

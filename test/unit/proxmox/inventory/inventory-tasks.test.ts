@@ -64,6 +64,27 @@ describe('inventory', () => {
       });
     }
 
+    for (const [situation, entry, status] of [
+      ['that is locked for its backup', { lock: 'backup', uptime: 60 }, 'stopped'],
+      ['whose backup has just ended', { uptime: 60 }, 'stopped'],
+      ['whose process is older than the backup job', { uptime: 3_600 }, 'prelaunch'],
+      ['that is being restored', { lock: 'create', uptime: 60 }, 'prelaunch'],
+    ] as const) {
+      it(`of a backup job give the status ${status} to a VM in prelaunch ${situation}`, async () => {
+        const responses = clusterResponses();
+        const { node } = Object.assign(guestEntry(responses, 101), { status: 'prelaunch', ...entry });
+        const job = {
+          upid: `UPID:${node}:000956CC:0AD0BE16:6921A596:vzdump::root@pam:`,
+          node: String(node),
+          id: '',
+        };
+        const starttime = PROXMOX_TIME / 1_000 - 300;
+        responses['/cluster/tasks'] = [{ ...job, type: 'vzdump', user: 'root@pam', starttime }];
+
+        expect(guest(await inventoryOf(responses), 101)?.status).to.equal(status);
+      });
+    }
+
     it('that have just started a guest mark it as settling while its status still says stopped', async () => {
       async function isSettlingAfter(...tasks: readonly (readonly [type: string, secondsAgo: number])[]) {
         const responses = clusterResponses();
