@@ -6,8 +6,8 @@ import { hidesCache, MIN_ARC_FRACTION } from '../load/memory-account.ts';
 import { fullBytes, MIN_HOST_BYTES } from '../load/vm-memory.ts';
 import { type Guest, hasHugepages, type OnlineNode } from '../model/cluster.ts';
 import { onlyRepairs } from '../model/goals.ts';
-import { guestLabel } from '../model/guest-name.ts';
 import { byVmid } from '../model/order.ts';
+import { needsRoom, roomHolders } from '../model/room-facts.ts';
 import type { ClusterIndex } from '../rules/cluster-index.ts';
 import type { Budget } from './budget.ts';
 import { isOvercommitted, WARM_UP_SECONDS } from './overcommitment.ts';
@@ -30,7 +30,7 @@ export function keepsRoom(index: ClusterIndex): boolean {
 export function measureKeptRoom(index: ClusterIndex): readonly Budget[] {
   const { roomFacts, guests } = index.cluster;
   if (roomFacts === undefined || !keepsRoom(index)) return [];
-  const mayRun = ({ vmid, template }: Guest) => !template && !roomFacts.dormantVmids.has(vmid);
+  const mayRun = ({ vmid, template }: Guest) => !template && needsRoom(vmid, roomFacts);
   const byNode = Map.groupBy(guests.filter(mayRun), ({ node }) => node);
   const guestsOn = (node: string) => byNode.get(node) ?? [];
   const stoppedOn = (node: string) =>
@@ -40,7 +40,7 @@ export function measureKeptRoom(index: ClusterIndex): readonly Budget[] {
       .sort(descending(({ memoryMaxBytes }) => memoryMaxBytes));
   const block: Budget['block'] = ({ name }) => ({
     kind: 'Overcommitted',
-    keptFor: stoppedOn(name).map(guestLabel),
+    ...roomHolders(stoppedOn(name), roomFacts),
   });
   function budget(
     limit: Budget['limit'],

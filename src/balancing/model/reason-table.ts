@@ -6,7 +6,7 @@ import type { GuestVolume, NeededRelease } from './guest-examination.ts';
 import { describeHidingPlaces, type HiddenMemory } from './hidden-memory.ts';
 import { describeLack, type NetworkLack } from './network-defect.ts';
 import { reason, reasonTable } from './reason-row.ts';
-import { describeKeptRoom } from './room-facts.ts';
+import { describeKeptRoom, type RoomHolders } from './room-facts.ts';
 
 /**
  * One row for each reason why a guest cannot migrate, with its nature, its group and its message. Guests in the same
@@ -346,9 +346,9 @@ export const TARGET_REASONS = reasonTable({
   Overcommitted: reason(
     'Capacity',
     'Momentary',
-    ({ resource, keptFor }: { resource?: 'cpu'; keptFor?: readonly string[] }, target) =>
-      keptFor
-        ? describeKeptRoom(target, keptFor)
+    ({ resource, ...holders }: { resource?: 'cpu' } & RoomHolders, target) =>
+      holders.keptFor
+        ? describeKeptRoom(target, holders)
         : `the guests of ${target} would be configured with too ${resource === 'cpu' ? 'many CPUs' : 'much memory'}`,
   ),
   StorageFull: reason(

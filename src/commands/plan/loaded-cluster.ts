@@ -69,8 +69,8 @@ export interface LoadedCluster {
    * are returned and `assumption` holds a warning.
    */
   failoverFacts(): Promise<{ readonly facts: FailoverFacts; readonly assumption?: string }>;
-  /** Reads what the nodes keep room for. */
-  roomFacts(): Promise<RoomFacts>;
+  /** Reads what the nodes keep room for, with the history of the stopped guests on `nodes`. */
+  roomFacts(nodes?: readonly string[]): Promise<RoomFacts>;
   /** Reads what a NodeMaintenance needs to know besides the failover facts. */
   rebootFacts(): Promise<RebootFacts>;
   /** Returns a note that lists the API paths that the snapshot lacks, for which harmless defaults were used. */
@@ -103,14 +103,19 @@ export function readTimeOf({ inventory }: LoadedCluster): string {
   return `${new Date(inventory.proxmoxTime).toISOString().slice(0, 16).replace('T', ' ')} UTC`;
 }
 
+/** @param room Remembers the history of stopped guests, for a command that reads the cluster repeatedly. */
 export async function readLiveCluster(
   { name, client, missingHistory }: LiveCluster,
   logger: Logger,
   signal: AbortSignal,
+  room = createRoomStore(),
 ): Promise<LoadedCluster> {
   const inventory = await readInventoryOnce(client, signal);
+  room.observeRunning(
+    inventory.cluster.guests.filter(({ status }) => status === 'running').map(({ vmid }) => vmid),
+  );
   return {
-    ...readsOf(inventory, client, signal),
+    ...readsOf(inventory, client, signal, room),
     name,
     user: client.user,
     historySource: missingHistory ?? historyFrom(() => readPastLoads(client, inventory, signal)),
@@ -198,14 +203,13 @@ async function readInventoryIn(json: unknown, file: string) {
 }
 
 /** Returns the part of a `LoadedCluster` that reads a live cluster and a snapshot alike. */
-function readsOf(inventory: Inventory, given: ProxmoxReader, signal: AbortSignal) {
+function readsOf(inventory: Inventory, given: ProxmoxReader, signal: AbortSignal, room = createRoomStore()) {
   const bound = bind(given, signal);
-  const room = createRoomStore();
   return {
     inventory,
     signal,
     failoverFacts: async () => ({ facts: await readFailoverFacts(bound, inventory) }),
-    roomFacts: () => room.read(inventory, bound),
+    roomFacts: (nodes?: readonly string[]) => room.read(inventory, bound, nodes),
     rebootFacts: () => readRebootFacts(bound, inventory),
     ...createExaminer(given, inventory.cluster, signal),
   };

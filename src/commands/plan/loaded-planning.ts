@@ -23,7 +23,7 @@ export function planningFor(
     },
     cachedExaminations: () => new Map(),
     refreshExaminations: () => undefined,
-    readRoomFacts: cluster.roomFacts,
+    readRoomFacts: (_inventory, _signal, nodes) => cluster.roomFacts(nodes),
     readFailoverFacts: () => failoverFactsOf(cluster),
   };
   const clock = { ...systemClock, now: () => cluster.inventory.proxmoxTime };

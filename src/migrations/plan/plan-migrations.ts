@@ -23,6 +23,7 @@ import { examineIfFew, MAX_EXAMINATIONS } from './examine-guests.ts';
 import { type ExaminationBudget, unlimitedBudget } from './examined-plan.ts';
 import type { HistorySource } from './history-source.ts';
 import { markCooldowns, type PlanRequest, planningInput } from './planning-input.ts';
+import { nodesInDoubt, roomOnDemand } from './room-on-demand.ts';
 import { markStartCooldowns, startCooldownEndTimes } from './start-cooldowns.ts';
 
 /** What a plan is made with, besides its request. */
@@ -112,7 +113,8 @@ export async function planMigrations(
   const starts = { guests: cluster.guests, ended: history.ended, cooldownMs, proxmoxTime };
   const startCooldownEnds = startCooldownEndTimes(starts, now);
   const clusterWithCooldowns = markStartCooldowns(markCooldowns(cluster, cooldownEnds), startCooldownEnds);
-  const makePlan = (wanted: Cluster) => planning.makePlan(wanted, settings);
+  const room = roomOnDemand(planning, inventory);
+  const makePlan = (wanted: Cluster) => room.makePlan(wanted, settings);
   const unexamined = { cluster: clusterWithCooldowns, proxmoxTime, isRequested, makePlan, settings, budget };
   const { plan, examinations } = await makeExamined(planning, unexamined);
   const examined = withExaminations(cluster, examinations);
@@ -124,7 +126,14 @@ export async function planMigrations(
       ? earliestCooldownEnd(await makePlan(examined), cooldownEndOf)
       : undefined;
   const allowed = inventory.quorate ? plan : withoutMigrations(plan);
-  return { plan: allowed, settings, cluster: examined, clusterWithCooldowns, coolingUntil };
+  const awaited = nodesInDoubt(request.waitingMigrations ?? [], examined, settings);
+  return {
+    plan: allowed,
+    settings,
+    cluster: await room.withRead(examined, awaited),
+    clusterWithCooldowns: await room.withRead(clusterWithCooldowns),
+    coolingUntil,
+  };
 }
 
 /** Reads the facts that only some settings need. */
@@ -136,7 +145,7 @@ async function readFacts(
     settings.usesCpuHistory && (pursues(settings, 'Balance') || pursues(settings, 'Relief'));
   return {
     ...(keepsRoom(indexCluster(inventory.cluster, settings)) && {
-      roomFacts: await proxmox.readRoomFacts(inventory, signal),
+      roomFacts: await proxmox.readRoomFacts(inventory, signal, []),
     }),
     ...(settings.placement.failures !== undefined && {
       failoverFacts: await proxmox.readFailoverFacts(inventory, isRequested, signal),

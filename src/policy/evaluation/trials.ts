@@ -17,6 +17,7 @@ import { formatTime } from '../../lib/timestamp.ts';
 import type { LivePlan, Planning } from '../../migrations/plan/plan-migrations.ts';
 import { withAndWithoutHistory } from '../../migrations/plan/plan-with-history.ts';
 import type { PlanRequest } from '../../migrations/plan/planning-input.ts';
+import { roomOnDemand } from '../../migrations/plan/room-on-demand.ts';
 import { findImpasse, untriedImpasse } from '../impasse/find-impasse.ts';
 import { isDecisive, weighOptimize } from '../impasse/weigh-remedies.ts';
 import type { Policy } from '../policy.ts';
@@ -176,17 +177,14 @@ async function makeTrials(live: LivePlan, sources: AdviceSources): Promise<Trial
     ...{ plan, settings },
     cluster: withExaminations(clusterWithCooldowns, examinations),
   });
+  const planner = { ...planning, makePlan: roomOnDemand(planning, request.inventory).makePlan };
   const shortAgeMs = Math.min(maxAgeMs, MIN_AGE_MS);
   if (!isExhausted && repair && comparison) {
-    const impasse = await findImpasse(stuck(repair), undefined, planning);
+    const impasse = await findImpasse(stuck(repair), undefined, planner);
     const message = asPhrase(`${comparison.message}. ${describeImpasse({ ...repair.plan, impasse })}`);
     return { comparison: { ...comparison, message }, maxAgeMs: shortAgeMs };
   }
-  const impasse = await findImpasse(
-    stuck(live),
-    optimize && stuck(optimize),
-    withAndWithoutHistory(planning),
-  );
+  const impasse = await findImpasse(stuck(live), optimize && stuck(optimize), withAndWithoutHistory(planner));
   return { comparison, impasse, untriedExchange: optimize?.plan.untriedExchange, maxAgeMs: shortAgeMs };
 }
 

@@ -125,12 +125,15 @@ function useKeptRoom({ cluster, settings }: StuckPlan): CandidateRemedy | undefi
       const isOnlyLimit = settings.placement.memoryOvercommitRatio === 1;
       const full =
         node && room.find(({ taken, left }) => isOnlyLimit || exceeds(sumBy(moved, taken), left(node)));
-      const stopped = node && full?.block(node).keptFor;
-      if (stopped === undefined) return undefined;
-      const lapse = stopped.length > 0 ? ' A guest that has not run for a week needs no room.' : '';
+      const holders = node && full?.block(node);
+      if (holders === undefined) return undefined;
+      const lapse = holders.keptFor?.length ? ' A guest that has not run for a week needs no room.' : '';
+      const repair = holders.keptForUnread
+        ? 'Check that Proxmox shows the graphs and tasks of those guests. '
+        : '';
       return {
-        cause: `Guests could leave ${source}, but ${describeKeptRoom(target, stopped)}.`,
-        remedy: `To use that room at the risk of running out of memory, raise placement.overcommit.memory above 100%.${lapse}`,
+        cause: `Guests could leave ${source}, but ${describeKeptRoom(target, holders)}.`,
+        remedy: `${repair}To use that room at the risk of running out of memory, raise placement.overcommit.memory above 100%.${lapse}`,
       };
     },
   };

@@ -1,4 +1,5 @@
 import { type Cluster, type Guest, onlineNodes } from '../../balancing/model/cluster.ts';
+import type { RoomFacts } from '../../balancing/model/room-facts.ts';
 import { isRecent } from '../../lib/clock.ts';
 import { descending } from '../../lib/collections.ts';
 import { DAY_MS } from '../../lib/duration.ts';
@@ -46,8 +47,17 @@ export function createDormancyCache() {
     forget(runningVmids: readonly number[]): void {
       for (const vmid of runningVmids) known.delete(vmid);
     },
-    /** Returns the VMIDs. `now` is on the Proxmox clock. */
-    async read(cluster: Cluster, now: number, reader: BoundReader): Promise<ReadonlySet<number>> {
+    /**
+     * Returns what is known about the stopped guests. `now` is on the Proxmox clock.
+     *
+     * @param nodes The nodes whose guests are read unless they are known. The default is every node.
+     */
+    async read(
+      cluster: Cluster,
+      now: number,
+      reader: BoundReader,
+      nodes?: readonly string[],
+    ): Promise<Omit<RoomFacts, 'hostBytes'>> {
       const online = new Set(onlineNodes(cluster).map(({ name }) => name));
       const stopped = cluster.guests.filter(
         ({ status, template, node }) => status === 'stopped' && !template && online.has(node),
@@ -56,10 +66,19 @@ export function createDormancyCache() {
       for (const [vmid, { lastRun, time }] of known) {
         if (!vmids.has(vmid) || !isRecent(time, now, MAX_AGE_MS[lastRun])) known.delete(vmid);
       }
-      const due = stopped.filter(({ vmid }) => !known.has(vmid));
+      const { due = [], deferred = [] } = Object.groupBy(
+        stopped.filter(({ vmid }) => !known.has(vmid)),
+        ({ node }) => (nodes === undefined || nodes.includes(node) ? 'due' : 'deferred'),
+      );
       const byNode = [...Map.groupBy(due, ({ node }) => node)];
       await Promise.all(byNode.map(([node, guests]) => readNode(node, guests, now, reader)));
-      return new Set([...vmids].filter((vmid) => known.get(vmid)?.lastRun === 'Dormant'));
+      const vmidsOf = (lastRun: LastRun) =>
+        new Set([...vmids].filter((vmid) => known.get(vmid)?.lastRun === lastRun));
+      return {
+        dormantVmids: vmidsOf('Dormant'),
+        unreadVmids: vmidsOf('Unread'),
+        deferredVmids: new Set(deferred.map(({ vmid }) => vmid)),
+      };
     },
   };
 }

@@ -34,7 +34,12 @@ export function createRoomStore() {
         if (own) hosts.set(name, withReading(hosts.get(name), own.memoryBytes - zfsCacheBytes));
       }
     },
-    async read({ cluster, proxmoxTime }: Inventory, reader: BoundReader): Promise<RoomFacts> {
+    /** @param nodes The nodes whose stopped guests are read. The default is every node. */
+    async read(
+      { cluster, proxmoxTime }: Inventory,
+      reader: BoundReader,
+      nodes?: readonly string[],
+    ): Promise<RoomFacts> {
       const byNode = Map.groupBy(cluster.guests, ({ node }) => node);
       const presentBytes = ({ name, stats: { memoryUsedBytes, zfsCacheBytes = 0 } }: OnlineNode) =>
         roundUp(memoryUsedBytes - zfsCacheBytes - sumBy(byNode.get(name) ?? [], reportedMemoryBytes));
@@ -44,7 +49,7 @@ export function createRoomStore() {
           hosts.get(node.name)?.steadyBytes ?? presentBytes(node),
         ]),
       );
-      return { hostBytes, dormantVmids: await dormancy.read(cluster, proxmoxTime, reader) };
+      return { hostBytes, ...(await dormancy.read(cluster, proxmoxTime, reader, nodes)) };
     },
   };
 }
