@@ -69,7 +69,7 @@ async function makePictures(): Promise<void> {
     await pages.whenBalanced();
     await pages.whileRebooting(signal);
     await pages.close();
-    output.write('Wrote docs/images/page*.png.\n');
+    output.write('Wrote docs/images/page-*.png.\n');
   } finally {
     await lab.stop();
   }

@@ -1,6 +1,7 @@
 import { symlink } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import type { ScenarioDocument } from '../../simulator/scenario/document.ts';
 import { type ApiClient, createApiClient } from '../../src/kubernetes/client/api-client.ts';
 import { loadKubeConfig } from '../../src/kubernetes/kubeconfig/load-kubeconfig.ts';
 import { systemClock } from '../../src/lib/clock.ts';
@@ -46,7 +47,7 @@ export interface Lab {
   /** Runs kubectl as the administrator and returns its standard output. Throws when kubectl fails. */
   kubectl(args: readonly string[], input?: string): Promise<string>;
   /** Installs the chart that declares the cluster and its policy. */
-  installPolicies(): Promise<void>;
+  installPolicies(...helmFlags: string[]): Promise<void>;
   stop(): Promise<void>;
 }
 
@@ -54,17 +55,22 @@ const API_TIMEOUT_MS = 15_000;
 /** Runs `cslb` from this checkout, or `kubectl cslb` through a link named `kubectl-cslb`. */
 export const CSLB_SCRIPT = fileURLToPath(new URL('../cslb.mjs', import.meta.url));
 
-export async function startLab(step: Step, signal: AbortSignal): Promise<Lab> {
+export async function startLab(step: Step, signal: AbortSignal, scenario?: ScenarioDocument): Promise<Lab> {
   const cleanUp = createCleanUp();
   try {
-    return await startWith(cleanUp, step, signal);
+    return await startWith(cleanUp, step, signal, scenario);
   } catch (error) {
     await cleanUp.run();
     throw error;
   }
 }
 
-async function startWith(cleanUp: CleanUp, step: Step, signal: AbortSignal): Promise<Lab> {
+async function startWith(
+  cleanUp: CleanUp,
+  step: Step,
+  signal: AbortSignal,
+  scenario?: ScenarioDocument,
+): Promise<Lab> {
   const next: Step = (...work) => {
     signal.throwIfAborted();
     return step(...work);
@@ -75,15 +81,21 @@ async function startWith(cleanUp: CleanUp, step: Step, signal: AbortSignal): Pro
   await symlink(CSLB_SCRIPT, join(dirname(controlPlane.adminKubeconfig), 'kubectl-cslb'));
   const simulated = await next(
     'Simulating a Proxmox VE cluster',
-    () => startSimulatedCluster(),
+    () => startSimulatedCluster(systemClock, scenario),
     ({ description }) => description,
   );
   cleanUp.add(() => simulated.simulator.stop());
 
   const kubectl = (args: readonly string[], input?: string) => runKubectl(controlPlane, args, input);
-  const install = (release: string, chart: ChartName, namespace: string, values: string) => {
+  const install = (
+    release: string,
+    chart: ChartName,
+    namespace: string,
+    values: string,
+    flags: string[] = [],
+  ) => {
     const args = ['install', release, chartFolder(chart), `--namespace=${namespace}`, '--create-namespace'];
-    return helmOnCluster(controlPlane.adminKubeconfig, [...args, '--values=-'], values);
+    return helmOnCluster(controlPlane.adminKubeconfig, [...args, '--values=-', ...flags], values);
   };
   await next(`helm install ${OPERATOR}: kinds, rights, Deployment`, async () => {
     // The chart puts a Role into this namespace, so the namespace must exist first.
@@ -108,8 +120,8 @@ async function startWith(cleanUp: CleanUp, step: Step, signal: AbortSignal): Pro
     policy: watchObject(client, BALANCE_POLICIES, lab, watching.signal),
     maintenance: watchObject(client, NODE_MAINTENANCES, { ...lab, name: MAINTENANCE }, watching.signal),
     kubectl,
-    async installPolicies() {
-      await install(LAB, 'pve-cslb-policies', NAMESPACE, policiesValues(simulated.connection));
+    async installPolicies(...helmFlags) {
+      await install(LAB, 'pve-cslb-policies', NAMESPACE, policiesValues(simulated.connection), helmFlags);
     },
     stop: () => cleanUp.run(),
   };

@@ -14,9 +14,15 @@ export interface SimulatedCluster {
   readonly speed: number;
 }
 
-/** @param clock The base clock. The cluster's time runs twenty times faster. */
-export async function startSimulatedCluster(clock: Clock = systemClock): Promise<SimulatedCluster> {
-  const scenario = parseScenario(readFileSync(new URL('scenario.yaml', import.meta.url), 'utf8'));
+export function readScenario(file: 'scenario.yaml' | 'playground.yaml'): ScenarioDocument {
+  return parseScenario(readFileSync(new URL(file, import.meta.url), 'utf8'));
+}
+
+/** @param clock The base clock. The cluster's time runs at the scenario's speed. */
+export async function startSimulatedCluster(
+  clock: Clock = systemClock,
+  scenario = readScenario('scenario.yaml'),
+): Promise<SimulatedCluster> {
   const simulator = await startSimulator({ scenario, clock });
   const { id: tokenId, secret: tokenSecret } = tokenOf(scenario);
   const nodes = simulator.cluster.nodes().length;

@@ -19,23 +19,34 @@ export interface PagePictures {
 /** Some migrations in the history make a better picture. */
 const GOOD_SCORE = 4;
 const MANIFEST = new URL('../demo/maintenance.yaml', import.meta.url);
+export const VIEWPORT = { width: 1180, height: 1_200 };
 
-export async function captureWebUi(lab: Lab, folder: URL): Promise<PagePictures> {
+export async function openWebUi(lab: Lab) {
   const browser = await findBrowser();
   if (!browser) throw new Error('The pictures need chromium.');
-  // The operator reports failover verdicts only on request. Short plans give the load chart more samples.
-  const patch = JSON.stringify({ spec: { maxMigrations: 2, placement: { failures: 1 } } });
-  await lab.kubectl(['patch', 'bpol', LAB, '--namespace', NAMESPACE, '--type=merge', '--patch', patch]);
   const args = ['ui', `--kubeconfig=${lab.adminKubeconfig}`, `--namespace=${NAMESPACE}`];
   const shown = await startWebUi(KUBECTL_COMMANDS, args);
-  const viewport = { width: 1180, height: 1_200 };
   const page = await browser.newPage({
-    viewport,
+    viewport: VIEWPORT,
     deviceScaleFactor: 1.5,
     reducedMotion: 'reduce',
     bypassCSP: true,
   });
   await page.goto(shown.address);
+  return {
+    page,
+    async close() {
+      await browser.close();
+      await shown.close();
+    },
+  };
+}
+
+export async function captureWebUi(lab: Lab, folder: URL): Promise<PagePictures> {
+  // The operator reports failover verdicts only on request. Short plans give the load chart more samples.
+  const patch = JSON.stringify({ spec: { maxMigrations: 2, placement: { failures: 1 } } });
+  await lab.kubectl(['patch', 'bpol', LAB, '--namespace', NAMESPACE, '--type=merge', '--patch', patch]);
+  const { page, close } = await openWebUi(lab);
   const pathOf = (name: string) => fileURLToPath(new URL(name, folder));
 
   const cutOut = (id: string, name: string) =>
@@ -45,13 +56,7 @@ export async function captureWebUi(lab: Lab, folder: URL): Promise<PagePictures>
     async whileBalancing(signal) {
       await lab.policy.until((policy) => scoreOf(policy) >= GOOD_SCORE, signal);
       await page.locator('.step progress').nth(1).waitFor();
-      const chart = await page.locator('section[aria-labelledby=load-history]').boundingBox();
-      const height = chart ? chart.y + chart.height + 28 : viewport.height;
-      await page.screenshot({
-        path: pathOf('page.png'),
-        clip: { x: 0, y: 0, width: viewport.width, height },
-      });
-      // The remaining screenshots show one section each, which needs a margin.
+      // Each screenshot shows one section, which needs a margin.
       await page.addStyleTag({ content: 'section[aria-labelledby] { padding: 16px }' });
       await cutOut('plan', 'page-plan.png');
     },
@@ -75,9 +80,6 @@ export async function captureWebUi(lab: Lab, folder: URL): Promise<PagePictures>
       await reboots.waitFor();
       await cutOut('maintenances', 'page-maintenance.png');
     },
-    async close() {
-      await browser.close();
-      await shown.close();
-    },
+    close,
   };
 }

@@ -27,6 +27,10 @@ const HIDES_ACTIVITY: readonly ProblemView['kind'][] = [
   'PolicyNotReady',
 ];
 
+export function hidesActivity(problems: readonly ProblemView[]): boolean {
+  return problems.some(({ kind }) => HIDES_ACTIVITY.includes(kind));
+}
+
 /**
  * Summarizes a cluster. The headline is its worst problem, or its current activity if it has no problems.
  * @param messageOf Chooses how much of the policy's Ready message explains the activity.
@@ -45,8 +49,8 @@ export function summarizeCluster(
   const summary = isMaintaining(facts)
     ? undefined
     : summarizeMovability(facts.policy?.status?.movability, namesSettings);
-  if (!worst) return { ...activity, ...withMovability(activity, summary), problems };
-  const isHidden = problems.some(({ kind }) => HIDES_ACTIVITY.includes(kind));
+  if (!worst) return { ...activity, ...withMovability(activity, summary, facts), problems };
+  const isHidden = hidesActivity(problems);
   return {
     indicator: SEVERITY_INDICATORS[worst.severity],
     headline: `${facts.name}: ${worst.title}.`,
@@ -56,12 +60,17 @@ export function summarizeCluster(
   };
 }
 
-/** If few guests can move, the headline says so, unless it is about work in progress or an unknown state. */
+/** The headline says how few guests can move only if that is why the policy finds no migration. */
 function withMovability(
   { indicator, headline }: Headline,
   summary: MovabilitySummary | undefined,
+  { policy }: ClusterFacts,
 ): Pick<ClusterView, 'headline' | 'movability'> {
-  if (!summary?.isFew || indicator === 'Working' || indicator === 'Unknown')
+  const { evaluation, movability } = policy?.status ?? {};
+  const isCause =
+    evaluation?.result === 'Exhausted' &&
+    (movability?.movable === 0 || evaluation.helpfulPermissions?.length);
+  if (!summary?.isFew || !isCause || indicator === 'Working' || indicator === 'Unknown')
     return { headline, movability: summary && movabilityText(summary) };
   return { headline: `${headline} ${summary.count}`, movability: summary.others };
 }

@@ -18,7 +18,11 @@ export interface ClusterView extends NodesView {
   readonly headline: string;
   /** Everything that is wrong, worst first. The headline names the first problem. */
   readonly problems: readonly ProblemView[];
-  /** What the policy or a maintenance is doing, and why. Empty if that is unknown, as with a stale status. */
+  /** The first migrations of a policy's plan that has not started, in a sentence. */
+  readonly nextMigrations?: string | undefined;
+  /** Absent without Kubernetes, where a plan has no state. */
+  readonly planHeading?: PlanHeading | undefined;
+  /** What the policy or a maintenance is doing and why, beyond `planHeading`. Empty if the status is stale. */
   readonly why: string;
   /** Set if the strategy Cslb is at fault. */
   readonly strategyAdvice?: StrategyAdviceView | undefined;
@@ -47,6 +51,16 @@ export interface ClusterView extends NodesView {
   readonly blocked?: readonly BlockedEntry[];
   readonly history?: HistoryView;
   readonly maintenances: readonly MaintenanceView[];
+}
+
+export interface PlanHeading {
+  /** A clause such as `Plan 2-7bf1d971b8ff for lab awaits approval`. */
+  readonly state: string;
+  readonly made: string;
+  /** When the plan or its approval expires. */
+  readonly expires: string | undefined;
+  /** The imbalance before and after the plan, or how many of its migrations have failed. */
+  readonly effect: string | undefined;
 }
 
 /**

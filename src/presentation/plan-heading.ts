@@ -1,33 +1,46 @@
 import type { PlanStatus } from '../api/generated/balance-policy.ts';
 import { isSuspended } from '../api/suspension.ts';
 import { present } from '../lib/text/listing.ts';
-import type { PolicyFacts } from './cluster-facts.ts';
-import type { PlanView } from './cluster-view.ts';
+import { formatTime } from '../lib/timestamp.ts';
+import { planAwaitingApproval } from '../policy/evaluation/approval.ts';
+import type { StoredPolicy } from '../resources/kinds.ts';
+import { policyOf } from '../resources/stored-policy.ts';
+import type { PlanHeading, PlanView } from './cluster-view.ts';
 import { approvalState } from './readiness.ts';
-import { formatRoundedDuration } from './relative-time.ts';
+
+const MAX_NAMED_MIGRATIONS = 3;
 
 interface ShownPlan {
   readonly name: string;
-  readonly policy: PolicyFacts;
+  readonly policy: StoredPolicy;
   readonly plan: PlanStatus;
   readonly view: PlanView;
-  /** When the plan or its approval expires, in epoch milliseconds. Undefined if neither applies. */
-  readonly expires: number | undefined;
   /** Whether the operator has stopped updating the status. */
   readonly isStale: boolean;
 }
 
-/** Returns the lines above a plan's table: the plan's state, and its effect. */
-export function planHeading(shown: ShownPlan, now: number): readonly string[] {
-  const { name, plan, expires } = shown;
-  const times = present([
-    `made ${formatRoundedDuration(now - Date.parse(plan.time))} ago`,
-    expires !== undefined && `expires in ${formatRoundedDuration(expires - now)}`,
-  ]);
-  return present([
-    `Plan ${plan.id} for ${name} ${describeState(shown)} (${times.join(', ')}).`,
-    describeEffect(shown),
-  ]);
+/** Returns the state and the effect of a plan, with which `kubectl cslb plan` and the web UI open. */
+export function planHeading(shown: ShownPlan, now: number): PlanHeading {
+  const { name, policy, plan } = shown;
+  const pending = approvalState(policy) && planAwaitingApproval(policyOf(policy), now);
+  return {
+    state: `Plan ${plan.id} for ${name} ${describeState(shown)}`,
+    made: plan.time,
+    expires: pending && formatTime(pending.expires),
+    effect: describeEffect(shown),
+  };
+}
+
+/** Names the first migrations of a plan in a sentence. Returns undefined once the plan has started. */
+export function describeNextMigrations({ migrations, count }: PlanView): string | undefined {
+  if (migrations.some(({ state }) => state !== 'Waiting')) return undefined;
+  const named = migrations
+    .slice(0, MAX_NAMED_MIGRATIONS)
+    .map(
+      ({ name, vmid, type, source, target }) =>
+        `${name || 'guest'} (${vmid}${type === 'lxc' ? ', restarts' : ''}) from ${source} to ${target}`,
+    );
+  return `Move ${named.join(', ')}${count > named.length ? ` and ${count - named.length} more` : ''}.`;
 }
 
 function describeState({ policy, isStale }: ShownPlan): string {
@@ -36,7 +49,7 @@ function describeState({ policy, isStale }: ShownPlan): string {
   if (isSuspended(policy)) return 'is suspended';
   if (status.activity === 'Migrating') return 'is running';
   if (status.activity === 'Settling') return 'has ended';
-  if (status.observedGeneration !== undefined && status.observedGeneration !== metadata?.generation)
+  if (status.observedGeneration !== undefined && status.observedGeneration !== metadata.generation)
     return 'predates a policy change';
   const approval = approvalState(policy);
   if (approval) return approval === 'Approved' ? 'is approved' : 'awaits approval';

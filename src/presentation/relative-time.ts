@@ -1,5 +1,6 @@
 import type { HistoryEntry } from '../api/generated/balance-policy.ts';
 import { DAY_MS, formatDuration } from '../lib/duration.ts';
+import type { PlanHeading } from './cluster-view.ts';
 
 /** Formats an RFC 3339 time relative to now, such as `is in 4m30s` or `was due 3d ago`. */
 export function relativeTime(time: string, now: number, future: string, past: string): string {
@@ -22,9 +23,17 @@ function formatCoarseDuration(milliseconds: number): string {
 }
 
 /** Formats a duration in one unit, such as `16s`, `5m` or `24h`. A negative one, from a clock that lags, is `0s`. */
-export function formatRoundedDuration(milliseconds: number): string {
+function formatRoundedDuration(milliseconds: number): string {
   const unit = [3_600_000, 60_000].find((each) => milliseconds >= each) ?? 1_000;
   return formatCoarseDuration(Math.round(Math.max(0, milliseconds) / unit) * unit);
+}
+
+/** Returns a sentence such as `Plan 2-7bf1d971b8ff for lab awaits approval (made 16s ago, expires in 24h).` */
+export function describePlanState({ state, made, expires }: PlanHeading, now: number): string {
+  const age = `made ${formatRoundedDuration(now - Date.parse(made))} ago`;
+  if (expires === undefined) return `${state} (${age}).`;
+  const remainingMs = Date.parse(expires) - now;
+  return `${state} (${age}, ${remainingMs > 0 ? `expires in ${formatRoundedDuration(remainingMs)}` : 'expired'}).`;
 }
 
 /** Returns the migration's duration by the Proxmox clock, or an empty string if its start is unknown. */

@@ -13,10 +13,11 @@ import {
   type StoredClusterFacts,
   type VisibleObjects,
 } from './cluster-facts.ts';
-import { leadingMaintenance, summarizeCluster } from './cluster-headline.ts';
-import type { ClusterView, PlanView, PolicyView } from './cluster-view.ts';
+import { hidesActivity, leadingMaintenance, summarizeCluster } from './cluster-headline.ts';
+import { type ClusterView, isOutdated, type PlanView, type PolicyView } from './cluster-view.ts';
 import { currentNodes, offlineNames } from './current-nodes.ts';
-import { approvalState, exclusionWarnings } from './readiness.ts';
+import { describeNextMigrations, planHeading } from './plan-heading.ts';
+import { approvalState, exclusionWarnings, readyRemarks } from './readiness.ts';
 import { viewStrategyAdvice } from './strategy-advice.ts';
 import { viewFailover } from './view-failover.ts';
 import { isMaintaining, viewMaintenance } from './view-maintenance.ts';
@@ -35,10 +36,30 @@ function viewStoredCluster(facts: StoredClusterFacts, now: number): ClusterView 
   const showsPolicyPlan = view.plan !== undefined && view.plan.maintenance === undefined;
   return {
     ...view,
+    ...headingFields(facts, view, now),
     id,
     clusterKey,
     reportsVersion: reports.map(({ metadata }) => metadata.resourceVersion).join(),
     approvable: policy && showsPolicyPlan ? approvablePlan(policy, now) : undefined,
+  };
+}
+
+type PlanAndProblems = Pick<ClusterView, 'plan' | 'problems'>;
+
+/** Returns the policy's plan if the page opens with it. A maintenance and a grave problem take its place. */
+function leadingPlan(facts: ClusterFacts, { plan, problems }: PlanAndProblems): PlanView | undefined {
+  return leadingMaintenance(facts) || plan?.maintenance || hidesActivity(problems) ? undefined : plan;
+}
+
+/** Returns the plan's heading, and a message that does not repeat it. */
+function headingFields(facts: StoredClusterFacts, shown: PlanAndProblems, now: number) {
+  const { name, policy } = facts;
+  const plan = policy?.status?.plan;
+  const view = leadingPlan(facts, shown);
+  if (!policy || !plan?.migrationCount || !view) return {};
+  return {
+    planHeading: planHeading({ name, policy, plan, view, isStale: isOutdated(shown.problems) }, now),
+    why: summarizeCluster(facts, now, true, readyRemarks).why,
   };
 }
 
@@ -60,8 +81,10 @@ export function viewCluster(facts: ClusterFacts, now: number): Omit<ClusterView,
   };
   if (!policy) return { ...view, scales: [], nodes: [] };
   const { status = {} } = policy;
+  const leading = leadingPlan(facts, view);
   return {
     ...view,
+    nextMigrations: leading && describeNextMigrations(leading),
     strategyAdvice: isMaintaining(facts) ? undefined : viewStrategyAdvice(policy),
     notes: exclusionWarnings(policy),
     // Migrations postpone evaluations, and beside a maintenance's message, a countdown would seem to be its own.

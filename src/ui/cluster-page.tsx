@@ -4,7 +4,7 @@ import { LoadHistory } from './charts/load-history.tsx';
 import { Nodes } from './charts/nodes.tsx';
 import { Message, QuotedCode } from './components/quoted-code.tsx';
 import { StatusIcon } from './components/status-icon.tsx';
-import { Countdown } from './components/times.tsx';
+import { Countdown, PlanState } from './components/times.tsx';
 import type { Source } from './data/source.ts';
 import type { Actions } from './sections/actions.tsx';
 import { MaintenanceToggle, PolicyControls } from './sections/controls.tsx';
@@ -25,6 +25,7 @@ interface ClusterPageProps {
 export function ClusterPage({ cluster, source, actions, isStale }: ClusterPageProps) {
   const { indicator, headline, problems, why, next, failover, notes, policy, plan, history, maintenances } =
     cluster;
+  const { nextMigrations, planHeading } = cluster;
   const showsFailover = !problems.some(
     ({ kind }) => kind === 'NoFailover' || (kind === 'PolicyNotReady' && failover?.isFailure),
   );
@@ -36,9 +37,11 @@ export function ClusterPage({ cluster, source, actions, isStale }: ClusterPagePr
         <h1>{headline}</h1>
       </div>
       <Problems problems={problems} />
-      {cluster.movability && <Message class="why" text={cluster.movability} />}
+      {nextMigrations && <p class="why lead">{nextMigrations}</p>}
+      {planHeading?.effect && <p class="why lead">{planHeading.effect}</p>}
       <p class="why">
-        <QuotedCode text={why} /> {next && !isStale && <Countdown to={next} />}
+        {planHeading && <PlanState {...planHeading} />} <QuotedCode text={why} />{' '}
+        {next && !isStale && <Countdown to={next} />}
       </p>
       {isMaintaining && <Maintenances maintenances={maintenances} />}
       {cluster.strategyAdvice && <StrategyAdvice {...cluster.strategyAdvice} />}

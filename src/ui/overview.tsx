@@ -1,3 +1,4 @@
+import { present } from '../lib/text/listing.ts';
 import { rankNodes } from '../presentation/charts/node-summaries.ts';
 import type { ClusterView, Indicator } from '../presentation/cluster-view.ts';
 import { overviewHeadline } from '../presentation/overview-headline.ts';
@@ -7,10 +8,16 @@ import { ProblemMessage } from './sections/problems.tsx';
 
 const URGENCY: readonly Indicator[] = ['Wrong', 'Warning', 'Asking', 'Unknown', 'Working', 'Paused', 'Good'];
 
-function Details({ problems: [worst, ...others], why }: ClusterView) {
+function Details({ problems: [worst, ...others], nextMigrations, why }: ClusterView) {
   return (
     <>
-      <small>{worst ? <ProblemMessage {...worst} /> : <QuotedCode text={why} />}</small>
+      <small>
+        {worst ? (
+          <ProblemMessage {...worst} />
+        ) : (
+          <QuotedCode text={present([nextMigrations, why]).join(' ')} />
+        )}
+      </small>
       {others.length > 0 && (
         <small class="also">Also: {others.map(({ title }) => `${title}.`).join(' ')}</small>
       )}

@@ -177,6 +177,14 @@ describe('the web UI, in a real browser,', () => {
     it('lets an editor watch a plan appear, approve it, see it run, and stop everything', async () => {
       const { page, faults } = await openAs('editor');
       await headline(page, 'lab has a plan for you: 1 migration.');
+      const opening = (await page.locator('.headline ~ p').allTextContents()).join('\n');
+      expect(opening)
+        .to.match(
+          /^Move guest-101 \(101\) from pve1 to pve2\.\nImbalance: [\d.]+% → [\d.]+% \(tolerance \d+%\)\n/,
+        )
+        .and.match(/Plan \S+ for lab awaits approval \(made \w+ ago, expires in 2\dh\)\./)
+        .and.not.match(/can move|\dT\d/);
+      expect(await page.locator('section[aria-labelledby=why]').textContent()).to.include('guests can move');
       const step = page.getByRole('listitem').filter({ hasText: 'guest-101' });
       expect(await step.textContent()).to.match(/pve1 → pve2.*planned.*pve1 is busier.*Load score/);
       expect(await accessibilityViolations(page)).to.deep.equal([]);

@@ -2,16 +2,14 @@ import { meaningOf } from '../../api/block-reasons.ts';
 import type { BlockedEntry, PlanStatus } from '../../api/generated/balance-policy.ts';
 import { isAboutPermission } from '../../balancing/model/block.ts';
 import { present } from '../../lib/text/listing.ts';
-import { planAwaitingApproval } from '../../policy/evaluation/approval.ts';
 import { type ClusterFacts, factsOfPolicy } from '../../presentation/cluster-facts.ts';
 import type { PlanView } from '../../presentation/cluster-view.ts';
 import { summarizeMovability } from '../../presentation/movability-summary.ts';
 import { planHeading } from '../../presentation/plan-heading.ts';
 import { approvalState, readyRemarks } from '../../presentation/readiness.ts';
-import { relativeTime } from '../../presentation/relative-time.ts';
+import { describePlanState, relativeTime } from '../../presentation/relative-time.ts';
 import { viewPlan } from '../../presentation/view-migrations.ts';
 import type { StoredPolicy } from '../../resources/kinds.ts';
-import { policyOf } from '../../resources/stored-policy.ts';
 import { planLines, type TableView, tableViewOf } from '../terminal/plan-lines.ts';
 import { wrapText } from '../terminal/table.ts';
 import { outputPerPolicy, type PolicyCommandInput, policyCommand } from './shared/policy-command.ts';
@@ -62,8 +60,7 @@ function planSections(
   const now = io.clock.now();
   const table = tableViewOf(io, style);
   const { warnings, activity, isStale } = verdictLines(facts, request, readyRemarks);
-  const approval = approvalState(policy);
-  const expires = approval ? planAwaitingApproval(policyOf(policy), now)?.expires : undefined;
+  const heading = planHeading({ ...shown, name: facts.name, isStale }, now);
   const movability = isStale ? undefined : summarizeMovability(policy.status?.movability);
   const staying = describeStaying(
     listedBlocks(policy, table),
@@ -72,10 +69,12 @@ function planSections(
   return [
     warnings,
     maintenanceLines(facts, table),
-    planHeading({ ...shown, name: facts.name, expires, isStale }, now).flatMap((line) => wrap(line)),
+    present([describePlanState(heading, now), heading.effect]).flatMap((line) => wrap(line)),
     migrationLines(view, table),
     [...(view.outlook ? wrap(view.outlook) : []), ...activity],
-    approval === 'Awaited' ? [`Approve it with: ${commandFor('approve', policy)} --plan ${plan.id}`] : [],
+    approvalState(policy) === 'Awaited'
+      ? [`Approve it with: ${commandFor('approve', policy)} --plan ${plan.id}`]
+      : [],
     [...stayingLines(staying, table), ...(movability ? wrap(movability.count) : [])],
   ];
 }

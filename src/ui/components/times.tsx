@@ -1,6 +1,7 @@
 import { useEffect, useState } from 'preact/hooks';
 import { DAY_MS } from '../../lib/duration.ts';
-import { nextEvaluation, relativeTime } from '../../presentation/relative-time.ts';
+import type { PlanHeading } from '../../presentation/cluster-view.ts';
+import { describePlanState, nextEvaluation, relativeTime } from '../../presentation/relative-time.ts';
 
 /** Returns the current time, and re-renders every second while the tab is visible. */
 export function useNow(): number {
@@ -17,6 +18,11 @@ export function useNow(): number {
 /** Shows a live countdown, such as `The next evaluation is in 4m30s.` */
 export function Countdown({ to }: { readonly to: string }) {
   return <>{nextEvaluation(to, useNow())}</>;
+}
+
+/** Shows a plan's state, with its live age and expiry. */
+export function PlanState(heading: PlanHeading) {
+  return <>{describePlanState(heading, useNow())}</>;
 }
 
 /** Shows a live relative time, such as `4m30s ago`. A future time, caused by clock skew, counts as now. */

@@ -86,6 +86,7 @@ export function GuestSearch({ source, blocked = [], ...cluster }: GuestSearchPro
           Back to {matching.length.toLocaleString('en')} guests
         </button>
       )}
+      {query === '' && cluster.movability && <Message class="quiet" text={cluster.movability} />}
       {query === '' && <Blocked blocked={blocked} />}
     </section>
   );

@@ -37,12 +37,35 @@ async function outputOf(world: PolicyWorld, command: string): Promise<string> {
 }
 
 describe('what can move, according to the operator', () => {
-  it('is in the headline if it is little, with the remedy below', async () => {
+  it('is not in the headline of a balanced cluster, even if it is little', async () => {
     expect(viewOf(await worldWith(8))).to.include({
-      headline: 'lab is balanced. Only 2 of 10 running guests can move.',
-      movability: `8 containers ${RESTART}`,
+      headline: 'lab is balanced.',
+      movability: `Only 2 of 10 running guests can move. 8 containers ${RESTART}`,
     });
   });
+
+  for (const [title, crowded, headline] of [
+    [
+      'is in the headline if that is why nothing happens',
+      [101, 102, 104, 105],
+      /helps\. Only 1 of 10 running guests can move\.$/,
+    ],
+    [
+      'is not in the headline while a plan awaits approval',
+      [101, 102, 104, 105, 109],
+      /^lab has a plan for you: 1 migration\.$/,
+    ],
+  ] as const) {
+    it(title, async () => {
+      const world = await worldWith(9, ({ proxmox }) => {
+        Object.assign(proxmox.guests.get(109) ?? {}, { node: 'pve3' });
+        for (const vmid of crowded) Object.assign(proxmox.guests.get(vmid) ?? {}, { node: 'pve1' });
+      });
+      world.apply('lab', { spec: { mode: 'Approve', tolerance: '5%' } });
+      await world.run(MINUTE);
+      expect(viewOf(world).headline).to.match(headline);
+    });
+  }
 
   it('is below the headline if it is much', async () => {
     expect(viewOf(await worldWith(2))).to.include({
