@@ -4,6 +4,7 @@ import { validateManifest } from '../api/validation/validate-manifest.ts';
 import { invalidInput, isOperatorError, usageError } from '../lib/errors.ts';
 import { fieldsOf, isRecord } from '../lib/fields.ts';
 import { countOf, present } from '../lib/text/listing.ts';
+import { oneLine } from '../lib/text/untrusted-text.ts';
 import { describeUnshared, unsharedEntries } from '../policy/unshared-exclusions.ts';
 import { windowProblem } from '../policy/windows.ts';
 import { commandLine } from '../proxmox/pvesh/node-shell.ts';
@@ -41,11 +42,11 @@ export const validate: Command = {
     for (const file of files) {
       for (const result of await validatePath(file, io)) {
         results.push(result);
-        if (result.kind === 'Valid') io.stdout.write(`${result.title} is valid.\n`);
-        for (const line of result.messages) io.stderr.write(`${line}\n`);
+        if (result.kind === 'Valid') io.stdout.write(`${oneLine(result.title)} is valid.\n`);
+        for (const line of result.messages) io.stderr.write(`${oneLine(line)}\n`);
       }
     }
-    for (const line of exclusionWarnings(results)) io.stderr.write(`${line}\n`);
+    for (const line of exclusionWarnings(results)) io.stderr.write(`${oneLine(line)}\n`);
     const count = (...kinds: readonly Result['kind'][]) =>
       results.filter(({ kind }) => kinds.includes(kind)).length;
     // Empty input is an error, because it is what a failed `helm template` leaves in a pipe.

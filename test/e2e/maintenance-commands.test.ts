@@ -69,6 +69,8 @@ describe('kubectl cslb drain and reboot', function () {
       ['reboot --yes --restart-containers', 'add --shut-down-guests.'],
       ['drain pve1', 'without a terminal, add --yes --restart-containers.'],
       ['drain pve9', 'The cluster has no node pve9'],
+      ['drain pve01', ': correct the name.'],
+      ['reboot pve01', ': correct the name.'],
       ['drain pve1 pve2', 'drain takes one node'],
       ['drain pve1 --cluster other', 'with --cluster: lab.'],
     ] as const) {

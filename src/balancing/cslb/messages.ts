@@ -50,7 +50,7 @@ export function explainMove(
 /** Explains why CSLB moves nothing in an unbalanced cluster. */
 export function explainNoMoves(
   { weighing, sources, targets, slight }: CslbChoice,
-  { settings }: CslbContext,
+  { settings, index }: CslbContext,
 ): PlanResult {
   const [best] = slight;
   if (best !== undefined) {
@@ -61,9 +61,15 @@ export function explainNoMoves(
     );
     return { kind: 'Exhausted', reason, gainsTooLittle: true };
   }
-  const names = abbreviateList(sources.map(({ node }) => node.name));
+  const heavy = sources.map(({ node }) => node.name);
+  const { guests, unreadable } = index.cluster;
+  const mayRun = [...guests.filter(({ status }) => status !== 'stopped'), ...unreadable];
+  const hosting = heavy.filter((name) => mayRun.some(({ node = name }) => node === name));
+  const names = abbreviateList(hosting);
   const exhausted = (reason: string) => ({ kind: 'Exhausted', reason }) as const;
   if (sources.length === 0) return exhausted('No migration would help');
+  if (hosting.length === 0)
+    return exhausted(`No guest runs on ${abbreviateList(heavy)}, so no migration can lower the load there`);
   if (sources.every(({ movable }) => movable.length === 0)) return exhausted(`No guest of ${names} may move`);
   return targets.length === 0
     ? exhausted(`Cslb would move guests from ${names}, but no node below the mean may receive any`)

@@ -73,8 +73,8 @@ export const resume = policyCommand({
   name: 'resume',
   about: [
     'Resumes a suspended policy or maintenance. The operator makes a new plan immediately. With ' +
-      '--all, it resumes everything that is suspended, whoever suspended it. An object that Git ' +
-      'suspends stays suspended.',
+      '--all, it resumes everything that is suspended, even by `kubectl apply`. An object that a tool such as ' +
+      'Flux, Argo CD or Helm suspends stays suspended.',
     'Exit code: 1 if anything stays suspended.',
   ],
   options: {

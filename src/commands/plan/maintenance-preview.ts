@@ -93,12 +93,12 @@ async function previewManifest(
   if (subject && !sharesCluster(object, subject))
     return leftOut('OtherCluster', 'It refers to another PveCluster than the policy does.');
   const names = cluster.inventory.cluster.nodes.map((each) => each.name);
-  const missing = whyNoNode(spec.nodes, names, 'kubectl cslb');
+  const missing = whyNoNode(spec.nodes, names, 'manifest');
   const selected = names.filter((each) => matchesAnyGlob(spec.nodes, each));
   const [node] = selected;
   if (missing !== undefined || node === undefined)
     return leftOut('NodeNotFound', missing ? describeWait(missing) : '');
-  const tooMany = whyTooMany(selected, 'kubectl cslb');
+  const tooMany = whyTooMany(selected, 'manifest');
   if (tooMany !== undefined) return leftOut('TooManyNodes', describeWait(tooMany));
   if (isSuspended(object)) {
     const held = rebootsNodes(spec.action)

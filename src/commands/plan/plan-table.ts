@@ -102,7 +102,11 @@ function outcome(plan: Plan): string {
   const { imbalance: before, predicted: after, migrations } = plan;
   if (after.value !== announcedImbalance(plan))
     return `would take load off ${abbreviateList(migrations.map(({ source }) => source))}`;
-  const verb = (after.value ?? 0) < (before.value ?? 0) ? 'would bring it to' : 'would make it';
+  const figure = after.resources.length === 0 ? 'the imbalance' : 'the spread';
+  // After a clause about the nodes' load, a pronoun would refer to that load.
+  const subject = (describeShortage(plan) ?? plan.idleBelow) === undefined ? 'it' : figure;
+  const verb =
+    (after.value ?? 0) < (before.value ?? 0) ? `would bring ${subject} to` : `would make ${subject}`;
   return `${verb} ${after.resources.length === 0 ? percent(after.value) : spreads(after.resources)}`;
 }
 

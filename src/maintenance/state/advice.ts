@@ -1,3 +1,4 @@
+import { isDisposableDraft } from '../../api/draft.ts';
 import { REMEDIES, type Remedy } from '../../api/remedies.ts';
 
 /** The program with which the user manages a maintenance. `cslb` has no manifest, and makes the spec from flags. */
@@ -83,6 +84,21 @@ type AdviceOn<T extends Topic> = (typeof ADVICE)[T]['flags'] extends undefined ?
 export function advise<T extends Topic>(program: MaintenanceProgram, topic: T, subject = ''): AdviceOn<T> {
   const { manifest, flags }: Phrases = ADVICE[topic];
   return (hasManifest(program) ? manifest(subject) : flags?.(subject)) as AdviceOn<T>;
+}
+
+/** Where the user has named a maintenance's nodes. */
+export type NodesSource = keyof Phrases;
+
+/** `kubectl cslb` previews the nodes of its command line in a draft, which the user has not written. */
+export function nodesSourceOf(
+  program: MaintenanceProgram,
+  maintenance: Parameters<typeof isDisposableDraft>[0],
+): NodesSource {
+  return hasManifest(program) && !isDisposableDraft(maintenance) ? 'manifest' : 'flags';
+}
+
+export function adviseOnNodes(source: NodesSource, topic: 'CorrectNodes' | 'SplitNodes'): string {
+  return ADVICE[topic][source]();
 }
 
 /** Returns the advice for what a guest needs in order to leave its node. */

@@ -382,7 +382,8 @@ function describeLoad(plan: Plan): string {
   const shortage = describeShortage(plan);
   const full = shortage === undefined ? '' : `, ${isWithin ? 'but' : 'and'} ${shortage}`;
   const after = migrations.length === 0 ? undefined : announcedImbalance(plan);
-  const prediction = after === undefined ? outlook : `${outlook}, to ${formatPercent(after)}`;
+  const figure = idle || full ? 'an imbalance of ' : '';
+  const prediction = after === undefined ? outlook : `${outlook}, to ${figure}${formatPercent(after)}`;
   const burst = plan.cpuSpread === undefined || fullNodes.length > 0 ? '' : CPU_SPREADS[plan.cpuSpread].note;
   return `${comparison}${idle}${burst}${full}${prediction}.`;
 }

@@ -41,6 +41,23 @@ describe('cslb validate', () => {
     });
   });
 
+  it('prints no control character of an exclusion, a field or a file name', async () => {
+    const odd = 'a\u001b[2J\u202eb';
+    const policy = (name: string, spec: object) =>
+      JSON.stringify({ ...parse(policyManifest({ mode: 'Automatic', ...spec })), metadata: { name } });
+    const file = join(directory, `${odd}.yaml`);
+    const policies = [
+      policy('day', { exclusions: { names: [odd] } }),
+      policy('night', {}),
+      policy('typo', { [odd]: 1 }),
+    ];
+    await writeFile(file, policies.join('\n---\n'));
+    const { stdout, stderr } = await run([file, `${file}.missing`]);
+
+    expect(stderr).to.include("what 'day' excludes (names: a [2J b)");
+    expect((stdout + stderr).replaceAll('\n', '')).to.not.match(/[\p{Cc}\u202e]/u);
+  });
+
   it('says of each object in a file of several documents that it is valid, and skips other kinds', async () => {
     const secret = JSON.stringify({ apiVersion: 'v1', kind: 'Secret', metadata: { name: 'other' } });
     // A dump of a whole namespace also contains GuestReports.

@@ -342,6 +342,14 @@ describe('planCslb', () => {
   });
 
   describe('explains why nothing moves', () => {
+    it('if the heavy node has no guests, or only stopped ones', () => {
+      const empty = { ...skewed(), guests: skewed().guests.filter((each) => each.node !== 'pve1') };
+      for (const each of [empty, withGuests({ status: 'stopped' }, 101, 102)])
+        expect(whyExhausted(planCslb(each, settings()))).to.equal(
+          'No guest runs on pve1, so no migration can lower the load there',
+        );
+    });
+
     it('if no guest of the heavy node may move', () => {
       const plan = planCslb(withGuests({ lock: 'backup' }, 101, 102), settings());
       expect(whyExhausted(plan)).to.equal('No guest of pve1 may move');

@@ -194,6 +194,17 @@ describe('a stop with kubectl cslb', () => {
       expect(text).to.include('is NOT resumed: Git suspends it.');
     });
 
+    it('is ended together with a suspend: true from kubectl apply, as the help says', async () => {
+      for (const owner of [
+        ownedBy('kubectl-client-side-apply', 'Update', 'suspend'),
+        ownedBy('kubectl', 'Apply', 'suspend'),
+      ]) {
+        put({ ...owner, annotations: STOP }, {}, true);
+        expect([(await run('resume --all')).code, ...marks()]).to.deep.equal([0, false, undefined]);
+      }
+      expect((await run('resume --help')).text).to.include('kubectl apply');
+    });
+
     it('is ended with a warning if its spec.suspend may have hidden a commit', async () => {
       put({ ...SYNCED, annotations: STOP }, {}, true);
       const { code, text } = await run('resume');

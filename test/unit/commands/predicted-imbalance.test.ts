@@ -1,0 +1,28 @@
+import { expect } from 'chai';
+import { makePlan } from '../../../src/balancing/planner.ts';
+import { verdict } from '../../../src/commands/plan/plan-table.ts';
+import { plainStyle } from '../../../src/commands/terminal/style.ts';
+import { summarize } from '../../../src/policy/status/policy-conditions.ts';
+import { cluster, gib, guest, node, settings } from '../../support/balancing/cluster-model.ts';
+
+describe("a plan's prediction, after the load of a full node,", () => {
+  const full = cluster({
+    nodes: [node('pve1', { memoryUsedGib: 124 }), node('pve2', { memoryUsedGib: 20 })],
+    guests: [101, 102, 103].map((vmid) => guest(vmid, 'pve1', { memoryBytes: gib(30) })),
+  });
+
+  for (const [strategy, figure] of [
+    ['Cslb', 'imbalance'],
+    ['Optimize', 'spread'],
+  ] as const) {
+    const plan = () => makePlan(full, settings({ strategy, relieveAbove: { cpu: 0.95, memory: 0.92 } }));
+
+    it(`is called the ${figure} by cslb plan under ${strategy}`, () => {
+      expect(verdict(plan(), plainStyle)).to.match(new RegExp(`pve1 uses .* would bring the ${figure} to `));
+    });
+
+    it(`is called the imbalance by the conditions under ${strategy}`, () => {
+      expect(summarize(plan())).to.match(/pve1 uses .* planned, to an imbalance of [\d.]+%\./);
+    });
+  }
+});
