@@ -72,8 +72,6 @@ export interface Run {
   readonly exchangeDeadlines?: ReadonlyMap<PlannedMigration, number>;
   /** The migrations that overfill their target halfway through an exchange, each with the most bytes that it may use. */
   readonly halfwayLimits?: ReadonlyMap<PlannedMigration, number>;
-  /** Whether the plan has waited for approval, so that the cluster may have changed since it was made. */
-  readonly isApproved?: boolean;
   /** All migrations of the plan. */
   readonly planned: readonly PlannedMigration[];
   /** The migrations that have not been requested yet, in plan order. */

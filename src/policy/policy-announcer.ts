@@ -19,6 +19,7 @@ export interface PolicyAnnouncer extends MigrationAnnouncer {
    * emits this warning.
    */
   unhonouredTags(plan: Plan): void;
+  approvalDiscarded(planId: string, why?: string): void;
   balanced(message: string): void;
   ruleConflict(message: string): void;
   unmatchedExclusions(message: string): void;
@@ -97,6 +98,10 @@ export function createPolicyAnnouncer(
       const text = `${count} planned ${count === 1 ? 'migration is' : 'migrations are'} not started: ${why}`;
       emit('Normal', 'MigrationsDropped', 'Plan', text);
       logger.info({ count, why }, 'Dropped planned migrations');
+    },
+    approvalDiscarded(planId, why = 'that plan has expired or has been replaced') {
+      emit('Normal', 'ApprovalDiscarded', 'Plan', `The approval of plan ${planId} is discarded: ${why}.`);
+      logger.info({ planId, why }, 'Discarded an approval');
     },
     balanced(message) {
       emit('Normal', 'Balanced', 'Evaluate', message);

@@ -1,5 +1,7 @@
 import type { BalancePolicySpec, BalancePolicyStatus } from '../api/generated/balance-policy.ts';
 import type { StatusStore, StatusUpdate } from '../api/status-store.ts';
+import { shorten } from '../lib/text/shortened-text.ts';
+import { withoutBackticks } from '../lib/text/untrusted-text.ts';
 
 /** The input of a policy evaluation. It is built from a BalancePolicy object or by `cslb balance`. */
 export interface Policy {
@@ -76,10 +78,15 @@ export function isApproved(policy: Policy, plan: { readonly id: string }): boole
   return pendingApproval(policy) === plan.id;
 }
 
-/** If a user has approved a plan other than `planId` and that approval is unused, returns the approved ID. */
+/** The maximum length of a plan ID in a message. A user can write anything into the approval annotation. */
+const MAX_PLAN_ID_LENGTH = 64;
+
+/** If a user has approved a plan other than `planId` and that approval is unused, returns the approved ID for a message. */
 export function mismatchedApproval(policy: Policy, planId: string): string | undefined {
   const approval = pendingApproval(policy);
-  return approval === planId ? undefined : approval;
+  return approval === planId
+    ? undefined
+    : approval && withoutBackticks(shorten(approval, MAX_PLAN_ID_LENGTH));
 }
 
 function pendingApproval({ requests: { approval }, status }: Policy): string | undefined {

@@ -57,7 +57,7 @@ function ownBlock(guest: Guest, index: ClusterIndex): GuestBlock | undefined {
   const mayResume = status === 'paused' && guest.lock === undefined;
   if ((mayMove || mayResume) && isWaived(guest, settings)) return keptTogether(guest, index);
   if (!mayMove) return { kind: 'NotRunning', status };
-  return exclusionBlock(guest, index) ?? passingBlock(guest) ?? setUpBlock(guest, index);
+  return exclusionBlock(guest, index) ?? taskBlock(guest) ?? passingBlock(guest) ?? setUpBlock(guest, index);
 }
 
 function exclusionBlock(guest: Guest, { cluster, settings }: ClusterIndex): GuestBlock | undefined {
@@ -65,12 +65,15 @@ function exclusionBlock(guest: Guest, { cluster, settings }: ClusterIndex): Gues
   return by === undefined ? undefined : { kind: 'Excluded', by };
 }
 
-function passingBlock(guest: Guest): GuestBlock | undefined {
-  const { lock, activeTask: task, kubernetesNode, cooldownUntil } = guest;
+/** Returns a block while a task of Proxmox, such as a backup, holds the guest. */
+export function taskBlock({ lock, activeTask: task, mayAwaitBackup }: Guest): GuestBlock | undefined {
   if (lock !== undefined) return { kind: 'Locked', lock };
   if (task !== undefined) return { kind: 'BusyWithTask', task };
-  if (guest.mayAwaitBackup) return IN_BACKUP_JOB;
-  if (guest.settling) return { kind: 'Settling' };
+  return mayAwaitBackup ? IN_BACKUP_JOB : undefined;
+}
+
+function passingBlock({ settling, kubernetesNode, cooldownUntil }: Guest): GuestBlock | undefined {
+  if (settling) return { kind: 'Settling' };
   if (kubernetesNode?.unfit !== undefined)
     return { kind: 'KubernetesNode', name: kubernetesNode.name, why: kubernetesNode.unfit };
   return cooldownUntil === undefined ? undefined : { kind: 'CoolingDown', until: cooldownUntil };

@@ -1,76 +1,86 @@
 import { matchesShortened } from '../../lib/text/shortened-text.ts';
 import { accountMemory } from '../load/memory-account.ts';
-import { describeGuestBlock, describeTargetBlock, type TargetBlock } from '../model/block.ts';
-import {
-  type Cluster,
-  examined as examinedGuest,
-  type Guest,
-  hasHugepages,
-  type OnlineNode,
-} from '../model/cluster.ts';
+import { SHORT_SHARE } from '../load/minimum-gain.ts';
+import { describeGuestBlock, describeTargetBlock } from '../model/block.ts';
+import { type Cluster, examined as examinedGuest, type Guest, hasHugepages } from '../model/cluster.ts';
 import { isDrained } from '../model/exclusions.ts';
 import type { BalanceSettings, Companion, Plan, PlannedMigration } from '../model/plan.ts';
 import { type ClusterIndex, indexCluster } from '../rules/cluster-index.ts';
 import { controlPlaneBlock } from './control-planes.ts';
-import { companionsOf, guestBlock } from './guest-block.ts';
-import { headroomBlock, remainingMemoryShare } from './headroom.ts';
-import { saturatedNodes, saturationBlock } from './saturated-nodes.ts';
+import { companionsOf, guestBlock, taskBlock } from './guest-block.ts';
+import { remainingMemoryShare } from './headroom.ts';
+import { saturatedNodes } from './saturated-nodes.ts';
 import { hiddenMemoryBlock, ownTargetBlock, targetBlock } from './target-block.ts';
+import { createLimitCheck, limitsThatHold, purposeOf, type TargetLimit } from './target-limits.ts';
 import { copiedBytes } from './volumes.ts';
+
+/** What keeps a planned migration from starting. `reason` is a phrase. */
+export type StepObstacle = { readonly reason: string } & (
+  | { readonly kind: 'Lasting' }
+  /** It ends by itself. `lockedOn` is the guest's node, if a task holds the guest. */
+  | { readonly kind: 'Passing'; readonly lockedOn?: string }
+  /** The target `node` would use more than `limitCpus`. */
+  | { readonly kind: 'Busy'; readonly node: string; readonly limitCpus: number }
+);
+
+export function lasting(reason: string): StepObstacle {
+  return { kind: 'Lasting', reason };
+}
 
 /**
  * Returns why a planned migration must not start now, or undefined if it may. This checks only safety, not
  * whether the migration still improves the balance.
  */
-export function whyNoLongerPossible(
+export function whyNoLongerPossible(...question: Parameters<typeof findObstacle>): string | undefined {
+  return findObstacle(...question)?.reason;
+}
+
+/** Like `whyNoLongerPossible`, but also says whether the obstacle will pass. */
+export function findObstacle(
   migration: PlannedMigration,
   given: Cluster,
   settings: BalanceSettings,
-): string | undefined {
-  const cluster = accountMemory(given, settings);
-  const guest = cluster.guests.find(({ vmid }) => vmid === migration.vmid);
-  if (!guest) return 'the guest is gone, or the operator cannot read it';
-  if (!isSameGuest(guest, migration)) {
-    return `VMID ${guest.vmid} is now another guest (${guest.type} '${guest.name}')`;
-  }
-  if (guest.node !== migration.source) return `the guest is now on ${guest.node}`;
-  const index = indexCluster(cluster, settings);
-  const block = guestBlock(guest, index);
-  if (block) return describeGuestBlock(block);
-  const target = index.node(migration.target);
-  if (!target) return `${migration.target} is no longer in the cluster`;
+): StepObstacle | undefined {
+  const index = indexCluster(accountMemory(given, settings), settings);
+  const guest = index.guest(migration.vmid);
+  if (!guest) return lasting('the guest is gone, or the operator cannot read it');
+  if (!isSameGuest(guest, migration))
+    return lasting(`VMID ${guest.vmid} is now another guest (${guest.type} '${guest.name}')`);
+  if (guest.node !== migration.source) return lasting(`the guest is now on ${guest.node}`);
   const companions = companionsOf(guest, index);
-  if (!isSameGroup(companions, migration)) return 'Proxmox HA would now move other guests along';
-  const targetsBlock =
-    targetBlock(guest, target, index, companions) ??
-    controlPlaneBlock([guest, ...companions], target.name, index) ??
-    (target.availability === 'Online'
-      ? (headroomBlock([guest], target, index) ?? saturatedTargetBlock([guest, ...companions], target, index))
-      : undefined);
-  return targetsBlock && describeTargetBlock(targetsBlock, target.name);
+  const moved = [guest, ...companions];
+  const own = guestBlock(guest, index);
+  if (own && !moved.some(taskBlock)) return lasting(describeGuestBlock(own));
+  if (own) return { kind: 'Passing', reason: describeGuestBlock(own), lockedOn: guest.node };
+  const target = index.node(migration.target);
+  if (!target) return lasting(`${migration.target} is no longer in the cluster`);
+  if (!isSameGroup(companions, migration)) return lasting('Proxmox HA would now move other guests along');
+  const block = targetBlock(guest, target, index, companions) ?? controlPlaneBlock(moved, target.name, index);
+  if (block || target.availability !== 'Online')
+    return block && lasting(describeTargetBlock(block, target.name));
+  // The host's own load does not count, because a guest that has just left looks like it.
+  const saturations = [...saturatedNodes(index)].filter(
+    ([name, found]) => name === target.name && found.guest,
+  );
+  const limit = createLimitCheck(index, new Map(saturations))(moved, target, limitsAtStart(migration, index));
+  if (limit === undefined) return undefined;
+  const reason = describeTargetBlock(limit, target.name);
+  const limitCpus = SHORT_SHARE * target.stats.cpuThreads;
+  return limit.kind === 'NoGain' ? { kind: 'Busy', reason, node: target.name, limitCpus } : lasting(reason);
 }
 
-/**
- * Rejects a target that a guest has come to saturate since the plan, unless the migration may be urgent. The host's own
- * load does not count, because a guest that has just left looks like it.
- */
-function saturatedTargetBlock(
-  moved: readonly Guest[],
-  target: OnlineNode,
-  index: ClusterIndex,
-): TargetBlock | undefined {
-  const { placement, relieveAbove, strategy } = index.settings;
-  const saturations = saturatedNodes(index);
-  if (saturations.get(target.name)?.guest === undefined) return undefined;
-  const mayBeUrgent = ({ vmid, node, homeNode }: Guest) => {
-    const source = index.node(node);
-    const isFull =
-      source?.availability === 'Online' && remainingMemoryShare(source, index) > relieveAbove.memory;
-    const mayRepair =
-      isDrained(node, placement) || homeNode !== undefined || index.requiredRulesOf(vmid).length > 0;
-    return isFull || (strategy === 'Optimize' && mayRepair);
-  };
-  return moved.some(mayBeUrgent) ? undefined : saturationBlock(moved, target, saturations);
+/** Returns the limits that are checked before a migration, by the most urgent purpose that it may have now. */
+export function limitsAtStart(migration: PlannedMigration, index: ClusterIndex): readonly TargetLimit[] {
+  const { settings } = index;
+  const source = index.node(migration.source);
+  const isFull =
+    source?.availability === 'Online' && remainingMemoryShare(source, index) > settings.relieveAbove.memory;
+  const isRuled = ({ vmid }: Companion) =>
+    index.guest(vmid)?.homeNode !== undefined || index.requiredRulesOf(vmid).length > 0;
+  const mayRepair =
+    isDrained(migration.source, settings.placement) || [migration, ...migration.companions].some(isRuled);
+  const repairs = settings.strategy === 'Optimize' && !settings.planBasis?.isSharedRelief;
+  return limitsThatHold('EachStep', purposeOf(isFull ? ['memory'] : [], repairs && mayRepair));
 }
 
 function isSameGroup(companions: readonly Guest[], migration: PlannedMigration): boolean {

@@ -1,7 +1,9 @@
 import { sumBy } from '../../lib/collections.ts';
+import { currentLoad } from '../load/load.ts';
+import { NOTICEABLE_CPU_SHARE } from '../load/minimum-gain.ts';
 import type { TargetBlock } from '../model/block.ts';
 import type { Guest, OnlineNode } from '../model/cluster.ts';
-import type { Resource } from '../model/plan.ts';
+import type { BalanceSettings, Resource } from '../model/plan.ts';
 import type { ClusterIndex } from '../rules/cluster-index.ts';
 import { type Budget, exceeds } from './budget.ts';
 import { headroomBlock } from './headroom.ts';
@@ -29,6 +31,7 @@ export const TARGET_LIMITS = {
   Overcommit: { Balance: 'AtEnd', CpuRelief: 'IfPossible', MemoryRelief: 'IfPossible', Repair: 'IfPossible' },
   Headroom: { Balance: 'EachStep', CpuRelief: 'EachStep', MemoryRelief: 'EachStep', Repair: 'Lifted' },
   Saturation: { Balance: 'EachStep', CpuRelief: 'EachStep', MemoryRelief: 'Lifted', Repair: 'Lifted' },
+  Cpu: { Balance: 'AtEnd', CpuRelief: 'AtEnd', MemoryRelief: 'Lifted', Repair: 'Lifted' },
   HostRoom: { Balance: 'AtEnd', CpuRelief: 'Lifted', MemoryRelief: 'Lifted', Repair: 'Lifted' },
   StoppedRoom: { Balance: 'Lifted', CpuRelief: 'AtEnd', MemoryRelief: 'Lifted', Repair: 'Lifted' },
 } as const satisfies Record<string, Record<MovePurpose, Validity>>;
@@ -63,12 +66,35 @@ export function measureBudgets(
   return [memory, cpu, ...measureKeptRoom(index)];
 }
 
+/** Returns the fraction of its CPUs that a target may use, if more busy CPUs would take it noticeably above that. */
+export function exceededCpuLimit(
+  addedCpus: number,
+  { stats }: OnlineNode,
+  { strategy, weights, relieveAbove }: BalanceSettings,
+): number | undefined {
+  const limit = strategy === 'Optimize' ? relieveAbove.cpu : 1;
+  const addedShare = addedCpus / stats.cpuThreads;
+  const isExceeded = addedShare >= NOTICEABLE_CPU_SHARE && stats.cpuUsedShare + addedShare > limit;
+  return isExceeded && weights.cpu > 0 ? limit : undefined;
+}
+
+/** Whether the strategy applies `exceededCpuLimit` itself. Optimize goes by average loads, and pve-cslb has no such limit. */
+function limitsPresentCpu({ strategy, minimumGain }: BalanceSettings): boolean {
+  return strategy === 'Cslb' && minimumGain > 0;
+}
+
 /** Returns a function that names the first of some limits which the guests of one migration would exceed. */
 export function createLimitCheck(index: ClusterIndex, saturations: Saturations) {
   let budgets: readonly Budget[] | undefined;
-  function blockBy(limit: TargetLimit, moved: readonly Guest[], target: OnlineNode) {
+  function blockBy(limit: TargetLimit, moved: readonly Guest[], target: OnlineNode): TargetBlock | undefined {
     if (limit === 'Headroom') return headroomBlock(moved, target, index);
     if (limit === 'Saturation') return saturationBlock(moved, target, saturations);
+    if (limit === 'Cpu') {
+      const cpus = sumBy(moved, (guest) => currentLoad(guest).busyCpus);
+      return limitsPresentCpu(index.settings) && exceededCpuLimit(cpus, target, index.settings)
+        ? { kind: 'NoGain' }
+        : undefined;
+    }
     budgets ??= measureBudgets(index);
     return budgets
       .find((budget) => budget.limit === limit && exceeds(sumBy(moved, budget.taken), budget.left(target)))

@@ -1,6 +1,4 @@
-import { withGuestsMoved } from '../../balancing/capacity/model/what-if.ts';
-import type { Cluster } from '../../balancing/model/cluster.ts';
-import { type PlannedMigration, targetsOf } from '../../balancing/model/plan.ts';
+import type { PlannedMigration } from '../../balancing/model/plan.ts';
 import { relievesNode } from '../../balancing/model/plan-basis.ts';
 import type { Run } from '../migration-scratch.ts';
 
@@ -20,35 +18,11 @@ export function awaitedDeparture(migration: PlannedMigration, run: Run): Planned
     ended.some((move) => move.succeeded && move.vmid === vmid && move.source === source);
   const makesRoomForReturn =
     needsWholeExchange(migration, run) &&
-    laterDepartures(migration, run).some(({ target }) => target === migration.source);
+    planned
+      .slice(planned.indexOf(migration))
+      .some(({ source, target }) => source === migration.target && target === migration.source);
   const nodes = makesRoomForReturn ? [migration.target, migration.source] : [migration.target];
   return planned
     .slice(0, planned.indexOf(migration))
     .find((earlier) => nodes.includes(earlier.source) && !hasLeft(earlier));
-}
-
-/**
- * Returns why an approved plan must not begin with this migration: a guest that should then leave its target can no
- * longer do so. Once a migration has begun, the statistics lag too much for this prediction.
- */
-export function whyNoDepartureFollows(
-  migration: PlannedMigration,
-  run: Run,
-  cluster: Cluster,
-  whyPrevented: (later: PlannedMigration, predicted: Cluster) => string | undefined,
-): string | undefined {
-  const { remaining, ended, isApproved } = run;
-  if (!isApproved || ended.length + cluster.incoming.length > 0 || !needsWholeExchange(migration, run))
-    return undefined;
-  for (const later of laterDepartures(migration, run)) {
-    const before = remaining.slice(0, Math.max(0, remaining.indexOf(later)));
-    const reason = whyPrevented(later, withGuestsMoved(cluster, targetsOf(before)));
-    if (reason !== undefined)
-      return `guest ${later.vmid} could not leave ${later.source} in return: ${reason}`;
-  }
-  return undefined;
-}
-
-function laterDepartures(migration: PlannedMigration, { planned }: Run): readonly PlannedMigration[] {
-  return planned.slice(planned.indexOf(migration)).filter(({ source }) => source === migration.target);
 }

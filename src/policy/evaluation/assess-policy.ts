@@ -4,8 +4,8 @@ import type {
   FailingTarget,
 } from '../../api/generated/balance-policy.ts';
 import { POLICY_LIMITS } from '../../api/generated/status-limits.ts';
+import { QUIET_MS } from '../../balancing/load/lasting-load.ts';
 import type { LoadSample } from '../../balancing/load/load-history.ts';
-import { QUIET_MS } from '../../balancing/load/quiet-node.ts';
 import type { OtherMigrations } from '../../migrations/migration-context.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
 import { outlivingEntries, stillDisplaced } from '../../migrations/record/displaced.ts';

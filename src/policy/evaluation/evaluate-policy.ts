@@ -35,7 +35,7 @@ export async function evaluatePolicy(context: EvaluationContext): Promise<Invent
   const { policy } = record;
   const assessment = await assessPolicy(context, inventory);
   const { live, before } = assessment;
-  const proposal = propose(policy, live, now, assessment.recentLoads);
+  const proposal = propose(policy, live, now, assessment.recentLoads, scratch.heldSince);
   const evaluation = evaluationOf(proposal.shownPlan, before.evaluation, now);
   const imbalancedSince = Date.parse(evaluation.imbalancedSince ?? formatTime(now));
   const activity = decideActivity(context, assessment, proposal, imbalancedSince);
@@ -43,6 +43,7 @@ export async function evaluatePolicy(context: EvaluationContext): Promise<Invent
   await storeEvaluation(context, findings);
   scratch.ended.clear();
   scratch.knownApproval = proposal.approved ? proposal.id : undefined;
+  scratch.heldSince = proposal.heldBy === undefined ? undefined : (scratch.heldSince ?? now);
   publishFindings(context, findings);
   announceMovedBack(context, policy.status.movedBack, before.movedBack);
   if (startsRun(findings)) startProposedRun(context, policy, findings);
@@ -82,12 +83,11 @@ function announceMovedBack(
 }
 
 function startProposedRun(context: EvaluationContext, { spec }: Policy, { proposal, live }: Findings): void {
-  const { id: planId, migrations, statusFields, basis, approved } = proposal;
+  const { id: planId, migrations, statusFields, basis } = proposal;
   startRun(context, {
     planId,
     planned: migrations,
     settings: preflightSettings(live, basis),
-    isApproved: approved,
     specDigest: specDigest(spec),
     countsTowardsDailyLimit: statusFields.plan?.countsTowardsDailyLimit,
     halfwayLimits: halfwayLimits(live, migrations, basis),

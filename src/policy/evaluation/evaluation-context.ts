@@ -52,6 +52,10 @@ export interface PolicyRunner {
 export interface PolicyScratch extends MigrationScratch, AdviceCache, SpreadCache, RestCache {
   /** The ID of the approved plan that the last evaluation saw, whether or not that plan could start. */
   knownApproval?: string | undefined;
+  /** Since when a passing obstacle has held up the waiting plan, on the operator's clock. */
+  heldSince?: number | undefined;
+  /** The ID of the last approval that was announced as discarded. */
+  discardedApproval?: string | undefined;
   /** What was last announced. Unlike `status.evaluation`, it outlasts an error and a change of the spec. */
   announced?: { readonly exclusions: object; readonly unmatchedExclusions: string | undefined };
 }

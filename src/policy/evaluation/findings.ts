@@ -11,7 +11,7 @@ import { displacedCondition, outlivingEntries } from '../../migrations/record/di
 import { describeFailingTargets } from '../../migrations/record/failing-targets.ts';
 import { describePossiblyHarmed } from '../../migrations/record/harm-messages.ts';
 import { abandonedGuests, describeMovedBack } from '../../migrations/record/moved-back.ts';
-import type { PolicyUpdate } from '../policy.ts';
+import { mismatchedApproval, type PolicyUpdate } from '../policy.ts';
 import type { Activity } from '../status/activity.ts';
 import { describeDailyLimit } from '../status/daily-limit-notes.ts';
 import { drainedCondition } from '../status/drained-condition.ts';
@@ -124,6 +124,7 @@ function messageParts(
   return {
     warnings: [...runner.warnings(), ...exchanges],
     notes: [
+      ...(proposal.heldBy && !proposal.approved ? [`The plan cannot start yet: ${proposal.heldBy}.`] : []),
       ...describeDip(proposal.basis, live),
       ...describeDailyLimit({ spec: record.policy.spec, status, plan: live.plan, activity }, now),
       ...present([describePossiblyHarmed(possiblyHarmedGuests, { isPaused: activity.kind === 'Watching' })]),
@@ -142,11 +143,15 @@ function storedActivity({ kind }: Activity): string {
 
 /** Publishes why each guest moves or stays, and reports what is new. Call it once the findings are stored. */
 export function publishFindings(context: EvaluationContext, { live, proposal, before }: Findings): void {
-  const { record, announce, runner } = context;
+  const { record, announce, runner, scratch } = context;
   const { shownPlan, id, migrations } = proposal;
   runner.reportGuests(live, { ...shownPlan, migrations });
   const { result, ruleConflict } = record.status.evaluation ?? {};
   announceUnmatchedExclusions(context, { live, before });
+  const discarded = record.policy.spec.mode === 'Approve' ? mismatchedApproval(record.policy, id) : undefined;
+  if (discarded !== undefined && discarded !== scratch.discardedApproval)
+    announce.approvalDiscarded(discarded, discarded === before.plan?.id ? proposal.whyReplaced : undefined);
+  scratch.discardedApproval = discarded;
   // Until a plan is executed, every evaluation produces the same plan again. Report it only the first time.
   if (migrations.length > 0 && !isSamePlan(migrations, before.plan)) announce.planned(shownPlan, id);
   const isNew = result !== before.evaluation?.result;

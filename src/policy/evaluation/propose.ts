@@ -13,7 +13,7 @@ import { specDigest } from '../spec-digest.ts';
 import { type PlanStatusFields, planStatusFields, withPredictionsOf } from '../status/plan-status.ts';
 import { movesOf, planAwaitingApproval } from './approval.ts';
 import {
-  keepsWaiting,
+  reviewPlan,
   storedBasis,
   withBasis,
   withRecoveredBasis,
@@ -39,6 +39,10 @@ export interface Proposal {
   readonly approved: boolean;
   /** The deadline for approving the plan, in milliseconds since the epoch. */
   readonly expires: number;
+  /** What keeps the proposed plan from starting for the moment, as a phrase. */
+  readonly heldBy?: string | undefined;
+  /** Why the proposed plan replaces one that has not expired, as a phrase. */
+  readonly whyReplaced?: string;
 }
 
 /**
@@ -51,11 +55,15 @@ export function propose(
   live: LivePlan,
   now: number,
   recent: readonly LoadSample[] = [],
+  heldSince = now,
 ): Proposal {
   const pending = planAwaitingApproval(policy, now);
-  return pending && keepsWaiting(pending.plan, live, recent, now, isApproved(policy, pending.plan))
-    ? pendingProposal(policy, live, pending, now)
-    : newProposal(policy, live, now);
+  if (!pending) return newProposal(policy, live, now);
+  const review = { recent, now, heldSince, isApproved: isApproved(policy, pending.plan) };
+  const obstacle = reviewPlan(pending.plan, live, review);
+  return obstacle === undefined || obstacle.kind === 'Passing'
+    ? { ...pendingProposal(policy, live, pending, now), heldBy: obstacle?.reason }
+    : { ...newProposal(policy, live, now), whyReplaced: obstacle.reason };
 }
 
 /**

@@ -1,4 +1,5 @@
 import { awaitsStatistics } from '../../balancing/after-failures.ts';
+import { BUSY_MS } from '../../balancing/load/lasting-load.ts';
 import { withJitter } from '../../lib/backoff.ts';
 import { formatTimeAfter } from '../../lib/timestamp.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
@@ -6,6 +7,7 @@ import { isApproved, isEvaluationRequested, type Policy, type PolicyUpdate } fro
 import { specDuration } from '../settings.ts';
 import type { Activity } from '../status/activity.ts';
 import { nextOpening } from './closed-nodes.ts';
+import { RECHECK_MS } from './decide-activity.ts';
 import type { EvaluationContext, PolicyScratch } from './evaluation-context.ts';
 import type { Findings } from './findings.ts';
 
@@ -52,7 +54,10 @@ export function evaluationDelayMs(
 }
 
 export function scheduleEvaluation(context: EvaluationContext, found: Findings, now: number): PolicyUpdate {
+  const mayBeBurst =
+    found.proposal.heldBy !== undefined && now - (context.scratch.heldSince ?? now) < BUSY_MS;
   const time = Math.min(
+    mayBeBurst ? now + RECHECK_MS : Number.POSITIVE_INFINITY,
     nextEvaluation(context.record.policy, now, context.random),
     nextReliefAttempt(found.live, found.activity, now),
     nextOpening(found.live.plan, found.closures, found.inventory.proxmoxTime, now),

@@ -1,19 +1,18 @@
 import type { PlanStatus } from '../../api/generated/balance-policy.ts';
 import { POLICY_LIMITS } from '../../api/generated/status-limits.ts';
-import { whyNoLongerPossible } from '../../balancing/constraints/recheck.ts';
+import { lasting, type StepObstacle } from '../../balancing/constraints/recheck.ts';
+import { hasBeenQuiet, QUIET_MS } from '../../balancing/load/lasting-load.ts';
 import type { LoadSample } from '../../balancing/load/load-history.ts';
 import { RESOURCE_NAMES } from '../../balancing/load/load-messages.ts';
-import { hasBeenQuiet, QUIET_MS } from '../../balancing/load/quiet-node.ts';
 import { type Plan, type PlannedMigration, targetsOf } from '../../balancing/model/plan.ts';
 import type { PlanBasis } from '../../balancing/model/plan-basis.ts';
 import { movesGuestOff, nodesOutOfMemory } from '../../balancing/model/urgency.ts';
-import { harmsTarget } from '../../balancing/outdated-plan.ts';
 import { basisOf, preflightSettings, shortNodes } from '../../balancing/preflight-settings.ts';
-import { indexCluster } from '../../balancing/rules/cluster-index.ts';
 import { formatPercent } from '../../lib/percent.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
 import { movesOf } from './approval.ts';
+import { replayPlan } from './replay-plan.ts';
 
 /** Decides how long a stored plan waits for approval, and what is said about it (docs/development/decisions/status.md#waiting-plans). */
 
@@ -56,25 +55,38 @@ export function withRecoveredBasis(stored: PlanStatus, basis: PlanBasis): PlanSt
   return basis.relieves.length > 0 ? withBasis(stored, basis) : stored;
 }
 
-/** Whether a stored plan is still needed and harmless, and at least one of its migrations is possible. `now` is on the operator's clock. */
-export function keepsWaiting(
-  stored: PlanStatus,
-  live: LivePlan,
-  recent: readonly LoadSample[],
-  now: number,
-  isApproved: boolean,
-): boolean {
-  if (live.plan.result.kind === 'Undecided') return true;
-  if (!isApproved && delaysRelief(stored, live.plan)) return false;
-  const basis = storedBasis(stored, live);
-  const isConfirmed = isSamePlan(live.plan.migrations, stored);
-  if (!isConfirmed && harmsTarget(movesOf(stored), basis, indexCluster(live.cluster, live.settings)))
-    return false;
-  const settings = preflightSettings(live, basis);
-  return (
-    isNeeded(stored, live, recent, now) &&
-    movesOf(stored).some((move) => !whyNoLongerPossible(move, live.clusterWithCooldowns, settings))
+/** A lock may be left over from a failed task, so after this time a plan gives way to one that moves another guest. */
+const MAX_LOCK_WAIT_MS = 3_600_000;
+
+/** `now` and `heldSince` are on the operator's clock. */
+interface Review {
+  readonly recent: readonly LoadSample[];
+  readonly now: number;
+  readonly heldSince: number;
+  readonly isApproved: boolean;
+}
+
+/** Returns why a stored plan must not run now, or undefined if it may. Only a `Passing` obstacle leaves it on offer. */
+export function reviewPlan(stored: PlanStatus, live: LivePlan, review: Review): StepObstacle | undefined {
+  const { recent, now, heldSince, isApproved } = review;
+  if (live.plan.result.kind === 'Undecided') return undefined;
+  if (stored.migrationCount === 0) return lasting('it has no migration');
+  if (!isApproved && delaysRelief(stored, live.plan)) return lasting('another node is out of memory');
+  const found = replayPlan(
+    { migrations: movesOf(stored), basis: storedBasis(stored, live), isApproved },
+    live,
+    recent,
   );
+  if (isSamePlan(live.plan.migrations, stored)) {
+    // The planner has just checked the limits itself, but Optimize's averages lag behind a target that has become busy.
+    const mayLag = found?.kind !== 'Lasting' && preflightSettings(live).strategy === 'Optimize';
+    return found && mayLag ? { kind: 'Passing', reason: found.reason } : undefined;
+  }
+  const needless = isNeeded(stored, live, recent, now) ? undefined : lasting('it is no longer needed');
+  if (found?.kind !== 'Passing') return found ?? needless;
+  // A burst or a lock also distorts the latest plan, which therefore counts only after a long wait.
+  if (found.lockedOn === undefined || now - heldSince < MAX_LOCK_WAIT_MS) return found;
+  return movesGuestOff(live.plan, found.lockedOn) ? lasting(found.reason) : (needless ?? found);
 }
 
 /** Whether the latest plan relieves a node that is out of memory, while the stored plan relieves no such node. */

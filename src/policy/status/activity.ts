@@ -1,7 +1,5 @@
 import { describeWait, type Explanation, untilEvent, untilTime, type Wait } from '../../api/wait.ts';
 import { type SettingTerms, SPEC_TERMS } from '../../balancing/model/setting-terms.ts';
-import { shorten } from '../../lib/text/shortened-text.ts';
-import { withoutBackticks } from '../../lib/text/untrusted-text.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import { bulkShutdownWait } from '../../migrations/bulk-shutdown.ts';
 import { untrackedWait } from '../../migrations/record/in-flight.ts';
@@ -52,7 +50,8 @@ export type Activity =
       readonly request?: ApprovalRequest | undefined;
       readonly approvedPlanId?: string | undefined;
     }
-  | { readonly kind: 'Stabilizing'; readonly until: number }
+  /** `heldBy` is set if an approved plan waits for the end of a burst or a lock. */
+  | { readonly kind: 'Stabilizing'; readonly until: number; readonly heldBy?: string }
   | ApprovalRequest
   | ({ readonly kind: 'ClusterHeld' } & ClusterHolder)
   /** `by` is the key of the NodeMaintenance that drains or reboots the node. */
@@ -80,9 +79,6 @@ const NOT_READY_ACTIVITIES: readonly Activity['kind'][] = [
 export function isReadyDuring({ kind }: Activity): boolean {
   return !NOT_READY_ACTIVITIES.includes(kind);
 }
-
-// The maximum length of a plan ID in a message. A user can write anything into the approval annotation.
-const MAX_PLAN_ID_LENGTH = 64;
 
 /** Returns why the policy does not execute its plan, and how that ends. */
 export function waitDuring(activity: Idle, terms = SPEC_TERMS): Wait {
@@ -142,6 +138,11 @@ function explain(activity: Idle, terms: SettingTerms): Explanation {
       };
     }
     case 'Stabilizing':
+      if (activity.heldBy !== undefined)
+        return {
+          cause: `The approved plan cannot start yet: ${activity.heldBy}.`,
+          until: untilTime(activity.until, (time) => `It stays approved, and is checked again at ${time}.`),
+        };
       return {
         cause: 'Guests migrate if the imbalance lasts',
         until: untilTime(activity.until, (time) => `until ${time}.`),
@@ -152,7 +153,7 @@ function explain(activity: Idle, terms: SettingTerms): Explanation {
         cause: `Plan ${planId} waits for approval`,
         until: untilTime(expires, (time) => `until ${time}.`),
         ...(stray !== undefined && {
-          details: `The approval of '${withoutBackticks(shorten(stray, MAX_PLAN_ID_LENGTH))}' is for another plan.`,
+          details: `The approval of '${stray}' is for another plan.`,
         }),
       };
     }

@@ -65,7 +65,7 @@ for (const strategy of ['Cslb', 'Optimize'])
       approve();
       await world.pass(10 * MINUTE_MS);
       expect(moved(world)).to.deep.equal([]);
-      expect(JSON.stringify(world.api.all('Event'))).to.contain('locked');
+      expect(world.condition('Ready')?.message).to.contain('locked (backup). It stays approved');
     });
 
     it('is the plan that Ready describes after the load has changed', async () => {

@@ -1,11 +1,17 @@
 // @extended
+
 import { expect } from 'chai';
 import type { GuestDocument } from '../../../simulator/scenario/guest-document.ts';
+import type { StoredPolicy } from '../../../src/resources/kinds.ts';
 import { balancedClusters, MINUTE_MS } from '../../support/closed-loop/balanced-cluster.ts';
 import { nodes, ordinaryCluster, vm } from '../../support/maintenance/ordinary-clusters.ts';
 
 const using = (cpu: number, gib: number) => ({ cpus: 4, demand: { cpu, memory: `${gib}Gi` } });
 const CROWDED = [101, 102, 103].map((vmid) => vm(vmid, 'pve1', 8, using(0.2, 7.5)));
+const BUSY = [
+  ...[101, 102, 103].map((vmid) => vm(vmid, 'pve1', 4, using(1.35, 3))),
+  vm(200, 'pve2', 8, using(0.2, 6)),
+];
 /** pve1 is out of CPU, and a guest has to leave pve2 before VM 101 fits there. */
 const SWAPPABLE = [
   vm(100, 'pve1', 20.5, using(3, 20.5)),
@@ -20,10 +26,11 @@ for (const strategy of ['Cslb', 'Optimize']) {
   describe(`a plan of ${strategy} that awaits approval while the cluster changes`, () => {
     const start = balancedClusters();
 
-    async function waiting(guests: readonly GuestDocument[], nodeCount = 2, source = 'pve1') {
+    async function waiting(guests: readonly GuestDocument[], nodeCount = 2, source = 'pve1', spec = {}) {
       const world = await start(ordinaryCluster(guests, { nodes: nodes(nodeCount, 4, '32Gi') }), {
         strategy,
         mode: 'Approve',
+        ...spec,
       });
       await world.pass(MINUTE_MS);
       const { id = '', migrations = [] } = world.status().plan ?? {};
@@ -32,7 +39,14 @@ for (const strategy of ['Cslb', 'Optimize']) {
         world.edit({ annotations: { 'pve-cslb.io/approve': id } });
         await world.pass(2 * MINUTE_MS);
       }
-      return { world, control: world.proxmox.control, approve };
+      const isOffered = () => world.status().plan?.id === id;
+      const discarded = () =>
+        world.api
+          .all<StoredPolicy & { reason: string; note: string }>('Event')
+          .filter(({ reason }) => reason === 'ApprovalDiscarded')
+          .map(({ note }) => note);
+      const first = migrations[0]?.vmid ?? 0;
+      return { world, control: world.proxmox.control, id, first, approve, isOffered, discarded };
     }
 
     it('does not take the room of a VM that has run on its target meanwhile', async () => {
@@ -48,22 +62,96 @@ for (const strategy of ['Cslb', 'Optimize']) {
       expect(world.migrations()).to.deep.equal([]);
     });
 
-    it('does not overload a target that has become busy', async () => {
-      const busy = [101, 102, 103].map((vmid) => vm(vmid, 'pve1', 4, using(1.35, 3)));
-      const { world, control, approve } = await waiting([...busy, vm(200, 'pve2', 8, using(0.2, 6))]);
+    for (const [gib, overcommit] of [
+      [17, {}],
+      [15, { memory: '101%' }],
+      [4, { cpu: '200%' }],
+    ] as const) {
+      it(`is withdrawn once two VMs of ${gib} GiB start on its target, with the overcommit ${JSON.stringify(overcommit)}`, async () => {
+        const late = [200, 201].map((vmid) => vm(vmid, 'pve2', gib, { ...using(0.2, 1), status: 'stopped' }));
+        const { world, control, approve } = await waiting([...CROWDED, ...late], 2, 'pve1', {
+          placement: { overcommit },
+        });
+        for (const { vmid } of late) control.setGuestStatus(vmid, 'running');
+        await world.pass(2 * MINUTE_MS);
+        await approve();
+        expect(world.migrations()).to.deep.equal([]);
+      });
+    }
+
+    it('does not fill a target that has grown above the headroom', async () => {
+      const guests = [...CROWDED, vm(200, 'pve2', 30, using(0.2, 1)), vm(300, 'pve3', 8, using(0.2, 7))];
+      const { world, control, approve } = await waiting(guests, 3, 'pve1', {
+        placement: { overcommit: { memory: 'Unlimited' } },
+      });
+      control.setDemand(200, { memory: 21.5 * 2 ** 30 });
+      await world.pass(MINUTE_MS);
+      await approve();
+      expect(world.fullestMemory()).to.be.below(0.92);
+    });
+
+    it('does not overload a target that has been busy for seven minutes, and an Event names the approval', async () => {
+      const { world, control, approve, id, discarded } = await waiting(BUSY);
       control.setDemand(200, { cpu: 3.2 });
-      await world.pass(20 * MINUTE_MS);
+      await world.pass(7 * MINUTE_MS);
+      await approve();
+      await world.pass(12 * MINUTE_MS);
+      expect(world.migrations()).to.deep.equal([]);
+      expect(discarded()).to.have.length(1);
+      expect(discarded()[0]).to.include(id);
+    });
+
+    it('stays approved during a burst that saturates its target, and runs afterwards', async () => {
+      const { world, control, approve, first, discarded } = await waiting(BUSY);
+      control.setDemand(200, { cpu: 4 });
+      await world.pass(MINUTE_MS / 2);
       await approve();
       expect(world.migrations()).to.deep.equal([]);
+      expect(world.condition('Ready')?.message).to.include(
+        'the CPUs of pve2 are saturated. It stays approved',
+      );
+      control.setDemand(200, { cpu: 0.2 });
+      await world.pass(2 * MINUTE_MS);
+      expect(world.migrations()[0]).to.include({ vmid: first });
+      expect(discarded()).to.deep.equal([]);
+    });
+
+    it('stays approved during a backup of its guest, and runs afterwards', async () => {
+      const { world, control, approve, first } = await waiting(CROWDED);
+      control.backup(first, 10 * MINUTE_MS);
+      await world.pass(6 * MINUTE_MS);
+      await approve();
+      expect(world.condition('Ready')?.message).to.include('locked (backup)');
+      await world.pass(4 * MINUTE_MS);
+      expect(world.migrations()[0]).to.include({ vmid: first });
+    });
+
+    it('gives way to the move of another guest once its guest has been locked for an hour', async () => {
+      const { world, control, first, isOffered } = await waiting(CROWDED);
+      control.lockGuest(first, 'backup');
+      await world.pass(55 * MINUTE_MS);
+      expect(isOffered()).to.equal(true);
+      await world.pass(20 * MINUTE_MS);
+      expect(world.status().plan?.migrations.map(({ vmid }) => vmid))
+        .to.have.length(1)
+        .and.not.include(first);
+    });
+
+    it('is replaced once the first guest of its exchange has stopped', async () => {
+      const { world, control, first, isOffered } = await waiting(SWAPPABLE, 3, 'pve2');
+      control.setGuestStatus(first, 'stopped');
+      await world.pass(6 * MINUTE_MS);
+      expect(isOffered()).to.equal(false);
     });
 
     it('begins no exchange whose second step no longer fits its target', async () => {
-      const { world, control, approve } = await waiting(SWAPPABLE, 3, 'pve2');
+      const { world, control, approve, isOffered, discarded } = await waiting(SWAPPABLE, 3, 'pve2');
       control.setDemand(200, { memory: 23 * 2 ** 30 });
-      await world.pass(20 * MINUTE_MS);
+      await world.pass(MINUTE_MS);
       await approve();
       expect(world.migrations()).to.deep.equal([]);
-      expect(world.condition('Ready')?.message).to.include('guest 101 could not leave pve1 in return');
+      expect(isOffered()).to.equal(false);
+      expect(discarded()[0]).to.match(/qemu\/101.*pve2/);
     });
 
     it('gives way to the relief of another node that runs out of memory', async () => {

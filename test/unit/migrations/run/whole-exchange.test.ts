@@ -17,10 +17,10 @@ const MOVE = planned('101 pve1 pve2');
 /** The migration of a guest that no longer exists. */
 const RETURN = planned('999 pve2 pve1');
 
-async function verdictOf(migrations: readonly PlannedMigration[], planBasis: PlanBasis, isApproved = false) {
+async function verdictOf(migrations: readonly PlannedMigration[], planBasis: PlanBasis) {
   const { context, proxmox, plan } = createOwner();
   const { cluster } = await proxmox.readInventory(context.signal);
-  const run = plan([...migrations], { settings: optimize({ planBasis }), isApproved });
+  const run = plan([...migrations], { settings: optimize({ planBasis }) });
   const result = await runPreflight(context, run, MOVE, [], cluster);
   return result.kind === 'Clear' ? result.kind : result.reason;
 }
@@ -42,9 +42,4 @@ describe('the preflight check of a guest that fits its target', () => {
     expect(await verdictOf([EARLIER, MOVE, RETURN], BALANCE)).to.equal('guest 102 has not made room on pve1');
     expect(await verdictOf([EARLIER, MOVE], BALANCE)).to.equal('Clear');
   });
-
-  it('refuses to begin an approved exchange whose other half has become impossible', async () =>
-    expect(await verdictOf([MOVE, RETURN], BALANCE, true)).to.contain(
-      'guest 999 could not leave pve2 in return: the guest is gone',
-    ));
 });

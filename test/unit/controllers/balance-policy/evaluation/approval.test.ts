@@ -222,7 +222,7 @@ describe('a policy with the mode Approve', () => {
 
     const world = await begin();
     const first = planOf(world);
-    for (const { vmid } of world.policy().status?.plan?.migrations ?? []) lock(world, vmid);
+    for (const { vmid } of world.policy().status?.plan?.migrations ?? []) world.proxmox.guests.delete(vmid);
     await world.run(5 * MINUTE);
     expect(planOf(world)).to.not.equal(first);
   });

@@ -1,4 +1,4 @@
-import { type Cluster, onlineNodes } from '../model/cluster.ts';
+import { type Cluster, type Load, onlineNodes } from '../model/cluster.ts';
 import type { BalanceSettings } from '../model/plan.ts';
 import type { RelievedNode } from '../model/plan-basis.ts';
 import { currentNodeLoad, sumOfLoads } from './load.ts';
@@ -7,6 +7,9 @@ import { accountMemory } from './memory-account.ts';
 
 /** For how long a node's load has to stay low before that is more than a dip. */
 export const QUIET_MS = 600_000;
+
+/** For how long a node's load has to stay high before that is more than a burst. */
+export const BUSY_MS = 300_000;
 
 /** How far below `relieveAbove` a load counts as low. A load that wavers around its threshold must not. */
 const QUIET_MARGIN = { cpu: 0.1, memory: 0.02 } as const;
@@ -26,12 +29,25 @@ export function hasBeenQuiet(
   if (!node || !accounted) return false;
   const { cpuThreads, memoryUsedBytes, memoryTotalBytes } = node.stats;
   const cacheBytes = memoryUsedBytes - accounted.stats.memoryUsedBytes;
-  const keys = [name, ...cluster.guests.filter((guest) => guest.node === name).map(({ vmid }) => vmid)];
-  const past = samples
-    .map((sample) => averageLoads([sample]))
-    .map((loads) => sumOfLoads(keys.flatMap((key) => loads.get(key) ?? [])));
-  return [currentNodeLoad(node), ...past].every(({ busyCpus, memoryBytes }) => {
+  return [currentNodeLoad(node), ...pastLoads(name, cluster, samples)].every(({ busyCpus, memoryBytes }) => {
     const share = resource === 'cpu' ? busyCpus / cpuThreads : (memoryBytes - cacheBytes) / memoryTotalBytes;
     return share < settings.relieveAbove[resource] - QUIET_MARGIN[resource];
   });
+}
+
+/** Whether a node with its present guests has used more than `limitCpus` for `BUSY_MS`, as far as the samples go back. */
+export function hasBeenBusy(
+  { node, limitCpus }: { readonly node: string; readonly limitCpus: number },
+  cluster: Cluster,
+  samples: readonly LoadSample[],
+): boolean {
+  const latest = samples.filter(({ time }) => time > (samples.at(-1)?.time ?? 0) - BUSY_MS);
+  return pastLoads(node, cluster, latest).every(({ busyCpus }) => busyCpus > limitCpus);
+}
+
+function pastLoads(node: string, { guests }: Cluster, samples: readonly LoadSample[]): readonly Load[] {
+  const keys = [node, ...guests.filter((guest) => guest.node === node).map(({ vmid }) => vmid)];
+  return samples
+    .map((sample) => averageLoads([sample]))
+    .map((loads) => sumOfLoads(keys.flatMap((key) => loads.get(key) ?? [])));
 }

@@ -1,0 +1,81 @@
+import { sumBy, unique } from '../lib/collections.ts';
+import { formatPercent } from '../lib/percent.ts';
+import { exceeds } from './constraints/budget.ts';
+import { measureOvercommitment } from './constraints/overcommitment.ts';
+import type { StepObstacle } from './constraints/recheck.ts';
+import {
+  exceededCpuLimit,
+  limitsFor,
+  measureBudgets,
+  purposeOf,
+  type TargetLimit,
+} from './constraints/target-limits.ts';
+import { currentLoad } from './load/load.ts';
+import { describeTargetBlock } from './model/block.ts';
+import { type Guest, onlineNodes } from './model/cluster.ts';
+import { type PlannedMigration, targetsOf } from './model/plan.ts';
+import type { PlanBasis } from './model/plan-basis.ts';
+import { cpuSpeedOf } from './optimize/problem/resource-load.ts';
+import type { ClusterIndex } from './rules/cluster-index.ts';
+
+/** Whether a migration makes room for another one of the plan, or uses room that an earlier one makes. */
+export function isInterdependent(step: PlannedMigration, plan: readonly PlannedMigration[]): boolean {
+  return plan.some(
+    ({ source, target }, at) => target === step.source || (source === step.target && at < plan.indexOf(step)),
+  );
+}
+
+/**
+ * Returns the limits that the placement after a plan would exceed.
+ *
+ * @param isLastResort Whether the plan may exceed the limits that hold only if possible.
+ */
+export function obstaclesAtEnd(
+  migrations: readonly PlannedMigration[],
+  basis: PlanBasis,
+  index: ClusterIndex,
+  isLastResort: boolean,
+): readonly StepObstacle[] {
+  const { strategy } = index.settings;
+  const speedOf = (node: string) => cpuSpeedOf(node, index.settings);
+  const targets = targetsOf(migrations);
+  const moved = index.cluster.guests.filter(({ vmid }) => targets.has(vmid));
+  const modes = unique([false, strategy === 'Optimize']).map((isStrictMode) =>
+    measureBudgets(index, measureOvercommitment(index, isStrictMode)),
+  );
+  return onlineNodes(index.cluster).flatMap((node): readonly StepObstacle[] => {
+    const { name, stats } = node;
+    const arrivals = migrations.filter(({ target }) => target === name);
+    const holds = (limit: TargetLimit) =>
+      arrivals.every((step) => limitsOfStep(step, migrations, basis, isLastResort).includes(limit));
+    const signOf = (guest: Guest) => Number(targets.get(guest.vmid) === name) - Number(guest.node === name);
+    const added = (amountOf: (guest: Guest) => number) =>
+      sumBy(moved, (guest) => signOf(guest) * amountOf(guest));
+    // A plan need only keep the budgets of one of the modes in which its strategy searches.
+    const [budget, ...inOtherModes] = modes.map((budgets) =>
+      budgets.find(({ limit, taken, left }) => holds(limit) && exceeds(added(taken), left(node))),
+    );
+    if (budget && !inOtherModes.includes(undefined))
+      return [{ kind: 'Lasting', reason: describeTargetBlock(budget.block(node), name) }];
+    const addedCpus = added((guest) => currentLoad(guest).busyCpus * speedOf(guest.node)) / speedOf(name);
+    const cpuLimit = exceededCpuLimit(addedCpus, node, index.settings);
+    if (cpuLimit === undefined || !holds('Cpu')) return [];
+    const reason = `${name} would need more than ${formatPercent(cpuLimit)} of its CPUs`;
+    return [{ kind: 'Busy', reason, node: name, limitCpus: cpuLimit * stats.cpuThreads }];
+  });
+}
+
+/** A migration serves the relief of its own source. One that depends on others may serve any relief of the plan. */
+function limitsOfStep(
+  step: PlannedMigration,
+  plan: readonly PlannedMigration[],
+  { relieves, repairedGuests }: PlanBasis,
+  isLastResort: boolean,
+): readonly TargetLimit[] {
+  const lacking = relieves
+    .filter(({ node }) => node === step.source || isInterdependent(step, plan))
+    .filter(({ resource, isAboveLimit }) => isAboveLimit || resource === 'cpu')
+    .map(({ resource }) => resource);
+  const isUrgent = repairedGuests > 0 || relieves.some(({ isAboveLimit }) => isAboveLimit);
+  return limitsFor(purposeOf(lacking, repairedGuests > 0), isUrgent && isLastResort);
+}

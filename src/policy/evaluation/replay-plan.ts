@@ -1,0 +1,82 @@
+import { withGuestsMoved } from '../../balancing/capacity/model/what-if.ts';
+import type { StepObstacle } from '../../balancing/constraints/recheck.ts';
+import { isInterdependent, obstaclesAtEnd } from '../../balancing/end-of-plan.ts';
+import { hasBeenBusy } from '../../balancing/load/lasting-load.ts';
+import { currentLoad } from '../../balancing/load/load.ts';
+import type { LoadSample } from '../../balancing/load/load-history.ts';
+import { accountMemory } from '../../balancing/load/memory-account.ts';
+import { type Cluster, withStats } from '../../balancing/model/cluster.ts';
+import { type PlannedMigration, targetsOf } from '../../balancing/model/plan.ts';
+import { type PlanBasis, relievesNode } from '../../balancing/model/plan-basis.ts';
+import { basisOf, preflightSettings } from '../../balancing/preflight-settings.ts';
+import { indexCluster } from '../../balancing/rules/cluster-index.ts';
+import { addTo } from '../../lib/collections.ts';
+import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
+import { nameOf } from '../../migrations/record/companions.ts';
+import { checkStep } from '../../migrations/run/preflight.ts';
+import { halfwayLimits } from './halfway-guests.ts';
+
+interface WaitingPlan {
+  readonly migrations: readonly PlannedMigration[];
+  readonly basis: PlanBasis;
+  readonly isApproved: boolean;
+}
+
+/**
+ * Takes a plan through the preflight check step by step, and then checks the limits at its end. Returns the gravest
+ * obstacle, or undefined if the plan can run now.
+ *
+ * @param recent The recorded loads, which tell a busy target from a burst.
+ */
+export function replayPlan(
+  { migrations, basis, isApproved }: WaitingPlan,
+  live: LivePlan,
+  recent: readonly LoadSample[],
+): StepObstacle | undefined {
+  const settings = preflightSettings(live, basis);
+  const run = { settings, halfwayLimits: halfwayLimits(live, migrations, basis) };
+  const obstacles: StepObstacle[] = [];
+  let steps = migrations;
+  let cluster = live.clusterWithCooldowns;
+  for (const migration of migrations) {
+    const found = checkStep({ migration, run, cluster });
+    // The run skips a migration that no other one counts on, so the approval still holds for the rest.
+    if (
+      found &&
+      found.kind !== 'Busy' &&
+      isApproved &&
+      steps.length > 1 &&
+      !isInterdependent(migration, migrations)
+    ) {
+      steps = steps.filter((step) => step !== migration);
+      continue;
+    }
+    if (found) obstacles.push({ ...found, reason: `${nameOf(migration)}: ${found.reason}` });
+    cluster = clusterAfter(migration, cluster);
+  }
+  const index = indexCluster(accountMemory(live.cluster, settings), settings);
+  const latest = basisOf(live);
+  const hasAlternative =
+    latest.repairedGuests >= basis.repairedGuests &&
+    basis.relieves.every(({ node }) => relievesNode(latest, node)) &&
+    obstaclesAtEnd(live.plan.migrations, latest, index, false).length === 0;
+  const all = [...obstacles, ...obstaclesAtEnd(steps, basis, index, !hasAlternative)];
+  return (
+    all.find(({ kind }) => kind === 'Lasting') ??
+    all.find((each) => each.kind === 'Busy' && hasBeenBusy(each, cluster, recent)) ??
+    (all[0] && { ...all[0], kind: 'Passing' })
+  );
+}
+
+/** Predicts the cluster once its statistics show a migration. */
+function clusterAfter(migration: PlannedMigration, cluster: Cluster): Cluster {
+  const targets = targetsOf([migration]);
+  const addedCpus = new Map<string, number>();
+  for (const guest of cluster.guests.filter(({ vmid }) => targets.has(vmid))) {
+    addTo(addedCpus, guest.node, -currentLoad(guest).busyCpus);
+    addTo(addedCpus, migration.target, currentLoad(guest).busyCpus);
+  }
+  return withStats(withGuestsMoved(cluster, targets), ({ name, stats }) => ({
+    cpuUsedShare: stats.cpuUsedShare + (addedCpus.get(name) ?? 0) / stats.cpuThreads,
+  }));
+}
