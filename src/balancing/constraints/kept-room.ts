@@ -4,13 +4,14 @@ import { guestsUnderWayTo } from '../load/hidden-memory.ts';
 import { MAX_BYTES, memoryDemandBytes } from '../load/load.ts';
 import { hidesCache, MIN_ARC_FRACTION } from '../load/memory-account.ts';
 import { fullBytes, MIN_HOST_BYTES } from '../load/vm-memory.ts';
-import { type Guest, hasHugepages, type OnlineNode } from '../model/cluster.ts';
+import { type Guest, hasHugepages, type OnlineNode, onlineNodes } from '../model/cluster.ts';
+import { isOpen } from '../model/exclusions.ts';
 import { onlyRepairs } from '../model/goals.ts';
 import { byVmid } from '../model/order.ts';
 import { needsRoom, roomHolders } from '../model/room-facts.ts';
 import type { ClusterIndex } from '../rules/cluster-index.ts';
 import type { Budget } from './budget.ts';
-import { isOvercommitted, WARM_UP_SECONDS } from './overcommitment.ts';
+import { eventualMemoryBytes, WARM_UP_SECONDS } from './overcommitment.ts';
 
 /** A node keeps room for itself and for all its guests at their full size (docs/development/decisions/kept-room.md). */
 
@@ -23,7 +24,7 @@ const WARM_FRACTION = 0.8;
 /** Whether the nodes keep room in plans with these settings, so that those plans need `Cluster.roomFacts`. */
 export function keepsRoom(index: ClusterIndex): boolean {
   const { memoryOvercommitRatio = Number.POSITIVE_INFINITY } = index.settings.placement;
-  return memoryOvercommitRatio <= 1 && !onlyRepairs(index.settings) && !isOvercommitted(index);
+  return memoryOvercommitRatio <= 1 && !onlyRepairs(index.settings);
 }
 
 /** Returns no budget if the nodes keep no room. */
@@ -60,24 +61,43 @@ export function measureKeptRoom(index: ClusterIndex): readonly Budget[] {
   }
   const besidesHost = (node: OnlineNode) =>
     node.stats.memoryTotalBytes - hostBytesOf(node, guestsOn(node.name), index);
-  const grown = budget('HostRoom', grownBytes, besidesHost);
   const usedBytes = (guest: Guest) =>
     guest.status === 'stopped' ? grownBytes(guest) : memoryDemandBytes(guest);
+  // The guests' own figures count the pages that KSM has merged several times.
+  const withMerged = (node: OnlineNode) => {
+    const { memoryTotalBytes, memoryUsedBytes, ksmSharedBytes } = node.stats;
+    const seemsFreeBytes = besidesHost(node) - sumBy(guestsOn(node.name), memoryDemandBytes);
+    return (
+      besidesHost(node) +
+      Math.min(ksmSharedBytes, Math.max(0, memoryTotalBytes - memoryUsedBytes - seemsFreeBytes))
+    );
+  };
+  const byUse = budget('StoppedRoom', usedBytes, withMerged);
+  if (!holdsConfiguredSizes(index)) return [byUse];
+  const grown = budget('HostRoom', grownBytes, besidesHost);
   return [
     // Trading a guest that is only small so far for a warm one would even out the memory for a few hours at most.
     { ...grown, freed: (guest) => (isWarmingUp(guest) ? 0 : grown.taken(guest)) },
-    budget(
-      'StoppedRoom',
-      ({ memoryMaxBytes }) => memoryMaxBytes,
-      ({ stats }) => stats.memoryTotalBytes,
-    ),
-    budget('StoppedRoom', usedBytes, besidesHost),
+    budget('StoppedRoom', sizeBytes, ({ stats }) => stats.memoryTotalBytes),
+    byUse,
   ];
 }
 
-/** Returns what the guest holds once it has touched all of its memory. */
-function grownBytes({ type, memoryMaxBytes }: Guest): number {
-  return type === 'qemu' ? fullBytes({ maxBytes: memoryMaxBytes }) : memoryMaxBytes;
+/** Whether the open nodes together could hold their running guests at full size. If not, every node might be closed. */
+function holdsConfiguredSizes({ cluster, settings }: ClusterIndex): boolean {
+  const nodes = onlineNodes(cluster).filter(({ name }) => isOpen(name, settings));
+  const names = new Set(nodes.map(({ name }) => name));
+  const guests = cluster.guests.filter(({ node }) => names.has(node));
+  return sumBy(guests, eventualMemoryBytes) <= sumBy(nodes, ({ stats }) => stats.memoryTotalBytes);
+}
+
+function sizeBytes(guest: Guest): number {
+  return guest.status === 'stopped' ? guest.memoryMaxBytes : eventualMemoryBytes(guest);
+}
+
+/** Returns `sizeBytes` with the memory of QEMU itself. */
+function grownBytes(guest: Guest): number {
+  return guest.type === 'qemu' ? fullBytes({ maxBytes: guest.memoryMaxBytes }) : sizeBytes(guest);
 }
 
 function isWarmingUp(guest: Guest): boolean {

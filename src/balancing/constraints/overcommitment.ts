@@ -18,7 +18,10 @@ export const WARM_UP_SECONDS = 86_400;
  *   made in strict mode stay valid for longer, because configured memory predicts peak usage.
  */
 export function measureOvercommitment(index: ClusterIndex, isStrictMode = false) {
-  const configured = memoryBudget(index, configuredMemoryBytes);
+  // The default limit counts containers as the kept room does. A limit that a user has chosen is taken literally.
+  const followsRoom =
+    index.cluster.roomFacts !== undefined && index.settings.placement.memoryOvercommitRatio === 1;
+  const configured = memoryBudget(index, followsRoom ? eventualMemoryBytes : configuredMemoryBytes);
   // If a node is already overcommitted, the limit may be unreachable. In that case, count only recently
   // started guests with their configured memory. Count long-running guests with their current usage, because
   // they are unlikely to grow suddenly.
@@ -27,9 +30,12 @@ export function measureOvercommitment(index: ClusterIndex, isStrictMode = false)
   return { memory, cpu: cpuBudget(index), isStrict: configured.isExceeded && isStrictMode };
 }
 
-/** Whether the running guests of an open node are configured with more memory than that node has. */
-export function isOvercommitted(index: ClusterIndex): boolean {
-  return memoryBudget(index, configuredMemoryBytes).share > 1;
+/**
+ * Returns the memory that a running guest is expected to reach, or 0 if it is stopped. A VM fills its memory sooner or
+ * later, whereas a container's limit is only a cap that is often set generously.
+ */
+export function eventualMemoryBytes(guest: Guest): number {
+  return guest.type === 'lxc' ? expectedMemoryBytes(guest) : configuredMemoryBytes(guest);
 }
 
 /** If a node already exceeds the limit, its current number of committed CPUs becomes its limit. */
@@ -56,7 +62,7 @@ function cpuBudget(index: ClusterIndex): Budget {
 function memoryBudget(
   index: ClusterIndex,
   bytesOf: (guest: Guest) => number,
-): Budget & { readonly isExceeded: boolean; readonly share: number } {
+): Budget & { readonly isExceeded: boolean } {
   const { cluster, settings } = index;
   const { memoryOvercommitRatio: maxRatio = Number.POSITIVE_INFINITY } = settings.placement;
   const committedBytes = committedByNode(index, bytesOf, (bytes) => bytes);
@@ -72,7 +78,6 @@ function memoryBudget(
     freed: taken,
     block: () => ({ kind: 'Overcommitted' }),
     isExceeded: ratio > maxRatio,
-    share: Math.max(0, ...ratios),
   };
 }
 

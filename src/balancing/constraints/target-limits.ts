@@ -19,7 +19,7 @@ export type MovePurpose = 'Balance' | 'CpuRelief' | 'MemoryRelief' | 'Repair';
  * - `EachStep`: for each migration, so the preflight check repeats it.
  * - `AtEnd`: for the placement after a plan. Migrations reset uptimes, so it is not measured again during a run.
  * - `IfPossible`: like `AtEnd`, but a repair or a node above `relieveAbove` may exceed it as a last resort.
- * - `Lifted`: never, although a strategy may first search within the limit.
+ * - `Lifted`: never, although a strategy may first search within the limit. Optimize keeps `Cpu` except for a repair.
  */
 type Validity = 'EachStep' | 'AtEnd' | 'IfPossible' | 'Lifted';
 
@@ -33,7 +33,7 @@ export const TARGET_LIMITS = {
   Saturation: { Balance: 'EachStep', CpuRelief: 'EachStep', MemoryRelief: 'Lifted', Repair: 'Lifted' },
   Cpu: { Balance: 'AtEnd', CpuRelief: 'AtEnd', MemoryRelief: 'Lifted', Repair: 'Lifted' },
   HostRoom: { Balance: 'AtEnd', CpuRelief: 'Lifted', MemoryRelief: 'Lifted', Repair: 'Lifted' },
-  StoppedRoom: { Balance: 'Lifted', CpuRelief: 'AtEnd', MemoryRelief: 'Lifted', Repair: 'Lifted' },
+  StoppedRoom: { Balance: 'AtEnd', CpuRelief: 'AtEnd', MemoryRelief: 'Lifted', Repair: 'Lifted' },
 } as const satisfies Record<string, Record<MovePurpose, Validity>>;
 
 export type TargetLimit = keyof typeof TARGET_LIMITS;

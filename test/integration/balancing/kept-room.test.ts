@@ -1,4 +1,3 @@
-// @extended
 import { expect } from 'chai';
 import { balancedClusters, MINUTE_MS } from '../../support/closed-loop/balanced-cluster.ts';
 import { sizedCluster, warmVms, withWindowsVm } from '../../support/closed-loop/sized-cluster.ts';
@@ -8,8 +7,8 @@ for (const strategy of ['Cslb', 'Optimize']) {
   describe(`the whole operator with ${strategy}, on nodes that are sized for their own guests`, () => {
     const start = balancedClusters();
 
-    async function withStoppedVm() {
-      const world = await start(withWindowsVm(), { strategy });
+    async function withStoppedVm(scenario = withWindowsVm()) {
+      const world = await start(scenario, { strategy });
       await world.pass(3 * MINUTE_MS);
       world.proxmox.control.setGuestStatus(100, 'stopped');
       await world.pass(20 * MINUTE_MS);
@@ -22,6 +21,18 @@ for (const strategy of ['Cslb', 'Optimize']) {
       await world.pass(10_000);
       expect(world.fullestMemory()).to.be.below(1);
     });
+
+    for (const type of ['lxc', 'qemu'] as const) {
+      it(`leaves a stopped VM that memory although an idle ${type} guest overcommits another node`, async () => {
+        const { guests = [], ...scenario } = withWindowsVm();
+        const idle = vm(399, 'pve3', 60, { type, uptime: '240h', demand: { cpu: 0.01, memory: '512Mi' } });
+        const warm = guests.map((guest) => ({ ...guest, uptime: '240h' }));
+        const world = await withStoppedVm({ ...scenario, guests: [...warm, idle] });
+        world.proxmox.control.setGuestStatus(100, 'running');
+        await world.pass(10_000);
+        expect(world.fullestMemory()).to.be.below(1);
+      });
+    }
 
     it('names the stopped VM, and uses its room once the user follows the advice', async () => {
       const world = await withStoppedVm();

@@ -13,6 +13,8 @@ const vm = (vmid: number, sizeGib: number, usedGib: number, cpus = 0, traits: Pa
     ...traits,
   });
 const stopped = (sizeGib: number, traits = {}) => vm(202, sizeGib, 0, 0, { status: 'stopped', ...traits });
+const container = (vmid: number, limitGib: number, traits = {}) =>
+  vm(vmid, limitGib, 1, 0, { type: 'lxc', uptimeSeconds: 900_000, ...traits });
 
 /** Whether guest 101 moves to pve2. Each node has 100 GiB and 32 CPUs. */
 function moves(guests: readonly Guest[], spec: object, hostGib = 10, traits: NodeTraits = {}): boolean {
@@ -31,6 +33,7 @@ const UNEVEN = [vm(100, 65, 65), vm(101, 10, 10)];
 const OUT_OF_MEMORY = [vm(100, 75, 75), vm(101, 10, 10)];
 const OUT_OF_CPU = [vm(100, 30, 30, 12), vm(102, 30, 30, 12), vm(101, 10, 10, 8)];
 const GROWING = vm(201, 85, 10);
+const THIN = vm(102, 150, 1);
 const RESERVED = [vm(201, 10, 10), stopped(85)];
 
 const CASES: readonly (readonly [string, boolean, readonly Guest[], object?])[] = [
@@ -45,7 +48,58 @@ const CASES: readonly (readonly [string, boolean, readonly Guest[], object?])[] 
     { placement: { overcommit: { memory: '50%' } } },
   ],
   ['keeps no room for a template', true, [...UNEVEN, stopped(85, { template: true })]],
-  ['keeps no room in an overcommitted cluster', true, [...UNEVEN, vm(102, 40, 1), ...RESERVED]],
+  [
+    "keeps the host's part although another node is overcommitted",
+    false,
+    [...UNEVEN, vm(102, 28, 1), GROWING],
+  ],
+  [
+    "keeps a stopped guest's part although another node is overcommitted",
+    false,
+    [...UNEVEN, vm(102, 40, 1), ...RESERVED],
+  ],
+  [
+    "keeps a stopped guest's part beside real use in an overcommitted cluster",
+    false,
+    [...UNEVEN, THIN, ...RESERVED],
+  ],
+  [
+    'ignores the configured sizes of running guests in an overcommitted cluster',
+    true,
+    [...UNEVEN, THIN, GROWING, stopped(50)],
+  ],
+  [
+    'keeps no room above an overcommit limit of 100%',
+    true,
+    [...UNEVEN, THIN, ...RESERVED],
+    { placement: { overcommit: { memory: '101%' } } },
+  ],
+  [
+    "keeps the host's part whatever an idle container's limit on another node is",
+    false,
+    [...UNEVEN, container(102, 150), GROWING],
+  ],
+  [
+    "balances onto a node whose idle container's limit is most of its memory",
+    true,
+    [...UNEVEN, container(201, 95)],
+  ],
+  [
+    "balances onto a node whose idle container's limit exceeds its memory",
+    true,
+    [...UNEVEN, container(201, 110)],
+  ],
+  [
+    'counts the limit of a container that has just started',
+    false,
+    [...UNEVEN, container(201, 85, { uptimeSeconds: 3_600 })],
+  ],
+  [
+    "counts an idle container's limit towards an overcommit limit that the user has chosen",
+    false,
+    [...UNEVEN, container(201, 95)],
+    { placement: { overcommit: { memory: '99%' } } },
+  ],
   ["uses a stopped guest's part for a node that is out of memory", true, [...OUT_OF_MEMORY, ...RESERVED]],
   ["uses the host's part for a node that is out of CPU", true, [...OUT_OF_CPU, GROWING]],
   [
@@ -82,6 +136,11 @@ for (const strategy of ['Cslb', 'Optimize']) {
         false,
         true,
       ]);
+    });
+
+    it('counts the pages that KSM has merged once beside a stopped guest', () => {
+      const guests = [...UNEVEN, THIN, vm(201, 80, 80), stopped(15)];
+      expect(moves(guests, { strategy }, -50, { ksmSharedBytes: gib(55) })).to.equal(true);
     });
 
     it('gives a saturated node a guest only if the source is out of memory', () => {

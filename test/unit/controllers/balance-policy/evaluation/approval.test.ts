@@ -222,7 +222,8 @@ describe('a policy with the mode Approve', () => {
 
     const world = await begin();
     const first = planOf(world);
-    for (const { vmid } of world.policy().status?.plan?.migrations ?? []) world.proxmox.guests.delete(vmid);
+    for (const { vmid } of world.policy().status?.plan?.migrations ?? [])
+      Object.assign(world.proxmox.guests.get(vmid) ?? {}, { status: 'stopped' });
     await world.run(5 * MINUTE);
     expect(planOf(world)).to.not.equal(first);
   });
