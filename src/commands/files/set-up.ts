@@ -23,7 +23,7 @@ import { fitTerminal } from '../terminal/fit-terminal.ts';
 import type { SettingSources } from './advice-terms.ts';
 import { configFileOf, defaultConfigFiles } from './config-directory.ts';
 import { nameOf } from './manifest-file.ts';
-import { readPolicyFile } from './policy-file.ts';
+import { defaultPolicy, readPolicyFile } from './policy-file.ts';
 
 /** The option with which a command that only reads selects a configuration file. */
 export const SET_UP_OPTION = {
@@ -49,7 +49,7 @@ export interface SetUp {
   readonly fileSettings: BalanceValues | undefined;
   readonly variables: Variables;
   /**
-   * The policy that `cslb balance` follows with that file and the variables. Undefined if they describe none, or if
+   * The policy of that file, or else the default policy, with the variables. Undefined if they describe none, or if
    * another policy replaces it.
    */
   readonly configuredPolicy: BalancePolicy | undefined;
@@ -118,7 +118,13 @@ async function withConfiguredPolicy(setUp: SetUp, io: CommandIo): Promise<SetUp>
   const { policy } = mergeOptions(BALANCE_OPTIONS, ...sources);
   const base = policy === undefined ? undefined : await readPolicyFile(policy, io);
   const configuredSources = { hasPolicy: base !== undefined, file, environment };
-  return { ...setUp, configuredPolicy: balancePolicy({ sources }, base?.spec), configuredSources };
+  // A file without a policy has pve-cslb's defaults, so that `cslb plan` shows what `cslb balance` does with it.
+  const defaults = file === undefined ? defaultPolicy() : undefined;
+  return {
+    ...setUp,
+    configuredPolicy: balancePolicy({ sources }, (base ?? defaults)?.spec),
+    configuredSources,
+  };
 }
 
 /** Drops the secret of a token that `tokenId` replaces. */

@@ -41,6 +41,30 @@ describe('variables without a configuration file', () => {
     });
   }
 
+  for (const args of [
+    ['plan'],
+    ['place', '--memory', '16G', '--cpus', '2'],
+    ['check'],
+    ['drain', 'pve1', '--dry-run'],
+    ['reboot', 'pve1', '--dry-run'],
+  ]) {
+    it(`change no answer of cslb ${args[0]} beside booted VMs, if they repeat a default`, async () => {
+      const booted = { demand: { cpu: 0.1, memory: '4Gi' }, uptime: '2h' };
+      const { users: _, ...scenario } = ordinaryCluster([
+        ...[100, 101, 102, 103, 104].map((vmid) => vm(vmid, 'pve1', 8)),
+        ...[200, 201].map((vmid) => vm(vmid, 'pve2', 30, booted)),
+        vm(300, 'pve3', 20),
+      ]);
+      const { env, clock } = await labs.start(scenario);
+      const plain = await runCslb(args, { env, clock: clock() });
+      const { code, stdout } = await runCslb(args, {
+        env: { ...env, CSLB_TOLERANCE: '0.2' },
+        clock: clock(),
+      });
+      expect(plain).to.include({ code, stdout }).and.not.include({ code: 2 });
+    });
+  }
+
   it('are recorded in a snapshot, which has no policy if they describe none', async () => {
     const run = await start();
     const { policy } = JSON.parse((await run(['snapshot'], { CSLB_EXCLUDE_NODES: 'pve2' })).stdout);
