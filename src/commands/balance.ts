@@ -48,6 +48,8 @@ import { loggerFor } from './terminal/terminal-logger.ts';
 const UNASKED_WARNING =
   'cslb: warning: mode Approve needs a terminal to ask, so this run migrates without approval: use mode DryRun or Automatic.\n';
 
+const NO_ROOM_NOTE = 'This run keeps no room for stopped or growing guests; with --policy it does.\n';
+
 export const balance: Command = {
   help: {
     usage: ['cslb balance [OPTIONS]', 'pve-cslb [OPTIONS]'],
@@ -122,7 +124,13 @@ export const balance: Command = {
         });
         if (acceptedUntil !== undefined)
           return await acceptHarm(record, Date.parse(acceptedUntil), cluster.probe.proxmoxTime, io);
-        return await balanceOnce(cluster, options, { record, checkPolicy, terms }, state.lock, io);
+        return await balanceOnce(
+          cluster,
+          options,
+          { record, checkPolicy, terms, hasPolicy: policy !== undefined },
+          state.lock,
+          io,
+        );
       } finally {
         await state.lock.release();
       }
@@ -181,7 +189,12 @@ async function balanceOnce(
     record,
     checkPolicy,
     terms,
-  }: Pick<BalanceRun, 'checkPolicy'> & { readonly record: RunRecord; readonly terms: SettingTerms },
+    hasPolicy,
+  }: Pick<BalanceRun, 'checkPolicy'> & {
+    readonly record: RunRecord;
+    readonly terms: SettingTerms;
+    readonly hasPolicy: boolean;
+  },
   lock: RunLock,
   io: CommandIo,
 ): Promise<ExitCode> {
@@ -200,6 +213,7 @@ async function balanceOnce(
   };
   const progress = createBalanceProgress(output, logger, terms);
   const signal = AbortSignal.any([io.stopSignal(), lock.lost]);
+  let isNoteDue = !hasPolicy && record.policy.spec.mode !== 'DryRun';
   let isSettling = false;
   let isWatching = false;
   let misspelledEntries: readonly string[] = [];
@@ -237,6 +251,10 @@ async function balanceOnce(
       onProgress(waiting) {
         // From here on the run reports its own progress, and other lines would corrupt its live table.
         cluster.endProgress();
+        if (isNoteDue && record.status.migrations?.length) {
+          progressOutput.write(NO_ROOM_NOTE);
+          isNoteDue = false;
+        }
         progress.reportInFlight(record.status.migrations ?? []);
         screen?.update(waiting);
       },

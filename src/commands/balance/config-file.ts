@@ -1,7 +1,7 @@
 import { unique } from '../../lib/collections.ts';
 import { invalidInput } from '../../lib/errors.ts';
 import { fieldsOf, isRecord } from '../../lib/fields.ts';
-import { YAML_FILE } from '../../lib/limited-yaml.ts';
+import { YAML_FILE, type YamlOptions } from '../../lib/limited-yaml.ts';
 import type { CommandIo } from '../command.ts';
 import { nameOf, parseManifests, readText } from '../files/manifest-file.ts';
 import {
@@ -14,6 +14,14 @@ import {
   withHome,
 } from '../option-table.ts';
 import { VARIABLE_PREFIX } from './misspelled-variables.ts';
+
+/** How a configuration file is parsed. */
+export const SETTINGS_YAML: YamlOptions = {
+  // The failsafe schema reads every value as a string, so the password 0123 keeps its leading zero.
+  schema: 'failsafe',
+  // Scripts append a line `policy` to the file of `cslb init`, which has such a line already. The last one counts.
+  uniqueKeys: (left, right) => String(left) === String(right) && String(left) !== 'policy',
+};
 
 /**
  * Returns an option's keys in a configuration file: `exclude_nodes` for the variable `CSLB_EXCLUDE_NODES`.
@@ -36,8 +44,7 @@ export async function optionsInFile<T extends OptionTable>(
   io: CommandIo,
 ): Promise<OptionValues<T>> {
   const yaml = await readText(file, io, YAML_FILE);
-  // The failsafe schema reads every value as a string, so the password 0123 keeps its leading zero.
-  const documents = parseManifests(file, yaml, { schema: 'failsafe', customTags: ['null'] });
+  const documents = parseManifests(file, yaml, { ...SETTINGS_YAML, customTags: ['null'] });
   const settings = documents[0]?.value ?? {};
   if (documents.length > 1 || !isRecord(settings)) {
     throw invalidInput(`${nameOf(file)}: must be one YAML document with lines of \`key: value\`.`);
@@ -62,6 +69,6 @@ export async function optionsInFile<T extends OptionTable>(
 
 /** Returns a key's value as it is written, because a password may be `null` or `~`. */
 function literalValue(file: string, yaml: string, key: string): unknown {
-  const documents = parseManifests(file, yaml, { schema: 'failsafe' });
+  const documents = parseManifests(file, yaml, SETTINGS_YAML);
   return fieldsOf(documents.map(({ value }) => value).find(isRecord))[key];
 }

@@ -12,6 +12,7 @@ import { isTrueText } from '../option-table.ts';
 import { isBlockedByBoundGuests, type PlanPreview } from '../plan/plan-preview.ts';
 import { showPlan } from '../plan.ts';
 import type { ClusterAccess, ClusterName, Destination } from './destination.ts';
+import { firstPolicyText, freePolicyPath, isOwnPolicy } from './first-policy.ts';
 import {
   fileHeader,
   parseSettings,
@@ -29,7 +30,7 @@ strategy: ${strategy ?? INIT_STRATEGY}
 dry_run: true
 `;
 
-/** Opens a configuration file for `cslb balance`. Saving preserves the user's other settings and comments. */
+/** Opens a configuration file for `cslb balance`, which gets a policy if it is new. Saving preserves the user's other settings and comments. */
 export async function openConfigFile(
   file: string,
   cluster: ClusterName,
@@ -45,11 +46,18 @@ export async function openConfigFile(
   const set = (key: string, value: unknown) =>
     value === undefined ? document.delete(key) : document.set(key, value);
   const write = () => writePrivateFile(file, document.toString({ lineWidth: 0 }));
+  const policyText = firstPolicyText(strategy ?? INIT_STRATEGY);
+  const newPolicy = existing ? undefined : await freePolicyPath(file, policyText);
+  if (newPolicy) set('policy', newPolicy);
+  const policy = textOf(fieldsOf(document.toJS()).policy);
+  const ownFiles = policy && (newPolicy || (await isOwnPolicy(policy))) ? [file, policy] : [file];
   return {
     name: file,
     stored,
     wasSingleNode: existing?.wasSingleNode ?? false,
+    otherChanges: () => (newPolicy ? [`write a policy to ${newPolicy}`] : []),
     async save({ endpoints, tokenId, tokenSecret, ca }) {
+      if (newPolicy) await writePrivateFile(newPolicy, policyText);
       set('proxmox_node', endpoints);
       set('token_id', tokenId);
       set('token_secret', tokenSecret);
@@ -64,7 +72,7 @@ export async function openConfigFile(
     },
     async finish(access) {
       if (isBlockedByBoundGuests(await showFirstPlan(file, access, io))) {
-        const heading = 'Nothing was migrated. Once you have let guests move, see the new plan:';
+        const heading = `Nothing was migrated. Once you have let guests move${policy ? ` in ${policy}` : ''}, see the new plan:`;
         return printSection(io, heading, [commandLine('cslb', 'plan', '--config-file', file)]);
       }
       const isDryRun = isTrueText(String(document.get('dry_run')));
@@ -73,7 +81,7 @@ export async function openConfigFile(
         commandLine('cslb', 'balance', '--config-file', file),
       ]);
     },
-    undo: `${commandLine('rm', '-f', file)} ${shellQuote(file)}.ca-*.pem`,
+    undo: `${commandLine('rm', '-f', ...ownFiles)} ${shellQuote(file)}.ca-*.pem`,
   };
 }
 

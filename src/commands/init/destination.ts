@@ -40,7 +40,7 @@ export interface Destination {
    * key.
    */
   readonly endpointsInUse?: readonly string[] | undefined;
-  /** Describes the changes that `finish` will make. Throws if they would be invalid. */
+  /** Describes the changes besides the stored token. Throws if they would be invalid. */
   otherChanges?(access: ClusterAccess): readonly string[];
   /** Stores the token atomically. */
   save(access: ClusterAccess): Promise<void>;

@@ -6,6 +6,7 @@ import type { Document } from 'yaml';
 import type { Environment } from '../../lib/environment.ts';
 import { invalidInput, orInvalidInput, usageError } from '../../lib/errors.ts';
 import { editableYaml } from '../../lib/limited-yaml.ts';
+import { SETTINGS_YAML } from '../balance/config-file.ts';
 import { userFile } from '../files/config-directory.ts';
 import { makePrivateDirectory, readIfPresent } from '../files/state-directory.ts';
 import type { ClusterName } from './destination.ts';
@@ -26,7 +27,7 @@ export function readOptionalFile(file: string): Promise<string | undefined> {
 
 /** Parses a file's text, and reads every value as a string. Returns undefined if it is not valid YAML. */
 export function parseSettings(file: string, text: string): Promise<Document | undefined> {
-  const parse = async () => editableYaml(text, { schema: 'failsafe' });
+  const parse = async () => editableYaml(text, SETTINGS_YAML);
   return orInvalidInput(parse(), cannotRead(file));
 }
 

@@ -85,6 +85,26 @@ describe('the commands, beside a stopped guest', () => {
     expect(await keepsRoom(lab)).to.deep.equal([true, true, true]);
   });
 
+  for (const [situation, args, count] of [
+    ['once if cslb balance migrates without a policy', () => [], 1],
+    ['in no dry run', () => ['--dry-run'], 0],
+    [
+      'in no run with a policy',
+      () => ['--policy', labs.save('policy.yaml', POLICY.replace('spec: {', 'spec: {mode: Automatic, '))],
+      0,
+    ],
+  ] as const) {
+    it(`say that no room is kept ${situation}`, async () => {
+      const { env, clock } = await startLab('9.2');
+      const { stdout } = await runCslb(['balance', '--max-migrations', '1', ...args()], {
+        env,
+        clock: clock(),
+      });
+      expect(stdout).to.include('Plan, imbalance');
+      expect(stdout.match(/keeps no room.*--policy/g) ?? []).to.have.length(count);
+    });
+  }
+
   it('keep room if most of the week was not recorded', async () => {
     expect(await keepsRoom(await startLab('9.2', { uptime: '24h' }))).to.deep.equal([true, true, true]);
   });

@@ -1,5 +1,5 @@
 // @extended: It is slow.
-import { readFileSync, writeFileSync } from 'node:fs';
+import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { parseScenario } from '../../../simulator/scenario/read-document.ts';
@@ -15,7 +15,6 @@ import {
   expectShown,
   inlineCommandsOf,
 } from '../../support/documentation/documented-blocks.ts';
-import { runCommand } from '../../support/processes/run-command.ts';
 import { waitFor } from '../../support/processes/wait-for.ts';
 import { startDirectSimulator } from '../../support/simulator/direct-reads.ts';
 import { commandClock } from '../../support/virtual-time/command-clock.ts';
@@ -53,10 +52,6 @@ describe(PAGE, function () {
       expect(run.code, `${command}\n${run.stdout}${run.stderr}`).to.equal(code);
       return `${run.stdout} ${run.stderr}`;
     }
-    async function typeInShell(command: string): Promise<void> {
-      typedCommands.add(command);
-      expect(await runCommand('/bin/sh', ['-c', command], { HOME: labs.folder })).to.include({ code: 0 });
-    }
     const [stuck, plan, progress = '', rebootPreview, drainPreview, drained] = blocksOf(PAGE, 'text');
     const [policy = ''] = blocksOf(PAGE, 'yaml');
     const configFile = join(labs.folder, '.config/cslb/config.yaml');
@@ -73,11 +68,9 @@ describe(PAGE, function () {
       .and.not.match(/cslb balance|containers: restart|no room/);
     expectShown(await type('cslb plan'), stuck);
 
-    writeFileSync(policyFile, policy);
-    await typeInShell('echo "policy: $HOME/.config/cslb/policy.yaml" >> ~/.config/cslb/config.yaml');
+    appendFileSync(policyFile, policy);
     expectShown(await type('cslb plan'), plan);
 
-    writeFileSync(policyFile, policy.replace('DryRun', 'Automatic'));
     writeFileSync(configFile, readFileSync(configFile, 'utf8').replace(/^dry_run.*/m, ''));
     const balanced = await type('cslb balance --config-file ~/.config/cslb/config.yaml');
     // Some of the lines go to stderr, so their order is not compared.
