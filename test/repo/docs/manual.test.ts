@@ -91,24 +91,33 @@ describe('the manual', () => {
     ).to.deep.equal([]);
   });
 
-  it('tells every recorded release apart in the upgrade notes, newest first like their table of releases', () => {
+  it('tells every recorded release apart in the upgrade notes, newest first like their list of releases', () => {
     const notes = read('docs/operations/upgrading.md');
     const searched = /git rev-list .*'\^\((.*)\)'/.exec(notes)?.[1]?.split('|') ?? [];
     const recorded = globSync('*/', { cwd: new URL('test/fixtures/released/', ROOT) });
-    expect(searched).to.deep.equal(
-      [...notes.matchAll(/^\| \d+ \| ([\da-f]{7,}) \|$/gm)].map(([, commit]) => commit),
-    );
+    expect(searched).to.deep.equal([...notes.matchAll(/\d+ \(([\da-f]{7,})\)/g)].map(([, commit]) => commit));
     expect(searched.map((commit) => commit.slice(0, 7))).to.include.members(
       recorded.filter((name) => /^[\da-f]{7}$/.test(name)),
     );
   });
 
+  it('starts the upgrade notes with the steps for the last release', () => {
+    const notes = read('docs/operations/upgrading.md');
+    const [, first] = notes.split(/^## /m);
+    const newest = /\d+ \(([\da-f]{7,})\)/.exec(notes)?.[1] ?? expect.fail('no releases');
+    expect(first)
+      .to.match(/^From the last release/)
+      .and.include(newest);
+  });
+
   it('orders the upgrade notes by topic, and names the releases that each step is for', () => {
-    const [releases = '', steps = ''] = read('docs/operations/upgrading.md').split('## Required steps');
-    const newest = Number(/^\| (\d+) \|/m.exec(releases)?.[1]);
+    const [releases = '', steps = ''] = read('docs/operations/upgrading.md').split(
+      '## From earlier releases',
+    );
+    const newest = Number(/(\d+) \([\da-f]{7,}\)/.exec(releases)?.[1]);
     expect(steps).to.not.match(/^#.*[\da-f]{7}/m);
-    for (const row of steps.match(/^\| (?!From |To |---).*/gm) ?? expect.fail('no steps')) {
-      expect(Number(/^\| (?:\d+–)?(\d+) \|/.exec(row)?.[1]), row).to.be.within(1, newest);
+    for (const row of steps.match(/^- .*/gm) ?? expect.fail('no steps')) {
+      expect(Number(/^- \*\*(?:\d+–)?(\d+):\*\* /.exec(row)?.[1]), row).to.be.within(1, newest);
     }
   });
 
