@@ -20,7 +20,7 @@ export function planAwaitingApproval(
   // Recompute the plan ID, which contains a digest of the migrations. A mismatch means that a user has edited
   // `status.plan`, and an edited plan must not run.
   if (plan.id !== planId(policy.uid, generationOf(plan), plan.time, movesOf(plan))) return undefined;
-  if (plan.approvedUntil !== undefined && isApproved(policy, plan)) {
+  if (plan.approvedUntil !== undefined) {
     const expires = Date.parse(plan.approvedUntil);
     return expires > earliestOpenTime(spec.windows, now) ? { plan, expires } : undefined;
   }

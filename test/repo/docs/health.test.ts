@@ -4,7 +4,12 @@ import { isRecord } from '../../../src/lib/fields.ts';
 import { CLUSTER_SITUATIONS } from '../../support/documentation/cluster-situations.ts';
 import { DOCUMENTED_MANIFESTS } from '../../support/documentation/documented-manifests.ts';
 import { POLICY_SITUATIONS } from '../../support/documentation/policy-situations.ts';
-import { type ArgoCdHealth, argoCdVerdict, HEALTH_SCRIPT } from '../../support/third-party/argo-cd-health.ts';
+import {
+  type ArgoCdHealth,
+  argoCdActions,
+  argoCdVerdict,
+  HEALTH_SCRIPT,
+} from '../../support/third-party/argo-cd-health.ts';
 import { documentedExpressions, fluxVerdict } from '../../support/third-party/flux-health.ts';
 import { type KStatus, kstatus } from '../../support/third-party/kstatus.ts';
 
@@ -88,5 +93,25 @@ describe('the documented health checks', () => {
   it('handle objects without a status, as with CRDs of an earlier release', async () => {
     const object = { metadata: { name: 'lab', generation: 1 }, spec: {} };
     expect(await argoCdVerdict(object)).to.have.property('status', 'Progressing');
+  });
+});
+
+describe('the documented Argo CD action approve', () => {
+  it('is offered outside a window only for a plan with migrations in the mode Approve', async () => {
+    for (const [mode, plan, disabled] of [
+      ['Approve', { migrationCount: 1 }, false],
+      ['Approve', { migrationCount: 0 }, true],
+      ['Approve', undefined, true],
+      ['Automatic', { migrationCount: 1 }, true],
+    ] as const) {
+      const status = { activity: 'OutsideWindow', plan };
+      const { approve } = await argoCdActions({
+        kind: 'BalancePolicy',
+        metadata: {},
+        spec: { mode },
+        status,
+      });
+      expect(approve).to.deep.equal({ disabled });
+    }
   });
 });

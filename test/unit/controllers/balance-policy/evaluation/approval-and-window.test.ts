@@ -133,6 +133,16 @@ describe('a plan for approval with migration windows', () => {
     expect(moved()).to.deep.equal([100, 200]);
   });
 
+  it('brings no evaluation forward once its run has used the approval up', async () => {
+    const { world, runUntil, approve, moved } = await planAtMidnight();
+    approve();
+    await world.run(7 * HOUR, () => moved().length > 0);
+    const due = world.policy().status?.nextEvaluationTime ?? expect.fail('No evaluation is due.');
+    await runUntil(7);
+
+    expect(world.policy().status?.nextEvaluationTime).to.equal(due);
+  });
+
   it('loses its approval when the policy is suspended and resumed', async () => {
     const { world, spec, runUntil, approve, moved } = await planAtMidnight();
     approve();
