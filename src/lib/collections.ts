@@ -67,3 +67,13 @@ export function getOrCreate<K, V>(
 export function addTo<K>(totals: Map<K, number>, key: K, amount: number): void {
   totals.set(key, (totals.get(key) ?? 0) + amount);
 }
+
+/** Returns the first `count` items that match, without testing the remaining ones. */
+export function firstMatches<T>(items: Iterable<T>, count: number, matches: (item: T) => boolean): T[] {
+  const found: T[] = [];
+  for (const item of items) {
+    if (found.length >= count) break;
+    if (matches(item)) found.push(item);
+  }
+  return found;
+}

@@ -1,10 +1,12 @@
 import type { BalancePolicySpec } from '../../api/generated/balance-policy.ts';
 import { migrationSpeed } from '../../balancing/constraints/copy-time.ts';
 import { copiedBytes } from '../../balancing/constraints/volumes.ts';
+import { currentLoad } from '../../balancing/load/load.ts';
+import type { Cluster } from '../../balancing/model/cluster.ts';
 import type { Plan, PlannedMigration } from '../../balancing/model/plan.ts';
 import { type PlanBasis, relievesNode } from '../../balancing/model/plan-basis.ts';
 import { type ClusterIndex, indexCluster } from '../../balancing/rules/cluster-index.ts';
-import { descending, sum, sumBy } from '../../lib/collections.ts';
+import { descending, maxBy, sum, sumBy } from '../../lib/collections.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
 import { movedBytes, movedGuests } from '../../migrations/record/companions.ts';
 import { migrationLimits } from '../settings.ts';
@@ -30,8 +32,8 @@ export function exchangeDeadlines(
   { migrations, basis }: Pick<Proposal, 'migrations' | 'basis'>,
   now: number,
 ): ReadonlyMap<PlannedMigration, number> {
-  const { plan, cluster, settings } = live;
-  const exchanges = [...findExchanges(migrations, plan, basis), ...findOverfills(migrations, live, basis)];
+  const { cluster, settings } = live;
+  const exchanges = [...findExchanges(migrations, live, basis), ...findOverfills(migrations, live, basis)];
   const gap = exchanges.length === 0 ? undefined : nextGap(spec.windows, now);
   if (gap === undefined) return new Map();
   const index = indexCluster(cluster, settings);
@@ -54,18 +56,36 @@ function findOverfills(migrations: readonly PlannedMigration[], live: LivePlan, 
 }
 
 /**
- * Finds each busy node that receives a guest before any guest leaves it. Its `migrations` go from that
- * first one up to the node's last one, which is left out because it only has to start within the window.
+ * Finds each busy node that receives a guest before it is relieved. Its `migrations` go from the node's
+ * first one up to its last one, which is left out because it only has to start within the window.
  */
-function findExchanges(migrations: readonly PlannedMigration[], plan: Plan, basis: PlanBasis) {
-  return migrations.flatMap((first, position) => {
-    const node = first.target;
+function findExchanges(
+  migrations: readonly PlannedMigration[],
+  { plan, cluster }: LivePlan,
+  basis: PlanBasis,
+) {
+  return migrations.flatMap((arrival, position) => {
+    const node = arrival.target;
     const concernsNode = ({ source, target }: PlannedMigration) => source === node || target === node;
-    const beginsExchange =
-      migrations.findIndex(concernsNode) === position && migrations.some(({ source }) => source === node);
-    if (!beginsExchange || !(relievesNode(basis, node) || burdensBusyNode(first, plan))) return [];
-    return [{ first, migrations: migrations.slice(position, migrations.findLastIndex(concernsNode)) }];
+    const departures = migrations.filter(({ source }) => source === node);
+    // An idle guest may leave first to make room, which is no relief of CPU yet.
+    const lacksCpu = basis.relieves.some((each) => each.node === node && each.resource === 'cpu');
+    const relief = lacksCpu ? maxBy(departures, (each) => busyCpusOf(each, cluster)) : departures[0];
+    if (relief === undefined || migrations.indexOf(relief) < position) return [];
+    if (!relievesNode(basis, node) && !burdensBusyNode(arrival, plan)) return [];
+    const first = migrations.find(concernsNode) ?? arrival;
+    return [
+      {
+        first,
+        migrations: migrations.slice(migrations.indexOf(first), migrations.findLastIndex(concernsNode)),
+      },
+    ];
   });
+}
+
+function busyCpusOf(migration: PlannedMigration, { guests }: Cluster): number {
+  const vmids = movedGuests(migration).map(({ vmid }) => vmid);
+  return sumBy(guests, (guest) => (vmids.includes(guest.vmid) ? currentLoad(guest).busyCpus : 0));
 }
 
 /** Whether the target needs relief, or is busier than the source although no rule or drain is at stake. */

@@ -152,7 +152,7 @@ function failuresOf(
 }
 
 /** Whether a move that exceeds its target's memory threshold is possible as a step of an exchange. */
-type Overfill = (move: Move) => boolean;
+export type Overfill = (move: Move) => boolean;
 
 /** Returns the check for the exchanges that start from the assignment's present state, and change it in place. */
 export function createOverfill(assignment: Assignment): Overfill | undefined {
@@ -186,12 +186,35 @@ function possibleOrder(
   if (moves.length === 0) return moves;
   for (const [position, move] of moves.entries()) {
     const { unit, source, target } = move;
-    const isPossible = mayMigrate(assignment, unit, target) || overfill?.(move) === true;
-    if (!isPossible || unpreferredChange(assignment, unit, target) > 0) continue;
+    if (!isPossible(assignment, move, overfill)) continue;
     moveUnit(assignment, unit, target);
     const rest = possibleOrder(assignment, moves.toSpliced(position, 1), overfill);
     moveUnit(assignment, unit, source);
     if (rest !== undefined) return [move, ...rest];
   }
   return undefined;
+}
+
+/** Returns the moves that remain once every possible one is made. Unlike `sequenceOf`, it tries only one order. */
+export function blockedMoves(
+  assignment: Assignment,
+  moves: readonly Move[],
+  overfill?: Overfill,
+): readonly Move[] {
+  const next = moves.find((move) => isPossible(assignment, move, overfill));
+  if (next === undefined) return moves;
+  moveUnit(assignment, next.unit, next.target);
+  const blocked = blockedMoves(
+    assignment,
+    moves.filter((move) => move !== next),
+    overfill,
+  );
+  moveUnit(assignment, next.unit, next.source);
+  return blocked;
+}
+
+function isPossible(assignment: Assignment, move: Move, overfill?: Overfill): boolean {
+  const { unit, target } = move;
+  const fits = mayMigrate(assignment, unit, target) || overfill?.(move) === true;
+  return fits && unpreferredChange(assignment, unit, target) <= 0;
 }

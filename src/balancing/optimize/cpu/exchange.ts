@@ -1,27 +1,26 @@
-import { ascending, descending, partition, sum, sumBy, unique } from '../../../lib/collections.ts';
+import { ascending, descending, firstMatches, partition, sum, sumBy } from '../../../lib/collections.ts';
 import { MIN_RELIEF, NOTICEABLE_CPU_SHARE } from '../../load/minimum-gain.ts';
 import { staysSaturated } from '../../load/saturation.ts';
 import type { FullNode, Resource } from '../../model/plan.ts';
 import { isRestarted } from '../problem/problem.ts';
 import { at } from '../problem/typed-arrays.ts';
 import { fullResources, isFromFullNode } from '../state/full-nodes.ts';
-import { mayMigrateGivenRoom } from '../state/may-move.ts';
-import {
-  BASE_PRICE,
-  contentionChange,
-  FOLLOW_UP_PRICE,
-  HARMLESS_LOAD,
-  migrationPrice,
-  shortageChange,
-} from './contention.ts';
+import { BASE_PRICE, FOLLOW_UP_PRICE, HARMLESS_LOAD } from './contention.ts';
 import {
   type Candidate,
   type CpuState,
   createOverfill,
   type Move,
+  type Sequence,
   sequenceOf,
-  withMove,
 } from './cpu-moves.ts';
+import {
+  continueFamily,
+  type Draft,
+  type DraftFamily,
+  firstDrafts,
+  mayBeCompleted,
+} from './exchange-drafts.ts';
 import { latestLoad, type NodeTimeline } from './timeline.ts';
 
 /**
@@ -30,10 +29,9 @@ import { latestLoad, type NodeTimeline } from './timeline.ts';
  * the guests should end up, and only then looks for an order in which they fit.
  */
 
-const MAX_MOVES = 4;
-/** How many first moves are continued as an exchange, and how many continuations of each at every length. */
+const MAX_MOVES = 5;
+/** How many first moves are continued as an exchange. */
 const FIRST_MOVES = 12;
-const CONTINUATIONS = 2;
 /** Room is made by moving guests to the strained node, or to this many others with the most free memory. */
 const SPARE_NODES = 6;
 /** A node above `relieveAbove` needs relief, so migrations count with only this fraction of their price. */
@@ -44,25 +42,10 @@ export interface StrainedNode extends FullNode {
   readonly timeline: NodeTimeline;
 }
 
-/** Moves that may or may not be possible, and the cluster after them. */
-interface Draft {
-  readonly moves: readonly Move[];
-  /** The prices, less the contention and the memory shortage that the moves prevent. Below 0, they pay off. */
-  readonly cost: number;
-  readonly nodes: readonly NodeTimeline[];
-  readonly free: Float64Array;
-}
-
-/** A draft with one more move. */
-interface Option {
-  readonly draft: Draft;
-  readonly move: Move;
-  readonly cost: number;
-  /** The part of the cost that is the target's memory shortage, which further moves can undo. */
-  readonly shortage: number;
-}
-
-/** Returns the moves that relieve the node best, in order, or undefined if none pay off. */
+/**
+ * Returns the moves that relieve the node best, in order, or undefined if none pay off. Once an exchange cures the node,
+ * a longer one wins only by avoiding a drawback.
+ */
 export function bestExchange(
   state: CpuState,
   strained: StrainedNode,
@@ -81,14 +64,18 @@ export function bestExchange(
     .map((node) => ({ node, peak: Math.max(...node.day) / node.capacity }))
     .sort(ascending(({ peak }) => peak))
     .map(({ node }) => node);
-  let best: readonly Move[] | undefined;
+  let best: Sequence | undefined;
   /** The cost of the best moves so far, with what an excess of memory halfway adds. */
   let bestRank = Number.POSITIVE_INFINITY;
   /** The cost from which moves neither pay off nor beat the best ones. */
   let bestCost = 0;
+  /** The drawbacks of a shorter exchange that cures the node. A longer one must have fewer. */
+  let cureDrawbacks = Number.POSITIVE_INFINITY;
   const overfill = strained.resource === 'cpu' ? createOverfill(assignment) : undefined;
+  // No other node may end up as busy as the strained node is now, unless that is harmless.
+  const cpuLimit = Math.max(HARMLESS_LOAD, latestLoad(source));
   const possibleSequence = (moves: readonly Move[]) =>
-    relievesEnough(moves) && shiftsNoOverload(nodes, source, moves)
+    relievesEnough(moves) && keepsReceiversBelow(cpuLimit, nodes, moves)
       ? sequenceOf(assignment, moves, overfill)
       : undefined;
   // A low price must not let another node's container restart, or its idle guest move, for a little comfort.
@@ -96,99 +83,75 @@ export function bestExchange(
     move.source !== source.node &&
     (isRestarted(problem, move.unit) || isSlightMove(state, move)) &&
     possibleSequence(moves.toSpliced(position, 1)) !== undefined;
-  const consider = (options: readonly Option[]) => {
-    for (const { draft, move, cost } of options) {
+  const consider = (drafts: readonly Draft[]) => {
+    for (const { moves, cost } of drafts) {
       if (cost >= bestCost) continue;
-      const moves = [...draft.moves, move];
       const sequence = possibleSequence(moves);
       if (sequence === undefined || cost + priceFraction * sequence.surcharge >= bestCost) continue;
       // Moves that overfill a node may need another migration if they fail. That delays no relief, but others win.
       const rank = cost + priceFraction * (sequence.surcharge + (sequence.overfills ? FOLLOW_UP_PRICE : 0));
-      if (rank >= bestRank || moves.some(isNeedless)) continue;
-      [best, bestRank, bestCost] = [sequence.moves, rank, Math.min(0, rank)];
+      if (rank >= bestRank || countDrawbacks(state, sequence) >= cureDrawbacks || moves.some(isNeedless))
+        continue;
+      [best, bestRank, bestCost] = [sequence, rank, Math.min(0, rank)];
     }
-    return options;
   };
-  const rater = { ...state, priceFraction };
-  const start = { moves: [], cost: 0, nodes, free };
-  const roomBytes = sumBy(nodes, ({ node }) => Math.max(0, at(free, node)));
-  const movable = candidates.filter(({ unit }) => at(problem.memoryBudget.demand, unit) <= roomBytes);
-  const firstMoves = consider(movable.flatMap((each) => optionsFor(rater, start, each, () => true)))
-    .toSorted(ascending(({ cost, shortage }) => cost - shortage))
-    .slice(0, FIRST_MOVES);
   const spare = nodes.toSorted(descending(({ node }) => at(free, node))).slice(0, SPARE_NODES);
   const receivers = new Set([source, ...spare].map(({ node }) => node));
-  for (const first of firstMoves) {
-    if (first.cost - first.shortage + priceFraction * BASE_PRICE >= bestCost) break;
-    let options = [first];
-    for (let length = 2; length <= Math.min(MAX_MOVES, maxMoves); length += 1) {
-      const longer = options.flatMap((option) => continuations(rater, extend(rater, option), receivers));
-      options = consider(longer)
-        .toSorted(ascending(({ cost }) => cost))
-        .slice(0, CONTINUATIONS);
+  const drafter = {
+    ...state,
+    nodes,
+    priceFraction,
+    receivers,
+    overfill,
+    maxMoves: Math.min(MAX_MOVES, maxMoves),
+  };
+  const roomBytes = sumBy(nodes, ({ node }) => Math.max(0, at(free, node)));
+  const movable = candidates.filter(({ unit }) => at(problem.memoryBudget.demand, unit) <= roomBytes);
+  const singles = firstDrafts(drafter, movable);
+  consider(singles);
+  const ranked = singles.toSorted(ascending(costGivenRoom));
+  const firstMoves = firstMatches(ranked, FIRST_MOVES, (first) => mayBeCompleted(drafter, first));
+  const families = new Map<Draft, DraftFamily>(
+    firstMoves.map((first) => [first, { drafts: [first], cheapest: [first] }]),
+  );
+  for (let length = 2; length <= drafter.maxMoves; length += 1) {
+    for (const [first, shorter] of families) {
+      if (costGivenRoom(first) + priceFraction * BASE_PRICE >= bestCost) continue;
+      const family = continueFamily(drafter, shorter);
+      families.set(first, family);
+      consider(family.drafts);
     }
+    if (best !== undefined && isCure(state, strained, best.moves))
+      cureDrawbacks = countDrawbacks(state, best);
+    if (cureDrawbacks === 0) break;
   }
-  return best;
+  return best?.moves;
 }
 
-interface Rater extends CpuState {
-  readonly priceFraction: number;
+/** Returns what a first move would cost if its target had memory to spare. */
+function costGivenRoom({ cost, shortage }: Draft): number {
+  return cost - shortage;
 }
 
-/** Returns the moves off the nodes that the draft gives more guests. */
-function continuations(rater: Rater, draft: Draft, receivers: ReadonlySet<number>): readonly Option[] {
-  return unique(draft.moves.map(({ target }) => target))
-    .flatMap((node) => rater.candidatesOn(node))
-    .filter(({ unit }) => !draft.moves.some((move) => move.unit === unit))
-    .flatMap((candidate) => optionsFor(rater, draft, candidate, (node) => receivers.has(node)));
+/** Counts the restarts of containers, an excess of memory halfway, and uneven memory in the end. */
+function countDrawbacks({ assignment }: CpuState, { moves, surcharge, overfills }: Sequence): number {
+  const restarts = moves.filter(({ unit }) => isRestarted(assignment.problem, unit));
+  return restarts.length + Number(overfills === true) + Number(surcharge > 0);
 }
 
-/** Rates the candidate's moves to all targets. There are none if its node does not gain by its departure. */
-function optionsFor(
-  { assignment, priceFraction }: Rater,
-  draft: Draft,
-  { unit, use }: Candidate,
-  isReceiver: (node: number) => boolean,
-): readonly Option[] {
-  const { problem, place } = assignment;
-  const source = draft.nodes.find(({ node }) => node === at(place, unit));
-  if (source === undefined) return [];
-  const memory = { problem, free: draft.free };
-  const departure =
-    contentionChange(source, use, -1) +
-    shortageChange(memory, source.node, unit, -1) +
-    priceFraction * migrationPrice(problem, unit);
-  if (departure >= 0) return [];
-  return draft.nodes
-    .filter(
-      ({ node }) => node !== source.node && isReceiver(node) && mayMigrateGivenRoom(assignment, unit, node),
-    )
-    .map((target) => {
-      const shortage = shortageChange(memory, target.node, unit, 1);
-      const cost = draft.cost + departure + contentionChange(target, use, 1) + shortage;
-      return { draft, move: { unit, use, source: source.node, target: target.node }, cost, shortage };
-    });
+/** Whether the moves end the node's strain, and bring contention to no other node. */
+function isCure(state: CpuState, strained: StrainedNode, moves: readonly Move[]): boolean {
+  const { timeline, resource, usedShare, relieveAbove } = strained;
+  const change = netArrival(moves, timeline, (move) => loadShare(state, timeline, move, resource));
+  const goal = resource === 'cpu' ? Math.min(HARMLESS_LOAD, relieveAbove) : relieveAbove;
+  return usedShare + change <= goal && keepsReceiversBelow(HARMLESS_LOAD, state.nodes, moves);
 }
 
-function extend({ assignment }: CpuState, { draft, move, cost }: Option): Draft {
-  const bytes = at(assignment.problem.memoryBudget.taken, move.unit);
-  const free = draft.free
-    .with(move.source, at(draft.free, move.source) + bytes)
-    .with(move.target, at(draft.free, move.target) - bytes);
-  return { moves: [...draft.moves, move], cost, nodes: withMove(draft.nodes, move), free };
-}
-
-/** Whether no node that gets more load ends up as busy as the strained node is now, unless that is harmless. */
-function shiftsNoOverload(
-  nodes: readonly NodeTimeline[],
-  strained: NodeTimeline,
-  moves: readonly Move[],
-): boolean {
+/** Whether each node that gets more CPU load stays below `limit`, a fraction of its CPUs. */
+function keepsReceiversBelow(limit: number, nodes: readonly NodeTimeline[], moves: readonly Move[]): boolean {
   return nodes.every((each) => {
     const added = netArrival(moves, each, ({ use }) => at(use.day, 0));
-    return (
-      added <= 0 || latestLoad(each) + added / each.capacity < Math.max(HARMLESS_LOAD, latestLoad(strained))
-    );
+    return added <= 0 || latestLoad(each) + added / each.capacity < limit;
   });
 }
 

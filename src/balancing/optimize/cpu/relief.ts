@@ -2,7 +2,7 @@ import { descending } from '../../../lib/collections.ts';
 import { formatPercent } from '../../../lib/percent.ts';
 import { limitsFor, purposeOf } from '../../constraints/target-limits.ts';
 import { comparedNodeLoad } from '../../load/load.ts';
-import { SHORT_SHARE } from '../../load/minimum-gain.ts';
+import { NOTICEABLE_CPU_SHARE, SHORT_SHARE } from '../../load/minimum-gain.ts';
 import { pursues, relieves } from '../../model/goals.ts';
 import type { BalanceSettings } from '../../model/plan.ts';
 import { at } from '../problem/typed-arrays.ts';
@@ -77,13 +77,20 @@ function bestRelief(state: CpuState, strained: StrainedNode, maxMoves: number): 
     resource === 'cpu'
       ? `relieves CPU contention on ${name} (${formatPercent(usedShare)} in the last 5m)`
       : `frees memory on ${name} (${formatPercent(usedShare)} used)`;
-  const phraseOf = ({ source }: Move) =>
-    source === timeline.node
-      ? relief
-      : `makes room on ${state.assignment.problem.nodes[source]?.name} for another guest`;
   const isFull = fullResources(state.assignment, timeline.node).some((full) => full.resource === resource);
   const isShort = isFull || (resource === 'cpu' && usedShare > SHORT_SHARE);
   const problem = { ...state.assignment.problem, limits: limitsFor(purposeOf(isShort ? [resource] : [])) };
   const moves = bestExchange({ ...state, assignment: { ...state.assignment, problem } }, strained, maxMoves);
-  return moves?.map((move) => ({ ...move, purpose: { phrase: phraseOf(move), resource } }));
+  return moves?.map((move) => {
+    const makesRoom = !isRelief(move, moves, strained);
+    const phrase = makesRoom ? `makes room on ${problem.nodes[move.source]?.name} for another guest` : relief;
+    return { ...move, purpose: { phrase, resource, makesRoom } };
+  });
+}
+
+/** Whether a move relieves the strained node. A nearly idle guest that leaves it beside a busy one only makes room. */
+function isRelief(move: Move, moves: readonly Move[], { timeline, resource }: StrainedNode): boolean {
+  const leaves = ({ source }: Move) => source === timeline.node;
+  const isBusy = ({ use }: Move) => at(use.day, 0) >= NOTICEABLE_CPU_SHARE * timeline.capacity;
+  return leaves(move) && (resource === 'memory' || isBusy(move) || !moves.filter(leaves).some(isBusy));
 }

@@ -94,9 +94,9 @@ function describeRepair(
 }
 
 /** Describes the purpose of a migration off a full node. */
-function describeRelief(before: Assignment, { source }: Migration): string | undefined {
+function describeRelief(before: Assignment, { source, purpose }: Migration): string | undefined {
   const [full] = fullResources(before, source);
-  if (full === undefined) return undefined;
+  if (full === undefined || purpose?.makesRoom) return undefined;
   const { name, resource, pressure } = full;
   return `relieves ${name}, which ${pressure === undefined ? 'is too full' : describePressure(resource, pressure.share)}`;
 }

@@ -20,7 +20,7 @@ export interface Migration extends UnitMove {
   /** Whether the target is temporary: the move frees capacity, and the unit migrates again later. */
   readonly detour: boolean;
   /** What the migration is for. It is only set if the nodes' average loads do not explain it. */
-  readonly purpose?: { readonly phrase: string; readonly resource: Resource };
+  readonly purpose?: { readonly phrase: string; readonly resource: Resource; readonly makesRoom?: boolean };
 }
 
 export interface MigrationOrder {
