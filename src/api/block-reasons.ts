@@ -36,7 +36,7 @@ export const BLOCK_REASONS = {
   PinnedElsewhere: 'A required Pin allows none of the targets.',
   KeptApart: 'A required AntiAffinity rules out every target.',
   BreaksPreferredRule: 'The move would break a preferred rule, which `Cslb` does not do for balance.',
-  JoinsControlPlane: 'The target has another control-plane VM of the same Kubernetes cluster.',
+  JoinsControlPlane: 'The target already has its share of that Kubernetes control plane.',
   RuleUncertain: 'An unreadable guest may belong to one of its required rules.',
   LessEven: 'A required Spread would become less even on every target.',
   InNoDomain: 'A required rule counts by domain, and no target is in one.',

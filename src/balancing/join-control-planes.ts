@@ -14,7 +14,7 @@ import { planAfterWaits } from './worth-waiting.ts';
 const CRITICAL_MEMORY_SHARE = 0.96;
 
 /**
- * Lets control-plane VMs share a node once no other migration is left: to make room for a drain or a required rule, or
+ * Lets a node exceed its share of a control plane once no other migration is left: to make room for a drain or a required rule, or
  * to relieve a node above `relieveAbove.memory`. Such a plan serves only that need. Each migration that joins such VMs says so.
  */
 export function joinControlPlanesLast(input: StageInput, next: NextStage): Plan {

@@ -1,14 +1,17 @@
 import { getOrCreate } from '../../lib/collections.ts';
 import type { TargetBlock } from '../model/block.ts';
-import type { Cluster, Guest } from '../model/cluster.ts';
+import { type Cluster, type Guest, isUp } from '../model/cluster.ts';
+import { isOpen } from '../model/exclusions.ts';
 import { onlyRepairs } from '../model/goals.ts';
 import { byVmid } from '../model/order.ts';
 import { type Plan, type PlannedMigration, targetsOf } from '../model/plan.ts';
 import type { ClusterIndex } from '../rules/cluster-index.ts';
 
-/** Keeps migrations for load from bringing control-plane VMs together (docs/development/decisions/kubernetes-nodes.md). */
+/** Keeps migrations for load from concentrating control-plane VMs (docs/development/decisions/kubernetes-nodes.md). */
 
-/** A guest on a node where it runs, or is about to run. */
+type Scope = Pick<ClusterIndex, 'cluster' | 'settings'>;
+
+/** A guest that may be unreadable. */
 type PlacedVm = Pick<Guest, 'vmid' | 'node' | 'kubernetesNode'>;
 
 /** Returns the Kubernetes cluster whose control plane runs in the guest, if there is one. */
@@ -17,57 +20,85 @@ export function controlPlaneOf(guest: PlacedVm | undefined): string | undefined 
 }
 
 /**
- * Returns a block if one of the guests would join a control-plane VM of its Kubernetes cluster. A VM that is planned to
- * leave the target still counts, because its migration may fail.
+ * Returns a block if the guests would give the target more than its even share of a control plane, or more members than
+ * their source has. Other migrations may fail, so a VM that leaves the target still counts, and one that comes to the
+ * source does not.
  *
  * @param moved The guests of one migration.
- * @param arrivals The guests that the plan's other migrations bring to the target.
+ * @param planned The targets of the plan's other migrations, by VMID.
  */
 export function controlPlaneBlock(
   moved: readonly Guest[],
   target: string,
-  { cluster, settings }: Pick<ClusterIndex, 'cluster' | 'settings'>,
-  arrivals: readonly PlacedVm[] = [],
+  scope: Scope,
+  planned?: ReadonlyMap<number, string>,
 ): TargetBlock | undefined {
+  const { cluster, settings } = scope;
   for (const guest of moved) {
     const own = controlPlaneOf(guest);
     if (own === undefined || guest.node === target) continue;
     if (onlyRepairs(settings) || settings.waiver?.liftsRules) return undefined;
     if (settings.controlPlanesMayLeave?.includes(guest.node)) return undefined;
-    const partner = [...(controlPlanesByNode(cluster).get(target) ?? []), ...arrivals].find(
-      (other) => other.vmid !== guest.vmid && controlPlaneOf(other) === own,
-    );
-    if (partner) return { kind: 'JoinsControlPlane', partner: partner.vmid };
+    const members = membersByControlPlane(cluster).get(own) ?? [];
+    const others = members.filter(({ vmid }) => !moved.some((each) => each.vmid === vmid));
+    const destinationOf = (member: Member) => planned?.get(member.vmid) ?? member.destination;
+    const partners = others.filter((each) => each.node === target || destinationOf(each) === target);
+    if (partners[0] === undefined) continue;
+    const staying = others.filter((each) => each.node === guest.node && destinationOf(each) === guest.node);
+    const hosts = openHosts(scope);
+    const movedCount = members.length - others.length;
+    const sharedCount = movedCount + others.filter((each) => hosts.has(destinationOf(each))).length;
+    const evenShare = Math.ceil(sharedCount / hosts.size);
+    if (partners.length > staying.length || partners.length + movedCount > evenShare)
+      return { kind: 'JoinsControlPlane', partner: partners[0].vmid };
   }
   return undefined;
 }
 
-/** Returns the migrations of a plan that take a control-plane VM to the node of another, each with the block that it overrides. */
+/** Returns the migrations of a plan that override `controlPlaneBlock` in their turn, each with that block. */
 export function findJoins(
-  scope: Pick<ClusterIndex, 'cluster' | 'settings'> & { readonly plan: Plan },
+  scope: Scope & { readonly plan: Plan },
 ): ReadonlyMap<PlannedMigration, TargetBlock> {
   const { migrations } = scope.plan;
   const vms = scope.cluster.guests.filter((guest) => controlPlaneOf(guest) !== undefined);
-  const targets = targetsOf(migrations);
+  if (vms.length === 0) return new Map();
   return new Map(
-    migrations.flatMap((migration) => {
-      const moved = vms.filter(({ vmid }) => targetsOf([migration]).has(vmid));
-      const arrivals = vms.filter((vm) => targets.get(vm.vmid) === migration.target && !moved.includes(vm));
-      const block = controlPlaneBlock(moved, migration.target, scope, arrivals);
+    migrations.flatMap((migration, position) => {
+      const earlier = targetsOf(migrations.slice(0, position));
+      const moved = vms
+        .filter(({ vmid }) => targetsOf([migration]).has(vmid))
+        .map((vm) => ({ ...vm, node: earlier.get(vm.vmid) ?? vm.node }));
+      const block = controlPlaneBlock(moved, migration.target, scope, earlier);
       return block ? [[migration, block] as const] : [];
     }),
   );
 }
 
-const knownPlaces = new WeakMap<Cluster, ReadonlyMap<string, readonly PlacedVm[]>>();
+interface Member extends PlacedVm {
+  /** The node on which the VM is once the running migrations have ended. */
+  readonly destination: string;
+}
 
-/** Returns the control-plane VMs that are on each node or are migrating to it. */
-function controlPlanesByNode(cluster: Cluster): ReadonlyMap<string, readonly PlacedVm[]> {
-  return getOrCreate(knownPlaces, cluster, () => {
-    const vms = [...cluster.guests, ...cluster.unreadable].filter((vm) => controlPlaneOf(vm) !== undefined);
-    const arriving = cluster.incoming.flatMap(({ vmid, node }) =>
-      vms.filter((vm) => vm.vmid === vmid).map((vm) => ({ ...vm, node })),
-    );
-    return Map.groupBy([...vms, ...arriving].sort(byVmid), ({ node }) => node);
+const knownMembers = new WeakMap<Cluster, ReadonlyMap<string | undefined, readonly Member[]>>();
+
+function membersByControlPlane(cluster: Cluster): ReadonlyMap<string | undefined, readonly Member[]> {
+  return getOrCreate(knownMembers, cluster, () => {
+    const members = [...cluster.guests, ...cluster.unreadable]
+      .filter((vm) => controlPlaneOf(vm) !== undefined)
+      .map((vm) => ({
+        ...vm,
+        destination: cluster.incoming.find(({ vmid }) => vmid === vm.vmid)?.node ?? vm.node,
+      }));
+    return Map.groupBy(members.sort(byVmid), controlPlaneOf);
+  });
+}
+
+const knownHosts = new WeakMap<Scope, ReadonlySet<string>>();
+
+/** Returns the hosts that have a share. As in a Spread rule, a host that accepts no guests only for a while keeps its share. */
+function openHosts(scope: Scope): ReadonlySet<string> {
+  return getOrCreate(knownHosts, scope, () => {
+    const open = scope.cluster.nodes.filter((node) => isUp(node) && isOpen(node.name, scope.settings));
+    return new Set(open.map(({ name }) => name));
   });
 }

@@ -60,6 +60,10 @@ export function readinessOf(pending: GuestMove, { before, inFlight, ended, relat
   if (sameTarget) return waits(`guest ${sameTarget.vmid} comes to ${pending.target} first`);
   const sameRule = before.find(({ vmid }) => relations.shareRule(vmid, pending.vmid));
   if (sameRule) return waits(`guest ${sameRule.vmid} of the same rule goes first`);
+  for (const { vmid } of before) {
+    const relation = relations.concurrencyConflict(vmid, pending.vmid);
+    if (relation !== undefined) return waits(`guest ${vmid}${relation} goes first`);
+  }
   for (const { vmid } of inFlight) {
     const relation = relations.concurrencyConflict(vmid, pending.vmid);
     if (relation !== undefined) return waits(`guest ${vmid}${relation} is being migrated`);

@@ -1,4 +1,4 @@
-import { controlPlaneOf } from '../../balancing/constraints/control-planes.ts';
+import { controlPlaneBlock, controlPlaneOf } from '../../balancing/constraints/control-planes.ts';
 import { examinationBlock, lastingBlock } from '../../balancing/constraints/guest-block.ts';
 import { headroomBlock } from '../../balancing/constraints/headroom.ts';
 import { targetBlock } from '../../balancing/constraints/target-block.ts';
@@ -52,6 +52,7 @@ function adviseSeparation(group: readonly Guest[], vms: readonly Guest[], index:
   const byHand = indexCluster(index.cluster, permitted);
   const options = index.nodes
     .filter((node) => countOn(node) + 1 < group.length)
+    .filter(({ name }) => controlPlaneBlock(group.slice(0, 1), name, byHand) === undefined)
     .sort(byName)
     .sort(ascending(countOn))
     .flatMap((node) =>

@@ -24,8 +24,8 @@ export interface AllowedTargets {
    * `allows`, because CPU compatibility depends on the source node.
    */
   allowsFrom(unit: number, source: number, node: number): boolean;
-  /** Whether the unit would join a control-plane VM on `node`, if the other units are where `place` has them. */
-  joinsControlPlane(unit: number, node: number, place: Int16Array): boolean;
+  /** Whether `controlPlaneBlock` refuses the move from `source` to `node`, if the other units are where `place` has them. */
+  joinsControlPlane(unit: number, source: number, node: number, place: Int16Array): boolean;
 }
 
 const ALLOWED = 1;
@@ -73,14 +73,16 @@ export function findAllowedTargets(
     ),
   );
 
-  function joinsControlPlane(unit: number, node: number, place: Int16Array): boolean {
-    const moved = controlPlanes.get(unit);
+  const nameOf = (node = -1) => nodes[node]?.name ?? '';
+
+  function joinsControlPlane(unit: number, source: number, node: number, place: Int16Array): boolean {
+    const moved = controlPlanes.get(unit)?.map((guest) => ({ ...guest, node: nameOf(source) }));
     if (moved === undefined) return false;
-    const arrivals: Guest[] = [];
+    const planned = new Map<number, string>();
     for (const [other, guests] of controlPlanes) {
-      if (other !== unit && place[other] === node) arrivals.push(...guests);
+      for (const { vmid } of guests) planned.set(vmid, nameOf(place[other]));
     }
-    return controlPlaneBlock(moved, nodes[node]?.name ?? '', index, arrivals) !== undefined;
+    return controlPlaneBlock(moved, nameOf(node), index, planned) !== undefined;
   }
 
   return { allows, allowsFrom, joinsControlPlane };

@@ -158,6 +158,7 @@ export function mayMigrate(reached: Assignment, unit: number, target: number): b
     fits(reached, unit, target) &&
     (isSuitable(reached, unit, target) || mayBeUnsuitable(reached, unit, target)) &&
     reached.problem.allowedTargets.allowsFrom(unit, at(reached.place, unit), target) &&
+    keepsControlPlanesApart(reached, unit, target, at(reached.place, unit)) &&
     keepsAffinities(reached, unit, target)
   );
 }
@@ -182,10 +183,15 @@ function keepsSeparations({ rules, place }: Assignment, unit: number, target: nu
   return keepsApart(rules.separations, unit, at(place, unit), target);
 }
 
-/** Whether the unit joins no control-plane VM on the target, or does so for a drain or a rule. */
-function keepsControlPlanesApart(assignment: Assignment, unit: number, target: number): boolean {
+/** Whether the unit concentrates no control plane on the target, or does so for a drain or a rule. */
+function keepsControlPlanesApart(
+  assignment: Assignment,
+  unit: number,
+  target: number,
+  source = at(assignment.problem.origin, unit),
+): boolean {
   return (
-    !assignment.problem.allowedTargets.joinsControlPlane(unit, target, assignment.place) ||
+    !assignment.problem.allowedTargets.joinsControlPlane(unit, source, target, assignment.place) ||
     isNecessary(assignment, unit, target) ||
     unpreferredChange(assignment, unit, target) < 0
   );

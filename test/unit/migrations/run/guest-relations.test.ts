@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { NO_PLACEMENT, type PlacementRule } from '../../../../src/balancing/model/placement.ts';
 import { indexCluster } from '../../../../src/balancing/rules/cluster-index.ts';
-import { guestRelations } from '../../../../src/migrations/run/run-order.ts';
+import { guestRelations, readinessOf } from '../../../../src/migrations/run/run-order.ts';
 import { cluster, guest, NO_HA, node, settings } from '../../../support/balancing/cluster-model.ts';
 
 const NOBODY = { vmids: [], tags: [], pools: [] };
@@ -89,6 +89,18 @@ describe('the relations between Kubernetes nodes', () => {
     member(103, 'b', true),
     member(104, 'a', false),
   ];
+
+  it('keep the planned order of control-plane nodes, on which their counts per host depend', () => {
+    const relations = guestRelations(indexCluster(cluster({ nodes: [node('pve1')], guests }), settings()));
+    const state = {
+      before: [{ vmid: 101, source: 'pve1', target: 'pve2' }],
+      inFlight: [],
+      ended: [],
+      relations,
+    };
+    const kinds = [102, 103].map((vmid) => readinessOf({ vmid, source: 'pve1', target: 'pve3' }, state).kind);
+    expect(kinds).to.deep.equal(['Waits', 'Now']);
+  });
 
   it('let only one control-plane node of a cluster migrate at a time', () => {
     const { concurrencyConflict } = guestRelations(
