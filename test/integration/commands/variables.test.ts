@@ -42,7 +42,7 @@ describe('variables without a configuration file', () => {
   }
 
   for (const args of [
-    ['plan'],
+    ['plan', '--strategy', 'Optimize'],
     ['place', '--memory', '16G', '--cpus', '2'],
     ['check'],
     ['drain', 'pve1', '--dry-run'],
