@@ -18,6 +18,7 @@ export const DEFAULT_WEIGHTS = { cpu: 40, memory: 60 };
 // These defaults are applied here rather than by the CRD, because the strategy Cslb rejects most of the fields, and
 // because a value that a user has set is stricter than the same default.
 const DEFAULT_LOAD_WINDOW = '15m';
+/** A lower default would block relief, because a typical guest of 7.5 GiB takes a target of 64 GiB from 80% to 91.7%. */
 const DEFAULT_RELIEVE_ABOVE = { memory: '92%', cpu: '95%' };
 /** The moves of Cslb use no history. */
 const CURRENT_LOADS = { usesCpuHistory: false, loadWindowMs: 0 };

@@ -37,7 +37,7 @@ export function unitGuests({ guest, companions }: Unit): readonly Guest[] {
   return companions.length === 0 ? [guest] : [guest, ...companions];
 }
 
-/** The fixed cost of each migration, added to the bytes to copy (docs/reference/balancing.md). */
+/** The fixed cost of each migration, added to the bytes to copy, so that few large migrations beat many small ones. */
 export const MIGRATION_COST_BYTES = 4 * 2 ** 30;
 
 /**
