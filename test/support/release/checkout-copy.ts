@@ -1,15 +1,34 @@
 import { execFileSync } from 'node:child_process';
-import { cpSync, existsSync, symlinkSync } from 'node:fs';
+import { cpSync, existsSync, mkdtempSync, rmSync, statSync, symlinkSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 const PROJECT = fileURLToPath(new URL('../../../', import.meta.url));
 
-/** Returns the paths of the project's files outside of the tests, also those that are not committed yet. */
-export function projectFiles(): readonly string[] {
-  const args = ['ls-files', '--cached', '--others', '--exclude-standard', '-z', ':!test/*/*'];
-  const paths = execFileSync('git', args, { cwd: PROJECT, encoding: 'utf8' }).split('\0');
-  return paths.filter((path) => path !== '' && existsSync(join(PROJECT, path)));
+/**
+ * Returns the paths of the project's files outside of the tests, but for those that Git ignores. A source archive has
+ * no repository, so an empty one stands in for it.
+ */
+export function projectFiles(cwd = PROJECT): readonly string[] {
+  const empty = mkdtempSync(join(tmpdir(), 'cslb-git-'));
+  try {
+    execFileSync('git', ['init', '--quiet', '--bare', empty]);
+    const repository = existsSync(join(cwd, '.git')) ? [] : ['--git-dir', empty, '--work-tree', cwd];
+    const args = [
+      ...repository,
+      'ls-files',
+      '--cached',
+      '--others',
+      '--exclude-standard',
+      '-z',
+      ':!test/*/*',
+    ];
+    const paths = execFileSync('git', args, { cwd, encoding: 'utf8' }).split('\0');
+    return paths.filter((path) => statSync(join(cwd, path), { throwIfNoEntry: false })?.isFile());
+  } finally {
+    rmSync(empty, { recursive: true });
+  }
 }
 
 /** Copies the project to a new directory, which a release may rewrite. The copy shares the installed packages. */
