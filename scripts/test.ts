@@ -1,8 +1,8 @@
 // Runs all test suites, or the named ones.
 //
-//   node scripts/test.ts [core|extended] [--all-tools] [SUITE ...] [FILE ...] [MOCHA OPTION ...]
+//   node scripts/test.ts [core|extended|search] [--all-tools] [SUITE ...] [FILE ...] [MOCHA OPTION ...]
 //
-// `core` and `extended` select a tier (test/README.md). By default both run. A named file runs whole, and so does a
+// The first word selects a tier (test/README.md). By default all run. A named file runs whole, and so does a
 // suite that is named after `core`, as in `npm test -- property`.
 //
 // The tools that the selected files need are fetched first, and the run fails without them. Only the whole core tier
@@ -70,6 +70,7 @@ async function fetchTools(names: readonly string[]): Promise<readonly ToolSet[]>
 function partsOf(name: string, missing: readonly ToolSet[]): readonly Part[] {
   const suite = MOCHA_SUITES.find((each) => each.name === name);
   if (suite !== undefined) return mochaParts(suite, missing);
+  if (tier === 'search') return [];
   return [{ suite: name, title: name, workload: 'computing', run: (output) => runLintSuite(tier, output) }];
 }
 

@@ -19,8 +19,11 @@ jobs:
   test:
     uses: ./.github/workflows/ci.yaml
 
+  search:
+    uses: ./.github/workflows/search.yaml
+
   executables:
-    needs: test
+    needs: [test, search]
     strategy:
       matrix:
         runner: [ubuntu-24.04, ubuntu-24.04-arm]
@@ -64,7 +67,7 @@ jobs:
           path: release/
 
   npm-package:
-    needs: test
+    needs: [test, search]
     runs-on: ubuntu-24.04
     permissions:
       contents: read

@@ -1,6 +1,6 @@
 // Repeats tests in a shuffled order until one fails.
 //
-//   node scripts/test/deflake.ts [--seed N] [--rounds N] [--grep WORD] [core|extended] [SUITE ...] [FILE ...]
+//   node scripts/test/deflake.ts [--seed N] [--rounds N] [--grep WORD] [TIER] [SUITE ...] [FILE ...]
 //
 // By default it repeats the core tier without end, and starts with a random seed.
 import { spawnSync } from 'node:child_process';

@@ -25,9 +25,13 @@ const CORE_CHECKS: readonly Check[] = [
   { title: 'recordings of releases are unchanged', command: ['node', 'scripts/release/released-files.ts'] },
 ];
 
-const CHECKS: Readonly<Record<Tier, readonly Check[]>> = { extended: EXTENDED_CHECKS, core: CORE_CHECKS };
+const CHECKS: Readonly<Record<Tier, readonly Check[]>> = {
+  extended: EXTENDED_CHECKS,
+  core: CORE_CHECKS,
+  search: [],
+};
 
-/** Runs the checks of a tier or of both, each counting as one test. */
+/** Runs the checks of one tier or of all, each counting as one test. */
 export async function runLintSuite(tier: Tier | undefined, output: Output): Promise<Counts> {
   const checks = tier === undefined ? Object.values(CHECKS).flat() : CHECKS[tier];
   let counts = NOTHING;

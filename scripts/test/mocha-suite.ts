@@ -18,7 +18,7 @@ export interface MochaSuite {
   readonly require: readonly string[];
 }
 
-/** The tests to run. Without a tier, both tiers run. */
+/** The tests to run. Without a tier, all tiers run. */
 interface Selection {
   readonly files: readonly string[];
   readonly tier: Tier | undefined;

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 
-/** Every test is in exactly one tier: `npm test` runs `core`, and `npm run test:extended` runs `extended`. */
-export const TIERS = ['core', 'extended'] as const;
+/** `npm test` runs `core`, `npm run test:extended` runs `extended`, and `npm run test:search` runs `search`. */
+export const TIERS = ['core', 'extended', 'search'] as const;
 export type Tier = (typeof TIERS)[number];
 
 /**
@@ -11,9 +11,14 @@ export type Tier = (typeof TIERS)[number];
 export const EXTENDED_TAG = '@extended';
 /** This tag in a title keeps a test of such a file in the core tier. Without one, that tier does not load the file. */
 export const CORE_TAG = '@core';
+/** This tag in a title moves tests to the searches. */
+export const SEARCH_TAG = '@search';
+/** Searches run in virtual time, and need no tools. */
+const SUITES_WITH_SEARCHES = /^test\/(integration|property)\//;
 
-/** Returns the tier of a test, given its file and its full title. */
+/** Returns the one tier of a test, given its file and its full title. */
 export function tierOf(file: string, fullTitle = ''): Tier {
+  if (fullTitle.includes(SEARCH_TAG)) return 'search';
   if (fullTitle.includes(CORE_TAG)) return 'core';
   const isTagged =
     fullTitle.includes(EXTENDED_TAG) || readFileSync(file, 'utf8').startsWith(`// ${EXTENDED_TAG}`);
@@ -26,6 +31,7 @@ export function tierOf(file: string, fullTitle = ''): Tier {
  */
 export function filesOfTier(files: readonly string[], tier: Tier | undefined): readonly string[] {
   if (tier === undefined) return files;
+  if (tier === 'search') return files.filter((file) => SUITES_WITH_SEARCHES.test(file));
   const { core = [], extended = [] } = Object.groupBy(files, (file) => tierOf(file));
   if (tier === 'extended') return [...extended, ...core];
   return [...extended.filter((file) => readFileSync(file, 'utf8').includes(CORE_TAG)), ...core];

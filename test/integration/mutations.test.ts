@@ -2,7 +2,7 @@
 import { expect } from 'chai';
 import { runCommand } from '../support/processes/run-command.ts';
 
-describe('npm run test:mutations', () => {
+describe('npm run test:mutations @search', () => {
   it('finds no surviving mutant of a safety guard but the harmless ones', async () => {
     const { code, stdout, stderr } = await runCommand(
       process.execPath,

@@ -7,7 +7,7 @@ import { brokenPromises, soakSite } from '../support/soak/sites/site-soak.ts';
 const TIMEOUT_MS = 900_000;
 
 /** The short form of `npm run soak -- --site all`. */
-describe('an operator that is left alone for a working day', () => {
+describe('an operator that is left alone for a working day @search', () => {
   it('migrates guests and pages nobody, although desktops reboot and power themselves off', async () => {
     const outcome = await soakSite({ site: 'vdi', strategy: 'Cslb', days: 1, seed: 1 });
     expect(brokenPromises(outcome)).to.deep.equal([]);

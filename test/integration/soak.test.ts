@@ -10,7 +10,7 @@ const STORM_HOURS = 2;
 const TIMEOUT_MS = 600_000;
 
 /** The short form of `npm run soak`. */
-describe('the soak', () => {
+describe('the soak @search', () => {
   for (const [seed, release, strategy] of [
     [1, '9.1', 'Cslb'],
     [2, '8.4', 'Optimize'],

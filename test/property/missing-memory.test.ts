@@ -5,6 +5,7 @@ import { followBalanceCommand, freePrintedMemory } from '../support/closed-loop/
 import { LOT_SEEDS } from '../support/closed-loop/rounds.ts';
 import { liveLabs } from '../support/commands/live-lab.ts';
 import { container, nodes, ON_ZFS, ordinaryCluster, vm } from '../support/maintenance/ordinary-clusters.ts';
+import { taggedSeeds } from '../support/properties/searches.ts';
 
 /** On these clusters, both the operator and the command must ask for memory. */
 const CORE_SEEDS = [1, 2];
@@ -41,10 +42,9 @@ describe('a guest leaves a node that is out of CPU once the printed amount of me
   const start = balancedClusters();
   const labs = liveLabs();
 
-  for (const seed of new Set([...CORE_SEEDS, ...LOT_SEEDS])) {
+  for (const [seed, tier] of taggedSeeds({ core: CORE_SEEDS }, LOT_SEEDS)) {
     const { scenario, spec } = drawCluster(seed);
     const isCore = CORE_SEEDS.includes(seed);
-    const tier = isCore ? '' : ' @extended';
 
     it(`under the operator, with seed ${seed}${tier}`, async () => {
       const world = await start(scenario, spec);

@@ -1,15 +1,17 @@
 import { appendFileSync } from 'node:fs';
 import { expect } from 'chai';
 import { liveLabs } from '../support/commands/live-lab.ts';
+import { taggedSeeds } from '../support/properties/searches.ts';
 import { BALANCERS } from '../support/stuck/balance-site.ts';
 import { causeIn, followRemedy, openingOf } from '../support/stuck/follow-remedy.ts';
 import { drawOneCause } from '../support/stuck/one-cause.ts';
 import { isRelief } from '../support/stuck/relief.ts';
 import { drawSite, type Site } from '../support/stuck/stuck-site.ts';
 
-const CORE_SEEDS = 1;
+const KEPT_SEEDS = { core: [1], extended: [2, 3, 4] };
 const SEEDS = Number(process.env.STUCK_SEEDS ?? 30);
 const FIRST_SEED = (Number(process.env.PROPERTY_SEED ?? 1) - 1) * SEEDS;
+const DRAWN_SEEDS = Array.from({ length: SEEDS }, (_, at) => FIRST_SEED + at + 1);
 /** A drawn guest has at most three obstacles besides its user's choices, and its cluster may lack memory, CPUs and the right strategy too. */
 const MAX_REMEDIES = 7;
 const MAX_WORDS = 100;
@@ -33,11 +35,9 @@ describe('a user of a random stuck cluster who does only what the first remedy s
       return expect.fail('No drawn cluster is stuck.');
     }
 
-    for (let at = 1; at <= SEEDS; at += 1) {
-      const tier = at <= CORE_SEEDS ? '' : ' @extended';
-
-      it(`gets another cause from ${balancer} each time, until the busy node is relieved, the empty one is filled, or the cluster is accepted: seed ${FIRST_SEED + at}${tier}`, async () => {
-        const drawn = await drawStuck(FIRST_SEED + at);
+    for (const [seed, tier] of taggedSeeds(KEPT_SEEDS, DRAWN_SEEDS)) {
+      it(`gets another cause from ${balancer} each time, until the busy node is relieved, the empty one is filled, or the cluster is accepted: seed ${seed}${tier}`, async () => {
+        const drawn = await drawStuck(seed);
         let { site, outcome }: { site: Site; outcome: typeof drawn.outcome } = drawn;
         const steps: { message: string; remedy: string }[] = [];
 
@@ -57,14 +57,14 @@ describe('a user of a random stuck cluster who does only what the first remedy s
           outcome = await balance(site, labs.folder);
           // More hardware changes which node is the empty one.
           const isRelieved = outcome.moves.some((move) => sites.some((each) => isRelief(each, move)));
-          if (outcome.kind === 'Moved' || hasOneCause(FIRST_SEED + at))
+          if (outcome.kind === 'Moved' || hasOneCause(seed))
             expect(isRelieved, `relief by ${JSON.stringify(outcome)}, after ${story}`).to.equal(true);
           if (PROMISES.test(openingOf(message)))
             expect(outcome.kind, `${story}\n${outcome.message}`).not.to.equal('Stuck');
         }
 
         const record = {
-          seed: FIRST_SEED + at,
+          seed,
           balancer,
           cluster: drawn.site.title,
           steps,

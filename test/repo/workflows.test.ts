@@ -77,11 +77,20 @@ describe('the workflows', () => {
     expect(asRoot?.steps?.at(-1)?.run).to.match(/^sudo .* npm test -- --all-tools image$/m);
   });
 
-  it('start no job of a release before the tests have passed', () => {
-    const { jobs } = workflow('release');
-    const isTested = (name: string): boolean =>
-      jobs[name]?.uses === './.github/workflows/ci.yaml' || [jobs[name]?.needs ?? []].flat().some(isTested);
-    expect(Object.keys(jobs).filter((name) => !isTested(name))).to.deep.equal([]);
+  for (const tests of ['ci', 'search']) {
+    it(`start no step of a release before ${tests}.yaml has passed`, () => {
+      const { jobs } = workflow('release');
+      const isTested = (name: string): boolean =>
+        jobs[name]?.uses === `./.github/workflows/${tests}.yaml` ||
+        [jobs[name]?.needs ?? []].flat().some(isTested);
+      expect(workflow(tests)).to.have.nested.property('on.workflow_call');
+      expect(Object.keys(jobs).filter((name) => jobs[name]?.steps && !isTested(name))).to.deep.equal([]);
+    });
+  }
+
+  it('run all searches on a schedule', () => {
+    expect(workflow('search')).to.have.nested.property('on.schedule[0].cron');
+    expect(steps(workflow('search')).map(({ run }) => run)).to.include('npm run test:search -- --all-tools');
   });
 
   it("download the release's files, but not Docker's build record", () => {

@@ -13,10 +13,11 @@ import {
   vm,
 } from '../../support/maintenance/ordinary-clusters.ts';
 import { openRebootWorld, type RebootWorld } from '../../support/maintenance/reboot-world.ts';
+import { taggedSeeds } from '../../support/properties/searches.ts';
 
 const HOUR_MS = 3_600_000;
 const FIRST_SEED = Number(process.env.PROPERTY_SEED ?? 1);
-const CLUSTERS = 8;
+const DRAWN_SEEDS = Array.from({ length: 8 }, (_, at) => FIRST_SEED + at);
 /** Only the backup job of pve1 saves the guests with these traits. */
 const BACKED_UP = { tags: ['saved'] };
 
@@ -66,8 +67,8 @@ describe('the preview of a reboot on an undisturbed cluster', () => {
   let world: RebootWorld;
   afterEach(() => world.close());
 
-  for (let seed = FIRST_SEED; seed < FIRST_SEED + CLUSTERS; seed += 1) {
-    it(`predicts whether the reboot completes, and names every guest that goes down or leaves a node that it is tied to (seed ${seed})`, async () => {
+  for (const [seed, tier] of taggedSeeds({ extended: [1, 2] }, DRAWN_SEEDS)) {
+    it(`predicts whether the reboot completes, and names every guest that goes down or leaves a node that it is tied to (seed ${seed})${tier}`, async () => {
       const { scenario, spec } = randomCase(seed);
       world = await openRebootWorld(scenario, { seed, spec: { ...spec, suspend: true } });
       const status = () => world.maintenance().status ?? {};

@@ -4,18 +4,18 @@ import { overfilledTarget, unmetNeed, unrelievedNodes } from '../../../support/c
 import { everydayCluster } from '../../../support/closed-loop/everyday-cluster.ts';
 import { balanceNextDay, balanceUntilRest, LOT_SEEDS } from '../../../support/closed-loop/rounds.ts';
 import { steadyCluster } from '../../../support/closed-loop/steady-cluster.ts';
+import { taggedSeeds } from '../../../support/properties/searches.ts';
 
 /** An overfull node beside two whose free memory is all page cache, and a VM whose load average overloads any node. */
 const CORE_SEEDS = [5];
-/** Two nodes, and busy nodes of which one is out of CPU. */
-const CORE_EVERYDAY_SEEDS = [2, 6];
+/** One seed for each kind of cluster. The core tier has two nodes, and busy nodes of which one is out of CPU. */
+const EVERYDAY_SEEDS = { core: [2, 6], extended: [0, 1, 3, 4, 5] };
 
 describe('the whole operator with Cslb under steady load, judged by the true state of the cluster', () => {
   const start = balancedClusters();
 
-  for (const seed of new Set([...CORE_SEEDS, ...LOT_SEEDS])) {
+  for (const [seed, tier] of taggedSeeds({ core: CORE_SEEDS }, LOT_SEEDS)) {
     const cluster = steadyCluster(seed);
-    const tier = CORE_SEEDS.includes(seed) ? '' : ' @extended';
 
     it(`comes to rest for good, overfills no target and relieves a full node: seed ${seed}, ${cluster.title}${tier}`, async () => {
       const world = await start(cluster.scenario, { strategy: 'Cslb' });
@@ -35,9 +35,8 @@ describe('the whole operator with Cslb under steady load, judged by the true sta
     });
   }
 
-  for (const seed of new Set([...CORE_EVERYDAY_SEEDS, ...LOT_SEEDS])) {
+  for (const [seed, tier] of taggedSeeds(EVERYDAY_SEEDS, LOT_SEEDS)) {
     const cluster = everydayCluster(seed);
-    const tier = CORE_EVERYDAY_SEEDS.includes(seed) ? '' : ' @extended';
 
     it(`balances the cluster, says so and comes to rest: seed ${seed}, ${cluster.title}${tier}`, async () => {
       const world = await start(cluster.scenario, { strategy: 'Cslb' });

@@ -48,7 +48,7 @@ describe('the whole operator with Optimize under steady load, judged by the true
   for (const seed of CORE_SEEDS) itBalances(`mild seed ${seed}`, steadyCluster(seed, MILD), '');
   for (const seed of REGRESSION_SEEDS) itBalances(`mild seed ${seed}`, steadyCluster(seed, MILD));
   for (const seed of LOT_SEEDS.filter((each) => !CORRECTED_SEEDS.includes(each)))
-    itBalances(`seed ${seed}`, steadyCluster(seed));
+    itBalances(`seed ${seed}`, steadyCluster(seed), ' @search');
 
   for (const seed of CORRECTED_SEEDS) {
     const cluster = steadyCluster(seed);

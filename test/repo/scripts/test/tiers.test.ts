@@ -1,6 +1,13 @@
 import { globSync, readFileSync } from 'node:fs';
 import { expect } from 'chai';
-import { CORE_TAG, EXTENDED_TAG, filesOfTier, type Tier, tierOf } from '../../../../scripts/test/tiers.ts';
+import {
+  CORE_TAG,
+  EXTENDED_TAG,
+  filesOfTier,
+  SEARCH_TAG,
+  type Tier,
+  tierOf,
+} from '../../../../scripts/test/tiers.ts';
 import { runSampleSuite } from '../../../support/source/sample-suite.ts';
 
 const SAMPLE = `
@@ -11,6 +18,7 @@ describe('mixed', () => {
 describe('build ${EXTENDED_TAG}', () => {
   before(() => console.log('ran hook'));
   it('built', () => console.log('ran built'));
+  it('seeks ${SEARCH_TAG}', () => console.log('ran search'));
 });`;
 
 const runSample = (tier: Tier | undefined, ...mochaOptions: readonly string[]) =>
@@ -25,7 +33,14 @@ describe('the test tiers', () => {
   it('run each test and its hooks in exactly one tier', async () => {
     expect(await runSample('core')).to.deep.equal(['quick']);
     expect(await runSample('extended')).to.deep.equal(['slow', 'hook', 'built']);
+    expect(await runSample('search')).to.deep.equal(['hook', 'search']);
     expect(filesOfTier(all, 'extended')).to.have.members(all);
+  });
+
+  it('have searches only in files that `npm run test:search` loads', () => {
+    const tagged = all.filter((file) => readFileSync(file, 'utf8').includes(SEARCH_TAG));
+    expect(tagged).to.include('test/integration/mutations.test.ts');
+    expect(filesOfTier(all, 'search')).to.include.members([...tagged, ...importing('properties/searches')]);
   });
 
   it('keep a test with CORE_TAG in the core tier, although its file is extended', async () => {

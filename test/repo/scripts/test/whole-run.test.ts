@@ -4,6 +4,7 @@ import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writ
 import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { expect } from 'chai';
+import { SEARCH_TAG } from '../../../../scripts/test/tiers.ts';
 import { installGo } from '../../../support/processes/tool-programs.ts';
 
 const UNIT = 'test/unit/sample.test.ts';
@@ -65,6 +66,13 @@ describe('in a sample project without tools,', () => {
       installGo(join(cwd, 'bin'));
       expect(run('extended --all-tools e2e lint').stdout).to.match(/lint: 4 passed.*\ne2e: 1 passed/);
       expect(run('lint').stdout).to.include('lint: 6 passed');
+    });
+
+    it('runs only the searches in their tier, and needs no tool for them', () => {
+      write('test/property/sample.test.ts', `it('is kept', () => {}); it('seeks ${SEARCH_TAG}', () => {});`);
+      const { status, stdout } = run('search --all-tools');
+      expect(stdout).to.match(/\n1 passed, 0 failed, 0 skipped\n$/);
+      expect(status).to.equal(0);
     });
 
     it('skips the tests of the tools if their cache cannot be created', () => {

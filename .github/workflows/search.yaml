@@ -1,0 +1,27 @@
+# The searches of test/README.md: the mutation check, further random seeds and long soaks.
+name: Search
+on:
+  schedule:
+    - cron: '17 2 * * *'
+  workflow_dispatch:
+  workflow_call:
+
+permissions:
+  contents: read
+
+jobs:
+  search:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@d23441a48e516b6c34aea4fa41551a30e30af803 # v6.1.0
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@249970729cb0ef3589644e2896645e5dc5ba9c38 # v6.5.0
+        with:
+          node-version: 24
+          cache: npm
+      - run: npm run test:search -- --all-tools
+        env:
+          # Each night draws other cases. A release gets the same ones as a clone, so that luck does not decide it.
+          PROPERTY_SEED: ${{ github.event_name == 'schedule' && github.run_number || 1 }}
