@@ -1,5 +1,5 @@
 import { flushCompileCache } from 'node:module';
-import { tierOf } from './tiers.ts';
+import { runsInTier } from './tiers.ts';
 
 /**
  * The root hook that removes all tests outside the tier in `TEST_TIER`. Unlike a filter on titles, it leaves
@@ -15,8 +15,8 @@ export const mochaHooks = {
 };
 
 function prune(suite: Mocha.Suite): void {
-  suite.tests = suite.tests.filter(
-    (test) => tierOf(test.file ?? '', test.fullTitle()) === process.env.TEST_TIER,
+  suite.tests = suite.tests.filter((test) =>
+    runsInTier(process.env.TEST_TIER, test.file ?? '', test.fullTitle()),
   );
   suite.suites.forEach(prune);
 }

@@ -13,16 +13,23 @@ export const EXTENDED_TAG = '@extended';
 export const CORE_TAG = '@core';
 /** This tag in a title moves tests to the searches. */
 export const SEARCH_TAG = '@search';
+/** A test with this tag in its title tries a sample of its cases in its own tier, and the others as a search. */
+export const SAMPLED_TAG = '@sampled';
 /** Searches run in virtual time, and need no tools. */
 const SUITES_WITH_SEARCHES = /^test\/(integration|property)\//;
 
-/** Returns the one tier of a test, given its file and its full title. */
+/** Returns the tier of a test, given its file and its full title. */
 export function tierOf(file: string, fullTitle = ''): Tier {
   if (fullTitle.includes(SEARCH_TAG)) return 'search';
   if (fullTitle.includes(CORE_TAG)) return 'core';
   const isTagged =
     fullTitle.includes(EXTENDED_TAG) || readFileSync(file, 'utf8').startsWith(`// ${EXTENDED_TAG}`);
   return isTagged ? 'extended' : 'core';
+}
+
+/** Whether a tier runs a test. */
+export function runsInTier(tier: string | undefined, file: string, fullTitle: string): boolean {
+  return tierOf(file, fullTitle) === tier || (tier === 'search' && fullTitle.includes(SAMPLED_TAG));
 }
 
 /**

@@ -10,6 +10,7 @@ import { makePlan } from '../../../src/balancing/planner.ts';
 import { havingLeft } from '../../support/balancing/cluster-model.ts';
 import { loaded, vm } from '../../support/balancing/loaded-cluster.ts';
 import { optimize, rule } from '../../support/balancing/placement-settings.ts';
+import { sampledRuns } from '../../support/properties/searches.ts';
 
 const NODES = ['pve1', 'pve2', 'pve3', 'pve4'];
 /** The limit that detects endless oscillation. Clusters of this size need far fewer plans. */
@@ -77,7 +78,7 @@ function settle(start: Cluster, settings: BalanceSettings): Cluster {
 }
 
 describe('a cluster under steady load', () => {
-  it('converges, whatever pulls its guests, and again after a node was drained and came back', () => {
+  it('converges, whatever pulls its guests, and again after a node was drained and came back @sampled', () => {
     fc.assert(
       fc.property(anyCase, ({ guests, maxMigrations, memoryMark }) => {
         const settings = wishes(maxMigrations, memoryMark);
@@ -93,7 +94,7 @@ describe('a cluster under steady load', () => {
         });
         expect(settle(drained, settings).guests).to.have.length(guests.length);
       }),
-      { numRuns: 12 },
+      sampledRuns(12),
     );
   });
 });

@@ -7,6 +7,7 @@ import { parse } from 'yaml';
 import type { GuestDocument } from '../../../simulator/scenario/guest-document.ts';
 import { liveLabs } from '../../support/commands/live-lab.ts';
 import { runCslb } from '../../support/commands/run-cslb.ts';
+import { sampledRuns } from '../../support/properties/searches.ts';
 
 const storages = [
   { name: 'ceph-vm', type: 'rbd', content: 'images,rootdir', shared: true },
@@ -87,7 +88,7 @@ describe('the first plan of a random small cluster', function () {
     labs.save('config.yaml', JSON.stringify(settings));
   }
 
-  it('gives each guest one reason, and frees the guests that it names if its advice is followed', async () => {
+  it('gives each guest one reason, and frees the guests that it names if its advice is followed @sampled', async () => {
     const property = fc.asyncProperty(anyGuests, anyConfig, async (guests, config) => {
       const { env, clock } = await labs.start({ guests, storages });
       const args = ['plan', '--verbose', '--config-file', labs.save('config.yaml', config)];
@@ -120,6 +121,6 @@ describe('the first plan of a random small cluster', function () {
         ).to.deep.equal([]);
       }
     });
-    await fc.assert(property, { numRuns: 12, endOnFailure: true });
+    await fc.assert(property, { ...sampledRuns(12), endOnFailure: true });
   });
 });

@@ -3,22 +3,24 @@
 import { expect } from 'chai';
 import type { MaintenanceValues } from '../../../src/commands/maintain/maintenance-options.ts';
 import { BOUND, killableReboot, NODES } from '../../support/maintenance/killable-command.ts';
+import { callsUpTo } from '../../support/policies/killable-calls.ts';
+import { sampledKills } from '../../support/properties/searches.ts';
 
 /** Runs `cslb reboot`, kills it after its n-th call to Proxmox or the state file, and runs it again. */
 async function rebootWithCrash(at?: number, flags: MaintenanceValues = {}) {
   const night = killableReboot();
   const code = (await night.run(flags, at)) ?? (await night.run(flags));
-  return { ...night, code, calls: night.calls.count, output: night.output() };
+  return { ...night, code, calls: night.calls.count, writes: night.calls.writes, output: night.output() };
 }
 
 describe('cslb reboot that is killed and run again', function () {
   this.timeout(600_000);
 
-  it('reboots each node and restarts its guests exactly once, wherever the kill happened', async () => {
-    const { calls } = await rebootWithCrash();
+  it('reboots each node and restarts its guests exactly once, wherever the kill happened @sampled', async () => {
+    const { calls, writes } = await rebootWithCrash();
     expect(calls).to.be.above(100);
     // The last call forgets the finished maintenance, after the command has reported its success.
-    for (let at = 1; at < calls; at += 1) {
+    for (const at of sampledKills(callsUpTo(calls - 1), writes)) {
       const { code, proxmox, held, output } = await rebootWithCrash(at);
       const what = `crash at ${at}:\n${output}`;
       expect(code, what).to.equal(0);

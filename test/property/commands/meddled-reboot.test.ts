@@ -10,6 +10,7 @@ import {
   meddle,
   meddling,
 } from '../../support/maintenance/meddling-person.ts';
+import { sampledRuns } from '../../support/properties/searches.ts';
 
 const STEPS = { 'before-reboot': 'before', 'after-reboot': 'after', return: true };
 const REBOOT_TIMEOUT_MS = 20 * 60_000;
@@ -24,7 +25,7 @@ describe('cslb reboot that is killed at any call, and in which a person then ste
     anyCall = fc.noBias(fc.integer({ min: 1, max: undisturbed.calls.count - 1 }));
   });
 
-  it('leaves every guest running, or names it and fails, and takes the second step after each boot', async () => {
+  it('leaves every guest running, or names it and fails, and takes the second step after each boot @sampled', async () => {
     await fc.assert(
       fc.asyncProperty(anyCall, meddling, async (at, acts) => {
         const night = killableReboot();
@@ -54,11 +55,11 @@ describe('cslb reboot that is killed at any call, and in which a person then ste
         const seconds = night.steps.map(({ text: step }) => step).filter((step) => step.startsWith('after'));
         for (const node of NODES) expect(seconds.join(), text).to.include(node);
       }),
-      { numRuns: 40, endOnFailure: true },
+      { ...sampledRuns(40), endOnFailure: true },
     );
   });
 
-  it('reboots no node a month later without a new yes, and does not succeed', async () => {
+  it('reboots no node a month later without a new yes, and does not succeed @sampled', async () => {
     await fc.assert(
       fc.asyncProperty(anyCall, meddling, async (at, acts) => {
         const night = killableReboot();
@@ -75,7 +76,7 @@ describe('cslb reboot that is killed at any call, and in which a person then ste
         expect(code, text).not.to.equal(0);
         expectRunningOrNamed(night.proxmox, false, text);
       }),
-      { numRuns: 20, endOnFailure: true },
+      { ...sampledRuns(20), endOnFailure: true },
     );
   });
 });

@@ -15,6 +15,7 @@ import { createProxmoxCluster } from '../../../src/proxmox/proxmox-cluster.ts';
 import { recordedIo } from '../../support/commands/command-io.ts';
 import { type LiveLab, liveLabs } from '../../support/commands/live-lab.ts';
 import { runCslb } from '../../support/commands/run-cslb.ts';
+import { sampledRuns } from '../../support/properties/searches.ts';
 import { testClient } from '../../support/proxmox-api/proxmox-client.ts';
 import { OPERATOR_TOKEN } from '../../support/simulator/scenarios.ts';
 
@@ -105,7 +106,7 @@ async function operatorPlan({ simulator }: LiveLab, policy: string) {
 describe('one cluster and one policy', () => {
   const labs = liveLabs();
 
-  it('give the same plan in `cslb plan`, `cslb balance --dry-run` and the operator', async () => {
+  it('give the same plan in `cslb plan`, `cslb balance --dry-run` and the operator @sampled', async () => {
     let migrations = 0;
     const property = fc.asyncProperty(guests, specs, async (drawn, spec) => {
       const lab = await labs.start({ guests: drawn });
@@ -129,7 +130,7 @@ describe('one cluster and one policy', () => {
       expect(movesOf(await operatorPlan(lab, policy)), 'the operator').to.deep.equal(planned);
       migrations += planned.length;
     });
-    await fc.assert(property, { numRuns: 15, endOnFailure: true });
+    await fc.assert(property, { ...sampledRuns(15), endOnFailure: true });
     expect(migrations).to.be.above(0);
   });
 });

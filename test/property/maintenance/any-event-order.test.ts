@@ -5,6 +5,7 @@ import fc from 'fast-check';
 import { RETRY_NODES } from '../../../src/api/resource.ts';
 import { expectNoHarm, isComplete, isLeaving } from '../../support/policies/maintenance-assertions.ts';
 import { createPolicyWorld, type PolicyWorld } from '../../support/policies/policy-world.ts';
+import { sampledRuns } from '../../support/properties/searches.ts';
 import type { FakeReboot } from '../../support/proxmox-cluster/fake-power.ts';
 
 const MINUTE = 60_000;
@@ -67,7 +68,7 @@ function retry(world: PolicyWorld): void {
 }
 
 describe('under any sequence of faults and user actions, a rolling reboot', () => {
-  it('never takes two nodes down at once, shuts no guest down, and reboots only nodes with an outdated kernel', async () => {
+  it('never takes two nodes down at once, shuts no guest down, and reboots only nodes with an outdated kernel @sampled', async () => {
     const course = fc.array(fc.tuple(fc.integer({ min: 0, max: 12 * MINUTE }), act), { maxLength: 12 });
     await fc.assert(
       fc.asyncProperty(course, async (acts) => {
@@ -90,7 +91,7 @@ describe('under any sequence of faults and user actions, a rolling reboot', () =
         expect(reboots.filter(needless)).to.deep.equal([]);
         expectNoHarm(world);
       }),
-      { numRuns: 20 },
+      sampledRuns(20),
     );
   });
 });

@@ -2,8 +2,10 @@
 
 import { expect } from 'chai';
 import { answerGate } from '../../support/maintenance/gate-answers.ts';
+import { callsUpTo } from '../../support/policies/killable-calls.ts';
 import { expectNoHarm, isComplete, rebooted } from '../../support/policies/maintenance-assertions.ts';
 import { createPolicyWorld, type PolicyWorld } from '../../support/policies/policy-world.ts';
+import { sampledKills } from '../../support/properties/searches.ts';
 
 const HOUR = 3_600_000;
 const NODES = ['pve3', 'pve5'];
@@ -20,19 +22,17 @@ function begin(spec: object = {}): PolicyWorld {
   return world;
 }
 
-async function callsUndisturbed(): Promise<number> {
-  const world = begin();
-  expect(await world.run(3 * HOUR, () => isComplete(world))).to.equal(true);
-  return world.ioCalls;
-}
-
 describe('an interrupted rolling reboot', () => {
-  // Each test tries every fifth call, so that none takes long. Reconcile timeouts are rare, and get only one test.
-  const SLICES = [...[1, 2, 3, 4, 5].map((first) => ['After', first] as const), ['Late', 1] as const];
-  for (const [when, first] of SLICES) {
-    it(`reboots each node and restarts its guests exactly once if ${when === 'Late' ? 'a reconcile times out' : 'the operator is killed'} at API call ${first}, ${first + 5}, ${first + 10} and so on`, async () => {
-      const calls = await callsUndisturbed();
-      for (let at = first; at <= calls; at += 5) {
+  // Reconcile timeouts are rare, so they are tried only at every fifth call.
+  for (const [when, what, step] of [
+    ['After', 'the operator is killed at any', 1],
+    ['Late', 'a reconcile times out at an', 5],
+  ] as const) {
+    it(`reboots each node and restarts its guests exactly once if ${what} API call @sampled`, async () => {
+      const undisturbed = begin();
+      expect(await undisturbed.run(3 * HOUR, () => isComplete(undisturbed))).to.equal(true);
+      const calls = callsUpTo(undisturbed.ioCalls).filter((_, index) => index % step === 0);
+      for (const at of sampledKills(calls, undisturbed.ioWrites)) {
         const world = begin();
         world.crashAt({ at, when });
         expect(await world.run(6 * HOUR, () => isComplete(world)), `complete after ${at}`).to.equal(true);
@@ -41,7 +41,7 @@ describe('an interrupted rolling reboot', () => {
         expect(world.proxmox.guests.get(BOUND)?.status).to.equal('running');
         expectNoHarm(world);
       }
-    });
+    }).timeout(1_200_000);
   }
 });
 
@@ -61,8 +61,7 @@ describe('when the operator is killed at any API call, a maintenance with gates'
   }
 
   /** Returns the calls of the reconciles that change `status.gate`. The properties above cover the others. */
-  async function callsAtGates(): Promise<readonly number[]> {
-    const world = begin(GATED);
+  async function callsAtGates(world: PolicyWorld): Promise<readonly number[]> {
     const calls: number[] = [];
     let last = { gate: 'null', ioCalls: 0 };
     await passGates(world, () => {
@@ -73,10 +72,11 @@ describe('when the operator is killed at any API call, a maintenance with gates'
     return calls;
   }
 
-  it('waits once at each gate, and reboots each node between its two gates', async () => {
-    const calls = await callsAtGates();
+  it('waits once at each gate, and reboots each node between its two gates @sampled', async () => {
+    const undisturbed = begin(GATED);
+    const calls = await callsAtGates(undisturbed);
     expect(calls.length).to.be.above(40);
-    for (const at of calls) {
+    for (const at of sampledKills(calls, undisturbed.ioWrites)) {
       const world = begin(GATED);
       world.crashAt({ at, when: at % 7 === 0 ? 'Late' : 'After' });
       const passed = await passGates(world);
@@ -93,7 +93,7 @@ describe('when the operator is killed at any API call, a maintenance with gates'
   });
 
   for (const outcome of ['Failed', 'TimedOut'] as const) {
-    it(`reboots no node if the first gate ends in the state ${outcome}`, async () => {
+    it(`reboots no node if the first gate ends in the state ${outcome} @sampled`, async () => {
       async function reachOutcome(world: PolicyWorld): Promise<boolean> {
         return await world.run(HOUR, () => {
           if (outcome === 'Failed') answerGate(world, 'Fail');
@@ -103,7 +103,7 @@ describe('when the operator is killed at any API call, a maintenance with gates'
       const spec = { ...GATED, timeouts: { gate: '3m' } };
       const undisturbed = begin(spec);
       await reachOutcome(undisturbed);
-      for (let at = 1; at <= undisturbed.ioCalls; at += 1) {
+      for (const at of sampledKills(callsUpTo(undisturbed.ioCalls), undisturbed.ioWrites)) {
         const world = begin(spec);
         world.crashAt({ at, when: 'After' });
         expect(await reachOutcome(world), `${outcome} after ${at}`).to.equal(true);

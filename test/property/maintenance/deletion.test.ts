@@ -14,6 +14,7 @@ import {
 } from '../../support/policies/kubernetes-nodes.ts';
 import { expectNoHarm, rebooted, stateOf } from '../../support/policies/maintenance-assertions.ts';
 import { checkpointData, reportedProblem } from '../../support/policies/own-namespace.ts';
+import { sampledRuns } from '../../support/properties/searches.ts';
 
 const deletions = fc.record({
   state: fc.constantFrom('Draining', 'Drained', 'Rebooting', 'Settling'),
@@ -77,9 +78,9 @@ async function deleteMaintenance(deletion: Deletion): Promise<void> {
 }
 
 describe('a maintenance that is deleted at any time', () => {
-  it('releases its lock, uncordons its Nodes and starts its guests, or else reports the commands that do so', () =>
+  it('releases its lock, uncordons its Nodes and starts its guests, or else reports the commands that do so @sampled', () =>
     fc.assert(fc.asyncProperty(deletions, deleteMaintenance), {
-      numRuns: 40,
+      ...sampledRuns(40),
       examples: [[LOSES_ALL_ACCESS]],
     }));
 });

@@ -14,6 +14,7 @@ import {
 } from '../../support/policies/kubernetes-nodes.ts';
 import { expectNoHarm, isComplete, stateOf } from '../../support/policies/maintenance-assertions.ts';
 import { messageOf, runUntil, worldWithGuest } from '../../support/policies/worker-reboot.ts';
+import { sampledRuns } from '../../support/properties/searches.ts';
 
 /** The requests that `read-faults.test.ts` leaves out: writes, and those to another Kubernetes cluster. */
 const REQUESTS = [
@@ -93,10 +94,10 @@ async function reboot(request: string, fault: Fault): Promise<void> {
 
 describe('when a host runs a control-plane Node of another Kubernetes cluster,', () => {
   for (const request of REQUESTS) {
-    it(`failing '${request}' requests never let the host reboot with that Node undrained, or the maintenance complete with it cordoned`, () =>
+    it(`failing '${request}' requests never let the host reboot with that Node undrained, or the maintenance complete with it cordoned @sampled`, () =>
       fc.assert(
         fc.asyncProperty(faults, (fault) => reboot(request, fault)),
-        { numRuns: 3 },
+        sampledRuns(3),
       ));
   }
 });

@@ -9,6 +9,7 @@ import { afterMoves } from '../../../src/maintenance/drain/projected-cluster.ts'
 import { examined, gib, volume } from '../../support/balancing/cluster-model.ts';
 import { loaded, vm } from '../../support/balancing/loaded-cluster.ts';
 import { type DrainTraits, decidedDrain } from '../../support/maintenance/decided-drain.ts';
+import { sampled } from '../../support/properties/searches.ts';
 
 const FIRST_SEED = Number(process.env.PROPERTY_SEED ?? 1);
 const CLUSTERS = Number(process.env.PROPERTY_RUNS ?? 120);
@@ -168,8 +169,8 @@ describe('on nearly full nodes, a reboot', () => {
     expect(Math.min(...Object.values(seen)), JSON.stringify(seen)).to.be.at.least(CLUSTERS / 20);
   }).timeout(600_000);
 
-  it('chooses the same guests to shut down when it decides again after each migration of the drain', async () => {
-    for (const seed of seeds.slice(0, CLUSTERS / 3)) {
+  it('chooses the same guests to shut down when it decides again after each migration of the drain @sampled', async () => {
+    for (const seed of sampled(seeds.slice(0, CLUSTERS / 3), (each) => each % 4 === 0)) {
       const { cluster, traits } = randomCase(seed);
       const first = await decidedDrain(cluster, traits);
       let [state, decision] = [cluster, first];

@@ -13,6 +13,7 @@ import {
 } from '../../support/maintenance/meddling-person.ts';
 import { isComplete, stateOf } from '../../support/policies/maintenance-assertions.ts';
 import { createPolicyWorld, type PolicyWorld } from '../../support/policies/policy-world.ts';
+import { sampledRuns } from '../../support/properties/searches.ts';
 
 const HOUR = 3_600_000;
 const NODES = ['pve3', 'pve5'];
@@ -48,7 +49,7 @@ async function passGates(world: PolicyWorld, isDue = () => false): Promise<reado
 }
 
 describe('a rolling reboot in which a person steps in', () => {
-  it('leaves every guest running and brings each node to its second gate, wherever the operator was killed', async () => {
+  it('leaves every guest running and brings each node to its second gate, wherever the operator was killed @sampled', async () => {
     const undisturbed = begin();
     await passGates(undisturbed);
     const anyCall = fc.noBias(fc.integer({ min: 1, max: undisturbed.ioCalls }));
@@ -65,7 +66,7 @@ describe('a rolling reboot in which a person steps in', () => {
         expect([...before, ...after]).to.include.members(NODES.map((node) => `AfterReboot ${node}`));
         expect(world.violations).to.deep.equal([]);
       }),
-      { numRuns: 20, endOnFailure: true },
+      { ...sampledRuns(20), endOnFailure: true },
     );
   });
 

@@ -117,7 +117,7 @@ async function liveThroughMonth(
 }
 
 describe('over a year of reboots on one cluster, two operators and two tenants', () => {
-  it('never take two nodes down at once, update every node each month, and need no intervention until a node breaks', async () => {
+  it('never take two nodes down at once, update every node each month, and need no intervention until a node breaks @search', async () => {
     await fc.assert(
       fc.asyncProperty(
         fc.array(TROUBLE, { minLength: 12, maxLength: 12 }),

@@ -5,6 +5,7 @@ import fc from 'fast-check';
 import { apiError } from '../../support/kubernetes/fake-api-client.ts';
 import { expectConsistentRecord, inFlight } from '../../support/policies/policy-assertions.ts';
 import { createPolicyWorld, type PolicyWorld } from '../../support/policies/policy-world.ts';
+import { sampledRuns } from '../../support/properties/searches.ts';
 
 const MINUTE_MS = 60_000;
 const SPEC = { interval: '1m', historyLimit: 140, tolerance: '10%' };
@@ -134,7 +135,7 @@ async function settle(world: PolicyWorld): Promise<void> {
 }
 
 describe('whatever happens to a policy', () => {
-  it('no guest has two migrations open, and each of ours is in the record once', async () => {
+  it('no guest has two migrations open, and each of ours is in the record once @sampled', async () => {
     await fc.assert(
       fc.asyncProperty(anyHistory, async (history) => {
         const world = createPolicyWorld();
@@ -144,11 +145,11 @@ describe('whatever happens to a policy', () => {
         expectConsistentRecord(world);
         expect(inFlight(world), 'still under way').to.deep.equal([]);
       }),
-      { numRuns: 40 },
+      sampledRuns(40),
     );
   });
 
-  it('no guest has two migrations open, even if the status is wiped repeatedly, or a part of it', async () => {
+  it('no guest has two migrations open, even if the status is wiped repeatedly, or a part of it @sampled', async () => {
     const wipe = fc.constantFrom(
       happening('status wiped', (world) => world.wipeStatus('lab')),
       happening('list of migrations emptied', (world) =>
@@ -166,7 +167,7 @@ describe('whatever happens to a policy', () => {
           expect(world.violations.filter((violation) => violation.includes('is open'))).to.deep.equal([]);
         },
       ),
-      { numRuns: 40 },
+      sampledRuns(40),
     );
   });
 });

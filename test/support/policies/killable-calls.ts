@@ -23,6 +23,8 @@ export interface KillableProcess {
 export interface KillableCalls {
   /** The total number of calls by all processes. */
   readonly count: number;
+  /** The numbers of the calls that may have changed something. */
+  readonly writes: ReadonlySet<number>;
   /** Schedules a crash, counting from the next call. */
   crashAt(point: CrashPoint): void;
   /** Cancels the scheduled crash. */
@@ -31,8 +33,16 @@ export interface KillableCalls {
   mortal<T extends object>(target: T, calls: readonly (keyof T)[], process: () => KillableProcess): T;
 }
 
+const READING_CALL = /^(examine|get|list|may|missing|read|sees|taskTargets|was)/;
+
+/** Returns the numbers of the first `count` calls. */
+export function callsUpTo(count: number): readonly number[] {
+  return Array.from({ length: count }, (_, at) => at + 1);
+}
+
 export function createKillableCalls(): KillableCalls {
   let count = 0;
+  const writes = new Set<number>();
   let crashPoint: CrashPoint | undefined;
 
   function die(process: KillableProcess): never {
@@ -53,6 +63,7 @@ export function createKillableCalls(): KillableCalls {
           const self = process();
           if (self.dead) throw new ProcessEnded('a dead process called');
           count += 1;
+          if (!READING_CALL.test(String(name))) writes.add(count);
           const last = crashPoint?.at === count ? crashPoint.when : undefined;
           if (last === 'Before') die(self);
           if (last === 'Late') self.expire?.();
@@ -79,5 +90,6 @@ export function createKillableCalls(): KillableCalls {
       crashPoint = undefined;
     },
     mortal,
+    writes,
   };
 }

@@ -63,6 +63,7 @@ export interface PolicyWorld extends MaintenanceObjects, KubernetesSettings {
   readonly violations: readonly string[];
   /** Calls of the API server and of Proxmox since the world began. */
   readonly ioCalls: number;
+  readonly ioWrites: ReadonlySet<number>;
   readonly reconciles: number;
   /** The PveClusters that policies wanted probed again, in order. */
   readonly doubts: readonly string[];
@@ -301,6 +302,7 @@ export function createPolicyWorld(equalNodes?: number, guestsEach = 12, other?: 
     lookForNodes: (cluster = 'lab') => queue.add(`${NODES}${keyOf(cluster)}`),
     planner: cachingPlanner,
     cachedPolicies: undefined,
+    ioWrites: calls.writes,
     get ioCalls() {
       return calls.count;
     },

@@ -17,3 +17,29 @@ export function taggedSeeds(
     ...core.map((seed) => [seed, ''] as const),
   ]);
 }
+
+/** Returns the cases that a `@sampled` test tries in this tier. Without a tier, it tries all. */
+export function sampled<T>(
+  cases: readonly T[],
+  isInSample: (one: T) => boolean,
+  tier = process.env.TEST_TIER,
+): readonly T[] {
+  return tier ? cases.filter((one) => isInSample(one) !== (tier === 'search')) : cases;
+}
+
+/**
+ * Returns fast-check's options for a `@sampled` property. The sample is the first quarter of the runs, which begin with the
+ * property's `examples`.
+ */
+export function sampledRuns(total: number, tier = process.env.TEST_TIER): { numRuns: number; path?: string } {
+  const runs = sampled([...Array(total).keys()], (run) => run < total / 4, tier);
+  return { numRuns: runs.length, ...(runs[0] ? { path: String(runs[0]) } : {}) };
+}
+
+/**
+ * Returns those of `calls` after which a `@sampled` test kills its process. A kill after a read leaves the same stored state as
+ * a kill after the last write, only later. So the sample has every write, and a tenth of the reads.
+ */
+export function sampledKills(calls: readonly number[], writes: ReadonlySet<number>): readonly number[] {
+  return sampled(calls, (at) => writes.has(at) || at % 10 === 0);
+}

@@ -8,6 +8,7 @@ import type { ScenarioDocument } from '../../../../simulator/scenario/document.t
 import { blockedPools, hasMonitorQuorum } from '../../../../simulator/world/ceph.ts';
 import { liveLabs } from '../../../support/commands/live-lab.ts';
 import { runCslb } from '../../../support/commands/run-cslb.ts';
+import { sampledRuns } from '../../../support/properties/searches.ts';
 import {
   diskOn,
   equipped,
@@ -213,13 +214,13 @@ describe('cslb check', () => {
     expect(answers).to.include.members(['yes', 'no', 'unknown']);
   });
 
-  it('says yes for healthy clusters with ample capacity', async () => {
+  it('says yes for healthy clusters with ample capacity @sampled', async () => {
     await fc.assert(
       fc.asyncProperty(scenarios(true), async (scenario) => {
         const { answer, message } = await check(scenario);
         expect(answer, message).to.equal('yes');
       }),
-      { numRuns: 12 },
+      sampledRuns(12),
     );
   });
 });

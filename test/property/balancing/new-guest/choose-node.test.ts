@@ -15,6 +15,7 @@ import { planOptimize } from '../../../../src/balancing/optimize/optimize.ts';
 import { createRandom, shuffled } from '../../../../src/lib/random.ts';
 import { gib } from '../../../support/balancing/cluster-model.ts';
 import { plannerCase, unconstrainedCase } from '../../../support/balancing/planner-cases.ts';
+import { sampledRuns } from '../../../support/properties/searches.ts';
 
 const size = fc.record({ gibs: fc.integer({ min: 1, max: 48 }), cpuCount: fc.integer({ min: 1, max: 8 }) });
 const tags = fc.subarray(['web', 'db']);
@@ -59,7 +60,7 @@ describe('whatever the cluster, the node chosen for a new guest', () => {
     ['likely clusters', plannerCase],
     ['strange clusters', unconstrainedCase],
   ] as const) {
-    it(`is one where Optimize leaves the guest, if there is any, on ${kind}`, () => {
+    it(`is one where Optimize leaves the guest, if there is any, on ${kind} @sampled`, () => {
       fc.assert(
         fc.property(cases, wish, (one, wanted) => {
           const guest = expected(one, wanted);
@@ -71,11 +72,11 @@ describe('whatever the cluster, the node chosen for a new guest', () => {
             if (whyNot.startsWith('possible')) expect(isMigrated(guest, name, one), name).to.equal(true);
           }
         }),
-        { numRuns: 12 },
+        sampledRuns(12),
       );
     });
 
-    it(`is the same in whatever order the lists are, on ${kind}`, () => {
+    it(`is the same in whatever order the lists are, on ${kind} @sampled`, () => {
       fc.assert(
         fc.property(cases, fc.nat(), (one, seed) => {
           const random = createRandom(seed);
@@ -88,7 +89,7 @@ describe('whatever the cluster, the node chosen for a new guest', () => {
           const choice = chooseNode(expected(one, wanted), one.settings);
           expect(chooseNode(expected({ ...one, cluster }, wanted), one.settings)).to.deep.equal(choice);
         }),
-        { numRuns: 6 },
+        sampledRuns(6),
       );
     });
   }

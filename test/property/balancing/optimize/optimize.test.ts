@@ -18,6 +18,7 @@ import {
   unconstrainedCase,
 } from '../../../support/balancing/planner-cases.ts';
 import { findPathToTolerance } from '../../../support/balancing/reachable-placement.ts';
+import { sampledRuns } from '../../../support/properties/searches.ts';
 
 const CASES = [
   ['likely clusters', plannerCase],
@@ -40,16 +41,16 @@ function isCut(one: PlannerCase): boolean {
 
 function alwaysHolds(
   cases: fc.Arbitrary<PlannerCase>,
-  numRuns: number,
+  runs: fc.Parameters<[PlannerCase]>,
   check: (one: PlannerCase) => void,
 ): void {
-  fc.assert(fc.property(cases, check), { numRuns });
+  fc.assert(fc.property(cases, check), runs);
 }
 
 describe('whatever the cluster, Optimize', () => {
   for (const [kind, cases] of CASES) {
-    it(`never makes a rule worse, exceeds the capacity of a target, or moves what may not move, on ${kind}`, () => {
-      alwaysHolds(cases, 20, (one) => {
+    it(`never makes a rule worse, exceeds the capacity of a target, or moves what may not move, on ${kind} @sampled`, () => {
+      alwaysHolds(cases, sampledRuns(20), (one) => {
         const { worsened, overRoom, forbidden } = evaluatePlan(
           one.cluster,
           one.settings,
@@ -63,7 +64,7 @@ describe('whatever the cluster, Optimize', () => {
       });
     });
 
-    it(`plans the same in whatever order the lists are, on ${kind}`, () => {
+    it(`plans the same in whatever order the lists are, on ${kind} @sampled`, () => {
       fc.assert(
         fc.property(cases, fc.nat(), (one, seed) => {
           const random = createRandom(seed);
@@ -80,22 +81,22 @@ describe('whatever the cluster, Optimize', () => {
           const settings = { ...one.settings, placement: { ...one.settings.placement, rules } };
           expect(makePlan(other, settings)).to.deep.equal(plan(one));
         }),
-        { numRuns: 10 },
+        sampledRuns(10),
       );
     });
   }
 
-  it('ends its search without a timeout, and overfills no target, if guests free less memory than they take', () => {
+  it('ends its search without a timeout, and overfills no target, if guests free less memory than they take @sampled', () => {
     const ends = fc.property(fc.nat(), (seed) => {
       const one = tightDrain(seed);
       expect(evaluatePlan(one.cluster, one.settings, plan(one).migrations).overRoom).to.deep.equal([]);
     });
     // In the example, an exchange and its reverse both seem to free memory.
-    fc.assert(ends, { numRuns: 10, examples: [[6]] });
+    fc.assert(ends, { ...sampledRuns(10), examples: [[6]] });
   });
 
-  it('fills no node above relieveAbove but for rules and drains', () => {
-    alwaysHolds(plannerCase, 15, (given) => {
+  it('fills no node above relieveAbove but for rules and drains @sampled', () => {
+    alwaysHolds(plannerCase, sampledRuns(15), (given) => {
       const relieveAbove = { cpu: 0.7, memory: 0.7 };
       const placement = { ...given.settings.placement, rules: [], drainNodes: [] };
       const one = { ...given, settings: { ...given.settings, relieveAbove, placement } };
@@ -111,8 +112,8 @@ describe('whatever the cluster, Optimize', () => {
     });
   });
 
-  it('never leaves more violations, fuller drained nodes or, beside that, wider spreads than it found', () => {
-    alwaysHolds(plannerCase, 15, (one) => {
+  it('never leaves more violations, fuller drained nodes or, beside that, wider spreads than it found @sampled', () => {
+    alwaysHolds(plannerCase, sampledRuns(15), (one) => {
       const { violations, undrained } = evaluatePlan(one.cluster, one.settings, plan(one).migrations);
       expect(violations.after).to.be.at.most(violations.before);
       expect(undrained.after).to.be.at.most(undrained.before);
@@ -126,8 +127,8 @@ describe('whatever the cluster, Optimize', () => {
     });
   });
 
-  it('has nothing left to do after its own plan', () => {
-    alwaysHolds(plannerCase, 15, (one) => {
+  it('has nothing left to do after its own plan @sampled', () => {
+    alwaysHolds(plannerCase, sampledRuns(15), (one) => {
       const { migrations } = plan(one);
       if (isCut(one)) return;
       const state = createAdditiveCluster(one.cluster);
@@ -146,7 +147,7 @@ describe('whatever the cluster, Optimize', () => {
       })
       .map(({ family, seed, ...size }) => printedByName(generateCase(family, size, seed)));
     let reached = 0;
-    alwaysHolds(tiny, 30, (one) => {
+    alwaysHolds(tiny, { numRuns: 30 }, (one) => {
       const way = findPathToTolerance(one);
       if (way === undefined) return;
       reached += 1;

@@ -1,10 +1,12 @@
 // @extended: It is slow.
+
 import { expect } from 'chai';
 import fc from 'fast-check';
 import { createAdditiveCluster } from '../../../../bench/planner/oracle/additive-cluster.ts';
 import { makePlan } from '../../../../src/balancing/planner.ts';
 import { loaded, vm } from '../../../support/balancing/loaded-cluster.ts';
 import { optimize, rule } from '../../../support/balancing/placement-settings.ts';
+import { sampledRuns } from '../../../support/properties/searches.ts';
 
 const anyCase = fc.record({
   /** Each node has a number of movable and of unmovable members of the rule. */
@@ -17,7 +19,7 @@ const anyCase = fc.record({
 });
 
 describe('a Spread, wherever its guests are', () => {
-  it('gets no less even by any migration, and even by the fewest', () => {
+  it('gets no less even by any migration, and even by the fewest @sampled', () => {
     fc.assert(
       fc.property(anyCase, ({ nodes, maxSkew, maxMigrations }) => {
         const names = nodes.map((_, at) => `pve${at + 1}`);
@@ -49,7 +51,7 @@ describe('a Spread, wherever its guests are', () => {
         }
         expect(makePlan(cluster.cluster(), settings).migrations).to.deep.equal([]);
       }),
-      { numRuns: 10 },
+      sampledRuns(10),
     );
   });
 });

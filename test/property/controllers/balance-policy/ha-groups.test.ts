@@ -15,6 +15,7 @@ import {
   messageOf,
   outcomes,
 } from '../../../support/policies/policy-assertions.ts';
+import { sampledRuns } from '../../../support/properties/searches.ts';
 import type { TaskScript } from '../../../support/proxmox-cluster/fake-task.ts';
 
 const SECOND_MS = 1_000;
@@ -52,7 +53,7 @@ describe('guests that HA moves together', () => {
     }
   });
 
-  it('get the outcome Succeeded only if all are on the target, whatever HA does and whenever the operator is killed', async () => {
+  it('get the outcome Succeeded only if all are on the target, whatever HA does and whenever the operator is killed @sampled', async () => {
     const fate = fc.record({
       course: fc.constantFrom('Moves', 'Drops', 'MovesBack', 'Errs'),
       seconds: fc.integer({ min: 1, max: 200 }),
@@ -85,7 +86,7 @@ describe('guests that HA moves together', () => {
         expect(entry?.outcome === 'Succeeded', `${entry?.outcome}: ${entry?.message}`).to.equal(arrived);
         expect(guestsInCooldown(world)).to.deep.equal(GROUP);
       }),
-      { numRuns: 60 },
+      sampledRuns(60),
     );
   });
 

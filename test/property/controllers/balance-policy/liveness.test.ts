@@ -4,6 +4,7 @@ import { expect } from 'chai';
 import fc from 'fast-check';
 import { inFlight, isBalanced } from '../../../support/policies/policy-assertions.ts';
 import { createPolicyWorld, type PolicyWorld } from '../../../support/policies/policy-world.ts';
+import { sampledRuns } from '../../../support/properties/searches.ts';
 import type { HaScript } from '../../../support/proxmox-cluster/fake-task.ts';
 
 const MINUTE_MS = 60_000;
@@ -72,7 +73,7 @@ function mend({ proxmox }: PolicyWorld): void {
 }
 
 describe('a cluster that has had any sequence of faults', () => {
-  it('is balanced again once the faults are repaired', async () => {
+  it('is balanced again once the faults are repaired @sampled', async () => {
     await fc.assert(
       fc.asyncProperty(
         fc.array(anyTrouble, { minLength: 1, maxLength: 25 }),
@@ -89,7 +90,7 @@ describe('a cluster that has had any sequence of faults', () => {
           expect(await world.run(40 * HOUR_MS, () => isBalanced(world)), 'balanced').to.equal(true);
         },
       ),
-      { numRuns: 40 },
+      sampledRuns(40),
     );
   });
 });

@@ -1,11 +1,13 @@
 // @extended: It is slow.
+
 import { expect } from 'chai';
 import fc from 'fast-check';
 import { apiError } from '../../../support/kubernetes/fake-api-client.ts';
 import { createLeaseElection } from '../../../support/kubernetes/lease-election.ts';
+import { sampledRuns } from '../../../support/properties/searches.ts';
 
 describe('the leader elector', () => {
-  it('never confirms two leaders at the same time, despite pauses and failures', async () => {
+  it('never confirms two leaders at the same time, despite pauses and failures @sampled', async () => {
     const names = ['a', 'b', 'c'] as const;
     const step = fc.record({
       who: fc.nat(names.length - 1),
@@ -41,7 +43,7 @@ describe('the leader elector', () => {
           await released;
         }
       }),
-      { numRuns: 300 },
+      sampledRuns(300),
     );
   });
 });

@@ -4,6 +4,7 @@ import {
   CORE_TAG,
   EXTENDED_TAG,
   filesOfTier,
+  SAMPLED_TAG,
   SEARCH_TAG,
   type Tier,
   tierOf,
@@ -35,6 +36,12 @@ describe('the test tiers', () => {
     expect(await runSample('extended')).to.deep.equal(['slow', 'hook', 'built']);
     expect(await runSample('search')).to.deep.equal(['hook', 'search']);
     expect(filesOfTier(all, 'extended')).to.have.members(all);
+  });
+
+  it('run a test with SAMPLED_TAG in its own tier, and again as a search', async () => {
+    const sample = `it('draws ${SAMPLED_TAG}', () => console.log('ran', process.env.TEST_TIER));`;
+    for (const tier of ['core', 'search'] as const)
+      expect(await runSampleSuite(sample, { tier })).to.deep.equal([tier]);
   });
 
   it('have searches only in files that `npm run test:search` loads', () => {
