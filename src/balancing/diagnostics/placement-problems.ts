@@ -1,3 +1,4 @@
+import { indexBy } from '../../lib/collections.ts';
 import { ruleAgainstNode } from '../constraints/placement-block.ts';
 import type { Cluster } from '../model/cluster.ts';
 import { isOpen } from '../model/exclusions.ts';
@@ -5,16 +6,23 @@ import { isResourceAffinity } from '../model/high-availability.ts';
 import { compareNames } from '../model/order.ts';
 import type { PlacementRule } from '../model/placement.ts';
 import type { PlacementProblem } from '../model/plan.ts';
-import { MAX_TAGS, matchingTags } from '../rules/bind-rules.ts';
+import { MAX_TAGS, matchingTags, selectableGuests } from '../rules/bind-rules.ts';
 import type { ClusterIndex } from '../rules/cluster-index.ts';
 import { dependsOnOtherGuests, keepsTogether, RULE_TYPES } from '../rules/rule-types.ts';
 import { findNodeProblems } from './node-problems.ts';
 import { findUnhonouredTags } from './unhonoured-tags.ts';
-import { findUnmatchedExclusions, listProblem, missingNodes } from './unmatched-exclusions.ts';
+import {
+  describeNoMatch,
+  findUnmatchedExclusions,
+  listProblem,
+  missingNodes,
+  unmatched,
+  unmatchedByList,
+} from './unmatched-exclusions.ts';
 import { findUnstatedCache } from './unstated-cache.ts';
 
 /**
- * Finds exclusions that match nothing, and rules and drains that cannot be satisfied. Problems with
+ * Finds entries that match nothing, and rules and drains that cannot be satisfied. Problems with
  * exclusions come first, and the others are sorted by subject.
  */
 export function findPlacementProblems(index: ClusterIndex): readonly PlacementProblem[] {
@@ -33,19 +41,25 @@ export function findPlacementProblems(index: ClusterIndex): readonly PlacementPr
     usable: names.filter((name) => isOpen(name, settings)),
     ruleAgainst: (vmid: number, node: string) => ruleAgainstNode(vmid, node, index),
   };
-  const globsOf = new Map(rules.map(({ name, nodes }) => [name, nodes]));
+  const written = indexBy(rules, ({ name }) => name);
+  const selectable = selectableGuests(cluster);
   const ruleProblems = index.placementRules.flatMap((rule): readonly PlacementProblem[] => {
     const subject = `rule '${rule.name}'`;
+    const { guests = {}, nodes = [], perTag } = written.get(rule.name) ?? {};
+    const lists = perTag ? { tags: [perTag] } : guests;
+    const entries = unmatchedByList(cluster, lists, selectable).flatMap((list) => list.entries);
     if (rule.vmids.length + rule.possibleMembers.length === 0)
-      return [{ subject, kind: 'NoGuests', reason: 'matches no guest of the cluster now' }];
+      return listProblem(subject, 'matches no guest of the cluster now', entries, 'NoGuests');
     // Report a conflict even if only one node name of a Pin rule is unknown. If the name is a typo, the rule
     // would evict guests from the node that the user meant.
-    const missing = dependsOnOtherGuests(rule) ? [] : missingNodes(globsOf.get(rule.name) ?? [], names);
+    const missing = missingNodes(nodes, names);
     if (missing.length > 0) return listProblem(subject, 'has nodes that are not in the cluster', missing);
+    const noMatch = describeNoMatch(entries.length > 0 && rule.possibleMembers.length > 0);
+    const warnings = listProblem(subject, noMatch, [...entries, ...unmatched(nodes, names)], 'NoGuests');
     // A preferred rule cannot conflict, because it yields to everything else.
-    if (rule.enforcement === 'Preferred') return [];
+    if (rule.enforcement === 'Preferred') return warnings;
     const reason = RULE_TYPES[rule.type].findConflict(rule, context);
-    return reason === undefined ? [] : [{ subject, kind: 'Conflict', reason }];
+    return reason === undefined ? warnings : [{ subject, kind: 'Conflict', reason }, ...warnings];
   });
   const others = [...nodeProblems, ...tooManyTags(cluster, rules), ...ruleProblems];
   return [...exclusionProblems, ...others.sort((left, right) => compareNames(left.subject, right.subject))];

@@ -8,13 +8,6 @@ import { EXCLUSION_LISTS, type ExclusionEntry, type ExclusionLists } from '../mo
 import { compareNames } from '../model/order.ts';
 import type { PlacementProblem } from '../model/plan.ts';
 
-/** An entry of a list that matches nothing in the cluster. */
-interface Unmatched {
-  readonly entry: string;
-  /** An existing name that the user probably meant. */
-  readonly similar: string | undefined;
-}
-
 /**
  * Reports one problem for each exclusion list with entries that match nothing. Users rely on exclusions, so a
  * misspelled one must not go unnoticed.
@@ -23,11 +16,14 @@ export function findUnmatchedExclusions(
   cluster: Cluster,
   exclusions: ExclusionLists,
 ): readonly PlacementProblem[] {
-  return unmatchedByList(cluster, exclusions).flatMap(([subject, entries, isUncertain]) => {
-    const reason = `has entries that match ${isUncertain ? 'none of the guests that could be read' : 'nothing now'}`;
-    const problems = listProblem(subject, reason, entries.map(describeUnmatched), 'Unmatched');
+  return unmatchedByList(cluster, exclusions).flatMap(({ list, entries, isUncertain }) => {
+    const problems = listProblem(list, describeNoMatch(isUncertain), entries, 'Unmatched');
     return isUncertain ? problems.map((problem) => ({ ...problem, isUncertain })) : problems;
   });
+}
+
+export function describeNoMatch(isUncertain: boolean): string {
+  return `has entries that match ${isUncertain ? 'none of the guests that could be read' : 'nothing now'}`;
 }
 
 /** Returns one problem that lists the entries, or no problem if there are no entries. */
@@ -44,27 +40,30 @@ export function listProblem(
 
 /** Returns the unmatched exclusions that resemble an existing name: `pve01 (did you mean pve1?)`. */
 export function misspelledExclusions(cluster: Cluster, exclusions: ExclusionLists): readonly string[] {
-  return unmatchedByList(cluster, exclusions).flatMap(([, entries]) =>
-    entries.filter(({ similar }) => similar !== undefined).map(describeUnmatched),
-  );
+  return unmatchedByList(cluster, exclusions).flatMap(({ misspelled }) => misspelled);
 }
 
-/** Returns each list's name, its unmatched entries and whether they are uncertain, sorted by that name. */
-function unmatchedByList(cluster: Cluster, exclusions: ExclusionLists) {
-  return EXCLUSION_LISTS.map(([list, { valuesIn, lacksValuesIn, matches, namesOf }]) => {
-    const entries = exclusions[list] ?? [];
-    const values = entries.length === 0 ? [] : unique(valuesIn(cluster));
+/** Returns the unmatched entries in the lists of exclusions or of a rule's guests, sorted by the list's name. */
+export function unmatchedByList(
+  cluster: Cluster,
+  lists: ExclusionLists,
+  guests = [...cluster.guests, ...cluster.unreadable],
+) {
+  const nodes = cluster.nodes.map(({ name }) => name);
+  return EXCLUSION_LISTS.map(([list, { ofGuest, lacksValuesIn, matches, namesOf }]) => {
+    const entries = lists[list] ?? [];
+    const values = entries.length === 0 ? [] : unique(ofGuest ? guests.flatMap(ofGuest.valuesOf) : nodes);
     const isMatched = (entry: ExclusionEntry) => values.some((value) => matches([entry], value, cluster));
     const names = namesOf === 'nothing' ? [] : values.map(String);
     const missing = entries.filter((entry) => !isMatched(entry)).map(String);
-    return [list, withSuggestions(missing, names), lacksValuesIn?.(cluster)] as const;
-  }).sort(([left], [right]) => compareNames(left, right));
+    return { list, ...withSuggestions(missing, names), isUncertain: lacksValuesIn?.(cluster) === true };
+  }).sort((left, right) => compareNames(left.list, right.list));
 }
 
 /** Returns the globs that match none of the names, each with a suggestion if a similar name exists. */
 export function unmatched(globs: readonly string[], names: readonly string[]): readonly string[] {
   const entries = globs.filter((glob) => !names.some((name) => matchesAnyGlob([glob], name)));
-  return withSuggestions(entries, names).map(describeUnmatched);
+  return withSuggestions(entries, names).entries;
 }
 
 /**
@@ -76,16 +75,12 @@ export function missingNodes(globs: readonly string[], names: readonly string[])
   return unmatched(isEmpty ? globs : globs.filter(isLiteralGlob), names);
 }
 
-function withSuggestions(entries: readonly string[], existing: readonly string[]): readonly Unmatched[] {
-  const names = [...new Set(existing)].sort(compareNames);
-  return entries.map((entry) => ({
-    entry,
-    similar:
-      names.find((name) => matchesAnyGlob([entry.toLowerCase()], name.toLowerCase())) ??
-      similarName(entry, names),
-  }));
-}
-
-function describeUnmatched({ entry, similar }: Unmatched): string {
-  return similar === undefined ? entry : `${entry} (did you mean ${similar}?)`;
+/** Adds to each entry the existing name that the user probably meant. `misspelled` has only the entries with one. */
+function withSuggestions(missing: readonly string[], existing: readonly string[]) {
+  const names = existing.toSorted(compareNames);
+  const similar = missing.map((entry) => similarName(entry, names));
+  const entries = missing.map((entry, at) =>
+    similar[at] ? `${entry} (did you mean ${similar[at]}?)` : entry,
+  );
+  return { entries, misspelled: entries.filter((_, at) => similar[at]) };
 }

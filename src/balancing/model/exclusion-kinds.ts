@@ -8,29 +8,17 @@ export type ExclusionEntry = string | number;
 
 /** How one list of `spec.exclusions` works. */
 export interface ExclusionKind<Entry extends ExclusionEntry = ExclusionEntry> {
-  /** Returns every value in the cluster that an entry could match. */
-  valuesIn(cluster: Cluster): readonly Entry[];
-  /** Whether `valuesIn` may lack a value, as it does while a node reports no statistics. */
+  /** Whether a guest's value may be unknown, as it is while a node reports no statistics. */
   lacksValuesIn?(cluster: Cluster): boolean;
   matches(entries: readonly Entry[], value: Entry, style: TagStyle): boolean;
   /** Absent if the list excludes nodes. */
   readonly ofGuest?: {
-    valuesOf(guest: Guest): readonly Entry[];
+    valuesOf(guest: Guest | UnreadableGuest): readonly Entry[];
     /** Completes "it is excluded by". */
     describe(value: Entry): string;
   };
   /** What the entries are names of, or `nothing` if an anonymised snapshot may keep them as they are. */
   readonly namesOf: 'node' | 'guest' | 'tag' | 'pool' | 'nothing';
-}
-
-function byGuest<Entry extends ExclusionEntry>(
-  valuesOf: (guest: Guest | UnreadableGuest) => readonly Entry[],
-  describe: (value: Entry) => string,
-): Pick<ExclusionKind<Entry>, 'valuesIn' | 'ofGuest'> {
-  return {
-    valuesIn: ({ guests, unreadable }) => [...guests, ...unreadable].flatMap(valuesOf),
-    ofGuest: { valuesOf, describe },
-  };
 }
 
 const isListed = (entries: readonly ExclusionEntry[], value: ExclusionEntry) => entries.includes(value);
@@ -41,50 +29,49 @@ const isListed = (entries: readonly ExclusionEntry[], value: ExclusionEntry) => 
  */
 const EXCLUSION_KINDS = {
   nodes: {
-    valuesIn: ({ nodes }) => nodes.map(({ name }) => name),
     matches: matchesAnyName,
     namesOf: 'node',
   },
   vmids: {
-    ...byGuest(
-      ({ vmid }) => [vmid],
-      () => 'VMID',
-    ),
+    ofGuest: {
+      valuesOf: ({ vmid }) => [vmid],
+      describe: () => 'VMID',
+    },
     matches: isListed,
     namesOf: 'nothing',
   },
   types: {
-    ...byGuest(
-      (guest) => ('type' in guest ? [guest.type] : []),
-      () => 'type',
-    ),
+    ofGuest: {
+      valuesOf: (guest) => ('type' in guest ? [guest.type] : []),
+      describe: () => 'type',
+    },
     lacksValuesIn: ({ unreadable }) => unreadable.length > 0,
     matches: isListed,
     namesOf: 'nothing',
   },
   names: {
-    ...byGuest(
-      ({ name }) => (name === undefined ? [] : [name]),
-      () => 'name',
-    ),
+    ofGuest: {
+      valuesOf: ({ name }) => (name === undefined ? [] : [name]),
+      describe: () => 'name',
+    },
     lacksValuesIn: ({ guests, unreadable }) =>
       guests.some(({ isNameUnknown }) => isNameUnknown) || unreadable.some(({ name }) => name === undefined),
     matches: matchesAnyName,
     namesOf: 'guest',
   },
   tags: {
-    ...byGuest(
-      ({ tags = [] }) => tags,
-      (tag) => `its tag ${tag}`,
-    ),
+    ofGuest: {
+      valuesOf: ({ tags = [] }) => tags,
+      describe: (tag) => `its tag ${tag}`,
+    },
     matches: matchesAnyTag,
     namesOf: 'tag',
   },
   pools: {
-    ...byGuest(
-      ({ pool }) => (pool ? [pool] : []),
-      (pool) => `its pool ${pool}`,
-    ),
+    ofGuest: {
+      valuesOf: ({ pool }) => (pool ? [pool] : []),
+      describe: (pool) => `its pool ${pool}`,
+    },
     matches: matchesAnyGlob,
     namesOf: 'pool',
   },

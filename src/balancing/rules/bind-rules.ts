@@ -164,6 +164,6 @@ function indexGuests(cluster: Cluster) {
   };
 }
 
-function selectableGuests({ guests, unreadable }: Cluster): readonly (Guest | UnreadableGuest)[] {
+export function selectableGuests({ guests, unreadable }: Cluster): (Guest | UnreadableGuest)[] {
   return [...guests, ...unreadable].filter(({ template }) => !template);
 }

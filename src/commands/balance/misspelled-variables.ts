@@ -1,5 +1,4 @@
-import { editDistance } from '../../lib/text/edit-distance.ts';
-import { similarName } from '../../lib/text/similar-name.ts';
+import { editDistance, similarName } from '../../lib/text/similar-name.ts';
 
 /** Matches the prefix of our variables, also as pve-cslb's README misspells it. */
 export const VARIABLE_PREFIX = /^C(?:SL|LS)B_/i;

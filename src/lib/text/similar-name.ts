@@ -1,13 +1,19 @@
+import { matchesAnyGlob } from './glob.ts';
+
 /**
  * Returns the entry of `names` that the user probably meant by `wanted`. Ignores case, separators, leading
  * zeros, a domain suffix and one wrong letter. The digits must match: `pve4` is a different node, not a typo
- * for `pve3`.
+ * for `pve3`. `wanted` may be a glob.
  */
 export function similarName(wanted: string, names: readonly string[]): string | undefined {
+  const matched = names.find((name) => matchesAnyGlob([wanted.toLowerCase()], name.toLowerCase()));
+  if (matched !== undefined) return matched;
   const { letters, digits } = partsOf(wanted);
   return names.find((name) => {
     const other = partsOf(name);
-    return digits === other.digits && isWithinOneEdit(letters, other.letters);
+    // Too many short names are one edit apart.
+    const maxEdits = Math.min(letters.length, other.letters.length) < 4 ? 0 : 1;
+    return digits === other.digits && editDistance(letters, other.letters) <= maxEdits;
   });
 }
 
@@ -22,18 +28,19 @@ function partsOf(name: string): { readonly letters: string; readonly digits: str
   };
 }
 
-/**
- * Whether two names differ by at most one wrong, missing, extra or swapped letter. Short names must be equal,
- * because too many of them are one edit apart.
- */
-function isWithinOneEdit(left: string, right: string): boolean {
-  if (left === right) return true;
-  if (Math.min(left.length, right.length) < 4) return false;
-  let start = 0;
-  while (start < left.length && left[start] === right[start]) start += 1;
-  let end = 0;
-  const shorter = Math.min(left.length, right.length) - start;
-  while (end < shorter && left.at(-1 - end) === right.at(-1 - end)) end += 1;
-  const [one, other] = [left.slice(start, left.length - end), right.slice(start, right.length - end)];
-  return (one.length <= 1 && other.length <= 1) || (one.length === 2 && one === `${other[1]}${other[0]}`);
+/** Returns how many characters must be added, removed, replaced or swapped to turn one text into the other. */
+export function editDistance(left: string, right: string): number {
+  let older: number[] = [];
+  let previous = Array.from({ length: right.length + 1 }, (_, column) => column);
+  for (let row = 0; row < left.length; row += 1) {
+    const current = [row + 1];
+    for (let column = 0; column < right.length; column += 1) {
+      const replaced = (previous[column] ?? 0) + Number(left[row] !== right[column]);
+      const isSwap = left[row] === right[column - 1] && left[row - 1] === right[column];
+      const swapped = isSwap ? (older[column - 1] ?? 0) + 1 : replaced;
+      current.push(Math.min(replaced, swapped, (previous[column + 1] ?? 0) + 1, (current[column] ?? 0) + 1));
+    }
+    [older, previous] = [previous, current];
+  }
+  return previous[right.length] ?? 0;
 }

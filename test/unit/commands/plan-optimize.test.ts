@@ -103,7 +103,7 @@ describe('cslb plan', () => {
       const { stdout } = await optimized('100%', placement);
       const text = unwrapped(stdout);
       expect(text).to.contain("In placement, rule 'gone' has nodes that are not in the cluster: pve99.");
-      expect(text).to.contain("In placement, rule 'nobody' matches no guest of the cluster now.");
+      expect(text).to.contain("In placement, rule 'nobody' matches no guest of the cluster now: none-such.");
       expect(text).to.match(
         /Guests that break required rules or are on drained nodes: \d+ now, \d+ after the plan\./,
       );
@@ -121,7 +121,7 @@ describe('cslb plan', () => {
       expect(report.nodes[0].weight).to.equal(null);
       expect(report.problems).to.deep.equal([
         { subject: "rule 'gone'", reason: 'has nodes that are not in the cluster: pve99' },
-        { subject: "rule 'nobody'", reason: 'matches no guest of the cluster now' },
+        { subject: "rule 'nobody'", reason: 'matches no guest of the cluster now: none-such' },
       ]);
       expect(report.unmet.before).to.be.above(report.unmet.after);
       expect(json.stderr).to.contain("rule 'gone'");

@@ -64,7 +64,7 @@ describe('the problems of a placement', () => {
       'a rule that names no guest',
       { rules: [rule('AntiAffinity', [], { name: 'db', tags: ['db'] })] },
       [],
-      "NoGuests: rule 'db' matches no guest of the cluster now",
+      "NoGuests: rule 'db' matches no guest of the cluster now: db",
     ],
     [
       'a pin to nodes that do not exist',
@@ -238,7 +238,7 @@ describe('the problems of a placement', () => {
     expect(problems(0)).to.deep.include({
       subject: "rule 'apps'",
       kind: 'NoGuests',
-      reason: 'matches no guest of the cluster now',
+      reason: 'matches no guest of the cluster now: app-*',
     });
   });
 
