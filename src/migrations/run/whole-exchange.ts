@@ -1,6 +1,7 @@
 import type { PlannedMigration } from '../../balancing/model/plan.ts';
 import { relievesNode } from '../../balancing/model/plan-basis.ts';
 import type { Run } from '../migration-scratch.ts';
+import type { RunState } from './run-order.ts';
 
 /** Keeps a guest from coming to a node in return for a guest that stays there. This file does no I/O. */
 
@@ -25,4 +26,14 @@ export function awaitedDeparture(migration: PlannedMigration, run: Run): Planned
   return planned
     .slice(0, planned.indexOf(migration))
     .find((earlier) => nodes.includes(earlier.source) && !hasLeft(earlier));
+}
+
+/** Whether the departure that a migration awaits is still pending or in flight, and so may yet succeed. */
+export function isDepartureAhead(
+  migration: PlannedMigration,
+  run: Run,
+  { before, inFlight }: RunState,
+): boolean {
+  const awaited = awaitedDeparture(migration, run);
+  return [...before, ...inFlight].some(({ vmid }) => vmid === awaited?.vmid);
 }

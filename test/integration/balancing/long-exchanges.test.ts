@@ -22,6 +22,42 @@ describe('the whole operator with Cslb, if a busy guest fits only after several 
     });
   }
 
+  it('keeps five migrations on offer, and runs them within 92% memory at a high concurrency once approved', async () => {
+    const migration = { concurrency: { total: 4, perNode: 4 } };
+    const world = await start(longExchangeCluster(LONG_EXCHANGES[5]), {
+      ...CSLB,
+      mode: 'Approve',
+      migration,
+    });
+    await world.pass(MINUTE_MS);
+    const { plan } = world.status();
+    expect(plan?.migrationCount).to.equal(5);
+
+    await world.pass(6 * MINUTE_MS);
+    world.edit({ annotations: { 'pve-cslb.io/approve': plan?.id ?? '' } });
+    await world.pass(20 * MINUTE_MS, () => world.plans.length > 0);
+    expect(world.migrations()).to.have.lengthOf(5);
+    expect(highest(world, 'cpu')).to.be.below(0.8);
+    expect(world.fullestMemory()).to.be.at.most(0.92);
+  });
+
+  for (const position of [0, 2]) {
+    it(`stays within 92% memory if migration ${position + 1} of five fails`, async () => {
+      const world = await start(longExchangeCluster(LONG_EXCHANGES[5]), { ...CSLB, mode: 'Approve' });
+      await world.pass(MINUTE_MS);
+      const { id, migrations } = world.status().plan ?? expect.fail('no plan');
+      world.proxmox.control.failNextMigration(
+        migrations[position]?.vmid ?? 0,
+        'migration aborted',
+        'no space left',
+      );
+      world.edit({ annotations: { 'pve-cslb.io/approve': id } });
+      expect(await world.pass(20 * MINUTE_MS, () => world.plans.length > 0), 'the run ends').to.equal(true);
+      expect(world.migrations().map(({ exitStatus }) => exitStatus)).to.include('migration aborted');
+      expect(world.fullestMemory()).to.be.at.most(0.92);
+    });
+  }
+
   it('begins no exchange shortly before its window closes, even if an idle guest leaves the busy node first', async () => {
     const windows = [{ schedule: '0 0 * * *', duration: '3m' }];
     const world = await start(longExchangeCluster(IDLE_GUEST_FIRST), { ...CSLB, windows });
