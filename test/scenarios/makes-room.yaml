@@ -5,7 +5,7 @@ proxmox:
     "102": {demand: {cpu: 0.5, memory: 1Gi}}
     "103": {demand: {cpu: 0.5, memory: 1Gi}}
     "201": {demand: {cpu: 0.5, memory: 21Gi}, memory: 22Gi}
-    "301": {demand: {cpu: 0.5, memory: 1Gi}}
+    "301": {demand: {cpu: 0.5, memory: 1Gi}, memory: 4Gi}
     "401": {demand: {cpu: 0.5, memory: 20Gi}, memory: 21Gi}
   judge: {}
 policies:

@@ -65,15 +65,20 @@ function exclusionBlock(guest: Guest, { cluster, settings }: ClusterIndex): Gues
   return by === undefined ? undefined : { kind: 'Excluded', by };
 }
 
-/** Returns a block while a task of Proxmox, such as a backup, holds the guest. */
-export function taskBlock({ lock, activeTask: task, mayAwaitBackup }: Guest): GuestBlock | undefined {
+/** Returns a block while a task of Proxmox, such as a backup, holds the guest, or its statistics lag behind that task. */
+export function taskBlock({
+  lock,
+  activeTask: task,
+  mayAwaitBackup,
+  settling,
+}: Guest): GuestBlock | undefined {
   if (lock !== undefined) return { kind: 'Locked', lock };
   if (task !== undefined) return { kind: 'BusyWithTask', task };
-  return mayAwaitBackup ? IN_BACKUP_JOB : undefined;
+  if (mayAwaitBackup) return IN_BACKUP_JOB;
+  return settling ? { kind: 'Settling' } : undefined;
 }
 
-function passingBlock({ settling, kubernetesNode, cooldownUntil }: Guest): GuestBlock | undefined {
-  if (settling) return { kind: 'Settling' };
+function passingBlock({ kubernetesNode, cooldownUntil }: Guest): GuestBlock | undefined {
   if (kubernetesNode?.unfit !== undefined)
     return { kind: 'KubernetesNode', name: kubernetesNode.name, why: kubernetesNode.unfit };
   return cooldownUntil === undefined ? undefined : { kind: 'CoolingDown', until: cooldownUntil };

@@ -1,4 +1,5 @@
 import { expect } from 'chai';
+import { NO_PLACEMENT } from '../../../../src/balancing/model/placement.ts';
 import type { PlannedMigration } from '../../../../src/balancing/model/plan.ts';
 import type { Run } from '../../../../src/migrations/migration-scratch.ts';
 import { plannedStatus, runPreflight } from '../../../../src/migrations/run/preflight.ts';
@@ -47,6 +48,39 @@ describe('the preflight check of a migration whose plan counted on room on its t
       showNode(owner.proxmox, 'pve2', using(usedGib));
       const usual = { planned: [leaving, MOVE], settings: optimize({ relieveAbove }) };
       expect(await verdictOf(owner, MOVE, { ...usual, ...run })).to.equal(verdict);
+    });
+  }
+});
+
+describe("the preflight check of Optimize's headroom", () => {
+  const FULL = 'it would take pve2 above 50.0% of its memory';
+  const planBasis = {
+    relieves: [],
+    isSharedRelief: false,
+    isUrgent: false,
+    repairedGuests: 0,
+    controlPlanesMayLeave: [],
+  };
+  const relieving = (node: string, resource: 'cpu' | 'memory') => ({
+    planBasis: { ...planBasis, relieves: [{ node, resource, isAboveLimit: true }] },
+  });
+  const cases: readonly (readonly [string, Parameters<typeof optimize>[0], string])[] = [
+    ['the plan balances', { planBasis }, FULL],
+    ["the plan relieves the source's memory", relieving('pve1', 'memory'), FULL],
+    ["the plan relieves the target's CPU", relieving('pve2', 'cpu'), FULL],
+    ["the plan relieves the target's memory", relieving('pve2', 'memory'), 'Clear'],
+    ['the plan repairs a rule', { planBasis: { ...planBasis, repairedGuests: 1 } }, 'Clear'],
+    ['the source is drained', { planBasis, placement: { ...NO_PLACEMENT, drainNodes: ['pve1'] } }, 'Clear'],
+    ['memory has no weight', { planBasis, weights: { cpu: 1, memory: 0 } }, 'Clear'],
+    ['the strategy is Cslb, whose source stays fuller', { planBasis, strategy: 'Cslb' }, 'Clear'],
+    ["the plan is a maintenance's", {}, 'Clear'],
+  ];
+  for (const [situation, changes, verdict] of cases) {
+    it(`says '${verdict}' if ${situation}`, async () => {
+      const owner = createOwner();
+      showNode(owner.proxmox, 'pve2', using(48));
+      const settings = optimize({ relieveAbove: { memory: 0.5, cpu: 1 }, ...changes });
+      expect(await verdictOf(owner, MOVE, { settings })).to.equal(verdict);
     });
   }
 });

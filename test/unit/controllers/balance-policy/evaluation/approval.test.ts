@@ -228,6 +228,36 @@ describe('a policy with the mode Approve', () => {
     expect(planOf(world)).to.not.equal(first);
   });
 
+  it('keeps its plan and the approval while a backup locks the guests, and executes it afterwards', async () => {
+    const world = await begin();
+    const plan = planOf(world);
+    for (const vmid of [100, 200]) lock(world, vmid);
+    await world.run(2 * MINUTE);
+    expect(conditionOf(world, 'Ready')).to.equal('True AwaitingApproval');
+    expect(messageOf(world, 'Ready')).to.match(/cannot start yet.*locked \(backup\)/);
+
+    approve(world, plan);
+    await world.run(2 * MINUTE);
+    expect(conditionOf(world, 'Ready')).to.equal('True Stabilizing');
+
+    for (const guest of world.proxmox.guests.values()) Object.assign(guest, { lock: undefined });
+    await world.run(2 * MINUTE);
+    expect(world.proxmox.requests.map(({ vmid }) => vmid)).to.deep.equal([100, 200]);
+  });
+
+  it('checks a plan every minute for the first five minutes of an obstacle, whatever its interval', async () => {
+    const world = await begin({ interval: '20m' });
+    const minutesToNext = () => {
+      const { nextEvaluationTime = '', lastEvaluationTime = '' } = world.policy().status ?? {};
+      return Math.round((Date.parse(nextEvaluationTime) - Date.parse(lastEvaluationTime)) / MINUTE);
+    };
+    expect(minutesToNext()).to.be.above(15);
+    lock(world, 100);
+    expect(await world.run(25 * MINUTE, () => minutesToNext() === 1)).to.equal(true);
+    await world.run(7 * MINUTE);
+    expect(minutesToNext()).to.be.above(15);
+  });
+
   it('does not execute a plan that was changed in the status by hand', async () => {
     const world = await begin();
     const plan = planOf(world);
