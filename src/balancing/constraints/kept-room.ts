@@ -61,6 +61,12 @@ export function measureKeptRoom(index: ClusterIndex): readonly Budget[] {
   }
   const besidesHost = (node: OnlineNode) =>
     node.stats.memoryTotalBytes - hostBytesOf(node, guestsOn(node.name), index);
+  const sizeBytes = (guest: Guest) =>
+    guest.status === 'stopped'
+      ? (roomFacts.containerBytes?.get(guest.vmid) ?? guest.memoryMaxBytes)
+      : eventualMemoryBytes(guest);
+  const grownBytes = (guest: Guest) =>
+    guest.type === 'qemu' ? fullBytes({ maxBytes: guest.memoryMaxBytes }) : sizeBytes(guest);
   const usedBytes = (guest: Guest) =>
     guest.status === 'stopped' ? grownBytes(guest) : memoryDemandBytes(guest);
   // The guests' own figures count the pages that KSM has merged several times.
@@ -89,15 +95,6 @@ function holdsConfiguredSizes({ cluster, settings }: ClusterIndex): boolean {
   const names = new Set(nodes.map(({ name }) => name));
   const guests = cluster.guests.filter(({ node }) => names.has(node));
   return sumBy(guests, eventualMemoryBytes) <= sumBy(nodes, ({ stats }) => stats.memoryTotalBytes);
-}
-
-function sizeBytes(guest: Guest): number {
-  return guest.status === 'stopped' ? guest.memoryMaxBytes : eventualMemoryBytes(guest);
-}
-
-/** Returns `sizeBytes` with the memory of QEMU itself. */
-function grownBytes(guest: Guest): number {
-  return guest.type === 'qemu' ? fullBytes({ maxBytes: guest.memoryMaxBytes }) : sizeBytes(guest);
 }
 
 function isWarmingUp(guest: Guest): boolean {

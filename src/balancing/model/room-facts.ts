@@ -11,6 +11,8 @@ export interface RoomFacts {
   readonly unreadVmids?: ReadonlySet<number>;
   /** The stopped guests whose history has not been asked for. `roomOnDemand` reads it before a plan uses their room. */
   readonly deferredVmids?: ReadonlySet<number>;
+  /** The highest use of each stopped container that has run for a day within the week, by VMID. */
+  readonly containerBytes?: ReadonlyMap<number, number>;
 }
 
 export function needsRoom(vmid: number, { dormantVmids, deferredVmids }: RoomFacts): boolean {

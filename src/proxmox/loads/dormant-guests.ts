@@ -7,7 +7,15 @@ import { isOperatorError } from '../../lib/errors.ts';
 import { type TaskEntry, taskList } from '../responses/cluster.ts';
 import { guestPath } from '../responses/guest-responses.ts';
 import { apiPath, type BoundReader, ifReadable, orError } from '../responses/reader.ts';
-import { judgeCoverage, judgeRows, type LastRun, stepSecondsOf, usageRows, wasStarted } from './last-run.ts';
+import {
+  judgeCoverage,
+  judgeRows,
+  type LastRun,
+  peakBytesOf,
+  stepSecondsOf,
+  usageRows,
+  wasStarted,
+} from './last-run.ts';
 
 /** For how long a result holds, unless the guest is seen running. */
 const MAX_AGE_MS: Readonly<Record<LastRun, number>> = {
@@ -22,9 +30,15 @@ const BATCH_SIZE = 40;
 /** This is more than a node keeps. */
 const MAX_TASKS = 2_000;
 
+interface GuestPast {
+  readonly lastRun: LastRun;
+  /** See `RoomFacts.containerBytes`. */
+  readonly peakBytes?: number;
+}
+
 /** Finds the stopped guests that have not run for a week, and caches the results. */
 export function createDormancyCache() {
-  const known = new Map<number, { readonly lastRun: LastRun; readonly time: number }>();
+  const known = new Map<number, GuestPast & { readonly time: number }>();
 
   /** Reads the largest guests first, and gives up once a whole batch has had no response. */
   async function readNode(node: string, guests: readonly Guest[], now: number, reader: BoundReader) {
@@ -32,8 +46,8 @@ export function createDormancyCache() {
     const queue = guests.toSorted(descending(({ memoryMaxBytes }) => memoryMaxBytes));
     for (let size = FIRST_BATCH_SIZE; queue.length > 0; size = BATCH_SIZE) {
       const reads = queue.splice(0, size).map(async (guest) => {
-        const result = await orError(readLastRun(guest, tasks, reader), reader.signal);
-        known.set(guest.vmid, { lastRun: isOperatorError(result) ? 'Unread' : result, time: now });
+        const result = await orError(readGuest(guest, tasks, reader), reader.signal);
+        known.set(guest.vmid, { ...(isOperatorError(result) ? { lastRun: 'Unread' } : result), time: now });
         return result;
       });
       const results = await Promise.all(reads);
@@ -77,6 +91,9 @@ export function createDormancyCache() {
       return {
         dormantVmids: vmidsOf('Dormant'),
         unreadVmids: vmidsOf('Unread'),
+        containerBytes: new Map(
+          [...known].flatMap(([vmid, { peakBytes }]) => (peakBytes ? [[vmid, peakBytes]] : [])),
+        ),
         deferredVmids: new Set(deferred.map(({ vmid }) => vmid)),
       };
     },
@@ -95,6 +112,20 @@ async function readWeekOfTasks(node: string, now: number, reader: BoundReader) {
   return response?.data.filter(({ type, starttime }) => type === 'vzdump' || starttime >= secondsAgo(7));
 }
 
+function readRows(guest: Guest, timeframe: 'hour' | 'day' | 'week', reader: BoundReader) {
+  return reader.read(usageRows, guestPath(guest, 'rrddata'), { timeframe, cf: 'AVERAGE' });
+}
+
+/** The rows that decide are read last, because a snapshot keeps only a guest's last response. */
+async function readGuest(
+  guest: Guest,
+  tasks: readonly TaskEntry[] | undefined,
+  reader: BoundReader,
+): Promise<GuestPast> {
+  const peakBytes = guest.type === 'lxc' && peakBytesOf((await readRows(guest, 'week', reader)).data);
+  return peakBytes ? { lastRun: 'Recent', peakBytes } : { lastRun: await readLastRun(guest, tasks, reader) };
+}
+
 /** The rows of a week are up to three hours long, so only the finer rows show a short or a very recent run. */
 async function readLastRun(
   guest: Guest,
@@ -103,7 +134,7 @@ async function readLastRun(
 ): Promise<LastRun> {
   if (tasks && wasStarted(guest, tasks)) return 'Recent';
   const read = async (timeframe: 'hour' | 'day' | 'week') => {
-    const { data } = await reader.read(usageRows, guestPath(guest, 'rrddata'), { timeframe, cf: 'AVERAGE' });
+    const { data } = await readRows(guest, timeframe, reader);
     const lastRun = judgeRows(guest, data, tasks);
     const needsCoverage = timeframe === 'week' && lastRun === 'Dormant';
     return { lastRun: needsCoverage ? judgeCoverage(data) : lastRun, stepSeconds: stepSecondsOf(data) };

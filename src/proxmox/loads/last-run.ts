@@ -1,3 +1,4 @@
+import { WARM_UP_SECONDS } from '../../balancing/constraints/overcommitment.ts';
 import type { Guest } from '../../balancing/model/cluster.ts';
 import { DAY_MS } from '../../lib/duration.ts';
 import type { TaskEntry } from '../responses/cluster.ts';
@@ -91,4 +92,10 @@ export function judgeCoverage(rows: UsageRows): LastRun {
   if (spanMs < 2 * DAY_MS) return 'Unread';
   // A node records nothing while it is off, so a few gaps are usual.
   return 2 * rows.filter(({ maxmem }) => maxmem !== undefined).length > rows.length ? 'Dormant' : 'Recent';
+}
+
+/** Returns the highest use in the rows, if they show enough of a run for the guest to have warmed up. */
+export function peakBytesOf(rows: UsageRows): number | undefined {
+  const used = rows.flatMap(({ mem }) => mem ?? []);
+  return (used.length - 1) * stepSecondsOf(rows) >= WARM_UP_SECONDS ? Math.max(...used) : undefined;
 }

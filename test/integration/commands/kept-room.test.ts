@@ -69,6 +69,24 @@ describe('the commands, beside a stopped guest', () => {
     });
   }
 
+  for (const [memory, isClosed] of [
+    ['512Mi', false],
+    ['23Gi', true],
+  ] as const) {
+    it(`keep the room that a container has used, if it has run for over a day with ${memory}`, async () => {
+      const lab = await startLab('9.2', {
+        type: 'lxc',
+        config: {},
+        status: 'running',
+        demand: { cpu: 0.1, memory },
+      });
+      await lab.advance(26 * 60 * MINUTE_MS);
+      lab.simulator.control.setGuestStatus(100, 'stopped');
+      await lab.advance(5 * MINUTE_MS);
+      expect(await keepsRoom(lab)).to.deep.equal([isClosed, isClosed, isClosed]);
+    });
+  }
+
   it('keep room for a VM whose run is too short for the statistics, but shows in the tasks', async () => {
     const lab = await startLab('8.4');
     lab.simulator.control.actAsUser(100, 'start');
