@@ -28,7 +28,7 @@ export function isInterdependent(step: PlannedMigration, plan: readonly PlannedM
 /**
  * Returns the limits that the placement after a plan would exceed.
  *
- * @param isLastResort Whether the plan may exceed the limits that hold only if possible.
+ * @param isLastResort Whether no better plan is known. Otherwise even an urgent plan keeps the limits of a relief of CPU.
  */
 export function obstaclesAtEnd(
   migrations: readonly PlannedMigration[],
@@ -37,6 +37,7 @@ export function obstaclesAtEnd(
   isLastResort: boolean,
 ): readonly StepObstacle[] {
   const { strategy } = index.settings;
+  const keepsCpuThreshold = strategy === 'Optimize' && basis.repairedGuests === 0;
   const speedOf = (node: string) => cpuSpeedOf(node, index.settings);
   const targets = targetsOf(migrations);
   const moved = index.cluster.guests.filter(({ vmid }) => targets.has(vmid));
@@ -47,6 +48,7 @@ export function obstaclesAtEnd(
     const { name, stats } = node;
     const arrivals = migrations.filter(({ target }) => target === name);
     const holds = (limit: TargetLimit) =>
+      (limit === 'Cpu' && keepsCpuThreshold) ||
       arrivals.every((step) => limitsOfStep(step, migrations, basis, isLastResort).includes(limit));
     const signOf = (guest: Guest) => Number(targets.get(guest.vmid) === name) - Number(guest.node === name);
     const added = (amountOf: (guest: Guest) => number) =>
@@ -77,5 +79,6 @@ function limitsOfStep(
     .filter(({ resource, isAboveLimit }) => isAboveLimit || resource === 'cpu')
     .map(({ resource }) => resource);
   const isUrgent = repairedGuests > 0 || relieves.some(({ isAboveLimit }) => isAboveLimit);
-  return limitsFor(purposeOf(lacking, repairedGuests > 0), isUrgent && isLastResort);
+  const purpose = purposeOf(lacking, repairedGuests > 0);
+  return isLastResort || purpose === 'Balance' ? limitsFor(purpose, isUrgent) : limitsFor('CpuRelief');
 }

@@ -99,7 +99,10 @@ export function createPolicyAnnouncer(
       emit('Normal', 'MigrationsDropped', 'Plan', text);
       logger.info({ count, why }, 'Dropped planned migrations');
     },
-    approvalDiscarded(planId, why = 'that plan has expired or has been replaced') {
+    approvalDiscarded(
+      planId,
+      why = 'that plan has expired, or was replaced after a change of the spec or the cluster',
+    ) {
       emit('Normal', 'ApprovalDiscarded', 'Plan', `The approval of plan ${planId} is discarded: ${why}.`);
       logger.info({ planId, why }, 'Discarded an approval');
     },

@@ -17,8 +17,8 @@ import { copiedBytes } from './volumes.ts';
 /** What keeps a planned migration from starting. `reason` is a phrase. */
 export type StepObstacle = { readonly reason: string } & (
   | { readonly kind: 'Lasting' }
-  /** It ends by itself. `lockedOn` is the guest's node, if a task holds the guest. */
-  | { readonly kind: 'Passing'; readonly lockedOn?: string }
+  /** It ends by itself. `heldOn` is the guest's node, unless the obstacle is a burst. */
+  | { readonly kind: 'Passing'; readonly heldOn?: string }
   /** The target `node` would use more than `limitCpus`. */
   | { readonly kind: 'Busy'; readonly node: string; readonly limitCpus: number }
 );
@@ -51,7 +51,7 @@ export function findObstacle(
   const moved = [guest, ...companions];
   const own = guestBlock(guest, index);
   if (own && !moved.some(taskBlock)) return lasting(describeGuestBlock(own));
-  if (own) return { kind: 'Passing', reason: describeGuestBlock(own), lockedOn: guest.node };
+  if (own) return { kind: 'Passing', reason: describeGuestBlock(own), heldOn: guest.node };
   const target = index.node(migration.target);
   if (!target) return lasting(`${migration.target} is no longer in the cluster`);
   if (!isSameGroup(companions, migration)) return lasting('Proxmox HA would now move other guests along');

@@ -35,7 +35,8 @@ export async function evaluatePolicy(context: EvaluationContext): Promise<Invent
   const { policy } = record;
   const assessment = await assessPolicy(context, inventory);
   const { live, before } = assessment;
-  const proposal = propose(policy, live, now, assessment.recentLoads, scratch.heldSince);
+  const patience = { heldSince: scratch.heldSince, canWait: runner.kind === 'Operator' };
+  const proposal = propose(policy, live, now, assessment.recentLoads, patience);
   const evaluation = evaluationOf(proposal.shownPlan, before.evaluation, now);
   const imbalancedSince = Date.parse(evaluation.imbalancedSince ?? formatTime(now));
   const activity = decideActivity(context, assessment, proposal, imbalancedSince);

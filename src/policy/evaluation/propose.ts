@@ -11,7 +11,9 @@ import { isApproved, type Policy, type PolicyUpdate } from '../policy.ts';
 import { specDuration } from '../settings.ts';
 import { specDigest } from '../spec-digest.ts';
 import { type PlanStatusFields, planStatusFields, withPredictionsOf } from '../status/plan-status.ts';
+import { windowState } from '../windows.ts';
 import { movesOf, planAwaitingApproval } from './approval.ts';
+import type { PolicyScratch } from './evaluation-context.ts';
 import {
   reviewPlan,
   storedBasis,
@@ -45,6 +47,11 @@ export interface Proposal {
   readonly whyReplaced?: string;
 }
 
+interface Patience extends Pick<PolicyScratch, 'heldSince'> {
+  /** Whether a later evaluation follows. A command ends instead, so it offers a plan that can run now. */
+  readonly canWait?: boolean;
+}
+
 /**
  * If a stored plan awaits approval and is still needed and feasible, proposes it. Otherwise proposes the new plan.
  *
@@ -55,13 +62,19 @@ export function propose(
   live: LivePlan,
   now: number,
   recent: readonly LoadSample[] = [],
-  heldSince = now,
+  { heldSince = now, canWait = true }: Patience = {},
 ): Proposal {
   const pending = planAwaitingApproval(policy, now);
   if (!pending) return newProposal(policy, live, now);
-  const review = { recent, now, heldSince, isApproved: isApproved(policy, pending.plan) };
+  const review = {
+    recent,
+    now,
+    heldMs: now - heldSince,
+    isWindowClosed: windowState(policy.spec.windows, now).kind === 'Closed',
+    isApproved: isApproved(policy, pending.plan),
+  };
   const obstacle = reviewPlan(pending.plan, live, review);
-  return obstacle === undefined || obstacle.kind === 'Passing'
+  return obstacle === undefined || (obstacle.kind === 'Passing' && canWait)
     ? { ...pendingProposal(policy, live, pending, now), heldBy: obstacle?.reason }
     : { ...newProposal(policy, live, now), whyReplaced: obstacle.reason };
 }

@@ -8,6 +8,7 @@ import { accountMemory } from '../../balancing/load/memory-account.ts';
 import { type Cluster, withStats } from '../../balancing/model/cluster.ts';
 import { type PlannedMigration, targetsOf } from '../../balancing/model/plan.ts';
 import { type PlanBasis, relievesNode } from '../../balancing/model/plan-basis.ts';
+import { nodesOutOfMemory } from '../../balancing/model/urgency.ts';
 import { basisOf, preflightSettings } from '../../balancing/preflight-settings.ts';
 import { indexCluster } from '../../balancing/rules/cluster-index.ts';
 import { addTo } from '../../lib/collections.ts';
@@ -35,37 +36,46 @@ export function replayPlan(
 ): StepObstacle | undefined {
   const settings = preflightSettings(live, basis);
   const run = { settings, halfwayLimits: halfwayLimits(live, migrations, basis) };
-  const obstacles: StepObstacle[] = [];
-  let steps = migrations;
+  const lacksMemory = nodesOutOfMemory(live.plan).some((node) => relievesNode(basis, node));
   let cluster = live.clusterWithCooldowns;
-  for (const migration of migrations) {
-    const found = checkStep({ migration, run, cluster });
-    // The run skips a migration that no other one counts on, so the approval still holds for the rest.
-    if (
-      found &&
-      found.kind !== 'Busy' &&
-      isApproved &&
-      steps.length > 1 &&
-      !isInterdependent(migration, migrations)
-    ) {
-      steps = steps.filter((step) => step !== migration);
-      continue;
-    }
-    if (found) obstacles.push({ ...found, reason: `${nameOf(migration)}: ${found.reason}` });
-    cluster = clusterAfter(migration, cluster);
-  }
+  const steps = migrations.map((migration) => {
+    const found = obstacleTo({ migration, run, cluster });
+    // The run skips a migration that no other one counts on. Only a lack of memory cannot wait for a lock to end.
+    const isLost = found?.kind === 'Lasting' || (found?.kind === 'Passing' && lacksMemory);
+    const isSkipped = isApproved && isLost && !isInterdependent(migration, migrations);
+    if (!isSkipped) cluster = clusterAfter(migration, cluster);
+    return { migration, found, isSkipped };
+  });
+  const remaining = steps.filter(({ isSkipped }) => !isSkipped);
+  const possible = steps.filter(({ found }) => found?.kind !== 'Lasting').map(({ migration }) => migration);
   const index = indexCluster(accountMemory(live.cluster, settings), settings);
   const latest = basisOf(live);
   const hasAlternative =
     latest.repairedGuests >= basis.repairedGuests &&
     basis.relieves.every(({ node }) => relievesNode(latest, node)) &&
-    obstaclesAtEnd(live.plan.migrations, latest, index, false).length === 0;
-  const all = [...obstacles, ...obstaclesAtEnd(steps, basis, index, !hasAlternative)];
+    (live.plan.migrations.length < migrations.length ||
+      obstaclesAtEnd(live.plan.migrations, latest, index, false).length === 0);
+  const all = [
+    ...(remaining.length > 0 ? remaining : steps).flatMap(({ found }) => found ?? []),
+    ...obstaclesAtEnd(possible, basis, index, !hasAlternative),
+  ];
   return (
     all.find(({ kind }) => kind === 'Lasting') ??
     all.find((each) => each.kind === 'Busy' && hasBeenBusy(each, cluster, recent)) ??
     (all[0] && { ...all[0], kind: 'Passing' })
   );
+}
+
+/** Names the guest of an obstacle. While one of its nodes cannot be read, the obstacle is not known to last. */
+function obstacleTo(step: Parameters<typeof checkStep>[0]): StepObstacle | undefined {
+  const found = checkStep(step);
+  if (found === undefined) return undefined;
+  const { source, target } = step.migration;
+  const reason = `${nameOf(step.migration)}: ${found.reason}`;
+  const isUnknown = step.cluster.nodes.some(
+    ({ name, availability }) => availability === 'Unknown' && [source, target].includes(name),
+  );
+  return isUnknown ? { kind: 'Passing', reason, heldOn: source } : { ...found, reason };
 }
 
 /** Predicts the cluster once its statistics show a migration. */

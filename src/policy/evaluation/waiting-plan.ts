@@ -1,7 +1,7 @@
 import type { PlanStatus } from '../../api/generated/balance-policy.ts';
 import { POLICY_LIMITS } from '../../api/generated/status-limits.ts';
 import { lasting, type StepObstacle } from '../../balancing/constraints/recheck.ts';
-import { hasBeenQuiet, QUIET_MS } from '../../balancing/load/lasting-load.ts';
+import { BUSY_MS, hasBeenQuiet, QUIET_MS } from '../../balancing/load/lasting-load.ts';
 import type { LoadSample } from '../../balancing/load/load-history.ts';
 import { RESOURCE_NAMES } from '../../balancing/load/load-messages.ts';
 import { type Plan, type PlannedMigration, targetsOf } from '../../balancing/model/plan.ts';
@@ -58,35 +58,50 @@ export function withRecoveredBasis(stored: PlanStatus, basis: PlanBasis): PlanSt
 /** A lock may be left over from a failed task, so after this time a plan gives way to one that moves another guest. */
 const MAX_LOCK_WAIT_MS = 3_600_000;
 
-/** `now` and `heldSince` are on the operator's clock. */
 interface Review {
   readonly recent: readonly LoadSample[];
+  /** The time on the operator's clock. */
   readonly now: number;
-  readonly heldSince: number;
+  /** For how long passing obstacles have held up the plan. */
+  readonly heldMs: number;
   readonly isApproved: boolean;
+  readonly isWindowClosed: boolean;
 }
 
 /** Returns why a stored plan must not run now, or undefined if it may. Only a `Passing` obstacle leaves it on offer. */
 export function reviewPlan(stored: PlanStatus, live: LivePlan, review: Review): StepObstacle | undefined {
-  const { recent, now, heldSince, isApproved } = review;
+  const { recent, now, heldMs, isApproved, isWindowClosed } = review;
   if (live.plan.result.kind === 'Undecided') return undefined;
   if (stored.migrationCount === 0) return lasting('it has no migration');
   if (!isApproved && delaysRelief(stored, live.plan)) return lasting('another node is out of memory');
-  const found = replayPlan(
-    { migrations: movesOf(stored), basis: storedBasis(stored, live), isApproved },
-    live,
-    recent,
-  );
+  const basis = storedBasis(stored, live);
+  const found = replayPlan({ migrations: movesOf(stored), basis, isApproved }, live, recent);
   if (isSamePlan(live.plan.migrations, stored)) {
     // The planner has just checked the limits itself, but Optimize's averages lag behind a target that has become busy.
     const mayLag = found?.kind !== 'Lasting' && preflightSettings(live).strategy === 'Optimize';
     return found && mayLag ? { kind: 'Passing', reason: found.reason } : undefined;
   }
-  const needless = isNeeded(stored, live, recent, now) ? undefined : lasting('it is no longer needed');
-  if (found?.kind !== 'Passing') return found ?? needless;
-  // A burst or a lock also distorts the latest plan, which therefore counts only after a long wait.
-  if (found.lockedOn === undefined || now - heldSince < MAX_LOCK_WAIT_MS) return found;
-  return movesGuestOff(live.plan, found.lockedOn) ? lasting(found.reason) : (needless ?? found);
+  const unlessBrief = (reason: string, mayWait: boolean): StepObstacle =>
+    mayWait && heldMs < BUSY_MS ? { kind: 'Passing', reason } : lasting(reason);
+  const isUseful = isNeeded(stored, live, recent, now);
+  if (found?.kind === 'Passing') {
+    // A burst or a lock also distorts the latest plan, which therefore counts only after a long wait.
+    if (found.heldOn === undefined || heldMs < MAX_LOCK_WAIT_MS) return found;
+    return isUseful && !movesGuestOff(live.plan, found.heldOn) ? found : lasting(found.reason);
+  }
+  if (found) return unlessBrief(found.reason, isApproved && isWindowClosed);
+  if (!isUseful)
+    return unlessBrief('the present load does not need it', isApproved && basis.relieves.length === 0);
+  const reversed = basis.relieves.length + basis.repairedGuests === 0 && reversedTarget(stored, live.plan);
+  return reversed ? unlessBrief(`guests should now leave its target ${reversed}`, true) : undefined;
+}
+
+/** Returns a node that only receives guests in the stored plan, and only sends guests in the latest one. */
+function reversedTarget({ migrations }: PlanStatus, latest: Plan): string | undefined {
+  return migrations
+    .map(({ target }) => target)
+    .filter((node) => movesGuestOff(latest, node) && !migrations.some(({ source }) => source === node))
+    .find((node) => !latest.migrations.some(({ target }) => target === node));
 }
 
 /** Whether the latest plan relieves a node that is out of memory, while the stored plan relieves no such node. */

@@ -137,6 +137,69 @@ for (const strategy of ['Cslb', 'Optimize']) {
         .and.not.include(first);
     });
 
+    it('stays approved while its target cannot be read, and runs afterwards', async () => {
+      const { world, control, approve, first } = await waiting(
+        [...CROWDED, vm(300, 'pve3', 14, using(0.2, 13))],
+        3,
+      );
+      control.setSlow('pve2', 40_000);
+      await approve();
+      control.setSlow('pve2', 0);
+      await world.pass(8 * MINUTE_MS);
+      expect(world.migrations()[0]).to.include({ vmid: first, target: 'pve2' });
+    });
+
+    it('keeps its approval for the window although its target lacks memory for three minutes', async () => {
+      const spec = {
+        windows: [{ schedule: '20 0 * * *', duration: '1h' }],
+        interval: '1m',
+        placement: { overcommit: { memory: 'Unlimited' } },
+      };
+      const { world, control, approve, first } = await waiting(
+        [...CROWDED, vm(200, 'pve2', 30, using(0.2, 1))],
+        2,
+        'pve1',
+        spec,
+      );
+      await approve();
+      for (const [gib, minutes] of [
+        [25, 3],
+        [1, 16],
+      ] as const) {
+        control.setDemand(200, { memory: gib * 2 ** 30 });
+        await world.pass(minutes * MINUTE_MS);
+      }
+      expect(world.migrations()[0]).to.include({ vmid: first });
+    });
+
+    it('is replaced once the load has reversed', async () => {
+      const growing = [200, 201, 202].map((vmid) => vm(vmid, 'pve2', 6, using(0.2, 0.5)));
+      const { world, control, first } = await waiting([...CROWDED, ...growing], 2, 'pve1', {
+        placement: { overcommit: { memory: 'Unlimited' } },
+      });
+      for (const { vmid } of growing) control.setDemand(vmid, { memory: 5.9 * 2 ** 30 });
+      for (const { vmid } of CROWDED) if (vmid !== first) control.setGuestStatus(vmid, 'stopped');
+      await world.pass(30 * MINUTE_MS);
+      expect(world.status().plan?.migrations[0]).to.include({ source: 'pve2' });
+    });
+
+    it("takes no more of a stopped VM's room than the relief of a full node needs", async () => {
+      const full = [101, 102, 103, 104, 105, 106, 107].map((vmid) => vm(vmid, 'pve1', 4, using(0.2, 3.95)));
+      const { world, control, approve } = await waiting([
+        ...full,
+        vm(200, 'pve2', 23, { ...using(0.2, 22), status: 'stopped' }),
+      ]);
+      for (const status of ['running', 'stopped'] as const) {
+        control.setGuestStatus(200, status);
+        await world.pass(1.5 * MINUTE_MS);
+      }
+      await approve();
+      await world.pass(5 * MINUTE_MS);
+      control.setGuestStatus(200, 'running');
+      await world.pass(10_000);
+      expect(world.fullestMemory()).to.be.below(1);
+    });
+
     it('is replaced once the first guest of its exchange has stopped', async () => {
       const { world, control, first, isOffered } = await waiting(SWAPPABLE, 3, 'pve2');
       control.setGuestStatus(first, 'stopped');

@@ -53,6 +53,19 @@ describe('cslb balance with a policy in mode Approve', () => {
     expect(migrations()).to.equal(0);
   });
 
+  it('offers another guest if a backup has locked the approved one', async () => {
+    async function lockAndApprove() {
+      const { stdout } = await balance(undefined, '--dry-run');
+      lab.simulator.control.lockGuest(Number(/qemu\/(\d+)/.exec(stdout)?.[1]), 'backup');
+      await lab.advance(20_000);
+      return 'y';
+    }
+    const replies = [lockAndApprove, async () => 'y'];
+    const { stderr } = await balance(async () => replies.shift()?.());
+    expect(stderr).to.match(/Start 1 migration.*out of date.*Start 1 migration/s);
+    expect(migrations()).to.equal(1);
+  });
+
   it('warns and migrates without a terminal', async () => {
     const { code, stderr } = await balance();
     expect(stderr).to.include('this run migrates without approval');

@@ -228,10 +228,10 @@ describe('a policy with the mode Approve', () => {
     expect(planOf(world)).to.not.equal(first);
   });
 
-  it('keeps its plan and the approval while a backup locks the guests, and executes it afterwards', async () => {
+  it('keeps its plan and the approval while a backup locks one guest, and executes it afterwards', async () => {
     const world = await begin();
     const plan = planOf(world);
-    for (const vmid of [100, 200]) lock(world, vmid);
+    lock(world, 100);
     await world.run(2 * MINUTE);
     expect(conditionOf(world, 'Ready')).to.equal('True AwaitingApproval');
     expect(messageOf(world, 'Ready')).to.match(/cannot start yet.*locked \(backup\)/);
@@ -243,6 +243,17 @@ describe('a policy with the mode Approve', () => {
     for (const guest of world.proxmox.guests.values()) Object.assign(guest, { lock: undefined });
     await world.run(2 * MINUTE);
     expect(world.proxmox.requests.map(({ vmid }) => vmid)).to.deep.equal([100, 200]);
+  });
+
+  it('says in an Event why it has discarded an approval', async () => {
+    const world = await begin();
+    const plan = planOf(world);
+    for (const vmid of [100, 200]) Object.assign(world.proxmox.guests.get(vmid) ?? {}, { status: 'stopped' });
+    approve(world, plan);
+    await world.run(MINUTE);
+    expect(JSON.stringify(world.events)).to.match(
+      new RegExp(`approval of plan ${plan} is discarded: qemu/100[^"]*stopped`),
+    );
   });
 
   it('checks a plan every minute for the first five minutes of an obstacle, whatever its interval', async () => {
@@ -307,7 +318,7 @@ describe('a policy with the mode Approve', () => {
 
   it('drops the approved moves that are not possible any more, and executes the others', async () => {
     const world = await begin();
-    lock(world, 100);
+    Object.assign(world.proxmox.guests.get(100) ?? {}, { status: 'stopped' });
     approve(world, planOf(world));
     await world.run(10 * MINUTE, () => outcomes(world).length === 1);
     await world.run(MINUTE);
