@@ -4,11 +4,9 @@ import { expect } from 'chai';
 import type { ScenarioDocument } from '../../simulator/scenario/document.ts';
 import { viewCluster } from '../../src/presentation/view-cluster.ts';
 import type { StoredCluster, StoredMaintenance, StoredPolicy } from '../../src/resources/kinds.ts';
-import { createTestNamespace, sharedControlPlane } from '../support/control-plane/shared-control-plane.ts';
-import { installCrds } from '../support/crds/install-crds.ts';
-import { type Connection, connectAsAdmin } from '../support/crds/widget-crd.ts';
 import { skewedCluster } from '../support/lab/balance-scenario.ts';
 import type { PolicySpec } from '../support/lab/lab-objects.ts';
+import { type ApiPlace, inMemory } from '../support/scenarios/api-place.ts';
 import { runScript } from '../support/scenarios/run-scenario.ts';
 import { openScenarioWorld, type ScenarioWorld } from '../support/scenarios/scenario-world.ts';
 
@@ -32,16 +30,13 @@ function threeNodes(...counts: readonly [number, number, number]): ScenarioDocum
 }
 
 describe('the status of a policy with the default interval, on three nodes', () => {
-  let connection: Connection;
+  let place: ApiPlace;
   let world: ScenarioWorld;
 
-  before(async () => {
-    const controlPlane = await sharedControlPlane();
-    await installCrds(controlPlane);
-    connection = connectAsAdmin(controlPlane);
+  afterEach(async () => {
+    await world.close();
+    await place.close();
   });
-  afterEach(() => world.close());
-  after(() => connection.kubeConfig.close());
 
   async function start(document: ScenarioDocument, spec: PolicySpec): Promise<void> {
     const script = {
@@ -51,9 +46,8 @@ describe('the status of a policy with the default interval, on three nodes', () 
       credentials: { token: 'maintainer' },
       steps: [],
     } as const;
-    const namespace = await createTestNamespace('current-status');
-    const controlPlane = await sharedControlPlane();
-    world = await openScenarioWorld(script, { controlPlane, client: connection.client, namespace, document });
+    place = await inMemory('current-status');
+    world = await openScenarioWorld(script, { ...place, document });
     await runScript(script, world);
   }
 

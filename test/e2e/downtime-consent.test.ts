@@ -1,14 +1,16 @@
 // @extended: It repeats with a real API server what quicker tests check.
 
 import { expect } from 'chai';
-import { type CommandWorld, openCommandWorld } from '../support/maintenance/command-world.ts';
+import { type CommandWorld, openQuickCommandWorld } from '../support/maintenance/command-world.ts';
 import { container, ON_ZFS, ordinaryCluster, vm } from '../support/maintenance/ordinary-clusters.ts';
 
 describe('kubectl cslb drain and reboot with --yes', function () {
   this.timeout(300_000);
   let world: CommandWorld;
   before(async () => {
-    world = await openCommandWorld(ordinaryCluster([container(101, 'pve1', 1), vm(102, 'pve2', 2, ON_ZFS)]));
+    world = await openQuickCommandWorld(
+      ordinaryCluster([container(101, 'pve1', 1), vm(102, 'pve2', 2, ON_ZFS)]),
+    );
   });
   after(() => world.close());
 
@@ -31,7 +33,7 @@ describe('kubectl cslb reboot of a node that serves a storage', function () {
   before(async () => {
     const guests = [vm(200, 'pve2', 2, { disks: [{ storage: 'tank', size: '8Gi' }] })];
     const storages = [{ name: 'tank', type: 'nfs', content: 'images', shared: true, server: 'pve1' }];
-    world = await openCommandWorld(ordinaryCluster(guests, { storages }));
+    world = await openQuickCommandWorld(ordinaryCluster(guests, { storages }));
   });
   after(() => world.close());
 

@@ -2,7 +2,7 @@
 
 import { expect } from 'chai';
 import { parse } from 'yaml';
-import { type CommandWorld, openCommandWorld } from '../support/maintenance/command-world.ts';
+import { type CommandWorld, openQuickCommandWorld } from '../support/maintenance/command-world.ts';
 import {
   container,
   HA,
@@ -65,7 +65,7 @@ describe('a maintenance with kubectl cslb in a home lab', function () {
   const exported = async (words: string) => parse((await world.run(`${words} --export`)).stdout).spec;
 
   it('reboots a firewall with its node, and brings back the guests of its private bridge', async () => {
-    world = await openCommandWorld(withFirewall());
+    world = await openQuickCommandWorld(withFirewall());
     expect(await expectComplete('reboot')).to.include('shut down 100 vm-100');
     const home = world
       .simulator()
@@ -75,12 +75,12 @@ describe('a maintenance with kubectl cslb in a home lab', function () {
   });
 
   it('proposes replicatedDisks even if only a guest that HA moves by itself needs that setting', async () => {
-    world = await openCommandWorld(replicatedPair());
+    world = await openQuickCommandWorld(replicatedPair());
     expect(await expectComplete('reboot pve1')).to.include('migration.replicatedDisks: true');
   });
 
   it('names the tie of a guest that HA moves by itself', async () => {
-    world = await openCommandWorld({ ...replicatedPair(), backupJobs: [{ id: 'daily', node: 'pve1' }] });
+    world = await openQuickCommandWorld({ ...replicatedPair(), backupJobs: [{ id: 'daily', node: 'pve1' }] });
     expect((await world.run('reboot pve1 --dry-run')).text).to.match(
       /HA may break a tie of 100 vm-100 [^.]*backups would stop/,
     );
@@ -88,7 +88,7 @@ describe('a maintenance with kubectl cslb in a home lab', function () {
 
   it('sets only replicatedDisks for --copy-local-disks if all local disks are already replicated', async () => {
     const replication = [{ guest: 100, target: 'pve2' }];
-    world = await openCommandWorld(ordinaryCluster([vm(100, 'pve1', 4, ON_ZFS)], { replication }));
+    world = await openQuickCommandWorld(ordinaryCluster([vm(100, 'pve1', 4, ON_ZFS)], { replication }));
     expect((await exported('drain pve1 --copy-local-disks')).migration).to.deep.equal({
       replicatedDisks: true,
     });
@@ -96,21 +96,21 @@ describe('a maintenance with kubectl cslb in a home lab', function () {
 
   it('does not inherit container restarts from the policy unless the user passes --restart-containers', async () => {
     const guests = [vm(100, 'pve1', 4), container(101, 'pve2', 1)];
-    world = await openCommandWorld(ordinaryCluster(guests), { migration: { containers: 'Restart' } });
+    world = await openQuickCommandWorld(ordinaryCluster(guests), { migration: { containers: 'Restart' } });
     expect((await exported('reboot pve1')).migration).to.deep.equal({ containers: 'Never' });
     expect(await exported('reboot pve1 --restart-containers')).to.not.have.property('migration');
   });
 
   it('warns in the preview that a guest which a backup has locked may be shut down too', async () => {
     const guests = [vm(100, 'pve1', 4, ON_ZFS), vm(101, 'pve2', 4, ON_ZFS)];
-    world = await openCommandWorld(ordinaryCluster(guests));
+    world = await openQuickCommandWorld(ordinaryCluster(guests));
     world.simulator().control.backup(101, 3_600_000);
     await world.pass(30_000);
     expect((await world.run('reboot --dry-run')).text).to.include('may shut them down or stall');
   });
 
   it('names, at the end of a drain, the guests that now get no backups', async () => {
-    world = await openCommandWorld(
+    world = await openQuickCommandWorld(
       ordinaryCluster([vm(100, 'pve1', 4)], { backupJobs: [{ id: 'daily', node: 'pve1' }] }),
     );
     const text = await expectComplete('drain pve1');

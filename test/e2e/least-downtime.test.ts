@@ -2,7 +2,7 @@
 
 import { expect } from 'chai';
 import { parse } from 'yaml';
-import { type CommandWorld, openCommandWorld } from '../support/maintenance/command-world.ts';
+import { type CommandWorld, openQuickCommandWorld } from '../support/maintenance/command-world.ts';
 import { FULL_HOME_LAB, FULL_OF_VMS, FULL_UNTIL_ROOM_IS_MADE } from '../support/maintenance/full-clusters.ts';
 
 describe('on nodes that are too full to empty', function () {
@@ -10,7 +10,7 @@ describe('on nodes that are too full to empty', function () {
   let world: CommandWorld;
 
   it('kubectl cslb reboot --return brings back a container that has left another node to make room', async () => {
-    const full = await openCommandWorld(FULL_UNTIL_ROOM_IS_MADE);
+    const full = await openQuickCommandWorld(FULL_UNTIL_ROOM_IS_MADE);
     try {
       const { code, text } = await full.run(
         'reboot pve1 --return --yes --restart-containers --copy-local-disks',
@@ -30,7 +30,7 @@ describe('on nodes that are too full to empty', function () {
 
   describe('and whose VMs could all migrate, kubectl cslb reboot', () => {
     before(async () => {
-      world = await openCommandWorld(FULL_OF_VMS);
+      world = await openQuickCommandWorld(FULL_OF_VMS);
     });
     after(() => world.close());
 
@@ -74,7 +74,7 @@ describe('on nodes that are too full to empty', function () {
 
   describe('and have containers on local disks, kubectl cslb reboot', () => {
     before(async () => {
-      world = await openCommandWorld(FULL_HOME_LAB);
+      world = await openQuickCommandWorld(FULL_HOME_LAB);
     });
     after(() => world.close());
 

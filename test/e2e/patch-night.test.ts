@@ -14,7 +14,11 @@ import {
   PATCH_NIGHT_COMMANDS as COMMANDS,
   PATCH_NIGHT,
 } from '../support/documentation/patch-night-commands.ts';
-import { type CommandWorld, openCommandWorld } from '../support/maintenance/command-world.ts';
+import {
+  type CommandWorld,
+  openCommandWorld,
+  openQuickCommandWorld,
+} from '../support/maintenance/command-world.ts';
 import { ordinaryCluster, vm } from '../support/maintenance/ordinary-clusters.ts';
 import { standaloneCommand } from '../support/maintenance/standalone-command.ts';
 import { createReaper, type Reaper } from '../support/processes/reaper.ts';
@@ -36,6 +40,8 @@ const UNATTENDED = [
   'apt-get update --error-on=any',
   'apt-get -y -o Dpkg::Options::=--force-confdef -o Dpkg::Options::=--force-confold dist-upgrade',
 ];
+
+const CLUSTER = ordinaryCluster([vm(100, 'pve1', 4)]);
 
 describe('the recipes of the patch night guide', function () {
   this.timeout(900_000);
@@ -71,10 +77,9 @@ describe('the recipes of the patch night guide', function () {
     await reaper?.reap();
   });
 
-  beforeEach(async () => {
+  beforeEach(() => {
     writeFileSync(join(folder, 'calls'), '');
     rmSync(join(folder, 'broken'), { force: true });
-    world = await openCommandWorld(ordinaryCluster([vm(100, 'pve1', 4)]));
   });
 
   afterEach(() => world.close());
@@ -121,6 +126,7 @@ describe('the recipes of the patch night guide', function () {
   }
 
   it('update each node over SSH with the opening command, and print what the guide shows', async () => {
+    world = await openQuickCommandWorld(CLUSTER);
     const cslb = standaloneCommand(world.simulator(), folder, world.pass);
     const { code, stdout, stderr } = await cslb(await argumentsOf(COMMANDS.opening), {
       env: user.env,
@@ -132,6 +138,7 @@ describe('the recipes of the patch night guide', function () {
   });
 
   it('update each node over SSH with the opening command of kubectl cslb, and show the output of apt-get', async () => {
+    world = await openQuickCommandWorld(CLUSTER);
     const { code, stdout, stderr } = await runWithOperator(COMMANDS.opening);
     expect(code, stdout + stderr).to.equal(0);
     expect(stdout).to.include('pve2 apt-get -y dist-upgrade\n');
@@ -139,11 +146,13 @@ describe('the recipes of the patch night guide', function () {
   });
 
   it('remove noout from one host by hand', async () => {
+    world = await openCommandWorld(CLUSTER);
     await runInShell(COMMANDS.unsetNoout);
     expect(calls()).to.deep.equal(['pve1 ceph osd unset-group noout pve1']);
   });
 
   it('reboot a node once its gate is passed with kubectl, and not before', async () => {
+    world = await openCommandWorld(CLUSTER);
     await runInShell(COMMANDS.apply);
     await world.pass(600_000);
     expect(rebooted()).to.deep.equal([]);
@@ -161,6 +170,7 @@ describe('the recipes of the patch night guide', function () {
   });
 
   it('set noout for one host at a time, after its updates', async () => {
+    world = await openQuickCommandWorld(CLUSTER);
     const { code, stdout, stderr } = await runWithOperator(COMMANDS.withNoout);
     expect(code, stdout + stderr).to.equal(0);
     expectOnEachNode((node) => [
@@ -171,6 +181,7 @@ describe('the recipes of the patch night guide', function () {
   });
 
   it('neither upgrade nor reboot a node whose package lists cannot be updated', async () => {
+    world = await openQuickCommandWorld(CLUSTER);
     writeFileSync(join(folder, 'broken'), '');
     expect((await runWithOperator(COMMANDS.unattended)).code).to.equal(3);
     expect(calls()).to.have.lengthOf(1);
@@ -178,6 +189,7 @@ describe('the recipes of the patch night guide', function () {
   });
 
   it('list the guest that had yet to return when its maintenance was deleted', async () => {
+    world = await openCommandWorld(CLUSTER);
     const { stdout } = await runWithOperator('cslb reboot pve1 --yes --return --before-reboot false');
     expect(stdout).to.include(COMMANDS.listLeftGuests.replace('pve-cslb-system', world.namespace));
     await runInShell('kubectl delete -n pve-cslb-system nmaint --all --wait=false');
@@ -240,6 +252,7 @@ describe('the recipes of the patch night guide', function () {
     }
 
     it('pass both gates of each node, and remove the maintenance', async () => {
+      world = await openCommandWorld(CLUSTER);
       const { code, stdout, stderr } = await runPlaybook();
       expect(code, stdout.slice(-3_000) + stderr).to.equal(0);
       expectOnEachNode(() => [...UNATTENDED, 'systemctl is-system-running --wait']);
@@ -247,6 +260,7 @@ describe('the recipes of the patch night guide', function () {
     });
 
     it('fail the gate and reboot no node if a task fails', async () => {
+      world = await openCommandWorld(CLUSTER);
       writeFileSync(join(folder, 'broken'), '');
       const { code, stdout } = await runPlaybook();
       expect(code, stdout.slice(-3_000)).to.equal(2);

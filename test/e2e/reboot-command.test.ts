@@ -1,8 +1,14 @@
 // @extended: It reboots whole clusters.
 
 import { expect } from 'chai';
-import { type CommandWorld, openCommandWorld } from '../support/maintenance/command-world.ts';
+import type { ScenarioDocument } from '../../simulator/scenario/document.ts';
+import type { Simulator } from '../../simulator/simulator.ts';
+import { liveLabs } from '../support/commands/live-lab.ts';
+import { type CommandWorld, openQuickCommandWorld } from '../support/maintenance/command-world.ts';
 import { ORDINARY_CLUSTERS, threeApart } from '../support/maintenance/ordinary-clusters.ts';
+import { standaloneCommand } from '../support/maintenance/standalone-command.ts';
+import { startDirectSimulator } from '../support/simulator/direct-reads.ts';
+import { createVirtualClock } from '../support/virtual-time/virtual-clock.ts';
 
 const RESTART = { containers: 'Restart' };
 
@@ -16,8 +22,24 @@ const SETTINGS: Readonly<Record<Exclude<keyof typeof ORDINARY_CLUSTERS, 'ha-pref
   'containers-and-usb-backup': { migration: RESTART },
 };
 
+/** Returns the order of the reboots, the nodes that each guest has left, and where and how the guests are now. */
+function outcomeOf({ cluster }: Simulator) {
+  const tasks = cluster.tasks();
+  return {
+    reboots: tasks.filter(({ type }) => type === 'stopall').map(({ node }) => node),
+    guests: cluster.guests().map(({ vmid, node, status }) => ({
+      ...{ vmid, node, status },
+      left: tasks
+        .filter(({ type, vmid: moved }) => /^(qm|vzm)igrate$/.test(type) && moved === vmid)
+        .map((task) => task.node),
+    })),
+    violations: cluster.violations(),
+  };
+}
+
 describe('kubectl cslb reboot with a default policy', function () {
   this.timeout(900_000);
+  const labs = liveLabs();
   let world: CommandWorld;
 
   afterEach(() => world.close());
@@ -48,12 +70,28 @@ describe('kubectl cslb reboot with a default policy', function () {
     expect((await world.policy('lab')).metadata.generation).to.equal(1);
   }
 
+  /** Reboots a second such cluster with `cslb reboot`, and compares it with the world's. */
+  async function expectSameWithoutKubernetes(scenario: ScenarioDocument) {
+    const clock = createVirtualClock();
+    const simulator = await startDirectSimulator({ scenario, clock });
+    try {
+      await clock.advance(1_000);
+      const cslb = standaloneCommand(simulator, labs.folder, clock.advance);
+      const { code, text } = await cslb('reboot', { typed: ['y'] });
+      expect(code, text).to.equal(0);
+      expect(outcomeOf(simulator)).to.deep.equal(outcomeOf(world.simulator()));
+    } finally {
+      await simulator.stop();
+    }
+  }
+
   for (const [name, document] of Object.entries(ORDINARY_CLUSTERS)) {
     const settings = new Map(Object.entries(SETTINGS)).get(name);
     if (settings === undefined) continue;
-    it(`reboots every node of the cluster ${name} after a single question`, async () => {
-      world = await openCommandWorld(document);
+    it(`reboots every node of the cluster ${name} after a single question, with the same migrations as cslb reboot`, async () => {
+      world = await openQuickCommandWorld(document);
       await expectReboot(settings);
+      await expectSameWithoutKubernetes(document);
       if (name !== 'containers-and-usb-backup') return;
       // Only pve1 has the backup storage.
       expect(
@@ -68,19 +106,21 @@ describe('kubectl cslb reboot with a default policy', function () {
   }
 
   it('names the HA setting that the cluster ha-preferred-node needs before any node starts, and completes once it is set', async () => {
-    world = await openCommandWorld(ORDINARY_CLUSTERS['ha-preferred-node']);
+    world = await openQuickCommandWorld(ORDINARY_CLUSTERS['ha-preferred-node']);
     const { code, text } = await world.run('reboot', { typed: ['y'] });
     expect(code).to.equal(3);
     expect(text).to.include("101 vm-101 on pve1: its HA rule 'home'");
     expect(text).to.include('pvesh set /cluster/options --ha shutdown_policy=migrate');
     expect(await world.maintenances()).to.deep.equal([]);
     expect(world.simulator().cluster.tasks()).to.deep.equal([]);
-    world.simulator().control.setOptions({ ha: { shutdown_policy: 'migrate' } });
+    const options = { ha: { shutdown_policy: 'migrate' } } as const;
+    world.simulator().control.setOptions(options);
     await expectReboot({});
+    await expectSameWithoutKubernetes({ ...ORDINARY_CLUSTERS['ha-preferred-node'], options });
   });
 
   it("shuts down three anti-affine HA guests on three nodes only once HA's shutdown policy freezes them", async () => {
-    world = await openCommandWorld(threeApart('migrate'));
+    world = await openQuickCommandWorld(threeApart('migrate'));
     const { code, text } = await world.run('reboot', { typed: ['y'] });
     expect(code).to.equal(3);
     expect(text).to.include('shutdown_policy=conditional');

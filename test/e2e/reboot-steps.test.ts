@@ -6,8 +6,14 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { NODE_MAINTENANCES } from '../../src/resources/kinds.ts';
 import { sharedControlPlane } from '../support/control-plane/shared-control-plane.ts';
-import { type CommandWorld, openCommandWorld } from '../support/maintenance/command-world.ts';
+import {
+  type CommandWorld,
+  openCommandWorld,
+  openQuickCommandWorld,
+} from '../support/maintenance/command-world.ts';
 import { ordinaryCluster, vm } from '../support/maintenance/ordinary-clusters.ts';
+
+const CLUSTER = ordinaryCluster([vm(100, 'pve1', 4)]);
 
 describe("kubectl cslb reboot with the user's own steps", function () {
   this.timeout(600_000);
@@ -17,7 +23,7 @@ describe("kubectl cslb reboot with the user's own steps", function () {
   beforeEach(async () => {
     folder = mkdtempSync(join(tmpdir(), 'steps-'));
     writeFileSync(join(folder, 'log'), '');
-    world = await openCommandWorld(ordinaryCluster([vm(100, 'pve1', 4)]));
+    world = await openQuickCommandWorld(CLUSTER);
   });
 
   afterEach(async () => {
@@ -104,6 +110,8 @@ describe("kubectl cslb reboot with the user's own steps", function () {
   });
 
   it('stores its maintenance so that an older operator or CRD without gates reboots no node', async () => {
+    await world.close();
+    world = await openCommandWorld(CLUSTER);
     await world.run('reboot pve1 --yes --before-reboot false');
     const [{ metadata: { name } = { name: '' } } = {}] = await world.maintenances();
     const { kubectl } = await sharedControlPlane();

@@ -1,4 +1,33 @@
-import { testScenarios } from '../support/scenarios/scenario-tests.ts';
+import { inMemory, onRealServer } from '../support/scenarios/api-place.ts';
+import { readScenarios } from '../support/scenarios/read-scenarios.ts';
+import { runScenario } from '../support/scenarios/run-scenario.ts';
+import { openScenarioWorld } from '../support/scenarios/scenario-world.ts';
 
-// The reboot scenarios have their own file, so that both sets run in parallel.
-testScenarios('scenarios', (name) => !name.startsWith('reboot'));
+/** The scenarios that `npm test` runs: what most users do, and one or two of each subject. */
+const CORE_SCENARIOS = [
+  ...['balances', 'container-restart', 'local-disk'],
+  ...['optimize', 'dry-run', 'approve', 'outside-window', 'kept-apart', 'ha-moves'],
+  ...['failed-migration', 'lost-answer', 'quorum-lost'],
+];
+/** These scenarios write the main parts of each status, or depend on the API server. The others have one in memory. */
+const ON_REAL_SERVER = [
+  ...CORE_SCENARIOS,
+  ...['drain', 'reboots', 'reboot-gates', 'reboot-fails', 'bad-target'],
+  ...['leadership-uncertain', 'policy-deleted', 'status-wiped'],
+];
+
+describe('scenarios', () => {
+  for (const { name, scenario } of readScenarios()) {
+    it(`${name}: ${scenario.title}${CORE_SCENARIOS.includes(name) ? '' : ' @extended'}`, async () => {
+      const openPlace = ON_REAL_SERVER.includes(name) ? onRealServer : inMemory;
+      const place = await openPlace(`scenario-${name}`);
+      const world = await openScenarioWorld(scenario, place);
+      try {
+        await runScenario(scenario, world);
+      } finally {
+        await world.close();
+        await place.close();
+      }
+    });
+  }
+});

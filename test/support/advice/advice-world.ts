@@ -17,6 +17,7 @@ import {
   type StoredPolicy,
 } from '../../../src/resources/kinds.ts';
 import { recordedIo } from '../commands/command-io.ts';
+import { withAdmission } from '../kubernetes/admission.ts';
 import { createFakeApiClient } from '../kubernetes/fake-api-client.ts';
 import { serveApiClient } from '../kubernetes/fake-api-server.ts';
 import { kubeconfigFor } from '../kubernetes/policy-server.ts';
@@ -34,7 +35,6 @@ import { type OperatorRun, startOperatorRun } from '../virtual-time/operator-run
 import { passTime } from '../virtual-time/pass-time.ts';
 import { createTraffic } from '../virtual-time/traffic.ts';
 import { createVirtualClock } from '../virtual-time/virtual-clock.ts';
-import { asUser } from './user-objects.ts';
 
 export const NAMESPACE = 'proxmox';
 const OUR_KINDS = [PVE_CLUSTERS, BALANCE_POLICIES, NODE_MAINTENANCES];
@@ -88,7 +88,7 @@ export async function openSite(scenario: ScenarioDocument) {
 export async function openAdviceWorld(site: SimulatedSite, folder: string, hasElection = false) {
   const { clock, traffic } = site;
   const api = createFakeApiClient();
-  const user = asUser(api, clock);
+  const user = withAdmission(api, clock);
   let operator: OperatorRun | undefined;
   const named = (name: string) => ({ name, namespace: NAMESPACE });
   const patch = (kind: ResourceKind, name: string, changes: object) =>

@@ -3,14 +3,12 @@ import { runCommandLine } from '../../../src/commands/command-line.ts';
 import { KUBECTL_COMMANDS, KUBECTL_CSLB } from '../../../src/commands/kubectl/kubectl-commands.ts';
 import { NODE_MAINTENANCES, type StoredMaintenance } from '../../../src/resources/kinds.ts';
 import { type RecordedIoOptions, recordedIo } from '../commands/command-io.ts';
-import { createTestNamespace, sharedControlPlane } from '../control-plane/shared-control-plane.ts';
-import { installCrds } from '../crds/install-crds.ts';
-import { connectAsAdmin } from '../crds/widget-crd.ts';
 import type { PolicySpec } from '../lab/lab-objects.ts';
+import { inMemory, onRealServer } from '../scenarios/api-place.ts';
 import { openScenarioWorld, type ScenarioWorld } from '../scenarios/scenario-world.ts';
 import { commandClock } from '../virtual-time/command-clock.ts';
 
-/** An operator, a simulated cluster and a real API server, for `kubectl cslb`. Time passes while a command waits. */
+/** An operator, a simulated cluster and an API server, for `kubectl cslb`. Time passes while a command waits. */
 export interface CommandWorld
   extends Pick<
     ScenarioWorld,
@@ -41,24 +39,31 @@ interface CommandResult {
 const WAIT_FACTOR = 8;
 const MAX_VIRTUAL_MS = 6 * 3_600_000;
 
+/** Opens the world with an API server in memory, which costs a third as much. */
+export function openQuickCommandWorld(
+  document: ScenarioDocument,
+  policy?: PolicySpec,
+): Promise<CommandWorld> {
+  return openCommandWorld(document, policy, inMemory);
+}
+
 export async function openCommandWorld(
   document: ScenarioDocument,
   policy: PolicySpec = {},
+  openPlace = onRealServer,
 ): Promise<CommandWorld> {
-  const controlPlane = await sharedControlPlane();
-  await installCrds(controlPlane);
-  const { client, kubeConfig } = connectAsAdmin(controlPlane);
-  const namespace = await createTestNamespace('maintain');
+  const place = await openPlace('maintain');
+  const { client, namespace } = place;
   const script = {
     title: '',
     steps: [],
     policies: { lab: { mode: 'DryRun', interval: '1h', ...policy } },
     expect: { tasks: [] },
   } as const;
-  const world = await openScenarioWorld(script, { controlPlane, client, namespace, document });
+  const world = await openScenarioWorld(script, { ...place, document });
   world.startOperator();
   await world.pass(1_000);
-  const env = { KUBECONFIG: controlPlane.adminKubeconfig };
+  const env = { KUBECONFIG: place.kubeconfig };
   const start = (words: string | readonly string[], io: ReturnType<typeof recordedIo>) =>
     runCommandLine(
       [...(typeof words === 'string' ? words.split(' ') : words), '--namespace', namespace],
@@ -95,7 +100,7 @@ export async function openCommandWorld(
     },
     async close() {
       await world.close();
-      await kubeConfig.close();
+      await place.close();
     },
   };
 }

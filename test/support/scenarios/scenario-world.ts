@@ -41,10 +41,7 @@ export interface StoredState {
   readonly object: KubernetesObject;
 }
 
-/**
- * Operator and cluster of one scenario, in this process and on one virtual clock; the API server is a real
- * one.
- */
+/** Operator and cluster of one scenario, in this process and on one virtual clock. */
 export interface ScenarioWorld {
   readonly clock: VirtualClock;
   readonly namespace: string;
@@ -88,7 +85,8 @@ export async function openScenarioWorld(
     namespace,
     document = proxmoxDocument('lab', file.proxmox),
   }: {
-    readonly controlPlane: ControlPlane;
+    /** Absent if the API server is in memory. */
+    readonly controlPlane?: ControlPlane;
     readonly client: ApiClient;
     readonly namespace: string;
     /** The simulated cluster, in the place of the one that the file describes. */
@@ -111,6 +109,12 @@ export async function openScenarioWorld(
       : startDirectSimulator(options));
     simulators.push(simulator);
     return simulator;
+  }
+
+  function adminApi(): ControlPlane['api'] {
+    if (!controlPlane)
+      throw new Error('This step needs a real API server: list the scenario in scenarios.test.ts.');
+    return controlPlane.api;
   }
 
   function current(): Simulator {
@@ -168,12 +172,12 @@ export async function openScenarioWorld(
       await client.patch(kind, { namespace, name }, patch, never);
     },
     async delete(kind, name) {
-      await controlPlane.api.delete(kind.apiVersion, kind.kind, namespace, name);
+      await adminApi().delete(kind.apiVersion, kind.kind, namespace, name);
       await observer.deleted(kind.kind, name);
       await traffic.quiet();
     },
     async wipeStatus(name) {
-      await controlPlane.api.call({
+      await adminApi().call({
         method: 'PATCH',
         path: `${resourcePath(BALANCE_POLICIES, namespace, name)}/status`,
         contentType: 'application/json-patch+json',

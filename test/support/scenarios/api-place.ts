@@ -1,0 +1,79 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { ApiClient } from '../../../src/kubernetes/client/api-client.ts';
+import type { ResourceKind } from '../../../src/kubernetes/client/resource-kind.ts';
+import { fieldsOf } from '../../../src/lib/fields.ts';
+import { BALANCE_POLICIES, NODE_MAINTENANCES, PVE_CLUSTERS } from '../../../src/resources/kinds.ts';
+import type { ControlPlane } from '../control-plane/control-plane.ts';
+import { createTestNamespace, sharedControlPlane } from '../control-plane/shared-control-plane.ts';
+import { installCrds } from '../crds/install-crds.ts';
+import { connectAsAdmin } from '../crds/widget-crd.ts';
+import { withAdmission } from '../kubernetes/admission.ts';
+import { createFakeApiClient } from '../kubernetes/fake-api-client.ts';
+import { serveApiClient } from '../kubernetes/fake-api-server.ts';
+import { kubeconfigFor } from '../kubernetes/policy-server.ts';
+
+/** A namespace on an API server that serves our kinds. */
+export interface ApiPlace {
+  /** Absent if the API server is in memory. */
+  readonly controlPlane?: ControlPlane;
+  readonly client: ApiClient;
+  readonly namespace: string;
+  /** The path of an administrator's kubeconfig. */
+  readonly kubeconfig: string;
+  close(): Promise<void>;
+}
+
+/** Opens a new namespace on the shared kube-apiserver. */
+export async function onRealServer(prefix: string): Promise<ApiPlace> {
+  const controlPlane = await sharedControlPlane();
+  await installCrds(controlPlane);
+  const { client, kubeConfig } = connectAsAdmin(controlPlane);
+  const namespace = await createTestNamespace(prefix);
+  return {
+    controlPlane,
+    client,
+    namespace,
+    kubeconfig: controlPlane.adminKubeconfig,
+    close: () => kubeConfig.close(),
+  };
+}
+
+/** Opens an API server in memory. It serves `kubectl cslb`, but not kubectl, and knows no field managers. */
+export async function inMemory(namespace: string): Promise<ApiPlace> {
+  const api = withAdmission(createFakeApiClient());
+  const server = await serveApiClient(api, [PVE_CLUSTERS, BALANCE_POLICIES, NODE_MAINTENANCES]);
+  const folder = mkdtempSync(join(tmpdir(), 'cslb-api-'));
+  const kubeconfig = join(folder, 'kubeconfig');
+  writeFileSync(kubeconfig, JSON.stringify(kubeconfigFor(server.port)));
+  return {
+    ...{ client: decoding(api), namespace, kubeconfig },
+    async close() {
+      await server.close();
+      rmSync(folder, { recursive: true });
+    },
+  };
+}
+
+/** Converts the objects that an API server returns, as the real client does. */
+function decoding(api: ApiClient): ApiClient {
+  const decoded = <T>(kind: ResourceKind, object: object) => (kind.read?.(fieldsOf(object)) ?? object) as T;
+  return {
+    ...api,
+    async get(kind, ...rest) {
+      const object = await api.get(kind, ...rest);
+      return object && decoded<never>(kind, object);
+    },
+    async list(kind, ...rest) {
+      const page = await api.list(kind, ...rest);
+      return { ...page, items: page.items.map((item) => decoded<never>(kind, item)) };
+    },
+    async *watch(kind, ...rest) {
+      for await (const event of api.watch(kind, ...rest))
+        yield event.type === 'Bookmark' ? event : { ...event, object: decoded<never>(kind, event.object) };
+    },
+    applyStatus: async (kind, ...rest) => decoded(kind, await api.applyStatus(kind, ...rest)),
+    patch: async (kind, ...rest) => decoded(kind, await api.patch(kind, ...rest)),
+  };
+}
