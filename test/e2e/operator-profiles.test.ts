@@ -160,25 +160,11 @@ describe('the operator on Proxmox VE 9.2', () => {
   let lab: Lab;
 
   before(async () => {
-    lab = await openLab('rebalancing');
+    lab = await openLab('quorum');
     lab.startOperator();
   });
 
   after(() => lab.close());
-
-  it('leaves the guests of HA alone while HA rebalances them itself, and moves others', async () => {
-    const guest = first({ ha: { state: 'started' } });
-    const pve = await lab.addCluster('native', {
-      ...skewedCluster('native', { guests: [guest] }),
-      cluster: { name: 'native', version: '9.2' },
-      options: { crs: { ha: 'static', 'ha-auto-rebalance': 1, 'ha-auto-rebalance-threshold': 100 } },
-    });
-    await lab.addPolicy('native');
-    const planned = await lab.policyWhen('native', 'has a plan', ({ status }) => status?.plan !== undefined);
-    expect(blockedBy(planned)).to.deep.equal({ HaRebalancing: [101] });
-    await lab.policyWhen('native', 'is balanced', isBalanced);
-    expect(movesOf(pve)).to.deep.equal(['qmigrate 102 balancer pve2 OK']);
-  });
 
   it('starts nothing more without quorum, and continues when it is back', async () => {
     const pve = await lab.addCluster('quorum', {

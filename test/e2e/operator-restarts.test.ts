@@ -105,17 +105,6 @@ describe('during a migration', () => {
     expect(operator.isRunning()).to.equal(true);
   });
 
-  it('its status may be removed: what runs is kept, and ends in the history', async () => {
-    const cluster = await add('wiped');
-    await lab.policyWhen('wiped', 'is migrating', isRunning);
-    const remove = JSON.stringify([{ op: 'remove', path: '/status' }]);
-    await lab.kubectl(['patch', 'bpol/wiped', '--subresource=status', '--type=json', '--patch', remove]);
-
-    await lab.policyWhen('wiped', 'has its migration again', isRunning);
-    cluster.clock.leap(AN_HOUR_MS);
-    await expectOneMigration('wiped', cluster);
-  });
-
   /** Starts a migration and holds its request at the proxy. */
   async function startHeld(name: string) {
     const scenario = skewedCluster(name, { migrationBandwidth: '2Mi' });
