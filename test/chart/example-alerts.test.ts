@@ -1,3 +1,5 @@
+// @extended: It is slow.
+
 import { readFileSync } from 'node:fs';
 import { expect } from 'chai';
 import { parseAllDocuments } from 'yaml';

@@ -11,7 +11,7 @@ const CORE_SCENARIOS = [
 ];
 /** These scenarios write the main parts of each status, or depend on the API server. The others have one in memory. */
 const ON_REAL_SERVER = [
-  ...CORE_SCENARIOS,
+  ...['balances', 'optimize', 'approve', 'ha-moves', 'failed-migration'],
   ...['drain', 'reboots', 'reboot-gates', 'reboot-fails', 'bad-target'],
   ...['leadership-uncertain', 'policy-deleted', 'status-wiped'],
 ];

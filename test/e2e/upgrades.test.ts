@@ -15,14 +15,11 @@ import { applyCrds } from '../support/crds/install-crds.ts';
 import { type Connection, connectAsAdmin } from '../support/crds/widget-crd.ts';
 import { conditionOf, stateOf } from '../support/lab/lab-objects.ts';
 import { withFullHistory } from '../support/released/full-history.ts';
-import { readReleases, type Situation } from '../support/released/release-folder.ts';
+import { readReleases, releaseTag, type Situation } from '../support/released/release-folder.ts';
 import { openStoredWorld, type StoredWorld } from '../support/released/stored-world.ts';
 
 const MINUTE = 60_000;
 const never = new AbortController().signal;
-
-/** The oldest and the newest release. `test/unit/released/` checks all releases in the core tier. */
-const CORE_RELEASES = ['7f9d7f4', '2deae9c'];
 
 /** Real use is within the recorded tolerance. With a lower one, only the resting guest may be left to move. */
 function withLowerTolerance({ objects = [], ...situation }: Situation): Situation {
@@ -35,7 +32,7 @@ function withLowerTolerance({ objects = [], ...situation }: Situation): Situatio
 }
 
 for (const release of readReleases()) {
-  describe(`an upgrade from ${release.name}${CORE_RELEASES.includes(release.name) ? '' : ' @extended'}`, () => {
+  describe(`an upgrade from ${release.name}${releaseTag(release.name)}`, () => {
     let controlPlane: ControlPlane;
     let connection: Connection;
     let namespace: string;

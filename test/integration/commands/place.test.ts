@@ -1,3 +1,5 @@
+// @extended: It is slow.
+
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { liveLabs } from '../../support/commands/live-lab.ts';

@@ -46,7 +46,7 @@ describe('cslb snapshot', () => {
   }
 
   for (const release of ['8.4', '9.1', '9.2'] as const) {
-    it(`yields the same plan as the live cluster on Proxmox VE ${release} @core`, async () => {
+    it(`yields the same plan as the live cluster on Proxmox VE ${release}${release === '9.2' ? ' @core' : ''}`, async () => {
       const lab = await labs.start(everythingScenario(release));
       const { live, recorded } = await plans(lab);
 

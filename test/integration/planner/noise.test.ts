@@ -37,7 +37,7 @@ describe('Optimize with loads that vary by a tenth over two days', () => {
     ['anticorrelated', 3],
     ['tight', 5],
   ] as const) {
-    it(`moves no guest more than ${limit} times (${family})`, () => {
+    it(`moves no guest more than ${limit} times (${family}) @search`, () => {
       const start = generateCase(findFamily(family), { nodes: 6, guests: 60 }, 1);
       // Policies also aim at half of the tolerance.
       const wanted = {

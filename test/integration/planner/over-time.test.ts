@@ -13,7 +13,7 @@ describe('a policy with Optimize while loads change', () => {
     }
   });
 
-  it('with load.window keeps a week of daily rhythm within the tolerance nearly all the time, and takes nothing back', async () => {
+  it('with load.window keeps a week of daily rhythm within the tolerance nearly all the time, and takes nothing back @search', async () => {
     const result = await replay(
       dailyRhythm(1, 1),
       policyBalancer({ tolerance: '10%', load: { window: '15m' } }),

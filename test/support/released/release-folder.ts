@@ -107,3 +107,10 @@ function readRelease(name: string): Release {
     situations: json('situations'),
   };
 }
+
+const NEWEST_RELEASE = '2deae9c';
+
+/** Returns the tag for a release's slow tests. `npm test` runs only those of the newest release. */
+export function releaseTag(name: string): string {
+  return name === NEWEST_RELEASE ? '' : ' @extended';
+}

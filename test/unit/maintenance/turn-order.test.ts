@@ -1,3 +1,5 @@
+// @extended: It is slow.
+
 import { expect } from 'chai';
 import { TURN_ORDER } from '../../../src/api/resource.ts';
 import { gib } from '../../support/balancing/cluster-model.ts';

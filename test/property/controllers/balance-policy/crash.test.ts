@@ -48,7 +48,7 @@ describe('an operator that is interrupted while it balances', () => {
     }
   });
 
-  it('neither loses nor repeats a migration if a reconcile times out at any one call, and reports the timeout', async () => {
+  it('neither loses nor repeats a migration if a reconcile times out at any one call, and reports the timeout @extended', async () => {
     const { calls } = await undisturbed();
     let told = 0;
     for (let at = 1; at <= calls; at += 1) {
@@ -69,7 +69,7 @@ describe('an operator that is interrupted while it balances', () => {
     expect(told).to.be.greaterThan(calls / 4);
   });
 
-  it('neither loses nor repeats a migration if it is killed again during its recovery', async () => {
+  it('neither loses nor repeats a migration if it is killed again during its recovery @extended', async () => {
     const { calls } = await undisturbed();
     for (let at = 1; at <= calls; at += 3) {
       const world = begin();

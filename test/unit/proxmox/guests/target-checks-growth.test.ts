@@ -1,3 +1,5 @@
+// @extended: It is slow.
+
 import { createHook } from 'node:async_hooks';
 import { getEventListeners } from 'node:events';
 import { expect } from 'chai';
