@@ -6,13 +6,8 @@ export type Workload = 'waiting' | 'computing';
 /** How many parts may run at once, in all and of each workload. */
 export type Limits = Readonly<Record<Workload | 'total', number>>;
 
-/**
- * Further computing parts would only slow each other down: with five on two cores, each needs a quarter more CPU
- * time.
- */
-const COMPUTING_PER_CORE = 1.5;
 /** The extended tier has more parts that wait. */
-const PARTS_PER_CORE: Readonly<Record<Tier, number>> = { core: COMPUTING_PER_CORE, extended: 2.5, search: 1 };
+const PARTS_PER_CORE: Readonly<Record<Tier, number>> = { core: 1.5, extended: 2.5, search: 1 };
 /** Waiting parts leave the remaining places to computing parts, which use the idle CPU time. */
 const WAITING_FRACTION = 0.8;
 /** The memory reserved per part. A control plane with an operator and its tests uses about half of this. */
@@ -24,7 +19,8 @@ export function limitsOf(tier: Tier, cores: number, memoryBytes: number): Limits
   return {
     total,
     waiting: Math.max(1, Math.floor(total * WAITING_FRACTION)),
-    computing: Math.ceil(cores * COMPUTING_PER_CORE),
+    // Further computing parts would only slow each other down: with five on two cores, each needs a quarter more CPU time.
+    computing: cores,
   };
 }
 

@@ -1,14 +1,18 @@
+import { availableParallelism } from 'node:os';
 import type { MochaSuite } from './mocha-suite.ts';
 import type { Workload } from './schedule.ts';
 import type { Tier } from './tiers.ts';
 
 export interface Suite extends MochaSuite {
   readonly workload: Workload;
-  /** The number of processes outside the core tier. Each compiles the sources, and many start a control plane. */
+  /** The most processes outside the core tier. Each compiles the sources, and many start a control plane. */
   readonly parts: number;
   /** The files that get a second process in the core tier. They run the same code, and share its cached plans. */
   readonly coreGroup?: RegExp;
 }
+
+/** A machine with fewer cores gets fewer parts in proportion. */
+const CORES_FOR_ALL_PARTS = 4;
 
 const SEED_HOOKS = ['test/support/properties/seed-hooks.ts'];
 const CONTROL_PLANE_HOOKS = ['test/support/control-plane/e2e-hooks.ts'];
@@ -36,9 +40,8 @@ export const MOCHA_SUITES: readonly Suite[] = [
   { name: 'repo', workload: 'computing', parts: 1, timeoutSeconds: 600, require: SEED_HOOKS },
 ];
 
-/** Outside the core tier, each of these files is a part of its own, and starts before the rest of its suite. */
+/** When its searches run, each of these files is a part of its own, and starts before the rest of its suite. */
 export const LONG_FILES: readonly string[] = [
-  'test/e2e/scenarios.test.ts',
   'test/integration/mutations.test.ts',
   'test/property/controllers/balance-policy/closed-loop.test.ts',
   'test/property/controllers/balance-policy/closed-loop-cslb.test.ts',
@@ -49,6 +52,7 @@ export function splitSuite(
   { parts, coreGroup }: Suite,
   files: readonly string[],
   tier: Tier | undefined,
+  cores = availableParallelism(),
 ): readonly (readonly string[])[] {
   if (tier === 'core') {
     const { grouped, others } = Object.groupBy(files, (file) =>
@@ -57,9 +61,10 @@ export function splitSuite(
     return [grouped, others].filter((part) => part !== undefined);
   }
   const { long = [], others = [] } = Object.groupBy(files, (file) =>
-    LONG_FILES.includes(file) ? 'long' : 'others',
+    tier !== 'extended' && LONG_FILES.includes(file) ? 'long' : 'others',
   );
-  return [...long.map((file) => [file]), ...distribute(others, parts)];
+  const count = Math.ceil(parts * Math.min(1, cores / CORES_FOR_ALL_PARTS));
+  return [...long.map((file) => [file]), ...distribute(others, count)];
 }
 
 /** Distributes files round-robin, because slow test files are often adjacent. */

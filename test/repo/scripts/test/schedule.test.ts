@@ -22,8 +22,8 @@ describe('the parts of a test run', () => {
     return [...started.values()];
   }
 
-  it('mix waiting with computing on two cores, and at most three compute', async () => {
-    expect(await waves('wwwwwwwwcccccc', 16)).to.deep.equal(['wwwwc', 'wwwwc', 'ccc', 'c']);
+  it('mix waiting with computing on two cores, and at most two compute', async () => {
+    expect(await waves('wwwwwwwwcccccc', 16)).to.deep.equal(['wwwwc', 'wwwwc', 'cc', 'cc']);
   });
 
   it('run one after the other on a machine with little memory', async () => {
@@ -39,8 +39,14 @@ describe('the parts of a test run', () => {
     });
   }
 
-  it('give each long file a process of its own in the extended tier', () => {
-    const parts = MOCHA_SUITES.flatMap((suite) => splitSuite(suite, testFiles(suite), 'extended'));
+  it('are half as many on two cores as on four or more', () => {
+    const e2e = MOCHA_SUITES.find(({ name }) => name === 'e2e') ?? expect.fail('There is no such suite.');
+    const counts = [2, 4, 16].map((cores) => splitSuite(e2e, testFiles(e2e), 'extended', cores).length);
+    expect(counts).to.deep.equal([4, 8, 8]);
+  });
+
+  it('give each long file a process of its own among the searches', () => {
+    const parts = MOCHA_SUITES.flatMap((suite) => splitSuite(suite, testFiles(suite), 'search'));
     expect(parts).to.include.deep.members(LONG_FILES.map((file) => [file]));
   });
 });
