@@ -15,8 +15,8 @@ export const CORE_TAG = '@core';
 export const SEARCH_TAG = '@search';
 /** A test with this tag in its title tries a sample of its cases in its own tier, and the others as a search. */
 export const SAMPLED_TAG = '@sampled';
-/** Searches run in virtual time, and need no tools. */
-const SUITES_WITH_SEARCHES = /^test\/(integration|property)\//;
+/** A file with searches has one of their tags, or imports the module that tags seeds. */
+const MARKS_OF_SEARCHES = new RegExp(`${SEARCH_TAG}|${SAMPLED_TAG}|/searches\\.ts`);
 
 /** Returns the tier of a test, given its file and its full title. */
 export function tierOf(file: string, fullTitle = ''): Tier {
@@ -38,7 +38,7 @@ export function runsInTier(tier: string | undefined, file: string, fullTitle: st
  */
 export function filesOfTier(files: readonly string[], tier: Tier | undefined): readonly string[] {
   if (tier === undefined) return files;
-  if (tier === 'search') return files.filter((file) => SUITES_WITH_SEARCHES.test(file));
+  if (tier === 'search') return files.filter((file) => MARKS_OF_SEARCHES.test(readFileSync(file, 'utf8')));
   const { core = [], extended = [] } = Object.groupBy(files, (file) => tierOf(file));
   if (tier === 'extended') return [...extended, ...core];
   return [...extended.filter((file) => readFileSync(file, 'utf8').includes(CORE_TAG)), ...core];

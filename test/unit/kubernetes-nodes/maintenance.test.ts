@@ -1,6 +1,8 @@
 // @extended: It is slow.
+
 import { expect } from 'chai';
 import { apiError, forbiddenEviction } from '../../support/kubernetes/fake-api-client.ts';
+import { callsUpTo } from '../../support/policies/killable-calls.ts';
 import {
   addKubernetesNode,
   addPod,
@@ -23,6 +25,7 @@ import {
   runUntil,
   worldWithWorker,
 } from '../../support/policies/worker-reboot.ts';
+import { sampledKills } from '../../support/properties/searches.ts';
 
 const NO_PERMISSION = forbiddenEviction(
   'pods "web" is forbidden: User "operator" cannot create resource "pods/eviction" in API group ""',
@@ -205,12 +208,12 @@ describe('a maintenance that shuts down a Kubernetes Node', () => {
     expect(nodeOf(world).metadata.annotations).to.deep.equal({});
   });
 
-  it('completes without harm if the operator is killed after any one of its calls', async () => {
+  it('completes without harm if the operator is killed after any one of its calls @sampled', async () => {
     const whole = worldWithWorker();
     await runUntil(whole, () => stateOf(whole, 'pve3') === 'Drained');
     const first = whole.ioCalls;
     await finish(whole);
-    for (let at = first; at <= whole.ioCalls; at += 1) {
+    for (const at of sampledKills(callsUpTo(whole.ioCalls).slice(first - 1), whole.ioWrites)) {
       const world = worldWithWorker();
       world.crashAt({ at, when: 'After' });
       await finish(world);

@@ -44,10 +44,13 @@ describe('the test tiers', () => {
       expect(await runSampleSuite(sample, { tier })).to.deep.equal([tier]);
   });
 
-  it('have searches only in files that `npm run test:search` loads', () => {
-    const tagged = all.filter((file) => readFileSync(file, 'utf8').includes(SEARCH_TAG));
-    expect(tagged).to.include('test/integration/mutations.test.ts');
-    expect(filesOfTier(all, 'search')).to.include.members([...tagged, ...importing('properties/searches')]);
+  it('load only the files with searches for `npm run test:search`', () => {
+    const files = filesOfTier(all, 'search');
+    expect(files).to.include.members([
+      'test/integration/mutations.test.ts',
+      ...importing('properties/searches'),
+    ]);
+    expect(files.filter((file) => file.startsWith('test/repo/'))).to.deep.equal([]);
   });
 
   it('keep a test with CORE_TAG in the core tier, although its file is extended', async () => {
