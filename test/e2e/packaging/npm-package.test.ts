@@ -96,9 +96,10 @@ async function run(command: string, args: readonly string[], path = ''): Promise
   return result.stdout;
 }
 
-const CASES = [...OLDER_NODES, process.versions.node].flatMap((version) =>
-  Array.from(INSTALLATIONS, ([name, install]) => ({ version, name, install })),
-);
+/** A git URL is built with or without our hook for types, and the oldest and the newest Node take one way each. */
+const CASES = [...OLDER_NODES, process.versions.node]
+  .flatMap((version) => Array.from(INSTALLATIONS, ([name, install]) => ({ version, name, install })))
+  .filter(({ version, install }) => install !== installFromGit || version !== OLDER_NODES[1]);
 
 for (const { version, name, install } of CASES) {
   describe(`the npm package from ${name}, on Node ${version}`, () => {

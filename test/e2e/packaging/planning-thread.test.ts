@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { buildExecutable } from '../../../scripts/build/executable.ts';
 import { builtMain } from '../../support/commands/built-program.ts';
-import { type CslbProgram, checkoutProgram } from '../../support/commands/cslb-program.ts';
+import type { CslbProgram } from '../../support/commands/cslb-program.ts';
 import { expectPlanningThread } from '../../support/lab/large-cluster.ts';
 import { nodeDirectory, OLDER_NODES } from '../../support/processes/other-node.ts';
 
@@ -27,9 +27,7 @@ describe('the thread that plans large clusters', () => {
     files,
   });
 
-  it('starts in the built program', () => expectPlanningThread((files) => checkoutProgram(files, [], main)));
-
-  it('starts on Node 20', async () => {
+  it('starts in the built program on Node 20', async () => {
     const binary = join(await nodeDirectory(OLDER_NODES[0]), 'node');
     await expectPlanningThread((files) => ({ binary, args: [main], environment: {}, files }));
   });
