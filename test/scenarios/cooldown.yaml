@@ -1,6 +1,6 @@
 title: A guest that was moved is in cooldown, though moving it again would help
 proxmox: {guests: {201: {memory: 16Gi}}}
-policies: {lab: {stabilization: {guestCooldown: 10m}}}
+policies: {lab: {placement: {overcommit: {memory: 101%}}, stabilization: {guestCooldown: 10m}}}
 steps:
   - wait: {within: 3m, conditions: {Balanced: True Balanced}, resting: [101]}
   - pve: {demand: {vmid: 201, memory: 14Gi}}

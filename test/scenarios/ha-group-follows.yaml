@@ -7,7 +7,7 @@ proxmox:
     "103": {ha: {state: started}, demand: {cpu: 0.2, memory: 3Gi}}
     "104": {ha: {state: started}, node: pve1, demand: {cpu: 0.2, memory: 3Gi}}
   ha: {rules: [{name: together, type: resource-affinity, affinity: positive, resources: [vm:102, vm:103, vm:104]}]}
-policies: {lab: {strategy: Optimize, tolerance: 35%, interval: 30s, exclusions: {vmids: [101, 201, 301, 401]}}}
+policies: {lab: {placement: {overcommit: {memory: 101%}}, strategy: Optimize, tolerance: 35%, interval: 30s, exclusions: {vmids: [101, 201, 301, 401]}}}
 steps:
   - pve: {failNextMigration: {vmid: 104, exitStatus: migration aborted, reason: no connection}}
   - wait: {within: 1m, migrations: {"102": Queued}}

@@ -8,7 +8,7 @@ proxmox:
     "201": {demand: {cpu: 1.5, memory: 12Gi}, memory: 16Gi}
     "301": {demand: {cpu: 1.5, memory: 12Gi}, memory: 16Gi}
     "401": {demand: {cpu: 1.5, memory: 12Gi}, memory: 16Gi}
-policies: {lab: {strategy: Optimize, tolerance: 30%, interval: 5m}}
+policies: {lab: {placement: {overcommit: {memory: 101%}}, strategy: Optimize, tolerance: 30%, interval: 5m}}
 steps:
   - wait: {within: 2m, conditions: {Balanced: True Balanced}}
   - policy: {lab: {relieveAbove: {memoryPressure: 10%}}}

@@ -103,7 +103,7 @@ export const coolingDown = operatorSituation(
   'a policy whose useful guest has just migrated',
   {
     proxmox: { guests: { 201: { memory: '16Gi' } } },
-    policy: { stabilization: { guestCooldown: '12m' } },
+    policy: { stabilization: { guestCooldown: '12m' }, placement: { overcommit: { memory: '101%' } } },
     async provoke(world, control) {
       await untilBalanced(world);
       control.setDemand(201, { cpu: 3, memory: 14 * GIB });
