@@ -217,11 +217,14 @@ describe('the cause that a stuck cluster is told', () => {
   const labs = liveLabs();
 
   for (const [balancer, balance] of Object.entries(BALANCERS)) {
-    for (const strategy of ['Cslb', 'Optimize']) {
+    for (const [turn, strategy] of ['Cslb', 'Optimize'].entries()) {
       const run = (site: Site) => balance({ ...site, spec: { ...site.spec, strategy } }, labs.folder);
 
-      for (const [cause, { site, says, follow }] of Object.entries(CASES)) {
-        it(`is ${cause}, and its remedy works for ${balancer} with ${strategy}`, async () => {
+      for (const [index, [cause, { site, says, follow }]] of Object.entries(CASES).entries()) {
+        // The command has the operator's planner and costs less, so the strategies take turns under the operator.
+        const tier = balancer === 'the operator' && index % 2 !== turn ? ' @search' : '';
+
+        it(`is ${cause}, and its remedy works for ${balancer} with ${strategy}${tier}`, async () => {
           expect((await run(site)).message).to.match(says);
 
           const { kind, message } = await run(follow(site));

@@ -192,7 +192,7 @@ describe('an exchange whose second migration has failed before', () => {
     ['both partners', fullCluster(), SLOW, 12, 2],
     ['both partners, and no other order is possible', oneOrder(), SLOW, 6, 4],
   ] as const) {
-    it(`costs at most ${migrations} migrations in a day if it always fails with ${situation}`, async () => {
+    it(`costs at most ${migrations} migrations in a day if it always fails with ${situation} @search`, async () => {
       const world = await start(scenario, spec);
       failAlways(world, isQuiet);
 

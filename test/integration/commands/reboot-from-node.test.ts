@@ -35,7 +35,7 @@ describe("cslb reboot on the node pve2, with the Debian package's configuration,
     labs.save('pve/cslb-policy.yaml', packaged('policy.yaml'));
     const env = { ...shell.env, CSLB_CONFIG_FILE: labs.save('cslb.yaml', packaged('cslb.yaml')) };
     // Waits advance the clock further than usual, to reduce the number of calls.
-    const clock = lab.clock((milliseconds) => lab.advance(10 * milliseconds));
+    const clock = lab.clock((milliseconds) => lab.advance(Math.max(10 * milliseconds, 60_000)));
     const cslb = (line: string) => runCslb(line.split(' '), { env, clock });
     return { cluster: lab.simulator.cluster, cslb, mountPoint };
   }

@@ -97,11 +97,11 @@ describe('on three nodes that are too full to empty, a maintenance', function ()
     expect(world.maintenance().status?.preview?.blockers[0]?.message).to.include('VM.PowerMgmt');
   });
 
-  for (const [title, scenario, nodes] of [
-    ['one node', FULL_WITH_DATABASE, ['pve3']],
-    ['a whole home lab', FULL_HOME_LAB, ['*']],
+  for (const [title, scenario, nodes, tier] of [
+    ['one node', FULL_WITH_DATABASE, ['pve3'], ''],
+    ['a whole home lab', FULL_HOME_LAB, ['*'], ' @search'],
   ] as const) {
-    it(`shuts down exactly the guests of its preview when it reboots ${title}, although the operator restarts after each migration`, async () => {
+    it(`shuts down exactly the guests of its preview when it reboots ${title}, although the operator restarts after each migration${tier}`, async () => {
       const spec = { ...REBOOT, nodes };
       world = await openRebootWorld(scenario, { spec: { ...spec, suspend: true } });
       await world.pass(HOUR_MS, () => world.maintenance().status?.preview !== undefined);

@@ -6,6 +6,7 @@ import { findCondition } from '../../../src/api/condition-updates.ts';
 import { NEW_KERNEL, rebootCluster } from '../../support/maintenance/reboot-cluster.ts';
 import { type OutageWorld, openOutageWorld } from '../../support/outages/outage-world.ts';
 import { createMaintenanceObjects } from '../../support/policies/maintenance-objects.ts';
+import { sampled, sampledFaults } from '../../support/properties/searches.ts';
 
 const SEED = Number(process.env.PROPERTY_SEED ?? 1);
 /** How long each fault lasts. Without a hazard, the operator requests the reboot within this time. */
@@ -23,6 +24,8 @@ interface Hazard {
   readonly reason: string;
   /** Only the Ceph hazard has Ceph, so that each hazard is the only obstacle to the reboot. */
   readonly hasCeph?: boolean;
+  /** Matches the paths that reveal the hazard. The sample has every fault of these, and one of each other path. */
+  readonly evidence: RegExp;
   cause(control: Control): void;
 }
 
@@ -30,15 +33,18 @@ const HAZARDS: Readonly<Record<string, Hazard>> = {
   'Ceph is degraded': {
     reason: 'CephUnhealthy',
     hasCeph: true,
+    evidence: /ceph/,
     cause: (control) => control.setCephWarning('PG_DEGRADED'),
   },
   'a backup runs': {
     reason: 'NodeBusy',
+    evidence: /tasks/,
     cause: (control) =>
       control.runTask({ node: 'pve1', type: 'vzdump', id: '', user: 'root@pam', durationMs: 36_000_000 }),
   },
   'the quorum has no vote to spare': {
     reason: 'QuorumAtRisk',
+    evidence: /^\/cluster\/(status|config)/,
     cause: (control) => control.setNodeOffline('pve3'),
   },
 };
@@ -79,7 +85,7 @@ describe('a maintenance', () => {
       expect(requests).to.include('POST /nodes/pve1/status');
     });
 
-    it(`neither takes the lock nor reboots while ${name}, whichever GET request fails @extended`, async () => {
+    it(`neither takes the lock nor reboots while ${name}, whichever GET request fails @extended @sampled`, async () => {
       const objects = await open(hazard);
       const { control } = world.simulator;
       hazard.cause(control);
@@ -88,8 +94,10 @@ describe('a maintenance', () => {
       const paths = new Set((await trial()).map(({ path }) => path));
       const waitReason = () => findCondition(objects.maintenance().status?.conditions, 'Ready')?.reason;
       expect(waitReason()).to.equal(hazard.reason);
-      for (const path of paths) {
-        for (const [fault, effect] of Object.entries(FAULTS)) {
+      for (const [turn, path] of [...paths].entries()) {
+        const faults = Object.entries(FAULTS);
+        const tried = hazard.evidence.test(path) ? sampled(faults, () => true) : sampledFaults(faults, turn);
+        for (const [fault, effect] of tried) {
           const matches = { method: 'GET', path: new RegExp(`^${path}$`) };
           control.addFault({ matches, times: Number.POSITIVE_INFINITY, effect });
           const requests = await trial();

@@ -11,24 +11,33 @@ describe('a maintenance on a simulated cluster', () => {
 
   afterEach(() => world.close());
 
-  it('reboots five nodes in turn with no guest stopped and at most 1.3 migrations per guest, although the operator is killed after each reboot request @extended', async () => {
-    world = await openRebootWorld(rebootCluster());
-    const { cluster } = world.simulator;
-    for (let node = 1; node <= 5; node += 1) {
-      const isAskedFor = () => cluster.tasks().filter(({ type }) => type === 'stopall').length >= node;
-      expect(await world.pass(HOUR_MS, isAskedFor), `node ${node}`).to.equal(true);
-      world.operators.leader()?.kill();
-    }
-    expect(await world.pass(HOUR_MS, world.isComplete)).to.equal(true);
-    expect(cluster.violations()).to.deep.equal([]);
-    expect(cluster.nodes().map(({ boots, kernel }) => [boots, kernel])).to.deep.equal(
-      Array.from({ length: 5 }, () => [1, NEW_KERNEL]),
-    );
-    expect(cluster.guests().filter(({ status }) => status === 'running')).to.have.lengthOf(60);
-    const migrations = cluster.tasks().filter(({ type }) => type === 'qmigrate');
-    expect(migrations.length / 60).to.be.at.most(1.3);
-    expect(world.operators.faults()).to.deep.equal([]);
-  }).timeout(1_800_000);
+  for (const [count, tier] of [
+    [15, '@extended'],
+    [60, '@search'],
+  ] as const) {
+    it(`reboots five nodes in turn with none of ${count} guests stopped and at most 1.3 migrations per guest, although the operator is killed after each reboot request ${tier}`, async () => {
+      const { guests = [], ...scenario } = rebootCluster();
+      world = await openRebootWorld({
+        ...scenario,
+        guests: guests.filter(({ vmid }) => vmid % 100 < count / 5),
+      });
+      const { cluster } = world.simulator;
+      for (let node = 1; node <= 5; node += 1) {
+        const isAskedFor = () => cluster.tasks().filter(({ type }) => type === 'stopall').length >= node;
+        expect(await world.pass(HOUR_MS, isAskedFor), `node ${node}`).to.equal(true);
+        world.operators.leader()?.kill();
+      }
+      expect(await world.pass(HOUR_MS, world.isComplete)).to.equal(true);
+      expect(cluster.violations()).to.deep.equal([]);
+      expect(cluster.nodes().map(({ boots, kernel }) => [boots, kernel])).to.deep.equal(
+        Array.from({ length: 5 }, () => [1, NEW_KERNEL]),
+      );
+      expect(cluster.guests().filter(({ status }) => status === 'running')).to.have.lengthOf(count);
+      const migrations = cluster.tasks().filter(({ type }) => type === 'qmigrate');
+      expect(migrations.length / count).to.be.at.most(1.3);
+      expect(world.operators.faults()).to.deep.equal([]);
+    }).timeout(1_800_000);
+  }
 
   it('shuts down guests that cannot leave, if allowed, and restarts them all afterwards', async () => {
     const { guests = [], ...cluster } = rebootCluster({}, ['VM.PowerMgmt']);

@@ -24,6 +24,7 @@ describe('after a short outage of Proxmox', () => {
     world = await openOutageWorld({
       cluster: { probeInterval: '1h' },
       policy: { interval: '1m' },
+      readsDirectly: true,
       ...options,
     });
   }
@@ -54,7 +55,7 @@ describe('after a short outage of Proxmox', () => {
   });
 
   it('a wrong certificate is checked again within seconds', async () => {
-    await open();
+    await open({ readsDirectly: false });
     await world.pass(MINUTE_MS, () => world.status().migrations?.[0]?.upid !== undefined);
     const end = await world.impersonate();
     await world.pass(4_000);

@@ -22,7 +22,7 @@ describe('Optimize under bursty CPU load', () => {
   describe('on a generated trace', () => {
     const trace = burstyTrace(1, { nodes: 8, hours: 24 });
 
-    it('removes most contention with few migrations, also if the operator restarts every eight hours', async () => {
+    it('removes most contention with few migrations, also if the operator restarts every eight hours @search', async () => {
       const unbalanced = hotHours(await replay(loadProfileOf(trace), noBalancer));
       for (const restartSteps of [undefined, 96]) {
         const result = await run(trace, {}, restartSteps);
@@ -31,7 +31,7 @@ describe('Optimize under bursty CPU load', () => {
       }
     });
 
-    it('with load.window chases the bursts, and migrates more in an hour than otherwise in a day', async () => {
+    it('with load.window chases the bursts, and migrates more in an hour than otherwise in a day @search', async () => {
       const { moves } = await replay(
         { ...loadProfileOf(trace), steps: 12 },
         policyBalancer({ load: { window: '15m' } }),

@@ -38,8 +38,9 @@ for (const { release } of PROFILES) {
       await simulator.stop();
     });
 
+    /** Reads without a socket, which gives the same bodies. */
     async function expectValid(token?: Token): Promise<EndpointResponse[]> {
-      const answers = await getAllEndpoints(simulator, agent, token);
+      const answers = await getAllEndpoints(simulator, undefined, token);
       expect(problemsOf(answers)).to.deep.equal([]);
       return answers;
     }
@@ -57,7 +58,8 @@ for (const { release } of PROFILES) {
 
     it('responds to every endpoint as PVE does, at rest', async () => {
       await start();
-      const answers = await expectValid();
+      const answers = await getAllEndpoints(simulator, agent);
+      expect(problemsOf(answers)).to.deep.equal([]);
       const refused = answers
         .filter(({ status }) => status !== 200)
         .map(({ path, status }) => `${status} ${path}`);

@@ -8,13 +8,13 @@ import { createPolicyWorld, type PolicyWorld } from '../../support/policies/poli
 import { sampledKills } from '../../support/properties/searches.ts';
 
 const HOUR = 3_600_000;
-const NODES = ['pve3', 'pve5'];
+const NODES = ['pve2', 'pve3'];
 
 /** A guest that cannot leave its node, and that Proxmox does not start with it. */
 const BOUND = 900;
 
 function begin(spec: object = {}): PolicyWorld {
-  const world = createPolicyWorld();
+  const world = createPolicyWorld(3, 1);
   world.proxmox.addGuest(BOUND, 'pve3');
   world.proxmox.withLocalDisks.add(BOUND);
   world.proxmox.power.mayStop.set(BOUND, 'ByHand');

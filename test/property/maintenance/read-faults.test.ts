@@ -21,6 +21,7 @@ import {
 } from '../../support/policies/kubernetes-nodes.ts';
 import { isComplete, rebooted, stateOf } from '../../support/policies/maintenance-assertions.ts';
 import type { PolicyWorld } from '../../support/policies/policy-world.ts';
+import { sampledFaults } from '../../support/properties/searches.ts';
 
 /** True states that forbid the reboot of pve1. Each starts once the node is drained, and stays. */
 const HAZARDS: Readonly<Record<string, (world: PolicyWorld) => unknown>> = {
@@ -130,9 +131,10 @@ async function run(trial: Trial): Promise<readonly string[]> {
 
 type Choose = <T>(choices: readonly T[]) => T;
 
-/** Runs one trial for every fault of every read. The seed decides the rest of each trial. */
+/** Runs one trial for each selected fault of every read. The seed decides the rest of each trial. */
 async function tryEachFault(
   complete: (pick: Choose, states: readonly string[], read: string) => Omit<Trial, 'read' | 'fault'>,
+  select = (faults: readonly string[], _turn: number) => faults,
 ) {
   const reads = await recordReads();
   expect([...reads.keys()]).to.include.members([
@@ -147,9 +149,14 @@ async function tryEachFault(
     const pick: Choose = (choices) =>
       choices[Math.floor(random() * choices.length)] ?? expect.fail('no choice');
     const problems: string[] = [];
-    for (const [read, states] of reads)
-      for (const fault of Object.keys(faultsOf(read)))
-        problems.push(...(await run({ read, fault, ...complete(pick, states, read) })));
+    for (const [turn, [read, states]] of [...reads].entries()) {
+      const faults = Object.keys(faultsOf(read));
+      for (const fault of faults) {
+        // Each trial is drawn in every tier, so that a seed always gives the same ones.
+        const trial = { read, fault, ...complete(pick, states, read) };
+        if (select(faults, turn).includes(fault)) problems.push(...(await run(trial)));
+      }
+    }
     expect(problems, problems.join('\n')).to.have.lengthOf(0);
   });
   await fc.assert(property, { numRuns: 1 });
@@ -169,12 +176,18 @@ describe('when one read fails, is stale or is incomplete, a maintenance', () => 
       hazard: pick(Object.keys(HAZARDS)),
     })));
 
-  it('completes and cleans up if the fault is temporary', () =>
-    tryEachFault((pick, states) => ({ from: pickCall(pick, states), count: pick([1, 2, 4]) })));
+  it('completes and cleans up if the fault is temporary @sampled', () =>
+    tryEachFault(
+      (pick, states) => ({ from: pickCall(pick, states), count: pick([1, 2, 4]) }),
+      sampledFaults,
+    ));
 
-  it('either stalls or leaves nothing cordoned, locked or stopped if the fault is permanent', () =>
-    tryEachFault((pick, states, read) => ({
-      from: pickCall(pick, states),
-      count: read === OWN_OBJECT || read === WATCH_LIST ? 6 : Number.POSITIVE_INFINITY,
-    })));
+  it('either stalls or leaves nothing cordoned, locked or stopped if the fault is permanent @sampled', () =>
+    tryEachFault(
+      (pick, states, read) => ({
+        from: pickCall(pick, states),
+        count: read === OWN_OBJECT || read === WATCH_LIST ? 6 : Number.POSITIVE_INFINITY,
+      }),
+      (faults, turn) => sampledFaults(faults, turn + 1),
+    ));
 });

@@ -42,7 +42,7 @@ export async function readyFractions(options: {
   readonly spoiled: number;
 }): Promise<ReadyFractions> {
   const { seed, hours, spoiled } = options;
-  const world = await openOutageWorld({ seed, policy: { interval: '1m' } });
+  const world = await openOutageWorld({ seed, policy: { interval: '1m' }, readsDirectly: true });
   try {
     await world.pass(60_000);
     for (const fault of randomReadFaults(spoiled)) world.simulator.control.addFault(fault);

@@ -27,6 +27,11 @@ export function sampled<T>(
   return tier ? cases.filter((one) => isInSample(one) !== (tier === 'search')) : cases;
 }
 
+/** Returns the faults that a `@sampled` test tries on its n-th read. In the sample, the reads take turns with the faults. */
+export function sampledFaults<T>(faults: readonly T[], turn: number): readonly T[] {
+  return sampled(faults, (fault) => fault === faults[turn % faults.length]);
+}
+
 /**
  * Returns fast-check's options for a `@sampled` property. The sample is the first quarter of the runs, which begin with the
  * property's `examples`.

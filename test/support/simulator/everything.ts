@@ -143,14 +143,16 @@ const QUERIES: Readonly<Record<string, readonly string[]>> = {
 /** Calls every GET endpoint for every node, guest, rule and task there is. */
 export async function getAllEndpoints(
   simulator: Simulator,
-  agent: Agent,
+  agent: Agent | undefined,
   token: Token = ROOT_TOKEN,
 ): Promise<EndpointResponse[]> {
   const answers: EndpointResponse[] = [];
   for (const route of routes.filter(({ method }) => method === 'GET')) {
     for (const path of pathsOf(simulator, route.path)) {
       for (const query of QUERIES[route.path] ?? ['']) {
-        const answer = await pveRequest(simulator, `${path}${query}`, { agent, token });
+        const answer = agent
+          ? await pveRequest(simulator, `${path}${query}`, { agent, token })
+          : await readDirectly(simulator, path, query, token);
         answers.push({
           endpoint: `GET ${route.path}`,
           path: `${path}${query}`,
@@ -161,6 +163,17 @@ export async function getAllEndpoints(
     }
   }
   return answers;
+}
+
+async function readDirectly(simulator: Simulator, path: string, query: string, { id, secret }: Token) {
+  const headers = { authorization: `PVEAPIToken=${id}=${secret}` };
+  const reply = await simulator.directReaders.get(simulator.url)?.({
+    path,
+    headers,
+    query: new URLSearchParams(query),
+  });
+  if (!reply) throw new Error(`GET ${path} needs a connection.`);
+  return { status: reply.status, body: reply.body ?? '' };
 }
 
 function pathsOf(simulator: Simulator, path: string): string[] {

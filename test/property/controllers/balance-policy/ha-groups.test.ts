@@ -9,13 +9,14 @@ import {
   guestsInCooldown,
   runToTheEnd,
 } from '../../../support/policies/ha-worlds.ts';
+import { callsUpTo } from '../../../support/policies/killable-calls.ts';
 import {
   expectConsistentRecord,
   history,
   messageOf,
   outcomes,
 } from '../../../support/policies/policy-assertions.ts';
-import { sampledRuns } from '../../../support/properties/searches.ts';
+import { sampledKills, sampledRuns } from '../../../support/properties/searches.ts';
 import type { TaskScript } from '../../../support/proxmox-cluster/fake-task.ts';
 
 const SECOND_MS = 1_000;
@@ -90,10 +91,10 @@ describe('guests that HA moves together', () => {
     );
   });
 
-  it('are migrated and recorded exactly once if the operator is killed after any one call', async () => {
+  it('are migrated and recorded exactly once if the operator is killed after any one call @sampled', async () => {
     const undisturbed = createGroupWorld();
     expect(await runToTheEnd(undisturbed)).to.equal(true);
-    for (let at = 1; at <= undisturbed.ioCalls; at += 1) {
+    for (const at of sampledKills(callsUpTo(undisturbed.ioCalls), undisturbed.ioWrites)) {
       const world = createGroupWorld();
       world.crashAt({ at, when: 'After' });
       expect(await runToTheEnd(world), `balanced after a crash at ${at}`).to.equal(true);

@@ -2,8 +2,10 @@
 
 import { expect } from 'chai';
 import { createHaWorld, runToTheEnd } from '../../../support/policies/ha-worlds.ts';
+import { callsUpTo } from '../../../support/policies/killable-calls.ts';
 import { expectConsistentRecord, isBalanced, outcomes } from '../../../support/policies/policy-assertions.ts';
 import type { PolicyWorld } from '../../../support/policies/policy-world.ts';
+import { sampledKills } from '../../../support/properties/searches.ts';
 
 const SECOND_MS = 1_000;
 const MINUTE_MS = 60 * SECOND_MS;
@@ -40,10 +42,10 @@ describe('a guest that HA manages', () => {
 describe('an operator that is killed while it migrates HA guests', () => {
   const crashSpec = { migration: { concurrency: { total: 2, perNode: 1 } } };
 
-  it('neither loses nor repeats a migration, wherever the kill happened', async () => {
+  it('neither loses nor repeats a migration, wherever the kill happened @sampled', async () => {
     const undisturbed = createHaWorld(crashSpec);
     expect(await runToTheEnd(undisturbed)).to.equal(true);
-    for (let at = 1; at <= undisturbed.ioCalls; at += 1) {
+    for (const at of sampledKills(callsUpTo(undisturbed.ioCalls), undisturbed.ioWrites)) {
       const world = createHaWorld(crashSpec);
       world.crashAt({ at, when: 'After' });
       expect(await runToTheEnd(world), `balanced after a crash at ${at}`).to.equal(true);

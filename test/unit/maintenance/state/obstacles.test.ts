@@ -234,7 +234,7 @@ describe('a maintenance', () => {
   });
 
   it('takes turns with another maintenance of the same nodes, so that each node reboots twice', async () => {
-    const world = createPolicyWorld();
+    const world = createPolicyWorld(6, 1);
     world.maintain({ onlyIf: 'Always' }, 'one');
     world.maintain({ onlyIf: 'Always' }, 'two');
     expect(await world.run(12 * HOUR, () => isComplete(world, 'one') && isComplete(world, 'two'))).to.equal(
