@@ -8,7 +8,7 @@ import { container, nodes, ON_ZFS, ordinaryCluster, vm } from '../support/mainte
 import { taggedSeeds } from '../support/properties/searches.ts';
 
 /** On these clusters, both the operator and the command must ask for memory. */
-const CORE_SEEDS = [1, 2];
+const KEPT_SEEDS = [1, 2];
 
 /** Draws two to four nodes that are 85 to 90 % full. Two VMs saturate the CPUs of pve1. */
 function drawCluster(seed: number) {
@@ -42,9 +42,9 @@ describe('a guest leaves a node that is out of CPU once the printed amount of me
   const start = balancedClusters();
   const labs = liveLabs();
 
-  for (const [seed, tier] of taggedSeeds({ core: CORE_SEEDS }, LOT_SEEDS)) {
+  for (const [seed, tier] of taggedSeeds({ extended: KEPT_SEEDS }, LOT_SEEDS)) {
     const { scenario, spec } = drawCluster(seed);
-    const isCore = CORE_SEEDS.includes(seed);
+    const isKept = KEPT_SEEDS.includes(seed);
 
     it(`under the operator, with seed ${seed}${tier}`, async () => {
       const world = await start(scenario, spec);
@@ -55,7 +55,7 @@ describe('a guest leaves a node that is out of CPU once the printed amount of me
 
       const asksForMemory = freePrintedMemory(text, scenario, world.proxmox.control);
 
-      if (isCore) expect(asksForMemory, text).to.equal(true);
+      if (isKept) expect(asksForMemory, text).to.equal(true);
       const waitMs = text.includes('after an hour') ? 1.2 * HOUR_MS : 25 * MINUTE_MS;
       if (asksForMemory) expect(await world.pass(waitMs, hasLeft), text).to.equal(true);
     });
@@ -63,7 +63,7 @@ describe('a guest leaves a node that is out of CPU once the printed amount of me
     it(`under cslb balance, with seed ${seed}${tier}`, async () => {
       const { text, asksForMemory, sources } = await followBalanceCommand(labs, scenario, spec);
 
-      if (isCore) expect(asksForMemory, text).to.equal(true);
+      if (isKept) expect(asksForMemory, text).to.equal(true);
       if (asksForMemory) expect(sources, text).to.include('pve1');
     });
   }

@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { expect } from 'chai';
 import { BUSY, fullCluster } from '../../support/closed-loop/full-cluster.ts';
 import { followBalanceCommand } from '../../support/closed-loop/missing-memory.ts';

@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { expect } from 'chai';
 import type { Simulator } from '../../../simulator/simulator.ts';
 import { type LiveLab, liveLabs } from '../../support/commands/live-lab.ts';
@@ -32,7 +33,7 @@ function fillTaskList({ control }: Simulator): void {
     control.runTask({ node: 'pve3', type: 'vncshell', id: '', user: 'root@pam', durationMs: 1 });
 }
 
-describe('after an admin has moved a guest, a policy @extended', () => {
+describe('after an admin has moved a guest, a policy', () => {
   const worlds = harmWorlds();
 
   async function open(guests: Guests) {
@@ -88,7 +89,7 @@ describe('after an admin has moved a guest, the commands', () => {
 
   for (const [kind, traits] of KINDS) {
     for (const list of ['still lists', 'has dropped']) {
-      it(`return ${kind} only after a day if the cluster ${list} its task @extended`, async () => {
+      it(`return ${kind} only after a day if the cluster ${list} its task`, async () => {
         const lab = await start(withLargeVm(traits));
         const nodeOfVm = () => lab.simulator.cluster.guests().find(({ vmid }) => vmid === 300)?.node;
         moveByHand(lab.simulator, 300, 'pve1');

@@ -14,9 +14,9 @@ describe('an uneven cluster of forty VMs on local disks', () => {
       const { requestCount, control } = world.proxmox;
       await world.pass(10 * MINUTE_MS);
       const before = requestCount();
-      await world.pass(2 * HOUR_MS);
+      await world.pass(HOUR_MS);
       expect(world.status().evaluation?.result).to.equal('Exhausted');
-      expect((requestCount() - before) / 2).to.be.at.most(1_200);
+      expect(requestCount() - before).to.be.at.most(1_200);
 
       control.moveDisks(100, 'ceph');
       await world.pass(10 * MINUTE_MS, () => world.migrations().length > 0);

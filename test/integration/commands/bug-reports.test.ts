@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { expect } from 'chai';
 import { runCommandLine } from '../../../src/commands/command-line.ts';

@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { join } from 'node:path';
 import { expect } from 'chai';
 import type { GuestDocument } from '../../../simulator/scenario/guest-document.ts';

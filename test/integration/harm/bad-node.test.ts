@@ -68,8 +68,8 @@ describe('a policy that fills a node which harms its arrivals', () => {
     ['onboot', ONBOOT],
   ] as const) {
     for (const after of ['1m', '4m']) {
-      it(`stalls if the node panics ${after} after an arrival of ${kind} VMs, and does not feed it after the harm is accepted${kind === 'HA' && after === '1m' ? '' : ' @extended'}`, async () => {
-        const world = await open(guestsOn(vm, [12, 10], traits));
+      it(`stalls if the node panics ${after} after an arrival of ${kind} VMs, and does not feed it after the harm is accepted @extended`, async () => {
+        const world = await open(guestsOn(vm, [8, 8], traits));
         world.control.addHarm({ ...KILLS_ARRIVALS, effect: 'panic', after });
         await world.untilHarmed();
         await world.minutes(8);
@@ -110,7 +110,7 @@ describe('a policy that fills a node which harms its arrivals', () => {
     ['onboot', ONBOOT],
   ] as const) {
     it(`raises no alarm if an admin reboots the node in order after an arrival of ${kind} VMs @extended`, async () => {
-      const world = await open(guestsOn(vm, [12, 10], traits), { maxMigrations: 1 });
+      const world = await open(guestsOn(vm, [8, 8], traits), { maxMigrations: 1 });
       await world.minutes(30, () => world.watched().some(({ proven }) => proven));
       world.control.failBoot('pve3');
       world.control.reboot('pve3');

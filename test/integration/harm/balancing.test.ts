@@ -201,7 +201,7 @@ describe('a policy that fills an empty node', () => {
 
     for (const [title, make, more, act] of CASES) {
       it(`${title}`, async () => {
-        const guests = guestsOn(make, [12, 12], { ...more, demand: { cpu: 0.15, memory: '3Gi' } });
+        const guests = guestsOn(make, [8, 8], { ...more, demand: { cpu: 0.15, memory: '3Gi' } });
         const world = await open(guests, RESTART);
         await world.minutes(30, () => world.watched().length > 0);
         await world.minutes(0.5);

@@ -74,7 +74,7 @@ describe('a maintenance on a simulated cluster', () => {
     expect(world.operators.faults()).to.deep.equal([]);
   }).timeout(1_800_000);
 
-  it('starts the stopped guests even if the maintenance is deleted during the reboot and the operator is killed', async () => {
+  it('starts the stopped guests even if the maintenance is deleted during the reboot and the operator is killed @extended', async () => {
     const config = { hostpci0: '0000:01:00.0', onboot: 0 };
     const scenario = rebootCluster(
       { guests: [{ ...BOUND, vmid: 900, type: 'qemu', config }], judge: { mayStop: [900] } },

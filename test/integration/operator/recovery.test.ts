@@ -90,10 +90,14 @@ describe('after a short outage of Proxmox', () => {
     expect(await recovery()).to.be.lessThan(70);
   });
 
-  it('readiness barely drops if 9 % of all reads fail', async () => {
-    await open();
-    const { policy, cluster } = await readyFractions({ seed: 1, hours: 2, spoiled: 0.09 });
-    expect(policy).to.be.greaterThan(0.95);
-    expect(cluster).to.be.greaterThan(0.95);
-  });
+  for (const [minutes, tier] of [
+    [30, ''],
+    [120, ' @search'],
+  ] as const)
+    it(`readiness barely drops if 9 % of all reads fail for ${minutes} minutes${tier}`, async () => {
+      await open();
+      const { policy, cluster } = await readyFractions({ seed: 1, hours: minutes / 60, spoiled: 0.09 });
+      expect(policy).to.be.greaterThan(0.95);
+      expect(cluster).to.be.greaterThan(0.95);
+    });
 });

@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { expect } from 'chai';
 import type { StoredCluster } from '../../../src/resources/kinds.ts';
 import { apiError } from '../../support/kubernetes/fake-api-client.ts';

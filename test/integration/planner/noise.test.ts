@@ -18,7 +18,7 @@ import { fieldSnapshot } from '../../support/commands/field-case.ts';
 const ROUNDS = 576;
 
 describe('Optimize with loads that vary by a tenth over two days', () => {
-  it('moves no guest more than three times under a policy (tight)', async () => {
+  it('moves no guest more than three times under a policy (tight) @search', async () => {
     const { cluster: start } = generateCase(findFamily('tight'), { nodes: 6, guests: 60 }, 1);
     const policy = {
       tolerance: '10%',

@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { expect } from 'chai';
 import { startSimulator } from '../../../simulator/simulator.ts';
 import { createProxmoxCluster } from '../../../src/proxmox/proxmox-cluster.ts';

@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { expect } from 'chai';
 import { type Simulator, startSimulator } from '../../../simulator/simulator.ts';
 import { OperatorError } from '../../../src/lib/errors.ts';

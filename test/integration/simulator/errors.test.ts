@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { readdirSync } from 'node:fs';
 import { expect } from 'chai';
 import type { ClusterIdentity } from '../../../simulator/access/certificates.ts';

@@ -11,6 +11,7 @@ import { sumBy } from '../../../src/lib/collections.ts';
 import { liveLabs } from '../../support/commands/live-lab.ts';
 import { host, policyArguments } from '../../support/commands/memory-lab.ts';
 import { runCslb } from '../../support/commands/run-cslb.ts';
+import { sampledRuns } from '../../support/properties/searches.ts';
 
 const NODE_GIB = 64;
 const RESERVE = 0.05;
@@ -120,7 +121,8 @@ function fillOf(cluster: ClusterView, target: string): number {
 describe('cslb balance, with any mix of KSM, ZFS cache and balloon drivers on Proxmox VE 8 and 9', () => {
   const labs = liveLabs();
 
-  it('fills no target beyond its limit', async () => {
+  it('fills no target beyond its limit @sampled', async () => {
+    const runs = sampledRuns(12);
     const fills: number[] = [];
     const property = fc.asyncProperty(mixes, async (mix) => {
       const { simulator, env, clock } = await labs.start(scenarioOf(mix));
@@ -140,7 +142,7 @@ describe('cslb balance, with any mix of KSM, ZFS cache and balloon drivers on Pr
       fills.push(...found);
     });
     const examples = [hiddenPages('9.2', 0), hiddenPages('9.2', 32), hiddenPages('8.4', 32)];
-    await fc.assert(property, { examples, numRuns: 12, endOnFailure: true, unbiased: true });
-    expect(fills.filter((fill) => fill > 0.75)).to.have.length.above(3);
+    await fc.assert(property, { examples, ...runs, endOnFailure: true, unbiased: true });
+    expect(fills.filter((fill) => fill > 0.75)).to.have.length.above(runs.numRuns / 4);
   });
 });

@@ -68,10 +68,10 @@ function hasRoomAtTheEnd(
 
 describe('the exact solution', () => {
   const cases = FAMILIES.flatMap((family) =>
-    [3, 4].map((seed) => generateCase(family, { nodes: 3, guests: 6 }, seed)),
+    [3, 4].map((seed) => ({ seed, plannerCase: generateCase(family, { nodes: 3, guests: 6 }, seed) })),
   );
-  for (const plannerCase of cases) {
-    it(`costs what the best of all placements costs (${plannerCase.name})`, async () => {
+  for (const { seed, plannerCase } of cases) {
+    it(`costs what the best of all placements costs (${plannerCase.name})${seed === 3 ? '' : ' @search'}`, async () => {
       const { problem, choices } = leastCostProblem(plannerCase);
       const answer = await solve({ problem, timeLimitSeconds: 300, relativeGap: 1e-6, start: undefined });
       const expected = leastCostByTrial(plannerCase);

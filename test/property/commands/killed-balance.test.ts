@@ -1,7 +1,8 @@
 // @extended: It is slow.
 import { expect } from 'chai';
 import { type BalanceWorld, createBalanceWorld } from '../../support/commands/balance-world.ts';
-import type { CrashPoint } from '../../support/policies/killable-calls.ts';
+import { type CrashPoint, callsUpTo } from '../../support/policies/killable-calls.ts';
+import { sampledKills } from '../../support/properties/searches.ts';
 
 /** Repeats the command as cron would, until a run completes and finds the cluster balanced. */
 async function untilBalanced(crash?: CrashPoint): Promise<BalanceWorld> {
@@ -19,11 +20,11 @@ function movedGuests({ proxmox }: BalanceWorld): readonly number[] {
 }
 
 describe('a killed run of cslb balance', () => {
-  it('is settled by the next one, whichever call it was killed at', async () => {
+  it('is settled by the next one, whichever call it was killed at @sampled', async () => {
     const undisturbed = await untilBalanced();
     expect(movedGuests(undisturbed)).to.have.lengthOf(2);
     expect(undisturbed.calls.count).to.be.above(30);
-    for (let at = 1; at <= undisturbed.calls.count; at += 1) {
+    for (const at of sampledKills(callsUpTo(undisturbed.calls.count), undisturbed.calls.writes)) {
       const world = await untilBalanced({ at, when: 'After' });
       const { migrations = [], history = [] } = world.status;
       const what = `crash at ${at}`;

@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { expect } from 'chai';
 import type { Cluster } from '../../../src/balancing/model/cluster.ts';
 import { parseBytes } from '../../../src/lib/bytes.ts';

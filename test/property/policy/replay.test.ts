@@ -7,6 +7,7 @@ import { replayPlan } from '../../../src/policy/evaluation/replay-plan.ts';
 import { gib } from '../../support/balancing/cluster-model.ts';
 import { steadyCpuHistory } from '../../support/balancing/cpu-histories.ts';
 import { planWith, steadyNodes, vm } from '../../support/balancing/steady-nodes.ts';
+import { sampledRuns } from '../../support/properties/searches.ts';
 
 const SPECS: readonly object[] = [
   {},
@@ -55,7 +56,8 @@ function drawCluster(seed: number): Cluster {
 
 describe('the replay of a waiting plan', () => {
   for (const strategy of ['Cslb', 'Optimize']) {
-    it(`accepts every fresh plan of ${strategy} @extended`, () => {
+    it(`accepts every fresh plan of ${strategy} @extended @sampled`, () => {
+      const runs = sampledRuns(60);
       let plans = 0;
       const property = fc.property(
         fc.noShrink(fc.noBias(fc.nat())),
@@ -70,8 +72,8 @@ describe('the replay of a waiting plan', () => {
           );
         },
       );
-      fc.assert(property, { numRuns: 60, examples: FAULTY_DRAWS });
-      expect(plans).to.be.above(20);
+      fc.assert(property, { ...runs, examples: FAULTY_DRAWS });
+      expect(plans).to.be.above(runs.numRuns / 3);
     });
   }
 });

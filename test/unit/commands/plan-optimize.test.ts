@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { expect } from 'chai';
 import { formatBytes } from '../../../src/lib/bytes.ts';
 import { responsesOf } from '../../support/balancing/cslb-vectors.ts';

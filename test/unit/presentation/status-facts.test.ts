@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { expect } from 'chai';
 import { OperatorError } from '../../../src/lib/errors.ts';
 import { viewCluster } from '../../../src/presentation/view-cluster.ts';

@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { expect } from 'chai';
 import fc from 'fast-check';
 import { turnOff, turnOn } from '../../../simulator/nodes/power.ts';

@@ -20,6 +20,7 @@ import {
   realistic,
 } from '../../../support/balancing/cluster-arbitraries.ts';
 import { whyExhausted } from '../../../support/balancing/plan-result.ts';
+import { sampledRuns } from '../../../support/properties/searches.ts';
 
 const ROUNDING = 1e-9;
 
@@ -55,7 +56,7 @@ function alwaysHolds(check: (plan: Plan, cluster: Cluster, settings: BalanceSett
     fc.property(clusters, anySettings, (cluster, settings) => {
       check(planCslb(cluster, settings), cluster, settings);
     }),
-    { numRuns: 300 },
+    sampledRuns(300),
   );
 }
 
@@ -69,7 +70,7 @@ function planByWeights(cluster: Cluster, settings: BalanceSettings): Plan {
   });
 }
 
-describe('whatever the cluster, planCslb', () => {
+describe('whatever the cluster, planCslb @sampled', () => {
   it('plans something in a fair share of these clusters', () => {
     let migrations = 0;
     fc.assert(
@@ -320,7 +321,7 @@ describe('whatever the cluster, planCslb', () => {
       fc.property(shuffled, anySettings, ({ cluster, other }, settings) => {
         expect(planCslb(other, settings)).to.deep.equal(planCslb(cluster, settings));
       }),
-      { numRuns: 300 },
+      sampledRuns(300),
     );
   });
 

@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { expect } from 'chai';
 import fc from 'fast-check';
 import { targetBlock } from '../../../../src/balancing/constraints/target-block.ts';

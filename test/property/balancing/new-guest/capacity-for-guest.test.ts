@@ -9,9 +9,11 @@ import { chooseNode } from '../../../../src/balancing/new-guest/choose-node.ts';
 import { modelNewGuest } from '../../../../src/balancing/new-guest/new-guest.ts';
 import { unitGuests } from '../../../../src/balancing/optimize/problem/unit.ts';
 import { plannerCase } from '../../../support/balancing/planner-cases.ts';
+import { sampledRuns } from '../../../support/properties/searches.ts';
 
 describe('whatever the cluster, migrations that make room for a new guest', () => {
-  it('are possible in their order, and then the guest has its node', () => {
+  it('are possible in their order, and then the guest has its node @sampled', () => {
+    const runs = sampledRuns(40);
     let found = 0;
     fc.assert(
       fc.property(
@@ -44,8 +46,8 @@ describe('whatever the cluster, migrations that make room for a new guest', () =
           expect(then.overfilled).to.deep.equal([]);
         },
       ),
-      { numRuns: 40 },
+      runs,
     );
-    expect(found).to.be.above(3);
+    expect(found).to.be.at.least(runs.numRuns / 10);
   });
 });

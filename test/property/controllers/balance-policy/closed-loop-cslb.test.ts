@@ -7,14 +7,14 @@ import { steadyCluster } from '../../../support/closed-loop/steady-cluster.ts';
 import { taggedSeeds } from '../../../support/properties/searches.ts';
 
 /** An overfull node beside two whose free memory is all page cache, and a VM whose load average overloads any node. */
-const CORE_SEEDS = [5];
-/** One seed for each kind of cluster. The core tier has two nodes, and busy nodes of which one is out of CPU. */
-const EVERYDAY_SEEDS = { core: [2, 6], extended: [0, 1, 3, 4, 5] };
+const KEPT_SEEDS = [5];
+/** One seed for each kind of cluster, except that of seed 5: seed 6 has a node that is out of CPU too. */
+const EVERYDAY_SEEDS = { core: [2], extended: [0, 1, 3, 4, 6] };
 
 describe('the whole operator with Cslb under steady load, judged by the true state of the cluster', () => {
   const start = balancedClusters();
 
-  for (const [seed, tier] of taggedSeeds({ core: CORE_SEEDS }, LOT_SEEDS)) {
+  for (const [seed, tier] of taggedSeeds({ extended: KEPT_SEEDS }, LOT_SEEDS)) {
     const cluster = steadyCluster(seed);
 
     it(`comes to rest for good, overfills no target and relieves a full node: seed ${seed}, ${cluster.title}${tier}`, async () => {

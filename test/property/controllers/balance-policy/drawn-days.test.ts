@@ -16,13 +16,12 @@ describe('a day of changing load, with and without a policy', () => {
     const day = drawDay(seed);
 
     it(`takes no further node out of memory, and no guest to a saturated node: seed ${seed}, ${day.title}`, async () => {
-      const anyway = await playWithoutPolicy(day);
-
       const { outOfMemory, excused, ontoSaturated } = await playWithPolicy(
         day,
         await start(day.scenario, day.spec),
       );
 
+      const anyway = outOfMemory.length > 0 ? await playWithoutPolicy(day) : [];
       const harmed = outOfMemory.filter((node) => !anyway.includes(node) && !excused.includes(node));
       expect({ harmed, ontoSaturated }).to.deep.equal({ harmed: [], ontoSaturated: [] });
     });

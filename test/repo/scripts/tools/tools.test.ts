@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
@@ -156,7 +157,7 @@ describe('tools of the tests and the demo', () => {
     ['never answers', 500, 'does not answer'],
     ['refuses connections', 600_000, 'ECONNREFUSED'],
   ] as const) {
-    it(`are given up by conda and Go if the network ${network} @extended`, async () => {
+    it(`are given up by conda and Go if the network ${network}`, async () => {
       installNetworkClients(join(folder, 'bin'), new URL('/silence', url).href);
       if (network === 'refuses connections') server.close();
       const { set, environment } = given(new URL('/missing.tar.gz', url).href);

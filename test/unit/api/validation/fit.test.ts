@@ -6,7 +6,7 @@ import type { StructuralSchema } from '../../../../src/api/validation/structural
 import { isRecord } from '../../../../src/lib/fields.ts';
 import { CRD_FILES } from '../../../support/crds/crd-files.ts';
 import { maximalValue, withinSums } from '../../../support/crds/fullest.ts';
-import { readReleases } from '../../../support/released/release-folder.ts';
+import { readReleases, releaseTag } from '../../../support/released/release-folder.ts';
 
 const MIGRATION: StructuralSchema = {
   type: 'object',
@@ -46,7 +46,7 @@ describe('a value that is fitted into a schema', () => {
       const released = crds.find(({ spec }) => spec.names.kind === kind)?.spec.versions[0].schema;
       const older = released?.openAPIV3Schema.properties?.status as StructuralSchema | undefined;
       if (older === undefined) continue;
-      it(`is all that the CRD of ${name} takes of the fullest status of a ${kind}`, () => {
+      it(`is all that the CRD of ${name} takes of the fullest status of a ${kind}${releaseTag(name)}`, () => {
         const fit = fitToSchema(older, full);
         const shapes = schemaViolations(older, fit);
 

@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { expect } from 'chai';
 import { createAdditiveCluster } from '../../../../bench/planner/oracle/additive-cluster.ts';
 import { evaluateNodeLoss } from '../../../../src/balancing/capacity/node-loss.ts';

@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { expect } from 'chai';
 import type { Cluster, OnlineNode, Pressure } from '../../../../src/balancing/model/cluster.ts';
 import { withoutGoal } from '../../../../src/balancing/model/goals.ts';

@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { expect } from 'chai';
 import { systemClock } from '../../../../src/lib/clock.ts';
 import { createRandom } from '../../../../src/lib/random.ts';
@@ -132,7 +133,7 @@ describe('a policy whose strategy Cslb lets the cluster down', () => {
     expect(messageOf(world, 'Ready')).to.include('hides that memory ranges from 35% to 77%');
   });
 
-  it('takes no guest back to a node within a day, however the loads swing @extended', async () => {
+  it('takes no guest back to a node within a day, however the loads swing', async () => {
     const moves = history(await noisy());
     const returns = moves.filter(({ vmid, target, endTime }) =>
       moves.some(

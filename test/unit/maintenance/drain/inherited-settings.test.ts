@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { expect } from 'chai';
 import { gib } from '../../../support/balancing/cluster-model.ts';
 import { expectCleanEnd, MINUTE, outdatedWorld } from '../../../support/maintenance/recovery-world.ts';

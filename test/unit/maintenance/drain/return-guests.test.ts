@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { expect } from 'chai';
 import { findCondition } from '../../../../src/api/condition-updates.ts';
 import {
@@ -31,7 +32,7 @@ async function rebootWithUnreadableGuest(milliseconds: number) {
 }
 
 describe("guests that were migrated away for a node's reboot", () => {
-  it('return before the next node is drained, regardless of cooldowns @extended', async () => {
+  it('return before the next node is drained, regardless of cooldowns', async () => {
     const world = createPolicyWorld(4, 3);
     world.apply('lab', { spec: { mode: 'DryRun', stabilization: { guestCooldown: '24h' } } });
     const before = new Map([...world.proxmox.guests.values()].map(({ vmid, node }) => [vmid, node]));
@@ -51,7 +52,7 @@ describe("guests that were migrated away for a node's reboot", () => {
     expectNoHarm(world);
   });
 
-  it('return even if the drain ran out of time and was finished in the next window @extended', async () => {
+  it('return even if the drain ran out of time and was finished in the next window', async () => {
     const world = createPolicyWorld();
     const home = guestsOn(world, 'pve1');
     const windows = [{ schedule: '0 */12 * * *', duration: '3h' }];
@@ -66,7 +67,7 @@ describe("guests that were migrated away for a node's reboot", () => {
     expect(world.maintenance().status).to.not.have.any.keys('away', 'awayFrom');
   });
 
-  it('all return, even if a backup locks one guest for a while @extended', async () => {
+  it('all return, even if a backup locks one guest for a while', async () => {
     const world = createPolicyWorld();
     const home = guestsOn(world, 'pve1');
     world.maintain({ nodes: ['pve1'], onlyIf: 'Always', afterwards: 'Return' });
@@ -81,12 +82,12 @@ describe("guests that were migrated away for a node's reboot", () => {
     expect(guestsOn(world, 'pve1')).to.deep.equal(home);
   });
 
-  it('all return, even if one guest is unreadable for an hour @extended', async () => {
+  it('all return, even if one guest is unreadable for an hour', async () => {
     const { world, home } = await rebootWithUnreadableGuest(HOUR);
     expect(guestsOn(world, 'pve1')).to.deep.equal(home);
   });
 
-  it('are reported as staying away if they remain unreadable @extended', async () => {
+  it('are reported as staying away if they remain unreadable', async () => {
     const { world, home } = await rebootWithUnreadableGuest(9 * HOUR);
     expect(world.maintenance().status?.nodes?.[0]?.message).to.include(`guest (${home[0]}) stays on pve`);
   });

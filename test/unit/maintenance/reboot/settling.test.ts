@@ -51,7 +51,7 @@ describe('a node that has booted after its reboot', () => {
     expect(stateOf(world, 'pve3')).to.equal('Failed');
   });
 
-  it('is marked Failed, and no other node reboots, if the new kernel has renamed a network interface', async () => {
+  it('is marked Failed, and no other node reboots, if the new kernel has renamed a network interface @extended', async () => {
     const world = createPolicyWorld();
     const { power } = world.proxmox;
     world.proxmox.addGuest(900, 'pve3');

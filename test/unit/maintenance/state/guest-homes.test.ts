@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { expect } from 'chai';
 import type { NodeMaintenanceStatus } from '../../../../src/api/generated/node-maintenance.ts';
 import { newMaintenance, parseMaintenance } from '../../../../src/commands/standalone/filed-maintenance.ts';

@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { expect } from 'chai';
 import { type Cluster, requiredMemoryBytes } from '../../../../src/balancing/model/cluster.ts';
 import type { GuestExamination } from '../../../../src/balancing/model/guest-examination.ts';

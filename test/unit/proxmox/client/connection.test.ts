@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { once } from 'node:events';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { createServer } from 'node:net';
@@ -47,7 +48,7 @@ describe('Proxmox client: connections', () => {
     await Promise.all(servers.splice(0).map((server) => server.close()));
   });
 
-  it('can be stopped at any time after a response @extended', async () => {
+  it('can be stopped at any time after a response', async () => {
     // In a thread of its own a server can answer before the client knows that its request was sent.
     const worker = new Worker(SERVER, { eval: true });
     const errors: unknown[] = [];
@@ -261,7 +262,7 @@ describe('Proxmox client: connections', () => {
     expect(server.connections).to.have.lengthOf(2);
   });
 
-  it('keeps three calls in flight at most @extended', async () => {
+  it('keeps three calls in flight at most', async () => {
     const held: ServerResponse[] = [];
     const server = await start({
       handler(request, response) {
