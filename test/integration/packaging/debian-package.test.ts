@@ -3,6 +3,7 @@
 import { spawnSync } from 'node:child_process';
 import {
   appendFileSync,
+  copyFileSync,
   cpSync,
   existsSync,
   mkdirSync,
@@ -17,9 +18,9 @@ import { dirname, join, relative } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { expect } from 'chai';
 import { buildDebianPackage } from '../../../scripts/build/debian-package.ts';
-import { buildExecutable } from '../../../scripts/build/executable.ts';
 import { explainSkip } from '../../../scripts/test/skip-reasons.ts';
 import { COMMANDS } from '../../../src/commands/commands.ts';
+import { builtExecutable } from '../../support/commands/built-executable.ts';
 import { builtMain } from '../../support/commands/built-program.ts';
 import { runCommand } from '../../support/processes/run-command.ts';
 import { nodeLab } from '../../support/proxmox-node/node-lab.ts';
@@ -75,7 +76,7 @@ describe('the Debian package, installed by dpkg into a root of its own', () => {
       program: dirname(await builtMain()),
       compression: 'none',
     } as const;
-    buildExecutable(options.program, options.executable);
+    copyFileSync(await builtExecutable(), options.executable);
     candidate = await buildDebianPackage({ ...options, version: '1.0.0-rc.1' });
     release = await buildDebianPackage({ ...options, version: '1.0.0' });
   });

@@ -2,12 +2,11 @@
 
 import { cpSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { expect } from 'chai';
 import project from '../../../package.json' with { type: 'json' };
-import { buildExecutable } from '../../../scripts/build/executable.ts';
 import { expectedMoves, policyOf, vectorNamed } from '../../support/balancing/cslb-vectors.ts';
-import { builtMain } from '../../support/commands/built-program.ts';
+import { builtExecutable } from '../../support/commands/built-executable.ts';
 import { liveLabs } from '../../support/commands/live-lab.ts';
 import { runCommand } from '../../support/processes/run-command.ts';
 
@@ -21,10 +20,7 @@ describe('the single executable file, without Node on the PATH', () => {
   before(async () => {
     folder = mkdtempSync(join(tmpdir(), 'cslb-executable-'));
     executable = join(folder, 'cslb');
-    cpSync(dirname(await builtMain()), join(folder, 'program'), { recursive: true });
-    buildExecutable(join(folder, 'program'), executable);
-    // The executable must not depend on the build directory.
-    rmSync(join(folder, 'program'), { recursive: true });
+    cpSync(await builtExecutable(), executable);
     for (const name of ['pve-cslb', 'kubectl-cslb', 'kubectl_complete-cslb'])
       symlinkSync('cslb', join(folder, name));
   });
