@@ -77,27 +77,18 @@ describe('a policy that has moved from kubectl into Git', () => {
   }
 
   describe('under the HelmRelease of examples/flux', () => {
-    it('loses every field that a later commit removes', async () => {
+    it('loses the fields that a commit removes, gets its mode back after a patch, and is created again after its deletion', async () => {
       await commitBoth(EXAMPLE);
       await expectEqualTo(LAST_COMMIT);
-    });
 
-    it('gets its mode back after a patch, and is created again after its deletion', async () => {
-      await commitBoth(EXAMPLE);
-      await patch({ mode: 'Automatic' });
+      await patch({ mode: 'Automatic', maxMigrations: 1 });
       await correctDrift(lab, EXAMPLE);
-      expect(await storedSpec(lab)).to.include({ mode: 'DryRun' });
+      // A patched field that Git lacks stays, as the guide warns.
+      await expectEqualTo({ ...LAST_COMMIT, maxMigrations: 1 });
 
       await lab.kubectl(['delete', 'bpol/lab', SCOPE]);
       await correctDrift(lab, EXAMPLE);
       await expectEqualTo(LAST_COMMIT);
-    });
-
-    it('keeps a patched field that Git lacks, as the guide warns', async () => {
-      await commitBoth(EXAMPLE);
-      await patch({ maxMigrations: 1 });
-      await correctDrift(lab, EXAMPLE);
-      await expectEqualTo({ ...LAST_COMMIT, maxMigrations: 1 });
     });
 
     it("keeps a placement rule that somebody has added beside Git's rule, as the guide warns", async () => {

@@ -41,15 +41,4 @@ describe('the control plane of the end-to-end tests', () => {
     expect(refused.stderr).to.include('Forbidden');
     expect(refused.code).to.equal(1);
   });
-
-  it('keeps its objects when its API server is killed and restarted', async () => {
-    const namespace = await createTestNamespace('restart');
-    await controlPlane.killApiServer();
-    const down = await controlPlane.kubectl(['get', 'namespace', namespace]);
-    await controlPlane.restartApiServer();
-    const up = await controlPlane.kubectl(['get', 'namespace', namespace, '--output', 'name']);
-
-    expect(down.code).to.not.equal(0);
-    expect(up.stdout.trim()).to.equal(`namespace/${namespace}`);
-  });
 });

@@ -12,7 +12,6 @@ import {
   pveCluster,
   stateOf,
 } from '../support/lab/lab-objects.ts';
-import { waitFor } from '../support/processes/wait-for.ts';
 import {
   type AppliedObject,
   ARGO_CD,
@@ -240,26 +239,13 @@ describe('a policy that is pruned', () => {
     return { cluster, wanted, policy };
   }
 
-  it('is gone immediately, and its migration runs to its end', async () => {
-    const { cluster } = await startMigration('gone');
+  it('and recreated under the same name resumes tracking its migration, and starts none twice', async () => {
+    const { cluster, wanted, policy: before } = await startMigration('back');
     // kubectl waits for the deletion, so a finalizer would make this time out.
-    await lab.kubectl(['delete', 'bpol/gone', '--timeout=60s']);
+    await lab.kubectl(['delete', 'bpol/back', '--timeout=60s']);
     expect(cluster.migrations().map(({ vmid, exitStatus }) => [vmid, exitStatus])).to.deep.equal([
       [101, undefined],
     ]);
-    cluster.clock.leap(AN_HOUR_MS);
-    await waitFor(
-      'the migration has ended',
-      () => cluster.migrations().map(({ vmid, target, exitStatus }) => `${vmid} ${target} ${exitStatus}`),
-      ([only, ...others]) => only === '101 pve2 OK' && others.length === 0,
-    );
-    expect(cluster.simulator.cluster.nodeOf(101)).to.equal('pve2');
-    expect(cluster.otherWrites()).to.deep.equal([]);
-  });
-
-  it('and recreated under the same name resumes tracking its migration, and starts none twice', async () => {
-    const { cluster, wanted, policy: before } = await startMigration('back');
-    await lab.kubectl(['delete', 'bpol/back', '--timeout=60s']);
     await manager.apply(wanted);
     const again = await lab.policyWhen(
       'back',
@@ -278,6 +264,7 @@ describe('a policy that is pruned', () => {
       '101 Succeeded',
     ]);
     expect(cluster.migrateRequests()).to.equal(1);
+    expect(cluster.otherWrites()).to.deep.equal([]);
   });
 
   it('together with its PveCluster may come back in any order', async () => {

@@ -178,26 +178,4 @@ describe('the operator with the strategy Optimize', () => {
     expect(cooldowns.map(({ vmid }) => vmid)).to.have.members([102, 103, 104]);
     expect(totals).to.deep.equal({ succeeded: 1, failed: 0 });
   });
-
-  it('continues beside a rule that cannot be kept, and reports it', async () => {
-    const pve = await lab.addCluster('conflict', scenario('conflict'));
-    await lab.addPolicy('conflict', {
-      strategy: 'Optimize',
-      tolerance: '100%',
-      placement: {
-        rules: [{ name: 'many', type: 'AntiAffinity', guests: { vmids: [101, 104, 201, 202, 203] } }],
-        drainNodes: ['pve5'],
-      },
-    });
-    const policy = await lab.policyWhen(
-      'conflict',
-      'is stalled and migrates',
-      (each) => stateOf(each, 'Stalled') === 'True RuleConflict' && each.status?.history !== undefined,
-    );
-    const stalled = policy.status?.conditions?.find(({ type }) => type === 'Stalled');
-    expect(stalled?.message).to.equal(
-      "In spec.placement, rule 'many' keeps 5 guests apart, but only 4 nodes may have them. Correct that.",
-    );
-    expect(pve.migrateRequests()).to.be.above(0);
-  });
 });

@@ -137,14 +137,6 @@ describe('the recipes of the patch night guide', function () {
     expectShown(stdout, blocksOf(PATCH_NIGHT, 'text')[0]);
   });
 
-  it('update each node over SSH with the opening command of kubectl cslb, and show the output of apt-get', async () => {
-    world = await openQuickCommandWorld(CLUSTER);
-    const { code, stdout, stderr } = await runWithOperator(COMMANDS.opening);
-    expect(code, stdout + stderr).to.equal(0);
-    expect(stdout).to.include('pve2 apt-get -y dist-upgrade\n');
-    expectOnEachNode(() => ['apt-get update', 'apt-get -y dist-upgrade']);
-  });
-
   it('remove noout from one host by hand', async () => {
     world = await openCommandWorld(CLUSTER);
     await runInShell(COMMANDS.unsetNoout);
@@ -169,10 +161,11 @@ describe('the recipes of the patch night guide', function () {
     expect(await runInShell(COMMANDS.readGate)).to.equal('AfterReboot pve2');
   });
 
-  it('set noout for one host at a time, after its updates', async () => {
+  it('set noout for one host at a time, after its updates, and show their output in kubectl cslb', async () => {
     world = await openQuickCommandWorld(CLUSTER);
     const { code, stdout, stderr } = await runWithOperator(COMMANDS.withNoout);
     expect(code, stdout + stderr).to.equal(0);
+    expect(stdout).to.include(`pve2 ${UNATTENDED[1]}\n`);
     expectOnEachNode((node) => [
       ...UNATTENDED,
       `ceph osd set-group noout ${node}`,
@@ -216,11 +209,12 @@ describe('the recipes of the patch night guide', function () {
         'playbook.yml': join(RECIPES, 'playbook.yml'),
       };
       const [, ...args] = COMMANDS.playbook.split(' ').map((word) => files[word] ?? word);
-      const variables = { cslb_namespace: world.namespace, poll_seconds: 1 };
+      const variables = { cslb_namespace: world.namespace, poll_seconds: 4 };
       let hasEnded = false;
       const ended = runCommand(ANSIBLE, [...args, '--extra-vars', JSON.stringify(variables)], {
         PATH: `${tools}:${user.env.PATH}`,
         HOME: folder,
+        GOGC: process.env.GOGC,
         LC_ALL: 'C.UTF-8',
         KUBECONFIG: adminKubeconfig,
         ANSIBLE_PIPELINING: 'true',

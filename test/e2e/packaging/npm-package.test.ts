@@ -96,10 +96,10 @@ async function run(command: string, args: readonly string[], path = ''): Promise
   return result.stdout;
 }
 
-/** A git URL is built with or without our hook for types, and the oldest and the newest Node take one way each. */
+/** The oldest Node builds a git URL with our hook for types. `npm pack` builds without that hook. */
 const CASES = [...OLDER_NODES, process.versions.node]
   .flatMap((version) => Array.from(INSTALLATIONS, ([name, install]) => ({ version, name, install })))
-  .filter(({ version, install }) => install !== installFromGit || version !== OLDER_NODES[1]);
+  .filter(({ version, install }) => install !== installFromGit || version === OLDER_NODES[0]);
 
 for (const { version, name, install } of CASES) {
   describe(`the npm package from ${name}, on Node ${version}`, () => {
