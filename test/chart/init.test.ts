@@ -370,14 +370,14 @@ describe('kubectl cslb init', () => {
 
       for (const [step, method, path] of [
         ['creating the Secret', 'POST', /secrets/],
-        ['creating the role', 'POST', /access\/roles/],
-        ['creating the user', 'POST', /access\/users$/],
+        ['creating the role @search', 'POST', /access\/roles/],
+        ['creating the user @search', 'POST', /access\/users$/],
         ['creating the token', 'POST', /access\/users\/.*\/token/],
-        ['storing the token', 'PATCH', /secrets/],
-        ['granting the role', 'PUT', /access\/acl/],
+        ['storing the token @search', 'PATCH', /secrets/],
+        ['granting the role @search', 'PUT', /access\/acl/],
         ['creating the PveCluster', 'POST', /pveclusters/],
-        ['requesting a probe', 'PATCH', /pveclusters/],
-        ['creating the policy', 'POST', /balancepolicies/],
+        ['requesting a probe @search', 'PATCH', /pveclusters/],
+        ['creating the policy @search', 'POST', /balancepolicies/],
       ] as const) {
         it(`ends with a plan and one token after ${step}`, async () => {
           const cluster = await start({ totp: true });
