@@ -79,6 +79,7 @@ describe(`the commands of ${PAGE} for a clone, on an empty cluster,`, () => {
       HOME: directory,
       KUBECONFIG: controlPlane.adminKubeconfig,
       KUBERC: 'off',
+      GOGC: process.env.GOGC,
     };
     return runCommand('sh', ['-e', '-c', `cd '${directory}'\n${script}`], environment);
   }

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { parse, stringify } from 'yaml';
 import type { StoredPolicy } from '../../src/resources/kinds.ts';
+import { builtMain } from '../support/commands/built-program.ts';
 import { skipWithoutScript } from '../support/commands/pseudo-terminal.ts';
 import {
   allBlocksOf,
@@ -143,7 +144,7 @@ describe('a reader in the playground', function () {
 
   describe(`who follows ${TUTORIAL}`, () => {
     before(async () => {
-      playground = await openPlayground();
+      playground = await openPlayground(await builtMain());
     });
 
     after(() => playground.close());

@@ -9,6 +9,8 @@ import { installCrds } from '../support/crds/install-crds.ts';
 /** Whether an object belongs to the Prometheus Operator, which is not installed. */
 const isForeign = ({ apiVersion }: RenderedObject) => apiVersion.startsWith('monitoring.coreos.com/');
 
+const taken = new Set<string>();
+
 for (const chart of ['pve-cslb-operator', 'pve-cslb-policies']) {
   describe(`an API server takes what the chart ${chart} renders with`, () => {
     before(async () => installCrds(await sharedControlPlane()));
@@ -21,8 +23,11 @@ for (const chart of ['pve-cslb-operator', 'pve-cslb-policies']) {
         const known = objects.filter((object) => !isForeign(object));
         expect(known).to.not.be.empty;
         for (const object of known) {
+          // Most values give the same CRDs, which are slow to check.
+          if (taken.has(JSON.stringify(object))) continue;
           await ensureNamespace(object.metadata.namespace);
           await api.apply(object, { fieldManager: 'test', force: true, dryRun: true });
+          taken.add(JSON.stringify(object));
         }
       });
     }

@@ -6,7 +6,7 @@ import type { OperatorProcess } from '../support/commands/operator-process.ts';
 import { OPERATOR_TOKEN } from '../support/lab/balance-scenario.ts';
 import { type Lab, openLab } from '../support/lab/lab.ts';
 import { authority, credentials, nodeMaintenance, pveCluster } from '../support/lab/lab-objects.ts';
-import { rebootCluster } from '../support/maintenance/reboot-cluster.ts';
+import { ordinaryCluster } from '../support/maintenance/ordinary-clusters.ts';
 import { waitFor } from '../support/processes/wait-for.ts';
 
 const GUEST = 900;
@@ -24,7 +24,7 @@ async function emptyNamespace({ controlPlane, kubectl }: Lab, namespace: string)
 
 type Cluster = Awaited<ReturnType<Lab['simulate']>>;
 
-/** Runs `test` while pve4 reboots for a maintenance in a tenant's namespace, with its guest shut down. */
+/** Runs `test` while pve2 reboots for a maintenance in a tenant's namespace, with its guest shut down. */
 async function whileRebooting(
   test: (lab: Lab, pve: Cluster, operator: OperatorProcess) => Promise<void>,
 ): Promise<void> {
@@ -34,15 +34,13 @@ async function whileRebooting(
     const account = `--serviceaccount=${lab.namespace}:operator`;
     await lab.kubectl(['create', 'clusterrole', NODES_RIGHT, '--verb=list', '--resource=nodes']);
     await lab.kubectl(['create', 'clusterrolebinding', NODES_RIGHT, `--clusterrole=${NODES_RIGHT}`, account]);
-    const bound = { vmid: GUEST, type: 'qemu', node: 'pve4', cpus: 4, memory: '8Gi' } as const;
+    const bound = { vmid: GUEST, type: 'qemu', node: 'pve2', cpus: 4, memory: '8Gi' } as const;
     const guests = [{ ...bound, config: { hostpci0: '0000:01:00.0', onboot: 0 } }];
-    const pve = await lab.simulate(
-      rebootCluster({ guests, judge: { mayStop: [GUEST] } }, ['VM.PowerMgmt', 'Pool.Allocate']),
-    );
+    const pve = await lab.simulate(ordinaryCluster(guests));
     await lab.create(SECRETS, credentials({ name: 'lab-pve', namespace }, OPERATOR_TOKEN));
     await lab.create(CONFIG_MAPS, authority({ name: 'lab-ca', namespace }, pve.proxy.caCertificate));
     await lab.create(PVE_CLUSTERS, pveCluster({ name: 'lab', namespace }, pve.proxy.url));
-    const spec = { nodes: ['pve4'], guestsThatCannotMove: 'Shutdown' };
+    const spec = { nodes: ['pve2'], onlyIf: 'Always', guestsThatCannotMove: 'Shutdown' };
     await lab.create(NODE_MAINTENANCES, nodeMaintenance({ name: 'kernel', namespace }, spec));
     const operator = lab.startOperator(checkpointFlags(lab));
     const { cluster } = pve.simulator;
@@ -85,7 +83,7 @@ describe('a namespace with a NodeMaintenance, when the operator has permissions 
       const describeReport = () => lab.kubectl(['describe', 'configmap', 'operator-checkpoints']);
       const report = await waitFor('it is reported', describeReport, (text) => text.includes('is deleted'));
       expect(report)
-        .to.include('`pvesh create /nodes/pve4/startall --force 1 --vms 900`')
+        .to.include('`pvesh create /nodes/pve2/startall --force 1 --vms 900`')
         .and.include('`pvesh delete /pools/pve-cslb-reboot`');
       const stalled = `pve_cslb_maintenance_condition{namespace="${namespace}",maintenance="kernel",condition="Stalled"} 1`;
       const scrape = async () =>

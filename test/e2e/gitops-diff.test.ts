@@ -66,7 +66,7 @@ describe('Argo CD shows no difference after an apply of', function () {
   // The first run builds its diff engine, at a lower priority than all other tests.
   this.timeout('60m');
   let controlPlane: ControlPlane;
-  let applied: readonly { readonly place: string; readonly object: DesiredObject }[];
+  let applied: readonly { readonly places: readonly string[]; readonly object: DesiredObject }[];
   let live: readonly unknown[];
   let differences: readonly Difference[];
 
@@ -77,10 +77,17 @@ describe('Argo CD shows no difference after an apply of', function () {
     const prefix = await createTestNamespace('diff');
     const rendered = await Promise.all(
       EXAMPLES.map(async ({ place, objects }, index) =>
-        (await objects(`${prefix}-${index}`)).filter(isApplied).map((object) => ({ place, object })),
+        (await objects(`${prefix}-${index}`)).filter(isApplied).map((object) => ({
+          place,
+          object,
+          text: JSON.stringify(object).replaceAll(`${prefix}-${index}`, ''),
+        })),
       ),
     );
-    applied = rendered.flat();
+    // Many examples have the same object but for its namespace, and one copy stands for all.
+    applied = [...Map.groupBy(rendered.flat(), ({ text }) => text).values()].flatMap((copies) =>
+      copies.slice(0, 1).map(({ object }) => ({ object, places: copies.map(({ place }) => place) })),
+    );
     const objects = applied.map(({ object }) => object);
     const namespaces = new Set(objects.flatMap(({ metadata: { namespace } }) => namespace ?? []));
     await applyAs(
@@ -95,8 +102,8 @@ describe('Argo CD shows no difference after an apply of', function () {
 
   for (const { place } of EXAMPLES) {
     it(place, () => {
-      expect(applied.some((each) => each.place === place)).to.equal(true);
-      expect(differences.filter(({ index }) => applied[index]?.place === place)).to.deep.equal([]);
+      expect(applied.some(({ places }) => places.includes(place))).to.equal(true);
+      expect(differences.filter(({ index }) => applied[index]?.places.includes(place))).to.deep.equal([]);
     });
   }
 

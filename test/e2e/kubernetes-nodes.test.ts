@@ -15,7 +15,7 @@ import { skewedCluster } from '../support/lab/balance-scenario.ts';
 import { type Lab, openLab } from '../support/lab/lab.ts';
 import type { LabCluster } from '../support/lab/lab-cluster.ts';
 import { nodeMaintenance } from '../support/lab/lab-objects.ts';
-import { rebootCluster } from '../support/maintenance/reboot-cluster.ts';
+import { ordinaryCluster } from '../support/maintenance/ordinary-clusters.ts';
 import { waitFor } from '../support/processes/wait-for.ts';
 import { createVirtualClock } from '../support/virtual-time/virtual-clock.ts';
 
@@ -262,15 +262,11 @@ describe('the operator that reboots the host of a Kubernetes node', () => {
     const config = { hostpci0: '0000:01:00.0', onboot: 1 };
     const bound = { vmid: VMID, type: 'qemu', node: 'pve2', cpus: 2, memory: '2Gi', config } as const;
     const demand = { cpu: 0.1, memory: '1Gi' } as const;
-    const judge = { mayStop: [VMID] };
-    const pve = await lab.addCluster(
-      'lab',
-      rebootCluster({ guests: [{ ...bound, demand }], judge }, ['VM.PowerMgmt', 'Pool.Allocate']),
-    );
+    const pve = await lab.addCluster('lab', ordinaryCluster([{ ...bound, demand }]));
     const nodeWrites = () => pve.otherWrites().filter((write) => !write.endsWith(' /pools'));
     const flags = [`--evict-pods=${lab.namespace}`];
     const first = lab.startOperator(flags);
-    const spec = { nodes: ['pve2'], guestsThatCannotMove: 'Shutdown' };
+    const spec = { nodes: ['pve2'], onlyIf: 'Always', guestsThatCannotMove: 'Shutdown' };
     await lab.create(NODE_MAINTENANCES, nodeMaintenance(lab.named('kernel'), spec));
     const read = (what: string, path: string) => lab.kubectl(['get', what, '--output', `jsonpath=${path}`]);
     const message = () => read('nmaint/kernel', '{.status.nodes[?(@.name=="pve2")].message}');

@@ -5,7 +5,11 @@ import { parse } from 'yaml';
 import { DRAFT } from '../../src/api/resource.ts';
 import { validateManifest } from '../../src/api/validation/validate-manifest.ts';
 import { NODE_MAINTENANCES, type StoredMaintenance } from '../../src/resources/kinds.ts';
-import { type CommandWorld, openCommandWorld } from '../support/maintenance/command-world.ts';
+import {
+  type CommandWorld,
+  openCommandWorld,
+  openQuickCommandWorld,
+} from '../support/maintenance/command-world.ts';
 import {
   container,
   MAINTENANCE_PRIVILEGES,
@@ -101,7 +105,7 @@ describe('kubectl cslb drain and reboot', function () {
 
     it('start nothing if the token lacks privileges, and name those privileges and `init --maintenance`', async () => {
       const privileges = MAINTENANCE_PRIVILEGES.filter((name) => !name.endsWith('PowerMgmt'));
-      world = await openCommandWorld(ordinaryCluster(GUESTS, {}, privileges));
+      world = await openQuickCommandWorld(ordinaryCluster(GUESTS, {}, privileges));
       const { code, text } = await world.run('reboot', { typed: ['y'] });
       expect(code).to.equal(3);
       expect(text).to.include(
@@ -111,7 +115,7 @@ describe('kubectl cslb drain and reboot', function () {
     });
 
     it('require --restart-containers with --yes even if the policy allows restarts', async () => {
-      world = await openCommandWorld(ordinaryCluster(GUESTS), { migration: { containers: 'Restart' } });
+      world = await openQuickCommandWorld(ordinaryCluster(GUESTS), { migration: { containers: 'Restart' } });
       expect((await world.run('drain pve1 --yes')).stderr).to.include('add --restart-containers.');
       await expectNothingStarted();
     });
@@ -154,7 +158,7 @@ describe('kubectl cslb drain and reboot', function () {
 
       /** Starts a drain, which stalls because the container gets a lock that no task removes. */
       async function stallDrain(): Promise<void> {
-        world = await openCommandWorld(ordinaryCluster(GUESTS));
+        world = await openQuickCommandWorld(ordinaryCluster(GUESTS));
         await world.run(`${words} --no-wait`);
         world.simulator().control.lockGuest(101, 'snapshot');
         const { code, text } = await world.run(words);
@@ -180,7 +184,7 @@ describe('kubectl cslb drain and reboot', function () {
       });
 
       it('migrate a guest that has just returned to the node before they exit with 0', async () => {
-        world = await openCommandWorld(ordinaryCluster(GUESTS));
+        world = await openQuickCommandWorld(ordinaryCluster(GUESTS));
         await world.run(words);
         world.simulator().control.moveGuest(100, 'pve1');
         expect(guestsOnPve1()).to.have.length(1);
@@ -189,7 +193,7 @@ describe('kubectl cslb drain and reboot', function () {
       });
 
       it('do not report the node as drained if no operator confirms the status', async () => {
-        world = await openCommandWorld(ordinaryCluster(GUESTS));
+        world = await openQuickCommandWorld(ordinaryCluster(GUESTS));
         await world.run(words);
         for (const operator of world.operators) operator.kill();
         const { code, text } = await world.run(words);
@@ -201,7 +205,7 @@ describe('kubectl cslb drain and reboot', function () {
     });
 
     it('leave the drain running after Ctrl-C, watch it again when repeated, and say how to end it', async () => {
-      world = await openCommandWorld(ordinaryCluster(GUESTS));
+      world = await openQuickCommandWorld(ordinaryCluster(GUESTS));
       const stop = new AbortController();
       const words = 'drain pve1 --yes --restart-containers';
       const first = await world.run(words, {

@@ -81,22 +81,20 @@ describe('bad input has a reason of its own, moves nothing, and the operator rec
     it('none of them has moved anything, all of them recover, and then do their job', async () => {
       for (const { cluster } of places.values()) expect(cluster.migrateRequests()).to.equal(0);
       await Promise.all(BAD_INPUTS.map((input) => input.mend(placeOf(input))));
-      await Promise.all(
-        BAD_INPUTS.map(async ({ name }) => {
-          const cluster = await lab.clusterWhen(
-            name,
-            'is ready',
-            (current) => stateOf(current, 'Ready') === 'True Succeeded',
-          );
-          expect(stateOf(cluster, 'Stalled') + stateOf(cluster, 'Reconciling')).to.equal('');
-          const policy = await lab.policyWhen(
-            name,
-            'has migrated',
-            ({ status }) => status?.totals?.succeeded === 1,
-          );
-          expect(stateOf(policy, 'Ready')).to.match(/^True /);
-        }),
-      );
+      for (const { name } of BAD_INPUTS) {
+        const cluster = await lab.clusterWhen(
+          name,
+          'is ready',
+          (current) => stateOf(current, 'Ready') === 'True Succeeded',
+        );
+        expect(stateOf(cluster, 'Stalled') + stateOf(cluster, 'Reconciling')).to.equal('');
+        const policy = await lab.policyWhen(
+          name,
+          'has migrated',
+          ({ status }) => status?.totals?.succeeded === 1,
+        );
+        expect(stateOf(policy, 'Ready')).to.match(/^True /);
+      }
     });
   });
 

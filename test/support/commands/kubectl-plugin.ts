@@ -23,6 +23,7 @@ export async function openPluginShell(kubeconfig: string): Promise<PluginShell> 
     KUBECONFIG: kubeconfig,
     HOME: folder,
     KUBERC: 'off',
+    GOGC: process.env.GOGC,
     NODE_COMPILE_CACHE: process.env.NODE_COMPILE_CACHE,
   };
   return {

@@ -25,6 +25,7 @@ interface OpenApiDocument {
 }
 
 const installed = new WeakMap<ControlPlane, Promise<void>>();
+let current: readonly Crd[] | undefined;
 
 /** Installs the project's CRDs, at most once per control plane. */
 export function installCrds(controlPlane: ControlPlane): Promise<void> {
@@ -40,7 +41,8 @@ export async function applyCrds(controlPlane: ControlPlane, crds = currentCrds()
 }
 
 function currentCrds(): readonly Crd[] {
-  return CRD_FILES.map(({ path }) => parse(readFileSync(path, 'utf8')));
+  current ??= CRD_FILES.map(({ path }) => parse(readFileSync(path, 'utf8')));
+  return current;
 }
 
 async function serve(controlPlane: ControlPlane, crds: readonly Crd[]): Promise<void> {

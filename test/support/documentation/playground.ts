@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, rmSync, symlinkSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -26,8 +26,12 @@ export interface Playground {
   close(): Promise<void>;
 }
 
-/** Starts the playground. The second terminal knows only what the playground has printed. */
-export async function openPlayground(): Promise<Playground> {
+/**
+ * Starts the playground. The second terminal knows only what the playground has printed.
+ *
+ * @param plugin A program that replaces the playground's `kubectl cslb`, which starts slowly from the sources.
+ */
+export async function openPlayground(plugin?: string): Promise<Playground> {
   const child = spawn('sh', ['-c', START_PLAYGROUND], {
     cwd: ROOT,
     detached: true,
@@ -45,13 +49,16 @@ export async function openPlayground(): Promise<Playground> {
   const [, password = ''] = /password of root@pam is: (.*)/.exec(output) ?? [];
   const directory = mkdtempSync(join(tmpdir(), 'pve-cslb-reader-'));
   symlinkSync(join(ROOT, 'helm'), join(directory, 'helm'));
-  const environment = { PATH: process.env.PATH, HOME: directory, KUBERC: 'off' };
+  const bin = join(directory, 'bin');
+  mkdirSync(bin);
+  if (plugin) symlinkSync(plugin, join(bin, 'kubectl-cslb'));
+  const environment = { PATH: process.env.PATH, GOGC: process.env.GOGC, HOME: directory, KUBERC: 'off' };
   return {
     directory,
     instructions: output,
     output: () => output,
     async type(script) {
-      const whole = `stty cols 80 rows 24; cd ${shellQuote(directory)}\n${exports}${script}`;
+      const whole = `stty cols 80 rows 24; cd ${shellQuote(directory)}\n${exports}PATH=${shellQuote(bin)}:$PATH\n${script}`;
       const replies = { '[y/N] ': 'y', 'root@pam: ': password };
       const { code, screen } = await runInTerminal(`sh -ec ${shellQuote(whole)}`, environment, replies).ended;
       expect(code, `${script}\n${screen}`).to.equal(0);

@@ -2,6 +2,7 @@ import { once } from 'node:events';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { Agent, createServer, request as httpsRequest } from 'node:https';
 import { buffer } from 'node:stream/consumers';
+import { createSecureContext } from 'node:tls';
 import { createIdentity, type KeyPair } from '../../../simulator/access/certificates.ts';
 import { WAIT_TIMEOUT_MS } from '../processes/wait-for.ts';
 
@@ -61,9 +62,9 @@ const IDLE_MS = 4_000;
 /** @param context Returns extra text for the error if an expected request does not arrive. */
 export async function startApiProxy(upstream: Upstream, context = () => ''): Promise<ApiProxy> {
   const identity = await createIdentity('proxy', [{ name: 'proxy', addresses: ['127.0.0.1'] }], Date.now());
-  const ca = upstream.caCertificate;
-  const kept = new Agent({ keepAlive: true, timeout: IDLE_MS, ca });
-  const single = new Agent({ keepAlive: false, ca });
+  const secureContext = createSecureContext({ ca: upstream.caCertificate });
+  const kept = new Agent({ keepAlive: true, timeout: IDLE_MS, secureContext });
+  const single = new Agent({ keepAlive: false, secureContext });
   const timers = new Set<NodeJS.Timeout>();
   const holds: Hold[] = [];
   const waiting = new Set<IncomingMessage>();

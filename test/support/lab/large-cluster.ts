@@ -4,12 +4,12 @@ import type { CslbProgramFor } from '../commands/cslb-program.ts';
 import { skewedCluster } from './balance-scenario.ts';
 import { openLab } from './lab.ts';
 
-const NODES = 60;
-const GUESTS_PER_NODE = 15;
+const NODES = 50;
+const GUESTS_PER_NODE = 20;
 
 /**
  * Returns a cluster large enough to be planned in a worker thread. pve1 has three times as many guests as the
- * other nodes.
+ * other nodes. Most guests are stopped, so that the operator reads and searches little.
  */
 function largeCluster(name: string): ScenarioDocument {
   const names = Array.from({ length: NODES }, (_, index) => `pve${index + 1}`);
@@ -21,7 +21,10 @@ function largeCluster(name: string): ScenarioDocument {
     nodes: names.map((node) => ({ name: node, cpus: 16, memory: '64Gi', uptime: '10h' })),
     guests: places.map((node, index) => ({
       ...{ vmid: 1_000 + index, name: `guest-${index}`, type: 'qemu', node },
-      ...{ cpus: 1, memory: '1Gi', demand: { cpu: 0.1, memory: '600Mi' } },
+      cpus: 1,
+      ...(index % GUESTS_PER_NODE === 0
+        ? { memory: '8Gi', demand: { cpu: 0.1, memory: '6Gi' } }
+        : { memory: '128Mi', status: 'stopped' as const }),
     })),
   };
 }
@@ -33,7 +36,8 @@ export async function expectPlanningThread(program: CslbProgramFor): Promise<voi
     await lab.addCluster('large', largeCluster('large'));
     await lab.addPolicy('large', {
       mode: 'DryRun',
-      tolerance: '5%',
+      maxMigrations: 1,
+      tolerance: '1%',
       stabilization: { minimumGain: '0%' },
     });
     const operator = lab.startOperator();
