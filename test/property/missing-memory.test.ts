@@ -8,7 +8,7 @@ import { container, nodes, ON_ZFS, ordinaryCluster, vm } from '../support/mainte
 import { taggedSeeds } from '../support/properties/searches.ts';
 
 /** On these clusters, both the operator and the command must ask for memory. */
-const KEPT_SEEDS = [1, 2];
+const KEPT_SEEDS = [1, 2, 12];
 
 /** Draws two to four nodes that are 85 to 90 % full. Two VMs saturate the CPUs of pve1. */
 function drawCluster(seed: number) {

@@ -40,8 +40,8 @@ export async function followBalanceCommand(
   const { text } = await balance();
   const asksForMemory = freePrintedMemory(text, scenario, simulator.control);
   if (asksForMemory) {
-    // The size of a ZFS cache is read from the node's history, which lags behind.
-    await advance(3 * MINUTE_MS);
+    // The size of a ZFS cache is read from the node's history, which lags behind. An exchange also uses the averages.
+    await advance((text.includes('exchanging') ? 16 : 3) * MINUTE_MS);
     await balance();
   }
   const sources = simulator.cluster

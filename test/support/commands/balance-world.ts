@@ -1,4 +1,8 @@
-import type { BalancePolicySpec, BalancePolicyStatus } from '../../../src/api/generated/balance-policy.ts';
+import type {
+  BalancePolicySpec,
+  BalancePolicyStatus,
+  PlanStatus,
+} from '../../../src/api/generated/balance-policy.ts';
 import type { BalanceValues } from '../../../src/commands/balance/balance-options.ts';
 import { createBalanceProgress } from '../../../src/commands/balance/balance-progress.ts';
 import { type BalanceResult, balanceResult } from '../../../src/commands/balance/balance-result.ts';
@@ -43,6 +47,8 @@ export interface BalanceWorld {
 interface RunOptions extends Partial<Pick<BalanceRun, 'wait' | 'checkPolicy' | 'leadership'>> {
   /** The run is killed instead of waiting beyond this time. */
   readonly killedAfterMs?: number;
+  /** Answers the question of the mode Approve, as a user at a terminal would. */
+  readonly approves?: (plan: PlanStatus) => boolean;
 }
 
 interface BalanceWorldOptions {
@@ -83,7 +89,7 @@ export function createBalanceWorld({ flags, policy, emptyNodes }: BalanceWorldOp
   };
 
   async function run(process: { dead: boolean }, options: RunOptions): Promise<BalanceResult> {
-    const { killedAfterMs = Number.POSITIVE_INFINITY, ...wiring } = options;
+    const { killedAfterMs = Number.POSITIVE_INFINITY, approves, ...wiring } = options;
     const killedAt = clock.monotonic() + killedAfterMs;
     async function sleep(milliseconds: number): Promise<void> {
       await clock.advance(Math.min(milliseconds, killedAt - clock.monotonic()));
@@ -92,7 +98,7 @@ export function createBalanceWorld({ flags, policy, emptyNodes }: BalanceWorldOp
     }
     const record = await createRunRecord({
       store: calls.mortal(store, ['read', 'write'], () => process),
-      spec,
+      spec: approves ? { ...spec, mode: 'Approve' } : spec,
       identity: proxmox.identity,
     });
     const output = {
@@ -118,6 +124,11 @@ export function createBalanceWorld({ flags, policy, emptyNodes }: BalanceWorldOp
       onRetry: (message) => warnings.push(message),
       onProgress: () => undefined,
       onSettling: () => undefined,
+      async seekApproval(plan) {
+        const isApproved = approves?.(plan) === true;
+        if (isApproved) record.approve(plan.id);
+        return isApproved;
+      },
       ...wiring,
     });
     return balanceResult(record, progress);

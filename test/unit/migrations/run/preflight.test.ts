@@ -42,6 +42,14 @@ describe('the preflight check of a migration whose plan counted on room on its t
     ['the earlier guest leaves another node', { planned: [planned('102 pve1 pve3'), MOVE] }, 48, 'Clear'],
     ['the strategy is Cslb', { settings: optimize({ strategy: 'Cslb', relieveAbove }) }, 48, 'Clear'],
   ];
+  it('names a target that is offline, and not the earlier guest', async () => {
+    const owner = createOwner();
+    owner.proxmox.offline.add('pve2');
+    expect(await verdictOf(owner, MOVE, { planned: [leaving, MOVE], settings: optimize() })).to.match(
+      /offline/,
+    );
+  });
+
   for (const [situation, run, usedGib, verdict] of cases) {
     it(`says '${verdict}' if ${situation}`, async () => {
       const owner = createOwner();

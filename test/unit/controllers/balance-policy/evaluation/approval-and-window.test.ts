@@ -45,6 +45,18 @@ describe('a plan for approval with migration windows', () => {
     expect(moved()).to.deep.equal([100, 200]);
   });
 
+  it('keeps its approval if its guests stop for three minutes before the window', async () => {
+    const windows = [{ schedule: '12 0 * * *', duration: '1h' }];
+    const { world, runUntil, approve, moved } = await planAtMidnight({ windows, interval: '1m' });
+    approve();
+    for (const status of ['stopped', 'running']) {
+      for (const vmid of [100, 200]) Object.assign(world.proxmox.guests.get(vmid) ?? {}, { status });
+      await world.run(180_000);
+    }
+    await runUntil(0.25);
+    expect(moved()).to.deep.equal([100, 200]);
+  });
+
   for (const [what, window, opens] of [
     ['a weekly window', { schedule: '0 6 * * 3', duration: '2h' }, 6 * 24 + 6],
     ['a window that consists of many short ones', { schedule: '* 6-7 * * *', duration: '1m' }, 6],

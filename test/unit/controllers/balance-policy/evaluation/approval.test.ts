@@ -1,4 +1,5 @@
 import { expect } from 'chai';
+import { createBalanceWorld } from '../../../../support/commands/balance-world.ts';
 import {
   conditionOf,
   expectConsistentRecord,
@@ -6,6 +7,7 @@ import {
   messageOf,
   outcomes,
 } from '../../../../support/policies/policy-assertions.ts';
+import { policySpec } from '../../../../support/policies/policy-spec.ts';
 import { createPolicyWorld, type PolicyWorld } from '../../../../support/policies/policy-world.ts';
 
 const MINUTE = 60_000;
@@ -243,6 +245,33 @@ describe('a policy with the mode Approve', () => {
     for (const guest of world.proxmox.guests.values()) Object.assign(guest, { lock: undefined });
     await world.run(2 * MINUTE);
     expect(world.proxmox.requests.map(({ vmid }) => vmid)).to.deep.equal([100, 200]);
+  });
+
+  it('offers the same migrations under a new ID once the approval is used up', async () => {
+    const world = await begin();
+    const plan = planOf(world);
+    world.editStatus('lab', (status) => ({ ...status, lastHandledApproval: plan }));
+    await world.run(2 * MINUTE);
+    expect(planOf(world)).to.match(/^1-/).and.not.equal(plan);
+  });
+
+  it('is the only mode that keeps a plan whose guest is locked', async () => {
+    const world = await begin({ mode: 'DryRun' });
+    lock(world, 100);
+    await world.run(2 * MINUTE);
+    expect(world.policy().status?.plan?.migrations.map(({ vmid }) => vmid)).to.deep.equal([101, 200]);
+  });
+
+  it('offers another guest at once under `cslb balance`, which cannot wait for a lock', async () => {
+    const world = createBalanceWorld({ policy: policySpec({ mode: 'Approve' }) });
+    const offered: (number | undefined)[] = [];
+    await world.run({
+      approves({ migrations }) {
+        Object.assign(world.proxmox.guests.get(100) ?? {}, { lock: 'backup' });
+        return offered.push(migrations[0]?.vmid) === 1;
+      },
+    });
+    expect(offered).to.deep.equal([100, 101]);
   });
 
   it('says in an Event why it has discarded an approval', async () => {

@@ -174,6 +174,17 @@ describe('a refresh of the status between evaluations', () => {
     expect(statusOf(world).plan?.migrations[0]?.target).to.be.a('string').and.not.equal(target);
   });
 
+  it('keeps an approved plan that waits for stabilization while its target is away', async () => {
+    const world = await evaluated({ mode: 'Approve', maxMigrations: 1, stabilization: { window: '10m' } });
+    const { id = '', migrations = [] } = statusOf(world).plan ?? {};
+    const target = migrations[0]?.target ?? '';
+    world.apply('lab', { annotations: { [APPROVE]: id } });
+    await world.run(SECOND);
+    setOffline(world, target);
+    await world.run(MINUTE);
+    expect([roleOf(world, target), statusOf(world).plan?.id]).to.deep.equal(['Offline', id]);
+  });
+
   for (const [isBack, result] of [
     [true, 'runs if its target is back'],
     [false, 'does not run if its target is still away'],

@@ -132,6 +132,17 @@ describe('planned migrations that depend on each other', () => {
     expect(tasksOf(world)).to.deep.equal(['100 pve1 pve4']);
   });
 
+  it('wait for every guest that makes room for an exchange, and are not dropped', async () => {
+    const moves = ['100 pve1 pve4', '101 pve1 pve3', '401 pve3 pve1'];
+    const world = await begin(
+      moves,
+      { 401: { node: 'pve3' } },
+      { strategy: 'Optimize', load: { window: '0s' } },
+    );
+    await world.run(10 * MINUTE, () => tasksOf(world).length === 3);
+    expect(tasksOf(world)).to.deep.equal(moves);
+  });
+
   it('keep their order if they share a target, even if the later migration could start first', async () => {
     const world = await begin(['401 pve1 pve4', '402 pve3 pve4'], PAIR, {
       migration: { concurrency: { total: 9, perNode: 1 } },
