@@ -72,7 +72,7 @@ describe('an operator that is newer than its CustomResourceDefinitions', () => {
     expect(await readyMessage('lab')).to.match(OLDER);
   });
 
-  it('takes an unchanged manifest as such once they are upgraded, and ignores a rule that was removed @extended', async () => {
+  it('takes an unchanged manifest as such once they are upgraded, and ignores a rule that was removed', async () => {
     await apply('rules', 'db', 'web');
     await apply('unchanged', 'db');
     const { generation } = (await read('unchanged')).metadata;
@@ -92,7 +92,7 @@ describe('an operator that is newer than its CustomResourceDefinitions', () => {
     expect(await read('rules')).not.to.have.property('ownerlessRules');
   });
 
-  it('keeps a policy without a mode a dry run after a rollback @extended', async () => {
+  it('keeps a policy without a mode a dry run after a rollback', async () => {
     const { spec, ...policy } = balancePolicy({ name: 'plain', namespace }, { cluster: 'lab' });
     const plain = JSON.stringify({ ...policy, spec: { clusterRef: spec.clusterRef } });
     const kubectl = (line: string, input?: string) =>

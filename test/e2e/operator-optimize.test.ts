@@ -147,6 +147,7 @@ describe('the operator with the strategy Optimize', () => {
     await lab.addPolicy('together', {
       strategy: 'Optimize',
       tolerance: '35%',
+      placement: { overcommit: { memory: '101%' } },
       exclusions: { vmids: [101, 201, 301, 401] },
       migration: { containers: 'Restart', concurrency: { total: 2, perNode: 1 } },
     });

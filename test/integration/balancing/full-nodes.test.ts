@@ -201,7 +201,7 @@ describe('a node that is out of CPU while all nodes are full', () => {
     await world.pass(4 * MINUTE_MS);
 
     expect(migrationCount).to.equal(2);
-    expect(world.status().lastHandledApproval).to.equal(id);
+    expect(JSON.stringify(world.api.all('Event'))).to.include(`The approval of plan ${id} is discarded`);
     expect(moves(world)).to.deep.equal([]);
   });
 
