@@ -7,7 +7,7 @@ export type Workload = 'waiting' | 'computing';
 export type Limits = Readonly<Record<Workload | 'total', number>>;
 
 /** The extended tier has more parts that wait. */
-const PARTS_PER_CORE: Readonly<Record<Tier, number>> = { core: 1.5, extended: 2.5, search: 1 };
+const PARTS_PER_CORE: Readonly<Record<Tier, number>> = { core: 1.5, extended: 2, search: 1 };
 /** Waiting parts leave the remaining places to computing parts, which use the idle CPU time. */
 const WAITING_FRACTION = 0.8;
 /** The memory reserved per part. A control plane with an operator and its tests uses about half of this. */

@@ -23,7 +23,7 @@ describe('the parts of a test run', () => {
   }
 
   it('mix waiting with computing on two cores, and at most two compute', async () => {
-    expect(await waves('wwwwwwwwcccccc', 16)).to.deep.equal(['wwwwc', 'wwwwc', 'cc', 'cc']);
+    expect(await waves('wwwwwwwwcccccc', 16)).to.deep.equal(['wwwc', 'wwwc', 'wwcc', 'cc']);
   });
 
   it('run one after the other on a machine with little memory', async () => {
