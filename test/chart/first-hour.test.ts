@@ -143,7 +143,7 @@ describe('the first hour, in a terminal of 80 columns with the default settings'
     expect(stderr).to.include('does not run (0 of 1 replica ready)').and.not.include('ImagePullBackOff');
   });
 
-  it('leads from `kubectl cslb init` through every command to an approved migration @search', async () => {
+  it('leads from `kubectl cslb init` through every command to an approved migration', async () => {
     await lab.startOperator(SYSTEM, 'pve-cslb-operator');
     const cluster = await start({ scenario: HOME_LAB, speed: 5 });
     const until = lab.objects(SYSTEM).policyWhen;

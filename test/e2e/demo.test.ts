@@ -12,7 +12,7 @@ describe('npm run demo, to its end,', function () {
   // The maintenance takes most of the time.
   this.timeout(900_000);
 
-  it('balances the cluster and reboots nodes, with readable output outside a terminal @search', async () => {
+  it('balances the cluster and reboots nodes, with readable output outside a terminal', async () => {
     const child = spawn('npm', ['run', 'demo', '--', '--maintenance'], {
       cwd: ROOT,
       stdio: ['ignore', 'pipe', 'inherit'],
