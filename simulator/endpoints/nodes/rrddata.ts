@@ -89,7 +89,7 @@ function nodeRows(call: Call) {
 /**
  * Returns a guest's load history as RRD rows, computed from its simulated CPU and memory demand. Rows from
  * before the guest's first start contain only `time`. If the guest was stopped for most of a row's period, the row has
- * its size, but no usage.
+ * its size, but no usage. `cf=MAX` changes only `mem`.
  */
 function guestRows(call: Call, type: GuestType) {
   const { cluster } = call;
@@ -108,9 +108,21 @@ function guestRows(call: Call, type: GuestType) {
     if (stoppedSeconds > step / 2)
       return { time, maxcpu: guest.cpus, maxmem: guest.memoryBytes, maxdisk: diskBytes(guest), disk: 0 };
     const hasRun = Math.round(stoppedSeconds + secondsOf(guest.prelaunches)) < step;
-    if (hasRun) return row(call, { ...guest, status: 'running' }, time, mergedFraction);
+    if (hasRun) {
+      const rowAt = (seconds: number) => row(call, { ...guest, status: 'running' }, seconds, mergedFraction);
+      const peaks = call.parameters.text('cf') === 'MAX' ? memoryChanges(call, guest, time - step, time) : [];
+      const last = rowAt(time);
+      return { ...last, mem: Math.max(last.mem, ...peaks.map((seconds) => rowAt(seconds).mem)) };
+    }
     return { ...row(call, { ...guest, status: 'prelaunch' }, time, mergedFraction), ...PAUSED_USAGE };
   });
+}
+
+/** Returns the times in a period at which a guest's memory demand takes a new value, all in epoch seconds. */
+function memoryChanges({ cluster }: Call, guest: Guest, from: number, until: number): readonly number[] {
+  return guest.memoryDemand.points
+    .map(({ atMs }) => Math.ceil((cluster.now() - cluster.elapsedMs() + atMs) / 1000))
+    .filter((seconds) => from < seconds && seconds <= until);
 }
 
 /** A backup's reads do not pass through the VM's devices, so they are not counted. */

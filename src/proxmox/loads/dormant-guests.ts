@@ -112,8 +112,13 @@ async function readWeekOfTasks(node: string, now: number, reader: BoundReader) {
   return response?.data.filter(({ type, starttime }) => type === 'vzdump' || starttime >= secondsAgo(7));
 }
 
-function readRows(guest: Guest, timeframe: 'hour' | 'day' | 'week', reader: BoundReader) {
-  return reader.read(usageRows, guestPath(guest, 'rrddata'), { timeframe, cf: 'AVERAGE' });
+function readRows(
+  guest: Guest,
+  timeframe: 'hour' | 'day' | 'week',
+  reader: BoundReader,
+  cf: 'AVERAGE' | 'MAX' = 'AVERAGE',
+) {
+  return reader.read(usageRows, guestPath(guest, 'rrddata'), { timeframe, cf });
 }
 
 /** The rows that decide are read last, because a snapshot keeps only a guest's last response. */
@@ -122,7 +127,7 @@ async function readGuest(
   tasks: readonly TaskEntry[] | undefined,
   reader: BoundReader,
 ): Promise<GuestPast> {
-  const peakBytes = guest.type === 'lxc' && peakBytesOf((await readRows(guest, 'week', reader)).data);
+  const peakBytes = guest.type === 'lxc' && peakBytesOf((await readRows(guest, 'week', reader, 'MAX')).data);
   return peakBytes ? { lastRun: 'Recent', peakBytes } : { lastRun: await readLastRun(guest, tasks, reader) };
 }
 

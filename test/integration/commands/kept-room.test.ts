@@ -69,11 +69,17 @@ describe('the commands, beside a stopped guest', () => {
     });
   }
 
-  for (const [memory, isClosed] of [
-    ['512Mi', false],
-    ['23Gi', true],
+  const steps = [
+    { at: '0s', value: '512Mi' },
+    { at: '610m', value: '23Gi' },
+    { at: '615m', value: '512Mi' },
+  ];
+  for (const [use, memory, isClosed] of [
+    ['512Mi', '512Mi', false],
+    ['23Gi', '23Gi', true],
+    ['a peak of 23Gi for five minutes', { steps }, true],
   ] as const) {
-    it(`keep the room that a container has used, if it has run for over a day with ${memory}`, async () => {
+    it(`keep the room that a container has used, if it has run for over a day with ${use}`, async () => {
       const lab = await startLab('9.2', {
         type: 'lxc',
         config: {},
