@@ -1,8 +1,8 @@
 import { sumBy, unique } from '../lib/collections.ts';
 import { formatPercent } from '../lib/percent.ts';
-import { exceeds } from './constraints/budget.ts';
+import { type Budget, exceeds } from './constraints/budget.ts';
 import { measureOvercommitment } from './constraints/overcommitment.ts';
-import type { StepObstacle } from './constraints/recheck.ts';
+import { type StepObstacle, unreadNodeAdvice } from './constraints/recheck.ts';
 import {
   exceededCpuLimit,
   limitsFor,
@@ -12,7 +12,7 @@ import {
 } from './constraints/target-limits.ts';
 import { currentLoad } from './load/load.ts';
 import { describeTargetBlock } from './model/block.ts';
-import { type Guest, onlineNodes } from './model/cluster.ts';
+import { type Guest, type OnlineNode, onlineNodes } from './model/cluster.ts';
 import { type PlannedMigration, targetsOf } from './model/plan.ts';
 import type { PlanBasis } from './model/plan-basis.ts';
 import { cpuSpeedOf } from './optimize/problem/resource-load.ts';
@@ -57,14 +57,29 @@ export function obstaclesAtEnd(
     const [budget, ...inOtherModes] = modes.map((budgets) =>
       budgets.find(({ limit, taken, left }) => holds(limit) && exceeds(added(taken), left(node))),
     );
-    if (budget && !inOtherModes.includes(undefined))
-      return [{ kind: 'Lasting', reason: describeTargetBlock(budget.block(node), name) }];
+    if (budget && !inOtherModes.includes(undefined)) return [budgetObstacle(budget, node, arrivals)];
     const addedCpus = added((guest) => currentLoad(guest).busyCpus * speedOf(guest.node)) / speedOf(name);
     const cpuLimit = exceededCpuLimit(addedCpus, node, index.settings);
     if (cpuLimit === undefined || !holds('Cpu')) return [];
     const reason = `${name} would need more than ${formatPercent(cpuLimit)} of its CPUs`;
     return [{ kind: 'Busy', reason, node: name, limitCpus: cpuLimit * stats.cpuThreads }];
   });
+}
+
+/** A budget that holds only while a node cannot be read is not known to last. */
+function budgetObstacle(
+  { block, unreadNode }: Budget,
+  node: OnlineNode,
+  [arrival]: readonly PlannedMigration[],
+): StepObstacle {
+  if (unreadNode === undefined || arrival === undefined)
+    return { kind: 'Lasting', reason: describeTargetBlock(block(node), node.name) };
+  return {
+    kind: 'Passing',
+    reason: `${node.name} keeps room for its own guests while ${unreadNode} cannot be read`,
+    heldOn: arrival.source,
+    advice: unreadNodeAdvice(unreadNode),
+  };
 }
 
 /** A migration serves the relief of its own source. One that depends on others may serve any relief of the plan. */

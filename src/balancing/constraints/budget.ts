@@ -6,6 +6,8 @@ import type { Guest, OnlineNode } from '../model/cluster.ts';
 export interface Budget {
   /** The row of `TARGET_LIMITS` that the budget belongs to. */
   readonly limit: 'Overcommit' | 'HostRoom' | 'StoppedRoom';
+  /** Set if the budget holds only because the size of this node is unknown. */
+  readonly unreadNode?: string | undefined;
   /** Returns what the node has left, or Infinity if it has no limit. */
   left(node: OnlineNode): number;
   /** Returns what the guest takes on a target. */

@@ -79,12 +79,14 @@ export function measureKeptRoom(index: ClusterIndex): readonly Budget[] {
     );
   };
   const byUse = budget('StoppedRoom', usedBytes, withMerged);
-  if (!holdsConfiguredSizes(index)) return [byUse];
+  const isOvercommitted = !holdsConfiguredSizes(index);
+  const unreadNode = isOvercommitted ? findUnreadNode(index) : undefined;
+  if (isOvercommitted && unreadNode === undefined) return [byUse];
   const grown = budget('HostRoom', grownBytes, besidesHost);
   return [
     // Trading a guest that is only small so far for a warm one would even out the memory for a few hours at most.
-    { ...grown, freed: (guest) => (isWarmingUp(guest) ? 0 : grown.taken(guest)) },
-    budget('StoppedRoom', sizeBytes, ({ stats }) => stats.memoryTotalBytes),
+    { ...grown, unreadNode, freed: (guest) => (isWarmingUp(guest) ? 0 : grown.taken(guest)) },
+    { ...budget('StoppedRoom', sizeBytes, ({ stats }) => stats.memoryTotalBytes), unreadNode },
     byUse,
   ];
 }
@@ -95,6 +97,12 @@ function holdsConfiguredSizes({ cluster, settings }: ClusterIndex): boolean {
   const names = new Set(nodes.map(({ name }) => name));
   const guests = cluster.guests.filter(({ node }) => names.has(node));
   return sumBy(guests, eventualMemoryBytes) <= sumBy(nodes, ({ stats }) => stats.memoryTotalBytes);
+}
+
+/** Returns an open node without stats, which may have the memory that the other nodes lack. */
+function findUnreadNode({ cluster, settings }: ClusterIndex): string | undefined {
+  return cluster.nodes.find(({ name, availability }) => availability === 'Unknown' && isOpen(name, settings))
+    ?.name;
 }
 
 function isWarmingUp(guest: Guest): boolean {

@@ -4,6 +4,7 @@ import { SHORT_SHARE } from '../load/minimum-gain.ts';
 import { describeGuestBlock, describeTargetBlock } from '../model/block.ts';
 import { type Cluster, examined as examinedGuest, type Guest, hasHugepages } from '../model/cluster.ts';
 import { isDrained } from '../model/exclusions.ts';
+import { hasTaskLock, unlockCommand } from '../model/guest-activity.ts';
 import type { BalanceSettings, Companion, Plan, PlannedMigration } from '../model/plan.ts';
 import { type ClusterIndex, indexCluster } from '../rules/cluster-index.ts';
 import { controlPlaneBlock } from './control-planes.ts';
@@ -17,8 +18,8 @@ import { copiedBytes } from './volumes.ts';
 /** What keeps a planned migration from starting. `reason` is a phrase. */
 export type StepObstacle = { readonly reason: string } & (
   | { readonly kind: 'Lasting' }
-  /** It ends by itself. `heldOn` is the guest's node, unless the obstacle is a burst. */
-  | { readonly kind: 'Passing'; readonly heldOn?: string }
+  /** It usually ends by itself, and `advice` says what to do otherwise. `heldOn` is the guest's node, unless the obstacle is a burst. */
+  | { readonly kind: 'Passing'; readonly heldOn?: string; readonly advice?: string | undefined }
   /** The target `node` would use more than `limitCpus`. */
   | { readonly kind: 'Busy'; readonly node: string; readonly limitCpus: number }
 );
@@ -27,21 +28,32 @@ export function lasting(reason: string): StepObstacle {
   return { kind: 'Lasting', reason };
 }
 
+export function unreadNodeAdvice(node: string): string {
+  return `If that lasts, check ${node}, or add it to exclusions.nodes for a new plan.`;
+}
+
+/** Returns how to remove a lock that no visible task holds. */
+function unlockAdvice(guests: readonly Guest[]): string | undefined {
+  const guest = guests.find(
+    (each) => hasTaskLock(each) && each.activeTask === undefined && !each.mayAwaitBackup,
+  );
+  return guest && `If a crashed task has left the lock, run \`${unlockCommand(guest)}\` on ${guest.node}.`;
+}
+
 /**
  * Returns why a planned migration must not start now, or undefined if it may. This checks only safety, not
  * whether the migration still improves the balance.
  */
-export function whyNoLongerPossible(...question: Parameters<typeof findObstacle>): string | undefined {
-  return findObstacle(...question)?.reason;
+export function whyNoLongerPossible(
+  migration: PlannedMigration,
+  cluster: Cluster,
+  settings: BalanceSettings,
+): string | undefined {
+  return findObstacle(migration, indexCluster(accountMemory(cluster, settings), settings))?.reason;
 }
 
-/** Like `whyNoLongerPossible`, but also says whether the obstacle will pass. */
-export function findObstacle(
-  migration: PlannedMigration,
-  given: Cluster,
-  settings: BalanceSettings,
-): StepObstacle | undefined {
-  const index = indexCluster(accountMemory(given, settings), settings);
+/** Like `whyNoLongerPossible`, but also says whether the obstacle will pass. The index must have its memory accounted. */
+export function findObstacle(migration: PlannedMigration, index: ClusterIndex): StepObstacle | undefined {
   const guest = index.guest(migration.vmid);
   if (!guest) return lasting('the guest is gone, or the operator cannot read it');
   if (!isSameGuest(guest, migration))
@@ -51,7 +63,13 @@ export function findObstacle(
   const moved = [guest, ...companions];
   const own = guestBlock(guest, index);
   if (own && !moved.some(taskBlock)) return lasting(describeGuestBlock(own));
-  if (own) return { kind: 'Passing', reason: describeGuestBlock(own), heldOn: guest.node };
+  if (own)
+    return {
+      kind: 'Passing',
+      reason: describeGuestBlock(own),
+      heldOn: guest.node,
+      advice: unlockAdvice(moved),
+    };
   const target = index.node(migration.target);
   if (!target) return lasting(`${migration.target} is no longer in the cluster`);
   if (!isSameGroup(companions, migration)) return lasting('Proxmox HA would now move other guests along');

@@ -7,6 +7,10 @@ export function hasTaskLock({ lock = '' }: Pick<Guest, 'lock'>): boolean {
   return TASK_LOCKS.test(lock);
 }
 
+export function unlockCommand({ type, vmid }: Guest): string {
+  return `${type === 'qemu' ? 'qm' : 'pct'} unlock ${vmid}`;
+}
+
 /**
  * Whether a guest is stopped, and nothing is at work that may start it. A guest with a task or a task's lock may be
  * stopped only for a moment, as in a backup in stop mode. The lock of a hibernated VM belongs to no task.

@@ -4,7 +4,7 @@ import { needsPerson, type Remedy } from '../../api/remedies.ts';
 import { withHiddenMemoryMoved } from '../../balancing/load/hidden-memory.ts';
 import { accountMemory } from '../../balancing/load/memory-account.ts';
 import type { Cluster, Guest } from '../../balancing/model/cluster.ts';
-import { hasTaskLock, isStoppedAtRest } from '../../balancing/model/guest-activity.ts';
+import { hasTaskLock, isStoppedAtRest, unlockCommand } from '../../balancing/model/guest-activity.ts';
 import { type Plan, targetsOf } from '../../balancing/model/plan.ts';
 import { indexCluster } from '../../balancing/rules/cluster-index.ts';
 import { ascending, indexBy, partition } from '../../lib/collections.ts';
@@ -133,10 +133,10 @@ function maintenanceModeAdvice({ ha, node }: Guest, { nodes }: Cluster): string 
  */
 function unblockAdvice(guest: Guest, tasks: readonly string[]): string | undefined {
   if (guest.ha?.state === 'error') return `it is in the HA error state: ${haErrorCommands(guest)}`;
-  const { lock, activeTask, type, vmid, status } = guest;
+  const { lock, activeTask, vmid, status } = guest;
   if (status === 'paused') return `resume it with \`qm resume ${vmid}\`, or shut it down`;
   // Assume that any backup task on the node may hold the guest's lock. A multi-guest backup task has no VMID.
   const isBackupRunning = lock === 'backup' && tasks.some((task) => task.startsWith('vzdump'));
   if (isBackupRunning || activeTask !== undefined || !hasTaskLock(guest)) return undefined;
-  return `it has no running task, so remove the lock: \`${type === 'qemu' ? 'qm' : 'pct'} unlock ${vmid}\``;
+  return `it has no running task, so remove the lock: \`${unlockCommand(guest)}\``;
 }

@@ -35,7 +35,7 @@ export async function evaluatePolicy(context: EvaluationContext): Promise<Invent
   const { policy } = record;
   const assessment = await assessPolicy(context, inventory);
   const { live, before } = assessment;
-  const patience = { heldSince: scratch.heldSince, canWait: runner.kind === 'Operator' };
+  const patience = { delay: scratch.delay, canWait: runner.kind === 'Operator' };
   const proposal = propose(policy, live, now, assessment.recentLoads, patience);
   const evaluation = evaluationOf(proposal.shownPlan, before.evaluation, now);
   const imbalancedSince = Date.parse(evaluation.imbalancedSince ?? formatTime(now));
@@ -44,7 +44,7 @@ export async function evaluatePolicy(context: EvaluationContext): Promise<Invent
   await storeEvaluation(context, findings);
   scratch.ended.clear();
   scratch.knownApproval = proposal.approved ? proposal.id : undefined;
-  scratch.heldSince = proposal.heldBy === undefined ? undefined : (scratch.heldSince ?? now);
+  scratch.delay = proposal.delay;
   publishFindings(context, findings);
   announceMovedBack(context, policy.status.movedBack, before.movedBack);
   if (startsRun(findings)) startProposedRun(context, policy, findings);

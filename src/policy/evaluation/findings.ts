@@ -119,12 +119,13 @@ function messageParts(
     proxmoxTime: inventory.proxmoxTime,
     retryCommand: runner.retryCommand,
   });
+  const { delay, approved } = proposal;
   const { possiblyHarmedGuests = [] } = guestWatch.lists();
   const nodes = live.cluster.nodes.filter(({ name }) => name !== proposal.shownPlan.impasse?.closedNode);
   return {
     warnings: [...runner.warnings(), ...exchanges],
     notes: [
-      ...(proposal.heldBy && !proposal.approved ? [`The plan cannot start yet: ${proposal.heldBy}.`] : []),
+      ...(delay && !approved ? present([`The plan cannot start yet: ${delay.reason}.`, delay.advice]) : []),
       ...describeDip(proposal.basis, live),
       ...describeDailyLimit({ spec: record.policy.spec, status, plan: live.plan, activity }, now),
       ...present([describePossiblyHarmed(possiblyHarmedGuests, { isPaused: activity.kind === 'Watching' })]),

@@ -15,6 +15,8 @@ import { windowState } from '../windows.ts';
 import { movesOf, planAwaitingApproval } from './approval.ts';
 import type { PolicyScratch } from './evaluation-context.ts';
 import {
+  extendDelay,
+  type PlanDelay,
   reviewPlan,
   storedBasis,
   withBasis,
@@ -41,13 +43,13 @@ export interface Proposal {
   readonly approved: boolean;
   /** The deadline for approving the plan, in milliseconds since the epoch. */
   readonly expires: number;
-  /** What keeps the proposed plan from starting for the moment, as a phrase. */
-  readonly heldBy?: string | undefined;
+  /** What keeps the proposed plan from starting for the moment. */
+  readonly delay?: PlanDelay | undefined;
   /** Why the proposed plan replaces one that has not expired, as a phrase. */
   readonly whyReplaced?: string;
 }
 
-interface Patience extends Pick<PolicyScratch, 'heldSince'> {
+interface Patience extends Pick<PolicyScratch, 'delay'> {
   /** Whether a later evaluation follows. A command ends instead, so it offers a plan that can run now. */
   readonly canWait?: boolean;
 }
@@ -62,20 +64,20 @@ export function propose(
   live: LivePlan,
   now: number,
   recent: readonly LoadSample[] = [],
-  { heldSince = now, canWait = true }: Patience = {},
+  { delay, canWait = true }: Patience = {},
 ): Proposal {
   const pending = planAwaitingApproval(policy, now);
   if (!pending) return newProposal(policy, live, now);
   const review = {
     recent,
     now,
-    heldMs: now - heldSince,
+    delay,
     isWindowClosed: windowState(policy.spec.windows, now).kind === 'Closed',
     isApproved: isApproved(policy, pending.plan),
   };
   const obstacle = reviewPlan(pending.plan, live, review);
   return obstacle === undefined || (obstacle.kind === 'Passing' && canWait)
-    ? { ...pendingProposal(policy, live, pending, now), heldBy: obstacle?.reason }
+    ? { ...pendingProposal(policy, live, pending, now), delay: obstacle && extendDelay(delay, obstacle, now) }
     : { ...newProposal(policy, live, now), whyReplaced: obstacle.reason };
 }
 

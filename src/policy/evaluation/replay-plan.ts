@@ -1,5 +1,5 @@
 import { withGuestsMoved } from '../../balancing/capacity/model/what-if.ts';
-import type { StepObstacle } from '../../balancing/constraints/recheck.ts';
+import { type StepObstacle, unreadNodeAdvice } from '../../balancing/constraints/recheck.ts';
 import { isInterdependent, obstaclesAtEnd } from '../../balancing/end-of-plan.ts';
 import { hasBeenBusy } from '../../balancing/load/lasting-load.ts';
 import { currentLoad } from '../../balancing/load/load.ts';
@@ -72,10 +72,12 @@ function obstacleTo(step: Parameters<typeof checkStep>[0]): StepObstacle | undef
   if (found === undefined) return undefined;
   const { source, target } = step.migration;
   const reason = `${nameOf(step.migration)}: ${found.reason}`;
-  const isUnknown = step.cluster.nodes.some(
+  const unread = step.cluster.nodes.find(
     ({ name, availability }) => availability === 'Unknown' && [source, target].includes(name),
   );
-  return isUnknown ? { kind: 'Passing', reason, heldOn: source } : { ...found, reason };
+  return unread
+    ? { kind: 'Passing', reason, heldOn: source, advice: unreadNodeAdvice(unread.name) }
+    : { ...found, reason };
 }
 
 /** Predicts the cluster once its statistics show a migration. */

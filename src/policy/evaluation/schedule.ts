@@ -54,8 +54,8 @@ export function evaluationDelayMs(
 }
 
 export function scheduleEvaluation(context: EvaluationContext, found: Findings, now: number): PolicyUpdate {
-  const mayBeBurst =
-    found.proposal.heldBy !== undefined && now - (context.scratch.heldSince ?? now) < BUSY_MS;
+  const { delay } = found.proposal;
+  const mayBeBurst = delay !== undefined && now - (delay.byLoadSince ?? delay.since) < BUSY_MS;
   const time = Math.min(
     mayBeBurst ? now + RECHECK_MS : Number.POSITIVE_INFINITY,
     nextEvaluation(context.record.policy, now, context.random),

@@ -58,19 +58,40 @@ export function withRecoveredBasis(stored: PlanStatus, basis: PlanBasis): PlanSt
 /** A lock may be left over from a failed task, so after this time a plan gives way to one that moves another guest. */
 const MAX_LOCK_WAIT_MS = 3_600_000;
 
+/** What keeps a waiting plan from starting for the moment. Its times are on the operator's clock. */
+export interface PlanDelay {
+  /** The obstacle, as a phrase. */
+  readonly reason: string;
+  readonly advice: string | undefined;
+  /** Since when any obstacle has held up the plan. */
+  readonly since: number;
+  /** Since when the load has held up the plan. Undefined during a lock, or while a node cannot be read. */
+  readonly byLoadSince: number | undefined;
+}
+
+export function extendDelay(
+  earlier: PlanDelay | undefined,
+  { reason, advice, heldOn }: Extract<StepObstacle, { kind: 'Passing' }>,
+  now: number,
+): PlanDelay {
+  const byLoadSince = heldOn === undefined ? (earlier?.byLoadSince ?? now) : undefined;
+  return { reason, advice, since: earlier?.since ?? now, byLoadSince };
+}
+
 interface Review {
   readonly recent: readonly LoadSample[];
   /** The time on the operator's clock. */
   readonly now: number;
-  /** For how long passing obstacles have held up the plan. */
-  readonly heldMs: number;
+  /** What held up the plan at the previous evaluation. */
+  readonly delay: PlanDelay | undefined;
   readonly isApproved: boolean;
   readonly isWindowClosed: boolean;
 }
 
 /** Returns why a stored plan must not run now, or undefined if it may. Only a `Passing` obstacle leaves it on offer. */
 export function reviewPlan(stored: PlanStatus, live: LivePlan, review: Review): StepObstacle | undefined {
-  const { recent, now, heldMs, isApproved, isWindowClosed } = review;
+  const { recent, now, delay, isApproved, isWindowClosed } = review;
+  const { since = now, byLoadSince = now } = delay ?? {};
   if (live.plan.result.kind === 'Undecided') return undefined;
   if (stored.migrationCount === 0) return lasting('it has no migration');
   if (!isApproved && delaysRelief(stored, live.plan)) return lasting('another node is out of memory');
@@ -82,11 +103,11 @@ export function reviewPlan(stored: PlanStatus, live: LivePlan, review: Review): 
     return found && mayLag ? { kind: 'Passing', reason: found.reason } : undefined;
   }
   const unlessBrief = (reason: string, mayWait: boolean): StepObstacle =>
-    mayWait && heldMs < BUSY_MS ? { kind: 'Passing', reason } : lasting(reason);
+    mayWait && now - byLoadSince < BUSY_MS ? { kind: 'Passing', reason } : lasting(reason);
   const isUseful = isNeeded(stored, live, recent, now);
   if (found?.kind === 'Passing') {
     // A burst or a lock also distorts the latest plan, which therefore counts only after a long wait.
-    if (found.heldOn === undefined || heldMs < MAX_LOCK_WAIT_MS) return found;
+    if (found.heldOn === undefined || now - since < MAX_LOCK_WAIT_MS) return found;
     return isUseful && !movesGuestOff(live.plan, found.heldOn) ? found : lasting(found.reason);
   }
   if (found) return unlessBrief(found.reason, isApproved && isWindowClosed);

@@ -50,8 +50,12 @@ export type Activity =
       readonly request?: ApprovalRequest | undefined;
       readonly approvedPlanId?: string | undefined;
     }
-  /** `heldBy` is set if an approved plan waits for the end of a burst or a lock. */
-  | { readonly kind: 'Stabilizing'; readonly until: number; readonly heldBy?: string }
+  /** `delay` is set if an approved plan waits for the end of a burst or a lock. */
+  | {
+      readonly kind: 'Stabilizing';
+      readonly until: number;
+      readonly delay?: { readonly reason: string; readonly advice: string | undefined };
+    }
   | ApprovalRequest
   | ({ readonly kind: 'ClusterHeld' } & ClusterHolder)
   /** `by` is the key of the NodeMaintenance that drains or reboots the node. */
@@ -138,9 +142,10 @@ function explain(activity: Idle, terms: SettingTerms): Explanation {
       };
     }
     case 'Stabilizing':
-      if (activity.heldBy !== undefined)
+      if (activity.delay !== undefined)
         return {
-          cause: `The approved plan cannot start yet: ${activity.heldBy}.`,
+          cause: `The approved plan cannot start yet: ${activity.delay.reason}.`,
+          advice: activity.delay.advice,
           until: untilTime(activity.until, (time) => `It stays approved, and is checked again at ${time}.`),
         };
       return {

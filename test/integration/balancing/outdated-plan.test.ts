@@ -121,9 +121,51 @@ for (const strategy of ['Cslb', 'Optimize']) {
       control.backup(first, 10 * MINUTE_MS);
       await world.pass(6 * MINUTE_MS);
       await approve();
-      expect(world.condition('Ready')?.message).to.include('locked (backup)');
+      expect(world.condition('Ready')?.message).to.include('locked (backup)').and.not.include('unlock');
       await world.pass(4 * MINUTE_MS);
       expect(world.migrations()[0]).to.include({ vmid: first });
+    });
+
+    it('stays approved while the load is briefly even right after a long backup of its guest', async () => {
+      const guests = [...CROWDED, vm(200, 'pve2', 20, using(0.2, 1))];
+      const { world, control, approve, first, discarded } = await waiting(guests, 2, 'pve1', {
+        tolerance: '40%',
+      });
+      control.backup(first, 10 * MINUTE_MS);
+      await approve();
+      for (const [gib, minutes] of [
+        [1, 7],
+        [17.5, 4],
+        [1, 3],
+      ] as const) {
+        control.setDemand(200, { memory: gib * 2 ** 30 });
+        await world.pass(minutes * MINUTE_MS);
+      }
+      expect(discarded()).to.deep.equal([]);
+      expect(world.migrations()[0]).to.include({ vmid: first });
+    });
+
+    it('names the command that removes a lock without a task, before and after the approval', async () => {
+      const { world, control, approve, first } = await waiting(CROWDED);
+      control.lockGuest(first, 'backup');
+      await world.pass(6 * MINUTE_MS);
+      expect(world.condition('Ready')?.message).to.include(`\`qm unlock ${first}\``);
+      await approve();
+      expect(world.condition('Ready')?.message).to.include(`\`qm unlock ${first}\``);
+    });
+
+    it('stays approved while a third node of an overcommitted cluster cannot be read, and runs afterwards', async () => {
+      const thin = [vm(200, 'pve2', 48, using(0.2, 1)), vm(300, 'pve3', 48, using(0.2, 13))];
+      const guests = [...CROWDED, ...thin].map((guest) => ({ ...guest, uptime: '240h' }));
+      const { world, control, approve, first, discarded } = await waiting(guests, 3);
+      control.setSlow('pve3', 40_000);
+      await approve();
+      await world.pass(2 * MINUTE_MS);
+      expect(world.condition('Ready')?.message).to.include('pve3 cannot be read');
+      control.setSlow('pve3', 0);
+      await world.pass(8 * MINUTE_MS);
+      expect(discarded()).to.deep.equal([]);
+      expect(world.migrations()[0]).to.include({ vmid: first, target: 'pve2' });
     });
 
     it('gives way to the move of another guest once its guest has been locked for an hour', async () => {

@@ -1,9 +1,16 @@
 import { expect } from 'chai';
-import type { Guest } from '../../../../src/balancing/model/cluster.ts';
+import type { ClusterNode, Guest } from '../../../../src/balancing/model/cluster.ts';
 import { makePlan } from '../../../../src/balancing/planner.ts';
 import { sumBy } from '../../../../src/lib/collections.ts';
 import { balanceSettings } from '../../../../src/policy/settings.ts';
-import { cluster, gib, guest, type NodeTraits, node } from '../../../support/balancing/cluster-model.ts';
+import {
+  absentNode,
+  cluster,
+  gib,
+  guest,
+  type NodeTraits,
+  node,
+} from '../../../support/balancing/cluster-model.ts';
 import { policySpec } from '../../../support/policies/policy-spec.ts';
 
 /** A VMID's first digit is the guest's node. Only guest 101 is not excluded. */
@@ -17,7 +24,13 @@ const container = (vmid: number, limitGib: number, traits = {}) =>
   vm(vmid, limitGib, 1, 0, { type: 'lxc', uptimeSeconds: 900_000, ...traits });
 
 /** Whether guest 101 moves to pve2. Each node has 100 GiB and 32 CPUs. */
-function moves(guests: readonly Guest[], spec: object, hostGib = 10, traits: NodeTraits = {}): boolean {
+function moves(
+  guests: readonly Guest[],
+  spec: object,
+  hostGib = 10,
+  traits: NodeTraits = {},
+  others: readonly ClusterNode[] = [],
+): boolean {
   const nodes = ['pve1', 'pve2'].map((name, at) => {
     const here = guests.filter((each) => each.node === name);
     const load = sumBy(here, ({ cpuCount, cpuUsedShare }) => cpuCount * cpuUsedShare);
@@ -26,7 +39,10 @@ function moves(guests: readonly Guest[], spec: object, hostGib = 10, traits: Nod
   });
   const roomFacts = { hostBytes: new Map([['pve2', gib(hostGib)]]), dormantVmids: new Set<number>() };
   const settings = balanceSettings(policySpec({ exclusions: { vmids: [100, 102, 201, 202] }, ...spec }));
-  return makePlan({ ...cluster({ nodes, guests }), roomFacts }, settings).migrations.length > 0;
+  return (
+    makePlan({ ...cluster({ nodes: [...nodes, ...others], guests }), roomFacts }, settings).migrations
+      .length > 0
+  );
 }
 
 const UNEVEN = [vm(100, 65, 65), vm(101, 10, 10)];
@@ -134,6 +150,22 @@ for (const strategy of ['Cslb', 'Optimize']) {
       expect([withCache(), withCache({ zfsCache: '1Mi' }), withCache({ zfsCache: '25Gi' })]).to.deep.equal([
         true,
         false,
+        true,
+      ]);
+    });
+
+    it('counts configured sizes while an unreadable node may hold them, unless that node is excluded', () => {
+      const beside = (availability: 'Unknown' | 'Offline', nodes: readonly string[] = []) =>
+        moves(
+          [...UNEVEN, THIN, GROWING],
+          { strategy, exclusions: { vmids: [100, 102, 201], nodes } },
+          10,
+          {},
+          [absentNode('pve3', availability)],
+        );
+      expect([beside('Unknown'), beside('Offline'), beside('Unknown', ['pve3'])]).to.deep.equal([
+        false,
+        true,
         true,
       ]);
     });
