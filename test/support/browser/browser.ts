@@ -4,7 +4,8 @@ import axe from 'axe-core';
 import { type Browser, chromium, type Page } from 'playwright-core';
 import { explainSkip } from '../../../scripts/test/skip-reasons.ts';
 
-const PROGRAMS = ['chromium', 'chromium-browser', 'google-chrome'];
+/** The headless shell has no windows, and so starts far fewer processes. */
+const PROGRAMS = ['chromium-headless-shell', 'chromium', 'chromium-browser', 'google-chrome'];
 /** Flags that keep the browser from contacting anything but the web UI. */
 const ARGUMENTS = [
   '--disable-background-networking',
@@ -16,10 +17,10 @@ const ARGUMENTS = [
 
 /** Starts a browser with an empty profile. Returns undefined if none is installed. */
 export async function findBrowser(): Promise<Browser | undefined> {
-  const executablePath = (process.env.PATH ?? '')
-    .split(delimiter)
-    .flatMap((folder) => PROGRAMS.map((name) => join(folder, name)))
-    .find(existsSync);
+  const folders = (process.env.PATH ?? '').split(delimiter);
+  const executablePath = PROGRAMS.flatMap((name) => folders.map((folder) => join(folder, name))).find(
+    existsSync,
+  );
   return executablePath === undefined ? undefined : chromium.launch({ executablePath, args: ARGUMENTS });
 }
 
@@ -27,7 +28,7 @@ export async function findBrowser(): Promise<Browser | undefined> {
 export async function startBrowser(context: Mocha.Context): Promise<Browser> {
   const browser = await findBrowser();
   if (browser) return browser;
-  explainSkip("The tests of the web UI need a browser, such as Debian's package chromium.");
+  explainSkip("The tests of the web UI need a browser, such as Debian's package chromium-headless-shell.");
   return context.skip();
 }
 
