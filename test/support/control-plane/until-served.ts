@@ -38,6 +38,7 @@ async function isServed(api: AdminApi, kind: string): Promise<boolean> {
   const versions = items.find(({ metadata }) => metadata.name === group)?.versions ?? [];
   const found = versions.find(({ resources }) => resources.some(({ resource }) => resource === plural));
   if (!found) return false;
-  const { status } = await api.ask({ method: 'GET', path: `/apis/${group}/${found.version}/${plural}` });
+  const path = `/apis/${group}/${found.version}/${plural}?limit=1`;
+  const { status } = await api.ask({ method: 'GET', path });
   return status === 200;
 }

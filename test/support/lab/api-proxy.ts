@@ -44,6 +44,8 @@ export interface Upstream {
   readonly url: string;
   /** PEM of the CA that signed its certificate. */
   readonly caCertificate: string;
+  /** Whether idle connections stay open for minutes, as with kube-apiserver, so that writes can reuse them too. */
+  readonly keepsConnections?: boolean;
 }
 
 interface Hold {
@@ -87,7 +89,7 @@ export async function startApiProxy(upstream: Upstream, context = () => ''): Pro
       method: incoming.method ?? 'GET',
       headers: { ...incoming.headers, host: new URL(upstream.url).host },
       // Like the operator, use a new connection for writes, because the server may be closing an idle one.
-      agent: incoming.method === 'GET' ? kept : single,
+      agent: incoming.method === 'GET' || upstream.keepsConnections ? kept : single,
       ...(signal ? { signal } : {}),
     });
     outgoing.end(body);

@@ -188,7 +188,7 @@ async function proxied(original: string, path: string, context: () => string) {
   const document = parse(await readFile(original, 'utf8'));
   const { cluster } = document.clusters[0];
   const caCertificate = Buffer.from(cluster['certificate-authority-data'], 'base64').toString('utf8');
-  const proxy = await startApiProxy({ url: cluster.server, caCertificate }, context);
+  const proxy = await startApiProxy({ url: cluster.server, caCertificate, keepsConnections: true }, context);
   cluster.server = proxy.url;
   cluster['certificate-authority-data'] = Buffer.from(proxy.caCertificate).toString('base64');
   await writeFile(path, stringify(document), { mode: 0o600 });

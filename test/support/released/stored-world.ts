@@ -43,7 +43,8 @@ export async function openStoredWorld(
   });
   const operators: OperatorRun[] = [];
   const plurals = new Map(crds.map(({ spec }) => [spec.names.kind, spec.names.plural]));
-  for (const { metadata, ...object } of await onCluster(objects, simulator)) {
+  const storedObjects = await onCluster(objects, simulator);
+  for (const { metadata, ...object } of storedObjects) {
     const stored = { ...object, metadata: { ...metadata, namespace } };
     const plural = plurals.get(object.kind);
     if (plural !== undefined) await controlPlane.store(plural, stored);
@@ -65,6 +66,9 @@ export async function openStoredWorld(
       for (const operator of operators) operator.stop();
       await pass(STOP_MS, () => operators.every((operator) => operator.ended() !== undefined));
       await simulator.stop();
+      // The API server decodes all objects of a kind again whenever its CRD changes, and a full history is large.
+      for (const { apiVersion, kind, metadata } of storedObjects.filter((each) => plurals.has(each.kind)))
+        await controlPlane.api.delete(apiVersion, kind, namespace, metadata.name);
     },
   };
 }
