@@ -94,12 +94,15 @@ function nodeRows(call: Call) {
 function guestRows(call: Call, type: GuestType) {
   const { cluster } = call;
   const guest = cluster.guests.get(call.parameters.number('vmid') ?? 0);
-  const known = guest?.type === type && hasStatistics(cluster, cluster.node(guest.node));
-  const mergedFraction = guest ? nodeLoad(cluster, cluster.node(guest.node)).mergedFraction : 0;
+  if (guest?.type !== type || !hasStatistics(cluster, cluster.node(guest.node)))
+    return times(call).map((time) => ({ time }));
   const [step] = frameOf(call);
+  const since = Math.floor(guest.historyStartTime / 1000);
+  const runningRow = rowsOf(call, { ...guest, status: 'running' });
+  const pausedRow = rowsOf(call, { ...guest, status: 'prelaunch' });
+  const wantsPeaks = call.parameters.text('cf') === 'MAX';
   return times(call).map((time) => {
-    const since = Math.floor((guest?.historyStartTime ?? 0) / 1000);
-    if (!guest || !known || time < since) return { time };
+    if (time < since) return { time };
     const secondsOf = (periods: Guest['stops']) =>
       sumBy(periods, ({ from, until = Number.POSITIVE_INFINITY }) =>
         Math.max(0, Math.min(time, until / 1000) - Math.max(time - step, from / 1000)),
@@ -108,13 +111,11 @@ function guestRows(call: Call, type: GuestType) {
     if (stoppedSeconds > step / 2)
       return { time, maxcpu: guest.cpus, maxmem: guest.memoryBytes, maxdisk: diskBytes(guest), disk: 0 };
     const hasRun = Math.round(stoppedSeconds + secondsOf(guest.prelaunches)) < step;
-    if (hasRun) {
-      const rowAt = (seconds: number) => row(call, { ...guest, status: 'running' }, seconds, mergedFraction);
-      const peaks = call.parameters.text('cf') === 'MAX' ? memoryChanges(call, guest, time - step, time) : [];
-      const last = rowAt(time);
-      return { ...last, mem: Math.max(last.mem, ...peaks.map((seconds) => rowAt(seconds).mem)) };
-    }
-    return { ...row(call, { ...guest, status: 'prelaunch' }, time, mergedFraction), ...PAUSED_USAGE };
+    if (!hasRun) return { ...pausedRow(time), ...PAUSED_USAGE };
+    const last = runningRow(time);
+    if (!wantsPeaks) return last;
+    const peaks = memoryChanges(call, guest, time - step, time).map((seconds) => runningRow(seconds).mem);
+    return { ...last, mem: Math.max(last.mem, ...peaks) };
   });
 }
 
@@ -128,25 +129,33 @@ function memoryChanges({ cluster }: Call, guest: Guest, from: number, until: num
 /** A backup's reads do not pass through the VM's devices, so they are not counted. */
 const PAUSED_USAGE = { cpu: 0, netin: 0, netout: 0, diskread: 0, diskwrite: 0 };
 
-function row(call: Call, guest: Guest, time: number, mergedFraction: number) {
-  const elapsed = Math.max(0, time * 1000 - (call.cluster.now() - call.cluster.elapsedMs()));
-  const memory = reportedMemory(guest, call.cluster.node(guest.node), mergedFraction, elapsed);
-  return {
-    time,
+/** Returns a function that makes a guest's row for a time in epoch seconds. A day has 1,440 rows, which share most fields. */
+function rowsOf({ cluster, profile }: Call, guest: Guest) {
+  const node = cluster.node(guest.node);
+  const { mergedFraction } = nodeLoad(cluster, node);
+  const startTime = cluster.now() - cluster.elapsedMs();
+  const hasPressure = profile.features.has('pressure');
+  const constant = {
     maxcpu: guest.cpus,
-    cpu: Math.min(1, demandAt(guest.cpuDemand, elapsed) / guest.cpus),
     maxmem: guest.memoryBytes,
-    mem: memory.memoryBytes,
     maxdisk: diskBytes(guest),
     disk: usedDiskBytes(guest),
     netin: 38_000,
     netout: 90_000,
     diskread: 10_000,
     diskwrite: 88_000,
-    ...(call.profile.features.has('pressure') ? pressuresOf(0, 0) : {}),
-    ...(call.profile.features.has('pressure') && guest.type === 'qemu'
-      ? { memhost: memory.hostMemoryBytes }
-      : {}),
+    ...(hasPressure ? pressuresOf(0, 0) : {}),
+  };
+  return (time: number) => {
+    const elapsedMs = Math.max(0, time * 1000 - startTime);
+    const memory = reportedMemory(guest, node, mergedFraction, elapsedMs);
+    return {
+      ...constant,
+      time,
+      cpu: Math.min(1, demandAt(guest.cpuDemand, elapsedMs) / guest.cpus),
+      mem: memory.memoryBytes,
+      ...(hasPressure && guest.type === 'qemu' ? { memhost: memory.hostMemoryBytes } : {}),
+    };
   };
 }
 

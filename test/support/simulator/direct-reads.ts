@@ -3,7 +3,11 @@ import { type Simulator, type SimulatorOptions, startSimulator } from '../../../
 import { orAborted } from '../../../src/lib/abort.ts';
 import { DAY_MS } from '../../../src/lib/duration.ts';
 import type { HttpResponse } from '../../../src/proxmox/client/http-response.ts';
-import { createHttpsTransport, type ExchangeRequest } from '../../../src/proxmox/client/transport.ts';
+import {
+  createHttpsTransport,
+  type Exchange,
+  type ExchangeRequest,
+} from '../../../src/proxmox/client/transport.ts';
 
 /** The running simulators that answer reads without a socket, by the URL of each of their nodes. */
 const simulators = new Map<string, Simulator>();
@@ -39,13 +43,16 @@ export async function startDirectSimulator(options: SimulatorOptions): Promise<S
 
 /**
  * Creates a transport that hands GET requests to a simulator of `startDirectSimulator`. The first request to each
- * endpoint still uses HTTPS, so that trust is checked. So do writes, and all requests through a proxy.
+ * endpoint still uses HTTPS, so that trust is checked. So do writes, and all requests through a proxy. While an endpoint's
+ * node is off, a repeated GET request fails as it did over HTTPS.
  */
 export const createDirectTransport: typeof createHttpsTransport = (options, clean) => {
   const https = createHttpsTransport(options, clean);
   if (options.proxy !== undefined) return https;
   /** By endpoint, the last response over HTTPS and the simulator that gave it. */
   const trusted = new Map<string, { readonly simulator: Simulator; readonly response: HttpResponse }>();
+  /** By URL, how a GET request has failed on a new connection to a node that was off. */
+  const outages = new Map<string, Exchange>();
 
   async function readDirectly(
     request: ExchangeRequest,
@@ -71,7 +78,14 @@ export const createDirectTransport: typeof createHttpsTransport = (options, clea
     async send(request, signal, fresh) {
       const response = await readDirectly(request, signal);
       if (response) return { kind: 'Answered', response };
+      signal.throwIfAborted();
+      const url = `${request.endpoint}${request.path}`;
+      const meetsOutage = request.method === 'GET' && isOff(request.endpoint);
+      const outage = meetsOutage ? outages.get(url) : undefined;
+      if (outage) return outage;
       const exchange = await https.send(request, signal, fresh);
+      if (meetsOutage && exchange.kind === 'Failed' && !exchange.connectionWasReused)
+        outages.set(url, exchange);
       const simulator = simulators.get(request.endpoint);
       if (simulator && exchange.kind === 'Answered')
         trusted.set(request.endpoint, { simulator, response: exchange.response });
@@ -80,3 +94,11 @@ export const createDirectTransport: typeof createHttpsTransport = (options, clea
     },
   };
 };
+
+function isOff(endpoint: string): boolean {
+  const simulator = simulators.get(endpoint);
+  return (
+    simulator?.cluster.nodes().some(({ name, online }) => !online && simulator.urls[name] === endpoint) ??
+    false
+  );
+}

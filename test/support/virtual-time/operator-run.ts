@@ -3,11 +3,11 @@ import type { ApiClient } from '../../../src/kubernetes/client/api-client.ts';
 import type { NamespacedName } from '../../../src/kubernetes/client/kubernetes-object.ts';
 import { createLeaderElector } from '../../../src/kubernetes/leader/leader-elector.ts';
 import { DEFAULT_LEASE_TIMING, type LeaseTiming } from '../../../src/kubernetes/leader/lease-timing.ts';
-import { blockingPlanner } from '../../../src/plan-worker/planner.ts';
 import { createProxmoxClient, type ProxmoxClient } from '../../../src/proxmox/client/client.ts';
 import { createProxmoxCluster } from '../../../src/proxmox/proxmox-cluster.ts';
 import { createBugAlarm, isBug, ProcessEnded } from '../commands/bugs.ts';
 import { createRecordingLogger, type RecordingLogger } from '../commands/recording-logger.ts';
+import { cachingPlanner } from '../policies/remembering-planner.ts';
 import { createDirectTransport } from '../simulator/direct-reads.ts';
 import { createPausableClock } from './pausable-clock.ts';
 import type { Traffic } from './traffic.ts';
@@ -85,7 +85,7 @@ export function startOperatorRun(options: OperatorRunOptions): OperatorRun {
     },
     openKubernetes: noOtherCluster,
     ...(elector ? { elector } : {}),
-    planner: blockingPlanner,
+    planner: cachingPlanner,
     instance: 'operator',
     checkpointConfigMap: options.checkpointConfigMap,
     namespaces: [namespace],
