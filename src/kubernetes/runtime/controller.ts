@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import { whenAborted, withTimeout } from '../../lib/abort.ts';
+import { type Timeout, whenAborted, withTimeout } from '../../lib/abort.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { isOperatorError, messageOf, OperatorError } from '../../lib/errors.ts';
 import type { Logger } from '../../lib/logger.ts';
@@ -91,10 +91,13 @@ export async function runController(options: ControllerOptions): Promise<void> {
 }
 
 async function work(options: ControllerOptions): Promise<void> {
-  const { queue, signal } = options;
+  const { queue, signal, deadline, clock } = options;
+  // A worker's reconciles share this error, because capturing a stack trace for each is slow.
+  const reason = new OperatorError('DeadlineExceeded', deadline.message);
+  const timeout = { clock, milliseconds: deadline.milliseconds, reason };
   for (let key = await queue.next(signal); key !== undefined; key = await queue.next(signal)) {
     try {
-      requeue(queue, key, await reconcileOnce(options, key));
+      requeue(queue, key, await reconcileOnce(options, key, timeout));
     } catch (error) {
       // This error comes from the observer or the logger, because `reconcileOnce` catches the reconciler's
       // errors. Log the error and requeue the key, so that the worker keeps running.
@@ -109,19 +112,21 @@ async function work(options: ControllerOptions): Promise<void> {
   }
 }
 
-async function reconcileOnce(options: ControllerOptions, key: string): Promise<ReconcileResult> {
-  const { name, queue, clock, signal: stopSignal, deadline, observer } = options;
+async function reconcileOnce(
+  options: ControllerOptions,
+  key: string,
+  timeout: Timeout,
+): Promise<ReconcileResult> {
+  const { name, queue, clock, signal: stopSignal, observer } = options;
   const logger = options.logger.child({ controller: name, object: parseKey(key), reconcileID: randomUUID() });
   const startedAt = clock.monotonic();
   observer?.reconcileStarted({ controller: name, key });
-  const reason = new OperatorError('DeadlineExceeded', deadline.message);
-  const timeout = { clock, milliseconds: deadline.milliseconds, reason };
   const { result, timedOut } = await withTimeout(timeout, stopSignal, async (signal) => {
     const context = { logger, signal, stopSignal };
     const result = await options
       .reconcile(key, context)
       .catch((error: unknown): ReconcileResult => ({ kind: 'Retry', error }));
-    return { result, timedOut: signal.reason === reason };
+    return { result, timedOut: signal.reason === timeout.reason };
   });
   const failure = failureOf(result, logger, queue.retries(key), stopSignal);
   const milliseconds = clock.monotonic() - startedAt;
