@@ -3,7 +3,7 @@
 import { once } from 'node:events';
 import { expect } from 'chai';
 import { systemClock } from '../../../src/lib/clock.ts';
-import { checkoutProgram } from '../../support/commands/cslb-program.ts';
+import { builtProgram } from '../../support/commands/cslb-program.ts';
 import { type LiveLab, liveLabs } from '../../support/commands/live-lab.ts';
 import { skipWithoutScript, spawnInTerminal } from '../../support/commands/pseudo-terminal.ts';
 import { type CslbRun, runCslb } from '../../support/commands/run-cslb.ts';
@@ -107,7 +107,7 @@ describe('cslb balance on a terminal', () => {
     const { simulator, env } = await labs.start(SLOW_MIGRATIONS, { clock: systemClock });
     await simulator.clock.sleep(60_000);
     const terminal = openTerminal({ columns: 90, rows: 30 });
-    const program = checkoutProgram([]);
+    const program = await builtProgram();
     const command = [program.binary, ...program.args, ...ARGS].map((word) => `'${word}'`).join(' ');
     const typed = spawnInTerminal(`stty cols 90 rows 30; exec ${command}`, {
       ...program.environment,

@@ -7,6 +7,7 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
 import { parse } from 'yaml';
+import { builtMain } from '../../support/commands/built-program.ts';
 
 const ROOT = fileURLToPath(new URL('../../../', import.meta.url));
 const example = (name: string) => readFileSync(join(ROOT, 'examples', name), 'utf8');
@@ -15,16 +16,19 @@ const WORKFLOW: {
   jobs: { plan: { steps: { name?: string; run?: string; if?: string }[] } };
 } = parse(example('ci/plan.yaml'));
 
-/** Stand-ins for the programs that would reach a registry or GitHub, and cslb from the sources. */
+/** Stand-ins for the programs that would reach a registry or GitHub. */
 const PROGRAMS = {
   npm: 'true',
   gh: 'for last; do :; done; cp "$last" "$RUNNER_TEMP/comment"',
-  cslb: `exec '${process.execPath}' '${ROOT}src/main.ts' "$@"`,
 };
 
 describe('the example workflow for pull requests', function () {
   this.timeout(180_000);
   let folder = '';
+  let cslb = '';
+  before(async () => {
+    cslb = `exec '${process.execPath}' '${await builtMain()}' "$@"`;
+  });
   beforeEach(() => {
     folder = mkdtempSync(join(tmpdir(), 'cslb-workflow-'));
   });
@@ -42,7 +46,7 @@ describe('the example workflow for pull requests', function () {
     };
     const shell = (script: string) =>
       spawnSync('bash', ['--noprofile', '--norc', '-eo', 'pipefail', '-c', script], { cwd, env }).status;
-    for (const [name, script] of Object.entries(PROGRAMS))
+    for (const [name, script] of Object.entries({ ...PROGRAMS, cslb }))
       writeFileSync(join(folder, name), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
     mkdirSync(dirname(join(cwd, env.SNAPSHOT)), { recursive: true });
     cpSync(join(ROOT, 'examples/snapshot.json'), join(cwd, env.SNAPSHOT));

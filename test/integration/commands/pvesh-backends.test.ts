@@ -6,7 +6,7 @@ import { mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { checkoutProgram } from '../../support/commands/cslb-program.ts';
+import { builtProgram } from '../../support/commands/cslb-program.ts';
 import { type CslbRun, runCslb } from '../../support/commands/run-cslb.ts';
 import { createReaper, type Reaper } from '../../support/processes/reaper.ts';
 import { waitFor } from '../../support/processes/wait-for.ts';
@@ -52,7 +52,7 @@ describe('cslb through pvesh', function () {
     args: readonly string[],
     env: Readonly<Record<string, string>>,
   ): Promise<void> {
-    const { binary, args: before, environment } = checkoutProgram([]);
+    const { binary, args: before, environment } = await builtProgram();
     const cslb = spawn(binary, [...before, ...args], {
       env: { ...environment, XDG_STATE_HOME: on.folder, ...env },
       detached: true,

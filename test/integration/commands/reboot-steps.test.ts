@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import type { Simulator } from '../../../simulator/simulator.ts';
 import { shellQuote } from '../../../src/lib/text/shell-quote.ts';
-import { checkoutProgram } from '../../support/commands/cslb-program.ts';
+import { builtProgram } from '../../support/commands/cslb-program.ts';
 import { liveLabs, openLiveLab } from '../../support/commands/live-lab.ts';
 import { runInTerminal, skipWithoutScript } from '../../support/commands/pseudo-terminal.ts';
 import { OPERATOR_TOKEN } from '../../support/lab/balance-scenario.ts';
@@ -88,7 +88,7 @@ describe("cslb reboot with the user's own steps, without Kubernetes,", function 
   it('does not take keys that were pressed before --confirm-each asked as its answer', async function () {
     skipWithoutScript(this);
     const { env } = openLiveLab(simulator, labs.folder, clock, OPERATOR_TOKEN);
-    const { binary, args } = checkoutProgram([]);
+    const { binary, args } = await builtProgram();
     const command = [binary, ...args, 'reboot', 'pve3', '--yes', '--confirm-each'].map(shellQuote).join(' ');
     const terminal = runInTerminal(command, { ...env, PATH: process.env.PATH }, { 'now? [y/N] ': 'n' });
     terminal.type('y\ry');
@@ -99,7 +99,7 @@ describe("cslb reboot with the user's own steps, without Kubernetes,", function 
 
   it('lets a step read its input and finish despite two Ctrl-C and a hangup, and then exits without a reboot', async () => {
     const { env } = openLiveLab(simulator, labs.folder, clock, OPERATOR_TOKEN);
-    const { binary, args } = checkoutProgram([]);
+    const { binary, args } = await builtProgram();
     const step = `sh -c 'echo asking; read answer; echo "finished with $answer"'`;
     const cslb = spawn(binary, [...args, 'reboot', 'pve3', '--yes', '--before-reboot', step], {
       env: { ...env, PATH: process.env.PATH },

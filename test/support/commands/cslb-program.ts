@@ -1,4 +1,5 @@
 import { fileURLToPath } from 'node:url';
+import { builtMain } from './built-program.ts';
 
 /** A `cslb` that can be started as a process. */
 export interface CslbProgram {
@@ -32,4 +33,9 @@ export function checkoutProgram(
     environment: { PATH: process.env.PATH, NODE_COMPILE_CACHE: process.env.NODE_COMPILE_CACHE },
     files,
   };
+}
+
+/** Returns this checkout's built program, which starts much sooner than its sources. */
+export async function builtProgram(): Promise<CslbProgram> {
+  return checkoutProgram([], [], await builtMain());
 }
