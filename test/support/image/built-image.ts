@@ -31,33 +31,29 @@ export interface BuiltImage extends UnpackedImage {
   remove(): Promise<void>;
 }
 
-const NAME = 'localhost/pve-cslb-operator:test';
 const CONTEXT = fileURLToPath(new URL('../../../', import.meta.url));
 
 /** The build arguments that a release passes. The version comes from the Dockerfile. */
 export const BUILD_ARGUMENTS = { REVISION: '0123456789abcdef', CREATED: '2026-01-02T03:04:05Z' } as const;
 
-/** Builds the image. This takes a minute or two, mostly for npm. */
-export async function buildImage(context = CONTEXT, given: object = BUILD_ARGUMENTS): Promise<BuiltImage> {
+/** Sets up buildah's storage with the stand-ins for the base images. It is removed when this process exits. */
+async function prepareBuilder() {
   const directory = await mkdtemp(join(tmpdir(), 'pve-cslb-image-'));
-  const reaper = createReaper(directory);
-  try {
-    return await buildIn(directory, context, given, () => reaper.reap());
-  } catch (error) {
-    await reaper.reap();
-    throw error;
-  }
-}
-
-async function buildIn(
-  directory: string,
-  context: string,
-  given: object,
-  remove: () => Promise<void>,
-): Promise<BuiltImage> {
+  createReaper(directory);
   const buildah = createBuildah(directory);
   const standIns = await buildStandInImages(buildah, join(directory, 'roots'));
-  const npm = await npmAccess(directory);
+  return { directory, buildah, standIns, npm: await npmAccess(directory) };
+}
+
+let builder: ReturnType<typeof prepareBuilder> | undefined;
+let builds = 0;
+
+/** Builds the image. This takes a minute or two, mostly for npm. */
+export async function buildImage(context = CONTEXT, given: object = BUILD_ARGUMENTS): Promise<BuiltImage> {
+  builder ??= prepareBuilder();
+  builds += 1;
+  const tag = `localhost/pve-cslb-operator:test-${builds}`;
+  const { directory, buildah, standIns, npm } = await builder;
   const buildArguments = Object.entries({
     BUILD_IMAGE: standIns.build,
     BASE_IMAGE: standIns.base,
@@ -70,11 +66,11 @@ async function buildIn(
     `--secret=id=npmrc,src=${npm.npmrc}`,
     ...volumes,
     ...buildArguments,
-    `--tag=${NAME}`,
+    `--tag=${tag}`,
     context,
   ]);
-  const description = await buildah(['inspect', '--type', 'image', NAME]);
-  const container = (await buildah(['from', '--pull-never', NAME])).trim();
+  const description = await buildah(['inspect', '--type', 'image', tag]);
+  const container = (await buildah(['from', '--pull-never', tag])).trim();
   const root = (await buildah(['mount', container])).trim();
   return {
     root,
@@ -84,7 +80,7 @@ async function buildIn(
     standIns,
     run: (command) => buildah(['run', container, '--', ...command]),
     async save(file, name) {
-      await buildah(['push', NAME, `docker-archive:${file}:${name}`]);
+      await buildah(['push', tag, `docker-archive:${file}:${name}`]);
     },
     async push(name, authorities) {
       const digestFile = join(directory, 'digest');
@@ -92,11 +88,13 @@ async function buildIn(
         'push',
         `--cert-dir=${authorities}`,
         `--digestfile=${digestFile}`,
-        NAME,
+        tag,
         `docker://${name}`,
       ]);
       return readFile(digestFile, 'utf8');
     },
-    remove,
+    async remove() {
+      await buildah(['rmi', '--force', tag]);
+    },
   };
 }

@@ -32,6 +32,8 @@ const PROGRAMS = {
   sudo: 'exec "$@"',
   apt: 'exec dpkg-deb --extract "$2" ~',
   dpkg: '[ "$1" != --install ] || exec dpkg-deb --extract "$2" ~\nexec /usr/bin/dpkg "$@"',
+  // The usual level of compression takes three times as long.
+  gzip: 'exec /bin/gzip --fast "$@"',
   cosign: 'echo cosign "$@" >> ~/calls',
   gh: `echo gh "$@" >> ~/calls
 [ "$1 $2" = 'release create' ] || exit 0
