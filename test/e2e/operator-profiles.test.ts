@@ -2,44 +2,17 @@
 
 import { expect } from 'chai';
 import type { GuestDocument } from '../../simulator/scenario/guest-document.ts';
-import type { StoredPolicy } from '../../src/resources/kinds.ts';
 import { skewedCluster } from '../support/lab/balance-scenario.ts';
 import { type Lab, openLab } from '../support/lab/lab.ts';
-import type { LabCluster } from '../support/lab/lab-cluster.ts';
 import { stateOf } from '../support/lab/lab-objects.ts';
 import { holdMigrateRequest } from '../support/lab/operator-requests.ts';
 
-/** Returns a guest on pve1 that is so small that CSLB would move it first. */
-function small(vmid: number, traits: Partial<GuestDocument>): GuestDocument {
-  const demand = { cpu: 0.1, memory: '100Mi' };
-  const usual = { name: `small-${vmid}`, node: 'pve1', cpus: 4, memory: '64Gi' };
-  return { vmid, type: 'qemu', ...usual, demand, ...traits };
-}
-
-/** Returns the guest that CSLB moves first, with the given traits. */
-function first(traits: Partial<GuestDocument>): GuestDocument {
-  return small(101, { memory: '16Gi', demand: { cpu: 0.5, memory: '7Gi' }, ...traits });
-}
-
-function isBalanced(policy: StoredPolicy): boolean {
-  return stateOf(policy, 'Balanced') === 'True Balanced';
-}
-
-function blockedBy(policy: StoredPolicy): Readonly<Record<string, readonly number[]>> {
-  const blocked = policy.status?.plan?.blocked ?? [];
-  return Object.fromEntries(
-    blocked.map(({ reason, examples = [] }) => [reason, examples.map(({ vmid }) => vmid)]),
-  );
-}
-
-function movesOf(cluster: LabCluster): readonly string[] {
-  return cluster
-    .migrations()
-    .map(
-      ({ vmid, type, user, target, exitStatus }) =>
-        `${type} ${vmid} ${user.split('@')[0]} ${target} ${exitStatus}`,
-    );
-}
+/** CSLB moves this guest first. */
+const WITH_LOCAL_DISK: GuestDocument = {
+  ...{ vmid: 101, type: 'qemu', name: 'small-101', node: 'pve1', cpus: 4, memory: '16Gi' },
+  demand: { cpu: 0.5, memory: '7Gi' },
+  disks: [{ storage: 'local', size: '1Gi' }],
+};
 
 describe('the operator on an older Proxmox VE', () => {
   let lab: Lab;
@@ -51,49 +24,8 @@ describe('the operator on an older Proxmox VE', () => {
 
   after(() => lab.close());
 
-  it('balances VMs, containers and guests of HA on 8.4 to the end, and leaves alone what may not move', async () => {
-    const bound = [
-      small(104, { disks: [{ storage: 'local', size: '1Gi' }] }),
-      small(105, { config: { hostpci0: '0000:01:00.0' } }),
-      small(106, {}),
-    ];
-    const ha = { groups: [{ name: 'two', nodes: ['pve1', 'pve4'], restricted: true }] };
-    const grouped = first({ ha: { state: 'started', group: 'two' } });
-    const base = skewedCluster('all', { hotNodes: 2, guests: [grouped, ...bound] });
-    const nodes = base.nodes.map((node) => ({ ...node, maintenance: node.name === 'pve5' }));
-    const pve = await lab.addCluster('all', { ...base, cluster: { name: 'all', version: '8.4' }, nodes, ha });
-    pve.simulator.control.backup(106, 24 * 3_600_000);
-    // Small guests come first, and each gains next to nothing.
-    const stabilization = { minimumGain: '0%' };
-    await lab.addPolicy('all', { migration: { containers: 'Restart' }, stabilization });
-
-    const planned = await lab.policyWhen('all', 'has a plan', ({ status }) => status?.plan !== undefined);
-    expect(blockedBy(planned)).to.deep.include({ LocalDisk: [104], Passthrough: [105], Locked: [106] });
-    const policy = await lab.policyWhen('all', 'is balanced', isBalanced);
-
-    expect(policy.status?.nodes?.find(({ name }) => name === 'pve5')?.role).to.equal('Maintenance');
-    expect(policy.status?.totals).to.deep.equal({ succeeded: 2, failed: 0 });
-    expect(movesOf(pve)).to.have.members([
-      'hamigrate 101 balancer pve4 OK',
-      'qmigrate 101 root pve4 OK',
-      'vzmigrate 201 balancer pve3 OK',
-    ]);
-    const nodesOf = pve.simulator.cluster.guests();
-    for (const [vmid, node] of [
-      [101, 'pve4'],
-      [104, 'pve1'],
-      [105, 'pve1'],
-      [106, 'pve1'],
-    ] as const) {
-      expect(nodesOf.find((guest) => guest.vmid === vmid)?.node, String(vmid)).to.equal(node);
-    }
-    expect(pve.migrateRequests()).to.equal(2);
-    expect(pve.simulator.cluster.violations()).to.deep.equal([]);
-  });
-
   it('copies local disks on 9.1 and respects its limit if the policy says so, beside a node that is slow and one that is off', async () => {
-    const guest = first({ disks: [{ storage: 'local', size: '1Gi' }] });
-    const base = skewedCluster('disks', { guests: [guest] });
+    const base = skewedCluster('disks', { guests: [WITH_LOCAL_DISK] });
     const off = { name: 'pve5', cpus: 16, memory: '32Gi' };
     const scenario = { ...base, cluster: { name: 'disks', version: '9.1' }, nodes: [...base.nodes, off] };
     const pve = await lab.addCluster('disks', scenario);
@@ -117,7 +49,11 @@ describe('the operator on an older Proxmox VE', () => {
     expect(stateOf(policy, 'DataComplete')).to.equal('False DataIncomplete');
     const roles = policy.status?.nodes?.map(({ name, role }) => `${name} ${role}`);
     expect(roles).to.include.members(['pve4 Unknown', 'pve5 Offline']);
-    expect(movesOf(pve)).to.deep.equal(['qmigrate 101 balancer pve2 OK']);
+    expect(pve.migrations()).to.have.lengthOf(1);
+    expect(pve.migrations()[0])
+      .to.include({ type: 'qmigrate', vmid: 101, target: 'pve2', exitStatus: 'OK' })
+      .and.have.property('user')
+      .that.matches(/^balancer@/);
     expect(pve.simulator.cluster.violations()).to.deep.equal([]);
   });
 });

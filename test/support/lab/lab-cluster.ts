@@ -37,22 +37,29 @@ export async function startLabCluster(
   const simulator = await startSimulator({ scenario, clock, port: await freePort() });
   const proxy = await startApiProxy({ url: simulator.url, caCertificate: simulator.caCertificate }, context);
   isBusy = () => proxy.isWaiting() || isOperatorBusy();
-  const writes = () => simulator.requests().filter(({ method }) => method !== 'GET');
-  const isMigrate = (path: string) => /^\/nodes\/[^/]+\/(qemu|lxc)\/\d+\/migrate$/.test(path);
   return {
     simulator,
     clock,
     proxy,
+    ...migrationViews(simulator),
+    async stop() {
+      stopped.abort();
+      await proxy.close();
+      await simulator.stop();
+    },
+  };
+}
+
+/** Returns the functions with which a test sees what the operator has asked of a cluster. */
+export function migrationViews(simulator: Simulator) {
+  const writes = () => simulator.requests().filter(({ method }) => method !== 'GET');
+  const isMigrate = (path: string) => /^\/nodes\/[^/]+\/(qemu|lxc)\/\d+\/migrate$/.test(path);
+  return {
     migrations: () => simulator.cluster.tasks().filter(({ type }) => type.endsWith('migrate')),
     migrateRequests: () => writes().filter(({ path }) => isMigrate(path)).length,
     otherWrites: () =>
       writes()
         .filter(({ path }) => !isMigrate(path))
         .map(({ method, path }) => `${method} ${path}`),
-    async stop() {
-      stopped.abort();
-      await proxy.close();
-      await simulator.stop();
-    },
   };
 }

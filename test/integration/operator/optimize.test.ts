@@ -1,12 +1,11 @@
 // @extended: It is slow.
 
 import { expect } from 'chai';
-import type { JudgeDocument, ScenarioDocument } from '../../simulator/scenario/document.ts';
-import type { GuestDocument } from '../../simulator/scenario/guest-document.ts';
-import { skewedCluster } from '../support/lab/balance-scenario.ts';
-import { type Lab, openLab } from '../support/lab/lab.ts';
-import type { LabCluster } from '../support/lab/lab-cluster.ts';
-import { type PolicySpec, stateOf } from '../support/lab/lab-objects.ts';
+import type { JudgeDocument, ScenarioDocument } from '../../../simulator/scenario/document.ts';
+import type { GuestDocument } from '../../../simulator/scenario/guest-document.ts';
+import { skewedCluster } from '../../support/lab/balance-scenario.ts';
+import { type PolicySpec, stateOf } from '../../support/lab/lab-objects.ts';
+import { type QuickLab, quickLabs } from '../../support/scenarios/quick-labs.ts';
 
 const TOLERANCE = 0.25;
 
@@ -69,7 +68,7 @@ function scenario(name: string): ScenarioDocument {
 }
 
 /** Returns the true spreads among the nodes that are not drained. */
-function spreads({ simulator }: LabCluster): readonly number[] {
+function spreads({ simulator }: QuickLab): readonly number[] {
   const nodes = simulator.cluster.nodes().filter(({ name }) => name !== 'pve5');
   const shares = [
     nodes.map(({ cpu }) => cpu),
@@ -79,27 +78,19 @@ function spreads({ simulator }: LabCluster): readonly number[] {
 }
 
 describe('the operator with the strategy Optimize', () => {
-  let lab: Lab;
-
-  before(async () => {
-    lab = await openLab('optimize');
-    lab.startOperator();
-  });
-
-  after(() => lab.close());
+  const open = quickLabs();
 
   it('restores rules, drains a node and evens out two resources, without a transient violation', async () => {
-    const pve = await lab.addCluster('lab', scenario('lab'));
+    const pve = await open(scenario('lab'));
     for (const spread of spreads(pve)) expect(spread).to.be.above(TOLERANCE);
-    await lab.addPolicy('lab', {
+    await pve.addPolicy({
       strategy: 'Optimize',
       tolerance: '25%',
       maxMigrations: 20,
       migration: { concurrency: { total: 4, perNode: 2 } },
       placement: PLACEMENT,
     });
-    const policy = await lab.policyWhen(
-      'lab',
+    const policy = await pve.policyWhen(
       'is balanced',
       (each) => stateOf(each, 'Balanced') === 'True Balanced',
     );
@@ -119,12 +110,11 @@ describe('the operator with the strategy Optimize', () => {
     expect(history.map(({ outcome }) => outcome)).to.deep.equal(history.map(() => 'Succeeded'));
     expect(pve.migrateRequests()).to.equal(history.length);
     expect(conditions?.find(({ type }) => type === 'Stalled')).to.equal(undefined);
-    await lab.kubectl(['wait', '--for=condition=Balanced', 'bpol/lab', '--timeout=60s']);
   });
 
   it('moves VMs and a container that HA keeps together by one request, and counts all of them', async () => {
     const ha = { state: 'started' } as const;
-    const pve = await lab.addCluster('together', {
+    const pve = await open({
       ...skewedCluster('together'),
       cluster: { name: 'together', version: '9.1' },
       guests: [
@@ -144,15 +134,14 @@ describe('the operator with the strategy Optimize', () => {
       },
       judge: { rules: [{ name: 'off', type: 'on', guests: [101], nodes: ['pve1'] }] },
     });
-    await lab.addPolicy('together', {
+    await pve.addPolicy({
       strategy: 'Optimize',
       tolerance: '35%',
       placement: { overcommit: { memory: '101%' } },
       exclusions: { vmids: [101, 201, 301, 401] },
       migration: { containers: 'Restart', concurrency: { total: 2, perNode: 1 } },
     });
-    const policy = await lab.policyWhen(
-      'together',
+    const policy = await pve.policyWhen(
       'is balanced',
       (each) => stateOf(each, 'Balanced') === 'True Balanced',
     );
