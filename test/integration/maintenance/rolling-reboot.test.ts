@@ -1,5 +1,6 @@
 import { expect } from 'chai';
 import type { GuestDocument } from '../../../simulator/scenario/guest-document.ts';
+import { migrationViews } from '../../support/lab/lab-cluster.ts';
 import { NEW_KERNEL, rebootCluster } from '../../support/maintenance/reboot-cluster.ts';
 import { openRebootWorld, type RebootWorld } from '../../support/maintenance/reboot-world.ts';
 
@@ -91,6 +92,10 @@ describe('a maintenance on a simulated cluster', () => {
     const isFree = () =>
       world.simulator.requests().some(({ method, path }) => method === 'DELETE' && path.includes('/pools'));
     expect(await world.pass(HOUR_MS, isFree)).to.equal(true);
+    expect(migrationViews(world.simulator).otherWrites()).to.deep.equal([
+      ...['POST /pools', 'PUT /pools', 'POST /nodes/pve2/status'],
+      ...['POST /nodes/pve2/startall', 'DELETE /pools'],
+    ]);
     expect(cluster.violations()).to.deep.equal([]);
     expect(world.operators.faults()).to.deep.equal([]);
   }).timeout(1_800_000);
