@@ -26,9 +26,9 @@ const POLICY_WORLD_TESTS = /^test\/unit\/(controllers|guards|kubernetes-nodes|ma
 export const MOCHA_SUITES: readonly Suite[] = [
   { name: 'image', workload: 'waiting', parts: 1, timeoutSeconds: 1_200, require: IMAGE_HOOKS },
   { name: 'chart', workload: 'waiting', parts: 3, timeoutSeconds: 1_200, require: CONTROL_PLANE_HOOKS },
-  { name: 'e2e', workload: 'waiting', parts: 8, timeoutSeconds: 1_200, require: CONTROL_PLANE_HOOKS },
-  { name: 'property', workload: 'computing', parts: 4, timeoutSeconds: 1_200, require: SEED_HOOKS },
-  { name: 'integration', workload: 'computing', parts: 6, timeoutSeconds: 1_200, require: [] },
+  { name: 'e2e', workload: 'waiting', parts: 6, timeoutSeconds: 1_200, require: CONTROL_PLANE_HOOKS },
+  { name: 'property', workload: 'computing', parts: 2, timeoutSeconds: 1_200, require: SEED_HOOKS },
+  { name: 'integration', workload: 'computing', parts: 4, timeoutSeconds: 1_200, require: [] },
   {
     name: 'unit',
     workload: 'computing',

@@ -42,7 +42,7 @@ describe('the parts of a test run', () => {
   it('are half as many on two cores as on four or more', () => {
     const e2e = MOCHA_SUITES.find(({ name }) => name === 'e2e') ?? expect.fail('There is no such suite.');
     const counts = [2, 4, 16].map((cores) => splitSuite(e2e, testFiles(e2e), 'extended', cores).length);
-    expect(counts).to.deep.equal([4, 8, 8]);
+    expect(counts).to.deep.equal([3, 6, 6]);
   });
 
   it('give each long file a process of its own among the searches', () => {
