@@ -11,7 +11,7 @@ export type Tier = (typeof TIERS)[number];
 export const EXTENDED_TAG = '@extended';
 /** This tag in a title keeps a test of such a file in the core tier. Without one, that tier does not load the file. */
 export const CORE_TAG = '@core';
-/** This tag in a title moves tests to the searches. */
+/** This tag moves tests to the searches, in a title or on a file's first line. */
 export const SEARCH_TAG = '@search';
 /** A test with this tag in its title tries a sample of its cases in its own tier, and the others as a search. */
 export const SAMPLED_TAG = '@sampled';
@@ -20,11 +20,16 @@ const MARKS_OF_SEARCHES = new RegExp(`${SEARCH_TAG}|${SAMPLED_TAG}|/searches\\.t
 
 /** Returns the tier of a test, given its file and its full title. */
 export function tierOf(file: string, fullTitle = ''): Tier {
-  if (fullTitle.includes(SEARCH_TAG)) return 'search';
+  const ofFile = tierOfFile(file);
+  if (ofFile === 'search' || fullTitle.includes(SEARCH_TAG)) return 'search';
   if (fullTitle.includes(CORE_TAG)) return 'core';
-  const isTagged =
-    fullTitle.includes(EXTENDED_TAG) || readFileSync(file, 'utf8').startsWith(`// ${EXTENDED_TAG}`);
-  return isTagged ? 'extended' : 'core';
+  return fullTitle.includes(EXTENDED_TAG) ? 'extended' : ofFile;
+}
+
+function tierOfFile(file: string): Tier {
+  const text = readFileSync(file, 'utf8');
+  if (text.startsWith(`// ${SEARCH_TAG}`)) return 'search';
+  return text.startsWith(`// ${EXTENDED_TAG}`) ? 'extended' : 'core';
 }
 
 /** Whether a tier runs a test. */
@@ -33,7 +38,7 @@ export function runsInTier(tier: string | undefined, file: string, fullTitle: st
 }
 
 /**
- * Returns the files to load for a tier. The extended tier loads all files, because any of them may have a
+ * Returns the files to load for a tier. The extended tier loads the core files too, because any of them may have a
  * tagged test. Its own files come first, so that they are spread evenly over the parts.
  */
 export function filesOfTier(files: readonly string[], tier: Tier | undefined): readonly string[] {

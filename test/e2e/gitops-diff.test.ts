@@ -1,4 +1,4 @@
-// @extended: It builds or installs something first.
+// @search: It tries every example with a program that takes minutes to build.
 
 import { expect } from 'chai';
 import { isRecord } from '../../src/lib/fields.ts';

@@ -22,6 +22,9 @@ const SETTINGS: Readonly<Record<Exclude<keyof typeof ORDINARY_CLUSTERS, 'ha-pref
   'containers-and-usb-backup': { migration: RESTART },
 };
 
+/** These clusters have shared storage and no HA, and need no step that the others lack. */
+const SEARCHED_CLUSTERS = ['ceph-vms', 'nfs'];
+
 /** Returns the order of the reboots, the nodes that each guest has left, and where and how the guests are now. */
 function outcomeOf({ cluster }: Simulator) {
   const tasks = cluster.tasks();
@@ -88,7 +91,8 @@ describe('kubectl cslb reboot with a default policy', function () {
   for (const [name, document] of Object.entries(ORDINARY_CLUSTERS)) {
     const settings = new Map(Object.entries(SETTINGS)).get(name);
     if (settings === undefined) continue;
-    it(`reboots every node of the cluster ${name} after a single question, with the same migrations as cslb reboot`, async () => {
+    const tier = SEARCHED_CLUSTERS.includes(name) ? ' @search' : '';
+    it(`reboots every node of the cluster ${name} after a single question, with the same migrations as cslb reboot${tier}`, async () => {
       world = await openQuickCommandWorld(document);
       await expectReboot(settings);
       await expectSameWithoutKubernetes(document);

@@ -22,6 +22,8 @@ describe('build ${EXTENDED_TAG}', () => {
   it('seeks ${SEARCH_TAG}', () => console.log('ran search'));
 });`;
 
+const FILE_TAG = new RegExp(`^// (${EXTENDED_TAG}|${SEARCH_TAG})`, 'm');
+
 const runSample = (tier: Tier | undefined, ...mochaOptions: readonly string[]) =>
   runSampleSuite(SAMPLE, { tier, mochaOptions });
 
@@ -35,7 +37,21 @@ describe('the test tiers', () => {
     expect(await runSample('core')).to.deep.equal(['quick']);
     expect(await runSample('extended')).to.deep.equal(['slow', 'hook', 'built']);
     expect(await runSample('search')).to.deep.equal(['hook', 'search']);
-    expect(filesOfTier(all, 'extended')).to.have.members(all);
+    expect([...new Set([...filesOfTier(all, 'extended'), ...filesOfTier(all, 'search')])]).to.have.members(
+      all,
+    );
+  });
+
+  it('run a file that starts with SEARCH_TAG only as a search', async () => {
+    const sample = `// ${SEARCH_TAG}\n${SAMPLE}`;
+    expect(await runSampleSuite(sample, { tier: 'extended' })).to.deep.equal([]);
+    expect(await runSampleSuite(sample, { tier: 'search' })).to.have.members([
+      'quick',
+      'slow',
+      'hook',
+      'built',
+      'search',
+    ]);
   });
 
   it('run a test with SAMPLED_TAG in its own tier, and again as a search', async () => {
@@ -83,7 +99,7 @@ describe('the test tiers', () => {
 
   it('have the tag of a file on its first line, where it counts', () => {
     expect(
-      all.filter((file) => tierOf(file) === 'core' && /^\/\/ @extended/m.test(readFileSync(file, 'utf8'))),
+      all.filter((file) => tierOf(file) === 'core' && FILE_TAG.test(readFileSync(file, 'utf8'))),
     ).to.deep.equal([]);
   });
 
