@@ -6,8 +6,8 @@ export type Workload = 'waiting' | 'computing';
 /** How many parts may run at once, in all and of each workload. */
 export type Limits = Readonly<Record<Workload | 'total', number>>;
 
-/** The extended tier has more parts that wait. */
-const PARTS_PER_CORE: Readonly<Record<Tier, number>> = { core: 1.5, extended: 2, search: 1 };
+/** The extended tier and the searches have more parts that wait. */
+const PARTS_PER_CORE: Readonly<Record<Tier, number>> = { core: 1.5, extended: 2, search: 2 };
 /** Waiting parts leave the remaining places to computing parts, which use the idle CPU time. */
 const WAITING_FRACTION = 0.8;
 /** The memory reserved per part. A control plane with an operator and its tests uses about half of this. */
