@@ -369,13 +369,13 @@ describe('kubectl cslb init', () => {
       }
 
       for (const [step, method, path] of [
-        ['creating the Secret', 'POST', /secrets/],
+        ['creating the Secret @search', 'POST', /secrets/],
         ['creating the role @search', 'POST', /access\/roles/],
         ['creating the user @search', 'POST', /access\/users$/],
         ['creating the token', 'POST', /access\/users\/.*\/token/],
         ['storing the token @search', 'PATCH', /secrets/],
         ['granting the role @search', 'PUT', /access\/acl/],
-        ['creating the PveCluster', 'POST', /pveclusters/],
+        ['creating the PveCluster @search', 'POST', /pveclusters/],
         ['requesting a probe @search', 'PATCH', /pveclusters/],
         ['creating the policy @search', 'POST', /balancepolicies/],
       ] as const) {

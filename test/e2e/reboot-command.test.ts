@@ -22,8 +22,8 @@ const SETTINGS: Readonly<Record<Exclude<keyof typeof ORDINARY_CLUSTERS, 'ha-pref
   'containers-and-usb-backup': { migration: RESTART },
 };
 
-/** These clusters have shared storage and no HA, and need no step that the others lack. */
-const SEARCHED_CLUSTERS = ['ceph-vms', 'nfs'];
+/** CI keeps the small clusters with containers and local disks, and the two cases with HA below. */
+const SEARCHED_CLUSTERS = ['ceph-vms', 'ceph-ha', 'nfs', 'mixed-with-gpu'];
 
 /** Returns the order of the reboots, the nodes that each guest has left, and where and how the guests are now. */
 function outcomeOf({ cluster }: Simulator) {

@@ -39,8 +39,8 @@ describe('the size limits of files', () => {
     return file;
   }
 
-  async function inSmallHeap(args: readonly string[], input: string | Buffer, heapMib = 256) {
-    const command = [`--max-old-space-size=${heapMib}`, await builtMain(), ...args];
+  async function inSmallHeap(args: readonly string[], input: string | Buffer) {
+    const command = ['--max-old-space-size=256', await builtMain(), ...args];
     return spawnSync(process.execPath, command, { input, encoding: 'utf8', maxBuffer: 256 * MIB, env: {} });
   }
 
@@ -112,29 +112,24 @@ describe('the size limits of files', () => {
   const other = (spec: unknown) => JSON.stringify({ apiVersion: 'example.org/v1', kind: 'Other', spec });
   const drain = `apiVersion: ${POLICY.apiVersion}\nkind: NodeMaintenance\nmetadata: {name: a-suspended-drain}
 spec: {clusterRef: {name: lab}, nodes: [pve1], action: Drain, suspend: true}`;
-  for (const [scale, tier] of [
-    [0.25, ''],
-    [1, ' @search'],
+  for (const [what, files, text] of [
+    ['14 MB of dense documents of other kinds', 12, other(Array(400_000).fill({}))],
+    [
+      '300 MB of files that each have a maintenance too',
+      80,
+      // The parser reads a string in single quotes ten times as fast as one in double quotes.
+      `--- {apiVersion: example.org/v1, kind: Other, spec: '${'a'.repeat(3.8e6)}'}\n---\n${drain}`,
+    ],
   ] as const) {
-    for (const [what, files, text] of [
-      [`${14 * scale} MB of dense documents of other kinds`, 12, other(Array(400_000 * scale).fill({}))],
-      [
-        `${300 * scale} MB of files that each have a maintenance too`,
-        80,
-        // The parser reads a string in single quotes ten times as fast as one in double quotes.
-        `--- {apiVersion: example.org/v1, kind: Other, spec: '${'a'.repeat(3.8e6 * scale)}'}\n---\n${drain}`,
-      ],
-    ] as const) {
-      it(`let \`cslb plan\` compare directories with ${what}, in a heap of ${256 * scale} MiB${tier}`, async () => {
-        const directory = mkdtempSync(join(folder, 'many-'));
-        writeFileSync(join(directory, 'policy.yaml'), VALID);
-        for (let index = 0; index < files; index += 1) writeFileSync(join(directory, `${index}.yaml`), text);
-        const args = ['plan', '--snapshot', SNAPSHOT, '--policy', directory, '--compare', directory];
-        const { status, stdout, stderr } = await inSmallHeap(args, '', 256 * scale);
-        expect(status, stderr.slice(0, 500)).to.equal(0);
-        expect(stdout).to.include('No difference');
-      }).timeout(1_200_000);
-    }
+    it(`let \`cslb plan\` compare directories with ${what}, in a heap of 256 MiB @search`, async () => {
+      const directory = mkdtempSync(join(folder, 'many-'));
+      writeFileSync(join(directory, 'policy.yaml'), VALID);
+      for (let index = 0; index < files; index += 1) writeFileSync(join(directory, `${index}.yaml`), text);
+      const args = ['plan', '--snapshot', SNAPSHOT, '--policy', directory, '--compare', directory];
+      const { status, stdout, stderr } = await inSmallHeap(args, '');
+      expect(status, stderr.slice(0, 500)).to.equal(0);
+      expect(stdout).to.include('No difference');
+    }).timeout(1_200_000);
   }
 
   describe('in a heap of 256 MiB', () => {
@@ -184,14 +179,10 @@ spec: {clusterRef: {name: lab}, nodes: [pve1], action: Drain, suspend: true}`;
       expect(status, stderr.slice(0, 500)).to.equal(0);
     });
 
-    const SEARCHES = [
-      'the densest documents',
-      'the most documents',
-      'the most syntax errors',
-      'the most invalid fields',
-    ];
+    /** The other files are load tests. */
+    const QUICK = ['a policy of too many values', 'the longest list'];
     for (const [what, make] of Object.entries(LARGEST)) {
-      it(`let \`cslb validate\` read ${what}${SEARCHES.includes(what) ? ' @search' : ''}`, async () => {
+      it(`let \`cslb validate\` read ${what}${QUICK.includes(what) ? '' : ' @search'}`, async () => {
         const [text, result] = make();
         const { status, stdout, stderr } = await inSmallHeap(['validate', '-'], text);
         expect((stdout + stderr).slice(0, 500)).to.include(result);

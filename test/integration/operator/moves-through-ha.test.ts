@@ -57,7 +57,7 @@ describe('a policy whose HA guests are moved by others', () => {
     expect(world.policy().movedBack?.map(({ vmid }) => vmid)).to.have.members(moved);
   });
 
-  it("gives way to an hourly move back through HA's API, and says so", async () => {
+  it("gives way to an hourly move back through HA's API, and says so @search", async () => {
     const world = await balanced();
     const counts: number[] = [];
 

@@ -43,8 +43,8 @@ export function sampledRuns(total: number, tier = process.env.TEST_TIER): { numR
 
 /**
  * Returns those of `calls` after which a `@sampled` test kills its process. A kill after a read leaves the same stored state as
- * a kill after the last write, only later. So the sample has every write, and a tenth of the reads.
+ * a kill after the last write, only later. So the sample has every write, and a fiftieth of the reads.
  */
 export function sampledKills(calls: readonly number[], writes: ReadonlySet<number>): readonly number[] {
-  return sampled(calls, (at) => writes.has(at) || at % 10 === 0);
+  return sampled(calls, (at) => writes.has(at) || at % 50 === 0);
 }

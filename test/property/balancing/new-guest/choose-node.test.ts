@@ -94,7 +94,7 @@ describe('whatever the cluster, the node chosen for a new guest', () => {
     });
   }
 
-  it('is practically always such a node on a balanced cluster', () => {
+  it('is practically always such a node on a balanced cluster @search', () => {
     let [staying, moved] = [0, 0];
     fc.assert(
       fc.property(plannerCase, wish, (one, wanted) => {

@@ -7,8 +7,8 @@ import { balanceUntilRest, LOT_SEEDS } from '../../../support/closed-loop/rounds
 import { joinedControlPlanes, strainedCluster } from '../../../support/closed-loop/strained-cluster.ts';
 import { taggedSeeds } from '../../../support/properties/searches.ts';
 
-/** Both kinds of cluster with Cslb, and one with Optimize. */
-const KEPT_SEEDS = [0, 1, 2];
+/** Both kinds of cluster, with Cslb. Every third drawn seed uses Optimize. */
+const KEPT_SEEDS = [0, 1];
 const DRAWN_SEEDS = LOT_SEEDS.slice(0, Math.ceil(LOT_SEEDS.length / 2));
 
 describe('the whole operator on full nodes that run Kubernetes, judged by the true state of the cluster', () => {
