@@ -70,8 +70,8 @@ jobs:
       - name: Test the image, and cslb over SSH
         run: |
           sudo apt-get update
-          sudo apt-get install --yes --no-install-recommends buildah busybox-static cron docker-registry openssh-server
-          sudo env "PATH=$PATH" npm test -- --all-tools image
+          sudo apt-get install --yes --no-install-recommends buildah busybox-static cron openssh-server
+          sudo env "PATH=$PATH" npm run test:extended -- --all-tools image
           sudo env "PATH=$PATH" npm test -- --all-tools integration --grep 'over SSH'
 
   image:

@@ -1,4 +1,4 @@
-# The searches of test/README.md: the mutation check, further random seeds and long soaks.
+# The searches of test/README.md: the mutation check, further random seeds, long soaks and the rehearsal of a release.
 name: Search
 on:
   schedule:
@@ -25,3 +25,21 @@ jobs:
         env:
           # Each night draws other cases. A release gets the same ones as a clone, so that luck does not decide it.
           PROPERTY_SEED: ${{ github.event_name == 'schedule' && github.run_number || 1 }}
+
+  as-root:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@d23441a48e516b6c34aea4fa41551a30e30af803 # v6.1.0
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@249970729cb0ef3589644e2896645e5dc5ba9c38 # v6.5.0
+        with:
+          node-version: 24
+          cache: npm
+      # The other job skips this test, because buildah needs root.
+      - name: Rehearse a release
+        run: |
+          sudo apt-get update
+          sudo apt-get install --yes --no-install-recommends buildah busybox-static docker-registry
+          sudo env "PATH=$PATH" npm run test:search -- --all-tools image

@@ -30,7 +30,6 @@ function startDemo(): RunningDemo {
   return { child, output: () => written };
 }
 
-// These tests have their own file so that they run in parallel with the full demo, which takes minutes.
 describe('npm run demo, interrupted or mistyped,', () => {
   it('gives the operator no permission that it does not need, and leaves nothing behind at Ctrl-C', async () => {
     const kubectl = join(await ensureControlPlane(process.env), 'kubectl');

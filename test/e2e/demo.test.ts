@@ -1,4 +1,4 @@
-// @extended: It is slow.
+// @search: It is a soak of five minutes in real time. CI runs the demo up to its first migration.
 
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';

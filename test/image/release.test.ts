@@ -1,4 +1,4 @@
-// @extended: It builds or installs something first.
+// @search: It builds every artefact once more. CI tests the image, the packages and the executable on their own.
 
 import { spawnSync } from 'node:child_process';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';

@@ -74,7 +74,7 @@ describe('the workflows', () => {
     const { extended, 'as-root': asRoot } = workflow('ci').jobs;
     const suites = MOCHA_SUITES.map(({ name }) => name).filter((name) => name !== 'image');
     expect(extended?.strategy?.matrix.suite).to.have.members([...suites, 'lint']);
-    expect(asRoot?.steps?.at(-1)?.run).to.match(/^sudo .* npm test -- --all-tools image$/m);
+    expect(asRoot?.steps?.at(-1)?.run).to.match(/^sudo .* npm run test:extended -- --all-tools image$/m);
   });
 
   for (const tests of ['ci', 'search']) {
@@ -91,6 +91,16 @@ describe('the workflows', () => {
   it('run all searches on a schedule', () => {
     expect(workflow('search')).to.have.nested.property('on.schedule[0].cron');
     expect(steps(workflow('search')).map(({ run }) => run)).to.include('npm run test:search -- --all-tools');
+  });
+
+  it('rehearse a release as root among the searches, because that test is otherwise skipped', () => {
+    expect(
+      steps(workflow('search'))
+        .map(({ run }) => run)
+        .join('\n'),
+    )
+      .to.match(/apt-get install .*buildah .*docker-registry/)
+      .and.match(/^sudo .* npm run test:search -- --all-tools image$/m);
   });
 
   it("download the release's files, but not Docker's build record", () => {

@@ -14,11 +14,7 @@ const ALL_FILES = globSync('test/**/*.test.ts');
 describe('the tools that are fetched', () => {
   for (const [selection, files, names] of [
     ['the core tier', filesOfTier(ALL_FILES, 'core'), [...CONTROL_PLANE, 'helm']],
-    [
-      'the extended tier',
-      filesOfTier(ALL_FILES, 'extended'),
-      [...CONTROL_PLANE, 'helm', 'kubeconform', 'kubectl-krew'],
-    ],
+    ['the extended tier', filesOfTier(ALL_FILES, 'extended'), [...CONTROL_PLANE, 'helm', 'kubeconform']],
     ['all tiers', ALL_FILES, [...CONTROL_PLANE, 'helm', 'kubeconform', 'kubectl-krew', 'argocd-diff']],
     [
       'the suites without a control plane',
