@@ -53,17 +53,24 @@ export function obstaclesAtEnd(
     const signOf = (guest: Guest) => Number(targets.get(guest.vmid) === name) - Number(guest.node === name);
     const added = (amountOf: (guest: Guest) => number) =>
       sumBy(moved, (guest) => signOf(guest) * amountOf(guest));
-    // A plan need only keep the budgets of one of the modes in which its strategy searches.
-    const [budget, ...inOtherModes] = modes.map((budgets) =>
-      budgets.find(({ limit, taken, left }) => holds(limit) && exceeds(added(taken), left(node))),
+    const exceeded = modes.map((budgets) =>
+      budgets.filter(({ limit, taken, left }) => holds(limit) && exceeds(added(taken), left(node))),
     );
-    if (budget && !inOtherModes.includes(undefined)) return [budgetObstacle(budget, node, arrivals)];
+    const lasting = inEveryMode(exceeded.map((budgets) => budgets.filter((each) => !each.unreadNode)));
+    if (lasting) return [budgetObstacle(lasting, node, arrivals)];
+    const inDoubt = inEveryMode(exceeded);
+    const passing = inDoubt ? [budgetObstacle(inDoubt, node, arrivals)] : [];
     const addedCpus = added((guest) => currentLoad(guest).busyCpus * speedOf(guest.node)) / speedOf(name);
     const cpuLimit = exceededCpuLimit(addedCpus, node, index.settings);
-    if (cpuLimit === undefined || !holds('Cpu')) return [];
+    if (cpuLimit === undefined || !holds('Cpu')) return passing;
     const reason = `${name} would need more than ${formatPercent(cpuLimit)} of its CPUs`;
-    return [{ kind: 'Busy', reason, node: name, limitCpus: cpuLimit * stats.cpuThreads }];
+    return [...passing, { kind: 'Busy', reason, node: name, limitCpus: cpuLimit * stats.cpuThreads }];
   });
+}
+
+/** Returns the first exceeded budget, unless one of the modes in which the plan's strategy searches has none. */
+function inEveryMode(exceeded: readonly (readonly Budget[])[]): Budget | undefined {
+  return exceeded.every((budgets) => budgets.length > 0) ? exceeded[0]?.[0] : undefined;
 }
 
 /** A budget that holds only while a node cannot be read is not known to last. */

@@ -168,6 +168,19 @@ for (const strategy of ['Cslb', 'Optimize']) {
       expect(world.migrations()[0]).to.include({ vmid: first, target: 'pve2' });
     });
 
+    it("loses its approval once it would take a stopped guest's room, although a third node cannot be read", async () => {
+      const stopped = vm(201, 'pve2', 12, { status: 'stopped', uptime: '1h' });
+      const thin = [vm(200, 'pve2', 48, using(0.2, 1)), vm(300, 'pve3', 48, using(0.2, 13))];
+      const guests = [...CROWDED, ...thin].map((guest) => ({ ...guest, uptime: '240h' }));
+      const { world, control, approve, discarded } = await waiting([...guests, stopped], 3);
+      control.setSlow('pve3', 40_000);
+      await approve();
+      control.setDemand(200, { memory: 13 * 2 ** 30 });
+      await world.pass(12 * MINUTE_MS);
+      expect(discarded().join()).to.include('pve2 keeps room for').and.include('(201)');
+      expect(world.migrations()).to.deep.equal([]);
+    });
+
     it('gives way to the move of another guest once its guest has been locked for an hour', async () => {
       const { world, control, first, isOffered } = await waiting(CROWDED);
       control.lockGuest(first, 'backup');
