@@ -5,8 +5,8 @@ import { blockingPlanner, type Planner } from '../../../src/plan-worker/planner.
 
 const plans = new Map<string, Plan>();
 const MAX_PLANS = 5_000;
-/** The only uptime thresholds that affect a plan: `TARGET_UPTIME_SECONDS` and `WARM_UP_SECONDS`. */
-const UPTIMES_SECONDS = [300, 86_400];
+/** The uptimes at which a plan can change: each five-minute interval of the first hour, and the end of the warm-up. */
+const UPTIMES_SECONDS = [...Array.from({ length: 12 }, (_, interval) => 300 * (interval + 1)), 86_400];
 
 /**
  * A planner that caches plans by cluster and settings. Inputs repeat often in idle worlds, and in tests that
