@@ -68,6 +68,8 @@ export async function runMochaSuite(
         // The compile cache halves the startup time of mocha and of each `cslb` that a test runs from source.
         env: {
           NODE_COMPILE_CACHE: resolve('.cache/compiled'),
+          // The test processes keep the cores busy, so further threads of etcd and kube-apiserver would only spin.
+          GOMAXPROCS: '1',
           ...process.env,
           TEST_TIER: tier,
           TEST_SHUFFLE_SEED: shuffleSeed,

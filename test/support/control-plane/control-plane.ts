@@ -74,8 +74,8 @@ export interface ControlPlaneOptions {
   readonly servesPods?: boolean;
 }
 
-/** Less frequent garbage collection saves a fifth of the servers' startup CPU time, and a single thread as much again. */
-const ENVIRONMENT = { ...process.env, GOGC: '400', GOMAXPROCS: '1' };
+/** Less frequent garbage collection saves a fifth of the servers' startup CPU time. */
+const ENVIRONMENT = { ...process.env, GOGC: '400' };
 
 const DAY_SECONDS = 86_400;
 
