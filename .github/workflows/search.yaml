@@ -21,6 +21,11 @@ jobs:
         with:
           node-version: 24
           cache: npm
+      - name: Cache the tools of the tests
+        uses: actions/cache@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
+        with:
+          path: ~/.cache/pve-cslb-operator
+          key: tools-search-${{ runner.os }}-${{ runner.arch }}-${{ hashFiles('scripts/tools/*/go.mod') }}
       - run: npm run test:search -- --all-tools
         env:
           # Each night draws other cases. A release gets the same ones as a clone, so that luck does not decide it.
@@ -42,4 +47,6 @@ jobs:
         run: |
           sudo apt-get update
           sudo apt-get install --yes --no-install-recommends buildah busybox-static docker-registry
-          sudo env "PATH=$PATH" npm run test:search -- --all-tools image
+          sudo env "PATH=$PATH" npm run test:search -- --all-tools image | tee rehearsal.log
+          # A skipped rehearsal must not let a release through.
+          tail -n 1 rehearsal.log | grep ' 0 failed, 0 skipped$'

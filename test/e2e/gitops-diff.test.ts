@@ -63,7 +63,7 @@ function isApplied({ apiVersion, kind, metadata }: DesiredObject): boolean {
 }
 
 describe('Argo CD shows no difference after an apply of', function () {
-  // The first run builds its diff engine, at a lower priority than all other tests.
+  // Without the test runner, the first run builds the diff engine here.
   this.timeout('60m');
   let controlPlane: ControlPlane;
   let applied: readonly { readonly places: readonly string[]; readonly object: DesiredObject }[];

@@ -100,7 +100,8 @@ describe('the workflows', () => {
         .join('\n'),
     )
       .to.match(/apt-get install .*buildah .*docker-registry/)
-      .and.match(/^sudo .* npm run test:search -- --all-tools image$/m);
+      .and.match(/^sudo .* npm run test:search -- --all-tools image /m)
+      .and.include("grep ' 0 failed, 0 skipped$'");
   });
 
   it("download the release's files, but not Docker's build record", () => {
