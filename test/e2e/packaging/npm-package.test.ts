@@ -102,7 +102,9 @@ const CASES = [...OLDER_NODES, process.versions.node]
   .filter(({ version, install }) => install !== installFromGit || version === OLDER_NODES[0]);
 
 for (const { version, name, install } of CASES) {
-  describe(`the npm package from ${name}, on Node ${version}`, () => {
+  // CI keeps the oldest and the newest Node.
+  const tier = version === OLDER_NODES[1] ? ' @search' : '';
+  describe(`the npm package from ${name}, on Node ${version}${tier}`, () => {
     const labs = liveLabs();
     const SKEWED = vectorNamed('skew-1001');
     let folder: string;

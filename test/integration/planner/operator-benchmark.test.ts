@@ -148,7 +148,7 @@ describe('the benchmark of the whole operator', () => {
     expect(JSON.stringify(generatedTraces({ mixes: '2' }))).to.equal(JSON.stringify([traces[1]]));
   });
 
-  it('compares balancers on generated load, with progress, if its command names no trace', async () => {
+  it('compares balancers on generated load, with progress, if its command names no trace @search', async () => {
     const args = ['bench/time/operator/main.ts', '--mixes=2', '--balancers=none,rule'];
     const { stdout, stderr } = await promisify(execFile)(process.execPath, args);
 

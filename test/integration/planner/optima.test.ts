@@ -1,4 +1,4 @@
-// @extended: It is slow.
+// @search: It compares the plans for many clusters with recorded results.
 
 import { expect } from 'chai';
 import type { PlannerCase } from '../../../bench/planner/case.ts';
