@@ -68,12 +68,15 @@ export function obstaclesAtEnd(
   });
 }
 
-/** Returns the first exceeded budget, unless one of the modes in which the plan's strategy searches has none. */
+/**
+ * Returns the first exceeded budget if every mode has one. A plan need only keep the budgets of one of the modes in
+ * which its strategy searches.
+ */
 function inEveryMode(exceeded: readonly (readonly Budget[])[]): Budget | undefined {
   return exceeded.every((budgets) => budgets.length > 0) ? exceeded[0]?.[0] : undefined;
 }
 
-/** A budget that holds only while a node cannot be read is not known to last. */
+/** Returns the obstacle for an exceeded budget. A budget that holds only while a node is unreadable may pass. */
 function budgetObstacle(
   { block, unreadNode }: Budget,
   node: OnlineNode,
