@@ -1,11 +1,5 @@
-import { confirmMissingMemory } from './confirm-memory.ts';
 import { saturatedNodes } from './constraints/saturated-nodes.ts';
 import { planCslb } from './cslb/cslb.ts';
-import { keepDailyLimit } from './daily-limit.ts';
-import { joinControlPlanesLast } from './join-control-planes.ts';
-import { keepFailoverCapacity } from './keep-capacity.ts';
-import { keepTies, takeGuestsHome } from './keep-ties.ts';
-import { useLastResort } from './last-resort.ts';
 import { withUrgentMemory } from './load/average-load.ts';
 import { accountMemory } from './load/memory-account.ts';
 import { withRunningMigrations } from './load/running-migrations.ts';
@@ -15,9 +9,15 @@ import { compareNames, sortCluster } from './model/order.ts';
 import type { BalanceSettings, Plan } from './model/plan.ts';
 import { planOptimize } from './optimize/optimize.ts';
 import type { TimeCheck } from './optimize/state/deadlines.ts';
-import { shareRelief } from './shared-relief.ts';
-import { spareContainers } from './spare-containers.ts';
-import type { NextStage, StageInput } from './stage.ts';
+import { confirmMissingMemory } from './stages/confirm-memory.ts';
+import { keepDailyLimit } from './stages/daily-limit.ts';
+import { joinControlPlanesLast } from './stages/join-control-planes.ts';
+import { keepFailoverCapacity } from './stages/keep-capacity.ts';
+import { keepTies, takeGuestsHome } from './stages/keep-ties.ts';
+import { useLastResort } from './stages/last-resort.ts';
+import { shareRelief } from './stages/shared-relief.ts';
+import { spareContainers } from './stages/spare-containers.ts';
+import type { NextStage, StageInput } from './stages/stage.ts';
 
 /** The stages around a strategy, the outermost first. Each may change the input, plan again, or amend the plan. */
 const STAGES: readonly ((input: StageInput, next: NextStage) => Plan)[] = [

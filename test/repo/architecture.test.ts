@@ -45,7 +45,8 @@ const KEPT_PACKAGES = {
  * for the directory's own files.
  */
 const LAYERS: Readonly<Record<string, string>> = {
-  balancing: '. new-guest capacity optimize cslb diagnostics constraints rules load model outage',
+  balancing:
+    '. review stages drain new-guest capacity optimize cslb diagnostics constraints rules load model outage',
   'balancing/capacity': '. recovery model',
   'balancing/optimize': '. explain cpu search order state problem',
   controllers: '. balance-policy node-maintenance pve-cluster kubernetes-nodes guest-watch shared',

@@ -112,9 +112,9 @@ export const AREAS: Readonly<Record<string, MutationScope>> = {
     ],
   },
   'daily-limit': {
-    sources: ['src/balancing/daily-limit.ts', 'src/migrations/record/daily-migrations.ts'],
+    sources: ['src/balancing/stages/daily-limit.ts', 'src/migrations/record/daily-migrations.ts'],
     tests: [
-      'test/unit/balancing/daily-limit.test.ts',
+      'test/unit/balancing/stages/daily-limit.test.ts',
       'test/unit/migrations/record/daily-migrations.test.ts',
     ],
   },

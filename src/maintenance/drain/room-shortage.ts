@@ -13,8 +13,8 @@ import {
   type Scarcity,
   type Shortfall,
   shortfallsOf,
-} from '../../balancing/drain-room.ts';
-import { chooseStayingUnits, type Price } from '../../balancing/least-downtime.ts';
+} from '../../balancing/drain/drain-room.ts';
+import { chooseStayingUnits, type Price } from '../../balancing/drain/least-downtime.ts';
 import { hiddenMemoriesOf } from '../../balancing/load/hidden-memory.ts';
 import { accountMemory } from '../../balancing/load/memory-account.ts';
 import { type Cluster, examined, type Guest } from '../../balancing/model/cluster.ts';

@@ -11,7 +11,7 @@ import { pursues } from '../../balancing/model/goals.ts';
 import type { GuestExamination } from '../../balancing/model/guest-examination.ts';
 import { type BalanceSettings, type Plan, withoutMigrations } from '../../balancing/model/plan.ts';
 import { indexCluster } from '../../balancing/rules/cluster-index.ts';
-import { scarceResources } from '../../balancing/shared-relief.ts';
+import { scarceResources } from '../../balancing/stages/shared-relief.ts';
 import type { Logger } from '../../lib/logger.ts';
 import type { Planner } from '../../plan-worker/planner.ts';
 import type { ProxmoxCluster } from '../../proxmox/proxmox-cluster.ts';

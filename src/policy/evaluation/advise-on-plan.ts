@@ -1,8 +1,8 @@
+import { describeLopsided, isCslbStuck } from '../../balancing/diagnostics/optimize-advice.ts';
 import type { Impasse } from '../../balancing/model/impasse.ts';
 import type { Plan } from '../../balancing/model/plan.ts';
 import { termsOf } from '../../balancing/model/setting-terms.ts';
 import type { StrategyAdvice, StrategyFault } from '../../balancing/model/strategy-advice.ts';
-import { describeLopsided, isCslbStuck } from '../../balancing/optimize-advice.ts';
 import { present } from '../../lib/text/listing.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
 import { cooldownWait } from '../status/activity.ts';

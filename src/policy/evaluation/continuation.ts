@@ -1,4 +1,4 @@
-import { continuesAfter } from '../../balancing/continuation.ts';
+import { continuesAfter } from '../../balancing/model/continuation.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import { isBalancing, type Policy, type PolicyUpdate } from '../policy.ts';
 import { type Findings, startsRun } from './findings.ts';

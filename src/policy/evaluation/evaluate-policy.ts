@@ -1,4 +1,4 @@
-import { preflightSettings } from '../../balancing/preflight-settings.ts';
+import { preflightSettings } from '../../balancing/review/preflight-settings.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import { readQuorateInventory } from '../../migrations/quorum.ts';
 import { abandonedGuests, describeMovedBack, type MovedBack } from '../../migrations/record/moved-back.ts';

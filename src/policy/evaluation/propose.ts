@@ -2,7 +2,7 @@ import type { BalancePolicySpec, PlanStatus } from '../../api/generated/balance-
 import type { LoadSample } from '../../balancing/load/load-history.ts';
 import type { Plan, PlannedMigration } from '../../balancing/model/plan.ts';
 import type { PlanBasis } from '../../balancing/model/plan-basis.ts';
-import { basisOf } from '../../balancing/preflight-settings.ts';
+import { basisOf } from '../../balancing/review/preflight-settings.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
 import { MAX_PLANNED_COMPANIONS, withinCompanionLimit } from '../../migrations/record/companions.ts';

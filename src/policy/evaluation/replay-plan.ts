@@ -1,6 +1,5 @@
 import { withGuestsMoved } from '../../balancing/capacity/model/what-if.ts';
 import { type StepObstacle, unreadNodeAdvice } from '../../balancing/constraints/recheck.ts';
-import { isInterdependent, obstaclesAtEnd } from '../../balancing/end-of-plan.ts';
 import { hasBeenBusy } from '../../balancing/load/lasting-load.ts';
 import { currentLoad } from '../../balancing/load/load.ts';
 import type { LoadSample } from '../../balancing/load/load-history.ts';
@@ -9,7 +8,8 @@ import { type Cluster, withStats } from '../../balancing/model/cluster.ts';
 import { type PlannedMigration, targetsOf } from '../../balancing/model/plan.ts';
 import { type PlanBasis, relievesNode } from '../../balancing/model/plan-basis.ts';
 import { nodesOutOfMemory } from '../../balancing/model/urgency.ts';
-import { basisOf, preflightSettings } from '../../balancing/preflight-settings.ts';
+import { isInterdependent, obstaclesAtEnd } from '../../balancing/review/end-of-plan.ts';
+import { basisOf, preflightSettings } from '../../balancing/review/preflight-settings.ts';
 import { indexCluster } from '../../balancing/rules/cluster-index.ts';
 import { addTo } from '../../lib/collections.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';

@@ -1,5 +1,5 @@
-import { awaitsStatistics } from '../../balancing/after-failures.ts';
 import { BUSY_MS } from '../../balancing/load/lasting-load.ts';
+import { awaitsStatistics } from '../../balancing/stages/after-failures.ts';
 import { withJitter } from '../../lib/backoff.ts';
 import { formatTimeAfter } from '../../lib/timestamp.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';

@@ -1,13 +1,13 @@
 import type { BalancePolicySpec } from '../../api/generated/balance-policy.ts';
 import { whyNotATarget } from '../../balancing/constraints/target-block.ts';
 import { findBoundGuests } from '../../balancing/diagnostics/bound-guests.ts';
+import { describeOptimizePlan } from '../../balancing/diagnostics/optimize-advice.ts';
 import { findReliefs } from '../../balancing/diagnostics/relief.ts';
 import { suspectCache } from '../../balancing/diagnostics/unstated-cache.ts';
 import { isAboutTarget } from '../../balancing/model/block.ts';
 import { onlineNodes, withExaminations } from '../../balancing/model/cluster.ts';
 import type { Impasse } from '../../balancing/model/impasse.ts';
 import type { Plan } from '../../balancing/model/plan.ts';
-import { describeOptimizePlan } from '../../balancing/optimize-advice.ts';
 import { formatBytes } from '../../lib/bytes.ts';
 import { unique } from '../../lib/collections.ts';
 import { messageOf } from '../../lib/errors.ts';

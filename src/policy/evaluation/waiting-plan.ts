@@ -7,7 +7,7 @@ import { RESOURCE_NAMES } from '../../balancing/load/load-messages.ts';
 import { type Plan, type PlannedMigration, targetsOf } from '../../balancing/model/plan.ts';
 import type { PlanBasis } from '../../balancing/model/plan-basis.ts';
 import { movesGuestOff, nodesOutOfMemory } from '../../balancing/model/urgency.ts';
-import { basisOf, preflightSettings, shortNodes } from '../../balancing/preflight-settings.ts';
+import { basisOf, preflightSettings, shortNodes } from '../../balancing/review/preflight-settings.ts';
 import { formatPercent } from '../../lib/percent.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';

@@ -1,3 +1,4 @@
+import { describeOptimizePlan } from '../../balancing/diagnostics/optimize-advice.ts';
 import {
   busyNodes,
   findReliefs,
@@ -8,7 +9,6 @@ import {
 import type { Impasse } from '../../balancing/model/impasse.ts';
 import type { Plan } from '../../balancing/model/plan.ts';
 import { termsOf } from '../../balancing/model/setting-terms.ts';
-import { describeOptimizePlan } from '../../balancing/optimize-advice.ts';
 import { descending, maxBy } from '../../lib/collections.ts';
 import { type CandidateRemedy, EFFORTS, type RemedyEffort, type StuckPlan } from './candidate.ts';
 import { DECISIVE_LOAD_SHARE, loadShareOf } from './obstacles.ts';

@@ -11,7 +11,7 @@ import { ALL_PERMISSIONS, withPermissions } from '../../balancing/model/permissi
 import { targetsOf } from '../../balancing/model/plan.ts';
 import { type ClusterIndex, indexCluster } from '../../balancing/rules/cluster-index.ts';
 import { dependsOnOtherGuests, keepsTogether } from '../../balancing/rules/rule-types.ts';
-import { reliefSettings } from '../../balancing/shared-relief.ts';
+import { reliefSettings } from '../../balancing/stages/shared-relief.ts';
 import { ascending } from '../../lib/collections.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';

@@ -3,8 +3,8 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
 import { createAdditiveCluster } from '../../../bench/planner/oracle/additive-cluster.ts';
-import { continuesAfter } from '../../../src/balancing/continuation.ts';
 import type { Cluster, Guest } from '../../../src/balancing/model/cluster.ts';
+import { continuesAfter } from '../../../src/balancing/model/continuation.ts';
 import type { BalanceSettings } from '../../../src/balancing/model/plan.ts';
 import { makePlan } from '../../../src/balancing/planner.ts';
 import { havingLeft } from '../../support/balancing/cluster-model.ts';

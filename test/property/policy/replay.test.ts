@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
 import type { Cluster, Guest } from '../../../src/balancing/model/cluster.ts';
-import { basisOf } from '../../../src/balancing/preflight-settings.ts';
+import { basisOf } from '../../../src/balancing/review/preflight-settings.ts';
 import { createRandom } from '../../../src/lib/random.ts';
 import { replayPlan } from '../../../src/policy/evaluation/replay-plan.ts';
 import { gib } from '../../support/balancing/cluster-model.ts';

@@ -1,6 +1,11 @@
 import { expect } from 'chai';
 import { whyNoLongerPossible } from '../../../../src/balancing/constraints/recheck.ts';
-import { fitsAfterFreeing, measureRoom, pack, shortfallsOf } from '../../../../src/balancing/drain-room.ts';
+import {
+  fitsAfterFreeing,
+  measureRoom,
+  pack,
+  shortfallsOf,
+} from '../../../../src/balancing/drain/drain-room.ts';
 import type { Cluster, Guest } from '../../../../src/balancing/model/cluster.ts';
 import { makePlan } from '../../../../src/balancing/planner.ts';
 import { indexCluster } from '../../../../src/balancing/rules/cluster-index.ts';

@@ -1,9 +1,9 @@
 import { expect } from 'chai';
-import { whyNoLongerPossible } from '../../../src/balancing/constraints/recheck.ts';
-import { withStats } from '../../../src/balancing/model/cluster.ts';
-import { preflightSettings } from '../../../src/balancing/preflight-settings.ts';
-import { createRandom } from '../../../src/lib/random.ts';
-import { ballast, planWith, steadyNodes, vm } from '../../support/balancing/steady-nodes.ts';
+import { whyNoLongerPossible } from '../../../../src/balancing/constraints/recheck.ts';
+import { withStats } from '../../../../src/balancing/model/cluster.ts';
+import { preflightSettings } from '../../../../src/balancing/review/preflight-settings.ts';
+import { createRandom } from '../../../../src/lib/random.ts';
+import { ballast, planWith, steadyNodes, vm } from '../../../support/balancing/steady-nodes.ts';
 
 function controlPlane(vmid: number, memoryGib: number, busyCpus = 0, cluster = '') {
   const kubernetesNode = { name: `cp-${vmid}`, cluster, isControlPlane: true, groups: ['control-plane'] };

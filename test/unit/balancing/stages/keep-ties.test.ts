@@ -1,10 +1,10 @@
 import { expect } from 'chai';
-import type { Guest } from '../../../src/balancing/model/cluster.ts';
-import type { NodeTie } from '../../../src/balancing/model/guest-examination.ts';
-import { type BalanceSettings, targetsOf } from '../../../src/balancing/model/plan.ts';
-import { makePlan } from '../../../src/balancing/planner.ts';
-import { cluster, examined, gib, guest, havingLeft, node } from '../../support/balancing/cluster-model.ts';
-import { optimize, rule } from '../../support/balancing/placement-settings.ts';
+import type { Guest } from '../../../../src/balancing/model/cluster.ts';
+import type { NodeTie } from '../../../../src/balancing/model/guest-examination.ts';
+import { type BalanceSettings, targetsOf } from '../../../../src/balancing/model/plan.ts';
+import { makePlan } from '../../../../src/balancing/planner.ts';
+import { cluster, examined, gib, guest, havingLeft, node } from '../../../support/balancing/cluster-model.ts';
+import { optimize, rule } from '../../../support/balancing/placement-settings.ts';
 
 const DRAIN = optimize({ placement: { drainNodes: ['a'] } });
 const backup = (...nodes: string[]): NodeTie => ({

@@ -1,9 +1,9 @@
 import { expect } from 'chai';
-import { whyNoLongerPossible } from '../../../src/balancing/constraints/recheck.ts';
-import { withStats } from '../../../src/balancing/model/cluster.ts';
-import { isUrgentPlan } from '../../../src/balancing/model/urgency.ts';
-import { preflightSettings } from '../../../src/balancing/preflight-settings.ts';
-import { ballast, planWith, steadyNodes, vm } from '../../support/balancing/steady-nodes.ts';
+import { whyNoLongerPossible } from '../../../../src/balancing/constraints/recheck.ts';
+import { withStats } from '../../../../src/balancing/model/cluster.ts';
+import { isUrgentPlan } from '../../../../src/balancing/model/urgency.ts';
+import { preflightSettings } from '../../../../src/balancing/review/preflight-settings.ts';
+import { ballast, planWith, steadyNodes, vm } from '../../../support/balancing/steady-nodes.ts';
 
 /** pve1 is out of CPU, and only an exchange relieves it. Halfway through, it uses `halfwayGib` of its memory. */
 const guestsFor = (halfwayGib = 91) => [

@@ -1,8 +1,8 @@
 import { expect } from 'chai';
-import { describeOptimizePlan } from '../../../src/balancing/optimize-advice.ts';
-import { makePlan } from '../../../src/balancing/planner.ts';
-import { cluster, gib, guest, node } from '../../support/balancing/cluster-model.ts';
-import { type OptimizeTraits, optimize } from '../../support/balancing/placement-settings.ts';
+import { describeOptimizePlan } from '../../../../src/balancing/diagnostics/optimize-advice.ts';
+import { makePlan } from '../../../../src/balancing/planner.ts';
+import { cluster, gib, guest, node } from '../../../support/balancing/cluster-model.ts';
+import { type OptimizeTraits, optimize } from '../../../support/balancing/placement-settings.ts';
 
 const UNEVEN = cluster({
   nodes: [node('a', { memoryUsedGib: 60 }), node('b')],

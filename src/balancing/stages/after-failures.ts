@@ -1,9 +1,9 @@
-import { unique } from '../lib/collections.ts';
-import { withSpared } from './model/attempt-settings.ts';
-import type { Cluster } from './model/cluster.ts';
-import { onlyUrgent } from './model/goals.ts';
-import { type BalanceSettings, type Plan, targetsOf } from './model/plan.ts';
-import { failuresAgainst, makesFailureLikely } from './model/recent-failures.ts';
+import { unique } from '../../lib/collections.ts';
+import { withSpared } from '../model/attempt-settings.ts';
+import type { Cluster } from '../model/cluster.ts';
+import { onlyUrgent } from '../model/goals.ts';
+import { type BalanceSettings, type Plan, targetsOf } from '../model/plan.ts';
+import { failuresAgainst, makesFailureLikely } from '../model/recent-failures.ts';
 
 /** Plans the relief of nodes after migrations have failed (docs/development/decisions/exchanges.md#after-failures). */
 

@@ -1,11 +1,11 @@
-import { unique } from '../lib/collections.ts';
-import { findJoins } from './constraints/control-planes.ts';
-import { isShortOf } from './cslb/real-use.ts';
-import { type Cluster, onlineNodes } from './model/cluster.ts';
-import type { BalanceSettings, Plan } from './model/plan.ts';
-import type { PlanBasis, RelievedNode } from './model/plan-basis.ts';
-import { isUrgentPlan, movesGuestOff } from './model/urgency.ts';
-import { reliefSettings } from './shared-relief.ts';
+import { unique } from '../../lib/collections.ts';
+import { findJoins } from '../constraints/control-planes.ts';
+import { isShortOf } from '../cslb/real-use.ts';
+import { type Cluster, onlineNodes } from '../model/cluster.ts';
+import type { BalanceSettings, Plan } from '../model/plan.ts';
+import type { PlanBasis, RelievedNode } from '../model/plan-basis.ts';
+import { isUrgentPlan, movesGuestOff } from '../model/urgency.ts';
+import { reliefSettings } from '../stages/shared-relief.ts';
 
 interface PlanWithInput {
   readonly plan: Plan;

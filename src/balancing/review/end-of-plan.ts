@@ -1,22 +1,22 @@
-import { sumBy, unique } from '../lib/collections.ts';
-import { formatPercent } from '../lib/percent.ts';
-import { type Budget, exceeds } from './constraints/budget.ts';
-import { measureOvercommitment } from './constraints/overcommitment.ts';
-import { type StepObstacle, unreadNodeAdvice } from './constraints/recheck.ts';
+import { sumBy, unique } from '../../lib/collections.ts';
+import { formatPercent } from '../../lib/percent.ts';
+import { type Budget, exceeds } from '../constraints/budget.ts';
+import { measureOvercommitment } from '../constraints/overcommitment.ts';
+import { type StepObstacle, unreadNodeAdvice } from '../constraints/recheck.ts';
 import {
   exceededCpuLimit,
   limitsFor,
   measureBudgets,
   purposeOf,
   type TargetLimit,
-} from './constraints/target-limits.ts';
-import { currentLoad } from './load/load.ts';
-import { describeTargetBlock } from './model/block.ts';
-import { type Guest, type OnlineNode, onlineNodes } from './model/cluster.ts';
-import { type PlannedMigration, targetsOf } from './model/plan.ts';
-import type { PlanBasis } from './model/plan-basis.ts';
-import { cpuSpeedOf } from './optimize/problem/resource-load.ts';
-import type { ClusterIndex } from './rules/cluster-index.ts';
+} from '../constraints/target-limits.ts';
+import { currentLoad } from '../load/load.ts';
+import { describeTargetBlock } from '../model/block.ts';
+import { type Guest, type OnlineNode, onlineNodes } from '../model/cluster.ts';
+import { type PlannedMigration, targetsOf } from '../model/plan.ts';
+import type { PlanBasis } from '../model/plan-basis.ts';
+import { cpuSpeedOf } from '../optimize/problem/resource-load.ts';
+import type { ClusterIndex } from '../rules/cluster-index.ts';
 
 /** Whether a migration makes room for another one of the plan, or uses room that an earlier one makes. */
 export function isInterdependent(step: PlannedMigration, plan: readonly PlannedMigration[]): boolean {

@@ -1,13 +1,13 @@
 import { expect } from 'chai';
-import { keepDailyLimit } from '../../../src/balancing/daily-limit.ts';
-import { explainGuests } from '../../../src/balancing/diagnostics/explained-guests.ts';
-import type { Guest } from '../../../src/balancing/model/cluster.ts';
-import type { Plan } from '../../../src/balancing/model/plan.ts';
-import { makePlan } from '../../../src/balancing/planner.ts';
-import { explainGuest } from '../../../src/presentation/guest-reasons.ts';
-import { steadyCpuHistory } from '../../support/balancing/cpu-histories.ts';
-import { loaded, vm } from '../../support/balancing/loaded-cluster.ts';
-import { type OptimizeTraits, optimize, rule } from '../../support/balancing/placement-settings.ts';
+import { explainGuests } from '../../../../src/balancing/diagnostics/explained-guests.ts';
+import type { Guest } from '../../../../src/balancing/model/cluster.ts';
+import type { Plan } from '../../../../src/balancing/model/plan.ts';
+import { makePlan } from '../../../../src/balancing/planner.ts';
+import { keepDailyLimit } from '../../../../src/balancing/stages/daily-limit.ts';
+import { explainGuest } from '../../../../src/presentation/guest-reasons.ts';
+import { steadyCpuHistory } from '../../../support/balancing/cpu-histories.ts';
+import { loaded, vm } from '../../../support/balancing/loaded-cluster.ts';
+import { type OptimizeTraits, optimize, rule } from '../../../support/balancing/placement-settings.ts';
 
 const CLUSTER = loaded(
   ['pve1', 'pve2', 'pve3'],

@@ -1,6 +1,6 @@
-import { withoutGoal } from './model/goals.ts';
-import { type Plan, targetsOf, withoutMigrations } from './model/plan.ts';
-import { migrationsOffFullNodes, overloadedNodes } from './model/urgency.ts';
+import { withoutGoal } from '../model/goals.ts';
+import { type Plan, targetsOf, withoutMigrations } from '../model/plan.ts';
+import { migrationsOffFullNodes, overloadedNodes } from '../model/urgency.ts';
 import type { NextStage, StageInput } from './stage.ts';
 
 /**

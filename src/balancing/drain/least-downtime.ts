@@ -1,6 +1,6 @@
-import { ascending, descending, sumBy } from '../lib/collections.ts';
+import { ascending, descending, sumBy } from '../../lib/collections.ts';
+import { at } from '../optimize/problem/typed-arrays.ts';
 import { type Effort, excessBytes, guestsIn, type Packing, pack, type Room } from './drain-room.ts';
-import { at } from './optimize/problem/typed-arrays.ts';
 
 /**
  * Chooses the guests that stay on a drained node so that the others fit

@@ -1,5 +1,5 @@
-import { countOf, present } from '../lib/text/listing.ts';
-import type { BalanceSettings, Imbalance, Plan } from './model/plan.ts';
+import { countOf, present } from '../../lib/text/listing.ts';
+import type { BalanceSettings, Imbalance, Plan } from '../model/plan.ts';
 
 /** Whether the Cslb strategy plans no migration despite uneven load, a broken rule or an unfinished drain. */
 export function isCslbStuck({ strategy, migrations, result, violations = [] }: Plan): boolean {

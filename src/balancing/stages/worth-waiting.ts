@@ -1,9 +1,9 @@
-import { lastingBlock } from './constraints/guest-block.ts';
-import { traitsOfGuestBlock } from './model/block.ts';
-import type { Cluster, Guest } from './model/cluster.ts';
-import type { BalanceSettings, Plan } from './model/plan.ts';
-import { makesFailureLikely } from './model/recent-failures.ts';
-import { indexCluster } from './rules/cluster-index.ts';
+import { lastingBlock } from '../constraints/guest-block.ts';
+import { traitsOfGuestBlock } from '../model/block.ts';
+import type { Cluster, Guest } from '../model/cluster.ts';
+import type { BalanceSettings, Plan } from '../model/plan.ts';
+import { makesFailureLikely } from '../model/recent-failures.ts';
+import { indexCluster } from '../rules/cluster-index.ts';
 import type { NextStage } from './stage.ts';
 
 /**

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { ballast, planWith, steadyNodes, vm } from '../../support/balancing/steady-nodes.ts';
+import { ballast, planWith, steadyNodes, vm } from '../../../support/balancing/steady-nodes.ts';
 
 const container = (vmid: number, memoryGib: number, busyCpus = 0) =>
   vm(vmid, memoryGib, busyCpus, { type: 'lxc' });

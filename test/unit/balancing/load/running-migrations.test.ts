@@ -1,10 +1,10 @@
 import { expect } from 'chai';
-import { type Cluster, withStats } from '../../../src/balancing/model/cluster.ts';
-import { makePlan } from '../../../src/balancing/planner.ts';
-import { gib } from '../../support/balancing/cluster-model.ts';
-import { steadyCpuHistory } from '../../support/balancing/cpu-histories.ts';
-import { loaded, vm } from '../../support/balancing/loaded-cluster.ts';
-import { type OptimizeTraits, optimize, rule } from '../../support/balancing/placement-settings.ts';
+import { type Cluster, withStats } from '../../../../src/balancing/model/cluster.ts';
+import { makePlan } from '../../../../src/balancing/planner.ts';
+import { gib } from '../../../support/balancing/cluster-model.ts';
+import { steadyCpuHistory } from '../../../support/balancing/cpu-histories.ts';
+import { loaded, vm } from '../../../support/balancing/loaded-cluster.ts';
+import { type OptimizeTraits, optimize, rule } from '../../../support/balancing/placement-settings.ts';
 
 const NODES = ['a', 'b', 'c'];
 const MIGRATING = { activeTask: 'qmigrate' };

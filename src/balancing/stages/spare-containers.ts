@@ -1,6 +1,6 @@
-import type { BalanceSettings, Plan } from './model/plan.ts';
-import { movesGuestOff, nodesOutOfMemory, overloadedNodes } from './model/urgency.ts';
-import { mustRestart } from './optimize/problem/unit.ts';
+import type { BalanceSettings, Plan } from '../model/plan.ts';
+import { movesGuestOff, nodesOutOfMemory, overloadedNodes } from '../model/urgency.ts';
+import { mustRestart } from '../optimize/problem/unit.ts';
 import type { NextStage, StageInput } from './stage.ts';
 import { planAfterWaits } from './worth-waiting.ts';
 

@@ -1,12 +1,12 @@
-import { capitalize } from '../lib/text/sentence.ts';
+import { capitalize } from '../../lib/text/sentence.ts';
+import { controlPlaneOf, findJoins } from '../constraints/control-planes.ts';
+import { withNotes } from '../constraints/migration-notes.ts';
+import { certainMemoryShares } from '../diagnostics/unstated-cache.ts';
+import { describeTargetBlock } from '../model/block.ts';
+import { onlyRepairs, onlyUrgent, withoutGoal } from '../model/goals.ts';
+import type { Plan } from '../model/plan.ts';
+import { movesGuestOff, nodesOutOfMemory } from '../model/urgency.ts';
 import { withFullNodesOf } from './after-failures.ts';
-import { controlPlaneOf, findJoins } from './constraints/control-planes.ts';
-import { withNotes } from './constraints/migration-notes.ts';
-import { certainMemoryShares } from './diagnostics/unstated-cache.ts';
-import { describeTargetBlock } from './model/block.ts';
-import { onlyRepairs, onlyUrgent, withoutGoal } from './model/goals.ts';
-import type { Plan } from './model/plan.ts';
-import { movesGuestOff, nodesOutOfMemory } from './model/urgency.ts';
 import type { NextStage, StageInput } from './stage.ts';
 import { planAfterWaits } from './worth-waiting.ts';
 

@@ -1,17 +1,17 @@
-import { ascending, sumBy } from '../lib/collections.ts';
-import { abbreviateList } from '../lib/text/listing.ts';
-import { guestBlock } from './constraints/guest-block.ts';
-import { leavesForDrain, skippedGuest } from './constraints/movable-guests.ts';
-import { countBrokenTies, mayBeTied, privateNetworksOf } from './constraints/node-ties.ts';
-import { availableMemoryBytes, ownTargetBlock, targetBlock } from './constraints/target-block.ts';
-import { type Cluster, type Guest, onlineNodes, requiredMemoryBytes } from './model/cluster.ts';
-import { isOpen } from './model/exclusions.ts';
-import { byVmid, compareNames } from './model/order.ts';
-import type { PlacementRule } from './model/placement.ts';
-import { type BalanceSettings, type Plan, type SkippedGuest, targetsOf } from './model/plan.ts';
-import { ignoreTiesTerm } from './model/setting-terms.ts';
-import type { TimeCheck } from './optimize/state/deadlines.ts';
-import { type ClusterIndex, indexCluster } from './rules/cluster-index.ts';
+import { ascending, sumBy } from '../../lib/collections.ts';
+import { abbreviateList } from '../../lib/text/listing.ts';
+import { guestBlock } from '../constraints/guest-block.ts';
+import { leavesForDrain, skippedGuest } from '../constraints/movable-guests.ts';
+import { countBrokenTies, mayBeTied, privateNetworksOf } from '../constraints/node-ties.ts';
+import { availableMemoryBytes, ownTargetBlock, targetBlock } from '../constraints/target-block.ts';
+import { type Cluster, type Guest, onlineNodes, requiredMemoryBytes } from '../model/cluster.ts';
+import { isOpen } from '../model/exclusions.ts';
+import { byVmid, compareNames } from '../model/order.ts';
+import type { PlacementRule } from '../model/placement.ts';
+import { type BalanceSettings, type Plan, type SkippedGuest, targetsOf } from '../model/plan.ts';
+import { ignoreTiesTerm } from '../model/setting-terms.ts';
+import type { TimeCheck } from '../optimize/state/deadlines.ts';
+import { type ClusterIndex, indexCluster } from '../rules/cluster-index.ts';
 import type { NextStage, StageInput } from './stage.ts';
 
 /**

@@ -1,9 +1,9 @@
-import { withGuestsMoved } from './capacity/model/what-if.ts';
-import { evaluateNodeLoss, type FailoverCapacity, findLostCapacity } from './capacity/node-loss.ts';
-import { onlyUrgent } from './model/goals.ts';
-import { type Plan, targetsOf, withoutMigrations } from './model/plan.ts';
-import { hasUrgentNeed, migrationsOffFullNodes } from './model/urgency.ts';
-import type { TimeCheck } from './optimize/state/deadlines.ts';
+import { withGuestsMoved } from '../capacity/model/what-if.ts';
+import { evaluateNodeLoss, type FailoverCapacity, findLostCapacity } from '../capacity/node-loss.ts';
+import { onlyUrgent } from '../model/goals.ts';
+import { type Plan, targetsOf, withoutMigrations } from '../model/plan.ts';
+import { hasUrgentNeed, migrationsOffFullNodes } from '../model/urgency.ts';
+import type { TimeCheck } from '../optimize/state/deadlines.ts';
 import type { NextStage, StageInput } from './stage.ts';
 
 /** The fraction of the planning timeout that the failover check may use. */

@@ -1,4 +1,4 @@
-import type { Plan } from './model/plan.ts';
+import type { Plan } from './plan.ts';
 
 /**
  * Whether the next plan should keep balancing even if the imbalance is within the tolerance

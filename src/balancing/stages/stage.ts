@@ -1,6 +1,6 @@
-import type { Cluster } from './model/cluster.ts';
-import type { BalanceSettings, Plan } from './model/plan.ts';
-import type { TimeCheck } from './optimize/state/deadlines.ts';
+import type { Cluster } from '../model/cluster.ts';
+import type { BalanceSettings, Plan } from '../model/plan.ts';
+import type { TimeCheck } from '../optimize/state/deadlines.ts';
 
 export interface StageInput {
   readonly cluster: Cluster;

@@ -1,11 +1,11 @@
 import { expect } from 'chai';
-import type { Cluster, Guest } from '../../../src/balancing/model/cluster.ts';
-import type { Plan } from '../../../src/balancing/model/plan.ts';
-import { makePlan } from '../../../src/balancing/planner.ts';
-import { cluster, gib, guest, node } from '../../support/balancing/cluster-model.ts';
-import { steadyCpuHistory } from '../../support/balancing/cpu-histories.ts';
-import { loaded, vm } from '../../support/balancing/loaded-cluster.ts';
-import { type OptimizeTraits, optimize, rule } from '../../support/balancing/placement-settings.ts';
+import type { Cluster, Guest } from '../../../../src/balancing/model/cluster.ts';
+import type { Plan } from '../../../../src/balancing/model/plan.ts';
+import { makePlan } from '../../../../src/balancing/planner.ts';
+import { cluster, gib, guest, node } from '../../../support/balancing/cluster-model.ts';
+import { steadyCpuHistory } from '../../../support/balancing/cpu-histories.ts';
+import { loaded, vm } from '../../../support/balancing/loaded-cluster.ts';
+import { type OptimizeTraits, optimize, rule } from '../../../support/balancing/placement-settings.ts';
 
 const sized = (size: number) => ({ memoryBytes: gib(size), memoryMaxBytes: gib(size), cpuUsedShare: 0 });
 

@@ -1,12 +1,12 @@
 import { expect } from 'chai';
-import { confirmMissingMemory } from '../../../src/balancing/confirm-memory.ts';
-import { halfwayLimit } from '../../../src/balancing/load/halfway-memory.ts';
-import { makePlan } from '../../../src/balancing/planner.ts';
-import type { NextStage } from '../../../src/balancing/stage.ts';
-import { gib } from '../../support/balancing/cluster-model.ts';
-import { steadyCpuHistory } from '../../support/balancing/cpu-histories.ts';
-import { loaded, vm } from '../../support/balancing/loaded-cluster.ts';
-import { optimize } from '../../support/balancing/placement-settings.ts';
+import { halfwayLimit } from '../../../../src/balancing/load/halfway-memory.ts';
+import { makePlan } from '../../../../src/balancing/planner.ts';
+import { confirmMissingMemory } from '../../../../src/balancing/stages/confirm-memory.ts';
+import type { NextStage } from '../../../../src/balancing/stages/stage.ts';
+import { gib } from '../../../support/balancing/cluster-model.ts';
+import { steadyCpuHistory } from '../../../support/balancing/cpu-histories.ts';
+import { loaded, vm } from '../../../support/balancing/loaded-cluster.ts';
+import { optimize } from '../../../support/balancing/placement-settings.ts';
 
 const FULL = loaded(['a', 'b'], [vm(1, 'a', 16, 12), vm(8, 'a', 70, 20), vm(9, 'b', 86, 1)]);
 const SETTINGS = optimize({ relieveAbove: { cpu: 0.95, memory: 0.92 }, exclusions: { vmids: [8, 9] } });

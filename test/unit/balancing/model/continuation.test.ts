@@ -1,6 +1,6 @@
 import { expect } from 'chai';
-import { continuesAfter } from '../../../src/balancing/continuation.ts';
-import { isUrgentPlan } from '../../../src/balancing/model/urgency.ts';
+import { continuesAfter } from '../../../../src/balancing/model/continuation.ts';
+import { isUrgentPlan } from '../../../../src/balancing/model/urgency.ts';
 
 const ACTS = { acts: true, isInCooldown: false };
 const WAITS = { acts: false, isInCooldown: false };

@@ -1,16 +1,16 @@
-import { roundUpBytes } from '../lib/bytes.ts';
-import { ascending, descending, partition, sumBy, unique } from '../lib/collections.ts';
-import { privateNetworksOf } from './constraints/node-ties.ts';
-import { withUrgentMemory } from './load/average-load.ts';
-import { withoutFreed } from './load/memory-account.ts';
-import type { Cluster, Guest } from './model/cluster.ts';
-import type { BalanceSettings } from './model/plan.ts';
-import { initialTally, tallyArrival } from './optimize/problem/hidden-budget.ts';
-import { buildProblem, neededOn, type Problem, resourceIndex, slotOf } from './optimize/problem/problem.ts';
-import { at } from './optimize/problem/typed-arrays.ts';
-import { formUnits, unitGuests } from './optimize/problem/unit.ts';
-import { countRules, keepsApart, moveGuests } from './optimize/state/counted-rules.ts';
-import { indexCluster } from './rules/cluster-index.ts';
+import { roundUpBytes } from '../../lib/bytes.ts';
+import { ascending, descending, partition, sumBy, unique } from '../../lib/collections.ts';
+import { privateNetworksOf } from '../constraints/node-ties.ts';
+import { withUrgentMemory } from '../load/average-load.ts';
+import { withoutFreed } from '../load/memory-account.ts';
+import type { Cluster, Guest } from '../model/cluster.ts';
+import type { BalanceSettings } from '../model/plan.ts';
+import { initialTally, tallyArrival } from '../optimize/problem/hidden-budget.ts';
+import { buildProblem, neededOn, type Problem, resourceIndex, slotOf } from '../optimize/problem/problem.ts';
+import { at } from '../optimize/problem/typed-arrays.ts';
+import { formUnits, unitGuests } from '../optimize/problem/unit.ts';
+import { countRules, keepsApart, moveGuests } from '../optimize/state/counted-rules.ts';
+import { indexCluster } from '../rules/cluster-index.ts';
 
 /**
  * The room that the other nodes have for the guests of a drained node. It uses the planner's numbers and

@@ -1,10 +1,10 @@
 import { expect } from 'chai';
-import { whyNoLongerPossible } from '../../../src/balancing/constraints/recheck.ts';
-import type { Cluster, Guest } from '../../../src/balancing/model/cluster.ts';
-import { preflightSettings } from '../../../src/balancing/preflight-settings.ts';
-import { sum } from '../../../src/lib/collections.ts';
-import { createRandom } from '../../../src/lib/random.ts';
-import { ballast, planWith, steadyNodes, vm } from '../../support/balancing/steady-nodes.ts';
+import { whyNoLongerPossible } from '../../../../src/balancing/constraints/recheck.ts';
+import type { Cluster, Guest } from '../../../../src/balancing/model/cluster.ts';
+import { preflightSettings } from '../../../../src/balancing/review/preflight-settings.ts';
+import { sum } from '../../../../src/lib/collections.ts';
+import { createRandom } from '../../../../src/lib/random.ts';
+import { ballast, planWith, steadyNodes, vm } from '../../../support/balancing/steady-nodes.ts';
 
 /** Returns so many control-plane VMs for each host, beside fixed guests of the given GiB. */
 function hostsWith(

@@ -1,9 +1,9 @@
-import { roundUpBytes } from '../lib/bytes.ts';
-import { MIN_RELIEF } from './load/minimum-gain.ts';
-import type { Cluster } from './model/cluster.ts';
-import type { Plan, PlannedMigration } from './model/plan.ts';
-import type { MemoryEstimate, MissingMemory } from './model/plan-findings.ts';
-import type { TimeCheck } from './optimize/state/deadlines.ts';
+import { roundUpBytes } from '../../lib/bytes.ts';
+import { MIN_RELIEF } from '../load/minimum-gain.ts';
+import type { Cluster } from '../model/cluster.ts';
+import type { Plan, PlannedMigration } from '../model/plan.ts';
+import type { MemoryEstimate, MissingMemory } from '../model/plan-findings.ts';
+import type { TimeCheck } from '../optimize/state/deadlines.ts';
 import type { NextStage, StageInput } from './stage.ts';
 
 /** A trial starts only within this fraction of the planning timeout. */

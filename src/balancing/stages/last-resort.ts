@@ -1,10 +1,10 @@
-import { indexBy } from '../lib/collections.ts';
+import { indexBy } from '../../lib/collections.ts';
+import type { Cluster } from '../model/cluster.ts';
+import { onlyUrgent } from '../model/goals.ts';
+import { byVmid } from '../model/order.ts';
+import { type BalanceSettings, type Plan, targetsOf } from '../model/plan.ts';
+import { movesGuestOff } from '../model/urgency.ts';
 import { type PlanFor, planAroundFailures, planHalfwayRelief, withFullNodesOf } from './after-failures.ts';
-import type { Cluster } from './model/cluster.ts';
-import { onlyUrgent } from './model/goals.ts';
-import { byVmid } from './model/order.ts';
-import { type BalanceSettings, type Plan, targetsOf } from './model/plan.ts';
-import { movesGuestOff } from './model/urgency.ts';
 import type { NextStage, StageInput } from './stage.ts';
 
 /**
