@@ -19,19 +19,44 @@ import { shareRelief } from './stages/shared-relief.ts';
 import { spareContainers } from './stages/spare-containers.ts';
 import type { NextStage, StageInput } from './stages/stage.ts';
 
-/** The stages around a strategy, the outermost first. Each may change the input, plan again, or amend the plan. */
+/**
+ * The stages around a strategy, the outermost first. Each may change the input, plan again, or amend the plan. A stage
+ * that plans again repeats all stages inside it, so an outer stage's fallback is used later than an inner one's.
+ */
 const STAGES: readonly ((input: StageInput, next: NextStage) => Plan)[] = [
+  // Names the nodes that one guest keeps saturated. It is outermost, so that it runs once, and no attempt loses the names.
   nameSaturations,
+  // Checks each estimate of missing memory with a trial plan. It is outside all stages that decide, so that the trial
+  // obeys them as a real plan would.
   confirmMissingMemory,
+  // Shortens a plan that would cost failover capacity. It is outside all stages that choose migrations, so that it judges
+  // their final choice, and the costly failover check does not run for each of their attempts.
   keepFailoverCapacity,
+  // Lets control-plane VMs share a node if nothing else helps. It is outside `spareContainers` and `shareRelief`, because
+  // restarting a container does less harm than risking a control plane's quorum.
   joinControlPlanesLast,
+  // Tries Cslb without restarting containers first. It is outside `shareRelief`, so that a live migration which only
+  // Optimize finds is preferred to a restart.
   spareContainers,
+  // Asks Optimize for relief if Cslb has no move. It changes the strategy, so it is outside the stages that must treat
+  // such a relief as a plan of Optimize.
   shareRelief,
+  // Takes the ZFS cache out of each node's memory use, and adds swap. It is inside `shareRelief`, because only Optimize
+  // counts swap. The stages above get the stats as read, and those below must not correct them again.
   countMemory,
+  // Cuts the plan to what `maxMigrationsPerDay` has left. It is inside `shareRelief`, because each strategy has its own way
+  // to find the exempt migrations, and outside `keepTies`, so that the shorter plan keeps ties too.
   keepDailyLimit,
+  // Limits the targets of tied guests in a drain, and keeps private networks together. It is inside `countMemory`, because
+  // it ranks targets by free memory, and outside `takeGuestsHome`, so that it can reject the return of half a group.
   keepTies,
+  // Adds rules that take displaced guests home. It is inside `keepTies`, which must judge targets by the user's rules alone.
   takeGuestsHome,
+  // Sorts the cluster, and adds the loads that averages do not show yet. It is inside every stage that changes the cluster,
+  // so that a strategy always gets it sorted.
   prepareCluster,
+  // Plans again with recently started guests, and with those that are hard to migrate, if an urgent need remains. It is
+  // innermost, so that every attempt of the stages above has tried those guests before it counts as failed.
   useLastResort,
 ];
 
