@@ -2,6 +2,13 @@ import type { BalancePolicySpec, PolicyExclusions } from '../api/generated/balan
 import type { ExclusionList } from '../balancing/model/exclusion-kinds.ts';
 import { ALL_GOALS } from '../balancing/model/goals.ts';
 import type { Placement } from '../balancing/model/placement.ts';
+import {
+  CONTENTION_THRESHOLD,
+  DEFAULT_RELIEVE_ABOVE_CPU,
+  DEFAULT_RELIEVE_ABOVE_MEMORY,
+  HALFWAY_MEMORY,
+  TARGET_MEMORY_LIMIT,
+} from '../balancing/model/thresholds.ts';
 import { parseBytes } from '../lib/bytes.ts';
 import { parseDuration } from '../lib/duration.ts';
 import { OperatorError } from '../lib/errors.ts';
@@ -18,19 +25,8 @@ export const DEFAULT_WEIGHTS = { cpu: 40, memory: 60 };
 // These defaults are applied here rather than by the CRD, because the strategy Cslb rejects most of the fields, and
 // because a value that a user has set is stricter than the same default.
 const DEFAULT_LOAD_WINDOW = '15m';
-/** A lower default would block relief, because a typical guest of 7.5 GiB takes a target of 64 GiB from 80% to 91.7%. */
-const DEFAULT_RELIEVE_ABOVE = { memory: '92%', cpu: '95%' };
 /** The moves of Cslb use no history. */
 const CURRENT_LOADS = { usesCpuHistory: false, loadWindowMs: 0 };
-/**
- * The CPU load above which a node counts as contended (see `BalanceSettings.contentionThreshold`). It applies
- * only if `relieveAbove.cpu` is unset.
- */
-const CONTENTION_THRESHOLD = 0.85;
-/** See `BalanceSettings.halfwayMemory`. It applies only if `relieveAbove.memory` is unset. */
-const HALFWAY_MEMORY = 0.96;
-/** See `BalanceSettings.targetMemoryLimit`. It applies only if `relieveAbove.memory` is unset. */
-export const TARGET_MEMORY_LIMIT = 0.9;
 
 /**
  * Converts a policy's spec to the planner's settings. Throws `InvalidSpec` if an invalid spec bypassed
@@ -55,10 +51,12 @@ export function balanceSettings(spec: Omit<BalancePolicySpec, 'clusterRef' | 'mo
   const tolerance = fractionOf(spec.tolerance, 'tolerance');
   // A tolerance of 100% means "enforce rules, but do not balance". It also disables the default thresholds.
   const isBalancingOff = tolerance === 1;
-  const relieveAbove = { ...DEFAULT_RELIEVE_ABOVE, ...spec.relieveAbove };
-  const unsetThresholds = (['memory', 'cpu'] as const).filter(
-    (name) => spec.relieveAbove?.[name] === undefined,
-  );
+  const relieveAbove = spec.relieveAbove ?? {};
+  const unsetThresholds = (['memory', 'cpu'] as const).filter((name) => relieveAbove[name] === undefined);
+  const thresholdOf = (name: 'memory' | 'cpu') => {
+    const percent = relieveAbove[name];
+    return percent === undefined ? undefined : fractionOf(percent, `relieveAbove.${name}`);
+  };
   const relievesEarly = (name: 'memory' | 'cpu') =>
     usesCpuHistory && !isBalancingOff && unsetThresholds.includes(name);
   const optionalRelief = {
@@ -97,8 +95,8 @@ export function balanceSettings(spec: Omit<BalancePolicySpec, 'clusterRef' | 'mo
     placement: placementOf(spec.placement),
     minimumGain,
     relieveAbove: {
-      memory: fractionOf(relieveAbove.memory, 'relieveAbove.memory'),
-      cpu: fractionOf(relieveAbove.cpu, 'relieveAbove.cpu'),
+      memory: thresholdOf('memory') ?? DEFAULT_RELIEVE_ABOVE_MEMORY,
+      cpu: thresholdOf('cpu') ?? DEFAULT_RELIEVE_ABOVE_CPU,
     },
     ...(!isOptimize && unsetThresholds.includes('memory') && { targetMemoryLimit: TARGET_MEMORY_LIMIT }),
     ...(isBalancingOff && { targetOnlyThresholds: unsetThresholds }),

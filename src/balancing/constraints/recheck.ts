@@ -1,11 +1,11 @@
 import { matchesShortened } from '../../lib/text/shortened-text.ts';
 import { accountMemory } from '../load/memory-account.ts';
-import { SHORT_SHARE } from '../load/minimum-gain.ts';
 import { describeGuestBlock, describeTargetBlock } from '../model/block.ts';
 import { type Cluster, examined as examinedGuest, type Guest, hasHugepages } from '../model/cluster.ts';
 import { isDrained } from '../model/exclusions.ts';
 import { hasTaskLock, unlockCommand } from '../model/guest-activity.ts';
 import type { BalanceSettings, Companion, Plan, PlannedMigration } from '../model/plan.ts';
+import { SHORT_SHARE } from '../model/thresholds.ts';
 import { type ClusterIndex, indexCluster } from '../rules/cluster-index.ts';
 import { controlPlaneBlock } from './control-planes.ts';
 import { companionsOf, guestBlock, taskBlock } from './guest-block.ts';

@@ -4,6 +4,7 @@ import { NOTICEABLE_CPU_SHARE } from '../load/minimum-gain.ts';
 import type { TargetBlock } from '../model/block.ts';
 import type { Guest, OnlineNode } from '../model/cluster.ts';
 import type { BalanceSettings, Resource } from '../model/plan.ts';
+import { FULL_CAPACITY } from '../model/thresholds.ts';
 import type { ClusterIndex } from '../rules/cluster-index.ts';
 import { type Budget, exceeds } from './budget.ts';
 import { headroomBlock } from './headroom.ts';
@@ -72,7 +73,7 @@ export function exceededCpuLimit(
   { stats }: OnlineNode,
   { strategy, weights, relieveAbove }: BalanceSettings,
 ): number | undefined {
-  const limit = strategy === 'Optimize' ? relieveAbove.cpu : 1;
+  const limit = strategy === 'Optimize' ? relieveAbove.cpu : FULL_CAPACITY;
   const addedShare = addedCpus / stats.cpuThreads;
   const isExceeded = addedShare >= NOTICEABLE_CPU_SHARE && stats.cpuUsedShare + addedShare > limit;
   return isExceeded && weights.cpu > 0 ? limit : undefined;

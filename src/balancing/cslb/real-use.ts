@@ -1,8 +1,14 @@
 import { currentLoad, freedMemoryBytes, mergedMemoryBytes } from '../load/load.ts';
-import { NOTICEABLE_CPU_SHARE, SHORT_SHARE } from '../load/minimum-gain.ts';
-import { SATURATED_SHARE } from '../load/saturation.ts';
+import { NOTICEABLE_CPU_SHARE } from '../load/minimum-gain.ts';
 import type { Guest, Load, OnlineNode } from '../model/cluster.ts';
 import type { Resource } from '../model/plan.ts';
+import {
+  FULL_CAPACITY,
+  SATURATED_SHARE,
+  SHORT_SHARE,
+  STRAIGHT_ABOVE_CPU,
+  STRAIGHT_ABOVE_MEMORY,
+} from '../model/thresholds.ts';
 import { type NodeWeight, type ResourceWeights, roundHalfEven } from './weight.ts';
 
 /** Applies pve-cslb's formula to what the nodes really use (docs/development/decisions/cslb.md#real-use). */
@@ -10,10 +16,8 @@ import { type NodeWeight, type ResourceWeights, roundHalfEven } from './weight.t
 /** Fractions of a node's logical CPUs and of its memory. They may exceed 1. */
 type Use = Readonly<Record<Resource, number>>;
 
-/** Above this use, the ratio of total to free capacity continues as a straight line, so that it has no pole. */
-const STRAIGHT_ABOVE: Use = { cpu: 0.9, memory: 0.97 };
 /** The use at which a resource has run out. */
-const EXHAUSTED: Use = { cpu: SATURATED_SHARE, memory: 1 };
+const EXHAUSTED: Use = { cpu: SATURATED_SHARE, memory: FULL_CAPACITY };
 /** This cap keeps the weights finite whatever Proxmox reports. */
 const MAX_SHARE = 1e6;
 /**
@@ -72,7 +76,7 @@ export function isShortOf(resource: Resource, node: OnlineNode): boolean {
 
 /** Whether a node has enough free CPUs for a further load. */
 export function hasCpusFor(load: Load, node: OnlineNode): boolean {
-  return presentUse(node).cpu + useOn(node, load).cpu < 1;
+  return presentUse(node).cpu + useOn(node, load).cpu < FULL_CAPACITY;
 }
 
 export function useOn({ stats }: OnlineNode, { busyCpus, memoryBytes }: Load): Use {
@@ -110,8 +114,8 @@ function exhaustedAt(use: Use, shares: ResourceWeights): readonly Resource[] {
 
 function weightAt({ cpu, memory }: Use, shares: ResourceWeights): number {
   return (
-    shares.cpu * totalToFree(cpu, STRAIGHT_ABOVE.cpu) * 100 +
-    shares.memory * totalToFree(memory, STRAIGHT_ABOVE.memory) * 100
+    shares.cpu * totalToFree(cpu, STRAIGHT_ABOVE_CPU) * 100 +
+    shares.memory * totalToFree(memory, STRAIGHT_ABOVE_MEMORY) * 100
   );
 }
 

@@ -1,5 +1,6 @@
 import { countOf, present } from '../../lib/text/listing.ts';
 import type { BalanceSettings, Imbalance, Plan } from '../model/plan.ts';
+import { NEAR_SHORTAGE } from '../model/thresholds.ts';
 
 /** Whether the Cslb strategy plans no migration despite uneven load, a broken rule or an unfinished drain. */
 export function isCslbStuck({ strategy, migrations, result, violations = [] }: Plan): boolean {
@@ -7,8 +8,8 @@ export function isCslbStuck({ strategy, migrations, result, violations = [] }: P
   return result.kind === 'Exhausted' || violations.length > 0;
 }
 
-/** A node is near a shortage once it uses this fraction of its memory, or comes this close to `relieveAbove.memory`. */
-const NEAR_SHORTAGE = { usedShare: 0.8, margin: 0.1 };
+/** A node is also near a shortage once it comes this close to `relieveAbove.memory`. */
+const NEAR_SHORTAGE_MARGIN = 0.1;
 
 /**
  * Describes the loads if Cslb counts the cluster as balanced, although a node is near a shortage of memory and memory is
@@ -23,8 +24,7 @@ export function describeLopsided(
   const scored = nodes.filter(({ weight }) => weight !== undefined);
   const memory = scored.flatMap(({ memoryUsedShare }) => memoryUsedShare ?? []);
   const fullest = Math.max(...memory);
-  if (fullest < Math.min(NEAR_SHORTAGE.usedShare, relieveAbove.memory - NEAR_SHORTAGE.margin))
-    return undefined;
+  if (fullest < Math.min(NEAR_SHORTAGE, relieveAbove.memory - NEAR_SHORTAGE_MARGIN)) return undefined;
   if (fullest - Math.min(...memory) <= tolerance) return undefined;
   const cpu = scored.flatMap(({ cpuUsedShare }) => cpuUsedShare ?? []);
   const range = (shares: readonly number[]) =>

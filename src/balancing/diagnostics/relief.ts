@@ -10,6 +10,7 @@ import {
   type PlannedMigration,
   targetsOf,
 } from '../model/plan.ts';
+import { MODEST_SHARE } from '../model/thresholds.ts';
 
 /** Judges what a plan does for the nodes that make a cluster uneven. */
 
@@ -25,9 +26,6 @@ function rangeOf({ nodes }: Plan, field: keyof PlannedLoad) {
   const loads = nodes.flatMap((node) => (node.role === 'Excluded' ? [] : (node[field] ?? [])));
   return { field, top: Math.max(...loads), spread: Math.max(...loads) - Math.min(...loads) };
 }
-
-/** Beside a node that is too full, a resource does not matter unless some node uses more than this fraction of it. */
-const MODEST_SHARE = 0.5;
 
 function isNegligible({ top }: ReturnType<typeof rangeOf>, { fullNodes }: Plan): boolean {
   return fullNodes.length > 0 && top <= MODEST_SHARE;

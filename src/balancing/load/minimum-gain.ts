@@ -5,8 +5,6 @@ const EPSILON = 1e-9;
 
 /** A migration off a node that stays too full must free at least this fraction of the node's capacity. */
 export const MIN_RELIEF = 0.01;
-/** The use above which a node is short of a resource. */
-export const SHORT_SHARE = 0.9;
 /** A node that is short of CPU does not notice the loss of less than this fraction of its CPUs. */
 export const NOTICEABLE_CPU_SHARE = 0.05;
 

@@ -2,16 +2,15 @@ import { maxBy, sumBy } from '../../lib/collections.ts';
 import { type Cluster, type Guest, type OnlineNode, onlineNodes } from '../model/cluster.ts';
 import { compareGuests } from '../model/order.ts';
 import type { Saturation } from '../model/plan-findings.ts';
+import { SATURATED_SHARE, SHORT_SHARE } from '../model/thresholds.ts';
 import { currentLoad, currentNodeLoad } from './load.ts';
-import { NOTICEABLE_CPU_SHARE, SHORT_SHARE } from './minimum-gain.ts';
+import { NOTICEABLE_CPU_SHARE } from './minimum-gain.ts';
 
 /**
  * One guest, or the host itself, can keep a node saturated: it takes whatever CPU time other guests free
  * (docs/development/decisions/exchanges.md#saturated-nodes).
  */
 
-/** The use at which a node's CPUs have run out. A node whose guests wait for CPUs reports a little less than all of them. */
-export const SATURATED_SHARE = 0.95;
 /** If no guest gets this fraction of the CPUs that the host leaves, several busy guests overload the node. */
 const DOMINANT_SHARE = 0.6;
 /** A migration that leaves a node saturated has to put this fraction of that node's CPUs to work elsewhere. */

@@ -11,6 +11,7 @@ import { onlyRepairs, pursues, withoutGoal } from '../model/goals.ts';
 import { compareNames } from '../model/order.ts';
 import type { BalanceSettings, FullNode, Plan, SkippedGuest } from '../model/plan.ts';
 import type { LoadFindings } from '../model/plan-findings.ts';
+import { FULL_CAPACITY } from '../model/thresholds.ts';
 import { type ClusterIndex, indexCluster } from '../rules/cluster-index.ts';
 import { assessCpu, type CpuAssessment, whyCpuIsAccepted } from './cpu/cpu-assessment.ts';
 import { strainedNodes } from './cpu/relief.ts';
@@ -300,7 +301,8 @@ function nodeOutcomes(
   const sources = new Set(migrations.map(({ source }) => source));
   const targets = new Set(migrations.map(({ target }) => target));
   const outcomeOf = ({ stats }: OnlineNode, node: number): NodeOutcome => {
-    const isOverloaded = stats.memoryUsedBytes >= stats.memoryTotalBytes || stats.cpuUsedShare >= 1;
+    const isOverloaded =
+      stats.memoryUsedBytes >= FULL_CAPACITY * stats.memoryTotalBytes || stats.cpuUsedShare >= FULL_CAPACITY;
     const role = sources.has(node) ? 'Source' : targets.has(node) ? 'Target' : 'Neutral';
     const part = { role: isOverloaded ? 'Overloaded' : role, weight: undefined } as const;
     if (role === 'Neutral') return part;

@@ -1,6 +1,6 @@
 import { describeSlightGain, isBelowMinimumGain } from '../load/minimum-gain.ts';
 import type { BalanceSettings, FullNode } from '../model/plan.ts';
-import { HARMLESS_LOAD } from './cpu/contention.ts';
+import { HARMLESS_LOAD } from '../model/thresholds.ts';
 import { type CpuAssessment, withPeaks } from './cpu/cpu-assessment.ts';
 import { MIN_NARROWING_FRACTION } from './cpu/lasting-gaps.ts';
 import { narrowLastingGaps } from './cpu/narrowing.ts';

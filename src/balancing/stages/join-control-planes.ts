@@ -5,13 +5,11 @@ import { certainMemoryShares } from '../diagnostics/unstated-cache.ts';
 import { describeTargetBlock } from '../model/block.ts';
 import { onlyRepairs, onlyUrgent, withoutGoal } from '../model/goals.ts';
 import type { Plan } from '../model/plan.ts';
+import { CRITICAL_MEMORY_SHARE } from '../model/thresholds.ts';
 import { movesGuestOff, nodesOutOfMemory } from '../model/urgency.ts';
 import { withFullNodesOf } from './after-failures.ts';
 import type { NextStage, StageInput } from './stage.ts';
 import { planAfterWaits } from './worth-waiting.ts';
-
-/** A node that uses more than this fraction of its memory does not wait for another guest to become movable. */
-const CRITICAL_MEMORY_SHARE = 0.96;
 
 /**
  * Lets a node exceed its share of a control plane once no other migration is left: to make room for a drain or a required rule, or

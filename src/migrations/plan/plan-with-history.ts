@@ -1,7 +1,7 @@
 import { isShortOf } from '../../balancing/cslb/real-use.ts';
-import { SHORT_SHARE } from '../../balancing/load/minimum-gain.ts';
 import { type OnlineNode, onlineNodes } from '../../balancing/model/cluster.ts';
 import { isOpen } from '../../balancing/model/exclusions.ts';
+import { SHORT_SHARE } from '../../balancing/model/thresholds.ts';
 import { movesGuestOff } from '../../balancing/model/urgency.ts';
 import { abbreviateList, countOf } from '../../lib/text/listing.ts';
 import { MISSING_HISTORY, type MissingHistory } from './history-source.ts';

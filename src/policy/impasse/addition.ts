@@ -2,8 +2,8 @@ import { architectureMismatch } from '../../balancing/constraints/cpu-compatibil
 import { onlineNodes } from '../../balancing/model/cluster.ts';
 import { isOpen } from '../../balancing/model/exclusions.ts';
 import type { Resource, Utilization } from '../../balancing/model/plan.ts';
+import { TARGET_MEMORY_LIMIT } from '../../balancing/model/thresholds.ts';
 import { indexBy, maxBy, minBy, sumBy } from '../../lib/collections.ts';
-import { TARGET_MEMORY_LIMIT } from '../settings.ts';
 import type { StuckPlan } from './candidate.ts';
 import { type StayingGroup, sharesOn } from './obstacles.ts';
 

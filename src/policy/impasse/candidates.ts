@@ -14,11 +14,11 @@ import { type MovePermission, withPermissions } from '../../balancing/model/perm
 import type { BalanceSettings, Plan, PlannedMigration } from '../../balancing/model/plan.ts';
 import { describeKeptRoom } from '../../balancing/model/room-facts.ts';
 import { termsOf } from '../../balancing/model/setting-terms.ts';
+import { TARGET_MEMORY_LIMIT } from '../../balancing/model/thresholds.ts';
 import { indexCluster } from '../../balancing/rules/cluster-index.ts';
 import { indexBy, maxBy, sumBy } from '../../lib/collections.ts';
 import { present } from '../../lib/text/listing.ts';
 import { formatTime } from '../../lib/timestamp.ts';
-import { TARGET_MEMORY_LIMIT } from '../settings.ts';
 import { BLOCK_REMEDIES } from './block-remedies.ts';
 import type { CandidateRemedy, StuckPlan } from './candidate.ts';
 import {

@@ -1,4 +1,5 @@
 import { HOUR_INTERVALS } from '../../model/cpu-history.ts';
+import { HARMLESS_LOAD, SEVERE_LOAD } from '../../model/thresholds.ts';
 import { isRestarted, type Problem } from '../problem/problem.ts';
 import { at } from '../problem/typed-arrays.ts';
 import { MIGRATION_COST_BYTES } from '../problem/unit.ts';
@@ -11,13 +12,6 @@ import { type CpuUse, latestLoad, type NodeTimeline } from './timeline.ts';
  * (docs/development/decisions/load-history.md#cpu-bursts). Contention and prices use the same scale: 1 equals one node
  * spending one five-minute interval at `SEVERE_LOAD`.
  */
-
-/**
- * The CPU utilisation above which guests start to wait for CPU time. It is well below 100 %, because a
- * five-minute average hides shorter peaks.
- */
-export const HARMLESS_LOAD = 0.8;
-const SEVERE_LOAD = 0.95;
 
 /** The weight of an interval by age. Recent load is more likely to continue or return. */
 const WEIGHTS = { latest: 8, hour: 2.5, day: 0.5 };

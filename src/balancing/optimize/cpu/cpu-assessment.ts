@@ -2,10 +2,11 @@ import { indexBy } from '../../../lib/collections.ts';
 import { comparedNodeLoad } from '../../load/load.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { AcceptedCpuSpread, BalanceSettings } from '../../model/plan.ts';
+import { HARMLESS_LOAD } from '../../model/thresholds.ts';
 import { countedNodes, type Problem } from '../problem/problem.ts';
 import { balancingThreshold } from '../problem/spread-goals.ts';
 import { at } from '../problem/typed-arrays.ts';
-import { absorbsPeaks, BYTES_PER_BASE_PRICE, HARMLESS_LOAD } from './contention.ts';
+import { absorbsPeaks, BYTES_PER_BASE_PRICE } from './contention.ts';
 import { findLastingGaps, hasOldGap, hasPersistentGap } from './lasting-gaps.ts';
 import { buildTimeline, type Timeline } from './timeline.ts';
 

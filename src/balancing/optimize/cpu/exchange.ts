@@ -2,10 +2,11 @@ import { ascending, descending, firstMatches, partition, sum, sumBy } from '../.
 import { MIN_RELIEF, NOTICEABLE_CPU_SHARE } from '../../load/minimum-gain.ts';
 import { staysSaturated } from '../../load/saturation.ts';
 import type { FullNode, Resource } from '../../model/plan.ts';
+import { HARMLESS_LOAD } from '../../model/thresholds.ts';
 import { isRestarted } from '../problem/problem.ts';
 import { at } from '../problem/typed-arrays.ts';
 import { fullResources, isFromFullNode } from '../state/full-nodes.ts';
-import { BASE_PRICE, FOLLOW_UP_PRICE, HARMLESS_LOAD } from './contention.ts';
+import { BASE_PRICE, FOLLOW_UP_PRICE } from './contention.ts';
 import {
   type Candidate,
   type CpuState,

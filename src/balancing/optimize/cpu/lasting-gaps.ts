@@ -1,6 +1,7 @@
 import { ascending, descending, sumBy } from '../../../lib/collections.ts';
 import { mean } from '../../load/statistics.ts';
 import { HOUR_INTERVALS } from '../../model/cpu-history.ts';
+import { HOT_LOAD } from '../../model/thresholds.ts';
 import { at } from '../problem/typed-arrays.ts';
 import { latestLoad, type NodeTimeline } from './timeline.ts';
 
@@ -17,8 +18,6 @@ export interface LastingGap {
 /** Narrowing a gap by less than this fraction of the tolerance, 5 points by default, is not worth a migration. */
 export const MIN_NARROWING_FRACTION = 0.25;
 
-/** The CPU utilisation at which a node counts as hot: one more burst would cause CPU contention. */
-const HOT_LOAD = 0.75;
 /**
  * The fraction of five-minute intervals that are ignored as outliers when measuring a gap over a whole day.
  */

@@ -1,10 +1,10 @@
 import type { BalanceSettings } from '../../model/plan.ts';
+import { HARMLESS_LOAD } from '../../model/thresholds.ts';
 import { resourceIndex } from '../problem/problem.ts';
 import { EPSILON } from '../problem/spread-goals.ts';
 import type { Assignment } from '../state/assignment.ts';
 import { scoreOf } from '../state/objective.ts';
 import { busiestCpuShare, spreadOf } from '../state/spread.ts';
-import { HARMLESS_LOAD } from './contention.ts';
 import type { CpuAssessment } from './cpu-assessment.ts';
 import { MIN_NARROWING_FRACTION } from './lasting-gaps.ts';
 import { strainedNodes } from './relief.ts';

@@ -10,6 +10,7 @@ import { isDrained, isExcludedNode } from '../../model/exclusions.ts';
 import { onlyRepairs, pursues } from '../../model/goals.ts';
 import { compareGuests, compareNames } from '../../model/order.ts';
 import type { BalanceSettings, Resource } from '../../model/plan.ts';
+import { TIGHT_MEMORY } from '../../model/thresholds.ts';
 import type { ClusterIndex } from '../../rules/cluster-index.ts';
 import { type AllowedTargets, findAllowedTargets } from './allowed-targets.ts';
 import { type BudgetArrays, compileBudgets } from './budget-arrays.ts';
@@ -166,8 +167,7 @@ export interface MemoryBudget {
   readonly stopped: readonly boolean[];
 }
 
-/** `Problem.tightMemory` is this value, or higher if the policy raises `relieveAbove` to run fuller nodes. */
-const TIGHT_MEMORY = 0.89;
+/** `Problem.tightMemory` is at most this far below `relieveAbove.memory`. */
 const TIGHT_MEMORY_MARGIN = 0.03;
 
 export function buildProblem(
