@@ -188,7 +188,10 @@ async function maintain(
         const args = argumentsOf({ ...values, 'config-file': setUp.configFile });
         const warn = (message: string) => io.stderr.write(`${printable(message)}\n`);
         const run: LocalRun = {
-          ...{ proxmox, identity, signal, commandFor },
+          proxmox,
+          identity,
+          signal,
+          commandFor,
           clock: io.clock,
           logger: loggerFor(io),
           leadership: lock,

@@ -55,7 +55,12 @@ export function createOperator(options: OperatorOptions) {
   const graceSignal = AbortSignal.any([options.graceSignal, lost]);
   const cacheOf = <T extends KubernetesObject>(kind: ResourceKind, optional = false) =>
     createObjectCache<T>({
-      ...{ client, namespaces, clock, random, logger, optional },
+      client,
+      namespaces,
+      clock,
+      random,
+      logger,
+      optional,
       kind: { ...kind, annotations: ANNOTATIONS },
       complete: client.withFullStatus,
     });

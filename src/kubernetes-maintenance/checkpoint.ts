@@ -37,7 +37,9 @@ export function checkpointOf(maintenance: StoredMaintenance): StoredMaintenance 
   const nodes = (status.nodes ?? [])
     .filter(({ name }) => names.includes(name))
     .map(({ name, state, since, rebootTime, reason, message }) => ({
-      ...{ name, state, since },
+      name,
+      state,
+      since,
       ...(rebootTime && { rebootTime }),
       ...(state === 'Failed' && reason && message && { reason, message }),
     }));
@@ -47,7 +49,12 @@ export function checkpointOf(maintenance: StoredMaintenance): StoredMaintenance 
     kind,
     metadata: { namespace: metadata.namespace, name: metadata.name, uid: metadata.uid, resourceVersion: '' },
     spec: {
-      ...{ clusterRef, action, timeouts, nodes: names, windows: [], suspend: false },
+      clusterRef,
+      action,
+      timeouts,
+      nodes: names,
+      windows: [],
+      suspend: false,
       ...(guestsThatCannotMove && { guestsThatCannotMove }),
       ...(guestsThatMayShutDown && { guestsThatMayShutDown }),
     },

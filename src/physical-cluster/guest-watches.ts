@@ -66,7 +66,11 @@ export function createGuestWatches(options: GuestWatchOptions) {
     if (statusEquals(written, before) && statusEquals(before, storedLists(object, identity))) return;
     if (object) {
       await persistStatusChange({
-        ...{ client, clock, random, logger, object },
+        client,
+        clock,
+        random,
+        logger,
+        object,
         kind: PVE_CLUSTERS,
         fieldManager: FIELD_MANAGER,
         signal: graceSignal,

@@ -145,7 +145,11 @@ export function* explainOneByOne(
     }
     const { vmid, type, name, node, tags, ha, template, kubernetesNode } = guest;
     yield {
-      ...{ vmid, type, name, node, tags },
+      vmid,
+      type,
+      name,
+      node,
+      tags,
       ...(guest.memoryMaxBytes > 0 && { memory: formatBytes(guest.memoryMaxBytes) }),
       ...(kubernetesNode && { kubernetesNode: kubernetesNode.name }),
       ...reasonOf(

@@ -46,7 +46,10 @@ function saturationOf(node: OnlineNode, guests: readonly Guest[]): Saturation | 
   const isDominant = usedCpus > DOMINANT_SHARE * (cpuThreads - fixedCpus);
   if (!isDominant || wantedCpus + fixedCpus <= SHORT_SHARE * cpuThreads) return undefined;
   return {
-    ...{ node: node.name, cpuThreads, usedCpus, wantedCpus },
+    node: node.name,
+    cpuThreads,
+    usedCpus,
+    wantedCpus,
     ...(guest && { guest: { vmid: guest.vmid, name: guest.name } }),
   };
 }

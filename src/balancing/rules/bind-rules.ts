@@ -76,7 +76,12 @@ function kubernetesRules(
       name: `kubernetes-${group}${index === 0 ? '' : '-across-domains'}`,
       type: 'Spread' as const,
       enforcement: 'Preferred' as const,
-      ...{ vmids, possibleMembers: [], nodes: [], acrossDomains: index > 0, domainOf, maxSkew: 1 },
+      vmids,
+      possibleMembers: [],
+      nodes: [],
+      acrossDomains: index > 0,
+      domainOf,
+      maxSkew: 1,
     }));
   });
 }

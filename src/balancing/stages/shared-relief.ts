@@ -115,7 +115,9 @@ function withRelief(own: Plan, found: Plan): Plan {
   const waiting = [...ownPostponed.filter((vmid) => !wanted.has(vmid)), ...(postponed ?? [])];
   return {
     ...plan,
-    ...{ relief, migrations, fullNodes },
+    relief,
+    migrations,
+    fullNodes,
     result: { kind: 'Imbalanced' },
     cutShort: found.cutShort,
     skipped: own.skipped.filter(({ vmid }) => !wanted.has(vmid)),

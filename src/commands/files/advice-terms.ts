@@ -76,7 +76,10 @@ export function balanceTerms(sources: SettingSources): SettingTerms {
       ? 'name its file with --policy FILE'
       : `write its absolute path as \`policy: FILE\` ${IN_FILE}`;
   return {
-    ...{ containersNever, restartContainers, ignoreTie, kindSeparator },
+    containersNever,
+    restartContainers,
+    ignoreTie,
+    kindSeparator,
     overridesContainers: overridingPlace(sources, 'containers') !== undefined,
     chooseOptimize: termsFor(sources, 'strategy').chooseOptimize,
     honourProxlbTags: termsFor(sources, 'proxlb-tags').honourProxlbTags,
@@ -103,7 +106,11 @@ export function readingTerms(sources: SettingSources): SettingTerms {
   const { restartContainers, ignoreTie, kindSeparator } = TERMS.Environment;
   return {
     ...terms,
-    ...{ restartContainers, ignoreTie, kindSeparator, history, cooldowns },
+    restartContainers,
+    ignoreTie,
+    kindSeparator,
+    history,
+    cooldowns,
     containersNever: `the environment does not allow (${restartContainers})`,
     addPolicy: 'To use a policy, name its file in CSLB_POLICY.',
   };

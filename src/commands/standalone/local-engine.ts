@@ -74,7 +74,11 @@ export function createLocalEngine(run: LocalRun, record: FiledRecord, stage: 'Op
   const { name, uid } = record.object.metadata;
   const migrationScratch = createMigrationScratch();
   const base: BaseMaintenanceContext = {
-    ...{ record, clock, logger, signal, leadership },
+    record,
+    clock,
+    logger,
+    signal,
+    leadership,
     graceSignal: NEVER_ABORTED,
     random: Math.random,
     planner: blockingPlanner,
@@ -134,7 +138,11 @@ export function createLocalEngine(run: LocalRun, record: FiledRecord, stage: 'Op
     /** Looks at the watched guests that are due. */
     watchGuests: () =>
       watchGuests({
-        ...{ proxmox, leadership, clock, logger, signal },
+        proxmox,
+        leadership,
+        clock,
+        logger,
+        signal,
         ...state.watch,
         graceSignal: NEVER_ABORTED,
         announce: run.announceWatch,

@@ -57,7 +57,9 @@ export async function reconcileWatch(
     .filter((entry) => entry.identity === identity);
   const context: WatchContext = {
     ...services,
-    ...{ proxmox, signal, logger },
+    proxmox,
+    signal,
+    logger,
     lists: () => guestWatches.listsOf(key, identity),
     store: (change) => guestWatches.store(key, identity, change),
     sightings: guestWatches.sightingsOf(key, identity),

@@ -180,7 +180,11 @@ async function probe(
       tokenExpiresAt,
     }),
     statusFields: {
-      ...{ identity, version, nodes, guests, missingPrivileges },
+      identity,
+      version,
+      nodes,
+      guests,
+      missingPrivileges,
       ...(activeEndpoint !== undefined && { activeEndpoint }),
       ...(tokenExpiresAt !== undefined && { tokenExpirationTime: formatTime(tokenExpiresAt) }),
     },

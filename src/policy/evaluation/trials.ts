@@ -174,7 +174,8 @@ async function makeTrials(live: LivePlan, sources: AdviceSources): Promise<Trial
   const others = await planning.examineOthers(withExaminations(live.cluster, new Map(read)).guests);
   const examinations = new Map([...read, ...others]);
   const stuck = ({ plan, settings, clusterWithCooldowns }: LivePlan) => ({
-    ...{ plan, settings },
+    plan,
+    settings,
     cluster: withExaminations(clusterWithCooldowns, examinations),
   });
   const planner = { ...planning, makePlan: roomOnDemand(planning, request.inventory).makePlan };

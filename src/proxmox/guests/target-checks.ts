@@ -53,7 +53,11 @@ export function createTargetChecks(reader: ProxmoxReader, openAccount?: OpenAcco
     const isShared = (node: string) => node === CLUSTER || node === guest.node;
     /** `maxAgeMs` applies to the responses of the cluster, the guest's node, and these targets. */
     const context = (maxAgeMs: number, ofTargets: ReadonlySet<string> = new Set()): TieContext => ({
-      ...{ guest: { ...guest, pool: pools.get(guest.vmid) }, config, targets, storages, zoneStatuses },
+      guest: { ...guest, pool: pools.get(guest.vmid) },
+      config,
+      targets,
+      storages,
+      zoneStatuses,
       cached: responses.reader({
         now,
         maxAgeMs(node) {
