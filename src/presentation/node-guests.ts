@@ -1,4 +1,5 @@
 import type { BlockReason } from '../api/block-reasons.ts';
+import type { BudgetSetting } from '../balancing/constraints/budget.ts';
 import { parseBytes } from '../lib/bytes.ts';
 import { type ExplainedGuest, type ExplainedGuests, explainGuest } from './guest-reasons.ts';
 
@@ -33,9 +34,8 @@ const MOBILITIES = new Map<string, ShownMobility>(
     HardToMigrate: 'Held',
     MovedBack: 'Held',
     Overcommitted: 'Held',
-  } as const satisfies Partial<
-    Record<BlockReason | 'Planned' | 'Stopped' | 'NotNeeded' | 'DailyLimitReached', ShownMobility>
-  >),
+  } as const satisfies Record<BudgetSetting['reason'], 'Held'> &
+    Partial<Record<BlockReason | 'Planned' | 'Stopped' | 'NotNeeded' | 'DailyLimitReached', ShownMobility>>),
 );
 
 /** Returns the guests of a node, the largest first. */

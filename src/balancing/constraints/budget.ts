@@ -1,11 +1,43 @@
 import { GIB } from '../../lib/bytes.ts';
-import type { TargetBlock } from '../model/block.ts';
+import { unique } from '../../lib/collections.ts';
+import type { BlockKind, TargetBlock } from '../model/block.ts';
 import type { Guest, OnlineNode } from '../model/cluster.ts';
+import type { Placement } from '../model/placement.ts';
+import type { BudgetLimit } from './target-limits.ts';
 
-/** An amount that arriving guests use up, in GiB or in CPUs. Optimize weighs one of each equally. */
-export interface Budget {
+interface SettingRow {
+  /** The field of the policy that advice tells users to raise. */
+  readonly name: string;
+  /** The optional fields without which the budgets limit no node. */
+  readonly fields: readonly (keyof Placement)[];
+  /** The reason of a guest that the budgets keep where it is. */
+  readonly reason: TargetBlock['kind'];
+  /** The clause with which `cslb place` says why it has passed over a node. */
+  readonly whyNotChosen: string;
+}
+
+const OVERCOMMIT = {
+  name: 'placement.overcommit',
+  fields: ['memoryOvercommitRatio', 'cpuOvercommitRatio'],
+  reason: 'Overcommitted',
+  whyNotChosen: 'its guests would be configured with more than placement.overcommit allows',
+} as const;
+
+/** The setting behind each budget. Advice, `cslb place` and the failover check know budgets only from this table. */
+export const SETTING_OF_BUDGET = {
+  Overcommit: OVERCOMMIT,
+  HostRoom: OVERCOMMIT,
+  StoppedRoom: OVERCOMMIT,
+} as const satisfies Record<BudgetLimit, SettingRow>;
+
+export type BudgetSetting<Limit extends BudgetLimit = BudgetLimit> = (typeof SETTING_OF_BUDGET)[Limit];
+
+export const BUDGET_SETTINGS: readonly BudgetSetting[] = unique(Object.values(SETTING_OF_BUDGET));
+
+/** An amount that arriving guests use up, such as GiB or CPUs. Optimize weighs one of each equally. */
+export interface Budget<Limit extends BudgetLimit = BudgetLimit> {
   /** The row of `TARGET_LIMITS` that the budget belongs to. */
-  readonly limit: 'Overcommit' | 'HostRoom' | 'StoppedRoom';
+  readonly limit: Limit;
   /** Set if the budget holds only because the size of this node is unknown. */
   readonly unreadNode?: string | undefined;
   /** Returns what the node has left, or Infinity if it has no limit. */
@@ -15,7 +47,7 @@ export interface Budget {
   /** Returns what the guest's node gets back if the guest leaves. */
   freed(guest: Guest): number;
   /** Returns why a node that has too little left rejects a guest. */
-  block(node: OnlineNode): Extract<TargetBlock, { kind: 'Overcommitted' }>;
+  block(node: OnlineNode): TargetBlock & { readonly kind: BudgetSetting<Limit>['reason'] };
 }
 
 /** Sums accumulate floating-point errors, so a budget may be exceeded by this much, which is half a byte. */
@@ -23,4 +55,20 @@ const BUDGET_SLACK = 0.5 / GIB;
 
 export function exceeds(amount: number, left: number): boolean {
   return amount > BUDGET_SLACK && amount > left + BUDGET_SLACK;
+}
+
+/** Whether blocks of this kind come from a budget, which a user can raise without adding hardware. */
+export function isAboutBudget(kind: BlockKind): boolean {
+  return BUDGET_SETTINGS.some(({ reason }) => reason === kind);
+}
+
+export function hasBudgets(placement: Placement): boolean {
+  return BUDGET_SETTINGS.some(({ fields }) => fields.some((field) => placement[field] !== undefined));
+}
+
+/** Returns the placement without the budgets of some settings, by default of all. */
+export function withoutBudgets(placement: Placement, settings = BUDGET_SETTINGS): Placement {
+  const rest: { -readonly [Field in keyof Placement]: Placement[Field] } = { ...placement };
+  for (const field of settings.flatMap(({ fields }) => fields)) delete rest[field];
+  return rest;
 }

@@ -27,8 +27,10 @@ export function keepsRoom(index: ClusterIndex): boolean {
   return memoryOvercommitRatio <= 1 && !onlyRepairs(index.settings);
 }
 
+type RoomBudget = Budget<'HostRoom' | 'StoppedRoom'>;
+
 /** Returns no budget if the nodes keep no room. */
-export function measureKeptRoom(index: ClusterIndex): readonly Budget[] {
+export function measureKeptRoom(index: ClusterIndex): readonly RoomBudget[] {
   const { roomFacts, guests } = index.cluster;
   if (roomFacts === undefined || !keepsRoom(index)) return [];
   const mayRun = ({ vmid, template }: Guest) => !template && needsRoom(vmid, roomFacts);
@@ -39,15 +41,15 @@ export function measureKeptRoom(index: ClusterIndex): readonly Budget[] {
       .filter(({ status }) => status === 'stopped')
       .sort(byVmid)
       .sort(descending(({ memoryMaxBytes }) => memoryMaxBytes));
-  const block: Budget['block'] = ({ name }) => ({
+  const block: RoomBudget['block'] = ({ name }) => ({
     kind: 'Overcommitted',
     ...roomHolders(stoppedOn(name), roomFacts),
   });
   function budget(
-    limit: Budget['limit'],
+    limit: RoomBudget['limit'],
     bytesOf: (guest: Guest) => number,
     capacityBytesOf: (node: OnlineNode) => number,
-  ): Budget {
+  ): RoomBudget {
     const taken = (guest: Guest) => (mayRun(guest) ? Math.min(MAX_BYTES, bytesOf(guest)) / GIB : 0);
     const known = new Map<string, number>();
     const left = (node: OnlineNode) =>

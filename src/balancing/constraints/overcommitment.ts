@@ -39,7 +39,7 @@ export function eventualMemoryBytes(guest: Guest): number {
 }
 
 /** If a node already exceeds the limit, its current number of committed CPUs becomes its limit. */
-function cpuBudget(index: ClusterIndex): Budget {
+function cpuBudget(index: ClusterIndex): Budget<'Overcommit'> {
   const ratio = index.settings.placement.cpuOvercommitRatio;
   const taken = ({ status, cpuCount }: Guest) => (status === 'stopped' ? 0 : cpuCount);
   const committed = committedByNode(index, taken, () => 0);
@@ -62,7 +62,7 @@ function cpuBudget(index: ClusterIndex): Budget {
 function memoryBudget(
   index: ClusterIndex,
   bytesOf: (guest: Guest) => number,
-): Budget & { readonly isExceeded: boolean } {
+): Budget<'Overcommit'> & { readonly isExceeded: boolean } {
   const { cluster, settings } = index;
   const { memoryOvercommitRatio: maxRatio = Number.POSITIVE_INFINITY } = settings.placement;
   const committedBytes = committedByNode(index, bytesOf, (bytes) => bytes);

@@ -10,9 +10,10 @@ import { type ClusterIndex, indexCluster } from '../rules/cluster-index.ts';
 import { controlPlaneBlock } from './control-planes.ts';
 import { companionsOf, guestBlock, taskBlock } from './guest-block.ts';
 import { remainingMemoryShare } from './headroom.ts';
+import { createLimitCheck } from './limit-check.ts';
 import { saturatedNodes } from './saturated-nodes.ts';
 import { hiddenMemoryBlock, ownTargetBlock, targetBlock } from './target-block.ts';
-import { createLimitCheck, limitsThatHold, purposeOf, type TargetLimit } from './target-limits.ts';
+import { limitsThatHold, purposeOf, type TargetLimit } from './target-limits.ts';
 import { copiedBytes } from './volumes.ts';
 
 /** What keeps a planned migration from starting. `reason` is a phrase. */

@@ -1,16 +1,4 @@
-import { sumBy } from '../../lib/collections.ts';
-import { currentLoad } from '../load/load.ts';
-import { NOTICEABLE_CPU_SHARE } from '../load/minimum-gain.ts';
-import type { TargetBlock } from '../model/block.ts';
-import type { Guest, OnlineNode } from '../model/cluster.ts';
-import type { BalanceSettings, Resource } from '../model/plan.ts';
-import { FULL_CAPACITY } from '../model/thresholds.ts';
-import type { ClusterIndex } from '../rules/cluster-index.ts';
-import { type Budget, exceeds } from './budget.ts';
-import { headroomBlock } from './headroom.ts';
-import { measureKeptRoom } from './kept-room.ts';
-import { measureOvercommitment } from './overcommitment.ts';
-import { type Saturations, saturationBlock } from './saturated-nodes.ts';
+import type { Resource } from '../model/plan.ts';
 
 /** What a guest moves for. `Repair` is a drain or a required rule. Optional relief counts as `Balance`. */
 export type MovePurpose = 'Balance' | 'CpuRelief' | 'MemoryRelief' | 'Repair';
@@ -25,8 +13,33 @@ export type MovePurpose = 'Balance' | 'CpuRelief' | 'MemoryRelief' | 'Repair';
 type Validity = 'EachStep' | 'AtEnd' | 'IfPossible' | 'Lifted';
 
 /**
+ * The rows that both strategies and the preflight check can honour:
+ * - No limit stops a repair, because Optimize lets a drain or a required rule use any node that has free memory.
+ * - The preflight check cannot tell a relief of CPU from balancing, so `EachStep` holds for both or for neither.
+ * - Optimize grants an exception to all full nodes at once, so a relief of memory gets each one that a relief of CPU gets.
+ */
+type LimitRow = { readonly Repair: 'IfPossible' | 'Lifted' } & (
+  | {
+      readonly Balance: 'EachStep';
+      readonly CpuRelief: 'EachStep';
+      readonly MemoryRelief: 'EachStep' | 'Lifted';
+    }
+  | { readonly Balance: 'AtEnd'; readonly CpuRelief: 'AtEnd'; readonly MemoryRelief: 'AtEnd' | 'Lifted' }
+  | { readonly Balance: 'AtEnd'; readonly CpuRelief: 'IfPossible'; readonly MemoryRelief: 'IfPossible' }
+  | { readonly Balance: 'AtEnd'; readonly CpuRelief: 'Lifted'; readonly MemoryRelief: 'Lifted' }
+);
+
+/** The limits that have a check in each strategy. Every other limit is a `Budget`, which both strategies read. */
+const CUSTOM_LIMITS = ['Headroom', 'Saturation', 'Cpu'] as const;
+export type CustomLimit = (typeof CUSTOM_LIMITS)[number];
+
+/** `obstaclesAtEnd` knows only the budgets and `Cpu`, so any other limit has to hold for each step. */
+type StepwiseRows = Record<Exclude<CustomLimit, 'Cpu'>, LimitRow & { readonly Balance: 'EachStep' }>;
+
+/**
  * The limits of a target by the purpose of a move, in the order in which a rejection names them
  * (docs/reference/balancing.md#limits-of-a-target). `targetBlock` has what no purpose lifts, such as physical memory.
+ * CONTRIBUTING.md has the recipe for a new row.
  */
 export const TARGET_LIMITS = {
   Overcommit: { Balance: 'AtEnd', CpuRelief: 'IfPossible', MemoryRelief: 'IfPossible', Repair: 'IfPossible' },
@@ -35,11 +48,16 @@ export const TARGET_LIMITS = {
   Cpu: { Balance: 'AtEnd', CpuRelief: 'AtEnd', MemoryRelief: 'Lifted', Repair: 'Lifted' },
   HostRoom: { Balance: 'AtEnd', CpuRelief: 'Lifted', MemoryRelief: 'Lifted', Repair: 'Lifted' },
   StoppedRoom: { Balance: 'AtEnd', CpuRelief: 'AtEnd', MemoryRelief: 'Lifted', Repair: 'Lifted' },
-} as const satisfies Record<string, Record<MovePurpose, Validity>>;
+} as const satisfies Record<string, LimitRow> & StepwiseRows;
 
 export type TargetLimit = keyof typeof TARGET_LIMITS;
+export type BudgetLimit = Exclude<TargetLimit, CustomLimit>;
 
 const LIMITS = Object.keys(TARGET_LIMITS) as readonly TargetLimit[];
+
+export function isBudgetLimit(limit: TargetLimit): limit is BudgetLimit {
+  return !CUSTOM_LIMITS.some((custom) => custom === limit);
+}
 
 /** Returns the purpose of a move off a node that lacks these resources. */
 export function purposeOf(lacking: readonly Resource[], isRepair = false): MovePurpose {
@@ -58,52 +76,4 @@ export function limitsFor(purpose: MovePurpose, isLastResort = false): readonly 
 
 export function limitsThatHold(validity: Validity, purpose: MovePurpose): readonly TargetLimit[] {
   return LIMITS.filter((limit) => TARGET_LIMITS[limit][purpose] === validity);
-}
-
-export function measureBudgets(
-  index: ClusterIndex,
-  { memory, cpu } = measureOvercommitment(index),
-): readonly Budget[] {
-  return [memory, cpu, ...measureKeptRoom(index)];
-}
-
-/** Returns the fraction of its CPUs that a target may use, if more busy CPUs would take it noticeably above that. */
-export function exceededCpuLimit(
-  addedCpus: number,
-  { stats }: OnlineNode,
-  { strategy, weights, relieveAbove }: BalanceSettings,
-): number | undefined {
-  const limit = strategy === 'Optimize' ? relieveAbove.cpu : FULL_CAPACITY;
-  const addedShare = addedCpus / stats.cpuThreads;
-  const isExceeded = addedShare >= NOTICEABLE_CPU_SHARE && stats.cpuUsedShare + addedShare > limit;
-  return isExceeded && weights.cpu > 0 ? limit : undefined;
-}
-
-/** Whether the strategy applies `exceededCpuLimit` itself. Optimize goes by average loads, and pve-cslb has no such limit. */
-function limitsPresentCpu({ strategy, minimumGain }: BalanceSettings): boolean {
-  return strategy === 'Cslb' && minimumGain > 0;
-}
-
-/** Returns a function that names the first of some limits which the guests of one migration would exceed. */
-export function createLimitCheck(index: ClusterIndex, saturations: Saturations) {
-  let budgets: readonly Budget[] | undefined;
-  function blockBy(limit: TargetLimit, moved: readonly Guest[], target: OnlineNode): TargetBlock | undefined {
-    if (limit === 'Headroom') return headroomBlock(moved, target, index);
-    if (limit === 'Saturation') return saturationBlock(moved, target, saturations);
-    if (limit === 'Cpu') {
-      const cpus = sumBy(moved, (guest) => currentLoad(guest).busyCpus);
-      return limitsPresentCpu(index.settings) && exceededCpuLimit(cpus, target, index.settings)
-        ? { kind: 'NoGain' }
-        : undefined;
-    }
-    budgets ??= measureBudgets(index);
-    return budgets
-      .find((budget) => budget.limit === limit && exceeds(sumBy(moved, budget.taken), budget.left(target)))
-      ?.block(target);
-  }
-  return (moved: readonly Guest[], target: OnlineNode, limits: readonly TargetLimit[]) =>
-    limits.reduce<TargetBlock | undefined>(
-      (block, limit) => block ?? blockBy(limit, moved, target),
-      undefined,
-    );
 }

@@ -1,4 +1,5 @@
 import { ascending, descending } from '../../lib/collections.ts';
+import { isAboutBudget } from '../constraints/budget.ts';
 import type { Saturations } from '../constraints/saturated-nodes.ts';
 import { whyNotATarget } from '../constraints/target-block.ts';
 import type { TargetBlock } from '../model/block.ts';
@@ -96,7 +97,7 @@ export function isStranded(guest: Guest, targets: readonly Participant[], { bloc
 }
 
 export function isCapacityBlock({ kind }: TargetBlock): boolean {
-  return kind === 'NoRoom' || kind === 'Overcommitted';
+  return kind === 'NoRoom' || isAboutBudget(kind);
 }
 
 export function lightestFirst(guests: readonly Guest[], shares: ResourceWeights): readonly Guest[] {

@@ -1,3 +1,4 @@
+import { hasBudgets, withoutBudgets } from '../constraints/budget.ts';
 import { partitionGuests } from '../constraints/movable-guests.ts';
 import { nodeWithGuest } from '../load/load.ts';
 import { accountMemory } from '../load/memory-account.ts';
@@ -35,8 +36,8 @@ const PLACEHOLDER_NODE = 'new guest';
 /**
  * Finds migrations that free capacity for a new guest that currently fits on no node. To do so, it puts the
  * guest on a placeholder node and plans a drain of that node. Returns undefined if no solution is found that
- * keeps every node below `relieveAbove`. The result exceeds `placement.overcommit` only if there is no other
- * way.
+ * keeps every node below `relieveAbove`. The result exceeds a budget, such as `placement.overcommit`, only if there
+ * is no other way.
  */
 export function findCapacityForGuest(
   { cluster, guest }: ExpectedGuest,
@@ -49,14 +50,13 @@ export function findCapacityForGuest(
     goals: ['Drain'],
     placement: { ...given.placement, drainNodes: [...given.placement.drainNodes, PLACEHOLDER_NODE] },
   };
-  const { memoryOvercommitRatio, cpuOvercommitRatio, ...placement } = settings.placement;
   const waiting = {
     cluster: accountMemory(sortCluster(cluster), settings),
     guest: { ...guest, node: PLACEHOLDER_NODE },
   };
   const found = search(waiting, settings, shouldStop);
-  if (found !== undefined || (memoryOvercommitRatio ?? cpuOvercommitRatio) === undefined) return found;
-  return search(waiting, { ...settings, placement }, shouldStop);
+  if (found !== undefined || !hasBudgets(settings.placement)) return found;
+  return search(waiting, { ...settings, placement: withoutBudgets(settings.placement) }, shouldStop);
 }
 
 function search(

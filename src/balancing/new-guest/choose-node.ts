@@ -1,3 +1,5 @@
+import { maxBy } from '../../lib/collections.ts';
+import { BUDGET_SETTINGS, type BudgetSetting, SETTING_OF_BUDGET } from '../constraints/budget.ts';
 import { partitionGuests } from '../constraints/movable-guests.ts';
 import { placementTargetBlock } from '../constraints/placement-block.ts';
 import { targetBlock } from '../constraints/target-block.ts';
@@ -12,9 +14,9 @@ import { planOptimize } from '../optimize/optimize.ts';
 import { buildProblem, hasCapacity } from '../optimize/problem/problem.ts';
 import { EPSILON } from '../optimize/problem/spread-goals.ts';
 import { formUnits } from '../optimize/problem/unit.ts';
-import { currentAssignment, moveUnit } from '../optimize/state/assignment.ts';
+import { type Assignment, currentAssignment, moveUnit } from '../optimize/state/assignment.ts';
 import type { TimeCheck } from '../optimize/state/deadlines.ts';
-import { isBetterIgnoringCost, type Score, scoreOf } from '../optimize/state/objective.ts';
+import { isBetterIgnoringCost, overcommittedOf, type Score, scoreOf } from '../optimize/state/objective.ts';
 import { utilizationOf } from '../optimize/state/spread.ts';
 import { indexCluster } from '../rules/cluster-index.ts';
 import { type ExpectedGuest, modelNextGuest, withGuestOn, withStoppedRunning } from './new-guest.ts';
@@ -153,6 +155,8 @@ interface RankedNode {
   readonly node: OnlineNode;
   /** Optimize's score for the whole cluster if the guest is placed on this node. */
   readonly score: Score;
+  /** The part of `score.overcommitted` that each setting accounts for. */
+  readonly excesses: ReadonlyMap<BudgetSetting, number>;
   /** The node's highest utilisation of any resource, including the guest. */
   readonly fullness: number;
 }
@@ -178,9 +182,16 @@ function rank(
     .map((node) => {
       const position = problem.nodes.findIndex(({ name }) => name === node.name);
       moveUnit(assignment, unit, position);
-      return { node, score: scoreOf(assignment), fullness: Math.max(...utilizationOf(assignment, position)) };
+      const fullness = Math.max(...utilizationOf(assignment, position));
+      return { node, score: scoreOf(assignment), excesses: excessesOf(assignment), fullness };
     })
     .sort(compareRanked);
+}
+
+function excessesOf({ problem, room }: Assignment): RankedNode['excesses'] {
+  const settings = problem.budgets.map(({ limit }) => SETTING_OF_BUDGET[limit]);
+  const roomOf = (setting: BudgetSetting) => room.filter((_, budget) => settings[budget] === setting);
+  return new Map(BUDGET_SETTINGS.map((each) => [each, overcommittedOf({ problem, room: roomOf(each) })]));
 }
 
 function compareRanked(left: RankedNode, right: RankedNode): number {
@@ -208,8 +219,8 @@ function whyWorse(
     return block ? describeTargetBlock(block, node.name) : 'more guests would break required rules';
   }
   if (score.overfull > best.score.overfull) return 'a node would be fuller than relieveAbove';
-  if (score.overcommitted > best.score.overcommitted)
-    return 'its guests would be configured with more than placement.overcommit allows';
+  const exceeded = maxBy(ranked.excesses, ([setting, excess]) => excess - (best.excesses.get(setting) ?? 0));
+  if (exceeded && score.overcommitted > best.score.overcommitted) return exceeded[0].whyNotChosen;
   const isLessEven = score.intolerable > best.score.intolerable;
   if (!isLessEven && score.unpreferred > best.score.unpreferred)
     return 'more guests would break preferred rules';

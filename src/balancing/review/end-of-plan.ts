@@ -1,15 +1,10 @@
 import { sumBy, unique } from '../../lib/collections.ts';
 import { formatPercent } from '../../lib/percent.ts';
 import { type Budget, exceeds } from '../constraints/budget.ts';
+import { exceededCpuLimit, measureBudgets } from '../constraints/limit-check.ts';
 import { measureOvercommitment } from '../constraints/overcommitment.ts';
 import { type StepObstacle, unreadNodeAdvice } from '../constraints/recheck.ts';
-import {
-  exceededCpuLimit,
-  limitsFor,
-  measureBudgets,
-  purposeOf,
-  type TargetLimit,
-} from '../constraints/target-limits.ts';
+import { limitsFor, purposeOf, type TargetLimit } from '../constraints/target-limits.ts';
 import { currentLoad } from '../load/load.ts';
 import { describeTargetBlock } from '../model/block.ts';
 import { type Guest, type OnlineNode, onlineNodes } from '../model/cluster.ts';

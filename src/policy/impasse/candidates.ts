@@ -1,4 +1,4 @@
-import { exceeds } from '../../balancing/constraints/budget.ts';
+import { BUDGET_SETTINGS, exceeds, withoutBudgets } from '../../balancing/constraints/budget.ts';
 import { measureKeptRoom } from '../../balancing/constraints/kept-room.ts';
 import { TARGET_UPTIME_SECONDS, whyNotATarget } from '../../balancing/constraints/target-block.ts';
 import { findBoundGuests } from '../../balancing/diagnostics/bound-guests.ts';
@@ -164,7 +164,9 @@ function loosenLimits({ plan, settings }: StuckPlan, optimize = plan): readonly 
       'To allow an exchange of guests, raise maxMigrations above 1.',
       (each) => ({ ...each, maxMigrations: 2 }),
     ),
-    ...capacity(stays('Overcommitted'), 'raise placement.overcommit', withoutOvercommit),
+    ...BUDGET_SETTINGS.flatMap((setting) =>
+      capacity(stays(setting.reason), `raise ${setting.name}`, (each) => liftBudgets(each, [setting])),
+    ),
     ...capacity(placement.memoryReserveFraction > 0 && noRoom, 'lower placement.reserve', withoutReserve),
     ...capacity(isHeadroomLarge && noRoom, 'raise relieveAbove.memory', withUsualHeadroom),
     ...limit(
@@ -175,9 +177,8 @@ function loosenLimits({ plan, settings }: StuckPlan, optimize = plan): readonly 
   ];
 }
 
-function withoutOvercommit(settings: BalanceSettings): BalanceSettings {
-  const { memoryOvercommitRatio: _, cpuOvercommitRatio: __, ...placement } = settings.placement;
-  return { ...settings, placement };
+function liftBudgets(settings: BalanceSettings, lifted = BUDGET_SETTINGS): BalanceSettings {
+  return { ...settings, placement: withoutBudgets(settings.placement, lifted) };
 }
 
 function withReturns(settings: BalanceSettings): BalanceSettings {
@@ -292,7 +293,7 @@ function guestsToFree(stuck: StuckPlan): readonly ReadonlySet<number>[] {
 /** Lifts the policy's limits and the nodes' closures, besides what the waiver says. */
 export function withoutObstacles(settings: BalanceSettings, waiver: Waiver): BalanceSettings {
   return {
-    ...withoutOvercommit(withoutReserve(withUsualHeadroom(settings))),
+    ...liftBudgets(withoutReserve(withUsualHeadroom(settings))),
     waiver: { ...waiver, opensTargets: true },
   };
 }

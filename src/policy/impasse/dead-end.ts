@@ -1,3 +1,4 @@
+import { isAboutBudget } from '../../balancing/constraints/budget.ts';
 import { architectureMismatch } from '../../balancing/constraints/cpu-compatibility.ts';
 import { findBoundGuests } from '../../balancing/diagnostics/bound-guests.ts';
 import { busyNodes } from '../../balancing/diagnostics/relief.ts';
@@ -87,7 +88,7 @@ function findObstacle(stuck: StuckPlan, freed: readonly Plan[]): StayingGroup | 
   const fixed = new Set(bound.filter(({ needed }) => needed.length === 0).map(({ vmid }) => vmid));
   const isRelevant = ({ vmid, block }: SkippedGuest) =>
     block !== 'Excluded' && !IDLE_REASONS.includes(block) && !fixed.has(vmid);
-  const lacking = plan.skipped.filter(({ block }) => isAboutCapacity(block) && block !== 'Overcommitted');
+  const lacking = plan.skipped.filter(({ block }) => isAboutCapacity(block) && !isAboutBudget(block));
   const isOnFullNode = ([{ node }]: StayingGroup) => Number(plan.fullNodes.some(({ name }) => name === node));
   return [lacking, ...freed.map(({ skipped }) => skipped)]
     .flatMap((staying) => groupStaying(staying.filter(isRelevant)))

@@ -1,4 +1,5 @@
 import { ascending } from '../../../lib/collections.ts';
+import { withoutBudgets } from '../../constraints/budget.ts';
 import { partitionGuests } from '../../constraints/movable-guests.ts';
 import { requiredFreeBytes } from '../../load/load.ts';
 import { type Cluster, type Guest, onlineNodes } from '../../model/cluster.ts';
@@ -83,7 +84,7 @@ export function searchPlacement(
  * constraints are required rules and free memory.
  */
 function settingsAfter(settings: BalanceSettings, lost: ReadonlySet<string>): BalanceSettings {
-  const { memoryOvercommitRatio: _, cpuOvercommitRatio: __, ...placement } = settings.placement;
+  const placement = withoutBudgets(settings.placement);
   return {
     ...settings,
     strategy: 'Optimize',

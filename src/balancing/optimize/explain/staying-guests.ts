@@ -1,9 +1,10 @@
 import { ascending, indexBy, partition, sumBy } from '../../../lib/collections.ts';
 import { controlPlaneBlock } from '../../constraints/control-planes.ts';
+import { createLimitCheck } from '../../constraints/limit-check.ts';
 import { skippedGuest } from '../../constraints/movable-guests.ts';
 import { saturatedNodes } from '../../constraints/saturated-nodes.ts';
 import { returnBlock, targetBlock } from '../../constraints/target-block.ts';
-import { createLimitCheck, limitsFor, purposeOf } from '../../constraints/target-limits.ts';
+import { limitsFor, purposeOf } from '../../constraints/target-limits.ts';
 import { withHiddenMemoryMoved } from '../../load/hidden-memory.ts';
 import { describeTargetBlock, type TargetBlock } from '../../model/block.ts';
 import { type Cluster, type ClusterNode, type Guest, withStats } from '../../model/cluster.ts';

@@ -1,7 +1,8 @@
+import { measureBudgets } from '../../constraints/limit-check.ts';
 import { measureOvercommitment } from '../../constraints/overcommitment.ts';
 import type { Saturations } from '../../constraints/saturated-nodes.ts';
 import { availableMemoryBytes, whyNotATarget } from '../../constraints/target-block.ts';
-import { limitsFor, measureBudgets, type TargetLimit } from '../../constraints/target-limits.ts';
+import { limitsFor, type TargetLimit } from '../../constraints/target-limits.ts';
 import { expectedGrowthBytes, halfwayLimit } from '../../load/halfway-memory.ts';
 import { memoryDemandBytes, requiredFreeBytes, retainedMemoryBytes } from '../../load/load.ts';
 import { type ExcessPressure, excessPressure } from '../../load/pressure.ts';

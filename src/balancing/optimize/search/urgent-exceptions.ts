@@ -1,4 +1,4 @@
-import { limitsFor } from '../../constraints/target-limits.ts';
+import { limitsFor, limitsThatHold } from '../../constraints/target-limits.ts';
 import type { Resource } from '../../model/plan.ts';
 import type { Problem } from '../problem/problem.ts';
 import { type Assignment, currentAssignment } from '../state/assignment.ts';
@@ -11,13 +11,16 @@ type Exception = (problem: Problem, best: Assignment) => Problem | undefined;
 /** The limits that give way to urgent goals, the most harmless first (docs/development/decisions/kept-room.md). */
 export const URGENT_EXCEPTIONS: readonly Exception[] = [useHostRoom, useAllRoom, useSaturatedTargets];
 
+/** The limits that some relief need not keep. Whatever is lifted for CPU is lifted for memory too. */
+const LIFTED_LIMITS = limitsThatHold('Lifted', 'MemoryRelief');
+
 function useHostRoom(problem: Problem, best: Assignment): Problem | undefined {
-  if (!hasKeptRoom(problem) || !lacks('cpu', best)) return undefined;
+  if (!hasLiftedBudget(problem) || !lacks('cpu', best)) return undefined;
   return { ...onlyUrgentGoals(problem), limits: limitsFor('CpuRelief') };
 }
 
 function useAllRoom(problem: Problem, best: Assignment): Problem | undefined {
-  if (!hasKeptRoom(problem) || (best.unmet === 0 && !lacks('memory', best))) return undefined;
+  if (!hasLiftedBudget(problem) || (best.unmet === 0 && !lacks('memory', best))) return undefined;
   return { ...withoutCpuRelief(onlyUrgentGoals(problem)), limits: limitsFor('MemoryRelief') };
 }
 
@@ -30,8 +33,8 @@ function useSaturatedTargets(problem: Problem, best: Assignment): Problem | unde
   };
 }
 
-function hasKeptRoom({ budgets }: Problem): boolean {
-  return budgets.some(({ limit }) => limit !== 'Overcommit');
+function hasLiftedBudget({ budgets }: Problem): boolean {
+  return budgets.some(({ limit }) => LIFTED_LIMITS.includes(limit));
 }
 
 function onlyUrgentGoals(problem: Problem): Problem {

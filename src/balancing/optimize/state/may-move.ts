@@ -1,5 +1,5 @@
 import { exceeds } from '../../constraints/budget.ts';
-import { limitsThatHold, type TargetLimit } from '../../constraints/target-limits.ts';
+import { type CustomLimit, limitsThatHold, type TargetLimit } from '../../constraints/target-limits.ts';
 import { hasDiskSpace } from '../problem/copied-disks.ts';
 import { neededOn, type Problem, spentOn, takenOn } from '../problem/problem.ts';
 import { at } from '../problem/typed-arrays.ts';
@@ -11,6 +11,15 @@ import { isFromFullNode, leavesHeadroom, memoryShare, staysWithinThresholds } fr
 const SLACK_BYTES = 1;
 /** The limits that a unit of a full node may exceed in every search, whichever resource that node lacks. */
 const RELIEF_EXCEPTIONS = limitsThatHold('IfPossible', 'CpuRelief');
+
+/** How the search keeps each limit that is no budget. `isRoomy` or `isSuitable` has to ask for each of them. */
+const KEEPS_LIMIT: Readonly<
+  Record<CustomLimit, (assignment: Assignment, unit: number, target: number) => boolean>
+> = {
+  Headroom: keepsHeadroom,
+  Saturation: avoidsSaturation,
+  Cpu: staysWithinThresholds,
+};
 
 /**
  * Whether the search may assign a unit to the target node. Affinity rules are not checked here. `mayMigrate`
@@ -66,8 +75,10 @@ function fits(assignment: Assignment, unit: number, target: number): boolean {
 
 /** Whether the target is not too full with the unit. */
 function isRoomy(assignment: Assignment, unit: number, target: number): boolean {
-  const { problem, free } = assignment;
-  if (!staysWithinThresholds(assignment, unit, target)) return false;
+  return KEEPS_LIMIT.Cpu(assignment, unit, target) && KEEPS_LIMIT.Headroom(assignment, unit, target);
+}
+
+function keepsHeadroom({ problem, free }: Assignment, unit: number, target: number): boolean {
   const { memoryCeiling, memoryBudget } = problem;
   if (
     memoryCeiling !== undefined &&
@@ -84,7 +95,7 @@ function isSuitable(assignment: Assignment, unit: number, target: number): boole
   return (
     isWelcome(assignment, unit, target) &&
     leavesRoom(assignment, unit, target) &&
-    !isSaturatedFor(assignment, unit, target)
+    KEEPS_LIMIT.Saturation(assignment, unit, target)
   );
 }
 
@@ -94,12 +105,12 @@ function mayBeUnsuitable(assignment: Assignment, unit: number, target: number): 
     isNecessary(assignment, unit, target) ||
     (isFromFullNode(assignment, unit) &&
       leavesRoom(assignment, unit, target, RELIEF_EXCEPTIONS) &&
-      !isSaturatedFor(assignment, unit, target))
+      KEEPS_LIMIT.Saturation(assignment, unit, target))
   );
 }
 
-function isSaturatedFor({ problem, place }: Assignment, unit: number, target: number): boolean {
-  return !problem.allowsSaturatedTargets && problem.saturated?.rejects(unit, target, place) === true;
+function avoidsSaturation({ problem, place }: Assignment, unit: number, target: number): boolean {
+  return problem.allowsSaturatedTargets === true || !problem.saturated?.rejects(unit, target, place);
 }
 
 /** Whether the target stays within the budgets of the problem's limits with the unit on it. */

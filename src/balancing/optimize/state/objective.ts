@@ -84,7 +84,10 @@ export function isSatisfied({ unmet, overfull, overcommitted, unpreferred, exces
   return unmet + overfull + overcommitted + unpreferred + excess === 0;
 }
 
-function overcommittedOf({ problem: { isCounted }, room }: Assignment): number {
+export function overcommittedOf({
+  problem: { isCounted },
+  room,
+}: Pick<Assignment, 'problem' | 'room'>): number {
   const excessOn = (node: number) =>
     room.reduce((sum, left) => sum + Math.max(0, Math.ceil(-at(left, node) - EPSILON)), 0);
   return isCounted.reduce((sum, counted, node) => (counted ? sum + excessOn(node) : sum), 0);

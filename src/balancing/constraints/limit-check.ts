@@ -1,0 +1,76 @@
+import { sumBy } from '../../lib/collections.ts';
+import { currentLoad } from '../load/load.ts';
+import { NOTICEABLE_CPU_SHARE } from '../load/minimum-gain.ts';
+import type { TargetBlock } from '../model/block.ts';
+import type { Guest, OnlineNode } from '../model/cluster.ts';
+import type { BalanceSettings } from '../model/plan.ts';
+import { FULL_CAPACITY } from '../model/thresholds.ts';
+import type { ClusterIndex } from '../rules/cluster-index.ts';
+import { type Budget, exceeds } from './budget.ts';
+import { headroomBlock } from './headroom.ts';
+import { measureKeptRoom } from './kept-room.ts';
+import { measureOvercommitment } from './overcommitment.ts';
+import { type Saturations, saturationBlock } from './saturated-nodes.ts';
+import { type BudgetLimit, type CustomLimit, isBudgetLimit, type TargetLimit } from './target-limits.ts';
+
+/** Returns the budgets of all limits. A limit may have several, or none if it is switched off. */
+export function measureBudgets(
+  index: ClusterIndex,
+  { memory, cpu } = measureOvercommitment(index),
+): readonly Budget[] {
+  const keptRoom: readonly Budget[] = measureKeptRoom(index);
+  const keptRoomOf = <Limit extends BudgetLimit>(limit: Limit) =>
+    keptRoom.filter((budget): budget is Budget<Limit> => budget.limit === limit);
+  const budgets: { readonly [Limit in BudgetLimit]: readonly Budget<Limit>[] } = {
+    Overcommit: [memory, cpu],
+    HostRoom: keptRoomOf('HostRoom'),
+    StoppedRoom: keptRoomOf('StoppedRoom'),
+  };
+  return Object.values(budgets).flat();
+}
+
+/** Returns the fraction of its CPUs that a target may use, if more busy CPUs would take it noticeably above that. */
+export function exceededCpuLimit(
+  addedCpus: number,
+  { stats }: OnlineNode,
+  { strategy, weights, relieveAbove }: BalanceSettings,
+): number | undefined {
+  const limit = strategy === 'Optimize' ? relieveAbove.cpu : FULL_CAPACITY;
+  const addedShare = addedCpus / stats.cpuThreads;
+  const isExceeded = addedShare >= NOTICEABLE_CPU_SHARE && stats.cpuUsedShare + addedShare > limit;
+  return isExceeded && weights.cpu > 0 ? limit : undefined;
+}
+
+/** Whether the strategy applies `exceededCpuLimit` itself. Optimize goes by average loads, and pve-cslb has no such limit. */
+function limitsPresentCpu({ strategy, minimumGain }: BalanceSettings): boolean {
+  return strategy === 'Cslb' && minimumGain > 0;
+}
+
+type LimitCheck = (moved: readonly Guest[], target: OnlineNode) => TargetBlock | undefined;
+
+/** Returns a function that names the first of some limits which the guests of one migration would exceed. */
+export function createLimitCheck(index: ClusterIndex, saturations: Saturations) {
+  let budgets: readonly Budget[] | undefined;
+  const customChecks: Readonly<Record<CustomLimit, LimitCheck>> = {
+    Headroom: (moved, target) => headroomBlock(moved, target, index),
+    Saturation: (moved, target) => saturationBlock(moved, target, saturations),
+    Cpu(moved, target) {
+      const cpus = sumBy(moved, (guest) => currentLoad(guest).busyCpus);
+      return limitsPresentCpu(index.settings) && exceededCpuLimit(cpus, target, index.settings)
+        ? { kind: 'NoGain' }
+        : undefined;
+    },
+  };
+  function blockBy(limit: TargetLimit, moved: readonly Guest[], target: OnlineNode): TargetBlock | undefined {
+    if (!isBudgetLimit(limit)) return customChecks[limit](moved, target);
+    budgets ??= measureBudgets(index);
+    return budgets
+      .find((budget) => budget.limit === limit && exceeds(sumBy(moved, budget.taken), budget.left(target)))
+      ?.block(target);
+  }
+  return (moved: readonly Guest[], target: OnlineNode, limits: readonly TargetLimit[]) =>
+    limits.reduce<TargetBlock | undefined>(
+      (block, limit) => block ?? blockBy(limit, moved, target),
+      undefined,
+    );
+}
