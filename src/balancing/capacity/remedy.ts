@@ -19,6 +19,8 @@ import { asRestarted, localDependency } from './recovery/restart.ts';
  * setting is preferred to adding memory.
  */
 export function findRemedy(model: FailoverModel, placement: LossPlacement, shouldStop: TimeCheck): string {
+  if (needsStaticScheduler(model, placement))
+    return 'set the HA scheduler to static in the datacenter options';
   const { loss, unplaced, restarts, migrations } = placement;
   const { index } = model;
   const nodes = openNodes(model, loss.nodes);
@@ -42,11 +44,6 @@ export function findRemedy(model: FailoverModel, placement: LossPlacement, shoul
       )?.name;
   };
 
-  const isMisdirected = unplaced.every(({ haNode, obstacle }) => haNode !== undefined && !obstacle);
-  if (isMisdirected && (model.cluster.ha.scheduler ?? 'basic') === 'basic') {
-    const { answer } = placeAfterLoss(model, loss, () => true, 'static');
-    if (answer === 'Yes') return 'set the HA scheduler to static in the datacenter options';
-  }
   const fixes = new Set<string>();
   const short = new Set<string>();
   const needingRoom = new Set<number>();
@@ -72,6 +69,13 @@ export function findRemedy(model: FailoverModel, placement: LossPlacement, shoul
     missing.size > 0 ? [adviseOnMemory(model, placement, { missing, needingRoom }, shouldStop)] : [];
   const all = [...memory, ...fixes];
   return all.length === 0 ? 'relax the required rules of these guests' : abbreviateList(all, 2, '; ');
+}
+
+/** Whether the guests only lack a place because HA's basic scheduler sends them to the wrong nodes. */
+function needsStaticScheduler(model: FailoverModel, { loss, unplaced }: LossPlacement): boolean {
+  const isMisdirected = unplaced.every(({ haNode, obstacle }) => haNode !== undefined && !obstacle);
+  if (!isMisdirected || (model.cluster.ha.scheduler ?? 'basic') !== 'basic') return false;
+  return placeAfterLoss(model, loss, () => true, 'static').answer === 'Yes';
 }
 
 interface Shortage {

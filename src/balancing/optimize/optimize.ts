@@ -160,13 +160,10 @@ function searchAmong(
   return { solution, blocked, undecided, cpu, isRepeated, unsettledLoad };
 }
 
-function describePlan(
-  index: ClusterIndex,
-  { solution, blocked, undecided, cpu, isRepeated, unsettledLoad }: SearchOutcome,
-  { wasUp }: TimeoutTracker,
-): Plan {
+function describePlan(index: ClusterIndex, outcome: SearchOutcome, { wasUp }: TimeoutTracker): Plan {
   const { cluster, settings } = index;
-  const { problem, found, relieved = [], slightGain } = solution;
+  const { solution, blocked, undecided, cpu } = outcome;
+  const { problem, found, relieved = [] } = solution;
   const stuck = countStuckGuests(problem.units, index);
   const assessed = (assignment: Assignment) => assess(assignment, stuck, cpu);
   const now = assessed(currentAssignment(problem));
@@ -175,11 +172,6 @@ function describePlan(
   // `end` also includes the migrations that `maxMigrations` cut from the plan, because the next balancing run
   // may execute them.
   const end = found === undefined ? now : assessed(found.whole);
-  // The load alone may justify a plan, regardless of rules, drains and full nodes.
-  const uneven = now.lasting.resources
-    .filter(({ name, spread }) => spread > balancingThreshold(settings, name) + EPSILON)
-    .map(({ name }) => name);
-  const evensOut = migrations.length > 0 && relieved.length === 0 && !now.ignoresSpreads && uneven.length > 0;
   const isCpuIgnored =
     !now.ignoresSpreads && !isWithinTolerance(now.imbalance) && isWithinTolerance(now.lasting);
   const contended = strainedNodes(now.assignment, cpu?.timeline.nodes ?? [], settings)
@@ -189,7 +181,7 @@ function describePlan(
     undecided !== undefined || end.isAcceptable ? [] : explainStayingGuests(index, end.assignment);
   const skipped = [...blocked, ...staying].sort((left, right) => left.vmid - right.vmid);
   const cpuSpread = isCpuIgnored && cpu ? whyCpuIsAccepted(cpu.timeline, settings) : undefined;
-  const plan = {
+  const plan: UnjudgedPlan = {
     strategy: 'Optimize',
     imbalance: now.imbalance,
     nodes: assessNodes(cluster, settings, nodeOutcomes(after.assignment, migrations)),
@@ -202,8 +194,7 @@ function describePlan(
       ...findUnreportedPressure(cluster, settings),
       ...overfillProblems(now.assignment, end.assignment),
     ],
-    evensOut: !evensOut ? 'No' : found?.isWhole ? 'Wholly' : 'InPart',
-    ...(evensOut && { evenedResources: uneven }),
+    ...describeEvening(solution, now, settings),
     imbalanceIsNew:
       !cpu?.isLasting && !isWithinTolerance(now.lasting) && wasWellWithinTolerance(now.assignment, settings),
     ...(cpuSpread && { cpuSpread }),
@@ -212,29 +203,64 @@ function describePlan(
     idleBelow: problem.evensOutLoad && now.ignoresSpreads ? settings.ignoreBelow : undefined,
     unmet: { before: now.unmet, after: after.unmet },
     ...(settings.placement.drainNodes.length > 0 && { undrained: countUndrainedGuests(index) }),
-  } as const;
+  };
   if (undecided !== undefined) return { ...plan, result: { kind: 'Undecided', reason: undecided } };
-  if (migrations.length > 0) {
-    const kind = now.isAcceptable && relieved.length === 0 ? 'Balanced' : 'Imbalanced';
-    const dominantGuests = end.isAcceptable ? [] : findDominantGuests(cluster, now.assignment);
-    return { ...plan, ...(dominantGuests.length > 0 && { dominantGuests }), result: { kind } };
+  if (migrations.length === 0)
+    return now.isAcceptable
+      ? judgeAcceptable(plan, now, outcome, index)
+      : judgeUnimproved(plan, now, outcome, index);
+  const kind = now.isAcceptable && relieved.length === 0 ? 'Balanced' : 'Imbalanced';
+  const dominantGuests = end.isAcceptable ? [] : findDominantGuests(cluster, now.assignment);
+  return { ...plan, ...(dominantGuests.length > 0 && { dominantGuests }), result: { kind } };
+}
+
+type UnjudgedPlan = Omit<Plan, 'result'>;
+type AssessedAssignment = ReturnType<typeof assess>;
+
+/** Says whether the load alone justifies the migrations, regardless of rules, drains and full nodes. */
+function describeEvening(
+  { found, relieved = [] }: Solution,
+  now: AssessedAssignment,
+  settings: BalanceSettings,
+): Pick<Plan, 'evensOut' | 'evenedResources'> {
+  if (!found?.migrations.length || relieved.length > 0 || now.ignoresSpreads) return { evensOut: 'No' };
+  const evenedResources = now.lasting.resources
+    .filter(({ name, spread }) => spread > balancingThreshold(settings, name) + EPSILON)
+    .map(({ name }) => name);
+  if (evenedResources.length === 0) return { evensOut: 'No' };
+  return { evensOut: found.isWhole ? 'Wholly' : 'InPart', evenedResources };
+}
+
+/** Adds the result to an empty plan for a cluster that needs no migration. */
+function judgeAcceptable(
+  plan: UnjudgedPlan,
+  now: AssessedAssignment,
+  { blocked, unsettledLoad }: SearchOutcome,
+  index: ClusterIndex,
+): Plan {
+  if (unsettledLoad !== undefined && now.imbalance.value !== undefined) {
+    return { ...plan, result: { kind: 'Undecided', reason: unsettledLoad, awaitsLoadHistory: true } };
   }
-  if (now.isAcceptable) {
-    if (unsettledLoad !== undefined && now.imbalance.value !== undefined) {
-      return { ...plan, result: { kind: 'Undecided', reason: unsettledLoad, awaitsLoadHistory: true } };
-    }
-    // Do not report the cluster as balanced if a drain is impossible. A user may take that as the signal to
-    // power off the node.
-    const reason = whyDrainImpossible(plan.problems);
-    if (reason !== undefined)
-      return { ...plan, result: { kind: 'Exhausted', reason, isDrainImpossible: true } };
-    const lasts = cpuSpread === 'Harmless' || cpuSpread === 'NotWorthwhile';
-    return { ...plan, ...(lasts && loadFindings(index, now, blocked)), result: { kind: 'Balanced' } };
-  }
+  // Do not report the cluster as balanced if a drain is impossible. A user may take that as the signal to
+  // power off the node.
+  const reason = whyDrainImpossible(plan.problems);
+  if (reason !== undefined)
+    return { ...plan, result: { kind: 'Exhausted', reason, isDrainImpossible: true } };
+  const lasts = plan.cpuSpread === 'Harmless' || plan.cpuSpread === 'NotWorthwhile';
+  return { ...plan, ...(lasts && loadFindings(index, now, blocked)), result: { kind: 'Balanced' } };
+}
+
+/** Adds the result to an empty plan for a cluster that the search could not improve. */
+function judgeUnimproved(
+  plan: UnjudgedPlan,
+  now: AssessedAssignment,
+  { solution: { slightGain }, blocked, cpu, isRepeated }: SearchOutcome,
+  index: ClusterIndex,
+): Plan {
   const explained = { ...plan, ...loadFindings(index, now, blocked) };
   // A timeout does not matter here: whether a node is short of CPU does not depend on the search.
   const isPlacementMet = now.unmet === 0 && whyDrainImpossible(plan.problems) === undefined;
-  const unevenCpu = isPlacementMet ? findUnevenCpu(now.assignment, settings, cpu) : undefined;
+  const unevenCpu = isPlacementMet ? findUnevenCpu(now.assignment, index.settings, cpu) : undefined;
   if (unevenCpu !== undefined) {
     return {
       ...explained,
@@ -252,7 +278,7 @@ function describePlan(
 
 function loadFindings(
   { cluster, settings }: ClusterIndex,
-  now: ReturnType<typeof assess>,
+  now: AssessedAssignment,
   blocked: readonly SkippedGuest[],
 ): LoadFindings {
   const hasBoundGuests = blocked.some(({ block }) => isAboutPermission(block));

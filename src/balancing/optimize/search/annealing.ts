@@ -7,7 +7,7 @@ import {
   currentAssignment,
   mustLeave,
 } from '../state/assignment.ts';
-import type { AnnealingEffort } from '../state/deadlines.ts';
+import type { AnnealingEffort, Deadlines } from '../state/deadlines.ts';
 import { isOverfilledInSum, lacksMemoryInSum } from '../state/full-nodes.ts';
 import { totalPenalty } from '../state/load-goal.ts';
 import { isBetter, isSatisfied, isWorthwhile, type Score, scoreOf } from '../state/objective.ts';
@@ -75,7 +75,7 @@ export function anneal({ assignment: best, held, goal, deadlines }: GreedyState,
   const minCost = sumBy(problem.units.keys(), (unit) => (mustLeave(problem, unit) ? costOf(unit) : 0));
   if (isSatisfied(score) && score.cost <= minCost + 1) return;
   const budget = budgetFor(pairs, problem.onlyRepairs, deadlines.effort);
-  for (const { initialTemperature, changes, isShort } of runsFor(pairs, budget, isBrief)) {
+  for (const run of runsFor(pairs, budget, isBrief)) {
     const assignment = cloneAssignment(best);
     const walk: Walk = {
       assignment,
@@ -88,29 +88,60 @@ export function anneal({ assignment: best, held, goal, deadlines }: GreedyState,
       penaltyPrice,
       temperature: 0,
     };
-    for (let change = 0; change < changes; change += 1) {
-      if (change % STRIDE === 0) {
-        if (deadlines.isStopped()) return;
-        deadlines.effort.changes += STRIDE;
-        walk.temperature =
-          meanCost * initialTemperature * (FINAL_TEMPERATURE / initialTemperature) ** (change / changes);
-        // Keep raising `penaltyPrice` while any node's load is outside its desired range.
-        walk.penaltyPrice =
-          totalPenalty(walk) > 1e-9
-            ? walk.penaltyPrice * 1.05
-            : Math.max(penaltyPrice / 6, walk.penaltyPrice / 1.05);
-      }
-      if (!changeAtRandom(walk) || !mayBeBetter(assignment, score)) continue;
-      const found = scoreOf(assignment);
-      if (!isBetter(found, score)) continue;
-      score = found;
-      copyAssignment(assignment, best);
-    }
+    const reached = cool(walk, run, { best, score, meanCost, deadlines });
+    if (reached === undefined) return;
+    score = reached;
     if (isBrief && isSatisfied(score)) return;
     // If the gain so far is too small to justify a plan, further runs are unlikely to help. Skip them to save
     // CPU time, because the operator repeats this search every few minutes.
-    if (!isShort && !isWorthwhile(score, present, problem)) return;
+    if (!run.isShort && !isWorthwhile(score, present, problem)) return;
   }
+}
+
+interface AnnealingRun {
+  /** A multiple of the mean migration cost. */
+  readonly initialTemperature: number;
+  readonly changes: number;
+  /** Whether this is the quick first run of brief annealing. */
+  readonly isShort: boolean;
+}
+
+interface RunContext {
+  /** The best assignment so far, which has this `score`. */
+  readonly best: Assignment;
+  readonly score: Score;
+  readonly meanCost: number;
+  readonly deadlines: Deadlines;
+}
+
+/** Makes one run, and copies each improvement to `best`. Returns the best score, or undefined once the time is up. */
+function cool(
+  walk: Walk,
+  { initialTemperature, changes }: AnnealingRun,
+  context: RunContext,
+): Score | undefined {
+  const { best, meanCost, deadlines } = context;
+  const { assignment, penaltyPrice } = walk;
+  let { score } = context;
+  for (let change = 0; change < changes; change += 1) {
+    if (change % STRIDE === 0) {
+      if (deadlines.isStopped()) return undefined;
+      deadlines.effort.changes += STRIDE;
+      walk.temperature =
+        meanCost * initialTemperature * (FINAL_TEMPERATURE / initialTemperature) ** (change / changes);
+      // Keep raising `penaltyPrice` while any node's load is outside its desired range.
+      walk.penaltyPrice =
+        totalPenalty(walk) > 1e-9
+          ? walk.penaltyPrice * 1.05
+          : Math.max(penaltyPrice / 6, walk.penaltyPrice / 1.05);
+    }
+    if (!changeAtRandom(walk) || !mayBeBetter(assignment, score)) continue;
+    const found = scoreOf(assignment);
+    if (!isBetter(found, score)) continue;
+    score = found;
+    copyAssignment(assignment, best);
+  }
+  return score;
 }
 
 /** Returns the most random changes that the next annealing may try. */
@@ -120,7 +151,7 @@ function budgetFor(pairs: number, onlyRepairs: boolean, spent: AnnealingEffort):
 }
 
 /** Divides the budget of random changes among the runs. */
-function runsFor(pairs: number, budget: number, isBrief: boolean) {
+function runsFor(pairs: number, budget: number, isBrief: boolean): readonly AnnealingRun[] {
   const hasHotRuns = budget / pairs >= MIN_CHANGES_FOR_HOT_RUNS;
   const temperatures = hasHotRuns ? RUNS : [COOL];
   const changes = Math.min(budget, CHANGES_PER_PAIR * pairs) / temperatures.length;

@@ -60,24 +60,39 @@ export function searchExhaustively(
     for (const { unit, target } of migrations) moveUnit(reached, unit, target);
     const found = { ...scoreOf(reached), cost };
     if (isBetter(found, score)) [best, score] = [path, found];
-    for (const { unit, keys } of choices) {
-      const source = at(reached.place, unit);
-      const others = key - (keys.get(source) ?? 0);
-      const nextCost = cost + at(problem.migrationCost, unit);
-      for (const [target, own] of keys) {
-        const next = others + own;
-        if (nextCost >= at(costs, next)) continue;
-        if (!mayMigrate(reached, unit, target)) continue;
-        costs[next] = nextCost;
-        paths.push({ key: next, migrations: [...migrations, { unit, source, target }], cost: nextCost });
-      }
-    }
+    paths.push(...cheaperExtensions(path, reached, choices, costs));
   }
   const end = reachedBy(problem, best.migrations);
   // Try to reorder the migrations so that the most useful ones come first.
   const order = orderMigrations(problem, end.place, goal, deadlines);
   const isAsCheap = order.complete && costOfMoves(problem, order.migrations) <= best.cost + 1;
   return isAsCheap ? order : orderOf(best.migrations, end);
+}
+
+/**
+ * Returns the paths that are one migration longer, and the cheapest so far to their assignments. `path` leads to
+ * `reached`. `costs` has the lowest known cost by key, and is updated.
+ */
+function cheaperExtensions(
+  { key, migrations, cost }: Path,
+  reached: Assignment,
+  choices: readonly Choice[],
+  costs: Float64Array,
+): readonly Path[] {
+  const paths: Path[] = [];
+  for (const { unit, keys } of choices) {
+    const source = at(reached.place, unit);
+    const others = key - (keys.get(source) ?? 0);
+    const nextCost = cost + at(reached.problem.migrationCost, unit);
+    for (const [target, own] of keys) {
+      const next = others + own;
+      if (nextCost >= at(costs, next)) continue;
+      if (!mayMigrate(reached, unit, target)) continue;
+      costs[next] = nextCost;
+      paths.push({ key: next, migrations: [...migrations, { unit, source, target }], cost: nextCost });
+    }
+  }
+  return paths;
 }
 
 /**
