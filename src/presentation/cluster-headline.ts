@@ -10,7 +10,14 @@ import { type MovabilitySummary, movabilityText, summarizeMovability } from './m
 import { maintenanceProblems } from './problems/condition-problems.ts';
 import { findProblems } from './problems/find-problems.ts';
 import { withLeaseCaveat } from './problems/staleness.ts';
-import { approvalState, maintenanceMessage, readyMessage, withSuspensionNote } from './readiness.ts';
+import {
+  approvalState,
+  exclusionWarnings,
+  maintenanceMessage,
+  readyMessage,
+  readyWarnings,
+  withSuspensionNote,
+} from './readiness.ts';
 import { isMaintaining } from './view-maintenance.ts';
 
 type Headline = Pick<ClusterView, 'indicator' | 'headline' | 'why'>;
@@ -40,7 +47,7 @@ export function summarizeCluster(
   now: number,
   namesSettings = true,
   messageOf = readyMessage,
-): Headline & Pick<ClusterView, 'problems' | 'movability'> {
+): Headline & Pick<ClusterView, 'problems' | 'movability'> & { readonly warnings: readonly string[] } {
   const problems = findProblems(facts, now);
   const described = describeActivity(facts, messageOf);
   const activity = { ...described, why: withLeaseCaveat(described.why, facts) };
@@ -49,14 +56,16 @@ export function summarizeCluster(
   const summary = isMaintaining(facts)
     ? undefined
     : summarizeMovability(facts.policy?.status?.movability, namesSettings);
-  if (!worst) return { ...activity, ...withMovability(activity, summary, facts), problems };
   const isHidden = hidesActivity(problems);
+  const warnings = [...exclusionWarnings(facts.policy), ...(isHidden ? [] : readyWarnings(facts.policy))];
+  if (!worst) return { ...activity, ...withMovability(activity, summary, facts), problems, warnings };
   return {
     indicator: SEVERITY_INDICATORS[worst.severity],
     headline: `${facts.name}: ${worst.title}.`,
     why: isHidden ? '' : activity.why,
     movability: summary && !isHidden ? movabilityText(summary) : undefined,
     problems,
+    warnings,
   };
 }
 

@@ -18,6 +18,8 @@ export interface ClusterView extends NodesView {
   readonly headline: string;
   /** Everything that is wrong, worst first. The headline names the first problem. */
   readonly problems: readonly ProblemView[];
+  /** What the last evaluation warns of, such as a rule that matches nothing. Each has a line of its own. */
+  readonly warnings?: readonly string[];
   /** The first migrations of a policy's plan that has not started, in a sentence. */
   readonly nextMigrations?: string | undefined;
   /** Absent without Kubernetes, where a plan has no state. */

@@ -52,7 +52,12 @@ export function approvalState(policy: PolicyFacts): 'Approved' | 'Awaited' | und
 export function exclusionWarnings(policy: PolicyFacts | undefined): readonly string[] {
   const { evaluation, observedGeneration } = policy?.status ?? {};
   const isCurrent = observedGeneration === policy?.metadata?.generation;
-  return evaluation?.unmatchedExclusions && isCurrent ? [`Warning: ${evaluation.unmatchedExclusions}`] : [];
+  return evaluation?.unmatchedExclusions && isCurrent ? [evaluation.unmatchedExclusions] : [];
+}
+
+/** Returns the warnings that `readyMessage` and `readyRemarks` leave out. */
+export function readyWarnings(policy: PolicyFacts | undefined): readonly string[] {
+  return (policy && readyEvaluation(policy)?.warnings) ?? [];
 }
 
 /** Appends since when the object is suspended and how to resume it, once the operator has reported that. */

@@ -17,7 +17,7 @@ import { hidesActivity, leadingMaintenance, summarizeCluster } from './cluster-h
 import { type ClusterView, isOutdated, type PlanView, type PolicyView } from './cluster-view.ts';
 import { currentNodes, offlineNames } from './current-nodes.ts';
 import { describeNextMigrations, planHeading } from './plan-heading.ts';
-import { approvalState, exclusionWarnings, readyRemarks } from './readiness.ts';
+import { approvalState, readyRemarks } from './readiness.ts';
 import { viewStrategyAdvice } from './strategy-advice.ts';
 import { viewFailover } from './view-failover.ts';
 import { isMaintaining, viewMaintenance } from './view-maintenance.ts';
@@ -86,7 +86,6 @@ export function viewCluster(facts: ClusterFacts, now: number): Omit<ClusterView,
     ...view,
     nextMigrations: leading && describeNextMigrations(leading),
     strategyAdvice: isMaintaining(facts) ? undefined : viewStrategyAdvice(policy),
-    notes: exclusionWarnings(policy),
     // Migrations postpone evaluations, and beside a maintenance's message, a countdown would seem to be its own.
     next: status.activity === 'Migrating' || quoted ? undefined : status.nextEvaluationTime,
     failover: viewFailover(facts, now),

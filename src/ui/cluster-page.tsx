@@ -25,7 +25,7 @@ interface ClusterPageProps {
 export function ClusterPage({ cluster, source, actions, isStale }: ClusterPageProps) {
   const { indicator, headline, problems, why, next, failover, notes, policy, plan, history, maintenances } =
     cluster;
-  const { nextMigrations, planHeading } = cluster;
+  const { nextMigrations, planHeading, warnings } = cluster;
   const showsFailover = !problems.some(
     ({ kind }) => kind === 'NoFailover' || (kind === 'PolicyNotReady' && failover?.isFailure),
   );
@@ -39,10 +39,19 @@ export function ClusterPage({ cluster, source, actions, isStale }: ClusterPagePr
       <Problems problems={problems} />
       {nextMigrations && <p class="why lead">{nextMigrations}</p>}
       {planHeading?.effect && <p class="why lead">{planHeading.effect}</p>}
+      {planHeading && (
+        <p class="why">
+          <PlanState {...planHeading} />
+        </p>
+      )}
       <p class="why">
-        {planHeading && <PlanState {...planHeading} />} <QuotedCode text={why} />{' '}
-        {next && !isStale && <Countdown to={next} />}
+        <QuotedCode text={why} /> {next && !isStale && <Countdown to={next} />}
       </p>
+      {warnings?.map((warning) => (
+        <p class="why warning" key={warning}>
+          <strong>Warning:</strong> <QuotedCode text={warning} />
+        </p>
+      ))}
       {isMaintaining && <Maintenances maintenances={maintenances} />}
       {cluster.strategyAdvice && <StrategyAdvice {...cluster.strategyAdvice} />}
       {failover && showsFailover && (

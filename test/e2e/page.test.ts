@@ -38,7 +38,7 @@ describe('the web UI, in a real browser,', () => {
 
   /** Opens the web UI, and collects its errors and Content Security Policy violations in `faults`. */
   async function open(address: string): Promise<{ readonly page: Page; readonly faults: readonly string[] }> {
-    const page = await browser.newPage({ reducedMotion: 'reduce' });
+    const page = await browser.newPage({ reducedMotion: 'reduce', timezoneId: 'Europe/Berlin' });
     const faults: string[] = [];
     page.on('pageerror', (error) => faults.push(error.message));
     page.on('console', (message) => {
@@ -106,6 +106,31 @@ describe('the web UI, in a real browser,', () => {
 
     await headline(page, 'Nothing balances lab.');
     expect(await page.getByText('This policy').count()).to.equal(0);
+    expect(faults).to.deep.equal([]);
+  });
+
+  it('gives a window and an expiry in local time, and each warning a paragraph', async () => {
+    const world = createPolicyWorld();
+    const rules = ['dns', 'web'].map((name) => ({ name, type: 'AntiAffinity', guests: { names: [name] } }));
+    const windows = [{ schedule: '0 22 * * *', duration: '2h', timeZone: 'Europe/Berlin' }];
+    world.apply('lab', { spec: { mode: 'Approve', windows, placement: { rules } } });
+    await world.run(60_000);
+    const now = world.clock.now();
+    const clusters = viewClusters({ policies: [world.policy()], clusters: [], maintenances: [] }, now);
+    const state = { source: 'A test', clusters, outage: null, denials: {} };
+    writeFileSync(join(folder, 'window.html'), savedDocument(await pageAssets(), { state, guests: {} }));
+    const { page, faults } = await open('about:blank');
+    await page.clock.setFixedTime(now);
+    await page.goto(pathToFileURL(join(folder, 'window.html')).href);
+
+    await page.getByText(/^No window is open\. The next one opens at 22:00 CET \(in 20h59m\)\./).waitFor();
+    await page.getByText(/expires in 24h\)\. The plan expires at 01:00 CET on Fri 2 Jan\.$/).waitFor();
+    const warnings = await page.locator('p', { hasText: 'In spec.placement' }).allInnerTexts();
+    expect(warnings.map((text) => text.split(' ', 5).join(' '))).to.deep.equal([
+      "Warning: In spec.placement, rule 'dns'",
+      "Warning: In spec.placement, rule 'web'",
+    ]);
+    expect(await accessibilityViolations(page)).to.deep.equal([]);
     expect(faults).to.deep.equal([]);
   });
 

@@ -19,6 +19,8 @@ const KINDS = [
       'emptiedNodes[].fewestGuests',
       'emptiedNodes[].user',
       'evaluation.violations',
+      'evaluation.warnings',
+      'evaluation.warnings[]',
       'failingTargets',
       'failingTargets[].failures',
       'halfwayGuests',

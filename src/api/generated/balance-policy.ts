@@ -483,6 +483,12 @@ export interface BalancePolicyStatus {
      */
     readonly unmatchedExclusions?: string;
     /**
+     * The other warnings in the message of `Ready`.
+     *
+     * Items: A warning.
+     */
+    readonly warnings?: readonly string[];
+    /**
      * What an exhausted plan's remedy allows (Restart, LocalDisks, Replicas). Empty for another remedy.
      *
      * Items: A permission.

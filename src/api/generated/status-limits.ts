@@ -12,6 +12,8 @@ export const POLICY_LIMITS = {
   'emptiedNodes[].fewestGuests': 1000000,
   'emptiedNodes[].user': 64,
   'evaluation.violations': 1024,
+  'evaluation.warnings': 12,
+  'evaluation.warnings[]': 1024,
   'failingTargets': 16,
   'failingTargets[].failures': 1000,
   'halfwayGuests': 16,

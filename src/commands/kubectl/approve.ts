@@ -4,10 +4,10 @@ import { invalidInput } from '../../lib/errors.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import { planAwaitingApproval } from '../../policy/evaluation/approval.ts';
 import { earliestOpenTime } from '../../policy/windows.ts';
-import { relativeTime } from '../../presentation/relative-time.ts';
+import { localTime, type Reader, relativeTime } from '../../presentation/relative-time.ts';
 import { BALANCE_POLICIES, type StoredPolicy } from '../../resources/kinds.ts';
 import { policyOf } from '../../resources/stored-policy.ts';
-import { fitTerminal } from '../terminal/fit-terminal.ts';
+import { fitTerminal, readerAt } from '../terminal/fit-terminal.ts';
 import { planLines, tableViewOf } from '../terminal/plan-lines.ts';
 import { annotate } from './shared/objects.ts';
 import { policyCommand, reportOf, titleOf } from './shared/policy-command.ts';
@@ -27,7 +27,7 @@ export const approve = policyCommand({
       throw invalidInput(`another plan waits now, ${id}. ${advice}`);
     }
     await annotate(client, BALANCE_POLICIES, policy.metadata, { [APPROVE]: id });
-    const approved = `Approved plan ${id} of ${titleOf(policy)}. ${describeStart(policy, io.clock.now())}:`;
+    const approved = `Approved plan ${id} of ${titleOf(policy)}. ${describeStart(policy, readerAt(io))}:`;
     const table = planLines(
       migrations.map((entry) => ({ ...entry, state: 'Waiting' })),
       tableViewOf(io, style),
@@ -45,11 +45,12 @@ export const approve = policyCommand({
   },
 });
 
-function describeStart({ spec }: StoredPolicy, now: number): string {
+function describeStart({ spec }: StoredPolicy, reader: Reader): string {
+  const { now } = reader;
   const start = earliestOpenTime(spec.windows, now);
   if (start === now) return 'These guests will move';
   const time = formatTime(start);
-  return `The next window ${relativeTime(time, now, 'opens', 'opened')}, at ${time}. These guests will move then, if that is still needed and harmless`;
+  return `The next window ${relativeTime(time, now, 'opens', 'opened')}, at ${localTime(time, reader)}. These guests will move then, if that is still needed and harmless`;
 }
 
 /**

@@ -7,9 +7,10 @@ import type { PlanView } from '../../presentation/cluster-view.ts';
 import { summarizeMovability } from '../../presentation/movability-summary.ts';
 import { planHeading } from '../../presentation/plan-heading.ts';
 import { approvalState, readyRemarks } from '../../presentation/readiness.ts';
-import { describePlanState, relativeTime } from '../../presentation/relative-time.ts';
+import { describePlanExpiry, describePlanState, relativeTime } from '../../presentation/relative-time.ts';
 import { viewPlan } from '../../presentation/view-migrations.ts';
 import type { StoredPolicy } from '../../resources/kinds.ts';
+import { readerAt } from '../terminal/fit-terminal.ts';
 import { planLines, type TableView, tableViewOf } from '../terminal/plan-lines.ts';
 import { wrapText } from '../terminal/table.ts';
 import { outputPerPolicy, type PolicyCommandInput, policyCommand } from './shared/policy-command.ts';
@@ -71,7 +72,10 @@ function planSections(
     maintenanceLines(facts, table),
     present([describePlanState(heading, now), heading.effect]).flatMap((line) => wrap(line)),
     migrationLines(view, table),
-    [...(view.outlook ? wrap(view.outlook) : []), ...activity],
+    [
+      ...present([view.outlook, describePlanExpiry(heading, readerAt(io))]).flatMap((line) => wrap(line)),
+      ...activity,
+    ],
     approvalState(policy) === 'Awaited'
       ? [`Approve it with: ${commandFor('approve', policy)} --plan ${plan.id}`]
       : [],

@@ -11,9 +11,11 @@ import {
   summarizeMaintenance,
 } from '../../presentation/maintenance-progress.ts';
 import { asPast } from '../../presentation/past-migration.ts';
+import { withLocalTimes } from '../../presentation/relative-time.ts';
 import { viewMaintenance } from '../../presentation/view-maintenance.ts';
 import type { StoredMaintenance } from '../../resources/kinds.ts';
 import type { CommandIo } from '../command.ts';
+import { readerAt } from '../terminal/fit-terminal.ts';
 import { canRedraw, createLiveScreen, type LiveScreen } from '../terminal/live-screen.ts';
 import { maintenancePicture } from '../terminal/maintenance-picture.ts';
 import { styleFor } from '../terminal/style.ts';
@@ -40,6 +42,8 @@ export function createProgressDisplay(io: CommandIo) {
   /** The guests that have been announced as back from the current reboot. */
   const returned = new Set<string>();
 
+  const readable = (text: string) => withLocalTimes(printable(text), readerAt(io));
+
   function line(text: string): void {
     const time = new Date(io.clock.now()).toTimeString().slice(0, 8);
     const lines = wrapWithPrefix(`${time} `, printable(text), WIDTH);
@@ -47,13 +51,13 @@ export function createProgressDisplay(io: CommandIo) {
   }
 
   /** Prints a line with whatever of the text and its notes is new. New notes repeat the text. */
-  function once(subject: string, text: string, notes?: string): void {
+  function once(subject: string, text: string, notes?: string, render = printable): void {
     const texts = getOrCreate(printed, subject, () => new Set<string>());
     const newNotes = notes && !texts.has(notes) ? notes : undefined;
     if (texts.has(text) && !newNotes) return;
     const parts = present([text, newNotes]);
     for (const part of parts) texts.add(part);
-    line(parts.join(' '));
+    line(render(parts.join(' ')));
   }
 
   function printMigration(entry: HistoryEntry): void {
@@ -74,7 +78,7 @@ export function createProgressDisplay(io: CommandIo) {
     const gone = now.filter((guest) => !down.includes(guest));
     down = now;
     if (back.length > 0) line(`No longer down for the reboot: ${named(back)}.`);
-    for (const change of changesOf(maintenance)) once(...change);
+    for (const [subject, text, notes] of changesOf(maintenance)) once(subject, text, notes, readable);
     if (gone.length > 0) line(`Down for the reboot: ${named(gone)}.`);
   }
 
@@ -99,7 +103,7 @@ export function createProgressDisplay(io: CommandIo) {
       screen ??= createLiveScreen(io);
       screen.show((size) => [
         ...maintenancePicture(maintenance, { ...size, style, now: io.clock.now() }),
-        ...wrapText(printable(noteOf(maintenance)), size.columns - 1, '  ').map((text) => style('dim', text)),
+        ...wrapText(readable(noteOf(maintenance)), size.columns - 1, '  ').map((text) => style('dim', text)),
       ]);
     },
     /** Leaves the last picture on the terminal, and sums up what has happened. */

@@ -15,6 +15,7 @@ import { mismatchedApproval, type PolicyUpdate } from '../policy.ts';
 import type { Activity } from '../status/activity.ts';
 import { describeDailyLimit } from '../status/daily-limit-notes.ts';
 import { drainedCondition } from '../status/drained-condition.ts';
+import { evaluationSummary, evaluationWarnings, planRemarks } from '../status/evaluation-texts.ts';
 import { describeExchanges } from '../status/exchange-notes.ts';
 import { nodeLossCondition } from '../status/node-loss-condition.ts';
 import {
@@ -26,8 +27,6 @@ import {
   awaitsCpuHistory,
   dataProblem,
   evaluatedConditions,
-  evaluationSummary,
-  planRemarks,
   summarize,
 } from '../status/policy-conditions.ts';
 import type { Assessment } from './assess-policy.ts';
@@ -92,12 +91,14 @@ export function reportFindings(context: EvaluationContext, findings: Findings, n
     ];
     // A run replaces `Ready` at once, which would outdate the summary.
     const summary = acts ? undefined : evaluationSummary(proposal.shownPlan, activity, parts);
+    const warnings = acts ? [] : evaluationWarnings(proposal.shownPlan, parts);
     const evaluation = {
       ...findings.evaluation,
       ...(summary && { summary }),
       ...(!acts &&
         proposal.migrations.length > 0 && { remarks: planRemarks(proposal.shownPlan, activity, parts) }),
       ...(unmatchedExclusions && { unmatchedExclusions }),
+      ...(warnings.length > 0 && { warnings }),
       ...(drained.status === 'False' && { notDrained: shorten(drained.message, MAX_FINDING_LENGTH) }),
     };
     const conditions = withConditions(status.conditions, updates, generation, now);
@@ -128,6 +129,8 @@ function messageParts(
       ...(delay && !approved ? present([`The plan cannot start yet: ${delay.reason}.`, delay.advice]) : []),
       ...describeDip(proposal.basis, live),
       ...describeDailyLimit({ spec: record.policy.spec, status, plan: live.plan, activity }, now),
+    ],
+    clusterWarnings: [
       ...present([describePossiblyHarmed(possiblyHarmedGuests, { isPaused: activity.kind === 'Watching' })]),
       ...describeFailingTargets({ nodes }),
       ...describeMovedBack(abandonedGuests(before.movedBack ?? [])),

@@ -50,6 +50,18 @@ export function describeOtherWarnings({ problems }: Plan, terms = SPEC_TERMS): r
   return describeSpecWarnings({ problems: problems.filter(({ kind }) => kind !== 'Unmatched') }, terms);
 }
 
+/** Returns the warnings of `describeOtherWarnings` with one problem each. The problems beyond three of a kind share one. */
+export function listOtherWarnings({ problems }: Plan, terms = SPEC_TERMS): readonly string[] {
+  return WARNINGS.filter((wanted) => wanted !== 'Unmatched').flatMap((wanted) => {
+    const found = problems.filter(({ kind }) => kind === wanted);
+    const groups = [
+      ...found.slice(0, MAX_LISTED_PROBLEMS).map((each) => [each]),
+      found.slice(MAX_LISTED_PROBLEMS),
+    ];
+    return groups.flatMap((group) => describeSpecWarnings({ problems: group }, terms));
+  });
+}
+
 /** The kinds of problems that are warnings, in the order in which they are shown. */
 const WARNINGS = [
   'Unhonoured',

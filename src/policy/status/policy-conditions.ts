@@ -16,7 +16,7 @@ import type { Run } from '../../migrations/migration-scratch.ts';
 import { nameOf } from '../../migrations/record/companions.ts';
 import { describeNotConverging } from '../../migrations/record/downtime.ts';
 import { describeNothingStarted } from '../../migrations/run/run.ts';
-import { type Activity, closingAdvice, isReadyDuring, waitDuring, waitRemarks } from './activity.ts';
+import { type Activity, closingAdvice, isReadyDuring, waitDuring } from './activity.ts';
 import { describeImpasse, undecidedWait } from './empty-plan.ts';
 import {
   describeOtherWarnings,
@@ -56,11 +56,13 @@ export function dataProblem(cluster: Cluster): DataProblem | undefined {
 type ReadyCondition = Exclude<ConditionUpdate, { readonly status: 'Absent' }>;
 
 /** The parts of the `Ready` message other than the plan summary. */
-interface ReadyMessageParts {
+export interface ReadyMessageParts {
   /** Warnings that contain commands. They come first, so that they are never truncated. */
   readonly warnings?: readonly string[];
-  /** Notes about nodes. */
+  /** Notes on why the plan waits or is short. */
   readonly notes?: readonly string[];
+  /** Warnings about nodes and guests, which follow the notes. */
+  readonly clusterWarnings?: readonly string[];
   readonly terms?: SettingTerms | undefined;
   /** The findings that a command prints by itself, beside this message. */
   readonly printedSeparately?: readonly Finding[];
@@ -98,49 +100,13 @@ export function evaluatedConditions(
   ];
 }
 
-/**
- * Returns `status.evaluation.summary`: the message of `Ready` for a view that lists problems and offers its own
- * way to approve. Returns undefined if such a view can show the message itself.
- */
-export function evaluationSummary(
-  plan: Plan,
-  activity: Activity,
-  parts: ReadyMessageParts,
-): string | undefined {
-  if (
-    (ruleConflictIn(plan) ??
-      describeViolations(plan) ??
-      plan.advice?.fault ??
-      describeUnmatchedExclusions(plan) ??
-      closingAdvice(activity)) === undefined
-  )
-    return undefined;
-  const { message } = readyCondition(plan, activity, parts, SHOWN_SEPARATELY);
-  return shorten([...(parts.warnings ?? []), message].join(' '), MAX_CONDITION_MESSAGE_LENGTH);
-}
-
-/** Returns `status.evaluation.remarks`: the summary for a view that also shows the plan's mode and imbalance itself. */
-export function planRemarks(plan: Plan, activity: Activity, parts: ReadyMessageParts): string {
-  const shortage = describeShortage(plan);
-  const remarks = present([
-    ...(parts.warnings ?? []),
-    ...waitRemarks(activity, parts.terms),
-    shortage && `${shortage}.`,
-    describeViolations(plan) === undefined && describeUnmet(plan),
-    ...describeUnrelieved(plan),
-    ...describePlanningTimeout(plan),
-    ...(parts.notes ?? []),
-    ...describeOtherWarnings(plan, parts.terms),
-  ]);
-  return shorten(remarks.join(' '), MAX_CONDITION_MESSAGE_LENGTH);
-}
-
 /** The findings that have their own field in `status.evaluation`, and that views show by themselves. */
 export const SHOWN_SEPARATELY = [
   'ruleConflict',
   'violations',
   'strategyFault',
   'unmatchedExclusions',
+  'warnings',
 ] as const;
 type Finding = (typeof SHOWN_SEPARATELY)[number];
 
@@ -169,10 +135,10 @@ function conflictWait(conflict: string): Wait {
   return { reason: 'RuleConflict', cause: conflict, advice: 'Correct that.', stalled: true };
 }
 
-function readyCondition(
+export function readyCondition(
   plan: Plan,
   activity: Activity,
-  { notes = [], terms }: ReadyMessageParts,
+  { notes = [], clusterWarnings = [], terms }: ReadyMessageParts,
   omitted: readonly Finding[],
 ): ReadyCondition {
   if (lacksData(plan.result))
@@ -184,7 +150,7 @@ function readyCondition(
   const found = [
     summarizeAfter(impasse, plan, omitted),
     ...notes,
-    ...describeOtherWarnings(plan, terms),
+    ...(omitted.includes('warnings') ? [] : [...clusterWarnings, ...describeOtherWarnings(plan, terms)]),
     ...(unmatched ? [`Warning: ${unmatched}`] : []),
   ].join(' ');
   if (activity.kind === 'Acting') {
@@ -356,7 +322,7 @@ function summarizeAfter(cause: string | undefined, plan: Plan, omitted: readonly
   ].join(' ');
 }
 
-function describeUnrelieved({ unrelievedNodes, result }: Plan): readonly string[] {
+export function describeUnrelieved({ unrelievedNodes, result }: Plan): readonly string[] {
   if (unrelievedNodes === undefined || result.kind === 'Exhausted') return [];
   return [
     `The CPUs of ${abbreviateList(unrelievedNodes)} are contended, but no possible migration would pay off yet.`,

@@ -1,10 +1,18 @@
-/** Renders a message, with text in backquotes as code. Any message may have some. */
+import { LocalTimes } from './times.tsx';
+
+/** Renders a message, with text in backquotes as code and timestamps in local time. Any message may have both. */
 export function QuotedCode({ text }: { readonly text: string }) {
   return (
     <>
       {text
         .split(/`([^`]+)`/)
-        .map((part, index) => (index % 2 === 0 ? part : <code key={`${index}`}>{part}</code>))}
+        .map((part, index) =>
+          index % 2 === 0 ? (
+            <LocalTimes key={`${index}`} text={part} />
+          ) : (
+            <code key={`${index}`}>{part}</code>
+          ),
+        )}
     </>
   );
 }

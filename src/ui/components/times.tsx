@@ -1,7 +1,14 @@
 import { useEffect, useState } from 'preact/hooks';
 import { DAY_MS } from '../../lib/duration.ts';
+import { present } from '../../lib/text/listing.ts';
 import type { PlanHeading } from '../../presentation/cluster-view.ts';
-import { describePlanState, nextEvaluation, relativeTime } from '../../presentation/relative-time.ts';
+import {
+  describePlanExpiry,
+  describePlanState,
+  nextEvaluation,
+  relativeTime,
+  withLocalTimes,
+} from '../../presentation/relative-time.ts';
 
 /** Returns the current time, and re-renders every second while the tab is visible. */
 export function useNow(): number {
@@ -22,7 +29,18 @@ export function Countdown({ to }: { readonly to: string }) {
 
 /** Shows a plan's state, with its live age and expiry. */
 export function PlanState(heading: PlanHeading) {
-  return <>{describePlanState(heading, useNow())}</>;
+  const now = useNow();
+  return <>{present([describePlanState(heading, now), describePlanExpiry(heading, { now })]).join(' ')}</>;
+}
+
+/** Shows a message with its timestamps in local time. Only a message that has some follows the clock. */
+export function LocalTimes({ text }: { readonly text: string }) {
+  const hasTimes = withLocalTimes(text, { now: Date.now() }) !== text;
+  return hasTimes ? <LiveTimes text={text} /> : text;
+}
+
+function LiveTimes({ text }: { readonly text: string }) {
+  return <>{withLocalTimes(text, { now: useNow() })}</>;
 }
 
 /** Shows a live relative time, such as `4m30s ago`. A future time, caused by clock skew, counts as now. */

@@ -3,7 +3,7 @@ import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { countOf } from '../../lib/text/listing.ts';
 import type { ClusterView, MaintenanceView, PlanView, PolicyView } from '../../presentation/cluster-view.ts';
 import type { UiAction } from '../../presentation/ui-data.ts';
-import { shortTime } from '../components/times.tsx';
+import { LocalTimes } from '../components/times.tsx';
 import type { Actions } from './actions.tsx';
 
 interface WithActions {
@@ -117,7 +117,7 @@ function Approval({ policy: { namespace, name }, plan, approvable, actions }: Po
           {isCurrent ? (
             <p>
               This allows {countOf(opened.count, 'migration')}. The plan expires at{' '}
-              {shortTime(opened.expires)}.
+              <LocalTimes text={opened.expires} />.
             </p>
           ) : (
             <p class="failed" role="alert">

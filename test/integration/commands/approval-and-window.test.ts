@@ -35,7 +35,7 @@ describe('the plugin and the web UI outside a migration window', () => {
       expect(page()?.approvable).to.not.equal(undefined);
 
       expect(await printed('approve')).to.include(
-        'The next window opens in 9h59m, at 2026-01-05T22:00:00Z. These guests will move then',
+        'The next window opens in 9h59m, at 22:00 UTC. These guests will move then',
       );
       await world.pass(10_000);
 

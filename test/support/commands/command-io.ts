@@ -61,7 +61,7 @@ export function recordedIo(options: RecordedIoOptions = {}): RecordedIo {
         createDirectTransport,
       );
     },
-    env: options.env ?? {},
+    env: { TZ: 'UTC', ...options.env },
     isTerminal: options.isTerminal ?? options.terminal !== undefined,
     isStderrTerminal: options.isStderrTerminal ?? false,
     canPrompt: options.typed !== undefined || options.secret !== undefined,

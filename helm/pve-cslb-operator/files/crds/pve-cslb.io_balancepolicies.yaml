@@ -978,6 +978,15 @@ spec:
                       description: A warning about the exclusions that match nothing.
                       type: string
                       maxLength: 1024
+                    warnings:
+                      description: The other warnings in the message of `Ready`.
+                      type: array
+                      maxItems: 12
+                      x-kubernetes-list-type: atomic
+                      items:
+                        description: A warning.
+                        type: string
+                        maxLength: 1024
                     helpfulPermissions:
                       description: What an exhausted plan's remedy allows (Restart, LocalDisks, Replicas). Empty for another remedy.
                       type: array

@@ -1,10 +1,12 @@
 import type { KubernetesObject } from '../../../kubernetes/client/kubernetes-object.ts';
 import { usageError } from '../../../lib/errors.ts';
+import { withLocalTimes } from '../../../presentation/relative-time.ts';
 import type { ActionLine, ActionResult } from '../../../presentation/ui-data.ts';
 import type { StoredMaintenance, StoredPolicy } from '../../../resources/kinds.ts';
 import { pluginCommand } from '../../../resources/suspension-status.ts';
 import type { Command, CommandIo, ExitCode } from '../../command.ts';
 import { type OptionTable, type OptionValues, outputFormat, parseOptions } from '../../option-table.ts';
+import { readerAt } from '../../terminal/fit-terminal.ts';
 import { type Style, styleFor } from '../../terminal/style.ts';
 import { printable, wrapText } from '../../terminal/table.ts';
 import {
@@ -30,7 +32,7 @@ export interface PolicyCommandInput<T extends OptionTable = OptionTable> extends
   readonly guest: string | undefined;
   readonly values: OptionValues<T> & KubernetesValues;
   readonly style: Style;
-  /** Sanitizes untrusted text and wraps it to the terminal's width. */
+  /** Sanitizes untrusted text, renders its timestamps in local time, and wraps it to the terminal's width. */
   wrap(text: string): readonly string[];
   /** Returns a command that can be pasted, such as `kubectl cslb approve lab --namespace proxmox`. */
   commandFor(subcommand: string, object: StoredPolicy | StoredMaintenance): string;
@@ -102,7 +104,7 @@ export function policyCommand<const T extends OptionTable>(definition: Definitio
         guest: given[words.indexOf('GUEST')],
         values,
         style: styleFor(io),
-        wrap: (text) => wrapText(printable(text), io.screenSize().columns - 1),
+        wrap: (text) => wrapText(withLocalTimes(printable(text), readerAt(io)), io.screenSize().columns - 1),
         commandFor: (subcommand, object) => inContext(session, pluginCommand(subcommand, object)),
       });
     });

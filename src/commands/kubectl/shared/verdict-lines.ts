@@ -1,7 +1,7 @@
 import type { ClusterFacts } from '../../../presentation/cluster-facts.ts';
 import { summarizeCluster } from '../../../presentation/cluster-headline.ts';
 import { isOutdated, type ProblemView } from '../../../presentation/cluster-view.ts';
-import { exclusionWarnings, readyMessage } from '../../../presentation/readiness.ts';
+import { readyMessage } from '../../../presentation/readiness.ts';
 import { lastingSince, nextEvaluation } from '../../../presentation/relative-time.ts';
 import { viewStrategyAdvice } from '../../../presentation/strategy-advice.ts';
 import { isMaintaining } from '../../../presentation/view-maintenance.ts';
@@ -16,7 +16,8 @@ export function verdictLines(facts: ClusterFacts, request: PolicyCommandInput, m
   // message of a strategy that is stuck names them itself.
   const result = facts.policy?.status?.evaluation?.result;
   const namesSettings = io.isVerbose || result === undefined || result === 'Imbalanced';
-  const { headline, why, movability, problems } = summarizeCluster(facts, now, namesSettings, messageOf);
+  const summary = summarizeCluster(facts, now, namesSettings, messageOf);
+  const { headline, why, movability, problems } = summary;
   const isStale = isOutdated(problems);
   const advice = isMaintaining(facts) ? undefined : viewStrategyAdvice(facts.policy);
   const nextEvaluationTime = facts.policy?.status?.nextEvaluationTime;
@@ -27,18 +28,16 @@ export function verdictLines(facts: ClusterFacts, request: PolicyCommandInput, m
   const movabilityLines = movability ? wrap(movability) : [];
   const warnings = [
     ...problemLines(problems, request),
-    ...exclusionWarnings(facts.policy)
-      .flatMap((text) => wrap(text))
-      .map((line) => style('yellow', line)),
+    ...summary.warnings.flatMap((text) => wrap(`Warning: ${text}`)).map((line) => style('yellow', line)),
   ];
   return {
     isStale,
-    /** The problems, and the exclusions that match nothing. */
+    /** The problems, and the policy's warnings. */
     warnings,
     /** The warnings. Without a problem, they follow whether the cluster is balanced. */
     verdict: [...(problems.length === 0 ? wrap(headline) : []), ...warnings],
     movability: result === 'Exhausted' ? [] : movabilityLines,
-    /** What the policy does or waits for, with its warnings. */
+    /** What the policy does or waits for. */
     activity: [
       ...(activity === '' ? [] : wrap(activity)),
       ...(advice

@@ -258,7 +258,9 @@ describe('a stop with kubectl cslb', () => {
     put({ annotations: STOP }, { ...readyAt(1), lastEvaluationTime: SINCE, suspension });
     expect((await run('status')).text)
       .to.include('Automatic, suspended')
-      .and.include(message);
+      .and.include(
+        'Stopped since 03:00 UTC (0s ago). To resume: kubectl cslb resume lab --namespace proxmox',
+      );
     server.put({ ...stored(), spec: { ...stored().spec, mode: 'Approve' } });
     expect((await runKubectlCslb(server, ['approve'])).stderr).to.include('is suspended');
   });

@@ -140,7 +140,7 @@ describe('kubectl cslb', () => {
       ['104', 'The plan migrates guest 104 from pve1 to pve2: pve1 uses the most memory.'],
       ['105', 'because Proxmox HA moves it along with guest 104'],
       ['110', 'Guest 110 may not migrate at present (Locked): It is locked'],
-      ['120', 'is left alone until 2026-01-08T01:00:00Z, because its last migrations failed (2).'],
+      ['120', 'is left alone until 01:00 UTC (in 1h), because its last migrations failed (2).'],
       ['121', 'from pve1 to pve2, ended 2h ago (Failed): No bridge vmbr7.'],
       ['130', 'Guest 130 is migrating from pve1 to pve2 (Running, 40%).'],
       ['999', 'It may be among the guests that are counted but not listed: Locked (3).'],
