@@ -270,11 +270,7 @@ async function balanceOnce(
     }).finally(() => screen?.end());
     for (const note of readOnlyUser.notes()) warnings.write(`cslb: ${note}\n`);
   } catch (error) {
-    const count = record.status.migrations?.length ?? 0;
-    if (count > 0) {
-      const [subjectAndVerb, them] = count === 1 ? ['migration goes', 'it'] : ['migrations go', 'them'];
-      io.stderr.write(`cslb: ${count} ${subjectAndVerb} on, and the next run follows ${them}.\n`);
-    }
+    reportLeftMigrations(record, io);
     if (!signal.aborted) throw error;
     io.stderr.write(`cslb: ${messageOf(signal.reason)}.\n`);
     return 1;
@@ -286,6 +282,24 @@ async function balanceOnce(
       `cslb: These exclusions match nothing now: ${printable(abbreviateList(misspelledEntries))}.\n`,
     );
   }
+  return reportResult(record, progress, options, { io, progressOutput });
+}
+
+/** Says that a run which ends early leaves its migrations running. */
+function reportLeftMigrations(record: RunRecord, io: CommandIo): void {
+  const count = record.status.migrations?.length ?? 0;
+  if (count === 0) return;
+  const [subjectAndVerb, them] = count === 1 ? ['migration goes', 'it'] : ['migrations go', 'them'];
+  io.stderr.write(`cslb: ${count} ${subjectAndVerb} on, and the next run follows ${them}.\n`);
+}
+
+/** Prints the outcome of a finished run, and returns its exit code. */
+function reportResult(
+  record: RunRecord,
+  progress: ReturnType<typeof createBalanceProgress>,
+  options: BalanceOptions,
+  { io, progressOutput }: { readonly io: CommandIo; readonly progressOutput: TextSink },
+): ExitCode {
   const unmatched = record.status.evaluation?.unmatchedExclusions;
   if (unmatched && progress.plan === undefined) progressOutput.write(`Warning: ${printable(unmatched)}\n`);
   const result = balanceResult(record, progress);

@@ -48,12 +48,8 @@ export async function followOrphan(
   const context = orphanContext(scratch.last, options, { signal, logger }, save);
   const isDeleted = scratch.forbiddenSince === undefined;
   const isInDoubt = isDeleted && (await lookForBoot(context));
-  if (!needsCleanup(context.record.status)) {
-    if (isDeleted) await nameLeftGuests(context, isInDoubt);
-    return isInDoubt && mayAwaitBoot(context)
-      ? { kind: 'RequeueAfter', milliseconds: REBOOT_POLL_MS }
-      : undefined;
-  }
+  if (!needsCleanup(context.record.status))
+    return isDeleted ? await lookAfterLeftGuests(context, isInDoubt) : undefined;
   const cleanup = await cleanUp(context, 'Orphaned');
   stopSignal.throwIfAborted();
   const { object } = context.record;
@@ -75,6 +71,17 @@ export async function followOrphan(
   }
   scratch.hasGivenUp = hasGivenUp(context, isStalled);
   return scratch.hasGivenUp && !checkpoint ? undefined : requeueOf(cleanup);
+}
+
+/** Names the guests that a deleted maintenance leaves behind, and polls while its node may still boot. */
+async function lookAfterLeftGuests(
+  context: ObjectContext,
+  isInDoubt: boolean,
+): Promise<ReconcileResult | undefined> {
+  await nameLeftGuests(context, isInDoubt);
+  return isInDoubt && mayAwaitBoot(context)
+    ? { kind: 'RequeueAfter', milliseconds: REBOOT_POLL_MS }
+    : undefined;
 }
 
 /**

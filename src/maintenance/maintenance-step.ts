@@ -94,10 +94,7 @@ export function nextMaintenanceStep(
   if (!inventory.quorate) return failed ? awaitRecovery(failed) : { kind: 'Abort', error: notQuorate() };
 
   const started = node ?? failed;
-  if (!started)
-    return turn?.kind === 'ShuttingDown'
-      ? { ...turn, kind: 'AwaitBoot' }
-      : { kind: 'StartNextNode', inventory };
+  if (!started) return stepBetweenNodes(turn, inventory);
   const isMember = ({ name }: MaintainedNode) => inventory.cluster.nodes.some((each) => each.name === name);
   if (isAllowedOffline(spec, started.name, inventory) && !awaitsGuests(status, started))
     return { kind: 'SkipOffline', node: started };
@@ -105,6 +102,13 @@ export function nextMaintenanceStep(
     return { kind: 'Recover', node: failed, inventory, otherwise: awaitRecovery(failed) };
   if (!isMember(started)) return { kind: 'RemoveNode', node: started };
   return awaitBoot(maintenance, turn) ?? stepOfActiveNode(maintenance, started, inventory);
+}
+
+/** Starts no further node while one is shutting down. */
+function stepBetweenNodes(turn: TurnFinding | undefined, inventory: Inventory): MaintenanceStep {
+  return turn?.kind === 'ShuttingDown'
+    ? { ...turn, kind: 'AwaitBoot' }
+    : { kind: 'StartNextNode', inventory };
 }
 
 /** Keeps the turn of a node from going on, and above all from ending, while its guests are going down. */

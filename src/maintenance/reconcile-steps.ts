@@ -312,31 +312,8 @@ async function takeNodeStep(
       const entry = inState(node, state, now, { why, guests, notes });
       return await report(context, { node: name, why, entry, requeueMs: CLAIM_POLL_MS });
     }
-    case 'Drain': {
-      const starts = state !== 'Draining';
-      if (state === 'Waiting') await recordEarlyBoot(context, node, inventory);
-      if (state === 'Waiting') await beginTurn(context, name, inventory);
-      if (starts) dropRun(migrations, 'another node is being drained');
-      const { drainTime: _, ...reset } = node;
-      // The drain timer is cleared during a backup, because guests cannot migrate then.
-      const timed = withDrainTime(starts ? reset : node, !facts.isBackupRunning, now);
-      const why = whyIdle(context, name, facts, inventory);
-      const entry = inState(timed, 'Draining', now, { why, guests, notes });
-      context.scratch.leaving = guests;
-      context.scratch.drainNotes = notes;
-      const message = `${name} is being drained, guests left: ${guests.length}.`;
-      const requeueMs = await report(context, {
-        node: name,
-        // A backup may take hours, and must not stall the drain.
-        why: facts.isBackupRunning && !why?.stalled ? undefined : why,
-        entry,
-        change: ({ reboot: __, ...status }) => withLeavingGuests(context, status, node, facts),
-        event: starts ? [message, ...notes].join(' ') : undefined,
-        requeueMs: why || facts.isBackupRunning ? pollDelayUntil(why?.until?.time, now) : REBOOT_POLL_MS,
-      });
-      if (facts.drain) await startMigrations(context, inventory, facts.drain);
-      return isBusy(migrations) ? await awaitMigrations(context, entry) : requeueMs;
-    }
+    case 'Drain':
+      return await drain(context, node, decision);
     case 'Drained':
       return await advance(context, inState(node, 'Drained', now), `No more guests have to leave ${name}.`);
     case 'Reboot':
@@ -350,6 +327,41 @@ async function takeNodeStep(
         ? REBOOT_POLL_MS
         : await removeNode(context, node);
   }
+}
+
+/** Begins or continues the drain of a node, and starts its next migrations. */
+async function drain(
+  context: MaintenanceContext,
+  node: MaintainedNode,
+  { facts, inventory }: Decision,
+): Promise<number> {
+  const { clock, migrations } = context;
+  const { name, state } = node;
+  const { guests, notes } = facts;
+  const now = clock.now();
+  const starts = state !== 'Draining';
+  if (state === 'Waiting') await recordEarlyBoot(context, node, inventory);
+  if (state === 'Waiting') await beginTurn(context, name, inventory);
+  if (starts) dropRun(migrations, 'another node is being drained');
+  const { drainTime: _, ...reset } = node;
+  // The drain timer is cleared during a backup, because guests cannot migrate then.
+  const timed = withDrainTime(starts ? reset : node, !facts.isBackupRunning, now);
+  const why = whyIdle(context, name, facts, inventory);
+  const entry = inState(timed, 'Draining', now, { why, guests, notes });
+  context.scratch.leaving = guests;
+  context.scratch.drainNotes = notes;
+  const message = `${name} is being drained, guests left: ${guests.length}.`;
+  const requeueMs = await report(context, {
+    node: name,
+    // A backup may take hours, and must not stall the drain.
+    why: facts.isBackupRunning && !why?.stalled ? undefined : why,
+    entry,
+    change: ({ reboot: __, ...status }) => withLeavingGuests(context, status, node, facts),
+    event: starts ? [message, ...notes].join(' ') : undefined,
+    requeueMs: why || facts.isBackupRunning ? pollDelayUntil(why?.until?.time, now) : REBOOT_POLL_MS,
+  });
+  if (facts.drain) await startMigrations(context, inventory, facts.drain);
+  return isBusy(migrations) ? await awaitMigrations(context, entry) : requeueMs;
 }
 
 /** Drains the Kubernetes nodes that go down with the host, and then requests its reboot. */

@@ -53,10 +53,6 @@ export function balanceSettings(spec: Omit<BalancePolicySpec, 'clusterRef' | 'mo
   const isBalancingOff = tolerance === 1;
   const relieveAbove = spec.relieveAbove ?? {};
   const unsetThresholds = (['memory', 'cpu'] as const).filter((name) => relieveAbove[name] === undefined);
-  const thresholdOf = (name: 'memory' | 'cpu') => {
-    const percent = relieveAbove[name];
-    return percent === undefined ? undefined : fractionOf(percent, `relieveAbove.${name}`);
-  };
   const relievesEarly = (name: 'memory' | 'cpu') =>
     usesCpuHistory && !isBalancingOff && unsetThresholds.includes(name);
   const optionalRelief = {
@@ -94,10 +90,7 @@ export function balanceSettings(spec: Omit<BalancePolicySpec, 'clusterRef' | 'mo
     ...(migration.ignoreTies && { ignoredTies: migration.ignoreTies }),
     placement: placementOf(spec.placement),
     minimumGain,
-    relieveAbove: {
-      memory: thresholdOf('memory') ?? DEFAULT_RELIEVE_ABOVE_MEMORY,
-      cpu: thresholdOf('cpu') ?? DEFAULT_RELIEVE_ABOVE_CPU,
-    },
+    relieveAbove: thresholdsOf(relieveAbove),
     ...(!isOptimize && unsetThresholds.includes('memory') && { targetMemoryLimit: TARGET_MEMORY_LIMIT }),
     ...(isBalancingOff && { targetOnlyThresholds: unsetThresholds }),
     ...(isOptimize && optionalRelief.relievesTightMemory && { halfwayMemory: HALFWAY_MEMORY }),
@@ -156,6 +149,16 @@ function placementOf(placement: BalancePolicySpec['placement']): Placement {
     ...(overcommit.cpu !== undefined && {
       cpuOvercommitRatio: fractionOf(overcommit.cpu, 'placement.overcommit.cpu'),
     }),
+  };
+}
+
+function thresholdsOf({
+  memory,
+  cpu,
+}: NonNullable<BalancePolicySpec['relieveAbove']>): PlanSettings['relieveAbove'] {
+  return {
+    memory: memory === undefined ? DEFAULT_RELIEVE_ABOVE_MEMORY : fractionOf(memory, 'relieveAbove.memory'),
+    cpu: cpu === undefined ? DEFAULT_RELIEVE_ABOVE_CPU : fractionOf(cpu, 'relieveAbove.cpu'),
   };
 }
 

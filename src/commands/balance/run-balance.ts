@@ -92,37 +92,15 @@ export async function runBalance(run: BalanceRun): Promise<void> {
   for (let failures = 0; ; ) {
     let delayMs = POLL_MS;
     try {
-      await watchGuests(watching);
-      const hasFoundHarm = record.watch.describeNewPossibleHarm() !== undefined;
-      if (hasFoundHarm) dropRun(context, 'a guest may have been harmed');
-      await followMigrations(context);
-      const isHarmed = hasFoundHarm || record.watch.harmWait() !== undefined;
-      if (!isBusy(context) && !hasEvaluated(record) && !isHarmed) {
-        if ((await statisticsDelayMs(context)) > 0) run.onSettling();
-        else await continueRun(context, await evaluate(context, run));
-      }
-      run.onProgress(context.scratch.run?.remaining ?? []);
+      const { isHarmed } = await advanceRun(context, run, watching);
       if (hasLeftMigrations(context, run.wait)) return;
       const isIdle = (record.status.migrations ?? []).length === 0 && (isHarmed || hasEvaluated(record));
       idleSince = isIdle ? (idleSince ?? clock.monotonic()) : undefined;
-      if (idleSince !== undefined) {
-        const awaited = isHarmed ? undefined : await readAwaited(context, run);
-        if (awaited === undefined && !isBusy(context)) return;
-        if (awaited !== undefined && clock.monotonic() - idleSince > MAX_AWAIT_MS)
-          throw new OperatorError(
-            'DataIncomplete',
-            `${awaited} That has taken too long: check those guests.`,
-          );
-        if (awaited !== undefined && !isBusy(context)) run.onWatching?.(awaited);
-      }
+      if (idleSince !== undefined && (await isFinished(context, run, { isHarmed, idleSince }))) return;
       failures = 0;
     } catch (error) {
       if (signal.aborted) dropRun(context, 'the run was stopped');
-      const isWorking =
-        (record.status.migrations?.length ?? 0) > 0 ||
-        (idleSince !== undefined && run.wait && clock.monotonic() - idleSince <= MAX_AWAIT_MS);
-      const isTransient = isOperatorError(error) && (error.action === 'Retry' || error.action === 'Wait');
-      if (signal.aborted || !isWorking || failures >= MAX_FAILURES || !isTransient) throw error;
+      if (signal.aborted || failures >= MAX_FAILURES || !isWorthRetrying(error, run, idleSince)) throw error;
       dropRun(context, messageOf(error));
       if (failures === 0) run.onRetry(messageOf(error));
       delayMs = exponentialBackoff(failures, RETRY_DELAY_MS.first, RETRY_DELAY_MS.longest);
@@ -130,6 +108,55 @@ export async function runBalance(run: BalanceRun): Promise<void> {
     }
     await clock.sleep(delayMs, signal);
   }
+}
+
+/** Looks at the watched guests and the migrations in flight, and starts the plan once the cluster is quiet. */
+async function advanceRun(
+  context: EvaluationContext,
+  run: BalanceRun,
+  watching: WatchContext,
+): Promise<{ readonly isHarmed: boolean }> {
+  const { record } = run;
+  await watchGuests(watching);
+  const hasFoundHarm = record.watch.describeNewPossibleHarm() !== undefined;
+  if (hasFoundHarm) dropRun(context, 'a guest may have been harmed');
+  await followMigrations(context);
+  const isHarmed = hasFoundHarm || record.watch.harmWait() !== undefined;
+  if (!isBusy(context) && !hasEvaluated(record) && !isHarmed) {
+    if ((await statisticsDelayMs(context)) > 0) run.onSettling();
+    else await continueRun(context, await evaluate(context, run));
+  }
+  run.onProgress(context.scratch.run?.remaining ?? []);
+  return { isHarmed };
+}
+
+/**
+ * Whether a run without migrations in flight has nothing left to wait for. Otherwise, it reports the awaited guests, and
+ * throws once they have taken too long. `idleSince` is on the monotonic clock.
+ */
+async function isFinished(
+  context: EvaluationContext,
+  run: BalanceRun,
+  { isHarmed, idleSince }: { readonly isHarmed: boolean; readonly idleSince: number },
+): Promise<boolean> {
+  const awaited = isHarmed ? undefined : await readAwaited(context, run);
+  if (awaited === undefined) return !isBusy(context);
+  if (run.clock.monotonic() - idleSince > MAX_AWAIT_MS)
+    throw new OperatorError('DataIncomplete', `${awaited} That has taken too long: check those guests.`);
+  if (!isBusy(context)) run.onWatching?.(awaited);
+  return false;
+}
+
+/** Whether the error is transient, and the run still has migrations or guests to look after. */
+function isWorthRetrying(
+  error: unknown,
+  { record, wait, clock }: BalanceRun,
+  idleSince: number | undefined,
+): boolean {
+  const isWorking =
+    (record.status.migrations?.length ?? 0) > 0 ||
+    (idleSince !== undefined && wait && clock.monotonic() - idleSince <= MAX_AWAIT_MS);
+  return isWorking && isOperatorError(error) && (error.action === 'Retry' || error.action === 'Wait');
 }
 
 function watchContextOf(context: EvaluationContext, { record, announceWatch }: BalanceRun): WatchContext {

@@ -60,14 +60,7 @@ export async function followMaintenance(
       if (object !== 'Unreachable' && !(await keeper.retries(object))) {
         isReboot = rebootsNodes(object.spec.action);
         display.update(object);
-        const end = endOf(object);
-        const failure = keeper.failure();
-        if (failure && attended && hasBootedDuringHook(object, attended))
-          return {
-            kind: 'Stalled',
-            message: `${failure.message} ${attended.node} has booted since: check it.`,
-          };
-        if (end?.kind === 'Stalled' && failure) return { kind: 'HookFailed', failure };
+        const end = endWithHooks(object, keeper.failure(), attended);
         if (end) return end;
         attended = waitingGate(object) ?? attended;
         await keeper.attend(object, display.standBack);
@@ -80,6 +73,19 @@ export async function followMaintenance(
   } finally {
     display.end();
   }
+}
+
+/** Like `endOf`, but a hook that has failed at the `attended` gate explains the end. */
+function endWithHooks(
+  maintenance: StoredMaintenance,
+  failure: HookFailure | undefined,
+  attended: GateStatus | undefined,
+): FollowEnd | undefined {
+  const end = endOf(maintenance);
+  if (!failure) return end;
+  if (attended && hasBootedDuringHook(maintenance, attended))
+    return { kind: 'Stalled', message: `${failure.message} ${attended.node} has booted since: check it.` };
+  return end?.kind === 'Stalled' ? { kind: 'HookFailed', failure } : end;
 }
 
 /** Whether a boot has ended the wait at the gate, so that no answer counts any more, and the node's guests run. */

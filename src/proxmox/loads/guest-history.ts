@@ -42,21 +42,12 @@ export function createHistoryRestorer(recorder: CpuRecorder) {
   let startTime: number | undefined;
   const pending = new Set<number>();
 
-  /**
-   * Reads the history of the next batch of guests. Returns the VMIDs whose history is still pending. `now` is
-   * the current time on Proxmox's clock.
-   */
-  return async (guests: readonly Guest[], now: number, reader: BoundReader): Promise<ReadonlySet<number>> => {
-    if (startTime === undefined) {
-      startTime = now;
-      for (const { vmid } of largestGuests(guests)) pending.add(vmid);
-    }
-    const elapsedMs = Math.abs(now - startTime);
-    if (elapsedMs >= DAY_INTERVALS * INTERVAL_MS) pending.clear();
-    const isOverdue = elapsedMs >= RESTORE_TIMEOUT_MS;
-    const queue = [...pending].flatMap((vmid) => guests.find((each) => each.vmid === vmid) ?? []);
-    // Skip an offline node's guests until the node is back, or until HA has started them elsewhere.
-    const reachable = queue.filter(({ status }) => status !== 'unknown');
+  /** Reads guests in turn until a limit of one evaluation is reached, and updates `pending`. */
+  async function readBatch(
+    reachable: readonly Guest[],
+    reader: BoundReader,
+    { now, isOverdue }: { readonly now: number; readonly isOverdue: boolean },
+  ): Promise<void> {
     const failedNodes = new Set<string>();
     let requests = 0;
     // The requests are sequential, because they share pvedaemon's three workers with logins and migrations.
@@ -75,6 +66,24 @@ export function createHistoryRestorer(recorder: CpuRecorder) {
       if (!isOverdue) pending.add(guest.vmid);
       if (failedNodes.add(guest.node).size >= MAX_FAILED_NODES) break;
     }
+  }
+
+  /**
+   * Reads the history of the next batch of guests. Returns the VMIDs whose history is still pending. `now` is
+   * the current time on Proxmox's clock.
+   */
+  return async (guests: readonly Guest[], now: number, reader: BoundReader): Promise<ReadonlySet<number>> => {
+    if (startTime === undefined) {
+      startTime = now;
+      for (const { vmid } of largestGuests(guests)) pending.add(vmid);
+    }
+    const elapsedMs = Math.abs(now - startTime);
+    if (elapsedMs >= DAY_INTERVALS * INTERVAL_MS) pending.clear();
+    const isOverdue = elapsedMs >= RESTORE_TIMEOUT_MS;
+    const queue = [...pending].flatMap((vmid) => guests.find((each) => each.vmid === vmid) ?? []);
+    // Skip an offline node's guests until the node is back, or until HA has started them elsewhere.
+    const reachable = queue.filter(({ status }) => status !== 'unknown');
+    await readBatch(reachable, reader, { now, isOverdue });
     return new Set(isOverdue ? [] : reachable.map(({ vmid }) => vmid).filter((vmid) => pending.has(vmid)));
   };
 }
