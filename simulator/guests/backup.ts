@@ -60,6 +60,7 @@ function refusalOf(cluster: Cluster, guest: Guest, { node, mode }: Backup): stri
   if (guest.node !== node.name || !cluster.guests.has(guest.vmid)) {
     return `Configuration file '${configFileOf(guest, node.name)}' does not exist`;
   }
+  if (guest.lock === 'migrate') return `${guest.type === 'qemu' ? 'VM' : 'CT'} is locked (migrate)`;
   if (mode === 'stop' && guest.status !== 'stopped' && guest.service?.state === 'started') {
     return 'Cannot execute a backup with stop mode on a HA managed and enabled Service. Use snapshot mode or disable the Service.';
   }

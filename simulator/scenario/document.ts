@@ -164,6 +164,10 @@ const BACKUP_JOB = record(
   { id: TEXT },
   {
     enabled: or(FLAG, true),
+    /** When the job starts, in UTC, such as `sun 01:00` or `0/15`. */
+    schedule: or(TEXT, '21:00'),
+    /** Whether the job is in `vzdump.cron`, so that Proxmox lists it without `next-run`. */
+    legacy: or(FLAG, false),
     node: NAME,
     storage: TEXT,
     pool: TEXT,

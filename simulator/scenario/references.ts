@@ -1,4 +1,5 @@
 import { OperatorError } from '../../src/lib/errors.ts';
+import { parseCalendarEvent } from './calendar-event.ts';
 import type { JudgeSpecification } from './document.ts';
 import type { EventDocument } from './event-document.ts';
 import { appliesTo } from './harm-document.ts';
@@ -20,7 +21,9 @@ export function checkReferences(scenario: Scenario, events: readonly EventDocume
     if (!vmids.has(guest)) throw invalidScenario(`replication: there is no guest ${guest}`);
     if (!nodes.has(target)) throw invalidScenario(`replication of ${guest}: there is no node '${target}'`);
   }
-  for (const { id, node } of scenario.backupJobs) {
+  for (const { id, node, schedule } of scenario.backupJobs) {
+    if (!parseCalendarEvent(schedule))
+      throw invalidScenario(`backup job '${id}': the simulator cannot read the schedule '${schedule}'`);
     if (node !== undefined && !nodes.has(node))
       throw invalidScenario(`backup job '${id}': there is no node '${node}'`);
   }

@@ -1,17 +1,37 @@
+import { parseCalendarEvent } from '../../scenario/calendar-event.ts';
+import { parameterError } from '../common/api-error.ts';
 import { visibleGuests } from '../common/guest-entry.ts';
 import { AUDIT, type Call, get, type Route } from '../common/route.ts';
 
-/** GET /cluster/backup: the scheduled jobs. The simulator does not run them. */
+/** GET /cluster/backup: the scheduled jobs. The simulator does not run them. As in PVE, a disabled job has a `next-run` too. */
 function jobs({ cluster }: Call) {
-  return cluster.scenario.backupJobs.map(({ enabled, guests, exclude, ...job }) => ({
+  return cluster.scenario.backupJobs.map(({ enabled, guests, exclude, legacy, ...job }) => ({
     ...job,
     type: 'vzdump',
-    schedule: '21:00',
+    'next-run': legacy ? undefined : startsOf(job.schedule, cluster.now(), 1)[0],
     enabled: enabled ? 1 : 0,
     vmid: guests?.join(','),
     all: guests === undefined && job.pool === undefined ? 1 : undefined,
     exclude: exclude?.join(','),
   }));
+}
+
+/** GET /cluster/jobs/schedule-analyze */
+function analyzeSchedule({ cluster, parameters }: Call) {
+  const after = 1_000 * (parameters.number('starttime') ?? cluster.now() / 1_000);
+  const starts = startsOf(parameters.text('schedule') ?? '', after, parameters.number('iterations') ?? 10);
+  return starts.map((timestamp) => ({ timestamp, utc: new Date(timestamp * 1_000).toUTCString() }));
+}
+
+/** Returns a schedule's next starts in epoch seconds. `after` is in milliseconds. */
+function startsOf(schedule: string, after: number, count: number): readonly number[] {
+  const next = parseCalendarEvent(schedule);
+  if (!next) throw parameterError({ schedule: 'invalid format - unable to parse calendar event' });
+  let time = after;
+  return Array.from({ length: count }, () => {
+    time = next(time);
+    return time / 1_000;
+  });
 }
 
 /**
@@ -32,5 +52,12 @@ function notBackedUp(call: Call) {
 
 export const backupRoutes: readonly Route[] = [
   get('/cluster/backup', jobs, { permission: AUDIT }),
+  get('/cluster/jobs/schedule-analyze', analyzeSchedule, {
+    parameters: {
+      schedule: { type: 'string' },
+      starttime: { type: 'integer', optional: true },
+      iterations: { type: 'integer', minimum: 1, maximum: 100, optional: true },
+    },
+  }),
   get('/cluster/backup-info/not-backed-up', notBackedUp, { permission: AUDIT }),
 ];
