@@ -7,11 +7,12 @@ import { fullBytes, MIN_HOST_BYTES } from '../load/vm-memory.ts';
 import { type Guest, hasHugepages, type OnlineNode, onlineNodes } from '../model/cluster.ts';
 import { isOpen } from '../model/exclusions.ts';
 import { onlyRepairs } from '../model/goals.ts';
+import { isRunningContainer } from '../model/guest-activity.ts';
 import { byVmid } from '../model/order.ts';
-import { needsRoom, roomHolders } from '../model/room-facts.ts';
+import { needsRoom, type RoomFacts, roomHolders } from '../model/room-facts.ts';
 import type { ClusterIndex } from '../rules/cluster-index.ts';
 import type { Budget } from './budget.ts';
-import { eventualMemoryBytes, WARM_UP_SECONDS } from './overcommitment.ts';
+import { containerNeedBytes, eventualMemoryBytes, WARM_UP_SECONDS } from './overcommitment.ts';
 
 /** A node keeps room for itself and for all its guests at their full size (docs/development/decisions/kept-room.md). */
 
@@ -20,6 +21,9 @@ const MAX_UNEXPLAINED_FRACTION = 0.2;
 
 /** A guest that uses this fraction of its memory has little left to grow. */
 const WARM_FRACTION = 0.8;
+
+/** A message names a node's running containers only if their room is this fraction of its memory, so that it matters. */
+const NAMED_ROOM_FRACTION = 0.05;
 
 /** Whether the nodes keep room in plans with these settings, so that those plans need `Cluster.roomFacts`. */
 export function keepsRoom(index: ClusterIndex): boolean {
@@ -33,28 +37,25 @@ type RoomBudget = Budget<'HostRoom' | 'StoppedRoom'>;
 export function measureKeptRoom(index: ClusterIndex): readonly RoomBudget[] {
   const { roomFacts, guests } = index.cluster;
   if (roomFacts === undefined || !keepsRoom(index)) return [];
-  const mayRun = ({ vmid, template }: Guest) => !template && needsRoom(vmid, roomFacts);
+  const mayRun = (guest: Guest) => needsRoom(guest, roomFacts);
   const byNode = Map.groupBy(guests.filter(mayRun), ({ node }) => node);
   const guestsOn = (node: string) => byNode.get(node) ?? [];
-  const stoppedOn = (node: string) =>
-    guestsOn(node)
-      .filter(({ status }) => status === 'stopped')
-      .sort(byVmid)
-      .sort(descending(({ memoryMaxBytes }) => memoryMaxBytes));
-  const block: RoomBudget['block'] = ({ name }) => ({
+  const hasStoppedGuest = (node: string) => guestsOn(node).some(({ status }) => status === 'stopped');
+  const block: RoomBudget['block'] = (node) => ({
     kind: 'Overcommitted',
-    ...roomHolders(stoppedOn(name), roomFacts),
+    ...roomHolders(holdersOn(node, guestsOn(node.name), roomFacts), roomFacts),
   });
   function budget(
     limit: RoomBudget['limit'],
     bytesOf: (guest: Guest) => number,
     capacityBytesOf: (node: OnlineNode) => number,
+    appliesTo: (node: string) => boolean,
   ): RoomBudget {
     const taken = (guest: Guest) => (mayRun(guest) ? Math.min(MAX_BYTES, bytesOf(guest)) / GIB : 0);
     const known = new Map<string, number>();
     const left = (node: OnlineNode) =>
       getOrCreate(known, node.name, () => {
-        if (limit === 'StoppedRoom' && stoppedOn(node.name).length === 0) return Number.POSITIVE_INFINITY;
+        if (!appliesTo(node.name)) return Number.POSITIVE_INFINITY;
         const expected = [...guestsOn(node.name), ...guestsUnderWayTo(node.name, index)];
         // A node without room can still trade guests.
         return Math.max(0, capacityBytesOf(node) / GIB - sumBy(expected, taken));
@@ -64,13 +65,14 @@ export function measureKeptRoom(index: ClusterIndex): readonly RoomBudget[] {
   const besidesHost = (node: OnlineNode) =>
     node.stats.memoryTotalBytes - hostBytesOf(node, guestsOn(node.name), index);
   const sizeBytes = (guest: Guest) =>
-    guest.status === 'stopped'
-      ? (roomFacts.containerBytes?.get(guest.vmid) ?? guest.memoryMaxBytes)
-      : eventualMemoryBytes(guest);
+    guest.type === 'lxc' ? containerNeedBytes(guest, roomFacts) : guest.memoryMaxBytes;
   const grownBytes = (guest: Guest) =>
     guest.type === 'qemu' ? fullBytes({ maxBytes: guest.memoryMaxBytes }) : sizeBytes(guest);
+  // A new container, like a running VM, may never grow, whereas a peak has happened before.
   const usedBytes = (guest: Guest) =>
-    guest.status === 'stopped' ? grownBytes(guest) : memoryDemandBytes(guest);
+    guest.status === 'stopped' || (guest.type === 'lxc' && hasHistory(guest, roomFacts))
+      ? grownBytes(guest)
+      : memoryDemandBytes(guest);
   // The guests' own figures count the pages that KSM has merged several times.
   const withMerged = (node: OnlineNode) => {
     const { memoryTotalBytes, memoryUsedBytes, ksmSharedBytes } = node.stats;
@@ -80,25 +82,38 @@ export function measureKeptRoom(index: ClusterIndex): readonly RoomBudget[] {
       Math.min(ksmSharedBytes, Math.max(0, memoryTotalBytes - memoryUsedBytes - seemsFreeBytes))
     );
   };
-  const byUse = budget('StoppedRoom', usedBytes, withMerged);
-  const isOvercommitted = !holdsConfiguredSizes(index);
+  // A container may bring its peak to any node.
+  const hasContainers = guests.some(isRunningContainer);
+  const byUse = budget(
+    'StoppedRoom',
+    usedBytes,
+    withMerged,
+    (node) => hasContainers || hasStoppedGuest(node),
+  );
+  const isOvercommitted = !holdsConfiguredSizes(index, roomFacts);
   const unreadNode = isOvercommitted ? findUnreadNode(index) : undefined;
   if (isOvercommitted && unreadNode === undefined) return [byUse];
-  const grown = budget('HostRoom', grownBytes, besidesHost);
+  const grown = budget('HostRoom', grownBytes, besidesHost, () => true);
   return [
     // Trading a guest that is only small so far for a warm one would even out the memory for a few hours at most.
-    { ...grown, unreadNode, freed: (guest) => (isWarmingUp(guest) ? 0 : grown.taken(guest)) },
-    { ...budget('StoppedRoom', sizeBytes, ({ stats }) => stats.memoryTotalBytes), unreadNode },
+    { ...grown, unreadNode, freed: (guest) => (isWarmingUp(guest, roomFacts) ? 0 : grown.taken(guest)) },
+    {
+      ...budget('StoppedRoom', sizeBytes, ({ stats }) => stats.memoryTotalBytes, hasStoppedGuest),
+      unreadNode,
+    },
     byUse,
   ];
 }
 
 /** Whether the open nodes together could hold their running guests at full size. If not, every node might be closed. */
-function holdsConfiguredSizes({ cluster, settings }: ClusterIndex): boolean {
+function holdsConfiguredSizes({ cluster, settings }: ClusterIndex, facts: RoomFacts): boolean {
   const nodes = onlineNodes(cluster).filter(({ name }) => isOpen(name, settings));
   const names = new Set(nodes.map(({ name }) => name));
   const guests = cluster.guests.filter(({ node }) => names.has(node));
-  return sumBy(guests, eventualMemoryBytes) <= sumBy(nodes, ({ stats }) => stats.memoryTotalBytes);
+  return (
+    sumBy(guests, (guest) => eventualMemoryBytes(guest, facts)) <=
+    sumBy(nodes, ({ stats }) => stats.memoryTotalBytes)
+  );
 }
 
 /** Returns an open node without stats, which may have the memory that the other nodes lack. */
@@ -107,13 +122,25 @@ function findUnreadNode({ cluster, settings }: ClusterIndex): string | undefined
     ?.name;
 }
 
-function isWarmingUp(guest: Guest): boolean {
-  const { status, uptimeSeconds, memoryMaxBytes } = guest;
-  return (
-    status !== 'stopped' &&
-    uptimeSeconds < WARM_UP_SECONDS &&
-    memoryDemandBytes(guest) < WARM_FRACTION * memoryMaxBytes
-  );
+/** Whether a container has a history, even if that has not been read. */
+function hasHistory({ vmid }: Guest, { containerBytes, deferredVmids, unreadVmids }: RoomFacts): boolean {
+  return [containerBytes, deferredVmids, unreadVmids].some((vmids) => vmids?.has(vmid));
+}
+
+function isWarmingUp(guest: Guest, facts: RoomFacts): boolean {
+  const { type, status, uptimeSeconds, memoryMaxBytes } = guest;
+  if (status === 'stopped' || (type === 'lxc' && hasHistory(guest, facts))) return false;
+  return uptimeSeconds < WARM_UP_SECONDS && memoryDemandBytes(guest) < WARM_FRACTION * memoryMaxBytes;
+}
+
+/** Returns the stopped guests and the containers that a node keeps room for, the largest room first. */
+function holdersOn({ stats }: OnlineNode, guests: readonly Guest[], facts: RoomFacts): readonly Guest[] {
+  const roomBytes = (guest: Guest) =>
+    guest.type === 'lxc' ? containerNeedBytes(guest, facts) - memoryDemandBytes(guest) : guest.memoryMaxBytes;
+  const containers = guests.filter((guest) => isRunningContainer(guest) && roomBytes(guest) > 0);
+  const matters = sumBy(containers, roomBytes) >= NAMED_ROOM_FRACTION * stats.memoryTotalBytes;
+  const stopped = guests.filter(({ status }) => status === 'stopped');
+  return [...stopped, ...(matters ? containers : [])].sort(byVmid).sort(descending(roomBytes));
 }
 
 /** Returns the memory that the node itself cannot give to guests. */

@@ -3,6 +3,8 @@ import { addTo } from '../../lib/collections.ts';
 import { memoryDemandBytes } from '../load/load.ts';
 import { type Guest, onlineNodes } from '../model/cluster.ts';
 import { isOpen } from '../model/exclusions.ts';
+import { isRunningContainer } from '../model/guest-activity.ts';
+import type { RoomFacts } from '../model/room-facts.ts';
 import type { ClusterIndex } from '../rules/cluster-index.ts';
 import type { Budget } from './budget.ts';
 
@@ -19,14 +21,16 @@ export const WARM_UP_SECONDS = 86_400;
  */
 export function measureOvercommitment(index: ClusterIndex, isStrictMode = false) {
   // The default limit counts containers as the kept room does. A limit that a user has chosen is taken literally.
-  const followsRoom =
-    index.cluster.roomFacts !== undefined && index.settings.placement.memoryOvercommitRatio === 1;
-  const configured = memoryBudget(index, followsRoom ? eventualMemoryBytes : configuredMemoryBytes);
+  const facts = index.settings.placement.memoryOvercommitRatio === 1 ? index.cluster.roomFacts : undefined;
+  const counting = (bytesOf: (guest: Guest) => number) =>
+    memoryBudget(index, (guest) =>
+      facts && guest.type === 'lxc' ? eventualMemoryBytes(guest, facts) : bytesOf(guest),
+    );
+  const configured = counting(configuredMemoryBytes);
   // If a node is already overcommitted, the limit may be unreachable. In that case, count only recently
   // started guests with their configured memory. Count long-running guests with their current usage, because
   // they are unlikely to grow suddenly.
-  const memory =
-    configured.isExceeded && !isStrictMode ? memoryBudget(index, expectedMemoryBytes) : configured;
+  const memory = configured.isExceeded && !isStrictMode ? counting(expectedMemoryBytes) : configured;
   return { memory, cpu: cpuBudget(index), isStrict: configured.isExceeded && isStrictMode };
 }
 
@@ -34,8 +38,19 @@ export function measureOvercommitment(index: ClusterIndex, isStrictMode = false)
  * Returns the memory that a running guest is expected to reach, or 0 if it is stopped. A VM fills its memory sooner or
  * later, whereas a container's limit is only a cap that is often set generously.
  */
-export function eventualMemoryBytes(guest: Guest): number {
-  return guest.type === 'lxc' ? expectedMemoryBytes(guest) : configuredMemoryBytes(guest);
+export function eventualMemoryBytes(guest: Guest, facts: RoomFacts): number {
+  return isRunningContainer(guest) ? containerNeedBytes(guest, facts) : configuredMemoryBytes(guest);
+}
+
+/** Returns the memory that a container needs, whether it runs or not: its highest use of the week, or else its limit. */
+export function containerNeedBytes(guest: Guest, facts: RoomFacts): number {
+  const { vmid, status, memoryMaxBytes } = guest;
+  const peakBytes = facts.deferredVmids?.has(vmid) ? 0 : facts.containerBytes?.get(vmid);
+  if (peakBytes !== undefined) return Math.min(memoryMaxBytes, Math.max(peakBytes, memoryDemandBytes(guest)));
+  if (status === 'stopped' || facts.newVmids?.has(vmid) || facts.unreadVmids?.has(vmid))
+    return memoryMaxBytes;
+  // A snapshot of an earlier release has no history of a running container.
+  return expectedMemoryBytes(guest);
 }
 
 /** If a node already exceeds the limit, its current number of committed CPUs becomes its limit. */

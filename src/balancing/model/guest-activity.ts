@@ -7,6 +7,10 @@ export function hasTaskLock({ lock = '' }: Pick<Guest, 'lock'>): boolean {
   return TASK_LOCKS.test(lock);
 }
 
+export function isRunningContainer({ type, status }: Guest): boolean {
+  return type === 'lxc' && status !== 'stopped';
+}
+
 export function unlockCommand({ type, vmid }: Guest): string {
   return `${type === 'qemu' ? 'qm' : 'pct'} unlock ${vmid}`;
 }

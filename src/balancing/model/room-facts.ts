@@ -1,50 +1,75 @@
 import { abbreviateList } from '../../lib/text/listing.ts';
+import type { Guest } from './cluster.ts';
 import { guestLabel } from './guest-name.ts';
 
-/** What a node needs memory for, besides its running guests (docs/development/decisions/kept-room.md). */
+/** What a node needs memory for, besides what its guests use now (docs/development/decisions/kept-room.md). */
 export interface RoomFacts {
   /** What each node uses besides the reported memory of its guests and of its ZFS cache, by name. */
   readonly hostBytes: ReadonlyMap<string, number>;
   /** The stopped guests that are known not to have run for a week. */
   readonly dormantVmids: ReadonlySet<number>;
-  /** The stopped guests whose history could not be read. They keep their room. */
+  /** The stopped guests and the containers whose history could not be read. They need their configured memory. */
   readonly unreadVmids?: ReadonlySet<number>;
-  /** The stopped guests whose history has not been asked for. `roomOnDemand` reads it before a plan uses their room. */
+  /**
+   * The stopped guests and the containers whose history has not been asked for. They count with their present use,
+   * and `roomOnDemand` reads the history before a plan uses any further room that they might need.
+   */
   readonly deferredVmids?: ReadonlySet<number>;
-  /** The highest use of each stopped container that has run for a day within the week, by VMID. */
+  /** The highest use of each container within the week, by VMID. */
   readonly containerBytes?: ReadonlyMap<number, number>;
+  /** The running containers that are too new to have a history. They need their limit. */
+  readonly newVmids?: ReadonlySet<number>;
 }
 
-export function needsRoom(vmid: number, { dormantVmids, deferredVmids }: RoomFacts): boolean {
-  return !dormantVmids.has(vmid) && !deferredVmids?.has(vmid);
+/** Whether the guest runs, or may start again. */
+export function needsRoom({ vmid, status, template }: Guest, facts: RoomFacts): boolean {
+  if (template) return false;
+  return status !== 'stopped' || !(facts.dormantVmids.has(vmid) || facts.deferredVmids?.has(vmid));
 }
 
-/** The labels of the stopped guests for which a node keeps room. */
+/** The labels of the guests for which a node keeps room. */
 export interface RoomHolders {
+  /** The stopped guests. */
   readonly keptFor?: readonly string[];
-  /** The further guests that keep their room only because their history could not be read. */
+  /** The running containers that have used more memory than they do now. */
+  readonly keptForPeak?: readonly string[];
+  /** The running containers that have no history yet. */
+  readonly keptForNew?: readonly string[];
+  /** The further stopped guests that keep their room only because their history could not be read. */
   readonly keptForUnread?: readonly string[];
+  /** The running containers whose history could not be read. */
+  readonly keptForUnreadPeak?: readonly string[];
 }
 
-export function roomHolders(
-  stopped: readonly { readonly vmid: number; readonly name: string }[],
-  { unreadVmids }: RoomFacts,
-): RoomHolders {
-  const { read = [], unread } = Object.groupBy(stopped, ({ vmid }) =>
-    unreadVmids?.has(vmid) ? 'unread' : 'read',
-  );
-  return { keptFor: read.map(guestLabel), ...(unread && { keptForUnread: unread.map(guestLabel) }) };
+export function roomHolders(guests: readonly Guest[], { unreadVmids, newVmids }: RoomFacts): RoomHolders {
+  const { keptFor = [], ...others } = Object.groupBy(guests, ({ vmid, status }): keyof RoomHolders => {
+    if (status === 'stopped') return unreadVmids?.has(vmid) ? 'keptForUnread' : 'keptFor';
+    if (unreadVmids?.has(vmid)) return 'keptForUnreadPeak';
+    return newVmids?.has(vmid) ? 'keptForNew' : 'keptForPeak';
+  });
+  const groups = Object.entries({ keptFor, ...others });
+  return Object.fromEntries(groups.map(([kind, some]) => [kind, some.map(guestLabel)]));
 }
+
+/** What is said about one holder of each kind, and about several. */
+const HOLDER_CLAUSES: Readonly<Record<keyof RoomHolders, readonly [string, string]>> = {
+  keptFor: ['which is stopped and may start again', 'which are stopped and may start again'],
+  keptForPeak: ['which has used more memory within the week', 'which have used more memory within the week'],
+  keptForNew: ['which is new and may grow to its limit', 'which are new and may grow to their limits'],
+  keptForUnread: [
+    'which is stopped and whose history could not be read',
+    'which are stopped and whose history could not be read',
+  ],
+  keptForUnreadPeak: ['whose history could not be read', 'whose history could not be read'],
+};
 
 /** Says in a clause what a node keeps room for. */
-export function describeKeptRoom(node: string, { keptFor = [], keptForUnread = [] }: RoomHolders): string {
-  const describe = (labels: readonly string[], fact: string) =>
-    labels.length === 0
+export function describeKeptRoom(node: string, holders: RoomHolders): string {
+  const clauses = Object.entries(HOLDER_CLAUSES).flatMap(([kind, [ofOne, ofSeveral]]) => {
+    const labels = holders[kind as keyof RoomHolders] ?? [];
+    return labels.length === 0
       ? []
-      : [`${abbreviateList(labels, 2)}, which ${labels.length === 1 ? 'is' : 'are'} stopped and ${fact}`];
-  const holders = [
-    ...describe(keptFor, 'may start again'),
-    ...describe(keptForUnread, 'whose history could not be read'),
-  ];
-  return `${node} keeps room for ${holders.join(', and for ') || 'the host and for its guests at their configured memory'}`;
+      : [`${abbreviateList(labels, 2)}, ${labels.length === 1 ? ofOne : ofSeveral}`];
+  });
+  return `${node} keeps room for ${clauses.join(', and for ') || 'the host and for its guests at their configured memory'}`;
 }

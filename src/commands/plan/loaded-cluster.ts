@@ -70,7 +70,7 @@ export interface LoadedCluster {
    */
   failoverFacts(): Promise<{ readonly facts: FailoverFacts; readonly assumption?: string }>;
   /** Reads what the nodes keep room for, with the history of the stopped guests on `nodes`. */
-  roomFacts(nodes?: readonly string[]): Promise<RoomFacts>;
+  roomFacts(vmids?: readonly number[]): Promise<RoomFacts>;
   /** Reads what a NodeMaintenance needs to know besides the failover facts. */
   rebootFacts(): Promise<RebootFacts>;
   /** Returns a note that lists the API paths that the snapshot lacks, for which harmless defaults were used. */
@@ -209,7 +209,7 @@ function readsOf(inventory: Inventory, given: ProxmoxReader, signal: AbortSignal
     inventory,
     signal,
     failoverFacts: async () => ({ facts: await readFailoverFacts(bound, inventory) }),
-    roomFacts: (nodes?: readonly string[]) => room.read(inventory, bound, nodes),
+    roomFacts: (vmids?: readonly number[]) => room.read(inventory, bound, vmids),
     rebootFacts: () => readRebootFacts(bound, inventory),
     ...createExaminer(given, inventory.cluster, signal),
   };

@@ -23,7 +23,7 @@ export function planningFor(
     },
     cachedExaminations: () => new Map(),
     refreshExaminations: () => undefined,
-    readRoomFacts: (_inventory, _signal, nodes) => cluster.roomFacts(nodes),
+    readRoomFacts: (_inventory, _signal, vmids) => cluster.roomFacts(vmids),
     readFailoverFacts: () => failoverFactsOf(cluster),
   };
   const clock = { ...systemClock, now: () => cluster.inventory.proxmoxTime };

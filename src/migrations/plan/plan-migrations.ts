@@ -23,7 +23,7 @@ import { examineIfFew, MAX_EXAMINATIONS } from './examine-guests.ts';
 import { type ExaminationBudget, unlimitedBudget } from './examined-plan.ts';
 import type { HistorySource } from './history-source.ts';
 import { markCooldowns, type PlanRequest, planningInput } from './planning-input.ts';
-import { nodesInDoubt, roomOnDemand } from './room-on-demand.ts';
+import { guestsInDoubt, roomOnDemand } from './room-on-demand.ts';
 import { markStartCooldowns, startCooldownEndTimes } from './start-cooldowns.ts';
 
 /** What a plan is made with, besides its request. */
@@ -126,7 +126,7 @@ export async function planMigrations(
       ? earliestCooldownEnd(await makePlan(examined), cooldownEndOf)
       : undefined;
   const allowed = inventory.quorate ? plan : withoutMigrations(plan);
-  const awaited = nodesInDoubt(request.waitingMigrations ?? [], examined, settings);
+  const awaited = guestsInDoubt(request.waitingMigrations ?? [], examined, settings);
   return {
     plan: allowed,
     settings,

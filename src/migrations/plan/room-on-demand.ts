@@ -1,24 +1,28 @@
 import { exceeds } from '../../balancing/constraints/budget.ts';
 import { measureKeptRoom } from '../../balancing/constraints/kept-room.ts';
-import { type Cluster, onlineNodes } from '../../balancing/model/cluster.ts';
+import { measureOvercommitment } from '../../balancing/constraints/overcommitment.ts';
+import { guestsUnderWayTo } from '../../balancing/load/hidden-memory.ts';
+import { memoryDemandBytes } from '../../balancing/load/load.ts';
+import { type Cluster, type Guest, onlineNodes } from '../../balancing/model/cluster.ts';
+import { isRunningContainer } from '../../balancing/model/guest-activity.ts';
 import {
   type BalanceSettings,
   type Plan,
   type PlannedMigration,
   targetsOf,
 } from '../../balancing/model/plan.ts';
-import { needsRoom } from '../../balancing/model/room-facts.ts';
 import { indexCluster } from '../../balancing/rules/cluster-index.ts';
-import { sumBy } from '../../lib/collections.ts';
+import { GIB } from '../../lib/bytes.ts';
+import { partition, sumBy } from '../../lib/collections.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import type { ProxmoxCluster } from '../../proxmox/proxmox-cluster.ts';
 
 /**
- * Reads the history of a node's stopped guests only once a plan would use their room
+ * Reads the history of stopped guests and of containers only once a plan would use their room
  * (docs/development/decisions/kept-room.md).
  */
 
-/** Each node's answer may send the guests on to another node, so all nodes are read after this many discarded plans. */
+/** Each answer may send the guests on to another node, so all guests are read after this many discarded plans. */
 const MAX_DISCARDED_PLANS = 2;
 
 interface RoomSource {
@@ -28,10 +32,10 @@ interface RoomSource {
 }
 
 export function roomOnDemand(source: RoomSource, inventory: Inventory) {
-  /** Adds what has been read since the cluster's facts were collected, and reads the stopped guests of `nodes`. */
-  async function withRead(cluster: Cluster, nodes: readonly string[] = []): Promise<Cluster> {
+  /** Adds what has been read since the cluster's facts were collected, and reads the guests in `vmids`. */
+  async function withRead(cluster: Cluster, vmids: readonly number[] = []): Promise<Cluster> {
     if (!cluster.roomFacts?.deferredVmids?.size) return cluster;
-    const facts = await source.proxmox.readRoomFacts(inventory, source.signal, nodes);
+    const facts = await source.proxmox.readRoomFacts(inventory, source.signal, vmids);
     return { ...cluster, roomFacts: { ...facts, hostBytes: cluster.roomFacts.hostBytes } };
   }
 
@@ -42,37 +46,77 @@ export function roomOnDemand(source: RoomSource, inventory: Inventory) {
       let known = await withRead(cluster);
       for (let discarded = 0; discarded < MAX_DISCARDED_PLANS; discarded += 1) {
         const plan = await source.makePlan(known, settings);
-        const deferred = [...(known.roomFacts?.deferredVmids ?? [])];
         // The advice to free memory rests on a trial plan, whose targets may be any nodes.
-        const nodes = plan.missingMemory ? namesOf(known) : nodesInDoubt(plan.migrations, known, settings);
-        known = await withRead(known, nodes);
-        const { roomFacts } = known;
-        if (!roomFacts || !deferred.some((vmid) => needsRoom(vmid, roomFacts))) return plan;
+        const vmids = plan.missingMemory
+          ? deferredIn(known)
+          : guestsInDoubt(plan.migrations, known, settings);
+        if (vmids.length === 0) return plan;
+        known = await withRead(known, vmids);
+        const isUnchanged = vmids.every((vmid) => known.roomFacts?.dormantVmids.has(vmid));
+        const fits = !plan.missingMemory && crowdedTargets(plan.migrations, known, settings).length === 0;
+        if (isUnchanged || fits) return plan;
       }
-      return await source.makePlan(await withRead(known, namesOf(known)), settings);
+      return await source.makePlan(await withRead(known, deferredIn(known)), settings);
     },
   };
 }
 
-/** Returns the nodes whose deferred guests, if they have all run lately, would leave a target too little room. */
-export function nodesInDoubt(
+/** Returns the deferred guests that, if they need all their configured memory, would leave a target too little room. */
+export function guestsInDoubt(
   migrations: readonly PlannedMigration[],
   cluster: Cluster,
   settings: BalanceSettings,
-): readonly string[] {
-  if (migrations.length === 0 || !cluster.roomFacts?.deferredVmids?.size) return [];
-  const { deferredVmids, ...worstCase } = cluster.roomFacts;
-  const budgets = measureKeptRoom(indexCluster({ ...cluster, roomFacts: worstCase }, settings));
+): readonly number[] {
+  const deferredVmids = cluster.roomFacts?.deferredVmids;
+  if (migrations.length === 0 || !deferredVmids?.size) return [];
+  return crowdedTargets(migrations, cluster, settings)
+    .flatMap((guests) => guests.map(({ vmid }) => vmid))
+    .filter((vmid) => deferredVmids.has(vmid));
+}
+
+/** Returns the present and the arriving guests of each target that may have too little room for them. */
+function crowdedTargets(
+  migrations: readonly PlannedMigration[],
+  cluster: Cluster,
+  settings: BalanceSettings,
+): readonly (readonly Guest[])[] {
+  if (cluster.roomFacts === undefined) return [];
+  const deferred = cluster.roomFacts.deferredVmids ?? new Set();
+  const [containers, stopped] = partition(
+    cluster.guests.filter(({ vmid }) => deferred.has(vmid)),
+    isRunningContainer,
+  );
+  // The running containers' limits are added afterwards. Within the budgets, they could make the cluster look
+  // overcommitted, which lifts most of the room.
+  const roomFacts = {
+    ...cluster.roomFacts,
+    deferredVmids: new Set(containers.map(({ vmid }) => vmid)),
+    unreadVmids: new Set([...(cluster.roomFacts.unreadVmids ?? []), ...stopped.map(({ vmid }) => vmid)]),
+  };
+  const index = indexCluster({ ...cluster, roomFacts }, settings);
+  const budgets = [...measureKeptRoom(index), measureOvercommitment(index).memory];
+  const growthGib = (guest: Guest) =>
+    roomFacts.deferredVmids.has(guest.vmid)
+      ? Math.max(0, guest.memoryMaxBytes - memoryDemandBytes(guest)) / GIB
+      : 0;
   const targets = targetsOf(migrations);
   const arrivals = Map.groupBy(cluster.guests, ({ vmid }) => targets.get(vmid));
+  const residents = Map.groupBy(cluster.guests, ({ node }) => node);
   return onlineNodes(cluster).flatMap((target) => {
-    const arriving = arrivals.get(target.name) ?? [];
-    if (!budgets.some(({ taken, left }) => exceeds(sumBy(arriving, taken), left(target)))) return [];
-    // A drain also moves stopped guests, which bring their need for room along.
-    return [target.name, ...arriving.filter(({ vmid }) => deferredVmids.has(vmid)).map(({ node }) => node)];
+    const arriving = arrivals.get(target.name);
+    if (arriving === undefined) return [];
+    const guests = [
+      ...(residents.get(target.name) ?? []),
+      ...guestsUnderWayTo(target.name, index),
+      ...arriving,
+    ];
+    const growth = sumBy(guests, growthGib);
+    return budgets.some(({ taken, left }) => exceeds(sumBy(arriving, taken) + growth, left(target)))
+      ? [guests]
+      : [];
   });
 }
 
-function namesOf({ nodes }: Cluster): readonly string[] {
-  return nodes.map(({ name }) => name);
+function deferredIn({ roomFacts }: Cluster): readonly number[] {
+  return [...(roomFacts?.deferredVmids ?? [])];
 }

@@ -128,9 +128,10 @@ function useKeptRoom({ cluster, settings }: StuckPlan): CandidateRemedy | undefi
       const holders = node && full?.block(node);
       if (holders === undefined) return undefined;
       const lapse = holders.keptFor?.length ? ' A guest that has not run for a week needs no room.' : '';
-      const repair = holders.keptForUnread
-        ? 'Check that Proxmox shows the graphs and tasks of those guests. '
-        : '';
+      const repair =
+        (holders.keptForUnread ?? holders.keptForUnreadPeak)
+          ? 'Check that Proxmox shows the graphs and tasks of those guests. '
+          : '';
       return {
         cause: `Guests could leave ${source}, but ${describeKeptRoom(target, holders)}.`,
         remedy: `${repair}To use that room at the risk of running out of memory, raise placement.overcommit.memory above 100%.${lapse}`,

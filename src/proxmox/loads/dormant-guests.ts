@@ -1,98 +1,108 @@
+import { memoryDemandBytes } from '../../balancing/load/load.ts';
 import { type Cluster, type Guest, onlineNodes } from '../../balancing/model/cluster.ts';
 import type { RoomFacts } from '../../balancing/model/room-facts.ts';
 import { isRecent } from '../../lib/clock.ts';
-import { descending } from '../../lib/collections.ts';
-import { DAY_MS } from '../../lib/duration.ts';
+import { descending, partition } from '../../lib/collections.ts';
 import { isOperatorError } from '../../lib/errors.ts';
-import { type TaskEntry, taskList } from '../responses/cluster.ts';
-import { guestPath } from '../responses/guest-responses.ts';
-import { apiPath, type BoundReader, ifReadable, orError } from '../responses/reader.ts';
-import {
-  judgeCoverage,
-  judgeRows,
-  type LastRun,
-  peakBytesOf,
-  stepSecondsOf,
-  usageRows,
-  wasStarted,
-} from './last-run.ts';
+import { type BoundReader, ifReadable, orError } from '../responses/reader.ts';
+import { readWeekOfTasks } from '../tasks/week-of-tasks.ts';
+import { type GuestPast, readGuestPast } from './guest-past.ts';
 
-/** For how long a result holds, unless the guest is seen running. */
-const MAX_AGE_MS: Readonly<Record<LastRun, number>> = {
+/** For how long a result holds, unless the guest starts or stops. */
+const MAX_AGE_MS: Readonly<Record<GuestPast['kind'], number>> = {
   Recent: 21_600_000,
+  Peak: 21_600_000,
   Dormant: 86_400_000,
+  Unrecorded: 86_400_000,
+  New: 3_600_000,
   Unread: 1_800_000,
 };
 /** Each failure may take a whole timeout, so only this many guests are read before a node's first response. */
 const FIRST_BATCH_SIZE = 3;
 /** Guests that are read together share one load of the API over pvesh. Their rows have to fit into one script's output. */
 const BATCH_SIZE = 40;
-/** This is more than a node keeps. */
-const MAX_TASKS = 2_000;
 
-interface GuestPast {
-  readonly lastRun: LastRun;
-  /** See `RoomFacts.containerBytes`. */
-  readonly peakBytes?: number;
+interface CacheEntry {
+  readonly past: GuestPast;
+  readonly time: number;
+  readonly wasStopped: boolean;
 }
 
-/** Finds the stopped guests that have not run for a week, and caches the results. */
+/** Finds the stopped guests that have not run for a week and the highest use of containers, and caches the results. */
 export function createDormancyCache() {
-  const known = new Map<number, GuestPast & { readonly time: number }>();
+  const known = new Map<number, CacheEntry>();
 
   /** Reads the largest guests first, and gives up once a whole batch has had no response. */
   async function readNode(node: string, guests: readonly Guest[], now: number, reader: BoundReader) {
-    const tasks = await readWeekOfTasks(node, now, reader);
+    const remember = (guest: Guest, past: GuestPast) =>
+      known.set(guest.vmid, { past, time: now, wasStopped: isStopped(guest) });
+    const tasks = guests.some(isStopped)
+      ? await ifReadable(readWeekOfTasks(node, now, reader), reader.signal)
+      : undefined;
     const queue = guests.toSorted(descending(({ memoryMaxBytes }) => memoryMaxBytes));
     for (let size = FIRST_BATCH_SIZE; queue.length > 0; size = BATCH_SIZE) {
       const reads = queue.splice(0, size).map(async (guest) => {
-        const result = await orError(readGuest(guest, tasks, reader), reader.signal);
-        known.set(guest.vmid, { ...(isOperatorError(result) ? { lastRun: 'Unread' } : result), time: now });
+        const result = await orError(readGuestPast(guest, tasks, now, reader), reader.signal);
+        remember(guest, isOperatorError(result) ? { kind: 'Unread' } : result);
         return result;
       });
       const results = await Promise.all(reads);
       if (results.every((result) => isOperatorError(result, 'Unreachable', 'NodeUnreachable'))) break;
     }
-    for (const { vmid } of queue) known.set(vmid, { lastRun: 'Unread', time: now });
+    for (const guest of queue) remember(guest, { kind: 'Unread' });
+  }
+
+  /** Drops the outdated results, and raises a container's highest use to its present one. */
+  function update(guests: readonly Guest[], now: number): void {
+    const earlier = new Map(known);
+    known.clear();
+    for (const guest of guests) {
+      const entry = earlier.get(guest.vmid);
+      if (entry?.wasStopped !== isStopped(guest) || !isRecent(entry.time, now, MAX_AGE_MS[entry.past.kind]))
+        continue;
+      const { past } = entry;
+      const raised =
+        past.kind === 'Peak' ? { ...past, bytes: Math.max(past.bytes, memoryDemandBytes(guest)) } : past;
+      known.set(guest.vmid, { ...entry, past: raised });
+    }
   }
 
   return {
-    /** Drops the results for guests that run. */
+    /** Drops the results for stopped guests that now run. */
     forget(runningVmids: readonly number[]): void {
-      for (const vmid of runningVmids) known.delete(vmid);
+      for (const vmid of runningVmids) if (known.get(vmid)?.wasStopped) known.delete(vmid);
     },
     /**
-     * Returns what is known about the stopped guests. `now` is on the Proxmox clock.
+     * Returns what is known about the stopped guests and the containers. `now` is on the Proxmox clock.
      *
-     * @param nodes The nodes whose guests are read unless they are known. The default is every node.
+     * @param vmids The guests that are read unless they are known. The default is all of them.
      */
     async read(
       cluster: Cluster,
       now: number,
       reader: BoundReader,
-      nodes?: readonly string[],
+      vmids?: readonly number[],
     ): Promise<Omit<RoomFacts, 'hostBytes'>> {
       const online = new Set(onlineNodes(cluster).map(({ name }) => name));
-      const stopped = cluster.guests.filter(
-        ({ status, template, node }) => status === 'stopped' && !template && online.has(node),
+      const guests = cluster.guests.filter(
+        (guest) => (isStopped(guest) || guest.type === 'lxc') && !guest.template && online.has(guest.node),
       );
-      const vmids = new Set(stopped.map(({ vmid }) => vmid));
-      for (const [vmid, { lastRun, time }] of known) {
-        if (!vmids.has(vmid) || !isRecent(time, now, MAX_AGE_MS[lastRun])) known.delete(vmid);
-      }
-      const { due = [], deferred = [] } = Object.groupBy(
-        stopped.filter(({ vmid }) => !known.has(vmid)),
-        ({ node }) => (nodes === undefined || nodes.includes(node) ? 'due' : 'deferred'),
+      update(guests, now);
+      const wanted = vmids && new Set(vmids);
+      const [due, deferred] = partition(
+        guests.filter(({ vmid }) => !known.has(vmid)),
+        ({ vmid }) => wanted?.has(vmid) ?? true,
       );
       const byNode = [...Map.groupBy(due, ({ node }) => node)];
-      await Promise.all(byNode.map(([node, guests]) => readNode(node, guests, now, reader)));
-      const vmidsOf = (lastRun: LastRun) =>
-        new Set([...vmids].filter((vmid) => known.get(vmid)?.lastRun === lastRun));
+      await Promise.all(byNode.map(([node, own]) => readNode(node, own, now, reader)));
+      const vmidsOf = (kind: GuestPast['kind']) =>
+        new Set([...known].flatMap(([vmid, { past }]) => (past.kind === kind ? [vmid] : [])));
       return {
         dormantVmids: vmidsOf('Dormant'),
         unreadVmids: vmidsOf('Unread'),
+        newVmids: vmidsOf('New'),
         containerBytes: new Map(
-          [...known].flatMap(([vmid, { peakBytes }]) => (peakBytes ? [[vmid, peakBytes]] : [])),
+          [...known].flatMap(([vmid, { past }]) => (past.kind === 'Peak' ? [[vmid, past.bytes]] : [])),
         ),
         deferredVmids: new Set(deferred.map(({ vmid }) => vmid)),
       };
@@ -100,52 +110,6 @@ export function createDormancyCache() {
   };
 }
 
-/** Returns undefined if the tasks cannot be read. */
-async function readWeekOfTasks(node: string, now: number, reader: BoundReader) {
-  const secondsAgo = (days: number) => Math.max(0, Math.floor((now - days * DAY_MS) / 1_000));
-  // Proxmox filters tasks by their start, and a backup that began earlier may reach into the oldest rows.
-  const query = { source: 'all', since: secondsAgo(14), limit: MAX_TASKS };
-  const response = await ifReadable(
-    reader.read(taskList, apiPath('nodes', node, 'tasks'), query),
-    reader.signal,
-  );
-  return response?.data.filter(({ type, starttime }) => type === 'vzdump' || starttime >= secondsAgo(7));
-}
-
-function readRows(
-  guest: Guest,
-  timeframe: 'hour' | 'day' | 'week',
-  reader: BoundReader,
-  cf: 'AVERAGE' | 'MAX' = 'AVERAGE',
-) {
-  return reader.read(usageRows, guestPath(guest, 'rrddata'), { timeframe, cf });
-}
-
-/** The rows that decide are read last, because a snapshot keeps only a guest's last response. */
-async function readGuest(
-  guest: Guest,
-  tasks: readonly TaskEntry[] | undefined,
-  reader: BoundReader,
-): Promise<GuestPast> {
-  const peakBytes = guest.type === 'lxc' && peakBytesOf((await readRows(guest, 'week', reader, 'MAX')).data);
-  return peakBytes ? { lastRun: 'Recent', peakBytes } : { lastRun: await readLastRun(guest, tasks, reader) };
-}
-
-/** The rows of a week are up to three hours long, so only the finer rows show a short or a very recent run. */
-async function readLastRun(
-  guest: Guest,
-  tasks: readonly TaskEntry[] | undefined,
-  reader: BoundReader,
-): Promise<LastRun> {
-  if (tasks && wasStarted(guest, tasks)) return 'Recent';
-  const read = async (timeframe: 'hour' | 'day' | 'week') => {
-    const { data } = await readRows(guest, timeframe, reader);
-    const lastRun = judgeRows(guest, data, tasks);
-    const needsCoverage = timeframe === 'week' && lastRun === 'Dormant';
-    return { lastRun: needsCoverage ? judgeCoverage(data) : lastRun, stepSeconds: stepSecondsOf(data) };
-  };
-  const day = await read('day');
-  // On Proxmox VE 9, the rows of a day are as fine as those of an hour.
-  const { lastRun } = day.lastRun === 'Dormant' && day.stepSeconds > 60 ? await read('hour') : day;
-  return lastRun === 'Dormant' ? (await read('week')).lastRun : lastRun;
+function isStopped({ status }: Guest): boolean {
+  return status === 'stopped';
 }

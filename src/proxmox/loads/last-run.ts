@@ -26,7 +26,7 @@ export const usageRows = list(
   { maxItems: 3_000 },
 );
 
-type UsageRows = Infer<typeof usageRows>;
+export type UsageRows = Infer<typeof usageRows>;
 
 /** `Unread` means that the statistics or the tasks that would decide are missing. */
 export type LastRun = 'Recent' | 'Dormant' | 'Unread';
@@ -37,6 +37,9 @@ const MAX_PAUSED_BYTES = 512 * 2 ** 20;
 const MAX_UNBOOTED_BYTES = 128 * 2 ** 20;
 /** A backup that holds this much of a VM's memory, as with PCI passthrough, needs the room like a run. */
 const MAX_BACKUP_FRACTION = 0.5;
+
+/** A run of up to this length, such as a weekly update, is too short for any row of a week, and is not taken for work. */
+const MAX_BRIEF_RUN_SECONDS = 900;
 
 /** A resume lets a VM run in the process of its backup. */
 const RUN_TASK_TYPES = [...POWER_ON_TASK_TYPES, 'qmresume'];
@@ -54,7 +57,7 @@ export function stepSecondsOf([first, second]: UsageRows): number {
 }
 
 /**
- * Judges the period of some rows, for a guest that no task has started.
+ * Judges the period of some rows, for a VM that no task has started.
  *
  * @param tasks The week's tasks on the guest's node. Undefined if they could not be read.
  */
@@ -65,8 +68,7 @@ export function judgeRows(guest: Guest, rows: UsageRows, tasks: readonly TaskEnt
     ({ mem = 0, maxmem = guest.memoryMaxBytes, netout = 0, diskwrite = 0 }) =>
       netout > 0 || diskwrite > 0 || mem >= MAX_BACKUP_FRACTION * maxmem,
   );
-  // The backup of a stopped container starts no process.
-  if (guest.type === 'lxc' || exceedsBackup) return 'Recent';
+  if (exceedsBackup) return 'Recent';
   if (tasks === undefined) {
     // An anonymised snapshot of an earlier release has no traffic at all.
     const isTrafficKnown = used.some(({ netout }) => netout !== undefined);
@@ -76,9 +78,7 @@ export function judgeRows(guest: Guest, rows: UsageRows, tasks: readonly TaskEnt
   const overlaps = (time: number, some: readonly TaskEntry[]) =>
     some.some(({ starttime, endtime = time }) => starttime - step <= time && time <= endtime + step);
   const backups = tasks.filter((task) => mayBackUp(task, guest.vmid));
-  const stops = tasks.filter(
-    ({ id, type }) => id === String(guest.vmid) && POWER_OFF_TASK_TYPES.includes(type),
-  );
+  const stops = stopsOf(guest, tasks);
   // A backup's task may be missing, because a node keeps only its own tasks, and only the newest of them.
   const isBackup = ({ time, mem = 0 }: UsageRows[number]) =>
     overlaps(time, backups) || (mem <= MAX_PAUSED_BYTES && !overlaps(time, stops));
@@ -94,8 +94,29 @@ export function judgeCoverage(rows: UsageRows): LastRun {
   return 2 * rows.filter(({ maxmem }) => maxmem !== undefined).length > rows.length ? 'Dormant' : 'Recent';
 }
 
-/** Returns the highest use in the rows, if they show enough of a run for the guest to have warmed up. */
+/** Returns the highest use in the rows, or undefined if they show no run. */
 export function peakBytesOf(rows: UsageRows): number | undefined {
   const used = rows.flatMap(({ mem }) => mem ?? []);
-  return (used.length - 1) * stepSecondsOf(rows) >= WARM_UP_SECONDS ? Math.max(...used) : undefined;
+  return used.length === 0 ? undefined : Math.max(...used);
+}
+
+/** Whether the rows of a week begin so late that the guest cannot have had a whole day, with its nightly jobs. */
+export function isTooNew(rows: UsageRows, nowSeconds: number): boolean {
+  const first = rows.find(({ mem, maxmem }) => (mem ?? maxmem) !== undefined);
+  // A row's time is the end of its period.
+  return (
+    first === undefined || rows.length < 2 || nowSeconds - first.time + stepSecondsOf(rows) < WARM_UP_SECONDS
+  );
+}
+
+/** Whether a task has started the guest, and no task has stopped it as soon as an update would. */
+export function hasWorked(guest: Guest, tasks: readonly TaskEntry[]): boolean {
+  const stops = stopsOf(guest, tasks).filter(({ status }) => succeeded(status));
+  const isBrief = ({ starttime: start }: TaskEntry) =>
+    stops.some(({ starttime }) => start <= starttime && starttime <= start + MAX_BRIEF_RUN_SECONDS);
+  return tasks.some((task) => wasStarted(guest, [task]) && !isBrief(task));
+}
+
+function stopsOf({ vmid }: Guest, tasks: readonly TaskEntry[]): readonly TaskEntry[] {
+  return tasks.filter(({ id, type }) => id === String(vmid) && POWER_OFF_TASK_TYPES.includes(type));
 }

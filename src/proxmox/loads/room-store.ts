@@ -34,11 +34,11 @@ export function createRoomStore() {
         if (own) hosts.set(name, withReading(hosts.get(name), own.memoryBytes - zfsCacheBytes));
       }
     },
-    /** @param nodes The nodes whose stopped guests are read. The default is every node. */
+    /** @param vmids The guests whose history is read. The default is every container and every stopped guest. */
     async read(
       { cluster, proxmoxTime }: Inventory,
       reader: BoundReader,
-      nodes?: readonly string[],
+      vmids?: readonly number[],
     ): Promise<RoomFacts> {
       const byNode = Map.groupBy(cluster.guests, ({ node }) => node);
       const presentBytes = ({ name, stats: { memoryUsedBytes, zfsCacheBytes = 0 } }: OnlineNode) =>
@@ -49,7 +49,7 @@ export function createRoomStore() {
           hosts.get(node.name)?.steadyBytes ?? presentBytes(node),
         ]),
       );
-      return { hostBytes, ...(await dormancy.read(cluster, proxmoxTime, reader, nodes)) };
+      return { hostBytes, ...(await dormancy.read(cluster, proxmoxTime, reader, vmids)) };
     },
   };
 }

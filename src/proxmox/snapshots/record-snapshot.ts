@@ -3,10 +3,12 @@ import { isOperatorError, type OperatorError } from '../../lib/errors.ts';
 import { createExaminer } from '../access/read-only-user.ts';
 import { ProxmoxError } from '../client/proxmox-error.ts';
 import { createDormancyCache } from '../loads/dormant-guests.ts';
+import { usageRows } from '../loads/last-run.ts';
 import { readInventoryOnce } from '../loads/node-history.ts';
 import { readFailoverFacts } from '../nodes/failover-facts.ts';
 import { reduceReport } from '../nodes/system-report.ts';
-import { bind, type ProxmoxReader } from '../responses/reader.ts';
+import { bind, type ProxmoxReader, type Query } from '../responses/reader.ts';
+import { matches } from '../responses/schema.ts';
 import {
   INTERFACE_LIST,
   joinInterfaces,
@@ -30,7 +32,7 @@ export async function recordSnapshot(reader: ProxmoxReader, signal: AbortSignal)
       try {
         const response = await reader.get(requested, query, requestSignal);
         // Keep the first response, because the inventory was built from it.
-        responses[path] ??= path.endsWith('/report') ? reduceReport(response.data) : response.data;
+        responses[path] ??= reduced(requested, query, response.data);
         if (INTERFACE_LIST.test(path)) responses[path] = joinInterfaces(responses[path], response.data);
         if (response.changes) changes[path] ??= response.changes;
         times[path] ??= new Date(response.proxmoxTime).toISOString();
@@ -49,7 +51,7 @@ export async function recordSnapshot(reader: ProxmoxReader, signal: AbortSignal)
   // The failover check examines locked guests again.
   await Promise.all(guests.filter(({ lock }) => lock !== undefined).map(examineLocked));
   await readFailoverFacts(bind(recorder, signal), inventory);
-  // A guest's timeframes share one path. The last one that is read decides, so it replaces the others.
+  // A VM's timeframes share one path. The last one that is read decides, so it replaces the others.
   const overwriting: ProxmoxReader = {
     get(path, query, requestSignal) {
       delete responses[recordedPath(path, query)];
@@ -58,6 +60,13 @@ export async function recordSnapshot(reader: ProxmoxReader, signal: AbortSignal)
   };
   await createDormancyCache().read(inventory.cluster, inventory.proxmoxTime, bind(overwriting, signal));
   return { times, responses, errors, ...(Object.keys(changes).length > 0 && { changes }) };
+}
+
+/** Leaves out the bulk of a response that no plan needs. */
+function reduced(path: string, { cf }: Query = {}, data: unknown): unknown {
+  if (path.endsWith('/report')) return reduceReport(data);
+  if (cf !== 'MAX' || !matches(usageRows, data)) return data;
+  return data.map(({ time, mem, maxmem }) => ({ time, mem, maxmem }));
 }
 
 function toRecordedError(error: OperatorError): RecordedError {

@@ -230,7 +230,7 @@ const SCRUBBERS: readonly (readonly [RegExp, Scrubber])[] = [
   [/^\/nodes\/[^/]+\/status$/, nodeStatus],
   [/^\/nodes\/[^/]+\/rrddata$/, listOf(nodeMinute)],
   [
-    /^\/nodes\/[^/]+\/(qemu|lxc)\/\d+\/rrddata$/,
+    /^\/nodes\/[^/]+\/(qemu|lxc)\/\d+\/rrddata(\?cf=MAX&timeframe=(hour|day|week))?$/,
     listOf(record<Infer<typeof usageRows>>(numeric('time', 'mem', 'maxmem', 'netout', 'diskwrite'))),
   ],
   [/^\/nodes\/[^/]+\/qemu$/, listOf(record<Infer<typeof vmList>>(numeric('vmid', 'mem', 'memhost')))],

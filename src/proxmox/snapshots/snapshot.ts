@@ -82,7 +82,10 @@ export function createSnapshotReader(json: unknown, defaultTime = 0): SnapshotRe
   const assumed = new Set<string>();
 
   async function get(requested: string, query?: Query) {
-    const path = recordedPath(requested, query);
+    // A snapshot of an earlier release has one response for all timeframes of a stopped container.
+    const isShared =
+      query?.cf === 'MAX' && [responses, errors].some((each) => Object.hasOwn(each, requested));
+    const path = isShared ? requested : recordedPath(requested, query);
     const proxmoxTime = Date.parse(times[path] ?? '') || defaultTime;
     if (path === '/cluster/resources') return { data: resourcesOf(responses), proxmoxTime };
     if (Object.hasOwn(responses, path))
@@ -120,10 +123,11 @@ export function createSnapshotReader(json: unknown, defaultTime = 0): SnapshotRe
 }
 
 /**
- * Returns the path under which a snapshot has a response. It ignores the query, except that a node's whole list of
- * recent tasks is kept apart from the shorter list that the inventory reads.
+ * Returns the path under which a snapshot has a response. It ignores the query, except that it keeps apart a node's
+ * whole list of recent tasks, and each timeframe of a container's highest use.
  */
-export function recordedPath(path: string, { source, since }: Query = {}): string {
+export function recordedPath(path: string, { source, since, cf, timeframe }: Query = {}): string {
+  if (cf === 'MAX') return `${path}?cf=MAX&timeframe=${timeframe}`;
   return source === 'all' && since !== undefined ? `${path}?source=all` : path;
 }
 

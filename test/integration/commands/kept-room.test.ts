@@ -34,7 +34,7 @@ describe('the commands, beside a stopped guest', () => {
 
   for (const [version, traits] of [
     ['9.2', {}],
-    ['8.4', { type: 'lxc', config: {} }],
+    ['8.4', { type: 'lxc', config: {}, demand: { cpu: 0.1, memory: '23Gi' } }],
   ] as const) {
     it(`keep room only once the guest has run, if only for five minutes, on version ${version}`, async () => {
       const lab = await startLab(version, traits);

@@ -106,7 +106,7 @@ const CASES: readonly (readonly [string, boolean, readonly Guest[], object?])[] 
     [...UNEVEN, container(201, 110)],
   ],
   [
-    'counts the limit of a container that has just started',
+    'counts the limit of a container that has just started, in a snapshot without its history',
     false,
     [...UNEVEN, container(201, 85, { uptimeSeconds: 3_600 })],
   ],

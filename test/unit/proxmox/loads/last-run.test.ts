@@ -48,8 +48,9 @@ describe("a stopped guest's last run", () => {
     });
   }
 
-  it('is Recent for a container with any process', () => {
-    expect(judgeRows({ ...VM, type: 'lxc' }, rowsWith(PAUSED), [task('vzdump', '')])).to.equal('Recent');
+  it('is Recent for a VM that has both run and been backed up', () => {
+    const rows = [...rowsWith(PAUSED), { ...large, time: TIME + 7_200, maxmem: gib(32) }];
+    expect(judgeRows(VM, rows, [task('vzdump', '100')])).to.equal('Recent');
   });
 
   it('is Unread if a snapshot has minutes in the place of the week', () => {
