@@ -1,9 +1,10 @@
 // Runs all test suites, or the named ones.
 //
-//   node scripts/test.ts [core|extended|search] [--all-tools] [SUITE ...] [FILE ...] [MOCHA OPTION ...]
+//   node scripts/test.ts [core|extended|search|root] [--all-tools] [SUITE ...] [FILE ...] [MOCHA OPTION ...]
 //
 // The first word selects a tier (test/README.md). By default all run. A named file runs whole, and so does a
-// suite that is named after `core`, as in `npm test -- property`.
+// suite that is named after `core`, as in `npm test -- property`. The word `root` selects the tests that need root
+// instead, and fails if one is skipped.
 //
 // The tools that the selected files need are fetched first, and the run fails without them. Only the whole core tier
 // skips the tests of a missing tool instead, unless --all-tools is given.
@@ -15,6 +16,7 @@
 // The summary lists the slowest and the skipped files, repeats every failure and ends with "N passed, N failed, N skipped".
 // The time of every file is written to .cache/test-times-TIER.tsv. The exit code is 1 if a test failed or a
 // suite ran no test, so name the suite when you pass --grep.
+
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { relative } from 'node:path';
 import { PrerequisiteError } from './setup/prerequisites.mjs';
@@ -34,6 +36,7 @@ import {
 import { runLintSuite } from './test/lint-suite.ts';
 import { runMochaSuite, testFiles } from './test/mocha-suite.ts';
 import { neededTools } from './test/needed-tools.ts';
+import { selectRootTests } from './test/root-tests.ts';
 import { MOCHA_SUITES, type Suite, splitSuite } from './test/suites.ts';
 import { type Part, runConcurrently, runSequentially } from './test/test-parts.ts';
 import { filesOfTier, TIERS } from './test/tiers.ts';
@@ -116,7 +119,11 @@ function summary(total: Counts, missing: readonly ToolSet[]): string {
 process.env.GOGC ??= '400';
 
 const namedTier = TIERS.find((name) => name === process.argv[2]);
-const args = process.argv.slice(namedTier === undefined ? 2 : 3).filter((arg) => arg !== ALL_TOOLS);
+const given =
+  process.argv[2] === 'root'
+    ? [...selectRootTests(MOCHA_SUITES.flatMap(testFiles)), ...process.argv.slice(3)]
+    : process.argv.slice(namedTier === undefined ? 2 : 3);
+const args = given.filter((arg) => arg !== ALL_TOOLS);
 const firstOption = args.findIndex((arg) => arg.startsWith('-'));
 const operands = firstOption === -1 ? args : args.slice(0, firstOption);
 const mochaOptions = args.slice(operands.length);

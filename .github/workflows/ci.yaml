@@ -66,13 +66,12 @@ jobs:
         with:
           node-version: 24
           cache: npm
-      # As root, which buildah needs to build and run an image without a container engine, and sshd to let somebody in.
-      - name: Test the image, and cslb over SSH
+      # The other jobs skip these tests: buildah, sshd and an isolated cron need root. Here, a skip is a failure.
+      - name: Run the tests that need root
         run: |
           sudo apt-get update
-          sudo apt-get install --yes --no-install-recommends buildah busybox-static cron openssh-server
-          sudo env "PATH=$PATH" npm run test:extended -- --all-tools image
-          sudo env "PATH=$PATH" npm test -- --all-tools integration --grep 'over SSH'
+          sudo apt-get install --yes --no-install-recommends ansible-core buildah busybox-static cron openssh-server
+          sudo env "PATH=$PATH" npm run test:root -- --all-tools
 
   image:
     runs-on: ubuntu-24.04

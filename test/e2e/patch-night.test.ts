@@ -43,7 +43,7 @@ const UNATTENDED = [
 
 const CLUSTER = ordinaryCluster([vm(100, 'pve1', 4)]);
 
-describe('the recipes of the patch night guide', function () {
+describe('the recipes of the patch night guide @root', function () {
   this.timeout(900_000);
   let folder: string;
   let reaper: Reaper;

@@ -15,7 +15,7 @@ import { type CommandResult, runCommand } from '../support/processes/run-command
 
 const LAB = { name: 'lab', namespace: 'proxmox' };
 
-describe('a container of the image', () => {
+describe('a container of the image @root', () => {
   let image: BuiltImage;
   let folder: string;
   let version: string;

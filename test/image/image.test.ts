@@ -13,7 +13,7 @@ function readJson<T>(path: string): T {
   return JSON.parse(readFileSync(new URL(path, PROJECT), 'utf8'));
 }
 
-describe('the image', () => {
+describe('the image @root', () => {
   let image: BuiltImage;
 
   before(async function () {

@@ -11,7 +11,7 @@ import { stateOf } from '../support/lab/lab-objects.ts';
 import { expectPlanningThread } from '../support/lab/large-cluster.ts';
 import { waitFor } from '../support/processes/wait-for.ts';
 
-describe('the operator in a container of the image', () => {
+describe('the operator in a container of the image @root', () => {
   let lab: Lab | undefined;
   let pve: LabCluster;
   let operator: OperatorProcess;

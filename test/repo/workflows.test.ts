@@ -70,11 +70,19 @@ describe('the workflows', () => {
     for (const command of commands) expect(command).to.include(' -- --all-tools');
   });
 
-  it("run each suite's extended tests in a separate job, and the image's tests as root", () => {
-    const { extended, 'as-root': asRoot } = workflow('ci').jobs;
+  it("run each suite's extended tests in a separate job, except the image's, which all need root", () => {
     const suites = MOCHA_SUITES.map(({ name }) => name).filter((name) => name !== 'image');
-    expect(extended?.strategy?.matrix.suite).to.have.members([...suites, 'lint']);
-    expect(asRoot?.steps?.at(-1)?.run).to.match(/^sudo .* npm run test:extended -- --all-tools image$/m);
+    expect(workflow('ci').jobs.extended?.strategy?.matrix.suite).to.have.members([...suites, 'lint']);
+  });
+
+  it('run the tests that need root, with the packages of .ci/run that the runner lacks', () => {
+    const commands = workflow('ci').jobs['as-root']?.steps?.at(-1)?.run ?? '';
+    expect(commands).to.match(/^sudo .* npm run test:root -- --all-tools$/m);
+    const [, installed = ''] = /--no-install-recommends (.*)/.exec(commands) ?? [];
+    const [, needed = ''] = /^packages=\((.*)\)$/m.exec(read('.ci/run')) ?? [];
+    // GitHub's image has systemd, and Chrome as a browser.
+    const provided = ['chromium-headless-shell', 'systemd'];
+    expect([...installed.split(' '), ...provided]).to.have.members(needed.split(' '));
   });
 
   for (const tests of ['ci', 'search']) {

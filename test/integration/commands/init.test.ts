@@ -378,7 +378,7 @@ describe('cslb init', () => {
   });
 
   for (const backend of ['local', 'ssh']) {
-    it(`needs no password with the ${backend} backend`, async function () {
+    it(`needs no password with the ${backend} backend${backend === 'ssh' ? ' @root' : ''}`, async function () {
       if (backend === 'ssh') skipWithoutSsh(this);
       const cluster = await start();
       const node = await nodeEnvironment(cluster.simulator, files.folder, 'pve1');

@@ -132,7 +132,7 @@ describe('cslb through pvesh', function () {
     expect(on.lab.simulator.cluster.nodeOf(101)).to.equal('pve1');
   });
 
-  describe('over SSH', () => {
+  describe('over SSH @root', () => {
     const ssh = [...ARGS, '--proxmox-backend', 'ssh', '--proxmox-node', 'dead', '--proxmox-node', 'pve2'];
     let user: SshUser;
     let server: SshServer;

@@ -1,3 +1,4 @@
+import { requireRootTag } from '../../../scripts/test/root-tests.ts';
 import { explainSkip } from '../../../scripts/test/skip-reasons.ts';
 import { type BuiltImage, buildImage } from './built-image.ts';
 import { missingForImage } from './requirements.ts';
@@ -9,6 +10,7 @@ let shared: Promise<BuiltImage> | undefined;
  * if a prerequisite is missing.
  */
 export function sharedImage(context: Mocha.Context): Promise<BuiltImage> {
+  requireRootTag(context);
   const missing = missingForImage();
   if (missing !== undefined) {
     explainSkip(missing);

@@ -2,12 +2,14 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { cpSync, existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { requireRootTag } from '../../../scripts/test/root-tests.ts';
 import { explainSkip } from '../../../scripts/test/skip-reasons.ts';
 
 const CRON = '/usr/sbin/cron';
 
 /** Skips the test unless cron is installed and the user is root, which isolating cron requires. */
 export function skipWithoutCron(context: Mocha.Context): void {
+  requireRootTag(context);
   if (process.getuid?.() === 0 && existsSync(CRON)) return;
   explainSkip("Run the tests as root (sudo), with Debian's package cron.");
   context.skip();

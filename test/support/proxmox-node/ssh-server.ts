@@ -1,6 +1,7 @@
 import { chmodSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { delimiter, join } from 'node:path';
+import { requireRootTag } from '../../../scripts/test/root-tests.ts';
 import { explainSkip } from '../../../scripts/test/skip-reasons.ts';
 import { freePort } from '../processes/free-port.ts';
 import type { Reaper } from '../processes/reaper.ts';
@@ -10,6 +11,7 @@ import { waitFor } from '../processes/wait-for.ts';
 
 /** Skips the caller's tests with a reason if this machine cannot run an SSH server. */
 export function skipWithoutSsh(context: Mocha.Context): void {
+  requireRootTag(context);
   const missing = missingForSsh();
   if (missing === undefined) return;
   explainSkip(missing);

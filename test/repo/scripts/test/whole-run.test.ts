@@ -1,9 +1,11 @@
 // @extended: It starts the test runner many times.
+
 import { spawnSync } from 'node:child_process';
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { expect } from 'chai';
+import { ROOT_TAG } from '../../../../scripts/test/root-tests.ts';
 import { SEARCH_TAG } from '../../../../scripts/test/tiers.ts';
 import { installGo } from '../../../support/processes/tool-programs.ts';
 
@@ -73,6 +75,34 @@ describe('in a sample project without tools,', () => {
       const { status, stdout } = run('search --all-tools');
       expect(stdout).to.match(/\n1 passed, 0 failed, 0 skipped\n$/);
       expect(status).to.equal(0);
+    });
+
+    it('runs the tests that need root in every suite and tier, and no other test', () => {
+      write(UNIT, `it('is plain', () => {}); it('mounts ${ROOT_TAG}', () => {});`);
+      write('test/integration/sample.test.ts', `// @extended\nit('logs in ${ROOT_TAG}', () => {});`);
+      const { status, stdout } = run('root --all-tools');
+      expect(stdout).to.match(/\n2 passed, 0 failed, 0 skipped\n$/);
+      expect(status).to.equal(0);
+    });
+
+    it('fails the run of the tests that need root if a hook skips one', () => {
+      write(
+        UNIT,
+        `describe('cron ${ROOT_TAG}', () => { before(function () { this.skip(); }); it('runs', () => {}); });`,
+      );
+      const { status, stdout } = run('root');
+      expect(stdout).to.include(`FAILED: unit: cron ${ROOT_TAG} runs: Pending test forbidden`);
+      expect(status).to.equal(1);
+    });
+
+    it('fails a test that needs root and lacks the tag', () => {
+      write(
+        UNIT,
+        `import { requireRootTag } from '../../scripts/test/root-tests.ts';
+        it('mounts', function () { requireRootTag(this); });
+        describe('cron ${ROOT_TAG}', () => { before(function () { requireRootTag(this); }); it('runs', () => {}); });`,
+      );
+      expect(run('unit').stdout).to.match(/FAILED: unit: mounts: This test needs root.*\n1 passed, 1 failed/);
     });
 
     it('skips the tests of the tools if their cache cannot be created', () => {
