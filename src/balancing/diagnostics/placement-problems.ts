@@ -12,12 +12,13 @@ import { dependsOnOtherGuests, keepsTogether, RULE_TYPES } from '../rules/rule-t
 import { findNodeProblems } from './node-problems.ts';
 import { findUnhonouredTags } from './unhonoured-tags.ts';
 import {
+  createListCheck,
   describeNoMatch,
   findUnmatchedExclusions,
   listProblem,
   missingNodes,
   unmatched,
-  unmatchedByList,
+  withSuggestions,
 } from './unmatched-exclusions.ts';
 import { findUnstatedCache } from './unstated-cache.ts';
 
@@ -42,12 +43,12 @@ export function findPlacementProblems(index: ClusterIndex): readonly PlacementPr
     ruleAgainst: (vmid: number, node: string) => ruleAgainstNode(vmid, node, index),
   };
   const written = indexBy(rules, ({ name }) => name);
-  const selectable = selectableGuests(cluster);
+  const unmatchedIn = createListCheck(cluster, selectableGuests(cluster));
   const ruleProblems = index.placementRules.flatMap((rule): readonly PlacementProblem[] => {
     const subject = `rule '${rule.name}'`;
     const { guests = {}, nodes = [], perTag } = written.get(rule.name) ?? {};
     const lists = perTag ? { tags: [perTag] } : guests;
-    const entries = unmatchedByList(cluster, lists, selectable).flatMap((list) => list.entries);
+    const entries = unmatchedIn(lists).flatMap(withSuggestions);
     if (rule.vmids.length + rule.possibleMembers.length === 0)
       return listProblem(subject, 'matches no guest of the cluster now', entries, 'NoGuests');
     // Report a conflict even if only one node name of a Pin rule is unknown. If the name is a typo, the rule

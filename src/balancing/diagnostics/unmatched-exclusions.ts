@@ -1,10 +1,16 @@
-import { unique } from '../../lib/collections.ts';
+import { getOrCreate, unique } from '../../lib/collections.ts';
 import { isLiteralGlob, matchesAnyGlob } from '../../lib/text/glob.ts';
-import { abbreviateList } from '../../lib/text/listing.ts';
-import { similarName } from '../../lib/text/similar-name.ts';
+import { abbreviateList, MAX_LISTED_ITEMS } from '../../lib/text/listing.ts';
+import { indexSimilarNames } from '../../lib/text/similar-name.ts';
 import { withoutBackticks } from '../../lib/text/untrusted-text.ts';
 import type { Cluster } from '../model/cluster.ts';
-import { EXCLUSION_LISTS, type ExclusionEntry, type ExclusionLists } from '../model/exclusion-kinds.ts';
+import {
+  EXCLUSION_LISTS,
+  type ExclusionEntry,
+  type ExclusionKind,
+  type ExclusionList,
+  type ExclusionLists,
+} from '../model/exclusion-kinds.ts';
 import { compareNames } from '../model/order.ts';
 import type { PlacementProblem } from '../model/plan.ts';
 
@@ -16,8 +22,8 @@ export function findUnmatchedExclusions(
   cluster: Cluster,
   exclusions: ExclusionLists,
 ): readonly PlacementProblem[] {
-  return unmatchedByList(cluster, exclusions).flatMap(({ list, entries, isUncertain }) => {
-    const problems = listProblem(list, describeNoMatch(isUncertain), entries, 'Unmatched');
+  return createListCheck(cluster)(exclusions).flatMap(({ list, isUncertain, ...found }) => {
+    const problems = listProblem(list, describeNoMatch(isUncertain), withSuggestions(found), 'Unmatched');
     return isUncertain ? problems.map((problem) => ({ ...problem, isUncertain })) : problems;
   });
 }
@@ -40,30 +46,47 @@ export function listProblem(
 
 /** Returns the unmatched exclusions that resemble an existing name: `pve01 (did you mean pve1?)`. */
 export function misspelledExclusions(cluster: Cluster, exclusions: ExclusionLists): readonly string[] {
-  return unmatchedByList(cluster, exclusions).flatMap(({ misspelled }) => misspelled);
+  return createListCheck(cluster)(exclusions).flatMap(({ missing, suggest }) =>
+    missing.flatMap((entry) => describeMisspelled(entry, suggest) ?? []),
+  );
 }
 
-/** Returns the unmatched entries in the lists of exclusions or of a rule's guests, sorted by the list's name. */
-export function unmatchedByList(
-  cluster: Cluster,
-  lists: ExclusionLists,
-  guests = [...cluster.guests, ...cluster.unreadable],
-) {
+/**
+ * Returns a function that finds the unmatched entries in the lists of exclusions or of a rule's guests, sorted by the
+ * list's name. All its calls share the work of collecting and indexing the guests' values.
+ */
+export function createListCheck(cluster: Cluster, guests = [...cluster.guests, ...cluster.unreadable]) {
   const nodes = cluster.nodes.map(({ name }) => name);
-  return EXCLUSION_LISTS.map(([list, { ofGuest, lacksValuesIn, matches, namesOf }]) => {
-    const entries = lists[list] ?? [];
-    const values = entries.length === 0 ? [] : unique(ofGuest ? guests.flatMap(ofGuest.valuesOf) : nodes);
-    const isMatched = (entry: ExclusionEntry) => values.some((value) => matches([entry], value, cluster));
-    const names = namesOf === 'nothing' ? [] : values.map(String);
-    const missing = entries.filter((entry) => !isMatched(entry)).map(String);
-    return { list, ...withSuggestions(missing, names), isUncertain: lacksValuesIn?.(cluster) === true };
-  }).sort((left, right) => compareNames(left.list, right.list));
+  const indexes = new Map<ExclusionList, ReturnType<typeof indexValues>>();
+  return (lists: ExclusionLists) =>
+    EXCLUSION_LISTS.flatMap(([list, kind]) => {
+      const entries = lists[list] ?? [];
+      if (entries.length === 0) return [];
+      const { candidatesFor, suggest } = getOrCreate(indexes, list, () =>
+        indexValues(unique(kind.ofGuest ? guests.flatMap(kind.ofGuest.valuesOf) : nodes), kind),
+      );
+      const isMatched = (entry: ExclusionEntry) =>
+        candidatesFor(entry).some((value) => kind.matches([entry], value, cluster));
+      const missing = entries.filter((entry) => !isMatched(entry)).map(String);
+      return { list, missing, suggest, isUncertain: kind.lacksValuesIn?.(cluster) === true };
+    }).sort((left, right) => compareNames(left.list, right.list));
 }
 
-/** Returns the globs that match none of the names, each with a suggestion if a similar name exists. */
+function indexValues(values: readonly ExclusionEntry[], { namesOf }: ExclusionKind) {
+  const keyOf = (value: ExclusionEntry) => String(value).toLowerCase();
+  const byKey = Map.groupBy(values, keyOf);
+  return {
+    /** Returns the values that an entry may match. Without a wildcard, they differ from it at most in letter case. */
+    candidatesFor: (entry: ExclusionEntry) =>
+      isLiteralGlob(String(entry)) ? (byKey.get(keyOf(entry)) ?? []) : values,
+    suggest: suggestionsFrom(namesOf === 'nothing' ? [] : values.map(String)),
+  };
+}
+
+/** Returns the globs that match none of the names, with suggestions of similar names. */
 export function unmatched(globs: readonly string[], names: readonly string[]): readonly string[] {
-  const entries = globs.filter((glob) => !names.some((name) => matchesAnyGlob([glob], name)));
-  return withSuggestions(entries, names).entries;
+  const missing = globs.filter((glob) => !names.some((name) => matchesAnyGlob([glob], name)));
+  return withSuggestions({ missing, suggest: suggestionsFrom(names) });
 }
 
 /**
@@ -75,12 +98,29 @@ export function missingNodes(globs: readonly string[], names: readonly string[])
   return unmatched(isEmpty ? globs : globs.filter(isLiteralGlob), names);
 }
 
-/** Adds to each entry the existing name that the user probably meant. `misspelled` has only the entries with one. */
-function withSuggestions(missing: readonly string[], existing: readonly string[]) {
-  const names = existing.toSorted(compareNames);
-  const similar = missing.map((entry) => similarName(entry, names));
-  const entries = missing.map((entry, at) =>
-    similar[at] ? `${entry} (did you mean ${similar[at]}?)` : entry,
-  );
-  return { entries, misspelled: entries.filter((_, at) => similar[at]) };
+/** Returns the existing name that the user probably meant by an entry. */
+type Suggest = (entry: string) => string | undefined;
+
+interface Unmatched {
+  readonly missing: readonly string[];
+  readonly suggest: Suggest;
+}
+
+/** The index is built for the first entry that needs it, because most policies have none. */
+function suggestionsFrom(existing: readonly string[]): Suggest {
+  let find: Suggest | undefined;
+  return (entry) => {
+    find ??= indexSimilarNames(existing.toSorted(compareNames));
+    return find(entry);
+  };
+}
+
+/** Adds the existing name that the user probably meant to each entry that a message names. The others are only counted. */
+export function withSuggestions({ missing, suggest }: Unmatched): readonly string[] {
+  return missing.map((entry, at) => (at < MAX_LISTED_ITEMS && describeMisspelled(entry, suggest)) || entry);
+}
+
+function describeMisspelled(entry: string, suggest: Suggest): string | undefined {
+  const meant = suggest(entry);
+  return meant && `${entry} (did you mean ${meant}?)`;
 }

@@ -1,11 +1,18 @@
+/** How many items a list names by default. */
+export const MAX_LISTED_ITEMS = 5;
+
 /** Names the first items, and how many more there are: `pve1, pve2, pve3, pve4, pve5 and 7 more`. */
-export function abbreviateList(items: readonly (string | number)[], maxItems = 5, separator = ', '): string {
+export function abbreviateList(
+  items: readonly (string | number)[],
+  maxItems = MAX_LISTED_ITEMS,
+  separator = ', ',
+): string {
   const more = items.length - maxItems;
   return items.slice(0, maxItems).join(separator) + (more > 0 ? ` and ${more} more` : '');
 }
 
 /** Names alternatives: `pve1, pve2 or pve3`, or `pve1, pve2, pve3, pve4, pve5 or 7 more`. */
-export function listAlternatives(items: readonly string[], maxItems = 5): string {
+export function listAlternatives(items: readonly string[], maxItems = MAX_LISTED_ITEMS): string {
   const more = items.length - maxItems;
   const named = more > 0 ? [...items.slice(0, maxItems), `${more} more`] : items;
   return named.length < 2 ? named.join('') : `${named.slice(0, -1).join(', ')} or ${named.at(-1)}`;

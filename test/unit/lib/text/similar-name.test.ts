@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { similarName } from '../../../../src/lib/text/similar-name.ts';
+import { editDistance, similarName } from '../../../../src/lib/text/similar-name.ts';
 
 describe('a name that was probably meant', () => {
   for (const [wanted, name] of [
@@ -30,4 +30,16 @@ describe('a name that was probably meant', () => {
       expect(similarName(wanted, [name])).to.equal(undefined);
     });
   }
+
+  it('is each name within one edit, and no other, among all short words of two letters', () => {
+    const wordsOf = (length: number) =>
+      Array.from({ length: 2 ** length }, (_, at) =>
+        at.toString(2).padStart(length, '0').replaceAll('0', 'a').replaceAll('1', 'b'),
+      );
+    const words = [4, 5, 6].flatMap(wordsOf);
+    for (const wanted of words)
+      expect(words.filter((name) => similarName(wanted, [name]))).to.deep.equal(
+        words.filter((name) => editDistance(wanted, name) <= 1),
+      );
+  });
 });
