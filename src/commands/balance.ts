@@ -2,7 +2,6 @@ import type { PlanStatus } from '../api/generated/balance-policy.ts';
 import type { SettingTerms } from '../balancing/model/setting-terms.ts';
 import { orAborted } from '../lib/abort.ts';
 import { invalidInput, messageOf } from '../lib/errors.ts';
-import { YAML_FILE } from '../lib/limited-yaml.ts';
 import { abbreviateList, countOf } from '../lib/text/listing.ts';
 import { notQuorate } from '../migrations/quorum.ts';
 import { newestHarmTime } from '../migrations/record/harm-messages.ts';
@@ -20,6 +19,7 @@ import { balanceReport, balanceResult, skippedReport } from './balance/balance-r
 import { createBalanceScreen } from './balance/balance-screen.ts';
 import { balancePolicy } from './balance/balance-spec.ts';
 import type { RunLock } from './balance/cluster-lock.ts';
+import { warnOfOverrides } from './balance/overridden-settings.ts';
 import { type BalanceRun, runBalance } from './balance/run-balance.ts';
 import { createRunRecord, type RunRecord } from './balance/run-record.ts';
 import {
@@ -34,8 +34,7 @@ import type { Command, CommandIo, ExitCode, TextSink } from './command.ts';
 import { CONNECTION_OPTIONS } from './connection/connection-options.ts';
 import { type LiveCluster, withLiveCluster } from './connection/live-cluster.ts';
 import { balanceTerms } from './files/advice-terms.ts';
-import { readText } from './files/manifest-file.ts';
-import { parsePolicy } from './files/policy-file.ts';
+import { loadPolicyFile } from './files/policy-file.ts';
 import { mergeOptions, outputFormat } from './option-table.ts';
 import { writeReport } from './plan/plan-report.ts';
 import { canRedraw } from './terminal/live-screen.ts';
@@ -55,9 +54,10 @@ export const balance: Command = {
     usage: ['cslb balance [OPTIONS]', 'pve-cslb [OPTIONS]'],
     body: [
       'Balances a Proxmox VE cluster once: reads it, plans migrations, and executes them. It needs no ' +
-        'Kubernetes. Without --policy it decides like pve-cslb, but keeps memory free on each target, and ' +
-        'relieves a full node first. A run that was killed leaves nothing behind: the next one follows its ' +
+        'Kubernetes. A run that was killed leaves nothing behind: the next one follows its ' +
         'migrations to their end before it plans. Only one run at a time works on a cluster.',
+      'Without a policy it decides like pve-cslb, but keeps memory free on each target, and relieves a full ' +
+        'node first. It then keeps no room for stopped or growing guests: give it --policy for that.',
       { title: 'The run', options: RUN_OPTIONS },
       { title: 'What is balanced, and how', options: BALANCE_OPTIONS },
       { title: 'The cluster; default: root@pam on localhost', options: CONNECTION_OPTIONS },
@@ -79,11 +79,12 @@ export const balance: Command = {
     outputFormat(options.run.output, ['text', 'json']);
     const { policy: file, 'shared-state': mountPoint } = mergeOptions(BALANCE_OPTIONS, ...options.sources);
     const location = stateLocation(options.run.state, mountPoint);
-    const source = file === undefined ? undefined : { file, text: await readText(file, io, YAML_FILE) };
-    const policy = source && parsePolicy(source.file, source.text, io);
+    const source = file === undefined ? undefined : await loadPolicyFile(file, io);
+    const policy = source?.object;
     const checkPolicy =
       source && location.kind === 'Shared' ? detectPolicyChange(source.file, source.text) : undefined;
     const given = balancePolicy(options, policy?.spec).spec;
+    warnOfOverrides(source, given, { ...options.places, configFile: options.configFile }, io);
     const terms = balanceTerms({
       ...options.places,
       hasPolicy: policy !== undefined,
@@ -213,7 +214,8 @@ async function balanceOnce(
   };
   const progress = createBalanceProgress(output, logger, terms);
   const signal = AbortSignal.any([io.stopSignal(), lock.lost]);
-  let isNoteDue = !hasPolicy && record.policy.spec.mode !== 'DryRun';
+  let isNoteDue = !hasPolicy;
+  const isDryRun = record.policy.spec.mode === 'DryRun';
   let isSettling = false;
   let isWatching = false;
   let misspelledEntries: readonly string[] = [];
@@ -251,7 +253,7 @@ async function balanceOnce(
       onProgress(waiting) {
         // From here on the run reports its own progress, and other lines would corrupt its live table.
         cluster.endProgress();
-        if (isNoteDue && record.status.migrations?.length) {
+        if (isNoteDue && !isDryRun && record.status.migrations?.length) {
           progressOutput.write(NO_ROOM_NOTE);
           isNoteDue = false;
         }
@@ -282,6 +284,7 @@ async function balanceOnce(
       `cslb: These exclusions match nothing now: ${printable(abbreviateList(misspelledEntries))}.\n`,
     );
   }
+  if (isNoteDue && isDryRun) progressOutput.write(NO_ROOM_NOTE);
   return reportResult(record, progress, options, { io, progressOutput });
 }
 

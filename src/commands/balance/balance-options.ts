@@ -257,6 +257,7 @@ export async function readBalanceOptions(args: readonly string[], io: CommandIo)
   return {
     connection: connectionSettings(values, io, DEFAULT_CONNECTION, file),
     run,
+    configFile,
     /** Whether `--dry-run` is on the command line, where a person rather than a timer has put it. */
     isPreview: values['dry-run'] === true,
     /** The balancing options of the file, the environment and the command line. Later sources win. */

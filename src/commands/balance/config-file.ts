@@ -1,8 +1,11 @@
+import { isMap } from 'yaml';
 import { unique } from '../../lib/collections.ts';
+import type { Environment } from '../../lib/environment.ts';
 import { invalidInput } from '../../lib/errors.ts';
 import { fieldsOf, isRecord } from '../../lib/fields.ts';
-import { YAML_FILE, type YamlOptions } from '../../lib/limited-yaml.ts';
+import { YAML_FILE, type YamlOptions, yamlDocuments } from '../../lib/limited-yaml.ts';
 import type { CommandIo } from '../command.ts';
+import { INIT_HEADER } from '../files/init-files.ts';
 import { nameOf, parseManifests, readText } from '../files/manifest-file.ts';
 import {
   collectOptions,
@@ -13,15 +16,20 @@ import {
   variablesOf,
   withHome,
 } from '../option-table.ts';
+import { printable } from '../terminal/table.ts';
 import { VARIABLE_PREFIX } from './misspelled-variables.ts';
+import { choosePolicy, type PolicyChoice } from './policy-lines.ts';
 
 /** How a configuration file is parsed. */
 export const SETTINGS_YAML: YamlOptions = {
   // The failsafe schema reads every value as a string, so the password 0123 keeps its leading zero.
   schema: 'failsafe',
-  // Scripts append a line `policy` to the file of `cslb init`, which has such a line already. The last one counts.
+  // Scripts add a line `policy` to the file of `cslb init`, which has such a line already. `choosePolicy` decides.
   uniqueKeys: (left, right) => String(left) === String(right) && String(left) !== 'policy',
 };
+
+/** Also reads `null`, `~` and an empty value as no value. */
+const SETTINGS_WITH_NULL: YamlOptions = { ...SETTINGS_YAML, customTags: ['null'] };
 
 /**
  * Returns an option's keys in a configuration file: `exclude_nodes` for the variable `CSLB_EXCLUDE_NODES`.
@@ -44,7 +52,7 @@ export async function optionsInFile<T extends OptionTable>(
   io: CommandIo,
 ): Promise<OptionValues<T>> {
   const yaml = await readText(file, io, YAML_FILE);
-  const documents = parseManifests(file, yaml, { ...SETTINGS_YAML, customTags: ['null'] });
+  const documents = parseManifests(file, yaml, SETTINGS_WITH_NULL);
   const settings = documents[0]?.value ?? {};
   if (documents.length > 1 || !isRecord(settings)) {
     throw invalidInput(`${nameOf(file)}: must be one YAML document with lines of \`key: value\`.`);
@@ -52,19 +60,41 @@ export async function optionsInFile<T extends OptionTable>(
   const known = new Map(
     Object.entries(table).flatMap((entry) => keysOf(...entry).map((key) => [key, entry] as const)),
   );
-  const entries = Object.entries(settings).flatMap(([key, value]) => {
-    const [name, option] = known.get(key) ?? [];
-    if (!name || !option) throw invalidInput(`${nameOf(file)}: there is no key '${key}'.`);
-    const given = value === null && option.keepsQuotes ? literalValue(file, yaml, key) : value;
-    const texts = [given].flat().filter((each) => each !== null);
-    if (!texts.every((each) => typeof each === 'string')) {
-      const expected = option.many ? 'a list of strings' : 'one value';
-      throw invalidInput(`${nameOf(file)}: ${key} must be ${expected}.`);
-    }
-    const text = withHome(texts.join(' '), option, io.env);
-    return text === '' ? [] : [[name, parseOptionValue(text, `${nameOf(file)}: ${key}`, option)] as const];
-  });
+  const entries = Object.entries({ ...settings, ...(await repeatedPolicy(file, yaml, io)) }).flatMap(
+    ([key, value]) => {
+      const [name, option] = known.get(key) ?? [];
+      if (!name || !option) throw invalidInput(`${nameOf(file)}: there is no key '${key}'.`);
+      const given = value === null && option.keepsQuotes ? literalValue(file, yaml, key) : value;
+      const texts = [given].flat().filter((each) => each !== null);
+      if (!texts.every((each) => typeof each === 'string')) {
+        const expected = option.many ? 'a list of strings' : 'one value';
+        throw invalidInput(`${nameOf(file)}: ${key} must be ${expected}.`);
+      }
+      const text = withHome(texts.join(' '), option, io.env);
+      return text === '' ? [] : [[name, parseOptionValue(text, `${nameOf(file)}: ${key}`, option)] as const];
+    },
+  );
   return collectOptions<T>(entries);
+}
+
+/** Returns the setting `policy` if the file may have that key several times, of which the parser keeps the last. */
+async function repeatedPolicy(file: string, yaml: string, { env, stderr }: CommandIo) {
+  if ((yaml.match(/policy["']?\s*:/g) ?? []).length < 2) return {};
+  const { path = null, lostPath } = await policyOfConfig(file, yaml, env);
+  if (lostPath !== undefined) {
+    const message = `${nameOf(file)} names ${path ?? 'no policy'} instead of the policy of cslb init, so your changes to ${lostPath} have no effect: keep only one line \`policy\`.`;
+    stderr.write(`cslb: warning: ${printable(message)}\n`);
+  }
+  return { policy: path };
+}
+
+/**
+ * Returns which policy the valid text of a configuration file selects.
+ * @throws OperatorError `InvalidInput` if the user has named several
+ */
+export function policyOfConfig(file: string, yaml: string, env: Environment): Promise<PolicyChoice> {
+  const document = [...yamlDocuments(yaml, SETTINGS_WITH_NULL)].find(({ contents }) => isMap(contents));
+  return choosePolicy({ file, document, isFromInit: yaml.includes(INIT_HEADER) }, env);
 }
 
 /** Returns a key's value as it is written, because a password may be `null` or `~`. */

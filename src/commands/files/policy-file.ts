@@ -29,13 +29,32 @@ export async function readPolicyFile(file: string, io: CommandIo): Promise<Balan
 
 /** Does what `readPolicyFile` does for a file whose text has already been read. */
 export function parsePolicy(file: string, text: string, io: Pick<CommandIo, 'stderr'>): BalancePolicy {
+  return checkPolicy(nameOf(file), onlyPolicyIn(file, text, io));
+}
+
+/** A policy with the file that it was read from. */
+export interface PolicyFile {
+  readonly file: string;
+  readonly text: string;
+  readonly object: BalancePolicy;
+  /** The spec as its author wrote it, without defaults. */
+  readonly statedSpec: unknown;
+}
+
+/** Does what `readPolicyFile` does, and also returns what the file says. */
+export async function loadPolicyFile(file: string, io: CommandIo): Promise<PolicyFile> {
+  const text = await readText(file, io, YAML_FILE);
+  const manifest = onlyPolicyIn(file, text, io);
+  return { file, text, object: checkPolicy(nameOf(file), manifest), statedSpec: fieldsOf(manifest).spec };
+}
+
+function onlyPolicyIn(file: string, text: string, io: Pick<CommandIo, 'stderr'>): unknown {
   const values = parseManifests(file, text).map(({ value }) => value);
   const policies = values.filter((value) => fieldsOf(value).kind === 'BalancePolicy');
   if (policies.length !== 1) throw policyCountError(file, policies.length);
-  const policy = checkPolicy(nameOf(file), policies[0]);
   if (values.some((value) => fieldsOf(value).kind === 'NodeMaintenance'))
     io.stderr.write('NodeMaintenances in --policy are ignored here: `cslb plan --policy` shows them.\n');
-  return policy;
+  return policies[0];
 }
 
 /** Returns the error for an input that has no BalancePolicy, or several. */

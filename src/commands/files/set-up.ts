@@ -10,6 +10,7 @@ import {
   type Variables,
 } from '../balance/balance-options.ts';
 import { balancePolicy } from '../balance/balance-spec.ts';
+import { warnOfOverrides } from '../balance/overridden-settings.ts';
 import type { CommandIo } from '../command.ts';
 import {
   CONNECTION_OPTIONS,
@@ -23,7 +24,7 @@ import { fitTerminal } from '../terminal/fit-terminal.ts';
 import type { SettingSources } from './advice-terms.ts';
 import { configFileOf, defaultConfigFiles } from './config-directory.ts';
 import { nameOf } from './manifest-file.ts';
-import { defaultPolicy, readPolicyFile } from './policy-file.ts';
+import { defaultPolicy, loadPolicyFile } from './policy-file.ts';
 
 /** The option with which a command that only reads selects a configuration file. */
 export const SET_UP_OPTION = {
@@ -38,6 +39,7 @@ export type SetUpOptions = ConnectionSettings &
   OptionValues<typeof SET_UP_OPTION> & {
     readonly snapshot?: string | undefined;
     readonly policy?: string | undefined;
+    readonly strategy?: string | undefined;
   };
 
 /** The cluster and the policy of a command that only reads. */
@@ -75,12 +77,12 @@ export async function readSetUp(
     warnOfIgnored(policyNames, 'beside --policy: put the settings into that policy', io);
     return setUp;
   }
-  if (setUp.configFile !== undefined) return withConfiguredPolicy(setUp, io);
+  if (setUp.configFile !== undefined) return withConfiguredPolicy(setUp, options, io);
   if (options.snapshot !== undefined) {
     warnOfIgnored(policyNames, 'beside --snapshot: give the settings with --policy or --config-file', io);
     return setUp;
   }
-  return policyNames.length === 0 ? setUp : withConfiguredPolicy(setUp, io);
+  return policyNames.length === 0 ? setUp : withConfiguredPolicy(setUp, options, io);
 }
 
 /** Names the variables that `cslb balance` obeys and this command does not. `rest` says when, and what to do. */
@@ -111,20 +113,19 @@ async function readConnection(
   return { configFile, connection, fileSettings: file };
 }
 
-async function withConfiguredPolicy(setUp: SetUp, io: CommandIo): Promise<SetUp> {
-  const file = setUp.fileSettings;
+async function withConfiguredPolicy(setUp: SetUp, { strategy }: SetUpOptions, io: CommandIo): Promise<SetUp> {
+  const { configFile, fileSettings: file } = setUp;
   const environment = setUp.variables.values();
   const sources = [file ?? {}, environment];
   const { policy } = mergeOptions(BALANCE_OPTIONS, ...sources);
-  const base = policy === undefined ? undefined : await readPolicyFile(policy, io);
+  const base = policy === undefined ? undefined : await loadPolicyFile(policy, io);
   const configuredSources = { hasPolicy: base !== undefined, file, environment };
   // A file without a policy has pve-cslb's defaults, so that `cslb plan` shows what `cslb balance` does with it.
   const defaults = file === undefined ? defaultPolicy() : undefined;
-  return {
-    ...setUp,
-    configuredPolicy: balancePolicy({ sources }, (base ?? defaults)?.spec),
-    configuredSources,
-  };
+  const configuredPolicy = balancePolicy({ sources }, (base?.object ?? defaults)?.spec);
+  const flags = strategy === undefined ? {} : { strategy };
+  warnOfOverrides(base, configuredPolicy.spec, { configFile, file, environment, flags }, io);
+  return { ...setUp, configuredPolicy, configuredSources };
 }
 
 /** Drops the secret of a token that `tokenId` replaces. */

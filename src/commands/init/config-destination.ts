@@ -3,16 +3,18 @@ import { type Document, parseDocument } from 'yaml';
 import { POLICY_DEFAULTS } from '../../api/generated/balance-policy-defaults.ts';
 import { invalidInput, isOperatorError } from '../../lib/errors.ts';
 import { fieldsOf, textOf } from '../../lib/fields.ts';
+import { present } from '../../lib/text/listing.ts';
 import { shellQuote } from '../../lib/text/shell-quote.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import { commandLine } from '../../proxmox/pvesh/node-shell.ts';
+import { policyOfConfig } from '../balance/config-file.ts';
 import { VARIABLE_PREFIX } from '../balance/misspelled-variables.ts';
 import type { CommandIo } from '../command.ts';
+import { firstPolicyText, freePolicyPath } from '../files/init-files.ts';
 import { isTrueText } from '../option-table.ts';
 import { isBlockedByBoundGuests, type PlanPreview } from '../plan/plan-preview.ts';
 import { showPlan } from '../plan.ts';
 import type { ClusterAccess, ClusterName, Destination } from './destination.ts';
-import { firstPolicyText, freePolicyPath, isOwnPolicy } from './first-policy.ts';
 import {
   fileHeader,
   parseSettings,
@@ -24,6 +26,7 @@ import { printSection } from './progress.ts';
 import { type ChosenStrategy, INIT_STRATEGY, warnOfKeptStrategy } from './strategy.ts';
 
 const initialSettings = (strategy: ChosenStrategy) => `
+# A setting in this file overrides the policy. Remove this one to let the policy choose the strategy.
 strategy: ${strategy ?? INIT_STRATEGY}
 # While dry_run is true, cslb balance only shows its plan. Remove it to let that command migrate guests.
 # It does not affect cslb drain or cslb reboot, which ask before they act.
@@ -49,8 +52,8 @@ export async function openConfigFile(
   const policyText = firstPolicyText(strategy ?? INIT_STRATEGY);
   const newPolicy = existing ? undefined : await freePolicyPath(file, policyText);
   if (newPolicy) set('policy', newPolicy);
-  const policy = textOf(fieldsOf(document.toJS()).policy);
-  const ownFiles = policy && (newPolicy || (await isOwnPolicy(policy))) ? [file, policy] : [file];
+  const { path: policy, initPath } = await policyOfConfig(file, String(document), io.env);
+  const ownFiles = present([file, newPolicy ?? initPath]);
   return {
     name: file,
     stored,

@@ -1,13 +1,14 @@
 import { randomUUID } from 'node:crypto';
-import { existsSync } from 'node:fs';
-import { realpath, rename, rm, writeFile } from 'node:fs/promises';
-import { dirname } from 'node:path';
+import { readlink, realpath, rename, rm, writeFile } from 'node:fs/promises';
+import { dirname, resolve } from 'node:path';
 import type { Document } from 'yaml';
 import type { Environment } from '../../lib/environment.ts';
 import { invalidInput, orInvalidInput, usageError } from '../../lib/errors.ts';
+import { fieldsOf } from '../../lib/fields.ts';
 import { editableYaml } from '../../lib/limited-yaml.ts';
 import { SETTINGS_YAML } from '../balance/config-file.ts';
 import { userFile } from '../files/config-directory.ts';
+import { INIT_HEADER } from '../files/init-files.ts';
 import { makePrivateDirectory, readIfPresent } from '../files/state-directory.ts';
 import type { ClusterName } from './destination.ts';
 
@@ -35,12 +36,9 @@ function cannotRead(file: string): (why: string) => string {
   return (why) => `${file} cannot be read: ${why}.`;
 }
 
-/**
- * Returns the header line that marks a file as created by the init command. Later releases must still
- * recognise this text.
- */
+/** Returns the header line that marks a file as created by the init command. */
 export function fileHeader(identity: string): string {
-  return `# Created by cslb init for ${identity}\n`;
+  return `${INIT_HEADER}${identity}\n`;
 }
 
 /**
@@ -70,10 +68,21 @@ export async function readOwnFile(
   return { document, wasSingleNode: header !== current };
 }
 
+/** Follows symbolic links, even to a file that does not exist yet. It throws if the links form a loop. */
+async function linkTarget(file: string): Promise<string> {
+  try {
+    return await realpath(file);
+  } catch (error) {
+    if (fieldsOf(error).code !== 'ENOENT') throw error;
+    const next = await readlink(file).catch(() => undefined);
+    return next === undefined ? file : linkTarget(resolve(await realpath(dirname(file)), next));
+  }
+}
+
 /** Writes a file atomically with mode 0600. If the path is a symbolic link, the link's target is replaced. */
 export async function writePrivateFile(file: string, text: string): Promise<void> {
   const write = async () => {
-    const target = existsSync(file) ? await realpath(file) : file;
+    const target = await linkTarget(file);
     const temporary = `${target}.${randomUUID()}`;
     await makePrivateDirectory(dirname(target));
     try {

@@ -1,5 +1,14 @@
 // @extended
-import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
+import {
+  appendFileSync,
+  copyFileSync,
+  mkdirSync,
+  readFileSync,
+  readlinkSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { withWindowsVm } from '../../support/closed-loop/sized-cluster.ts';
@@ -12,13 +21,20 @@ const OWN_POLICY = `{apiVersion: pve-cslb.io/v1alpha1, kind: BalancePolicy, meta
 describe('the policy of cslb init', () => {
   const labs = liveLabs();
   const configFile = () => join(labs.folder, 'config.yaml');
+  const initPolicy = () => join(labs.folder, 'policy.yaml');
+  const edit = (file: string, pattern: RegExp, text: string) =>
+    writeFileSync(file, readFileSync(file, 'utf8').replace(pattern, text));
 
   async function startLab() {
     const lab = await labs.start({ ...withWindowsVm(), users: [{ name: 'root@pam', password: 'sesame' }] });
     const { url, caCertificate } = lab.simulator;
+    const attempt = ([command = '', ...args]: readonly string[]) =>
+      runCslb([command, '--config-file', configFile(), ...args], {
+        env: { HOME: labs.folder },
+        clock: lab.clock(),
+      });
     async function run(...args: readonly string[]): Promise<string> {
-      const options = { env: { HOME: labs.folder }, clock: lab.clock() };
-      const { code, stdout, stderr } = await runCslb([...args, '--config-file', configFile()], options);
+      const { code, stdout, stderr } = await attempt(args);
       expect(code, stderr).to.equal(0);
       return stdout + stderr;
     }
@@ -28,7 +44,7 @@ describe('the policy of cslb init', () => {
       '--ca-file',
       labs.save('ca.pem', caCertificate),
     ];
-    return { ...lab, run, init: () => run('init', url, '--endpoint', url, '--yes', ...login) };
+    return { ...lab, run, attempt, init: () => run('init', url, '--endpoint', url, '--yes', ...login) };
   }
 
   it("keeps a stopped VM's room for a user who follows the next steps", async () => {
@@ -68,5 +84,122 @@ describe('the policy of cslb init', () => {
     await init();
     appendFileSync(configFile(), `policy: ${labs.save('own.yaml', OWN_POLICY)}\n`);
     expect(await init()).to.include('tolerance 77%');
+  });
+
+  it("lets a user's dry run count whose line replaces dry_run, above the line of init", async () => {
+    const { init, run, simulator } = await startLab();
+    await init();
+    const own = labs.save('own.yaml', OWN_POLICY.replace('tolerance: 77%', 'tolerance: 1%, mode: DryRun'));
+    edit(configFile(), /^dry_run.*/m, `policy: ${own}`);
+    simulator.control.setGuestStatus(100, 'stopped');
+
+    expect(await run('balance', '--no-wait'))
+      .to.match(/This is a dry run.*tolerance of 1\.0%|tolerance of 1\.0%.*This is a dry run/)
+      .and.not.include('warning');
+    expect(await init())
+      .to.include('tolerance 1%')
+      .and.not.match(/rm -f .*own\.yaml/);
+  });
+
+  it("gives way to a user's copy of it that has the same name", async () => {
+    const { init, run } = await startLab();
+    await init();
+    const copy = join(labs.folder, 'git', 'policy.yaml');
+    mkdirSync(join(labs.folder, 'git'));
+    writeFileSync(copy, `${readFileSync(initPolicy(), 'utf8')}  tolerance: 77%\n`);
+    edit(configFile(), /^strategy/m, 'policy: ~/git/policy.yaml\nstrategy');
+
+    expect(await run('plan'))
+      .to.include('tolerance 77%')
+      .and.not.include('warning');
+  });
+
+  it('gives way if it is deleted, and the configuration file is copied elsewhere', async () => {
+    const { init, run } = await startLab();
+    await init();
+    rmSync(initPolicy());
+    edit(configFile(), /^dry_run.*/m, `policy: ${labs.save('own.yaml', OWN_POLICY)}`);
+    const copy = join(labs.folder, 'etc', 'cslb.yaml');
+    mkdirSync(join(labs.folder, 'etc'));
+    copyFileSync(configFile(), copy);
+
+    expect(await run('plan', '--config-file', copy))
+      .to.include('tolerance 77%')
+      .and.not.include('warning');
+  });
+
+  it('may be overwritten and named a second time', async () => {
+    const { init, run } = await startLab();
+    await init();
+    writeFileSync(initPolicy(), OWN_POLICY);
+    appendFileSync(configFile(), `policy: ${initPolicy()}\npolicy: ~/policy.yaml\n`);
+
+    expect(await run('plan'))
+      .to.include('tolerance 77%')
+      .and.not.include('warning');
+  });
+
+  it('is turned off by an empty line below its own', async () => {
+    const { init, run } = await startLab();
+    await init();
+    appendFileSync(configFile(), 'policy:\n');
+    expect(await run('balance')).to.include('keeps no room');
+  });
+
+  it("loses its edits to a user's policy only with a warning", async () => {
+    const { init, run } = await startLab();
+    await init();
+    appendFileSync(initPolicy(), '  exclusions: {vmids: [100]}\n');
+    const own = labs.save('own.yaml', OWN_POLICY);
+    appendFileSync(configFile(), `policy: ${own}\n`);
+
+    expect(await run('plan'))
+      .to.include('tolerance 77%')
+      .and.include(
+        `names ${own} instead of the policy of cslb init, so your changes to ${initPolicy()} have no effect`,
+      );
+  });
+
+  it('does not decide between two policies of the user: every command refuses them', async () => {
+    const { init, attempt } = await startLab();
+    await init();
+    const [first, second] = ['first.yaml', 'second.yaml'].map((name) => labs.save(name, OWN_POLICY));
+    edit(configFile(), /^dry_run.*/m, `policy: ${first}`);
+    appendFileSync(configFile(), `policy: ${second}\n`);
+
+    for (const command of [['balance'], ['plan'], ['check'], ['reboot', '--dry-run']]) {
+      const { code, stderr } = await attempt(command);
+      expect([code, stderr]).to.deep.equal([
+        2,
+        `cslb: ${configFile()}: names several policies (${first}, ${second}): keep only one line \`policy\`.\n`,
+      ]);
+    }
+  });
+
+  it('replaces no link of the user, even if its target does not exist yet', async () => {
+    symlinkSync('later.yaml', initPolicy());
+    symlinkSync('secret.yaml', configFile());
+    expect(await (await startLab()).init()).to.include('policy-2.yaml');
+
+    expect([initPolicy(), configFile()].map((link) => readlinkSync(link))).to.deep.equal([
+      'later.yaml',
+      'secret.yaml',
+    ]);
+    expect(readFileSync(join(labs.folder, 'secret.yaml'), 'utf8')).to.include('token_secret');
+  });
+
+  it('has a strategy that the configuration file overrides only with a warning', async () => {
+    const { init, run } = await startLab();
+    expect(await init()).to.not.include('overrides');
+    edit(initPolicy(), /strategy: Optimize/, 'strategy: Cslb');
+
+    for (const command of [['plan'], ['balance', '--quiet']])
+      expect(await run(...command)).to.include(
+        `cslb: warning: \`strategy: Optimize\` in ${configFile()} overrides \`strategy: Cslb\` in ${initPolicy()}: remove one of the two.\n`,
+      );
+    edit(configFile(), /^strategy.*/m, '');
+    expect(await run('plan'))
+      .to.include('Planned with Cslb')
+      .and.not.include('warning');
   });
 });

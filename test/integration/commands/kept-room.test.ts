@@ -111,7 +111,7 @@ describe('the commands, beside a stopped guest', () => {
 
   for (const [situation, args, count] of [
     ['once if cslb balance migrates without a policy', () => [], 1],
-    ['in no dry run', () => ['--dry-run'], 0],
+    ['once in a dry run without a policy', () => ['--dry-run'], 1],
     [
       'in no run with a policy',
       () => ['--policy', labs.save('policy.yaml', POLICY.replace('spec: {', 'spec: {mode: Automatic, '))],
@@ -128,6 +128,13 @@ describe('the commands, beside a stopped guest', () => {
       expect(stdout.match(/keeps no room.*--policy/g) ?? []).to.have.length(count);
     });
   }
+
+  it('say in the help of cslb balance when no room is kept', async () => {
+    const { stdout } = await runCslb(['balance', '--help']);
+    expect(stdout.replaceAll(/\s+/g, ' ')).to.match(
+      /Without a policy .* keeps no room for stopped or growing guests/,
+    );
+  });
 
   it('keep room if most of the week was not recorded', async () => {
     expect(await keepsRoom(await startLab('9.2', { uptime: '24h' }))).to.deep.equal([true, true, true]);
