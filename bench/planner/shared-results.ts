@@ -4,6 +4,7 @@ import { silentLogger } from '../../src/lib/logger.ts';
 import { commandPlanning, type Planning, planMigrations } from '../../src/migrations/plan/plan-migrations.ts';
 import { NO_HISTORY } from '../../src/migrations/plan/planning-input.ts';
 import type { Planner } from '../../src/plan-worker/planner.ts';
+import { NO_BACKUPS } from '../../src/proxmox/guests/backup-schedule.ts';
 import { type Score, scoreMigrations } from './score.ts';
 import { type RecordedCase, readSharedCases, type SharedCase } from './shared-cases.ts';
 import { meanOf, medianOf } from './summary.ts';
@@ -37,6 +38,7 @@ export async function scoreRecordedCase(shared: RecordedCase): Promise<Score> {
     examineGuest: shared.examine,
     cachedExaminations: () => new Map(),
     refreshExaminations: () => undefined,
+    readBackupSchedule: async () => NO_BACKUPS,
     readRoomFacts: async () => ({ hostBytes: new Map(), dormantVmids: new Set<number>() }),
     readFailoverFacts: () => Promise.reject(new Error(`${shared.name} has no failover facts.`)),
   };

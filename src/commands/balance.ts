@@ -260,6 +260,7 @@ async function balanceOnce(
         progress.reportInFlight(record.status.migrations ?? []);
         screen?.update(waiting);
       },
+      onBackupWait: (message) => progressOutput.write(`${printable(message)}\n`),
       onWatching(message) {
         if (!isWatching) progressOutput.write(`${printable(message)}\n`);
         isWatching = true;

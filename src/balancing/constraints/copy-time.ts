@@ -1,7 +1,7 @@
 import { formatBytes } from '../../lib/bytes.ts';
-import { sum } from '../../lib/collections.ts';
+import { sum, sumBy } from '../../lib/collections.ts';
 import { formatDuration } from '../../lib/duration.ts';
-import type { Cluster, Guest } from '../model/cluster.ts';
+import { type Cluster, type Guest, requiredMemoryBytes } from '../model/cluster.ts';
 import type { BalanceSettings, Plan, PlannedMigration } from '../model/plan.ts';
 import { type ClusterIndex, indexCluster } from '../rules/cluster-index.ts';
 import { withNotes } from './migration-notes.ts';
@@ -12,6 +12,10 @@ import { copiedBytes } from './volumes.ts';
 /** The speed of a 1 Gbit/s network. Proxmox does not report the speed of the migration network. */
 const ASSUMED_BYTES_PER_SECOND = 100 * 2 ** 20;
 const STOP_AND_START_SECONDS = 20;
+/** What a migration may take besides copying: HA has to pick it up, or a container has to shut down. */
+const MAX_OVERHEAD_MS = 120_000;
+/** A running VM changes pages that have been copied, so they are sent again. */
+const MEMORY_COPIES = 1.5;
 
 /** The local disks that a migration copies. The size is the configured one, of which ZFS sends only the used part. */
 export interface DiskCopy {
@@ -32,6 +36,13 @@ export function migrationSpeed({
 export function diskCopyOf(guests: readonly Guest[], index: ClusterIndex): DiskCopy | undefined {
   const bytes = sum(copiedBytes(guests, index).values());
   return bytes === 0 ? undefined : { bytes, seconds: Math.ceil(bytes / migrationSpeed(index.settings)) };
+}
+
+/** Returns how long the migration of these guests may take, by a cautious estimate. */
+export function longestMigrationMs(guests: readonly Guest[], index: ClusterIndex): number {
+  const vms = guests.filter(({ type, status }) => type === 'qemu' && status !== 'stopped');
+  const bytes = MEMORY_COPIES * sumBy(vms, requiredMemoryBytes) + (diskCopyOf(guests, index)?.bytes ?? 0);
+  return MAX_OVERHEAD_MS + (1_000 * bytes) / migrationSpeed(index.settings);
 }
 
 /** Says how long a container is down whose disks take this long to copy, such as `about 26m`. */

@@ -66,16 +66,21 @@ function exclusionBlock(guest: Guest, { cluster, settings }: ClusterIndex): Gues
 }
 
 /** Returns a block while a task of Proxmox, such as a backup, holds the guest, or its statistics lag behind that task. */
-export function taskBlock({
-  lock,
+export function taskBlock(guest: Guest): GuestBlock | undefined {
+  const { lock, settling } = guest;
+  if (lock !== undefined) return { kind: 'Locked', lock };
+  return visibleTaskBlock(guest) ?? (settling ? { kind: 'Settling' } : undefined);
+}
+
+/** Returns a block while a listed task holds the guest, or a backup job is about to. */
+export function visibleTaskBlock({
   activeTask: task,
   mayAwaitBackup,
-  settling,
+  dueBackup: due,
 }: Guest): GuestBlock | undefined {
-  if (lock !== undefined) return { kind: 'Locked', lock };
   if (task !== undefined) return { kind: 'BusyWithTask', task };
-  if (mayAwaitBackup) return IN_BACKUP_JOB;
-  return settling ? { kind: 'Settling' } : undefined;
+  if (due) return { kind: 'BusyWithTask', task: 'vzdump', due };
+  return mayAwaitBackup && IN_BACKUP_JOB;
 }
 
 function passingBlock({ kubernetesNode, cooldownUntil }: Guest): GuestBlock | undefined {

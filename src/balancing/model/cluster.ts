@@ -131,10 +131,7 @@ export interface Guest {
   readonly vmid: number;
   readonly type: GuestType;
   readonly name: string;
-  /**
-   * Whether `name` is a placeholder. Proxmox stops reporting a guest's name five minutes after the guest's
-   * node goes offline.
-   */
+  /** Whether `name` is a placeholder. Proxmox stops reporting a name five minutes after the guest's node goes offline. */
   readonly isNameUnknown?: boolean;
   readonly node: string;
   /** The status as PVE reports it: `running`, `stopped`, `paused`, `unknown`, ... A stopped VM stays `stopped` during its backup. */
@@ -153,8 +150,10 @@ export interface Guest {
   readonly activeTask: string | undefined;
   /** The node on which Optimize counts the guest's load, because a running migration takes it there. */
   readonly migratingTo?: string;
-  /** Set while a backup job of several guests runs on the guest's node, and may have yet to save this one. */
+  /** Set while a backup job may have yet to save the guest: one of several guests that runs on its node, or `dueBackup`. */
   readonly mayAwaitBackup?: true;
+  /** The guest's backup job that would start before a migration has ended. The time is on the Proxmox clock. */
+  readonly dueBackup?: { readonly job: string; readonly startTime: number };
   /** The utilisation of the guest's own CPUs. It may slightly exceed 1. */
   readonly cpuUsedShare: number;
   /** The number of configured CPUs. A container's CPU limit may be fractional. */

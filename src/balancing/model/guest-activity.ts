@@ -1,3 +1,5 @@
+import { withoutBackticks } from '../../lib/text/untrusted-text.ts';
+import { formatTime } from '../../lib/timestamp.ts';
 import type { Cluster, Guest, GuestType } from './cluster.ts';
 
 /** Matches the guest locks that a task holds while it runs. A killed task leaves its lock behind. */
@@ -36,6 +38,10 @@ export function isUptimeSinceMigration(
   secondsSinceMigration: number,
 ): boolean {
   return secondsSinceMigration <= uptimeSeconds + MAX_START_DELAY_SECONDS[type];
+}
+
+export function describeDueBackup({ job, startTime }: NonNullable<Guest['dueBackup']>): string {
+  return `backup job '${withoutBackticks(job)}' is due at ${formatTime(startTime)}`;
 }
 
 /** Predicts the cluster once the backup jobs of several guests have ended. */

@@ -1,7 +1,8 @@
 import { unique } from '../../lib/collections.ts';
 import { formatPercent } from '../../lib/percent.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
-import type { UnavailableNode } from './cluster.ts';
+import type { Guest, UnavailableNode } from './cluster.ts';
+import { describeDueBackup } from './guest-activity.ts';
 import type { GuestVolume, NeededRelease } from './guest-examination.ts';
 import { describeHidingPlaces, type HiddenMemory } from './hidden-memory.ts';
 import { describeLack, type NetworkLack } from './network-defect.ts';
@@ -34,9 +35,16 @@ export const GUEST_REASONS = reasonTable({
   NotRunning: reason('Passing', 'Momentary', ({ status }: { status: string }) => `not running but ${status}`),
   Excluded: reason('Excluded', 'Excluded', ({ by }: { by: string }) => `excluded by ${by}`),
   Locked: reason('Passing', 'Momentary', ({ lock }: { lock: string }) => `locked (${lock})`),
-  /** `isOfNode` is set for a backup job of several guests, which names none of them. */
-  BusyWithTask: reason('Passing', 'Momentary', ({ task, isOfNode }: { task: string; isOfNode?: true }) =>
-    isOfNode ? `a backup job that may include it runs on its node (${task})` : `busy with a task (${task})`,
+  /** `isOfNode` is set for a backup job of several guests, which names none of them, and `due` for one that has not started. */
+  BusyWithTask: reason(
+    'Passing',
+    'Momentary',
+    ({ task, isOfNode, due }: { task: string; isOfNode?: true; due?: Guest['dueBackup'] }) => {
+      if (due) return `${describeDueBackup(due)}, before a migration would end`;
+      return isOfNode
+        ? `a backup job that may include it runs on its node (${task})`
+        : `busy with a task (${task})`;
+    },
   ),
   CoolingDown: reason(
     'Passing',

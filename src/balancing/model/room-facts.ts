@@ -1,5 +1,4 @@
 import { abbreviateList } from '../../lib/text/listing.ts';
-import type { Guest } from './cluster.ts';
 import { guestLabel } from './guest-name.ts';
 
 /** What a node needs memory for, besides what its guests use now (docs/development/decisions/kept-room.md). */
@@ -21,8 +20,15 @@ export interface RoomFacts {
   readonly newVmids?: ReadonlySet<number>;
 }
 
+interface RoomGuest {
+  readonly vmid: number;
+  readonly name: string;
+  readonly status: string;
+  readonly template: boolean;
+}
+
 /** Whether the guest runs, or may start again. */
-export function needsRoom({ vmid, status, template }: Guest, facts: RoomFacts): boolean {
+export function needsRoom({ vmid, status, template }: RoomGuest, facts: RoomFacts): boolean {
   if (template) return false;
   return status !== 'stopped' || !(facts.dormantVmids.has(vmid) || facts.deferredVmids?.has(vmid));
 }
@@ -41,7 +47,7 @@ export interface RoomHolders {
   readonly keptForUnreadPeak?: readonly string[];
 }
 
-export function roomHolders(guests: readonly Guest[], { unreadVmids, newVmids }: RoomFacts): RoomHolders {
+export function roomHolders(guests: readonly RoomGuest[], { unreadVmids, newVmids }: RoomFacts): RoomHolders {
   const { keptFor = [], ...others } = Object.groupBy(guests, ({ vmid, status }): keyof RoomHolders => {
     if (status === 'stopped') return unreadVmids?.has(vmid) ? 'keptForUnread' : 'keptFor';
     if (unreadVmids?.has(vmid)) return 'keptForUnreadPeak';

@@ -1,10 +1,12 @@
 import type { PlanStatus } from '../../api/generated/balance-policy.ts';
 import { describeWait } from '../../api/wait.ts';
 import { misspelledExclusions } from '../../balancing/diagnostics/unmatched-exclusions.ts';
+import { describeDueBackup } from '../../balancing/model/guest-activity.ts';
 import type { PlannedMigration } from '../../balancing/model/plan.ts';
 import type { HasTerms } from '../../balancing/model/setting-terms.ts';
 import { exponentialBackoff } from '../../lib/backoff.ts';
 import { isOperatorError, messageOf, OperatorError } from '../../lib/errors.ts';
+import { formatTime } from '../../lib/timestamp.ts';
 import { type LockedNode, readLockedNode } from '../../maintenance/hold/locked-node.ts';
 import { nodesHeldByCommands } from '../../maintenance/state/held-nodes.ts';
 import { followMigrations } from '../../migrations/follow-migrations.ts';
@@ -67,6 +69,8 @@ export interface BalanceRun
   readonly onProgress: (waiting: readonly PlannedMigration[]) => void;
   /** Called while the run waits for the cluster's statistics to reflect the last migrations. */
   readonly onSettling: () => void;
+  /** Called before the run waits for a backup job, with a message that names it. */
+  readonly onBackupWait?: (message: string) => void;
   /** Called while the run waits for guests, with a message that names them. */
   readonly onWatching?: (message: string) => void;
 }
@@ -78,6 +82,9 @@ const RETRY_DELAY_MS = { first: 2_000, longest: 60_000 } as const;
 const POLL_MS = 2_000;
 /** How long a run without migrations in flight waits for guests that are busy or unreadable. */
 const MAX_AWAIT_MS = 900_000;
+/** A run waits at most this long for a backup job, and only for one that repeats within `FREQUENT_BACKUP_MS`. */
+const MAX_BACKUP_WAIT_MS = 600_000;
+const FREQUENT_BACKUP_MS = 3_600_000;
 
 /**
  * Follows the migrations that earlier runs left in flight, evaluates the cluster once, and executes the plan.
@@ -187,12 +194,33 @@ async function readAwaited(
  * Evaluates the cluster, and again after an approval, because the answer may have taken a while. A plan that
  * has expired or become impossible by then is replaced, and the new one needs its own approval.
  */
-async function evaluate(context: EvaluationContext, { seekApproval }: BalanceRun) {
-  for (;;) {
+async function evaluate(context: EvaluationContext, run: BalanceRun) {
+  const { seekApproval } = run;
+  for (let isFirst = true; ; isFirst = false) {
     const inventory = await evaluatePolicy(context);
+    if (isFirst && (await awaitFrequentBackup(context, run, inventory.proxmoxTime))) continue;
     const { activity, plan } = context.record.status;
     if (activity !== 'AwaitingApproval' || !plan || !(await seekApproval?.(plan))) return inventory;
   }
+}
+
+/**
+ * Waits for the end of a short and frequent backup job that leaves the run nothing to do, and returns true if it did. A
+ * timer may start every run in the same minute as that job.
+ */
+async function awaitFrequentBackup(
+  { scratch: { awaitedBackup: backup, run: started }, record: { status, policy } }: EvaluationContext,
+  { clock, signal, onBackupWait }: BalanceRun,
+  proxmoxTime: number,
+): Promise<boolean> {
+  if (backup === undefined || started || status.plan?.migrationCount || policy.spec.mode === 'DryRun')
+    return false;
+  const delayMs = backup.endTime - proxmoxTime;
+  if (delayMs > MAX_BACKUP_WAIT_MS || backup.nextStartTime - backup.startTime > FREQUENT_BACKUP_MS)
+    return false;
+  onBackupWait?.(`Waiting until ${formatTime(backup.endTime)}, because ${describeDueBackup(backup)}.`);
+  await clock.sleep(Math.max(0, delayMs), signal);
+  return true;
 }
 
 /**

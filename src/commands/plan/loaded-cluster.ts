@@ -20,6 +20,7 @@ import { type HistorySource, historyFrom, MISSING_HISTORY } from '../../migratio
 import { balanceSettings } from '../../policy/settings.ts';
 import { type Permissions, readPermissions } from '../../proxmox/access/missing-privileges.ts';
 import { createExaminer } from '../../proxmox/access/read-only-user.ts';
+import { type BackupSchedule, createBackupSchedule } from '../../proxmox/guests/backup-schedule.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { readInventoryOnce } from '../../proxmox/loads/node-history.ts';
 import { readPastLoads } from '../../proxmox/loads/past-loads.ts';
@@ -70,6 +71,7 @@ export interface LoadedCluster {
    */
   failoverFacts(): Promise<{ readonly facts: FailoverFacts; readonly assumption?: string }>;
   /** Reads what the nodes keep room for, with the history of the stopped guests on `nodes`. */
+  backupSchedule(): Promise<BackupSchedule>;
   roomFacts(vmids?: readonly number[]): Promise<RoomFacts>;
   /** Reads what a NodeMaintenance needs to know besides the failover facts. */
   rebootFacts(): Promise<RebootFacts>;
@@ -205,11 +207,13 @@ async function readInventoryIn(json: unknown, file: string) {
 /** Returns the part of a `LoadedCluster` that reads a live cluster and a snapshot alike. */
 function readsOf(inventory: Inventory, given: ProxmoxReader, signal: AbortSignal, room = createRoomStore()) {
   const bound = bind(given, signal);
+  let backupSchedule: Promise<BackupSchedule> | undefined;
   return {
     inventory,
     signal,
     failoverFacts: async () => ({ facts: await readFailoverFacts(bound, inventory) }),
     roomFacts: (vmids?: readonly number[]) => room.read(inventory, bound, vmids),
+    backupSchedule: () => (backupSchedule ??= createBackupSchedule()(bound)),
     rebootFacts: () => readRebootFacts(bound, inventory),
     ...createExaminer(given, inventory.cluster, signal),
   };

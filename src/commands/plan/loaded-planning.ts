@@ -24,6 +24,7 @@ export function planningFor(
     cachedExaminations: () => new Map(),
     refreshExaminations: () => undefined,
     readRoomFacts: (_inventory, _signal, vmids) => cluster.roomFacts(vmids),
+    readBackupSchedule: () => cluster.backupSchedule(),
     readFailoverFacts: () => failoverFactsOf(cluster),
   };
   const clock = { ...systemClock, now: () => cluster.inventory.proxmoxTime };

@@ -141,7 +141,7 @@ export async function returnGuests(
     ...cluster.guests.flatMap(({ vmid, lock }) => (lock ? [[vmid, `locked (${lock})`] as const] : [])),
     ...back.plan.skipped.map(({ vmid, reason }) => [vmid, reason] as const),
   ]);
-  const busy = [...cluster.guests.filter(isBusyForNow), ...cluster.unreadable].filter(({ vmid }) =>
+  const busy = [...next.cluster.guests.filter(isBusyForNow), ...cluster.unreadable].filter(({ vmid }) =>
     absent.some((each) => each.vmid === vmid),
   );
   if (busy.length > 0)
@@ -210,7 +210,7 @@ async function planStopped(
       const move = { node, home, vmids: guests.map(({ vmid }) => vmid) };
       const settings = stoppedReturnSettings(policySpecOf(context), move, inventory.cluster);
       const live = await planFor(context, settings, inventory);
-      if (live.plan.migrations.length > 0) return live;
+      if (live.plan.migrations.length > 0 || live.awaitedBackup) return live;
     }
   return undefined;
 }

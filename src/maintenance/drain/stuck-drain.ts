@@ -62,7 +62,9 @@ export function whyIdle(
   if (facts.drain?.plan.migrations.length) return whyNotStarted(context, inventory);
   if (facts.guests.some(({ why }) => why === undefined)) return undefined;
   const hasJustMigrated = scratch.departures.some(({ at }) => clock.monotonic() - at < SETTLE_MS);
-  return hasJustMigrated ? facts.nextAttempt : whyGuestsStay(node, facts);
+  const why = hasJustMigrated ? facts.nextAttempt : whyGuestsStay(node, facts);
+  // A guest with large disks may wait for hours, which must not stall the drain.
+  return why && !why.stalled && facts.isBackupDue ? { ...why, reason: 'NodeBusy' } : why;
 }
 
 /**

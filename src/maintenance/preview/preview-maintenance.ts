@@ -162,6 +162,7 @@ async function previewNode(
       settings,
       history: { ...NO_HISTORY, displaced },
       isRequested: false,
+      followsBackups: true,
     });
   const decision = await decideDrain(asked, {
     plan: (settings) => planIn(cluster, settings, before.displaced),

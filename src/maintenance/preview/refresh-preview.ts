@@ -145,6 +145,7 @@ function previewPlanning({ proxmox, planner, clock, host, logger, signal }: Main
     },
     cachedExaminations: () => new Map(),
     refreshExaminations: () => undefined,
+    readBackupSchedule: (...call) => proxmox.readBackupSchedule(...call),
     readRoomFacts: (...call) => proxmox.readRoomFacts(...call),
     readFailoverFacts: (...call) => proxmox.readFailoverFacts(...call),
   };

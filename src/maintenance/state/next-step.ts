@@ -95,6 +95,8 @@ export interface PreRebootFacts {
   readonly notes: readonly string[];
   /** Whether a backup runs on the node. The wait for it does not count towards the drain timeout. */
   readonly isBackupRunning: boolean;
+  /** Whether guests stay for a backup job that is about to start. That wait does not count either. */
+  readonly isBackupDue?: boolean;
   readonly guests: readonly LeavingGuest[];
   /** The VMIDs of the guests that stay on the node and may be shut down with it. */
   readonly shutDown: readonly number[];
@@ -221,7 +223,7 @@ function continueDrain(node: MaintainedNode, facts: PreRebootFacts, now: number)
   const { unreadable, guests } = facts;
   if (unreadable === undefined && guests.length === 0) return { kind: 'Drained' };
   const found = unreadable ?? stuckGuests(node.name, guests, facts.program);
-  const late = facts.isBackupRunning
+  const late = awaitsBackup(facts)
     ? undefined
     : checkDrainTimeout(node, facts.drainTimeoutMs, now, unreadable ? undefined : guests.length);
   if (late) {
@@ -231,6 +233,10 @@ function continueDrain(node: MaintainedNode, facts: PreRebootFacts, now: number)
     return { kind: 'Fail', why: { ...late, message } };
   }
   return unreadable ? { kind: 'Wait', why: unreadable } : { kind: 'Drain' };
+}
+
+export function awaitsBackup({ isBackupRunning, isBackupDue = false }: PreRebootFacts): boolean {
+  return isBackupRunning || isBackupDue;
 }
 
 /** Returns the failure if the drain has timed out. */

@@ -15,9 +15,12 @@ import { scarceResources } from '../../balancing/stages/shared-relief.ts';
 import type { Logger } from '../../lib/logger.ts';
 import type { Planner } from '../../plan-worker/planner.ts';
 import type { ProxmoxCluster } from '../../proxmox/proxmox-cluster.ts';
+import { ifReadable } from '../../proxmox/responses/reader.ts';
+import type { DueBackup } from '../due-backups.ts';
 import type { MigrationContext } from '../migration-context.ts';
 import { movedGuests } from '../record/companions.ts';
 import { cooldownEndTimes } from '../record/cooldowns.ts';
+import { type BackupWait, findBackupWait, withDueBackupsOf } from './backup-wait.ts';
 import { type ExaminationSource, makeCachedPlan } from './cached-plan.ts';
 import { examineIfFew, MAX_EXAMINATIONS } from './examine-guests.ts';
 import { type ExaminationBudget, unlimitedBudget } from './examined-plan.ts';
@@ -29,7 +32,7 @@ import { markStartCooldowns, startCooldownEndTimes } from './start-cooldowns.ts'
 /** What a plan is made with, besides its request. */
 export interface Planning extends ExaminationSource {
   readonly proxmox: ExaminationSource['proxmox'] &
-    Pick<ProxmoxCluster, 'readFailoverFacts' | 'readRoomFacts'>;
+    Pick<ProxmoxCluster, 'readFailoverFacts' | 'readRoomFacts' | 'readBackupSchedule'>;
   /** The recorded loads. A command has recorded none, and plans with the `Current` loads. */
   readonly loads: Pick<ProxmoxCluster, 'loadHistory' | 'readCpuHistory'> | 'Current';
   /** Set for a command that balances. See `planWithHistoryIfNeeded`. */
@@ -83,6 +86,8 @@ export interface LivePlan {
    * migrations becomes possible. Otherwise undefined.
    */
   readonly coolingUntil: number | undefined;
+  /** The backup job for which guests stay that would have migrated otherwise. */
+  readonly awaitedBackup?: DueBackup;
 }
 
 /**
@@ -95,6 +100,24 @@ export async function planMigrations(
   planning: Planning,
   request: PlanRequest,
   makeExamined = makeCachedPlan,
+): Promise<LivePlan> {
+  const first = await planOnce(planning, request, makeExamined, (cluster) => cluster);
+  const plans = { latest: first.plan.migrations, waiting: request.waitingMigrations ?? [] };
+  if (request.followsBackups || plans.latest.length + plans.waiting.length === 0) return first;
+  const { proxmox, signal } = planning;
+  // The preflight check reads the jobs again, and starts no migration if that fails.
+  const schedule = await ifReadable(proxmox.readBackupSchedule(signal), signal);
+  const wait = schedule && findBackupWait(plans, first, schedule);
+  if (wait === undefined) return first;
+  return { ...(await planOnce(planning, request, makeExamined, wait.mark)), awaitedBackup: wait.backup };
+}
+
+/** @param markBackups Marks the guests that wait for a backup job, whenever further guests have been examined. */
+async function planOnce(
+  planning: Planning,
+  request: PlanRequest,
+  makeExamined: typeof makeCachedPlan,
+  markBackups: BackupWait['mark'],
 ): Promise<LivePlan> {
   const { loads, budget, clock } = planning;
   const { inventory, history, isRequested } = request;
@@ -114,7 +137,7 @@ export async function planMigrations(
   const startCooldownEnds = startCooldownEndTimes(starts, now);
   const clusterWithCooldowns = markStartCooldowns(markCooldowns(cluster, cooldownEnds), startCooldownEnds);
   const room = roomOnDemand(planning, inventory);
-  const makePlan = (wanted: Cluster) => room.makePlan(wanted, settings);
+  const makePlan = (wanted: Cluster) => room.makePlan(markBackups(wanted), settings);
   const unexamined = { cluster: clusterWithCooldowns, proxmoxTime, isRequested, makePlan, settings, budget };
   const { plan, examinations } = await makeExamined(planning, unexamined);
   const examined = withExaminations(cluster, examinations);
@@ -127,11 +150,12 @@ export async function planMigrations(
       : undefined;
   const allowed = inventory.quorate ? plan : withoutMigrations(plan);
   const awaited = guestsInDoubt(request.waitingMigrations ?? [], examined, settings);
+  const marked = markBackups(examined);
   return {
     plan: allowed,
     settings,
-    cluster: await room.withRead(examined, awaited),
-    clusterWithCooldowns: await room.withRead(clusterWithCooldowns),
+    cluster: await room.withRead(marked, awaited),
+    clusterWithCooldowns: await room.withRead(withDueBackupsOf(marked, clusterWithCooldowns)),
     coolingUntil,
   };
 }

@@ -35,9 +35,9 @@ export function recallSpread({ acceptedSpread }: SpreadCache, subject: SearchSub
 export function rememberSpread(
   cache: SpreadCache,
   subject: SearchSubject,
-  { plan, coolingUntil }: LivePlan,
+  { plan, coolingUntil, awaitedBackup }: LivePlan,
 ): void {
-  if (plan.cpuSearch === 'Reused') return;
+  if (plan.cpuSearch === 'Reused' || awaitedBackup) return;
   const spread = plan.imbalance.value;
   const isFinal = plan.cpuSearch === 'Fruitless' && coolingUntil === undefined && spread !== undefined;
   cache.acceptedSpread = isFinal

@@ -1,9 +1,11 @@
 import { describeLopsided, isCslbStuck } from '../../balancing/diagnostics/optimize-advice.ts';
+import { describeDueBackup } from '../../balancing/model/guest-activity.ts';
 import type { Impasse } from '../../balancing/model/impasse.ts';
 import type { Plan } from '../../balancing/model/plan.ts';
 import { termsOf } from '../../balancing/model/setting-terms.ts';
 import type { StrategyAdvice, StrategyFault } from '../../balancing/model/strategy-advice.ts';
 import { present } from '../../lib/text/listing.ts';
+import type { DueBackup } from '../../migrations/due-backups.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
 import { cooldownWait } from '../status/activity.ts';
 import { type AdviceSources, runTrials } from './trials.ts';
@@ -13,12 +15,13 @@ export async function adviseOnPlan(
   live: LivePlan,
   sources: AdviceSources,
 ): Promise<Pick<Plan, 'advice' | 'impasse' | 'untriedExchange'>> {
-  const { plan, settings, coolingUntil } = live;
+  const { plan, settings, coolingUntil, awaitedBackup } = live;
   const blame = (kind: StrategyFault, finding: string, introduction = ''): StrategyAdvice => ({
     message: `${finding}: ${termsOf(settings).chooseOptimize}.`,
     fault: { kind, message: `${introduction}${finding}.` },
   });
   if (plan.result.kind === 'Exhausted') {
+    if (awaitedBackup) return { impasse: backupImpasse(awaitedBackup) };
     if (coolingUntil !== undefined) return { impasse: coolingImpasse(coolingUntil) };
     const { comparison, impasse, untriedExchange } = await runTrials(live, sources);
     const isRemedy = impasse ? impasse.isStrategyFault : comparison?.verdict === 'Helps';
@@ -26,6 +29,8 @@ export async function adviseOnPlan(
     const advice = blame('Stuck', comparison.message, NO_MIGRATION);
     return { advice, impasse: { remedy: advice.message, isStrategyFault: true } };
   }
+  // What Cslb can do beside the guests that wait says nothing about the strategy.
+  if (awaitedBackup) return {};
   const lopsided = isCslbStuck(plan) ? undefined : describeLopsided(plan, settings);
   if (!isCslbStuck(plan) && lopsided === undefined) return {};
   const { comparison } = await runTrials(live, sources);
@@ -38,6 +43,13 @@ export async function adviseOnPlan(
 }
 
 const NO_MIGRATION = 'Cslb finds no migration. ';
+
+function backupImpasse(backup: DueBackup): Impasse {
+  return {
+    cause: `Guests stay because ${describeDueBackup(backup)}, and a guest that is migrating then gets no backup.`,
+    remedy: 'Balancing goes on after the job.',
+  };
+}
 
 function coolingImpasse(endTime: number): Impasse {
   const { cause, until } = cooldownWait(endTime);

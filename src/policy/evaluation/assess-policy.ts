@@ -74,6 +74,7 @@ export async function assessPolicy(context: EvaluationContext, inventory: Invent
   const isRequested = isEvaluationRequested(policy);
   const request = { inventory, spec, status, others, closures, isRequested, isRetried };
   const live = await planPolicy(planning, request, scratch);
+  scratch.awaitedBackup = live.awaitedBackup;
   const recentLoads = proxmox.loadHistory().filter(({ time }) => time > proxmoxTime - QUIET_MS);
   return {
     recentLoads,

@@ -60,7 +60,8 @@ export async function adviseDespiteClosures(
 ): Promise<Plan> {
   const { missingMemory: _, ...plan } = live.plan;
   if (plan.result.kind !== 'Exhausted') return plan;
-  if (live.coolingUntil !== undefined) return { ...plan, ...(await adviseOnPlan(live, sources)) };
+  if (live.coolingUntil !== undefined || live.awaitedBackup)
+    return { ...plan, ...(await adviseOnPlan(live, sources)) };
   const open = await planWithoutClosures();
   if (open.plan.result.kind !== 'Exhausted') {
     const awaited = closures.find((closure) => obstructs(closure, open.plan)) ?? closures[0];

@@ -1,5 +1,6 @@
 import type { GuestDecisions } from '../../balancing/diagnostics/explained-guests.ts';
 import type { HasTerms } from '../../balancing/model/setting-terms.ts';
+import type { DueBackup } from '../../migrations/due-backups.ts';
 import type { MigrationContext } from '../../migrations/migration-context.ts';
 import type { MigrationScratch } from '../../migrations/migration-scratch.ts';
 import type { LivePlan, Planning } from '../../migrations/plan/plan-migrations.ts';
@@ -55,6 +56,8 @@ export interface PolicyScratch extends MigrationScratch, AdviceCache, SpreadCach
   knownApproval?: string | undefined;
   /** What held up the waiting plan at the last evaluation. */
   delay?: PlanDelay | undefined;
+  /** The backup job for which the last plan has left guests in place. */
+  awaitedBackup?: DueBackup | undefined;
   /** The ID of the last approval that was announced as discarded. */
   discardedApproval?: string | undefined;
   /** What was last announced. Unlike `status.evaluation`, it outlasts an error and a change of the spec. */

@@ -64,12 +64,12 @@ export async function planUnlessResting(
   return live;
 }
 
-/** The relief after an unfinished exchange never rests. */
-function mayRest({ plan, settings }: LivePlan): boolean {
+/** The relief after an unfinished exchange never rests, and neither does a search without the guests that await a backup. */
+function mayRest({ plan, settings, awaitedBackup }: LivePlan): boolean {
   const isFruitless =
     plan.relief !== undefined && plan.relief.result.kind !== 'Imbalanced' && plan.migrations.length === 0;
   const hasTimedOut = plan.cutShort && (plan.strategy === 'Optimize' || plan.relief !== undefined);
-  return (isFruitless || hasTimedOut) && settings.halfwayGuests === undefined;
+  return (isFruitless || hasTimedOut) && settings.halfwayGuests === undefined && !awaitedBackup;
 }
 
 function isResting(earlier: RestingSearch, request: SearchRequest): boolean {

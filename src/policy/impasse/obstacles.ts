@@ -1,4 +1,4 @@
-import { IN_BACKUP_JOB, lastingBlock } from '../../balancing/constraints/guest-block.ts';
+import { lastingBlock, visibleTaskBlock } from '../../balancing/constraints/guest-block.ts';
 import { memoryShare } from '../../balancing/constraints/headroom.ts';
 import { partitionGuests, skippedGuest } from '../../balancing/constraints/movable-guests.ts';
 import { tiesAgainst } from '../../balancing/constraints/node-ties.ts';
@@ -88,7 +88,8 @@ export function findStaying(
     const bond = knownBond(guest, permitted);
     const misfit = !bond && node?.availability === 'Online' && ownTargetBlock(guest, node, permitted);
     if (misfit) return skippedGuest(guest, misfit.kind, describeTargetBlock(misfit, target));
-    const block = bond ?? knownBond(guest, index) ?? taskBlock(guest);
+    // A task is named instead of its lock, because nobody must remove the lock of a task that still runs.
+    const block = bond ?? knownBond(guest, index) ?? visibleTaskBlock(guest);
     if (block) return skippedGuest(guest, block.kind, describeGuestBlock(block));
     return partitionGuests(index, undefined, [guest]).skipped;
   });
@@ -116,12 +117,6 @@ export function absentNodes({
 function knownBond(guest: Guest, index: ClusterIndex): GuestBlock | undefined {
   const block = lastingBlock(guest, index);
   return block && traitsOfGuestBlock(block).group !== 'Unexamined' ? block : undefined;
-}
-
-/** A task is named instead of its lock, because nobody must remove the lock of a task that still runs. */
-function taskBlock({ activeTask: task, mayAwaitBackup }: Guest) {
-  if (task !== undefined) return { kind: 'BusyWithTask', task } as const;
-  return mayAwaitBackup && IN_BACKUP_JOB;
 }
 
 /** Says in a sentence which guests cannot leave their node, and why. */

@@ -2,12 +2,13 @@ import { onlineNodes } from '../../balancing/model/cluster.ts';
 import { isOperatorError, type OperatorError } from '../../lib/errors.ts';
 import { createExaminer } from '../access/read-only-user.ts';
 import { ProxmoxError } from '../client/proxmox-error.ts';
+import { createBackupSchedule } from '../guests/backup-schedule.ts';
 import { createDormancyCache } from '../loads/dormant-guests.ts';
 import { usageRows } from '../loads/last-run.ts';
 import { readInventoryOnce } from '../loads/node-history.ts';
 import { readFailoverFacts } from '../nodes/failover-facts.ts';
 import { reduceReport } from '../nodes/system-report.ts';
-import { bind, type ProxmoxReader, type Query } from '../responses/reader.ts';
+import { bind, ifReadable, type ProxmoxReader, type Query } from '../responses/reader.ts';
 import { matches } from '../responses/schema.ts';
 import {
   INTERFACE_LIST,
@@ -51,6 +52,7 @@ export async function recordSnapshot(reader: ProxmoxReader, signal: AbortSignal)
   // The failover check examines locked guests again.
   await Promise.all(guests.filter(({ lock }) => lock !== undefined).map(examineLocked));
   await readFailoverFacts(bind(recorder, signal), inventory);
+  await ifReadable(createBackupSchedule()(bind(recorder, signal)), signal);
   // A VM's timeframes share one path. The last one that is read decides, so it replaces the others.
   const overwriting: ProxmoxReader = {
     get(path, query, requestSignal) {

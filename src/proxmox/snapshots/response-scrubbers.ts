@@ -1,4 +1,5 @@
 import { IGNORE_TAG, STAY_TAG } from '../../balancing/model/exclusions.ts';
+import type { scheduledStarts } from '../guests/backup-schedule.ts';
 import type { machineTypes } from '../guests/start-requirements.ts';
 import type { BackupJob } from '../guests/ties/backup-jobs.ts';
 import type { haGroup, haResource, haRule } from '../inventory/ha-rules.ts';
@@ -201,7 +202,8 @@ const nodeMinute = record<NodeMinute>(
 );
 
 const backupJob = record<BackupJob>({
-  ...keep('vmid', 'exclude', 'all', 'enabled'),
+  ...keep('vmid', 'exclude', 'all', 'enabled', 'schedule'),
+  ...numeric('next-run'),
   id: nameOf('backup'),
   node,
   pool: nameOf('pool'),
@@ -224,6 +226,10 @@ const SCRUBBERS: readonly (readonly [RegExp, Scrubber])[] = [
   [/^\/cluster\/options$/, datacenterOptions],
   [/^\/cluster\/replication$/, listOf(replicationJob)],
   [/^\/cluster\/backup$/, listOf(backupJob)],
+  [
+    /^\/cluster\/jobs\/schedule-analyze\?/,
+    listOf(record<Infer<typeof scheduledStarts>>(numeric('timestamp'))),
+  ],
   [/^\/cluster\/ha\/status\/manager_status$/, haManager],
   [/^\/cluster\/ha\/resources$/, listOf(haService)],
   [/^\/cluster\/ha\/(rules|groups)$/, listOf(haRuleOrGroup)],

@@ -124,9 +124,10 @@ export function createSnapshotReader(json: unknown, defaultTime = 0): SnapshotRe
 
 /**
  * Returns the path under which a snapshot has a response. It ignores the query, except that it keeps apart a node's
- * whole list of recent tasks, and each timeframe of a container's highest use.
+ * whole list of recent tasks, each timeframe of a container's highest use, and each schedule's starts.
  */
-export function recordedPath(path: string, { source, since, cf, timeframe }: Query = {}): string {
+export function recordedPath(path: string, { source, since, cf, timeframe, schedule }: Query = {}): string {
+  if (schedule !== undefined) return `${path}?schedule=${encodeURIComponent(schedule)}`;
   if (cf === 'MAX') return `${path}?cf=MAX&timeframe=${timeframe}`;
   return source === 'all' && since !== undefined ? `${path}?source=all` : path;
 }
@@ -160,7 +161,7 @@ const DEFAULT_RESPONSES: Readonly<Record<string, unknown>> = {
 
 /** Optional paths, which only make a plan more accurate. */
 const OPTIONAL_PATH =
-  /^\/(nodes\/[^/]+\/(network|sdn|capabilities|rrddata|storage|replication|qemu$|tasks$)|cluster\/(qemu|backup|sdn))\b/;
+  /^\/(nodes\/[^/]+\/(network|sdn|capabilities|rrddata|storage|replication|qemu$|tasks$)|cluster\/(qemu|backup|jobs|sdn))\b/;
 
 /** The paths that `examineGuest` reads. */
 const GUEST_PATH = /^\/nodes\/[^/]+\/(qemu|lxc)\/\d+\/(config|migrate|status\/current)$/;

@@ -1,3 +1,4 @@
+import { ascending } from '../../lib/collections.ts';
 import { DAY_MS } from '../../lib/duration.ts';
 import { isRunning, type TaskEntry, taskList } from '../responses/cluster.ts';
 import { apiPath, type BoundReader } from '../responses/reader.ts';
@@ -15,6 +16,16 @@ export function isBackupOfMany({ type, id, starttime }: TaskEntry, proxmoxTime: 
 /** Whether a task of the guest's node is the guest's own backup, or a job that may include the guest. */
 export function mayBackUp({ type, id }: TaskEntry, vmid: number): boolean {
   return type === 'vzdump' && (parseVmid(id) ?? vmid) === vmid;
+}
+
+/** Returns how long each node's last finished backup took, in milliseconds. */
+export function lastBackupDurations(tasks: readonly TaskEntry[]): ReadonlyMap<string, number> {
+  const ended = tasks
+    .filter((task) => task.type === 'vzdump' && !isRunning(task))
+    .sort(ascending(({ starttime }) => starttime));
+  return new Map(
+    ended.map(({ node, starttime, endtime = starttime }) => [node, 1_000 * (endtime - starttime)]),
+  );
 }
 
 /** Asks the node itself whether a backup job of several guests runs on it. */

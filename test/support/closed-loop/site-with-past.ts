@@ -1,8 +1,9 @@
 import type { ScenarioDocument } from '../../../simulator/scenario/document.ts';
 import { findCondition } from '../../../src/api/condition-updates.ts';
 import { createRandom } from '../../../src/lib/random.ts';
-import type { StoredPolicy } from '../../../src/resources/kinds.ts';
+import type { StoredMaintenance, StoredPolicy } from '../../../src/resources/kinds.ts';
 import { createFakeApiClient } from '../kubernetes/fake-api-client.ts';
+import { manifestOf } from '../policies/maintenance-objects.ts';
 import { policySpec } from '../policies/policy-spec.ts';
 import { putSiteObjects, startSiteOperator } from '../soak/sites/site-operator.ts';
 import { startSocketlessCluster } from '../soak/sites/socketless-cluster.ts';
@@ -60,6 +61,15 @@ async function startSite({ judge: _, ...scenario }: ScenarioDocument, startTime 
     operate(spec: object = {}): void {
       putSiteObjects(api, proxmox, policySpec(spec), clock.now());
       restart();
+    },
+    /** Creates a NodeMaintenance, and starts the operator. Returns a function that reads its `Ready` message. */
+    maintain(spec: object): () => string | undefined {
+      putSiteObjects(api, proxmox, policySpec({ mode: 'DryRun' }), clock.now());
+      const metadata = { ...policy().metadata, uid: 'maintenance' };
+      api.put({ ...manifestOf('soak', { clusterRef: policy().spec.clusterRef, ...spec }), metadata });
+      restart();
+      return () =>
+        findCondition(api.all<StoredMaintenance>('NodeMaintenance')[0]?.status?.conditions, 'Ready')?.message;
     },
     annotate(annotations: Record<string, string>): void {
       api.put({ ...policy(), metadata: { ...policy().metadata, annotations } });

@@ -77,7 +77,7 @@ export function namesOf(name: string): { readonly namespace: string; readonly na
 }
 
 /** Returns the manifest with defaults applied. */
-function manifestOf(name: string, spec: object): NodeMaintenance {
+export function manifestOf(name: string, spec: object): NodeMaintenance {
   const validation = validateManifest({
     apiVersion: 'pve-cslb.io/v1alpha1',
     kind: KIND,

@@ -107,6 +107,7 @@ const TEMPORARY_BLOCKS = [
   'lock',
   'activeTask',
   'mayAwaitBackup',
+  'dueBackup',
   'cooldownUntil',
   'startCooldownUntil',
   'hardToMigrateUntil',

@@ -5,7 +5,8 @@ import { parsedOnce } from '../response-cache.ts';
 import { type TieContext, tiesByTarget } from './tie-context.ts';
 
 const VMIDS = anyOf(text(), INTEGER);
-const backupJobs = list(
+/** GET /cluster/backup. Proxmox reports `next-run`, in epoch seconds, for a disabled job too. */
+export const backupJobs = list(
   partial({
     id: text({ maxLength: 128 }),
     enabled: ANYTHING,
@@ -15,13 +16,19 @@ const backupJobs = list(
     vmid: VMIDS,
     all: ANYTHING,
     exclude: VMIDS,
+    schedule: text({ maxLength: 128 }),
+    'next-run': INTEGER,
   }),
 );
 
 export type BackupJob = Infer<typeof backupJobs>[number];
 
+export function isEnabled({ enabled }: BackupJob): boolean {
+  return isSet(enabled ?? 1);
+}
+
 const enabledJobsIn = parsedOnce(backupJobs, (jobs) =>
-  jobs.filter((job) => isSet(job.enabled ?? 1)).map((job) => ({ ...job, selects: selectorOf(job) })),
+  jobs.filter(isEnabled).map((job) => ({ ...job, selects: selectorOf(job) })),
 );
 
 /** Returns the targets on which a guest would no longer be covered by any backup job. */
@@ -59,7 +66,7 @@ export async function backupTies(context: TieContext): Promise<readonly NodeTie[
  * Returns a function that tells whether the job includes a guest. `pool` takes precedence over `vmid`, and
  * `vmid` over `all`. Nested pools are not included.
  */
-function selectorOf(job: BackupJob): (guest: TieContext['guest']) => boolean {
+export function selectorOf(job: BackupJob): (guest: Pick<TieContext['guest'], 'vmid' | 'pool'>) => boolean {
   if (job.pool) return ({ pool }) => pool === job.pool;
   const listed = new Set(String(job.vmid || (job.exclude ?? '')).split(/[,;\s]+/));
   if (job.vmid) return ({ vmid }) => listed.has(String(vmid));

@@ -1,0 +1,89 @@
+import { longestMigrationMs } from '../balancing/constraints/copy-time.ts';
+import { companionsOf } from '../balancing/constraints/guest-block.ts';
+import { remainingMemoryShare } from '../balancing/constraints/headroom.ts';
+import type { Guest } from '../balancing/model/cluster.ts';
+import { relieves } from '../balancing/model/goals.ts';
+import type { PlannedMigration } from '../balancing/model/plan.ts';
+import { isInterdependent } from '../balancing/review/end-of-plan.ts';
+import type { ClusterIndex } from '../balancing/rules/cluster-index.ts';
+import { ascending, minBy } from '../lib/collections.ts';
+import {
+  type BackupSchedule,
+  MAX_START_DELAY_MS,
+  type ScheduledBackup,
+} from '../proxmox/guests/backup-schedule.ts';
+
+/**
+ * Decides which guests wait for a backup job that is about to start, for plans and the preflight check alike
+ * (docs/development/decisions/other-actors.md#backup-jobs). Times use the Proxmox clock.
+ */
+
+/** A pause between two runs has to be this much longer than a migration, or few evaluations would fall into it. */
+const SLACK_MS = 180_000;
+/** A guest waits through further runs for at most this long, until a pause begins in which it can migrate. */
+const MAX_RUNS_MS = 3_600_000;
+
+export interface DueBackup {
+  readonly job: string;
+  readonly startTime: number;
+  /** When the job will have ended, if it takes as long as the node's last backup. */
+  readonly endTime: number;
+  /** When the job starts again, or Infinity if that is not known. */
+  readonly nextStartTime: number;
+}
+
+/** Returns how long the guest's migration may take, with the guests that HA moves along. */
+export function durationOf(guest: Guest, index: ClusterIndex): number {
+  return longestMigrationMs([guest, ...companionsOf(guest, index)], index);
+}
+
+/** Returns the first job of the guest that starts within `neededMs`, unless waiting would not give the guest that time. */
+export function findDueBackup(guest: Guest, neededMs: number, facts: BackupSchedule): DueBackup | undefined {
+  const { jobs, proxmoxTime, lastBackupMs } = facts;
+  const runMs = MAX_START_DELAY_MS + (lastBackupMs.get(guest.node) ?? 0);
+  function leavesPause(some: readonly ScheduledBackup[]): boolean {
+    const knownUntil = Math.min(...some.map((job) => job.knownUntil));
+    const times = some.flatMap(({ startTimes }) => startTimes).sort(ascending((time) => time));
+    return times.some(
+      (time, at) =>
+        time <= proxmoxTime + neededMs + MAX_RUNS_MS &&
+        Math.min(knownUntil, times[at + 1] ?? knownUntil) - time >= runMs + neededMs + SLACK_MS,
+    );
+  }
+  const startOf = ({ startTimes: [first = Number.POSITIVE_INFINITY] }: ScheduledBackup) => first;
+  const isDue = (job: ScheduledBackup) => startOf(job) <= proxmoxTime + neededMs;
+  const own = jobs.filter((job) => job.includes(guest));
+  if (!own.some(isDue)) return undefined;
+  // A job that runs too often is left out, so that it does not cost the guest its other backups.
+  const awaited = own.filter((job) => leavesPause([job]));
+  const first = minBy(awaited.filter(isDue), startOf);
+  if (first === undefined || !leavesPause(awaited)) return undefined;
+  const nextStartTime = first.startTimes[1] ?? Number.POSITIVE_INFINITY;
+  return { job: first.id, startTime: startOf(first), endTime: startOf(first) + runMs, nextStartTime };
+}
+
+/**
+ * Returns a test of whether a guest's migration serves a node that is out of memory, and so waits for no job. The index
+ * must have its memory accounted.
+ */
+export function createUrgencyTest(
+  plan: readonly PlannedMigration[],
+  index: ClusterIndex,
+): (guest: Guest) => boolean {
+  const { cluster, settings } = index;
+  if (!relieves(settings, 'memory')) return () => false;
+  const full = cluster.nodes
+    .filter(
+      (node) =>
+        node.availability === 'Online' && remainingMemoryShare(node, index) > settings.relieveAbove.memory,
+    )
+    .map(({ name }) => name);
+  const isRelief = plan.some(({ source }) => full.includes(source));
+  const helpers = plan.filter((step) => isRelief && isInterdependent(step, plan));
+  return ({ vmid, node }) => full.includes(node) || helpers.some((step) => step.vmid === vmid);
+}
+
+/** Lets the guest wait for a job, if there is one, like the guests of a node on which a job already runs. */
+export function awaitingBackup(guest: Guest, dueBackup: Guest['dueBackup']): Guest {
+  return dueBackup ? { ...guest, mayAwaitBackup: true, dueBackup } : guest;
+}

@@ -1,0 +1,94 @@
+import type { Guest } from '../../balancing/model/cluster.ts';
+import { isRecent } from '../../lib/clock.ts';
+import { ascending, unique } from '../../lib/collections.ts';
+import { taskList } from '../responses/cluster.ts';
+import { type BoundReader, unlessError } from '../responses/reader.ts';
+import { integer, list, object } from '../responses/schema.ts';
+import { lastBackupDurations } from '../tasks/backups.ts';
+import { backupJobs, isEnabled, selectorOf } from './ties/backup-jobs.ts';
+
+/** Reads when the backup jobs start (docs/development/proxmox-api.md §4.16). Times use the Proxmox clock. */
+
+/** The scheduler looks for due jobs once a minute, so a job's task may appear this long after its time. */
+export const MAX_START_DELAY_MS = 90_000;
+/** The most starts that Proxmox computes at once. They cover more than `MAX_AGE_MS` and an hour for any schedule. */
+const MAX_STARTS = 100;
+const MAX_AGE_MS = 1_800_000;
+/** Only the runs of a job that repeats within this time may be so long that they leave no pause. */
+const FREQUENT_MS = 4 * 3_600_000;
+
+/** GET /cluster/jobs/schedule-analyze, which needs no privilege. */
+export const scheduledStarts = list(object({ timestamp: integer(0, 1e11) }), { maxItems: MAX_STARTS });
+
+/** An enabled backup job. */
+export interface ScheduledBackup {
+  readonly id: string;
+  /** In ascending order. They include a time that has just passed, because that run may be yet to start. */
+  readonly startTimes: readonly number[];
+  /** The time after which further starts are not known. */
+  readonly knownUntil: number;
+  includes(guest: Guest): boolean;
+}
+
+export interface BackupSchedule {
+  readonly jobs: readonly ScheduledBackup[];
+  /** How long the last backup took, for each node that lists one. It is read only if a job repeats within hours. */
+  readonly lastBackupMs: ReadonlyMap<string, number>;
+  readonly proxmoxTime: number;
+}
+
+export const NO_BACKUPS: BackupSchedule = { jobs: [], lastBackupMs: new Map(), proxmoxTime: 0 };
+
+/**
+ * Returns a reader that takes one or two calls, and one for each schedule that it has not seen lately. A job's `next-run` is
+ * not enough: a job of `vzdump.cron` lacks it, it skips a run that is about to start, and it shows no frequency.
+ */
+export function createBackupSchedule() {
+  let analyses = new Map<string, { readonly time: number; readonly starts: readonly number[] }>();
+
+  async function analyze(schedule: string, now: number, reader: BoundReader) {
+    const known = analyses.get(schedule);
+    if (known && isRecent(known.time, now, MAX_AGE_MS)) return known;
+    const starttime = Math.max(0, Math.floor((now - MAX_START_DELAY_MS) / 1_000));
+    const read = reader.read(scheduledStarts, '/cluster/jobs/schedule-analyze', {
+      schedule,
+      starttime,
+      iterations: MAX_STARTS,
+    });
+    // A snapshot of an earlier release lacks this response, and Proxmox may refuse the schedule of an old job.
+    const response = await unlessError(read, 'NotImplemented', 'InvalidRequest');
+    return { time: now, starts: response?.data.map(({ timestamp }) => 1_000 * timestamp) ?? [] };
+  }
+
+  return async function readBackupSchedule(reader: BoundReader): Promise<BackupSchedule> {
+    const response = await unlessError(
+      reader.read(backupJobs, '/cluster/backup'),
+      'NotImplemented',
+      'Forbidden',
+    );
+    if (response === undefined) return NO_BACKUPS;
+    const { data, proxmoxTime } = response;
+    const enabled = data.filter(isEnabled);
+    const schedules = unique(enabled.flatMap(({ schedule }) => schedule ?? []));
+    const analyzed = schedules.map(async (each) => [each, await analyze(each, proxmoxTime, reader)] as const);
+    analyses = new Map(await Promise.all(analyzed));
+    const jobs = enabled.map((job): ScheduledBackup => {
+      const { id = '', node, schedule = '', 'next-run': nextRun } = job;
+      const starts = analyses.get(schedule)?.starts ?? [];
+      const selects = selectorOf(job);
+      return {
+        id,
+        startTimes: unique([...starts, ...(nextRun === undefined ? [] : [1_000 * nextRun])])
+          .filter((time) => time + MAX_START_DELAY_MS > proxmoxTime)
+          .sort(ascending((time) => time)),
+        knownUntil: starts[MAX_STARTS - 1] ?? Number.POSITIVE_INFINITY,
+        includes: (guest) => (node ?? guest.node) === guest.node && selects(guest),
+      };
+    });
+    const isFrequent = jobs.some(
+      ({ startTimes: [first = 0, second = Infinity] }) => second - first <= FREQUENT_MS,
+    );
+    const tasks = isFrequent ? (await reader.read(taskList, '/cluster/tasks')).data : [];
+    return { jobs, lastBackupMs: lastBackupDurations(tasks), proxmoxTime };
+  };
+}

@@ -1,0 +1,48 @@
+// @extended
+import { join } from 'node:path';
+import { expect } from 'chai';
+import { liveLabs } from '../../support/commands/live-lab.ts';
+import { runCslb } from '../../support/commands/run-cslb.ts';
+import { ordinaryCluster, vm } from '../../support/maintenance/ordinary-clusters.ts';
+
+const DAY_MS = 86_400_000;
+
+describe('the commands, in the minute of a backup job', () => {
+  const labs = liveLabs();
+
+  async function startLab(schedule: string) {
+    const guests = [100, 101, 102, 103, 104, 105, 106, 200, 300].map((vmid) =>
+      vm(vmid, `pve${String(vmid)[0]}`, 8),
+    );
+    const {
+      judge: _,
+      users: __,
+      ...scenario
+    } = ordinaryCluster(guests, { backupJobs: [{ id: 'all', schedule }] });
+    const lab = await labs.start(scenario);
+    await lab.advance(DAY_MS - (lab.simulator.clock.now() % DAY_MS));
+    return lab;
+  }
+
+  it('name the job in a plan, also from an anonymised snapshot', async () => {
+    const { env } = await startLab('daily');
+    const file = join(labs.folder, 'lab.json');
+    await runCslb(['snapshot', '--anonymise', file], { env });
+    const outputs = [await runCslb(['plan'], { env }), await runCslb(['plan', '--snapshot', file])];
+    const jobs = outputs.map(({ stdout }) => /backup\s+job\s+'(\w+)'\s+is\s+due/.exec(stdout)?.[1]);
+    expect(jobs).to.deep.equal(['all', 'backup1']);
+  });
+
+  it('wait for a job that starts with every run of the timer, and then balance', async () => {
+    const { env, clock } = await startLab('*/15');
+    const { stdout, code } = await runCslb(['balance', '--max-migrations', '1'], { env, clock: clock() });
+    expect(stdout).to.match(/Waiting until .*, because backup job 'all' is due.*Plan, imbalance/s);
+    expect(code).to.equal(0);
+  });
+
+  it('leave the migrations to the next run if the job is rare', async () => {
+    const { env, clock } = await startLab('daily');
+    const { stdout } = await runCslb(['balance', '-o', 'json'], { env, clock: clock() });
+    expect(JSON.parse(stdout).message).to.include("backup job 'all' is due");
+  });
+});

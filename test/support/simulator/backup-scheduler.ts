@@ -1,0 +1,32 @@
+import { startBackup } from '../../../simulator/guests/backup.ts';
+import { parseCalendarEvent } from '../../../simulator/scenario/calendar-event.ts';
+import type { Cluster } from '../../../simulator/world/cluster.ts';
+
+/** Proxmox's scheduler notices a job some time within its minute. */
+const START_DELAY_MS = 40_000;
+
+/**
+ * Runs a schedule's backup of all guests on every node, at `durationMs` for each guest. Returns a function that lists
+ * the guests that a run has failed to save.
+ */
+export function runBackupsOn(
+  cluster: Cluster,
+  schedule: string,
+  durationMs: number,
+): () => readonly string[] {
+  const next = parseCalendarEvent(schedule);
+  if (next === undefined) throw new Error(`${schedule} is no schedule`);
+  const awaitRun = () =>
+    cluster.timeline.after(next(cluster.now()) + START_DELAY_MS - cluster.now(), () => {
+      for (const node of cluster.nodes.values())
+        startBackup(
+          cluster,
+          { node, guests: [...cluster.guestsOn(node.name)], mode: 'snapshot', durationMs },
+          '',
+        );
+      awaitRun();
+    });
+  awaitRun();
+  return () =>
+    cluster.tasks.all().flatMap(({ log }) => log.filter((line) => line.startsWith('ERROR: Backup')));
+}
