@@ -63,7 +63,7 @@ export const place: Command = {
       'Finds the best node for a new guest, or for each of several, and explains why not the others; ' +
         'nothing is created. The strategy Optimize would leave the guest there.',
       ...describeClusterOptions(OPTIONS),
-      'Exit code: 0 done, 2 invalid input, 3 when the best node would be above relieveAbove with the ' +
+      'Exit code: 0 done, 2 invalid input, 3 when the best node would exceed the threshold relieveAbove with the ' +
         'guest or has capacity only after migrations, or when the guest uses up the capacity for ' +
         'placement.failures, 1 when no node can take it, or anything else.',
     ],

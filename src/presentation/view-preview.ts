@@ -3,6 +3,7 @@ import { adviceFor, isWhollyRead, needsPerson } from '../api/remedies.ts';
 import { describeContainerDowntime } from '../balancing/constraints/copy-time.ts';
 import { vmidAndName } from '../balancing/model/guest-name.ts';
 import { formatBytes } from '../lib/bytes.ts';
+import { describeAlike } from '../lib/text/listing.ts';
 import { asSentence } from '../lib/text/sentence.ts';
 
 /** A maintenance's preview in words, for the terminal and the web UI. */
@@ -97,6 +98,6 @@ function describeWay({ via, outcome, copiedBytes, copySeconds }: PreviewedGuest)
 
 function causesOf(guests: readonly PreviewedGuest[]): readonly string[] {
   return [...Map.groupBy(guests, ({ reason }) => reason)].flatMap(([reason, some]) =>
-    reason === undefined ? [] : asSentence(`${some.map(vmidAndName).join(', ')}: ${reason}`),
+    reason === undefined ? [] : asSentence(describeAlike(some.map(vmidAndName), reason, some.length)),
   );
 }

@@ -38,7 +38,7 @@ describe('on nodes that are too full to empty', function () {
       const { code, stdout, stderr } = await world.run('reboot pve1 --export');
       expect(code).to.equal(0);
       expect(stderr.replaceAll(/\s+/g, ' ')).to.include(
-        'migrate live 111 small1 shut down 101 large1 why down',
+        'migrate live 111 small1 shut down 101 large1 reason',
       );
       expect(parse(stdout).spec)
         .to.deep.include({ guestsThatMayShutDown: [101] })
@@ -84,7 +84,7 @@ describe('on nodes that are too full to empty', function () {
       );
       expect(code).to.equal(0);
       expect(parse(stdout).spec.migration).to.deep.equal({ containers: 'Restart', localDisks: true });
-      const causes = stderr.split('\n').filter((line) => /shut down|why down/.test(line));
+      const causes = stderr.split('\n').filter((line) => /^ +(shut down|reason) /.test(line));
       expect(causes.join())
         .to.include('100 opnsense')
         .and.not.match(/pihole|caddy|vaultwarden|docker|win11/);

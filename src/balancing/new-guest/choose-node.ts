@@ -218,7 +218,7 @@ function whyWorse(
     const block = placementTargetBlock({ ...expected.guest, node: best.node.name }, node.name, index);
     return block ? describeTargetBlock(block, node.name) : 'more guests would break required rules';
   }
-  if (score.overfull > best.score.overfull) return 'a node would be fuller than relieveAbove';
+  if (score.overfull > best.score.overfull) return 'a node would be too full (see relieveAbove)';
   const exceeded = maxBy(ranked.excesses, ([setting, excess]) => excess - (best.excesses.get(setting) ?? 0));
   if (exceeded && score.overcommitted > best.score.overcommitted) return exceeded[0].whyNotChosen;
   const isLessEven = score.intolerable > best.score.intolerable;

@@ -74,7 +74,7 @@ export function planOptimize(
 /** Says why a guest of a drained node stays. One of several guests may well fit, so it is not blamed alone. */
 function describeWait({ undrained }: Plan): string {
   const whose = undrained === 1 ? 'its memory' : 'the memory of all guests that have to leave';
-  return `other nodes would be above relieveAbove with ${whose}`;
+  return `other nodes would be too full with ${whose} (see relieveAbove)`;
 }
 
 interface TimeoutTracker {

@@ -7,7 +7,7 @@ import { type MovePermission, needsNewPolicy, withPermissions } from '../../bala
 import type { SkippedGuest } from '../../balancing/model/plan.ts';
 import { termsOf } from '../../balancing/model/setting-terms.ts';
 import { indexBy } from '../../lib/collections.ts';
-import { abbreviateList, countOf, present } from '../../lib/text/listing.ts';
+import { countOf, describeAlike, present } from '../../lib/text/listing.ts';
 import { type MovabilitySummary, summarizeMovability } from '../../presentation/movability-summary.ts';
 import type { TableView } from '../terminal/plan-lines.ts';
 import { noteLines, printable, wrapText, wrapWithPrefix } from '../terminal/table.ts';
@@ -64,9 +64,7 @@ function groupLines(staying: readonly Staying[], { isVerbose }: TableView): read
   const width = String(groups[0]?.[1].length).length;
   return groups.flatMap(([reason, guests]) => {
     const named = guests.map(({ vmid, name }) => `${printable(name, 20)} (${vmid})`.trim());
-    const list = abbreviateList(named, isVerbose ? named.length : MAX_NAMED_GUESTS);
-    // A reason speaks of one guest.
-    const text = guests.length === 1 ? `${list}: ${reason}` : `${list}. For each: ${reason}`;
+    const text = describeAlike(named, reason, isVerbose ? named.length : MAX_NAMED_GUESTS);
     return wrapWithPrefix(`  ${String(guests.length).padStart(width)}  `, printable(text));
   });
 }

@@ -28,7 +28,7 @@ function turnLines({ outcomes, causes, targets, isEmpty, notes }: TurnView, styl
     `   ${style(format, label)}${' '.repeat(LABEL_WIDTH - label.length)}`;
   return [
     ...outcomes.flatMap(({ label, harm, guests }) => listLines(prefixOf(label, COLOURS[harm]), guests)),
-    ...causes.flatMap((cause) => wrapWithPrefix(prefixOf('why down', 'dim'), printable(cause), WIDTH)),
+    ...causes.flatMap((cause) => wrapWithPrefix(prefixOf('reason', 'dim'), printable(cause), WIDTH)),
     ...(targets.length > 0 ? listLines(prefixOf('fills memory', 'dim'), targets) : []),
     ...(isEmpty ? [style('dim', '   no guest has to leave')] : []),
     ...notes.flatMap((note) => wrapWithPrefix(prefixOf('note', 'yellow'), printable(note), WIDTH)),

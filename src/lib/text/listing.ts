@@ -1,3 +1,5 @@
+import { asSentence } from './sentence.ts';
+
 /** How many items a list names by default. */
 export const MAX_LISTED_ITEMS = 5;
 
@@ -9,6 +11,21 @@ export function abbreviateList(
 ): string {
   const more = items.length - maxItems;
   return items.slice(0, maxItems).join(separator) + (more > 0 ? ` and ${more} more` : '');
+}
+
+/**
+ * States a reason, which speaks of one item, for the first item, and then names the others:
+ * `dns: it is locked. The same goes for web, db.`
+ */
+export function describeAlike(
+  [first, ...others]: readonly string[],
+  reason: string,
+  maxItems = MAX_LISTED_ITEMS,
+  separator = ', ',
+): string {
+  const stated = `${first}: ${reason}`;
+  if (others.length === 0) return stated;
+  return `${asSentence(stated)} The same goes for ${abbreviateList(others, maxItems - 1, separator)}.`;
 }
 
 /** Names alternatives: `pve1, pve2 or pve3`, or `pve1, pve2, pve3, pve4, pve5 or 7 more`. */

@@ -19,7 +19,7 @@ import { hiddenMemoriesOf } from '../../balancing/load/hidden-memory.ts';
 import { accountMemory } from '../../balancing/load/memory-account.ts';
 import { type Cluster, examined, type Guest } from '../../balancing/model/cluster.ts';
 import { vmidAndName } from '../../balancing/model/guest-name.ts';
-import { describeHidingPlaces, type HiddenMemory } from '../../balancing/model/hidden-memory.ts';
+import { describeHidingPlaces } from '../../balancing/model/hidden-memory.ts';
 import { ignoreTiesTerm } from '../../balancing/model/setting-terms.ts';
 import { type ClusterIndex, indexCluster } from '../../balancing/rules/cluster-index.ts';
 import { formatBytes } from '../../lib/bytes.ts';
@@ -116,14 +116,19 @@ export function assessRoom(
   const scarce = shortfalls.map((each) =>
     namesAmounts ? describeShortfall(each) : describeScarcity(each.scarcity),
   );
-  const lacksFreeMemory = shortfalls.some(({ scarcity }) => scarcity.kind === 'FreeMemory');
+  const lacks = (kind: Scarcity['kind']) => shortfalls.some(({ scarcity }) => scarcity.kind === kind);
+  const hidden = lacks('FreeMemory') ? hiddenMemoriesOf(guests, index) : [];
+  const condition = present([
+    hidden.length > 0 && ` with the pages in ${describeHidingPlaces(hidden)}`,
+    lacks('MemoryBelowThreshold') && ' without getting too full (see relieveAbove)',
+  ]).join('');
   return {
     staying,
     targets: new Map(targets),
     isAllowed: staying.every(isGiven),
     alternatives: alternativesIn(room, isGiven),
-    lack: describeLack(scarce, lacksFreeMemory ? hiddenMemoriesOf(guests, index) : [], staying, question),
-    lacksDiskSpace: shortfalls.some(({ scarcity }) => scarcity.kind === 'Storage'),
+    lack: describeLack(scarce, condition, staying, question),
+    lacksDiskSpace: lacks('Storage'),
     mayCountCache:
       shortfalls.some(({ scarcity }) => scarcity.kind !== 'Storage') &&
       findUnstatedCache(index.cluster, settings).length > 0,
@@ -182,17 +187,17 @@ function firstAwaited(
   return undefined;
 }
 
+/** @param condition Completes "to take all guests". */
 function describeLack(
   scarce: readonly string[],
-  hidden: readonly HiddenMemory[],
+  condition: string,
   staying: readonly Guest[],
   { settings }: DrainQuestion,
 ): string {
   const what = scarce.length === 0 ? 'room' : scarce.join(' and ');
-  const pages = hidden.length === 0 ? '' : ` with the pages in ${describeHidingPlaces(hidden)}`;
   const networks = unique(staying.flatMap((guest) => privateNetworksOf(guest, settings.ignoredTies)));
   return present([
-    `the other nodes lack ${what} to take all guests${pages}`,
+    `the other nodes lack ${what} to take all guests${condition}`,
     networks.length > 0 &&
       `the guests of the private network ${abbreviateList(networks)} need one node together (${ignoreTiesTerm(settings, 'LocalNetwork')} lets them part)`,
   ]).join(', and ');
@@ -206,7 +211,7 @@ function describeShortfall({ scarcity, amounts }: Shortfall): string {
 function describeScarcity(scarcity: Scarcity): string {
   switch (scarcity.kind) {
     case 'MemoryBelowThreshold':
-      return 'memory below relieveAbove';
+      return 'memory';
     case 'FreeMemory':
       return 'free memory';
     case 'Storage':

@@ -4,7 +4,7 @@ import { REMEDIES, type Remedy } from '../../api/remedies.ts';
 import { describeObstacle, type Wait } from '../../api/wait.ts';
 import { vmidAndName } from '../../balancing/model/guest-name.ts';
 import { ascending, indexBy, unique } from '../../lib/collections.ts';
-import { abbreviateList } from '../../lib/text/listing.ts';
+import { abbreviateList, describeAlike } from '../../lib/text/listing.ts';
 import { asSentence } from '../../lib/text/sentence.ts';
 import { shorten, shortenMessage } from '../../lib/text/shortened-text.ts';
 import type { NodeTurn } from './preview-maintenance.ts';
@@ -70,14 +70,17 @@ function guestBlockers(turns: readonly NodeTurn[]): readonly Blocker[] {
   );
   return [...Map.groupBy(entries, ({ remedy }) => remedy)].flatMap(([remedy, all]) =>
     [...Map.groupBy(all, ({ cause }) => cause)].map(([cause, guests]) => {
-      const byNode = [...Map.groupBy(guests, ({ node }) => node)].map(
-        ([node, some]) => `${namesOf(some)} on ${node}`,
-      );
-      const message = asSentence(`${abbreviateList(byNode, 3, '; ')}: ${cause}`);
+      const places = [...placesOf(guests.slice(0, 1)), ...placesOf(guests.slice(1))];
+      const message = asSentence(describeAlike(places, cause, 4, '; '));
       const vmids = guests.filter(({ isProposed }) => isProposed).map(({ vmid }) => vmid);
       return { remedy, message, ...(vmids.length > 0 && { vmids }) };
     }),
   );
+}
+
+/** Names the guests of each node, such as `101 dns, 102 web on pve1`. */
+function placesOf(guests: readonly Pick<PreviewedGuest, 'vmid' | 'name' | 'node'>[]): readonly string[] {
+  return [...Map.groupBy(guests, ({ node }) => node)].map(([node, some]) => `${namesOf(some)} on ${node}`);
 }
 
 function namesOf(guests: readonly { readonly vmid: number; readonly name: string }[]): string {

@@ -35,7 +35,7 @@ function describeUnfinished(situation: Situation): string | undefined {
   );
   if (stuck.length === 0) return undefined;
   const nodes = abbreviateList(unique(stuck.map(({ node }) => node)));
-  const cause = `An exchange of guests has stopped halfway, and has left the memory of ${nodes} above relieveAbove.`;
+  const cause = `An exchange of guests has stopped halfway, and has left the memory of ${nodes} too full (see relieveAbove).`;
   const delays =
     plan.migrations.length > 0 ? [] : stuck.flatMap(({ vmid }) => delayedReturn(vmid, situation) ?? []);
   const next = minBy(delays, ({ timeMs }) => timeMs);

@@ -7,6 +7,6 @@ import { abbreviateList } from '../../lib/text/listing.ts';
  */
 export function describeHarmStall(harm: Wait, fullNodes: readonly string[]): string {
   if (fullNodes.length === 0) return describeWait(harm);
-  const shortage = `The memory of ${abbreviateList(fullNodes)} is above relieveAbove, and is not relieved during the stall.`;
+  const shortage = `The memory of ${abbreviateList(fullNodes)} is too full (see relieveAbove), and is not relieved during the stall.`;
   return describeWait({ ...harm, cause: `${harm.cause} ${shortage}` });
 }

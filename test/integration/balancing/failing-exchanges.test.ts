@@ -74,7 +74,7 @@ describe('a node that an exchange has overfilled', () => {
       const world = await stuck();
       expect(message(world))
         .to.match(
-          /^An exchange of guests has stopped halfway, and has left the memory of pve2 above relieveAbove\. After failed migrations, guest 100 may not return to pve1 until 2026-01-05T00:1\d:\d\dZ\./,
+          /^An exchange of guests has stopped halfway, and has left the memory of pve2 too full \(see relieveAbove\)\. After failed migrations, guest 100 may not return to pve1 until 2026-01-05T00:1\d:\d\dZ\./,
         )
         .and.include(RETRY);
 

@@ -186,7 +186,7 @@ describe('a node that is out of CPU while all nodes are full', () => {
 
       expect(moves(world)).to.have.length(1);
       expect(world.condition('Stalled')).to.include({ reason: 'GuestHarmed' });
-      expect(world.condition('Stalled')?.message).to.include('The memory of pve2 is above relieveAbove');
+      expect(world.condition('Stalled')?.message).to.include('The memory of pve2 is too full');
     });
   });
 

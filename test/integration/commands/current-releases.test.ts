@@ -138,7 +138,7 @@ describe('cslb reboot on current releases of Ceph and Proxmox VE', () => {
       const { text } = await cslb('reboot pve1 --dry-run');
 
       expect(text).to.match(
-        new RegExp(`100 vm-100, 101 ct-101: Proxmox does not allow pve2: [^.]+${upgrade}`),
+        new RegExp(`100 vm-100: Proxmox does not allow pve2: [^.]+${upgrade}.* The same goes for 101 ct-101`),
       );
       expect(text).to.match(new RegExp(`102 vm-102: Proxmox does not allow pve3: [^.]+${upgrade}`));
       expect(text.indexOf(upgrade)).to.be.below(text.indexOf('guestsThatCannotMove: Shutdown'));

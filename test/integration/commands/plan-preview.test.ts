@@ -129,7 +129,7 @@ describe('cslb plan for a pull request', function () {
       expect(unwrapped(stdout))
         .to.include('1. pve2 migrate live 102 guest-102')
         .and.match(
-          /201 guest-201 on pve3; 200 guest-200 on pve1: it is a container.*→ Set `migration.containers: Restart`/,
+          /201 guest-201 on pve3: it is a container.* The same goes for 200 guest-200 on pve1\..*→ Set `migration.containers: Restart`/,
         )
         .and.include('Its token needs Sys.PowerMgmt on /nodes');
       expect((await report([policy(), reboot])).migrations).to.deep.equal(

@@ -45,13 +45,13 @@ describe('on three nodes that are too full to empty, a maintenance', function ()
 
   it("previews one shutdown with its cause, and the targets' resulting memory usage", async () => {
     expect(await planOf(REBOOT)).to.match(
-      /migrate live 106 metrics \(copies \d+Gi\) restart 208 dns \(copies \d+Gi, down for about \dm\) shut down 206 db why down 206 db: the other nodes lack memory below relieveAbove \(\d\.\dGi on pve\d\) to take all guests\. fills memory pve\d to 8\d\.\d%/,
+      /migrate live 106 metrics \(copies \d+Gi\) restart 208 dns \(copies \d+Gi, down for about \dm\) shut down 206 db reason 206 db: the other nodes lack memory \(\d\.\dGi on pve\d\) to take all guests without getting too full \(see relieveAbove\)\. fills memory pve\d to 8\d\.\d%/,
     );
   });
 
   it('previews a drain as blocked by one guest, states the missing memory, and blames no guest that fits', async () => {
     expect(await planOf({ ...MOVES, action: 'Drain' })).to.match(
-      /cannot leave 206 db fills [^:]* Blocked: - 206 db on pve3: the other nodes lack memory below relieveAbove \(\d\.\dGi on pve\d\) [^:]*; shutting down 206 db would end that\. → /,
+      /cannot leave 206 db fills [^:]* Blocked: - 206 db on pve3: the other nodes lack memory \(\d\.\dGi on pve\d\) [^:]*; shutting down 206 db would end that\. → /,
     );
   });
 

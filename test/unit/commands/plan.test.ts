@@ -29,8 +29,8 @@ qemu/104  vm-104  pve01 → pve02  793.8Mi  pve01 is busier than the rest.
 Planned with Cslb. The fullest target, pve02, will use 24.6% of its memory.
 
 Up to 12 of 20 running guests can move. 12 were not examined. These cannot:
-  7  ct-103 (103), ct-105 (105), ct-106 (106) and 4 more. For each: it is a
-     container and would have to restart
+  7  ct-103 (103): it is a container and would have to restart. The same goes
+     for ct-105 (105), ct-106 (106) and 4 more.
   1  vm-107 (107): excluded by VMID
 To let more guests move, set \`migration.containers: Restart\` (a restart per
 move). Containers on local disks also need \`migration.localDisks: true\`.

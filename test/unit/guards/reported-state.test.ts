@@ -65,7 +65,7 @@ describe('a policy that harm has stalled', () => {
     showNode(proxmox, 'pve1', using(95));
     remember({}, harmedGuest(proxmox));
     expect(await run(0.5)).to.deep.equal([]);
-    expect(messageOf(world, 'Stalled')).to.include('The memory of pve1 is above relieveAbove');
+    expect(messageOf(world, 'Stalled')).to.include('The memory of pve1 is too full');
   });
 
   it('withdraws its plan even if it cannot read the loads', async () => {

@@ -67,9 +67,11 @@ describe("a maintenance's preview", () => {
     world.maintain({ onlyIf: 'Always', suspend: true, guestsThatMayShutDown: [100, 101, 102] });
     await world.run(MINUTE);
     const [first, ...later] = previewOf(world)?.guests.map(({ reason }) => reason) ?? [];
-    expect(first).to.match(/lack memory below relieveAbove \([\d.]+Gi on pve\d\)/);
+    expect(first).to.match(/lack memory \([\d.]+Gi on pve\d\)/);
     expect(later).to.deep.equal(
-      Array(2).fill('the other nodes lack memory below relieveAbove to take all guests'),
+      Array(2).fill(
+        'the other nodes lack memory to take all guests without getting too full (see relieveAbove)',
+      ),
     );
   });
 

@@ -226,7 +226,7 @@ describe('a rolling reboot', () => {
     expect(stateOf(world, 'pve1')).to.equal('Waiting');
     expect(world.proxmox.requests).to.deep.equal([]);
     expect(JSON.stringify(world.maintenance().status)).to.include(
-      'lack memory below relieveAbove (3Gi on pve2 and 3Gi on pve3)',
+      'lack memory (3Gi on pve2 and 3Gi on pve3)',
     );
     world.apply('lab', { spec: { mode: 'DryRun', placement: { overfill: 'Allow' } } });
     expect(await world.run(HOUR, () => isComplete(world))).to.equal(true);

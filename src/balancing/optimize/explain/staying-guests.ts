@@ -106,7 +106,7 @@ const UNDER_PRESSURE: Reason = {
 
 const NO_CAPACITY_BELOW_THRESHOLD: Reason = {
   kind: 'NoRoom',
-  text: 'it would push every target above relieveAbove',
+  text: 'it would make every target too full (see relieveAbove)',
 };
 
 function skipReasonOf(

@@ -22,7 +22,7 @@ describe('when not all guests fit on the other nodes, a reboot', () => {
     const { shutDown, shutDownReasons, plans } = await decidedDrain(mixed, { spec: SHUTDOWN });
     expect({ shutDown, plans }).to.deep.equal({ shutDown: [206], plans: 2 });
     expect(shutDownReasons.get(206)).to.equal(
-      'the other nodes lack memory below relieveAbove (3Gi on pve3) to take all guests',
+      'the other nodes lack memory (3Gi on pve3) to take all guests without getting too full (see relieveAbove)',
     );
   });
 
@@ -57,7 +57,7 @@ describe('when not all guests fit on the other nodes, a reboot', () => {
 
   it('is blocked, and names the container to shut down, if guestsThatCannotMove does not allow shutdowns', async () => {
     expect((await outcomeOf(mixed, { spec: MOVES })).stuck).to.deep.equal([
-      '206 ShutDownGuests: the other nodes lack memory below relieveAbove (3Gi on pve3) to take all guests; shutting down 206 ct-206 would end that',
+      '206 ShutDownGuests: the other nodes lack memory (3Gi on pve3) to take all guests without getting too full (see relieveAbove); shutting down 206 ct-206 would end that',
     ]);
   });
 
@@ -208,22 +208,20 @@ describe('when not all guests fit on the other nodes, a drain', () => {
       down: [],
       moved: [106, 107, 208],
       stuck: [
-        '206 FreeCapacity: the other nodes lack memory below relieveAbove (3Gi on pve3) to take all guests; shutting down 206 ct-206 would end that',
+        '206 FreeCapacity: the other nodes lack memory (3Gi on pve3) to take all guests without getting too full (see relieveAbove); shutting down 206 ct-206 would end that',
       ],
     });
   });
 
   it('reports how much memory the best target lacks for a guest that is too large for every node', async () => {
     expect((await outcomeOf(withRoom([5, 6], [liveVm(100, 8)]), { spec: DRAIN })).stuck[0]).to.include(
-      'lack memory below relieveAbove (2Gi on pve3)',
+      'lack memory (2Gi on pve3)',
     );
   });
 
   it('reports how much memory the last guest lacks if the total suffices but is split across the targets', async () => {
     const cluster = withRoom([8, 8], [liveVm(100, 5), liveVm(101, 5), liveVm(102, 5)]);
-    expect((await outcomeOf(cluster, { spec: DRAIN })).stuck[0]).to.include(
-      'lack memory below relieveAbove (2Gi on pve2)',
-    );
+    expect((await outcomeOf(cluster, { spec: DRAIN })).stuck[0]).to.include('lack memory (2Gi on pve2)');
   });
 
   it('reports how much free memory is missing, regardless of relieveAbove, if placement.overfill is Allow', async () => {
@@ -244,7 +242,7 @@ describe('when not all guests fit on the other nodes, a drain', () => {
     };
     expect(await stuckBeside(9, 30)).to.match(/lack free memory.* with the pages in .*swap/);
     expect(await stuckBeside(6, 2))
-      .to.include('below relieveAbove')
+      .to.include('without getting too full')
       .and.not.include('swap');
   });
 

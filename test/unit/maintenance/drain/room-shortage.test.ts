@@ -120,7 +120,9 @@ describe('assessRoom with 9 GiB of room', () => {
     const cluster = withRoom([-2], [liveVm(101, 4)]);
     const question = { ...drainQuestion(cluster, { spec: SHUTDOWN }), followsOtherTurns: true };
 
-    expect(assessRoom(question, cluster, []).lack).to.include('lack memory below relieveAbove to take');
+    expect(assessRoom(question, cluster, []).lack).to.include(
+      'lack memory to take all guests without getting too full',
+    );
   });
 
   for (const [situation, cluster, traits] of [
@@ -137,7 +139,7 @@ describe('assessRoom with 9 GiB of room', () => {
   ] as const)
     it(`names the scarce memory without an amount if ${situation}`, () =>
       expect(assess(cluster, traits).lack).to.equal(
-        'the other nodes lack memory below relieveAbove to take all guests',
+        'the other nodes lack memory to take all guests without getting too full (see relieveAbove)',
       ));
 
   for (const [title, guest, expected] of [

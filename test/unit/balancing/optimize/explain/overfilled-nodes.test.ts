@@ -16,7 +16,7 @@ function drain(leaving: number, there: number, waitsForCapacity = false) {
 
 describe('a drain that fills other nodes', () => {
   const reason =
-    'fills pve2 to 93.0% of its memory, which is above relieveAbove; to make room, shut down 103';
+    'fills pve2 to 93.0% of its memory, which is too full (see relieveAbove); to make room, shut down 103';
 
   it('continues, and names them with the guests whose shutdown would make room', () => {
     const plan = drain(30, 58);
@@ -32,7 +32,7 @@ describe('a drain that fills other nodes', () => {
     expect(plan).to.deep.include({ migrations: [], unmet: { before: 1, after: 1 } });
     expect(plan.problems[0]?.reason).to.equal(`waits, because it ${reason}`);
     expect(plan.skipped.map(({ vmid, block, reason: why }) => [vmid, block, why])).to.deep.equal([
-      [101, 'NoRoom', 'other nodes would be above relieveAbove with its memory'],
+      [101, 'NoRoom', 'other nodes would be too full with its memory (see relieveAbove)'],
     ]);
     expect(drain(20, 58, true).migrations).to.have.length(1);
   });
@@ -43,7 +43,7 @@ describe('a drain that fills other nodes', () => {
     const { skipped } = makePlan(loaded(NODES, guests), optimize({ ...MARKS, placement }));
 
     expect(skipped.find(({ vmid }) => vmid === 104)?.reason).to.equal(
-      'other nodes would be above relieveAbove with the memory of all guests that have to leave',
+      'other nodes would be too full with the memory of all guests that have to leave (see relieveAbove)',
     );
   });
 

@@ -49,7 +49,7 @@ describe('a node above relieveAbove', () => {
     expect(plan).to.deep.nested.include({ 'result.kind': 'Exhausted', migrations: [] });
     expect(summarize(plan)).to.include('pve1 uses 92.0% of its memory (relieveAbove is 90.0%)');
     expect(plan.skipped.map(({ reason }) => reason)).to.deep.equal([
-      'it would push every target above relieveAbove',
+      'it would make every target too full (see relieveAbove)',
       'pve2 has no room for its memory',
     ]);
   });
