@@ -57,6 +57,8 @@ function createNodeControl(
     setNodeOffline: (node: string) => turnOff(cluster, nodeOf(node)),
     setNodeOnline: (node: string) => turnOn(cluster, nodeOf(node)),
     reboot: (node: string) => startPowerCycle(cluster, nodeOf(node), 'reboot'),
+    /** Shuts the node down in order, as `poweroff` does. */
+    shutDownNode: (node: string) => startPowerCycle(cluster, nodeOf(node), 'shutdown'),
     /** Makes the node stay offline after its next reboot, until `setNodeOnline` is called. */
     failBoot(node: string): void {
       nodeOf(node).failsToBoot = true;

@@ -696,6 +696,10 @@ export interface BalancePolicyStatus {
    */
   readonly emptiedNodes?: readonly EmptiedNode[];
   /**
+   * Operator's bookkeeping. When the `pve-cslb.io/retry-nodes` annotation last opened a sleeping node, on Proxmox's clock. That node receives guests until its next boot.
+   */
+  readonly nodesRetryTime?: string;
+  /**
    * Nodes to which migrations failed. A node receives no guests during a backoff. The `pve-cslb.io/retry-nodes` annotation clears the list.
    */
   readonly failingTargets?: readonly FailingTarget[];

@@ -15,6 +15,7 @@ import { examineIfFew } from '../../migrations/plan/examine-guests.ts';
 import { findEmptying } from '../../migrations/record/emptied-nodes.ts';
 import { closuresFor } from '../../policy/evaluation/closed-nodes.ts';
 import { planPolicy, withEndedMigrations } from '../../policy/evaluation/plan-policy.ts';
+import { sleepClosures, sleepQuestion } from '../../policy/evaluation/sleep-closures.ts';
 import { describeExemptPlan } from '../../policy/status/daily-limit-notes.ts';
 import { describeImpasse } from '../../policy/status/empty-plan.ts';
 import { describeUnmet, fieldOf } from '../../policy/status/placement-messages.ts';
@@ -76,7 +77,8 @@ export async function previewPlan(
     return others;
   };
   const own = { user: cluster.user, status: {}, others: NO_OTHER_MIGRATIONS, now: inventory.proxmoxTime };
-  const closures = closuresFor(spec, findEmptying(inventory, own));
+  const sleeping = await cluster.sleepingNodes(sleepQuestion(spec, inventory));
+  const closures = [...closuresFor(spec, findEmptying(inventory, own)), ...sleepClosures(sleeping)];
   const made = await planPolicy(
     { ...planning, examineOthers, terms: cluster.terms, historySource: cluster.historySource },
     { inventory, spec, status, others: NO_OTHER_MIGRATIONS, closures, isRequested: false },

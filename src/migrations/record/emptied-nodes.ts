@@ -34,6 +34,8 @@ export type NodeClosure = {
 } & (
   | { readonly kind: 'BulkTask'; readonly task: string }
   | { readonly kind: 'GuestLeaves' | 'TasksUnread' }
+  /** The node is, or may be, switched off every day. That holds up no drain and no required rule. */
+  | { readonly kind: 'Sleeps' | 'SleepUnread' }
   | { readonly kind: 'GuestHasLeft'; readonly until: number }
 );
 

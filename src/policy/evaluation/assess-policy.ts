@@ -21,6 +21,7 @@ import { assessEmptying, closuresFor } from './closed-nodes.ts';
 import type { EvaluationContext } from './evaluation-context.ts';
 import { withoutHalfwayBackoffs } from './halfway-guests.ts';
 import { planPolicy, withEndedMigrations } from './plan-policy.ts';
+import { assessSleep } from './sleep-closures.ts';
 
 /** A new plan, with the facts that were gathered for it. Nothing of it is stored yet. */
 export interface Assessment {
@@ -32,7 +33,7 @@ export interface Assessment {
   readonly recentLoads: readonly LoadSample[];
   /** The target nodes of this policy's failed migrations, excluding those recorded by other objects. */
   readonly failingTargets: readonly FailingTarget[];
-  /** The nodes that somebody else may be emptying. */
+  /** The nodes that somebody else may be emptying, and those that are switched off every day. */
   readonly closures: readonly NodeClosure[];
   /** Whether the credentials can see every guest in the cluster. */
   readonly seesAllGuests: boolean;
@@ -67,8 +68,14 @@ export async function assessPolicy(context: EvaluationContext, inventory: Invent
   });
   const updated = movedBack.length === 0 ? ended : { ...ended, movedBack };
   const emptying = assessEmptying(context, inventory);
-  const closures = closuresFor(spec, emptying);
-  const completed = withDisplaced(withEmptiedNodes(updated, emptying), spec, inventory, others);
+  const sleep = await assessSleep(context, inventory);
+  const closures = [...closuresFor(spec, emptying), ...sleep.closures];
+  const completed = withDisplaced(
+    withEmptiedNodes({ ...updated, ...sleep.fields }, emptying),
+    spec,
+    inventory,
+    others,
+  );
   const before = mergeHardToMigrate(completed, others.hardToMigrate, now);
   const status = { ...before, failingTargets };
   const isRequested = isEvaluationRequested(policy);

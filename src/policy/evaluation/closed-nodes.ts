@@ -23,9 +23,13 @@ export function assessEmptying(
   inventory: Inventory,
 ): Emptying {
   const own = { user: proxmox.user, status: record.status, others: others(), now: clock.now() };
-  const retryPhrase =
-    runner.kind === 'Operator' ? `\`${runner.retryCommand}\`` : 'this command once with --retry-nodes';
+  const retryPhrase = retryPhraseOf(runner);
   return findEmptying(inventory, own, { isRetried: isRetryRequested(record.policy), retryPhrase });
+}
+
+/** Says how to open the closed nodes. The phrase follows "run". */
+export function retryPhraseOf(runner: EvaluationContext['runner']): string {
+  return runner.kind === 'Operator' ? `\`${runner.retryCommand}\`` : 'this command once with --retry-nodes';
 }
 
 /** Leaves out the closures of nodes to which the policy would send no guest anyway. A bulk task also stops a drain. */
@@ -93,11 +97,15 @@ function findOnlyTarget(closures: readonly NodeClosure[], open: LivePlan): NodeC
   return ofQuietNodes.includes(undefined) ? undefined : ofQuietNodes[0];
 }
 
-function explainWait({ node, reason }: NodeClosure, { fullNodes }: Plan, open: Plan): Impasse {
+function explainWait({ kind, node, reason }: NodeClosure, { fullNodes }: Plan, open: Plan): Impasse {
   const full = fullNodes.filter(({ name }) => open.migrations.some(({ source }) => source === name));
   const cause = present([
     `${node} ${reason}.`,
     full.length > 0 && `Relief waits for that, although ${describeFullNodes(full)}.`,
   ]).join(' ');
-  return { cause, remedy: `The first plan after that may use ${node} again.`, closedNode: node };
+  const remedy =
+    kind === 'Sleeps'
+      ? `It opens by itself once it has run for a day.`
+      : `The first plan after that may use ${node} again.`;
+  return { cause, remedy, closedNode: node };
 }

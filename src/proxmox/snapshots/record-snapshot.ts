@@ -7,6 +7,7 @@ import { createDormancyCache } from '../loads/dormant-guests.ts';
 import { usageRows } from '../loads/last-run.ts';
 import { readInventoryOnce } from '../loads/node-history.ts';
 import { readFailoverFacts } from '../nodes/failover-facts.ts';
+import { createSleepReader } from '../nodes/sleeping-nodes.ts';
 import { reduceReport } from '../nodes/system-report.ts';
 import { bind, ifReadable, type ProxmoxReader, type Query } from '../responses/reader.ts';
 import { matches } from '../responses/schema.ts';
@@ -53,6 +54,7 @@ export async function recordSnapshot(reader: ProxmoxReader, signal: AbortSignal)
   await Promise.all(guests.filter(({ lock }) => lock !== undefined).map(examineLocked));
   await readFailoverFacts(bind(recorder, signal), inventory);
   await ifReadable(createBackupSchedule()(bind(recorder, signal)), signal);
+  await createSleepReader()({ ...inventory, takesPart: () => true }, bind(recorder, signal));
   // A VM's timeframes share one path. The last one that is read decides, so it replaces the others.
   const overwriting: ProxmoxReader = {
     get(path, query, requestSignal) {

@@ -1985,6 +1985,13 @@ spec:
                           Whether the `pve-cslb.io/retry-nodes` annotation, or a guest that somebody has moved to the
                           node, has ended the wait early.
                         type: boolean
+                nodesRetryTime:
+                  description: >-
+                    Operator's bookkeeping. When the `pve-cslb.io/retry-nodes` annotation last opened a sleeping node, on
+                    Proxmox's clock. That node receives guests until its next boot.
+                  type: string
+                  format: date-time
+                  maxLength: 20
                 failingTargets:
                   description: >-
                     Nodes to which migrations failed. A node receives no guests during a backoff. The `pve-cslb.io/retry-nodes`

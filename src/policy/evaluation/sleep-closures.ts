@@ -1,0 +1,52 @@
+import type { BalancePolicySpec, BalancePolicyStatus } from '../../api/generated/balance-policy.ts';
+import { isOpen } from '../../balancing/model/exclusions.ts';
+import { formatTime } from '../../lib/timestamp.ts';
+import type { NodeClosure } from '../../migrations/record/emptied-nodes.ts';
+import type { Inventory } from '../../proxmox/inventory/inventory.ts';
+import type { Sleep, SleepQuestion } from '../../proxmox/nodes/sleeping-nodes.ts';
+import { isRetryRequested } from '../policy.ts';
+import { balanceSettings } from '../settings.ts';
+import { retryPhraseOf } from './closed-nodes.ts';
+import type { EvaluationContext } from './evaluation-context.ts';
+
+/** What a policy makes of the nodes that are switched off every day. */
+
+export function sleepQuestion(spec: BalancePolicySpec, { cluster, proxmoxTime }: Inventory): SleepQuestion {
+  const settings = balanceSettings(spec);
+  return { cluster, proxmoxTime, takesPart: (node) => isOpen(node, settings) };
+}
+
+/** Returns the closures, and the status field that remembers a retry. A retry opens a node until its next boot. */
+export async function assessSleep(
+  { proxmox, record, runner, signal }: EvaluationContext,
+  inventory: Inventory,
+): Promise<{
+  readonly closures: readonly NodeClosure[];
+  readonly fields: Pick<BalancePolicyStatus, 'nodesRetryTime'>;
+}> {
+  const { policy } = record;
+  const sleeping = await proxmox.readSleepingNodes(sleepQuestion(policy.spec, inventory), signal);
+  if (sleeping.length > 0 && isRetryRequested(policy))
+    return { closures: [], fields: { nodesRetryTime: formatTime(inventory.proxmoxTime) } };
+  const retryTime = Date.parse(policy.status.nodesRetryTime ?? '') || Number.NEGATIVE_INFINITY;
+  const closed = sleeping.filter(({ bootTime }) => bootTime > retryTime);
+  return { closures: sleepClosures(closed, retryPhraseOf(runner)), fields: {} };
+}
+
+/** @param retryPhrase How to open the nodes. The phrase follows "run". */
+export function sleepClosures(sleeping: readonly Sleep[], retryPhrase?: string): readonly NodeClosure[] {
+  const wayOut = retryPhrase === undefined ? '' : `; to use it until its next boot, run ${retryPhrase}`;
+  return sleeping.map((sleep): NodeClosure => {
+    const { node } = sleep;
+    if (sleep.kind === 'Unread') {
+      const reason = `receives no guests until its tasks can be read, because it has booted within a day and may be switched off regularly: ${sleep.failure}${wayOut}`;
+      return { kind: 'SleepUnread', node, reason };
+    }
+    const reason = `receives no guests for balance, because it was off for hours on ${sleep.days} of the last 7 days while other nodes ran; if that is its routine, add it to exclusions.nodes${wayOut}`;
+    return { kind: 'Sleeps', node, reason };
+  });
+}
+
+export function isAboutSleep({ kind }: NodeClosure): boolean {
+  return kind === 'Sleeps' || kind === 'SleepUnread';
+}
