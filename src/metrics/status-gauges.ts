@@ -131,6 +131,7 @@ export const DETAILED_POLICY_GAUGES: StatusGauges<BalancePolicyStatus> = {
     labels: ['reason'],
     read: ({ plan }) =>
       plan &&
+      // If this does not compile, add the new reason's meaning to `src/api/block-reasons.ts`.
       [...Object.keys(BLOCK_REASONS satisfies Record<BlockKind, string>), ...RETIRED_REASONS].map(
         (reason) => ({
           labels: { reason },

@@ -33,6 +33,7 @@ const MOBILITIES = new Map<string, ShownMobility>(
     LeftLately: 'Held',
     HardToMigrate: 'Held',
     MovedBack: 'Held',
+    // The compiler asks for the reason of each budget, because a guest that a budget keeps could still be drained.
     Overcommitted: 'Held',
   } as const satisfies Record<BudgetSetting['reason'], 'Held'> &
     Partial<Record<BlockReason | 'Planned' | 'Stopped' | 'NotNeeded' | 'DailyLimitReached', ShownMobility>>),

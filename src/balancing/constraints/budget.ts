@@ -24,13 +24,19 @@ const OVERCOMMIT = {
 } as const;
 
 /** The setting behind each budget. Advice, `cslb place` and the failover check know budgets only from this table. */
-export const SETTING_OF_BUDGET = {
+const SETTING_OF_BUDGET = {
   Overcommit: OVERCOMMIT,
   HostRoom: OVERCOMMIT,
   StoppedRoom: OVERCOMMIT,
 } as const satisfies Record<BudgetLimit, SettingRow>;
 
-export type BudgetSetting<Limit extends BudgetLimit = BudgetLimit> = (typeof SETTING_OF_BUDGET)[Limit];
+/** The intersection keeps a missing row from causing errors in other files. */
+export type BudgetSetting<Limit extends BudgetLimit = BudgetLimit> = (typeof SETTING_OF_BUDGET)[Limit &
+  keyof typeof SETTING_OF_BUDGET];
+
+export function settingOf(limit: BudgetLimit): BudgetSetting {
+  return SETTING_OF_BUDGET[limit];
+}
 
 export const BUDGET_SETTINGS: readonly BudgetSetting[] = unique(Object.values(SETTING_OF_BUDGET));
 

@@ -1,5 +1,5 @@
 import { maxBy } from '../../lib/collections.ts';
-import { BUDGET_SETTINGS, type BudgetSetting, SETTING_OF_BUDGET } from '../constraints/budget.ts';
+import { BUDGET_SETTINGS, type BudgetSetting, settingOf } from '../constraints/budget.ts';
 import { partitionGuests } from '../constraints/movable-guests.ts';
 import { placementTargetBlock } from '../constraints/placement-block.ts';
 import { targetBlock } from '../constraints/target-block.ts';
@@ -189,7 +189,7 @@ function rank(
 }
 
 function excessesOf({ problem, room }: Assignment): RankedNode['excesses'] {
-  const settings = problem.budgets.map(({ limit }) => SETTING_OF_BUDGET[limit]);
+  const settings = problem.budgets.map(({ limit }) => settingOf(limit));
   const roomOf = (setting: BudgetSetting) => room.filter((_, budget) => settings[budget] === setting);
   return new Map(BUDGET_SETTINGS.map((each) => [each, overcommittedOf({ problem, room: roomOf(each) })]));
 }

@@ -43,6 +43,18 @@ describe('the node for a new guest', () => {
   // 40, 20 and 24 % of memory, and every guest has one of its four CPUs busy.
   const uneven = loaded(THREE, [vm(101, 'pve1', 40, 1), vm(102, 'pve2', 20, 1), vm(103, 'pve3', 24, 1)]);
 
+  it('is not the emptiest node if that would exceed a budget, and the reason names the setting', () => {
+    const cluster = loaded(
+      ['pve1', 'pve2'],
+      [vm(101, 'pve1', 40, 1), { ...vm(102, 'pve2', 20, 1), memoryMaxBytes: gib(95) }],
+    );
+    const settings = optimize();
+    const placement = { ...settings.placement, memoryOvercommitRatio: 1 };
+    expect(reasons(choose(cluster, {}, { ...settings, placement }))).to.deep.equal({
+      pve2: 'possible, but its guests would be configured with more than placement.overcommit allows',
+    });
+  });
+
   it('is the emptiest afterwards, with the memory that the guest is configured with', () => {
     const { best, stays, others } = choose(uneven, {}, optimize({ tolerance: 0.3 }));
 
