@@ -206,6 +206,12 @@ describe('the architecture', () => {
     expect(names.filter((name, position) => names.indexOf(name) !== position)).to.deep.equal([]);
   });
 
+  it('writes plain properties instead of spreading an object literal', () => {
+    const sources = globSync('**/*.{ts,tsx}', { cwd: SRC });
+    const spreading = sources.filter((file) => readFileSync(join(SRC, file), 'utf8').includes('...{'));
+    expect(spreading).to.deep.equal([]);
+  });
+
   it('uses the metrics library in one part only', () => {
     const users = files.filter((file) => /from\s*'prom-client'/.test(readFileSync(join(SRC, file), 'utf8')));
     expect(new Set(users.map(partOf))).to.deep.equal(new Set(['metrics']));
