@@ -16,7 +16,7 @@ export interface TurnView {
   readonly node: string;
   /** What happens to which guests, the mildest first. */
   readonly outcomes: readonly OutcomeView[];
-  /** Why guests are shut down, one sentence for each cause. */
+  /** Why guests are shut down or move from another node, one sentence for each cause. */
   readonly causes: readonly string[];
   /** How full the memory of each target gets, such as `pve2 to 85.0%`. */
   readonly targets: readonly string[];

@@ -612,7 +612,7 @@ export interface PreviewedGuest {
    */
   readonly name: string;
   /**
-   * The node.
+   * The node whose turn it is.
    */
   readonly node: string;
   /**
@@ -632,7 +632,7 @@ export interface PreviewedGuest {
    */
   readonly copySeconds?: number;
   /**
-   * Why the guest is shut down instead of moved.
+   * Why the guest is shut down, or why it moves from another node.
    */
   readonly reason?: string;
 }

@@ -186,8 +186,8 @@ async function previewNode(
   const returns = targetsOf(back?.plan.migrations ?? []);
   const stuck = leaving.filter(({ why }) => why !== undefined);
   const guests: PreviewedGuest[] = [
-    ...(back ? movedGuests(node, back) : []),
-    ...movedGuests(node, drain),
+    ...(back ? movedGuests(node, back, () => 'to return to its home after the reboot') : []),
+    ...movedGuests(node, drain, (guest) => purposeInDrain(guest, migrations)),
     ...leftToHa.map((guest) => ({ ...moved(node, guest), via: 'HA' as const })),
     ...cluster.guests
       .filter(({ vmid }) => shutDown.includes(vmid))
@@ -233,9 +233,26 @@ function unreadTurn(node: string, detail: string): NodeTurn {
   };
 }
 
-function movedGuests(node: string, plan: LivePlan): readonly PreviewedGuest[] {
+/** @param purposeOf Says why a guest moves that is on another node than the one whose turn it is. */
+function movedGuests(
+  node: string,
+  plan: LivePlan,
+  purposeOf: (guest: Guest) => string,
+): readonly PreviewedGuest[] {
   const index = indexCluster(plan.cluster, plan.settings);
-  return movesOf(plan).map(({ guest }) => ({ ...moved(node, guest), ...disksOf(guest, index) }));
+  return movesOf(plan).map(({ guest }) => ({
+    ...moved(node, guest),
+    ...(guest.node !== node && { reason: `it is on ${guest.node}, and moves ${purposeOf(guest)}` }),
+    ...disksOf(guest, index),
+  }));
+}
+
+/** A drain does not balance, so a guest of another node either gives its place to a later guest or follows a rule. */
+function purposeInDrain({ vmid, node }: Guest, migrations: readonly PlannedMigration[]): string {
+  const own = migrations.findIndex((each) => [each, ...each.companions].some((moved) => moved.vmid === vmid));
+  return migrations.slice(own + 1).some(({ target }) => target === node)
+    ? 'to make room there for another guest'
+    : 'because of a placement rule or an HA rule';
 }
 
 function moved(node: string, { vmid, name, type, status }: Guest): PreviewedGuest {

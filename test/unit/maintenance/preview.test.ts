@@ -44,6 +44,31 @@ describe("a maintenance's preview", () => {
     expect(preview?.remedies[0]?.advice).to.include('migration.containers: Restart');
   });
 
+  it('lists a guest that leaves another node to make room with that node and that reason', async () => {
+    const world = createPolicyWorld(3, 0);
+    const gib = (count: number) => ({ memoryBytes: count * 2 ** 30 });
+    world.proxmox.addGuest(100, 'pve1', gib(40));
+    world.proxmox.addGuest(201, 'pve1', { ...gib(15), type: 'lxc', name: 'media' });
+    world.proxmox.addGuest(200, 'pve2', gib(65));
+    world.proxmox.addGuest(300, 'pve3', gib(44));
+    world.maintain({
+      nodes: ['pve3'],
+      onlyIf: 'Always',
+      suspend: true,
+      migration: { containers: 'Restart' },
+    });
+    await world.run(MINUTE);
+
+    const [turn] = viewMaintenance(world.maintenance()).preview?.turns ?? [];
+    expect(turn?.outcomes.map(({ label, guests }) => `${label} ${guests}`)).to.deep.equal([
+      'migrate live 300 vm-300',
+      'restart 201 media',
+    ]);
+    expect(turn?.causes).to.deep.equal([
+      '201 media: it is on pve1, and moves to make room there for another guest.',
+    ]);
+  });
+
   it('names all blockers at once, including missing privileges', async () => {
     const world = withContainer();
     world.proxmox.addGuest(901, 'pve1');

@@ -758,7 +758,7 @@ spec:
                             type: string
                             maxLength: 32
                           node:
-                            description: The node.
+                            description: The node whose turn it is.
                             type: string
                             maxLength: 63
                           outcome:
@@ -782,7 +782,7 @@ spec:
                             minimum: 0
                             maximum: 9007199254740991
                           reason:
-                            description: Why the guest is shut down instead of moved.
+                            description: Why the guest is shut down, or why it moves from another node.
                             type: string
                             maxLength: 160
                     targets:
