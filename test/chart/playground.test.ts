@@ -1,6 +1,6 @@
 // @extended: The playground runs in real time.
 
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { parse, stringify } from 'yaml';
@@ -15,7 +15,6 @@ import {
   expectShown,
   transcriptIn,
 } from '../support/documentation/documented-blocks.ts';
-import { PATCH_NIGHT_COMMANDS } from '../support/documentation/patch-night-commands.ts';
 import { openPlayground, type Playground, START_PLAYGROUND } from '../support/documentation/playground.ts';
 import { policyManifest } from '../support/gitops/first-policy.ts';
 import { waitFor } from '../support/processes/wait-for.ts';
@@ -29,14 +28,19 @@ const [PRINT_OBJECTS = '', TAKE_OVER = '', UPGRADE = ''] = blocksBelow(
   'Taking over what init has created',
 );
 
+const BLOCKS = allBlocksOf(README);
+const AFTER_STEPS = BLOCKS.findLastIndex(({ text }) => text.includes('kubectl cslb history')) + 1;
+const STEPS = BLOCKS.slice(0, AFTER_STEPS);
+const isStandalone = ({ text }: Block) => text.startsWith('cslb ');
+const WITH_OPERATOR = BLOCKS.slice(AFTER_STEPS).filter((block) => !isStandalone(block));
+const WITHOUT_KUBERNETES = BLOCKS.slice(AFTER_STEPS).filter(isStandalone);
+
 /** The lines of the README that run elsewhere. */
 const RUN_ELSEWHERE = [
   // test/e2e/demo.test.ts, and the suite itself.
   ...['npm run demo', 'npm test'],
   // `openPlayground`
   START_PLAYGROUND,
-  // test/e2e/patch-night.test.ts
-  PATCH_NIGHT_COMMANDS.opening,
 ];
 
 describe('a reader in the playground', function () {
@@ -117,7 +121,7 @@ describe('a reader in the playground', function () {
 
     it('gets from an empty cluster to a migration, and to the same policy from the chart', async () => {
       expect(blocksOf(README, 'sh')).to.include(`${START_PLAYGROUND}\n`);
-      await followPage(README);
+      for (const block of STEPS) await follow(block);
       await takeOver('ClusterToo');
     });
 
@@ -139,6 +143,16 @@ describe('a reader in the playground', function () {
     it('can run init again after the chart has taken over its objects', async () => {
       const screen = await playground.type(`kubectl cslb init "$PVE_NODE" --name lab ${SCOPE}`);
       expect(screen).to.include('everything is already set up');
+    });
+
+    it('previews a reboot that can finish, with the commands that follow the five steps', async () => {
+      for (const block of WITH_OPERATOR) await follow(block);
+    });
+
+    it('needs no file of the five steps for the commands without Kubernetes', async () => {
+      rmSync(fileOf('policy.yaml'));
+      expect(WITHOUT_KUBERNETES).to.not.be.empty;
+      for (const block of WITHOUT_KUBERNETES) await follow(block);
     });
   });
 

@@ -101,6 +101,24 @@ describe('the manual', () => {
     );
   });
 
+  it('tells a new user at once that the upgrade notes are not needed', () => {
+    expect(read('docs/operations/upgrading.md')).to.match(
+      /^# .*\n\nA new installation needs none of these notes\./,
+    );
+  });
+
+  it('compares the strategies by the figures of the benchmarks', () => {
+    const [cslb, optimize] = ['Cslb', 'Optimize'].map((name) => {
+      const row = new RegExp(`^\\| \`${name}\`[^|]*\\| (.*) \\|$`, 'm').exec(read('docs/benchmarks.md'));
+      const [hours = 0, , migrations = 0] = row?.[1]?.split(' | ').map(Number) ?? [];
+      return { hours, migrations };
+    });
+    const saving = (less = 0, more = 0) => `about ${10 * Math.round(10 * (1 - less / more))}%`;
+    expect(read('docs/guides/policy.md'))
+      .to.include(`\`Optimize\` needs ${saving(optimize?.migrations, cslb?.migrations)} fewer migrations`)
+      .and.include(`\`Cslb\` leaves nodes above 90% for ${saving(cslb?.hours, optimize?.hours)} less time`);
+  });
+
   it('starts the upgrade notes with the steps for the last release', () => {
     const notes = read('docs/operations/upgrading.md');
     const [, first] = notes.split(/^## /m);

@@ -1,8 +1,11 @@
+import { readFileSync } from 'node:fs';
 import { expect } from 'chai';
+import { parse } from 'yaml';
 import { validatePolicy } from '../../../src/api/validation/validate-manifest.ts';
 import { makePlan } from '../../../src/balancing/planner.ts';
 import { balanceSettings } from '../../../src/policy/settings.ts';
 import { loaded, vm } from '../../support/balancing/loaded-cluster.ts';
+import { planWith } from '../../support/balancing/steady-nodes.ts';
 import { DOCUMENTED_MANIFESTS } from '../../support/documentation/documented-manifests.ts';
 
 const PAGE = 'docs/guides/other-tools.md';
@@ -33,4 +36,28 @@ describe(PAGE, () => {
       ]);
     });
   }
+
+  /** Returns the moves with the setting that the page's table gives for a tag of ProxBalance. */
+  function movesWith(tag: string, guests: Parameters<typeof loaded>[1], tolerance: string) {
+    const row =
+      readFileSync(PAGE, 'utf8')
+        .split('\n')
+        .find((line) => line.startsWith(`| \`${tag}`)) ?? '';
+    const setting = parse(/`([^`]+)` \|$/.exec(row)?.[1] ?? '');
+    return planWith(loaded(['pve1', 'pve2'], guests), { strategy: 'Optimize', tolerance, ...setting }).moves;
+  }
+
+  it("keeps the guests in place that ProxBalance's tags ignore", () => {
+    const guests = [['ignore'], ['no-auto-migrate'], []].map((tags, at) =>
+      vm(101 + at, 'pve1', 20, 0, { tags }),
+    );
+    expect(movesWith('ignore', guests, '1%')).to.deep.equal(['103 pve2']);
+  });
+
+  it("separates and joins guests as ProxBalance's tags do", () => {
+    const pair = (tag: string, second: string) =>
+      ['pve1', second].map((on, at) => vm(101 + at, on, 4, 0, { tags: [tag] }));
+    expect(movesWith('exclude_', pair('exclude_db', 'pve1'), '100%')).to.have.length(1);
+    expect(movesWith('affinity_', pair('affinity_web', 'pve2'), '100%')).to.have.length(1);
+  });
 });
