@@ -18,15 +18,16 @@ const CONNECTION = 'connection';
  * cslb` commands share the table `kubectl`.
  */
 export async function generateCslbPage(root: URL): Promise<GeneratedFile> {
+  const options = new Map<string, OptionTable>();
+  for (const { name, load } of COMMANDS) {
+    const command = await load();
+    if (command.options) options.set(name, command.options);
+  }
   const tables = new Map([
     [CONNECTION, connectionTable()],
-    ['kubectl', await kubectlTable()],
+    ['kubectl', await kubectlTable(options)],
+    ...[...options].map(([name, own]) => [name, commandTable(name, own, options)] as const),
   ]);
-  const { options: planOptions = {} } = (await COMMANDS.find(({ name }) => name === 'plan')?.load()) ?? {};
-  for (const { name, load } of COMMANDS) {
-    const { options } = await load();
-    if (options) tables.set(name, commandTable(options, name === 'plan' ? {} : planOptions));
-  }
   const text = readFileSync(new URL(PATH, root), 'utf8').replace(
     /(<!-- options: (\w+) -->\n).*?(<!-- end -->)/gs,
     (_, begin: string, name: string, end: string) => {
@@ -47,27 +48,39 @@ function connectionTable(): string {
   return table(['Option', 'Variable', 'Meaning'], rows);
 }
 
-/** Lists a command's options, but only names those that the table of `cslb plan` has explained. */
-function commandTable(options: OptionTable, planOptions: OptionTable): string {
+type OptionsByCommand = ReadonlyMap<string, OptionTable>;
+
+/** Lists a command's options, but only names those that the table of `plan` or `drain` has explained. */
+function commandTable(command: string, options: OptionTable, all: OptionsByCommand): string {
   const entries = Object.entries(without(options, CONNECTION_OPTIONS))
     // The section on connecting explains this option once for all commands that only read.
     .filter(([, option]) => option !== SET_UP_OPTION['config-file']);
-  const repeated = entries.filter(([name, { help }]) => planOptions[name]?.help === help);
+  const model = command === 'reboot' ? 'drain' : 'plan';
+  const rows = rowsBeside(Object.fromEntries(entries), model === command ? {} : all.get(model), model);
+  return table(['Option', 'Meaning'], rows);
+}
+
+/** Returns a row for each option, but one row for all that mean the same as in a command of `cslb`. */
+function rowsBeside(options: OptionTable, explained: OptionTable | undefined, command: string): string[][] {
+  const entries = Object.entries(options);
+  const repeated = entries.filter(([name, { help }]) => explained?.[name]?.help === help);
   const rows = entries
     .filter((entry) => !repeated.includes(entry))
     .map(([name, option]) => [code(usageOf(name, option)), option.help]);
   const names = repeated.map(([name]) => code(`--${name}`)).join(', ');
-  return table(['Option', 'Meaning'], [...rows, ...(names ? [[names, 'as for [`plan`](#cslb-plan)']] : [])]);
+  return names ? [...rows, [names, `as for [\`cslb ${command}\`](#cslb-${command})`]] : rows;
 }
 
-async function kubectlTable(): Promise<string> {
+async function kubectlTable(standalone: OptionsByCommand): Promise<string> {
   const own = await Promise.all(
     KUBECTL_COMMANDS.map(async ({ name, load }) => {
       const { options = {} } = await load();
-      return optionRows(
-        code(name),
-        without(options, { ...SHARED_OPTIONS, ...CONNECTION_OPTIONS, ...(name === 'init' && INIT_OPTIONS) }),
-      );
+      const shown = without(options, {
+        ...SHARED_OPTIONS,
+        ...CONNECTION_OPTIONS,
+        ...(name === 'init' && INIT_OPTIONS),
+      });
+      return rowsBeside(shown, standalone.get(name), name).map((row) => [code(name), ...row]);
     }),
   );
   const { output, 'all-namespaces': allNamespaces, ...access } = SHARED_OPTIONS;

@@ -46,6 +46,11 @@ export function splitBookkeeping(
   return { forUsers: fields.filter((field) => !bookkeeping.includes(field)), bookkeeping };
 }
 
+/** Removes the mark from a field that stands below the heading for bookkeeping. */
+export function withoutBookkeepingMark(field: Field): Field {
+  return { ...field, description: field.description.replace(`${BOOKKEEPING} `, '') };
+}
+
 function isWithin({ path }: Field, parent: Field): boolean {
   return `${path}.`.startsWith(`${parent.path}.`) || path.startsWith(`${parent.path}[]`);
 }

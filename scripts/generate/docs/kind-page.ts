@@ -1,11 +1,12 @@
 import { isDeepStrictEqual } from 'node:util';
 import { CONDITION_MEANINGS } from '../../../src/api/conditions.ts';
 import type { KindDefinition } from '../kind-definition.ts';
-import { type Field, fieldTable, splitBookkeeping } from './field.ts';
+import { type Field, fieldTable, splitBookkeeping, withoutBookkeepingMark } from './field.ts';
 import { code, table } from './table.ts';
 
 /** A description that only refers to the policy's field of the same name. */
 const AS_IN_POLICY = 'As in a BalancePolicy.';
+const HARMED_GUESTS = 'status.harmedGuests';
 const BOOKKEEPING_NOTE = 'Only the operator needs these fields.';
 
 /**
@@ -25,9 +26,9 @@ export function kindPage(
   const { forUsers, bookkeeping } = splitBookkeeping(below('status'));
   const body = schema.properties?.spec
     ? [
-        ...['## Spec', ...describeFields(below('spec'), policyFields)],
+        ...['## Spec', ...describeFields(below('spec'), fields, policyFields)],
         ...['## Validation', constraintList(fields)],
-        ...['## Status', ...describeFields(forUsers, policyFields)],
+        ...['## Status', ...describeFields(forUsers, fields, policyFields)],
         ...['## Conditions', conditionTable(kind)],
       ]
     : ['## Fields', fieldTable(fields)];
@@ -38,12 +39,16 @@ export function kindPage(
     '## Columns',
     `\`kubectl get ${shortNames[0] ?? plural}\` prints ${columnNames.join(', ')}.`,
     ...(bookkeeping.length > 0
-      ? ['## Bookkeeping', BOOKKEEPING_NOTE, ...describeFields(bookkeeping, policyFields)]
+      ? ['## Bookkeeping', BOOKKEEPING_NOTE, ...describeFields(bookkeeping, fields, policyFields)]
       : []),
   ];
 }
 
-function describeFields(fields: readonly Field[], policyFields: readonly Field[]): readonly string[] {
+function describeFields(
+  fields: readonly Field[],
+  pageFields: readonly Field[],
+  policyFields: readonly Field[],
+): readonly string[] {
   const isSame = (field: Field) => policyFields.some((other) => isDeepStrictEqual(field, other));
   // A nested field stays beside its parent, unless that is the same too.
   const parents = fields.filter((field) => field.path.split('.').length === 2 && isSame(field));
@@ -52,11 +57,23 @@ function describeFields(fields: readonly Field[], policyFields: readonly Field[]
       field.description === AS_IN_POLICY ||
       (isSame(field) && parents.some(({ path }) => `${field.path}.`.startsWith(`${path}.`))),
   );
+  const asHarmed = fields.filter((field) => repeatsHarmedGuest(field, pageFields));
   const names = repeated.map(({ path }) => code(path)).join(', ');
   return [
-    fieldTable(fields.filter((field) => !repeated.includes(field))),
+    fieldTable(
+      fields.filter((field) => ![...repeated, ...asHarmed].includes(field)).map(withoutBookkeepingMark),
+    ),
     ...(names ? [`As in a [BalancePolicy](balancepolicy.md): ${names}.`] : []),
+    ...(asHarmed.length > 0
+      ? [`As in ${code(HARMED_GUESTS)}: ${asHarmed.map(({ path }) => code(path)).join(', ')}.`]
+      : []),
   ];
+}
+
+/** Whether a field of a watched or possibly harmed guest is the same as that of a harmed guest. */
+function repeatsHarmedGuest(field: Field, pageFields: readonly Field[]): boolean {
+  const path = field.path.replace(/^status\.(watched|possiblyHarmed)Guests(?=\[\])/, HARMED_GUESTS);
+  return path !== field.path && pageFields.some((other) => isDeepStrictEqual({ ...field, path }, other));
 }
 
 function constraintList(fields: readonly Field[]): string {
