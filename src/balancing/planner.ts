@@ -12,9 +12,10 @@ import type { TimeCheck } from './optimize/state/deadlines.ts';
 import { confirmMissingMemory } from './stages/confirm-memory.ts';
 import { keepDailyLimit } from './stages/daily-limit.ts';
 import { joinControlPlanesLast } from './stages/join-control-planes.ts';
-import { keepFailoverCapacity } from './stages/keep-capacity.ts';
+import { checkFailover, keepFailoverCapacity } from './stages/keep-capacity.ts';
 import { keepTies, takeGuestsHome } from './stages/keep-ties.ts';
 import { useLastResort } from './stages/last-resort.ts';
+import { repeatRounds } from './stages/repeat-rounds.ts';
 import { shareRelief } from './stages/shared-relief.ts';
 import { spareContainers } from './stages/spare-containers.ts';
 import type { NextStage, StageInput } from './stages/stage.ts';
@@ -29,8 +30,13 @@ const STAGES: readonly ((input: StageInput, next: NextStage) => Plan)[] = [
   // Checks each estimate of missing memory with a trial plan. It is outside all stages that decide, so that the trial
   // obeys them as a real plan would.
   confirmMissingMemory,
-  // Shortens a plan that would cost failover capacity. It is outside all stages that choose migrations, so that it judges
-  // their final choice, and the costly failover check does not run for each of their attempts.
+  // Runs the failover check. It is outside the stages that plan several times, so that this costly check runs once.
+  checkFailover,
+  // Repeats Cslb's round for a plan that waits. It is outside all stages that choose or limit migrations, so that each
+  // round is the plan that an automatic policy would make next.
+  repeatRounds,
+  // Shortens a plan that would cost failover capacity. It is outside the stages that choose a round's migrations, so that
+  // it judges their final choice.
   keepFailoverCapacity,
   // Lets control-plane VMs share a node if nothing else helps. It is outside `spareContainers` and `shareRelief`, because
   // restarting a container does less harm than risking a control plane's quorum.

@@ -28,6 +28,8 @@ interface ChosenSettings extends HasTerms, GrantedMoves {
   readonly weights: { readonly cpu: number; readonly memory: number };
   readonly exclusions: Exclusions;
   readonly maxMigrations: number;
+  /** Whether Cslb plans the whole job, because the plan waits for an approval or a window (see `repeat-rounds.ts`). */
+  readonly repeatsRounds?: boolean;
   /** The policy's limit for each migration, in bytes per second. Planning uses it to estimate how long a copy takes. */
   readonly bandwidthLimitBytes?: number | undefined;
   readonly containerCopyLimit?: ContainerCopyLimit;
@@ -339,6 +341,10 @@ export interface Plan extends LoadFindings {
   readonly postponed?: readonly number[];
   /** The migrations in execution order. */
   readonly migrations: readonly PlannedMigration[];
+  /** Set if a plan that repeats its rounds ends before the job is done. */
+  readonly leavesWork?: boolean | undefined;
+  /** The migrations that show `leavesWork`. Their guests are examined too, because they may be unable to move. */
+  readonly nextRound?: readonly PlannedMigration[];
   /** The imbalance expected after all migrations; equals `imbalance` when there are none. */
   readonly predicted: Imbalance;
   /** Guests that may not move, each with the first reason found. Sorted by VMID. */
@@ -373,12 +379,12 @@ export interface Plan extends LoadFindings {
 }
 
 /** Returns the plan's findings without its migrations. */
-export function withoutMigrations(plan: Plan): Plan {
+export function withoutMigrations({ leavesWork: _, nextRound: __, ...plan }: Plan): Plan {
   return {
     ...plan,
     migrations: [],
     predicted: plan.imbalance,
-    nodes: plan.nodes.map(({ planned: _, ...node }) => node),
+    nodes: plan.nodes.map(({ planned: _planned, ...node }) => node),
     evensOut: 'No',
     unmet: { ...plan.unmet, after: plan.unmet.before },
   };

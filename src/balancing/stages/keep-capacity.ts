@@ -1,5 +1,5 @@
 import { withGuestsMoved } from '../capacity/model/what-if.ts';
-import { evaluateNodeLoss, type FailoverCapacity, findLostCapacity } from '../capacity/node-loss.ts';
+import { evaluateNodeLoss, findLostCapacity } from '../capacity/node-loss.ts';
 import { onlyUrgent } from '../model/goals.ts';
 import { type Plan, targetsOf, withoutMigrations } from '../model/plan.ts';
 import { hasUrgentNeed, migrationsOffFullNodes } from '../model/urgency.ts';
@@ -16,22 +16,22 @@ const RECHECK_TIME_FRACTION = 0.25;
 const CAPACITY_REASON =
   'Migrations that even out the load would leave running guests without a place if nodes fail (placement.failures)';
 
-/** Adds the result of the failover check to the plan, and keeps the capacity that the check has found. */
-export function keepFailoverCapacity(input: StageInput, next: NextStage): Plan {
-  const { cluster, settings, shouldStop } = input;
+/** Adds the result of the failover check to the plan, and passes on the capacity that the check has found. */
+export function checkFailover({ cluster, settings, shouldStop }: StageInput, next: NextStage): Plan {
   if (settings.placement.failures === undefined) return next();
   const isCheckOver: TimeCheck = (fraction = 1) => shouldStop(fraction * NODE_LOSS_TIME_FRACTION);
   // The failover check runs first, because planning may use all the remaining time.
   const { nodeLoss, capacity } = evaluateNodeLoss(cluster, settings, isCheckOver);
-  return { ...(capacity ? planWithin(capacity, input, next) : next()), nodeLoss };
+  return { ...next({ capacity }), nodeLoss };
 }
 
 /**
  * Shortens a plan, if necessary, so that the cluster keeps its failover capacity. Only migrations for
  * `URGENT_GOALS` may use up that capacity.
  */
-function planWithin(capacity: FailoverCapacity, input: StageInput, next: NextStage): Plan {
-  const { cluster, settings } = input;
+export function keepFailoverCapacity(input: StageInput, next: NextStage): Plan {
+  const { cluster, settings, capacity } = input;
+  if (capacity === undefined) return next();
   const shouldStop: TimeCheck = (fraction = 1) => input.shouldStop(1 + fraction * RECHECK_TIME_FRACTION);
   const plan = next();
   const { migrations } = plan;

@@ -1,3 +1,4 @@
+import { withSpared } from '../model/attempt-settings.ts';
 import type { BalanceSettings, Plan } from '../model/plan.ts';
 import { movesGuestOff, nodesOutOfMemory, overloadedNodes } from '../model/urgency.ts';
 import { mustRestart } from '../optimize/problem/unit.ts';
@@ -13,10 +14,11 @@ export function spareContainers({ cluster, settings }: StageInput, next: NextSta
     return next();
   const containers = cluster.guests.filter(mustRestart);
   if (containers.length === 0) return next();
-  const restartingOn = (nodes: readonly string[]): BalanceSettings => ({
-    ...settings,
-    sparedVmids: containers.filter(({ node }) => !nodes.includes(node)).map(({ vmid }) => vmid),
-  });
+  const restartingOn = (nodes: readonly string[]): BalanceSettings =>
+    withSpared(
+      settings,
+      containers.filter(({ node }) => !nodes.includes(node)).map(({ vmid }) => vmid),
+    );
   const live = next({ settings: restartingOn([]) });
   if (live.result.kind === 'Exhausted') {
     const later = planAfterWaits(cluster, restartingOn([]), next);

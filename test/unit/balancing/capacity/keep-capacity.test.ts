@@ -68,6 +68,19 @@ describe('a plan for a cluster that survives the loss of a node', () => {
     expect(planWith(0.85).migrations).to.deep.equal([]);
   });
 
+  it('uses up that capacity in no later round of a waiting plan of Cslb', () => {
+    const settings = {
+      ...failures,
+      strategy: 'Cslb' as const,
+      repeatsRounds: true,
+      relieveAbove: { cpu: 1, memory: 0.815 },
+    };
+    const careless = makePlan(TIGHT, { ...settings, placement: optimize().placement });
+
+    expect(careless.migrations.length).to.be.above(1);
+    expect(makePlan(TIGHT, settings).migrations).to.have.lengthOf(1);
+  });
+
   it('keeps the capacity while the verdict is not yes for another reason', () => {
     const booting = sized(120, 'a', 0.001, { memoryMaxBytes: gib(99), uptimeSeconds: 60, lock: 'backup' });
     for (const change of [{ failoverFacts: undefined }, { guests: [...TIGHT.guests, booting] }]) {
