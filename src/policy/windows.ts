@@ -1,5 +1,5 @@
 import { Cron } from 'croner';
-import type { MigrationWindow } from '../api/generated/balance-policy.ts';
+import type { BalancePolicySpec, MigrationWindow } from '../api/generated/balance-policy.ts';
 import { isTimeZone } from '../api/validation/schedule-warnings.ts';
 import { type Until, untilTime, type Wait } from '../api/wait.ts';
 import { getOrCreate } from '../lib/collections.ts';
@@ -92,6 +92,14 @@ export function nextGap(
     if (state.kind === 'Closed') return { closes, opens: state.opens };
   }
   return undefined;
+}
+
+/** Whether a policy's new plan has to wait, for an approval or for a window. */
+export function planWaits(
+  { mode, windows }: Pick<BalancePolicySpec, 'mode' | 'windows'>,
+  now: number,
+): boolean {
+  return mode === 'Approve' || windowState(windows, now).kind === 'Closed';
 }
 
 /** Returns `now` if a window is open, and otherwise when the next one opens. */

@@ -13,6 +13,7 @@ import { withLeaseCaveat } from './problems/staleness.ts';
 import {
   approvalState,
   exclusionWarnings,
+  keptReliefNodes,
   maintenanceMessage,
   readyMessage,
   readyWarnings,
@@ -158,6 +159,8 @@ function describePolicy(name: string, policy: PolicyFacts, message: string): Hea
     return state('Unknown', 'has not been evaluated since its policy changed');
   }
   if (approvalState(policy) === 'Approved') return state('Paused', `has an approved plan: ${planned}`);
+  const relieved = keptReliefNodes(policy);
+  if (relieved) return state('Paused', `keeps a relief of ${relieved} for its window: ${planned}`);
   const fault = status.evaluation?.strategyFault?.kind;
   if (fault !== undefined && FAULTS[fault].balanced.includes(balanced))
     return state(FAULTS[fault].indicator, FAULTS[fault].text);

@@ -2,11 +2,11 @@ import type { PlanStatus } from '../api/generated/balance-policy.ts';
 import { isSuspended } from '../api/suspension.ts';
 import { present } from '../lib/text/listing.ts';
 import { formatTime } from '../lib/timestamp.ts';
-import { planAwaitingApproval } from '../policy/evaluation/approval.ts';
+import { pendingPlan } from '../policy/evaluation/approval.ts';
 import type { StoredPolicy } from '../resources/kinds.ts';
 import { policyOf } from '../resources/stored-policy.ts';
 import type { PlanHeading, PlanView } from './cluster-view.ts';
-import { approvalState } from './readiness.ts';
+import { approvalState, keptReliefNodes } from './readiness.ts';
 
 const MAX_NAMED_MIGRATIONS = 3;
 
@@ -22,7 +22,8 @@ interface ShownPlan {
 /** Returns the state and the effect of a plan, with which `kubectl cslb plan` and the web UI open. */
 export function planHeading(shown: ShownPlan, now: number): PlanHeading {
   const { name, policy, plan } = shown;
-  const pending = approvalState(policy) && planAwaitingApproval(policyOf(policy), now);
+  const pending =
+    (approvalState(policy) ?? keptReliefNodes(policy)) ? pendingPlan(policyOf(policy), now) : undefined;
   return {
     state: `Plan ${plan.id} for ${name} ${describeState(shown)}`,
     made: plan.time,
@@ -53,6 +54,8 @@ function describeState({ policy, isStale }: ShownPlan): string {
     return 'predates a policy change';
   const approval = approvalState(policy);
   if (approval) return approval === 'Approved' ? 'is approved' : 'awaits approval';
+  const relieved = keptReliefNodes(policy);
+  if (relieved) return `is kept for the window, to relieve ${relieved}`;
   return status.activity === 'DryRun' ? 'is a dry run' : 'is on hold';
 }
 

@@ -2,6 +2,8 @@ import { findCondition } from '../api/condition-updates.ts';
 import type { Condition } from '../api/generated/condition.ts';
 import { APPROVE } from '../api/resource.ts';
 import { isSuspended } from '../api/suspension.ts';
+import { abbreviateList } from '../lib/text/listing.ts';
+import { cpuReliefNodes } from '../policy/evaluation/kept-relief.ts';
 import type { StoredMaintenance } from '../resources/kinds.ts';
 import type { PolicyFacts } from './cluster-facts.ts';
 
@@ -46,6 +48,13 @@ export function approvalState(policy: PolicyFacts): 'Approved' | 'Awaited' | und
   if (spec.mode === 'Approve' && metadata?.annotations?.[APPROVE] === plan.id) return 'Approved';
   const isEarly = spec.mode === 'Approve' && activity === 'OutsideWindow';
   return isEarly || activity === 'AwaitingApproval' ? 'Awaited' : undefined;
+}
+
+/** Returns the nodes for whose relief an automatic policy keeps its plan until a window, or undefined if it keeps none. */
+export function keptReliefNodes(policy: PolicyFacts): string | undefined {
+  const plan = policy.status?.plan;
+  if (isSuspended(policy) || plan?.keptUntil === undefined) return undefined;
+  return abbreviateList(cpuReliefNodes(plan.basis));
 }
 
 /** Returns the warning about exclusions that match nothing, unless the policy has changed since its evaluation. */

@@ -38,6 +38,7 @@ const KINDS = [
       'nodes[].failover.message',
       'plan.basis.controlPlanesMayLeave',
       'plan.basis.relieves',
+      'plan.basis.relieves[].busyVmids',
       'plan.blocked',
       'plan.blocked[].examples',
       'plan.blocked[].examples[].name',

@@ -873,7 +873,28 @@ export interface PlanStatus {
    */
   readonly approvedUntil?: string;
   /**
-   * Operator's bookkeeping. In Approve mode, a digest of the spec, so that reapplying an equivalent spec keeps the plan valid.
+   * Set while an automatic policy keeps a relief of CPU for its next window, which ends then.
+   */
+  readonly keptUntil?: string;
+  /**
+   * Set if a plan that waits ends before the job is done, so that another will follow.
+   */
+  readonly leavesWork?: boolean;
+  /**
+   * Operator's bookkeeping. What holds up a waiting plan.
+   */
+  readonly delay?: {
+    /**
+     * A change of the cluster, a running task, or a lock or outage that no task explains.
+     */
+    readonly cause: 'Change' | 'Task' | 'Unexplained';
+    /**
+     * When the delay began.
+     */
+    readonly since: string;
+  };
+  /**
+   * Operator's bookkeeping. A digest of the spec, so that reapplying an equivalent spec keeps a waiting plan valid.
    */
   readonly specDigest?: string;
   /**
@@ -885,7 +906,7 @@ export interface PlanStatus {
    */
   readonly predictedImbalance?: string;
   /**
-   * Operator's bookkeeping. What a plan for approval was made for.
+   * Operator's bookkeeping. What a waiting plan was made for.
    */
   readonly basis?: {
     /**
@@ -906,6 +927,12 @@ export interface PlanStatus {
        * Whether the node was above `relieveAbove`.
        */
       readonly isAboveLimit: boolean;
+      /**
+       * The node's busiest guests when it was last short of CPU.
+       *
+       * Items: A VMID.
+       */
+      readonly busyVmids?: readonly number[];
     }[];
     /**
      * Whether Cslb has used the relief of Optimize.

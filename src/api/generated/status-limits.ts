@@ -31,6 +31,7 @@ export const POLICY_LIMITS = {
   'nodes[].failover.message': 384,
   'plan.basis.controlPlanesMayLeave': 8,
   'plan.basis.relieves': 16,
+  'plan.basis.relieves[].busyVmids': 8,
   'plan.blocked': 52,
   'plan.blocked[].examples': 5,
   'plan.blocked[].examples[].name': 48,

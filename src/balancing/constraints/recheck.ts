@@ -5,7 +5,6 @@ import { type Cluster, examined as examinedGuest, type Guest, hasHugepages } fro
 import { isDrained } from '../model/exclusions.ts';
 import { hasTaskLock, unlockCommand } from '../model/guest-activity.ts';
 import type { BalanceSettings, Companion, Plan, PlannedMigration } from '../model/plan.ts';
-import { SHORT_SHARE } from '../model/thresholds.ts';
 import { type ClusterIndex, indexCluster } from '../rules/cluster-index.ts';
 import { controlPlaneBlock } from './control-planes.ts';
 import { companionsOf, guestBlock, taskBlock } from './guest-block.ts';
@@ -19,10 +18,12 @@ import { copiedBytes } from './volumes.ts';
 /** What keeps a planned migration from starting. `reason` is a phrase. */
 export type StepObstacle = { readonly reason: string } & (
   | { readonly kind: 'Lasting' }
-  /** It usually ends by itself, and `advice` says what to do otherwise. `heldOn` is the guest's node, unless the obstacle is a burst. */
-  | { readonly kind: 'Passing'; readonly heldOn?: string; readonly advice?: string | undefined }
-  /** The target `node` would use more than `limitCpus`. */
-  | { readonly kind: 'Busy'; readonly node: string; readonly limitCpus: number }
+  /** A visible task holds a guest, or is about to, so the obstacle ends by itself. */
+  | { readonly kind: 'Task' }
+  /** A lock without a visible task, or an unreadable node, holds a guest on the node `heldOn`. That may never end. */
+  | { readonly kind: 'Unexplained'; readonly heldOn: string; readonly advice: string | undefined }
+  /** The CPUs of the target are too busy, which may be a burst. */
+  | { readonly kind: 'Busy' }
 );
 
 export function lasting(reason: string): StepObstacle {
@@ -33,12 +34,17 @@ export function unreadNodeAdvice(node: string): string {
   return `If that lasts, check ${node}, or add it to exclusions.nodes for a new plan.`;
 }
 
-/** Returns how to remove a lock that no visible task holds. */
-function unlockAdvice(guests: readonly Guest[]): string | undefined {
+/** Returns the obstacle for guests of which one has a lock or a task. */
+function holdOf(guests: readonly Guest[], reason: string): StepObstacle {
   const guest = guests.find(
-    (each) => hasTaskLock(each) && each.activeTask === undefined && !each.mayAwaitBackup,
+    ({ lock, activeTask, mayAwaitBackup }) =>
+      lock !== undefined && activeTask === undefined && !mayAwaitBackup,
   );
-  return guest && `If a crashed task has left the lock, run \`${unlockCommand(guest)}\` on ${guest.node}.`;
+  if (guest === undefined) return { kind: 'Task', reason };
+  const advice = hasTaskLock(guest)
+    ? `If a crashed task has left the lock, run \`${unlockCommand(guest)}\` on ${guest.node}.`
+    : undefined;
+  return { kind: 'Unexplained', reason, heldOn: guest.node, advice };
 }
 
 /**
@@ -64,13 +70,7 @@ export function findObstacle(migration: PlannedMigration, index: ClusterIndex): 
   const moved = [guest, ...companions];
   const own = guestBlock(guest, index);
   if (own && !moved.some(taskBlock)) return lasting(describeGuestBlock(own));
-  if (own)
-    return {
-      kind: 'Passing',
-      reason: describeGuestBlock(own),
-      heldOn: guest.node,
-      advice: unlockAdvice(moved),
-    };
+  if (own) return holdOf(moved, describeGuestBlock(own));
   const target = index.node(migration.target);
   if (!target) return lasting(`${migration.target} is no longer in the cluster`);
   if (!isSameGroup(companions, migration)) return lasting('Proxmox HA would now move other guests along');
@@ -84,8 +84,7 @@ export function findObstacle(migration: PlannedMigration, index: ClusterIndex): 
   const limit = createLimitCheck(index, new Map(saturations))(moved, target, limitsAtStart(migration, index));
   if (limit === undefined) return undefined;
   const reason = describeTargetBlock(limit, target.name);
-  const limitCpus = SHORT_SHARE * target.stats.cpuThreads;
-  return limit.kind === 'NoGain' ? { kind: 'Busy', reason, node: target.name, limitCpus } : lasting(reason);
+  return limit.kind === 'NoGain' ? { kind: 'Busy', reason } : lasting(reason);
 }
 
 /** Returns the limits that are checked before a migration, by the most urgent purpose that it may have now. */
@@ -120,11 +119,12 @@ function isSameGuest({ type, name }: Guest, planned: Companion): boolean {
  * undetected hugepages. Only the planned targets are checked.
  */
 export function countRefutingGuests(
-  { migrations }: Plan,
+  plan: Plan,
   examined: ReadonlySet<number>,
   cluster: Cluster,
   settings: BalanceSettings,
 ): number {
+  const migrations = [...plan.migrations, ...(plan.nextRound ?? [])];
   const index = indexCluster(cluster, settings);
   const findsBalloon = cluster.guests.some(
     (guest) => examined.has(guest.vmid) && examinedGuest(guest)?.balloonedBytes,

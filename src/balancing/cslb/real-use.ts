@@ -1,3 +1,4 @@
+import { sumBy } from '../../lib/collections.ts';
 import { currentLoad, freedMemoryBytes, mergedMemoryBytes } from '../load/load.ts';
 import { NOTICEABLE_CPU_SHARE } from '../load/minimum-gain.ts';
 import type { Guest, Load, OnlineNode } from '../model/cluster.ts';
@@ -51,6 +52,22 @@ export function gainOf(load: Load, source: OnlineNode, target: OnlineNode, share
     weightAt(plus(from, leaving, -factor), ofSource) + weightAt(plus(to, arriving, factor), ofTarget);
   const before = weightAfter(0);
   return weightAfter(SIZE_MARGIN) < before ? 1 - weightAfter(1) / before : 0;
+}
+
+/** Returns the combined weight of nodes after a change of each one's load. Each counts with its size, as in `gainOf`. */
+export function weighByCapacity(
+  nodes: readonly OnlineNode[],
+  changeOn: (node: OnlineNode) => Load,
+  shares: ResourceWeights,
+): number {
+  const cpus = sumBy(nodes, ({ stats }) => stats.cpuThreads);
+  const bytes = sumBy(nodes, ({ stats }) => stats.memoryTotalBytes);
+  return sumBy(nodes, (node) =>
+    weightAt(plus(presentUse(node), useOn(node, changeOn(node))), {
+      cpu: shares.cpu * shareOf(node.stats.cpuThreads, cpus),
+      memory: shares.memory * shareOf(node.stats.memoryTotalBytes, bytes),
+    }),
+  );
 }
 
 /** Weighs a node by its lasting use, after a change of its load. */

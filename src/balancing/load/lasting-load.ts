@@ -35,16 +35,6 @@ export function hasBeenQuiet(
   });
 }
 
-/** Whether a node with its present guests has used more than `limitCpus` for `BUSY_MS`, as far as the samples go back. */
-export function hasBeenBusy(
-  { node, limitCpus }: { readonly node: string; readonly limitCpus: number },
-  cluster: Cluster,
-  samples: readonly LoadSample[],
-): boolean {
-  const latest = samples.filter(({ time }) => time > (samples.at(-1)?.time ?? 0) - BUSY_MS);
-  return pastLoads(node, cluster, latest).every(({ busyCpus }) => busyCpus > limitCpus);
-}
-
 function pastLoads(node: string, { guests }: Cluster, samples: readonly LoadSample[]): readonly Load[] {
   const keys = [node, ...guests.filter((guest) => guest.node === node).map(({ vmid }) => vmid)];
   return samples

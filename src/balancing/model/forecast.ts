@@ -15,3 +15,8 @@ export function describeImbalanceChange(plan: Plan): string {
   const after = announcedImbalance(plan);
   return `${formatPercent(plan.imbalance.value)}${after === undefined ? '' : ` → ${formatPercent(after)}`}`;
 }
+
+/** Says that a plan is not the last one. Returns undefined if it covers the job, or if that is unknown. */
+export function describeRemainingWork({ leavesWork }: Pick<Plan, 'leavesWork'>): string | undefined {
+  return leavesWork ? 'More migrations will follow in a further plan.' : undefined;
+}

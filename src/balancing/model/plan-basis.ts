@@ -4,6 +4,8 @@ export interface RelievedNode {
   readonly resource: 'cpu' | 'memory';
   /** Whether the node was above `relieveAbove` for that resource, and not only close to it. */
   readonly isAboveLimit: boolean;
+  /** The node's busiest guests when it was last short of CPU. Only a stored plan has them. */
+  readonly busyVmids?: readonly number[];
 }
 
 /** What a plan was made for. Its limits and its lifetime follow from this, however the load changes afterwards. */
@@ -21,4 +23,12 @@ export interface PlanBasis {
 
 export function relievesNode({ relieves }: PlanBasis, name: string): boolean {
   return relieves.some(({ node }) => node === name);
+}
+
+/** Whether a plan relieves every node that another plan does, and repairs as much. */
+export function coversBasis(basis: PlanBasis, other: PlanBasis): boolean {
+  return (
+    basis.repairedGuests >= other.repairedGuests &&
+    other.relieves.every(({ node }) => relievesNode(basis, node))
+  );
 }

@@ -8,7 +8,7 @@ import { limitsFor, purposeOf, type TargetLimit } from '../constraints/target-li
 import { currentLoad } from '../load/load.ts';
 import { describeTargetBlock } from '../model/block.ts';
 import { type Guest, type OnlineNode, onlineNodes } from '../model/cluster.ts';
-import { type PlannedMigration, targetsOf } from '../model/plan.ts';
+import { type PlannedMigration, type StrategyName, targetsOf } from '../model/plan.ts';
 import type { PlanBasis } from '../model/plan-basis.ts';
 import { cpuSpeedOf } from '../optimize/problem/resource-load.ts';
 import type { ClusterIndex } from '../rules/cluster-index.ts';
@@ -40,11 +40,13 @@ export function obstaclesAtEnd(
     measureBudgets(index, measureOvercommitment(index, isStrictMode)),
   );
   return onlineNodes(index.cluster).flatMap((node): readonly StepObstacle[] => {
-    const { name, stats } = node;
+    const { name } = node;
     const arrivals = migrations.filter(({ target }) => target === name);
     const holds = (limit: TargetLimit) =>
       (limit === 'Cpu' && keepsCpuThreshold) ||
-      arrivals.every((step) => limitsOfStep(step, migrations, basis, isLastResort).includes(limit));
+      arrivals.every((step) =>
+        limitsOfStep(step, migrations, basis, { strategy, isLastResort }).includes(limit),
+      );
     const signOf = (guest: Guest) => Number(targets.get(guest.vmid) === name) - Number(guest.node === name);
     const added = (amountOf: (guest: Guest) => number) =>
       sumBy(moved, (guest) => signOf(guest) * amountOf(guest));
@@ -59,7 +61,7 @@ export function obstaclesAtEnd(
     const cpuLimit = exceededCpuLimit(addedCpus, node, index.settings);
     if (cpuLimit === undefined || !holds('Cpu')) return passing;
     const reason = `${name} would need more than ${formatPercent(cpuLimit)} of its CPUs`;
-    return [...passing, { kind: 'Busy', reason, node: name, limitCpus: cpuLimit * stats.cpuThreads }];
+    return [...passing, { kind: 'Busy', reason }];
   });
 }
 
@@ -80,7 +82,7 @@ function budgetObstacle(
   if (unreadNode === undefined || arrival === undefined)
     return { kind: 'Lasting', reason: describeTargetBlock(block(node), node.name) };
   return {
-    kind: 'Passing',
+    kind: 'Unexplained',
     reason: `${node.name} keeps room for its own guests while ${unreadNode} cannot be read`,
     heldOn: arrival.source,
     advice: unreadNodeAdvice(unreadNode),
@@ -92,7 +94,7 @@ function limitsOfStep(
   step: PlannedMigration,
   plan: readonly PlannedMigration[],
   { relieves, repairedGuests }: PlanBasis,
-  isLastResort: boolean,
+  { strategy, isLastResort }: { readonly strategy: StrategyName; readonly isLastResort: boolean },
 ): readonly TargetLimit[] {
   const lacking = relieves
     .filter(({ node }) => node === step.source || isInterdependent(step, plan))
@@ -100,5 +102,7 @@ function limitsOfStep(
     .map(({ resource }) => resource);
   const isUrgent = repairedGuests > 0 || relieves.some(({ isAboveLimit }) => isAboveLimit);
   const purpose = purposeOf(lacking, repairedGuests > 0);
-  return isLastResort || purpose === 'Balance' ? limitsFor(purpose, isUrgent) : limitsFor('CpuRelief');
+  // Cslb's own moves have a last resort only for memory.
+  const mayExceed = isLastResort && (strategy === 'Optimize' || purpose === 'MemoryRelief');
+  return mayExceed || purpose === 'Balance' ? limitsFor(purpose, isUrgent) : limitsFor('CpuRelief');
 }

@@ -61,7 +61,7 @@ export function createBalanceProgress(
       print(plans, `Plan, imbalance ${describeImbalanceChange(newPlan)}:`);
       for (const line of planLines(viewPlanned(newPlan.migrations), view)) plans.write(`${line}\n`);
       for (const line of noteLines([memoryOutlookOf(newPlan)])) print(plans, line);
-      if (newPlan.evensOut === 'InPart') print(plans, 'More follow in the next run.');
+      if (newPlan.evensOut === 'InPart' || newPlan.leavesWork) print(plans, 'More follow in the next run.');
     },
     ended(entry, end) {
       ended.push({ ...end, entry });

@@ -76,10 +76,14 @@ export async function createRunRecord({
   const known = before?.identity === identity ? before : undefined;
   const runs = (known?.runs ?? 0) + 1;
   const uid = known?.uid ?? randomUUID();
-  // Discard the previous run's plan, because a plan is valid for one run only.
-  const { plan: _, migrations: inFlight, ...last } = known?.status ?? {};
-  // A dry run ignores in-flight migrations, so that it never has to wait for another run.
-  const status = { ...last, ...(inFlight && !isDryRun ? { migrations: inFlight } : {}) };
+  const { plan, migrations: inFlight, ...last } = known?.status ?? {};
+  const status = {
+    ...last,
+    // A plan is valid for one run only, unless it is a relief that is kept for a window.
+    ...(plan?.keptUntil !== undefined && { plan }),
+    // A dry run ignores in-flight migrations, so that it never has to wait for another run.
+    ...(inFlight && !isDryRun && { migrations: inFlight }),
+  };
   const requests = retriesNodes ? { retry: `run ${runs}` } : {};
   let policy: Policy = { uid, generation: runs, spec, status, requests };
 

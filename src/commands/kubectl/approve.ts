@@ -3,6 +3,7 @@ import { isSuspended } from '../../api/suspension.ts';
 import { invalidInput } from '../../lib/errors.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import { planAwaitingApproval } from '../../policy/evaluation/approval.ts';
+import { startCondition } from '../../policy/evaluation/kept-relief.ts';
 import { earliestOpenTime } from '../../policy/windows.ts';
 import { localTime, type Reader, relativeTime } from '../../presentation/relative-time.ts';
 import { BALANCE_POLICIES, type StoredPolicy } from '../../resources/kinds.ts';
@@ -45,12 +46,12 @@ export const approve = policyCommand({
   },
 });
 
-function describeStart({ spec }: StoredPolicy, reader: Reader): string {
+function describeStart({ spec, status }: StoredPolicy, reader: Reader): string {
   const { now } = reader;
   const start = earliestOpenTime(spec.windows, now);
   if (start === now) return 'These guests will move';
   const time = formatTime(start);
-  return `The next window ${relativeTime(time, now, 'opens', 'opened')}, at ${localTime(time, reader)}. These guests will move then, if that is still needed and harmless`;
+  return `The next window ${relativeTime(time, now, 'opens', 'opened')}, at ${localTime(time, reader)}. These guests will move then, if that is ${startCondition(status?.plan?.basis)}`;
 }
 
 /**

@@ -4,6 +4,7 @@ import { type ExplainedGuests, explainGuests } from '../../balancing/diagnostics
 import { assessMovability, type Movability } from '../../balancing/diagnostics/movability.ts';
 import { type PermissionRemedy, remedyFor } from '../../balancing/diagnostics/remedy.ts';
 import { withExaminations } from '../../balancing/model/cluster.ts';
+import { describeRemainingWork } from '../../balancing/model/forecast.ts';
 import type { PlacementProblem, Plan } from '../../balancing/model/plan.ts';
 import { describeLoadFindings } from '../../balancing/model/plan-findings.ts';
 import { lacksData } from '../../balancing/model/plan-result.ts';
@@ -215,6 +216,7 @@ function notesOnResult(plan: Plan, areAllBound: boolean): readonly string[] {
     plan.result.kind === 'Undecided' && `${plan.result.reason}.`,
     describeUnmet(plan),
     ...describePlanningTimeout(plan),
+    describeRemainingWork(plan),
     ...(plan.impasse ? [] : [...describeLoadFindings(plan), !areAllBound && plan.advice?.message]),
   ]);
 }

@@ -90,10 +90,10 @@ export async function makeExaminedPlan(options: ExaminedPlanOptions): Promise<Pl
   }
 }
 
-/** Returns the guests that the plan moves but that have not been examined, in plan order. */
-function unexaminedOf({ migrations }: Plan, { guests }: Cluster): readonly Guest[] {
+/** Returns the guests that the plan or its next round moves but that have not been examined, in plan order. */
+function unexaminedOf({ migrations, nextRound = [] }: Plan, { guests }: Cluster): readonly Guest[] {
   const byVmid = indexBy(guests, ({ vmid }) => vmid);
-  const planned = migrations.flatMap((each) => movedGuests(each).map(({ vmid }) => vmid));
+  const planned = [...migrations, ...nextRound].flatMap((each) => movedGuests(each).map(({ vmid }) => vmid));
   return unique(planned)
     .flatMap((vmid) => byVmid.get(vmid) ?? [])
     .filter(({ examination }) => !examination);

@@ -8,20 +8,35 @@ import { specDuration } from '../settings.ts';
 import { specDigest } from '../spec-digest.ts';
 import { earliestOpenTime, endOfNextWindow } from '../windows.ts';
 
-/** Returns the stored plan and its expiry time if it can be approved, or if it is approved and can still start. */
-export function planAwaitingApproval(
-  policy: Policy,
-  now: number,
-): { readonly plan: PlanStatus; readonly expires: number } | undefined {
+/** A stored plan that has not started, with its expiry time on the operator's clock. */
+export interface PendingPlan {
+  readonly plan: PlanStatus;
+  readonly expires: number;
+}
+
+/** Returns the stored plan if it can be approved, or if it is approved and can still start. */
+export function planAwaitingApproval(policy: Policy, now: number): PendingPlan | undefined {
+  return policy.spec.mode === 'Approve' ? pendingPlan(policy, now) : undefined;
+}
+
+/** Whether a pending plan starts without a further decision, because it is approved or kept for a window. */
+export function isCommitted(policy: Policy, plan: PlanStatus): boolean {
+  return policy.spec.mode === 'Approve' ? isApproved(policy, plan) : plan.keptUntil !== undefined;
+}
+
+/** Returns the stored plan if it has not expired, and either is for approval or is kept for a window. */
+export function pendingPlan(policy: Policy, now: number): PendingPlan | undefined {
   const { spec, status, generation } = policy;
   const plan = status.plan;
-  if (spec.mode !== 'Approve' || !plan || plan.id === status.lastHandledApproval) return undefined;
+  if (!plan || plan.id === status.lastHandledApproval) return undefined;
+  if (spec.mode !== 'Approve' && plan.keptUntil === undefined) return undefined;
   if (generationOf(plan) !== generation && plan.specDigest !== specDigest(spec)) return undefined;
   // Recompute the plan ID, which contains a digest of the migrations. A mismatch means that a user has edited
   // `status.plan`, and an edited plan must not run.
   if (plan.id !== planId(policy.uid, generationOf(plan), plan.time, movesOf(plan))) return undefined;
-  if (plan.approvedUntil !== undefined) {
-    const expires = Date.parse(plan.approvedUntil);
+  const windowEnd = plan.approvedUntil ?? plan.keptUntil;
+  if (windowEnd !== undefined) {
+    const expires = Date.parse(windowEnd);
     return expires > earliestOpenTime(spec.windows, now) ? { plan, expires } : undefined;
   }
   const expires = Date.parse(plan.time) + specDuration(spec.approvalTimeout, 'spec.approvalTimeout');
@@ -42,9 +57,13 @@ export async function recordApproval({ policy, store }: PolicyStore, now: number
   await store((stored) => ({ ...stored, plan: { ...plan, ...extension } }));
 }
 
-/** Marks an approval as used in the write that starts its run. It is valid for one run, even if that run fails. */
-export function useUpApproval(started?: { readonly id: string; readonly approved: boolean }): PolicyUpdate {
-  return (status) => (started?.approved ? { ...status, lastHandledApproval: started.id } : status);
+/** Marks an approved or kept plan as used in the write that starts its run. It is valid for one run, even if that run fails. */
+export function useUpPlan(started?: { readonly id: string; readonly approved: boolean }): PolicyUpdate {
+  return (status) => {
+    if (started === undefined || status.plan === undefined) return status;
+    const { keptUntil: _, ...plan } = status.plan;
+    return { ...status, plan, ...(started.approved && { lastHandledApproval: started.id }) };
+  };
 }
 
 /** Adds `specDigest` to a plan that an older operator stored without it. */

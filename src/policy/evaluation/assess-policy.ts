@@ -20,6 +20,7 @@ import { isEvaluationRequested, isRetryRequested } from '../policy.ts';
 import { assessEmptying, closuresFor } from './closed-nodes.ts';
 import type { EvaluationContext } from './evaluation-context.ts';
 import { withoutHalfwayBackoffs } from './halfway-guests.ts';
+import { type CpuShortages, readCpuShortages } from './kept-relief.ts';
 import { planPolicy, withEndedMigrations } from './plan-policy.ts';
 import { assessSleep } from './sleep-closures.ts';
 
@@ -31,6 +32,7 @@ export interface Assessment {
   readonly live: LivePlan;
   /** The recorded loads of the last `QUIET_MS`. A command has none. */
   readonly recentLoads: readonly LoadSample[];
+  readonly cpuShortages: CpuShortages;
   /** The target nodes of this policy's failed migrations, excluding those recorded by other objects. */
   readonly failingTargets: readonly FailingTarget[];
   /** The nodes that somebody else may be emptying, and those that are switched off every day. */
@@ -85,6 +87,7 @@ export async function assessPolicy(context: EvaluationContext, inventory: Invent
   const recentLoads = proxmox.loadHistory().filter(({ time }) => time > proxmoxTime - QUIET_MS);
   return {
     recentLoads,
+    cpuShortages: await readCpuShortages(context, live, proxmoxTime),
     inventory,
     before,
     live,

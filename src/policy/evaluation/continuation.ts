@@ -6,7 +6,7 @@ import { type Findings, startsRun } from './findings.ts';
 /** Notes whether the next plan goes on balancing within the tolerance, and for which resources. */
 export function continueBalancing(policy: Policy, findings: Findings, now: number): PolicyUpdate {
   const { plan, coolingUntil } = findings.live;
-  const acts = startsRun(findings) && policy.spec.mode === 'Automatic';
+  const acts = startsRun(findings) && policy.spec.mode === 'Automatic' && !findings.proposal.isKept;
   const isInCooldown = coolingUntil !== undefined;
   return ({ balancingSince = formatTime(now), balancingResources: earlier, ...status }) => {
     if (!continuesAfter(plan, isBalancing(policy), { acts, isInCooldown })) return status;

@@ -7,7 +7,7 @@ import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { markHandled, type Policy } from '../policy.ts';
 import { specDigest } from '../spec-digest.ts';
 import { acquireClusterAndAdopt } from './adopt-migrations.ts';
-import { useUpApproval } from './approval.ts';
+import { useUpPlan } from './approval.ts';
 import { assessPolicy } from './assess-policy.ts';
 import { continueBalancing } from './continuation.ts';
 import { decideActivity } from './decide-activity.ts';
@@ -34,9 +34,9 @@ export async function evaluatePolicy(context: EvaluationContext): Promise<Invent
   if (await acquireClusterAndAdopt(context, inventory)) return inventory;
   const { policy } = record;
   const assessment = await assessPolicy(context, inventory);
-  const { live, before } = assessment;
-  const patience = { delay: scratch.delay, canWait: runner.kind === 'Operator' };
-  const proposal = propose(policy, live, now, assessment.recentLoads, patience);
+  const { before } = assessment;
+  const isAnswerAwaited = runner.kind === 'Command' && policy.spec.mode === 'Approve';
+  const proposal = propose(policy, assessment, now, isAnswerAwaited);
   const evaluation = evaluationOf(proposal.shownPlan, before.evaluation, now);
   const imbalancedSince = Date.parse(evaluation.imbalancedSince ?? formatTime(now));
   const activity = decideActivity(context, assessment, proposal, imbalancedSince);
@@ -44,7 +44,6 @@ export async function evaluatePolicy(context: EvaluationContext): Promise<Invent
   await storeEvaluation(context, findings);
   scratch.ended.clear();
   scratch.knownApproval = proposal.approved ? proposal.id : undefined;
-  scratch.delay = proposal.delay;
   publishFindings(context, findings);
   announceMovedBack(context, policy.status.movedBack, before.movedBack);
   if (startsRun(findings)) startProposedRun(context, policy, findings);
@@ -63,7 +62,7 @@ async function storeEvaluation(context: EvaluationContext, findings: Findings): 
     showProposal(proposal),
     recordLoads(context, live, now),
     markHandled(policy),
-    useUpApproval(started),
+    useUpPlan(started),
     scheduleEvaluation(context, findings, now),
     continueBalancing(policy, findings, now),
     followHalfwayGuests(live, started?.migrations ?? [], proposal.basis),

@@ -10,7 +10,6 @@ import type { ClusterHolder } from '../status/activity.ts';
 import type { SpreadCache } from './accepted-spread.ts';
 import type { RestCache } from './resting-search.ts';
 import type { AdviceCache } from './trials.ts';
-import type { PlanDelay } from './waiting-plan.ts';
 
 /** The dependencies for evaluating a policy. They extend the dependencies for executing a plan. */
 export interface EvaluationContext extends MigrationContext {
@@ -54,8 +53,6 @@ export interface PolicyRunner {
 export interface PolicyScratch extends MigrationScratch, AdviceCache, SpreadCache, RestCache {
   /** The ID of the approved plan that the last evaluation saw, whether or not that plan could start. */
   knownApproval?: string | undefined;
-  /** What held up the waiting plan at the last evaluation. */
-  delay?: PlanDelay | undefined;
   /** The backup job for which the last plan has left guests in place. */
   awaitedBackup?: DueBackup | undefined;
   /** The ID of the last approval that was announced as discarded. */

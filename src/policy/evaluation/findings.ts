@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { withConditions } from '../../api/condition-updates.ts';
 import type { BalancePolicyStatus } from '../../api/generated/balance-policy.ts';
 import { POLICY_LIMITS } from '../../api/generated/status-limits.ts';
+import { describeRemainingWork } from '../../balancing/model/forecast.ts';
 import { PERMISSIONS } from '../../balancing/model/permissions.ts';
 import type { Plan } from '../../balancing/model/plan.ts';
 import { present } from '../../lib/text/listing.ts';
@@ -11,7 +12,7 @@ import { displacedCondition, outlivingEntries } from '../../migrations/record/di
 import { describeFailingTargets } from '../../migrations/record/failing-targets.ts';
 import { describePossiblyHarmed } from '../../migrations/record/harm-messages.ts';
 import { abandonedGuests, describeMovedBack } from '../../migrations/record/moved-back.ts';
-import { mismatchedApproval, type PolicyUpdate } from '../policy.ts';
+import { mismatchedApproval, type Policy, type PolicyUpdate } from '../policy.ts';
 import type { Activity } from '../status/activity.ts';
 import { describeDailyLimit } from '../status/daily-limit-notes.ts';
 import { drainedCondition } from '../status/drained-condition.ts';
@@ -31,6 +32,7 @@ import {
 } from '../status/policy-conditions.ts';
 import type { Assessment } from './assess-policy.ts';
 import type { EvaluationContext } from './evaluation-context.ts';
+import { describeWindowRelief, isBoundForWindow } from './kept-relief.ts';
 import type { Proposal } from './propose.ts';
 import { describeDip, isSamePlan } from './waiting-plan.ts';
 
@@ -109,10 +111,11 @@ export function reportFindings(context: EvaluationContext, findings: Findings, n
 /** Returns the warnings and notes that `Ready` and the summary add to the result. */
 function messageParts(
   { record, runner, others, guestWatch }: EvaluationContext,
-  { live, activity, before, failingTargets, inventory, proposal }: Findings,
+  findings: Findings,
   status: BalancePolicyStatus,
   now: number,
 ) {
+  const { live, activity, before, failingTargets, inventory, proposal } = findings;
   const exchanges = describeExchanges({
     live: { ...live, plan: proposal.shownPlan },
     status: { ...status, failingTargets },
@@ -120,14 +123,12 @@ function messageParts(
     proxmoxTime: inventory.proxmoxTime,
     retryCommand: runner.retryCommand,
   });
-  const { delay, approved } = proposal;
   const { possiblyHarmedGuests = [] } = guestWatch.lists();
   const nodes = live.cluster.nodes.filter(({ name }) => name !== proposal.shownPlan.impasse?.closedNode);
   return {
     warnings: [...runner.warnings(), ...exchanges],
     notes: [
-      ...(delay && !approved ? present([`The plan cannot start yet: ${delay.reason}.`, delay.advice]) : []),
-      ...describeDip(proposal.basis, live),
+      ...describeWaitingPlan(record.policy, findings),
       ...describeDailyLimit({ spec: record.policy.spec, status, plan: live.plan, activity }, now),
     ],
     clusterWarnings: [
@@ -139,6 +140,25 @@ function messageParts(
     terms: live.settings.terms,
     printedSeparately: runner.kind === 'Operator' ? [] : (['unmatchedExclusions'] as const),
   };
+}
+
+/** Says what holds up the proposed plan, what it is for, and whether another will follow. */
+function describeWaitingPlan(
+  policy: Policy,
+  { live, activity, proposal, cpuShortages }: Findings,
+): readonly string[] {
+  const { delay, approved, isKept, basis, statusFields, shownPlan } = proposal;
+  const { plan } = statusFields;
+  const awaitsWindow = plan !== undefined && (isBoundForWindow(plan) || activity.kind === 'OutsideWindow');
+  const relief = awaitsWindow ? describeWindowRelief(policy, plan, basis, cpuShortages) : undefined;
+  // The wait of an approved or kept plan names its delay.
+  const isDelayed = delay !== undefined && !approved && !isKept;
+  return present([
+    isDelayed && `The plan cannot start yet: ${delay.reason}.`,
+    isDelayed && delay.advice,
+    relief ?? describeDip(basis, live),
+    describeRemainingWork(shownPlan),
+  ]);
 }
 
 function storedActivity({ kind }: Activity): string {
@@ -156,8 +176,17 @@ export function publishFindings(context: EvaluationContext, { live, proposal, be
   if (discarded !== undefined && discarded !== scratch.discardedApproval)
     announce.approvalDiscarded(discarded, discarded === before.plan?.id ? proposal.whyReplaced : undefined);
   scratch.discardedApproval = discarded;
-  // Until a plan is executed, every evaluation produces the same plan again. Report it only the first time.
-  if (migrations.length > 0 && !isSamePlan(migrations, before.plan)) announce.planned(shownPlan, id);
+  const { keptUntil, migrationCount = 0 } = before.plan ?? {};
+  if (keptUntil !== undefined && proposal.whyReplaced !== undefined && !proposal.isKept)
+    announce.dropped(
+      migrationCount,
+      `the relief that was kept for the window is discarded, because ${proposal.whyReplaced}`,
+    );
+  // Until a plan is executed, every evaluation produces the same plan again. Report it only the first time, but
+  // each run of a command shows the plan that an earlier run has kept.
+  const isKnown =
+    isSamePlan(migrations, before.plan) && (runner.kind === 'Operator' || keptUntil === undefined);
+  if (migrations.length > 0 && !isKnown) announce.planned(shownPlan, id);
   const isNew = result !== before.evaluation?.result;
   if (isNew && result === 'Balanced') announce.balanced(summarize(shownPlan));
   if (isNew && result === 'Exhausted') announce.exhausted(summarize(shownPlan));

@@ -1,32 +1,29 @@
 import type { BalancePolicySpec, PlanStatus } from '../../api/generated/balance-policy.ts';
-import type { LoadSample } from '../../balancing/load/load-history.ts';
 import type { Plan, PlannedMigration } from '../../balancing/model/plan.ts';
 import type { PlanBasis } from '../../balancing/model/plan-basis.ts';
 import { basisOf } from '../../balancing/review/preflight-settings.ts';
 import { formatTime } from '../../lib/timestamp.ts';
-import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
 import { MAX_PLANNED_COMPANIONS, withinCompanionLimit } from '../../migrations/record/companions.ts';
 import { planId } from '../../migrations/run/run.ts';
 import { isApproved, type Policy, type PolicyUpdate } from '../policy.ts';
 import { specDuration } from '../settings.ts';
 import { specDigest } from '../spec-digest.ts';
-import { type PlanStatusFields, planStatusFields, withPredictionsOf } from '../status/plan-status.ts';
-import { windowState } from '../windows.ts';
-import { movesOf, planAwaitingApproval } from './approval.ts';
-import type { PolicyScratch } from './evaluation-context.ts';
 import {
-  extendDelay,
-  type PlanDelay,
-  reviewPlan,
-  storedBasis,
-  withBasis,
-  withRecoveredBasis,
-  withStoredMigrations,
-} from './waiting-plan.ts';
+  MAX_STORED_MIGRATIONS,
+  type PlanStatusFields,
+  planStatusFields,
+  withPredictionsOf,
+} from '../status/plan-status.ts';
+import { endOfNextWindow, windowState } from '../windows.ts';
+import { isCommitted, movesOf, type PendingPlan, pendingPlan } from './approval.ts';
+import type { Assessment } from './assess-policy.ts';
+import { deservesKeeping } from './kept-relief.ts';
+import { delayAfter, type Objection, reviewPlan } from './review-plan.ts';
+import { presentBasis, withBasis, withBusyGuests, withStoredMigrations } from './waiting-plan.ts';
 
 /**
  * The result of a policy evaluation. The proposed plan is the only plan that may be executed. It is either
- * the newly computed plan or an older plan that still awaits approval.
+ * the newly computed plan or an older plan that still waits, for an approval or for a window.
  */
 export interface Proposal {
   /** The newly computed plan, whether or not it is the proposed one. */
@@ -41,6 +38,8 @@ export interface Proposal {
   readonly id: string;
   readonly migrations: readonly PlannedMigration[];
   readonly approved: boolean;
+  /** Whether the proposed plan is a relief that an automatic policy keeps for a window. */
+  readonly isKept: boolean;
   /** The deadline for approving the plan, in milliseconds since the epoch. */
   readonly expires: number;
   /** What keeps the proposed plan from starting for the moment. */
@@ -49,95 +48,123 @@ export interface Proposal {
   readonly whyReplaced?: string;
 }
 
-interface Patience extends Pick<PolicyScratch, 'delay'> {
-  /** Whether a later evaluation follows. A command ends instead, so it offers a plan that can run now. */
-  readonly canWait?: boolean;
+export interface PlanDelay extends Pick<Objection, 'reason' | 'advice'> {
+  /** Since when its cause has held up the plan, on the operator's clock. */
+  readonly since: number;
 }
 
+/** A new plan, with the history by which a waiting plan is judged. */
+type Evidence = Pick<Assessment, 'live' | 'recentLoads' | 'cpuShortages'>;
+
 /**
- * If a stored plan awaits approval and is still needed and feasible, proposes it. Otherwise proposes the new plan.
+ * Proposes the stored plan if it waits, and its review lets it go on waiting. Otherwise proposes the new plan.
  *
- * @param recent The loads of the last `QUIET_MS`, as far as they have been recorded.
+ * @param isAnswerAwaited Whether a person waits for the plan at a terminal, and so needs one that can run now.
  */
-export function propose(
-  policy: Policy,
-  live: LivePlan,
-  now: number,
-  recent: readonly LoadSample[] = [],
-  { delay, canWait = true }: Patience = {},
-): Proposal {
-  const pending = planAwaitingApproval(policy, now);
-  if (!pending) return newProposal(policy, live, now);
-  const review = {
-    recent,
-    now,
-    delay,
+export function propose(policy: Policy, evidence: Evidence, now: number, isAnswerAwaited = false): Proposal {
+  const pending = pendingPlan(policy, now);
+  if (!pending) return newProposal(policy, evidence, now);
+  const { live, recentLoads, cpuShortages } = evidence;
+  const objection = reviewPlan({
+    stored: pending.plan,
+    basis: presentBasis(pending.plan, live, cpuShortages),
+    live,
+    recentLoads,
+    cpuShortages,
+    isCommitted: isCommitted(policy, pending.plan),
     isWindowClosed: windowState(policy.spec.windows, now).kind === 'Closed',
-    isApproved: isApproved(policy, pending.plan),
-  };
-  const obstacle = reviewPlan(pending.plan, live, review);
-  return obstacle === undefined || (obstacle.kind === 'Passing' && canWait)
-    ? { ...pendingProposal(policy, live, pending, now), delay: obstacle && extendDelay(delay, obstacle, now) }
-    : { ...newProposal(policy, live, now), whyReplaced: obstacle.reason };
+    now,
+  });
+  const { delay: _, ...plan } = pending.plan;
+  if (objection === undefined) return pendingProposal(policy, evidence, { ...pending, plan }, now);
+  const { reason, advice, graceMs } = objection;
+  const delay = delayAfter(objection, pending.plan, now);
+  const since = Date.parse(delay.since);
+  if (isAnswerAwaited || now - since >= graceMs)
+    return { ...newProposal(policy, evidence, now), whyReplaced: reason };
+  const delayed = { ...pending, plan: { ...plan, delay } };
+  return { ...pendingProposal(policy, evidence, delayed, now), delay: { reason, advice, since } };
 }
 
 /**
- * Proposes the stored plan if a user has approved it, however the cluster looks now. A node that is away for a
- * minute must not cost the approval, and the evaluation that would start the plan checks it again.
+ * Proposes the stored plan if it is approved or kept for a window, however the cluster looks now. A node that is away
+ * for a minute must not cost the plan, and the evaluation that would start it checks it again.
  */
-export function approvedProposal(policy: Policy, live: LivePlan, now: number): Proposal | undefined {
-  const pending = planAwaitingApproval(policy, now);
-  if (!pending || !isApproved(policy, pending.plan)) return undefined;
-  return pendingProposal(policy, live, pending, now);
+export function committedProposal(policy: Policy, evidence: Evidence, now: number): Proposal | undefined {
+  const pending = pendingPlan(policy, now);
+  return pending && isCommitted(policy, pending.plan)
+    ? pendingProposal(policy, evidence, pending, now)
+    : undefined;
 }
 
 export function showProposal({ statusFields }: Proposal): PolicyUpdate {
   return ({ plan: _, imbalance: __, ...status }) => ({ ...status, ...statusFields });
 }
 
-function newProposal({ uid, spec, generation }: Policy, live: LivePlan, now: number): Proposal {
+function newProposal(
+  { uid, spec, generation }: Policy,
+  { live, cpuShortages }: Evidence,
+  now: number,
+): Proposal {
   const { plan } = live;
-  // A plan can be approved only if all of it fits in `status.plan`. Leave any excess migrations to the next
-  // plan.
-  const storable = withinCompanionLimit(plan.migrations, MAX_PLANNED_COMPANIONS);
-  const latestPlan = spec.mode === 'Approve' ? { ...plan, migrations: storable } : plan;
+  // Shortages are read for an automatic policy only while its window is closed.
+  const isKept = spec.mode === 'Automatic' && deservesKeeping(basisOf(live), cpuShortages);
+  const keptUntil = isKept ? endOfNextWindow(spec.windows, now) : undefined;
+  const isReadBack = spec.mode === 'Approve' || keptUntil !== undefined;
+  const latestPlan = isReadBack ? storablePart(plan) : plan;
   const time = formatTime(now);
   const id = planId(uid, generation, time, latestPlan.migrations);
   const fields = planStatusFields(latestPlan, id, time);
-  const basis = basisOf({ ...live, plan: latestPlan });
-  const waiting = spec.mode === 'Approve' && fields.plan;
+  const basis = withBusyGuests(basisOf({ ...live, plan: latestPlan }), live);
+  const waiting = isReadBack &&
+    fields.plan && {
+      ...withSpecDigest(withBasis(fields.plan, basis), spec),
+      ...(keptUntil && { keptUntil: formatTime(keptUntil) }),
+    };
   return {
     latestPlan,
     shownPlan: latestPlan,
     basis,
-    statusFields: waiting ? { ...fields, plan: withSpecDigest(withBasis(waiting, basis), spec) } : fields,
+    statusFields: waiting ? { ...fields, plan: waiting } : fields,
     id,
     migrations: latestPlan.migrations,
     approved: false,
+    isKept: keptUntil !== undefined,
     expires: now + specDuration(spec.approvalTimeout, 'spec.approvalTimeout'),
   };
 }
 
+/** Leaves the migrations that do not fit in `status.plan` to the next plan. */
+function storablePart(plan: Plan): Plan {
+  const migrations = withinCompanionLimit(
+    plan.migrations.slice(0, MAX_STORED_MIGRATIONS),
+    MAX_PLANNED_COMPANIONS,
+  );
+  return migrations.length < plan.migrations.length ? { ...plan, migrations, leavesWork: true } : plan;
+}
+
 function pendingProposal(
   policy: Policy,
-  live: LivePlan,
-  { plan, expires }: { readonly plan: PlanStatus; readonly expires: number },
+  evidence: Evidence,
+  { plan, expires }: PendingPlan,
   now: number,
 ): Proposal {
-  const { latestPlan, statusFields } = newProposal(policy, live, now);
-  const basis = storedBasis(plan, live);
+  const { latestPlan, statusFields } = newProposal(policy, evidence, now);
+  const basis = presentBasis(plan, evidence.live, evidence.cpuShortages);
   return {
     latestPlan,
     shownPlan: withStoredMigrations(latestPlan, plan, basis),
     basis,
     statusFields: {
       ...withPredictionsOf(policy.status, statusFields),
-      plan: withSpecDigest(withRecoveredBasis(plan, basis), policy.spec),
+      // A relief is stored with its present basis, so that it outlasts the next dip.
+      plan: withSpecDigest(basis.relieves.length > 0 ? withBasis(plan, basis) : plan, policy.spec),
     },
     id: plan.id,
     // Start nothing while cluster data is missing. The plan stays pending for the next evaluation.
     migrations: latestPlan.result.kind === 'Undecided' ? [] : movesOf(plan),
-    approved: isApproved(policy, plan),
+    approved: policy.spec.mode === 'Approve' && isApproved(policy, plan),
+    isKept: plan.keptUntil !== undefined,
     expires,
   };
 }

@@ -3,7 +3,7 @@ import { assessPolicy, withDisplaced } from './assess-policy.ts';
 import { decideActivity } from './decide-activity.ts';
 import type { EvaluationContext } from './evaluation-context.ts';
 import { evaluationOf, publishFindings, reportFindings } from './findings.ts';
-import { approvedProposal, propose, showProposal } from './propose.ts';
+import { committedProposal, propose, showProposal } from './propose.ts';
 import { recordLoads } from './refresh-loads.ts';
 
 /**
@@ -18,7 +18,7 @@ export async function refreshStatus(context: EvaluationContext, nextEvaluationTi
   const { live, before } = assessment;
   const now = clock.now();
   const proposal =
-    approvedProposal(record.policy, live, now) ?? propose(record.policy, live, now, assessment.recentLoads);
+    committedProposal(record.policy, assessment, now) ?? propose(record.policy, assessment, now);
   const { imbalancedSince: _, ...found } = evaluationOf(proposal.shownPlan, before.evaluation, now);
   // Only an evaluation starts a stabilization window. A refresh ends it if it finds the cluster balanced.
   const since = found.result === 'Balanced' ? undefined : before.evaluation?.imbalancedSince;

@@ -1,17 +1,13 @@
-import { withGuestsMoved } from '../../balancing/capacity/model/what-if.ts';
+import { clusterAfter } from '../../balancing/capacity/model/after-migrations.ts';
 import { type StepObstacle, unreadNodeAdvice } from '../../balancing/constraints/recheck.ts';
-import { hasBeenBusy } from '../../balancing/load/lasting-load.ts';
-import { currentLoad } from '../../balancing/load/load.ts';
-import type { LoadSample } from '../../balancing/load/load-history.ts';
 import { accountMemory } from '../../balancing/load/memory-account.ts';
-import { type Cluster, withStats } from '../../balancing/model/cluster.ts';
-import { type PlannedMigration, targetsOf } from '../../balancing/model/plan.ts';
-import { type PlanBasis, relievesNode } from '../../balancing/model/plan-basis.ts';
+import type { PlannedMigration } from '../../balancing/model/plan.ts';
+import { coversBasis, type PlanBasis, relievesNode } from '../../balancing/model/plan-basis.ts';
 import { nodesOutOfMemory } from '../../balancing/model/urgency.ts';
 import { isInterdependent, obstaclesAtEnd } from '../../balancing/review/end-of-plan.ts';
 import { basisOf, preflightSettings } from '../../balancing/review/preflight-settings.ts';
 import { indexCluster } from '../../balancing/rules/cluster-index.ts';
-import { addTo } from '../../lib/collections.ts';
+import { minBy } from '../../lib/collections.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
 import { nameOf } from '../../migrations/record/companions.ts';
 import { checkStep } from '../../migrations/run/preflight.ts';
@@ -20,30 +16,38 @@ import { halfwayLimits } from './halfway-guests.ts';
 interface WaitingPlan {
   readonly migrations: readonly PlannedMigration[];
   readonly basis: PlanBasis;
-  readonly isApproved: boolean;
+  /** Whether the plan is approved or kept for a window, so that it runs even if a migration has to be skipped. */
+  readonly isCommitted: boolean;
 }
 
+/** A task comes before a busy target, because a backup also raises the load. */
+const PRECEDENCE: Readonly<Record<StepObstacle['kind'], number>> = {
+  Lasting: 0,
+  Task: 1,
+  Unexplained: 2,
+  Busy: 3,
+};
+
 /**
- * Takes a plan through the preflight check step by step, and then checks the limits at its end. Returns the gravest
- * obstacle, or undefined if the plan can run now.
- *
- * @param recent The recorded loads, which tell a busy target from a burst.
+ * Takes a plan through the preflight check step by step, and then checks the limits at its end. Returns the obstacle
+ * that decides, or undefined if the plan can run now.
  */
 export function replayPlan(
-  { migrations, basis, isApproved }: WaitingPlan,
+  { migrations, basis, isCommitted }: WaitingPlan,
   live: LivePlan,
-  recent: readonly LoadSample[],
 ): StepObstacle | undefined {
   const settings = preflightSettings(live, basis);
   const run = { settings, halfwayLimits: halfwayLimits(live, migrations, basis) };
   const lacksMemory = nodesOutOfMemory(live.plan).some((node) => relievesNode(basis, node));
-  let cluster = live.clusterWithCooldowns;
+  const atStart = indexCluster(live.clusterWithCooldowns, settings);
+  const started: PlannedMigration[] = [];
   const steps = migrations.map((migration) => {
-    const found = obstacleTo({ migration, run, cluster });
+    const found = obstacleTo({ migration, run, cluster: clusterAfter(started, atStart) });
     // The run skips a migration that no other one counts on. Only a lack of memory cannot wait for a lock to end.
-    const isLost = found?.kind === 'Lasting' || (found?.kind === 'Passing' && lacksMemory);
-    const isSkipped = isApproved && isLost && !isInterdependent(migration, migrations);
-    if (!isSkipped) cluster = clusterAfter(migration, cluster);
+    const isLost =
+      found !== undefined && (found.kind === 'Lasting' || (found.kind !== 'Busy' && lacksMemory));
+    const isSkipped = isCommitted && isLost && !isInterdependent(migration, migrations);
+    if (!isSkipped) started.push(migration);
     return { migration, found, isSkipped };
   });
   const remaining = steps.filter(({ isSkipped }) => !isSkipped);
@@ -51,19 +55,14 @@ export function replayPlan(
   const index = indexCluster(accountMemory(live.cluster, settings), settings);
   const latest = basisOf(live);
   const hasAlternative =
-    latest.repairedGuests >= basis.repairedGuests &&
-    basis.relieves.every(({ node }) => relievesNode(latest, node)) &&
+    coversBasis(latest, basis) &&
     (live.plan.migrations.length < migrations.length ||
       obstaclesAtEnd(live.plan.migrations, latest, index, false).length === 0);
   const all = [
     ...(remaining.length > 0 ? remaining : steps).flatMap(({ found }) => found ?? []),
     ...obstaclesAtEnd(possible, basis, index, !hasAlternative),
   ];
-  return (
-    all.find(({ kind }) => kind === 'Lasting') ??
-    all.find((each) => each.kind === 'Busy' && hasBeenBusy(each, cluster, recent)) ??
-    (all[0] && { ...all[0], kind: 'Passing' })
-  );
+  return minBy(all, ({ kind }) => PRECEDENCE[kind]);
 }
 
 /** Names the guest of an obstacle. While one of its nodes cannot be read, the obstacle is not known to last. */
@@ -76,19 +75,6 @@ function obstacleTo(step: Parameters<typeof checkStep>[0]): StepObstacle | undef
     ({ name, availability }) => availability === 'Unknown' && [source, target].includes(name),
   );
   return unread
-    ? { kind: 'Passing', reason, heldOn: source, advice: unreadNodeAdvice(unread.name) }
+    ? { kind: 'Unexplained', reason, heldOn: source, advice: unreadNodeAdvice(unread.name) }
     : { ...found, reason };
-}
-
-/** Predicts the cluster once its statistics show a migration. */
-function clusterAfter(migration: PlannedMigration, cluster: Cluster): Cluster {
-  const targets = targetsOf([migration]);
-  const addedCpus = new Map<string, number>();
-  for (const guest of cluster.guests.filter(({ vmid }) => targets.has(vmid))) {
-    addTo(addedCpus, guest.node, -currentLoad(guest).busyCpus);
-    addTo(addedCpus, migration.target, currentLoad(guest).busyCpus);
-  }
-  return withStats(withGuestsMoved(cluster, targets), ({ name, stats }) => ({
-    cpuUsedShare: stats.cpuUsedShare + (addedCpus.get(name) ?? 0) / stats.cpuThreads,
-  }));
 }

@@ -1,4 +1,3 @@
-import { BUSY_MS } from '../../balancing/load/lasting-load.ts';
 import { awaitsStatistics } from '../../balancing/stages/after-failures.ts';
 import { withJitter } from '../../lib/backoff.ts';
 import { formatTimeAfter } from '../../lib/timestamp.ts';
@@ -7,9 +6,10 @@ import { isApproved, isEvaluationRequested, type Policy, type PolicyUpdate } fro
 import { specDuration } from '../settings.ts';
 import type { Activity } from '../status/activity.ts';
 import { nextOpening } from './closed-nodes.ts';
-import { RECHECK_MS } from './decide-activity.ts';
+import { recheckTime } from './decide-activity.ts';
 import type { EvaluationContext, PolicyScratch } from './evaluation-context.ts';
 import type { Findings } from './findings.ts';
+import { GRACE_MS } from './review-plan.ts';
 
 const INTERVAL_JITTER = 0.1;
 /** How soon a policy plans again if an unfinished exchange has left a node too full. */
@@ -55,9 +55,9 @@ export function evaluationDelayMs(
 
 export function scheduleEvaluation(context: EvaluationContext, found: Findings, now: number): PolicyUpdate {
   const { delay } = found.proposal;
-  const mayBeBurst = delay !== undefined && now - (delay.byLoadSince ?? delay.since) < BUSY_MS;
+  const mayBeBurst = delay !== undefined && now - delay.since < GRACE_MS;
   const time = Math.min(
-    mayBeBurst ? now + RECHECK_MS : Number.POSITIVE_INFINITY,
+    mayBeBurst ? recheckTime(delay, now) : Number.POSITIVE_INFINITY,
     nextEvaluation(context.record.policy, now, context.random),
     nextReliefAttempt(found.live, found.activity, now),
     nextOpening(found.live.plan, found.closures, found.inventory.proxmoxTime, now),

@@ -48,13 +48,18 @@ export type Activity =
       /** Set if a window is still open, but leaves too little time for the plan's exchange. */
       readonly closes?: number;
       readonly request?: ApprovalRequest | undefined;
-      readonly approvedPlanId?: string | undefined;
+      /** The approved plan, and a phrase for what it has to be when the window opens. */
+      readonly approved?: { readonly planId: string; readonly condition: string } | undefined;
     }
-  /** `delay` is set if an approved plan waits for the end of a burst or a lock. */
+  /** `delay` is set if an approved or kept plan waits for the end of a burst or a lock. */
   | {
       readonly kind: 'Stabilizing';
       readonly until: number;
-      readonly delay?: { readonly reason: string; readonly advice: string | undefined };
+      readonly delay?: {
+        readonly reason: string;
+        readonly advice?: string | undefined;
+        readonly isApproved: boolean;
+      };
     }
   | ApprovalRequest
   | ({ readonly kind: 'ClusterHeld' } & ClusterHolder)
@@ -132,9 +137,10 @@ function explain(activity: Idle, terms: SettingTerms): Explanation {
         ),
       };
     case 'OutsideWindow': {
-      const { request, approvedPlanId: id } = activity;
-      const approved = id && `Plan ${id} is approved, and runs then if it is still needed and harmless.`;
-      const details = request ? describeWait(explain(request, terms)) : approved;
+      const { request, approved } = activity;
+      const details = request
+        ? describeWait(explain(request, terms))
+        : approved && `Plan ${approved.planId} is approved, and runs then if it is ${approved.condition}.`;
       if (activity.closes === undefined) return { ...closedWindowWait(activity.opens), details };
       return {
         cause: `The window closes at ${formatTime(activity.closes)}, too soon to finish an exchange of guests.`,
@@ -142,12 +148,15 @@ function explain(activity: Idle, terms: SettingTerms): Explanation {
       };
     }
     case 'Stabilizing':
-      if (activity.delay !== undefined)
+      if (activity.delay !== undefined) {
+        const { reason, advice, isApproved } = activity.delay;
+        const state = isApproved ? 'approved' : 'planned';
         return {
-          cause: `The approved plan cannot start yet: ${activity.delay.reason}.`,
-          advice: activity.delay.advice,
-          until: untilTime(activity.until, (time) => `It stays approved, and is checked again at ${time}.`),
+          cause: `The ${isApproved ? 'approved plan' : 'relief'} cannot start yet: ${reason}.`,
+          advice,
+          until: untilTime(activity.until, (time) => `It stays ${state}, and is checked again at ${time}.`),
         };
+      }
       return {
         cause: 'Guests migrate if the imbalance lasts',
         until: untilTime(activity.until, (time) => `until ${time}.`),

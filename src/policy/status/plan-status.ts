@@ -124,6 +124,7 @@ function planStatus(plan: Plan, planId: string, time: string): PlanStatus {
     strategy,
     ...(predicted !== undefined && { predictedImbalance: formatPercent(predicted) }),
     migrationCount: migrations.length,
+    ...(plan.leavesWork && { leavesWork: true }),
     ...(countsTowardsDailyLimit !== undefined && { countsTowardsDailyLimit }),
     migrations: stored.map(planEntry),
     blocked: blockedEntries(plan.skipped),

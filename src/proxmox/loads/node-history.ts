@@ -5,6 +5,7 @@ import {
   type OnlineNode,
   onlineNodes,
 } from '../../balancing/model/cluster.ts';
+import type { CpuMinute } from '../../balancing/review/cpu-shortage.ts';
 import { NEVER_ABORTED } from '../../lib/abort.ts';
 import { getOrCreate, sum, sumBy } from '../../lib/collections.ts';
 import { DAY_MS } from '../../lib/duration.ts';
@@ -58,6 +59,20 @@ export type NodeHistories = ReadonlyMap<string, NodeHistory>;
 export async function readNodeMinutes(reader: BoundReader, node: string): Promise<readonly NodeMinute[]> {
   const read = reader.read(nodeMinutes, apiPath('nodes', node, 'rrddata'), { timeframe: 'hour' });
   return (await ifReadable(read, reader.signal))?.data ?? [];
+}
+
+/** Reads a node's CPU use in the last hour, oldest first. Returns undefined if Proxmox has none to show. */
+export async function readCpuMinutes(
+  reader: BoundReader,
+  node: string,
+): Promise<readonly CpuMinute[] | undefined> {
+  const minutes = await readNodeMinutes(reader, node);
+  if (minutes.every(({ cpu }) => cpu === undefined)) return undefined;
+  return minutes.map(({ time, cpu, pressurecpusome: percent }) => ({
+    time: time * 1_000,
+    usedShare: cpu,
+    pressure: percent && percent / 100,
+  }));
 }
 
 const MAX_MINUTES = 60;

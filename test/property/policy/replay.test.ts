@@ -55,19 +55,23 @@ function drawCluster(seed: number): Cluster {
 }
 
 describe('the replay of a waiting plan', () => {
-  for (const strategy of ['Cslb', 'Optimize']) {
-    it(`accepts every fresh plan of ${strategy} @extended @sampled`, () => {
+  for (const [title, strategy, repeatsRounds] of [
+    ['plan of Cslb', 'Cslb', false],
+    ['plan of Cslb with several rounds', 'Cslb', true],
+    ['plan of Optimize', 'Optimize', false],
+  ] as const) {
+    it(`accepts every fresh ${title} @extended @sampled`, () => {
       const runs = sampledRuns(60);
       let plans = 0;
       const property = fc.property(
         fc.noShrink(fc.noBias(fc.nat())),
         fc.constantFrom(...SPECS),
         (seed, spec) => {
-          const made = planWith(drawCluster(seed), { strategy, ...spec });
+          const made = planWith(drawCluster(seed), { strategy, ...spec }, { repeatsRounds });
           const { migrations } = made.plan;
           const live = { ...made, clusterWithCooldowns: made.cluster, coolingUntil: undefined };
           plans += Number(migrations.length > 0);
-          expect(replayPlan({ migrations, basis: basisOf(made), isApproved: false }, live, [])).to.equal(
+          expect(replayPlan({ migrations, basis: basisOf(made), isCommitted: false }, live)).to.equal(
             undefined,
           );
         },

@@ -9,7 +9,7 @@ import type { FakeTask, HaScript, StartFault, TaskScript } from './fake-task.ts'
 
 export type ProxmoxCall = Exclude<
   keyof ProxmoxCluster,
-  'loadHistory' | 'readCpuHistory' | 'readPastLoads' | 'user' | 'activeEndpoint' | 'close'
+  'loadHistory' | 'readCpuHistory' | 'readCpuMinutes' | 'readPastLoads' | 'user' | 'activeEndpoint' | 'close'
 >;
 
 /**

@@ -93,13 +93,15 @@ describe('a plan that awaits approval', () => {
     expect(await run(60)).to.deep.equal(BOTH);
   });
 
-  it('is withdrawn once the cluster is balanced', async () => {
+  it('is withdrawn once the cluster has been balanced for five minutes', async () => {
     const { proxmox, run, status } = byOperator({ mode: 'Approve', interval: '10s' });
     await run(1);
     expect(status().activity).to.equal('AwaitingApproval');
     for (let node = 1; node <= NODE_COUNT; node += 1)
       showNode(proxmox, `pve${node}`, { ...using(50), cpuUsedShare: 0.2, loadAverage: [3, 3, 3] });
-    await run(12);
+    await run(290);
+    expect(status().plan?.migrationCount).to.be.above(0);
+    await run(32);
     expect(status().plan?.migrations ?? []).to.deep.equal([]);
   });
 

@@ -1343,10 +1343,33 @@ spec:
                       type: string
                       format: date-time
                       maxLength: 20
+                    keptUntil:
+                      description: Set while an automatic policy keeps a relief of CPU for its next window, which ends then.
+                      type: string
+                      format: date-time
+                      maxLength: 20
+                    leavesWork:
+                      description: Set if a plan that waits ends before the job is done, so that another will follow.
+                      type: boolean
+                    delay:
+                      description: Operator's bookkeeping. What holds up a waiting plan.
+                      type: object
+                      required: [cause, since]
+                      properties:
+                        cause:
+                          description: A change of the cluster, a running task, or a lock or outage that no task explains.
+                          type: string
+                          enum: [Change, Task, Unexplained]
+                          maxLength: 11
+                        since:
+                          description: When the delay began.
+                          type: string
+                          format: date-time
+                          maxLength: 20
                     specDigest:
                       description: >-
-                        Operator's bookkeeping. In Approve mode, a digest of the spec, so that reapplying an
-                        equivalent spec keeps the plan valid.
+                        Operator's bookkeeping. A digest of the spec, so that reapplying an
+                        equivalent spec keeps a waiting plan valid.
                       type: string
                       maxLength: 12
                     strategy:
@@ -1359,7 +1382,7 @@ spec:
                       type: string
                       maxLength: 16
                     basis:
-                      description: Operator's bookkeeping. What a plan for approval was made for.
+                      description: Operator's bookkeeping. What a waiting plan was made for.
                       type: object
                       required: [relieves, isSharedRelief, isUrgent, repairedGuests, controlPlanesMayLeave]
                       properties:
@@ -1385,6 +1408,16 @@ spec:
                               isAboveLimit:
                                 description: Whether the node was above `relieveAbove`.
                                 type: boolean
+                              busyVmids:
+                                description: The node's busiest guests when it was last short of CPU.
+                                type: array
+                                maxItems: 8
+                                x-kubernetes-list-type: atomic
+                                items:
+                                  description: A VMID.
+                                  type: integer
+                                  minimum: 100
+                                  maximum: 999999999
                         isSharedRelief:
                           description: Whether Cslb has used the relief of Optimize.
                           type: boolean

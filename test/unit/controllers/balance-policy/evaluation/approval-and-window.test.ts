@@ -5,6 +5,8 @@ import { createPolicyWorld } from '../../../../support/policies/policy-world.ts'
 
 const HOUR = 3_600_000;
 const NIGHTLY = { schedule: '0 6 * * *', duration: '2h' };
+/** The guests whose migrations balance the cluster, in the plan's order. */
+const WHOLE_JOB = [100, 200, 101, 201, 102];
 
 /** Makes a plan at midnight, from which all hours count. By default, it can be approved for 24 hours. */
 async function planAtMidnight(own: object = {}) {
@@ -42,7 +44,7 @@ describe('a plan for approval with migration windows', () => {
     expect(moved()).to.deep.equal([]);
     await runUntil(30.1);
 
-    expect(moved()).to.deep.equal([100, 200]);
+    expect(moved()).to.deep.equal(WHOLE_JOB);
   });
 
   it('keeps its approval if its guests stop for three minutes before the window', async () => {
@@ -50,11 +52,11 @@ describe('a plan for approval with migration windows', () => {
     const { world, runUntil, approve, moved } = await planAtMidnight({ windows, interval: '1m' });
     approve();
     for (const status of ['stopped', 'running']) {
-      for (const vmid of [100, 200]) Object.assign(world.proxmox.guests.get(vmid) ?? {}, { status });
+      for (const vmid of WHOLE_JOB) Object.assign(world.proxmox.guests.get(vmid) ?? {}, { status });
       await world.run(180_000);
     }
     await runUntil(0.25);
-    expect(moved()).to.deep.equal([100, 200]);
+    expect(moved()).to.deep.equal(WHOLE_JOB);
   });
 
   for (const [what, window, opens] of [
@@ -69,7 +71,7 @@ describe('a plan for approval with migration windows', () => {
       expect(moved()).to.deep.equal([]);
       await runUntil(opens + 0.1);
 
-      expect(moved()).to.deep.equal([100, 200]);
+      expect(moved()).to.deep.equal(WHOLE_JOB);
     });
   }
 
@@ -79,7 +81,7 @@ describe('a plan for approval with migration windows', () => {
     approve();
     await runUntil(30.1);
 
-    expect(moved()).to.deep.equal([100, 200]);
+    expect(moved()).to.deep.equal(WHOLE_JOB);
   });
 
   it('does not run if the approval comes after approvalTimeout, but before the plan is replaced', async () => {
@@ -113,7 +115,7 @@ describe('a plan for approval with migration windows', () => {
     await stayDownUntil(9);
     await runUntil(30.1);
 
-    expect(moved()).to.deep.equal([100, 200]);
+    expect(moved()).to.deep.equal(WHOLE_JOB);
   });
 
   it('is replaced at once if its approval is removed after approvalTimeout', async () => {
@@ -142,7 +144,7 @@ describe('a plan for approval with migration windows', () => {
     approve();
     await runUntil(30.1);
 
-    expect(moved()).to.deep.equal([100, 200]);
+    expect(moved()).to.deep.equal(WHOLE_JOB);
   });
 
   it('brings no evaluation forward once its run has used the approval up', async () => {

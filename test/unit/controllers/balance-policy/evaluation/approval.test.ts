@@ -13,6 +13,8 @@ import { createPolicyWorld, type PolicyWorld } from '../../../../support/policie
 const MINUTE = 60_000;
 const HOUR = 60 * MINUTE;
 const APPROVE = 'pve-cslb.io/approve';
+/** The guests whose migrations balance the cluster, in the plan's order. */
+const WHOLE_JOB = [100, 200, 101, 201, 102];
 
 async function begin(spec: object = {}): Promise<PolicyWorld> {
   const world = createPolicyWorld();
@@ -86,7 +88,7 @@ describe('a policy with the mode Approve', () => {
   });
 
   it('executes exactly the approved plan, once, and replans after it', async () => {
-    const world = await begin();
+    const world = await begin({ maxMigrations: 2 });
     const plan = planOf(world);
     const moves = world.policy().status?.plan?.migrations.map(({ vmid }) => vmid);
     approve(world, plan);
@@ -101,8 +103,25 @@ describe('a policy with the mode Approve', () => {
     expectConsistentRecord(world);
   });
 
-  it('balances the cluster with one approval after the other', async () => {
+  it('balances the cluster with one approval', async () => {
     const world = await begin();
+    expect(messageOf(world, 'Ready')).to.not.include('More migrations');
+    approve(world, planOf(world));
+    await world.run(HOUR);
+
+    expect(conditionOf(world, 'Ready')).to.equal('True Balanced');
+  });
+
+  it('says that more will follow if maxMigrations ends its plan, also at later evaluations', async () => {
+    const world = await begin({ maxMigrations: 3 });
+    await world.run(10 * MINUTE);
+
+    expect(world.policy().status?.plan).to.include({ migrationCount: 3, leavesWork: true });
+    expect(messageOf(world, 'Ready')).to.include('More migrations will follow in a further plan.');
+  });
+
+  it('balances the cluster with one approval after the other', async () => {
+    const world = await begin({ maxMigrations: 2 });
     for (let approvals = 0; approvals < 5 && !isBalanced(world); approvals += 1) {
       approve(world, planOf(world));
       await world.run(
@@ -212,7 +231,7 @@ describe('a policy with the mode Approve', () => {
     await world.run(4 * HOUR);
 
     expect(world.policy().status?.lastHandledApproval).to.equal(plan);
-    expect(world.proxmox.requests).to.have.lengthOf(2);
+    expect(world.proxmox.requests.map(({ vmid }) => vmid)).to.deep.equal(WHOLE_JOB);
   });
 
   it('gives up its plan once the cluster is balanced, or none of its moves is possible', async () => {
@@ -244,7 +263,9 @@ describe('a policy with the mode Approve', () => {
 
     for (const guest of world.proxmox.guests.values()) Object.assign(guest, { lock: undefined });
     await world.run(2 * MINUTE);
-    expect(world.proxmox.requests.map(({ vmid }) => vmid)).to.deep.equal([100, 200]);
+    expect(world.proxmox.requests.map(({ vmid }) => vmid)).to.include.members([100, 200]);
+    await world.run(5 * MINUTE);
+    expect(world.proxmox.requests.map(({ vmid }) => vmid)).to.deep.equal(WHOLE_JOB);
   });
 
   it('offers the same migrations under a new ID once the approval is used up', async () => {
@@ -277,7 +298,7 @@ describe('a policy with the mode Approve', () => {
   it('says in an Event why it has discarded an approval', async () => {
     const world = await begin();
     const plan = planOf(world);
-    for (const vmid of [100, 200]) Object.assign(world.proxmox.guests.get(vmid) ?? {}, { status: 'stopped' });
+    for (const vmid of WHOLE_JOB) Object.assign(world.proxmox.guests.get(vmid) ?? {}, { status: 'stopped' });
     approve(world, plan);
     await world.run(MINUTE);
     expect(JSON.stringify(world.events)).to.match(
@@ -330,7 +351,7 @@ describe('a policy with the mode Approve', () => {
     await world.run(5 * MINUTE);
 
     expect(world.policy().status?.lastHandledApproval).to.equal(plan);
-    expect(world.proxmox.requests).to.have.lengthOf(2);
+    expect(world.proxmox.requests.map(({ vmid }) => vmid)).to.deep.equal(WHOLE_JOB);
   });
 
   it('executes an approved plan immediately, whatever else there is to say of the policy', async () => {
@@ -342,16 +363,16 @@ describe('a policy with the mode Approve', () => {
     approve(world, planOf(world));
     await world.run(5 * MINUTE);
 
-    expect(world.proxmox.requests).to.have.lengthOf(2);
+    expect(world.proxmox.requests.map(({ vmid }) => vmid)).to.deep.equal(WHOLE_JOB);
   });
 
   it('drops the approved moves that are not possible any more, and executes the others', async () => {
     const world = await begin();
     Object.assign(world.proxmox.guests.get(100) ?? {}, { status: 'stopped' });
     approve(world, planOf(world));
-    await world.run(10 * MINUTE, () => outcomes(world).length === 1);
+    await world.run(10 * MINUTE, () => outcomes(world).length === WHOLE_JOB.length - 1);
     await world.run(MINUTE);
 
-    expect(world.proxmox.requests.map(({ vmid }) => vmid)).to.deep.equal([200]);
+    expect(world.proxmox.requests.map(({ vmid }) => vmid)).to.deep.equal([200, 101, 201, 102]);
   });
 });

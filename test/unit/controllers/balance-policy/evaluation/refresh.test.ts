@@ -153,7 +153,8 @@ describe('a refresh of the status between evaluations', () => {
   });
 
   it('keeps a plan that awaits approval, and an approval then starts it', async () => {
-    const world = await evaluated({ mode: 'Approve' });
+    // A longer plan would have pve6 as a target.
+    const world = await evaluated({ mode: 'Approve', maxMigrations: 2 });
     const { plan } = statusOf(world);
     setOffline(world, 'pve6');
     await world.run(SECOND);

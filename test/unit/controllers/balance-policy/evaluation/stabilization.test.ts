@@ -279,7 +279,7 @@ describe('a policy with windows', () => {
     expect(world.proxmox.requests).to.deep.equal([]);
     expect(conditionOf(world, 'Ready')).to.equal('True OutsideWindow');
     expect(messageOf(world, 'Ready')).to.include('opens at 2026-01-01T03:00:00Z');
-    expect(world.policy().status?.plan?.migrations).to.have.lengthOf(2);
+    expect(world.policy().status?.plan?.migrations).to.have.lengthOf(5);
 
     await world.run(5 * MINUTE);
     expect(world.proxmox.requests).to.not.deep.equal([]);

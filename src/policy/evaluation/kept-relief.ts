@@ -1,0 +1,81 @@
+import type { PlanStatus } from '../../api/generated/balance-policy.ts';
+import type { PlanBasis } from '../../balancing/model/plan-basis.ts';
+import { shortageMs } from '../../balancing/review/cpu-shortage.ts';
+import { shortNodes } from '../../balancing/review/preflight-settings.ts';
+import { abbreviateList } from '../../lib/text/listing.ts';
+import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
+import type { Policy } from '../policy.ts';
+import { planWaits } from '../windows.ts';
+import type { EvaluationContext } from './evaluation-context.ts';
+
+/**
+ * A window is chosen for quiet hours, so a relief of CPU is kept for it although the load ends
+ * (docs/development/decisions/status.md#relief-in-a-window).
+ */
+
+/** For how long each node has been short of CPU, by name. A value is undefined if the node's history is unreadable. */
+export type CpuShortages = ReadonlyMap<string, number | undefined>;
+
+/** A shortage this long is no burst. It is an hour, less the two minutes that Proxmox's history of an hour may lack. */
+export const LASTING_SHORTAGE_MS = 58 * 60_000;
+
+/** Reads the last hour of each node that is short of CPU, if a plan that waits takes guests from it. */
+export async function readCpuShortages(
+  { record, proxmox, signal, clock }: EvaluationContext,
+  live: LivePlan,
+  proxmoxTime: number,
+): Promise<CpuShortages> {
+  const { spec, status } = record.policy;
+  if (spec.mode === 'DryRun' || !planWaits(spec, clock.now())) return new Map();
+  const sources = [...live.plan.migrations, ...(status.plan?.migrations ?? [])].map(({ source }) => source);
+  const reads = shortNodes(live)
+    .filter(({ node, resource }) => resource === 'cpu' && sources.includes(node))
+    .map(async ({ node }) => {
+      const minutes = await proxmox.readCpuMinutes(node, signal);
+      return [node, minutes && shortageMs(minutes, live.settings, proxmoxTime)] as const;
+    });
+  return new Map(await Promise.all(reads));
+}
+
+export function nodesShortFor(milliseconds: number, shortages: CpuShortages): readonly string[] {
+  return [...shortages].filter(([, lastedMs = 0]) => lastedMs >= milliseconds).map(([node]) => node);
+}
+
+/** Returns the nodes whose CPU a plan relieves. */
+export function cpuReliefNodes(basis: Pick<PlanBasis, 'relieves'> | undefined): readonly string[] {
+  return (basis?.relieves ?? []).filter(({ resource }) => resource === 'cpu').map(({ node }) => node);
+}
+
+/** Returns the phrase for what an approved plan has to be when its window opens. */
+export function startCondition(basis: PlanBasis | undefined): string {
+  return `still ${cpuReliefNodes(basis).length > 0 ? 'possible' : 'needed'} and harmless`;
+}
+
+/** Whether a new plan of an automatic policy is kept for the next window. */
+export function deservesKeeping(basis: PlanBasis, shortages: CpuShortages): boolean {
+  const lasting = nodesShortFor(LASTING_SHORTAGE_MS, shortages);
+  return cpuReliefNodes(basis).some((node) => lasting.includes(node));
+}
+
+/** Whether a stored plan has been approved or kept for a window. */
+export function isBoundForWindow({ approvedUntil, keptUntil }: PlanStatus): boolean {
+  return (approvedUntil ?? keptUntil) !== undefined;
+}
+
+/** Says whether a relief of CPU that waits for a window runs in it once the load has ended, or what that depends on. */
+export function describeWindowRelief(
+  { spec }: Policy,
+  plan: PlanStatus,
+  basis: PlanBasis,
+  shortages: CpuShortages,
+): string | undefined {
+  const nodes = cpuReliefNodes(basis);
+  if (nodes.length === 0) return undefined;
+  const relief = `relieves the CPU of ${abbreviateList(nodes)} in the window, even if that load has ended by then`;
+  if (isBoundForWindow(plan)) return `The plan ${relief}.`;
+  if (spec.mode === 'Approve') return `With an approval, the plan ${relief}.`;
+  const unread = nodes.filter((node) => shortages.has(node) && shortages.get(node) === undefined);
+  const condition = `Once the shortage has lasted for an hour, the plan ${relief}.`;
+  if (unread.length === 0) return condition;
+  return `${condition} The CPU history of ${abbreviateList(unread)} could not be read: check rrdcached there.`;
+}

@@ -1,0 +1,162 @@
+import type { PlanStatus } from '../../api/generated/balance-policy.ts';
+import { BUSY_MS, hasBeenQuiet, QUIET_MS } from '../../balancing/load/lasting-load.ts';
+import type { LoadSample } from '../../balancing/load/load-history.ts';
+import { accountMemory } from '../../balancing/load/memory-account.ts';
+import { onlineNodes } from '../../balancing/model/cluster.ts';
+import {
+  coversBasis,
+  type PlanBasis,
+  type RelievedNode,
+  relievesNode,
+} from '../../balancing/model/plan-basis.ts';
+import { migrationsOffFullNodes, movesGuestOff, nodesOutOfMemory } from '../../balancing/model/urgency.ts';
+import { freedCpus, staysShortWithout } from '../../balancing/review/cpu-shortage.ts';
+import { evensOutLoad } from '../../balancing/review/plan-gain.ts';
+import { basisOf, preflightSettings, shortNodes } from '../../balancing/review/preflight-settings.ts';
+import { indexCluster } from '../../balancing/rules/cluster-index.ts';
+import { formatTime } from '../../lib/timestamp.ts';
+import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
+import { movesOf } from './approval.ts';
+import { type CpuShortages, isBoundForWindow, LASTING_SHORTAGE_MS, nodesShortFor } from './kept-relief.ts';
+import { replayPlan } from './replay-plan.ts';
+import { isSamePlan } from './waiting-plan.ts';
+
+/** Decides whether a stored plan goes on waiting (docs/development/decisions/status.md#waiting-plans). */
+
+export interface Review {
+  readonly stored: PlanStatus;
+  readonly basis: PlanBasis;
+  readonly live: LivePlan;
+  /** The loads of the last `QUIET_MS`, as far as they have been recorded. */
+  readonly recentLoads: readonly LoadSample[];
+  readonly cpuShortages: CpuShortages;
+  /** Whether the plan starts without a further decision, because it is approved or kept for a window. */
+  readonly isCommitted: boolean;
+  readonly isWindowClosed: boolean;
+  /** The time on the operator's clock. */
+  readonly now: number;
+}
+
+type StoredDelay = NonNullable<PlanStatus['delay']>;
+
+/** Why a plan must not start now. The plan is replaced once the same cause has lasted for the grace period. */
+export interface Objection extends Pick<StoredDelay, 'cause'> {
+  /** A phrase. */
+  readonly reason: string;
+  readonly advice?: string | undefined;
+  readonly graceMs: number;
+}
+
+/** The grace period, which outlasts a burst or a dip. */
+export const GRACE_MS = BUSY_MS;
+/** The grace period of a plan whose guest is held while another guest could move instead. */
+const HELD_GRACE_MS = 3_600_000;
+/** The grace period is paused. */
+const PAUSED = Number.POSITIVE_INFINITY;
+
+/** Returns why a stored plan must not start now, or undefined if it may. Without data, nothing speaks against it. */
+export function reviewPlan(review: Review): Objection | undefined {
+  if (review.live.plan.result.kind === 'Undecided') return undefined;
+  return whyItHoldsUpRelief(review) ?? whyItCannotRun(review) ?? whyItDoesNotHelp(review);
+}
+
+/** Returns the plan's delay after an objection. The grace period begins anew with another cause. */
+export function delayAfter({ cause }: Objection, { delay }: PlanStatus, now: number): StoredDelay {
+  // A time in the future means that the clock was set back.
+  return delay?.cause === cause && Date.parse(delay.since) <= now ? delay : { cause, since: formatTime(now) };
+}
+
+function changed(reason: string, graceMs: number): Objection {
+  return { cause: 'Change', reason, graceMs };
+}
+
+/** Does the plan hold up something more urgent? */
+function whyItHoldsUpRelief(review: Review): Objection | undefined {
+  const { stored, live } = review;
+  const full = nodesOutOfMemory(live.plan);
+  const [relief] = migrationsOffFullNodes(live.plan);
+  if (relief && !stored.migrations.some(({ source }) => full.includes(source)))
+    return changed(`${relief.source} is out of memory, and is relieved first`, 0);
+  const busy = neglectedNode(review);
+  return busy === undefined ? undefined : changed(`${busy} is short of CPU, and another plan relieves it`, 0);
+}
+
+/** Returns a node that the stored plan would leave short of CPU, if the latest plan does more for it and gives up no relief. */
+function neglectedNode({ stored, basis, live, cpuShortages, isCommitted }: Review): string | undefined {
+  const { plan, cluster, settings } = live;
+  const short = nodesShortFor(isCommitted ? LASTING_SHORTAGE_MS : BUSY_MS, cpuShortages);
+  if (short.length === 0 || !coversBasis(basisOf(live), basis)) return undefined;
+  const isApproved = isCommitted && stored.keptUntil === undefined;
+  return onlineNodes(cluster).find((node) => {
+    const { name } = node;
+    // A partial relief that has its approval is worth more than a better one that may never get one.
+    if (!short.includes(name) || (isApproved && relievesNode(basis, name))) return false;
+    const cpus = freedCpus(name, movesOf(stored), cluster);
+    return freedCpus(name, plan.migrations, cluster) > cpus && staysShortWithout(cpus, node, settings);
+  })?.name;
+}
+
+/** Can the plan run? */
+function whyItCannotRun(review: Review): Objection | undefined {
+  const { stored, basis, live, isCommitted, isWindowClosed } = review;
+  if (stored.migrationCount === 0) return changed('it has no migration', 0);
+  const found = replayPlan({ migrations: movesOf(stored), basis, isCommitted }, live);
+  if (found === undefined) return undefined;
+  const { reason } = found;
+  const isPlannedAgain = isSamePlan(live.plan.migrations, stored);
+  switch (found.kind) {
+    case 'Lasting':
+      // The planner has the last word on its own fresh plan. Otherwise that plan would replace itself for ever.
+      if (isPlannedAgain && replayLatest(live)?.kind === 'Lasting') return undefined;
+      return changed(reason, isCommitted && isWindowClosed ? GRACE_MS : 0);
+    case 'Busy':
+      if (!isPlannedAgain) return changed(reason, GRACE_MS);
+      // The planner has just checked the target itself, but Optimize's averages lag behind one that has become busy.
+      return preflightSettings(live).strategy === 'Optimize' ? changed(reason, PAUSED) : undefined;
+    case 'Task': {
+      // A node that is out of memory cannot wait for hours, unless nobody may be there to approve another plan.
+      const isPressing = migrationsOffFullNodes(live.plan).length > 0 && stored.approvedUntil === undefined;
+      return { cause: 'Task', reason, graceMs: isPressing ? HELD_GRACE_MS : PAUSED };
+    }
+    case 'Unexplained': {
+      const isDispensable = movesGuestOff(live.plan, found.heldOn) || whyItDoesNotHelp(review) !== undefined;
+      const graceMs = isDispensable ? HELD_GRACE_MS : PAUSED;
+      return { cause: 'Unexplained', reason, advice: found.advice, graceMs };
+    }
+  }
+}
+
+function replayLatest(live: LivePlan) {
+  return replayPlan({ migrations: live.plan.migrations, basis: basisOf(live), isCommitted: false }, live);
+}
+
+/** Does the plan still help? */
+function whyItDoesNotHelp(review: Review): Objection | undefined {
+  const { stored, basis, live } = review;
+  const { plan, cluster, settings } = live;
+  const needless = 'the present load does not need it';
+  if (isSamePlan(plan.migrations, stored) || (basis.repairedGuests > 0 && plan.unmet.before > 0))
+    return undefined;
+  // A relief has had its grace, because the recorded loads show that its nodes have been quiet for a while.
+  if (basis.relieves.length > 0)
+    return basis.relieves.some((relief) => isReliefNeeded(relief, review)) ? undefined : changed(needless, 0);
+  if (plan.result.kind === 'Balanced' && plan.migrations.length === 0) return changed(needless, GRACE_MS);
+  const index = indexCluster(accountMemory(cluster, settings), settings);
+  return evensOutLoad(movesOf(stored), plan, index)
+    ? undefined
+    : changed('it would no longer make the load more even', GRACE_MS);
+}
+
+function isReliefNeeded(relief: RelievedNode, { stored, live, recentLoads, now }: Review): boolean {
+  const { node, resource, busyVmids = [] } = relief;
+  const isStillThere = (vmid: number) =>
+    [...live.cluster.guests, ...live.cluster.unreadable].some(
+      (guest) => guest.vmid === vmid && guest.node === node,
+    );
+  // The load is expected to return, unless somebody has moved or deleted one of the guests that caused it.
+  if (resource === 'cpu' && isBoundForWindow(stored) && busyVmids.every(isStillThere)) return true;
+  // The plan itself shows that its nodes were short at its time, even if no load has been recorded.
+  if (now - Date.parse(stored.time) < QUIET_MS) return true;
+  const isShort = shortNodes(live).some((short) => short.node === node && short.resource === resource);
+  return isShort || !hasBeenQuiet(relief, live, recentLoads);
+}
