@@ -111,6 +111,31 @@ export const AREAS: Readonly<Record<string, MutationScope>> = {
       'test/unit/maintenance/drain/{long-copies,plan-guests,room-shortage,shutdown-consent}.test.ts',
     ],
   },
+  'target-limits': {
+    sources: [
+      'src/balancing/constraints/target-limits.ts',
+      'src/balancing/constraints/limit-check.ts',
+      'src/balancing/constraints/kept-room.ts',
+      'src/balancing/constraints/overcommitment.ts#eventualMemoryBytes,containerNeedBytes',
+      'src/balancing/review/end-of-plan.ts',
+    ],
+    tests: [
+      'test/unit/balancing/constraints/{kept-room,room-budgets,target-limits}.test.ts',
+      'test/unit/balancing/review/end-of-plan.test.ts',
+    ],
+  },
+  'guest-history': {
+    sources: [
+      'src/proxmox/loads/dormant-guests.ts',
+      'src/proxmox/loads/guest-past.ts',
+      'src/proxmox/loads/last-run.ts',
+    ],
+    tests: ['test/unit/proxmox/loads/{dormant-guests,last-run}.test.ts'],
+  },
+  'nightly-routines': {
+    sources: ['src/migrations/due-backups.ts', 'src/proxmox/nodes/sleeping-nodes.ts'],
+    tests: ['test/unit/migrations/due-backups.test.ts', 'test/unit/proxmox/nodes/sleeping-nodes.test.ts'],
+  },
   'daily-limit': {
     sources: ['src/balancing/stages/daily-limit.ts', 'src/migrations/record/daily-migrations.ts'],
     tests: [

@@ -7,6 +7,17 @@ const STORES_UNDEFINED = 'It narrows a type. A field that is undefined is not st
 /** The mutants that change no decision. */
 export const HARMLESS: readonly HarmlessMutants[] = [
   {
+    file: 'src/proxmox/loads/dormant-guests.ts',
+    mutants: ['createDormancyCache: queue.length > 0 -> true'],
+    reason: 'An empty batch has had no response, which also ends the loop.',
+  },
+  {
+    file: 'src/proxmox/loads/dormant-guests.ts',
+    mutants: ["createDormancyCache: past.kind === 'Peak' -> true"],
+    reason: 'It narrows a type. Nothing reads the bytes of another kind.',
+  },
+  { file: 'src/proxmox/loads/last-run.ts', mutants: ['stepSecondsOf: first -> true'], reason: NARROWS },
+  {
     file: 'src/controllers/balance-policy/reporting.ts',
     mutants: ['reportFailure: evaluation -> true'],
     reason: STORES_UNDEFINED,

@@ -104,9 +104,7 @@ export function peakBytesOf(rows: UsageRows): number | undefined {
 export function isTooNew(rows: UsageRows, nowSeconds: number): boolean {
   const first = rows.find(({ mem, maxmem }) => (mem ?? maxmem) !== undefined);
   // A row's time is the end of its period.
-  return (
-    first === undefined || rows.length < 2 || nowSeconds - first.time + stepSecondsOf(rows) < WARM_UP_SECONDS
-  );
+  return first === undefined || nowSeconds - first.time + stepSecondsOf(rows) < WARM_UP_SECONDS;
 }
 
 /** Whether a task has started the guest, and no task has stopped it as soon as an update would. */

@@ -1,11 +1,13 @@
 import { expect } from 'chai';
 import { NO_PLACEMENT } from '../../../../src/balancing/model/placement.ts';
 import type { PlannedMigration } from '../../../../src/balancing/model/plan.ts';
+import { OperatorError } from '../../../../src/lib/errors.ts';
 import type { Run } from '../../../../src/migrations/migration-scratch.ts';
 import { plannedStatus, runPreflight } from '../../../../src/migrations/run/preflight.ts';
 import { gib } from '../../../support/balancing/cluster-model.ts';
 import { optimize } from '../../../support/balancing/placement-settings.ts';
 import { changeGuest, showNode, using } from '../../../support/guards/small-cluster.ts';
+import { backupEvery, scheduleOf } from '../../../support/migrations/backup-schedules.ts';
 import { createOwner, type Owner, planned } from '../../../support/migrations/migration-owner.ts';
 
 async function check({ context, proxmox, plan }: Owner, migration: PlannedMigration, run: Partial<Run> = {}) {
@@ -172,6 +174,32 @@ describe('the preflight check of a migration to a node to which another guest is
       });
 
       expect(result.kind === 'Clear' ? result.kind : result.reason).to.match(verdict);
+    });
+  }
+});
+
+describe('the preflight check of a migration before a backup job', () => {
+  const due = async () => scheduleOf([backupEvery('nightly', 1_440, 1)]);
+  const unreadable = () => Promise.reject(new OperatorError('ServerError', 'It fails.'));
+  for (const [situation, read, usedGib, ignoredTies, verdict] of [
+    ['names the job', due, 10, undefined, /^backup job 'nightly' is due/],
+    [
+      'names the job although ties to backups are ignored',
+      due,
+      10,
+      ['BackupJob'],
+      /^backup job 'nightly' is due/,
+    ],
+    ['lets a guest leave a node that is out of memory', due, 99, undefined, /^Clear$/],
+    ['fails if the jobs cannot be read', unreadable, 10, undefined, /^its preflight check failed/],
+    ['passes without the jobs if ties to backups are ignored', unreadable, 10, ['BackupJob'], /^Clear$/],
+  ] as const) {
+    it(situation, async () => {
+      const owner = createOwner();
+      owner.proxmox.readBackupSchedule = read;
+      showNode(owner.proxmox, 'pve1', using(usedGib));
+      const settings = { ...owner.plan([MOVE]).settings, ignoredTies };
+      expect(await verdictOf(owner, MOVE, { settings })).to.match(verdict);
     });
   }
 });

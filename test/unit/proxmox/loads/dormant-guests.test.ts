@@ -60,7 +60,9 @@ function cacheWith({ version = 9, ageSeconds = 30 * DAY, usedGib = {}, tasks = [
     });
     return guests.map(({ vmid }) => {
       const bytes = containerBytes?.get(vmid);
-      return bytes ? `${bytes / gib(1)} GiB` : (sets.find(([, set]) => set?.has(vmid))?.[0] ?? 'Configured');
+      return bytes
+        ? `${(containerBytes.get(vmid) ?? 0) / gib(1)} GiB`
+        : (sets.find(([, set]) => set?.has(vmid))?.[0] ?? 'Configured');
     });
   }
   return { read, asked, forget: cache.forget };
@@ -125,6 +127,8 @@ describe("a guest's need for room", () => {
     ['Configured', 'a VM that has just run on version 8', STOPPED_VM, { version: 8, usedGib: { hour: 9 } }],
     ['Configured', 'a VM that has run today on version 8', STOPPED_VM, { version: 8, usedGib: { day: 9 } }],
     ['Configured', 'a VM that has run within the week', STOPPED_VM, { usedGib: { week: 9 } }],
+    ['Dormant', 'a container whose only task is a backup', STOPPED, { tasks: [['vzdump', DAY]] }],
+    ['Configured', 'a VM that was created stopped a day ago', STOPPED_VM, { ageSeconds: DAY }],
     ['Dormant', 'a VM that has not run', STOPPED_VM, {}],
     ['Dormant', 'a VM without use whose tasks cannot be read', STOPPED_VM, failing('ServerError', /tasks/)],
   ];

@@ -1,5 +1,10 @@
 import { expect } from 'chai';
-import { judgeCoverage, judgeRows, wasStarted } from '../../../../src/proxmox/loads/last-run.ts';
+import {
+  judgeCoverage,
+  judgeRows,
+  stepSecondsOf,
+  wasStarted,
+} from '../../../../src/proxmox/loads/last-run.ts';
 import { gib, guest } from '../../../support/balancing/cluster-model.ts';
 
 const MIB = 2 ** 20;
@@ -30,6 +35,8 @@ describe("a stopped guest's last run", () => {
     ['a small process that a user shut down', PAUSED, [task('qmshutdown', '100')], 'Recent'],
     ['a large process without traffic', large, [], 'Recent'],
     ['a large process during a backup job', large, [task('vzdump', '')], 'Dormant'],
+    ['a large process before a backup job', large, [task('vzdump', '', TIME + 600)], 'Recent'],
+    ['a small process while another guest shut down', PAUSED, [task('qmshutdown', '101')], 'Dormant'],
     ['a large process after a backup job', large, [task('vzdump', '', TIME - 600)], 'Recent'],
     ["a large process during another guest's backup", large, [task('vzdump', '101')], 'Recent'],
     ['a backup that pins all memory', { ...PAUSED, mem: gib(32) }, [task('vzdump', '100')], 'Recent'],
@@ -53,6 +60,10 @@ describe("a stopped guest's last run", () => {
     expect(judgeRows(VM, rows, [task('vzdump', '100')])).to.equal('Recent');
   });
 
+  it('has rows of an unknown length unless there are two', () => {
+    expect([[], [{ time: TIME }], rowsWith({})].map(stepSecondsOf)).to.deep.equal([Infinity, Infinity, 60]);
+  });
+
   it('is Unread if a snapshot has minutes in the place of the week', () => {
     expect(judgeCoverage(rowsWith(PAUSED))).to.equal('Unread');
   });
@@ -63,7 +74,8 @@ describe("a stopped guest's last run", () => {
       task('qmresume', '100'),
       task('qmstart', '100', TIME, 'failed'),
       task('qmstart', '101'),
+      task('vncproxy', '100'),
     ];
-    expect(tasks.map((each) => wasStarted(VM, [each]))).to.deep.equal([true, true, false, false]);
+    expect(tasks.map((each) => wasStarted(VM, [each]))).to.deep.equal([true, true, false, false, false]);
   });
 });
