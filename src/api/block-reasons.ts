@@ -13,7 +13,7 @@ export const BLOCK_REASONS = {
   Template: 'It is a template.',
   NotRunning: 'It is paused, suspended or similar.',
   Locked: 'It is locked, for example by a backup or a snapshot.',
-  BusyWithTask: 'It has a running task, or a backup job of several guests runs on its node.',
+  BusyWithTask: 'It has a running task, or a backup job runs on its node or is about to start.',
   CoolingDown: 'It is in cooldown after its start, a migration or a failed attempt.',
   Settling: 'It has just migrated or started, so its statistics are stale.',
   KubernetesNode: 'Its Kubernetes node, or a fellow control-plane node, is cordoned or not Ready.',

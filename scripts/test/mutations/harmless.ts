@@ -7,6 +7,16 @@ const STORES_UNDEFINED = 'It narrows a type. A field that is undefined is not st
 /** The mutants that change no decision. */
 export const HARMLESS: readonly HarmlessMutants[] = [
   {
+    file: 'src/migrations/due-backups.ts',
+    mutants: ['findDueBackup: !own.some(isDue) -> false', 'findDueBackup: isDue -> true'],
+    reason: 'It saves work. The jobs that are not due are left out again afterwards.',
+  },
+  {
+    file: 'src/proxmox/nodes/sleeping-nodes.ts',
+    mutants: ['createSleepReader: other !== node -> true'],
+    reason: 'A node shares all of its periods with itself, so it never counts as having run.',
+  },
+  {
     file: 'src/proxmox/loads/dormant-guests.ts',
     mutants: ['createDormancyCache: queue.length > 0 -> true'],
     reason: 'An empty batch has had no response, which also ends the loop.',

@@ -260,7 +260,7 @@ export interface BalancePolicySpec {
      */
     readonly overcommit: {
       /**
-       * The memory limit, from 10% to 1000%, or Unlimited. If a node already exceeds it, that node's ratio is the limit. If the load then stays uneven, guests that have run for a day count with their actual usage. Up to 100%, a node also keeps room for the host and for guests that have stopped within a week. At exactly 100%, balancing always counts a container that has run for a day with its actual usage. Defaults to `100%`.
+       * The memory limit, from 10% to 1000%, or Unlimited. If a node already exceeds it, that node's ratio is the limit. If the load then stays uneven, guests that have run for a day count with their actual usage. Up to 100%, a node also keeps room for the host and for guests that have stopped within a week. At exactly 100%, balancing always counts a container with its highest usage of the week. Defaults to `100%`.
        */
       readonly memory: string;
       /**

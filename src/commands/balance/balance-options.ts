@@ -151,7 +151,9 @@ export const RUN_OPTIONS = {
     form: TIME,
     help: 'accept the guests that were found harmed until this time, so that later runs migrate again; balances nothing',
   },
-  'retry-nodes': { help: 'use the nodes again that somebody has emptied, or to which migrations failed' },
+  'retry-nodes': {
+    help: 'use the nodes again that sleep, that somebody has emptied, or to which migrations failed',
+  },
   output: { value: 'FORM', choices: ['text', 'json'], short: 'o', help: 'text (the default) or json' },
   quiet: { short: 'q', help: 'print only warnings and errors' },
   'no-color': { help: 'no colours on a terminal; the variable NO_COLOR does the same' },

@@ -65,14 +65,15 @@ export function createSleepReader() {
       const subject = { node: node.name, bootTime: bootTimeOf(node) };
       const own = await orError(periodsOf(node), reader.signal);
       if (isOperatorError(own)) return { ...subject, kind: 'Unread', failure: asPhrase(own.message) };
-      const [first] = own;
-      if (first === undefined || countSleepDays(own, [[]], proxmoxTime) < MIN_DAYS) return [];
+      if (countSleepDays(own, [[]], proxmoxTime) < MIN_DAYS) return [];
       const hosts = nodes.filter(
         (other) => other !== node && cluster.guests.some((guest) => guest.node === other.name),
       );
       // A node whose tasks are unreadable may have run.
       const others = hosts.map(async (other) =>
-        bootTimeOf(other) < first.from ? [] : ((await ifReadable(periodsOf(other), reader.signal)) ?? []),
+        own.every(({ from }) => bootTimeOf(other) < from)
+          ? []
+          : ((await ifReadable(periodsOf(other), reader.signal)) ?? []),
       );
       const days = countSleepDays(own, await Promise.all(others), proxmoxTime);
       return days < MIN_DAYS ? [] : { ...subject, kind: 'Sleeps', days };

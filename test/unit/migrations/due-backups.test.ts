@@ -29,9 +29,9 @@ describe('a migration of five minutes', () => {
     ['a job starts every 15 minutes and takes ten', undefined, [backupEvery('often', 15, 1)], 10],
     ['a job starts every five minutes', undefined, [backupEvery('often', 5, 1)], 0],
     [
-      'a job starts every five minutes, and a nightly one is hours away',
+      'a job starts every five minutes, and a nightly one in half an hour',
       undefined,
-      [backupEvery('often', 5, 1), backupEvery('nightly', 1_440, 600)],
+      [backupEvery('often', 5, 1), backupEvery('nightly', 1_440, 30)],
       0,
     ],
     [
@@ -72,13 +72,13 @@ describe('the guests that wait for no backup job', () => {
       'those of a node that is out of memory, and those that make room for them',
       95,
       SETTINGS.goals,
-      [101, 201],
+      [101, 102, 201],
     ],
     ['none if no node is out of memory', 50, SETTINGS.goals, []],
     ['none in a maintenance', 95, ['Drain'], []],
   ] as const) {
     it(`are ${situation}`, () => {
-      const guests = [vm(101, usedGib), vm(201, 10), vm(202, 10), vm(401, 10)];
+      const guests = [vm(101, usedGib), vm(102, 1), vm(201, 10), vm(202, 10), vm(401, 10)];
       const { nodes, ...rest } = steadyNodes(guests);
       const cluster = { ...rest, nodes: [...nodes, absentNode('pve9', 'Offline')] };
       const isUrgent = createUrgencyTest(exchange, indexCluster(cluster, { ...SETTINGS, goals }));

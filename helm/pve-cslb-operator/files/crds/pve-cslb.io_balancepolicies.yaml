@@ -802,7 +802,7 @@ spec:
                             node's ratio is the limit. If the load then stays uneven, guests that have run for a day
                             count with their actual usage. Up to 100%, a node also keeps room for the host and for
                             guests that have stopped within a week. At exactly 100%, balancing always counts
-                            a container that has run for a day with its actual usage. Defaults to `100%`.
+                            a container with its highest usage of the week. Defaults to `100%`.
                           type: string
                           default: 100%
                           maxLength: 9

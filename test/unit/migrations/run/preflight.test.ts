@@ -198,7 +198,7 @@ describe('the preflight check of a migration before a backup job', () => {
       const owner = createOwner();
       owner.proxmox.readBackupSchedule = read;
       showNode(owner.proxmox, 'pve1', using(usedGib));
-      const settings = { ...owner.plan([MOVE]).settings, ignoredTies };
+      const settings = { ...owner.plan([MOVE]).settings, ignoredTies, relieveAbove: { memory: 0.5, cpu: 1 } };
       expect(await verdictOf(owner, MOVE, { settings })).to.match(verdict);
     });
   }

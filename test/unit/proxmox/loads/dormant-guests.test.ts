@@ -59,8 +59,7 @@ function cacheWith({ version = 9, ageSeconds = 30 * DAY, usedGib = {}, tasks = [
       Deferred: deferredVmids,
     });
     return guests.map(({ vmid }) => {
-      const bytes = containerBytes?.get(vmid);
-      return bytes
+      return containerBytes?.has(vmid)
         ? `${(containerBytes.get(vmid) ?? 0) / gib(1)} GiB`
         : (sets.find(([, set]) => set?.has(vmid))?.[0] ?? 'Configured');
     });

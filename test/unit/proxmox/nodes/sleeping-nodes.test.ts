@@ -17,11 +17,24 @@ interface Site {
   readonly withoutGuests?: string;
   readonly excluded?: string;
   readonly user?: string;
+  /** Whether the nodes went down without a shutdown. */
+  readonly isReset?: boolean;
+  /** How many hours ago root has stopped all guests. */
+  readonly bulkStops?: readonly number[];
   readonly failures?: Readonly<Record<string, 'ServerError' | 'InvalidInput'>>;
 }
 
 /** Returns a reader for the nodes pve1 and pve2, and the nodes whose tasks it has asked for. */
-function readerFor({ outages, withoutGuests, excluded, user = 'root@pam', failures = {} }: Site) {
+function readerFor(site: Site) {
+  const {
+    outages,
+    withoutGuests,
+    excluded,
+    user = 'root@pam',
+    isReset,
+    bulkStops = [],
+    failures = {},
+  } = site;
   const asked: string[] = [];
   async function get(path: string) {
     const name = path.split('/')[2] ?? '';
@@ -34,9 +47,9 @@ function readerFor({ outages, withoutGuests, excluded, user = 'root@pam', failur
     const data = (outages[name] ?? []).flatMap(([from, until], at) => [
       ...(at === 0 ? [] : [task('startall', until)]),
       task('aptupdate', from - 0.01),
-      task('stopall', from),
+      ...(isReset ? [] : [task('stopall', from)]),
     ]);
-    return { data, proxmoxTime: NOW * 1_000 };
+    return { data: [...data, ...bulkStops.map((hours) => task('stopall', hours))], proxmoxTime: NOW * 1_000 };
   }
   const readSleepingNodes = createSleepReader();
   async function read(laterHours = 0) {
@@ -103,6 +116,12 @@ describe('the sleeping nodes', () => {
     ['a sleeper beside a node without guests', [], { outages, withoutGuests: 'pve1' }],
     ['a sleeper beside an excluded node', [], { outages, excluded: 'pve1' }],
     ['a node whose guests another user has stopped in bulk', [], { outages, user: 'jane@pve' }],
+    ['a node that has only been reset', [], { outages: { pve2: nightly(4) }, isReset: true }],
+    [
+      'a node whose guests root stops in bulk, and that has never been off for long',
+      [],
+      { outages: { pve2: [[1.1, 1]] }, bulkStops: [10, 34, 58, 82] },
+    ],
     ['a snapshot without tasks', [], { outages, failures: { pve2: 'InvalidInput' } }],
   ];
   for (const [situation, expected, site] of cases) {
