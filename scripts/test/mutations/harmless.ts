@@ -133,8 +133,8 @@ export const HARMLESS: readonly HarmlessMutants[] = [
   },
   {
     file: 'src/migrations/run/continue-run.ts',
-    mutants: ['startMigrations: scratch.run -> true'],
-    reason: 'It narrows a type. Each step that ends the run returns from the function.',
+    mutants: ['recordWait: scratch.run -> true'],
+    reason: 'It narrows a type. Each step that ends the run returns from the caller.',
   },
   {
     file: 'src/policy/evaluation/schedule.ts',
