@@ -4,12 +4,15 @@ import { invalidInput } from '../../src/lib/errors.ts';
 import { isRecord } from '../../src/lib/fields.ts';
 import { generatedGuests } from './generated-guests.ts';
 import { mixedTrace } from './mixed-trace.ts';
+import { officeTrace } from './office-trace.ts';
 import { readTrace, type Trace } from './trace.ts';
 
 /** The command-line options that the replay and the run of the whole operator share. */
 export interface TraceOptions {
   /** Seeds and ranges of seeds, such as `101-112,119`. */
   readonly mixes?: string;
+  /** The seeds of generated clusters with office hours, in the same form. */
+  readonly offices?: string;
   /** The file to which the migrations are written. */
   readonly moves?: string;
   /** Fields of the policy, as YAML. */
@@ -22,8 +25,8 @@ export interface NamedTrace {
 }
 
 const MAX_MIXES = 200;
-/** These seeds draw three full clusters of both sizes, and one with room to spare. */
-const GENERATED_MIXES = '1-4';
+/** These mixes are three full clusters of both sizes, and one with room to spare. */
+const GENERATED: TraceOptions = { mixes: '1-4', offices: '1' };
 
 /** Reads trace files, and returns them or the mixes of their guests. Throws `InvalidInput`. */
 export function chosenTraces(paths: readonly string[], { mixes }: TraceOptions): readonly NamedTrace[] {
@@ -38,23 +41,31 @@ export function chosenTraces(paths: readonly string[], { mixes }: TraceOptions):
   );
 }
 
-/** Returns mixes of generated guests, with one day of load after their history. Throws `InvalidInput`. */
-export function generatedTraces({ mixes = GENERATED_MIXES }: TraceOptions): readonly NamedTrace[] {
-  return mixesOf([generatedGuests(1)], mixes);
+/** Returns mixes of generated guests, and offices. If the options name neither, it returns some of both. Throws `InvalidInput`. */
+export function generatedTraces(options: TraceOptions): readonly NamedTrace[] {
+  const { mixes, offices } = (options.mixes ?? options.offices) === undefined ? GENERATED : options;
+  return [
+    ...(mixes === undefined ? [] : mixesOf([generatedGuests(1)], mixes)),
+    ...(offices === undefined ? [] : seedsOf(offices, '--offices')).map((seed) => ({
+      name: `office ${seed}`,
+      trace: officeTrace(seed),
+    })),
+  ];
 }
 
 function mixesOf(sources: readonly Pick<Trace, 'guests'>[], mixes: string): readonly NamedTrace[] {
-  return mixes
-    .split(',')
-    .flatMap(seedsOf)
-    .map((seed) => ({ name: `mix ${seed}`, trace: mixedTrace(sources, seed) }));
+  return seedsOf(mixes, '--mixes').map((seed) => ({ name: `mix ${seed}`, trace: mixedTrace(sources, seed) }));
 }
 
-function seedsOf(range: string): readonly number[] {
+function seedsOf(list: string, option: string): readonly number[] {
+  return list.split(',').flatMap((range) => seedsIn(range, option));
+}
+
+function seedsIn(range: string, option: string): readonly number[] {
   const [, first = '', last = first] = /^(\d{1,9})(?:-(\d{1,9}))?$/.exec(range) ?? [];
   const length = Number(last) - Number(first) + 1;
   if (first === '' || length < 1 || length > MAX_MIXES) {
-    throw invalidInput(`--mixes must list seeds or ranges of at most ${MAX_MIXES} seeds, such as 1-12,19.`);
+    throw invalidInput(`${option} must list seeds or ranges of at most ${MAX_MIXES} seeds, such as 1-12,19.`);
   }
   return Array.from({ length }, (_, position) => Number(first) + position);
 }

@@ -13,6 +13,9 @@ import { isMigrating, isUp, STEP_MS } from './trace-cluster.ts';
 
 export type BalancerName = keyof typeof BALANCERS;
 
+/** The window from 22:00 to 04:00. */
+const NIGHT = { schedule: '0 22 * * *', duration: '6h' };
+
 export const BALANCERS = {
   none: () => () => () => [],
   /** A step's value is a mean, which is known when the step ends. */
@@ -21,6 +24,7 @@ export const BALANCERS = {
   'early-rule': () => simpleRule(STEP_MS / 2),
   Cslb: (spec) => wholeOperator({ ...spec, strategy: 'Cslb' }),
   Optimize: (spec) => wholeOperator({ ...spec, strategy: 'Optimize' }),
+  'Cslb-at-night': (spec) => wholeOperator({ ...spec, strategy: 'Cslb', windows: [NIGHT] }),
 } satisfies Record<string, (spec: BalancePolicySpec) => Balancer>;
 
 function wholeOperator(spec: BalancePolicySpec): Balancer {

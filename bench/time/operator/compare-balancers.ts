@@ -23,6 +23,8 @@ export async function compareBalancers(
   const balancers = (options.balancers?.split(',') ?? Object.keys(BALANCERS)).map(balancerNamed);
   const fields = chosenFields(options);
   if ('strategy' in fields) throw invalidInput('Choose the strategy with --balancers, and not with --spec.');
+  if (paths.length > 0 && options.offices !== undefined)
+    throw invalidInput('--offices generates its own load: leave out --trace.');
   const spec = specOf(fields);
   const traces = paths.length === 0 ? generatedTraces(options) : chosenTraces(paths, options);
   const runs: Run[] = [];

@@ -3,7 +3,8 @@
 //   npm run bench:time:operator           compares all balancers on generated load
 //       --trace FILE...                   uses recorded load instead
 //       --mixes 101-112,119               runs the clusters that these seeds draw from the traces' guests
-//       --balancers rule,Optimize         runs only some of none, rule, early-rule, Cslb and Optimize
+//       --offices 1-4                     runs these generated clusters with office hours
+//       --balancers rule,Optimize         runs only some of none, rule, early-rule, Cslb, Optimize and Cslb-at-night
 //       --spec '{tolerance: 15%}'         changes fields of the policy
 //       --moves OUT.json                  also writes every run's figures, migrations and saturated periods, and the totals
 import { parseArgs } from 'node:util';
@@ -17,6 +18,7 @@ await runCommand(async () => {
   const options = {
     trace: { ...TEXT, multiple: true },
     mixes: TEXT,
+    offices: TEXT,
     balancers: TEXT,
     spec: TEXT,
     moves: TEXT,

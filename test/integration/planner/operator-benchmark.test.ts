@@ -65,10 +65,14 @@ describe('the benchmark of the whole operator', () => {
       });
     }
 
+    it('lets the operator migrate with Cslb-at-night while its window is open after midnight', () => {
+      expect(scoreOf('Cslb-at-night')?.moves).to.deep.equal(scoreOf('Cslb')?.moves);
+    });
+
     it('shows its progress, and writes every run and the totals with --moves', () => {
       expect(progress.slice(0, 2)).to.deep.equal([
-        '[1/5] one, none: day 1 of 1 ...',
-        '[1/5] one, none: 0.5 / 0 / 3.0 / 0.5 / 0.0 / 0',
+        '[1/6] one, none: day 1 of 1 ...',
+        '[1/6] one, none: 0.5 / 0 / 3.0 / 0.5 / 0.0 / 0',
       ]);
       expect(JSON.parse(readFileSync(join(folder, 'moves.json'), 'utf8'))).to.deep.equal(withTotals(runs));
     });
@@ -141,12 +145,21 @@ describe('the benchmark of the whole operator', () => {
     expect(names).to.deep.equal(['mix 7', 'mix 311', 'mix 312']);
   });
 
-  it('generates the same four clusters each time, and the same cluster for a seed in --mixes', () => {
+  it('generates the same five clusters each time, and the same cluster for a seed in --mixes', () => {
     const traces = generatedTraces({});
 
-    expect(traces.map(({ trace }) => trace.nodes.count)).to.deep.equal([5, 3, 5, 3]);
+    expect(traces.map(({ trace }) => trace.nodes.count)).to.deep.equal([5, 3, 5, 3, 3]);
     expect(JSON.stringify(generatedTraces({ mixes: '2' }))).to.equal(JSON.stringify([traces[1]]));
   });
+
+  it("shows that a window at night ends an office's overload after the first day @search", async () => {
+    const options = { offices: '1', balancers: 'none,Cslb-at-night' };
+    const [none, atNight] = (await compareBalancers([], options, () => undefined)).map(({ score }) => score);
+
+    expect(none?.hotHours).to.be.closeTo(3 * 9, 0.1);
+    expect(atNight?.moves[0]?.hour).to.be.closeTo(22, 0.1);
+    expect(atNight?.unservedCpuHours).to.be.below(0.5 * (none?.unservedCpuHours ?? 0));
+  }).timeout(600_000);
 
   it('compares balancers on generated load, with progress, if its command names no trace @search', async () => {
     const args = ['bench/time/operator/main.ts', '--mixes=2', '--balancers=none,rule'];
