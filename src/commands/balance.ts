@@ -1,4 +1,4 @@
-import type { PlanStatus } from '../api/generated/balance-policy.ts';
+import type { BalancePolicySpec, PlanStatus } from '../api/generated/balance-policy.ts';
 import type { SettingTerms } from '../balancing/model/setting-terms.ts';
 import { orAborted } from '../lib/abort.ts';
 import { invalidInput, messageOf } from '../lib/errors.ts';
@@ -122,6 +122,7 @@ export const balance: Command = {
           args,
           isDryRun,
           retriesNodes,
+          previewedMode: isDryRun ? modeOfRealRun(policy?.spec, io) : undefined,
         });
         if (acceptedUntil !== undefined)
           return await acceptHarm(record, Date.parse(acceptedUntil), cluster.probe.proxmoxTime, io);
@@ -316,6 +317,12 @@ function reportResult(
     (result.isGood ? progressOutput : io.stderr).write(`${lines.join('\n')}\n`);
   }
   return result.isGood ? 0 : 1;
+}
+
+/** Returns the mode in which the command would run without a dry run. Returns undefined if the policy itself is one. */
+function modeOfRealRun(policy: BalancePolicySpec | undefined, { canPrompt }: CommandIo) {
+  if (policy?.mode === 'DryRun') return undefined;
+  return policy?.mode === 'Approve' && canPrompt ? 'Approve' : 'Automatic';
 }
 
 /** Asks for the approval of the plan that was just printed. Anything but a yes is a no, also the end of input. */

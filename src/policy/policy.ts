@@ -12,6 +12,8 @@ export interface Policy {
   readonly spec: BalancePolicySpec;
   readonly status: BalancePolicyStatus;
   readonly requests: PolicyRequests;
+  /** Set for a command's dry run, which shows the plan of a run in this mode. */
+  readonly previewedMode?: 'Automatic' | 'Approve' | undefined;
 }
 
 /** A user's latest requests. A request is pending until the status records its value as handled. */

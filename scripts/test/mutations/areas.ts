@@ -35,10 +35,23 @@ export const AREAS: Readonly<Record<string, MutationScope>> = {
     ],
     tests: [
       'test/unit/guards/{bulk-shutdown,emptied-node,later-evaluations,maintenance-limits,pauses,planning-limits}.test.ts',
-      'test/unit/guards/{preflight,reported-state,running-plan,stored-status,waiting-relief}.test.ts',
+      'test/unit/guards/{kept-relief,preflight,reported-state,running-plan,stored-status,waiting-relief}.test.ts',
       'test/unit/controllers/balance-policy/**/*.test.ts',
       'test/unit/migrations/{outcome,record,run}/*.test.ts',
       'test/unit/policy/evaluation/*.test.ts',
+    ],
+  },
+  'waiting-plan': {
+    sources: [
+      'src/policy/evaluation/review-plan.ts',
+      'src/policy/evaluation/replay-plan.ts',
+      'src/policy/evaluation/waiting-plan.ts',
+      'src/policy/evaluation/kept-relief.ts',
+    ],
+    tests: [
+      'test/unit/policy/evaluation/{review-plan,waiting-plan}.test.ts',
+      'test/unit/guards/{kept-relief,waiting-relief}.test.ts',
+      'test/unit/controllers/balance-policy/evaluation/approval.test.ts',
     ],
   },
   watch: {

@@ -28,6 +28,11 @@ export const HARMLESS: readonly HarmlessMutants[] = [
   },
   { file: 'src/proxmox/loads/last-run.ts', mutants: ['stepSecondsOf: first -> true'], reason: NARROWS },
   {
+    file: 'src/policy/evaluation/review-plan.ts',
+    mutants: ['neglectedNode: short.length === 0 -> false'],
+    reason: 'It saves work. The search that follows finds only such nodes.',
+  },
+  {
     file: 'src/controllers/balance-policy/reporting.ts',
     mutants: ['reportFailure: evaluation -> true'],
     reason: STORES_UNDEFINED,

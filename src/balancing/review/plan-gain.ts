@@ -19,9 +19,10 @@ export function evensOutLoad(
   index: ClusterIndex,
 ): boolean {
   const wanted = targetsOf(latest.migrations);
-  const confirmed = migrations.filter(({ vmid, target }) => wanted.get(vmid) === target);
-  if (confirmed.length === migrations.length) return true;
-  return strainAfter(migrations, latest, index) < strainAfter(confirmed, latest, index);
+  const possible = migrations.filter(({ vmid, source }) => index.guest(vmid)?.node === source);
+  const confirmed = possible.filter(({ vmid, target }) => wanted.get(vmid) === target);
+  if (confirmed.length === possible.length) return true;
+  return strainAfter(possible, latest, index) < strainAfter(confirmed, latest, index);
 }
 
 /**

@@ -30,7 +30,8 @@ export function pendingPlan(policy: Policy, now: number): PendingPlan | undefine
   const plan = status.plan;
   if (!plan || plan.id === status.lastHandledApproval) return undefined;
   if (spec.mode !== 'Approve' && plan.keptUntil === undefined) return undefined;
-  if (generationOf(plan) !== generation && plan.specDigest !== specDigest(spec)) return undefined;
+  const digest = specDigest({ ...spec, mode: policy.previewedMode ?? spec.mode });
+  if (generationOf(plan) !== generation && plan.specDigest !== digest) return undefined;
   // Recompute the plan ID, which contains a digest of the migrations. A mismatch means that a user has edited
   // `status.plan`, and an edited plan must not run.
   if (plan.id !== planId(policy.uid, generationOf(plan), plan.time, movesOf(plan))) return undefined;

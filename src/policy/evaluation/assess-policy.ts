@@ -49,7 +49,7 @@ export async function assessPolicy(context: EvaluationContext, inventory: Invent
   const { proxmoxTime, runningMigrations } = inventory;
   const now = context.clock.now();
   const { policy } = record;
-  const { spec } = policy;
+  const { spec, previewedMode } = policy;
   const others = context.others();
   const untracked = untrackedMigrations(others.entries, runningMigrations, proxmox.user, scratch.ended);
   const seesAllGuests =
@@ -81,7 +81,7 @@ export async function assessPolicy(context: EvaluationContext, inventory: Invent
   const before = mergeHardToMigrate(completed, others.hardToMigrate, now);
   const status = { ...before, failingTargets };
   const isRequested = isEvaluationRequested(policy);
-  const request = { inventory, spec, status, others, closures, isRequested, isRetried };
+  const request = { inventory, spec, previewedMode, status, others, closures, isRequested, isRetried };
   const live = await planPolicy(planning, request, scratch);
   scratch.awaitedBackup = live.awaitedBackup;
   const recentLoads = proxmox.loadHistory().filter(({ time }) => time > proxmoxTime - QUIET_MS);

@@ -43,9 +43,8 @@ export function replayPlan(
   const started: PlannedMigration[] = [];
   const steps = migrations.map((migration) => {
     const found = obstacleTo({ migration, run, cluster: clusterAfter(started, atStart) });
-    // The run skips a migration that no other one counts on. Only a lack of memory cannot wait for a lock to end.
-    const isLost =
-      found !== undefined && (found.kind === 'Lasting' || (found.kind !== 'Busy' && lacksMemory));
+    // The run skips a migration that no other one counts on. Only a lack of memory cannot wait for a lock or a burst to end.
+    const isLost = found !== undefined && (found.kind === 'Lasting' || lacksMemory);
     const isSkipped = isCommitted && isLost && !isInterdependent(migration, migrations);
     if (!isSkipped) started.push(migration);
     return { migration, found, isSkipped };
