@@ -133,7 +133,7 @@ function explain(activity: Idle, terms: SettingTerms): Explanation {
         cause: `spec.maxMigrationsPerDay (${activity.limit}) is used up:`,
         until: untilTime(
           activity.until,
-          (time) => `until ${time}, guests migrate only for rules, drains and nodes above relieveAbove.`,
+          (time) => `until ${time}, guests migrate only for rules, drains and nodes that are too full.`,
         ),
       };
     case 'OutsideWindow': {
