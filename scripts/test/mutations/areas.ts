@@ -133,7 +133,7 @@ export const AREAS: Readonly<Record<string, MutationScope>> = {
       'src/balancing/review/end-of-plan.ts',
     ],
     tests: [
-      'test/unit/balancing/constraints/{kept-room,room-budgets,target-limits}.test.ts',
+      'test/unit/balancing/constraints/{kept-room,limit-check,room-budgets,target-limits}.test.ts',
       'test/unit/balancing/review/end-of-plan.test.ts',
     ],
   },

@@ -7,6 +7,11 @@ const STORES_UNDEFINED = 'It narrows a type. A field that is undefined is not st
 /** The mutants that change no decision. */
 export const HARMLESS: readonly HarmlessMutants[] = [
   {
+    file: 'src/balancing/review/end-of-plan.ts',
+    mutants: ['budgetObstacle: arrival === undefined -> false'],
+    reason: NARROWS,
+  },
+  {
     file: 'src/migrations/due-backups.ts',
     mutants: ['findDueBackup: !own.some(isDue) -> false', 'findDueBackup: isDue -> true'],
     reason: 'It saves work. The jobs that are not due are left out again afterwards.',

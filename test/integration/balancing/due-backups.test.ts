@@ -130,13 +130,13 @@ describe('the whole operator, before a backup job', () => {
     expect(site.requests.filter((path) => path.includes('schedule'))).to.deep.equal([]);
   });
 
-  for (const [situation, opens] of [
-    ['opens with the job', '0 1 * * *'],
-    ['leaves time for only the first migration', '54 0 * * *'],
+  for (const [situation, opens, strategy] of [
+    ['opens with the job', '0 1 * * *', 'Cslb'],
+    ['leaves time for only the first migration', '54 0 * * *', 'Optimize'],
   ] as const) {
     it(`runs a whole approved plan after 72 minutes of backups, if its window ${situation}`, async () => {
       const site = await start(clusterWith([WEEKLY], [6, 1, 1]), 10, WEEKLY.schedule, 12 * MINUTE_MS);
-      site.operate({ mode: 'Approve', strategy: 'Optimize', windows: [{ schedule: opens, duration: '4h' }] });
+      site.operate({ mode: 'Approve', strategy, windows: [{ schedule: opens, duration: '4h' }] });
       await site.pass(1);
       const { id = '', migrations = [] } = site.status().plan ?? {};
       site.annotate({ [APPROVE]: id });

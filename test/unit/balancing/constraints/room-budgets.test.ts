@@ -4,7 +4,7 @@ import { type Cluster, type Guest, onlineNodes, withStats } from '../../../../sr
 import { describeKeptRoom, type RoomFacts } from '../../../../src/balancing/model/room-facts.ts';
 import { indexCluster } from '../../../../src/balancing/rules/cluster-index.ts';
 import { balanceSettings } from '../../../../src/policy/settings.ts';
-import { gib } from '../../../support/balancing/cluster-model.ts';
+import { absentNode, gib } from '../../../support/balancing/cluster-model.ts';
 import { ballast, planWith, steadyNodes, vm } from '../../../support/balancing/steady-nodes.ts';
 import { policySpec } from '../../../support/policies/policy-spec.ts';
 
@@ -133,4 +133,75 @@ describe('the room for a container', () => {
       ]);
     });
   }
+});
+
+describe('the budgets of the kept room', () => {
+  const settings = balanceSettings(policySpec({}));
+  const withFacts = (guests: readonly Guest[], facts: Partial<RoomFacts> = {}) =>
+    steadyNodes(guests, { roomFacts: { ...roomFacts, ...facts } });
+  /** Returns the GiB that each budget has left on the first node. */
+  const leftIn = (cluster: Cluster, changes = {}) =>
+    measureKeptRoom(indexCluster(cluster, { ...settings, ...changes })).flatMap(({ left }) =>
+      onlineNodes(cluster)
+        .slice(0, 1)
+        .map((node) => Math.round(left(node))),
+    );
+
+  it('do not exist without facts, or in a maintenance', () => {
+    expect([
+      leftIn(steadyNodes([vm(100, 10)])),
+      leftIn(withFacts([vm(100, 10)]), { goals: ['Drain'] }),
+    ]).to.deep.equal([[], []]);
+  });
+
+  it('leave out a dormant guest, also if a drain brings it', () => {
+    const retired = stopped(101, 50);
+    const cluster = withFacts([vm(100, 10), retired], { dormantVmids: new Set([101]) });
+    expect(leftIn(cluster)).to.deep.equal([89, Infinity, Infinity]);
+    expect(budgetsOf(cluster).map(({ taken }) => taken(retired))).to.deep.equal([0, 0, 0]);
+  });
+
+  it("count a running VM's size beside a stopped guest, and its use beside real use", () => {
+    const thin = vm(100, 10, 0, { memoryMaxBytes: gib(40), uptimeSeconds: 900_000 });
+    expect(leftIn(withFacts([thin, stopped(101, 20)], peakOf(100, 30)))).to.deep.equal([38, 40, 69]);
+  });
+
+  it('count an unread container with its use until it is read, and a new one with its limit', () => {
+    const settled = container(101, 50, { uptimeSeconds: 900_000 });
+    expect(leftIn(withFacts([container(101, 50)], { deferredVmids: new Set([101]) }))[0]).to.equal(98);
+    expect(leftIn(withFacts([settled], { newVmids: new Set([101]) }))[0]).to.equal(49);
+  });
+
+  it('count neither the memory nor the guests of an excluded node when they judge overcommitment', () => {
+    const exclusions = { ...settings.exclusions, nodes: ['pve2'] };
+    const sized = (vmid: number, sizeGib: number) => vm(vmid, 1, 0, { memoryMaxBytes: gib(sizeGib) });
+    expect(leftIn(withFacts([sized(100, 150), sized(200, 1)]), { exclusions })).to.have.length(1);
+    expect(leftIn(withFacts([sized(100, 50), sized(200, 500)]), { exclusions })).to.have.length(3);
+  });
+
+  it('blame no unreadable node if the other nodes hold all guests', () => {
+    const { nodes, ...cluster } = withFacts([vm(100, 10)]);
+    const budgets = budgetsOf({ ...cluster, nodes: [...nodes, absentNode('pve9', 'Unknown')] });
+    expect(budgets.flatMap(({ unreadNode }) => unreadNode ?? [])).to.deep.equal([]);
+  });
+
+  it("count a VM's hugepages once, although Proxmox reports them as the host's", () => {
+    const database = vm(100, 40, 0, { memoryHostBytes: gib(1) });
+    expect(leftIn(withFacts([database], { hostBytes: new Map([['pve1', gib(45)]]) }))[0]).to.be.within(
+      54,
+      55,
+    );
+  });
+
+  it('ignore a stated ZFS cache on a node that reports its own', () => {
+    const cluster = withFacts([vm(100, 10)], { hostBytes: new Map([['pve1', gib(20)]]) });
+    const reported = withStats(cluster, () => ({ zfsCacheBytes: 0 }));
+    expect(leftIn(reported, { zfsCacheBytes: gib(15) })).to.deep.equal(leftIn(reported));
+  });
+
+  it('name the largest stopped guest first, whatever its last use was', () => {
+    const cluster = withFacts([stopped(100, 5), stopped(101, 9)], peakOf(101, 1));
+    const [holders] = onlineNodes(cluster).map((node) => budgetsOf(cluster)[0]?.block(node));
+    expect(holders?.keptFor?.[0]).to.include('(101)');
+  });
 });

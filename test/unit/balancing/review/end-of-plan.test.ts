@@ -35,7 +35,7 @@ function reasonsIn(situation: Situation): string {
   };
   const migrations = moves.map((move) => planned(move));
   const found = obstaclesAtEnd(migrations, basis, index, situation.isLastResort ?? true);
-  return found.map(({ reason }) => reason).join('; ');
+  return found.map(({ kind, reason }) => `${kind}: ${reason}`).join('; ');
 }
 
 const sized = (vmid: number, usedGib: number, sizeGib: number, traits = {}) =>
@@ -49,10 +49,10 @@ const OVERCOMMITTED = [sized(200, 10, 95, { uptimeSeconds: 60 })];
 const BUSY = [vm(200, 10, 28)];
 const [NONE, ROOM, STOPPED, CONFIGURED, CPU] = [
   /^$/,
-  /^pve2 keeps room for the host/,
-  /^pve2 keeps room for \S+ \(201\)/,
-  /too much memory$/,
-  /^pve2 would need more than/,
+  /^Lasting: pve2 keeps room for the host/,
+  /^Lasting: pve2 keeps room for \S+ \(201\)/,
+  /^Lasting: .*too much memory$/,
+  /^Busy: pve2 would need more than/,
 ];
 
 describe('the placement at the end of a plan', () => {
@@ -113,6 +113,38 @@ describe('the placement at the end of a plan', () => {
       CONFIGURED,
       { guests: OVERCOMMITTED, relieves: relief('cpu', false) },
     ],
+    [
+      "balancing into a host's room beside a relief to another node",
+      ROOM,
+      {
+        guests: [...GROWING, vm(400, 1), vm(401, 1)],
+        moves: ['101 pve1 pve2', '400 pve4 pve3'],
+        relieves: relief('memory', true, 'pve4'),
+      },
+    ],
+    [
+      "balancing into a busy host's room, naming only that room",
+      /^Lasting: [^;]*$/,
+      { guests: [vm(200, 10, 28, { memoryMaxBytes: gib(89) })] },
+    ],
+    [
+      "balancing into a host's room, although a better plan is known",
+      ROOM,
+      { guests: GROWING, isLastResort: false },
+    ],
+    [
+      "Cslb's urgent relief of CPU that overcommits its target",
+      CONFIGURED,
+      { guests: OVERCOMMITTED, relieves: relief('cpu'), strategy: 'Cslb' },
+    ],
+    [
+      'balancing onto a busy node of that cluster, naming both obstacles',
+      /^Unexplained: .*; Busy: /,
+      {
+        guests: [vm(200, 10, 28, { memoryMaxBytes: gib(89) }), sized(301, 1, 250)],
+        absent: [absentNode('pve9', 'Unknown')],
+      },
+    ],
     ['balancing onto a busy node', CPU, { guests: BUSY }],
     ["Cslb's balancing onto a busy node", CPU, { guests: BUSY, strategy: 'Cslb' }],
     ['a relief of memory onto a busy node', CPU, { guests: BUSY, relieves: relief('memory') }],
@@ -124,7 +156,7 @@ describe('the placement at the end of a plan', () => {
     ['a repair onto a busy node', NONE, { guests: BUSY, repairedGuests: 1 }],
     [
       "balancing into a host's room while a node of a full cluster is unreadable",
-      /while pve9 cannot be read$/,
+      /^Unexplained: .*while pve9 cannot be read$/,
       { guests: [...GROWING, sized(301, 1, 250)], absent: [absentNode('pve9', 'Unknown')] },
     ],
     [
