@@ -9,10 +9,10 @@ import { waitFor } from '../../support/processes/wait-for.ts';
 import { nodeLab } from '../../support/proxmox-node/node-lab.ts';
 
 const MAIN = fileURLToPath(new URL('../../../src/main.ts', import.meta.url));
-const PAGE = new URL('../../../docs/guides/coming-from-pve-cslb.md @root', import.meta.url);
+const PAGE = new URL('../../../docs/guides/coming-from-pve-cslb.md', import.meta.url);
 const LINES = /^(PATH=.*)\n\*\/15 (\* \* \* \* root pve-cslb .*--proxmox-backend local.*)$/m;
 
-describe('the lines for /etc/cron.d in docs/guides/coming-from-pve-cslb.md', function () {
+describe('the lines for /etc/cron.d in docs/guides/coming-from-pve-cslb.md @root', function () {
   this.timeout('5m');
   let endCron: (() => Promise<void>) | undefined;
 
