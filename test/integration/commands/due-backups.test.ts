@@ -4,6 +4,7 @@ import { expect } from 'chai';
 import { liveLabs } from '../../support/commands/live-lab.ts';
 import { runCslb } from '../../support/commands/run-cslb.ts';
 import { ordinaryCluster, vm } from '../../support/maintenance/ordinary-clusters.ts';
+import { nodeEnvironment, withNodeShells } from '../../support/proxmox-node/simulated-nodes.ts';
 
 const DAY_MS = 86_400_000;
 
@@ -14,11 +15,10 @@ describe('the commands, in the minute of a backup job', () => {
     const guests = [100, 101, 102, 103, 104, 105, 106, 200, 300].map((vmid) =>
       vm(vmid, `pve${String(vmid)[0]}`, 8),
     );
-    const {
-      judge: _,
-      users: __,
-      ...scenario
-    } = ordinaryCluster(guests, { backupJobs: [{ id: 'all', schedule }] });
+    const { judge: _, ...scenario } = ordinaryCluster(guests, {
+      ...withNodeShells(),
+      backupJobs: [{ id: 'all', schedule }],
+    });
     const lab = await labs.start(scenario);
     await lab.advance(DAY_MS - (lab.simulator.clock.now() % DAY_MS));
     return lab;
@@ -39,6 +39,15 @@ describe('the commands, in the minute of a backup job', () => {
     expect(stdout).to.match(/Waiting until .*, because backup job 'all' is due.*Plan, imbalance/s);
     expect(code).to.equal(0);
   });
+
+  it('read a schedule with a space and an asterisk over pvesh', async () => {
+    const lab = await startLab('mon..sun *:00');
+    const node = await nodeEnvironment(lab.simulator, labs.folder, 'pve1');
+    const env = { ...node.env, XDG_STATE_HOME: labs.folder };
+    const args = ['balance', '--dry-run', '--proxmox-backend', 'local', '-o', 'json'];
+    const { stdout } = await runCslb(args, { env, clock: lab.clock() }).finally(node.stop);
+    expect(JSON.parse(stdout).message).to.include("backup job 'all' is due");
+  }).timeout(120_000);
 
   it('leave the migrations to the next run if the job is rare', async () => {
     const { env, clock } = await startLab('daily');

@@ -92,3 +92,17 @@ describe('snapshot', () => {
     }
   });
 });
+
+describe("a container's highest use in a snapshot", () => {
+  const path = '/nodes/pve1/lxc/100/rrddata';
+  for (const [release, key] of [
+    ['this release', `${path}?cf=MAX&timeframe=week`],
+    ['an earlier release, which has one response for all timeframes', path],
+  ] as const) {
+    it(`is found in one of ${release}`, async () => {
+      const rows = [{ time: 1, mem: 2 }];
+      const reader = createSnapshotReader({ responses: { '/cluster/resources': [], [key]: rows } });
+      expect((await reader.get(path, { timeframe: 'week', cf: 'MAX' })).data).to.deep.equal(rows);
+    });
+  }
+});
