@@ -30,7 +30,7 @@ describe("the check of a target's limits", () => {
     ['Cslb fills it beyond its CPUs', 28, 6, {}, 1],
     ['Optimize fills it to 97%', 25, 6, { strategy: 'Optimize' }, 0.95],
     ['an idle guest joins a full node', 32, 0.01, {}, undefined],
-    ['CPU has no weight', 28, 6, { weights: { cpu: 0, memory: 1, disk: 0 } }, undefined],
+    ['CPU has no weight', 28, 6, { weights: { cpu: 0, memory: 1 } }, undefined],
   ] as const) {
     it(`finds ${limit === undefined ? 'no' : 'an'} exceeded CPU limit if ${situation}`, () => {
       const { target, settings } = beside(vm(200, 10, busyCpus), changes);
