@@ -15,7 +15,7 @@ import { liveLabs } from '../../support/commands/live-lab.ts';
 import { proxmoxDocument } from '../../support/scenarios/proxmox-document.ts';
 
 const MINUTE_MS = 60_000;
-const { nodes, guests = [], storages } = siteOf([smallVms(8, 2.2), smallVms(8), smallVms(8)]);
+const { nodes, guests = [], storages = [] } = siteOf([smallVms(8, 2.2), smallVms(8), smallVms(8)]);
 const OVERLOADED = { nodes, guests, storages };
 
 describe('cslb balance with a node that has been out of CPU for an hour', () => {
