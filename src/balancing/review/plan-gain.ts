@@ -9,7 +9,7 @@ import type { ClusterIndex } from '../rules/cluster-index.ts';
 
 /**
  * Whether the migrations of an earlier plan make the present load more even. Those that the latest plan has too are known
- * to help, perhaps a rule instead of the load, so the others have to add to their gain.
+ * to help, perhaps a rule instead of the load, so it is enough if the others do.
  *
  * @param index That of the present cluster, with its memory accounted.
  */
@@ -22,7 +22,8 @@ export function evensOutLoad(
   const possible = migrations.filter(({ vmid, source }) => index.guest(vmid)?.node === source);
   const confirmed = possible.filter(({ vmid, target }) => wanted.get(vmid) === target);
   if (confirmed.length === possible.length) return true;
-  return strainAfter(possible, latest, index) < strainAfter(confirmed, latest, index);
+  const strain = strainAfter(possible, latest, index);
+  return [[], confirmed].some((part) => strain < strainAfter(part, latest, index));
 }
 
 /**
