@@ -94,6 +94,17 @@ export function nextGap(
   return undefined;
 }
 
+/** The early part of a window is its first half, but at most this long. */
+const MAX_EARLY_MS = 3_600_000;
+
+/** Whether a window is open, and a plan can still afford to wait in it. */
+export function isEarlyInWindow(windows: readonly MigrationWindow[], now: number): boolean {
+  const gap = nextGap(windows, now);
+  const opened = gap && lastOpening(windows, now);
+  if (gap === undefined || opened === undefined) return false;
+  return now - opened < Math.min(MAX_EARLY_MS, (gap.closes - opened) / 2);
+}
+
 /** Whether a policy's new plan has to wait, for an approval or for a window. */
 export function planWaits(
   { mode, windows }: Pick<BalancePolicySpec, 'mode' | 'windows'>,

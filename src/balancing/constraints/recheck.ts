@@ -109,8 +109,9 @@ function isSameGroup(companions: readonly Guest[], migration: PlannedMigration):
 }
 
 /** Whether the guest has the planned type and name. A plan stored for approval may have a truncated name. */
-function isSameGuest({ type, name }: Guest, planned: Companion): boolean {
-  return planned.type === type && matchesShortened(planned.name, name);
+function isSameGuest({ type, name, isNameUnknown }: Guest, planned: Companion): boolean {
+  // Proxmox forgets the name of a guest whose node is offline. That guest's block names the node instead.
+  return planned.type === type && (isNameUnknown === true || matchesShortened(planned.name, name));
 }
 
 /**

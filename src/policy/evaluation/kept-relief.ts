@@ -1,11 +1,12 @@
-import type { PlanStatus } from '../../api/generated/balance-policy.ts';
+import type { BalancePolicySpec, PlanStatus } from '../../api/generated/balance-policy.ts';
 import type { PlanBasis } from '../../balancing/model/plan-basis.ts';
 import { shortageMs } from '../../balancing/review/cpu-shortage.ts';
 import { shortNodes } from '../../balancing/review/preflight-settings.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
 import type { Policy } from '../policy.ts';
-import { planWaits } from '../windows.ts';
+import { specDuration } from '../settings.ts';
+import { earliestOpenTime, planWaits } from '../windows.ts';
 import type { EvaluationContext } from './evaluation-context.ts';
 
 /**
@@ -51,15 +52,40 @@ export function startCondition(basis: PlanBasis | undefined): string {
   return `still ${cpuReliefNodes(basis).length > 0 ? 'possible' : 'needed'} and harmless`;
 }
 
-/** Whether a new plan of an automatic policy is kept for the next window. */
-export function deservesKeeping(basis: PlanBasis, shortages: CpuShortages): boolean {
+/** Whether a new plan of an automatic policy is kept for the next window. `stabilization.window` must have passed too. */
+export function deservesKeeping(
+  { spec, status }: Policy,
+  basis: PlanBasis,
+  shortages: CpuShortages,
+  now: number,
+): boolean {
   const lasting = nodesShortFor(LASTING_SHORTAGE_MS, shortages);
-  return cpuReliefNodes(basis).some((node) => lasting.includes(node));
+  const imbalancedMs = now - (Date.parse(status.evaluation?.imbalancedSince ?? '') || now);
+  const isStable = basis.isUrgent || imbalancedMs >= stabilizationMs(spec);
+  return isStable && cpuReliefNodes(basis).some((node) => lasting.includes(node));
+}
+
+function stabilizationMs({ stabilization }: BalancePolicySpec): number {
+  return specDuration(stabilization.window, 'spec.stabilization.window');
 }
 
 /** Whether a stored plan has been approved or kept for a window. */
 export function isBoundForWindow({ approvedUntil, keptUntil }: PlanStatus): boolean {
   return (approvedUntil ?? keptUntil) !== undefined;
+}
+
+/** Whether a stored plan is a relief of CPU that runs in its window, whatever the load is then. */
+export function isWindowRelief(plan: PlanStatus, basis: PlanBasis): boolean {
+  return isBoundForWindow(plan) && cpuReliefNodes(basis).length > 0;
+}
+
+/** Returns a phrase if the stored plan was approved or kept for a window that has passed. */
+export function whyWindowWasMissed({ spec, status: { plan } }: Policy, now: number): string | undefined {
+  const end = Date.parse(plan?.approvedUntil ?? plan?.keptUntil ?? '');
+  if (!(end <= earliestOpenTime(spec.windows, now))) return undefined;
+  return plan?.delay?.cause === 'Task'
+    ? 'its window has ended while a task, such as a backup, held a guest. Choose a window that outlasts that task'
+    : 'its window has ended before it could start';
 }
 
 /** Says whether a relief of CPU that waits for a window runs in it once the load has ended, or what that depends on. */
@@ -75,7 +101,9 @@ export function describeWindowRelief(
   if (isBoundForWindow(plan)) return `The plan ${relief}.`;
   if (spec.mode === 'Approve') return `With an approval, the plan ${relief}.`;
   const unread = nodes.filter((node) => shortages.has(node) && shortages.get(node) === undefined);
-  const condition = `Once the shortage has lasted for an hour, the plan ${relief}.`;
+  const period =
+    stabilizationMs(spec) > 0 && !basis.isUrgent ? 'an hour and spec.stabilization.window' : 'an hour';
+  const condition = `Once the shortage has lasted for ${period}, the plan ${relief}.`;
   if (unread.length === 0) return condition;
   return `${condition} The CPU history of ${abbreviateList(unread)} could not be read: check rrdcached there.`;
 }

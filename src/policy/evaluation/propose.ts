@@ -14,10 +14,10 @@ import {
   planStatusFields,
   withPredictionsOf,
 } from '../status/plan-status.ts';
-import { endOfNextWindow, windowState } from '../windows.ts';
+import { endOfNextWindow, isEarlyInWindow, windowState } from '../windows.ts';
 import { isCommitted, movesOf, type PendingPlan, pendingPlan } from './approval.ts';
 import type { Assessment } from './assess-policy.ts';
-import { deservesKeeping } from './kept-relief.ts';
+import { deservesKeeping, whyWindowWasMissed } from './kept-relief.ts';
 import { delayAfter, type Objection, reviewPlan } from './review-plan.ts';
 import { presentBasis, withBasis, withBusyGuests, withStoredMigrations } from './waiting-plan.ts';
 
@@ -44,8 +44,8 @@ export interface Proposal {
   readonly expires: number;
   /** What keeps the proposed plan from starting for the moment. */
   readonly delay?: PlanDelay | undefined;
-  /** Why the proposed plan replaces one that has not expired, as a phrase. */
-  readonly whyReplaced?: string;
+  /** Why the proposed plan replaces a waiting one, as a phrase, if that is known. */
+  readonly whyReplaced?: string | undefined;
 }
 
 export interface PlanDelay extends Pick<Objection, 'reason' | 'advice'> {
@@ -63,7 +63,8 @@ type Evidence = Pick<Assessment, 'live' | 'recentLoads' | 'cpuShortages'>;
  */
 export function propose(policy: Policy, evidence: Evidence, now: number, isAnswerAwaited = false): Proposal {
   const pending = pendingPlan(policy, now);
-  if (!pending) return newProposal(policy, evidence, now);
+  if (!pending)
+    return { ...newProposal(policy, evidence, now), whyReplaced: whyWindowWasMissed(policy, now) };
   const { live, recentLoads, cpuShortages } = evidence;
   const objection = reviewPlan({
     stored: pending.plan,
@@ -73,6 +74,7 @@ export function propose(policy: Policy, evidence: Evidence, now: number, isAnswe
     cpuShortages,
     isCommitted: isCommitted(policy, pending.plan),
     isWindowClosed: windowState(policy.spec.windows, now).kind === 'Closed',
+    isEarlyInWindow: isEarlyInWindow(policy.spec.windows, now),
     now,
   });
   const { delay: _, ...plan } = pending.plan;
@@ -101,14 +103,11 @@ export function showProposal({ statusFields }: Proposal): PolicyUpdate {
   return ({ plan: _, imbalance: __, ...status }) => ({ ...status, ...statusFields });
 }
 
-function newProposal(
-  { uid, spec, generation }: Policy,
-  { live, cpuShortages }: Evidence,
-  now: number,
-): Proposal {
+function newProposal(policy: Policy, { live, cpuShortages }: Evidence, now: number): Proposal {
+  const { uid, spec, generation } = policy;
   const { plan } = live;
   // Shortages are read for an automatic policy only while its window is closed.
-  const isKept = spec.mode === 'Automatic' && deservesKeeping(basisOf(live), cpuShortages);
+  const isKept = spec.mode === 'Automatic' && deservesKeeping(policy, basisOf(live), cpuShortages, now);
   const keptUntil = isKept ? endOfNextWindow(spec.windows, now) : undefined;
   const isReadBack = spec.mode === 'Approve' || keptUntil !== undefined;
   const latestPlan = isReadBack ? storablePart(plan) : plan;

@@ -16,8 +16,10 @@ import { halfwayLimits } from './halfway-guests.ts';
 interface WaitingPlan {
   readonly migrations: readonly PlannedMigration[];
   readonly basis: PlanBasis;
-  /** Whether the plan is approved or kept for a window, so that it runs even if a migration has to be skipped. */
-  readonly isCommitted: boolean;
+  /** Whether the plan runs even if a migration has to be skipped. */
+  readonly maySkip: boolean;
+  /** Whether a node that is offline or in maintenance only holds the plan up, as an unreadable one does. */
+  readonly awaitsNodes?: boolean;
 }
 
 /** A task comes before a busy target, because a backup also raises the load. */
@@ -33,7 +35,7 @@ const PRECEDENCE: Readonly<Record<StepObstacle['kind'], number>> = {
  * that decides, or undefined if the plan can run now.
  */
 export function replayPlan(
-  { migrations, basis, isCommitted }: WaitingPlan,
+  { migrations, basis, maySkip, awaitsNodes = false }: WaitingPlan,
   live: LivePlan,
 ): StepObstacle | undefined {
   const settings = preflightSettings(live, basis);
@@ -42,10 +44,10 @@ export function replayPlan(
   const atStart = indexCluster(live.clusterWithCooldowns, settings);
   const started: PlannedMigration[] = [];
   const steps = migrations.map((migration) => {
-    const found = obstacleTo({ migration, run, cluster: clusterAfter(started, atStart) });
+    const found = obstacleTo({ migration, run, cluster: clusterAfter(started, atStart) }, awaitsNodes);
     // The run skips a migration that no other one counts on. Only a lack of memory cannot wait for a lock or a burst to end.
     const isLost = found !== undefined && (found.kind === 'Lasting' || lacksMemory);
-    const isSkipped = isCommitted && isLost && !isInterdependent(migration, migrations);
+    const isSkipped = maySkip && isLost && !isInterdependent(migration, migrations);
     if (!isSkipped) started.push(migration);
     return { migration, found, isSkipped };
   });
@@ -64,16 +66,18 @@ export function replayPlan(
   return minBy(all, ({ kind }) => PRECEDENCE[kind]);
 }
 
-/** Names the guest of an obstacle. While one of its nodes cannot be read, the obstacle is not known to last. */
-function obstacleTo(step: Parameters<typeof checkStep>[0]): StepObstacle | undefined {
+/** Names the guest of an obstacle. While one of its nodes cannot be read, or is awaited, the obstacle is not known to last. */
+function obstacleTo(step: Parameters<typeof checkStep>[0], awaitsNodes: boolean): StepObstacle | undefined {
   const found = checkStep(step);
   if (found === undefined) return undefined;
   const { source, target } = step.migration;
   const reason = `${nameOf(step.migration)}: ${found.reason}`;
-  const unread = step.cluster.nodes.find(
-    ({ name, availability }) => availability === 'Unknown' && [source, target].includes(name),
+  const away = step.cluster.nodes.find(
+    ({ name, availability }) =>
+      (availability === 'Unknown' || (awaitsNodes && availability !== 'Online')) &&
+      [source, target].includes(name),
   );
-  return unread
-    ? { kind: 'Unexplained', reason, heldOn: source, advice: unreadNodeAdvice(unread.name) }
+  return away
+    ? { kind: 'Unexplained', reason, heldOn: source, advice: unreadNodeAdvice(away.name) }
     : { ...found, reason };
 }

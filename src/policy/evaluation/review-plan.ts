@@ -1,8 +1,10 @@
 import type { PlanStatus } from '../../api/generated/balance-policy.ts';
+import type { StepObstacle } from '../../balancing/constraints/recheck.ts';
 import { BUSY_MS, hasBeenQuiet, QUIET_MS } from '../../balancing/load/lasting-load.ts';
 import type { LoadSample } from '../../balancing/load/load-history.ts';
 import { accountMemory } from '../../balancing/load/memory-account.ts';
-import { onlineNodes } from '../../balancing/model/cluster.ts';
+import { type Cluster, onlineNodes } from '../../balancing/model/cluster.ts';
+import type { PlannedMigration } from '../../balancing/model/plan.ts';
 import {
   coversBasis,
   type PlanBasis,
@@ -11,13 +13,20 @@ import {
 } from '../../balancing/model/plan-basis.ts';
 import { migrationsOffFullNodes, movesGuestOff, nodesOutOfMemory } from '../../balancing/model/urgency.ts';
 import { freedCpus, staysShortWithout } from '../../balancing/review/cpu-shortage.ts';
+import { isInterdependent } from '../../balancing/review/end-of-plan.ts';
 import { evensOutLoad } from '../../balancing/review/plan-gain.ts';
 import { basisOf, preflightSettings, shortNodes } from '../../balancing/review/preflight-settings.ts';
 import { indexCluster } from '../../balancing/rules/cluster-index.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
 import { movesOf } from './approval.ts';
-import { type CpuShortages, isBoundForWindow, LASTING_SHORTAGE_MS, nodesShortFor } from './kept-relief.ts';
+import {
+  type CpuShortages,
+  isBoundForWindow,
+  isWindowRelief,
+  LASTING_SHORTAGE_MS,
+  nodesShortFor,
+} from './kept-relief.ts';
 import { replayPlan } from './replay-plan.ts';
 import { isSamePlan } from './waiting-plan.ts';
 
@@ -33,6 +42,8 @@ export interface Review {
   /** Whether the plan starts without a further decision, because it is approved or kept for a window. */
   readonly isCommitted: boolean;
   readonly isWindowClosed: boolean;
+  /** Whether a window is open, and has time to spare for a wait. */
+  readonly isEarlyInWindow: boolean;
   /** The time on the operator's clock. */
   readonly now: number;
 }
@@ -98,10 +109,40 @@ function neglectedNode({ stored, basis, live, cpuShortages, isCommitted }: Revie
 
 /** Can the plan run? */
 function whyItCannotRun(review: Review): Objection | undefined {
-  const { stored, basis, live, isCommitted, isWindowClosed } = review;
+  const { stored, basis, live, isCommitted, isWindowClosed, isEarlyInWindow } = review;
   if (stored.migrationCount === 0) return changed('it has no migration', 0);
-  const found = replayPlan({ migrations: movesOf(stored), basis, isCommitted }, live);
+  // Nothing plans a relief again at night, so it first waits for all of its migrations to become possible.
+  const awaitsAll =
+    isEarlyInWindow && isWindowRelief(stored, basis) && nodesOutOfMemory(live.plan).length === 0;
+  const found = replayPlan(
+    {
+      migrations: awaitsAll ? remainingMoves(stored, live) : movesOf(stored),
+      basis,
+      maySkip: isCommitted && !awaitsAll,
+      awaitsNodes: isBoundForWindow(stored) && (isWindowClosed || isEarlyInWindow),
+    },
+    live,
+  );
   if (found === undefined) return undefined;
+  const objection = objectionTo(found, review);
+  return objection && awaitsAll ? { ...objection, graceMs: PAUSED } : objection;
+}
+
+/** Leaves out the migrations whose guest is gone from its source, unless others count on them or none remains. */
+function remainingMoves(stored: PlanStatus, { cluster }: LivePlan): readonly PlannedMigration[] {
+  const all = movesOf(stored);
+  const remaining = all.filter(
+    (step) => isOnNode(step.vmid, step.source, cluster) || isInterdependent(step, all),
+  );
+  return remaining.length > 0 ? remaining : all;
+}
+
+function isOnNode(vmid: number, node: string, { guests, unreadable }: Cluster): boolean {
+  return [...guests, ...unreadable].some((guest) => guest.vmid === vmid && guest.node === node);
+}
+
+function objectionTo(found: StepObstacle, review: Review): Objection | undefined {
+  const { stored, live, isCommitted, isWindowClosed } = review;
   const { reason } = found;
   const isPlannedAgain = isSamePlan(live.plan.migrations, stored);
   switch (found.kind) {
@@ -127,7 +168,7 @@ function whyItCannotRun(review: Review): Objection | undefined {
 }
 
 function replayLatest(live: LivePlan) {
-  return replayPlan({ migrations: live.plan.migrations, basis: basisOf(live), isCommitted: false }, live);
+  return replayPlan({ migrations: live.plan.migrations, basis: basisOf(live), maySkip: false }, live);
 }
 
 /** Does the plan still help? */
@@ -149,10 +190,7 @@ function whyItDoesNotHelp(review: Review): Objection | undefined {
 
 function isReliefNeeded(relief: RelievedNode, { stored, live, recentLoads, now }: Review): boolean {
   const { node, resource, busyVmids = [] } = relief;
-  const isStillThere = (vmid: number) =>
-    [...live.cluster.guests, ...live.cluster.unreadable].some(
-      (guest) => guest.vmid === vmid && guest.node === node,
-    );
+  const isStillThere = (vmid: number) => isOnNode(vmid, node, live.cluster);
   // The load is expected to return, unless somebody has moved or deleted one of the guests that caused it.
   if (resource === 'cpu' && isBoundForWindow(stored) && busyVmids.every(isStillThere)) return true;
   // The plan itself shows that its nodes were short at its time, even if no load has been recorded.

@@ -143,6 +143,25 @@ describe('a relief of CPU whose load ends before the window opens', () => {
     expect(moved()).to.not.deep.equal([]);
   });
 
+  for (const [what, node, minute] of [
+    ['its source is off for a quarter of an hour before the window', 'pve1', 5],
+    ['a target is off when the window opens', 'pve2', 35],
+  ] as const) {
+    it(`runs whole although ${what}`, async () => {
+      const { control, pass, plan, setCpu, moved } = await start(OVERLOADED, AUTOMATIC, { config: { onboot: 1 } });
+      const planned = plan()?.migrations.map(({ vmid }) => vmid) ?? [];
+      setCpu(1, 0.2);
+      await pass(minute - 2);
+      control.shutDownNode(node);
+      await pass(15);
+      control.setNodeOnline(node);
+      await pass(50 - minute);
+
+      expect(planned.length).to.be.above(1);
+      expect(moved()).to.have.members(planned);
+    });
+  }
+
   it('expires with a window in which it could not start', async () => {
     const { pass, plan, setCpu, backUp, moved } = await start(OVERLOADED, {
       ...AUTOMATIC,

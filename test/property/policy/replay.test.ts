@@ -71,9 +71,7 @@ describe('the replay of a waiting plan', () => {
           const { migrations } = made.plan;
           const live = { ...made, clusterWithCooldowns: made.cluster, coolingUntil: undefined };
           plans += Number(migrations.length > 0);
-          expect(replayPlan({ migrations, basis: basisOf(made), isCommitted: false }, live)).to.equal(
-            undefined,
-          );
+          expect(replayPlan({ migrations, basis: basisOf(made), maySkip: false }, live)).to.equal(undefined);
         },
       );
       fc.assert(property, { ...runs, examples: FAULTY_DRAWS });

@@ -126,6 +126,17 @@ for (const [runner, start] of [
       expect(await run(600)).to.deep.equal(moves);
     });
 
+    it('is kept only once stabilization.window has passed, and then starts as the window opens', async () => {
+      const balancer = await planned(60, { stabilization: { window: '15m' } });
+      const { run, status, load, moves } = balancer;
+      expect(status().plan?.keptUntil).to.equal(undefined);
+      expect(readyOf(balancer)).to.include('for an hour and spec.stabilization.window');
+      await run(1_400);
+      load.end();
+
+      expect(await run(700)).to.deep.equal(moves);
+    });
+
     it('is discarded once its targets have lacked the memory for five minutes', async () => {
       const { run, proxmox, status, load } = await planned(60);
       load.end();
@@ -162,6 +173,56 @@ describe('a relief of CPU that the operator plans', () => {
     expect(await balancer.run(1_200)).to.not.deep.equal([]);
   });
 
+  it('runs with an approval, although stabilization.window would outlast the window', async () => {
+    const { world, proxmox, run, status } = byOperator({
+      ...SPEC,
+      mode: 'Approve',
+      stabilization: { window: '3h' },
+    });
+    const load = overload(proxmox, 60);
+    await run(1);
+    world.apply('lab', { annotations: { 'pve-cslb.io/approve': status().plan?.id ?? '' } });
+    load.end();
+
+    expect(await run(1_900)).to.not.deep.equal([]);
+  });
+
+  it('is kept at once by Optimize, whose relief waits for no stabilization.window', async () => {
+    const balancer = byOperator({
+      ...SPEC,
+      strategy: 'Optimize',
+      load: { window: '0s' },
+      stabilization: { window: '3h' },
+    });
+    const load = overload(balancer.proxmox, 50);
+    await balancer.run(1);
+    expect(readyOf(balancer)).to.include('has lasted for an hour, the plan');
+    await balancer.run(700);
+    load.end();
+
+    expect(balancer.status().plan?.keptUntil).to.be.a('string');
+  });
+
+  for (const [hold, traits, why] of [
+    ['a backup', { mayAwaitBackup: true }, 'while a task, such as a backup, held a guest. Choose a window'],
+    ['a lock', { lock: 'backup' }, 'before it could start'],
+  ] as const) {
+    it(`expires if ${hold} fills its window, and an Event says so`, async () => {
+      const windows = [{ schedule: '30 0 * * *', duration: '10m' }];
+      const { world, proxmox, run } = byOperator({ ...SPEC, windows });
+      const load = overload(proxmox, 60);
+      await run(1);
+      load.end();
+      showCluster(proxmox, (cluster) => ({
+        ...cluster,
+        guests: cluster.guests.map((guest) => ({ ...guest, ...traits })),
+      }));
+
+      expect(await run(3_000)).to.deep.equal([]);
+      expect(JSON.stringify(world.events)).to.include(`its window has ended ${why}`);
+    });
+  }
+
   it('is dropped if the spec changes', async () => {
     const { world, proxmox, run } = byOperator(SPEC);
     const load = overload(proxmox, 60);
@@ -170,5 +231,6 @@ describe('a relief of CPU that the operator plans', () => {
     world.apply('lab', { spec: { ...SPEC, maxMigrations: 9 } });
 
     expect(await run(2_100)).to.deep.equal([]);
+    expect(JSON.stringify(world.events)).to.not.include('its window has ended');
   });
 });

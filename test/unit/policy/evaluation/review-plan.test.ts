@@ -43,6 +43,7 @@ function verdict(before: Cluster, after: Cluster, { spec, own, ...more }: Circum
     cpuShortages,
     isCommitted: false,
     isWindowClosed: false,
+    isEarlyInWindow: false,
     now: PLAN_TIME + 60 * MINUTE_MS,
     ...more,
   });
@@ -231,6 +232,73 @@ describe('the review of whether a waiting plan can run', () => {
   it('does not take an unreadable target for a lasting obstacle, and ignores an unreadable third node', () => {
     expect(verdict(UNEVEN, withUnread(UNEVEN, 'pve2'), { spec: ONE })).to.match(/^Unexplained 60:/);
     expect(verdict(UNEVEN, withUnread(renamed, 'pve3'), { spec: ONE })).to.match(/^Change 0:/);
+  });
+
+  describe('if one of its nodes is offline', () => {
+    function withOffline(cluster: Cluster, name: string): Cluster {
+      const offline = {
+        name,
+        availability: 'Offline',
+        detail: 'the node is offline',
+        uptimeSeconds: 0,
+      } as const;
+      return {
+        ...cluster,
+        nodes: cluster.nodes.map((node) => (node.name === name ? offline : node)),
+        guests: cluster.guests.map((guest) =>
+          guest.node === name ? { ...guest, name: '', isNameUnknown: true } : guest,
+        ),
+      };
+    }
+
+    it('names the node, and does not take a guest without a name for another one', () => {
+      expect(verdict(UNEVEN, withOffline(UNEVEN, 'pve1'))).to.match(/^Change 0: qemu\/100 .*offline/i);
+    });
+
+    for (const [when, circumstances, expected] of [
+      ['awaits the node before its window', APPROVED, /^Unexplained 60/],
+      [
+        'awaits the node early in its window',
+        { ...APPROVED, isWindowClosed: false, isEarlyInWindow: true },
+        /^Unexplained 60/,
+      ],
+      ['gives up late in its window', { ...APPROVED, isWindowClosed: false }, /^Change 0/],
+      ['gives up without an approval', { isWindowClosed: true }, /^Change 0/],
+    ] as const) {
+      it(when, () => {
+        expect(verdict(UNEVEN, withOffline(UNEVEN, 'pve2'), { ...circumstances, spec: ONE })).to.match(
+          expected,
+        );
+      });
+    }
+  });
+
+  describe('if one migration of a relief of CPU is impossible when its window opens', () => {
+    const EARLY = { ...KEPT, isWindowClosed: false, isEarlyInWindow: true };
+    const stopped = withGuest(EVEN, 100, { status: 'stopped' });
+
+    it('waits for it early in the window, and skips it later', () => {
+      expect(verdict(OVERLOADED, stopped, EARLY)).to.match(/^Change Infinity: qemu\/100/);
+      expect(verdict(OVERLOADED, stopped, { ...EARLY, isEarlyInWindow: false })).to.equal('waits on');
+    });
+
+    it('does not wait with another plan, or while a node is out of memory', () => {
+      expect(verdict(UNEVEN, withGuest(UNEVEN, 100, { name: 'wiki' }), EARLY)).to.equal('waits on');
+      expect(verdict(OVERLOADED, withGuest(FULL, 100, { status: 'stopped' }), EARLY)).to.equal('waits on');
+    });
+
+    it('waits for a guest that has left only if the plan depends on it', () => {
+      const left = withGuest(OVERLOADED, 100, { node: 'pve3' });
+      const [out = expect.fail('There is no plan.')] = storedPlan(livePlan(OVERLOADED)).migrations;
+      const back = { ...out, vmid: 200, name: vm(200, 1).name, source: 'pve2', target: 'pve1' };
+      const having = (...migrations: readonly (typeof out)[]) => ({
+        ...EARLY,
+        own: { ...KEPT.own, migrations, migrationCount: migrations.length },
+      });
+      expect(verdict(OVERLOADED, left, EARLY)).to.equal('waits on');
+      for (const plan of [having(out), having(out, back)])
+        expect(verdict(OVERLOADED, left, plan)).to.include('the guest is now on pve3');
+    });
   });
 
   describe('if a relief of memory would exceed the overcommit limit of its target', () => {

@@ -173,12 +173,12 @@ describe('the replay of a stored plan with two migrations to one target', () => 
     const after = steadyNodes([...vmsOn(1, 9, 10), target]);
 
     it(`finds that the target's ${limit} suffices for only one`, () => {
-      expect(replayPlan({ ...plan, isCommitted: false }, livePlan(after))?.kind).to.equal('Lasting');
+      expect(replayPlan({ ...plan, maySkip: false }, livePlan(after))?.kind).to.equal('Lasting');
     });
 
     it(`leaves the target's ${limit} to the second if the first is skipped`, () => {
       const live = livePlan(withGuest(after, 100, { name: 'wiki' }));
-      expect(replayPlan({ ...plan, isCommitted: true }, live)).to.equal(undefined);
+      expect(replayPlan({ ...plan, maySkip: true }, live)).to.equal(undefined);
     });
   }
 });
