@@ -47,7 +47,12 @@ describe('decideActivity for an approved plan', () => {
     const live = { coolingUntil: msAt(600), settings: {} };
     const assessment = { inventory: inventoryAt(60, {}), untrackedMigrations: [], live };
     const migrations = [{ source: 'pve1', target: 'pve2' }];
-    const proposal = { migrations, approved: true, basis: { isUrgent: true, relieves: [] } };
+    const proposal = {
+      migrations,
+      approved: true,
+      statusFields: {},
+      basis: { isUrgent: true, relieves: [] },
+    };
     const inputs = [context, assessment, proposal, 0] as unknown as Parameters<typeof decideActivity>;
     expect(decideActivity(...inputs)).to.deep.equal({ kind: 'Acting' });
   });
