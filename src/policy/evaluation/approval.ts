@@ -21,7 +21,7 @@ export function planAwaitingApproval(policy: Policy, now: number): PendingPlan |
 
 /** Whether a pending plan starts without a further decision, because it is approved or kept for a window. */
 export function isCommitted(policy: Policy, plan: PlanStatus): boolean {
-  return policy.spec.mode === 'Approve' ? isApproved(policy, plan) : plan.keptUntil !== undefined;
+  return plan.keptUntil !== undefined || isApproved(policy, plan);
 }
 
 /** Returns the stored plan if it has not expired, and either is for approval or is kept for a window. */

@@ -162,7 +162,7 @@ function pendingProposal(
     id: plan.id,
     // Start nothing while cluster data is missing. The plan stays pending for the next evaluation.
     migrations: latestPlan.result.kind === 'Undecided' ? [] : movesOf(plan),
-    approved: policy.spec.mode === 'Approve' && isApproved(policy, plan),
+    approved: isApproved(policy, plan),
     isKept: plan.keptUntil !== undefined,
     expires,
   };

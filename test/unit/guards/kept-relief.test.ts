@@ -1,7 +1,14 @@
 import { expect } from 'chai';
 import { createBalanceWorld } from '../../support/commands/balance-world.ts';
 import { type Balancer, byOperator } from '../../support/guards/balancers.ts';
-import { addGuests, NODE_COUNT, requestsOf, showNode, using } from '../../support/guards/small-cluster.ts';
+import {
+  addGuests,
+  NODE_COUNT,
+  requestsOf,
+  showGuest,
+  showNode,
+  using,
+} from '../../support/guards/small-cluster.ts';
 import { policySpec } from '../../support/policies/policy-spec.ts';
 import type { FakeProxmoxCluster } from '../../support/proxmox-cluster/fake-proxmox-cluster.ts';
 import { showCluster } from '../../support/proxmox-cluster/other-responses.ts';
@@ -91,7 +98,7 @@ for (const [runner, start] of [
     it('moves nothing after a burst of 20 minutes', async () => {
       const balancer = await planned(20);
       expect(readyOf(balancer))
-        .to.include('Once the shortage has lasted for an hour')
+        .to.include('Once the shortage has lasted for an hour, the plan')
         .and.not.include('rrdcached');
       balancer.load.end();
       expect(await balancer.run(2_100)).to.deep.equal([]);
@@ -222,6 +229,32 @@ describe('a relief of CPU that the operator plans', () => {
       expect(JSON.stringify(world.events)).to.include(`its window has ended ${why}`);
     });
   }
+
+  it('is neither evaluated more often nor extended if somebody approves it in the mode Automatic', async () => {
+    const { world, proxmox, run, status } = byOperator(SPEC);
+    overload(proxmox, 60);
+    await run(1);
+    world.apply('lab', { annotations: { 'pve-cslb.io/approve': status().plan?.id ?? '' } });
+    const { reconciles } = world;
+    await run(300);
+
+    expect(world.reconciles - reconciles).to.be.below(5);
+    expect(status().plan).to.have.property('keptUntil');
+    expect(status().plan).to.not.have.property('approvedUntil');
+  });
+
+  it('is replaced without an Event by another relief that is kept too', async () => {
+    const { world, proxmox, run, status } = byOperator({ ...SPEC, maxMigrations: 1 });
+    overload(proxmox, 60);
+    await run(1);
+    const { id, migrations: [first] = [] } = status().plan ?? {};
+    showGuest(proxmox, first?.vmid ?? 0, { name: 'renamed' });
+    await run(1_200);
+
+    expect(status().plan?.id).to.not.equal(id);
+    expect(status().plan).to.have.property('keptUntil');
+    expect(world.events.map(({ reason }) => reason)).to.not.include('MigrationsDropped');
+  });
 
   it('is dropped if the spec changes', async () => {
     const { world, proxmox, run } = byOperator(SPEC);

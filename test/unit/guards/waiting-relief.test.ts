@@ -41,3 +41,14 @@ describe('a waiting relief of a full node whose load has fallen', () => {
     expect(status().plan?.migrations ?? []).to.deep.equal([]);
   });
 });
+
+describe('a waiting plan that an older operator has stored without its basis', () => {
+  it('gets none while no node is short, because a relief may only be in a dip', async () => {
+    const { run, status, remember } = byOperator({ mode: 'Approve', interval: '2m' });
+    await run(1);
+    const { basis: _, ...plan } = status().plan ?? expect.fail('No plan waits.');
+    remember({ ...status(), plan });
+    await run(150);
+    expect(status().plan).to.deep.equal(plan);
+  });
+});

@@ -153,6 +153,7 @@ describe('the review of whether a waiting plan can run', () => {
   it('lets only an approved plan skip an impossible migration', () => {
     expect(verdict(UNEVEN, renamed, APPROVED)).to.equal('waits on');
     expect(verdict(UNEVEN, renamed)).to.match(/^Change 0/);
+    expect(verdict(UNEVEN, withGuest(UNEVEN, 100, { node: 'pve3' }))).to.match(/^Change 0/);
   });
 
   it('lets no approved plan skip a migration that makes room for another', () => {
@@ -280,6 +281,13 @@ describe('the review of whether a waiting plan can run', () => {
     it('waits for it early in the window, and skips it later', () => {
       expect(verdict(OVERLOADED, stopped, EARLY)).to.match(/^Change Infinity: qemu\/100/);
       expect(verdict(OVERLOADED, stopped, { ...EARLY, isEarlyInWindow: false })).to.equal('waits on');
+    });
+
+    it('does not wait if the planner has just planned the same again', () => {
+      const live = livePlan(OVERLOADED);
+      const placement = { ...live.settings.placement, memoryReserveFraction: 0.9 };
+      const stricter = { ...live, settings: { ...live.settings, placement } };
+      expect(verdict(OVERLOADED, OVERLOADED, { ...EARLY, live: stricter })).to.equal('waits on');
     });
 
     it('does not wait with another plan, or while a node is out of memory', () => {

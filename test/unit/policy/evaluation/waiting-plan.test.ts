@@ -1,7 +1,9 @@
 import { expect } from 'chai';
 import { basisOf } from '../../../../src/balancing/review/preflight-settings.ts';
 import { movesOf } from '../../../../src/policy/evaluation/approval.ts';
+import { continueBalancing } from '../../../../src/policy/evaluation/continuation.ts';
 import type { EvaluationContext } from '../../../../src/policy/evaluation/evaluation-context.ts';
+import type { Findings } from '../../../../src/policy/evaluation/findings.ts';
 import {
   describeWindowRelief,
   readCpuShortages,
@@ -208,4 +210,16 @@ describe('a relief that waits for a window', () => {
     expect(live.plan.migrations.map(({ source }) => source)).to.include.members(['pve1', 'pve5']);
     expect([...(await readCpuShortages(context, live, PLAN_TIME)).keys()]).to.deep.equal(['pve1']);
   });
+});
+
+describe('while the latest plan would even out the load in part, a run', () => {
+  for (const isKept of [false, true]) {
+    it(`${isKept ? 'of a kept relief does not begin' : 'of that plan begins'} the balancing below the tolerance`, () => {
+      const policy = { spec: policySpec({ mode: 'Automatic' }), status: {} } as Policy;
+      const live = { ...UNEVEN, plan: { ...UNEVEN.plan, evensOut: 'InPart' } };
+      const proposal = { migrations: live.plan.migrations, isKept };
+      const findings = { live, proposal, activity: { kind: 'Acting' } } as Findings;
+      expect('balancingSince' in continueBalancing(policy, findings, PLAN_TIME)({})).to.equal(!isKept);
+    });
+  }
 });
