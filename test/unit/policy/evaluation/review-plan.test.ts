@@ -285,7 +285,7 @@ describe('the review of whether a waiting plan can run', () => {
 
     it('does not wait if the planner has just planned the same again', () => {
       const live = livePlan(OVERLOADED);
-      const placement = { ...live.settings.placement, memoryReserveFraction: 0.9 };
+      const placement = { ...live.settings.placement, memoryReserveFraction: 0.99 };
       const stricter = { ...live, settings: { ...live.settings, placement } };
       expect(verdict(OVERLOADED, OVERLOADED, { ...EARLY, live: stricter })).to.equal('waits on');
     });
