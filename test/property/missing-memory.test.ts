@@ -8,7 +8,10 @@ import { container, nodes, ON_ZFS, ordinaryCluster, vm } from '../support/mainte
 import { taggedSeeds } from '../support/properties/searches.ts';
 
 /** On these clusters, both the operator and the command must ask for memory. */
-const KEPT_SEEDS = [1, 2, 12];
+const ASKING_SEEDS = [2, 12];
+/** Here an amount would not help, because the container that could give it up keeps room for its peak of the week. */
+const PEAK_SEED = 1;
+const KEPT_SEEDS = [PEAK_SEED, ...ASKING_SEEDS];
 
 /** Draws two to four nodes that are 85 to 90 % full. Two VMs saturate the CPUs of pve1. */
 function drawCluster(seed: number) {
@@ -55,7 +58,7 @@ describe('a guest leaves a node that is out of CPU once the printed amount of me
 
       const asksForMemory = freePrintedMemory(text, scenario, world.proxmox.control);
 
-      if (isKept) expect(asksForMemory, text).to.equal(true);
+      if (isKept) expect(asksForMemory, text).to.equal(seed !== PEAK_SEED);
       const waitMs = text.includes('after an hour') ? 1.2 * HOUR_MS : 25 * MINUTE_MS;
       if (asksForMemory) expect(await world.pass(waitMs, hasLeft), text).to.equal(true);
     });
@@ -63,7 +66,7 @@ describe('a guest leaves a node that is out of CPU once the printed amount of me
     it(`under cslb balance, with seed ${seed}${tier}`, async () => {
       const { text, asksForMemory, sources } = await followBalanceCommand(labs, scenario, spec);
 
-      if (isKept) expect(asksForMemory, text).to.equal(true);
+      if (isKept) expect(asksForMemory, text).to.equal(seed !== PEAK_SEED);
       if (asksForMemory) expect(sources, text).to.include('pve1');
     });
   }
