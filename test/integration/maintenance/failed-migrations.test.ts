@@ -29,7 +29,7 @@ describe('cslb drain after a failed migration', () => {
       const { text } = await cslb('drain pve1 --yes --restart-containers', forMinutes(3));
       expect(text)
         .to.match(/Waiting: The migration of 102 ct-102 to pve2 has failed/)
-        .and.match(NEXT_ATTEMPT);
+        .and.match(/The next attempt is at \d\d:\d\d \S+ \(in \w+\)\./);
       const [, retry = ''] =
         /To retry now, press Ctrl-C and run `cslb (drain pve1 --retry)`/.exec(text) ?? [];
 
