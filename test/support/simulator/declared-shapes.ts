@@ -194,12 +194,16 @@ function poolMembers(): object {
 
 /** What PVE's API viewer declares for endpoints that the recorded shapes leave out. */
 export const declaredShapes: Readonly<Record<string, object>> = {
+  'GET /cluster/jobs/schedule-analyze': data({
+    type: 'array',
+    items: record({ timestamp: INTEGER, utc: TEXT }, ['timestamp', 'utc']),
+  }),
   'GET /cluster/backup': data({
     type: 'array',
     items: record(
       {
         ...{ id: TEXT, type: TEXT, schedule: TEXT, enabled: INTEGER, node: TEXT, storage: TEXT },
-        ...{ pool: TEXT, vmid: TEXT, all: INTEGER, exclude: TEXT },
+        ...{ pool: TEXT, vmid: TEXT, all: INTEGER, exclude: TEXT, 'next-run': INTEGER },
       },
       ['id'],
     ),

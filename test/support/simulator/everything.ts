@@ -129,6 +129,7 @@ export interface EndpointResponse {
 
 const QUERIES: Readonly<Record<string, readonly string[]>> = {
   '/cluster/resources': ['', '?type=vm', '?type=node', '?type=storage', '?type=sdn'],
+  '/cluster/jobs/schedule-analyze': ['?schedule=21:00&iterations=2'],
   '/nodes/{node}/network': ['', '?type=any_bridge'],
   '/nodes/{node}/tasks': ['', '?source=active', '?source=all', '?vmid=100'],
   '/nodes/{node}/qemu': ['', '?full=1'],
