@@ -103,9 +103,10 @@ describe('the ending of cslb reboot', function () {
     const { cslb, control, clock } = await open(FULL_WITH_CONTAINERS);
     control.failBoot('pve1');
     const { code, text } = await cslb('reboot pve1 --yes --shut-down-guests');
-    const [, time = ''] = /tries again until (\S+Z)\. The reboot of pve1 may be the cause/.exec(text) ?? [];
+    const [, time = ''] =
+      /tries again until (\d\d:\d\d) UTC \(in 20m\)\. The reboot of pve1 may be the cause/.exec(text) ?? [];
     expect(code, text).to.equal(1);
-    expect(clock.now() - Date.parse(time), text).to.be.within(0, MINUTE);
+    expect(clock.now() - Date.parse(`2026-01-01T${time}Z`), text).to.be.within(0, MINUTE);
   });
 
   it('lists no guest as at stake after Ctrl-C if that guest has left the node', async () => {
