@@ -148,7 +148,9 @@ describe('a relief of CPU whose load ends before the window opens', () => {
     ['a target is off when the window opens', 'pve2', 35],
   ] as const) {
     it(`runs whole although ${what}`, async () => {
-      const { control, pass, plan, setCpu, moved } = await start(OVERLOADED, AUTOMATIC, { config: { onboot: 1 } });
+      const { control, pass, plan, setCpu, moved } = await start(OVERLOADED, AUTOMATIC, {
+        config: { onboot: 1 },
+      });
       const planned = plan()?.migrations.map(({ vmid }) => vmid) ?? [];
       setCpu(1, 0.2);
       await pass(minute - 2);
