@@ -49,7 +49,7 @@ export const AREAS: Readonly<Record<string, MutationScope>> = {
       'src/policy/evaluation/kept-relief.ts',
     ],
     tests: [
-      'test/unit/policy/evaluation/{review-plan,waiting-plan}.test.ts',
+      'test/unit/policy/evaluation/{plan-obstacles,review-plan,waiting-plan}.test.ts',
       'test/unit/guards/{kept-relief,waiting-relief}.test.ts',
       'test/unit/controllers/balance-policy/evaluation/approval.test.ts',
     ],
