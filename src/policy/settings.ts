@@ -171,6 +171,11 @@ function sizeOf(quantity: string, field: string): number {
   return requireValid(parseBytes(quantity), `${field} '${quantity}': must be a size such as '16Gi'.`);
 }
 
+/** Returns how long an imbalance must last before a plan starts. */
+export function stabilizationMs({ stabilization }: BalancePolicySpec): number {
+  return specDuration(stabilization.window, 'spec.stabilization.window');
+}
+
 /** Parses a duration from the spec into milliseconds. */
 export function specDuration(text: string, field: string): number {
   return requireValid(parseDuration(text), `\`${field}\` is '${text}', it must be a duration such as '5m'`);

@@ -7,6 +7,7 @@ import { isApproved, type Policy, type PolicyStore, type PolicyUpdate } from '..
 import { specDuration } from '../settings.ts';
 import { specDigest } from '../spec-digest.ts';
 import { earliestOpenTime, endOfNextWindow } from '../windows.ts';
+import { boundWindowEnd } from './kept-relief.ts';
 
 /** A stored plan that has not started, with its expiry time on the operator's clock. */
 export interface PendingPlan {
@@ -35,7 +36,7 @@ export function pendingPlan(policy: Policy, now: number): PendingPlan | undefine
   // Recompute the plan ID, which contains a digest of the migrations. A mismatch means that a user has edited
   // `status.plan`, and an edited plan must not run.
   if (plan.id !== planId(policy.uid, generationOf(plan), plan.time, movesOf(plan))) return undefined;
-  const windowEnd = plan.approvedUntil ?? plan.keptUntil;
+  const windowEnd = boundWindowEnd(plan);
   if (windowEnd !== undefined) {
     const expires = Date.parse(windowEnd);
     return expires > earliestOpenTime(spec.windows, now) ? { plan, expires } : undefined;

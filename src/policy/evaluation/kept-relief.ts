@@ -1,11 +1,11 @@
-import type { BalancePolicySpec, PlanStatus } from '../../api/generated/balance-policy.ts';
+import type { PlanStatus } from '../../api/generated/balance-policy.ts';
 import type { PlanBasis } from '../../balancing/model/plan-basis.ts';
 import { shortageMs } from '../../balancing/review/cpu-shortage.ts';
 import { shortNodes } from '../../balancing/review/preflight-settings.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
 import type { Policy } from '../policy.ts';
-import { specDuration } from '../settings.ts';
+import { stabilizationMs } from '../settings.ts';
 import { earliestOpenTime, planWaits } from '../windows.ts';
 import type { EvaluationContext } from './evaluation-context.ts';
 
@@ -65,13 +65,14 @@ export function deservesKeeping(
   return isStable && cpuReliefNodes(basis).some((node) => lasting.includes(node));
 }
 
-function stabilizationMs({ stabilization }: BalancePolicySpec): number {
-  return specDuration(stabilization.window, 'spec.stabilization.window');
+/** Returns the end of the window for which a stored plan has been approved or kept. */
+export function boundWindowEnd({ approvedUntil, keptUntil }: PlanStatus): string | undefined {
+  return approvedUntil ?? keptUntil;
 }
 
 /** Whether a stored plan has been approved or kept for a window. */
-export function isBoundForWindow({ approvedUntil, keptUntil }: PlanStatus): boolean {
-  return (approvedUntil ?? keptUntil) !== undefined;
+export function isBoundForWindow(plan: PlanStatus): boolean {
+  return boundWindowEnd(plan) !== undefined;
 }
 
 /** Whether a stored plan is a relief of CPU that runs in its window, whatever the load is then. */
@@ -81,7 +82,7 @@ export function isWindowRelief(plan: PlanStatus, basis: PlanBasis): boolean {
 
 /** Returns a phrase if the stored plan was approved or kept for a window that has passed. */
 export function whyWindowWasMissed({ spec, status: { plan } }: Policy, now: number): string | undefined {
-  const end = Date.parse(plan?.approvedUntil ?? plan?.keptUntil ?? '');
+  const end = Date.parse((plan && boundWindowEnd(plan)) ?? '');
   if (!(end <= earliestOpenTime(spec.windows, now))) return undefined;
   return plan?.delay?.cause === 'Task'
     ? 'its window has ended while a task, such as a backup, held a guest. Choose a window that outlasts that task'
