@@ -49,6 +49,9 @@ const UNASKED_WARNING =
 
 const NO_ROOM_NOTE = 'This run keeps no room for stopped or growing guests; with --policy it does.\n';
 
+/** If runs are further apart than this, no later run makes up for a run that has met a backup job. */
+const RARE_RUN_MS = 12 * 3_600_000;
+
 export const balance: Command = {
   help: {
     usage: ['cslb balance [OPTIONS]', 'pve-cslb [OPTIONS]'],
@@ -219,6 +222,8 @@ async function balanceOnce(
   const isDryRun = record.policy.spec.mode === 'DryRun';
   let isSettling = false;
   let isWatching = false;
+  let isHeldByBackup = false;
+  const isRareRun = io.clock.now() - Date.parse(record.status.lastEvaluationTime ?? '') > RARE_RUN_MS;
   let misspelledEntries: readonly string[] = [];
   try {
     const readOnlyUser = createReadOnlyUser(cluster.client);
@@ -262,6 +267,9 @@ async function balanceOnce(
         screen?.update(waiting);
       },
       onBackupWait: (message) => progressOutput.write(`${printable(message)}\n`),
+      onHeldByBackup() {
+        isHeldByBackup = true;
+      },
       onWatching(message) {
         if (!isWatching) progressOutput.write(`${printable(message)}\n`);
         isWatching = true;
@@ -287,7 +295,8 @@ async function balanceOnce(
     );
   }
   if (isNoteDue && isDryRun) progressOutput.write(NO_ROOM_NOTE);
-  return reportResult(record, progress, options, { io, progressOutput });
+  const resultOutput = options.run.quiet && isHeldByBackup && isRareRun ? io.stderr : progressOutput;
+  return reportResult(record, progress, options, { io, progressOutput, resultOutput });
 }
 
 /** Says that a run which ends early leaves its migrations running. */
@@ -298,12 +307,19 @@ function reportLeftMigrations(record: RunRecord, io: CommandIo): void {
   io.stderr.write(`cslb: ${count} ${subjectAndVerb} on, and the next run follows ${them}.\n`);
 }
 
+interface ResultOutputs {
+  readonly io: CommandIo;
+  readonly progressOutput: TextSink;
+  /** Receives the result of a run that has not failed. */
+  readonly resultOutput: TextSink;
+}
+
 /** Prints the outcome of a finished run, and returns its exit code. */
 function reportResult(
   record: RunRecord,
   progress: ReturnType<typeof createBalanceProgress>,
   options: BalanceOptions,
-  { io, progressOutput }: { readonly io: CommandIo; readonly progressOutput: TextSink },
+  { io, progressOutput, resultOutput }: ResultOutputs,
 ): ExitCode {
   const unmatched = record.status.evaluation?.unmatchedExclusions;
   if (unmatched && progress.plan === undefined) progressOutput.write(`Warning: ${printable(unmatched)}\n`);
@@ -314,7 +330,7 @@ function reportResult(
     // A log keeps the result on one line, where grep finds it.
     const message = printable(result.message);
     const lines = io.isTerminal ? wrapText(message, io.screenSize().columns - 1) : [message];
-    (result.isGood ? progressOutput : io.stderr).write(`${lines.join('\n')}\n`);
+    (result.isGood ? resultOutput : io.stderr).write(`${lines.join('\n')}\n`);
   }
   return result.isGood ? 0 : 1;
 }

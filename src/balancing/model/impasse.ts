@@ -13,6 +13,8 @@ export interface Impasse {
   readonly needsOptimize?: true;
   /** Set if the trial plans have failed, so that it is unknown which remedy helps. */
   readonly isUntried?: true;
+  /** Set if the guests wait for a backup job that is due or running. */
+  readonly awaitsBackup?: true;
   /** The node whose closure the cause describes, so that no note repeats it. */
   readonly closedNode?: string;
 }

@@ -45,7 +45,7 @@ export interface BalanceRun
   readonly announceWatch: WatchAnnouncer;
   /** Set if the guests' history costs too much to read. */
   readonly missingHistory?: MissingHistory | undefined;
-  /** Whether to wait until all migrations have ended, and their guests have run for a while. */
+  /** Whether to wait for a short backup job, for all migrations, and until their guests have run for a while. */
   readonly wait: boolean;
   /**
    * The lock that excludes concurrent runs. The lock may expire, so it is checked before each migration
@@ -71,6 +71,8 @@ export interface BalanceRun
   readonly onSettling: () => void;
   /** Called before the run waits for a backup job, with a message that names it. */
   readonly onBackupWait?: (message: string) => void;
+  /** Called if a backup job is why the run migrates nothing. */
+  readonly onHeldByBackup?: () => void;
   /** Called while the run waits for guests, with a message that names them. */
   readonly onWatching?: (message: string) => void;
 }
@@ -198,8 +200,9 @@ async function evaluate(context: EvaluationContext, run: BalanceRun) {
   const { seekApproval } = run;
   for (let isFirst = true; ; isFirst = false) {
     const inventory = await evaluatePolicy(context);
-    if (isFirst && (await awaitFrequentBackup(context, run, inventory.proxmoxTime))) continue;
+    if (isFirst && run.wait && (await awaitFrequentBackup(context, run, inventory.proxmoxTime))) continue;
     const { activity, plan } = context.record.status;
+    if (activity === 'Idle' && context.scratch.isHeldByBackup) run.onHeldByBackup?.();
     if (activity !== 'AwaitingApproval' || !plan || !(await seekApproval?.(plan))) return inventory;
   }
 }

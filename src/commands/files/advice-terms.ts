@@ -87,13 +87,15 @@ export function balanceTerms(sources: SettingSources): SettingTerms {
     exclusions: 'the exclusions',
     history: '`history` in the file of --state',
     cooldowns: '`cooldowns` in the file of --state',
+    avoidBackupJob:
+      'This run migrates nothing because of the backup job: schedule it at another time, unless later runs follow.',
     ...(!sources.hasPolicy && { addPolicy: `To use a policy, ${howToNamePolicy}.` }),
   };
 }
 
 /** Returns how the commands that only read name settings. They have flags for the strategy and ProxLB's tags only. */
 export function readingTerms(sources: SettingSources): SettingTerms {
-  const terms = balanceTerms(sources);
+  const { avoidBackupJob: _, ...terms } = balanceTerms(sources);
   const { exclusions, history, cooldowns } = SPEC_TERMS;
   if (sources.file !== undefined || sources.hasPolicy) {
     const trial = TERMS.Flag.chooseOptimize;

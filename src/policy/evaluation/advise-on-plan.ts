@@ -2,7 +2,7 @@ import { describeLopsided, isCslbStuck } from '../../balancing/diagnostics/optim
 import { describeDueBackup } from '../../balancing/model/guest-activity.ts';
 import type { Impasse } from '../../balancing/model/impasse.ts';
 import type { Plan } from '../../balancing/model/plan.ts';
-import { termsOf } from '../../balancing/model/setting-terms.ts';
+import { type HasTerms, termsOf } from '../../balancing/model/setting-terms.ts';
 import type { StrategyAdvice, StrategyFault } from '../../balancing/model/strategy-advice.ts';
 import { present } from '../../lib/text/listing.ts';
 import type { DueBackup } from '../../migrations/due-backups.ts';
@@ -21,7 +21,7 @@ export async function adviseOnPlan(
     fault: { kind, message: `${introduction}${finding}.` },
   });
   if (plan.result.kind === 'Exhausted') {
-    if (awaitedBackup) return { impasse: backupImpasse(awaitedBackup) };
+    if (awaitedBackup) return { impasse: backupImpasse(awaitedBackup, settings) };
     if (coolingUntil !== undefined) return { impasse: coolingImpasse(coolingUntil) };
     const { comparison, impasse, untriedExchange } = await runTrials(live, sources);
     const isRemedy = impasse ? impasse.isStrategyFault : comparison?.verdict === 'Helps';
@@ -44,10 +44,11 @@ export async function adviseOnPlan(
 
 const NO_MIGRATION = 'Cslb finds no migration. ';
 
-function backupImpasse(backup: DueBackup): Impasse {
+function backupImpasse(backup: DueBackup, settings: HasTerms): Impasse {
   return {
     cause: `Guests stay because ${describeDueBackup(backup)}, and a guest that is migrating then gets no backup.`,
-    remedy: 'Balancing goes on after the job.',
+    remedy: termsOf(settings).avoidBackupJob ?? 'Balancing goes on after the job.',
+    awaitsBackup: true,
   };
 }
 

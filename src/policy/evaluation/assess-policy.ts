@@ -84,6 +84,7 @@ export async function assessPolicy(context: EvaluationContext, inventory: Invent
   const request = { inventory, spec, previewedMode, status, others, closures, isRequested, isRetried };
   const live = await planPolicy(planning, request, scratch);
   scratch.awaitedBackup = live.awaitedBackup;
+  scratch.isHeldByBackup = live.plan.impasse?.awaitsBackup === true;
   const recentLoads = proxmox.loadHistory().filter(({ time }) => time > proxmoxTime - QUIET_MS);
   return {
     recentLoads,

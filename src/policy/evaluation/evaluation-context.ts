@@ -55,6 +55,8 @@ export interface PolicyScratch extends MigrationScratch, AdviceCache, SpreadCach
   knownApproval?: string | undefined;
   /** The backup job for which the last plan has left guests in place. */
   awaitedBackup?: DueBackup | undefined;
+  /** Whether the last plan is empty because of a backup job that is due or running. */
+  isHeldByBackup?: boolean;
   /** The ID of the last approval that was announced as discarded. */
   discardedApproval?: string | undefined;
   /** What was last announced. Unlike `status.evaluation`, it outlasts an error and a change of the spec. */

@@ -23,6 +23,7 @@ import type {
   Resource,
   SkippedGuest,
 } from '../../balancing/model/plan.ts';
+import { termsOf } from '../../balancing/model/setting-terms.ts';
 import { type ClusterIndex, indexCluster } from '../../balancing/rules/cluster-index.ts';
 import { descending, sumBy, unique } from '../../lib/collections.ts';
 import { countOf } from '../../lib/text/listing.ts';
@@ -140,6 +141,10 @@ export function explainObstacle(
     if (remedies.length > 0) return { cause, remedy: remedies.join(' ') };
   }
   if (block === 'LocalImage' && guest?.type === 'lxc') return { cause, remedy: BIND_MOUNT_REMEDY };
+  if (block === 'BusyWithTask' && (guest?.mayAwaitBackup || guest?.activeTask === 'vzdump')) {
+    const remedy = termsOf(scope.settings).avoidBackupJob ?? BLOCK_REMEDIES[block];
+    return { cause, remedy, awaitsBackup: true };
+  }
   if (block !== 'Locked') return { cause, remedy: BLOCK_REMEDIES[block] };
   const where = `on ${node}${second ? ', and likewise for the other guests' : ''}`;
   // `pct mount` sets this lock without a task, and `pct unlock` would leave the volumes mounted.

@@ -6,7 +6,9 @@ import { runCslb } from '../../support/commands/run-cslb.ts';
 import { ordinaryCluster, vm } from '../../support/maintenance/ordinary-clusters.ts';
 import { nodeEnvironment, withNodeShells } from '../../support/proxmox-node/simulated-nodes.ts';
 
+const HOUR_MS = 3_600_000;
 const DAY_MS = 86_400_000;
+const RESCHEDULE = 'This run migrates nothing because of the backup job: schedule it at another time';
 
 describe('the commands, in the minute of a backup job', () => {
   const labs = liveLabs();
@@ -48,6 +50,45 @@ describe('the commands, in the minute of a backup job', () => {
     const { stdout } = await runCslb(args, { env, clock: lab.clock() }).finally(node.stop);
     expect(JSON.parse(stdout).message).to.include("backup job 'all' is due");
   }).timeout(120_000);
+
+  it('do not wait for a frequent job with --no-wait', async () => {
+    const { env, clock, simulator } = await startLab('hourly');
+    const start = simulator.clock.now();
+    const { stdout, code } = await runCslb(['balance', '--no-wait'], { env, clock: clock() });
+    expect(stdout).to.include(RESCHEDULE).and.not.include('Waiting');
+    expect(simulator.clock.now() - start).to.be.below(10_000);
+    expect(code).to.equal(0);
+  });
+  for (const state of ['due', 'running']) {
+    it(`tell a nightly run to avoid a job that is ${state}, even with --quiet`, async () => {
+      const { env, clock, advance, simulator } = await startLab('daily');
+      async function runNight(...flags: readonly string[]) {
+        if (state === 'running') {
+          simulator.control.backupJob('pve1', { durationMs: 300_000 });
+          await advance(180_000);
+        }
+        return runCslb(['balance', ...flags], { env, clock: clock() });
+      }
+      const first = await runNight();
+      await advance(DAY_MS);
+      const second = await runNight('--quiet');
+
+      expect(first.stdout).to.include(RESCHEDULE).and.not.include('goes on after');
+      expect(second.stderr).to.include(RESCHEDULE);
+      expect([first.code, second.code]).to.deep.equal([0, 0]);
+      expect((await runCslb(['plan'], { env })).stdout).to.not.match(/This\s+run/);
+    });
+  }
+
+  it('print nothing with --quiet in the first run, or within 12 hours of the last run', async () => {
+    const { env, clock, advance } = await startLab('0,11:00');
+    for (const pauseMs of [0, 11 * HOUR_MS]) {
+      await advance(pauseMs);
+      const { code, stdout, stderr } = await runCslb(['balance', '--quiet'], { env, clock: clock() });
+      expect([code, stdout, stderr]).to.deep.equal([0, '', '']);
+    }
+    expect((await runCslb(['balance'], { env, clock: clock() })).stdout).to.include(RESCHEDULE);
+  });
 
   it('leave the migrations to the next run if the job is rare', async () => {
     const { env, clock } = await startLab('daily');
