@@ -87,7 +87,8 @@ export const balance: Command = {
     const checkPolicy =
       source && location.kind === 'Shared' ? detectPolicyChange(source.file, source.text) : undefined;
     const given = balancePolicy(options, policy?.spec).spec;
-    warnOfOverrides(source, given, { ...options.places, configFile: options.configFile }, io);
+    if (!options.run.quiet)
+      warnOfOverrides(source, given, { ...options.places, configFile: options.configFile }, io);
     const terms = balanceTerms({
       ...options.places,
       hasPolicy: policy !== undefined,

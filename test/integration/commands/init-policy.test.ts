@@ -188,12 +188,19 @@ describe('the policy of cslb init', () => {
     expect(readFileSync(join(labs.folder, 'secret.yaml'), 'utf8')).to.include('token_secret');
   });
 
+  it('leaves a run with --quiet silent when the configuration file overrides its strategy', async () => {
+    const { init, run } = await startLab();
+    await init();
+    edit(configFile(), /strategy: Optimize/, 'strategy: Cslb');
+    expect(await run('balance', '--quiet')).to.equal('');
+  });
+
   it('has a strategy that the configuration file overrides only with a warning', async () => {
     const { init, run } = await startLab();
     expect(await init()).to.not.include('overrides');
     edit(initPolicy(), /strategy: Optimize/, 'strategy: Cslb');
 
-    for (const command of [['plan'], ['balance', '--quiet']])
+    for (const command of [['plan'], ['balance']])
       expect(await run(...command)).to.include(
         `cslb: warning: \`strategy: Optimize\` in ${configFile()} overrides \`strategy: Cslb\` in ${initPolicy()}: remove one of the two.\n`,
       );
