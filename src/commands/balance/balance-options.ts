@@ -210,21 +210,32 @@ const RECORDED = {
   },
 } as const;
 
+interface ConfigFileUse {
+  /**
+   * Whether nothing else says where to connect, or as whom. An empty file is then an error. Otherwise it is a
+   * warning, because scripts may pass one on purpose.
+   */
+  readonly needsFile: boolean;
+  /** Whether `--policy` replaces every policy that the file names. */
+  readonly hasOwnPolicy: boolean;
+  readonly isQuiet?: boolean;
+}
+
 /**
  * Reads a configuration file, and warns if its token expires soon.
- * @param needsFile Whether nothing else says where to connect, or as whom. An empty file is then an error. Otherwise
- *   it is a warning, because scripts may pass one on purpose.
  * @throws OperatorError `Usage` or `InvalidInput`
  */
 export async function readConfigFile(
   file: string,
   io: CommandIo,
-  needsFile: boolean,
+  { needsFile, hasOwnPolicy, isQuiet }: ConfigFileUse,
 ): Promise<OptionValues<typeof SETTINGS>> {
+  const isPolicyReplaced = hasOwnPolicy || Boolean(variableText(io.env, variableOf('policy')));
   const { 'token-expires': expiry, ...settings } = await optionsInFile(
     { ...SETTINGS, ...RECORDED },
     file,
     io,
+    !isQuiet && !isPolicyReplaced,
   );
   if (Object.keys(settings).length === 0) {
     if (needsFile)
@@ -253,7 +264,8 @@ export async function readBalanceOptions(args: readonly string[], io: CommandIo)
   const environment = readVariables(io).values();
   const configFile = run['config-file'] ?? configFileOf(io.env);
   const needsFile = !namesLogin(values, io.env);
-  const file = configFile === undefined ? {} : await readConfigFile(configFile, io, needsFile);
+  const use = { needsFile, hasOwnPolicy: values.policy !== undefined, isQuiet: run.quiet === true };
+  const file = configFile === undefined ? {} : await readConfigFile(configFile, io, use);
   if (configFile === undefined && needsFile) mentionUnreadFile(io);
   const sources: readonly BalanceValues[] = [file, environment, values];
   return {

@@ -43,6 +43,7 @@ export function keysOf(name: string, option: Option): readonly string[] {
 
 /**
  * Reads options from a YAML file. An empty value or a null counts as absent.
+ * @param warnsOfLostPolicies Whether to name the policies of the file that do not count.
  * @throws OperatorError `InvalidInput` if the file is malformed or has an unknown key
  * @throws OperatorError `Usage` if an option's value is invalid
  */
@@ -50,6 +51,7 @@ export async function optionsInFile<T extends OptionTable>(
   table: T,
   file: string,
   io: CommandIo,
+  warnsOfLostPolicies: boolean,
 ): Promise<OptionValues<T>> {
   const yaml = await readText(file, io, YAML_FILE);
   const documents = parseManifests(file, yaml, SETTINGS_WITH_NULL);
@@ -60,7 +62,9 @@ export async function optionsInFile<T extends OptionTable>(
   const known = new Map(
     Object.entries(table).flatMap((entry) => keysOf(...entry).map((key) => [key, entry] as const)),
   );
-  const entries = Object.entries({ ...settings, ...(await repeatedPolicy(file, yaml, io)) }).flatMap(
+  const choice = mayRepeatPolicy(yaml) ? await policyOfConfig(file, yaml, io.env) : undefined;
+  if (choice && warnsOfLostPolicies) warnOfLostPolicies(file, choice, io);
+  const entries = Object.entries({ ...settings, ...(choice && { policy: choice.path ?? null }) }).flatMap(
     ([key, value]) => {
       const [name, option] = known.get(key) ?? [];
       if (!name || !option) throw invalidInput(`${nameOf(file)}: there is no key '${key}'.`);
@@ -77,21 +81,27 @@ export async function optionsInFile<T extends OptionTable>(
   return collectOptions<T>(entries);
 }
 
-/** Returns the setting `policy` if the file may have that key several times, of which the parser keeps the last. */
-async function repeatedPolicy(file: string, yaml: string, { env, stderr }: CommandIo) {
-  if ((yaml.match(/policy["']?\s*:/g) ?? []).length < 2) return {};
-  const { path = null, lostPath } = await policyOfConfig(file, yaml, env);
-  if (lostPath !== undefined) {
-    const message = `${nameOf(file)} names ${path ?? 'no policy'} instead of the policy of cslb init, so your changes to ${lostPath} have no effect: keep only one line \`policy\`.`;
-    stderr.write(`cslb: warning: ${printable(message)}\n`);
-  }
-  return { policy: path };
+/** Whether the file may have the key `policy` several times, of which the parser keeps the last. */
+function mayRepeatPolicy(yaml: string): boolean {
+  return (yaml.match(/policy["']?\s*:/g) ?? []).length > 1;
 }
 
-/**
- * Returns which policy the valid text of a configuration file selects.
- * @throws OperatorError `InvalidInput` if the user has named several
- */
+function warnOfLostPolicies(
+  file: string,
+  { path, lostPath, overriddenPaths }: PolicyChoice,
+  { stderr }: CommandIo,
+): void {
+  const warn = (fact: string) =>
+    stderr.write(`cslb: warning: ${printable(fact)}: keep only one line \`policy\`.\n`);
+  for (const other of overriddenPaths)
+    warn(`\`policy: ${path}\` in ${nameOf(file)} overrides \`policy: ${other}\``);
+  if (lostPath !== undefined)
+    warn(
+      `${nameOf(file)} names ${path ?? 'no policy'} instead of the policy of cslb init, so your changes to ${lostPath} have no effect`,
+    );
+}
+
+/** Returns which policy the valid text of a configuration file selects. */
 export function policyOfConfig(file: string, yaml: string, env: Environment): Promise<PolicyChoice> {
   const document = [...yamlDocuments(yaml, SETTINGS_WITH_NULL)].find(({ contents }) => isMap(contents));
   return choosePolicy({ file, document, isFromInit: yaml.includes(INIT_HEADER) }, env);

@@ -3,11 +3,8 @@ import { dirname, resolve } from 'node:path';
 import { type Document, isMap, isNode } from 'yaml';
 import { descending, unique } from '../../lib/collections.ts';
 import type { Environment } from '../../lib/environment.ts';
-import { invalidInput } from '../../lib/errors.ts';
-import { abbreviateList } from '../../lib/text/listing.ts';
 import { expandHome } from '../files/home-path.ts';
 import { hasInitPolicyName, type PolicyContent, policyContent } from '../files/init-files.ts';
-import { nameOf } from '../files/manifest-file.ts';
 
 /**
  * Decides between the lines `policy` of a configuration file. `cslb init` writes one, and scripts add their own
@@ -39,33 +36,30 @@ export interface PolicyChoice {
   readonly initPath: string | undefined;
   /** The file of init's line, if a user has changed that file and it does not count. */
   readonly lostPath: string | undefined;
+  /** The other files that the user has named before the one that counts. */
+  readonly overriddenPaths: readonly string[];
 }
 
-/**
- * Returns the policy that the user has named, or else that of init.
- * @throws OperatorError `InvalidInput` if the user has named several files
- */
+/** Returns the last policy that the user has named, or else that of init. */
 export async function choosePolicy(
   { file, document, isFromInit }: ConfigDocument,
   env: Environment,
 ): Promise<PolicyChoice> {
   const lines = document ? policyLines(document, env) : [];
   const init = isFromInit ? await findInitLine(file, lines) : undefined;
-  const named = lines.filter((line) => line !== init?.line && line.path !== '').map(({ path }) => path);
-  if (!(await isOneFile(named)))
-    throw invalidInput(
-      `${nameOf(file)}: names several policies (${abbreviateList(unique(named))}): keep only one line \`policy\`.`,
-    );
-  // An empty line after that of init asks for no policy.
-  const path = named[0] ?? (lines.at(-1)?.path || undefined);
-  if (!init) return { path, initPath: undefined, lostPath: undefined };
+  const named = lines.filter((line) => line !== init?.line && line.path !== '').map(({ path }) => path); // An empty line after that of init asks for no policy.
+  const path = named.at(-1) ?? (lines.at(-1)?.path || undefined);
+  const counts = async (other: string) => path !== undefined && (await isOneFile([path, other]));
+  const overriddenPaths: string[] = [];
+  for (const other of unique(named)) if (!(await counts(other))) overriddenPaths.push(other);
+  if (!init) return { path, overriddenPaths, initPath: undefined, lostPath: undefined };
   const { line, content } = init;
   const isChanged = content === 'Edited' || content === 'Other';
-  const counts = path !== undefined && (await isOneFile([path, line.path]));
   return {
     path,
+    overriddenPaths,
     initPath: isWrittenByInit(content) ? line.path : undefined,
-    lostPath: isChanged && !counts ? line.path : undefined,
+    lostPath: isChanged && !(await counts(line.path)) ? line.path : undefined,
   };
 }
 

@@ -71,7 +71,11 @@ export async function readSetUp(
   hasOwnPolicy = options.policy !== undefined,
 ): Promise<SetUp> {
   const variables = readVariables(io);
-  const setUp = { ...(await readConnection(options, io)), variables, configuredPolicy: undefined };
+  const setUp = {
+    ...(await readConnection(options, io, hasOwnPolicy)),
+    variables,
+    configuredPolicy: undefined,
+  };
   const { policyNames } = variables;
   if (hasOwnPolicy) {
     warnOfIgnored(policyNames, 'beside --policy: put the settings into that policy', io);
@@ -93,6 +97,7 @@ export function warnOfIgnored(names: readonly string[], rest: string, { stderr }
 async function readConnection(
   options: SetUpOptions,
   io: CommandIo,
+  hasOwnPolicy: boolean,
 ): Promise<Pick<SetUp, 'connection' | 'configFile' | 'fileSettings'>> {
   const hasCluster = options.snapshot !== undefined || namesCluster(options, io.env);
   const configFile =
@@ -107,7 +112,8 @@ async function readConnection(
       );
     return { configFile, fileSettings: undefined, connection: connectionSettings(options, io) };
   }
-  const file = await readConfigFile(configFile, io, !hasCluster && !namesLogin(options, io.env));
+  const needsFile = !hasCluster && !namesLogin(options, io.env);
+  const file = await readConfigFile(configFile, io, { needsFile, hasOwnPolicy });
   const tokenId = options['token-id'] ?? optionsInEnvironment(CONNECTION_OPTIONS, io.env)['token-id'];
   const connection = connectionSettings(options, io, DEFAULT_CONNECTION, withoutOtherSecret(file, tokenId));
   return { configFile, connection, fileSettings: file };

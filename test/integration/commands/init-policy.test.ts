@@ -159,21 +159,28 @@ describe('the policy of cslb init', () => {
         `names ${own} instead of the policy of cslb init, so your changes to ${initPolicy()} have no effect`,
       );
   });
-
-  it('does not decide between two policies of the user: every command refuses them', async () => {
-    const { init, attempt } = await startLab();
+  it("gives way to the last of a user's two policies, with a warning unless the run is quiet or has --policy", async () => {
+    const { init, run, attempt } = await startLab();
     await init();
-    const [first, second] = ['first.yaml', 'second.yaml'].map((name) => labs.save(name, OWN_POLICY));
+    const first = labs.save('first.yaml', OWN_POLICY.replace('77%', '66%'));
+    const second = labs.save('second.yaml', OWN_POLICY);
     edit(configFile(), /^dry_run.*/m, `policy: ${first}`);
     appendFileSync(configFile(), `policy: ${second}\n`);
 
     for (const command of [['balance'], ['plan'], ['check'], ['reboot', '--dry-run']]) {
       const { code, stderr } = await attempt(command);
-      expect([code, stderr]).to.deep.equal([
-        2,
-        `cslb: ${configFile()}: names several policies (${first}, ${second}): keep only one line \`policy\`.\n`,
-      ]);
+      expect(code, stderr).to.not.equal(2);
+      expect(stderr).to.include(
+        `cslb: warning: \`policy: ${second}\` in ${configFile()} overrides \`policy: ${first}\`: keep only one line \`policy\`.\n`,
+      );
     }
+    expect(await run('plan')).to.include('tolerance 77%');
+    expect(await init()).to.include('tolerance 77%');
+    expect(await run('balance', '--quiet')).to.equal('');
+    expect(await run('balance', '--policy', first)).to.not.include('warning');
+    expect(await run('plan', '--policy', first))
+      .to.include('tolerance 66%')
+      .and.not.include('warning');
   });
 
   it('replaces no link of the user, even if its target does not exist yet', async () => {
