@@ -32,8 +32,8 @@ const STAGES: readonly ((input: StageInput, next: NextStage) => Plan)[] = [
   confirmMissingMemory,
   // Runs the failover check. It is outside the stages that plan several times, so that this costly check runs once.
   checkFailover,
-  // Repeats Cslb's round for a plan that waits. It is outside all stages that choose or limit migrations, so that each
-  // round is the plan that an automatic policy would make next.
+  // Repeats Cslb's round for a plan that waits, and for a forecast. It is outside all stages that choose or limit
+  // migrations, so that each round is the plan that an automatic policy would make next.
   repeatRounds,
   // Shortens a plan that would cost failover capacity. It is outside the stages that choose a round's migrations, so that
   // it judges their final choice.
@@ -75,7 +75,9 @@ export function makePlan(
   settings: BalanceSettings,
   shouldStop: TimeCheck = () => false,
 ): Plan {
-  return runStages(STAGES, { cluster, settings, shouldStop });
+  // A round that is already planned has the findings of the outer stages.
+  const stages = settings.firstRound ? STAGES.slice(STAGES.indexOf(repeatRounds)) : STAGES;
+  return runStages(stages, { cluster, settings, shouldStop });
 }
 
 function runStages([stage, ...later]: typeof STAGES, input: StageInput): Plan {

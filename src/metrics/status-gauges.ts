@@ -1,6 +1,11 @@
 import { BLOCK_REASONS } from '../api/block-reasons.ts';
 import type { ConditionType } from '../api/conditions.ts';
-import type { BalancePolicyStatus, MigrationEntry, MigrationState } from '../api/generated/balance-policy.ts';
+import type {
+  BalancePolicyStatus,
+  MigrationEntry,
+  MigrationState,
+  PlanStatus,
+} from '../api/generated/balance-policy.ts';
 import type { Condition } from '../api/generated/condition.ts';
 import type { NodeMaintenanceStatus } from '../api/generated/node-maintenance.ts';
 import type { PveClusterStatus } from '../api/generated/pve-cluster.ts';
@@ -100,8 +105,7 @@ export const POLICY_GAUGES: StatusGauges<BalancePolicyStatus> = {
   pve_cslb_blocked_guests: {
     help: 'How many guests stay for this reason, according to the last plan. Absent for none.',
     labels: ['reason'],
-    read: ({ plan }) =>
-      (plan?.blocked ?? []).map(({ reason, count }) => ({ labels: { reason }, value: count })),
+    read: ({ plan }) => [...blockedCounts(plan)].map(([reason, value]) => ({ labels: { reason }, value })),
   },
   pve_cslb_migrations_in_flight: {
     help: 'How many migrations of the policy are in flight, by state. Absent for none.',
@@ -135,7 +139,7 @@ export const DETAILED_POLICY_GAUGES: StatusGauges<BalancePolicyStatus> = {
       [...Object.keys(BLOCK_REASONS satisfies Record<BlockKind, string>), ...RETIRED_REASONS].map(
         (reason) => ({
           labels: { reason },
-          value: plan.blocked?.find((entry) => entry.reason === reason)?.count ?? 0,
+          value: blockedCounts(plan).get(reason) ?? 0,
         }),
       ),
   },
@@ -231,4 +235,12 @@ function ratio(percent: string | undefined): number | undefined {
 function ageSeconds(time: string | undefined, clock: Clock): number | undefined {
   const milliseconds = clock.now() - Date.parse(time ?? '');
   return Number.isFinite(milliseconds) ? Math.max(0, Math.round(milliseconds / 1_000)) : undefined;
+}
+
+/** Counts the guests that a plan leaves in place, by reason. Like the other gauges, it ignores a dry run's forecast. */
+function blockedCounts(plan: PlanStatus | undefined): ReadonlyMap<string, number> {
+  const counts = new Map<string, number>();
+  for (const { reason, count } of [...(plan?.blocked ?? []), ...(plan?.laterPrediction?.unblocked ?? [])])
+    counts.set(reason, (counts.get(reason) ?? 0) + count);
+  return counts;
 }

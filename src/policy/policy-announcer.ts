@@ -1,10 +1,10 @@
 import type { ErrorOutcome } from '../api/error-outcomes.ts';
 import type { HistoryEntry, MigrationEntry } from '../api/generated/balance-policy.ts';
-import { describeImbalanceChange } from '../balancing/model/forecast.ts';
+import { describeForecast, describeImbalanceChange } from '../balancing/model/forecast.ts';
 import { memoryOutlookOf } from '../balancing/model/memory-outlook.ts';
 import type { Plan } from '../balancing/model/plan.ts';
 import type { Logger } from '../lib/logger.ts';
-import { abbreviateList } from '../lib/text/listing.ts';
+import { abbreviateList, present } from '../lib/text/listing.ts';
 import type { MigrationAnnouncer } from '../migrations/migration-context.ts';
 import { movedGuests, nameOf } from '../migrations/record/companions.ts';
 import { describeNotConverging, formatDowntime, isLongDowntime } from '../migrations/record/downtime.ts';
@@ -56,7 +56,7 @@ export function createPolicyAnnouncer(
         return `${vmids.join('+')} ${each.source} → ${each.target}`;
       });
       const text = `Plan ${planId}, imbalance ${describeImbalanceChange(plan)}: ${abbreviateList(migrations, 10)}. ${memoryOutlookOf(plan)}`;
-      emit('Normal', 'Planned', 'Plan', text);
+      emit('Normal', 'Planned', 'Plan', present([text, describeForecast(plan)]).join(' '));
       logger.info({ planId, migrations: plan.migrations }, 'Planned migrations');
       unhonouredTags(plan);
     },

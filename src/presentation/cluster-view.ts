@@ -206,6 +206,8 @@ export interface PlanView {
 export interface MigrationView extends Omit<MigrationEntry, 'id' | 'state' | 'identity' | 'intentTime'> {
   readonly state: MigrationEntry['state'] | 'Waiting' | 'Succeeded' | 'Superseded' | 'Failed';
   readonly error?: string;
+  /** Set if a later round is expected to make the migration. */
+  readonly isForecast?: true;
 }
 
 export interface HistoryView {

@@ -4,6 +4,7 @@ import type { MaintainedNode } from '../api/generated/node-maintenance.ts';
 import { isInMaintenance, traitsOfState } from '../api/node-states.ts';
 import type { StoredMaintenance } from '../resources/kinds.ts';
 import type { ClusterFacts } from './cluster-facts.ts';
+import { nodesOfJob } from './stored-job.ts';
 
 /** A node of `status.nodes`. It has no numbers if it has changed since they were read. */
 export interface CurrentNode extends Omit<NodeEntry, 'guests'> {
@@ -15,14 +16,14 @@ export interface CurrentNode extends Omit<NodeEntry, 'guests'> {
  * status lags behind them while guests migrate, and until the statistics have settled.
  */
 export function currentNodes(facts: ClusterFacts): readonly CurrentNode[] {
-  const { nodes = [], lastEvaluationTime = '' } = facts.policy?.status ?? {};
+  const { lastEvaluationTime = '' } = facts.policy?.status ?? {};
   const offline = offlineAtNewerProbe(facts);
   const changed = maintainedNames(facts, (node, { status }) => {
     const { name, since = '' } = node;
     const movesGuests = name === status?.node && traitsOfState(node).work === 'MovingGuests';
     return isInMaintenance(node) && (movesGuests || Date.parse(since) > Date.parse(lastEvaluationTime));
   });
-  return nodes.map((node): CurrentNode => {
+  return nodesOfJob(facts.policy?.status).map((node): CurrentNode => {
     const { name, role } = node;
     if (offline?.includes(name)) return { name, role: 'Offline' };
     if (role === 'Offline' && offline === undefined) return node;

@@ -7,6 +7,7 @@ import type { StoredPolicy } from '../resources/kinds.ts';
 import { policyOf } from '../resources/stored-policy.ts';
 import type { PlanHeading, PlanView } from './cluster-view.ts';
 import { approvalState, keptReliefNodes } from './readiness.ts';
+import { storedJob } from './stored-job.ts';
 
 const MAX_NAMED_MIGRATIONS = 3;
 
@@ -63,5 +64,5 @@ function describeEffect({ policy, plan, view }: ShownPlan): string | undefined {
   if (view.migrations.some(({ state }) => state === 'Failed')) return `Migrations: ${view.summary}.`;
   const { value, tolerance = policy.spec.tolerance } = policy.status?.imbalance ?? {};
   if (value === undefined) return undefined;
-  return `Imbalance: ${present([value, plan.predictedImbalance]).join(' → ')} (tolerance ${Number.parseFloat(tolerance)}%)`;
+  return `Imbalance: ${present([value, storedJob(plan).predictedImbalance]).join(' → ')} (tolerance ${Number.parseFloat(tolerance)}%)`;
 }

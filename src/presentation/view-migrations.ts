@@ -11,6 +11,7 @@ import type { ClusterFacts } from './cluster-facts.ts';
 import type { HistoryView, MigrationView, PastMigration, PlanView } from './cluster-view.ts';
 import { movesGuest, undoCommand } from './guest-migrations.ts';
 import { asPast } from './past-migration.ts';
+import { nodesOfJob, storedJob } from './stored-job.ts';
 
 type Owners = Pick<ClusterFacts, 'policy' | 'maintenances'>;
 
@@ -61,7 +62,7 @@ export function viewPlanned(migrations: readonly PlannedMigration[]): readonly M
 
 function policyPlan(status: BalancePolicyStatus): PlanView {
   const { plan, migrations = [], history = [], imbalance } = status;
-  const planned = plan?.migrations ?? [];
+  const { migrations: planned, count: plannedCount, predictedImbalance: after } = storedJob(plan);
   const ended = plan === undefined ? [] : history.filter((entry) => belongsToPlan(entry, plan.id));
   // Also list the in-flight migrations that are not in the plan. They may belong to an earlier plan, or the
   // operator may have rediscovered them after their status entries were lost.
@@ -81,9 +82,8 @@ function policyPlan(status: BalancePolicyStatus): PlanView {
       };
     }),
   ];
-  const count = Math.max(views.length, (plan?.migrationCount ?? 0) + unplanned.length);
+  const count = Math.max(views.length, plannedCount + unplanned.length);
   const before = imbalance?.value;
-  const after = plan?.predictedImbalance;
   const isOnCourse = views.every(({ state }) => state !== 'Failed' && state !== 'Superseded');
   const outlook = isOnCourse && storedOutlook(status);
   return {
@@ -94,13 +94,14 @@ function policyPlan(status: BalancePolicyStatus): PlanView {
   };
 }
 
-function storedOutlook({ plan, nodes = [] }: BalancePolicyStatus): string | undefined {
+function storedOutlook(status: BalancePolicyStatus): string | undefined {
+  const { plan } = status;
   if (plan?.strategy === undefined || plan.migrations.length === 0) return undefined;
-  const planned = nodes.map(({ name, plannedMemory }) => ({
+  const planned = nodesOfJob(status).map(({ name, plannedMemory }) => ({
     name,
     usedShare: plannedMemory === undefined ? undefined : Number.parseFloat(plannedMemory) / 100,
   }));
-  return describeMemoryOutlook(plan.strategy, plan.migrations, planned);
+  return describeMemoryOutlook(plan.strategy, storedJob(plan).migrations, planned);
 }
 
 /**

@@ -7,6 +7,7 @@ import { belongsToPlan } from '../migrations/record/migration-record.ts';
 import type { ClusterFacts } from './cluster-facts.ts';
 import type { NodeLoadView, NodeState, NodesView, Scale, ScaleName } from './cluster-view.ts';
 import { type CurrentNode, currentNodes, maintainedNames, offlineNames } from './current-nodes.ts';
+import { storedJob } from './stored-job.ts';
 import { viewNodeFailover } from './view-failover.ts';
 
 /**
@@ -160,8 +161,8 @@ function parseLoad(load: string | number | undefined): number | undefined {
  * any have failed or need a node that is offline.
  */
 function planProgress(node: string, { plan, history = [] }: BalancePolicyStatus, offline: readonly string[]) {
-  const migrations = (plan?.migrations ?? [])
-    .filter(({ source, target }) => source === node || target === node)
+  const migrations = storedJob(plan)
+    .migrations.filter(({ source, target }) => source === node || target === node)
     .map(({ vmid, memory, source, target }) => ({
       isCutOff: offline.includes(source) || offline.includes(target),
       bytes: Math.max(1, parseBytes(memory) ?? 0),

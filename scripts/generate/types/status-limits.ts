@@ -42,6 +42,7 @@ const KINDS = [
       'plan.blocked',
       'plan.blocked[].examples',
       'plan.blocked[].examples[].name',
+      'plan.laterMigrations',
       'plan.migrations',
       'plan.migrations[].name',
       'plan.migrations[].reason',

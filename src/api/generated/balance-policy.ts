@@ -877,7 +877,7 @@ export interface PlanStatus {
    */
   readonly keptUntil?: string;
   /**
-   * Set if a plan that waits ends before the job is done, so that another will follow.
+   * Set if a plan that waits, or a dry run's forecast, ends before the job is done.
    */
   readonly leavesWork?: boolean;
   /**
@@ -965,6 +965,115 @@ export interface PlanStatus {
    * The first migrations, in order, with at most 40 `companions` in total.
    */
   readonly migrations: readonly PlanEntry[];
+  /**
+   * A dry run's forecast of Cslb's later rounds, with the fields of `migrations`.
+   *
+   * Items: A planned migration.
+   */
+  readonly laterMigrations?: {
+    /**
+     * The guest's VMID.
+     */
+    readonly vmid: number;
+    /**
+     * The guest's type.
+     */
+    readonly type: 'qemu' | 'lxc';
+    /**
+     * The guest's name, cut to 64 characters.
+     */
+    readonly name: string;
+    /**
+     * The source node.
+     */
+    readonly source: string;
+    /**
+     * The target node.
+     */
+    readonly target: string;
+    /**
+     * The memory of the guest and its companions, such as `8Gi`.
+     */
+    readonly memory: string;
+    /**
+     * Guests that an HA affinity rule moves with this guest.
+     *
+     * Items: A companion.
+     */
+    readonly companions?: {
+      /**
+       * The guest's VMID.
+       */
+      readonly vmid: number;
+      /**
+       * The guest's type.
+       */
+      readonly type: 'qemu' | 'lxc';
+      /**
+       * The guest's name, cut to 20 characters.
+       */
+      readonly name: string;
+    }[];
+    /**
+     * What the migration is for, without the numbers of `reason`.
+     */
+    readonly purpose?: string;
+    /**
+     * Why the migration was planned.
+     */
+    readonly reason: string;
+  }[];
+  /**
+   * The expected result of the later rounds.
+   */
+  readonly laterPrediction?: {
+    /**
+     * The total number of later migrations.
+     */
+    readonly migrationCount: number;
+    /**
+     * The imbalance at their end, like `predictedImbalance`.
+     */
+    readonly imbalance?: string;
+    /**
+     * The loads at their end, with the `name` and the planned loads of `status.nodes`.
+     *
+     * Items: A source or a target.
+     */
+    readonly nodes: {
+      /**
+       * The node's name.
+       */
+      readonly name: string;
+      /**
+       * The load score after the plan, if different.
+       */
+      readonly plannedWeight?: number;
+      /**
+       * The CPU usage after the plan, if different.
+       */
+      readonly plannedCpu?: string;
+      /**
+       * The memory usage after the plan, if different.
+       */
+      readonly plannedMemory?: string;
+    }[];
+    /**
+     * The guests that only the first round cannot move, with the `reason` and `count` of `blocked`.
+     *
+     * Items: Guests that wait for one reason.
+     */
+    readonly unblocked?: {
+      /**
+       * A machine-readable reason, such as `Locked`.
+       */
+      readonly reason: string;
+      /**
+       * The number of guests.
+       */
+      readonly count: number;
+    }[];
+  };
   /**
    * Guests that cannot migrate, grouped by their first reason, most frequent first. Stopped guests count only on drained nodes, and a missing target only if the plan looked for one.
    */

@@ -35,6 +35,7 @@ export const POLICY_LIMITS = {
   'plan.blocked': 52,
   'plan.blocked[].examples': 5,
   'plan.blocked[].examples[].name': 48,
+  'plan.laterMigrations': 25,
   'plan.migrations': 100,
   'plan.migrations[].name': 64,
   'plan.migrations[].reason': 256,

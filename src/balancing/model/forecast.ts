@@ -1,5 +1,6 @@
 import { formatPercent } from '../../lib/percent.ts';
-import type { Plan } from './plan.ts';
+import { countOf } from '../../lib/text/listing.ts';
+import { type Plan, targetsOf } from './plan.ts';
 
 /**
  * Returns the imbalance that a plan announces. The imbalance of Cslb is relative to the mean weight, so it can rise when
@@ -19,4 +20,26 @@ export function describeImbalanceChange(plan: Plan): string {
 /** Says that a plan is not the last one. Returns undefined if it covers the job, or if that is unknown. */
 export function describeRemainingWork({ leavesWork }: Pick<Plan, 'leavesWork'>): string | undefined {
   return leavesWork ? 'More migrations will follow in a further plan.' : undefined;
+}
+
+/** Returns a plan together with its forecast, which is what people are shown. Nothing executes the result. */
+export function wholeJob({ forecast, ...plan }: Plan): Plan {
+  if (forecast === undefined) return plan;
+  const moved = targetsOf(forecast.migrations);
+  const { postponed: _, ...findings } = plan;
+  return {
+    ...findings,
+    ...forecast,
+    migrations: [...plan.migrations, ...forecast.migrations],
+    skipped: plan.skipped.filter(({ vmid }) => !moved.has(vmid)),
+  };
+}
+
+/** Says how many migrations are expected after a plan, and to which imbalance they lead. */
+export function describeForecast(plan: Plan): string | undefined {
+  const count = plan.forecast?.migrations.length ?? 0;
+  if (count === 0) return undefined;
+  const after = announcedImbalance(wholeJob(plan));
+  const result = after === undefined ? '' : `, to an imbalance of ${formatPercent(after)}`;
+  return `Later rounds are forecast to add ${countOf(count, 'migration')}${result}.`;
 }

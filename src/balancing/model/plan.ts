@@ -30,6 +30,8 @@ interface ChosenSettings extends HasTerms, GrantedMoves {
   readonly maxMigrations: number;
   /** Whether Cslb plans the whole job, because the plan waits for an approval or a window (see `repeat-rounds.ts`). */
   readonly repeatsRounds?: boolean;
+  /** A round of Cslb that is already planned. The planner keeps it, and only adds the rounds that follow. */
+  readonly firstRound?: Plan;
   /** The policy's limit for each migration, in bytes per second. Planning uses it to estimate how long a copy takes. */
   readonly bandwidthLimitBytes?: number | undefined;
   readonly containerCopyLimit?: ContainerCopyLimit;
@@ -186,6 +188,8 @@ export interface PlannedMigration {
   readonly evidence?: string;
   /** A message that explains the choice of guest and target, with all its numbers. */
   readonly reason: string;
+  /** Set for a migration of `Plan.forecast`. */
+  readonly isForecast?: true;
 }
 
 /** Returns the reason that a status stores. It is short, because `kubectl describe` prints up to 50 of them. */
@@ -341,10 +345,12 @@ export interface Plan extends LoadFindings {
   readonly postponed?: readonly number[];
   /** The migrations in execution order. */
   readonly migrations: readonly PlannedMigration[];
-  /** Set if a plan that repeats its rounds ends before the job is done. */
+  /** Set if a plan that repeats its rounds, or a forecast, ends before the job is done. */
   readonly leavesWork?: boolean | undefined;
   /** The migrations that show `leavesWork`. Their guests are examined too, because they may be unable to move. */
   readonly nextRound?: readonly PlannedMigration[];
+  /** The rounds that are expected to follow this plan, and their result. Only a preview of Cslb has it. */
+  readonly forecast?: Pick<Plan, 'migrations' | 'predicted' | 'nodes' | 'postponed'>;
   /** The imbalance expected after all migrations; equals `imbalance` when there are none. */
   readonly predicted: Imbalance;
   /** Guests that may not move, each with the first reason found. Sorted by VMID. */

@@ -12,11 +12,11 @@ import { indexCluster } from '../rules/cluster-index.ts';
 import type { NextStage, StageInput } from './stage.ts';
 
 /**
- * Repeats Cslb's round on the predicted cluster, so that one approval or one window covers the job. In a round, a node
- * sends or receives one guest (docs/development/decisions/cslb.md#rounds).
+ * Repeats Cslb's round on the predicted cluster, so that one approval, window or preview covers the job. In a round, a
+ * node sends or receives one guest (docs/development/decisions/cslb.md#rounds).
  */
 export function repeatRounds({ cluster, settings, shouldStop }: StageInput, next: NextStage): Plan {
-  const first = next();
+  const first = settings.firstRound ?? next();
   if (settings.strategy !== 'Cslb' || !settings.repeatsRounds || first.migrations.length === 0) return first;
   const index = indexCluster(cluster, settings);
   for (let { migrations } = first; ; ) {

@@ -1,11 +1,6 @@
 import { meaningOf } from '../../api/block-reasons.ts';
 import { findCondition } from '../../api/condition-updates.ts';
-import type {
-  BalancePolicyStatus,
-  HistoryEntry,
-  PlanEntry,
-  PlanStatus,
-} from '../../api/generated/balance-policy.ts';
+import type { BalancePolicyStatus, HistoryEntry, PlanStatus } from '../../api/generated/balance-policy.ts';
 import { objectKey } from '../../kubernetes/client/kubernetes-object.ts';
 import { descending } from '../../lib/collections.ts';
 import { invalidInput } from '../../lib/errors.ts';
@@ -24,6 +19,7 @@ import {
 } from '../../presentation/guest-reasons.ts';
 import { shutDownVmids } from '../../presentation/maintenance-progress.ts';
 import { relativeTime } from '../../presentation/relative-time.ts';
+import { type JobEntry, storedJob } from '../../presentation/stored-job.ts';
 import { type StrategyAdviceView, viewStrategyAdvice } from '../../presentation/strategy-advice.ts';
 import { clusterHistory, statusesOf } from '../../presentation/view-migrations.ts';
 import { clusterKeyOf, PVE_CLUSTERS, type StoredCluster } from '../../resources/kinds.ts';
@@ -128,8 +124,8 @@ function factsAbout(
         kind: 'Migrating',
         message: `Guest ${vmid} is migrating from ${entry.source} to ${entry.target} (${present([entry.state, describeProgress(entry)]).join(', ')}).`,
       })),
-    ...(plan?.migrations ?? [])
-      .filter((entry) => !isDone && movesGuest(vmid, entry))
+    ...storedJob(plan)
+      .migrations.filter((entry) => !isDone && movesGuest(vmid, entry))
       .map((entry) => ({ kind: 'Planned', message: describePlanned(vmid, entry) })),
   ];
   const cooldownFacts = cooldowns
@@ -224,9 +220,10 @@ function blockedFacts(vmid: number, plan: PlanStatus | undefined): readonly Gues
     }));
 }
 
-function describePlanned(vmid: number, entry: PlanEntry): string {
+function describePlanned(vmid: number, entry: JobEntry): string {
+  const subject = entry.isForecast ? 'A later round is forecast to migrate' : 'The plan migrates';
   const along = entry.vmid === vmid ? '' : `, because Proxmox HA moves it along with guest ${entry.vmid}`;
-  return `The plan migrates guest ${vmid} from ${entry.source} to ${entry.target}${along}: ${entry.reason}`;
+  return `${subject} guest ${vmid} from ${entry.source} to ${entry.target}${along}: ${entry.reason}`;
 }
 
 /**

@@ -11,6 +11,7 @@ import {
   type Violation,
 } from '../../balancing/model/plan.ts';
 import { indexCluster } from '../../balancing/rules/cluster-index.ts';
+import { waitChangesPlan } from '../../policy/evaluation/plan-policy.ts';
 import { explainCheck } from '../check/explained-check.ts';
 import type { PlanInput } from '../files/plan-input.ts';
 import { examineRunning, type LoadedCluster, settingsOf } from './loaded-cluster.ts';
@@ -73,11 +74,15 @@ export async function findOutcome(
     examined.guests.flatMap(({ vmid, examination }) => (examination ? [[vmid, examination] as const] : [])),
   );
   const preview = await previewPlan(loaded, maintenances, examinations);
-  const { cluster, plan } = preview;
+  const { cluster } = preview;
+  // A plan that waits has limits of its own, which would make a change of the mode or the windows look like another job.
+  const compared = waitChangesPlan(loaded.policy.spec, loaded.inventory.proxmoxTime)
+    ? await previewPlan(loaded, maintenances, examinations, { ignoresWaits: true })
+    : preview;
   const hasPolicy = execution.state !== 'NoPolicy';
   const drains = drainsIn(maintenances);
-  const planned = hasPolicy ? plan.migrations : [];
-  const { nodes, guests } = preview.guests;
+  const planned = hasPolicy ? compared.job.migrations : [];
+  const { nodes, guests } = compared.guests;
   const outcome: PlanOutcome = {
     execution,
     drains: drains.map(({ name, node }) => ({ maintenance: name, node })),

@@ -4,7 +4,7 @@ import { type ExplainedGuests, explainGuests } from '../../balancing/diagnostics
 import { assessMovability, type Movability } from '../../balancing/diagnostics/movability.ts';
 import { type PermissionRemedy, remedyFor } from '../../balancing/diagnostics/remedy.ts';
 import { withExaminations } from '../../balancing/model/cluster.ts';
-import { describeRemainingWork } from '../../balancing/model/forecast.ts';
+import { describeRemainingWork, wholeJob } from '../../balancing/model/forecast.ts';
 import type { PlacementProblem, Plan } from '../../balancing/model/plan.ts';
 import { describeLoadFindings } from '../../balancing/model/plan-findings.ts';
 import { lacksData } from '../../balancing/model/plan-result.ts';
@@ -13,9 +13,10 @@ import { abbreviateList, countOf, present } from '../../lib/text/listing.ts';
 import { bulkShutdownWait } from '../../migrations/bulk-shutdown.ts';
 import { NO_OTHER_MIGRATIONS } from '../../migrations/migration-context.ts';
 import { examineIfFew } from '../../migrations/plan/examine-guests.ts';
+import { forecastRounds } from '../../migrations/plan/forecast-rounds.ts';
 import { findEmptying } from '../../migrations/record/emptied-nodes.ts';
 import { closuresFor } from '../../policy/evaluation/closed-nodes.ts';
-import { planPolicy, withEndedMigrations } from '../../policy/evaluation/plan-policy.ts';
+import { type PolicyRequest, planPolicy, withEndedMigrations } from '../../policy/evaluation/plan-policy.ts';
 import { sleepClosures, sleepQuestion } from '../../policy/evaluation/sleep-closures.ts';
 import { describeExemptPlan } from '../../policy/status/daily-limit-notes.ts';
 import { describeImpasse } from '../../policy/status/empty-plan.ts';
@@ -34,7 +35,10 @@ const NO_QUORUM = 'The cluster has no quorum: nothing may be migrated.';
 export interface PlanPreview {
   /** The cluster as its policy sees it while the maintenances hold their nodes. */
   readonly cluster: LoadedCluster;
+  /** The plan, whose later rounds are in its forecast. Programs read this. */
   readonly plan: Plan;
+  /** The plan together with its later rounds. People are shown this. */
+  readonly job: Plan;
   readonly maintenances: readonly MaintenancePreview[];
   readonly guests: ExplainedGuests;
   readonly movability: Movability;
@@ -60,6 +64,7 @@ export async function previewPlan(
   loaded: LoadedCluster,
   maintenances: readonly MaintenancePreview[],
   earlier: Examinations | 'ReadIfFew',
+  waits: Pick<PolicyRequest, 'ignoresWaits'> = {},
 ): Promise<PlanPreview> {
   const cluster = withoutDrainedNodes(loaded, maintenances);
   const { inventory } = cluster;
@@ -82,11 +87,16 @@ export async function previewPlan(
   const closures = [...closuresFor(spec, findEmptying(inventory, own)), ...sleepClosures(sleeping)];
   const made = await planPolicy(
     { ...planning, examineOthers, terms: cluster.terms, historySource: cluster.historySource },
-    { inventory, spec, status, others: NO_OTHER_MIGRATIONS, closures, isRequested: false },
+    { inventory, spec, status, others: NO_OTHER_MIGRATIONS, closures, isRequested: false, ...waits },
     {},
   );
   const { settings, clusterWithCooldowns } = made;
-  const plan = inventory.quorate ? made.plan : neverBalanced(made.plan);
+  // The doubts come first, because what is read from here on has no bearing on the plan.
+  const doubts = doubtsAbout(cluster, examinations);
+  const plan = inventory.quorate
+    ? await forecastRounds(planning, { inventory, isRequested: false }, made)
+    : neverBalanced(made.plan);
+  const job = wholeJob(plan);
   const besideStatus = plan.problems.filter(({ kind }) => kind !== 'Conflict' || lacksData(plan.result));
   const closed = shortened(
     closures
@@ -94,11 +104,11 @@ export async function previewPlan(
       .map(({ node, reason }) => `${node} ${reason}.`),
     'more nodes receive no guests.',
   );
-  // The remarks come first, because what is read from here on has no bearing on the plan.
+  // The notes on the input must not depend on the other guests, which are read next.
   const remarks = {
-    notes: [...notesOnInput(plan, cluster, plan.problems), ...closed],
-    notesBesideStatus: [...notesOnInput(plan, cluster, besideStatus), ...closed],
-    doubts: doubtsAbout(cluster, examinations),
+    notes: [...notesOnInput(job, cluster, plan.problems), ...closed],
+    notesBesideStatus: [...notesOnInput(job, cluster, besideStatus), ...closed],
+    doubts,
   };
   const known = withExaminations(
     clusterWithCooldowns,
@@ -110,8 +120,9 @@ export async function previewPlan(
   return {
     cluster,
     plan,
+    job,
     maintenances,
-    guests: explainGuests(known, plan, settings),
+    guests: explainGuests(known, job, settings),
     movability,
     boundGuests,
     remedy: remedyFor(boundGuests, settings),
@@ -137,8 +148,8 @@ function neverBalanced(plan: Plan): Plan {
 }
 
 /** Counts the migrations of the policy and of the drains. */
-export function countMigrations({ plan, maintenances }: PlanPreview): number {
-  return sumBy([plan, ...drainsIn(maintenances)], ({ migrations }) => migrations.length);
+export function countMigrations({ job, maintenances }: PlanPreview): number {
+  return sumBy([job, ...drainsIn(maintenances)], ({ migrations }) => migrations.length);
 }
 
 /** Returns the findings on which `--strict` fails. */

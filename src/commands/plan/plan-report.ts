@@ -1,4 +1,5 @@
 import { stringify } from 'yaml';
+import { wholeJob } from '../../balancing/model/forecast.ts';
 import type { Plan, PlannedMigration } from '../../balancing/model/plan.ts';
 import type { CommandIo } from '../command.ts';
 import { noteLines } from '../terminal/table.ts';
@@ -19,6 +20,7 @@ export function writeReport(
  * Unknown values are null, and `balanced` is null if the cluster cannot be evaluated.
  */
 export function planReport(plan: Plan): object {
+  const job = wholeJob(plan);
   return {
     strategy: plan.strategy,
     balanced: plan.result.kind === 'Undecided' ? null : plan.result.kind === 'Balanced',
@@ -33,7 +35,10 @@ export function planReport(plan: Plan): object {
     })),
     migrations: plan.migrations.map(migrationReport),
     predicted: imbalanceReport(plan.predicted),
-    skipped: plan.skipped.map(({ vmid, reason }) => ({ vmid, reason })),
+    laterMigrations: (plan.forecast?.migrations ?? []).map(migrationReport),
+    laterPredicted: imbalanceReport(job.predicted),
+    leavesWork: plan.leavesWork === true || plan.evensOut === 'InPart',
+    skipped: job.skipped.map(({ vmid, reason }) => ({ vmid, reason })),
     problems: [...plan.problems, ...(plan.violations ?? [])].map(({ subject, reason }) => ({
       subject,
       reason,

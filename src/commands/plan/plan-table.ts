@@ -2,6 +2,7 @@ import { describeIdleness, describeShortage } from '../../balancing/load/load-me
 import { announcedImbalance } from '../../balancing/model/forecast.ts';
 import { memoryOutlookOf } from '../../balancing/model/memory-outlook.ts';
 import type { Imbalance, NodeAssessment, Plan } from '../../balancing/model/plan.ts';
+import { unique } from '../../lib/collections.ts';
 import { formatPercent } from '../../lib/percent.ts';
 import { abbreviateList, countOf, present } from '../../lib/text/listing.ts';
 import { summarizeMovability } from '../../presentation/movability-summary.ts';
@@ -18,7 +19,7 @@ import { adviceLines, boundLines, remedyLines, waitingLines } from './staying-li
  * their nodes, those guests come first, and the setting that frees them comes last.
  */
 export function formatPlan(preview: PlanPreview, view: TableView): string {
-  const { plan, notes, movability, impasse } = preview;
+  const { job: plan, notes, movability, impasse } = preview;
   const isBlocked = isBlockedByBoundGuests(preview);
   const comesFirst = isBlocked || summarizeMovability(movability)?.isFew === true;
   const namesRemedy = !isBlocked && (view.isVerbose || (plan.result.kind !== 'Balanced' && !impasse));
@@ -101,7 +102,7 @@ function spreads(resources: Imbalance['resources']): string {
 function outcome(plan: Plan): string {
   const { imbalance: before, predicted: after, migrations } = plan;
   if (after.value !== announcedImbalance(plan))
-    return `would take load off ${abbreviateList(migrations.map(({ source }) => source))}`;
+    return `would take load off ${abbreviateList(unique(migrations.map(({ source }) => source)))}`;
   const figure = after.resources.length === 0 ? 'the imbalance' : 'the spread';
   // After a clause about the nodes' load, a pronoun would refer to that load.
   const subject = (describeShortage(plan) ?? plan.idleBelow) === undefined ? 'it' : figure;

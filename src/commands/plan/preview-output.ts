@@ -43,7 +43,7 @@ export function previewTable(
 
 /** Formats a review comment: the comparison if there is one, and then the whole plan. */
 export function previewMarkdown(preview: PlanPreview, comparison: Comparison | undefined): string {
-  const { cluster, plan, maintenances, notes } = preview;
+  const { cluster, job: plan, maintenances, notes } = preview;
   const warnings = warningsOf(preview);
   const leftOut = maintenances.filter(({ kind }) => kind === 'LeftOut').length;
   const headline = present([

@@ -40,7 +40,7 @@ function headingOf({ count }: MovabilitySummary, { guests, movable }: Movability
 }
 
 /** Names the guests that are not bound to their nodes, but that the plan could not move. */
-export function waitingLines({ plan, guests, boundGuests }: PlanPreview, view: TableView): readonly string[] {
+export function waitingLines({ job, guests, boundGuests }: PlanPreview, view: TableView): readonly string[] {
   // The plan does not know about the guests that were examined after it was made.
   const blocked = guests.guests.flatMap(({ vmid, name, reason, detail }) =>
     name !== undefined && detail !== undefined && reason in BLOCK_REASONS
@@ -48,7 +48,7 @@ export function waitingLines({ plan, guests, boundGuests }: PlanPreview, view: T
       : [],
   );
   const bound = new Set(boundGuests.map(({ vmid }) => vmid));
-  const waiting = [...indexBy([...plan.skipped, ...blocked], ({ vmid }) => vmid).values()]
+  const waiting = [...indexBy([...job.skipped, ...blocked], ({ vmid }) => vmid).values()]
     .filter(({ vmid, block }) => !bound.has(vmid) && block !== 'Template')
     .sort(byVmid);
   if (waiting.length === 0) return [];

@@ -69,7 +69,14 @@ export function explainedLines<T extends Listed>(
 ): readonly string[] {
   const fitted = fittedColumns(items, own, columns);
   const reasonOf = (item: T) =>
-    printable(present([item.purpose ?? item.reason, companionsOf(item), remark(item)]).join(' '));
+    printable(
+      present([
+        item.isForecast && 'Forecast:',
+        item.purpose ?? item.reason,
+        companionsOf(item),
+        remark(item),
+      ]).join(' '),
+    );
   const under = (texts: readonly (string | false | undefined)[]) =>
     present(texts)
       .filter((text) => text !== '')

@@ -42,6 +42,8 @@ interface CachedPlanOptions extends Omit<ExaminedPlanOptions, 'examine'> {
    * plan bypass the cache.
    */
   readonly isRequested: boolean;
+  /** Whether the plan only predicts migrations. None of them starts, so the cache is fresh enough unless a user asks. */
+  readonly isForecast?: boolean;
 }
 
 /**
@@ -50,12 +52,12 @@ interface CachedPlanOptions extends Omit<ExaminedPlanOptions, 'examine'> {
  */
 export async function makeCachedPlan(
   context: ExaminationSource,
-  { proxmoxTime, isRequested, ...options }: CachedPlanOptions,
+  { proxmoxTime, isRequested, isForecast, ...options }: CachedPlanOptions,
 ): Promise<{ readonly plan: Plan; readonly examinations: ReadonlyMap<number, GuestExamination> }> {
   const { proxmox, signal } = context;
   const { cluster, settings } = options;
   const earlier = new Map(proxmox.cachedExaminations());
-  await awaitBackground(context);
+  if (!isForecast) await awaitBackground(context);
   const examinations = new Map<number, GuestExamination>();
   /** The guests that the background has read, which leaves out some checks that a migration needs. */
   const routine = new Set<number>();
@@ -113,11 +115,12 @@ export async function makeCachedPlan(
   await reread(leaving, 0, () => true);
   for (const { vmid } of leaving) if (earlier.delete(vmid) || routine.has(vmid)) examinations.delete(vmid);
 
+  const maxAgeMs = isForecast ? Number.POSITIVE_INFINITY : MAX_DECISIVE_AGE_MS;
+  const minAgeMs = isRequested ? 0 : maxAgeMs;
   for (let replans = 0; ; replans += 1) {
     const known = withExaminations(cluster, examinations);
     const plan = await makeExaminedPlan({ ...options, cluster: known, examine });
     const targets = targetsOf(plan.migrations);
-    const minAgeMs = isRequested ? 0 : MAX_DECISIVE_AGE_MS;
     const decisive = replans < MAX_REPLANS ? decisiveGuests(plan, cluster, settings, examinations) : [];
     const staying = decisive.filter(({ vmid }) => !targets.has(vmid));
     const diskBound = isRequested ? undefined : diskBoundGuests(staying, cluster, settings, examinations);

@@ -7,6 +7,7 @@ import { POLICY_LIMITS } from '../../api/generated/status-limits.ts';
 import { QUIET_MS } from '../../balancing/load/lasting-load.ts';
 import type { LoadSample } from '../../balancing/load/load-history.ts';
 import type { OtherMigrations } from '../../migrations/migration-context.ts';
+import { forecastRounds } from '../../migrations/plan/forecast-rounds.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
 import { outlivingEntries, stillDisplaced } from '../../migrations/record/displaced.ts';
 import { type NodeClosure, withEmptiedNodes } from '../../migrations/record/emptied-nodes.ts';
@@ -82,7 +83,10 @@ export async function assessPolicy(context: EvaluationContext, inventory: Invent
   const status = { ...before, failingTargets };
   const isRequested = isEvaluationRequested(policy);
   const request = { inventory, spec, previewedMode, status, others, closures, isRequested, isRetried };
-  const live = await planPolicy(planning, request, scratch);
+  const made = await planPolicy(planning, request, scratch);
+  // The dry run of a command previews one run, which is one round.
+  const previewsJob = spec.mode === 'DryRun' && context.runner.kind === 'Operator';
+  const live = previewsJob ? { ...made, plan: await forecastRounds(planning, request, made) } : made;
   scratch.awaitedBackup = live.awaitedBackup;
   scratch.isHeldByBackup = live.plan.impasse?.awaitsBackup === true;
   const recentLoads = proxmox.loadHistory().filter(({ time }) => time > proxmoxTime - QUIET_MS);

@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { withConditions } from '../../api/condition-updates.ts';
 import type { BalancePolicyStatus } from '../../api/generated/balance-policy.ts';
 import { POLICY_LIMITS } from '../../api/generated/status-limits.ts';
-import { describeRemainingWork } from '../../balancing/model/forecast.ts';
+import { describeRemainingWork, wholeJob } from '../../balancing/model/forecast.ts';
 import { PERMISSIONS } from '../../balancing/model/permissions.ts';
 import type { Plan } from '../../balancing/model/plan.ts';
 import { present } from '../../lib/text/listing.ts';
@@ -169,7 +169,7 @@ function storedActivity({ kind }: Activity): string {
 export function publishFindings(context: EvaluationContext, { live, proposal, before }: Findings): void {
   const { record, announce, runner, scratch } = context;
   const { shownPlan, id, migrations } = proposal;
-  runner.reportGuests(live, { ...shownPlan, migrations });
+  runner.reportGuests(live, wholeJob({ ...shownPlan, migrations }));
   const { result, ruleConflict } = record.status.evaluation ?? {};
   announceUnmatchedExclusions(context, { live, before });
   const discarded = record.policy.spec.mode === 'Approve' ? mismatchedApproval(record.policy, id) : undefined;

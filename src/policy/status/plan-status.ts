@@ -7,7 +7,7 @@ import type {
   PlanStatus,
 } from '../../api/generated/balance-policy.ts';
 import { POLICY_LIMITS } from '../../api/generated/status-limits.ts';
-import { announcedImbalance } from '../../balancing/model/forecast.ts';
+import { announcedImbalance, wholeJob } from '../../balancing/model/forecast.ts';
 import {
   type NodeAssessment,
   type Plan,
@@ -15,6 +15,7 @@ import {
   type PlannedMigration,
   type SkippedGuest,
   storedReason,
+  targetsOf,
 } from '../../balancing/model/plan.ts';
 import { formatBytes } from '../../lib/bytes.ts';
 import { formatPercent, oneDecimal } from '../../lib/percent.ts';
@@ -127,7 +128,28 @@ function planStatus(plan: Plan, planId: string, time: string): PlanStatus {
     ...(plan.leavesWork && { leavesWork: true }),
     ...(countsTowardsDailyLimit !== undefined && { countsTowardsDailyLimit }),
     migrations: stored.map(planEntry),
-    blocked: blockedEntries(plan.skipped),
+    ...forecastFields(plan),
+    blocked: blockedEntries(wholeJob(plan).skipped),
+  };
+}
+
+function forecastFields(plan: Plan): Pick<PlanStatus, 'laterMigrations' | 'laterPrediction'> {
+  if (!plan.forecast?.migrations.length) return {};
+  const { migrations, nodes } = plan.forecast;
+  const listed = migrations.slice(0, POLICY_LIMITS['plan.laterMigrations']);
+  const imbalance = announcedImbalance(wholeJob(plan));
+  const moved = targetsOf(migrations);
+  const unblocked = blockedEntries(plan.skipped.filter(({ vmid }) => moved.has(vmid)));
+  return {
+    laterMigrations: withinCompanionLimit(listed, MAX_PLANNED_COMPANIONS).map(planEntry),
+    laterPrediction: {
+      migrationCount: migrations.length,
+      ...(imbalance !== undefined && { imbalance: formatPercent(imbalance) }),
+      nodes: nodes
+        .slice(0, POLICY_LIMITS.nodes)
+        .flatMap(({ name, planned }) => (planned ? { name, ...plannedLoadFields(planned) } : [])),
+      ...(unblocked.length > 0 && { unblocked: unblocked.map(({ reason, count }) => ({ reason, count })) }),
+    },
   };
 }
 

@@ -4,7 +4,7 @@ import type { Reason } from '../../api/reasons.ts';
 import { describeWait, untilEvent, type Wait } from '../../api/wait.ts';
 import { describeIdleness, describeShortage } from '../../balancing/load/load-messages.ts';
 import type { Cluster } from '../../balancing/model/cluster.ts';
-import { announcedImbalance } from '../../balancing/model/forecast.ts';
+import { announcedImbalance, describeForecast } from '../../balancing/model/forecast.ts';
 import type { Plan } from '../../balancing/model/plan.ts';
 import { describeLoadFindings } from '../../balancing/model/plan-findings.ts';
 import { lacksData } from '../../balancing/model/plan-result.ts';
@@ -351,7 +351,7 @@ function describeLoad(plan: Plan): string {
   const figure = idle || full ? 'an imbalance of ' : '';
   const prediction = after === undefined ? outlook : `${outlook}, to ${figure}${formatPercent(after)}`;
   const burst = plan.cpuSpread === undefined || fullNodes.length > 0 ? '' : CPU_SPREADS[plan.cpuSpread].note;
-  return `${comparison}${idle}${burst}${full}${prediction}.`;
+  return present([`${comparison}${idle}${burst}${full}${prediction}.`, describeForecast(plan)]).join(' ');
 }
 
 function isWithinTolerance({ result, idleBelow, cpuSpread, imbalance }: Plan): boolean {

@@ -60,7 +60,8 @@ function Migration(migration: MigrationView & Freshness) {
   const percentage = Number.parseInt(progress, 10);
   const isUnknown = migration.isStale && isInFlight(migration);
   const isMeasured = percentage >= 0 && !isUnknown;
-  const label = isMeasured && state !== 'Overdue' ? progress : STATE_LABELS[state];
+  const stateLabel = migration.isForecast ? 'forecast' : STATE_LABELS[state];
+  const label = isMeasured && state !== 'Overdue' ? progress : stateLabel;
   return (
     <li class="step">
       <span>

@@ -33,7 +33,7 @@ describe('cslb plan', () => {
       const { report, stderr } = await planWith(withPrecondition({}));
       expect(report.migrations).to.have.length(1);
       expect(report.migrations[0]).to.include({ vmid: 104, target: 'pve02' });
-      expect(stderr).to.not.contain('configuration');
+      expect(stderr).to.contain('The configuration or preconditions of 101, 102').and.not.contain('104');
     });
 
     it('and skips a target that Proxmox does not allow', async () => {

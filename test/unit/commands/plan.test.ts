@@ -25,8 +25,17 @@ pve03  Target    147  21.2%   37.8%       6
 
 GUEST     NAME    MIGRATION       MEMORY  REASON
 qemu/104  vm-104  pve01 → pve02  793.8Mi  pve01 is busier than the rest.
+qemu/101  vm-101  pve01 → pve02  903.1Mi  Forecast: After the earlier
+                                          migrations, pve01 is busier than the
+                                          rest.
+qemu/102  vm-102  pve01 → pve02     14Gi  Forecast: After the earlier
+                                          migrations, pve01 is busier than the
+                                          rest.
+qemu/100  vm-100  pve01 → pve02   29.7Gi  Forecast: After the earlier
+                                          migrations, pve01 is busier than the
+                                          rest.
 
-Planned with Cslb. The fullest target, pve02, will use 24.6% of its memory.
+Planned with Cslb. The fullest target, pve02, will use 42.0% of its memory.
 
 Up to 12 of 20 running guests can move. 12 were not examined. These cannot:
   7  ct-103 (103): it is a container and would have to restart. The same goes
@@ -39,8 +48,8 @@ Not in the snapshot and assumed to be harmless: /cluster/replication.
 Each guest's own configuration and preconditions were not examined and are
 assumed to be harmless.
 
-Not balanced: imbalance 70.7%, tolerance 20%; 1 migration would bring it to
-69.6%.
+Not balanced: imbalance 70.7%, tolerance 20%; 4 migrations would bring it to
+18.7%.
 `);
     expect([code, stderr]).to.deep.equal([0, '']);
   });
@@ -88,6 +97,9 @@ Not balanced: imbalance 70.7%, tolerance 20%; 1 migration would bring it to
       'nodes',
       'migrations',
       'predicted',
+      'laterMigrations',
+      'laterPredicted',
+      'leavesWork',
       'skipped',
       'problems',
       'fullNodes',

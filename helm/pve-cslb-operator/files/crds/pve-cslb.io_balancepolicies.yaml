@@ -1349,7 +1349,7 @@ spec:
                       format: date-time
                       maxLength: 20
                     leavesWork:
-                      description: Set if a plan that waits ends before the job is done, so that another will follow.
+                      description: Set if a plan that waits, or a dry run's forecast, ends before the job is done.
                       type: boolean
                     delay:
                       description: Operator's bookkeeping. What holds up a waiting plan.
@@ -1517,6 +1517,137 @@ spec:
                             description: Why the migration was planned.
                             type: string
                             maxLength: 256
+                    laterMigrations:
+                      description: A dry run's forecast of Cslb's later rounds, with the fields of `migrations`.
+                      type: array
+                      maxItems: 25
+                      x-kubernetes-list-type: atomic
+                      x-kubernetes-validations:
+                        - rule: "self.map(each, has(each.companions) ? size(each.companions) : 0).sum() <= 40"
+                          message: must have at most 40 companions together, such as 2 groups of 16 and one of 8
+                      items:
+                        description: A planned migration.
+                        type: object
+                        required: [vmid, type, name, source, target, memory, reason]
+                        properties:
+                          vmid:
+                            description: The guest's VMID.
+                            type: integer
+                            minimum: 1
+                            maximum: 999999999
+                          type:
+                            description: The guest's type.
+                            type: string
+                            enum: [qemu, lxc]
+                            maxLength: 4
+                          name:
+                            description: The guest's name, cut to 64 characters.
+                            type: string
+                            maxLength: 64
+                          source:
+                            description: The source node.
+                            type: string
+                            maxLength: 63
+                          target:
+                            description: The target node.
+                            type: string
+                            maxLength: 63
+                          memory:
+                            description: The memory of the guest and its companions, such as `8Gi`.
+                            type: string
+                            maxLength: 16
+                          companions:
+                            description: Guests that an HA affinity rule moves with this guest.
+                            type: array
+                            maxItems: 16
+                            x-kubernetes-list-type: atomic
+                            items:
+                              description: A companion.
+                              type: object
+                              required: [vmid, type, name]
+                              properties:
+                                vmid:
+                                  description: The guest's VMID.
+                                  type: integer
+                                  minimum: 1
+                                  maximum: 999999999
+                                type:
+                                  description: The guest's type.
+                                  type: string
+                                  enum: [qemu, lxc]
+                                  maxLength: 4
+                                name:
+                                  description: The guest's name, cut to 20 characters.
+                                  type: string
+                                  maxLength: 20
+                          purpose:
+                            description: What the migration is for, without the numbers of `reason`.
+                            type: string
+                            maxLength: 256
+                          reason:
+                            description: Why the migration was planned.
+                            type: string
+                            maxLength: 256
+                    laterPrediction:
+                      description: The expected result of the later rounds.
+                      type: object
+                      required: [migrationCount, nodes]
+                      properties:
+                        migrationCount:
+                          description: The total number of later migrations.
+                          type: integer
+                          minimum: 0
+                          maximum: 1000
+                        imbalance:
+                          description: The imbalance at their end, like `predictedImbalance`.
+                          type: string
+                          maxLength: 16
+                        nodes:
+                          description: The loads at their end, with the `name` and the planned loads of `status.nodes`.
+                          type: array
+                          maxItems: 128
+                          x-kubernetes-list-type: atomic
+                          items:
+                            description: A source or a target.
+                            type: object
+                            required: [name]
+                            properties:
+                              name:
+                                description: The node's name.
+                                type: string
+                                maxLength: 63
+                              plannedWeight:
+                                description: The load score after the plan, if different.
+                                type: integer
+                                minimum: 0
+                                maximum: 9007199254740991
+                              plannedCpu:
+                                description: The CPU usage after the plan, if different.
+                                type: string
+                                maxLength: 16
+                              plannedMemory:
+                                description: The memory usage after the plan, if different.
+                                type: string
+                                maxLength: 16
+                        unblocked:
+                          description: The guests that only the first round cannot move, with the `reason` and `count` of `blocked`.
+                          type: array
+                          maxItems: 52
+                          x-kubernetes-list-type: atomic
+                          items:
+                            description: Guests that wait for one reason.
+                            type: object
+                            required: [reason, count]
+                            properties:
+                              reason:
+                                description: A machine-readable reason, such as `Locked`.
+                                type: string
+                                maxLength: 64
+                              count:
+                                description: The number of guests.
+                                type: integer
+                                minimum: 0
+                                maximum: 1000000
                     blocked:
                       description: >-
                         Guests that cannot migrate, grouped by their first reason, most frequent first.

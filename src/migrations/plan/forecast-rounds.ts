@@ -1,0 +1,36 @@
+import { withExaminations } from '../../balancing/model/cluster.ts';
+import type { Plan } from '../../balancing/model/plan.ts';
+import { makeCachedPlan } from './cached-plan.ts';
+import type { LivePlan, Planning } from './plan-migrations.ts';
+import type { PlanRequest } from './planning-input.ts';
+import { roomOnDemand } from './room-on-demand.ts';
+
+/**
+ * Returns a plan with the forecast of Cslb's later rounds. What is read for them cannot change the plan itself
+ * (docs/development/decisions/cslb.md#rounds).
+ */
+export async function forecastRounds(
+  planning: Planning,
+  { inventory, isRequested }: Pick<PlanRequest, 'inventory' | 'isRequested'>,
+  { plan, settings, cluster, clusterWithCooldowns }: LivePlan,
+): Promise<Plan> {
+  if (settings.strategy !== 'Cslb' || settings.repeatsRounds || plan.migrations.length === 0) return plan;
+  const examinations = cluster.guests.flatMap(({ vmid, examination }) =>
+    examination ? [[vmid, examination] as const] : [],
+  );
+  const room = roomOnDemand(planning, inventory);
+  const { plan: whole } = await makeCachedPlan(planning, {
+    cluster: withExaminations(clusterWithCooldowns, new Map(examinations)),
+    makePlan: (known) => room.makePlan(known, { ...settings, repeatsRounds: true, firstRound: plan }),
+    settings,
+    budget: { ...planning.budget, carriedOver: new Map() },
+    proxmoxTime: inventory.proxmoxTime,
+    isRequested,
+    isForecast: true,
+  });
+  const { predicted, nodes, postponed, leavesWork } = whole;
+  const migrations = whole.migrations
+    .slice(plan.migrations.length)
+    .map((migration) => ({ ...migration, isForecast: true }) as const);
+  return { ...plan, leavesWork, forecast: { migrations, predicted, nodes, ...(postponed && { postponed }) } };
+}
