@@ -121,6 +121,7 @@ describe('the CRDs on an API server', () => {
 
   it('show the state of a policy in columns, its message when asked for more', async () => {
     const metadata = { name: 'columns' };
+    const approvedUntil = '2099-01-01T04:00:00Z';
     await run(['apply', '--filename=-'], policyManifest({ mode: 'DryRun' }, metadata));
     const condition = (type: string, status: string, message: string) => ({
       type,
@@ -136,6 +137,14 @@ describe('the CRDs on an API server', () => {
         imbalance: { value: '23.4%', tolerance: '20.0%' },
         lastEvaluationTime: '2026-01-01T00:00:00Z',
         inFlight: 2,
+        plan: {
+          id: '1-a',
+          time: '2026-01-01T00:00:00Z',
+          strategy: 'Cslb',
+          migrationCount: 0,
+          migrations: [],
+          approvedUntil,
+        },
       },
     });
     const table = await run(['get', 'bpol', 'columns']);
@@ -143,12 +152,12 @@ describe('the CRDs on an API server', () => {
     expect(rowsOf(table)).to.deep.equal([
       [
         ...['NAME', 'CLUSTER', 'MODE', 'READY', 'BALANCED', 'IMBALANCE', 'MIGRATIONS', 'AGE'],
-        ...['REASON', 'EVALUATED', 'SUSPENSION'],
+        ...['REASON', 'EVALUATED', 'SUSPENSION', 'APPROVED-UNTIL'],
       ],
-      ['columns', 'lab', 'DryRun', 'True', 'False', '23.4%', '2', '…', 'DryRun', '…'],
+      ['columns', 'lab', 'DryRun', 'True', 'False', '23.4%', '2', '…', 'DryRun', '…', approvedUntil],
     ]);
     expect(wide)
-      .to.match(/AGE +MESSAGE +REASON +EVALUATED +SUSPENSION\n/)
+      .to.match(/AGE +MESSAGE +REASON +EVALUATED +SUSPENSION +APPROVED-UNTIL\n/)
       .and.to.include('Planned 3 migrations.');
   });
 

@@ -182,6 +182,7 @@ describe('the operator balances a cluster and', () => {
       'REASON',
       'EVALUATED',
       'SUSPENSION',
+      'APPROVED-UNTIL',
     ]);
     expect(row).to.match(/^lab +lab +Automatic +True +True +\d+\.\d% +0 +\d+m?\d*s? +\w+ +\d+m?\d*s? *$/);
   });

@@ -67,6 +67,10 @@ spec:
           type: string
           description: Since when the policy is suspended or stopped, and how to resume it.
           jsonPath: .status.suspension.message
+        - name: Approved-Until
+          type: string
+          description: Set once a plan is approved for a window.
+          jsonPath: .status.plan.approvedUntil
       schema:
         openAPIV3Schema:
           description: >-
