@@ -43,8 +43,10 @@ export interface ClusterView extends NodesView {
   /** What can move, without the part that the headline has. */
   readonly movability?: string | undefined;
   readonly plan?: PlanView | undefined;
-  /** The plan's ID and the approval deadline. Undefined unless the plan awaits approval. */
-  readonly approvable?: { readonly id: string; readonly expires: string } | undefined;
+  /** The plan's ID, the approval deadline, and a message about its window. Undefined unless the plan awaits approval. */
+  readonly approvable?:
+    | { readonly id: string; readonly expires: string; readonly window?: string | undefined }
+    | undefined;
   /**
    * A version string for the cluster's GuestReports. When it changes, the browser fetches the reports again.
    */

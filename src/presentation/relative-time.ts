@@ -65,12 +65,21 @@ export function withLocalTimes(message: string, reader: Reader): string {
   );
 }
 
-/** Returns a sentence such as `Plan 2-7bf1d971b8ff for lab awaits approval (made 16s ago, expires in 24h).` */
-export function describePlanState({ state, made, expires }: PlanHeading, now: number): string {
+/**
+ * Returns a sentence such as `Plan 2-7bf1d971b8ff for lab awaits approval (made 16s ago, expires in 24h).`
+ * @param reader Adds the local time of the expiry, for a view whose lines have room for it.
+ */
+export function describePlanState(
+  { state, made, expires }: PlanHeading,
+  now: number,
+  reader?: Reader,
+): string {
   const age = `made ${formatRoundedDuration(now - Date.parse(made))} ago`;
   if (expires === undefined) return `${state} (${age}).`;
   const remainingMs = Date.parse(expires) - now;
-  return `${state} (${age}, ${remainingMs > 0 ? `expires in ${formatRoundedDuration(remainingMs)}` : 'expired'}).`;
+  if (remainingMs <= 0) return `${state} (${age}, expired).`;
+  const time = reader ? `, at ${localTime(expires, reader)}` : '';
+  return `${state} (${age}, expires in ${formatRoundedDuration(remainingMs)}${time}).`;
 }
 
 /** Gives the local time of the expiry whose distance `describePlanState` gives. Returns undefined if none is ahead. */

@@ -3,6 +3,8 @@ import { isSuspended } from '../api/suspension.ts';
 import { parseDuration } from '../lib/duration.ts';
 import { formatTime } from '../lib/timestamp.ts';
 import { planAwaitingApproval } from '../policy/evaluation/approval.ts';
+import { startCondition } from '../policy/evaluation/kept-relief.ts';
+import { earliestOpenTime, nextGap, windowProblem } from '../policy/windows.ts';
 import { BALANCE_POLICIES, type StoredPolicy } from '../resources/kinds.ts';
 import { policyOf } from '../resources/stored-policy.ts';
 import { viewLoadSeries } from './charts/view-load-series.ts';
@@ -112,7 +114,23 @@ function withOfflineNodes(plan: PlanView | undefined, facts: ClusterFacts): Plan
 function approvablePlan(policy: StoredPolicy, now: number): ClusterView['approvable'] {
   if (isSuspended(policy) || approvalState(policy) === 'Approved') return undefined;
   const pending = planAwaitingApproval(policyOf(policy), now);
-  return pending && { id: pending.plan.id, expires: formatTime(pending.expires) };
+  return (
+    pending && {
+      id: pending.plan.id,
+      expires: formatTime(pending.expires),
+      window: describeWindow(policy, now),
+    }
+  );
+}
+
+/** Says in which window an approved plan would run. Returns undefined if no window limits it. */
+function describeWindow({ spec: { windows }, status }: StoredPolicy, now: number): string | undefined {
+  if (windowProblem(windows) !== undefined) return undefined;
+  const opens = earliestOpenTime(windows, now);
+  if (opens > now)
+    return `The next window opens at ${formatTime(opens)}. The plan runs then, if it is ${startCondition(status?.plan?.basis)}.`;
+  const gap = nextGap(windows, now);
+  return gap && `The window is open until ${formatTime(gap.closes)}.`;
 }
 
 function viewSettings(policy: PolicyFacts, clusterName: string): PolicyView {

@@ -124,12 +124,17 @@ describe('the web UI, in a real browser,', () => {
     await page.goto(pathToFileURL(join(folder, 'window.html')).href);
 
     await page.getByText(/^No window is open\. The next one opens at 22:00 CET \(in 20h59m\)\./).waitFor();
-    await page.getByText(/expires in 24h\)\. The plan expires at 01:00 CET on Fri 2 Jan\.$/).waitFor();
+    await page.getByText(/ago, expires in 24h, at 01:00 CET on Fri 2 Jan\)\.$/).waitFor();
     const warnings = await page.locator('p', { hasText: 'In spec.placement' }).allInnerTexts();
     expect(warnings.map((text) => text.split(' ', 5).join(' '))).to.deep.equal([
       "Warning: In spec.placement, rule 'dns'",
       "Warning: In spec.placement, rule 'web'",
     ]);
+    await page.getByRole('button', { name: 'Approve the plan' }).click();
+    const dialog = await page.getByRole('dialog').innerText();
+    expect(dialog).to.include('The next window opens at 22:00 CET (in 20h59m). The plan runs then');
+    expect(dialog.match(/expires.*/g)).to.deep.equal(['expires at 01:00 CET on Fri 2 Jan (in 23h59m).']);
+    await page.getByRole('button', { name: 'Cancel' }).click();
     expect(await accessibilityViolations(page)).to.deep.equal([]);
     expect(faults).to.deep.equal([]);
   });
@@ -207,7 +212,7 @@ describe('the web UI, in a real browser,', () => {
         .to.match(
           /^Move guest-101 \(101\) from pve1 to pve2\.\nImbalance: [\d.]+% → [\d.]+% \(tolerance \d+%\)\n/,
         )
-        .and.match(/Plan \S+ for lab awaits approval \(made \w+ ago, expires in 2\dh\)\./)
+        .and.match(/Plan \S+ for lab awaits approval \(made \w+ ago, expires in 2\dh, at [^)]+\)\./)
         .and.not.match(/can move|\dT\d/);
       expect(await page.locator('section[aria-labelledby=why]').textContent()).to.include('guests can move');
       const step = page.getByRole('listitem').filter({ hasText: 'guest-101' });

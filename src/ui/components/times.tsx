@@ -1,9 +1,7 @@
 import { useEffect, useState } from 'preact/hooks';
 import { DAY_MS } from '../../lib/duration.ts';
-import { present } from '../../lib/text/listing.ts';
 import type { PlanHeading } from '../../presentation/cluster-view.ts';
 import {
-  describePlanExpiry,
   describePlanState,
   nextEvaluation,
   relativeTime,
@@ -30,7 +28,7 @@ export function Countdown({ to }: { readonly to: string }) {
 /** Shows a plan's state, with its live age and expiry. */
 export function PlanState(heading: PlanHeading) {
   const now = useNow();
-  return <>{present([describePlanState(heading, now), describePlanExpiry(heading, { now })]).join(' ')}</>;
+  return <>{describePlanState(heading, now, { now })}</>;
 }
 
 /** Shows a message with its timestamps in local time. Only a message that has some follows the clock. */

@@ -1,6 +1,6 @@
 import type { ComponentChildren } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { countOf } from '../../lib/text/listing.ts';
+import { countOf, present } from '../../lib/text/listing.ts';
 import type { ClusterView, MaintenanceView, PlanView, PolicyView } from '../../presentation/cluster-view.ts';
 import type { UiAction } from '../../presentation/ui-data.ts';
 import { LocalTimes } from '../components/times.tsx';
@@ -116,8 +116,13 @@ function Approval({ policy: { namespace, name }, plan, approvable, actions }: Po
         >
           {isCurrent ? (
             <p>
-              This allows {countOf(opened.count, 'migration')}. The plan expires at{' '}
-              <LocalTimes text={opened.expires} />.
+              This allows {countOf(opened.count, 'migration')}.{' '}
+              <LocalTimes
+                text={present([
+                  approvable?.window,
+                  `Without an approval, the plan expires at ${opened.expires}.`,
+                ]).join(' ')}
+              />
             </p>
           ) : (
             <p class="failed" role="alert">
