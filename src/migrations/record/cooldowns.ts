@@ -55,7 +55,7 @@ export function cooldownEndTimes(
 }
 
 /**
- * Cleans up the cooldowns before they are stored. No cooldown may end later than one that starts now. This
+ * Cleans up the cooldowns before they are used or stored. No cooldown may end later than one that starts now. This
  * cap matters if the clock was set back, the status was edited or `guestCooldown` was shortened.
  *
  * Also fills in the guest type, which is missing in entries from older versions and in entries for other
