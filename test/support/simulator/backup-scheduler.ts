@@ -6,7 +6,7 @@ import type { Cluster } from '../../../simulator/world/cluster.ts';
 const START_DELAY_MS = 40_000;
 
 /**
- * Runs a schedule's backup of all guests on every node, at `durationMs` for each guest. Returns a function that lists
+ * Runs a schedule's backup of all guests on every node that is up, at `durationMs` for each guest. Returns a function that lists
  * the guests that a run has failed to save.
  */
 export function runBackupsOn(
@@ -18,7 +18,7 @@ export function runBackupsOn(
   if (next === undefined) throw new Error(`${schedule} is no schedule`);
   const awaitRun = () =>
     cluster.timeline.after(next(cluster.now()) + START_DELAY_MS - cluster.now(), () => {
-      for (const node of cluster.nodes.values())
+      for (const node of [...cluster.nodes.values()].filter(({ online }) => online))
         startBackup(
           cluster,
           { node, guests: [...cluster.guestsOn(node.name)], mode: 'snapshot', durationMs },
