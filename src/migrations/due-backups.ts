@@ -37,6 +37,16 @@ export function durationOf(guest: Guest, index: ClusterIndex): number {
   return longestMigrationMs([guest, ...companionsOf(guest, index)], index);
 }
 
+/** Returns the guest's jobs that start within `neededMs`, however short their pauses are. */
+export function jobsMetBy(guest: Guest, neededMs: number, facts: BackupSchedule): readonly ScheduledBackup[] {
+  return facts.jobs.filter((job) => job.includes(guest) && startOf(job) <= facts.proxmoxTime + neededMs);
+}
+
+/** Returns the job's next start, or Infinity if none is known. */
+export function startOf({ startTimes: [first = Number.POSITIVE_INFINITY] }: ScheduledBackup): number {
+  return first;
+}
+
 /** Returns the first job of the guest that starts within `neededMs`, unless waiting would not give the guest that time. */
 export function findDueBackup(guest: Guest, neededMs: number, facts: BackupSchedule): DueBackup | undefined {
   const { jobs, proxmoxTime, lastBackupMs } = facts;
@@ -50,13 +60,14 @@ export function findDueBackup(guest: Guest, neededMs: number, facts: BackupSched
         Math.min(knownUntil, times[at + 1] ?? knownUntil) - time >= runMs + neededMs + SLACK_MS,
     );
   }
-  const startOf = ({ startTimes: [first = Number.POSITIVE_INFINITY] }: ScheduledBackup) => first;
-  const isDue = (job: ScheduledBackup) => startOf(job) <= proxmoxTime + neededMs;
-  const own = jobs.filter((job) => job.includes(guest));
-  if (!own.some(isDue)) return undefined;
+  const met = jobsMetBy(guest, neededMs, facts);
+  if (met.length === 0) return undefined;
   // A job that runs too often is left out, so that it does not cost the guest its other backups.
-  const awaited = own.filter((job) => leavesPause([job]));
-  const first = minBy(awaited.filter(isDue), startOf);
+  const awaited = jobs.filter((job) => job.includes(guest) && leavesPause([job]));
+  const first = minBy(
+    awaited.filter((job) => met.includes(job)),
+    startOf,
+  );
   if (first === undefined || !leavesPause(awaited)) return undefined;
   const nextStartTime = first.startTimes[1] ?? Number.POSITIVE_INFINITY;
   return { job: first.id, startTime: startOf(first), endTime: startOf(first) + runMs, nextStartTime };

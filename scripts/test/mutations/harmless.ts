@@ -18,7 +18,7 @@ export const HARMLESS: readonly HarmlessMutants[] = [
   },
   {
     file: 'src/migrations/due-backups.ts',
-    mutants: ['findDueBackup: !own.some(isDue) -> false', 'findDueBackup: isDue -> true'],
+    mutants: ['findDueBackup: met.length === 0 -> false'],
     reason: 'It saves work. The jobs that are not due are left out again afterwards.',
   },
   {

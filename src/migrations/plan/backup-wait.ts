@@ -13,6 +13,8 @@ import {
   type DueBackup,
   durationOf,
   findDueBackup,
+  jobsMetBy,
+  startOf,
 } from '../due-backups.ts';
 import { movedGuests } from '../record/companions.ts';
 
@@ -47,30 +49,43 @@ export function findBackupWait(
   // An exchange must not be left halfway for as long as a backup takes.
   const exchanges = latest.filter((step) => isInterdependent(step, latest));
   const endsMs = new Map([...endsOf(exchanges, index), ...endsOf(waiting, index)]);
+  const mayWait = (guest: Guest) =>
+    !urgencyTests.some((isUrgent) => isUrgent(guest)) && !makesRoomForDrain(guest, settings);
 
   function dueFor(guest: Guest, known: ClusterIndex, sharedMs = 0): DueBackup | undefined {
-    if (urgencyTests.some((isUrgent) => isUrgent(guest))) return undefined;
-    if (makesRoomForDrain(guest, settings)) return undefined;
     const ownMs = durationOf(guest, known);
     const wantedMs = Math.max(ownMs, sharedMs, endsMs.get(guest.vmid) ?? 0);
     return findDueBackup(guest, wantedMs, facts) ?? findDueBackup(guest, ownMs, facts);
   }
 
-  const moved = [...latest, ...waiting].flatMap((step) => guestsOf(step, index));
-  const backup = minBy(
-    moved.flatMap((guest) => dueFor(guest, index) ?? []),
-    ({ startTime }) => startTime,
-  );
+  const moved = [...latest, ...waiting].flatMap((step) => guestsOf(step, index)).filter(mayWait);
+  const awaited = moved.flatMap((guest) => dueFor(guest, index) ?? []);
+  const backup = minBy(awaited, ({ startTime }) => startTime);
   if (backup === undefined) return undefined;
   // Otherwise a balancing plan would, for the sake of a few minutes, restart containers instead of moving a VM.
   const untilStartMs = backup.startTime - facts.proxmoxTime;
   const sharedMs = pursues(settings, 'Balance') && untilStartMs <= MAX_SHARED_WAIT_MS ? untilStartMs : 0;
+  const metAnyway = new Set(
+    moved
+      .flatMap((guest) => jobsMetBy(guest, durationOf(guest, index), facts))
+      .filter(({ id }) => !awaited.some(({ job }) => job === id)),
+  );
+
+  /** A guest that fits into no pause must not miss a backup in the place of a guest that waits. */
+  function dueForReplacement(guest: Guest, known: ClusterIndex): Guest['dueBackup'] {
+    const met = jobsMetBy(guest, durationOf(guest, known), facts).filter((job) => !metAnyway.has(job));
+    const first = minBy(met, startOf);
+    return first && { job: first.id, startTime: startOf(first) };
+  }
+
   return {
     backup,
     mark(unmarked) {
       const known = indexCluster(unmarked, settings);
       const guests = unmarked.guests.map((guest) =>
-        guest.mayAwaitBackup ? guest : awaitingBackup(guest, dueFor(guest, known, sharedMs)),
+        guest.mayAwaitBackup || !mayWait(guest)
+          ? guest
+          : awaitingBackup(guest, dueFor(guest, known, sharedMs) ?? dueForReplacement(guest, known)),
       );
       return { ...unmarked, guests };
     },

@@ -5,6 +5,7 @@ import {
   createUrgencyTest,
   durationOf,
   findDueBackup,
+  jobsMetBy,
 } from '../../../src/migrations/due-backups.ts';
 import { balanceSettings } from '../../../src/policy/settings.ts';
 import { absentNode } from '../../support/balancing/cluster-model.ts';
@@ -46,6 +47,12 @@ describe('a migration of five minutes', () => {
       [backupEvery('odd', 14, 1), backupEvery('even', 14, 8)],
       0,
     ],
+    [
+      'only a job of other guests fills the pauses',
+      'odd',
+      [backupEvery('odd', 14, 1), { ...backupEvery('even', 14, 8), includes: () => false }],
+      0,
+    ],
     ['a frequent job pauses within the hour', 'office', [endingSoon], 0],
     ['a frequent job pauses only in three hours', undefined, [{ ...busyDay, knownUntil: Infinity }], 0],
   ] as const) {
@@ -53,6 +60,14 @@ describe('a migration of five minutes', () => {
       expect(findDueBackup(vm(100, 8), 5 * MINUTE_MS, scheduleOf(jobs, lastMinutes))?.job).to.equal(job);
     });
   }
+});
+
+describe('the jobs that a migration meets', () => {
+  it('include a job without pauses, but no later job and no job of other guests', () => {
+    const often = backupEvery('often', 2, 1);
+    const jobs = [often, backupEvery('later', 60, 6), { ...often, includes: () => false }];
+    expect(jobsMetBy(vm(100, 8), 5 * MINUTE_MS, scheduleOf(jobs))).to.deep.equal([often]);
+  });
 });
 
 describe("a migration's duration", () => {
