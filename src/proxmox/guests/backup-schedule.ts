@@ -2,7 +2,7 @@ import type { Guest } from '../../balancing/model/cluster.ts';
 import { isRecent } from '../../lib/clock.ts';
 import { ascending, unique } from '../../lib/collections.ts';
 import { taskList } from '../responses/cluster.ts';
-import { type BoundReader, unlessError } from '../responses/reader.ts';
+import { type BoundReader, ifReadable, unlessError } from '../responses/reader.ts';
 import { integer, list, object } from '../responses/schema.ts';
 import { lastBackupDurations } from '../tasks/backups.ts';
 import { backupJobs, isEnabled, selectorOf } from './ties/backup-jobs.ts';
@@ -42,9 +42,12 @@ export const NO_BACKUPS: BackupSchedule = { jobs: [], lastBackupMs: new Map(), p
 /**
  * Returns a reader that takes one or two calls, and one for each schedule that it has not seen lately. A job's `next-run` is
  * not enough: a job of `vzdump.cron` lacks it, it skips a run that is about to start, and it shows no frequency.
+ * It stands in for starts that cannot be computed. If the job has no `next-run` either, the reader throws.
  */
 export function createBackupSchedule() {
-  let analyses = new Map<string, { readonly time: number; readonly starts: readonly number[] }>();
+  let analyses = new Map<string, { readonly time: number; readonly starts: readonly number[] } | undefined>();
+  /** The jobs of the last read. They still show a run that is about to start, once `next-run` has skipped it. */
+  let lastJobs: readonly ScheduledBackup[] = [];
 
   async function analyze(schedule: string, now: number, reader: BoundReader) {
     const known = analyses.get(schedule);
@@ -70,21 +73,28 @@ export function createBackupSchedule() {
     const { data, proxmoxTime } = response;
     const enabled = data.filter(isEnabled);
     const schedules = unique(enabled.flatMap(({ schedule }) => schedule ?? []));
-    const analyzed = schedules.map(async (each) => [each, await analyze(each, proxmoxTime, reader)] as const);
+    const analyzed = schedules.map(async (schedule) => {
+      const read = analyze(schedule, proxmoxTime, reader);
+      const isOptional = enabled.every((job) => job.schedule !== schedule || job['next-run'] !== undefined);
+      return [schedule, await (isOptional ? ifReadable(read, reader.signal) : read)] as const;
+    });
     analyses = new Map(await Promise.all(analyzed));
     const jobs = enabled.map((job): ScheduledBackup => {
       const { id = '', node, schedule = '', 'next-run': nextRun } = job;
       const starts = analyses.get(schedule)?.starts ?? [];
+      const passed =
+        lastJobs.find((last) => last.id === id)?.startTimes.filter((time) => time <= proxmoxTime) ?? [];
       const selects = selectorOf(job);
       return {
         id,
-        startTimes: unique([...starts, ...(nextRun === undefined ? [] : [1_000 * nextRun])])
+        startTimes: unique([...passed, ...starts, ...(nextRun === undefined ? [] : [1_000 * nextRun])])
           .filter((time) => time + MAX_START_DELAY_MS > proxmoxTime)
           .sort(ascending((time) => time)),
         knownUntil: starts[MAX_STARTS - 1] ?? Number.POSITIVE_INFINITY,
         includes: (guest) => (node ?? guest.node) === guest.node && selects(guest),
       };
     });
+    lastJobs = jobs;
     const isFrequent = jobs.some(
       ({ startTimes: [first = 0, second = Infinity] }) => second - first <= FREQUENT_MS,
     );

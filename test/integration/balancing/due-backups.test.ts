@@ -111,8 +111,8 @@ describe('the whole operator, before a backup job', () => {
     expect(site.ready()).to.include('within the tolerance');
   });
 
-  it('starts no migration while the jobs cannot be read', async () => {
-    const site = await start(clusterWith([WEEKLY]), 60);
+  it('starts no migration while the starts of a job in vzdump.cron cannot be read', async () => {
+    const site = await start(clusterWith([{ ...WEEKLY, legacy: true }]), 60);
     site.failingPaths.push(/schedule-analyze/);
     site.operate();
     await site.pass(2);
