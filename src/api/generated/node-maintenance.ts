@@ -73,7 +73,7 @@ export interface NodeMaintenanceSpec {
    */
   readonly guestsThatMayShutDown?: readonly number[];
   /**
-   * A running container goes down with its node instead of moving, if copying its local disks would take longer than this and `guestsThatCannotMove` or `haGuestsThatCannotMove` allows the shutdown. The estimate assumes 100 MiB/s, or a lower `migration.bandwidthLimit`. With `afterwards: Return`, both copies count. By default, there is no limit.
+   * A running container goes down with its node instead of moving, if copying its local disks would take longer than this and `guestsThatCannotMove` or `haGuestsThatCannotMove` allows the shutdown. The estimate assumes 100 MiB/s, or a lower `migration.bandwidthLimit` or datacenter `bwlimit`. With `afterwards: Return`, both copies count. By default, there is no limit.
    */
   readonly maxContainerCopyTime?: string;
   /**

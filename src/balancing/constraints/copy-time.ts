@@ -23,26 +23,25 @@ export interface DiskCopy {
   readonly seconds: number;
 }
 
-type HasBandwidthLimit = Pick<BalanceSettings, 'bandwidthLimitBytes'>;
-
-/** Returns the assumed speed of a migration, in bytes per second. */
-export function migrationSpeed({
-  bandwidthLimitBytes = ASSUMED_BYTES_PER_SECOND,
-}: HasBandwidthLimit): number {
-  return Math.min(bandwidthLimitBytes, ASSUMED_BYTES_PER_SECOND);
+/** Returns the assumed speed of a migration, in bytes per second. The policy's limit and the datacenter's can only lower it. */
+export function migrationSpeed({ cluster, settings }: ClusterIndex): number {
+  const limits = [settings.bandwidthLimitBytes, cluster.migrationLimitBytes].filter(
+    (limit) => limit !== undefined,
+  );
+  return Math.min(ASSUMED_BYTES_PER_SECOND, ...limits);
 }
 
 /** Returns undefined if no disk of a known size is copied. */
 export function diskCopyOf(guests: readonly Guest[], index: ClusterIndex): DiskCopy | undefined {
   const bytes = sum(copiedBytes(guests, index).values());
-  return bytes === 0 ? undefined : { bytes, seconds: Math.ceil(bytes / migrationSpeed(index.settings)) };
+  return bytes === 0 ? undefined : { bytes, seconds: Math.ceil(bytes / migrationSpeed(index)) };
 }
 
 /** Returns how long the migration of these guests may take, by a cautious estimate. */
 export function longestMigrationMs(guests: readonly Guest[], index: ClusterIndex): number {
   const vms = guests.filter(({ type, status }) => type === 'qemu' && status !== 'stopped');
   const bytes = MEMORY_COPIES * sumBy(vms, requiredMemoryBytes) + (diskCopyOf(guests, index)?.bytes ?? 0);
-  return MAX_OVERHEAD_MS + (1_000 * bytes) / migrationSpeed(index.settings);
+  return MAX_OVERHEAD_MS + (1_000 * bytes) / migrationSpeed(index);
 }
 
 /** Says how long a container is down whose disks take this long to copy, such as `about 26m`. */

@@ -281,6 +281,8 @@ export interface Cluster {
   readonly zones?: readonly SdnZone[];
   /** Whether Proxmox treats tags as case-sensitive. By default it does not. */
   readonly caseSensitiveTags: boolean;
+  /** The datacenter's `bwlimit` for each migration, in bytes per second. Absent if there is none. */
+  readonly migrationLimitBytes?: number;
   /**
    * Why load balancing has to wait, as a message without a final period. Guests are still moved off full
    * nodes in the meantime.

@@ -338,7 +338,7 @@ function describeLongestRestart(guests: readonly PreviewedGuest[]): string | und
   const seconds = Math.max(...copied.map(({ copySeconds = 0 }) => copySeconds));
   const longest =
     seconds > 0
-      ? `; the longest takes ${describeContainerDowntime(seconds)} at 1 Gbit/s or your bandwidthLimit`
+      ? `; the longest takes ${describeContainerDowntime(seconds)} at 1 Gbit/s or your bandwidth limit`
       : '';
   return `down for a stop, any copy of disks and a start at every move${longest}`;
 }

@@ -9,7 +9,6 @@ import { type ClusterIndex, indexCluster } from '../../balancing/rules/cluster-i
 import { descending, maxBy, sum, sumBy } from '../../lib/collections.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
 import { movedBytes, movedGuests } from '../../migrations/record/companions.ts';
-import { migrationLimits } from '../settings.ts';
 import { nextGap } from '../windows.ts';
 import { halfwayLimits } from './halfway-guests.ts';
 import type { Proposal } from './propose.ts';
@@ -37,7 +36,7 @@ export function exchangeDeadlines(
   const gap = exchanges.length === 0 ? undefined : nextGap(spec.windows, now);
   if (gap === undefined) return new Map();
   const index = indexCluster(cluster, settings);
-  const speed = migrationSpeed(migrationLimits(spec));
+  const speed = migrationSpeed(index);
   const durationMs = (migration: PlannedMigration) =>
     OVERHEAD_MS + (1_000 * bytesToCopy(migration, index)) / speed;
   const deadlines = exchanges.map(

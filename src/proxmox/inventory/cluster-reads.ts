@@ -1,6 +1,7 @@
 import type { ClusterStorage, SdnZone } from '../../balancing/model/cluster.ts';
 import { compareNames, groupPairs } from '../../balancing/model/order.ts';
 import { fieldsOf } from '../../lib/fields.ts';
+import { migrationLimitKib } from '../responses/bandwidth-limit.ts';
 import { datacenterOptions, readClusterStatus, replicationJobs, taskList } from '../responses/cluster.ts';
 import { clusterResources, type ResourceEntry, storageResource } from '../responses/cluster-resources.ts';
 import type { BoundReader } from '../responses/reader.ts';
@@ -47,6 +48,7 @@ async function readOnce(reader: BoundReader) {
     ha: readHa(current, configured, placement, options.data),
     replication: replication.data,
     caseSensitiveTags: hasCaseSensitiveTags(options.data),
+    migrationLimitKib: migrationLimitKib(options.data.bwlimit),
   };
 }
 

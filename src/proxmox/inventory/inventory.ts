@@ -140,6 +140,7 @@ export async function readInventory(
       storages: storagesOf(reads.resources),
       ...(zones.length > 0 && { zones }),
       caseSensitiveTags: reads.caseSensitiveTags,
+      ...(reads.migrationLimitKib !== undefined && { migrationLimitBytes: 1_024 * reads.migrationLimitKib }),
     },
     pools,
     quorate,

@@ -97,9 +97,14 @@ export type DatacenterOptions = Infer<typeof datacenterOptions>;
 
 /**
  * GET /cluster/options (docs/development/proxmox-api.md §4.13): the cluster resource scheduler, how tags are
- * shown and compared, and what HA does with its guests when a node shuts down.
+ * shown and compared, what HA does with its guests when a node shuts down, and the bandwidth limits.
  */
-export const datacenterOptions = partial({ crs: ANYTHING, 'tag-style': ANYTHING, ha: ANYTHING });
+export const datacenterOptions = partial({
+  crs: ANYTHING,
+  'tag-style': ANYTHING,
+  ha: ANYTHING,
+  bwlimit: ANYTHING,
+});
 
 /**
  * GET /cluster/replication. A job without a guest invalidates the response. A non-string target is ignored.

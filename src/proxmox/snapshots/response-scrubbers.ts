@@ -8,6 +8,7 @@ import type { vmList } from '../inventory/host-memory.ts';
 import type { usageRows } from '../loads/last-run.ts';
 import type { NodeMinute } from '../loads/node-history.ts';
 import type { storageConfigs } from '../nodes/storage-servers.ts';
+import { migrationLimitKib } from '../responses/bandwidth-limit.ts';
 import type { clusterStatus, DatacenterOptions, replicationJobs, TaskEntry } from '../responses/cluster.ts';
 import type {
   GuestResource,
@@ -179,6 +180,10 @@ const datacenterOptions = record<DatacenterOptions>({
   ...keep('crs'),
   'tag-style': record(keep('case-sensitive')),
   ha: record(keep('shutdown_policy')),
+  bwlimit(value) {
+    const limit = migrationLimitKib(value);
+    return limit === undefined ? undefined : `migration=${limit}`;
+  },
 });
 
 const nodeStatus = record<NodeStatus>({

@@ -211,8 +211,8 @@ spec:
                   description: >-
                     A running container goes down with its node instead of moving, if copying its local disks would
                     take longer than this and `guestsThatCannotMove` or `haGuestsThatCannotMove` allows the shutdown.
-                    The estimate assumes 100 MiB/s, or a lower `migration.bandwidthLimit`. With `afterwards: Return`,
-                    both copies count. By default, there is no limit.
+                    The estimate assumes 100 MiB/s, or a lower `migration.bandwidthLimit` or datacenter `bwlimit`.
+                    With `afterwards: Return`, both copies count. By default, there is no limit.
                   type: string
                   maxLength: 20
                   x-kubernetes-validations:
