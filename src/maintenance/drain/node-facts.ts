@@ -30,6 +30,7 @@ import { type MaintenanceContext, timeoutOf } from '../state/maintenance-context
 import type { PreRebootFacts } from '../state/next-step.ts';
 import { whyDefective } from '../state/node-defects.ts';
 import type { NodeSurvey } from '../state/obstacles.ts';
+import { whyAwaitingBackup } from './awaited-backup.ts';
 import { type DrainDecision, decideDrain } from './decide-drain.ts';
 import { whyAwaitingAttempt } from './failure-wait.ts';
 import { planFor, settingsFor } from './maintenance-migrations.ts';
@@ -247,12 +248,14 @@ async function evaluateNode(context: MaintenanceContext, entry: MaintainedNode, 
       },
     },
   );
+  const backupWait = await whyAwaitingBackup(context, { node, spec, decision, time: inventory.proxmoxTime });
   return {
     ...decision,
+    backupWait,
     obstacle: decision.obstacles[0],
     nextAttempt: whyAwaitingAttempt(context, node, decision, inventory.proxmoxTime),
     networkNotes: describeNetworkChanges(node, survey.fitness),
-    isBackupDue: decision.drain.awaitedBackup !== undefined,
+    isBackupDue: backupWait?.reason === 'NodeBusy',
     // Ignore backup tasks older than a day, because a backup that has lost its storage hangs forever.
     isBackupRunning: impact.tasks.some(
       (task) => task.startsWith('vzdump') && !impact.oldTasks.some(({ name }) => name === task),

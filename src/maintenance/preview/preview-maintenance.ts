@@ -19,8 +19,10 @@ import { formatPercent } from '../../lib/percent.ts';
 import { type LivePlan, type Planning, planMigrations } from '../../migrations/plan/plan-migrations.ts';
 import { NO_HISTORY, type PlanSettings } from '../../migrations/plan/planning-input.ts';
 import type { Displacement } from '../../migrations/record/migration-record.ts';
+import { earliestOpenTime, windowProblem } from '../../policy/windows.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
-import { decideDrain } from '../drain/decide-drain.ts';
+import { whyAwaitingBackup } from '../drain/awaited-backup.ts';
+import { type DrainDecision, decideDrain } from '../drain/decide-drain.ts';
 import { movesOf, withPlannedGuests } from '../drain/displaced-guests.ts';
 import { drainSettings, type PolicySpec, returnSettings, withTermsOf } from '../drain/inherited-settings.ts';
 import { afterMoves } from '../drain/projected-cluster.ts';
@@ -195,6 +197,9 @@ async function previewNode(
     ...stuck.map(({ vmid, name }) => ({ vmid, name, node, outcome: 'Blocked' as const })),
   ];
   const broken = brokenTies(drain);
+  const backupWait = before.followsOtherTurns
+    ? undefined
+    : await whyFirstTurnWaits(node, decision, question, planning);
   const turn: NodeTurn = {
     node,
     migrations,
@@ -203,7 +208,7 @@ async function previewNode(
     stuck,
     proposed: decision.proposed,
     targets: filledTargets(node, drain),
-    obstacles,
+    obstacles: obstacles.concat(backupWait ?? []),
     brokenTies: broken,
     returnsHome: broken.every(({ vmid }) => returns.get(vmid) === node),
     notes: [
@@ -215,6 +220,21 @@ async function previewNode(
   };
   const after = { cluster: afterMoves(drained, returns), displaced, homes, followsOtherTurns: true };
   return { turn, after, staysBlocked: isBlockedForGood(asked, stuck, drain.cluster) };
+}
+
+/**
+ * Names the backup job before the first turn, which is the only turn whose time is known. Its plan stays the one after
+ * the job, because the user consents to what happens to each guest.
+ */
+async function whyFirstTurnWaits(
+  node: string,
+  decision: DrainDecision,
+  { spec, inventory }: PreviewQuestion,
+  planning: Planning,
+): Promise<Wait | undefined> {
+  if (windowProblem(spec.windows) !== undefined) return undefined;
+  const time = earliestOpenTime(spec.windows, inventory.proxmoxTime);
+  return await whyAwaitingBackup(planning, { node, spec, decision, time });
 }
 
 function unreadTurn(node: string, detail: string): NodeTurn {

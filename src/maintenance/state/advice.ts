@@ -11,6 +11,9 @@ interface Phrases {
   readonly flags: ((subject: string) => string) | undefined;
 }
 
+/** The way out of a wait for a backup job that has not started. */
+export const SKIP_BACKUP_WAIT = 'To go on at once, disable the job meanwhile, under Datacenter > Backup.';
+
 const START_AGAIN = 'End the maintenance, and start it again';
 
 /** A maintenance of `cslb` keeps the settings with which it started. */

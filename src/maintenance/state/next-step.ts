@@ -97,6 +97,8 @@ export interface PreRebootFacts {
   readonly isBackupRunning: boolean;
   /** Whether guests stay for a backup job that is about to start. That wait does not count either. */
   readonly isBackupDue?: boolean;
+  /** Set if going on now could cost a guest its backup. */
+  readonly backupWait?: Wait | undefined;
   readonly guests: readonly LeavingGuest[];
   /** The VMIDs of the guests that stay on the node and may be shut down with it. */
   readonly shutDown: readonly number[];

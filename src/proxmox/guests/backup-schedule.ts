@@ -37,6 +37,15 @@ export interface BackupSchedule {
   readonly proxmoxTime: number;
 }
 
+/** Predicts the schedule at a later time. An earlier time changes nothing. */
+export function scheduleAt(schedule: BackupSchedule, time: number): BackupSchedule {
+  const jobs = schedule.jobs.map((job) => ({
+    ...job,
+    startTimes: job.startTimes.filter((start) => start + MAX_START_DELAY_MS > time),
+  }));
+  return { ...schedule, jobs, proxmoxTime: Math.max(time, schedule.proxmoxTime) };
+}
+
 export const NO_BACKUPS: BackupSchedule = { jobs: [], lastBackupMs: new Map(), proxmoxTime: 0 };
 
 /**

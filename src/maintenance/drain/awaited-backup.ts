@@ -1,0 +1,73 @@
+import type { NodeMaintenanceSpec } from '../../api/generated/node-maintenance.ts';
+import { untilEvent, type Wait } from '../../api/wait.ts';
+import type { Guest } from '../../balancing/model/cluster.ts';
+import { describeDueBackup } from '../../balancing/model/guest-activity.ts';
+import { vmidAndName } from '../../balancing/model/guest-name.ts';
+import { targetsOf } from '../../balancing/model/plan.ts';
+import { indexCluster } from '../../balancing/rules/cluster-index.ts';
+import { ascending, minBy } from '../../lib/collections.ts';
+import { abbreviateList } from '../../lib/text/listing.ts';
+import { durationOf, findDueBackup } from '../../migrations/due-backups.ts';
+import type { Planning } from '../../migrations/plan/plan-migrations.ts';
+import { type BackupSchedule, scheduleAt } from '../../proxmox/guests/backup-schedule.ts';
+import { toReading } from '../../proxmox/responses/reader.ts';
+import { SKIP_BACKUP_WAIT } from '../state/advice.ts';
+import type { DrainDecision } from './decide-drain.ts';
+
+/** Decides whether a node's turn waits for a backup job that is about to start, for a maintenance and its preview. */
+
+interface BackupQuestion {
+  readonly node: string;
+  readonly spec: NodeMaintenanceSpec;
+  readonly decision: DrainDecision;
+  /** When the turn would go on, by the Proxmox clock. */
+  readonly time: number;
+}
+
+/** For how long a turn keeps a guest from being backed up. */
+interface Interruption {
+  readonly guest: Guest;
+  readonly durationMs: number;
+}
+
+export async function whyAwaitingBackup(
+  { proxmox, signal }: Pick<Planning, 'proxmox' | 'signal'>,
+  question: BackupQuestion,
+): Promise<Wait | undefined> {
+  const interruptions = interruptionsOf(question);
+  if (interruptions.length === 0) return undefined;
+  const schedule = await toReading(proxmox.readBackupSchedule(signal));
+  if (schedule.kind !== 'Read') return undefined;
+  return whyJobIsDue(question, interruptions, scheduleAt(schedule.value, question.time));
+}
+
+function interruptionsOf(question: BackupQuestion): readonly Interruption[] {
+  const { drain, guests: leaving } = question.decision;
+  const targets = targetsOf(drain.plan.migrations);
+  const index = indexCluster(drain.cluster, drain.settings);
+  return drain.cluster.guests.toSorted(ascending(({ vmid }) => vmid)).flatMap((guest) => {
+    const isHeldBack = guest.dueBackup !== undefined && leaving.some(({ vmid }) => vmid === guest.vmid);
+    if (targets.has(guest.vmid) || isHeldBack) return [{ guest, durationMs: durationOf(guest, index) }];
+    return [];
+  });
+}
+
+function whyJobIsDue(
+  question: BackupQuestion,
+  interruptions: readonly Interruption[],
+  schedule: BackupSchedule,
+): Wait | undefined {
+  const met = interruptions.flatMap(({ guest, durationMs }) => {
+    const backup = findDueBackup(guest, durationMs, schedule) ?? guest.dueBackup;
+    return backup ? [{ guest, backup }] : [];
+  });
+  const first = minBy(met, ({ backup }) => backup.startTime)?.backup;
+  if (first === undefined) return undefined;
+  const names = met.filter(({ backup }) => backup.job === first.job).map(({ guest }) => vmidAndName(guest));
+  return {
+    reason: 'NodeBusy',
+    cause: `${question.node} waits because ${describeDueBackup(first)}, and ${abbreviateList(names, 3)} could miss that backup.`,
+    until: untilEvent('The maintenance goes on after the job.'),
+    advice: SKIP_BACKUP_WAIT,
+  };
+}
