@@ -59,12 +59,14 @@ export function whyIdle(
   inventory: Inventory,
 ): Wait | undefined {
   const { scratch, clock } = context;
-  if (facts.drain?.plan.migrations.length) return whyNotStarted(context, inventory);
+  if (facts.drain?.plan.migrations.length) {
+    const why = whyNotStarted(context, inventory);
+    // A guest that makes room on another node stays in the plan, and only its preflight check waits for a job.
+    return why?.reason === 'GuestsLeft' ? (facts.backupWait ?? why) : why;
+  }
   if (facts.guests.some(({ why }) => why === undefined)) return undefined;
   const hasJustMigrated = scratch.departures.some(({ at }) => clock.monotonic() - at < SETTLE_MS);
-  const why = hasJustMigrated ? facts.nextAttempt : whyGuestsStay(node, facts);
-  // A guest with large disks may wait for hours, which must not stall the drain.
-  return why && !why.stalled && facts.isBackupDue ? { ...why, reason: 'NodeBusy' } : why;
+  return hasJustMigrated ? facts.nextAttempt : whyGuestsStay(node, facts);
 }
 
 /**

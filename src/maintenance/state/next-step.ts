@@ -254,13 +254,13 @@ export function checkDrainTimeout(
   return { reason: 'GuestsLeft', message: `${name} was not drained in time${left}.` };
 }
 
-/** Like `stuckGuests`, but says when failed migrations are tried again, unless a guest needs a person. */
+/** Like `stuckGuests`, but names a backup job, or the next attempt after failed migrations, unless a guest needs a person. */
 export function whyGuestsStay(
   node: string,
-  { guests, program, nextAttempt }: PreRebootFacts,
+  { guests, program, nextAttempt, backupWait }: PreRebootFacts,
 ): Wait | undefined {
   const stuck = stuckGuests(node, guests, program);
-  return stuck?.stalled ? stuck : (nextAttempt ?? stuck);
+  return stuck?.stalled ? stuck : (backupWait ?? nextAttempt ?? stuck);
 }
 
 /** Returns what keeps guests on the node, or undefined if all can leave. */
