@@ -29,6 +29,7 @@ import { followTurn, mayHaveBooted } from './reboot/follow-turn.ts';
 import { requestReboot } from './reboot/request-reboot.ts';
 import { beginTurn, withoutTurn } from './reboot/turn-record.ts';
 import { findCandidates } from './state/candidates.ts';
+import { withDrainTime } from './state/drain-timer.ts';
 import { withoutAway } from './state/guest-homes.ts';
 import { whyHarmed } from './state/harm.ts';
 import { withoutLastRound } from './state/last-round.ts';
@@ -42,7 +43,7 @@ import {
 } from './state/maintenance-context.ts';
 import { awaitsBackup, checkDrainTimeout } from './state/next-step.ts';
 import { whyDefective, withoutDefectCheck } from './state/node-defects.ts';
-import { entryOf, guestsOf, inState, rebootingNode, withDrainTime, withNode } from './state/node-entries.ts';
+import { entryOf, guestsOf, inState, rebootingNode, withNode } from './state/node-entries.ts';
 import { withGuestPlaces } from './status/guest-places.ts';
 import { advance, failNode, report, reportWork } from './status/report.ts';
 

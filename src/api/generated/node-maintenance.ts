@@ -412,7 +412,7 @@ export interface MaintainedNode {
    */
   readonly state: 'Waiting' | 'Draining' | 'Drained' | 'Rebooting' | 'Settling' | 'Returning' | 'Done' | 'Failed';
   /**
-   * When the node entered this state, or passed a gate in it.
+   * When the node entered this state, or passed a gate in it. A return adds its wait for backup jobs.
    */
   readonly since: string;
   /**

@@ -2,11 +2,12 @@ import { findCondition } from '../../api/condition-updates.ts';
 import type { MaintainedNode, NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
 import { MAINTENANCE_LIMITS } from '../../api/generated/status-limits.ts';
 import { isSuspended } from '../../api/suspension.ts';
-import { untilTime, type Wait } from '../../api/wait.ts';
+import { untilEvent, untilTime, type Wait, type WayOut } from '../../api/wait.ts';
 import { tieBlock } from '../../balancing/constraints/node-ties.ts';
 import { whyNotATarget } from '../../balancing/constraints/target-block.ts';
 import { describeTargetBlock } from '../../balancing/model/block.ts';
 import { type Guest, onlineNodes } from '../../balancing/model/cluster.ts';
+import { describeDueBackup } from '../../balancing/model/guest-activity.ts';
 import { guestLabel, vmidAndName } from '../../balancing/model/guest-name.ts';
 import { SPEC_TERMS } from '../../balancing/model/setting-terms.ts';
 import { indexCluster } from '../../balancing/rules/cluster-index.ts';
@@ -14,6 +15,8 @@ import { abbreviateList, present } from '../../lib/text/listing.ts';
 import { asSentence } from '../../lib/text/sentence.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
+import { SKIP_BACKUP_WAIT } from '../state/advice.ts';
+import { hasTimedOut, timerStart, withDrainTime } from '../state/drain-timer.ts';
 import {
   type AbsentGuest,
   absentGuests,
@@ -33,7 +36,7 @@ import {
   timeoutOf,
   WAITING_POLL_MS,
 } from '../state/maintenance-context.ts';
-import { inState } from '../state/node-entries.ts';
+import { inState, withNode } from '../state/node-entries.ts';
 import { advance, report } from '../status/report.ts';
 import { assessDisplacedGuests, withDisplacedGuests, withPlannedGuests } from './displaced-guests.ts';
 import { whyJustFailed } from './failure-wait.ts';
@@ -115,11 +118,13 @@ export async function returnGuests(
   const harm = whyHarmed(context);
   if (harm && !isSuspended(record.object))
     return await report(context, { node: name, why: harm, requeueMs: LOCK_POLL_MS });
-  const deadline = Date.parse(node.since) + timeoutOf(record.object.spec, 'drain');
-  if (now > deadline) return await finish(() => 'the return took longer than timeouts.drain');
+  const timeoutMs = timeoutOf(record.object.spec, 'drain');
+  if (hasTimedOut(node, timeoutMs, now))
+    return await finish(() => 'the return took longer than timeouts.drain');
   const pause = whyPaused(record.object, now);
   if (pause?.reason === 'Suspended') return await finish(() => 'the maintenance was suspended');
-  if (pause) return await finish(() => 'the window closed');
+  const during = timerStart(node) === undefined ? ' during the wait for a backup job' : '';
+  if (pause) return await finish(() => `the window closed${during}`);
   const settings = withTermsOf(
     host.terms.settings,
     returnSettings(policySpecOf(context), returning, homes, cluster),
@@ -130,6 +135,13 @@ export async function returnGuests(
   const next =
     (back.plan.migrations.length === 0 && movesStopped && (await planStopped(context, absent, inventory))) ||
     back;
+  const isAbsent = ({ vmid }: Pick<Guest, 'vmid'>) => absent.some((each) => each.vmid === vmid);
+  const away = next.cluster.guests.filter(isAbsent);
+  const startTime = await updateTimer(
+    context,
+    node,
+    next.plan.migrations.length > 0 || !away.some(waitsForBackup),
+  );
   const isCurrent = await startMigrations(context, inventory, next);
   if (!isCurrent || next.plan.migrations.length > 0) {
     const why = isCurrent ? whyNotStarted(context, inventory) : undefined;
@@ -140,14 +152,19 @@ export async function returnGuests(
     // A plan gives no reason for a stopped guest.
     ...cluster.guests.flatMap(({ vmid, lock }) => (lock ? [[vmid, `locked (${lock})`] as const] : [])),
     ...back.plan.skipped.map(({ vmid, reason }) => [vmid, reason] as const),
+    ...away.flatMap(({ vmid, dueBackup }) =>
+      dueBackup ? [[vmid, describeDueBackup(dueBackup)] as const] : [],
+    ),
   ]);
-  const busy = [...next.cluster.guests.filter(isBusyForNow), ...cluster.unreadable].filter(({ vmid }) =>
-    absent.some((each) => each.vmid === vmid),
-  );
+  const busy = [...away.filter(isBusyForNow), ...cluster.unreadable.filter(isAbsent)];
   if (busy.length > 0)
     return await report(context, {
       node: name,
-      why: whyBusy(busy, reasons, deadline),
+      why: whyBusy(
+        busy,
+        reasons,
+        startTime === undefined ? afterBackup(away) : untilDeadline(startTime + timeoutMs),
+      ),
       requeueMs: WAITING_POLL_MS,
     });
   return await finish(
@@ -168,10 +185,44 @@ function isBusyForNow({ lock, activeTask, mayAwaitBackup }: Guest): boolean {
   return (lock !== undefined && lock !== 'suspended') || activeTask !== undefined || mayAwaitBackup === true;
 }
 
+function waitsForBackup({ activeTask, mayAwaitBackup }: Guest): boolean {
+  return mayAwaitBackup === true || activeTask === 'vzdump';
+}
+
+/**
+ * Stops or continues the timer, and returns its start while it runs. The time before a job still counts, or a frequent
+ * job would keep the return waiting forever for a lock without a task.
+ */
+async function updateTimer(
+  { record, scratch, clock }: MaintenanceContext,
+  node: MaintainedNode,
+  canMove: boolean,
+): Promise<number | undefined> {
+  const now = clock.now();
+  const before = timerStart(node);
+  if (before !== undefined) scratch.usedReturnMs = now - before;
+  const timed = withDrainTime(node, canMove, now - (scratch.usedReturnMs ?? 0));
+  if (timerStart(timed) !== before) await record.store((status) => withNode(status, timed));
+  return timerStart(timed);
+}
+
+function afterBackup(guests: readonly Guest[]): WayOut {
+  return {
+    until: untilEvent('The return goes on after the backup job.'),
+    advice: guests.some(({ dueBackup }) => dueBackup) ? SKIP_BACKUP_WAIT : undefined,
+  };
+}
+
+function untilDeadline(deadline: number): WayOut {
+  return {
+    until: untilTime(deadline, (time) => `They are awaited until ${time}, and then stay where they are.`),
+  };
+}
+
 function whyBusy(
   guests: readonly Parameters<typeof vmidAndName>[0][],
   reasons: ReadonlyMap<number, string>,
-  deadline: number,
+  wayOut: WayOut,
 ): Wait {
   const known = guests.flatMap((guest) => {
     const reason = reasons.get(guest.vmid);
@@ -180,7 +231,7 @@ function whyBusy(
   return {
     reason: 'NodeBusy',
     cause: `Guests cannot return yet, because they are busy or unreadable: ${abbreviateList(guests.map(({ vmid }) => vmid))}.`,
-    until: untilTime(deadline, (time) => `They are awaited until ${time}, and then stay where they are.`),
+    ...wayOut,
     details: known.length === 0 ? undefined : asSentence(abbreviateList(known, 3, '; ')),
   };
 }

@@ -40,6 +40,8 @@ export interface MaintenanceScratch {
   leaving?: readonly LeavingGuest[];
   /** The notes about the node that is being drained, which its entry shows unless it waits. */
   drainNotes?: readonly string[];
+  /** How much of `timeouts.drain` the return had used when it began to wait for a backup job. */
+  usedReturnMs?: number;
   /** Whether none of the latest plan's migrations could be requested. */
   hasStartedNothing?: boolean;
   /** The failures that were known at the last retry. `ids` are those of the maintenance's own history. */

@@ -8,6 +8,7 @@ import { vmidAndName } from '../../balancing/model/guest-name.ts';
 import { descending, unique } from '../../lib/collections.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
 import { advise, adviseRemedy, type MaintenanceProgram } from './advice.ts';
+import { hasTimedOut } from './drain-timer.ts';
 
 /**
  * The state machine of one node: Waiting → Draining → Drained → Rebooting → Settling → Done, or Failed. Pure:
@@ -243,15 +244,15 @@ export function awaitsBackup({ isBackupRunning, isBackupDue = false }: PreReboot
 
 /** Returns the failure if the drain has timed out. */
 export function checkDrainTimeout(
-  { name, drainTime }: MaintainedNode,
+  node: MaintainedNode,
   drainTimeoutMs: number,
   now: number,
   guestsLeft?: number,
 ): NodeFailure | undefined {
-  if (drainTime === undefined || now - Date.parse(drainTime) <= drainTimeoutMs) return undefined;
+  if (!hasTimedOut(node, drainTimeoutMs, now)) return undefined;
   const left =
     guestsLeft === undefined ? '' : `, ${guestsLeft === 1 ? '1 guest is' : `${guestsLeft} guests are`} left`;
-  return { reason: 'GuestsLeft', message: `${name} was not drained in time${left}.` };
+  return { reason: 'GuestsLeft', message: `${node.name} was not drained in time${left}.` };
 }
 
 /** Like `stuckGuests`, but names a backup job, or the next attempt after failed migrations, unless a guest needs a person. */

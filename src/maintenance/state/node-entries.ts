@@ -122,12 +122,3 @@ export function inState(
 export function guestsOf({ guests, guestsLeft }: MaintainedNode): Partial<MaintainedNode> {
   return { ...(guests && { guests }), ...(guestsLeft && { guestsLeft }) };
 }
-
-/** Starts or keeps the drain timer while guests can leave, and clears it while they cannot. */
-export function withDrainTime(
-  { drainTime = '', ...node }: MaintainedNode,
-  canLeave: boolean,
-  now: number,
-): MaintainedNode {
-  return canLeave ? { ...node, drainTime: drainTime || formatTime(now) } : node;
-}

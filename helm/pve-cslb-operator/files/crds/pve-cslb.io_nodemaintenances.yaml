@@ -578,7 +578,7 @@ spec:
                         enum: [Waiting, Draining, Drained, Rebooting, Settling, Returning, Done, Failed]
                         maxLength: 16
                       since:
-                        description: When the node entered this state, or passed a gate in it.
+                        description: When the node entered this state, or passed a gate in it. A return adds its wait for backup jobs.
                         type: string
                         format: date-time
                         maxLength: 20

@@ -7,6 +7,7 @@ import { abbreviateList } from '../../../lib/text/listing.ts';
 import { formatTime } from '../../../lib/timestamp.ts';
 import { retryFailedGuests } from '../../../maintenance/drain/failure-wait.ts';
 import { returnGuests } from '../../../maintenance/drain/return-guests.ts';
+import { timerStart } from '../../../maintenance/state/drain-timer.ts';
 import { absentGuests, homesOf } from '../../../maintenance/state/guest-homes.ts';
 import { whyHarmed, whyNotFinished } from '../../../maintenance/state/harm.ts';
 import {
@@ -71,21 +72,26 @@ async function awaitHome(engine: LocalEngine, home: string, say: Say): Promise<b
 async function returnAll(engine: LocalEngine, home: string, say: Say): Promise<void> {
   const { record, context } = engine;
   const since = formatTime(context.clock.now());
-  const { message: _, ...known }: Partial<MaintainedNode> = entryOf(record.status, home) ?? {};
+  const { message: _, reason: __, ...known }: Partial<MaintainedNode> = entryOf(record.status, home) ?? {};
   const returning: MaintainedNode = { ...known, name: home, state: 'Returning', since };
   await record.store((status) => withNode(status, returning));
+  const entry = () => entryOf(record.status, home) ?? returning;
+  // The return's own timer stands still for a backup job, until that wait stalls.
+  const awaitsBackup = () =>
+    timerStart(entry()) === undefined && !findCondition(record.status.conditions, 'Stalled');
   let shown: string | undefined;
   let dueAt = Number.NEGATIVE_INFINITY;
-  await repeatUntil(engine, async () => {
+  async function step(): Promise<boolean> {
     if (context.clock.monotonic() < dueAt) return false;
     const inventory = await readQuorateInventory(context.migrations);
-    const requeueMs = await returnGuests(context, returning, inventory, 'Request');
+    const requeueMs = await returnGuests(context, entry(), inventory, 'Request');
     dueAt = context.clock.monotonic() + requeueMs;
     const wait = entryOf(record.status, home)?.state === 'Returning' ? waitMessage(record.status) : undefined;
     if (wait !== undefined && wait !== shown) say(`Waiting: ${wait}`);
     shown = wait;
     return entryOf(record.status, home)?.state === 'Done';
-  });
+  }
+  await repeatUntil(engine, step, awaitsBackup);
   const { message } = entryOf(record.status, home) ?? {};
   if (message !== undefined) say(message);
   await record.store((status) => withNode(status, inState(returning, 'Done', context.clock.now())));
@@ -100,13 +106,20 @@ function waitMessage({ conditions }: NodeMaintenanceStatus): string | undefined 
 /**
  * Repeats a step until it returns true, and follows the migrations in flight in between. It gives up at a harmed
  * guest, at an overdue migration, and if nothing migrates after `timeouts.drain`.
+ *
+ * @param restartsTimeout Whether that time starts again after the step.
  */
-async function repeatUntil(engine: LocalEngine, step: () => Promise<boolean>): Promise<void> {
+async function repeatUntil(
+  engine: LocalEngine,
+  step: () => Promise<boolean>,
+  restartsTimeout = () => false,
+): Promise<void> {
   const { record, context } = engine;
   const { clock, signal, migrations } = context;
   const tolerate = createTolerance(engine);
   // A return has the same timeout, and gets two more polls to say why its guests stay.
-  const endsAt = clock.monotonic() + timeoutOf(record.object.spec, 'drain') + 2 * WAITING_POLL_MS;
+  const timeoutMs = timeoutOf(record.object.spec, 'drain') + 2 * WAITING_POLL_MS;
+  let endsAt = clock.monotonic() + timeoutMs;
   for (let isOver = false; ; await clock.sleep(REBOOT_POLL_MS, signal)) {
     await tolerate(async () => {
       await engine.watchGuests();
@@ -117,5 +130,6 @@ async function repeatUntil(engine: LocalEngine, step: () => Promise<boolean>): P
       else if (migrations.scratch.run === undefined) isOver = await step();
     });
     if (isOver) return;
+    if (restartsTimeout()) endsAt = clock.monotonic() + timeoutMs;
   }
 }

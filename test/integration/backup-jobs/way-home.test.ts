@@ -1,0 +1,74 @@
+// @extended
+
+import { expect } from 'chai';
+import { backupSites, localDisk, NAMED, vmsOn } from '../../support/closed-loop/backup-site.ts';
+import { ordinaryCluster, vm } from '../../support/maintenance/ordinary-clusters.ts';
+import { patchNightLabs } from '../../support/maintenance/patch-night-lab.ts';
+
+const REBOOT = {
+  action: 'Reboot',
+  onlyIf: 'Always',
+  nodes: ['pve1'],
+  afterwards: 'Return',
+  migration: { localDisks: true },
+  timeouts: { drain: '30m', reboot: '20m' },
+};
+
+describe('the return after a reboot', () => {
+  const sites = backupSites();
+
+  /** The copy counts as 55 minutes, so the VM may leave before the job, but not return. */
+  async function awaitJob(spec: object = {}) {
+    const site = await sites([vm(100, 'pve1', 8, localDisk(300))], { minutesBefore: 58, savingMinutes: 35 });
+    site.maintain({ ...REBOOT, ...spec });
+    await site.pass(50);
+    expect(site.condition('Ready')?.message).to.include(NAMED).and.include('disable the job');
+    return site;
+  }
+
+  it('waits for a backup job beyond timeouts.drain and a restart, and then brings the guest home', async () => {
+    const site = await awaitJob();
+    site.restart();
+    await site.pass(55);
+    expect([site.nodeOf(100), site.isSaved(100), site.warnings()]).to.deep.equal(['pve1', true, []]);
+    expect(site.condition('Complete')?.status).to.equal('True');
+  });
+
+  it('ends with the window, and names the backup job as the cause', async () => {
+    const site = await awaitJob({ windows: [{ schedule: '0 0 * * *', duration: '55m' }] });
+    await site.pass(5);
+    expect(site.maintenance().nodes?.[0]?.message).to.include(
+      'the window closed during the wait for a backup job',
+    );
+  });
+
+  it('gives up on a lock without a task, although a frequent job keeps stopping its timer', async () => {
+    const site = await sites([vm(100, 'pve1', 2), ...vmsOn([0, 2, 3])], { minutesBefore: 600 });
+    site.maintain(REBOOT);
+    await site.pass(3);
+    site.proxmox.control.lockGuest(100, 'snapshot');
+    for (let run = 0; run < 4; run += 1) {
+      site.proxmox.control.backupJob('pve2', { vmids: [200, 201], durationMs: 120_000 });
+      await site.pass(15);
+    }
+    expect(site.maintenance().nodes?.[0]?.message).to.include(
+      'stays on pve2: the return took longer than timeouts.drain',
+    );
+  });
+});
+
+describe('cslb drain --end --return', function () {
+  this.timeout(120_000);
+  const openLab = patchNightLabs();
+
+  it('brings a guest home after a backup that outlasts timeouts.drain', async () => {
+    const { cslb, control, nodeOf, hurryWhile, clock } = await openLab(ordinaryCluster(vmsOn([1, 1, 1])));
+    await cslb('drain pve1 --yes');
+    const durationMs = 130 * 60_000;
+    const endTime = clock.now() + durationMs;
+    control.backupJob(nodeOf(100) ?? '', { vmids: [100], durationMs });
+    hurryWhile(() => clock.now() < endTime, 300_000);
+    const { code, text } = await cslb('drain --end --return');
+    expect([code, nodeOf(100)], text).to.deep.equal([0, 'pve1']);
+  });
+});
