@@ -117,5 +117,5 @@ export interface MigrationAnnouncer {
    */
   tieOverridden(warning: string): void;
   /** Reports planned migrations that will not be started. */
-  dropped(count: number, reason: string): void;
+  dropped(count: number, reason: string, isFault?: boolean): void;
 }

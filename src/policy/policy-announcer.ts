@@ -94,10 +94,10 @@ export function createPolicyAnnouncer(
       emit('Warning', 'NodeTieOverridden', 'Migrate', warning);
       logger.warn({ warning }, 'Migrating a guest despite a tie to its node');
     },
-    dropped(count, why) {
+    dropped(count, why, isFault) {
       const text = `${count} planned ${count === 1 ? 'migration is' : 'migrations are'} not started: ${why}`;
-      emit('Normal', 'MigrationsDropped', 'Plan', text);
-      logger.info({ count, why }, 'Dropped planned migrations');
+      emit(isFault ? 'Warning' : 'Normal', 'MigrationsDropped', 'Plan', text);
+      logger[isFault ? 'warn' : 'info']({ count, why }, 'Dropped planned migrations');
     },
     approvalDiscarded(
       planId,

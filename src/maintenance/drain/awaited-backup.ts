@@ -4,6 +4,7 @@ import type { Guest } from '../../balancing/model/cluster.ts';
 import { describeDueBackup } from '../../balancing/model/guest-activity.ts';
 import { vmidAndName } from '../../balancing/model/guest-name.ts';
 import { targetsOf } from '../../balancing/model/plan.ts';
+import { ignoreTiesTerm } from '../../balancing/model/setting-terms.ts';
 import { indexCluster } from '../../balancing/rules/cluster-index.ts';
 import { ascending, minBy } from '../../lib/collections.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
@@ -37,7 +38,7 @@ export async function whyAwaitingBackup(
   const interruptions = interruptionsOf(question);
   if (interruptions.length === 0) return undefined;
   const schedule = await toReading(proxmox.readBackupSchedule(signal));
-  if (schedule.kind !== 'Read') return undefined;
+  if (schedule.kind !== 'Read') return whyJobsAreUnknown(question, schedule.detail);
   return whyJobIsDue(question, interruptions, scheduleAt(schedule.value, question.time));
 }
 
@@ -69,5 +70,16 @@ function whyJobIsDue(
     cause: `${question.node} waits because ${describeDueBackup(first)}, and ${abbreviateList(names, 3)} could miss that backup.`,
     until: untilEvent('The maintenance goes on after the job.'),
     advice: SKIP_BACKUP_WAIT,
+  };
+}
+
+/** No migration would pass its preflight check, so the node does not begin a drain, nor recover from a failed one. */
+function whyJobsAreUnknown({ decision: { drain } }: BackupQuestion, detail: string): Wait | undefined {
+  if (drain.settings.ignoredTies?.includes('BackupJob')) return undefined;
+  return {
+    reason: 'DataIncomplete',
+    cause: `The backup jobs could not be read: ${detail}.`,
+    until: untilEvent('The maintenance waits until they can be read.'),
+    advice: `If that lasts, repair the request, or risk a missed backup with ${ignoreTiesTerm(drain.settings, 'BackupJob')}.`,
   };
 }

@@ -225,7 +225,7 @@ export function finalStep({ state }: MaintainedNode, wanted: NodeStep, facts: Tu
 function continueDrain(node: MaintainedNode, facts: PreRebootFacts, now: number): NodeStep {
   const { unreadable, guests } = facts;
   if (unreadable === undefined && guests.length === 0) return { kind: 'Drained' };
-  const found = unreadable ?? stuckGuests(node.name, guests, facts.program);
+  const found = unreadable ?? stuckGuests(node.name, guests, facts.program) ?? facts.backupWait;
   const late = awaitsBackup(facts)
     ? undefined
     : checkDrainTimeout(node, facts.drainTimeoutMs, now, unreadable ? undefined : guests.length);

@@ -35,10 +35,15 @@ export function dropRun(context: DropContext, reason: string): void {
   context.scratch.run = undefined;
 }
 
-export function reportDropped({ scratch, announce }: DropContext, count: number, reason: string): void {
+export function reportDropped(
+  { scratch, announce }: DropContext,
+  count: number,
+  reason: string,
+  isFault = false,
+): void {
   // Later reasons may only be consequences of the first, as in an exchange.
   scratch.dropReason ??= reason;
-  announce.dropped(count, reason);
+  announce.dropped(count, reason, isFault);
 }
 
 /** Says why the latest run has ended without a migration. */
