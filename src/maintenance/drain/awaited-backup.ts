@@ -13,6 +13,7 @@ import type { Planning } from '../../migrations/plan/plan-migrations.ts';
 import { type BackupSchedule, scheduleAt } from '../../proxmox/guests/backup-schedule.ts';
 import { toReading } from '../../proxmox/responses/reader.ts';
 import { SKIP_BACKUP_WAIT } from '../state/advice.ts';
+import { withWindowOutlook } from './backup-windows.ts';
 import type { DrainDecision } from './decide-drain.ts';
 
 /** Decides whether a node's turn waits for a backup job that is about to start, for a maintenance and its preview. */
@@ -65,12 +66,16 @@ function whyJobIsDue(
   const first = minBy(met, ({ backup }) => backup.startTime)?.backup;
   if (first === undefined) return undefined;
   const names = met.filter(({ backup }) => backup.job === first.job).map(({ guest }) => vmidAndName(guest));
-  return {
+  const wait: Wait = {
     reason: 'NodeBusy',
     cause: `${question.node} waits because ${describeDueBackup(first)}, and ${abbreviateList(names, 3)} could miss that backup.`,
     until: untilEvent('The maintenance goes on after the job.'),
     advice: SKIP_BACKUP_WAIT,
   };
+  return withWindowOutlook(wait, question, (time) => {
+    const later = scheduleAt(schedule, time);
+    return interruptions.flatMap(({ guest, durationMs }) => findDueBackup(guest, durationMs, later) ?? []);
+  });
 }
 
 /** No migration would pass its preflight check, so the node does not begin a drain, nor recover from a failed one. */

@@ -27,10 +27,11 @@ import {
 } from '../state/kubernetes-shutdown.ts';
 import type { Maintenance } from '../state/maintenance.ts';
 import { type MaintenanceContext, timeoutOf } from '../state/maintenance-context.ts';
-import type { PreRebootFacts } from '../state/next-step.ts';
+import { awaitsBackup, type PreRebootFacts } from '../state/next-step.ts';
 import { whyDefective } from '../state/node-defects.ts';
 import type { NodeSurvey } from '../state/obstacles.ts';
 import { whyAwaitingBackup } from './awaited-backup.ts';
+import { withLostWindow } from './backup-windows.ts';
 import { type DrainDecision, decideDrain } from './decide-drain.ts';
 import { whyAwaitingAttempt } from './failure-wait.ts';
 import { planFor, settingsFor } from './maintenance-migrations.ts';
@@ -113,7 +114,7 @@ export async function readPreRebootFacts(
       ? undefined
       : (whyHarmed(context) ??
         whyDefective(object, context.host.terms, node.name) ??
-        whyPaused(object, context.clock.now(), requiredWindowMs(object, node))),
+        withLostWindow(context, whyPaused(object, context.clock.now(), requiredWindowMs(object, node)))),
     drainTimeoutMs: timeoutOf(spec, 'drain'),
     obstacle: undefined,
     notes: [],
@@ -127,7 +128,9 @@ export async function readPreRebootFacts(
     // Check again whether the node needs maintenance, because an admin may have rebooted it in the meantime.
     const isWanted = await isDue(context, node, inventory);
     if (!isWanted || facts.pause) return { ...facts, isWanted };
-    return { ...facts, ...(await evaluateNode(context, node, inventory)) };
+    const reading = { ...facts, ...(await evaluateNode(context, node, inventory)) };
+    context.scratch.awaitsBackup.set(node.name, awaitsBackup(reading));
+    return reading;
   } catch (error) {
     if (!isLocalError(error)) throw error;
     // A node that is kept empty is often switched off. Ignore the error if the cluster's inventory confirms

@@ -50,10 +50,12 @@ export interface MaintenanceScratch {
   departures: readonly { readonly vmid: number; readonly at: number }[];
   /** The names that the bridges of the drained node may have, until a node boots. */
   bridgeNames?: { readonly node: string; readonly names: readonly string[] } | undefined;
+  /** Whether each node waited for a backup job when it was last read. */
+  readonly awaitsBackup: Map<string, boolean>;
   /** The cached kernel versions by node. Reading them is slow, because Proxmox scans all packages. */
   readonly kernels: Map<string, { readonly kernels: NodeKernels; readonly readAt: number }>;
 }
 
 export function createMaintenanceScratch(): MaintenanceScratch {
-  return { departures: [], kernels: new Map() };
+  return { departures: [], awaitsBackup: new Map(), kernels: new Map() };
 }
