@@ -7,7 +7,14 @@ import { needsHold } from './hold/hold.ts';
 import { holdLock } from './hold/reboot-lock.ts';
 import { whyNotProven } from './state/harm.ts';
 import type { BaseMaintenanceContext, MaintenanceContext } from './state/maintenance-context.ts';
-import { finalStep, isDisruptive, type NodeStep, needsLock, nextStep } from './state/next-step.ts';
+import {
+  awaitsBackup,
+  finalStep,
+  isDisruptive,
+  type NodeStep,
+  needsLock,
+  nextStep,
+} from './state/next-step.ts';
 
 export interface Decision {
   readonly step: NodeStep;
@@ -38,6 +45,7 @@ export async function decide(
     lock,
     undone: whyUndone(context, node.name, facts.guests),
     isKubernetesDrainLate: context.workloads?.isDrainLate() ?? false,
+    awaitsBackup: awaitsBackup(facts),
   });
   return { step, facts, inventory, lockTime: lock?.kind === 'Taken' ? lock.time : undefined };
 }

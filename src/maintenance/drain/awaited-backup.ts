@@ -1,4 +1,5 @@
 import type { NodeMaintenanceSpec } from '../../api/generated/node-maintenance.ts';
+import { rebootsNodes } from '../../api/maintenance-actions.ts';
 import { untilEvent, type Wait } from '../../api/wait.ts';
 import type { Guest } from '../../balancing/model/cluster.ts';
 import { describeDueBackup } from '../../balancing/model/guest-activity.ts';
@@ -13,6 +14,7 @@ import type { Planning } from '../../migrations/plan/plan-migrations.ts';
 import { type BackupSchedule, scheduleAt } from '../../proxmox/guests/backup-schedule.ts';
 import { toReading } from '../../proxmox/responses/reader.ts';
 import { SKIP_BACKUP_WAIT } from '../state/advice.ts';
+import { timeoutOf } from '../state/maintenance-context.ts';
 import { withWindowOutlook } from './backup-windows.ts';
 import type { DrainDecision } from './decide-drain.ts';
 
@@ -50,8 +52,22 @@ function interruptionsOf(question: BackupQuestion): readonly Interruption[] {
   return drain.cluster.guests.toSorted(ascending(({ vmid }) => vmid)).flatMap((guest) => {
     const isHeldBack = guest.dueBackup !== undefined && leaving.some(({ vmid }) => vmid === guest.vmid);
     if (targets.has(guest.vmid) || isHeldBack) return [{ guest, durationMs: durationOf(guest, index) }];
-    return [];
+    return missesBackupInReboot(guest, question) ? [{ guest, durationMs: downtimeOf(question.spec) }] : [];
   });
+}
+
+/** A node that is down skips its run, also for its stopped guests. A template does not change, so it holds up nothing. */
+function missesBackupInReboot(guest: Guest, { node, spec, decision }: BackupQuestion): boolean {
+  const stays = guest.node === node && !decision.guests.some(({ vmid }) => vmid === guest.vmid);
+  return rebootsNodes(spec.action) && stays && !guest.template;
+}
+
+/** `timeouts.reboot` may be tight or very generous, so it estimates a node's downtime only within these bounds. */
+const MIN_DOWNTIME_MS = 900_000;
+const MAX_DOWNTIME_MS = 1_800_000;
+
+function downtimeOf(spec: NodeMaintenanceSpec): number {
+  return Math.min(MAX_DOWNTIME_MS, Math.max(MIN_DOWNTIME_MS, timeoutOf(spec, 'reboot')));
 }
 
 function whyJobIsDue(

@@ -172,8 +172,10 @@ export function nextStep(node: MaintainedNode, facts: PreRebootFacts, now: numbe
   switch (ACTIONS[action].afterDrain) {
     case 'KeepEmpty':
       return { kind: 'Wait', why: whyKeptEmpty(node.name) };
-    case 'Reboot':
-      return obstacle ? { kind: 'Wait', why: obstacle } : { kind: 'Reboot' };
+    case 'Reboot': {
+      const why = obstacle ?? facts.backupWait;
+      return why ? { kind: 'Wait', why } : { kind: 'Reboot' };
+    }
   }
 }
 
@@ -206,6 +208,8 @@ interface TurnFacts {
   /** Set if guests keep coming back to the node. */
   readonly undone: NodeFailure | undefined;
   readonly isKubernetesDrainLate: boolean;
+  /** Whether the node waits for a backup job. Its late cordons are then released without a failure. */
+  readonly awaitsBackup?: boolean;
 }
 
 /** Returns the step to execute, once the lock has been asked for. */
@@ -217,7 +221,9 @@ export function finalStep({ state }: MaintainedNode, wanted: NodeStep, facts: Tu
     return { kind: 'ReturnToService', why: lock.why };
   const step: NodeStep = lock && 'why' in lock ? { kind: 'Wait', why: lock.why } : wanted;
   if (step.kind === 'Wait' && state === 'Drained' && facts.isKubernetesDrainLate)
-    return { kind: 'Fail', why: failureAfter(step.why) };
+    return facts.awaitsBackup
+      ? { kind: 'ReturnToService', why: step.why }
+      : { kind: 'Fail', why: failureAfter(step.why) };
   return step.kind === 'Drain' && undone ? { kind: 'Fail', why: undone } : step;
 }
 

@@ -1,0 +1,61 @@
+// @extended
+
+import { expect } from 'chai';
+import { backupSites, localDisk, NAMED, NIGHTLY } from '../../support/closed-loop/backup-site.ts';
+import { container, vm } from '../../support/maintenance/ordinary-clusters.ts';
+
+const REBOOT = { action: 'Reboot', onlyIf: 'Always', nodes: ['pve1'], guestsThatCannotMove: 'Shutdown' };
+const BOUND = container(100, 'pve1', 4, localDisk(16));
+
+describe('the reboot of a node on which a guest stays', () => {
+  const sites = backupSites();
+
+  for (const status of ['running', 'stopped'] as const) {
+    it(`waits for the backup job of a ${status} guest, and completes after it`, async () => {
+      const site = await sites([{ ...BOUND, status }], { minutesBefore: 1, savingMinutes: 1 });
+      site.maintain(REBOOT);
+      await site.pass(1);
+      const waiting = site.condition('Ready')?.message;
+      await site.pass(20);
+      expect([site.isSaved(100), site.condition('Complete')?.status, site.warnings()]).to.deep.equal([
+        true,
+        'True',
+        [],
+      ]);
+      expect(waiting).to.include(NAMED);
+    });
+  }
+
+  it('waits for a job that has come near during the drain', async () => {
+    const site = await sites([BOUND, vm(101, 'pve1', 32)], {
+      minutesBefore: 22,
+      migrationBandwidth: '112Mi',
+    });
+    site.maintain(REBOOT);
+    await site.pass(15);
+    expect([site.maintenance().nodes?.[0]?.state, site.hasRebooted()]).to.deep.equal(['Drained', false]);
+    expect(site.condition('Ready')?.message).to.include(NAMED);
+  });
+
+  it('waits while the jobs cannot be read', async () => {
+    const site = await sites([BOUND], { minutesBefore: 600 });
+    site.failingPaths.push(/cluster\/backup$/);
+    site.maintain(REBOOT);
+    await site.pass(3);
+    expect([site.condition('Ready')?.reason, site.hasRebooted()]).to.deep.equal(['DataIncomplete', false]);
+  });
+
+  for (const [situation, change, minutesBefore, reboot] of [
+    ['is disabled', { enabled: false }, 5, '20m'],
+    ['runs on another node', { node: 'pve2' }, 5, '20m'],
+    ['is an hour away', {}, 60, '2h'],
+    ['runs every 15 minutes', { schedule: '*/15' }, 5, '10m'],
+  ] as const) {
+    it(`does not wait for a job that ${situation}, with a timeouts.reboot of ${reboot}`, async () => {
+      const site = await sites([BOUND], { minutesBefore, backupJobs: [{ ...NIGHTLY, ...change }] });
+      site.maintain({ ...REBOOT, timeouts: { reboot } });
+      await site.pass(2);
+      expect(site.hasRebooted()).to.equal(true);
+    });
+  }
+});
