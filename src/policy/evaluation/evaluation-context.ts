@@ -57,6 +57,8 @@ export interface PolicyScratch extends MigrationScratch, AdviceCache, SpreadCach
   awaitedBackup?: DueBackup | undefined;
   /** Whether the last plan is empty because of a backup job that is due or running. */
   isHeldByBackup?: boolean;
+  /** Whether the warning about an exhausted strategy is put off, because guests may move after a backup job. */
+  isExhaustionUnannounced?: boolean;
   /** The ID of the last approval that was announced as discarded. */
   discardedApproval?: string | undefined;
   /** What was last announced. Unlike `status.evaluation`, it outlasts an error and a change of the spec. */

@@ -189,7 +189,11 @@ export function publishFindings(context: EvaluationContext, { live, proposal, be
   if (migrations.length > 0 && !isKnown) announce.planned(shownPlan, id);
   const isNew = result !== before.evaluation?.result;
   if (isNew && result === 'Balanced') announce.balanced(summarize(shownPlan));
-  if (isNew && result === 'Exhausted') announce.exhausted(summarize(shownPlan));
+  const owesWarning = result === 'Exhausted' && (isNew || scratch.isExhaustionUnannounced === true);
+  scratch.isExhaustionUnannounced =
+    owesWarning &&
+    live.cluster.guests.some(({ mayAwaitBackup, activeTask }) => mayAwaitBackup || activeTask === 'vzdump');
+  if (owesWarning && !scratch.isExhaustionUnannounced) announce.exhausted(summarize(shownPlan));
   if (ruleConflict !== undefined && ruleConflict !== before.evaluation?.ruleConflict)
     announce.ruleConflict(ruleConflict);
 }
