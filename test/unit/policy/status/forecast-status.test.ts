@@ -24,6 +24,6 @@ describe('a guest that the first round cannot move, but a later round does', () 
   it('changes the value of no gauge', () => {
     const withoutForecast = planStatusFields(first, '1-a', '2026-01-01T00:00:00Z');
     for (const [name, { read }] of [POLICY_GAUGES, DETAILED_POLICY_GAUGES].flatMap(Object.entries))
-      expect(read(status), name).to.deep.equal(read(withoutForecast));
+      expect(read(status, { now: () => 0 }), name).to.deep.equal(read(withoutForecast, { now: () => 0 }));
   });
 });
