@@ -34,15 +34,15 @@ export function exceededCpuLimit(
   addedCpus: number,
   { stats }: OnlineNode,
   { strategy, weights, relieveAbove }: BalanceSettings,
+  limit = strategy === 'Optimize' ? relieveAbove.cpu : FULL_CAPACITY,
 ): number | undefined {
-  const limit = strategy === 'Optimize' ? relieveAbove.cpu : FULL_CAPACITY;
   const addedShare = addedCpus / stats.cpuThreads;
   const isExceeded = addedShare >= NOTICEABLE_CPU_SHARE && stats.cpuUsedShare + addedShare > limit;
   return isExceeded && weights.cpu > 0 ? limit : undefined;
 }
 
 /** Whether the strategy applies `exceededCpuLimit` itself. Optimize goes by average loads, and pve-cslb has no such limit. */
-function limitsPresentCpu({ strategy, minimumGain }: BalanceSettings): boolean {
+export function limitsPresentCpu({ strategy, minimumGain }: BalanceSettings): boolean {
   return strategy === 'Cslb' && minimumGain > 0;
 }
 

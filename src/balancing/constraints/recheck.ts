@@ -12,7 +12,7 @@ import { remainingMemoryShare } from './headroom.ts';
 import { createLimitCheck } from './limit-check.ts';
 import { saturatedNodes } from './saturated-nodes.ts';
 import { hiddenMemoryBlock, ownTargetBlock, targetBlock } from './target-block.ts';
-import { limitsThatHold, purposeOf, type TargetLimit } from './target-limits.ts';
+import { limitsThatHold, type MovePurpose, purposeOf, type TargetLimit } from './target-limits.ts';
 import { copiedBytes } from './volumes.ts';
 
 /** What keeps a planned migration from starting. `reason` is a phrase. */
@@ -87,8 +87,13 @@ export function findObstacle(migration: PlannedMigration, index: ClusterIndex): 
   return limit.kind === 'NoGain' ? { kind: 'Busy', reason } : lasting(reason);
 }
 
-/** Returns the limits that are checked before a migration, by the most urgent purpose that it may have now. */
+/** Returns the limits that are checked before a migration. */
 export function limitsAtStart(migration: PlannedMigration, index: ClusterIndex): readonly TargetLimit[] {
+  return limitsThatHold('EachStep', presentPurpose(migration, index));
+}
+
+/** Returns the most urgent purpose that a migration may have now. A relief of CPU counts as `Balance`. */
+export function presentPurpose(migration: PlannedMigration, index: ClusterIndex): MovePurpose {
   const { settings } = index;
   const source = index.node(migration.source);
   const isFull =
@@ -98,7 +103,7 @@ export function limitsAtStart(migration: PlannedMigration, index: ClusterIndex):
   const mayRepair =
     isDrained(migration.source, settings.placement) || [migration, ...migration.companions].some(isRuled);
   const repairs = settings.strategy === 'Optimize' && !settings.planBasis?.isSharedRelief;
-  return limitsThatHold('EachStep', purposeOf(isFull ? ['memory'] : [], repairs && mayRepair));
+  return purposeOf(isFull ? ['memory'] : [], repairs && mayRepair);
 }
 
 function isSameGroup(companions: readonly Guest[], migration: PlannedMigration): boolean {

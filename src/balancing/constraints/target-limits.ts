@@ -7,6 +7,7 @@ export type MovePurpose = 'Balance' | 'CpuRelief' | 'MemoryRelief' | 'Repair';
  * When a limit holds:
  * - `EachStep`: for each migration, so the preflight check repeats it.
  * - `AtEnd`: for the placement after a plan. Migrations reset uptimes, so it is not measured again during a run.
+ *   Only `Cpu` is, outside of exchanges (see `busy-target.ts`).
  * - `IfPossible`: like `AtEnd`, but a repair or a node above `relieveAbove` may exceed it as a last resort.
  * - `Lifted`: never, although a strategy may first search within the limit. Optimize keeps `Cpu` except for a repair.
  */

@@ -1,5 +1,4 @@
 import { sumBy, unique } from '../../lib/collections.ts';
-import { formatPercent } from '../../lib/percent.ts';
 import { type Budget, exceeds } from '../constraints/budget.ts';
 import { exceededCpuLimit, measureBudgets } from '../constraints/limit-check.ts';
 import { measureOvercommitment } from '../constraints/overcommitment.ts';
@@ -12,6 +11,7 @@ import { type PlannedMigration, type StrategyName, targetsOf } from '../model/pl
 import type { PlanBasis } from '../model/plan-basis.ts';
 import { cpuSpeedOf } from '../optimize/problem/resource-load.ts';
 import type { ClusterIndex } from '../rules/cluster-index.ts';
+import { describeBusyTarget } from './busy-target.ts';
 
 /** Whether a migration makes room for another one of the plan, or uses room that an earlier one makes. */
 export function isInterdependent(step: PlannedMigration, plan: readonly PlannedMigration[]): boolean {
@@ -60,8 +60,7 @@ export function obstaclesAtEnd(
     const addedCpus = added((guest) => currentLoad(guest).busyCpus * speedOf(guest.node)) / speedOf(name);
     const cpuLimit = exceededCpuLimit(addedCpus, node, index.settings);
     if (cpuLimit === undefined || !holds('Cpu')) return passing;
-    const reason = `${name} would need more than ${formatPercent(cpuLimit)} of its CPUs`;
-    return [...passing, { kind: 'Busy', reason }];
+    return [...passing, { kind: 'Busy', reason: describeBusyTarget(name, cpuLimit) }];
   });
 }
 
