@@ -65,6 +65,12 @@ const HELD_GRACE_MS = 3_600_000;
 /** The grace period is paused. */
 const PAUSED = Number.POSITIVE_INFINITY;
 
+/**
+ * A relief on offer keeps its ID unless another one frees this many times as much CPU. The latest plan takes the guests
+ * that are busiest at the moment, so under wavering load it nearly always frees a little more.
+ */
+const BETTER_RELIEF_FACTOR = 4;
+
 /** Returns why a stored plan must not start now, or undefined if it may. Without data, nothing speaks against it. */
 export function reviewPlan(review: Review): Objection | undefined {
   if (review.live.plan.result.kind === 'Undecided') return undefined;
@@ -97,13 +103,14 @@ function neglectedNode({ stored, basis, live, cpuShortages, isCommitted }: Revie
   const { plan, cluster, settings } = live;
   const short = nodesShortFor(isCommitted ? LASTING_SHORTAGE_MS : BUSY_MS, cpuShortages);
   if (short.length === 0 || !coversBasis(basisOf(live), basis)) return undefined;
-  const isApproved = isCommitted && stored.keptUntil === undefined;
   return onlineNodes(cluster).find((node) => {
     const { name } = node;
+    const isReliefForApproval = stored.keptUntil === undefined && relievesNode(basis, name);
     // A partial relief that has its approval is worth more than a better one that may never get one.
-    if (!short.includes(name) || (isApproved && relievesNode(basis, name))) return false;
+    if (!short.includes(name) || (isReliefForApproval && isCommitted)) return false;
     const cpus = freedCpus(name, movesOf(stored), cluster);
-    return freedCpus(name, plan.migrations, cluster) > cpus && staysShortWithout(cpus, node, settings);
+    const cpusToBeat = isReliefForApproval ? BETTER_RELIEF_FACTOR * cpus : cpus;
+    return freedCpus(name, plan.migrations, cluster) > cpusToBeat && staysShortWithout(cpus, node, settings);
   })?.name;
 }
 

@@ -72,7 +72,7 @@ describe('the review of whether a waiting plan holds up a relief', () => {
       : node,
   );
   for (const [plan, circumstances, expected] of [
-    ['replaces an unapproved', { own: {} }, 'Change 0: pve1 is short of CPU, and another plan relieves it'],
+    ['keeps an unapproved', { own: {} }, 'waits on'],
     ['replaces a kept', KEPT, 'Change 0: pve1 is short of CPU, and another plan relieves it'],
     ['keeps an approved', APPROVED, 'waits on'],
   ] as const) {
@@ -80,6 +80,19 @@ describe('the review of whether a waiting plan holds up a relief', () => {
       const partial = { ...circumstances, own: { ...circumstances.own, ...first }, ...shortFor('pve1', 60) };
       expect(migrationCount).to.be.above(1);
       expect(verdict(OVERLOADED, { ...OVERLOADED, nodes }, partial)).to.equal(expected);
+    });
+  }
+
+  for (const [plan, circumstances, expected] of [
+    ['replaces an unapproved', { own: {} }, 'Change 0: pve1 is short of CPU, and another plan relieves it'],
+    ['keeps an approved', APPROVED, 'waits on'],
+  ] as const) {
+    it(`${plan} relief whose guest has become idle while its node stays short`, () => {
+      const guests = OVERLOADED.guests.map((guest) =>
+        guest.vmid === migrations[0]?.vmid ? { ...guest, cpuUsedShare: 0.01 } : guest,
+      );
+      const idle = { ...circumstances, own: { ...circumstances.own, ...first }, ...shortFor('pve1', 60) };
+      expect(verdict(OVERLOADED, { ...OVERLOADED, nodes, guests }, idle)).to.equal(expected);
     });
   }
 
