@@ -34,7 +34,7 @@ import type { Assessment } from './assess-policy.ts';
 import type { EvaluationContext } from './evaluation-context.ts';
 import { describeWindowRelief, isBoundForWindow } from './kept-relief.ts';
 import type { Proposal } from './propose.ts';
-import { describeDip, isSamePlan } from './waiting-plan.ts';
+import { describeDip, describeHiddenRelief, isSamePlan } from './waiting-plan.ts';
 
 const MAX_FINDING_LENGTH = POLICY_LIMITS['evaluation.violations'];
 
@@ -126,7 +126,11 @@ function messageParts(
   const { possiblyHarmedGuests = [] } = guestWatch.lists();
   const nodes = live.cluster.nodes.filter(({ name }) => name !== proposal.shownPlan.impasse?.closedNode);
   return {
-    warnings: [...runner.warnings(), ...exchanges],
+    warnings: [
+      ...runner.warnings(),
+      ...exchanges,
+      ...present([describeHiddenRelief({ record, runner }, proposal, findings.cpuShortages)]),
+    ],
     notes: [
       ...describeWaitingPlan(record.policy, findings),
       ...describeDailyLimit({ spec: record.policy.spec, status, plan: live.plan, activity }, now),

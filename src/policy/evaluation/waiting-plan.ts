@@ -4,13 +4,15 @@ import { QUIET_MS } from '../../balancing/load/lasting-load.ts';
 import { RESOURCE_NAMES } from '../../balancing/load/load-messages.ts';
 import { byVmid } from '../../balancing/model/order.ts';
 import { type Plan, type PlannedMigration, targetsOf } from '../../balancing/model/plan.ts';
-import type { PlanBasis } from '../../balancing/model/plan-basis.ts';
+import { type PlanBasis, relievesNode } from '../../balancing/model/plan-basis.ts';
+import { movesGuestOff } from '../../balancing/model/urgency.ts';
 import { busyGuestsOn } from '../../balancing/review/cpu-shortage.ts';
 import { basisOf, shortNodes } from '../../balancing/review/preflight-settings.ts';
 import { formatPercent } from '../../lib/percent.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
 import { movesOf } from './approval.ts';
+import type { EvaluationContext } from './evaluation-context.ts';
 import { type CpuShortages, cpuReliefNodes, LASTING_SHORTAGE_MS, nodesShortFor } from './kept-relief.ts';
 
 /** What is stored with a plan that waits, and what is said about it (docs/development/decisions/status.md#waiting-plans). */
@@ -105,4 +107,25 @@ export function describeDip({ relieves }: PlanBasis, live: LivePlan): string | u
     relieves.map(({ node, resource }) => `the ${RESOURCE_NAMES[resource]} of ${node}`),
   );
   return `The plan relieves ${names}, and is withdrawn once that load has been low for ${QUIET_MS / 60_000} minutes.`;
+}
+
+/**
+ * Names the nodes whose relief a waiting plan holds up, and says how to get that relief. The plan is not replaced,
+ * because a site whose nodes are busy in turn would lose its approval every day.
+ */
+export function describeHiddenRelief(
+  { record, runner }: Pick<EvaluationContext, 'record' | 'runner'>,
+  { basis, latestPlan }: { readonly basis: PlanBasis; readonly latestPlan: Plan },
+  shortages: CpuShortages,
+): string | undefined {
+  const nodes = nodesShortFor(LASTING_SHORTAGE_MS, shortages).filter(
+    (node) => movesGuestOff(latestPlan, node) && !relievesNode(basis, node),
+  );
+  if (nodes.length === 0) return undefined;
+  const discard =
+    runner.kind === 'Operator'
+      ? 'set spec.suspend to true, and back to false once the policy reports Suspended'
+      : 'run this command once with spec.suspend set in its policy';
+  const approve = record.policy.spec.mode === 'Approve' ? ' Then approve the new plan.' : '';
+  return `The CPUs of ${abbreviateList(nodes)} have been overloaded for an hour, which this plan does not relieve. To plan that relief instead, ${discard}.${approve}`;
 }
