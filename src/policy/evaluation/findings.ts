@@ -125,14 +125,16 @@ function messageParts(
   });
   const { possiblyHarmedGuests = [] } = guestWatch.lists();
   const nodes = live.cluster.nodes.filter(({ name }) => name !== proposal.shownPlan.impasse?.closedNode);
+  const relief = describeRelief(record.policy, findings);
   return {
+    relief,
     warnings: [
       ...runner.warnings(),
       ...exchanges,
       ...present([describeHiddenRelief({ record, runner }, proposal, findings.cpuShortages)]),
     ],
     notes: [
-      ...describeWaitingPlan(record.policy, findings),
+      ...describeWaitingPlan(proposal, relief),
       ...describeDailyLimit({ spec: record.policy.spec, status, plan: live.plan, activity }, now),
     ],
     clusterWarnings: [
@@ -146,21 +148,29 @@ function messageParts(
   };
 }
 
-/** Says what holds up the proposed plan, what it is for, and whether another will follow. */
-function describeWaitingPlan(
+/** Says what a waiting relief is for, and for how long it lasts. */
+function describeRelief(
   policy: Policy,
   { live, activity, proposal, cpuShortages }: Findings,
-): readonly string[] {
-  const { delay, approved, isKept, basis, statusFields, shownPlan } = proposal;
+): string | undefined {
+  const { basis, statusFields } = proposal;
   const { plan } = statusFields;
   const awaitsWindow = plan !== undefined && (isBoundForWindow(plan) || activity.kind === 'OutsideWindow');
-  const relief = awaitsWindow ? describeWindowRelief(policy, plan, basis, cpuShortages) : undefined;
+  const inWindow = awaitsWindow ? describeWindowRelief(policy, plan, basis, cpuShortages) : undefined;
+  return inWindow ?? describeDip(basis, live);
+}
+
+/** Says what holds up the proposed plan, what it is for, and whether another will follow. */
+function describeWaitingPlan(
+  { delay, approved, isKept, shownPlan }: Proposal,
+  relief: string | undefined,
+): readonly string[] {
   // The wait of an approved or kept plan names its delay.
   const isDelayed = delay !== undefined && !approved && !isKept;
   return present([
     isDelayed && `The plan cannot start yet: ${delay.reason}.`,
     isDelayed && delay.advice,
-    relief ?? describeDip(basis, live),
+    relief,
     describeRemainingWork(shownPlan),
   ]);
 }

@@ -61,6 +61,8 @@ export interface ReadyMessageParts {
   readonly warnings?: readonly string[];
   /** Notes on why the plan waits or is short. */
   readonly notes?: readonly string[];
+  /** What a waiting relief is for. `Balanced` opens with it, because the present load may not show that. */
+  readonly relief?: string | undefined;
   /** Warnings about nodes and guests, which follow the notes. */
   readonly clusterWarnings?: readonly string[];
   readonly terms?: SettingTerms | undefined;
@@ -88,7 +90,7 @@ export function evaluatedConditions(
           reason: 'RuleConflict',
           message: describeWait(conflictWait(conflict)),
         },
-    balancedCondition(plan, activity, problem),
+    balancedCondition(plan, activity, problem, parts.relief),
     problem
       ? { type: 'DataComplete', status: 'False', ...problem }
       : {
@@ -171,13 +173,14 @@ function balancedCondition(
   plan: Plan,
   activity: Activity,
   problem: DataProblem | undefined,
+  relief: string | undefined,
 ): ConditionUpdate {
   if (problem) return { type: 'Balanced', status: 'Unknown', ...problem };
   if (plan.result.kind === 'Undecided') {
     const reason = lacksData(plan.result) ? 'DataIncomplete' : 'Stabilizing';
     return { type: 'Balanced', status: 'Unknown', reason, message: describeLoad(plan) };
   }
-  const message = summarize(plan);
+  const message = present([relief, summarize(plan)]).join(' ');
   if (plan.result.kind === 'Balanced') {
     const status = awaitsCpuHistory(plan) ? 'Unknown' : 'True';
     return { type: 'Balanced', status, reason: balancedReason(plan), message };

@@ -256,6 +256,35 @@ describe('a relief of CPU that the operator plans', () => {
     expect(world.events.map(({ reason }) => reason)).to.not.include('MigrationsDropped');
   });
 
+  it('keeps Balanced False for over a day before a weekly window, and names its node there @extended', async () => {
+    const windows = [{ schedule: '0 3 * * sun', duration: '2h' }];
+    const { proxmox, run, status } = byOperator({ ...SPEC, interval: '1h', windows });
+    const load = overload(proxmox, 60);
+    await run(1);
+    load.end();
+    await run(25 * 3_600);
+
+    const balanced = status().conditions?.find(({ type }) => type === 'Balanced');
+    expect(balanced).to.include({ status: 'False', lastTransitionTime: '2026-01-01T00:00:00Z' });
+    expect(balanced?.message).to.match(/^The plan relieves the CPU of pve1 in the window/);
+  });
+
+  it('forgets a delay once its cause has passed, so that the next one gets a whole grace period', async () => {
+    const { proxmox, run, status } = byOperator({ ...SPEC, interval: '1m' });
+    overload(proxmox, 60);
+    await run(1);
+    const { id, migrations: [first] = [] } = status().plan ?? {};
+    for (const [name, isDelayed, seconds] of [
+      ['renamed', true, 120],
+      [first?.name ?? '', false, 360],
+      ['renamed', true, 120],
+    ] as const) {
+      showGuest(proxmox, first?.vmid ?? 0, { name });
+      await run(seconds);
+      expect([status().plan?.id, status().plan?.delay !== undefined]).to.deep.equal([id, isDelayed]);
+    }
+  });
+
   it('is dropped if the spec changes', async () => {
     const { world, proxmox, run } = byOperator(SPEC);
     const load = overload(proxmox, 60);
