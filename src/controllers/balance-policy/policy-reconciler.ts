@@ -12,6 +12,7 @@ import { peerKeyOf } from '../../physical-cluster/peers.ts';
 import { acquireClusterAndAdopt } from '../../policy/evaluation/adopt-migrations.ts';
 import { backfillSpecDigest, recordApproval } from '../../policy/evaluation/approval.ts';
 import { evaluatePolicy } from '../../policy/evaluation/evaluate-policy.ts';
+import { announceLostRun } from '../../policy/evaluation/lost-run.ts';
 import { evaluationDelayMs } from '../../policy/evaluation/schedule.ts';
 import { isRetryRequested } from '../../policy/policy.ts';
 import { createPolicyAnnouncer } from '../../policy/policy-announcer.ts';
@@ -115,6 +116,7 @@ async function updateRecords(context: PolicyContext): Promise<undefined> {
 }
 
 async function trackAndStartMigrations(context: PolicyContext): Promise<undefined> {
+  announceLostRun(context);
   await checkExclusionsDuringRun(context);
   await followMigrations(context, context.notReady);
 }

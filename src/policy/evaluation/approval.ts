@@ -27,12 +27,11 @@ export function isCommitted(policy: Policy, plan: PlanStatus): boolean {
 
 /** Returns the stored plan if it has not expired, and either is for approval or is kept for a window. */
 export function pendingPlan(policy: Policy, now: number): PendingPlan | undefined {
-  const { spec, status, generation } = policy;
+  const { spec, status } = policy;
   const plan = status.plan;
   if (!plan || plan.id === status.lastHandledApproval) return undefined;
   if (spec.mode !== 'Approve' && plan.keptUntil === undefined) return undefined;
-  const digest = specDigest({ ...spec, mode: policy.previewedMode ?? spec.mode });
-  if (generationOf(plan) !== generation && plan.specDigest !== digest) return undefined;
+  if (predatesSpec(plan, policy)) return undefined;
   // Recompute the plan ID, which contains a digest of the migrations. A mismatch means that a user has edited
   // `status.plan`, and an edited plan must not run.
   if (plan.id !== planId(policy.uid, generationOf(plan), plan.time, movesOf(plan))) return undefined;
@@ -43,6 +42,12 @@ export function pendingPlan(policy: Policy, now: number): PendingPlan | undefine
   }
   const expires = Date.parse(plan.time) + specDuration(spec.approvalTimeout, 'spec.approvalTimeout');
   return expires > now ? { plan, expires } : undefined;
+}
+
+/** Whether the spec has changed since a stored plan was made. */
+export function predatesSpec(plan: PlanStatus, { spec, generation, previewedMode }: Policy): boolean {
+  const digest = specDigest({ ...spec, mode: previewedMode ?? spec.mode });
+  return generationOf(plan) !== generation && plan.specDigest !== digest;
 }
 
 /**

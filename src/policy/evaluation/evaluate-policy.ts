@@ -84,6 +84,7 @@ function announceMovedBack(
 
 function startProposedRun(context: EvaluationContext, { spec }: Policy, { proposal, live }: Findings): void {
   const { id: planId, migrations, statusFields, basis } = proposal;
+  context.scratch.knownRun = planId;
   startRun(context, {
     planId,
     planned: migrations,

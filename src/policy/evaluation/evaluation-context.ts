@@ -59,6 +59,8 @@ export interface PolicyScratch extends MigrationScratch, AdviceCache, SpreadCach
   isHeldByBackup?: boolean;
   /** Whether the warning about an exhausted strategy is put off, because guests may move after a backup job. */
   isExhaustionUnannounced?: boolean;
+  /** The ID of the last plan that this process has started, or has reported as cut short by a restart. */
+  knownRun?: string | undefined;
   /** The ID of the last approval that was announced as discarded. */
   discardedApproval?: string | undefined;
   /** What was last announced. Unlike `status.evaluation`, it outlasts an error and a change of the spec. */

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { withConditions } from '../../api/condition-updates.ts';
-import type { BalancePolicyStatus } from '../../api/generated/balance-policy.ts';
+import type { BalancePolicyStatus, PlanStatus } from '../../api/generated/balance-policy.ts';
 import { POLICY_LIMITS } from '../../api/generated/status-limits.ts';
 import { describeRemainingWork, wholeJob } from '../../balancing/model/forecast.ts';
 import { PERMISSIONS } from '../../balancing/model/permissions.ts';
@@ -30,6 +30,7 @@ import {
   evaluatedConditions,
   summarize,
 } from '../status/policy-conditions.ts';
+import { predatesSpec } from './approval.ts';
 import type { Assessment } from './assess-policy.ts';
 import type { EvaluationContext } from './evaluation-context.ts';
 import { describeWindowRelief, isBoundForWindow } from './kept-relief.ts';
@@ -190,16 +191,12 @@ export function publishFindings(context: EvaluationContext, { live, proposal, be
   if (discarded !== undefined && discarded !== scratch.discardedApproval)
     announce.approvalDiscarded(discarded, discarded === before.plan?.id ? proposal.whyReplaced : undefined);
   scratch.discardedApproval = discarded;
-  const { keptUntil, migrationCount = 0 } = before.plan ?? {};
-  if (keptUntil !== undefined && proposal.whyReplaced !== undefined && !proposal.isKept)
-    announce.dropped(
-      migrationCount,
-      `the relief that was kept for the window is discarded, because ${proposal.whyReplaced}`,
-    );
+  announceDiscardedRelief(context, before.plan, proposal);
   // Until a plan is executed, every evaluation produces the same plan again. Report it only the first time, but
   // each run of a command shows the plan that an earlier run has kept.
   const isKnown =
-    isSamePlan(migrations, before.plan) && (runner.kind === 'Operator' || keptUntil === undefined);
+    isSamePlan(migrations, before.plan) &&
+    (runner.kind === 'Operator' || before.plan?.keptUntil === undefined);
   if (migrations.length > 0 && !isKnown) announce.planned(shownPlan, id);
   const isNew = result !== before.evaluation?.result;
   if (isNew && result === 'Balanced') announce.balanced(summarize(shownPlan));
@@ -210,6 +207,23 @@ export function publishFindings(context: EvaluationContext, { live, proposal, be
   if (owesWarning && !scratch.isExhaustionUnannounced) announce.exhausted(summarize(shownPlan));
   if (ruleConflict !== undefined && ruleConflict !== before.evaluation?.ruleConflict)
     announce.ruleConflict(ruleConflict);
+}
+
+/** Reports the end of a relief that was kept for a window, unless the same spec keeps another one in its place. */
+function announceDiscardedRelief(
+  { record: { policy }, announce }: EvaluationContext,
+  stored: PlanStatus | undefined,
+  { id, isKept, whyReplaced }: Proposal,
+): void {
+  if (stored?.keptUntil === undefined || stored.id === id) return;
+  const report = (why: string) =>
+    announce.dropped(
+      stored.migrationCount,
+      `the relief that was kept for the window is discarded, because ${why}`,
+    );
+  if (predatesSpec(stored, policy))
+    report(policy.spec.suspend ? 'the policy is suspended' : 'the spec was changed');
+  else if (whyReplaced !== undefined && !isKept) report(whyReplaced);
 }
 
 /** Announces a changed finding. An outage that hides guests' names changes nothing about exclusions that were checked before. */

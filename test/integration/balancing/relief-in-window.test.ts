@@ -42,6 +42,22 @@ describe('a relief of CPU whose load ends before the window opens', () => {
     }
   }
 
+  for (const historyLimit of [0, 20]) {
+    it(`counts in an Event what a restart in mid-run drops, with a historyLimit of ${historyLimit}`, async () => {
+      const sizes = [smallVms(13, 1.4), smallVms(3), smallVms(3)];
+      const { world, pass, plan, moved, events } = await start(sizes, { ...AUTOMATIC, historyLimit });
+      expect(plan()?.migrationCount).to.equal(5);
+      await world.pass(50 * MINUTE_MS, () => moved().length >= 2);
+      const remaining = 5 - moved().length;
+      await Promise.all([world.operator.restart('ByKill', MINUTE_MS), pass(5)]);
+
+      expect(events('MigrationsDropped')).to.have.length(1);
+      expect(events('MigrationsDropped')[0]).to.include(
+        `${remaining} planned migrations are not started: the operator has restarted`,
+      );
+    });
+  }
+
   it('is withdrawn if nobody has approved it, and says so beforehand', async () => {
     const { pass, plan, setCpu, ready } = await start(OVERLOADED, windowAt('0:40'));
     expect(ready()).to.include('With an approval, the plan relieves the CPU of pve1 in the window');

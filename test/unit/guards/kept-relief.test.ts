@@ -285,6 +285,23 @@ describe('a relief of CPU that the operator plans', () => {
     }
   });
 
+  for (const [change, spec, why] of [
+    ['a suspension', { suspend: true }, 'the policy is suspended'],
+    ['a new mode', { mode: 'Approve' }, 'the spec was changed'],
+  ] as const) {
+    it(`is discarded by ${change}, and one Event says so`, async () => {
+      const { world, proxmox, run } = byOperator(SPEC);
+      overload(proxmox, 60);
+      await run(1);
+      world.apply('lab', { spec: { ...SPEC, ...spec } });
+      await run(700);
+
+      const dropped = world.events.filter(({ reason }) => reason === 'MigrationsDropped');
+      expect(dropped).to.have.length(1);
+      expect(dropped[0]?.message).to.include(`kept for the window is discarded, because ${why}`);
+    });
+  }
+
   it('is dropped if the spec changes', async () => {
     const { world, proxmox, run } = byOperator(SPEC);
     const load = overload(proxmox, 60);
