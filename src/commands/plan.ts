@@ -21,6 +21,7 @@ import { maintenanceNotes } from './plan/maintenance-text.ts';
 import { countMigrations, type PlanPreview, previewPlan, warningsOf } from './plan/plan-preview.ts';
 import { writeReport } from './plan/plan-report.ts';
 import { previewMarkdown, previewReport, previewTable } from './plan/preview-output.ts';
+import { withStoredRelief } from './plan/stored-relief.ts';
 import { tableViewOf } from './terminal/plan-lines.ts';
 import { styleFor } from './terminal/style.ts';
 import { noteLines } from './terminal/table.ts';
@@ -91,7 +92,7 @@ export async function showPlan(
     const { preview, comparison } = earlier
       ? await comparePlans(cluster, maintenances, earlier, options)
       : { preview: await previewPlan(cluster, maintenances, 'ReadIfFew') };
-    await print(preview, comparison, output, io);
+    await print(await withStoredRelief(preview, source, io), comparison, output, io);
     return preview;
   });
   const warnings = values.strict ? [...warningsOf(preview), ...unmatchedWarnings(input, preview)] : [];

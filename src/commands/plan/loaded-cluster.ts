@@ -47,6 +47,8 @@ import { loggerFor } from '../terminal/terminal-logger.ts';
 export interface LoadedCluster {
   /** The cluster's name, or the name of the snapshot file. */
   readonly name: string;
+  /** The identity of a live cluster, which selects its state file. */
+  readonly identity?: string;
   readonly inventory: Inventory;
   /** The Proxmox user that has read the cluster. An older snapshot does not name it. */
   readonly user?: string | undefined;
@@ -109,7 +111,7 @@ export function readTimeOf({ inventory }: LoadedCluster): string {
 
 /** @param room Remembers the history of stopped guests, for a command that reads the cluster repeatedly. */
 export async function readLiveCluster(
-  { name, client, missingHistory }: LiveCluster,
+  { name, client, probe, missingHistory }: LiveCluster,
   logger: Logger,
   signal: AbortSignal,
   room = createRoomStore(),
@@ -121,6 +123,7 @@ export async function readLiveCluster(
   return {
     ...readsOf(inventory, client, signal, room),
     name,
+    identity: probe.identity,
     user: client.user,
     historySource: missingHistory ?? historyFrom(() => readPastLoads(client, inventory, signal)),
     logger,

@@ -52,6 +52,8 @@ export interface PlanPreview {
   readonly notesBesideStatus: readonly string[];
   /** Why the plan may differ from the one for a quorate cluster that was read in full. */
   readonly doubts: readonly string[];
+  /** Set if the state file of `cslb balance` has a relief that waits for a window. */
+  readonly hasKeptRelief?: true;
 }
 
 /**

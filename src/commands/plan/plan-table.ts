@@ -34,7 +34,7 @@ export function formatPlan(preview: PlanPreview, view: TableView): string {
     waitingLines(preview, view),
     noteLines(notes),
     impasse && !endsWithAdvice ? adviceLines(preview) : [],
-    wrapText(verdict(plan, view.style)),
+    wrapText(verdict(plan, view.style, preview)),
     endsWithAdvice ? adviceLines(preview) : [],
   ]);
 }
@@ -60,15 +60,20 @@ export function nodeLines(nodes: readonly NodeAssessment[], style: Style): strin
   return tableOf(nodes, columns, style);
 }
 
-export function verdict(plan: Plan, style: Style): string {
+export function verdict(
+  plan: Plan,
+  style: Style,
+  { hasKeptRelief }: Pick<PlanPreview, 'hasKeptRelief'> = {},
+): string {
   const nothing = 'nothing would be migrated';
   if (plan.result.kind === 'Undecided') {
     return `${style('red', 'Cannot be evaluated')}: too few online nodes are known; ${nothing}.`;
   }
   const { value, tolerance, resources } = plan.imbalance;
+  const withoutMigrations = hasKeptRelief ? 'only the kept relief would run' : nothing;
   const outlook =
     plan.migrations.length === 0
-      ? nothing
+      ? withoutMigrations
       : `${countOf(plan.migrations.length, 'migration')} ${outcome(plan)}${partialPlanClause(plan)}`;
   // Strategy Optimize reports a separate imbalance, called the spread, for each resource.
   const load = resources.length === 0 ? `imbalance ${percent(value)}` : `spread ${spreads(resources)}`;

@@ -61,7 +61,10 @@ export function previewMarkdown(preview: PlanPreview, comparison: Comparison | u
       ? comparisonSections(comparison)
       : [text('Whether the plan runs', [describeExecution(executionOf(cluster.policy))])]),
     { title: 'Drains and reboots', lines: maintenanceLines(maintenances, PLAIN_VIEW) },
-    text("The policy's plan", present([verdict(plan, plainStyle), preview.impasse, memoryOutlookOf(plan)])),
+    text(
+      "The policy's plan",
+      present([verdict(plan, plainStyle, preview), preview.impasse, memoryOutlookOf(plan)]),
+    ),
     { title: 'Its migrations', lines: plannedLines(plan.migrations, PLAIN_VIEW) },
     {
       title: 'What can move',

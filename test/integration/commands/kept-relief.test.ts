@@ -41,11 +41,16 @@ describe('cslb balance with a node that has been out of CPU for an hour', () => 
       const vmidsOf = (entries: readonly { vmid: number }[] = []) => entries.map(({ vmid }) => vmid);
       return { planned: vmidsOf(plan?.migrations), moved: vmidsOf(migrations), message };
     }
-    return { lab, balance };
+    async function printedPlan() {
+      const io = recordedIo({ env: lab.env, clock: lab.clock() });
+      expect(await runCommandLine(['plan', '--policy', file], io, COMMANDS)).to.equal(0);
+      return io.written.stdout.replace(/\s+/g, ' ');
+    }
+    return { lab, balance, printedPlan };
   }
 
   it('keeps the relief in its state file, previews it, and runs it in the window after the load has ended', async () => {
-    const { lab, balance } = await afterAnHour(
+    const { lab, balance, printedPlan } = await afterAnHour(
       (opens) =>
         `mode: Automatic, windows: [{schedule: '${opens.getUTCMinutes()} ${opens.getUTCHours()} * * *', duration: 1h}]`,
     );
@@ -55,12 +60,17 @@ describe('cslb balance with a node that has been out of CPU for an hour', () => 
     for (const { vmid } of guests) lab.simulator.control.setDemand(vmid, { cpu: 0.2 });
     await lab.advance(35 * MINUTE_MS);
 
+    expect(await printedPlan())
+      .to.include('keeps a relief of pve1 for its window')
+      .and.include(`qemu/${planned[0]} 'vm-${planned[0]}' to pve`)
+      .and.not.include('nothing would be migrated');
     expect(await balance('--dry-run')).to.deep.include({ planned, moved: [] });
     expect(await balance())
       .to.deep.include({ planned })
       .and.have.property('moved')
       .with.members(planned);
     expect(await balance('--dry-run')).to.deep.include({ planned: [] });
+    expect(await printedPlan()).to.not.include('relief');
   });
 
   it('previews the whole plan that it asks about in the mode Approve', async () => {

@@ -1,0 +1,52 @@
+import { isOperatorError } from '../../lib/errors.ts';
+import { abbreviateList } from '../../lib/text/listing.ts';
+import { nameOf } from '../../migrations/record/companions.ts';
+import { cpuReliefNodes } from '../../policy/evaluation/kept-relief.ts';
+import { earliestOpenTime } from '../../policy/windows.ts';
+import { createRunRecord } from '../balance/run-record.ts';
+import { NO_LOCK, openRunState, stateLocation } from '../balance/run-state.ts';
+import type { CommandIo } from '../command.ts';
+import type { SetUp } from '../files/set-up.ts';
+import type { PlanPreview } from './plan-preview.ts';
+
+const SEE_NEXT_RUN = '`cslb balance --dry-run` shows the plan of the next run.';
+
+/** Adds the relief that `cslb balance` keeps in its state file, because the present load may not show that it will run. */
+export async function withStoredRelief(
+  preview: PlanPreview,
+  setUp: SetUp,
+  io: CommandIo,
+): Promise<PlanPreview> {
+  const withNote = (note: string) => ({
+    ...preview,
+    notes: [...preview.notes, note],
+    notesBesideStatus: [...preview.notesBesideStatus, note],
+  });
+  try {
+    const plan = await readKeptPlan(preview, setUp, io);
+    if (plan === undefined) return preview;
+    const nodes = abbreviateList(cpuReliefNodes(plan.basis));
+    const moves = abbreviateList(plan.migrations.map((each) => `${nameOf(each)} to ${each.target}`));
+    const note = `\`cslb balance\` keeps a relief of ${nodes} for its window, which runs first unless the settings have changed: ${moves}.`;
+    return { ...withNote(`${note} ${SEE_NEXT_RUN}`), hasKeptRelief: true };
+  } catch (error) {
+    if (!isOperatorError(error, 'InvalidInput')) throw error;
+    return withNote(`The state file cannot be read, so a relief may be kept for the window. ${SEE_NEXT_RUN}`);
+  }
+}
+
+async function readKeptPlan(
+  { cluster }: PlanPreview,
+  { variables, fileSettings }: SetUp,
+  { env }: CommandIo,
+) {
+  const { identity, policy, inventory } = cluster;
+  const { spec } = policy;
+  if (identity === undefined || spec.windows.length === 0 || spec.suspend) return undefined;
+  const location = stateLocation(undefined, variables.sharedState ?? fileSettings?.['shared-state']);
+  const state = await openRunState(location, { identity, isDryRun: true }, NO_LOCK, env);
+  const record = state && (await createRunRecord({ store: state.store, spec, identity, isDryRun: true }));
+  const plan = record?.status.plan;
+  const isAhead = Date.parse(plan?.keptUntil ?? '') > earliestOpenTime(spec.windows, inventory.proxmoxTime);
+  return isAhead ? plan : undefined;
+}
