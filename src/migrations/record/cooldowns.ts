@@ -55,26 +55,36 @@ export function cooldownEndTimes(
 }
 
 /**
- * Cleans up the cooldowns before they are used or stored. No cooldown may end later than one that starts now. This
- * cap matters if the clock was set back, the status was edited or `guestCooldown` was shortened.
- *
- * Also fills in the guest type, which is missing in entries from older versions and in entries for other
- * users' migrations.
+ * Returns the live entries, of which none ends later than one that starts now. This cap matters if the clock was set
+ * back, the status was edited or `guestCooldown` was shortened.
+ */
+export function cappedCooldowns(
+  { cooldowns = [] }: MigrationRecord,
+  cooldownMs: number,
+  now: number,
+): readonly CooldownEntry[] {
+  const capped = cooldowns.map((entry) => {
+    const latestEnd = now + cooldownDurationMs(entry.failures, cooldownMs);
+    return Date.parse(entry.until) > latestEnd ? { ...entry, until: formatTime(latestEnd) } : entry;
+  });
+  return liveCooldowns({ cooldowns: capped }, now);
+}
+
+/**
+ * Caps the cooldowns before they are stored. Also fills in the guest type, which is missing in entries from older
+ * versions and in entries for other users' migrations.
  */
 export function normalizeCooldowns(
-  { cooldowns = [] }: MigrationRecord,
+  status: MigrationRecord,
   guests: readonly Pick<Guest, 'vmid' | 'type'>[],
   cooldownMs: number,
   now: number,
 ): readonly CooldownEntry[] {
   const types = new Map(guests.map(({ vmid, type }) => [vmid, type]));
-  const normalized = cooldowns.map((entry) => {
-    const latestEnd = now + cooldownDurationMs(entry.failures, cooldownMs);
+  return cappedCooldowns(status, cooldownMs, now).map((entry) => {
     const type = entry.type ?? types.get(entry.vmid);
-    const until = Date.parse(entry.until) > latestEnd ? formatTime(latestEnd) : entry.until;
-    return { ...entry, until, ...(type && { type }) };
+    return { ...entry, ...(type && { type }) };
   });
-  return liveCooldowns({ cooldowns: normalized }, now);
 }
 
 /** Returns the status with the guest's cooldown set according to the migration's outcome. */

@@ -1,5 +1,6 @@
 import { expect } from 'chai';
 import { decideActivity } from '../../../../src/policy/evaluation/decide-activity.ts';
+import { policySpec } from '../../../support/policies/policy-spec.ts';
 import { inventoryAt, msAt, timeAt } from '../../../support/policies/watch-entries.ts';
 
 describe('decideActivity for an empty plan after two migrations', () => {
@@ -17,7 +18,7 @@ describe('decideActivity for an empty plan after two migrations', () => {
   ] as const)
     it(`is ${expected.kind} ${title}`, () => {
       const policy = {
-        spec: { mode: 'Auto', windows: [], maxMigrationsPerDay },
+        spec: policySpec({ mode: 'Automatic', windows: [], maxMigrationsPerDay }),
         status: { dailyMigrations: [{ time: timeAt(0), count: 2 }] },
         requests: {},
       };
@@ -38,7 +39,7 @@ describe('decideActivity for an empty plan after two migrations', () => {
 describe('decideActivity for an approved plan', () => {
   it('is Acting although cooldowns keep the latest search from finding a migration', () => {
     const context = {
-      record: { policy: { spec: { mode: 'Approve', windows: [] }, status: {}, requests: {} } },
+      record: { policy: { spec: policySpec({ mode: 'Approve', windows: [] }), status: {}, requests: {} } },
       clock: { now: () => msAt(60) },
       guestWatch: { lists: () => ({}) },
       runner: { acquireCluster: () => undefined },
