@@ -1,4 +1,4 @@
-import { Cron } from 'croner';
+import { Cron, CronPattern } from 'croner';
 import type { BalancePolicySpec, MigrationWindow } from '../api/generated/balance-policy.ts';
 import { isTimeZone } from '../api/validation/schedule-warnings.ts';
 import { type Until, untilTime, type Wait } from '../api/wait.ts';
@@ -169,13 +169,50 @@ function parseCron(schedule: string, timezone: string, index: number): Cron {
       // neither skip nor repeat a start, even with several starts a day, as in `0 2,14 * * *`.
       fixedTimeRule: 'no-wildcard',
     });
-    if (cron.nextRun() === null) {
-      throw invalid(index, `the schedule '${schedule}' never matches (like 30 February)`);
-    }
-    return cron;
+    if (cron.nextRun() !== null) return cron;
+    // The parser takes a schedule with a colon for a single date.
+    if (!isCronPattern(schedule)) throw notASchedule(schedule, index);
+    throw invalid(index, `the schedule '${schedule}' never matches (like 30 February)`);
   } catch (error) {
     if (error instanceof OperatorError) throw error;
-    throw invalid(index, `'${schedule}' is not a cron schedule, use five fields such as '0 22 * * *'`);
+    throw notASchedule(schedule, index);
+  }
+}
+
+function notASchedule(schedule: string, index: number): OperatorError {
+  return invalid(index, `'${schedule}' is not a cron schedule: ${describeScheduleFault(schedule)}`);
+}
+
+/** The fields of a schedule, in their order. */
+const CRON_FIELDS = [
+  { name: 'minute', values: '0-59' },
+  { name: 'hour', values: '0-23' },
+  { name: 'day of the month', values: '1-31' },
+  { name: 'month', values: '1-12 or jan-dec' },
+  { name: 'day of the week', values: '0-7 or sun-sat' },
+] as const;
+
+/** Names the wrong fields of an invalid schedule. Each is parsed alone, because the parser's errors are only text. */
+function describeScheduleFault(schedule: string): string {
+  const fields = schedule.trim().split(/\s+/);
+  const faults = CRON_FIELDS.flatMap(({ name, values }, position) => {
+    const field = fields[position] ?? '*';
+    const alone = CRON_FIELDS.map((_, at) => (at === position ? field : '*')).join(' ');
+    if (isCronPattern(alone)) return [];
+    const forms = /[-/]/.test(field) ? ', with ranges from low to high and steps such as */2' : '';
+    return `the ${name} '${field}' is invalid, use ${values}${forms}`;
+  });
+  if (fields.length !== CRON_FIELDS.length || faults.length === 0)
+    return "use five fields such as '0 22 * * *'";
+  return faults.join('; ');
+}
+
+function isCronPattern(schedule: string): boolean {
+  try {
+    new CronPattern(schedule, undefined, { mode: '5-part' });
+    return true;
+  } catch {
+    return false;
   }
 }
 

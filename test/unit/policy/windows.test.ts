@@ -134,8 +134,23 @@ describe('windows', () => {
     );
   });
 
+  it('stay open on Monday if they open on Saturday and on Sunday for 48 hours', () => {
+    const onMonday = (schedule: string) =>
+      windowState([{ schedule, duration: '48h' }], Date.parse('2026-07-06T12:00:00Z')).kind;
+    expect(['0 0 * * sat-sun', '0 0 * * sat'].map(onMonday)).to.deep.equal(['Open', 'Closed']);
+  });
+
   for (const [problem, window, text] of [
     ['a schedule that is none', { ...NIGHTS, schedule: 'at ten in the evening' }, 'is not a cron schedule'],
+    ['a schedule of four fields', { ...NIGHTS, schedule: '0 22 * *' }, 'use five fields'],
+    ['the minute 60', { ...NIGHTS, schedule: '60 22 * * *' }, ": the minute '60' is invalid, use 0-59."],
+    ['the hour 24', { ...NIGHTS, schedule: '0 24 * * *' }, ": the hour '24' is invalid, use 0-23."],
+    ['the day 32', { ...NIGHTS, schedule: '0 0 32 * *' }, ": the day of the month '32' is invalid"],
+    ['the month 13', { ...NIGHTS, schedule: '0 0 * 13 *' }, ": the month '13' is invalid"],
+    ['the day su', { ...NIGHTS, schedule: '0 0 * * su' }, ": the day of the week 'su' is invalid"],
+    ['hours across midnight', { ...NIGHTS, schedule: '0 22-4 * * *' }, 'ranges from low to high'],
+    ['a time of day as the hour', { ...NIGHTS, schedule: '0 22:00 * * *' }, ": the hour '22:00' is invalid"],
+    ['two wrong fields', { ...NIGHTS, schedule: '0 24 * * su' }, "0-23; the day of the week 'su'"],
     ['a schedule that never matches', { ...NIGHTS, schedule: '0 0 31 2 *' }, 'never matches'],
     ['an unknown time zone', { ...NIGHTS, timeZone: 'Mars/Olympus' }, "there is no time zone 'Mars/Olympus'"],
   ] as const) {
