@@ -164,8 +164,8 @@ describe(`the commands of ${PAGE} for a clone, on an empty cluster,`, () => {
     expect(stdout).to.include('/docs/operations/upgrading.md').and.not.include('kubectl cslb init');
   });
 
-  it('show the commit that is installed, as upgrading.md says', async () => {
-    const [show = ''] = blocksBelow('docs/operations/upgrading.md', 'Which release you run');
+  it('show the commit that is installed, as older-builds.md says', async () => {
+    const [show = ''] = blocksBelow('docs/operations/older-builds.md', 'Which build you run');
     expect((await type(show)).stdout).to.match(/tag: "?89abcde/);
   });
 

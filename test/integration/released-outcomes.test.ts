@@ -27,7 +27,9 @@ describe('a borderline case ends as in every release', () => {
   }
 
   it('or its exception has an upgrade note', () => {
-    const notes = readFileSync(new URL('../../docs/operations/upgrading.md', import.meta.url), 'utf8');
+    const notes = ['upgrading', 'older-builds']
+      .map((page) => readFileSync(new URL(`../../docs/operations/${page}.md`, import.meta.url), 'utf8'))
+      .join('\n');
     for (const { breaks, upgradeNote, reason } of REVIEWED_BREAKS) {
       if (!breaks.some((sentence) => BORDERLINE_CASES.has(sentence.split(': ')[0] ?? ''))) continue;
       expect(notes).to.include(upgradeNote ?? expect.fail(`This exception names no upgrade note: ${reason}`));

@@ -8,6 +8,7 @@ import { CRD_FILES } from '../../support/crds/crd-files.ts';
 const ROOT = new URL('../../../', import.meta.url);
 const MANUAL = globSync(['README.md', 'docs/**/*.md'], { cwd: ROOT });
 const CHART_PAGES = globSync(['helm/*/README.md', 'helm/*/templates/NOTES.txt'], { cwd: ROOT });
+const OLDER_BUILDS = 'docs/operations/older-builds.md';
 
 function read(page: string): string {
   return readFileSync(new URL(page, ROOT), 'utf8');
@@ -92,7 +93,7 @@ describe('the manual', () => {
   });
 
   it('tells every recorded release apart in the upgrade notes, newest first like their list of releases', () => {
-    const notes = read('docs/operations/upgrading.md');
+    const notes = read(OLDER_BUILDS);
     const searched = /git rev-list .*'\^\((.*)\)'/.exec(notes)?.[1]?.split('|') ?? [];
     const recorded = globSync('*/', { cwd: new URL('test/fixtures/released/', ROOT) });
     expect(searched).to.deep.equal([...notes.matchAll(/\d+ \(([\da-f]{7,})\)/g)].map(([, commit]) => commit));
@@ -119,19 +120,24 @@ describe('the manual', () => {
       .and.include(`\`Cslb\` leaves nodes above 90% for ${saving(cslb?.hours, optimize?.hours)} less time`);
   });
 
-  it('starts the upgrade notes with the steps for the last release', () => {
+  it('starts the upgrade notes with the steps for the last build', () => {
     const notes = read('docs/operations/upgrading.md');
     const [, first] = notes.split(/^## /m);
-    const newest = /\d+ \(([\da-f]{7,})\)/.exec(notes)?.[1] ?? expect.fail('no releases');
+    const newest = /\d+ \(([\da-f]{7,})\)/.exec(read(OLDER_BUILDS))?.[1] ?? expect.fail('no builds');
     expect(first)
-      .to.match(/^From the last release/)
+      .to.match(/^From the last build/)
       .and.include(newest);
   });
 
+  it('keeps the upgrade notes to one screen, with an anchor for each topic of the older builds', () => {
+    const notes = read('docs/operations/upgrading.md');
+    expect(notes.split('\n')).to.have.length.below(40);
+    for (const [, topic = ''] of read(OLDER_BUILDS).matchAll(/^### (.*)/gm))
+      expect(notes).to.include(`<a id="${topic.toLowerCase().replaceAll(' ', '-')}">`);
+  });
+
   it('orders the upgrade notes by topic, and names the releases that each step is for', () => {
-    const [releases = '', steps = ''] = read('docs/operations/upgrading.md').split(
-      '## From earlier releases',
-    );
+    const [releases = '', steps = ''] = read(OLDER_BUILDS).split('## Before an upgrade');
     const newest = Number(/(\d+) \([\da-f]{7,}\)/.exec(releases)?.[1]);
     expect(steps).to.not.match(/^#.*[\da-f]{7}/m);
     for (const row of steps.match(/^- .*/gm) ?? expect.fail('no steps')) {
