@@ -127,7 +127,7 @@ describe('kubectl cslb init', () => {
         expect(screen).to.not.include(secret);
       const objects = lab.objects(SYSTEM);
       expect((await objects.cluster('lab')).spec.endpoints).to.deep.equal(cluster.endpoints);
-      expect((await objects.policy('lab')).spec).to.include({ mode: 'DryRun', strategy: 'Optimize' });
+      expect((await objects.policy('lab')).spec).to.include({ mode: 'DryRun', strategy: 'Cslb' });
       expect(cluster.writes().filter(({ path }) => path.endsWith('/migrate'))).to.deep.equal([]);
     });
 

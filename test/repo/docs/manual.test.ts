@@ -70,6 +70,14 @@ describe('the manual', () => {
     expect(rest).to.include('`Optimize`');
   });
 
+  it('uses Cslb in the tutorial, and mentions Optimize only at its end', () => {
+    const [steps, rest] = read('docs/getting-started.md').split('## Next steps');
+    expect(steps)
+      .to.match(/cslb init .* --strategy Cslb/)
+      .and.not.include('Optimize');
+    expect(rest).to.include('`Optimize`');
+  });
+
   it('has the two commands, a whole policy, the platforms and the origin on the first screen of the README', () => {
     const screen = read('README.md').split('\n').slice(0, 36).join('\n');
     expect(screen).to.include('npm run demo\nnpm test\n');
