@@ -1,9 +1,9 @@
-import { readFileSync } from 'node:fs';
-import { mkdir, symlink } from 'node:fs/promises';
+import { mkdir, symlink, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { stringify } from 'yaml';
 import { fingerprintOf } from '../../simulator/access/certificates.ts';
-import { parseScenario } from '../../simulator/scenario/read-document.ts';
 import { type Simulator, startSimulator } from '../../simulator/simulator.ts';
+import { API_VERSION } from '../../src/api/resource.ts';
 import type { TextSink } from '../../src/commands/command.ts';
 import { messageOf } from '../../src/lib/errors.ts';
 import { shellQuote } from '../../src/lib/text/shell-quote.ts';
@@ -15,8 +15,9 @@ import { createCleanUp } from './clean-up.ts';
 import { runInstalledOperator } from './installed-operator.ts';
 import { CSLB_SCRIPT } from './lab.ts';
 import type { Step } from './output/step.ts';
+import { readScenario, tokenOf } from './simulated-cluster.ts';
 
-const SCENARIO = parseScenario(readFileSync(new URL('playground.yaml', import.meta.url), 'utf8'));
+const SCENARIO = readScenario('playground.yaml');
 /** `init` expects every node that it discovers on this port. */
 const PROXMOX_PORT = 8006;
 /** The addresses to try. Linux has them all, so several playgrounds can run at once. macOS has only the last. */
@@ -37,9 +38,12 @@ export async function runPlayground(step: Step, output: TextSink, signal: AbortS
     const simulator = await step('Simulating a Proxmox VE cluster', startProxmox);
     cleanUp.add(() => simulator.stop());
     // The control plane removes this directory when it stops.
-    const programs = join(dirname(controlPlane.adminKubeconfig), 'playground-bin');
+    const directory = dirname(controlPlane.adminKubeconfig);
+    const programs = join(directory, 'playground-bin');
     await linkPrograms(programs);
-    output.write(instructions(programs, controlPlane.adminKubeconfig, simulator));
+    const connection = join(directory, 'connection.yaml');
+    await writeFile(connection, connectionManifests(simulator));
+    output.write(instructions({ programs, connection, kubeconfig: controlPlane.adminKubeconfig }, simulator));
     await runInstalledOperator(controlPlane, output, signal);
   } finally {
     await cleanUp.run();
@@ -70,7 +74,36 @@ async function linkPrograms(directory: string): Promise<void> {
   for (const [name, target] of Object.entries(programs)) await symlink(target, join(directory, name));
 }
 
-function instructions(programs: string, kubeconfig: string, { host, identity }: Simulator): string {
+/** Returns the README's Secret and PveCluster, with the simulator's address, token and CA. */
+function connectionManifests({ url, caCertificate }: Simulator): string {
+  const { id: tokenId, secret: tokenSecret } = tokenOf(SCENARIO);
+  const namespace = 'pve-cslb-system';
+  const secret = {
+    apiVersion: 'v1',
+    kind: 'Secret',
+    metadata: { name: 'lab-pve', namespace },
+    type: 'pve-cslb.io/credentials',
+    stringData: { tokenId, tokenSecret, 'ca.crt': caCertificate },
+  };
+  const cluster = {
+    apiVersion: API_VERSION,
+    kind: 'PveCluster',
+    metadata: { name: 'lab', namespace },
+    spec: { endpoints: [url], credentialsSecretRef: { name: secret.metadata.name } },
+  };
+  return `${stringify(secret)}---\n${stringify(cluster)}`;
+}
+
+interface PlaygroundPaths {
+  readonly programs: string;
+  readonly kubeconfig: string;
+  readonly connection: string;
+}
+
+function instructions(
+  { programs, kubeconfig, connection }: PlaygroundPaths,
+  { host, identity }: Simulator,
+): string {
   const [admin] = SCENARIO.users;
   const [node] = Object.values(identity.nodes);
   return `
@@ -79,8 +112,10 @@ The playground is ready. Open another terminal in this directory, and paste:
   export PATH=${shellQuote(programs)}:"$PATH"
   export KUBECONFIG=${shellQuote(kubeconfig)}
   export PVE_NODE=${host}
+  export CONNECTION=${shellQuote(connection)}
 
 That terminal then has helm, kubectl and cslb. Go on there with step 1 of README.md or docs/getting-started.md.
+The file in CONNECTION has a Secret and a PveCluster for the simulated cluster, which the README applies.
 
 The playground has no kubelet, so the operator's pod stays Pending, and kubectl logs shows nothing. Once you
 have installed the chart, the playground itself runs the operator, and prints here where its log is.

@@ -6,6 +6,14 @@ cluster:
 migrationBandwidth: 1100Mi
 users:
   - { name: root@pam, password: sesame }
+  # This token is for the way without `init`, which would refuse an existing user cslb@pve.
+  - name: playground@pve
+    acl:
+      - path: /
+        # The last three are only for reboots.
+        privileges: [VM.Audit, VM.Migrate, Sys.Audit, Datastore.Audit, Pool.Audit, Sys.PowerMgmt, VM.PowerMgmt, Pool.Allocate]
+    tokens:
+      - { id: operator, secret: 6e4b7a52-0000-4c1d-9f3e-0123456789ab, privsep: false }
 nodes:
   - { name: pve1, cpus: 8, memory: 32Gi, base: { cpu: 0.3, memory: 2Gi } }
   - { name: pve2, cpus: 8, memory: 32Gi, base: { cpu: 0.3, memory: 2Gi } }

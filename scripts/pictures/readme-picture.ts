@@ -14,9 +14,7 @@ const ROOT = new URL('../../', import.meta.url);
 const MARGIN = 8;
 
 const step = createStep(process.stdout, styleFor({ env: {}, isTerminal: false }));
-// The playground gets its token from `init`. Here it has the demo's token.
-const scenario = { ...readScenario('playground.yaml'), users: readScenario('scenario.yaml').users };
-const lab = await startLab(step, interruptionSignal(), scenario);
+const lab = await startLab(step, interruptionSignal(), readScenario('playground.yaml'));
 try {
   await lab.installPolicies(`--set=policies.${LAB}.spec.mode=DryRun`);
   const { spec } = parse(readFileSync(new URL('examples/policy.yaml', ROOT), 'utf8'));

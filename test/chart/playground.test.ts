@@ -3,7 +3,7 @@
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { parse, stringify } from 'yaml';
+import { parse, parseAllDocuments, stringify } from 'yaml';
 import type { StoredPolicy } from '../../src/resources/kinds.ts';
 import { builtMain } from '../support/commands/built-program.ts';
 import { skipWithoutScript } from '../support/commands/pseudo-terminal.ts';
@@ -29,11 +29,9 @@ const [PRINT_OBJECTS = '', TAKE_OVER = '', UPGRADE = ''] = blocksBelow(
 );
 
 const BLOCKS = allBlocksOf(README);
-const AFTER_STEPS = BLOCKS.findLastIndex(({ text }) => text.includes('kubectl cslb history')) + 1;
+const AFTER_STEPS = BLOCKS.findLastIndex(({ text }) => text.includes('history:')) + 1;
 const STEPS = BLOCKS.slice(0, AFTER_STEPS);
-const isStandalone = ({ text }: Block) => text.startsWith('cslb ');
-const WITH_OPERATOR = BLOCKS.slice(AFTER_STEPS).filter((block) => !isStandalone(block));
-const WITHOUT_KUBERNETES = BLOCKS.slice(AFTER_STEPS).filter(isStandalone);
+const WITHOUT_KUBERNETES = BLOCKS.slice(AFTER_STEPS);
 
 /** The lines of the README that run elsewhere. */
 const RUN_ELSEWHERE = [
@@ -59,14 +57,14 @@ describe('a reader in the playground', function () {
   }
 
   /** Does what a block asks of the reader. */
-  async function follow({ label, text }: Block): Promise<void> {
+  async function follow({ label, text }: Block, type = playground.type): Promise<void> {
     const [, file] = /^# (\S+\.yaml)\n/.exec(text) ?? [];
     if (file !== undefined) return writeFileSync(fileOf(file), text);
     if (label === 'diff') return editPolicy(text);
-    if (label === 'console') return untilShown(text);
+    if (label === 'console') return untilShown(text, type);
     if (label !== 'sh') return;
     const lines = text.split('\n').filter((line) => !RUN_ELSEWHERE.includes(line));
-    expect(await playground.type(lines.join('\n')), text).to.not.match(/warning/i);
+    expect(await type(lines.join('\n')), text).to.not.match(/warning/i);
   }
 
   function editPolicy(diff: string): void {
@@ -82,11 +80,11 @@ describe('a reader in the playground', function () {
   }
 
   /** Repeats a transcript's command, as a reader would, until it prints what the page shows. */
-  async function untilShown(transcript: string): Promise<void> {
+  async function untilShown(transcript: string, type: Playground['type']): Promise<void> {
     const { command, output } = transcriptIn(transcript);
     // `waitFor` repeats a read that throws, and reports its last error.
     const isShown = async () => {
-      expectShown(await playground.type(command), output);
+      expectShown(await type(command), output);
       return true;
     };
     await waitFor(`${command} prints what the page shows`, isShown, Boolean);
@@ -99,7 +97,7 @@ describe('a reader in the playground', function () {
   /** Follows the GitOps guide with the spec of `policy.yaml`, and expects that the chart owns it with its history. */
   async function takeOver(objects: 'OnlyPolicy' | 'ClusterToo'): Promise<void> {
     const { spec } = parse(readFileSync(fileOf('policy.yaml'), 'utf8'));
-    const [endpoint = ''] = /https:\/\/127\S+/.exec(await playground.type(PRINT_OBJECTS)) ?? [];
+    const [endpoint = ''] = /https:\/\/127[\d.:]+/.exec(await playground.type(PRINT_OBJECTS)) ?? [];
     const [values = ''] = blocksOf(GITOPS, 'yaml values');
     const { clusters } = parse(values.replace('https://pve1.example:8006', endpoint));
     writeFileSync(
@@ -119,10 +117,11 @@ describe('a reader in the playground', function () {
 
     after(() => playground.close());
 
-    it('gets from an empty cluster to a migration, and to the same policy from the chart', async () => {
+    it('gets from an empty cluster to a migration without the plugin, and to the same policy from the chart', async () => {
       expect(blocksOf(README, 'sh')).to.include(`${START_PLAYGROUND}\n`);
-      for (const block of STEPS) await follow(block);
-      await takeOver('ClusterToo');
+      expect(await playground.typeWithoutPlugin('! kubectl cslb --version')).to.include('unknown command');
+      for (const block of STEPS) await follow(block, playground.typeWithoutPlugin);
+      await takeOver('OnlyPolicy');
     });
 
     it("was told that the operator's pod stays Pending, as it does", async () => {
@@ -135,18 +134,22 @@ describe('a reader in the playground', function () {
       expect(await playground.type(`head -1 ${file}`)).to.include('Starting pve-cslb-operator');
     });
 
-    it('has let the chart take over the PveCluster too, as the GitOps guide says', async () => {
-      expect(await playground.type(`helm get manifest lab ${SCOPE}`)).to.include('kind: PveCluster');
-      await playground.type(`kubectl wait pve/lab ${SCOPE} --for condition=Ready`);
+    it("has applied the page's Secret and PveCluster, with the playground's address, user and CA", async () => {
+      await playground.type('cp "$CONNECTION" connection.yaml');
+      const ownKeys: readonly unknown[] = ['endpoints', 'tokenId', 'ca.crt'];
+      const reviver = (key: unknown, value: unknown) => (ownKeys.includes(key) ? typeof value : value);
+      const objectsIn = (yaml = '') => parseAllDocuments(yaml).map((document) => document.toJS({ reviver }));
+      expect(objectsIn(readFileSync(fileOf('connection.yaml'), 'utf8'))).to.deep.equal(
+        objectsIn(blocksOf(README, 'yaml')[1]),
+      );
     });
 
-    it('can run init again after the chart has taken over its objects', async () => {
-      const screen = await playground.type(`kubectl cslb init "$PVE_NODE" --name lab ${SCOPE}`);
-      expect(screen).to.include('everything is already set up');
-    });
-
-    it('previews a reboot that can finish, with the commands that follow the five steps', async () => {
-      for (const block of WITH_OPERATOR) await follow(block);
+    it('previews a reboot that can finish once no guest is excluded', async () => {
+      editPolicy('-  exclusions: {vmids: [100], names: [db-*]}');
+      await follow({
+        label: 'sh',
+        text: 'kubectl apply --filename policy.yaml\nkubectl cslb reboot --dry-run',
+      });
     });
 
     it('needs no file of the five steps for the commands without Kubernetes', async () => {
@@ -165,8 +168,19 @@ describe('a reader in the playground', function () {
 
     it('gets from an empty cluster to a balanced one by editing one file, and to the same policy from the chart', async () => {
       await followPage(TUTORIAL);
-      await takeOver('OnlyPolicy');
+      await takeOver('ClusterToo');
       expect((await storedPolicy()).spec).to.include({ mode: 'Automatic', maxMigrations: 5, suspend: false });
+    });
+
+    it('has let the chart take over the PveCluster too, as the GitOps guide says', async () => {
+      expect(await playground.type(`helm get manifest lab ${SCOPE}`)).to.include('kind: PveCluster');
+      await playground.type(`kubectl wait pve/lab ${SCOPE} --for condition=Ready`);
+    });
+
+    it('can run init again after the chart has taken over its objects, also to allow reboots', async () => {
+      const init = `kubectl cslb init "$PVE_NODE" --name lab ${SCOPE}`;
+      expect(await playground.type(init)).to.include('everything is already set up');
+      await follow({ label: 'sh', text: `${init} --maintenance` });
     });
 
     it('has turned on the alerts and their scrape', async () => {
@@ -176,7 +190,7 @@ describe('a reader in the playground', function () {
     });
 
     it('can change and remove fields of kubectl and init with a plain helm upgrade afterwards', async () => {
-      const spec = { clusterRef: { name: 'lab' }, strategy: 'Cslb', mode: 'DryRun', tolerance: '30%' };
+      const spec = { clusterRef: { name: 'lab' }, strategy: 'Optimize', mode: 'DryRun', tolerance: '30%' };
       writeFileSync(fileOf('values.yaml'), stringify({ policies: { lab: { spec } } }));
       await playground.type(UPGRADE);
       const stored = await storedPolicy();

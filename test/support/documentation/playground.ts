@@ -12,6 +12,9 @@ const ROOT = fileURLToPath(new URL('../../../', import.meta.url));
 
 export const START_PLAYGROUND = 'npm run demo -- --playground';
 
+const HIDE_PLUGIN =
+  'mkdir -p plain; ln -sf "$(command -v helm)" "$(command -v kubectl)" plain; PATH=$PWD/plain';
+
 /** A running playground, and a reader's second terminal. */
 export interface Playground {
   /** The reader's working directory. It has the charts, as a clone does. */
@@ -22,6 +25,8 @@ export interface Playground {
   output(): string;
   /** Runs a script in a terminal, answers its questions, and returns the screen. The script must succeed. */
   type(script: string): Promise<string>;
+  /** Like `type`, but with only `helm` and `kubectl` on the PATH. */
+  typeWithoutPlugin(script: string): Promise<string>;
   /** Presses Ctrl-C in the playground's terminal, and waits until the playground has ended. */
   close(): Promise<void>;
 }
@@ -53,7 +58,7 @@ export async function openPlayground(plugin?: string): Promise<Playground> {
   mkdirSync(bin);
   if (plugin) symlinkSync(plugin, join(bin, 'kubectl-cslb'));
   const environment = { PATH: process.env.PATH, GOGC: process.env.GOGC, HOME: directory, KUBERC: 'off' };
-  return {
+  const playground: Playground = {
     directory,
     instructions: output,
     output: () => output,
@@ -64,6 +69,7 @@ export async function openPlayground(plugin?: string): Promise<Playground> {
       expect(code, `${script}\n${screen}`).to.equal(0);
       return screen;
     },
+    typeWithoutPlugin: (script) => playground.type(`${HIDE_PLUGIN}\n${script}`),
     async close() {
       if (child.pid !== undefined && child.exitCode === null && child.signalCode === null)
         process.kill(-child.pid, 'SIGINT');
@@ -71,4 +77,5 @@ export async function openPlayground(plugin?: string): Promise<Playground> {
       rmSync(directory, { recursive: true, force: true });
     },
   };
+  return playground;
 }
