@@ -691,7 +691,8 @@ spec:
                       isDegraded:
                         description: >-
                           True if the node returned with fewer CPU flags, or with a loss that
-                          `spec.nodesThatMayBeDegraded` accepted. No guest is shut down for lack of this node.
+                          `spec.nodesThatMayBeDegraded` accepted. If that leaves a guest without a target, the
+                          maintenance does not shut the guest down, and asks for this node's repair.
                         type: boolean
                 preview:
                   description: What the maintenance will do to the nodes that wait, even while it is suspended.

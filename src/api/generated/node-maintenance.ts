@@ -485,7 +485,7 @@ export interface MaintainedNode {
    */
   readonly missedGate?: boolean;
   /**
-   * True if the node returned with fewer CPU flags, or with a loss that `spec.nodesThatMayBeDegraded` accepted. No guest is shut down for lack of this node.
+   * True if the node returned with fewer CPU flags, or with a loss that `spec.nodesThatMayBeDegraded` accepted. If that leaves a guest without a target, the maintenance does not shut the guest down, and asks for this node's repair.
    */
   readonly isDegraded?: boolean;
 }
