@@ -1,12 +1,17 @@
 import { isDeepStrictEqual } from 'node:util';
 import { CONDITION_MEANINGS } from '../../../src/api/conditions.ts';
 import type { KindDefinition } from '../kind-definition.ts';
-import { type Field, fieldTable, splitBookkeeping, withoutBookkeepingMark } from './field.ts';
+import { type Field, fieldsOf, fieldTable, splitBookkeeping, withoutBookkeepingMark } from './field.ts';
 import { code, table } from './table.ts';
 
 /** A description that only refers to the policy's field of the same name. */
 const AS_IN_POLICY = 'As in a BalancePolicy.';
-const HARMED_GUESTS = 'status.harmedGuests';
+/** Objects whose fields a page only names if they are the same as those of the `original`. */
+const COPIES = [
+  { pattern: /^status\.(watched|possiblyHarmed)Guests(?=\[\])/, original: 'status.harmedGuests' },
+  { pattern: /^status\.plan\.migrations(?=\[\])/, original: 'status.migrations' },
+  { pattern: /^status\.reboot(?=\.)/, original: 'status.turn' },
+] as const;
 const BOOKKEEPING_NOTE = 'Only the operator needs these fields.';
 
 /**
@@ -24,11 +29,12 @@ export function kindPage(
     ({ name, jsonPath, priority }) => `${name.toUpperCase()} (${code(jsonPath)}${priority ? ', wide' : ''})`,
   );
   const { forUsers, bookkeeping } = splitBookkeeping(below('status'));
+  const allFields = fieldsOf(schema);
   const body = schema.properties?.spec
     ? [
-        ...['## Spec', ...describeFields(below('spec'), fields, policyFields)],
+        ...['## Spec', ...describeFields(below('spec'), allFields, policyFields)],
         ...['## Validation', constraintList(fields)],
-        ...['## Status', ...describeFields(forUsers, fields, policyFields)],
+        ...['## Status', ...describeFields(forUsers, allFields, policyFields)],
         ...['## Conditions', conditionTable(kind)],
       ]
     : ['## Fields', fieldTable(fields)];
@@ -39,14 +45,14 @@ export function kindPage(
     '## Columns',
     `\`kubectl get ${shortNames[0] ?? plural}\` prints ${columnNames.join(', ')}.`,
     ...(bookkeeping.length > 0
-      ? ['## Bookkeeping', BOOKKEEPING_NOTE, ...describeFields(bookkeeping, fields, policyFields)]
+      ? ['## Bookkeeping', BOOKKEEPING_NOTE, ...describeFields(bookkeeping, allFields, policyFields)]
       : []),
   ];
 }
 
 function describeFields(
   fields: readonly Field[],
-  pageFields: readonly Field[],
+  allFields: readonly Field[],
   policyFields: readonly Field[],
 ): readonly string[] {
   const isSame = (field: Field) => policyFields.some((other) => isDeepStrictEqual(field, other));
@@ -57,23 +63,32 @@ function describeFields(
       field.description === AS_IN_POLICY ||
       (isSame(field) && parents.some(({ path }) => `${field.path}.`.startsWith(`${path}.`))),
   );
-  const asHarmed = fields.filter((field) => repeatsHarmedGuest(field, pageFields));
-  const names = repeated.map(({ path }) => code(path)).join(', ');
+  const references = [
+    { place: 'a [BalancePolicy](balancepolicy.md)', named: repeated },
+    ...COPIES.map((copy) => ({
+      place: code(copy.original),
+      named: fields.filter((field) => repeatsOriginal(field, copy, allFields)),
+    })),
+  ].filter(({ named }) => named.length > 0);
+  const explained = fields.filter((field) => !references.some(({ named }) => named.includes(field)));
   return [
-    fieldTable(
-      fields.filter((field) => ![...repeated, ...asHarmed].includes(field)).map(withoutBookkeepingMark),
+    fieldTable(explained.map(withoutBookkeepingMark)),
+    ...references.map(
+      ({ place, named }) => `As in ${place}: ${named.map(({ path }) => code(path)).join(', ')}.`,
     ),
-    ...(names ? [`As in a [BalancePolicy](balancepolicy.md): ${names}.`] : []),
-    ...(asHarmed.length > 0
-      ? [`As in ${code(HARMED_GUESTS)}: ${asHarmed.map(({ path }) => code(path)).join(', ')}.`]
-      : []),
   ];
 }
 
-/** Whether a field of a watched or possibly harmed guest is the same as that of a harmed guest. */
-function repeatsHarmedGuest(field: Field, pageFields: readonly Field[]): boolean {
-  const path = field.path.replace(/^status\.(watched|possiblyHarmed)Guests(?=\[\])/, HARMED_GUESTS);
-  return path !== field.path && pageFields.some((other) => isDeepStrictEqual({ ...field, path }, other));
+function repeatsOriginal(
+  field: Field,
+  { pattern, original }: (typeof COPIES)[number],
+  allFields: readonly Field[],
+): boolean {
+  const path = field.path.replace(pattern, original);
+  const plain = withoutBookkeepingMark({ ...field, path });
+  return (
+    path !== field.path && allFields.some((other) => isDeepStrictEqual(plain, withoutBookkeepingMark(other)))
+  );
 }
 
 function constraintList(fields: readonly Field[]): string {

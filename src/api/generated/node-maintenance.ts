@@ -710,7 +710,7 @@ export interface TurnRecord {
    */
   readonly zones?: readonly string[];
   /**
-   * The node's CPU flags, separated by spaces.
+   * The node's CPU flags before a boot, separated by spaces.
    */
   readonly cpuFlags?: string;
   /**
@@ -753,41 +753,41 @@ export interface RebootIntent {
    */
   readonly requests: number;
   /**
-   * The storages that must be active again after the reboot.
+   * The storages that must be active again after a boot.
    *
    * Items: The name of a storage.
    */
   readonly storages: readonly string[];
   /**
-   * The physical network interfaces that must exist again after the reboot.
+   * The physical network interfaces that must exist again after a boot.
    *
    * Items: The name of a network interface.
    */
   readonly interfaces?: readonly string[];
   /**
-   * The bridges that must be active again after the reboot.
+   * The bridges that must be active again after a boot.
    *
    * Items: The name of a bridge.
    */
   readonly bridges?: readonly string[];
   /**
-   * The SDN zones that must be available again after the reboot.
+   * The SDN zones that must be available again after a boot.
    *
    * Items: The name of a zone.
    */
   readonly zones?: readonly string[];
   /**
-   * The node's CPU flags before the reboot, separated by spaces.
+   * The node's CPU flags before a boot, separated by spaces.
    */
   readonly cpuFlags?: string;
   /**
-   * The VMs whose balloon drivers reported, and must report again after the reboot.
+   * The VMs whose balloon drivers reported, and must report again after a boot.
    *
    * Items: The VMID of a VM.
    */
   readonly heartbeats?: readonly number[];
   /**
-   * The Ceph daemons that must run again after the reboot.
+   * The Ceph daemons that must run again after a boot.
    *
    * Items: The name of a daemon, such as `osd.3`.
    */

@@ -1098,7 +1098,7 @@ spec:
                         type: string
                         maxLength: 16
                     cpuFlags:
-                      description: The node's CPU flags, separated by spaces.
+                      description: The node's CPU flags before a boot, separated by spaces.
                       type: string
                       maxLength: 3072
                     heartbeats:
@@ -1157,7 +1157,7 @@ spec:
                       minimum: 1
                       maximum: 3
                     storages:
-                      description: The storages that must be active again after the reboot.
+                      description: The storages that must be active again after a boot.
                       type: array
                       maxItems: 128
                       x-kubernetes-list-type: atomic
@@ -1167,7 +1167,7 @@ spec:
                         maxLength: 100
                     interfaces:
                       # No `default`: older versions of this CRD do not know it.
-                      description: The physical network interfaces that must exist again after the reboot.
+                      description: The physical network interfaces that must exist again after a boot.
                       type: array
                       maxItems: 32
                       x-kubernetes-list-type: atomic
@@ -1176,7 +1176,7 @@ spec:
                         type: string
                         maxLength: 32
                     bridges:
-                      description: The bridges that must be active again after the reboot.
+                      description: The bridges that must be active again after a boot.
                       type: array
                       maxItems: 64
                       x-kubernetes-list-type: atomic
@@ -1185,7 +1185,7 @@ spec:
                         type: string
                         maxLength: 32
                     zones:
-                      description: The SDN zones that must be available again after the reboot.
+                      description: The SDN zones that must be available again after a boot.
                       type: array
                       maxItems: 32
                       x-kubernetes-list-type: atomic
@@ -1194,11 +1194,11 @@ spec:
                         type: string
                         maxLength: 16
                     cpuFlags:
-                      description: The node's CPU flags before the reboot, separated by spaces.
+                      description: The node's CPU flags before a boot, separated by spaces.
                       type: string
                       maxLength: 3072
                     heartbeats:
-                      description: The VMs whose balloon drivers reported, and must report again after the reboot.
+                      description: The VMs whose balloon drivers reported, and must report again after a boot.
                       type: array
                       maxItems: 256
                       x-kubernetes-list-type: atomic
@@ -1208,7 +1208,7 @@ spec:
                         minimum: 1
                         maximum: 999999999
                     cephDaemons:
-                      description: The Ceph daemons that must run again after the reboot.
+                      description: The Ceph daemons that must run again after a boot.
                       type: array
                       maxItems: 128
                       x-kubernetes-list-type: atomic
