@@ -10,6 +10,9 @@ const AS_IN_POLICY = 'As in a BalancePolicy.';
 const COPIES = [
   { pattern: /^status\.(watched|possiblyHarmed)Guests(?=\[\])/, original: 'status.harmedGuests' },
   { pattern: /^status\.plan\.migrations(?=\[\])/, original: 'status.migrations' },
+  { pattern: /^status\.plan\.laterMigrations(?=\[\])/, original: 'status.plan.migrations' },
+  { pattern: /^status\.plan\.laterPrediction\.nodes(?=\[\])/, original: 'status.nodes' },
+  { pattern: /^status\.plan\.laterPrediction\.unblocked(?=\[\])/, original: 'status.plan.blocked' },
   { pattern: /^status\.reboot(?=\.)/, original: 'status.turn' },
 ] as const;
 const BOOKKEEPING_NOTE = 'Only the operator needs these fields.';

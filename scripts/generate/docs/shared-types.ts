@@ -20,13 +20,6 @@ const LIST_PATHS = {
   FailingTarget: 'status.failingTargets',
 };
 
-/** The lists whose description names another list with the same fields. */
-const REPEATED_LISTS = [
-  'status.plan.laterMigrations',
-  'status.plan.laterPrediction.nodes',
-  'status.plan.laterPrediction.unblocked',
-];
-
 export function sharedTypesOf(fieldsByKind: readonly (readonly Field[])[]): readonly SharedType[] {
   return Object.entries(LIST_PATHS).map(([name, listPath]) => {
     const [first = [], ...others] = fieldsByKind
@@ -38,11 +31,11 @@ export function sharedTypesOf(fieldsByKind: readonly (readonly Field[])[]): read
   });
 }
 
-/** Replaces the fields of shared types with a link to the type, and leaves out those of repeated lists. */
+/** Replaces the fields of shared types with a link to the type. */
 export function linkSharedTypes(fields: readonly Field[], types: readonly SharedType[]): readonly Field[] {
   const shared = new Set(types.flatMap((type) => type.fields.map(({ path }) => path)));
   return fields
-    .filter(({ path }) => !shared.has(path) && !REPEATED_LISTS.some((list) => path.startsWith(`${list}[].`)))
+    .filter(({ path }) => !shared.has(path))
     .map((field) => {
       const name = types.find(({ listPath }) => listPath === field.path)?.name;
       if (name === undefined) return field;
