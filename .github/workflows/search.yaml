@@ -1,4 +1,4 @@
-# The searches of test/README.md: the mutation check, further random seeds, long soaks and the rehearsal of a release.
+# The searches of test/README.md: the mutation check, the drawn sites, further random seeds, long soaks and the rehearsal of a release.
 name: Search
 on:
   schedule:

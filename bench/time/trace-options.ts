@@ -57,7 +57,8 @@ function mixesOf(sources: readonly Pick<Trace, 'guests'>[], mixes: string): read
   return seedsOf(mixes, '--mixes').map((seed) => ({ name: `mix ${seed}`, trace: mixedTrace(sources, seed) }));
 }
 
-function seedsOf(list: string, option: string): readonly number[] {
+/** Expands an option's seeds and ranges, such as `1-12,19`. Throws `InvalidInput`. */
+export function seedsOf(list: string, option: string): readonly number[] {
   return list.split(',').flatMap((range) => seedsIn(range, option));
 }
 

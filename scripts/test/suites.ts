@@ -42,6 +42,7 @@ export const MOCHA_SUITES: readonly Suite[] = [
 
 /** When its searches run, each of these files is a part of its own, and starts before the rest of its suite. */
 export const LONG_FILES: readonly string[] = [
+  'test/integration/drawn-sites.test.ts',
   'test/integration/mutations.test.ts',
   'test/property/controllers/balance-policy/closed-loop.test.ts',
   'test/property/controllers/balance-policy/closed-loop-cslb.test.ts',

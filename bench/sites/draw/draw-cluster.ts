@@ -1,0 +1,79 @@
+import type { ScenarioDocument } from '../../../simulator/scenario/document.ts';
+import type { GuestDocument } from '../../../simulator/scenario/guest-document.ts';
+import { container, ordinaryCluster, vm } from '../../../test/support/maintenance/ordinary-clusters.ts';
+import { drawCpuSteps, type Range } from './draw-load.ts';
+import { diceFor } from './lots.ts';
+import { BACKUP_SCHEDULES, type DrawnSite, LINK_MIB, nodeNames } from './site.ts';
+
+/** The share of their memory that the first, the middle and the last nodes use. A maintenance needs room for a node's guests. */
+const MEMORY_USE: Readonly<Record<DrawnSite['shortage'], readonly [Range, Range, Range]>> = {
+  memory: [
+    [0.85, 0.95],
+    [0.6, 0.8],
+    [0.3, 0.55],
+  ],
+  cpu: [
+    [0.7, 0.85],
+    [0.6, 0.8],
+    [0.3, 0.5],
+  ],
+  none: [
+    [0.4, 0.55],
+    [0.4, 0.55],
+    [0.3, 0.45],
+  ],
+};
+const HOST_GIB = 2;
+const UPTIME = '900h';
+
+export function drawCluster(site: DrawnSite): ScenarioDocument {
+  const { cpus, memoryGiB, linkGbit, limitMiB } = site.hardware;
+  const names = nodeNames(site.hardware);
+  const schedule = BACKUP_SCHEDULES[site.backups];
+  return ordinaryCluster(
+    names.flatMap((name, position) => drawGuests(site, name, position)),
+    {
+      nodes: names.map((name) => ({
+        name,
+        cpus,
+        memory: `${memoryGiB}Gi`,
+        uptime: UPTIME,
+        newKernel: '7.0.9-1-pve',
+      })),
+      migrationBandwidth: `${LINK_MIB[linkGbit]}Mi`,
+      backupJobs: schedule === undefined ? [] : [{ id: site.backups, schedule }],
+      options: limitMiB === undefined ? {} : { bwlimit: `migration=${limitMiB * 1_024}` },
+    },
+  );
+}
+
+/** Fills a node with guests. Their CPU load is roughly in proportion to their memory. */
+function drawGuests(site: DrawnSite, node: string, position: number): readonly GuestDocument[] {
+  const { nodeCount, cpus, memoryGiB, largestDiskGiB } = site.hardware;
+  const { pick, between } = diceFor(site.seed, `guests of ${node}`);
+  const [first, middle, last] = MEMORY_USE[site.shortage];
+  const otherRange = position === nodeCount - 1 ? last : middle;
+  const totalGiB = between(...(position === 0 ? first : otherRange)) * memoryGiB - HOST_GIB;
+  const guests: GuestDocument[] = [];
+  for (let leftGiB = totalGiB; leftGiB > 0.5; ) {
+    const vmid = 100 * (position + 1) + guests.length;
+    const hasLargestDisk = position === 0 && guests.length === 0;
+    const isContainer = between(0, 1) < site.containerShare && !hasLargestDisk;
+    const usedGiB = Math.min(leftGiB, pick(isContainer ? [2, 3, 4] : [3, 4, 4, 6]) * between(0.85, 0.98));
+    const ordinaryDiskGiB = pick(isContainer ? [8, 16] : [16, 32, 32]);
+    const diskGiB = hasLargestDisk ? (largestDiskGiB ?? ordinaryDiskGiB) : ordinaryDiskGiB;
+    const steps = drawCpuSteps(site, { vmid, position, share: (usedGiB / totalGiB) * between(0.8, 1.2) });
+    const peakCpus = Math.ceil(Math.max(...steps.map(({ value }) => value)));
+    guests.push(
+      (isContainer ? container : vm)(vmid, node, Math.ceil(usedGiB), {
+        cpus: Math.min(cpus, peakCpus + 1),
+        uptime: UPTIME,
+        config: { onboot: 1 },
+        demand: { cpu: { steps }, memory: `${Math.round(usedGiB * 1_024)}Mi` },
+        disks: [{ storage: largestDiskGiB === undefined ? 'ceph' : 'zfs', size: `${diskGiB}Gi` }],
+      }),
+    );
+    leftGiB -= usedGiB;
+  }
+  return guests;
+}

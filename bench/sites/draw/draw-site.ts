@@ -1,0 +1,112 @@
+import { drawTimes } from './draw-times.ts';
+import { type Lot, lotOf } from './lots.ts';
+import { type DrawnSite, type Hardware, isMaintenance, nodeNames, type Work } from './site.ts';
+
+/** The seeds of the committed results. */
+export const SITE_SEEDS: readonly number[] = Array.from({ length: 100 }, (_, position) => position + 1);
+
+/** A seed's last digit chooses the work, so that any ten seeds in a row have every kind. */
+const KINDS: readonly Work['kind'][] = [
+  'Reboot',
+  'Automatic',
+  'Approve',
+  'Timer',
+  'Drain',
+  'Reboot',
+  'Automatic',
+  'Approve',
+  'Timer',
+  'Reboot',
+];
+
+/** One site in eight refuses a request that the product can do without. */
+const REFUSED_PATHS = ['/schedule-analyze', '/rrddata', ...Array<undefined>(14).fill(undefined)];
+
+/** A drain cannot end unless every guest may move. A reboot shuts the other guests down, and balancing leaves them. */
+const COPIES_DISKS: Readonly<Record<Work['kind'], readonly boolean[]>> = {
+  Automatic: [true, true, true, true, false],
+  Approve: [true, true, true, true, false],
+  Timer: [true, true, true, true, false],
+  Drain: [true],
+  Reboot: [true, true, false],
+};
+
+/** Draws a site. Most have three small, full nodes with containers and local disks. */
+export function drawSite(seed: number): DrawnSite {
+  const lot = lotOf(seed);
+  const hardware = drawHardware(lot);
+  const work = drawWork(KINDS[seed % KINDS.length] ?? 'Automatic', hardware, lot);
+  const windowHours = drawWindowHours(work, lot);
+  const copiesDisks = hardware.largestDiskGiB !== undefined && lot('copies disks', COPIES_DISKS[work.kind]);
+  const planWaits = windowHours !== undefined && !isMaintenance(work);
+  return {
+    seed,
+    work,
+    strategy: lot('strategy', ['Cslb', 'Cslb', 'Optimize']),
+    hardware,
+    containerShare: lot('containers', [0, 0.3, 0.3, 0.6]),
+    restartsContainers: work.kind === 'Drain' || lot('restarts containers', [true, false]),
+    copiesDisks,
+    shortage: isMaintenance(work) ? 'none' : lot('shortage', ['cpu', 'cpu', 'memory']),
+    load: lot('load', [planWaits ? 'shifting' : 'steady', 'wavering', 'rising']),
+    backups: lot('backups', [
+      'no',
+      'nightly',
+      'nightly',
+      'nightly',
+      'nightly',
+      'hourly',
+      'hourly',
+      'half-hourly',
+    ]),
+    refusedPath: lot('refused path', REFUSED_PATHS),
+    windowHours,
+    ...drawTimes({ seed, work, hardware, copiesDisks, windowHours }),
+  };
+}
+
+function drawHardware(lot: Lot): Hardware {
+  const cpus = lot('node size', [8, 8, 12]);
+  const largestDiskGiB = lot('disk', [undefined, 32, 100, 200, 500, 1_000, 1_000]);
+  // Under the limit, a larger disk would take most of the night.
+  const mayLimit = (largestDiskGiB ?? 0) <= 200;
+  return {
+    nodeCount: lot('nodes', [3, 3, 3, 3, 3, 4]),
+    cpus,
+    memoryGiB: 4 * cpus,
+    largestDiskGiB,
+    linkGbit: lot('link', [1, 1, 1, 10, 10]),
+    limitMiB: mayLimit ? lot('bwlimit', [undefined, 50]) : undefined,
+  };
+}
+
+function drawWindowHours(work: Work, lot: Lot): number | undefined {
+  const isOperator = isMaintenance(work) ? work.runner === 'operator' : work.kind !== 'Timer';
+  if (!isOperator || !lot('has window', [true, false, false])) return undefined;
+  return lot('window', isMaintenance(work) ? [4, 8] : [1, 4]);
+}
+
+function drawWork(kind: Work['kind'], hardware: Hardware, lot: Lot): Work {
+  const runner = lot('runner', ['operator', 'command']);
+  switch (kind) {
+    case 'Automatic':
+      return { kind };
+    case 'Approve':
+      return { kind, approvalMinutes: lot('approver', [2, 15, 40]) };
+    case 'Timer':
+      return {
+        kind,
+        periodMinutes: lot('period', [15, 15, 60, 1_440]),
+        strategyIn: lot('strategy in', ['policy', 'policy', 'policy', 'config']),
+      };
+    case 'Drain':
+      return { kind, runner, nodes: ['pve1'], returnsGuests: false };
+    case 'Reboot':
+      return {
+        kind,
+        runner,
+        nodes: lot('rebooted nodes', [['pve1'], ['pve1'], nodeNames(hardware)]),
+        returnsGuests: lot('returns', [true, true, true, false]),
+      };
+  }
+}

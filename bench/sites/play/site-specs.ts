@@ -1,0 +1,49 @@
+import type { DrawnSite, MaintenanceWork } from '../draw/site.ts';
+
+/** What a site's owner writes. Everything else keeps its default. */
+
+export function policyFields(site: DrawnSite) {
+  return { strategy: site.strategy, migration: migrationFields(site), windows: windowsOf(site) };
+}
+
+export function maintenanceFields(site: DrawnSite, { kind, nodes, returnsGuests }: MaintenanceWork) {
+  return {
+    action: kind,
+    nodes,
+    migration: migrationFields(site),
+    windows: windowsOf(site),
+    ...(kind === 'Reboot' && { guestsThatCannotMove: 'Shutdown' }),
+    ...(returnsGuests && { afterwards: 'Return' }),
+  };
+}
+
+export function maintenanceArguments(
+  site: DrawnSite,
+  { kind, nodes, returnsGuests }: MaintenanceWork,
+): readonly string[] {
+  return [
+    kind.toLowerCase(),
+    ...nodes,
+    '--yes',
+    ...(site.restartsContainers ? ['--restart-containers'] : []),
+    ...(site.copiesDisks ? ['--copy-local-disks'] : []),
+    ...(kind === 'Reboot' ? ['--shut-down-guests'] : []),
+    ...(returnsGuests ? ['--return'] : []),
+  ];
+}
+
+function migrationFields({ restartsContainers, copiesDisks }: DrawnSite) {
+  return { containers: restartsContainers ? 'Restart' : 'Never', localDisks: copiesDisks };
+}
+
+function windowsOf({ windowHours, workTime }: DrawnSite) {
+  if (windowHours === undefined) return [];
+  const opening = new Date(workTime);
+  return [
+    {
+      schedule: `${opening.getUTCMinutes()} ${opening.getUTCHours()} * * *`,
+      duration: `${windowHours}h`,
+      timeZone: 'UTC',
+    },
+  ];
+}
