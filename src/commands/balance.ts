@@ -223,7 +223,7 @@ async function balanceOnce(
   const isDryRun = record.policy.spec.mode === 'DryRun';
   let isSettling = false;
   let isWatching = false;
-  let isHeldByBackup = false;
+  let needsAttention = false;
   const isRareRun = io.clock.now() - Date.parse(record.status.lastEvaluationTime ?? '') > RARE_RUN_MS;
   let misspelledEntries: readonly string[] = [];
   try {
@@ -268,8 +268,8 @@ async function balanceOnce(
         screen?.update(waiting);
       },
       onBackupWait: (message) => progressOutput.write(`${printable(message)}\n`),
-      onHeldByBackup() {
-        isHeldByBackup = true;
+      onHeldByBackup(hold) {
+        needsAttention = hold === 'Unread' || isRareRun;
       },
       onWatching(message) {
         if (!isWatching) progressOutput.write(`${printable(message)}\n`);
@@ -296,7 +296,7 @@ async function balanceOnce(
     );
   }
   if (isNoteDue && isDryRun) progressOutput.write(NO_ROOM_NOTE);
-  const resultOutput = options.run.quiet && isHeldByBackup && isRareRun ? io.stderr : progressOutput;
+  const resultOutput = options.run.quiet && needsAttention ? io.stderr : progressOutput;
   return reportResult(record, progress, options, { io, progressOutput, resultOutput });
 }
 

@@ -13,8 +13,8 @@ export interface Impasse {
   readonly needsOptimize?: true;
   /** Set if the trial plans have failed, so that it is unknown which remedy helps. */
   readonly isUntried?: true;
-  /** Set if the guests wait for a backup job that is due or running. */
-  readonly awaitsBackup?: true;
+  /** Set if the guests stay for a backup job that is due or running, or because the jobs cannot be read. */
+  readonly backupHold?: BackupHold;
   /** The node whose closure the cause describes, so that no note repeats it. */
   readonly closedNode?: string;
 }
@@ -37,3 +37,5 @@ export function isWaived(
 ): boolean {
   return waiver?.vmids?.has(vmid) === true;
 }
+
+export type BackupHold = 'Job' | 'Unread';

@@ -2,6 +2,7 @@ import type { PlanStatus } from '../../api/generated/balance-policy.ts';
 import { describeWait } from '../../api/wait.ts';
 import { misspelledExclusions } from '../../balancing/diagnostics/unmatched-exclusions.ts';
 import { describeDueBackup } from '../../balancing/model/guest-activity.ts';
+import type { BackupHold } from '../../balancing/model/impasse.ts';
 import type { PlannedMigration } from '../../balancing/model/plan.ts';
 import type { HasTerms } from '../../balancing/model/setting-terms.ts';
 import { exponentialBackoff } from '../../lib/backoff.ts';
@@ -72,7 +73,7 @@ export interface BalanceRun
   /** Called before the run waits for a backup job, with a message that names it. */
   readonly onBackupWait?: (message: string) => void;
   /** Called if a backup job is why the run migrates nothing. */
-  readonly onHeldByBackup?: () => void;
+  readonly onHeldByBackup?: (hold: BackupHold) => void;
   /** Called while the run waits for guests, with a message that names them. */
   readonly onWatching?: (message: string) => void;
 }
@@ -202,7 +203,7 @@ async function evaluate(context: EvaluationContext, run: BalanceRun) {
     const inventory = await evaluatePolicy(context);
     if (isFirst && run.wait && (await awaitFrequentBackup(context, run, inventory.proxmoxTime))) continue;
     const { activity, plan } = context.record.status;
-    if (activity === 'Idle' && context.scratch.isHeldByBackup) run.onHeldByBackup?.();
+    if (activity === 'Idle' && context.scratch.backupHold) run.onHeldByBackup?.(context.scratch.backupHold);
     if (activity !== 'AwaitingApproval' || !plan || !(await seekApproval?.(plan))) return inventory;
   }
 }

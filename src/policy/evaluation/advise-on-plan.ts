@@ -48,7 +48,7 @@ function backupImpasse(backup: DueBackup, settings: HasTerms): Impasse {
   return {
     cause: `Guests stay because ${describeDueBackup(backup)}, and a guest that is migrating then gets no backup.`,
     remedy: termsOf(settings).avoidBackupJob ?? 'Balancing goes on after the job.',
-    awaitsBackup: true,
+    backupHold: 'Job',
   };
 }
 

@@ -88,7 +88,7 @@ export async function assessPolicy(context: EvaluationContext, inventory: Invent
   const previewsJob = spec.mode === 'DryRun' && context.runner.kind === 'Operator';
   const live = previewsJob ? { ...made, plan: await forecastRounds(planning, request, made) } : made;
   scratch.awaitedBackup = live.awaitedBackup;
-  scratch.isHeldByBackup = live.plan.impasse?.awaitsBackup === true;
+  scratch.backupHold = live.plan.impasse?.backupHold;
   const recentLoads = proxmox.loadHistory().filter(({ time }) => time > proxmoxTime - QUIET_MS);
   return {
     recentLoads,

@@ -1,4 +1,5 @@
 import type { GuestDecisions } from '../../balancing/diagnostics/explained-guests.ts';
+import type { BackupHold } from '../../balancing/model/impasse.ts';
 import type { HasTerms } from '../../balancing/model/setting-terms.ts';
 import type { DueBackup } from '../../migrations/due-backups.ts';
 import type { MigrationContext } from '../../migrations/migration-context.ts';
@@ -55,8 +56,8 @@ export interface PolicyScratch extends MigrationScratch, AdviceCache, SpreadCach
   knownApproval?: string | undefined;
   /** The backup job for which the last plan has left guests in place. */
   awaitedBackup?: DueBackup | undefined;
-  /** Whether the last plan is empty because of a backup job that is due or running. */
-  isHeldByBackup?: boolean;
+  /** Set if the last plan is empty because of the backup jobs. */
+  backupHold?: BackupHold | undefined;
   /** Whether the warning about an exhausted strategy is put off, because guests may move after a backup job. */
   isExhaustionUnannounced?: boolean;
   /** The ID of the last plan that this process has started, or has reported as cut short by a restart. */

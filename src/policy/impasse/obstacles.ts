@@ -137,13 +137,19 @@ export function explainObstacle(
   const guest = scope.cluster.guests.find((each) => each.vmid === vmid);
   if (block === 'TiedToNode' && guest && guest.homeNode === undefined) {
     const ties = onlineNodes(scope.cluster).flatMap(({ name }) => tiesAgainst(guest, name, scope));
+    if (ties.some(({ kind, harm }) => kind === 'BackupJob' && harm === 'Unread'))
+      return {
+        cause,
+        remedy: 'If that lasts, run `pvesh get /cluster/backup` on a node to see why.',
+        backupHold: 'Unread',
+      };
     const remedies = unique(ties.map(({ kind }) => TIE_REMEDIES[kind]));
     if (remedies.length > 0) return { cause, remedy: remedies.join(' ') };
   }
   if (block === 'LocalImage' && guest?.type === 'lxc') return { cause, remedy: BIND_MOUNT_REMEDY };
   if (block === 'BusyWithTask' && (guest?.mayAwaitBackup || guest?.activeTask === 'vzdump')) {
     const remedy = termsOf(scope.settings).avoidBackupJob ?? BLOCK_REMEDIES[block];
-    return { cause, remedy, awaitsBackup: true };
+    return { cause, remedy, backupHold: 'Job' };
   }
   if (block !== 'Locked') return { cause, remedy: BLOCK_REMEDIES[block] };
   const where = `on ${node}${second ? ', and likewise for the other guests' : ''}`;

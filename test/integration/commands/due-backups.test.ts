@@ -90,6 +90,18 @@ describe('the commands, in the minute of a backup job', () => {
     expect((await runCslb(['balance'], { env, clock: clock() })).stdout).to.include(RESCHEDULE);
   });
 
+  it('say even with --quiet that nothing migrates because the jobs cannot be listed', async () => {
+    const { env, clock, simulator } = await startLab('daily');
+    simulator.control.addFault({
+      matches: { path: /cluster\/backup$/ },
+      times: Number.POSITIVE_INFINITY,
+      effect: { kind: 'nullData' },
+    });
+    const { code, stderr } = await runCslb(['balance', '--quiet'], { env, clock: clock() });
+    expect(stderr).to.include('the backup jobs could not be read').and.include('pvesh get /cluster/backup');
+    expect(code).to.equal(0);
+  });
+
   it('leave the migrations to the next run if the job is rare', async () => {
     const { env, clock } = await startLab('daily');
     const { stdout } = await runCslb(['balance', '-o', 'json'], { env, clock: clock() });
