@@ -11,6 +11,9 @@ import { readSitesOptions } from './options.ts';
 import { playSite } from './play/play-site.ts';
 import { runSites } from './run-sites.ts';
 
+// Commands print local times, and a story has to match the jobs' schedules.
+process.env.TZ = 'UTC';
+
 await runCommand(async () => {
   const options = readSitesOptions(process.argv.slice(2));
   console.error(`Running ${countOf(options.seeds.length, 'site')}. A site takes a few seconds.`);
