@@ -63,6 +63,9 @@ function movedTo(guest: Guest, target: string): Guest {
   return {
     ...asMigrated(guest, target),
     replicationTargets: guest.replicationTargets && swapped(guest.replicationTargets),
+    ...(guest.disabledReplicationTargets && {
+      disabledReplicationTargets: swapped(guest.disabledReplicationTargets),
+    }),
     ...(examination?.allowedNodes && {
       examination: { ...examination, allowedNodes: swapped(examination.allowedNodes) },
     }),
