@@ -46,7 +46,7 @@ const KEPT_PACKAGES = {
  */
 const LAYERS: Readonly<Record<string, string>> = {
   balancing:
-    '. review stages drain new-guest capacity optimize cslb diagnostics constraints rules load model outage',
+    '. review stages drain new-guest capacity optimize cslb diagnostics prediction constraints rules load model outage',
   'balancing/capacity': '. recovery model',
   'balancing/optimize': '. explain cpu search order state problem',
   controllers: '. balance-policy node-maintenance pve-cluster kubernetes-nodes guest-watch shared',

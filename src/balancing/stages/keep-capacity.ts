@@ -1,9 +1,9 @@
-import { withGuestsMoved } from '../capacity/model/what-if.ts';
 import { evaluateNodeLoss, findLostCapacity } from '../capacity/node-loss.ts';
 import { onlyUrgent } from '../model/goals.ts';
 import { type Plan, targetsOf, withoutMigrations } from '../model/plan.ts';
 import { hasUrgentNeed, migrationsOffFullNodes } from '../model/urgency.ts';
 import type { TimeCheck } from '../optimize/state/deadlines.ts';
+import { predictCapacity } from '../prediction/predicted-cluster.ts';
 import type { NextStage, StageInput } from './stage.ts';
 
 /** The fraction of the planning timeout that the failover check may use. */
@@ -36,7 +36,7 @@ export function keepFailoverCapacity(input: StageInput, next: NextStage): Plan {
   const plan = next();
   const { migrations } = plan;
   const survives = (made: Plan['migrations']) =>
-    findLostCapacity(withGuestsMoved(cluster, targetsOf(made)), settings, capacity, shouldStop) === undefined;
+    findLostCapacity(predictCapacity(cluster, targetsOf(made)), settings, capacity, shouldStop) === undefined;
   if (migrations.length === 0 || survives(migrations)) return plan;
   if (settings.strategy === 'Cslb') {
     // Cslb has no goals to choose from, but a shorter plan has the migrations off full nodes first.

@@ -1,5 +1,4 @@
 import { indexBy } from '../../lib/collections.ts';
-import { clusterAfter } from '../capacity/model/after-migrations.ts';
 import { withSpared } from '../model/attempt-settings.ts';
 import {
   type BalanceSettings,
@@ -8,6 +7,7 @@ import {
   type PlannedMigration,
   targetsOf,
 } from '../model/plan.ts';
+import { predictDuringRun } from '../prediction/predicted-cluster.ts';
 import { indexCluster } from '../rules/cluster-index.ts';
 import type { NextStage, StageInput } from './stage.ts';
 
@@ -21,7 +21,7 @@ export function repeatRounds({ cluster, settings, shouldStop }: StageInput, next
   const index = indexCluster(cluster, settings);
   for (let { migrations } = first; ; ) {
     const round = next({
-      cluster: clusterAfter(migrations, index),
+      cluster: predictDuringRun(migrations, index),
       settings: settingsAfter({ ...first, migrations }, settings),
     });
     // A plan is checked by the limits of one strategy, and counts towards the daily limit as a whole or not at all.

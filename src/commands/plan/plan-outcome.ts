@@ -10,6 +10,7 @@ import {
   targetsOf,
   type Violation,
 } from '../../balancing/model/plan.ts';
+import { relocate } from '../../balancing/prediction/predicted-cluster.ts';
 import { indexCluster } from '../../balancing/rules/cluster-index.ts';
 import { waitChangesPlan } from '../../policy/evaluation/plan-policy.ts';
 import { explainCheck } from '../check/explained-check.ts';
@@ -155,9 +156,8 @@ function brokenRules(
 ): readonly BrokenRule[] {
   const index = indexCluster(cluster, settings);
   function brokenAfter(migrations: readonly PlannedMigration[]) {
-    const targets = targetsOf(migrations);
-    const guests = cluster.guests.map((guest) => ({ ...guest, node: targets.get(guest.vmid) ?? guest.node }));
-    return new Map(findViolations({ ...cluster, guests }, index).map((each) => [each.subject, each]));
+    const after = relocate(cluster, targetsOf(migrations));
+    return new Map(findViolations(after, index).map((each) => [each.subject, each]));
   }
   const draining = drains.flatMap(({ migrations }) => migrations);
   const [drained, finished] = [brokenAfter(draining), brokenAfter([...draining, ...planned])];

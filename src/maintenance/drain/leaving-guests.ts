@@ -6,6 +6,7 @@ import { accountMemory } from '../../balancing/load/memory-account.ts';
 import type { Cluster, Guest } from '../../balancing/model/cluster.ts';
 import { hasTaskLock, isStoppedAtRest, unlockCommand } from '../../balancing/model/guest-activity.ts';
 import { type Plan, targetsOf } from '../../balancing/model/plan.ts';
+import { predictAfterRun } from '../../balancing/prediction/predicted-cluster.ts';
 import { indexCluster } from '../../balancing/rules/cluster-index.ts';
 import { ascending, indexBy, partition } from '../../lib/collections.ts';
 import { present } from '../../lib/text/listing.ts';
@@ -14,7 +15,6 @@ import type { LeavingGuest, StayReason } from '../state/next-step.ts';
 import { haErrorCommands, type NodeSurvey } from '../state/obstacles.ts';
 import { type FateScope, fateOf, type Stay } from './guest-fate.ts';
 import { checkHaEvacuation } from './ha-evacuation.ts';
-import { afterMoves } from './projected-cluster.ts';
 
 export interface DrainQuestion {
   readonly node: string;
@@ -75,7 +75,7 @@ function sortUnplanned(unplanned: readonly Guest[], question: DrainQuestion, clu
   const { spec, settings, survey } = question;
   const before = indexCluster(accountMemory(cluster, settings), settings);
   // The guests that leave first may take a node's room, or be the reason why a rule forbids it.
-  const drained = withHiddenMemoryMoved(afterMoves(before.cluster, targetsOf(plan.migrations)), before);
+  const drained = withHiddenMemoryMoved(predictAfterRun(before.cluster, targetsOf(plan.migrations)), before);
   const scope: FateScope = {
     spec,
     haOnReboot: survey.impact.haOnReboot,

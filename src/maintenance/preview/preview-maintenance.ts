@@ -13,6 +13,7 @@ import { afterBackupJobs } from '../../balancing/model/guest-activity.ts';
 import { vmidAndName } from '../../balancing/model/guest-name.ts';
 import { type PlannedMigration, targetsOf } from '../../balancing/model/plan.ts';
 import type { Reading } from '../../balancing/outage/outage.ts';
+import { predictAfterRun } from '../../balancing/prediction/predicted-cluster.ts';
 import { type ClusterIndex, indexCluster } from '../../balancing/rules/cluster-index.ts';
 import { ascending, descending, indexBy, unique } from '../../lib/collections.ts';
 import { formatPercent } from '../../lib/percent.ts';
@@ -25,7 +26,6 @@ import { whyAwaitingBackup } from '../drain/awaited-backup.ts';
 import { type DrainDecision, decideDrain } from '../drain/decide-drain.ts';
 import { movesOf, withPlannedGuests } from '../drain/displaced-guests.ts';
 import { drainSettings, type PolicySpec, returnSettings, withTermsOf } from '../drain/inherited-settings.ts';
-import { afterMoves } from '../drain/projected-cluster.ts';
 import { inTurnOrder } from '../state/candidates.ts';
 import { type Homes, returningGuests, withDeparture } from '../state/guest-homes.ts';
 import type { KubernetesShutdown } from '../state/kubernetes-shutdown.ts';
@@ -177,7 +177,7 @@ async function previewNode(
   });
   const { guests: leaving, shutDown, leftToHa, drain, obstacles } = decision;
   const { migrations } = drain.plan;
-  const drained = afterMoves(drain.cluster, targetsOf(migrations));
+  const drained = predictAfterRun(drain.cluster, targetsOf(migrations));
   const displaced = withPlannedGuests(before.displaced, drain);
   const homes = withDeparture(before.homes, spec, { node, leaving, drain });
   const returning = returningGuests(spec, node, { homes, displaced });
@@ -218,7 +218,7 @@ async function previewNode(
       ...leftToHa.flatMap((guest) => tiesAtRiskByHa(guest, drain)),
     ],
   };
-  const after = { cluster: afterMoves(drained, returns), displaced, homes, followsOtherTurns: true };
+  const after = { cluster: predictAfterRun(drained, returns), displaced, homes, followsOtherTurns: true };
   return { turn, after, staysBlocked: isBlockedForGood(asked, stuck, drain.cluster) };
 }
 

@@ -1,9 +1,9 @@
-import { clusterAfter } from '../../balancing/capacity/model/after-migrations.ts';
 import { type StepObstacle, unreadNodeAdvice } from '../../balancing/constraints/recheck.ts';
 import { accountMemory } from '../../balancing/load/memory-account.ts';
 import type { PlannedMigration } from '../../balancing/model/plan.ts';
 import { coversBasis, type PlanBasis, relievesNode } from '../../balancing/model/plan-basis.ts';
 import { nodesOutOfMemory } from '../../balancing/model/urgency.ts';
+import { predictDuringRun } from '../../balancing/prediction/predicted-cluster.ts';
 import { isInterdependent, obstaclesAtEnd } from '../../balancing/review/end-of-plan.ts';
 import { basisOf, preflightSettings } from '../../balancing/review/preflight-settings.ts';
 import { indexCluster } from '../../balancing/rules/cluster-index.ts';
@@ -44,7 +44,7 @@ export function replayPlan(
   const atStart = indexCluster(live.clusterWithCooldowns, settings);
   const started: PlannedMigration[] = [];
   const steps = migrations.map((migration) => {
-    const found = obstacleTo({ migration, run, cluster: clusterAfter(started, atStart) }, awaitsNodes);
+    const found = obstacleTo({ migration, run, cluster: predictDuringRun(started, atStart) }, awaitsNodes);
     // The run skips a migration that no other one counts on. Only a lack of memory cannot wait for a lock or a burst to end.
     const isLost = found !== undefined && (found.kind === 'Lasting' || lacksMemory);
     const isSkipped = maySkip && isLost && !isInterdependent(migration, migrations);

@@ -3,9 +3,9 @@
 import { expect } from 'chai';
 import type { Cluster, Guest } from '../../../src/balancing/model/cluster.ts';
 import { targetsOf } from '../../../src/balancing/model/plan.ts';
+import { predictAfterRun } from '../../../src/balancing/prediction/predicted-cluster.ts';
 import { sumBy } from '../../../src/lib/collections.ts';
 import { createRandom } from '../../../src/lib/random.ts';
-import { afterMoves } from '../../../src/maintenance/drain/projected-cluster.ts';
 import { examined, gib, volume } from '../../support/balancing/cluster-model.ts';
 import { loaded, vm } from '../../support/balancing/loaded-cluster.ts';
 import { type DrainTraits, decidedDrain } from '../../support/maintenance/decided-drain.ts';
@@ -175,7 +175,7 @@ describe('on nearly full nodes, a reboot', () => {
       const first = await decidedDrain(cluster, traits);
       let [state, decision] = [cluster, first];
       while (decision.drain.plan.migrations.length > 0) {
-        state = afterMoves(state, targetsOf(decision.drain.plan.migrations.slice(0, 1)));
+        state = predictAfterRun(state, targetsOf(decision.drain.plan.migrations.slice(0, 1)));
         decision = await decidedDrain(state, traits);
         expect(decision.shutDown, `seed ${seed}`).to.deep.equal(first.shutDown);
       }

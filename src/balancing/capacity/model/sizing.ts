@@ -11,9 +11,9 @@ import {
   withStats,
 } from '../../model/cluster.ts';
 import type { BalanceSettings } from '../../model/plan.ts';
+import { predictCapacity } from '../../prediction/predicted-cluster.ts';
 import { indexCluster } from '../../rules/cluster-index.ts';
 import type { PriorMigration } from './verdict.ts';
-import { withGuestsMoved } from './what-if.ts';
 
 /** How much memory the failover check assumes for each guest. */
 export interface Sizing {
@@ -92,5 +92,5 @@ export function spillOver(cluster: Cluster, settings: BalanceSettings) {
     }
   }
   const targets = new Map(migrations.map(({ guest, target }) => [guest.vmid, target]));
-  return { cluster: withGuestsMoved(cluster, targets), migrations };
+  return { cluster: predictCapacity(cluster, targets), migrations };
 }

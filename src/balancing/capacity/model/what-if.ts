@@ -1,5 +1,4 @@
 import { maxBy } from '../../../lib/collections.ts';
-import { asMigrated, memoryChanges } from '../../load/load.ts';
 import {
   type Cluster,
   examined,
@@ -7,38 +6,11 @@ import {
   type Guest,
   type OnlineNode,
   onlineNodes,
-  withStats,
 } from '../../model/cluster.ts';
 
 export interface NewNode {
   readonly memoryBytes: number;
   readonly cpus: number;
-}
-
-/** Returns the cluster after migrations, if nothing else changes. `targets` maps VMIDs to node names. */
-export function withGuestsMoved(cluster: Cluster, targets: ReadonlyMap<number, string>): Cluster {
-  const added = memoryChanges(
-    cluster.guests.flatMap((guest) => {
-      const target = targets.get(guest.vmid);
-      return target === undefined ? [] : [{ guest, target }];
-    }),
-  );
-  const guests = cluster.guests.map((guest) => {
-    const target = targets.get(guest.vmid);
-    if (target === undefined) return guest;
-    // If a guest moves to its replication target, Proxmox reverses the direction of the replication job.
-    const reversed = (nodes: readonly string[]) => nodes.map((name) => (name === target ? guest.node : name));
-    const { replicationTargets: all, disabledReplicationTargets: disabled } = guest;
-    return {
-      ...asMigrated(guest, target),
-      replicationTargets: all && reversed(all),
-      ...(disabled && { disabledReplicationTargets: reversed(disabled) }),
-    };
-  });
-  const services = cluster.ha.services.map(({ vmid, node }) => ({ vmid, node: targets.get(vmid) ?? node }));
-  return withStats({ ...cluster, guests, ha: { ...cluster.ha, services } }, ({ name, stats }) => ({
-    memoryUsedBytes: Math.max(0, stats.memoryUsedBytes + (added.get(name) ?? 0)),
-  }));
 }
 
 /**

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { afterMoves } from '../../../../src/maintenance/drain/projected-cluster.ts';
+import { predictAfterRun } from '../../../../src/balancing/prediction/predicted-cluster.ts';
 import { ballast, steadyNodes, vm } from '../../../support/balancing/steady-nodes.ts';
 
 describe('the cluster that is predicted after a drain', () => {
@@ -7,6 +7,6 @@ describe('the cluster that is predicted after a drain', () => {
     const jobTo = (node: string) => ({ replicationTargets: [node], disabledReplicationTargets: [node] });
     const cluster = steadyNodes([vm(100, 4, 0, jobTo('pve2')), ballast(200, 4)]);
 
-    expect(afterMoves(cluster, new Map([[100, 'pve2']])).guests[0]).to.deep.include(jobTo('pve1'));
+    expect(predictAfterRun(cluster, new Map([[100, 'pve2']])).guests[0]).to.deep.include(jobTo('pve1'));
   });
 });
