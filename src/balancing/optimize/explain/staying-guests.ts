@@ -11,6 +11,7 @@ import { type Cluster, type ClusterNode, type Guest, withStats } from '../../mod
 import { pursues } from '../../model/goals.ts';
 import { compareNames } from '../../model/order.ts';
 import type { BalanceSettings, SkippedGuest } from '../../model/plan.ts';
+import { relocate } from '../../prediction/predicted-cluster.ts';
 import { type ClusterIndex, indexCluster } from '../../rules/cluster-index.ts';
 import { type Problem, slotOf } from '../problem/problem.ts';
 import { at } from '../problem/typed-arrays.ts';
@@ -44,7 +45,7 @@ export function explainStayingGuests(before: ClusterIndex, reached: Assignment):
   );
   const staying = [...unmet, ...others.filter((unit) => hot.has(at(place, unit)))].slice(0, MAX_EXPLAINED);
   if (staying.length === 0) return [];
-  const after = withHiddenMemoryMoved(clusterAfter(cluster, reached), before);
+  const after = withHiddenMemoryMoved(withAssignment(cluster, reached), before);
   const guests = indexBy(after.guests, ({ vmid }) => vmid);
   const index = indexCluster(after, settings);
   const situation: Situation = {
@@ -216,19 +217,19 @@ function isUnmet(reached: Assignment, unit: number): boolean {
   );
 }
 
-/** Returns the predicted cluster after the plan. */
-function clusterAfter(cluster: Cluster, { problem, place, free }: Assignment): Cluster {
+/** Returns the cluster with the places and the memory use of an assignment, so that both are those of the search. */
+function withAssignment(cluster: Cluster, { problem, place, free }: Assignment): Cluster {
   const places = new Map(
     problem.units.flatMap((unit, position) => {
       const name = problem.nodes[at(place, position)]?.name;
-      return unitGuests(unit).map(({ vmid }) => [vmid, name] as const);
+      const stays = name === undefined || at(place, position) === at(problem.origin, position);
+      return stays ? [] : unitGuests(unit).map(({ vmid }) => [vmid, name] as const);
     }),
   );
   const moreBytes = new Map(
     problem.nodes.map(({ name }, node) => [name, at(problem.memoryBudget.free, node) - at(free, node)]),
   );
-  const guests = cluster.guests.map((guest) => ({ ...guest, node: places.get(guest.vmid) ?? guest.node }));
-  return withStats({ ...cluster, guests }, ({ name, stats }) => ({
+  return withStats(relocate(cluster, places), ({ name, stats }) => ({
     memoryUsedBytes: Math.max(0, stats.memoryUsedBytes + (moreBytes.get(name) ?? 0)),
   }));
 }
