@@ -230,11 +230,6 @@ export const HARMLESS: readonly HarmlessMutants[] = [
   },
   {
     file: 'src/migrations/record/node-trust.ts',
-    mutants: ['withHarmfulNodes: !record.harmedGuests?.length && !record.incidents?.length -> false'],
-    reason: 'It is a shortcut. Empty lists close no node.',
-  },
-  {
-    file: 'src/migrations/record/node-trust.ts',
     mutants: ['closureOf: last -> true'],
     reason: 'It narrows a type. A list with an entry has a last one.',
   },

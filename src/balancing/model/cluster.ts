@@ -17,6 +17,8 @@ interface NodeBase {
   readonly uptimeSeconds: number;
   /** Why the node is temporarily not a migration target, as a phrase that follows the node's name. */
   readonly closedReason?: string;
+  /** The precedence of that reason, where 0 is the highest. Only `closeNodes` sets the two. */
+  readonly closedRank?: number;
 }
 
 /** An online node with current stats. */

@@ -1,6 +1,6 @@
 import { guestBlock } from '../../balancing/constraints/guest-block.ts';
 import { ownTargetBlock } from '../../balancing/constraints/target-block.ts';
-import type { Cluster, Guest } from '../../balancing/model/cluster.ts';
+import type { Guest } from '../../balancing/model/cluster.ts';
 import { type Plan, targetsOf } from '../../balancing/model/plan.ts';
 import type { ClusterIndex } from '../../balancing/rules/cluster-index.ts';
 import type { MigrationRecord } from '../../migrations/record/migration-record.ts';
@@ -47,13 +47,6 @@ export function repeatedTargets(
         ({ vmid, target, outcome }) => outcome === 'Failed' && target === node && targets.get(vmid) === node,
       ),
     );
-}
-
-export function withClosedNodes(cluster: Cluster, names: readonly string[]): Cluster {
-  const nodes = cluster.nodes.map((node) =>
-    names.includes(node.name) ? { ...node, closedReason: 'has failed to receive a guest' } : node,
-  );
-  return { ...cluster, nodes };
 }
 
 /** Whether `plan` moves every guest that `other` moves. */

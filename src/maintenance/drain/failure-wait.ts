@@ -9,6 +9,7 @@ import { asPhrase, asSentence } from '../../lib/text/sentence.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import type { OtherMigrations } from '../../migrations/migration-context.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
+import { historyOf } from '../../migrations/plan/planning-input.ts';
 import { cooldownEndTimes } from '../../migrations/record/cooldowns.ts';
 import { avoidedUntil } from '../../migrations/record/failing-targets.ts';
 import { failureBackoff } from '../../migrations/record/failure-backoff.ts';
@@ -41,13 +42,12 @@ export function whyAwaitingAttempt(
   proxmoxTime: number,
 ): Wait | undefined {
   const { migrations, clock, host } = context;
-  const [own, others] = [migrations.record.status, migrations.others()];
-  const cooldowns = [...(own.cooldowns ?? []), ...others.cooldowns].filter(({ failures }) => failures > 0);
+  const history = historyOf(migrations.record.status, migrations.others(), 'Maintenance');
+  const cooldowns = history.cooldowns.filter(({ failures }) => failures > 0);
   const cooldownEnds = cooldownEndTimes(cooldowns, clock.now());
-  const failing = [...(own.failingTargets ?? []), ...others.failingTargets];
   const reopenings = onlineNodes(drain.cluster)
     .filter(({ name }) => name !== node)
-    .map(({ name }) => avoidedUntil(failing, name, proxmoxTime));
+    .map(({ name }) => avoidedUntil(history.failingTargets, name, proxmoxTime));
   const closed = reopenings.filter((time) => time !== undefined);
   const firstReopening = closed.length === 0 ? undefined : Math.min(...closed);
 
@@ -62,7 +62,7 @@ export function whyAwaitingAttempt(
 
   const attempts = guests.flatMap((guest) => attemptOf(guest) ?? []);
   if (attempts.length === 0) return undefined;
-  const last = lastFailure([...(own.history ?? []), ...others.history]);
+  const last = lastFailure(history.ended);
   const backoff = whyBackingOff(context, proxmoxTime);
   const time = Math.max(Math.min(...attempts), backoff?.until?.time ?? 0);
   const cause = backoff?.cause ?? (last ? describeFailure(last) : 'Earlier migrations have failed.');

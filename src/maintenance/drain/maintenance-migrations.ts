@@ -1,6 +1,7 @@
 import { POLICY_DEFAULTS } from '../../api/generated/balance-policy-defaults.ts';
 import type { MaintainedNode, NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
 import { untilEvent, type Wait } from '../../api/wait.ts';
+import { closeNodes } from '../../balancing/model/closed-nodes.ts';
 import type { Cluster } from '../../balancing/model/cluster.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import { bulkShutdownWait } from '../../migrations/bulk-shutdown.ts';
@@ -12,7 +13,7 @@ import { type LivePlan, operatorPlanning, planMigrations } from '../../migration
 import { historyOf, type PlanSettings } from '../../migrations/plan/planning-input.ts';
 import { liveCooldowns, MAX_COOLDOWNS } from '../../migrations/record/cooldowns.ts';
 import { untrackedMigrations, untrackedWait } from '../../migrations/record/in-flight.ts';
-import type { Displacement, MigrationRecord } from '../../migrations/record/migration-record.ts';
+import type { MigrationRecord } from '../../migrations/record/migration-record.ts';
 import { withHarmfulNodes } from '../../migrations/record/node-trust.ts';
 import { continueRun } from '../../migrations/run/continue-run.ts';
 import { describeNothingStarted, isBusy, planId, startRun } from '../../migrations/run/run.ts';
@@ -29,7 +30,7 @@ import type {
 } from '../state/maintenance-context.ts';
 import { withDefects } from '../state/node-defects.ts';
 import { activeNode } from '../state/node-entries.ts';
-import { movesAsMany, repeatedTargets, withClosedNodes } from './failed-targets.ts';
+import { movesAsMany, repeatedTargets } from './failed-targets.ts';
 import { whyBackingOff, withoutForgiven } from './failure-wait.ts';
 import {
   drainSettings,
@@ -123,11 +124,6 @@ function settingsDigest(context: SettingsContext): string {
   return digestOf({ ...(node && settingsFor(context, node, [])), drainNodes, isReturning });
 }
 
-/** The maintenance's own entries come first, so that they count before those of other maintenances. */
-export function knownDisplacements({ migrations }: MaintenanceContext): readonly Displacement[] {
-  return [...(migrations.record.status.displaced ?? []), ...migrations.others().displaced];
-}
-
 /**
  * Plans without starting or storing anything. A guest may migrate again immediately, even to a node that it has
  * just left. Cooldowns apply only after failed migrations, and a guest is sent to the node where it has failed
@@ -142,10 +138,9 @@ export async function planFor(
   const first = await planWithHistory(context, settings, { ...inventory, cluster });
   const repeated = repeatedTargets(first.plan, context.migrations.record.status);
   if (repeated.length === 0) return first;
-  const second = await planWithHistory(context, settings, {
-    ...inventory,
-    cluster: withClosedNodes(cluster, repeated),
-  });
+  const reason = 'has failed to receive a guest';
+  const closed = closeNodes(cluster, 'RepeatedFailure', ({ name }) => repeated.includes(name) && reason);
+  const second = await planWithHistory(context, settings, { ...inventory, cluster: closed });
   return movesAsMany(second.plan, first.plan) ? second : first;
 }
 
@@ -155,16 +150,12 @@ async function planWithHistory(
   inventory: Inventory,
 ): Promise<LivePlan> {
   const { migrations, planner, host } = context;
-  const history = historyOf(migrations.record.status, migrations.others());
+  const history = historyOf(migrations.record.status, migrations.others(), 'Maintenance');
+  const cooldowns = history.cooldowns.filter(({ failures }) => failures > 0);
   return await planMigrations(operatorPlanning(migrations, planner, host.tenant ?? ''), {
     inventory,
     settings,
-    history: {
-      ...history,
-      cooldowns: history.cooldowns.filter(({ failures }) => failures > 0),
-      departures: [],
-      displaced: knownDisplacements(context),
-    },
+    history: { ...history, cooldowns, departures: [] },
     isRequested: false,
   });
 }

@@ -6,10 +6,11 @@ import { withTimeout } from '../../lib/abort.ts';
 import { isOperatorError, OperatorError } from '../../lib/errors.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import { commandPlanning, type Planning } from '../../migrations/plan/plan-migrations.ts';
+import { historyOf } from '../../migrations/plan/planning-input.ts';
 import { digestOf } from '../../policy/spec-digest.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { toReading } from '../../proxmox/responses/reader.ts';
-import { knownDisplacements, policySpecOf } from '../drain/maintenance-migrations.ts';
+import { policySpecOf } from '../drain/maintenance-migrations.ts';
 import { readShutdown, surveyNode, whyPaused } from '../drain/node-facts.ts';
 import type { Candidates } from '../state/candidates.ts';
 import { homesOf } from '../state/guest-homes.ts';
@@ -116,7 +117,7 @@ async function readTurns(
       policy: policySpecOf(context),
       terms: context.host.terms.settings,
       inventory,
-      displaced: knownDisplacements(context),
+      displaced: historyOf(context.record.status, context.migrations.others(), 'Maintenance').displaced,
       homes: homesOf(context.record.status),
       announcedOrder: announcedOrder(context.record.object),
       surveys: new Map(surveys),

@@ -1,5 +1,6 @@
 import type { MaintainedNode, NodeMaintenanceSpec } from '../../api/generated/node-maintenance.ts';
 import type { Wait } from '../../api/wait.ts';
+import { closeNodes } from '../../balancing/model/closed-nodes.ts';
 import type { Cluster } from '../../balancing/model/cluster.ts';
 import { matchesAnyGlob } from '../../lib/text/glob.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
@@ -61,12 +62,10 @@ export function whyDefective(
 
 /** Returns the cluster in which no guest is sent to a node with a defect, even an accepted one. */
 export function withDefects(cluster: Cluster, entries: readonly MaintainedNode[] = []): Cluster {
-  if (!entries.some(({ defect }) => defect)) return cluster;
-  const nodes = cluster.nodes.map((node) => {
+  return closeNodes(cluster, 'Defect', (node) => {
     const { defect } = entries.find(({ name }) => name === node.name) ?? {};
-    return defect ? { ...node, closedReason: DEFECT_PHRASES[defect.kind] } : node;
+    return defect && DEFECT_PHRASES[defect.kind];
   });
-  return { ...cluster, nodes };
 }
 
 export function withoutDefect({ defect: _, ...node }: MaintainedNode): MaintainedNode {

@@ -1,5 +1,6 @@
 import type { BalancePolicyStatus, EmptiedNode } from '../../api/generated/balance-policy.ts';
 import { POLICY_LIMITS } from '../../api/generated/status-limits.ts';
+import { closeNodes } from '../../balancing/model/closed-nodes.ts';
 import type { Cluster, ClusterNode } from '../../balancing/model/cluster.ts';
 import { descending, indexBy, maxBy, unique } from '../../lib/collections.ts';
 import { shorten } from '../../lib/text/shortened-text.ts';
@@ -243,10 +244,7 @@ function whileUnread({ node }: NodeFacts, { taskReadFailures }: Tasks): NodeClos
 export function withClosures(cluster: Cluster, closures: readonly NodeClosure[]): Cluster {
   if (closures.length === 0) return cluster;
   const byNode = indexBy(closures, ({ node }) => node);
-  const nodes = cluster.nodes.map((node) => {
-    const closure = byNode.get(node.name);
-    return closure ? { ...node, closedReason: node.closedReason ?? closure.reason } : node;
-  });
+  const { nodes } = closeNodes(cluster, 'EmptiedOrAsleep', ({ name }) => byNode.get(name)?.reason);
   const guests = cluster.guests.map((guest) => {
     const closure = byNode.get(guest.node);
     return closure?.kind === 'BulkTask' ? { ...guest, activeTask: guest.activeTask ?? closure.task } : guest;

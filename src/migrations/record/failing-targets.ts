@@ -1,5 +1,6 @@
 import type { FailingTarget } from '../../api/generated/balance-policy.ts';
 import { POLICY_LIMITS } from '../../api/generated/status-limits.ts';
+import { closeNodes } from '../../balancing/model/closed-nodes.ts';
 import type { Cluster } from '../../balancing/model/cluster.ts';
 import { exponentialBackoff } from '../../lib/backoff.ts';
 import { isRecent } from '../../lib/clock.ts';
@@ -62,15 +63,9 @@ export function withFailingTargets(
   proxmoxTime: number,
 ): Cluster {
   const failing = stillFailing(targets, proxmoxTime);
-  if (failing.length === 0) return cluster;
-  const nodes = cluster.nodes.map((node) => {
-    const reasons = failing.flatMap((target) =>
-      target.node === node.name ? (avoidanceReason(target, proxmoxTime) ?? []) : [],
-    );
-    const closedReason = reasons.at(-1);
-    return closedReason === undefined ? node : { ...node, closedReason };
-  });
-  return { ...cluster, nodes };
+  return closeNodes(cluster, 'FailingTarget', ({ name }) =>
+    failing.flatMap((each) => (each.node === name ? (avoidanceReason(each, proxmoxTime) ?? []) : [])).at(-1),
+  );
 }
 
 /** Returns one message for each node that may not receive guests. */

@@ -6,6 +6,7 @@ import { abbreviateList } from '../../lib/text/listing.ts';
 import { withoutBackticks } from '../../lib/text/untrusted-text.ts';
 import type { RunningMigration } from '../../proxmox/inventory/running-migration.ts';
 import { guestMovesOf, movedGuests } from './companions.ts';
+import type { MigrationRecord } from './migration-record.ts';
 
 /**
  * Finds the migrations in flight in a Proxmox cluster. There are two sources: the entries in
@@ -115,4 +116,9 @@ export function untrackedWait(
     until: untilEvent(`The ${owner} waits until these migrations have ended.`),
     advice: 'If another operator started them, give each operator a token of its own.',
   };
+}
+
+/** Returns the in-flight migrations of all BalancePolicies and NodeMaintenances on the Proxmox cluster. */
+export function allInFlight(own: MigrationRecord, others: { readonly entries: readonly MigrationEntry[] }) {
+  return [...(own.migrations ?? []), ...others.entries];
 }

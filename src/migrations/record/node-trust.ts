@@ -1,5 +1,6 @@
 import type { Incident, WatchedGuest } from '../../api/generated/pve-cluster.ts';
 import { CLUSTER_LIMITS } from '../../api/generated/status-limits.ts';
+import { closeNodes } from '../../balancing/model/closed-nodes.ts';
 import type { ClusterNode } from '../../balancing/model/cluster.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
 import { formatTime } from '../../lib/timestamp.ts';
@@ -108,16 +109,13 @@ export function withReopenedNodes(record: WatchRecord): WatchRecord {
  * @param retryPhrase Names the command that opens such a node. `cslb balance` has none.
  */
 export function withHarmfulNodes(inventory: Inventory, record: WatchRecord, retryPhrase?: string): Inventory {
-  const { cluster, proxmoxTime } = inventory;
-  if (!record.harmedGuests?.length && !record.incidents?.length) return inventory;
-  const nodes = cluster.nodes.map((node) => {
-    const closure = closureOf(record, node, proxmoxTime);
-    if (!closure) return node;
+  const cluster = closeNodes(inventory.cluster, 'Harm', (node) => {
+    const closure = closureOf(record, node, inventory.proxmoxTime);
+    if (!closure) return undefined;
     const remedies = present([closure.remedy, retryPhrase && `run ${retryPhrase}`]).join(', or ');
-    const closedReason = `receives no guests for up to a day, because ${closure.cause}; to end that, ${remedies}`;
-    return { ...node, closedReason };
+    return `receives no guests for up to a day, because ${closure.cause}; to end that, ${remedies}`;
   });
-  return { ...inventory, cluster: { ...cluster, nodes } };
+  return { ...inventory, cluster };
 }
 
 /** Why a node is closed, and what opens it. Both are phrases. */

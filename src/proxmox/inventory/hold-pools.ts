@@ -1,5 +1,3 @@
-import type { ClusterNode } from '../../balancing/model/cluster.ts';
-
 /**
  * A command that drains or reboots a node without Kubernetes marks it with an empty pool, which every reader of the
  * cluster sees without a further request (docs/development/decisions/maintenance-without-kubernetes.md).
@@ -16,10 +14,8 @@ export function nodeHeldBy(pool: string): string | undefined {
   return pool.startsWith(PREFIX) ? pool.slice(PREFIX.length) : undefined;
 }
 
-/** Closes the node to guests, if one of the pools marks it as held. */
-export function closedIfHeld(node: ClusterNode, pools: readonly string[]): ClusterNode {
-  const pool = holdPoolOf(node.name);
-  return pools.includes(pool)
-    ? { ...node, closedReason: `is held by \`cslb drain\` or \`cslb reboot\` (pool ${pool})` }
-    : node;
+/** Returns a phrase if one of the pools marks the node as held. */
+export function whyHeld(node: string, pools: readonly string[]): string | undefined {
+  const pool = holdPoolOf(node);
+  return pools.includes(pool) ? `is held by \`cslb drain\` or \`cslb reboot\` (pool ${pool})` : undefined;
 }

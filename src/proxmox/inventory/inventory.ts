@@ -1,3 +1,4 @@
+import { closeNodes } from '../../balancing/model/closed-nodes.ts';
 import { type Cluster, type ClusterNode, onlineNodes } from '../../balancing/model/cluster.ts';
 import { NEVER_ABORTED } from '../../lib/abort.ts';
 import { indexBy, sum, unique } from '../../lib/collections.ts';
@@ -13,7 +14,7 @@ import { createTargetCache, type TargetCache } from '../tasks/task-log.ts';
 import { type ClusterReads, readClusterWide, storagesOf, zonesOf } from './cluster-reads.ts';
 import { type DroppedTasks, readDroppedTasks } from './dropped-tasks.ts';
 import { readGuests } from './guest-entry.ts';
-import { closedIfHeld } from './hold-pools.ts';
+import { whyHeld } from './hold-pools.ts';
 import { createHostMemory, type HostMemory } from './host-memory.ts';
 import { type ListedMigration, listMigrations } from './listed-migrations.ts';
 import { readNodes, unreadNode } from './node-availability.ts';
@@ -132,7 +133,7 @@ export async function readInventory(
   const bulkShutdown = findBulkShutdown(reads.tasks, nodes);
   return {
     cluster: {
-      nodes: nodes.map((node) => closedIfHeld(node, pools)),
+      ...closeNodes({ nodes }, 'Hold', ({ name }) => whyHeld(name, pools)),
       guests,
       unreadable,
       incoming: incomingMemory(migrations, nodes, guests),
