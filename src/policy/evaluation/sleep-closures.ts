@@ -1,6 +1,7 @@
 import type { BalancePolicySpec, BalancePolicyStatus } from '../../api/generated/balance-policy.ts';
 import { isOpen } from '../../balancing/model/exclusions.ts';
 import { formatTime } from '../../lib/timestamp.ts';
+import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
 import type { NodeClosure } from '../../migrations/record/emptied-nodes.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import type { Sleep, SleepQuestion } from '../../proxmox/nodes/sleeping-nodes.ts';
@@ -47,6 +48,15 @@ export function sleepClosures(sleeping: readonly Sleep[], retryPhrase?: string):
   });
 }
 
-export function isAboutSleep({ kind }: NodeClosure): boolean {
-  return kind === 'Sleeps' || kind === 'SleepUnread';
+/** Returns a plan that uses the sleeping nodes for a drain or a required rule, if that repairs more. */
+export async function repairWithSleepingNodes(
+  { plan }: LivePlan,
+  closures: readonly NodeClosure[],
+  planRepairs: (closures: readonly NodeClosure[]) => Promise<LivePlan>,
+): Promise<LivePlan | undefined> {
+  const others = closures.filter(({ kind }) => kind !== 'Sleeps' && kind !== 'SleepUnread');
+  const leavesRepairs = plan.strategy === 'Optimize' && plan.unmet.after > 0;
+  if (!leavesRepairs || others.length === closures.length) return undefined;
+  const repair = await planRepairs(others);
+  return repair.plan.unmet.after < plan.unmet.after ? repair : undefined;
 }
