@@ -390,12 +390,9 @@ export function withStats(cluster: Cluster, statsOf: (node: OnlineNode) => Parti
   return { ...cluster, nodes };
 }
 
-export function withExaminations(
-  cluster: Cluster,
-  examinations: ReadonlyMap<number, GuestExamination>,
-): Cluster {
+export function withExaminations(cluster: Cluster, read: ReadonlyMap<number, GuestExamination>): Cluster {
   const guests = cluster.guests.map((guest) => {
-    const examination = examinations.get(guest.vmid);
+    const examination = read.get(guest.vmid);
     return examination ? { ...guest, examination } : guest;
   });
   return { ...cluster, guests };

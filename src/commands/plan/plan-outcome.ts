@@ -12,6 +12,7 @@ import {
 } from '../../balancing/model/plan.ts';
 import { relocate } from '../../balancing/prediction/predicted-cluster.ts';
 import { indexCluster } from '../../balancing/rules/cluster-index.ts';
+import { examinationsOf } from '../../migrations/plan/examine-guests.ts';
 import { waitChangesPlan } from '../../policy/evaluation/plan-policy.ts';
 import { explainCheck } from '../check/explained-check.ts';
 import type { PlanInput } from '../files/plan-input.ts';
@@ -71,9 +72,7 @@ export async function findOutcome(
   execution: Execution,
 ): Promise<{ readonly preview: PlanPreview; readonly outcome: PlanOutcome }> {
   const examined = await examineRunning(withoutDrainedNodes(loaded, maintenances));
-  const examinations = new Map(
-    examined.guests.flatMap(({ vmid, examination }) => (examination ? [[vmid, examination] as const] : [])),
-  );
+  const examinations = examinationsOf(examined.guests);
   const preview = await previewPlan(loaded, maintenances, examinations);
   const { cluster } = preview;
   // A plan that waits has limits of its own, which would make a change of the mode or the windows look like another job.

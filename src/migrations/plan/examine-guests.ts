@@ -20,3 +20,7 @@ export async function examineIfFew(
   const others = guests.filter(({ status, examination }) => status === 'running' && !examination);
   return others.length > MAX_EXAMINATIONS ? new Map() : await examineAll(others, examine);
 }
+
+export function examinationsOf(guests: readonly Guest[]): ReadonlyMap<number, GuestExamination> {
+  return new Map(guests.flatMap(({ vmid, examination }) => (examination ? [[vmid, examination]] : [])));
+}

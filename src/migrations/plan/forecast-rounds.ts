@@ -1,6 +1,7 @@
 import { withExaminations } from '../../balancing/model/cluster.ts';
 import type { Plan } from '../../balancing/model/plan.ts';
 import { makeCachedPlan } from './cached-plan.ts';
+import { examinationsOf } from './examine-guests.ts';
 import type { LivePlan, Planning } from './plan-migrations.ts';
 import type { PlanRequest } from './planning-input.ts';
 import { roomOnDemand } from './room-on-demand.ts';
@@ -15,12 +16,9 @@ export async function forecastRounds(
   { plan, settings, cluster, clusterWithCooldowns }: LivePlan,
 ): Promise<Plan> {
   if (settings.strategy !== 'Cslb' || settings.repeatsRounds || plan.migrations.length === 0) return plan;
-  const examinations = cluster.guests.flatMap(({ vmid, examination }) =>
-    examination ? [[vmid, examination] as const] : [],
-  );
   const room = roomOnDemand(planning, inventory);
   const { plan: whole } = await makeCachedPlan(planning, {
-    cluster: withExaminations(clusterWithCooldowns, new Map(examinations)),
+    cluster: withExaminations(clusterWithCooldowns, examinationsOf(cluster.guests)),
     makePlan: (known) => room.makePlan(known, { ...settings, repeatsRounds: true, firstRound: plan }),
     settings,
     budget: { ...planning.budget, carriedOver: new Map() },

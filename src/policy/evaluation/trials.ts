@@ -14,6 +14,7 @@ import { messageOf } from '../../lib/errors.ts';
 import { logIfUnexpected } from '../../lib/logger.ts';
 import { asPhrase } from '../../lib/text/sentence.ts';
 import { formatTime } from '../../lib/timestamp.ts';
+import { examinationsOf } from '../../migrations/plan/examine-guests.ts';
 import type { LivePlan, Planning } from '../../migrations/plan/plan-migrations.ts';
 import { withAndWithoutHistory } from '../../migrations/plan/plan-with-history.ts';
 import type { PlanRequest } from '../../migrations/plan/planning-input.ts';
@@ -168,10 +169,8 @@ async function makeTrials(live: LivePlan, sources: AdviceSources): Promise<Trial
     const impasse = isExhausted && (await tryStatedCache(live, sources));
     return { comparison, ...(impasse && { impasse }), maxAgeMs };
   }
-  const read = [...live.cluster.guests, ...(optimize?.cluster.guests ?? [])].flatMap(
-    ({ vmid, examination }) => (examination ? [[vmid, examination] as const] : []),
-  );
-  const others = await planning.examineOthers(withExaminations(live.cluster, new Map(read)).guests);
+  const read = examinationsOf([...live.cluster.guests, ...(optimize?.cluster.guests ?? [])]);
+  const others = await planning.examineOthers(withExaminations(live.cluster, read).guests);
   const examinations = new Map([...read, ...others]);
   const stuck = ({ plan, settings, clusterWithCooldowns }: LivePlan) => ({
     plan,
