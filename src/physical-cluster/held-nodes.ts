@@ -1,5 +1,4 @@
 import { isInMaintenance } from '../api/node-states.ts';
-import type { Cluster } from '../balancing/model/cluster.ts';
 import { objectKey } from '../kubernetes/client/kubernetes-object.ts';
 import { type HeldNode, nodesHeldBy } from '../maintenance/state/held-nodes.ts';
 import type { StoredMaintenance } from '../resources/kinds.ts';
@@ -22,21 +21,6 @@ export function activeMaintenanceNode(
     if (name !== undefined) return { name, by: objectKey(maintenance) };
   }
   return undefined;
-}
-
-/** Returns the cluster with held nodes marked as in maintenance, so that policies ignore them. */
-export function withoutHeldNodes(cluster: Cluster, held: readonly HeldNode[]): Cluster {
-  if (held.length === 0) return cluster;
-  return {
-    ...cluster,
-    nodes: cluster.nodes.map((node) => {
-      const { name, uptimeSeconds } = node;
-      const { holder } = held.findLast((each) => each.name === name) ?? {};
-      if (holder === undefined || node.availability === 'Offline') return node;
-      const detail = `${holder} has it`;
-      return { name, uptimeSeconds, availability: 'Maintenance', detail };
-    }),
-  };
 }
 
 /**

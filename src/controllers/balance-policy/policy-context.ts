@@ -2,16 +2,11 @@ import { isDeepStrictEqual } from 'node:util';
 import { APPROVE } from '../../api/resource.ts';
 import { withKubernetesNodes } from '../../kubernetes-nodes/discovery/guest-roles.ts';
 import { type LockedNode, readLockedNode } from '../../maintenance/hold/locked-node.ts';
-import { nodesHeldByCommands } from '../../maintenance/state/held-nodes.ts';
+import { nodesHeldByCommands, withoutHeldNodes } from '../../maintenance/state/held-nodes.ts';
 import { operatorPlanning } from '../../migrations/plan/plan-migrations.ts';
 import { withHarmfulNodes } from '../../migrations/record/node-trust.ts';
 import type { FoundCluster } from '../../physical-cluster/find-cluster.ts';
-import {
-  activeMaintenanceNode,
-  heldNodes,
-  maintenanceSteps,
-  withoutHeldNodes,
-} from '../../physical-cluster/held-nodes.ts';
+import { activeMaintenanceNode, heldNodes, maintenanceSteps } from '../../physical-cluster/held-nodes.ts';
 import type { ObjectScratch, Situation } from '../../physical-cluster/object-scratch.ts';
 import { migrationsOf, peerKey, peersOf } from '../../physical-cluster/peers.ts';
 import type { EvaluationContext } from '../../policy/evaluation/evaluation-context.ts';

@@ -2,6 +2,7 @@ import { GATES, isGateAhead } from '../../api/gates.ts';
 import { ACTIONS, isKnownAction } from '../../api/maintenance-actions.ts';
 import { traitsOfState } from '../../api/node-states.ts';
 import { isSuspended } from '../../api/suspension.ts';
+import type { Cluster } from '../../balancing/model/cluster.ts';
 import { holdPoolOf, nodeHeldBy } from '../../proxmox/inventory/hold-pools.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import type { Maintenance } from './maintenance.ts';
@@ -47,4 +48,19 @@ export function nodesHeldByCommands({
       holder: `A maintenance of cslb (pool ${holdPoolOf(name)})`,
       howToEnd: HOW_TO_END,
     }));
+}
+
+/** Returns the cluster with held nodes marked as in maintenance, so that policies ignore them. */
+export function withoutHeldNodes(cluster: Cluster, held: readonly HeldNode[]): Cluster {
+  if (held.length === 0) return cluster;
+  return {
+    ...cluster,
+    nodes: cluster.nodes.map((node) => {
+      const { name, uptimeSeconds } = node;
+      const { holder } = held.findLast((each) => each.name === name) ?? {};
+      if (holder === undefined || node.availability === 'Offline') return node;
+      const detail = `${holder} has it`;
+      return { name, uptimeSeconds, availability: 'Maintenance', detail };
+    }),
+  };
 }
