@@ -43,6 +43,10 @@ export function createPolicyAnnouncer(
 ): PolicyAnnouncer {
   const emit = (type: PolicyEvent['type'], reason: string, action: string, message: string) =>
     onEvent({ type, reason, action, message });
+  const warning = (reason: string, logMessage: string) => (message: string) => {
+    emit('Warning', reason, 'Evaluate', message);
+    logger.warn({ detail: message }, logMessage);
+  };
   const unhonouredTags = ({ problems }: Plan) => {
     for (const { subject, reason } of problems.filter(({ kind }) => kind === 'Unhonoured')) {
       emit('Warning', 'TagsNotHonoured', 'Plan', `The BalancePolicy's spec.placement.${subject} ${reason}.`);
@@ -110,26 +114,11 @@ export function createPolicyAnnouncer(
       emit('Normal', 'Balanced', 'Evaluate', message);
       logger.info({ detail: message }, 'Cluster is balanced');
     },
-    ruleConflict(message) {
-      emit('Warning', 'RuleConflict', 'Evaluate', message);
-      logger.warn({ detail: message }, 'Cannot satisfy the placement');
-    },
-    unmatchedExclusions(message) {
-      emit('Warning', 'ExclusionUnmatched', 'Evaluate', message);
-      logger.warn({ detail: message }, 'Exclusions match nothing');
-    },
-    unsharedExclusions(message) {
-      emit('Warning', 'ExclusionNotShared', 'Evaluate', message);
-      logger.warn({ detail: message }, 'Policy may move what another policy excludes');
-    },
-    movedBack(message) {
-      emit('Warning', 'GuestMovedBack', 'Evaluate', message);
-      logger.warn({ detail: message }, 'Another user keeps moving guests back');
-    },
-    exhausted(message) {
-      emit('Warning', 'StrategyExhausted', 'Evaluate', message);
-      logger.warn({ detail: message }, 'Strategy found nothing to migrate');
-    },
+    ruleConflict: warning('RuleConflict', 'Cannot satisfy the placement'),
+    unmatchedExclusions: warning('ExclusionUnmatched', 'Exclusions match nothing'),
+    unsharedExclusions: warning('ExclusionNotShared', 'Policy may move what another policy excludes'),
+    movedBack: warning('GuestMovedBack', 'Another user keeps moving guests back'),
+    exhausted: warning('StrategyExhausted', 'Strategy found nothing to migrate'),
     failed({ event, reason, message }) {
       if (event) emit('Warning', reason, 'Evaluate', message);
     },
