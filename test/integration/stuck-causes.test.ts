@@ -295,7 +295,7 @@ describe('the cause that a stuck cluster is told', () => {
     const site = siteOf([onNode(4), onNode(1.8), onNode(1.8)], {}, { spec: { strategy: 'Optimize' } });
 
     expect(await messageOf(site)).to.equal('2 of 2 migrations succeeded.');
-    expect((await BALANCERS['the operator'](site, labs.folder)).kind).to.equal('Moved');
+    expect((await BALANCERS['the operator'](site)).kind).to.equal('Moved');
   });
 
   it("is not a guest's CPU load if the remedy is more memory", async () => {

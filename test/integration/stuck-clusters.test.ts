@@ -33,7 +33,7 @@ async function outputOf(world: AdviceWorld, command: string): Promise<string> {
 describe('the message of a cluster in which nothing moves', () => {
   const labs = liveLabs();
   const evaluated = (site: Site, check: (world: AdviceWorld) => Promise<unknown>) =>
-    withOperator(site, labs.folder, async (world) => {
+    withOperator(site, async (world) => {
       await world.pass(MINUTE_MS);
       await check(world);
     });
@@ -160,7 +160,7 @@ describe('a mistyped exclusion', () => {
     });
 
     it(`is one warning on its own line in kubectl cslb, and stays in Ready, if the plan ${plan}`, () =>
-      withOperator(site, labs.folder, async (world) => {
+      withOperator(site, async (world) => {
         await world.pass(MINUTE_MS);
 
         for (const command of ['plan', 'status']) expectOneWarning(await outputOf(world, command));

@@ -119,7 +119,7 @@ describe('the first message of a stuck cluster with the default strategy', () =>
   }
 
   it("advises waiting for the busy node's backup, although Optimize would move a guest between quiet nodes", () =>
-    withOperator(BONDS.locks(UNEVEN), labs.folder, async (world) => {
+    withOperator(BONDS.locks(UNEVEN), async (world) => {
       const job = { node: 'pve1', type: 'vzdump', id: '', user: 'root@pam', durationMs: 60 * MINUTE_MS };
       world.simulator().control.runTask(job);
       await world.pass(11 * MINUTE_MS);
@@ -291,7 +291,7 @@ describe('the first message of a stuck cluster with the default strategy', () =>
     it(`does not call the operator a command if the policy sets ${Object.keys(spec)}`, async () => {
       const site = { ...FULL, spec: { ...spec, ...(spec.load && { strategy: 'Optimize' }) } };
 
-      expect((await BALANCERS['the operator'](site, labs.folder)).message)
+      expect((await BALANCERS['the operator'](site)).message)
         .to.include('Add memory to pve2')
         .and.not.match(/command|No safe setting/);
     });

@@ -1,17 +1,12 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { expect } from 'chai';
 import { viewClusters } from '../../../src/presentation/view-cluster.ts';
 import type { StoredPolicy } from '../../../src/resources/kinds.ts';
-import { openAdviceWorld, openSite } from '../../support/advice/advice-world.ts';
+import { openAdviceWorld } from '../../support/advice/advice-world.ts';
 import { proxmoxDocument } from '../../support/scenarios/proxmox-document.ts';
 
 describe('the plugin and the web UI outside a migration window', () => {
   it('ask for an approval, and then say that the plan is approved and when it runs @extended', async () => {
-    const folder = mkdtempSync(join(tmpdir(), 'approval-'));
-    const site = await openSite(proxmoxDocument('lab', undefined));
-    const world = await openAdviceWorld(site, folder);
+    const world = await openAdviceWorld(proxmoxDocument('lab', undefined));
     const printed = async (command: string) =>
       (await world.kubectlCslb([command, '--namespace', 'proxmox'])).stdout.replace(/\s+/g, ' ');
     function page() {
@@ -51,8 +46,6 @@ describe('the plugin and the web UI outside a migration window', () => {
       });
     } finally {
       await world.close();
-      await site.close();
-      rmSync(folder, { recursive: true });
     }
   });
 });

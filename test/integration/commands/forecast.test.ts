@@ -1,10 +1,7 @@
 // @extended
 
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { expect } from 'chai';
-import { openAdviceWorld, openSite } from '../../support/advice/advice-world.ts';
+import { openAdviceWorld } from '../../support/advice/advice-world.ts';
 import { balancedClusters, MINUTE_MS } from '../../support/closed-loop/balanced-cluster.ts';
 import { everydayCluster } from '../../support/closed-loop/everyday-cluster.ts';
 import { siteOf, smallVms, waitingSites } from '../../support/closed-loop/waiting-site.ts';
@@ -15,10 +12,8 @@ describe("the forecast of a dry run's later rounds", () => {
   const startSite = waitingSites();
 
   it('is marked in the table of the plugin, whose command why does not say that such a guest stays', async () => {
-    const folder = mkdtempSync(join(tmpdir(), 'forecast-'));
     const { nodes, guests = [], storages = [] } = siteOf([smallVms(13), smallVms(2), smallVms(2)]);
-    const site = await openSite({ ...proxmoxDocument('lab'), nodes, guests, storages });
-    const world = await openAdviceWorld(site, folder);
+    const world = await openAdviceWorld({ ...proxmoxDocument('lab'), nodes, guests, storages });
     const printed = async (...args: string[]) =>
       (await world.kubectlCslb([...args, '--namespace', 'proxmox'])).stdout;
     try {
@@ -35,8 +30,6 @@ describe("the forecast of a dry run's later rounds", () => {
       expect(JSON.stringify(world.api.all('GuestReport'))).to.match(/"vmid":101,[^}]*"Planned"/);
     } finally {
       await world.close();
-      await site.close();
-      rmSync(folder, { recursive: true });
     }
   });
 

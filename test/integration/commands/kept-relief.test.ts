@@ -1,14 +1,11 @@
 // @extended
 
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { expect } from 'chai';
 import { runCommandLine } from '../../../src/commands/command-line.ts';
 import { COMMANDS } from '../../../src/commands/commands.ts';
 import { viewClusters } from '../../../src/presentation/view-cluster.ts';
 import type { StoredPolicy } from '../../../src/resources/kinds.ts';
-import { openAdviceWorld, openSite } from '../../support/advice/advice-world.ts';
+import { openAdviceWorld } from '../../support/advice/advice-world.ts';
 import { siteOf, smallVms } from '../../support/closed-loop/waiting-site.ts';
 import { recordedIo } from '../../support/commands/command-io.ts';
 import { liveLabs } from '../../support/commands/live-lab.ts';
@@ -84,13 +81,11 @@ describe('cslb balance with a node that has been out of CPU for an hour', () => 
 
 describe('the plugin and the web UI with a relief that is kept for a window', () => {
   it('name the node and the opening, and do not call the plan approved', async () => {
-    const folder = mkdtempSync(join(tmpdir(), 'kept-'));
-    const site = await openSite({ ...proxmoxDocument('lab'), ...OVERLOADED });
-    const world = await openAdviceWorld(site, folder);
+    const world = await openAdviceWorld({ ...proxmoxDocument('lab'), ...OVERLOADED });
     const printed = async (command: string) =>
       (await world.kubectlCslb([command, '--namespace', 'proxmox'])).stdout.replace(/\s+/g, ' ');
     try {
-      await site.clock.advance(65 * MINUTE_MS);
+      await world.clock.advance(65 * MINUTE_MS);
       await world.addPolicy({
         mode: 'Automatic',
         strategy: 'Cslb',
@@ -112,8 +107,6 @@ describe('the plugin and the web UI with a relief that is kept for a window', ()
       expect(page?.approvable).to.equal(undefined);
     } finally {
       await world.close();
-      await site.close();
-      rmSync(folder, { recursive: true });
     }
   });
 });

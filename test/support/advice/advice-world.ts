@@ -1,5 +1,3 @@
-import { writeFileSync } from 'node:fs';
-import { join } from 'node:path';
 import type { ClusterIdentity } from '../../../simulator/access/certificates.ts';
 import type { ScenarioDocument } from '../../../simulator/scenario/document.ts';
 import type { Simulator, SimulatorOptions } from '../../../simulator/simulator.ts';
@@ -20,7 +18,6 @@ import { recordedIo } from '../commands/command-io.ts';
 import { withAdmission } from '../kubernetes/admission.ts';
 import { createFakeApiClient } from '../kubernetes/fake-api-client.ts';
 import { serveApiClient } from '../kubernetes/fake-api-server.ts';
-import { kubeconfigFor } from '../kubernetes/policy-server.ts';
 import { MAINTAINER_TOKEN } from '../lab/balance-scenario.ts';
 import {
   balancePolicy,
@@ -37,7 +34,6 @@ import { createTraffic } from '../virtual-time/traffic.ts';
 import { createVirtualClock } from '../virtual-time/virtual-clock.ts';
 
 export const NAMESPACE = 'proxmox';
-const OUR_KINDS = [PVE_CLUSTERS, BALANCE_POLICIES, NODE_MAINTENANCES];
 
 /** Monday at noon. */
 const START = Date.UTC(2026, 0, 5, 12);
@@ -81,11 +77,11 @@ export async function openSite(scenario: ScenarioDocument) {
 }
 
 /**
- * Adds an API server in memory to a site, with the PveCluster `lab` and a Secret like that of `kubectl cslb init`.
- * @param folder For the kubeconfig.
+ * Opens a site and an API server in memory, with the PveCluster `lab` and a Secret like that of `kubectl cslb init`.
  * @param hasElection Whether the operator acts only while it holds a Lease.
  */
-export async function openAdviceWorld(site: SimulatedSite, folder: string, hasElection = false) {
+export async function openAdviceWorld(scenario: ScenarioDocument, hasElection = false) {
+  const site = await openSite(scenario);
   const { clock, traffic } = site;
   const api = createFakeApiClient();
   const user = withAdmission(api, clock);
@@ -148,9 +144,8 @@ export async function openAdviceWorld(site: SimulatedSite, folder: string, hasEl
 
     /** Runs `kubectl cslb` in a terminal whose user agrees to every question. Time passes while it waits. */
     async kubectlCslb(args: readonly string[]) {
-      const server = await serveApiClient(user, OUR_KINDS);
-      const env = { KUBECONFIG: join(folder, 'kubeconfig') };
-      writeFileSync(env.KUBECONFIG, JSON.stringify(kubeconfigFor(server.port)));
+      const server = await serveApiClient(user);
+      const env = { KUBECONFIG: server.kubeconfig };
       const endsAt = clock.now() + MAX_COMMAND_MS;
       async function wait(milliseconds: number): Promise<void> {
         if (clock.now() > endsAt) throw new Error(`It never ends:\n${io.written.stdout}`);
@@ -165,6 +160,7 @@ export async function openAdviceWorld(site: SimulatedSite, folder: string, hasEl
     async close(): Promise<void> {
       operator?.kill();
       await site.pass(60_000, () => !operator || operator.ended() !== undefined);
+      await site.close();
     },
   };
 }

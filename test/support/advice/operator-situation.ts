@@ -15,7 +15,7 @@ import type { PolicySpec } from '../lab/lab-objects.ts';
 import { MINUTE_MS } from '../maintenance/host-world.ts';
 import type { ProxmoxPart } from '../scenarios/document.ts';
 import { proxmoxDocument } from '../scenarios/proxmox-document.ts';
-import { type AdviceWorld, NAMESPACE, openAdviceWorld, openSite } from './advice-world.ts';
+import { type AdviceWorld, NAMESPACE, openAdviceWorld } from './advice-world.ts';
 import { readerOf } from './reader.ts';
 import { type Situation, situation } from './situation.ts';
 
@@ -70,14 +70,12 @@ export function operatorSituation(
   setup: OperatorSetup,
   ways: Readonly<Record<string, OperatorWay>>,
 ): Situation {
-  return situation(title, ways, async (way, reason, folder) => {
-    const site = await openSite(proxmoxDocument('lab', setup.proxmox));
-    const world = await openAdviceWorld(site, folder, setup.hasElection);
+  return situation(title, ways, async (way, reason) => {
+    const world = await openAdviceWorld(proxmoxDocument('lab', setup.proxmox), setup.hasElection);
     try {
       await followAdvice(world, setup, reason, way);
     } finally {
       await world.close();
-      await site.close();
     }
   });
 }

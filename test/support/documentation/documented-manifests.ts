@@ -1,7 +1,7 @@
 import { globSync, readFileSync } from 'node:fs';
 import { parseAllDocuments } from 'yaml';
 import { isRecord } from '../../../src/lib/fields.ts';
-import { mergePatch } from './merge-patch.ts';
+import { merged } from '../kubernetes/fake-api-client.ts';
 
 /** A file in examples/, or a fenced YAML block in a page: what a reader would copy and apply. */
 export interface DocumentedManifest {
@@ -46,7 +46,7 @@ function manifestsOf(page: string): readonly DocumentedManifest[] {
   return blocks.map(({ place, shown }) => {
     if (whole === undefined && shown.some(isChange))
       throw new Error(`${place}: the page has no whole policy to change.`);
-    const objects = shown.map((each) => (isChange(each) ? mergePatch(whole, each) : each));
+    const objects = shown.map((each) => (isChange(each) ? merged(whole, each) : each));
     return { page, place, objects, shown };
   });
 }

@@ -1,19 +1,15 @@
-import { once } from 'node:events';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
-import type { AddressInfo } from 'node:net';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import type { IncomingMessage, ServerResponse } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { objectKey } from '../../../src/kubernetes/client/kubernetes-object.ts';
 import type { Lease } from '../../../src/kubernetes/leader/lease.ts';
-import { isRecord } from '../../../src/lib/fields.ts';
 import type {
   StoredCluster,
   StoredMaintenance,
   StoredPolicy,
   StoredReport,
 } from '../../../src/resources/kinds.ts';
+import { merged } from './fake-api-client.ts';
+import { type Answer, failure, serveOnLoopback } from './fake-api-server.ts';
 
 export type Stored = StoredPolicy | StoredCluster | StoredMaintenance | StoredReport | Lease;
 
@@ -66,10 +62,7 @@ export async function startPolicyServer(): Promise<PolicyServer> {
   }
 
   /** Returns the status and the body, or undefined after starting a watch. */
-  async function answer(
-    request: IncomingMessage,
-    response: ServerResponse,
-  ): Promise<readonly [number, object] | undefined> {
+  async function answer(request: IncomingMessage, response: ServerResponse): Promise<Answer | undefined> {
     const { pathname, searchParams } = new URL(request.url ?? '/', 'http://127.0.0.1');
     if (pathname.endsWith('/selfsubjectaccessreviews')) {
       const { verb, resource, namespace } = JSON.parse(await text(request)).spec.resourceAttributes;
@@ -102,27 +95,13 @@ export async function startPolicyServer(): Promise<PolicyServer> {
     const object = stored.get(key);
     if (request.method !== 'PATCH' || !object) return failure(404, `${call}: not found`);
     changes.push(call);
-    const changed = merged(object, JSON.parse(await text(request))) as StoredPolicy;
+    const changed = merged(object, JSON.parse(await text(request)));
     store(key, changed);
     return [200, changed];
   }
 
-  const server = createServer((request, response) => {
-    void answer(request, response).then((result) => {
-      if (!result) return;
-      const [status, body] = result;
-      const later = status === 429 ? { 'Retry-After': '0' } : {};
-      response.writeHead(status, { 'Content-Type': 'application/json', ...later }).end(JSON.stringify(body));
-    });
-  });
-  server.listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const folder = mkdtempSync(join(tmpdir(), 'policy-server-'));
-  const kubeconfig = join(folder, 'config');
-  writeFileSync(kubeconfig, JSON.stringify(kubeconfigFor((server.address() as AddressInfo).port)));
-
   return {
-    kubeconfig,
+    ...(await serveOnLoopback(answer)),
     changes,
     put(...added) {
       for (const object of added) {
@@ -137,12 +116,6 @@ export async function startPolicyServer(): Promise<PolicyServer> {
       overloads.push({ pattern, requests, status: says === 'nothing' ? 503 : 429 });
     },
     recover: () => void overloads.splice(0),
-    async close() {
-      server.closeAllConnections();
-      server.close();
-      await once(server, 'close');
-      rmSync(folder, { recursive: true });
-    },
   };
 }
 
@@ -152,35 +125,4 @@ function prefixOf(plural: string | undefined): string {
 
 function watchEvent(object: Stored): string {
   return `${JSON.stringify({ type: 'MODIFIED', object })}\n`;
-}
-
-/** Returns a kubeconfig for a plain HTTP server on loopback, with the namespace `proxmox`. */
-export function kubeconfigFor(port: number): object {
-  const cluster = { server: `http://127.0.0.1:${port}`, 'insecure-skip-tls-verify': true };
-  return {
-    apiVersion: 'v1',
-    kind: 'Config',
-    'current-context': 'lab',
-    clusters: [{ name: 'lab', cluster }],
-    users: [{ name: 'admin', user: { token: 'secret' } }],
-    contexts: [{ name: 'lab', context: { cluster: 'lab', user: 'admin', namespace: 'proxmox' } }],
-  };
-}
-
-function failure(code: number, message: string): readonly [number, object] {
-  return [code, { kind: 'Status', apiVersion: 'v1', status: 'Failure', message, code }];
-}
-
-/** A JSON merge patch (RFC 7396). */
-function merged(value: unknown, patch: unknown): unknown {
-  if (!isRecord(patch)) return patch;
-  const changed = Object.entries(patch).map(([name, part]) => [
-    name,
-    merged(isRecord(value) ? value[name] : undefined, part),
-  ]);
-  return Object.fromEntries(
-    Object.entries({ ...(isRecord(value) ? value : {}), ...Object.fromEntries(changed) }).filter(
-      ([, part]) => part !== null,
-    ),
-  );
 }

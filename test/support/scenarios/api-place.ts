@@ -1,10 +1,6 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import type { ApiClient } from '../../../src/kubernetes/client/api-client.ts';
 import type { ResourceKind } from '../../../src/kubernetes/client/resource-kind.ts';
 import { fieldsOf } from '../../../src/lib/fields.ts';
-import { BALANCE_POLICIES, NODE_MAINTENANCES, PVE_CLUSTERS } from '../../../src/resources/kinds.ts';
 import type { ControlPlane } from '../control-plane/control-plane.ts';
 import { createTestNamespace, sharedControlPlane } from '../control-plane/shared-control-plane.ts';
 import { installCrds } from '../crds/install-crds.ts';
@@ -12,7 +8,6 @@ import { connectAsAdmin } from '../crds/widget-crd.ts';
 import { withAdmission } from '../kubernetes/admission.ts';
 import { createFakeApiClient } from '../kubernetes/fake-api-client.ts';
 import { serveApiClient } from '../kubernetes/fake-api-server.ts';
-import { kubeconfigFor } from '../kubernetes/policy-server.ts';
 
 /** A namespace on an API server that serves our kinds. */
 export interface ApiPlace {
@@ -43,17 +38,7 @@ export async function onRealServer(prefix: string): Promise<ApiPlace> {
 /** Opens an API server in memory. It serves `kubectl cslb`, but not kubectl, and knows no field managers. */
 export async function inMemory(namespace: string): Promise<ApiPlace> {
   const api = withAdmission(createFakeApiClient());
-  const server = await serveApiClient(api, [PVE_CLUSTERS, BALANCE_POLICIES, NODE_MAINTENANCES]);
-  const folder = mkdtempSync(join(tmpdir(), 'cslb-api-'));
-  const kubeconfig = join(folder, 'kubeconfig');
-  writeFileSync(kubeconfig, JSON.stringify(kubeconfigFor(server.port)));
-  return {
-    ...{ client: decoding(api), namespace, kubeconfig },
-    async close() {
-      await server.close();
-      rmSync(folder, { recursive: true });
-    },
-  };
+  return { ...(await serveApiClient(api)), client: decoding(api), namespace };
 }
 
 /** Converts the objects that an API server returns, as the real client does. */

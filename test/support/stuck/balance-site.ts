@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import type { Simulator } from '../../../simulator/simulator.ts';
 import { findCondition } from '../../../src/api/condition-updates.ts';
 import { BALANCE_POLICIES, type StoredPolicy } from '../../../src/resources/kinds.ts';
-import { type AdviceWorld, openAdviceWorld, openSite, type SimulatedSite } from '../advice/advice-world.ts';
+import { type AdviceWorld, openAdviceWorld, type SimulatedSite } from '../advice/advice-world.ts';
 import { openLiveLab } from '../commands/live-lab.ts';
 import { runCslb } from '../commands/run-cslb.ts';
 import { MAINTAINER_TOKEN } from '../lab/balance-scenario.ts';
@@ -45,16 +45,14 @@ export function readyMessageOf(world: AdviceWorld): string {
 }
 
 /** Starts the whole operator on a site, with the default interval, for the time of `use`. */
-export async function withOperator<T>(site: Site, folder: string, use: (world: AdviceWorld) => Promise<T>) {
-  const simulated = await openSite(scenarioOf(site));
-  const world = await openAdviceWorld(simulated, folder);
+export async function withOperator<T>(site: Site, use: (world: AdviceWorld) => Promise<T>) {
+  const world = await openAdviceWorld(scenarioOf(site));
   try {
     await world.addPolicy({ interval: '5m', ...site.spec });
     world.startOperator();
     return await use(world);
   } finally {
     await world.close();
-    await simulated.close();
   }
 }
 
@@ -83,8 +81,8 @@ function outcomeOf(moves: readonly Move[], result: string | undefined, message: 
 }
 
 export const BALANCERS = {
-  'the operator': (site: Site, folder: string) =>
-    withOperator(site, folder, async (world) => {
+  'the operator': (site: Site) =>
+    withOperator(site, async (world) => {
       const result = () => statusOf(world)?.evaluation?.result;
       await world.pass(11 * MINUTE_MS, () => hasMigrated(world));
       const isDecided = () => hasMigrated(world) || result() === 'Balanced' || result() === 'Exhausted';
