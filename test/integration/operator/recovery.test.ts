@@ -37,8 +37,9 @@ describe('after a short outage of Proxmox', () => {
 
   /** Returns the seconds until everything is Ready. */
   async function recovery(): Promise<number> {
-    const milliseconds = await world.pass(2 * HOUR_MS, isReady);
-    return (milliseconds ?? Number.POSITIVE_INFINITY) / 1_000;
+    const start = world.clock.now();
+    const hasRecovered = await world.pass(2 * HOUR_MS, isReady);
+    return hasRecovered ? (world.clock.now() - start) / 1_000 : Number.POSITIVE_INFINITY;
   }
 
   it('a rejected token is tried again within seconds, and a policy with migrations in flight continues', async () => {

@@ -1,6 +1,5 @@
 import type { ClusterIdentity } from '../../../simulator/access/certificates.ts';
 import type { ScenarioDocument } from '../../../simulator/scenario/document.ts';
-import type { Simulator, SimulatorOptions } from '../../../simulator/simulator.ts';
 import { runCommandLine } from '../../../src/commands/command-line.ts';
 import { KUBECTL_COMMANDS, KUBECTL_CSLB } from '../../../src/commands/kubectl/kubectl-commands.ts';
 import type { ResourceKind } from '../../../src/kubernetes/client/resource-kind.ts';
@@ -26,17 +25,12 @@ import {
   type PolicySpec,
   pveCluster,
 } from '../lab/lab-objects.ts';
-import { startDirectSimulator } from '../simulator/direct-reads.ts';
 import { commandClock } from '../virtual-time/command-clock.ts';
-import { type OperatorRun, startOperatorRun } from '../virtual-time/operator-run.ts';
-import { passTime } from '../virtual-time/pass-time.ts';
-import { createTraffic } from '../virtual-time/traffic.ts';
-import { createVirtualClock } from '../virtual-time/virtual-clock.ts';
+import type { OperatorRun } from '../virtual-time/operator-run.ts';
+import { MONDAY_NOON, openOperatorWorld } from '../virtual-time/operator-world.ts';
 
 export const NAMESPACE = 'proxmox';
 
-/** Monday at noon. */
-const START = Date.UTC(2026, 0, 5, 12);
 /** A command that waits sleeps at least this long, so that it sends fewer requests. */
 const MIN_WAIT_MS = 16_000;
 const MAX_COMMAND_MS = 2 * 3_600_000;
@@ -46,32 +40,18 @@ export type AdviceWorld = Awaited<ReturnType<typeof openAdviceWorld>>;
 
 /** Starts a simulated cluster in virtual time. */
 export async function openSite(scenario: ScenarioDocument) {
-  const clock = createVirtualClock(START);
-  const traffic = createTraffic();
-  const started: Simulator[] = [];
-
-  async function start(options: Partial<SimulatorOptions>): Promise<Simulator> {
-    const simulator = await startDirectSimulator({ scenario, clock: traffic.serverClock(clock), ...options });
-    started.push(simulator);
-    return simulator;
-  }
-
-  let current = await start({});
+  const world = await openOperatorWorld({ scenario, startTime: MONDAY_NOON });
+  let current = world.simulator;
   return {
-    clock,
-    traffic,
+    ...world,
     simulator: () => current,
-    /** Advances time until `done`, for at most `milliseconds`, and returns whether `done` was reached. */
-    pass: (milliseconds: number, done?: () => boolean) => passTime(clock, traffic, milliseconds, done),
-    /** Starts a further cluster on the same clock. */
-    startAnother: (other: ScenarioDocument) => start({ scenario: other }),
     /** Starts the cluster anew on its port, with other certificates. */
     async restartWith(changes: Partial<ClusterIdentity>): Promise<void> {
       await current.stop();
-      current = await start({ port: current.port, identity: { ...current.identity, ...changes } });
-    },
-    async close(): Promise<void> {
-      for (const simulator of started) await simulator.stop();
+      current = await world.addSimulator({
+        port: current.port,
+        identity: { ...current.identity, ...changes },
+      });
     },
   };
 }
@@ -82,7 +62,7 @@ export async function openSite(scenario: ScenarioDocument) {
  */
 export async function openAdviceWorld(scenario: ScenarioDocument, hasElection = false) {
   const site = await openSite(scenario);
-  const { clock, traffic } = site;
+  const { clock } = site;
   const api = createFakeApiClient();
   const user = withAdmission(api, clock);
   let operator: OperatorRun | undefined;
@@ -110,8 +90,7 @@ export async function openAdviceWorld(scenario: ScenarioDocument, hasElection = 
 
   function startOperator(): void {
     const election = { lease: named('pve-cslb-operator'), identity: `operator-${clock.now()}` };
-    const options = { client: api, clock, traffic, namespace: NAMESPACE, random: () => 0.5 };
-    operator = startOperatorRun({ ...options, ...(hasElection && { election }) });
+    operator = site.addOperator({ client: api, namespace: NAMESPACE, ...(hasElection && { election }) });
   }
 
   function pass(milliseconds: number, done = () => false): Promise<boolean> {
@@ -159,7 +138,6 @@ export async function openAdviceWorld(scenario: ScenarioDocument, hasElection = 
 
     async close(): Promise<void> {
       operator?.kill();
-      await site.pass(60_000, () => !operator || operator.ended() !== undefined);
       await site.close();
     },
   };

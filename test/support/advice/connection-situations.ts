@@ -150,7 +150,7 @@ export const changedCluster = operatorSituation(
     policy: { migration: { concurrency: { total: 1 } } },
     async provoke(world) {
       await world.pass(5_000);
-      await pointAt(world, await world.startAnother(proxmoxDocument('other')));
+      await pointAt(world, await world.addSimulator({ scenario: proxmoxDocument('other') }));
     },
     withinMinutes: 3,
   },

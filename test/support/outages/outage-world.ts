@@ -9,37 +9,10 @@ import { OPERATOR_TOKEN, skewedCluster } from '../lab/balance-scenario.ts';
 import { authority, CREDENTIALS_TYPE, stateOf } from '../lab/lab-objects.ts';
 import { policySpec } from '../policies/policy-spec.ts';
 import { startDirectSimulator } from '../simulator/direct-reads.ts';
-import { type OperatorRun, startOperatorRun } from '../virtual-time/operator-run.ts';
-import { passTime } from '../virtual-time/pass-time.ts';
-import { createTraffic } from '../virtual-time/traffic.ts';
-import { createVirtualClock, type VirtualClock } from '../virtual-time/virtual-clock.ts';
+import type { OperatorRun } from '../virtual-time/operator-run.ts';
+import { openOperatorWorld } from '../virtual-time/operator-world.ts';
 
-/**
- * An operator with one PveCluster and one policy, both called `lab`, in simulated time. The API server is in
- * memory. The Proxmox cluster is simulated behind HTTPS, where requests can go wrong.
- */
-export interface OutageWorld {
-  readonly clock: VirtualClock;
-  readonly api: FakeApiClient;
-  readonly simulator: Simulator;
-  /** Returns a condition's status and reason, such as `True Succeeded`, or '' if it is absent. */
-  cluster(type: string): string;
-  policy(type: string): string;
-  status(): BalancePolicyStatus;
-  /**
-   * Advances time until `done`, for at most `milliseconds`. Returns the elapsed milliseconds, or undefined on
-   * timeout.
-   */
-  pass(milliseconds: number, done?: () => boolean): Promise<number | undefined>;
-  /** A new process takes the place of the operator. */
-  restartOperator(): void;
-  /**
-   * Serves another cluster with an untrusted certificate on the same port, until the returned function is
-   * called.
-   */
-  impersonate(): Promise<() => Promise<void>>;
-  close(): Promise<void>;
-}
+export type OutageWorld = Awaited<ReturnType<typeof openOutageWorld>>;
 
 export interface OutageWorldOptions {
   readonly seed?: number;
@@ -58,23 +31,25 @@ const NAMESPACE = 'lab';
 const KEY = `${NAMESPACE}/lab`;
 const TOKEN = { tokenId: OPERATOR_TOKEN.id, tokenSecret: OPERATOR_TOKEN.secret };
 
-export async function openOutageWorld(options: OutageWorldOptions = {}): Promise<OutageWorld> {
+/**
+ * Starts an operator with one PveCluster and one policy, both called `lab`, in simulated time. The API server is in
+ * memory. The Proxmox cluster is simulated behind HTTPS, where requests can go wrong.
+ */
+export async function openOutageWorld(options: OutageWorldOptions = {}) {
   const { seed = 1, scenario = skewedCluster('lab', { migrationBandwidth: '50Mi' }) } = options;
-  const clock = createVirtualClock();
-  const traffic = createTraffic();
   const api = createFakeApiClient();
   const simulate = options.readsDirectly ? startDirectSimulator : startSimulator;
-  const simulator = await simulate({ scenario, clock: traffic.serverClock(clock) });
+  const world = await openOperatorWorld({ scenario, simulate });
+  const { simulator, clock, traffic } = world;
   putObjects(api, simulator, options);
 
   function startOperator(): OperatorRun {
-    return startOperatorRun({
+    const { looksForNodes = false } = options;
+    return world.addOperator({
       client: api,
-      clock,
-      traffic,
       namespace: NAMESPACE,
       random: createRandom(seed),
-      looksForNodes: options.looksForNodes ?? false,
+      looksForNodes,
     });
   }
 
@@ -86,22 +61,18 @@ export async function openOutageWorld(options: OutageWorldOptions = {}): Promise
 
   let operator = startOperator();
   let unmask: (() => Promise<void>) | undefined;
-  const world: OutageWorld = {
-    clock,
+  return {
+    ...world,
     api,
-    simulator,
-    cluster: (type) => stateOf(read<StoredCluster>('PveCluster'), type),
-    policy: (type) => stateOf(read<StoredPolicy>('BalancePolicy'), type),
-    status: () => read<StoredPolicy>('BalancePolicy').status ?? {},
-    async pass(milliseconds, done) {
-      const start = clock.now();
-      const isDone = await passTime(clock, traffic, milliseconds, done);
-      return isDone || !done ? clock.now() - start : undefined;
-    },
+    /** Returns a condition's status and reason, such as `True Succeeded`, or '' if it is absent. */
+    cluster: (type: string) => stateOf(read<StoredCluster>('PveCluster'), type),
+    policy: (type: string) => stateOf(read<StoredPolicy>('BalancePolicy'), type),
+    status: (): BalancePolicyStatus => read<StoredPolicy>('BalancePolicy').status ?? {},
     restartOperator() {
       operator.kill();
       operator = startOperator();
     },
+    /** Serves another cluster with an untrusted certificate on the same port, until the returned function is called. */
     async impersonate() {
       const { port } = simulator;
       await simulator.setReachable(false);
@@ -115,12 +86,9 @@ export async function openOutageWorld(options: OutageWorldOptions = {}): Promise
     },
     async close() {
       await unmask?.();
-      operator.stop();
-      await world.pass(60_000, () => operator.ended() !== undefined);
-      await simulator.stop();
+      await world.close();
     },
   };
-  return world;
 }
 
 function putObjects(api: FakeApiClient, simulator: Simulator, options: OutageWorldOptions): void {

@@ -3,23 +3,12 @@ import type { ApiClient } from '../../../src/kubernetes/client/api-client.ts';
 import type { KubernetesObject } from '../../../src/kubernetes/client/kubernetes-object.ts';
 import { CONFIG_MAPS, SECRETS, type StoredCluster, type StoredPolicy } from '../../../src/resources/kinds.ts';
 import type { ControlPlane } from '../control-plane/control-plane.ts';
-import { startDirectSimulator } from '../simulator/direct-reads.ts';
-import { type OperatorRun, startOperatorRun } from '../virtual-time/operator-run.ts';
-import { passTime } from '../virtual-time/pass-time.ts';
-import { createTraffic } from '../virtual-time/traffic.ts';
-import { createVirtualClock } from '../virtual-time/virtual-clock.ts';
+import { openOperatorWorld } from '../virtual-time/operator-world.ts';
 import type { Release, Situation } from './release-folder.ts';
 import { fingerprintOf, quickCluster, renamed, startMigrations } from './resumed-cluster.ts';
 
 /** What a release left behind in one situation: its objects in a namespace, and its cluster. */
-export interface StoredWorld {
-  readonly simulator: Simulator;
-  /** Starts this checkout's operator. */
-  startOperator(): OperatorRun;
-  /** Advances time until `done`, for at most `milliseconds`. Returns whether `done` was reached. */
-  pass(milliseconds: number, done?: () => boolean): Promise<boolean>;
-  close(): Promise<void>;
-}
+export type StoredWorld = Awaited<ReturnType<typeof openStoredWorld>>;
 
 interface Place {
   readonly controlPlane: ControlPlane;
@@ -27,23 +16,16 @@ interface Place {
   readonly namespace: string;
 }
 
-const STOP_MS = 60_000;
 const never = new AbortController().signal;
 
 export async function openStoredWorld(
   { time, cluster, objects = [] }: Situation,
   crds: Release['crds'],
   { controlPlane, client, namespace }: Place,
-): Promise<StoredWorld> {
-  const clock = createVirtualClock(Date.parse(time));
-  const traffic = createTraffic();
-  const simulator = await startDirectSimulator({
-    scenario: quickCluster(cluster),
-    clock: traffic.serverClock(clock),
-  });
-  const operators: OperatorRun[] = [];
+) {
+  const world = await openOperatorWorld({ scenario: quickCluster(cluster), startTime: Date.parse(time) });
   const plurals = new Map(crds.map(({ spec }) => [spec.names.kind, spec.names.plural]));
-  const storedObjects = await onCluster(objects, simulator);
+  const storedObjects = await onCluster(objects, world.simulator);
   for (const { metadata, ...object } of storedObjects) {
     const stored = { ...object, metadata: { ...metadata, namespace } };
     const plural = plurals.get(object.kind);
@@ -53,19 +35,12 @@ export async function openStoredWorld(
       await client.create(kind, { ...object, metadata: { name: metadata.name, namespace } }, never);
     }
   }
-  const pass: StoredWorld['pass'] = (milliseconds, done) => passTime(clock, traffic, milliseconds, done);
   return {
-    simulator,
-    startOperator() {
-      const operator = startOperatorRun({ client, clock, traffic, namespace, random: () => 0.5 });
-      operators.push(operator);
-      return operator;
-    },
-    pass,
+    ...world,
+    /** Starts this checkout's operator. */
+    startOperator: () => world.addOperator({ client, namespace }),
     async close() {
-      for (const operator of operators) operator.stop();
-      await pass(STOP_MS, () => operators.every((operator) => operator.ended() !== undefined));
-      await simulator.stop();
+      await world.close();
       // The API server decodes all objects of a kind again whenever its CRD changes, and a full history is large.
       for (const { apiVersion, kind, metadata } of storedObjects.filter((each) => plurals.has(each.kind)))
         await controlPlane.api.delete(apiVersion, kind, namespace, metadata.name);

@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { createIdentity } from '../../../simulator/access/certificates.ts';
 import { systemUuid } from '../../../simulator/endpoints/guests/guest-config.ts';
 import type { ScenarioDocument } from '../../../simulator/scenario/document.ts';
-import type { Simulator } from '../../../simulator/simulator.ts';
+import type { Simulator, SimulatorOptions } from '../../../simulator/simulator.ts';
 import type { ApiClient } from '../../../src/kubernetes/client/api-client.ts';
 import type { KubernetesObject } from '../../../src/kubernetes/client/kubernetes-object.ts';
 import { type ResourceKind, resourcePath } from '../../../src/kubernetes/client/resource-kind.ts';
@@ -28,10 +28,10 @@ import {
 } from '../lab/lab-objects.ts';
 import { startDirectSimulator } from '../simulator/direct-reads.ts';
 import { startImpostor } from '../simulator/impostor.ts';
-import { type OperatorRun, startOperatorRun } from '../virtual-time/operator-run.ts';
-import { passTime } from '../virtual-time/pass-time.ts';
-import { createTraffic, type Traffic } from '../virtual-time/traffic.ts';
-import { createVirtualClock, type VirtualClock } from '../virtual-time/virtual-clock.ts';
+import type { OperatorRun } from '../virtual-time/operator-run.ts';
+import { MONDAY_NOON, openOperatorWorld } from '../virtual-time/operator-world.ts';
+import type { Traffic } from '../virtual-time/traffic.ts';
+import type { VirtualClock } from '../virtual-time/virtual-clock.ts';
 import type { ScenarioScript } from './document.ts';
 import { proxmoxDocument } from './proxmox-document.ts';
 
@@ -42,39 +42,13 @@ export interface StoredState {
 }
 
 /** Operator and cluster of one scenario, in this process and on one virtual clock. */
-export interface ScenarioWorld {
-  readonly clock: VirtualClock;
-  readonly namespace: string;
-  readonly client: ApiClient;
-  /** The clusters in order of creation. The PveClusters point to the last one. */
-  readonly simulators: readonly Simulator[];
-  readonly operators: readonly OperatorRun[];
-  /** The HTTP status with which the operators' writes are rejected, by kind. */
-  readonly refusals: Map<string, number>;
-  /** Every state that was stored, in its order. */
-  readonly states: readonly StoredState[];
-  simulator(): Simulator;
-  startOperator(): void;
-  replaceCluster(name: string): Promise<void>;
-  addPolicy(name: string, spec: PolicySpec): Promise<void>;
-  addMaintenance(name: string, spec: object): Promise<void>;
-  policy(name: string): Promise<StoredPolicy>;
-  patch(kind: ResourceKind, name: string, patch: object): Promise<void>;
-  delete(kind: ResourceKind, name: string): Promise<void>;
-  wipeStatus(policy: string): Promise<void>;
-  events(): Promise<readonly EventView[]>;
-  /** Advances time until `done`, for at most `milliseconds`. Returns whether `done` was reached. */
-  pass(milliseconds: number, done?: () => boolean): Promise<boolean>;
-  close(): Promise<void>;
-}
+export type ScenarioWorld = Awaited<ReturnType<typeof openScenarioWorld>>;
 
 export interface EventView extends KubernetesObject {
   readonly reason: string;
   readonly note: string;
 }
 
-const NOON = Date.UTC(2026, 0, 5, 12);
-const STOP_MS = 60_000;
 const never = new AbortController().signal;
 
 export async function openScenarioWorld(
@@ -92,24 +66,18 @@ export async function openScenarioWorld(
     /** The simulated cluster, in the place of the one that the file describes. */
     readonly document?: ScenarioDocument;
   },
-): Promise<ScenarioWorld> {
-  const clock = createVirtualClock(file.start === undefined ? NOON : Date.parse(file.start));
-  const traffic = createTraffic();
+) {
+  const startTime = file.start === undefined ? MONDAY_NOON : Date.parse(file.start);
+  const startForeign = async (options: SimulatorOptions) =>
+    startImpostor(options, (await createIdentity('lab', [], startTime)).authority);
+  const simulate = file.foreignCertificates ? startForeign : startDirectSimulator;
+  const base = await openOperatorWorld({ scenario: document, startTime, simulate });
+  const { clock, traffic } = base;
   const client = traffic.ofApi(admin);
   const observer = await observe(client, namespace, clock);
-  const simulators: Simulator[] = [];
   const operators: OperatorRun[] = [];
   const refusals = new Map<string, number>();
   const named = (name: string) => ({ name, namespace });
-
-  async function simulate(scenario: ScenarioDocument): Promise<Simulator> {
-    const options = { scenario, clock: traffic.serverClock(clock) };
-    const simulator = await (file.foreignCertificates
-      ? startImpostor(options, (await createIdentity('lab', [], clock.now())).authority)
-      : startDirectSimulator(options));
-    simulators.push(simulator);
-    return simulator;
-  }
 
   function adminApi(): ControlPlane['api'] {
     if (!controlPlane)
@@ -117,66 +85,59 @@ export async function openScenarioWorld(
     return controlPlane.api;
   }
 
-  function current(): Simulator {
-    const simulator = simulators.at(-1);
-    if (!simulator) throw new Error('There is no cluster yet.');
-    return simulator;
-  }
-
   async function addPolicy(name: string, spec: PolicySpec): Promise<void> {
     await client.create(BALANCE_POLICIES, balancePolicy(named(name), { interval: '30s', ...spec }), never);
   }
 
-  const world: ScenarioWorld = {
-    clock,
+  const world = {
+    ...base,
     namespace,
     client,
-    simulators,
     operators,
+    /** The HTTP status with which the operators' writes are rejected, by kind. */
     refusals,
+    /** Every state that was stored, in its order. */
     states: observer.states,
-    simulator: current,
+    /** Returns the latest cluster, to which the PveClusters point. */
+    simulator: () => base.simulators.at(-1) ?? base.simulator,
     startOperator() {
       const identity = `operator-${operators.length + 1}`;
       const election = file.leaderElection && { lease: named('pve-cslb-operator'), identity };
       operators.push(
-        startOperatorRun({
+        base.addOperator({
           client: withNodes(refusing(admin, refusals), file.kubernetesNodes),
           looksForNodes: file.kubernetesNodes !== undefined,
-          clock,
-          traffic,
           namespace,
-          random: () => 0.5,
           ...(election ? { election } : {}),
         }),
       );
     },
-    async replaceCluster(name) {
-      const simulator = await simulate(proxmoxDocument(name, file.proxmox));
+    async replaceCluster(name: string) {
+      const simulator = await base.addSimulator({ scenario: proxmoxDocument(name, file.proxmox) });
       await world.patch(CONFIG_MAPS, 'lab-ca', { data: { 'ca.crt': simulator.caCertificate } });
       await world.patch(PVE_CLUSTERS, 'lab', { spec: { endpoints: [simulator.url] } });
     },
-    async addPolicy(name, spec) {
+    async addPolicy(name: string, spec: PolicySpec) {
       await nextSecond();
       await addPolicy(name, spec);
     },
-    async addMaintenance(name, spec) {
+    async addMaintenance(name: string, spec: object) {
       await client.create(NODE_MAINTENANCES, nodeMaintenance(named(name), spec), never);
     },
-    async policy(name) {
+    async policy(name: string) {
       const policy = await client.get<StoredPolicy>(BALANCE_POLICIES, namespace, name, never);
       if (policy) return policy;
       throw new Error(`There is no policy '${name}'.`);
     },
-    async patch(kind, name, patch) {
+    async patch(kind: ResourceKind, name: string, patch: object) {
       await client.patch(kind, { namespace, name }, patch, never);
     },
-    async delete(kind, name) {
+    async delete(kind: ResourceKind, name: string) {
       await adminApi().delete(kind.apiVersion, kind.kind, namespace, name);
       await observer.deleted(kind.kind, name);
       await traffic.quiet();
     },
-    async wipeStatus(name) {
+    async wipeStatus(name: string) {
       await adminApi().call({
         method: 'PATCH',
         path: `${resourcePath(BALANCE_POLICIES, namespace, name)}/status`,
@@ -191,18 +152,13 @@ export async function openScenarioWorld(
       const { items } = await client.list<EventView>(EVENT_KIND, { namespace }, never);
       return items;
     },
-    pass: (milliseconds, done) => passTime(clock, traffic, milliseconds, done),
     async close() {
-      const running = operators.filter((operator) => operator.ended() === undefined);
-      for (const operator of running) operator.stop();
-      await world.pass(STOP_MS, () => running.every((operator) => operator.ended() !== undefined));
+      await base.close();
       observer.stop();
-      await Promise.all(simulators.map((simulator) => simulator.stop()));
     },
   };
 
-  const simulator = await simulate(document);
-  await createObjects(file, simulator, client, named, traffic);
+  await createObjects(file, base.simulator, client, named, traffic);
   for (const [index, [name, spec]] of Object.entries(file.policies ?? { lab: {} }).entries()) {
     if (index > 0) await nextSecond();
     await addPolicy(name, spec);
@@ -218,11 +174,7 @@ function refusing(client: ApiClient, refusals: ReadonlyMap<string, number>): Api
     if (status !== undefined) throw apiError(status);
   };
   return {
-    get: client.get,
-    list: client.list,
-    watch: client.watch,
-    may: client.may,
-    getDocument: client.getDocument,
+    ...client,
     async applyStatus(kind, ...call) {
       checked(kind);
       return await client.applyStatus(kind, ...call);
@@ -239,8 +191,6 @@ function refusing(client: ApiClient, refusals: ReadonlyMap<string, number>): Api
       checked(kind);
       return await client.patch(kind, ...call);
     },
-    delete: client.delete,
-    evict: client.evict,
   };
 }
 

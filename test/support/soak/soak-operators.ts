@@ -3,9 +3,8 @@ import type { ApiClient } from '../../../src/kubernetes/client/api-client.ts';
 import type { NamespacedName } from '../../../src/kubernetes/client/kubernetes-object.ts';
 import { isOperatorError } from '../../../src/lib/errors.ts';
 import { createRandom } from '../../../src/lib/random.ts';
-import { type OperatorRun, startOperatorRun } from '../virtual-time/operator-run.ts';
-import type { Traffic } from '../virtual-time/traffic.ts';
-import type { VirtualClock } from '../virtual-time/virtual-clock.ts';
+import type { OperatorRun } from '../virtual-time/operator-run.ts';
+import type { OperatorWorld } from '../virtual-time/operator-world.ts';
 import { type ApiFailureMode, type ApiLink, createApiLink } from './api-link.ts';
 import { NAMESPACE } from './soak-objects.ts';
 
@@ -17,16 +16,14 @@ export interface SoakOperators {
   trouble(trouble: ApiFailureMode, whose: 'All' | 'Leader'): () => void;
   /** Restarts the replicas that have exited. */
   tend(): void;
-  stop(): void;
-  ended(): boolean;
+  /** Ends all disruptions and pauses, so that the replicas can shut down. */
+  recover(): void;
   /** Returns the unexpected log lines and exits since the last call. */
   faults(): readonly string[];
 }
 
 export interface SoakOperatorsOptions {
   readonly client: ApiClient;
-  readonly clock: VirtualClock;
-  readonly traffic: Traffic;
   readonly seed: number;
   readonly checkpointConfigMap?: NamespacedName | undefined;
 }
@@ -35,19 +32,22 @@ const REPLICAS = 2;
 /** Slower than the defaults, so that 200 hours have fewer renewals to go through. */
 const TIMING = { leaseDurationMs: 60_000, renewDeadlineMs: 40_000, retryPeriodMs: 8_000 };
 
-export function createSoakOperators({ seed, ...options }: SoakOperatorsOptions): SoakOperators {
+export function createSoakOperators(
+  world: OperatorWorld,
+  { seed, ...options }: SoakOperatorsOptions,
+): SoakOperators {
   const random = createRandom(seed);
   const lease = { name: 'pve-cslb-operator', namespace: NAMESPACE };
   // There is one link per replica slot, so a restarted replica keeps its network conditions.
   const links: readonly ApiLink[] = Array.from({ length: REPLICAS }, () =>
-    createApiLink(options.clock, random),
+    createApiLink(world.clock, random),
   );
   let started = 0;
   const start = (_: unknown, place: number) => {
     started += 1;
     const over = (client: ApiClient) => links[place]?.over(client) ?? client;
     const election = { lease, identity: `operator-${started}`, timing: TIMING };
-    return startOperatorRun({ ...options, over, namespace: NAMESPACE, random, election });
+    return world.addOperator({ ...options, over, namespace: NAMESPACE, random, election });
   };
   let runs = Array.from({ length: REPLICAS }, start);
   const found: string[] = [];
@@ -84,12 +84,10 @@ export function createSoakOperators({ seed, ...options }: SoakOperatorsOptions):
         return start(undefined, place);
       });
     },
-    stop() {
+    recover() {
       for (const link of links) link.trouble = undefined;
       for (const run of runs) run.resume();
-      for (const run of runs) run.stop();
     },
-    ended: () => runs.every((run) => run.ended() !== undefined),
     faults() {
       for (const run of runs) collect(run);
       return found.splice(0);

@@ -3,10 +3,7 @@ import { createRandom } from '../../../src/lib/random.ts';
 import type { StoredPolicy } from '../../../src/resources/kinds.ts';
 import { createFakeApiClient, type FakeApiClient } from '../kubernetes/fake-api-client.ts';
 import { OPERATOR_TOKEN } from '../lab/balance-scenario.ts';
-import { startDirectSimulator } from '../simulator/direct-reads.ts';
-import { passTime } from '../virtual-time/pass-time.ts';
-import { createTraffic } from '../virtual-time/traffic.ts';
-import { createVirtualClock } from '../virtual-time/virtual-clock.ts';
+import { openOperatorWorld } from '../virtual-time/operator-world.ts';
 import { cslbPredictor } from './cslb-outlook.ts';
 import { movedWith } from './ha-oracle.ts';
 import { createHarmWatch } from './harm-watch.ts';
@@ -78,17 +75,16 @@ export async function soak({
   onRound,
 }: SoakOptions): Promise<SoakResult> {
   const random = createRandom(seed);
-  const clock = createVirtualClock();
-  const traffic = createTraffic();
   const api = createFakeApiClient();
   const document = soakCluster(random, seed, release, strategy);
-  const simulator = await startDirectSimulator({ scenario: document, clock: traffic.serverClock(clock) });
+  const base = await openOperatorWorld({ scenario: document });
+  const { clock, simulator } = base;
   const { cluster, control } = simulator;
   const objects = createSoakObjects(api, simulator, new Date(clock.now()).toISOString(), {
     strategy,
     random,
   });
-  const operators = createSoakOperators({ client: telling(api, look), clock, traffic, seed });
+  const operators = createSoakOperators(base, { client: telling(api, look), seed });
   const lookAhead = strategy === 'Cslb' ? cslbPredictor(document) : optimizePredictor(document);
   const tolerance = createToleranceOracle(lookAhead, COOLDOWN_MS);
   const quiet = createIdleOracle();
@@ -228,7 +224,7 @@ export async function soak({
   }
 
   const pass = (milliseconds: number, done: () => boolean = tend) =>
-    passTime(clock, traffic, Math.max(0, Math.ceil(milliseconds)), done);
+    base.pass(Math.max(0, Math.ceil(milliseconds)), done);
 
   function endWhatIsDue(now: number): void {
     for (const due of ends.filter(({ at }) => at <= now)) {
@@ -325,10 +321,9 @@ export async function soak({
       onRound?.(Math.round((clock.now() - begin) / HOUR_MS), [...broken]);
     }
   } finally {
-    operators.stop();
-    await pass(MINUTE_MS, () => operators.ended());
+    operators.recover();
+    await base.close();
     collect();
-    await simulator.stop();
   }
   const migrations = cluster.tasks().filter(isOurs).length;
   const { judged, acted } = tolerance;

@@ -38,7 +38,7 @@ export interface OperatorRunOptions {
   readonly clock: VirtualClock;
   readonly traffic: Traffic;
   readonly namespace: string;
-  readonly random: () => number;
+  readonly random?: () => number;
   /** Whether it looks for guests that are Kubernetes nodes. */
   readonly looksForNodes?: boolean;
   readonly checkpointConfigMap?: NamespacedName | undefined;
@@ -58,7 +58,7 @@ export function noOtherCluster(): never {
 }
 
 export function startOperatorRun(options: OperatorRunOptions): OperatorRun {
-  const { traffic, namespace, random, election, over = (client) => client } = options;
+  const { traffic, namespace, random = () => 0.5, election, over = (client) => client } = options;
   const clock = createPausableClock(options.clock);
   const failTest = createBugAlarm();
   const logger = createRecordingLogger(failTest);
