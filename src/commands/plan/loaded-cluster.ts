@@ -34,7 +34,7 @@ import { readServedStorages } from '../../proxmox/nodes/storage-servers.ts';
 import { datacenterOptions } from '../../proxmox/responses/cluster.ts';
 import { type GuestOnNode, guestPath } from '../../proxmox/responses/guest-responses.ts';
 import { parseProxmoxJson } from '../../proxmox/responses/parse-json.ts';
-import { type BoundReader, bind, type ProxmoxReader, unlessError } from '../../proxmox/responses/reader.ts';
+import { type BoundReader, bind, ifRecorded, type ProxmoxReader } from '../../proxmox/responses/reader.ts';
 import { createSnapshotReader } from '../../proxmox/snapshots/snapshot.ts';
 import type { CommandIo } from '../command.ts';
 import type { LiveCluster } from '../connection/live-cluster.ts';
@@ -229,7 +229,7 @@ async function readRebootFacts(reader: BoundReader, inventory: Inventory): Promi
   const { guests } = inventory.cluster;
   const [options, granted] = await Promise.all([
     reader.read(datacenterOptions, '/cluster/options'),
-    unlessError(readPermissions(reader), 'InvalidInput'),
+    ifRecorded(readPermissions(reader)),
   ]);
   const haOnReboot = haOnRebootOf(options.data);
   const known = new Map<string, Promise<NodeFitness>>();

@@ -1,7 +1,7 @@
 import type { Guest } from '../../balancing/model/cluster.ts';
 import type { TaskEntry } from '../responses/cluster.ts';
 import { guestPath } from '../responses/guest-responses.ts';
-import { type BoundReader, unlessError } from '../responses/reader.ts';
+import { type BoundReader, ifRecorded } from '../responses/reader.ts';
 import {
   hasWorked,
   isTooNew,
@@ -44,10 +44,7 @@ export async function readGuestPast(
     (await reader.read(usageRows, guestPath(guest, 'rrddata'), { timeframe, cf })).data;
   if (guest.type === 'qemu') return { kind: await readLastRun(guest, tasks, rowsOf('AVERAGE')) };
   if (guest.status === 'stopped') return await readStoppedContainer(guest, tasks, now, rowsOf('MAX'));
-  // Only a snapshot fails with this code.
-  return (
-    (await unlessError(readRunningContainer(now, rowsOf('MAX')), 'InvalidInput')) ?? { kind: 'Unrecorded' }
-  );
+  return (await ifRecorded(readRunningContainer(now, rowsOf('MAX')))) ?? { kind: 'Unrecorded' };
 }
 
 type ReadRows = (timeframe: Timeframe) => Promise<UsageRows>;

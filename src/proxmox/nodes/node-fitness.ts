@@ -8,7 +8,7 @@ import { volumesIn } from '../guests/volume-value.ts';
 import { readHaResources } from '../inventory/ha-rules.ts';
 import type { Inventory } from '../inventory/inventory.ts';
 import { guestPath } from '../responses/guest-responses.ts';
-import { apiPath, type BoundReader, ifReadable, unlessError } from '../responses/reader.ts';
+import { apiPath, type BoundReader, ifReadable, ifRecorded, unlessError } from '../responses/reader.ts';
 import { readPendingSdn } from './pending-sdn.ts';
 import { readUnfinishedPackages } from './reboot.ts';
 import type { HaOnReboot } from './shutdown-impact.ts';
@@ -72,7 +72,7 @@ export async function readFitness(reader: BoundReader, question: FitnessQuestion
   const [pending, packages, servedStorages, recoveredGuests] = await Promise.all([
     network,
     // A snapshot does not record packages.
-    unlessError(readUnfinishedPackages(reader, node), 'InvalidInput'),
+    ifRecorded(readUnfinishedPackages(reader, node)),
     readStorageUsers(reader, question),
     readRecoveredGuests(reader, question),
   ]);

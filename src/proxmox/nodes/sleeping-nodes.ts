@@ -4,7 +4,7 @@ import { DAY_MS } from '../../lib/duration.ts';
 import { isOperatorError } from '../../lib/errors.ts';
 import { asPhrase } from '../../lib/text/sentence.ts';
 import type { TaskEntry } from '../responses/cluster.ts';
-import { type BoundReader, ifReadable, orError, unlessError } from '../responses/reader.ts';
+import { type BoundReader, ifReadable, ifRecorded, orError } from '../responses/reader.ts';
 import { isShutdownTask } from '../tasks/power-tasks.ts';
 import { readWeekOfTasks } from '../tasks/week-of-tasks.ts';
 
@@ -55,7 +55,7 @@ export function createSleepReader() {
       const cached = known.get(node.name);
       if (cached && cached.time > bootTimeOf(node)) return cached.periods;
       // A snapshot of an earlier release lacks this response.
-      const tasks = await unlessError(readWeekOfTasks(node.name, proxmoxTime, reader), 'InvalidInput');
+      const tasks = await ifRecorded(readWeekOfTasks(node.name, proxmoxTime, reader));
       const periods = offPeriodsIn(tasks ?? [], bootTimeOf(node));
       known.set(node.name, { time: proxmoxTime, periods });
       return periods;

@@ -6,7 +6,7 @@ import { isRecent } from '../../lib/clock.ts';
 import { fieldsOf } from '../../lib/fields.ts';
 import type { Inventory } from '../inventory/inventory.ts';
 import { isSet } from '../responses/lenient.ts';
-import { apiPath, type BoundReader, toReading, unlessError } from '../responses/reader.ts';
+import { apiPath, type BoundReader, ifRecorded, toReading, unlessError } from '../responses/reader.ts';
 import { ANYTHING, type Infer, list, object, record, text } from '../responses/schema.ts';
 import { readInterface } from './node-services.ts';
 
@@ -97,15 +97,15 @@ const ADDRESS_FIELD = /^(?:address6?|cidr6?|ring\d_addr)$/;
 
 async function readAddresses(reader: BoundReader, node: string): Promise<readonly string[]> {
   // A snapshot of an earlier release may lack any of these responses.
-  const ifRecorded = <T>(read: Promise<T>) => unlessError(read, 'NotImplemented', 'InvalidInput');
+  const ifAvailable = <T>(read: Promise<T>) => unlessError(ifRecorded(read), 'NotImplemented');
   const [listed, members] = await Promise.all([
-    ifRecorded(reader.read(entries, apiPath('nodes', node, 'network'))),
-    ifRecorded(reader.read(entries, '/cluster/config/nodes')),
+    ifAvailable(reader.read(entries, apiPath('nodes', node, 'network'))),
+    ifAvailable(reader.read(entries, '/cluster/config/nodes')),
   ]);
   const interfaces = listed?.data ?? [];
   const seesBridges = interfaces.some(({ type }) => type === 'bridge' || type === 'OVSBridge');
   const hidden = await Promise.all(
-    (seesBridges ? [] : USUAL_BRIDGES).map((name) => ifRecorded(readInterface(reader, node, name))),
+    (seesBridges ? [] : USUAL_BRIDGES).map((name) => ifAvailable(readInterface(reader, node, name))),
   );
   const member = members?.data.find((each) => each.node === node);
   return [...interfaces, ...hidden, member]

@@ -1,6 +1,6 @@
 import type { X509Certificate } from 'node:crypto';
 import type { Reading } from '../../balancing/outage/outage.ts';
-import { type ErrorCode, isOperatorError, type OperatorError } from '../../lib/errors.ts';
+import { type ErrorCode, isOperatorError, OperatorError } from '../../lib/errors.ts';
 import { isLocalOrForbidden } from '../../lib/local-error.ts';
 import { asPhrase } from '../../lib/text/sentence.ts';
 import type { MemoryAccount } from './memory-budget.ts';
@@ -84,6 +84,14 @@ export async function unlessError<T>(
     if (!isOperatorError(error, ...codes)) throw error;
     return undefined;
   }
+}
+
+/** Marks a response that a snapshot lacks. The code alone does not tell, because Proxmox and SSH use the same codes. */
+export class UnrecordedError extends OperatorError {}
+
+/** Returns the result of a read, or undefined if a snapshot lacks one of its responses. */
+export function ifRecorded<T>(read: Promise<T>): Promise<T | undefined> {
+  return read.catch((error) => (error instanceof UnrecordedError ? undefined : Promise.reject(error)));
 }
 
 /** Returns the result of an optional read, or the `OperatorError` with which it failed. */

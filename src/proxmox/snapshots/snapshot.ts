@@ -2,7 +2,7 @@ import { OperatorError } from '../../lib/errors.ts';
 import { fieldsOf, listOf } from '../../lib/fields.ts';
 import { REQUEST_FAILURES } from '../client/client-observer.ts';
 import { ProxmoxError } from '../client/proxmox-error.ts';
-import type { ProxmoxReader, Query } from '../responses/reader.ts';
+import { type ProxmoxReader, type Query, UnrecordedError } from '../responses/reader.ts';
 import {
   ANYTHING,
   describeMismatch,
@@ -96,7 +96,7 @@ export function createSnapshotReader(json: unknown, defaultTime = 0): SnapshotRe
     // implemented.
     const hasGroups = path === '/cluster/ha/rules' && Object.hasOwn(responses, '/cluster/ha/groups');
     if (hasGroups || OPTIONAL_PATH.test(path)) {
-      throw new OperatorError('NotImplemented', `The snapshot has no response to GET ${path}.`);
+      throw new UnrecordedError('NotImplemented', `The snapshot has no response to GET ${path}.`);
     }
     const data =
       path === '/cluster/status'
@@ -105,7 +105,7 @@ export function createSnapshotReader(json: unknown, defaultTime = 0): SnapshotRe
     if (data === undefined) {
       const present = Object.keys(responses).filter((key) => key.startsWith('/')).length;
       const message = `The snapshot has no response to GET ${path} (it has ${present} others). Record it again with \`cslb snapshot\`.`;
-      throw new OperatorError('InvalidInput', message);
+      throw new UnrecordedError('InvalidInput', message);
     }
     if (!GUEST_PATH.test(path)) assumed.add(path);
     return { data, proxmoxTime };

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import type { Guest } from '../../../../src/balancing/model/cluster.ts';
 import { OperatorError } from '../../../../src/lib/errors.ts';
 import { createDormancyCache } from '../../../../src/proxmox/loads/dormant-guests.ts';
-import { bind, type Query } from '../../../../src/proxmox/responses/reader.ts';
+import { bind, type Query, UnrecordedError } from '../../../../src/proxmox/responses/reader.ts';
 import { absentNode, cluster, gib, guest, node } from '../../../support/balancing/cluster-model.ts';
 
 const NOW = 1_800_000_000;
@@ -70,9 +70,10 @@ function cacheWith({ version = 9, ageSeconds = 30 * DAY, usedGib = {}, tasks = [
 const RUNNING = guest(100, 'pve1', { type: 'lxc', memoryBytes: gib(1), memoryMaxBytes: gib(16) });
 const STOPPED = { ...RUNNING, status: 'stopped' };
 const STOPPED_VM: Guest = { ...STOPPED, type: 'qemu' };
-const failing = (code: 'ServerError' | 'InvalidInput' | 'NodeUnreachable', pattern = /./) => ({
+const failing = (code: 'ServerError' | 'NodeUnreachable', pattern = /./) => ({
   failure: (path: string) => (pattern.test(path) ? new OperatorError(code, 'It fails.') : undefined),
 });
+const UNRECORDED = { failure: () => new UnrecordedError('InvalidInput', 'It is missing.') };
 const run = (seconds: number, status = 'OK'): Past => ({
   tasks: [
     ['vzstart', 3 * DAY],
@@ -99,7 +100,7 @@ describe("a guest's need for room", () => {
     ['New', 'a running container without any row', RUNNING, { ageSeconds: 0 }],
     ['New', 'a running container whose rows show no use yet', RUNNING, {}],
     ['Unread', 'a running container whose rows cannot be read', RUNNING, failing('ServerError')],
-    ['Configured', 'a running container that a snapshot has no rows of', RUNNING, failing('InvalidInput')],
+    ['Configured', 'a running container that a snapshot has no rows of', RUNNING, UNRECORDED],
     ['9 GiB', 'a stopped container with that peak', STOPPED, { usedGib: { week: 9 } }],
     [
       '9 GiB',

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { OperatorError } from '../../../../src/lib/errors.ts';
 import { createSleepReader } from '../../../../src/proxmox/nodes/sleeping-nodes.ts';
-import { bind } from '../../../../src/proxmox/responses/reader.ts';
+import { bind, UnrecordedError } from '../../../../src/proxmox/responses/reader.ts';
 import { cluster, guest, node } from '../../../support/balancing/cluster-model.ts';
 
 const NOW = 1_800_000_000;
@@ -21,7 +21,7 @@ interface Site {
   readonly isReset?: boolean;
   /** How many hours ago root has stopped all guests. */
   readonly bulkStops?: readonly number[];
-  readonly failures?: Readonly<Record<string, 'ServerError' | 'InvalidInput'>>;
+  readonly failures?: Readonly<Record<string, 'ServerError' | 'InvalidInput' | 'Unrecorded'>>;
 }
 
 /** Returns a reader for the nodes pve1 and pve2, and the nodes whose tasks it has asked for. */
@@ -39,6 +39,7 @@ function readerFor(site: Site) {
   async function get(path: string) {
     const name = path.split('/')[2] ?? '';
     asked.push(name);
+    if (failures[name] === 'Unrecorded') throw new UnrecordedError('InvalidInput', 'It is missing.');
     if (failures[name]) throw new OperatorError(failures[name], 'It fails.');
     const task = (type: string, hoursAgo: number) => {
       const upid = `UPID:${name}:00000001:00000001:00000001:${type}::${user}:`;
@@ -122,7 +123,8 @@ describe('the sleeping nodes', () => {
       [],
       { outages: { pve2: [[1.1, 1]] }, bulkStops: [10, 34, 58, 82] },
     ],
-    ['a snapshot without tasks', [], { outages, failures: { pve2: 'InvalidInput' } }],
+    ['a snapshot without tasks', [], { outages, failures: { pve2: 'Unrecorded' } }],
+    ['a host that SSH cannot resolve', ['pve2 Unread'], { outages, failures: { pve2: 'InvalidInput' } }],
   ];
   for (const [situation, expected, site] of cases) {
     it(`are ${expected.join(' and ') || 'none'} for ${situation}`, async () => {
