@@ -96,8 +96,8 @@ function memoryBudget(
   };
 }
 
-/** Sums an amount over the guests that are on each node or migrating to it. Of an unreadable guest, only the bytes are known. */
-function committedByNode(
+/** Sums an amount over the guests that are on each node or migrating to it. Of an unreadable guest, only the bytes are known. @public */
+export function committedByNode(
   index: ClusterIndex,
   amountOf: (guest: Guest) => number,
   ifUnreadable: (bytes: number) => number,

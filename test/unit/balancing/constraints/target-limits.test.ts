@@ -1,10 +1,11 @@
 import { expect } from 'chai';
 import {
+  isBudgetLimit,
   type MovePurpose,
   TARGET_LIMITS,
   type TargetLimit,
 } from '../../../../src/balancing/constraints/target-limits.ts';
-import type { Guest } from '../../../../src/balancing/model/cluster.ts';
+import type { Cluster, Guest } from '../../../../src/balancing/model/cluster.ts';
 import { gib } from '../../../support/balancing/cluster-model.ts';
 import { ballast, planWith, steadyNodes, vm } from '../../../support/balancing/steady-nodes.ts';
 
@@ -30,9 +31,14 @@ const TARGETS: Record<TargetLimit, Situation> = {
   StoppedRoom: [[ballast(200, 10), vm(201, 0, 0, { status: 'stopped', memoryMaxBytes: gib(85) })]],
 };
 
-function moves(strategy: string, [source, wish]: Situation, [target, limit]: Situation): boolean {
+function moves(
+  strategy: string,
+  [source, wish]: Situation,
+  [target, limit]: Situation,
+  incoming: Cluster['incoming'] = [],
+): boolean {
   const roomFacts = { hostBytes: new Map(), dormantVmids: new Set<number>() };
-  const cluster = steadyNodes([MOVED, ...source, ...target], { roomFacts });
+  const cluster = steadyNodes([MOVED, ...source, ...target], { roomFacts, incoming });
   return planWith(cluster, { strategy, placement: { ...wish, ...limit } }).moves.length > 0;
 }
 
@@ -52,6 +58,17 @@ for (const strategy of ['Cslb', 'Optimize']) {
         it(`${isAllowed ? 'allow' : 'refuse'} a move for ${purpose} that exceeds ${limit}`, () =>
           expect(moves(strategy, source, target)).to.equal(isAllowed));
       }
+    }
+
+    for (const [limit, [guests, placement = {}]] of Object.entries(TARGETS)) {
+      if (!isBudgetLimit(limit as TargetLimit)) continue;
+      it(`count the guests that are migrating to the target against ${limit}`, () => {
+        const onPve3 = guests.map((guest) => ({ ...guest, node: 'pve3' }));
+        const target: Situation = [[{ ...ballast(299, 1), cpuCount: 1 }, ...onPve3], placement];
+        const incoming = guests.map(({ vmid, memoryBytes }) => ({ vmid, node: 'pve2', bytes: memoryBytes }));
+        expect(moves(strategy, SOURCES.Balance, target)).to.equal(true);
+        expect(moves(strategy, SOURCES.Balance, target, incoming)).to.equal(false);
+      });
     }
   });
 }
