@@ -1,4 +1,4 @@
-import { findCondition } from '../../api/condition-updates.ts';
+import { type ConditionUpdate, findCondition } from '../../api/condition-updates.ts';
 import type { MaintainedNode, NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
 import { MAINTENANCE_LIMITS } from '../../api/generated/status-limits.ts';
 import { rebootsNodes } from '../../api/maintenance-actions.ts';
@@ -38,23 +38,23 @@ export async function recordEarlyBoot(
   const { uptimeSeconds = 0 } = cluster.nodes.find(({ name }) => name === node.name) ?? {};
   const bootTime = listedBootTime(uptimeSeconds, proxmoxTime) ?? proxmoxTime;
   // If the node's tasks cannot be read, each guest that ran at the preview counts, unless it runs now.
-  const found =
-    (await ifNodeResponds(readLeftDown(context, node.name, { guests, running, since }))) ??
-    (bootTime > since ? running : []);
+  const presumedDown = bootTime > since ? running : [];
+  const leftDown = await ifNodeResponds(readLeftDown(context, node.name, { guests, running, since }));
+  const found = leftDown ?? presumedDown;
   if (found.length > 0) await reportInterruptedGuests(context, inventory, found);
 }
 
 /** Like `recordEarlyBoot`, for all nodes that await their turn or have had it. It asks only nodes that have booted since. */
 export async function recordOutsideBoots(context: MaintenanceContext, inventory: Inventory): Promise<void> {
   const { record, clock } = context;
-  const { nodes = [] } = record.status;
-  for (const node of nodes.filter(
-    ({ state, doneTime }) => state === 'Waiting' || (state === 'Done' && doneTime !== undefined),
-  )) {
+  for (const node of record.status.nodes ?? []) {
+    const hasHadTurn = node.state === 'Done' && node.doneTime !== undefined;
+    if (node.state !== 'Waiting' && !hasHadTurn) continue;
     const { uptimeSeconds } = inventory.cluster.nodes.find(({ name }) => name === node.name) ?? {};
     const startTime = bootsCountFrom(record.status, node);
-    if (uptimeSeconds && startTime !== undefined && uptimeSeconds * 1_000 < clock.now() - startTime)
-      await recordEarlyBoot(context, node, inventory);
+    if (!uptimeSeconds || startTime === undefined) continue;
+    const hasBootedSince = uptimeSeconds * 1_000 < clock.now() - startTime;
+    if (hasBootedSince) await recordEarlyBoot(context, node, inventory);
   }
 }
 
@@ -65,7 +65,8 @@ export async function recordOutsideBoots(context: MaintenanceContext, inventory:
 function bootsCountFrom(status: NodeMaintenanceStatus, node: MaintainedNode): number | undefined {
   const complete = findCondition(status.conditions, 'Complete')?.status;
   // The condition is Unknown while the cluster cannot be reached, as when a user reboots the endpoint's node.
-  if (complete === 'True' || (complete === 'Unknown' && isRoundOver(status))) return undefined;
+  const isBetweenRounds = complete === 'True' || (complete === 'Unknown' && isRoundOver(status));
+  if (isBetweenRounds) return undefined;
   return Math.max(Date.parse(node.since), Date.parse(status.roundTime ?? node.since));
 }
 
@@ -83,13 +84,10 @@ async function readLeftDown(
   const restarts = await proxmox.readRestarts(stopped, signal);
   const stateOf = ({ vmid }: Pick<Guest, 'vmid'>) => restarts.get(vmid)?.kind;
   // Just after its boot, the node has yet to start the guests that have `onboot`.
-  const queued = await proxmox.startingWithNode(
-    interrupted.filter((guest) => stateOf(guest) === 'Starting'),
-    signal,
-  );
-  return interrupted
-    .filter((guest) => stateOf(guest) !== 'LeftAlone' && !queued.includes(guest.vmid))
-    .map(({ vmid }) => vmid);
+  const starting = interrupted.filter((guest) => stateOf(guest) === 'Starting');
+  const queued = await proxmox.startingWithNode(starting, signal);
+  const down = interrupted.filter((guest) => stateOf(guest) !== 'LeftAlone' && !queued.includes(guest.vmid));
+  return down.map(({ vmid }) => vmid);
 }
 
 /**
@@ -114,25 +112,18 @@ export async function reportInterruptedGuests(
     .filter(({ vmid }) => known.includes(vmid) || found.includes(vmid))
     .sort(ascending(({ vmid }) => vmid));
   const down = listed.filter((guest) => guest.status !== 'running' || isStale(guest));
-  const guests = down.filter((guest) => !isStale(guest));
-  const message = [
-    'A boot outside this maintenance has stopped guests.',
-    ...describeGuestsDownByNode(down, { guests }),
-  ].join(' ');
-  const interrupted = unique(
-    [...down, ...cluster.unreadable.filter(({ vmid }) => known.includes(vmid))].map(({ vmid }) => vmid),
+  const descriptions = describeGuestsDownByNode(down, { guests: down.filter((guest) => !isStale(guest)) });
+  const message = ['A boot outside this maintenance has stopped guests.', ...descriptions].join(' ');
+  const unreadable = cluster.unreadable.filter(({ vmid }) => known.includes(vmid));
+  const vmids = unique([...down, ...unreadable].map(({ vmid }) => vmid));
+  const interrupted = vmids.slice(0, MAINTENANCE_LIMITS.interrupted);
+  const condition: ConditionUpdate =
+    down.length === 0
+      ? { type: 'GuestsInterrupted', status: 'Absent' }
+      : { type: 'GuestsInterrupted', status: 'True', reason: 'NodeUnavailable', message };
+  await record.storeConditions([condition], ({ interrupted: _, ...status }) =>
+    interrupted.length === 0 ? status : { ...status, interrupted },
   );
-  const type = 'GuestsInterrupted';
-  await record.storeConditions(
-    [
-      down.length === 0
-        ? { type, status: 'Absent' }
-        : { type, status: 'True', reason: 'NodeUnavailable', message },
-    ],
-    ({ interrupted: _, ...status }) =>
-      interrupted.length === 0
-        ? status
-        : { ...status, interrupted: interrupted.slice(0, MAINTENANCE_LIMITS.interrupted) },
-  );
-  if (down.some(({ vmid }) => !known.includes(vmid))) announce.leftDown(message);
+  const hasNewGuest = down.some(({ vmid }) => !known.includes(vmid));
+  if (hasNewGuest) announce.leftDown(message);
 }

@@ -31,6 +31,8 @@ import {
   type StayingGroup,
 } from './obstacles.ts';
 
+const needsRepair = ({ unmet }: Plan) => unmet.before > 0;
+
 /**
  * Explains a plan that no candidate remedy helps. What is left are the nodes' capacity, rules that
  * cannot be repaired, and guests whose sizes allow no better placement.
@@ -48,7 +50,8 @@ export function explainDeadEnd(
   const saturation = explainSaturation(plan);
   if (saturation) return saturation;
   const obstacle = findObstacle(stuck, freed);
-  if (obstacle && obstacle[0].block !== 'NoRoom') return explainObstacle(obstacle, stuck);
+  const lacksOnlyRoom = obstacle?.[0].block === 'NoRoom';
+  if (obstacle && !lacksOnlyRoom) return explainObstacle(obstacle, stuck);
   const foreign = explainForeignNode(stuck);
   if (foreign) return foreign;
   const [dominant, ...alsoDominant] = describeDominance(plan, optimize);
@@ -60,7 +63,7 @@ export function explainDeadEnd(
   const [absent] = absentNodes(stuck);
   // The size of an absent node is unknown, so its return has no trial plan and may not be enough.
   if (absent) return advise(`Bring ${absent} back into service, or add ${addition}.`);
-  if (!obstacle && plan.unmet.before > 0) return advise('Change the rules or drainNodes, or add a node.');
+  if (!obstacle && needsRepair(plan)) return advise('Change the rules or drainNodes, or add a node.');
   if (!obstacle) return advise(acceptance ?? `Add ${addition}.`);
   const isNearlyEven = acceptance && optimize?.result.kind === 'Balanced';
   if (isNearlyEven) return advise(`${acceptance} Otherwise, add ${addition}.`);
@@ -68,34 +71,34 @@ export function explainDeadEnd(
 }
 
 /** Explains an imbalance by what saturates a node. A lack of memory or a broken rule matters more. */
-function explainSaturation({ saturations = [], fullNodes, unmet }: Plan): Impasse | undefined {
-  const [first] = saturations;
-  if (!first || unmet.before > 0 || fullNodes.some(({ resource }) => resource === 'memory')) return undefined;
+function explainSaturation(plan: Plan): Impasse | undefined {
+  const [first, ...others] = plan.saturations ?? [];
+  const lacksMemory = plan.fullNodes.some(({ resource }) => resource === 'memory');
+  if (!first || needsRepair(plan) || lacksMemory) return undefined;
   const action = first.guest
     ? `Add CPUs to ${first.node} or set a CPU limit for guest ${first.guest.vmid}`
     : `Run \`top\` on ${first.node} to find the cause`;
-  return {
-    cause: saturations.map(describeSaturation).join(' '),
-    remedy: `${action}, unless that load will pass.`,
-  };
+  const cause = [first, ...others].map(describeSaturation).join(' ');
+  return { cause, remedy: `${action}, unless that load will pass.` };
 }
 
-/** Returns the guests whose reason explains the dead end best: those on a drained or else a full node, and of these the most. */
+/** Returns the guests whose reason explains the dead end best: a drained node counts first, then a full node, then the largest group. */
 function findObstacle(stuck: StuckPlan, freed: readonly Plan[]): StayingGroup | undefined {
   const { plan, cluster, settings } = stuck;
   // More room does not free a guest that a device or a rule binds, so only its own node can be enlarged.
-  const bound = plan.unmet.before > 0 ? [] : findBoundGuests(cluster, settings);
+  const bound = needsRepair(plan) ? [] : findBoundGuests(cluster, settings);
   const fixed = new Set(bound.filter(({ needed }) => needed.length === 0).map(({ vmid }) => vmid));
   const isRelevant = ({ vmid, block }: SkippedGuest) =>
     block !== 'Excluded' && !IDLE_REASONS.includes(block) && !fixed.has(vmid);
   const lacking = plan.skipped.filter(({ block }) => isAboutCapacity(block) && !isAboutBudget(block));
   const isOnFullNode = ([{ node }]: StayingGroup) => Number(plan.fullNodes.some(({ name }) => name === node));
+  const isOnDrainedNode = ([{ node }]: StayingGroup) => Number(isDrained(node, settings.placement));
   return [lacking, ...freed.map(({ skipped }) => skipped)]
     .flatMap((staying) => groupStaying(staying.filter(isRelevant)))
     .filter((group) => isToBlame(group, stuck))
     .sort(descending(({ length }) => length))
     .sort(descending(isOnFullNode))
-    .sort(descending(([{ node }]) => Number(isDrained(node, settings.placement))))[0];
+    .sort(descending(isOnDrainedNode))[0];
 }
 
 /** Explains an imbalance by a quiet node of another architecture. A full node or a broken rule matters more. */
@@ -106,12 +109,9 @@ function explainForeignNode({ plan, cluster, settings }: StuckPlan): Impasse | u
   const [sources, others] = partition(open.sort(byName), ({ name }) => busy.includes(name));
   const [source] = sources;
   const foreign = source && others.find(({ stats }) => architectureMismatch(source.stats, stats));
-  return (
-    foreign && {
-      cause: `Guests of ${source.name} cannot run on ${foreign.name}, whose architecture is ${foreign.stats.architecture}.`,
-      remedy: `Add ${foreign.name} to the exclusions, so that its load does not count.`,
-    }
-  );
+  if (!foreign) return undefined;
+  const cause = `Guests of ${source.name} cannot run on ${foreign.name}, whose architecture is ${foreign.stats.architecture}.`;
+  return { cause, remedy: `Add ${foreign.name} to the exclusions, so that its load does not count.` };
 }
 
 /**
@@ -129,7 +129,7 @@ function describeDominance(plan: Plan, optimize = plan): readonly string[] {
 /** Whether guests explain the dead end. They do not if they cause little load, or run on a quiet node. */
 function isToBlame(group: StayingGroup, stuck: StuckPlan): boolean {
   const [{ block, node }] = group;
-  if (isAboutCapacity(block) || stuck.plan.unmet.before > 0) return true;
+  if (isAboutCapacity(block) || needsRepair(stuck.plan)) return true;
   // A trial plan without the rules has gained nothing, and only another architecture keeps a freed guest.
   if (isAboutRules(block) || block === 'CpuIncompatible') return false;
   return busyNodes(stuck).includes(node) && loadShareOf(group, stuck.cluster) >= DECISIVE_LOAD_SHARE;
@@ -139,7 +139,8 @@ function isToBlame(group: StayingGroup, stuck: StuckPlan): boolean {
 function describeAcceptance({ plan, settings }: StuckPlan, optimize: Plan | undefined): string | undefined {
   if (hasUrgentNeed(plan) || (optimize?.fullNodes.length ?? 0) > 0) return undefined;
   // The tolerance ends at 100 %, which the imbalance of Cslb may exceed.
-  if ((plan.imbalance.value ?? 0) < 1) return 'To accept this, raise the tolerance above the imbalance.';
+  const isTolerable = (plan.imbalance.value ?? 0) < 1;
+  if (isTolerable) return 'To accept this, raise the tolerance above the imbalance.';
   if (optimize?.imbalance.value === undefined || optimize.imbalance.value >= 1) return undefined;
   const percent = Math.floor(optimize.imbalance.value * 100) + 1;
   const tolerance = optimize.result.kind === 'Balanced' ? '' : `, with a tolerance of ${percent}%`;
