@@ -17,12 +17,8 @@ describe('on nodes that are too full to empty', function () {
       );
       expect(code, text).to.equal(0);
       expect(text).to.include('202 media has moved to pve3').and.include('202 media has moved to pve2');
-      expect(
-        full
-          .simulator()
-          .cluster.guests()
-          .find(({ vmid }) => vmid === 202)?.node,
-      ).to.equal('pve2');
+      const guests = full.simulator().cluster.guests();
+      expect(guests.find(({ vmid }) => vmid === 202)?.node).to.equal('pve2');
     } finally {
       await full.close();
     }

@@ -12,6 +12,8 @@ import { openRebootWorld, type RebootWorld } from '../../support/maintenance/reb
 const HOUR_MS = 3_600_000;
 const MOVES = { migration: { containers: 'Restart', localDisks: true } };
 const REBOOT = { ...MOVES, action: 'Reboot', onlyIf: 'Always', guestsThatCannotMove: 'Shutdown' };
+const LACK_OF_MEMORY =
+  'the other nodes lack memory (2.8Gi on pve1) to take all guests without getting too full (see relieveAbove)';
 
 describe('on three nodes that are too full to empty, a maintenance', function () {
   this.timeout(600_000);
@@ -19,8 +21,8 @@ describe('on three nodes that are too full to empty, a maintenance', function ()
   let world: RebootWorld;
   afterEach(() => world.close());
 
-  /** Returns what `cslb plan` prints for a maintenance of pve3, with every run of white space as one space. */
-  async function planOf(spec: object, placement: object = {}): Promise<string> {
+  /** Returns the preview that `cslb plan` prints for a maintenance of pve3: its rows by label, and its blockers. */
+  async function planOf(spec: object, placement: object = {}) {
     world = await openRebootWorld(FULL_WITH_DATABASE, { spec: { suspend: true } });
     await world.pass(60_000);
     const manifest = (kind: string, own: object) =>
@@ -37,29 +39,40 @@ describe('on three nodes that are too full to empty, a maintenance', function ()
     const { env, clock } = openLiveLab(world.simulator, labs.folder, world.clock, OPERATOR_TOKEN);
     const file = labs.save('objects.yaml', objects.join('---\n'));
     const { stdout, stderr } = await runCslb(['plan', '--policy', file], { env, clock: clock() });
-    return (stdout + stderr).replaceAll(/\s+/g, ' ');
+    const text = (stdout + stderr).replaceAll(/\n {4,}/g, ' ');
+    const rows = [...text.matchAll(/^ {3}(\w.*?) {2,}(.*)$/gm)].map(([, label, value]) => [label, value]);
+    return { text, rows: Object.fromEntries(rows), blockers: text.match(/(?<=^ {2}- ).*/gm) };
   }
 
+  const preview = () => world.maintenance().status?.preview;
   const tasksOf = (...types: readonly string[]) =>
     world.simulator.cluster.tasks().filter(({ type }) => types.includes(type));
 
   it("previews one shutdown with its cause, and the targets' resulting memory usage", async () => {
-    expect(await planOf(REBOOT)).to.match(
-      /migrate live 106 metrics \(copies \d+Gi\) restart 208 dns \(copies \d+Gi, down for about \dm\) shut down 206 db reason 206 db: the other nodes lack memory \(\d\.\dGi on pve\d\) to take all guests without getting too full \(see relieveAbove\)\. fills memory pve\d to 8\d\.\d%/,
-    );
+    const { rows } = await planOf(REBOOT);
+    expect(Object.entries(rows)).to.deep.equal([
+      ['migrate live', '106 metrics (copies 32Gi)'],
+      ['restart', '208 dns (copies 32Gi, down for about 6m)'],
+      ['shut down', '206 db'],
+      ['reason', `206 db: ${LACK_OF_MEMORY}.`],
+      ['fills memory', 'pve2 to 86.3%, pve1 to 85.6%'],
+    ]);
   });
 
   it('previews a drain as blocked by one guest, states the missing memory, and blames no guest that fits', async () => {
-    expect(await planOf({ ...MOVES, action: 'Drain' })).to.match(
-      /cannot leave 206 db fills [^:]* Blocked: - 206 db on pve3: the other nodes lack memory \(\d\.\dGi on pve\d\) [^:]*; shutting down 206 db would end that\. → /,
-    );
+    const { text, rows, blockers } = await planOf({ ...MOVES, action: 'Drain' });
+    expect(rows).to.include({ 'cannot leave': '206 db' }).and.not.have.property('reason');
+    expect(rows).to.have.property('fills memory');
+    expect(blockers).to.deep.equal([
+      `206 db on pve3: ${LACK_OF_MEMORY}; shutting down 206 db would end that.`,
+    ]);
+    expect(text).to.include('Blocked:').and.include('→ Shut guests down.');
   });
 
   it("previews the targets' memory usage above 90 %, and no blocker, with overfill: Allow", async () => {
-    const text = await planOf({ ...MOVES, action: 'Drain' }, { overfill: 'Allow' });
-    expect(text)
-      .to.match(/fills memory pve\d to 9\d\.\d%/)
-      .and.not.include('Blocked');
+    const { text, rows } = await planOf({ ...MOVES, action: 'Drain' }, { overfill: 'Allow' });
+    expect(rows['fills memory']).to.equal('pve2 to 95.6%, pve1 to 91.9%');
+    expect(text).to.not.include('Blocked');
   });
 
   it('shuts down the VM that the preview announced, even if a container would suffice after the load has dropped', async () => {
@@ -74,27 +87,22 @@ describe('on three nodes that are too full to empty, a maintenance', function ()
       spec: { ...REBOOT, nodes: ['pve3'], migration: { ...MOVES.migration, concurrency: { total: 1 } } },
     });
     await world.pass(HOUR_MS, () => tasksOf('vzmigrate').length > 0);
-    const announced = world
-      .maintenance()
-      .status?.preview?.guests.filter(({ outcome }) => outcome === 'Shutdown');
+    const announced = preview()?.guests.filter(({ outcome }) => outcome === 'Shutdown');
     expect(announced?.map(({ vmid }) => vmid)).to.deep.equal([106]);
 
     world.operators.leader()?.kill();
     world.simulator.control.setGuestStatus(150, 'stopped');
     expect(await world.pass(HOUR_MS, world.isComplete)).to.equal(true);
-    expect(
-      tasksOf('qmshutdown', 'vzshutdown')
-        .filter(({ node }) => node === 'pve3')
-        .map(({ vmid }) => vmid),
-    ).to.deep.equal([106]);
+    const shutDown = tasksOf('qmshutdown', 'vzshutdown').filter(({ node }) => node === 'pve3');
+    expect(shutDown.map(({ vmid }) => vmid)).to.deep.equal([106]);
   });
 
   it('reports the missing privilege VM.PowerMgmt in its preview if guestsThatMayShutDown is set', async () => {
     const privileges = MAINTENANCE_PRIVILEGES.filter((name) => name !== 'VM.PowerMgmt');
     const spec = { nodes: ['pve1'], onlyIf: 'Always', guestsThatMayShutDown: [100] };
     world = await openRebootWorld(ordinaryCluster([vm(100, 'pve1', 4)], {}, privileges), { spec });
-    await world.pass(HOUR_MS, () => world.maintenance().status?.preview !== undefined);
-    expect(world.maintenance().status?.preview?.blockers[0]?.message).to.include('VM.PowerMgmt');
+    await world.pass(HOUR_MS, () => preview() !== undefined);
+    expect(preview()?.blockers[0]?.message).to.include('VM.PowerMgmt');
   });
 
   for (const [title, scenario, nodes, tier] of [
@@ -104,8 +112,8 @@ describe('on three nodes that are too full to empty, a maintenance', function ()
     it(`shuts down exactly the guests of its preview when it reboots ${title}, although the operator restarts after each migration${tier}`, async () => {
       const spec = { ...REBOOT, nodes };
       world = await openRebootWorld(scenario, { spec: { ...spec, suspend: true } });
-      await world.pass(HOUR_MS, () => world.maintenance().status?.preview !== undefined);
-      const { guests = [], blockers } = world.maintenance().status?.preview ?? {};
+      await world.pass(HOUR_MS, () => preview() !== undefined);
+      const { guests = [], blockers } = preview() ?? {};
       expect(blockers).to.deep.equal([]);
 
       world.maintain({ clusterRef: { name: 'soak' }, ...spec });

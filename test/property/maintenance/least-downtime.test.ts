@@ -99,13 +99,8 @@ function canPlace([first, ...rest]: readonly Leaver[], room: RoomCase['room']): 
   return room.some((target) => {
     const left = { ...target, memory: target.memory - first.memory, disk: target.disk - first.disk };
     const fits = first.targets.includes(target.name) && left.memory >= 0 && left.disk >= 0;
-    return (
-      fits &&
-      canPlace(
-        rest,
-        room.map((each) => (each === target ? left : each)),
-      )
-    );
+    const remaining = room.map((each) => (each === target ? left : each));
+    return fits && canPlace(rest, remaining);
   });
 }
 
@@ -114,13 +109,8 @@ function fewestShutdowns({ leavers, room, named }: RoomCase): number {
   const sizes = Array.from({ length: 2 ** leavers.length }, (_, bits) => {
     const down = leavers.filter((_each, at) => bits & (1 << at));
     const isAllowed = down.every(({ kind, vmid }) => kind !== 'Vm' || named.includes(vmid));
-    return isAllowed &&
-      canPlace(
-        leavers.filter((each) => !down.includes(each)),
-        room,
-      )
-      ? down.length
-      : Number.POSITIVE_INFINITY;
+    const movers = leavers.filter((each) => !down.includes(each));
+    return isAllowed && canPlace(movers, room) ? down.length : Number.POSITIVE_INFINITY;
   });
   return Math.min(...sizes);
 }
@@ -146,14 +136,9 @@ describe('on nearly full nodes, a reboot', () => {
       expect(down.length + movers.length + stuck.length, label).to.equal(leavers.length);
       for (const { name, memory, disk } of room) {
         const arriving = movers.filter(({ vmid }) => targetsOf(drain.plan.migrations).get(vmid) === name);
-        expect(
-          sumBy(arriving, (each) => each.memory),
-          label,
-        ).to.be.at.most(memory);
-        expect(
-          sumBy(arriving, (each) => each.disk),
-          label,
-        ).to.be.at.most(disk);
+        const used = (resource: 'memory' | 'disk') => sumBy(arriving, (each) => each[resource]);
+        expect(used('memory'), label).to.be.at.most(memory);
+        expect(used('disk'), label).to.be.at.most(disk);
       }
       for (const leaver of leavers.filter((each) => !movers.includes(each)))
         expect(canPlace([...movers, leaver], room), `${label}: ${leaver.vmid} fits`).to.equal(false);

@@ -14,6 +14,8 @@ import {
 } from '../../../support/maintenance/tight-cluster.ts';
 
 const ha = haService();
+const LACK_OF_MEMORY =
+  'the other nodes lack memory (3Gi on pve3) to take all guests without getting too full (see relieveAbove)';
 
 describe('when not all guests fit on the other nodes, a reboot', () => {
   const mixed = withRoom([2, 9], [localVm(106, 7), container(206, 5), container(208, 0.2)]);
@@ -21,9 +23,7 @@ describe('when not all guests fit on the other nodes, a reboot', () => {
   it('shuts down one container and moves the other guests, after only two runs of the planner', async () => {
     const { shutDown, shutDownReasons, plans } = await decidedDrain(mixed, { spec: SHUTDOWN });
     expect({ shutDown, plans }).to.deep.equal({ shutDown: [206], plans: 2 });
-    expect(shutDownReasons.get(206)).to.equal(
-      'the other nodes lack memory (3Gi on pve3) to take all guests without getting too full (see relieveAbove)',
-    );
+    expect(shutDownReasons.get(206)).to.equal(LACK_OF_MEMORY);
   });
 
   it('shuts down the guest that the preview announced, even if shutting down another guest would also suffice', async () => {
@@ -57,7 +57,7 @@ describe('when not all guests fit on the other nodes, a reboot', () => {
 
   it('is blocked, and names the container to shut down, if guestsThatCannotMove does not allow shutdowns', async () => {
     expect((await outcomeOf(mixed, { spec: MOVES })).stuck).to.deep.equal([
-      '206 ShutDownGuests: the other nodes lack memory (3Gi on pve3) to take all guests without getting too full (see relieveAbove); shutting down 206 ct-206 would end that',
+      `206 ShutDownGuests: ${LACK_OF_MEMORY}; shutting down 206 ct-206 would end that`,
     ]);
   });
 
@@ -207,9 +207,7 @@ describe('when not all guests fit on the other nodes, a drain', () => {
     expect(await outcomeOf(withRoom([2, 9], guests), { spec: DRAIN })).to.deep.equal({
       down: [],
       moved: [106, 107, 208],
-      stuck: [
-        '206 FreeCapacity: the other nodes lack memory (3Gi on pve3) to take all guests without getting too full (see relieveAbove); shutting down 206 ct-206 would end that',
-      ],
+      stuck: [`206 FreeCapacity: ${LACK_OF_MEMORY}; shutting down 206 ct-206 would end that`],
     });
   });
 
