@@ -1,7 +1,11 @@
 import { makePlan } from '../../src/balancing/planner.ts';
 import { systemClock } from '../../src/lib/clock.ts';
 import { silentLogger } from '../../src/lib/logger.ts';
-import { commandPlanning, type Planning, planMigrations } from '../../src/migrations/plan/plan-migrations.ts';
+import {
+  commandPlanning,
+  type Planning,
+  planAroundBackups,
+} from '../../src/migrations/plan/plan-migrations.ts';
 import { NO_HISTORY } from '../../src/migrations/plan/planning-input.ts';
 import type { Planner } from '../../src/plan-worker/planner.ts';
 import { NO_BACKUPS } from '../../src/proxmox/guests/backup-schedule.ts';
@@ -43,12 +47,12 @@ export async function scoreRecordedCase(shared: RecordedCase): Promise<Score> {
     readFailoverFacts: () => Promise.reject(new Error(`${shared.name} has no failover facts.`)),
   };
   // There is no timeout, so that results do not depend on the machine.
-  const planner: Planner = { makePlan: async (cluster, settings) => makePlan(cluster, settings) };
+  const planner: Planner = { compute: async (cluster, settings) => makePlan(cluster, settings) };
   const planning = commandPlanning(
     { proxmox, clock: systemClock, logger: silentLogger, signal: new AbortController().signal },
     planner,
   );
-  const { plan } = await planMigrations(planning, {
+  const { plan } = await planAroundBackups(planning, {
     inventory: { ...shared.inventory, cluster: shared.cluster },
     settings: shared.settings,
     history: NO_HISTORY,

@@ -109,7 +109,7 @@ async function startOperator(
       startMigration: async () => ({ kind: 'Accepted', upid: 'UPID:replay', proxmoxTime: clock.now() }),
     },
   });
-  const planner: Planner = { makePlan: async (given, settings) => makePlan(given, settings) };
+  const planner: Planner = { compute: async (given, settings) => makePlan(given, settings) };
   return {
     cycle: { ...context, planning: operatorPlanning(context, planner, 'bench') },
     probe: () => loads.observe(cluster.loadsAt(minute()), clock.now(), signal),

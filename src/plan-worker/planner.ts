@@ -6,7 +6,7 @@ import { cpuTimeLimit, PLANNING_CPU_MS } from './planning-time.ts';
 /** Makes all plans of this process. Callers need not know which thread makes a plan. */
 export interface Planner {
   /** Makes a plan. Rejects with the signal's reason if the signal is aborted first. */
-  makePlan(cluster: Cluster, settings: BalanceSettings, request: PlanningTurn): Promise<Plan>;
+  compute(cluster: Cluster, settings: BalanceSettings, request: PlanningTurn): Promise<Plan>;
 }
 
 export interface PlanningTurn {
@@ -22,7 +22,7 @@ export interface PlanningTurn {
  */
 export function createBlockingPlanner(onSearching?: () => void): Planner {
   return {
-    async makePlan(cluster, settings, { signal }) {
+    async compute(cluster, settings, { signal }) {
       signal.throwIfAborted();
       const isOutOfTime = cpuTimeLimit(PLANNING_CPU_MS);
       return makePlan(cluster, settings, (fraction) => {

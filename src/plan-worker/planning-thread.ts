@@ -33,7 +33,7 @@ export async function startPlanningThread(heapMib: number = THREAD_HEAP_MIB) {
   await response.promise;
   return {
     /** Makes one plan at a time. Throws `PlanningFailed` if the thread runs out of memory or exits. */
-    async makePlan(task: Task): Promise<Plan> {
+    async compute(task: Task): Promise<Plan> {
       if (hasEnded) throw threadExitedError();
       response = Promise.withResolvers();
       worker.postMessage(task);

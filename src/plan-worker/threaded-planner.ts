@@ -63,10 +63,10 @@ export function createThreadedPlanner(options: ThreadedPlannerOptions): Planner 
   ): Promise<Plan> {
     idle.abort();
     const started = await ensureThread();
-    if (!started) return await blockingPlanner.makePlan(cluster, settings, { tenant: '', signal });
+    if (!started) return await blockingPlanner.compute(cluster, settings, { tenant: '', signal });
     const removeListener = whenAborted(signal, endThread);
     try {
-      return await started.makePlan({ cluster, settings });
+      return await started.compute({ cluster, settings });
     } catch (error) {
       endThread();
       throw error;
@@ -78,7 +78,7 @@ export function createThreadedPlanner(options: ThreadedPlannerOptions): Planner 
   }
 
   return {
-    async makePlan(cluster, settings, { tenant, signal }) {
+    async compute(cluster, settings, { tenant, signal }) {
       signal.throwIfAborted();
       return (
         planInline(cluster, settings) ??

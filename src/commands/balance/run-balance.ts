@@ -238,10 +238,10 @@ export function standaloneContext(
   /** The node on which a maintenance worked when the cluster was last read. */
   let lockedNode: LockedNode | undefined;
   const planner: Planner = {
-    async makePlan(cluster, settings, ...rest) {
+    async compute(cluster, settings, ...rest) {
       rejectMisspelledExclusions(cluster, settings.exclusions);
       run.onNearMisses?.(misspelledExclusions(cluster, settings.exclusions));
-      return createBlockingPlanner(run.onSearching).makePlan(cluster, settings, ...rest);
+      return createBlockingPlanner(run.onSearching).compute(cluster, settings, ...rest);
     },
   };
   return {

@@ -9,7 +9,7 @@ import type { MigrationContext, RecordChange } from '../../migrations/migration-
 import type { MigrationScratch } from '../../migrations/migration-scratch.ts';
 import { adoptUntrackedMigrations } from '../../migrations/outcome/adoption.ts';
 import { statisticsDelayMs } from '../../migrations/outcome/settled-statistics.ts';
-import { type LivePlan, operatorPlanning, planMigrations } from '../../migrations/plan/plan-migrations.ts';
+import { type LivePlan, operatorPlanning, planAroundBackups } from '../../migrations/plan/plan-migrations.ts';
 import { historyOf, type PlanSettings } from '../../migrations/plan/planning-input.ts';
 import { liveCooldowns, MAX_COOLDOWNS } from '../../migrations/record/cooldowns.ts';
 import { untrackedMigrations, untrackedWait } from '../../migrations/record/in-flight.ts';
@@ -152,7 +152,7 @@ async function planWithHistory(
   const { migrations, planner, host } = context;
   const history = historyOf(migrations.record.status, migrations.others(), 'Maintenance');
   const cooldowns = history.cooldowns.filter(({ failures }) => failures > 0);
-  return await planMigrations(operatorPlanning(migrations, planner, host.tenant ?? ''), {
+  return await planAroundBackups(operatorPlanning(migrations, planner, host.tenant ?? ''), {
     inventory,
     settings,
     history: { ...history, cooldowns, departures: [] },

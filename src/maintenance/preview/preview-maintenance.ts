@@ -17,7 +17,7 @@ import { predictAfterRun } from '../../balancing/prediction/predicted-cluster.ts
 import { type ClusterIndex, indexCluster } from '../../balancing/rules/cluster-index.ts';
 import { ascending, descending, indexBy, unique } from '../../lib/collections.ts';
 import { formatPercent } from '../../lib/percent.ts';
-import { type LivePlan, type Planning, planMigrations } from '../../migrations/plan/plan-migrations.ts';
+import { type LivePlan, type Planning, planAroundBackups } from '../../migrations/plan/plan-migrations.ts';
 import { NO_HISTORY, type PlanSettings } from '../../migrations/plan/planning-input.ts';
 import type { Displacement } from '../../migrations/record/migration-record.ts';
 import { earliestOpenTime, windowProblem } from '../../policy/windows.ts';
@@ -159,7 +159,7 @@ async function previewNode(
   const examine = (guest: Guest) => planning.proxmox.examineGuest(guest, planning.signal);
   const cluster = await withLeaversExamined(asked, before.cluster, examine);
   const planIn = (known: Cluster, settings: PlanSettings, displaced: readonly Displacement[]) =>
-    planMigrations(planning, {
+    planAroundBackups(planning, {
       inventory: { ...inventory, cluster: known },
       settings,
       history: { ...NO_HISTORY, displaced },

@@ -12,7 +12,7 @@ import { orAborted, withTimeout } from '../../lib/abort.ts';
 import { descending } from '../../lib/collections.ts';
 import type { ProxmoxCluster } from '../../proxmox/proxmox-cluster.ts';
 import type { MigrationContext } from '../migration-context.ts';
-import { type ExaminedPlanOptions, makeExaminedPlan } from './examined-plan.ts';
+import { type ExaminedPlanOptions, planAndExamine } from './examined-plan.ts';
 
 /**
  * An examination is a read of one guest's configuration and migration preconditions. If a guest affects the
@@ -50,7 +50,7 @@ interface CachedPlanOptions extends Omit<ExaminedPlanOptions, 'examine'> {
  * Makes a plan from the cached examinations, and returns it together with all examinations that were used.
  * Guests that affect the plan are read again, so that stale data neither causes nor prevents a migration.
  */
-export async function makeCachedPlan(
+export async function planWithCache(
   context: ExaminationSource,
   { proxmoxTime, isRequested, isForecast, ...options }: CachedPlanOptions,
 ): Promise<{ readonly plan: Plan; readonly examinations: ReadonlyMap<number, GuestExamination> }> {
@@ -119,7 +119,7 @@ export async function makeCachedPlan(
   const minAgeMs = isRequested ? 0 : maxAgeMs;
   for (let replans = 0; ; replans += 1) {
     const known = withExaminations(cluster, examinations);
-    const plan = await makeExaminedPlan({ ...options, cluster: known, examine });
+    const plan = await planAndExamine({ ...options, cluster: known, examine });
     const targets = targetsOf(plan.migrations);
     const decisive = replans < MAX_REPLANS ? decisiveGuests(plan, cluster, settings, examinations) : [];
     const staying = decisive.filter(({ vmid }) => !targets.has(vmid));

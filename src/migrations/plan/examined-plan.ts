@@ -16,7 +16,7 @@ export interface ExaminationBudget {
   readonly maxGuests: number;
   /**
    * If earlier evaluations ran out of budget, holds their examinations of guests that could not move. Reusing
-   * them lets the next evaluation spend its budget on other guests. `makeExaminedPlan` updates this map in
+   * them lets the next evaluation spend its budget on other guests. `planAndExamine` updates this map in
    * place, and clears it once an evaluation finishes within the budget.
    */
   readonly carriedOver: Map<number, GuestExamination>;
@@ -29,8 +29,8 @@ export function unlimitedBudget(): ExaminationBudget {
 export interface ExaminedPlanOptions {
   readonly cluster: Cluster;
   readonly examine: (guest: Guest) => Promise<GuestExamination>;
-  readonly makePlan: (cluster: Cluster) => Promise<Plan>;
-  /** The settings that `makePlan` uses. */
+  readonly compute: (cluster: Cluster) => Promise<Plan>;
+  /** The settings that `compute` uses. */
   readonly settings: BalanceSettings;
   readonly budget: ExaminationBudget;
 }
@@ -38,10 +38,10 @@ export interface ExaminedPlanOptions {
 /**
  * Makes a plan and examines each guest that the plan moves. If the results invalidate the plan, plans again.
  * This repeats until every guest to be moved has been examined or the budget is used up. If most guests
- * invalidate their plan, others are read ahead. Errors from `examine` and `makePlan` propagate.
+ * invalidate their plan, others are read ahead. Errors from `examine` and `compute` propagate.
  */
-export async function makeExaminedPlan(options: ExaminedPlanOptions): Promise<Plan> {
-  const { cluster, examine, makePlan, settings, budget } = options;
+export async function planAndExamine(options: ExaminedPlanOptions): Promise<Plan> {
+  const { cluster, examine, compute, settings, budget } = options;
   const examinations = new Map(budget.carriedOver);
   budget.carriedOver.clear();
   let known = withExaminations(cluster, examinations);
@@ -61,7 +61,7 @@ export async function makeExaminedPlan(options: ExaminedPlanOptions): Promise<Pl
   await examineAll(known.guests.filter(isNeeded).slice(0, remaining));
   const tally = { planned: 0, refuting: 0, readAhead: 0 };
   for (;;) {
-    const plan = await makePlan(known);
+    const plan = await compute(known);
     const unexamined = unexaminedOf(plan, known);
     if (unexamined.length === 0) {
       const last = unexaminedOfTrials(plan, known).slice(0, remaining);
@@ -81,7 +81,7 @@ export async function makeExaminedPlan(options: ExaminedPlanOptions): Promise<Pl
       await examineAll(ahead);
       continue;
     }
-    const found = await makePlan(withUnexaminedBlocked(known, budget.maxGuests));
+    const found = await compute(withUnexaminedBlocked(known, budget.maxGuests));
     for (const { vmid } of found.skipped) {
       const examination = examinations.get(vmid);
       if (examination) budget.carriedOver.set(vmid, examination);

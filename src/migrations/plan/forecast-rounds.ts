@@ -1,6 +1,6 @@
 import { withExaminations } from '../../balancing/model/cluster.ts';
 import type { Plan } from '../../balancing/model/plan.ts';
-import { makeCachedPlan } from './cached-plan.ts';
+import { planWithCache } from './cached-plan.ts';
 import { examinationsOf } from './examine-guests.ts';
 import type { LivePlan, Planning } from './plan-migrations.ts';
 import type { PlanRequest } from './planning-input.ts';
@@ -17,9 +17,9 @@ export async function forecastRounds(
 ): Promise<Plan> {
   if (settings.strategy !== 'Cslb' || settings.repeatsRounds || plan.migrations.length === 0) return plan;
   const room = roomOnDemand(planning, inventory);
-  const { plan: whole } = await makeCachedPlan(planning, {
+  const { plan: whole } = await planWithCache(planning, {
     cluster: withExaminations(clusterWithCooldowns, examinationsOf(cluster.guests)),
-    makePlan: (known) => room.makePlan(known, { ...settings, repeatsRounds: true, firstRound: plan }),
+    compute: (known) => room.planWithKeptRoom(known, { ...settings, repeatsRounds: true, firstRound: plan }),
     settings,
     budget: { ...planning.budget, carriedOver: new Map() },
     proxmoxTime: inventory.proxmoxTime,

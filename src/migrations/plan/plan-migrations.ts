@@ -21,7 +21,7 @@ import type { MigrationContext } from '../migration-context.ts';
 import { movedGuests } from '../record/companions.ts';
 import { cooldownEndTimes } from '../record/cooldowns.ts';
 import { type BackupWait, findBackupWait, withDueBackupsOf } from './backup-wait.ts';
-import { type ExaminationSource, makeCachedPlan } from './cached-plan.ts';
+import { type ExaminationSource, planWithCache } from './cached-plan.ts';
 import { examineIfFew, MAX_EXAMINATIONS } from './examine-guests.ts';
 import { type ExaminationBudget, unlimitedBudget } from './examined-plan.ts';
 import type { HistorySource } from './history-source.ts';
@@ -39,7 +39,7 @@ export interface Planning extends ExaminationSource {
   readonly historySource?: HistorySource;
   readonly budget: ExaminationBudget;
   readonly logger: Logger;
-  makePlan(cluster: Cluster, settings: BalanceSettings): Promise<Plan>;
+  compute(cluster: Cluster, settings: BalanceSettings): Promise<Plan>;
   /** Examines the guests that no plan has needed, so that advice knows why they stay. It may leave some out. */
   examineOthers(guests: readonly Guest[]): Promise<ReadonlyMap<number, GuestExamination>>;
 }
@@ -54,12 +54,12 @@ export function commandPlanning(
   planner: Planner,
   tenant = '',
 ): Planning {
-  const makePlan: Planning['makePlan'] = (cluster, settings) =>
-    planner.makePlan(cluster, settings, { tenant, signal });
+  const compute: Planning['compute'] = (cluster, settings) =>
+    planner.compute(cluster, settings, { tenant, signal });
   const examineOthers: Planning['examineOthers'] = (guests) =>
     examineIfFew(guests, (guest) => proxmox.examineGuest(guest, signal));
   const budget = unlimitedBudget();
-  return { proxmox, clock, logger, signal, makePlan, examineOthers, loads: 'Current', budget };
+  return { proxmox, clock, logger, signal, compute, examineOthers, loads: 'Current', budget };
 }
 
 /** Returns how the operator plans for a BalancePolicy or a NodeMaintenance in the namespace `tenant`. */
@@ -91,17 +91,17 @@ export interface LivePlan {
 }
 
 /**
- * Makes a plan. Every plan that is shown or executed comes from here. Without quorum, the plan has no
- * migrations, because Proxmox would reject them.
+ * Makes a plan that meets no backup job. Every plan that is shown or executed comes from here. Without quorum, the
+ * plan has no migrations, because Proxmox would reject them.
  *
  * @param makeExamined Decides which guests are read for the plan.
  */
-export async function planMigrations(
+export async function planAroundBackups(
   planning: Planning,
   request: PlanRequest,
-  makeExamined = makeCachedPlan,
+  makeExamined = planWithCache,
 ): Promise<LivePlan> {
-  const first = await planOnce(planning, request, makeExamined, (cluster) => cluster);
+  const first = await planWithCooldowns(planning, request, makeExamined, (cluster) => cluster);
   const plans = { latest: first.plan.migrations, waiting: request.waitingMigrations ?? [] };
   if (request.followsBackups || plans.latest.length + plans.waiting.length === 0) return first;
   const { proxmox, signal } = planning;
@@ -109,14 +109,17 @@ export async function planMigrations(
   const schedule = await ifReadable(proxmox.readBackupSchedule(signal), signal);
   const wait = schedule && findBackupWait(plans, first, schedule);
   if (wait === undefined) return first;
-  return { ...(await planOnce(planning, request, makeExamined, wait.mark)), awaitedBackup: wait.backup };
+  return {
+    ...(await planWithCooldowns(planning, request, makeExamined, wait.mark)),
+    awaitedBackup: wait.backup,
+  };
 }
 
 /** @param markBackups Marks the guests that wait for a backup job, whenever further guests have been examined. */
-async function planOnce(
+async function planWithCooldowns(
   planning: Planning,
   request: PlanRequest,
-  makeExamined: typeof makeCachedPlan,
+  makeExamined: typeof planWithCache,
   markBackups: BackupWait['mark'],
 ): Promise<LivePlan> {
   const { loads, budget, clock } = planning;
@@ -137,8 +140,8 @@ async function planOnce(
   const startCooldownEnds = startCooldownEndTimes(starts, now);
   const clusterWithCooldowns = markStartCooldowns(markCooldowns(cluster, cooldownEnds), startCooldownEnds);
   const room = roomOnDemand(planning, inventory);
-  const makePlan = (wanted: Cluster) => room.makePlan(markBackups(wanted), settings);
-  const unexamined = { cluster: clusterWithCooldowns, proxmoxTime, isRequested, makePlan, settings, budget };
+  const compute = (wanted: Cluster) => room.planWithKeptRoom(markBackups(wanted), settings);
+  const unexamined = { cluster: clusterWithCooldowns, proxmoxTime, isRequested, compute, settings, budget };
   const { plan, examinations } = await makeExamined(planning, unexamined);
   const examined = withExaminations(cluster, examinations);
   const cooldownEndOf = (vmid: number) =>
@@ -146,7 +149,7 @@ async function planOnce(
   const hasCooldowns = cluster.guests.some(({ vmid }) => cooldownEndOf(vmid) > 0);
   const coolingUntil =
     (plan.result.kind === 'Exhausted' || plan.cpuSearch === 'Fruitless') && hasCooldowns
-      ? earliestCooldownEnd(await makePlan(examined), cooldownEndOf)
+      ? earliestCooldownEnd(await compute(examined), cooldownEndOf)
       : undefined;
   const allowed = inventory.quorate ? plan : withoutMigrations(plan);
   const awaited = guestsInDoubt(request.waitingMigrations ?? [], examined, settings);

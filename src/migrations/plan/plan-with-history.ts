@@ -5,7 +5,7 @@ import { SHORT_SHARE } from '../../balancing/model/thresholds.ts';
 import { movesGuestOff } from '../../balancing/model/urgency.ts';
 import { abbreviateList, countOf } from '../../lib/text/listing.ts';
 import { MISSING_HISTORY, type MissingHistory } from './history-source.ts';
-import { type LivePlan, type Planning, planMigrations } from './plan-migrations.ts';
+import { type LivePlan, type Planning, planAroundBackups } from './plan-migrations.ts';
 import type { PlanRequest } from './planning-input.ts';
 
 /**
@@ -13,7 +13,7 @@ import type { PlanRequest } from './planning-input.ts';
  * that the search for exchanges needs (docs/development/decisions/load-history.md#commands).
  */
 export async function planWithHistoryIfNeeded(planning: Planning, request: PlanRequest): Promise<LivePlan> {
-  const first = await planMigrations(planning, request);
+  const first = await planAroundBackups(planning, request);
   const { historySource } = planning;
   if (historySource === undefined || !mayExchange(request, first)) return first;
   const short = onlineNodes(first.cluster).filter(
@@ -30,7 +30,7 @@ export async function planWithHistoryIfNeeded(planning: Planning, request: PlanR
     return withUntriedExchange(first, short, { cause, remedy: 'check rrdcached on the nodes' });
   }
   const loads = { loadHistory: () => samples, readCpuHistory: async () => cpuHistory };
-  const second = await planMigrations({ ...planning, loads }, request);
+  const second = await planAroundBackups({ ...planning, loads }, request);
   return relieves(second) || explainsMore(second, first) ? second : first;
 }
 
@@ -39,11 +39,11 @@ export function withAndWithoutHistory(planning: Planning): Planning {
   if (planning.historySource === undefined) return planning;
   return {
     ...planning,
-    async makePlan(cluster, settings) {
+    async compute(cluster, settings) {
       const { cpuHistory, reliefAverages: _, ...present } = cluster;
-      const plan = await planning.makePlan(present, settings);
+      const plan = await planning.compute(present, settings);
       if (cpuHistory === undefined || plan.migrations.length > 0) return plan;
-      return await planning.makePlan(cluster, settings);
+      return await planning.compute(cluster, settings);
     },
   };
 }

@@ -28,7 +28,7 @@ const MAX_DISCARDED_PLANS = 2;
 interface RoomSource {
   readonly proxmox: Pick<ProxmoxCluster, 'readRoomFacts'>;
   readonly signal: AbortSignal;
-  makePlan(cluster: Cluster, settings: BalanceSettings): Promise<Plan>;
+  compute(cluster: Cluster, settings: BalanceSettings): Promise<Plan>;
 }
 
 export function roomOnDemand(source: RoomSource, inventory: Inventory) {
@@ -42,10 +42,10 @@ export function roomOnDemand(source: RoomSource, inventory: Inventory) {
   return {
     withRead,
     /** Makes a plan that holds whatever the history of the guests that remain deferred is. */
-    async makePlan(cluster: Cluster, settings: BalanceSettings): Promise<Plan> {
+    async planWithKeptRoom(cluster: Cluster, settings: BalanceSettings): Promise<Plan> {
       let known = await withRead(cluster);
       for (let discarded = 0; discarded < MAX_DISCARDED_PLANS; discarded += 1) {
-        const plan = await source.makePlan(known, settings);
+        const plan = await source.compute(known, settings);
         // The advice to free memory rests on a trial plan, whose targets may be any nodes.
         const vmids = plan.missingMemory
           ? deferredIn(known)
@@ -56,7 +56,7 @@ export function roomOnDemand(source: RoomSource, inventory: Inventory) {
         const fits = !plan.missingMemory && crowdedTargets(plan.migrations, known, settings).length === 0;
         if (isUnchanged || fits) return plan;
       }
-      return await source.makePlan(await withRead(known, deferredIn(known)), settings);
+      return await source.compute(await withRead(known, deferredIn(known)), settings);
     },
   };
 }

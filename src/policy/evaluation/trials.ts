@@ -177,7 +177,7 @@ async function makeTrials(live: LivePlan, sources: AdviceSources): Promise<Trial
     settings,
     cluster: withExaminations(clusterWithCooldowns, examinations),
   });
-  const planner = { ...planning, makePlan: roomOnDemand(planning, request.inventory).makePlan };
+  const planner = { ...planning, compute: roomOnDemand(planning, request.inventory).planWithKeptRoom };
   const shortAgeMs = Math.min(maxAgeMs, MIN_AGE_MS);
   if (!isExhausted && repair && comparison) {
     const impasse = await findImpasse(stuck(repair), undefined, planner);

@@ -23,7 +23,7 @@ export function untriedImpasse(why: string): Impasse {
 
 interface TrialPlanner {
   readonly clock: Clock;
-  makePlan(cluster: Cluster, settings: BalanceSettings): Promise<Plan>;
+  compute(cluster: Cluster, settings: BalanceSettings): Promise<Plan>;
 }
 
 /**
@@ -35,7 +35,7 @@ interface TrialPlanner {
 export async function findImpasse(
   own: StuckPlan,
   optimize: StuckPlan | undefined,
-  { clock, makePlan }: TrialPlanner,
+  { clock, compute }: TrialPlanner,
 ): Promise<Impasse> {
   const { result, cutShort } = own.plan;
   if (cutShort) {
@@ -66,7 +66,7 @@ export async function findImpasse(
           skipsSearch: ___,
           ...settings
         } = stuck.settings;
-        const trial = await makePlan(stuck.cluster, change(settings));
+        const trial = await compute(stuck.cluster, change(settings));
         if (ifBalanced && stuck === own && trial.result.kind === 'Balanced') return ifBalanced;
         lastTrials.set(stuck, trial);
         found = withRemedy(found, weighTrial(trial, stuck, { explain, needsOptimize }));

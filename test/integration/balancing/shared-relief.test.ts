@@ -61,8 +61,8 @@ describe('the whole operator with Cslb on full nodes, of which one is out of CPU
   it('leaves an exchange above 92 % to Optimize, and repeats the search only every 15 minutes or after a change', async () => {
     let searches = 0;
     const planner: Planner = {
-      async makePlan(cluster, settings, options) {
-        const plan = await blockingPlanner.makePlan(cluster, settings, options);
+      async compute(cluster, settings, options) {
+        const plan = await blockingPlanner.compute(cluster, settings, options);
         if (plan.relief && !settings.skipsSearch) searches += 1;
         return plan;
       },

@@ -15,7 +15,7 @@ describe('an operator whose every search times out', () => {
   async function start(scenario: ScenarioDocument, spec: object = {}, isInterrupted = true) {
     let searches = 0;
     const world = await startCluster(scenario, spec, {
-      async makePlan(cluster, settings) {
+      async compute(cluster, settings) {
         let hasSearched = false;
         const plan = makePlan(cluster, settings, () => {
           hasSearched = true;

@@ -4,7 +4,7 @@ import type { ScenarioDocument } from '../../../simulator/scenario/document.ts';
 import { explainGuests } from '../../../src/balancing/diagnostics/explained-guests.ts';
 import { withExaminations } from '../../../src/balancing/model/cluster.ts';
 import { makePlan } from '../../../src/balancing/planner.ts';
-import { makeCachedPlan } from '../../../src/migrations/plan/cached-plan.ts';
+import { planWithCache } from '../../../src/migrations/plan/cached-plan.ts';
 import { unlimitedBudget } from '../../../src/migrations/plan/examined-plan.ts';
 import { explainGuest } from '../../../src/presentation/guest-reasons.ts';
 import { createProxmoxCluster } from '../../../src/proxmox/proxmox-cluster.ts';
@@ -51,7 +51,7 @@ describe('evaluations with cached guests', () => {
       const before = simulator.requests().length;
       const wanted = settings({ strategy: 'Optimize', tolerance: 1, ...traits });
       const { cluster, proxmoxTime } = await proxmox.readInventory(signal);
-      const { plan, examinations } = await makeCachedPlan(
+      const { plan, examinations } = await planWithCache(
         { proxmox, clock, signal },
         {
           cluster,
@@ -59,7 +59,7 @@ describe('evaluations with cached guests', () => {
           isRequested,
           settings: wanted,
           budget: unlimitedBudget(),
-          makePlan: async (known) => {
+          compute: async (known) => {
             plans += 1;
             return makePlan(known, wanted);
           },

@@ -64,8 +64,8 @@ export async function startBalancedCluster(
   }
   let fruitlessSearches = 0;
   const operator = startSiteOperator(api, proxmox, clock, createRandom(1), {
-    async makePlan(...request) {
-      const plan = await planner.makePlan(...request);
+    async compute(...request) {
+      const plan = await planner.compute(...request);
       if (plan.cpuSearch === 'Fruitless') fruitlessSearches += 1;
       return plan;
     },

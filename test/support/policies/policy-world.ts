@@ -192,7 +192,7 @@ export function createPolicyWorld(equalNodes?: number, guestsEach = 12, other?: 
           namespaces: [],
           openProxmox: () => proxmox,
           openKubernetes: ({ server }) => openOtherCluster(world, server),
-          planner: { makePlan: (...wanted) => world.planner.makePlan(...wanted) },
+          planner: { compute: (...wanted) => world.planner.compute(...wanted) },
         },
         {
           clusters: cacheOf(api, 'PveCluster'),

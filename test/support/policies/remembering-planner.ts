@@ -13,7 +13,7 @@ const UPTIMES_SECONDS = [...Array.from({ length: 12 }, (_, interval) => 300 * (i
  * crash the operator at each call in turn.
  */
 export const cachingPlanner: Planner = {
-  async makePlan(cluster, settings, request) {
+  async compute(cluster, settings, request) {
     const isUp = <T extends { readonly uptimeSeconds: number }>(each: T): T => ({
       ...each,
       uptimeSeconds: UPTIMES_SECONDS.filter((seconds) => each.uptimeSeconds >= seconds).length,
@@ -24,7 +24,7 @@ export const cachingPlanner: Planner = {
       .digest('base64');
     const known = plans.get(key);
     if (known !== undefined) return known;
-    const plan = await blockingPlanner.makePlan(cluster, settings, request);
+    const plan = await blockingPlanner.compute(cluster, settings, request);
     if (plans.size >= MAX_PLANS) plans.clear();
     plans.set(key, plan);
     return plan;

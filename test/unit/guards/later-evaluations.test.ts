@@ -21,7 +21,7 @@ import { cachingPlanner } from '../../support/policies/remembering-planner.ts';
 
 function planAlways({ world }: OperatorBalancer, migrations: readonly PlannedMigration[]): void {
   world.planner = {
-    makePlan: async (...wanted) => ({ ...(await cachingPlanner.makePlan(...wanted)), migrations }),
+    compute: async (...wanted) => ({ ...(await cachingPlanner.compute(...wanted)), migrations }),
   };
 }
 

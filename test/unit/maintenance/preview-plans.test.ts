@@ -9,9 +9,9 @@ async function preview(world: PolicyWorld, spec: object = {}): Promise<readonly 
   const planned: string[] = [];
   const { planner } = world;
   world.planner = {
-    makePlan(cluster, settings, turn) {
+    compute(cluster, settings, turn) {
       planned.push(...settings.placement.drainNodes);
-      return planner.makePlan(cluster, settings, turn);
+      return planner.compute(cluster, settings, turn);
     },
   };
   world.maintain({ onlyIf: 'Always', suspend: true, ...spec });

@@ -38,7 +38,7 @@ describe('the planner of the operator', () => {
     if (!canStart) throw new Error('no more threads');
     told.push('start');
     return {
-      makePlan: () => {
+      compute: () => {
         told.push('plan');
         answer = Promise.withResolvers();
         return answer.promise;
@@ -59,7 +59,7 @@ describe('the planner of the operator', () => {
   });
 
   const plan = (model = LARGE, tenant = 'lab', signal = never) =>
-    planner.makePlan(model, settings(), { tenant, signal });
+    planner.compute(model, settings(), { tenant, signal });
 
   it('makes small plans immediately, without a thread', async () => {
     expect(await plan(SMALL)).to.deep.equal(makePlan(SMALL, settings()));
@@ -71,7 +71,7 @@ describe('the planner of the operator', () => {
     const planInline = createInlinePlanner({ monotonic: () => (now += 2_000) }, 0);
     planner = createThreadedPlanner({ clock, logger, startThread, planInline });
     const guests = [101, 102, 103].map((vmid) => vm(vmid, 'pve1', 20));
-    const planned = planner.makePlan(loaded(['pve1', 'pve2'], guests), optimize(), {
+    const planned = planner.compute(loaded(['pve1', 'pve2'], guests), optimize(), {
       tenant: 'lab',
       signal: never,
     });

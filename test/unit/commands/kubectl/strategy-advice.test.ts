@@ -173,9 +173,9 @@ describe('a policy whose strategy Cslb lets the cluster down', () => {
     const { planner } = world;
     const strategies = new Set<string>();
     world.planner = {
-      makePlan(cluster, settings, request) {
+      compute(cluster, settings, request) {
         strategies.add(settings.strategy);
-        return planner.makePlan(cluster, settings, request);
+        return planner.compute(cluster, settings, request);
       },
     };
     const { status } = await shown(await evaluated(world));

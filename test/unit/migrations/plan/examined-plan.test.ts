@@ -5,7 +5,7 @@ import type { GuestExamination } from '../../../../src/balancing/model/guest-exa
 import type { BalanceSettings } from '../../../../src/balancing/model/plan.ts';
 import { makePlan } from '../../../../src/balancing/planner.ts';
 import { OperatorError } from '../../../../src/lib/errors.ts';
-import { makeExaminedPlan, unlimitedBudget } from '../../../../src/migrations/plan/examined-plan.ts';
+import { planAndExamine, unlimitedBudget } from '../../../../src/migrations/plan/examined-plan.ts';
 import {
   cluster,
   examined,
@@ -39,10 +39,10 @@ async function evaluated(
     looked.push(vmid);
     return findings[vmid] ?? examined();
   };
-  const plan = await makeExaminedPlan({
+  const plan = await planAndExamine({
     cluster: model,
     examine: look,
-    makePlan: async (state) => {
+    compute: async (state) => {
       plans += 1;
       return makePlan(state, wanted);
     },
@@ -94,14 +94,14 @@ describe('planning', () => {
     const hidden = cluster({ ...model, guests: [...model.guests, guest(200, 'pve2', idle)] });
     const looked: number[] = [];
     const seen: Cluster[] = [];
-    await makeExaminedPlan({
+    await planAndExamine({
       cluster: hidden,
       budget: unlimitedBudget(),
       examine: async ({ vmid }) => {
         looked.push(vmid);
         return examined({ needs });
       },
-      makePlan: async (state) => {
+      compute: async (state) => {
         seen.push(state);
         return planned(cluster({ nodes: state.nodes }));
       },
@@ -125,10 +125,10 @@ describe('planning', () => {
         looked.push(vmid);
         return vmid < 320 ? examined({ devices: ['hostpci0'] }) : examined();
       };
-      const plan = await makeExaminedPlan({
+      const plan = await planAndExamine({
         cluster: crowd,
         examine,
-        makePlan: planned,
+        compute: planned,
         settings: settings(),
         budget: { maxGuests: 100, carriedOver },
       });
@@ -158,11 +158,11 @@ describe('planning', () => {
     const look = async () => {
       throw new OperatorError('Unreachable', 'nobody answers');
     };
-    const failing = makeExaminedPlan({
+    const failing = planAndExamine({
       budget: unlimitedBudget(),
       cluster: model,
       examine: look,
-      makePlan: planned,
+      compute: planned,
       settings: settings(),
     });
     expect((await operatorError(failing)).code).to.equal('Unreachable');
@@ -179,13 +179,13 @@ describe('a plan for 500 guests on uneven nodes', () => {
   async function costOf(wanted: BalanceSettings, isLocal: (vmid: number) => boolean) {
     const readNodes: string[] = [];
     let searches = 0;
-    const { migrations } = await makeExaminedPlan({
+    const { migrations } = await planAndExamine({
       cluster: loaded(names, guests),
       async examine({ vmid, node }) {
         readNodes.push(node);
         return isLocal(vmid) ? onLocalDisk : examined();
       },
-      async makePlan(state) {
+      async compute(state) {
         searches += 1;
         // The number of searches matters here, so each may be short.
         return makePlan(state, wanted, timeoutAfter(300));

@@ -20,9 +20,9 @@ function needingExchange(spec: object = {}, nodes = 2): PolicyWorld {
 function onSearch(world: PolicyWorld, listener: () => void): void {
   const { planner } = world;
   world.planner = {
-    async makePlan(cluster, settings, request) {
+    async compute(cluster, settings, request) {
       if (settings.strategy === 'Optimize') listener();
-      return await planner.makePlan(cluster, settings, request);
+      return await planner.compute(cluster, settings, request);
     },
   };
 }
@@ -149,8 +149,8 @@ describe('a policy whose search always times out', () => {
     const { planner } = world;
     const result = { kind: 'Exhausted', reason: 'Planning timed out' } as const;
     world.planner = {
-      async makePlan(cluster, settings, request) {
-        const plan = await planner.makePlan(cluster, settings, request);
+      async compute(cluster, settings, request) {
+        const plan = await planner.compute(cluster, settings, request);
         return plan.migrations.length === 0 ? plan : { ...withoutMigrations(plan), result, cutShort: true };
       },
     };

@@ -16,7 +16,7 @@ describe('a policy whose planning is delegated', () => {
   it('reports that no plan could be made, and tries again', async () => {
     const world = createWorld();
     world.planner = {
-      makePlan: async () => {
+      compute: async () => {
         throw new OperatorError('PlanningFailed', 'The plan takes too much memory.');
       },
     };
@@ -31,7 +31,7 @@ describe('a policy whose planning is delegated', () => {
   it('reports that the time for planning ran out', async () => {
     const world = createWorld();
     world.planner = {
-      makePlan: async (...wanted) => ({ ...(await cachingPlanner.makePlan(...wanted)), cutShort: true }),
+      compute: async (...wanted) => ({ ...(await cachingPlanner.compute(...wanted)), cutShort: true }),
     };
     world.apply('lab', { spec: { strategy: 'Optimize', mode: 'DryRun' } });
     await world.run(HOUR);
@@ -51,9 +51,9 @@ describe('a policy whose planning is delegated', () => {
     };
     const seen: object[] = [];
     world.planner = {
-      makePlan(cluster, settings, request) {
+      compute(cluster, settings, request) {
         seen.push({ tenant: request.tenant, isNeeded: ended?.aborted === false });
-        return cachingPlanner.makePlan(cluster, settings, request);
+        return cachingPlanner.compute(cluster, settings, request);
       },
     };
     await world.run(HOUR, () => isBalanced(world));
