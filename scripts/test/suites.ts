@@ -17,7 +17,7 @@ const CORES_FOR_ALL_PARTS = 4;
 const SEED_HOOKS = ['test/support/properties/seed-hooks.ts'];
 const CONTROL_PLANE_HOOKS = ['test/support/control-plane/e2e-hooks.ts'];
 const IMAGE_HOOKS = ['test/support/image/image-hooks.ts'];
-const POLICY_WORLD_TESTS = /^test\/unit\/(controllers|guards|kubernetes-nodes|maintenance)\//;
+const POLICY_WORLD_TESTS = /^test\/unit\/(operator\/(controllers|kubernetes-nodes)|guards|maintenance)\//;
 
 /**
  * The suites in the order in which they start. The shortest parts come last, so that all end at about the same time.
@@ -44,8 +44,8 @@ export const MOCHA_SUITES: readonly Suite[] = [
 export const LONG_FILES: readonly string[] = [
   'test/integration/drawn-sites.test.ts',
   'test/integration/mutations.test.ts',
-  'test/property/controllers/balance-policy/closed-loop.test.ts',
-  'test/property/controllers/balance-policy/closed-loop-cslb.test.ts',
+  'test/property/operator/controllers/balance-policy/closed-loop.test.ts',
+  'test/property/operator/controllers/balance-policy/closed-loop-cslb.test.ts',
 ];
 
 /** Divides the files of a suite among its processes. */

@@ -3,7 +3,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { gzipSync } from 'node:zlib';
 import { expect } from 'chai';
-import { WORKERS } from '../../src/controllers/shared/manager.ts';
+import { WORKERS } from '../../src/operator/controllers/shared/manager.ts';
 import { type ChartLab, openChartLab, portValues } from '../support/chart/chart-lab.ts';
 import { chartFolder } from '../support/chart/helm.ts';
 import type { ApiObject } from '../support/control-plane/admin-api.ts';

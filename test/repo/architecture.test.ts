@@ -4,8 +4,6 @@ import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
 
 const ENGINE = ['api', 'lib', 'balancing', 'proxmox', 'plan-worker'];
-const OBJECTS = [...ENGINE, 'migrations', 'policy', 'maintenance', 'kubernetes', 'resources'];
-const CONTROLLERS = [...OBJECTS, 'physical-cluster', 'kubernetes-nodes', 'kubernetes-maintenance'];
 
 /** The other parts that each part of src, and the simulator, may import. */
 const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
@@ -19,11 +17,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   policy: [...ENGINE, 'migrations'],
   maintenance: [...ENGINE, 'migrations', 'policy'],
   resources: ['api', 'lib', 'balancing', 'proxmox', 'kubernetes', 'policy'],
-  'physical-cluster': OBJECTS,
-  'kubernetes-nodes': [...OBJECTS, 'physical-cluster'],
-  'kubernetes-maintenance': [...OBJECTS, 'physical-cluster', 'kubernetes-nodes'],
-  controllers: CONTROLLERS,
-  metrics: [...CONTROLLERS, 'controllers'],
+  operator: [...ENGINE, 'migrations', 'policy', 'maintenance', 'kubernetes', 'resources'],
   presentation: ['api', 'lib', 'balancing', 'kubernetes', 'migrations', 'policy', 'resources'],
   ui: ['lib', 'presentation'],
   simulator: ['lib'],
@@ -49,9 +43,10 @@ const LAYERS: Readonly<Record<string, string>> = {
     '. review stages drain new-guest capacity optimize cslb diagnostics prediction constraints rules load model outage',
   'balancing/capacity': '. recovery model',
   'balancing/optimize': '. explain cpu search order state problem',
-  controllers: '. balance-policy node-maintenance pve-cluster kubernetes-nodes guest-watch shared',
+  operator: 'metrics controllers maintenance-lifecycle kubernetes-nodes coordination',
+  'operator/controllers': '. balance-policy node-maintenance pve-cluster kubernetes-nodes guest-watch shared',
   kubernetes: 'runtime leader events client kubeconfig',
-  'kubernetes-nodes': 'drain discovery access model',
+  'operator/kubernetes-nodes': 'drain discovery access model',
   maintenance: '. preview reboot gates drain status hold state',
   migrations: 'follow-migrations.ts run plan watch outcome . record',
   policy: 'evaluation impasse status .',
@@ -183,17 +178,17 @@ describe('the architecture', () => {
     });
   }
 
-  it('lets no command but `cslb operator` import a controller, and no controller another', () => {
+  it('lets no command but `cslb operator` import the operator, and no controller another', () => {
     const importers = (from: string, to: string) =>
       imports
         .filter((found) => found.from.startsWith(from) && targetOf(found).startsWith(to))
         .map((found) => found.from);
-    for (const file of importers('commands/', 'controllers/')) expect(file).to.match(/^commands\/operator/);
-    const controllers = globSync('controllers/*/controller.ts', { cwd: SRC }).map(dirname);
-    expect(controllers).to.include('controllers/balance-policy');
+    for (const file of importers('commands/', 'operator/')) expect(file).to.match(/^commands\/operator/);
+    const controllers = globSync('operator/controllers/*/controller.ts', { cwd: SRC }).map(dirname);
+    expect(controllers).to.include('operator/controllers/balance-policy');
     for (const controller of controllers) {
       const outside = importers('', `${controller}/`).filter((file) => dirname(file) !== controller);
-      expect(outside, controller).to.deep.equal(['controllers/operator.ts']);
+      expect(outside, controller).to.deep.equal(['operator/controllers/operator.ts']);
     }
   });
 
@@ -214,7 +209,7 @@ describe('the architecture', () => {
 
   it('uses the metrics library in one part only', () => {
     const users = files.filter((file) => /from\s*'prom-client'/.test(readFileSync(join(SRC, file), 'utf8')));
-    expect(new Set(users.map(partOf))).to.deep.equal(new Set(['metrics']));
+    expect(new Set(users.map(dirname))).to.deep.equal(new Set(['operator/metrics']));
   });
 
   it('loads the packages that it keeps', () => {

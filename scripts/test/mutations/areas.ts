@@ -4,8 +4,8 @@ import type { MutationScope } from './run-mutants.ts';
 export const AREAS: Readonly<Record<string, MutationScope>> = {
   'main-job': {
     sources: [
-      'src/controllers/balance-policy/policy-reconciler.ts',
-      'src/controllers/balance-policy/reporting.ts',
+      'src/operator/controllers/balance-policy/policy-reconciler.ts',
+      'src/operator/controllers/balance-policy/reporting.ts',
       'src/policy/evaluation/schedule.ts',
       'src/policy/evaluation/evaluate-policy.ts',
       'src/policy/evaluation/assess-policy.ts',
@@ -36,7 +36,7 @@ export const AREAS: Readonly<Record<string, MutationScope>> = {
     tests: [
       'test/unit/guards/{bulk-shutdown,emptied-node,later-evaluations,maintenance-limits,pauses,planning-limits}.test.ts',
       'test/unit/guards/{kept-relief,preflight,reported-state,running-plan,stored-status,waiting-relief}.test.ts',
-      'test/unit/controllers/balance-policy/**/*.test.ts',
+      'test/unit/operator/controllers/balance-policy/**/*.test.ts',
       'test/unit/migrations/{outcome,record,run}/*.test.ts',
       'test/unit/policy/evaluation/*.test.ts',
     ],
@@ -51,7 +51,7 @@ export const AREAS: Readonly<Record<string, MutationScope>> = {
     tests: [
       'test/unit/policy/evaluation/{plan-obstacles,review-plan,waiting-plan}.test.ts',
       'test/unit/guards/{kept-relief,waiting-relief}.test.ts',
-      'test/unit/controllers/balance-policy/evaluation/approval.test.ts',
+      'test/unit/operator/controllers/balance-policy/evaluation/approval.test.ts',
     ],
   },
   watch: {

@@ -43,7 +43,7 @@ export const HARMLESS: readonly HarmlessMutants[] = [
     reason: 'It saves work. The search that follows finds only such nodes.',
   },
   {
-    file: 'src/controllers/balance-policy/reporting.ts',
+    file: 'src/operator/controllers/balance-policy/reporting.ts',
     mutants: ['reportFailure: evaluation -> true'],
     reason: STORES_UNDEFINED,
   },

@@ -1,10 +1,10 @@
 import { readFileSync } from 'node:fs';
 import { parseKey } from '../../kubernetes/client/kubernetes-object.ts';
 import { DEFAULT_LEASE_TIMING } from '../../kubernetes/leader/lease-timing.ts';
-import { ZONES } from '../../kubernetes-nodes/model/node-labels.ts';
 import { parseDuration } from '../../lib/duration.ts';
 import type { Environment } from '../../lib/environment.ts';
 import { usageError } from '../../lib/errors.ts';
+import { ZONES } from '../../operator/kubernetes-nodes/model/node-labels.ts';
 import {
   checkedValue,
   type OptionFormat,

@@ -1,6 +1,6 @@
-import type { Operator } from '../../controllers/operator.ts';
 import type { LeaderElector } from '../../kubernetes/leader/leader-elector.ts';
 import type { Clock } from '../../lib/clock.ts';
+import type { Operator } from '../../operator/controllers/operator.ts';
 import { type HttpReply, type HttpRoutes, text } from './http-server.ts';
 
 /** The result of one health check. `problem` is undefined if the check passed. */

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { findCondition } from '../../../src/api/condition-updates.ts';
 import { REQUESTED_AT } from '../../../src/api/resource.ts';
 import { kindSchema } from '../../../src/api/validation/crd-schema.ts';
-import { clusterGauges } from '../../../src/metrics/status-gauges.ts';
+import { clusterGauges } from '../../../src/operator/metrics/status-gauges.ts';
 import { viewPlan } from '../../../src/presentation/view-migrations.ts';
 import type { StoredPolicy } from '../../../src/resources/kinds.ts';
 import { publishingKinds, schemaWithout } from '../../support/kubernetes/published-schemas.ts';

@@ -1,7 +1,7 @@
 // @extended: It is slow.
 import { expect } from 'chai';
-import { listNodes } from '../../../src/kubernetes-nodes/access/node-api.ts';
-import { openTenantClient } from '../../../src/kubernetes-nodes/access/tenant-client.ts';
+import { listNodes } from '../../../src/operator/kubernetes-nodes/access/node-api.ts';
+import { openTenantClient } from '../../../src/operator/kubernetes-nodes/access/tenant-client.ts';
 import { createMemoryBudget } from '../../../src/proxmox/responses/memory-budget.ts';
 import { createRecordingLogger } from '../../support/commands/recording-logger.ts';
 import {

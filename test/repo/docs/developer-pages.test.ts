@@ -56,7 +56,7 @@ describe('the architecture page', () => {
   });
 
   it("lists the steps of a policy's reconcile in their order", () => {
-    const reconciler = read('src/controllers/balance-policy/policy-reconciler.ts');
+    const reconciler = read('src/operator/controllers/balance-policy/policy-reconciler.ts');
     const [, steps = ''] = /^const STEPS.* = \[([^\]]+)\]/m.exec(reconciler) ?? [];
     const listed = Array.from(page.matchAll(/^\d+\. `(\w+)`:/gm), ([, name]) => name);
     expect(listed).to.deep.equal(steps.match(/\w+/g));

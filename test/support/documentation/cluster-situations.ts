@@ -1,12 +1,12 @@
 import { type ConditionUpdate, initialConditions } from '../../../src/api/condition-updates.ts';
+import { type ErrorCode, OperatorError } from '../../../src/lib/errors.ts';
 import {
   CLUSTER_CONDITION_TYPES,
   clusterProblemOf,
   failedProbeConditions,
   probedConditions,
   type Warnings,
-} from '../../../src/controllers/pve-cluster/cluster-conditions.ts';
-import { type ErrorCode, OperatorError } from '../../../src/lib/errors.ts';
+} from '../../../src/operator/controllers/pve-cluster/cluster-conditions.ts';
 import type { ClusterProbe } from '../../../src/proxmox/access/probe.ts';
 import type { ArgoCdHealth } from '../third-party/argo-cd-health.ts';
 import type { KStatus } from '../third-party/kstatus.ts';

@@ -1,5 +1,5 @@
-import type { ObjectCache } from '../../../src/controllers/shared/object-cache.ts';
 import type { KubernetesObject } from '../../../src/kubernetes/client/kubernetes-object.ts';
+import type { ObjectCache } from '../../../src/operator/controllers/shared/object-cache.ts';
 import type { FakeApiClient } from './fake-api-client.ts';
 
 /** Returns a cache that is always up to date. It reports no changes, so the test enqueues what it changes. */

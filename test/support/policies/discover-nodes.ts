@@ -1,5 +1,5 @@
 import type { ApiClient } from '../../../src/kubernetes/client/api-client.ts';
-import type { NodeLabels } from '../../../src/kubernetes-nodes/model/node-labels.ts';
+import type { NodeLabels } from '../../../src/operator/kubernetes-nodes/model/node-labels.ts';
 import { countAccounts } from '../proxmox-api/counted-accounts.ts';
 
 /** What a world's operator may do to Kubernetes nodes. A process reads these settings when it first runs. */

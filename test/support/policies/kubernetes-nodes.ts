@@ -1,5 +1,5 @@
 import type { KubernetesObject } from '../../../src/kubernetes/client/kubernetes-object.ts';
-import { KUBERNETES_SECRET_TYPE } from '../../../src/kubernetes-nodes/access/other-clusters.ts';
+import { KUBERNETES_SECRET_TYPE } from '../../../src/operator/kubernetes-nodes/access/other-clusters.ts';
 import type { StoredCluster } from '../../../src/resources/kinds.ts';
 import { createFakeApiClient, type FakeApiClient } from '../kubernetes/fake-api-client.ts';
 import { systemUuidOf } from '../proxmox-cluster/fake-power.ts';

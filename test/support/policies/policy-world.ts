@@ -1,22 +1,22 @@
-import { createPolicyController } from '../../../src/controllers/balance-policy/controller.ts';
-import { createGuestWatchController } from '../../../src/controllers/guest-watch/controller.ts';
-import {
-  createKubernetesNodesController,
-  SWEEP_KEY,
-} from '../../../src/controllers/kubernetes-nodes/controller.ts';
-import { createMaintenanceController } from '../../../src/controllers/node-maintenance/controller.ts';
-import type { Controller } from '../../../src/controllers/shared/manager.ts';
-import { createServices, type Services } from '../../../src/controllers/shared/services.ts';
 import type { ApiClient } from '../../../src/kubernetes/client/api-client.ts';
 import { objectKey } from '../../../src/kubernetes/client/kubernetes-object.ts';
 import type { ObjectEvent } from '../../../src/kubernetes/events/event-recorder.ts';
 import type { ReconcileResult } from '../../../src/kubernetes/runtime/controller.ts';
 import { createWorkQueue } from '../../../src/kubernetes/runtime/work-queue.ts';
-import { createCheckpointStore } from '../../../src/kubernetes-maintenance/checkpoint-store.ts';
-import type { KnownNodes } from '../../../src/kubernetes-nodes/discovery/find-nodes.ts';
 import { OperatorError } from '../../../src/lib/errors.ts';
 import { type Leadership, SOLE_LEADERSHIP } from '../../../src/migrations/migration-context.ts';
-import type { ClusterState } from '../../../src/physical-cluster/cluster-directory.ts';
+import { createPolicyController } from '../../../src/operator/controllers/balance-policy/controller.ts';
+import { createGuestWatchController } from '../../../src/operator/controllers/guest-watch/controller.ts';
+import {
+  createKubernetesNodesController,
+  SWEEP_KEY,
+} from '../../../src/operator/controllers/kubernetes-nodes/controller.ts';
+import { createMaintenanceController } from '../../../src/operator/controllers/node-maintenance/controller.ts';
+import type { Controller } from '../../../src/operator/controllers/shared/manager.ts';
+import { createServices, type Services } from '../../../src/operator/controllers/shared/services.ts';
+import type { ClusterState } from '../../../src/operator/coordination/cluster-directory.ts';
+import type { KnownNodes } from '../../../src/operator/kubernetes-nodes/discovery/find-nodes.ts';
+import { createCheckpointStore } from '../../../src/operator/maintenance-lifecycle/checkpoint-store.ts';
 import type { Planner } from '../../../src/plan-worker/planner.ts';
 import type { ProxmoxCluster } from '../../../src/proxmox/proxmox-cluster.ts';
 import type { StoredCluster, StoredMaintenance, StoredPolicy } from '../../../src/resources/kinds.ts';

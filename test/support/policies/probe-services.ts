@@ -1,11 +1,11 @@
 import { expect } from 'chai';
+import type { ObjectEvent } from '../../../src/kubernetes/events/event-object.ts';
 import {
   createServices,
   type OperatorOptions,
   type Services,
-} from '../../../src/controllers/shared/services.ts';
-import type { ObjectEvent } from '../../../src/kubernetes/events/event-object.ts';
-import { createCheckpointStore } from '../../../src/kubernetes-maintenance/checkpoint-store.ts';
+} from '../../../src/operator/controllers/shared/services.ts';
+import { createCheckpointStore } from '../../../src/operator/maintenance-lifecycle/checkpoint-store.ts';
 import type { FakeApiClient } from '../kubernetes/fake-api-client.ts';
 import { cacheOf } from '../kubernetes/instant-cache.ts';
 import { cachingPlanner } from './remembering-planner.ts';

@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { createOperatorMetrics } from '../../../src/metrics/operator-metrics.ts';
+import { createOperatorMetrics } from '../../../src/operator/metrics/operator-metrics.ts';
 import type { EndedRequest } from '../../../src/proxmox/client/client-observer.ts';
 import type { StoredCluster, StoredPolicy } from '../../../src/resources/kinds.ts';
 import { parseSamples } from '../commands/scrape.ts';

@@ -1,4 +1,4 @@
-import { createOperatorMetrics } from '../../../src/metrics/operator-metrics.ts';
+import { createOperatorMetrics } from '../../../src/operator/metrics/operator-metrics.ts';
 import { parseSamples } from '../commands/scrape.ts';
 import type { PolicyWorld } from '../policies/policy-world.ts';
 import type { MetricsScrape } from './released-page.ts';

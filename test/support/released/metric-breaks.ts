@@ -1,6 +1,9 @@
 import type { Registry } from 'prom-client';
 import type { KubernetesObject } from '../../../src/kubernetes/client/kubernetes-object.ts';
-import { createOperatorMetrics, type OperatorMetrics } from '../../../src/metrics/operator-metrics.ts';
+import {
+  createOperatorMetrics,
+  type OperatorMetrics,
+} from '../../../src/operator/metrics/operator-metrics.ts';
 import type { StoredCluster, StoredMaintenance, StoredPolicy } from '../../../src/resources/kinds.ts';
 import { createVirtualClock } from '../virtual-time/virtual-clock.ts';
 import type { Release } from './release-folder.ts';

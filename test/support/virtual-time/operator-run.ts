@@ -1,8 +1,8 @@
-import { createOperator, type Operator } from '../../../src/controllers/operator.ts';
 import type { ApiClient } from '../../../src/kubernetes/client/api-client.ts';
 import type { NamespacedName } from '../../../src/kubernetes/client/kubernetes-object.ts';
 import { createLeaderElector } from '../../../src/kubernetes/leader/leader-elector.ts';
 import { DEFAULT_LEASE_TIMING, type LeaseTiming } from '../../../src/kubernetes/leader/lease-timing.ts';
+import { createOperator, type Operator } from '../../../src/operator/controllers/operator.ts';
 import { createProxmoxClient, type ProxmoxClient } from '../../../src/proxmox/client/client.ts';
 import { createProxmoxCluster } from '../../../src/proxmox/proxmox-cluster.ts';
 import { createBugAlarm, isBug, ProcessEnded } from '../commands/bugs.ts';

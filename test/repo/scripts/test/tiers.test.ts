@@ -107,7 +107,7 @@ describe('the test tiers', () => {
     expect(core).to.include.members([
       'test/e2e/operator-balances.test.ts',
       'test/e2e/operator-killed.test.ts',
-      'test/property/controllers/balance-policy/closed-loop.test.ts',
+      'test/property/operator/controllers/balance-policy/closed-loop.test.ts',
       'test/chart/operator-deployment.test.ts',
     ]);
   });

@@ -1,11 +1,11 @@
 import { inspect } from 'node:util';
 import type { BalancePolicySpec } from '../../../../src/api/generated/balance-policy.ts';
 import { API_VERSION } from '../../../../src/api/resource.ts';
-import { createOperator } from '../../../../src/controllers/operator.ts';
 import type { ApiClient } from '../../../../src/kubernetes/client/api-client.ts';
 import type { Clock } from '../../../../src/lib/clock.ts';
 import { type Logger, silentLogger } from '../../../../src/lib/logger.ts';
 import { formatTime } from '../../../../src/lib/timestamp.ts';
+import { createOperator } from '../../../../src/operator/controllers/operator.ts';
 import { blockingPlanner } from '../../../../src/plan-worker/planner.ts';
 import {
   createLoginBackoff,

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
-import { checkpointOf } from '../../../../src/kubernetes-maintenance/checkpoint.ts';
-import { createCheckpointStore } from '../../../../src/kubernetes-maintenance/checkpoint-store.ts';
-import { createOperatorMetrics } from '../../../../src/metrics/operator-metrics.ts';
+import { checkpointOf } from '../../../../src/operator/maintenance-lifecycle/checkpoint.ts';
+import { createCheckpointStore } from '../../../../src/operator/maintenance-lifecycle/checkpoint-store.ts';
+import { createOperatorMetrics } from '../../../../src/operator/metrics/operator-metrics.ts';
 import { createRecordingLogger } from '../../../support/commands/recording-logger.ts';
 import { apiError } from '../../../support/kubernetes/fake-api-client.ts';
 import { boundWorld, PVE1, runUntil } from '../../../support/maintenance/recovery-world.ts';

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { planReport } from '../../../../src/commands/plan/plan-report.ts';
-import { DETAILED_POLICY_GAUGES, POLICY_GAUGES } from '../../../../src/metrics/status-gauges.ts';
+import { DETAILED_POLICY_GAUGES, POLICY_GAUGES } from '../../../../src/operator/metrics/status-gauges.ts';
 import { planStatusFields } from '../../../../src/policy/status/plan-status.ts';
 import { ballast, planWith, steadyNodes, vm } from '../../../support/balancing/steady-nodes.ts';
 

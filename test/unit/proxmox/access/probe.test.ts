@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { probedConditions } from '../../../../src/controllers/pve-cluster/cluster-conditions.ts';
+import { probedConditions } from '../../../../src/operator/controllers/pve-cluster/cluster-conditions.ts';
 import {
   missingPrivileges,
   NEEDED_PRIVILEGES,

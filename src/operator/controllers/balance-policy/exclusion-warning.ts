@@ -1,0 +1,52 @@
+import { specInForce } from '../../../api/suspension.ts';
+import type { Cluster } from '../../../balancing/model/cluster.ts';
+import { objectKey } from '../../../kubernetes/client/kubernetes-object.ts';
+import { digestOf, specDigest } from '../../../policy/spec-digest.ts';
+import { describeUnshared, unprotectedIn, unsharedEntries } from '../../../policy/unshared-exclusions.ts';
+import { peersOf } from '../../coordination/peers.ts';
+import type { PolicyContext } from './policy-context.ts';
+
+/** Compares the policy's exclusions with those of the others, before a plan's first migration. */
+export async function checkExclusionsAfterEvaluation(
+  context: PolicyContext,
+  cluster: Cluster,
+): Promise<void> {
+  context.scratch.runCluster = context.scratch.run && cluster;
+  await warnOfUnsharedExclusions(context, cluster);
+}
+
+/** Compares the exclusions again, because another policy may get a new one while this policy's plan runs. */
+export async function checkExclusionsDuringRun(context: PolicyContext): Promise<void> {
+  const { scratch } = context;
+  if (scratch.run === undefined) scratch.runCluster = undefined;
+  if (scratch.runCluster) await warnOfUnsharedExclusions(context, scratch.runCluster);
+}
+
+/** Warns if the policy may move what another policy excludes, once for each change of their specs. */
+async function warnOfUnsharedExclusions(context: PolicyContext, cluster: Cluster): Promise<void> {
+  const { record, clusters, announce } = context;
+  const { name, namespace } = record.object.metadata;
+  const own = specInForce(record.object);
+  const stricter = peersOf(record.object, context, clusters).policies.filter(
+    ({ spec }) => unsharedEntries(own, spec).length > 0,
+  );
+  const warned = record.status.exclusionWarningDigest;
+  if (stricter.length === 0) {
+    if (warned !== undefined) await record.store(({ exclusionWarningDigest: _, ...status }) => status);
+    return;
+  }
+  const digest = digestOf(
+    [record.object, ...stricter].map((each) => `${objectKey(each)} ${specDigest(each.spec)}`).sort(),
+  );
+  if (digest === warned) return;
+  const found = stricter
+    .map((other) => ({
+      excludedBy: other.metadata.namespace === namespace ? other.metadata.name : objectKey(other),
+      subjects: unprotectedIn(cluster, own, other.spec),
+    }))
+    .filter(({ subjects }) => subjects.length > 0);
+  if (found.length === 0) return;
+  // The Event comes first, because a crash in between should repeat the warning rather than lose it.
+  announce.unsharedExclusions(describeUnshared(name, found));
+  await record.store((status) => ({ ...status, exclusionWarningDigest: digest }));
+}

@@ -1,0 +1,115 @@
+import { isDeepStrictEqual } from 'node:util';
+import { APPROVE } from '../../../api/resource.ts';
+import { type LockedNode, readLockedNode } from '../../../maintenance/hold/locked-node.ts';
+import { nodesHeldByCommands, withoutHeldNodes } from '../../../maintenance/state/held-nodes.ts';
+import { operatorPlanning } from '../../../migrations/plan/plan-migrations.ts';
+import { withHarmfulNodes } from '../../../migrations/record/node-trust.ts';
+import type { EvaluationContext } from '../../../policy/evaluation/evaluation-context.ts';
+import { unrecordedPeriodMs } from '../../../policy/evaluation/schedule.ts';
+import { migrationLimits } from '../../../policy/settings.ts';
+import { specDigest } from '../../../policy/spec-digest.ts';
+import { describeControlPlanesTogether } from '../../../policy/status/control-plane-notes.ts';
+import { runStopReason } from '../../../policy/stop-reason.ts';
+import { clusterKeyOf } from '../../../resources/kinds.ts';
+import { describeOwnerless } from '../../../resources/ownerless-rules.ts';
+import { howToResume } from '../../../resources/suspension-status.ts';
+import type { FoundCluster } from '../../coordination/find-cluster.ts';
+import { activeMaintenanceNode, heldNodes, maintenanceSteps } from '../../coordination/held-nodes.ts';
+import type { ObjectScratch, Situation } from '../../coordination/object-scratch.ts';
+import { migrationsOf, peerKey, peersOf } from '../../coordination/peers.ts';
+import { withKubernetesNodes } from '../../kubernetes-nodes/discovery/guest-roles.ts';
+import type { Services } from '../shared/services.ts';
+import type { PolicyRecord } from './policy-record.ts';
+
+/** What a reconcile has before its cluster is found. `logger` and `signal` are the reconcile's own. */
+export type PolicyReconcile = Pick<PolicyContext, 'record' | 'scratch' | 'announce' | 'logger' | 'signal'> &
+  Pick<Services, 'clock' | 'clusters' | 'clusterLocks'>;
+
+type StepServices = Pick<Services, 'clusters' | 'clusterLocks' | 'harmKeeper'>;
+
+/** The context of one reconcile of a BalancePolicy. */
+export interface PolicyContext extends EvaluationContext, FoundCluster, StepServices {
+  readonly record: PolicyRecord;
+  readonly scratch: ObjectScratch;
+  situation(): Situation;
+  /** Whether the caches show that the holder for which the policy waits has given way. */
+  hasHolderChanged(): boolean;
+}
+
+export function createPolicyContext(
+  services: Services,
+  reconcile: PolicyReconcile,
+  cluster: FoundCluster,
+  ended: AbortSignal,
+): PolicyContext {
+  const { record, scratch, clock, clusters, clusterLocks } = reconcile;
+  const { scratches, reports, kubernetesNodes, harmKeeper, leadership, graceSignal, random } = services;
+  const { identity, proxmox } = cluster;
+  const { namespace, name } = record.object.metadata;
+  const clusterKey = clusterKeyOf(record.object);
+  const peers = () => peersOf(record.object, cluster, clusters);
+  /** The node on which a `cslb` command worked when the cluster was last read. */
+  let commandNode: LockedNode | undefined;
+  const activeNode = () => activeMaintenanceNode(peers().maintenances) ?? commandNode;
+  const guestWatch = services.guestWatches.of(clusterKey, cluster);
+  const retryCommand = `kubectl cslb run ${name} -n ${namespace} --retry-nodes`;
+  return {
+    ...reconcile,
+    ...cluster,
+    harmKeeper,
+    leadership,
+    graceSignal,
+    random,
+    purpose: 'Balancing',
+    ended,
+    guestWatch,
+    planning: operatorPlanning({ ...reconcile, proxmox }, services.planner, namespace),
+    sharesUserWithAdmins: false,
+    async readInventory(signal, until) {
+      const read = await proxmox.readInventory(signal, until, unrecordedPeriodMs(record.policy, clock.now()));
+      const inventory = withHarmfulNodes(read, guestWatch.lists(), `\`${retryCommand}\``);
+      const known = withKubernetesNodes(inventory.cluster, kubernetesNodes.get(clusterKey));
+      const byCommands = nodesHeldByCommands(inventory);
+      commandNode = byCommands.length > 0 ? await readLockedNode(proxmox, inventory, signal) : undefined;
+      const held = [...byCommands, ...heldNodes(peers().maintenances)];
+      return { ...inventory, cluster: withoutHeldNodes(known, held) };
+    },
+    limits: () => migrationLimits(record.object.spec),
+    others: () => migrationsOf(peers(), scratches.lastEnd),
+    situation() {
+      const state = clusters.directory.get(clusterKey);
+      return {
+        offlineNodes: state?.kind === 'Ready' ? state.offlineNodes : [],
+        maintenanceSteps: maintenanceSteps(peers().maintenances),
+        possiblyHarmed: (guestWatch.lists().possiblyHarmedGuests ?? []).map(({ vmid }) => vmid),
+      };
+    },
+    hasHolderChanged() {
+      const holder = clusterLocks.findHolder(identity, record.object, peers().all, clock.now());
+      return holder === undefined || !isDeepStrictEqual(holder, scratch.holder);
+    },
+    stopReason(run) {
+      const policy = record.object;
+      const current = { identity, specDigest: specDigest(policy.spec) };
+      const reason = runStopReason(policy, run, current, clock.now());
+      const node = activeNode();
+      return reason ?? (node && `NodeMaintenance '${node.by}' is about to work on ${node.name}`);
+    },
+    nodeInMaintenance: activeNode,
+    runner: {
+      kind: 'Operator',
+      acquireCluster() {
+        scratch.holder = clusterLocks.acquire(identity, record.object, peers().all, clock.now());
+        return scratch.holder;
+      },
+      releaseCluster: () => clusterLocks.release(peerKey(record.object)),
+      warnings: () => describeOwnerless(record.object.ownerlessRules ?? [], { namespace, name }),
+      notes: describeControlPlanesTogether,
+      approveCommand: (planId) =>
+        `kubectl annotate --overwrite --namespace ${namespace} bpol ${name} ${APPROVE}=${planId}`,
+      retryCommand,
+      howToResume: () => howToResume(record.object),
+      reportGuests: (live, plan) => reports.write(record.object, { ...live, plan }, scratch.reports),
+    },
+  };
+}

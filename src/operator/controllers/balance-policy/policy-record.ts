@@ -1,0 +1,60 @@
+import type { BalancePolicyStatus } from '../../../api/generated/balance-policy.ts';
+import type { ReconcileContext } from '../../../kubernetes/runtime/controller.ts';
+import { restoreRemovedEntries } from '../../../migrations/record/migration-record.ts';
+import { type PolicyStore, withInFlightCount } from '../../../policy/policy.ts';
+import { withSummary } from '../../../policy/status/status-summary.ts';
+import { BALANCE_POLICIES, type StoredPolicy } from '../../../resources/kinds.ts';
+import {
+  createStatusRecord,
+  type RecordServices,
+  type StatusRecord,
+} from '../../../resources/status-record.ts';
+import { policyOf } from '../../../resources/stored-policy.ts';
+import { withSuspension } from '../../../resources/suspension-status.ts';
+import type { ObjectScratch } from '../../coordination/object-scratch.ts';
+
+export type PolicyRecord = StatusRecord<StoredPolicy, BalancePolicyStatus> & PolicyStore;
+
+/** Returns a record that restores removed migrations, and adds the derived fields to each write. */
+export function createPolicyRecord(
+  policy: StoredPolicy,
+  scratch: Pick<ObjectScratch, 'inFlight'>,
+  services: RecordServices,
+  context: ReconcileContext,
+): PolicyRecord {
+  const record = createStatusRecord<StoredPolicy, BalancePolicyStatus>(services, context, {
+    kind: BALANCE_POLICIES,
+    object: policy,
+    scratch: {
+      restore(status) {
+        // Do not restore single entries of `status.migrations` if the history is disabled. Without the
+        // history, an entry that a user removed looks the same as a finished entry that the operator removed
+        // in a write whose response was lost.
+        if (status.migrations !== undefined && policy.spec.historyLimit === 0) return status;
+        return restoreRemovedEntries(status, scratch.inFlight);
+      },
+      remember({ migrations = [] }) {
+        scratch.inFlight = migrations;
+      },
+    },
+    beforeWrite(before, current) {
+      const status = withSuspension(withSummary(withInFlightCount(before)), current, services.clock.now());
+      if (status.suspension?.cause === before.suspension?.cause) return status;
+      // A stop does not change the generation, so make an evaluation due when one starts or ends.
+      const { nextEvaluationTime: _, ...due } = status;
+      return due;
+    },
+  });
+  return {
+    ...record,
+    get object() {
+      return record.object;
+    },
+    get status() {
+      return record.status;
+    },
+    get policy() {
+      return policyOf(record.object);
+    },
+  };
+}

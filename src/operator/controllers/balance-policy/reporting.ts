@@ -1,0 +1,127 @@
+import { type ConditionUpdate, failedConditions } from '../../../api/condition-updates.ts';
+import { outcomeOfError, withWayOut } from '../../../api/error-outcomes.ts';
+import type { Wait } from '../../../api/wait.ts';
+import type { ReconcileResult } from '../../../kubernetes/runtime/controller.ts';
+import { isOperatorError, messageOf, OperatorError } from '../../../lib/errors.ts';
+import { BUSY_CLUSTER_POLL_MS } from '../../../migrations/run/continue-run.ts';
+import { dropRun } from '../../../migrations/run/run.ts';
+import { withoutPlan } from '../../../policy/evaluation/refresh-loads.ts';
+import type { Policy } from '../../../policy/policy.ts';
+import { withDrained } from '../../../policy/status/drained-condition.ts';
+import { describeHarmStall } from '../../../policy/status/harm-stall.ts';
+import { withUnknownNodeLoss } from '../../../policy/status/node-loss-condition.ts';
+import {
+  migratingConditions,
+  nothingStartedConditions,
+  POLICY_CONDITION_TYPES,
+  settlingConditions,
+} from '../../../policy/status/policy-conditions.ts';
+import { windowState } from '../../../policy/windows.ts';
+import { peerKey } from '../../coordination/peers.ts';
+import { storeFailure } from '../shared/run-reconcile.ts';
+import type { PolicyContext, PolicyReconcile } from './policy-context.ts';
+import type { PolicyRecord } from './policy-record.ts';
+
+/** The poll interval for in-flight migrations (docs/development/proxmox-api.md §7.7). */
+const POLL_MS = 2_000;
+/** The poll interval for in-flight migrations while reconciles fail. */
+const POLL_AFTER_FAILURE_MS = 5_000;
+
+export async function reportMigrating({ record, scratch, clock }: PolicyContext): Promise<ReconcileResult> {
+  await acceptSpec(record, clock.now());
+  const { migrations = [] } = record.status;
+  const conditions = migratingConditions(migrations, scratch.run, currentEvaluation(record)?.ruleConflict);
+  await storeActivity(record, 'Migrating', withDrained(conditions, record.policy));
+  return { kind: 'RequeueAfter', milliseconds: migrations.length > 0 ? POLL_MS : BUSY_CLUSTER_POLL_MS };
+}
+
+export async function reportSettling({ record }: PolicyContext): Promise<void> {
+  const conditions = settlingConditions(currentEvaluation(record)?.ruleConflict);
+  await storeActivity(record, 'Settling', withDrained(conditions, record.policy));
+}
+
+export async function reportNothingStarted({ record, scratch }: PolicyContext): Promise<void> {
+  const conditions = nothingStartedConditions(currentEvaluation(record)?.ruleConflict, scratch.dropReason);
+  await storeActivity(record, 'Idle', conditions);
+}
+
+const PENDING = {
+  reason: 'Progressing',
+  message: 'The spec is accepted. It is evaluated once the cluster statistics reflect all migrations.',
+} as const;
+
+/**
+ * Reports a changed spec as accepted although its evaluation has to wait, so that GitOps tools do not wait
+ * for a migration. The same write withdraws all results of the old spec, and makes an evaluation due.
+ * @throws OperatorError `InvalidSpec` if a window is invalid, which the API server cannot check
+ */
+export async function acceptSpec(record: PolicyRecord, now: number): Promise<void> {
+  const { policy } = record;
+  // Check the windows every time, because a failure also advances `observedGeneration`.
+  windowState(policy.spec.windows, now);
+  if (policy.status.observedGeneration === policy.generation) return;
+  const results = POLICY_CONDITION_TYPES.map((type) => ({ type, status: 'Unknown', ...PENDING }) as const);
+  await record.storeConditions(
+    [
+      { type: 'Ready', status: 'True', ...PENDING },
+      { type: 'Reconciling', status: 'Absent' },
+      { type: 'Stalled', status: 'Absent' },
+      ...withUnknownResults(results, policy),
+    ],
+    ({ evaluation: _, nextEvaluationTime: __, ...status }) => ({
+      ...status,
+      observedGeneration: policy.generation,
+    }),
+  );
+}
+
+async function storeActivity(
+  record: PolicyRecord,
+  activity: 'Migrating' | 'Settling' | 'Idle',
+  conditions: readonly ConditionUpdate[],
+): Promise<void> {
+  // A plan may keep migrating guests when the imbalance is already within the tolerance. Leave the `Balanced`
+  // condition unchanged in that case.
+  const isBalanced = currentEvaluation(record)?.result === 'Balanced';
+  const updates = isBalanced ? conditions.filter(({ type }) => type !== 'Balanced') : conditions;
+  await record.storeConditions(updates, (status) => ({ ...status, activity }));
+}
+
+/** Returns the last evaluation, unless the spec has changed since. */
+function currentEvaluation({ object, status }: PolicyRecord) {
+  return status.observedGeneration === object.metadata.generation ? status.evaluation : undefined;
+}
+
+export async function reportHarm(context: PolicyContext, harm: Wait): Promise<ReconcileResult> {
+  const message = describeHarmStall(harm, context.scratch.fullNodes ?? []);
+  return await reportFailure(context, new OperatorError('GuestHarmed', message));
+}
+
+export async function reportFailure(reconcile: PolicyReconcile, error: unknown): Promise<ReconcileResult> {
+  const { record, clusterLocks } = reconcile;
+  const failure = outcomeOfError(error);
+  // `LeadershipUncertain` is transient: either the Lease is renewed soon, or the process exits. After any
+  // other error, drop the current plan, because it may be stale by the time the error clears.
+  const isTransient = isOperatorError(error, 'LeadershipUncertain');
+  if (!isTransient) {
+    dropRun(reconcile, messageOf(error));
+    clusterLocks.release(peerKey(record.object));
+  }
+  const conditions = failedConditions(withWayOut(failure), POLICY_CONDITION_TYPES);
+  return await storeFailure(reconcile, error, {
+    logMessage: 'Could not evaluate policy',
+    conditions: withUnknownResults(conditions, record.policy),
+    change: ({ nextEvaluationTime: _, activity: __, evaluation, ...status }) => ({
+      ...(isOperatorError(error, 'GuestHarmed') ? withoutPlan(status) : status),
+      observedGeneration: record.policy.generation,
+      ...(failure.stalled && { activity: 'Stalled' }),
+      ...(isTransient && evaluation && { evaluation }),
+    }),
+    withinMs: record.status.migrations?.length ? POLL_AFTER_FAILURE_MS : undefined,
+  });
+}
+
+/** Extends the conditions of a policy that has no current evaluation to those that its spec enables. */
+export function withUnknownResults(updates: readonly ConditionUpdate[], policy: Policy) {
+  return withUnknownNodeLoss(withDrained(updates, policy), policy);
+}

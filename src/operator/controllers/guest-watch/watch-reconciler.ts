@@ -1,0 +1,174 @@
+import type { MigrationEntry } from '../../../api/generated/balance-policy.ts';
+import { ACCEPT_HARM } from '../../../api/resource.ts';
+import type { ReconcileContext, ReconcileResult } from '../../../kubernetes/runtime/controller.ts';
+import { isOperatorError } from '../../../lib/errors.ts';
+import type { Logger } from '../../../lib/logger.ts';
+import {
+  describeHarmedGuest,
+  describePossibleHarm,
+  describeRecovery,
+  describeRestart,
+} from '../../../migrations/record/harm-messages.ts';
+import type { MigrationPurpose } from '../../../migrations/record/migration-record.ts';
+import {
+  isAcceptedBy,
+  unacceptedGuests,
+  withAcceptance,
+  withWatched,
+} from '../../../migrations/record/watch-record.ts';
+import { isMigratingAgain, watchedAfter } from '../../../migrations/record/watched-migrations.ts';
+import {
+  type WatchAnnouncer,
+  type WatchContext,
+  watchGuests,
+} from '../../../migrations/watch/watch-guests.ts';
+import { clusterKeyOf, type StoredCluster } from '../../../resources/kinds.ts';
+import { activeMaintenanceNode } from '../../coordination/held-nodes.ts';
+import type { Services } from '../shared/services.ts';
+
+/** The migrations that were in flight when their policy or maintenance was deleted, by their PveCluster's key. */
+export type AbandonedMigrations = Map<string, readonly AbandonedMigration[]>;
+
+interface AbandonedMigration {
+  readonly entry: MigrationEntry;
+  readonly purpose: MigrationPurpose;
+}
+
+/** The longest delay after a failed look. */
+const RETRY_MS = 10_000;
+
+/** Looks at the listed guests of one PveCluster. */
+export async function reconcileWatch(
+  key: string,
+  { signal, logger }: ReconcileContext,
+  services: Services,
+  abandoned: AbandonedMigrations,
+): Promise<ReconcileResult> {
+  const { clusters, guestWatches } = services;
+  const object = clusters.cluster(key);
+  const state = clusters.directory.get(key);
+  if (!object) {
+    guestWatches.forget(key);
+    abandoned.delete(key);
+  }
+  // The next successful probe enqueues the cluster again.
+  const connection = state?.kind === 'Ready' ? state : state?.reachable;
+  if (!object || !connection) return { kind: 'Done' };
+  const { identity, proxmox } = connection;
+  const inFlight = [...clusters.policies(), ...clusters.maintenances()]
+    .filter((owner) => owner.metadata.namespace === object.metadata.namespace)
+    .flatMap(({ status }) => status?.migrations ?? [])
+    .filter((entry) => entry.identity === identity);
+  const context: WatchContext = {
+    ...services,
+    proxmox,
+    signal,
+    logger,
+    lists: () => guestWatches.listsOf(key, identity),
+    store: (change) => guestWatches.store(key, identity, change),
+    sightings: guestWatches.sightingsOf(key, identity),
+    isMigrating: (guest) => isMigratingAgain(guest, inFlight),
+    isMaintaining: () =>
+      activeMaintenanceNode(clusters.maintenances().filter((each) => clusterKeyOf(each) === key)) !==
+      undefined,
+    mayStartContainers: true,
+    announce: createWatchAnnouncer(key, object, services, logger),
+  };
+  try {
+    await services.harmKeeper.restoreRemembered({ ...context, identity }, object);
+    const entries = abandoned.get(key) ?? [];
+    await adopt(
+      context,
+      entries.filter(({ entry }) => entry.identity === identity),
+    );
+    if (abandoned.get(key) === entries) abandoned.delete(key);
+    await acceptIfRequested(context, object, services);
+    const milliseconds = await watchGuests(context);
+    return milliseconds === undefined ? { kind: 'Done' } : { kind: 'RequeueAfter', milliseconds };
+  } catch (error) {
+    if (!isOperatorError(error)) throw error;
+    return { kind: 'Retry', error, withinMs: RETRY_MS };
+  }
+}
+
+/** Watches the guests of migrations whose end nobody will record. */
+async function adopt(
+  { proxmox, signal, store }: WatchContext,
+  entries: readonly AbandonedMigration[],
+): Promise<void> {
+  if (entries.length === 0) return;
+  const endTime = await proxmox.readTime(signal);
+  const guests = entries.flatMap(({ entry, purpose }) =>
+    watchedAfter(entry, { outcome: 'Unknown', endTime }, purpose),
+  );
+  await store((record) => withWatched(record, guests));
+}
+
+/** Accepts the harm that the annotation covers. Keeping or removing the annotation afterwards changes nothing. */
+async function acceptIfRequested(
+  context: WatchContext,
+  cluster: StoredCluster,
+  { events }: Services,
+): Promise<void> {
+  const until = Date.parse(cluster.metadata.annotations?.[ACCEPT_HARM] ?? '');
+  const guests = unacceptedGuests(context.lists()).filter((guest) => isAcceptedBy(guest, until));
+  if (guests.length === 0) return;
+  const now = await context.proxmox.readTime(context.signal);
+  await context.store((record) => withAcceptance(record, until, now));
+  // A time in the future accepts nothing.
+  const left = unacceptedGuests(context.lists());
+  for (const guest of guests.filter(({ vmid }) => !left.some((each) => each.vmid === vmid))) {
+    const message = `The harm to guest ${guest.vmid} (${guest.name}) on ${guest.node} was accepted with the annotation ${ACCEPT_HARM} and is no longer reported.`;
+    events.record(cluster, { type: 'Normal', reason: 'HarmAccepted', action: 'Accept', message });
+    context.logger.info({ guest }, 'Harm was accepted');
+  }
+}
+
+function createWatchAnnouncer(
+  key: string,
+  cluster: StoredCluster,
+  { events, clusters }: Services,
+  logger: Logger,
+): WatchAnnouncer {
+  const action = 'Watch';
+  /** Returns the object that migrated a guest, if its history still says which. */
+  const ownerOf = (migration: string | undefined) =>
+    [...clusters.policies(), ...clusters.maintenances()].find(
+      (owner) => clusterKeyOf(owner) === key && owner.status?.history?.some(({ id }) => id === migration),
+    ) ?? cluster;
+  return {
+    harmed(guest) {
+      const message = describeHarmedGuest(guest);
+      events.record(cluster, { type: 'Warning', reason: 'GuestHarmed', action, message });
+      if (guest.type === 'lxc' && guest.state === 'Stopped' && guest.node === guest.source)
+        events.record(ownerOf(guest.migration), {
+          type: 'Warning',
+          reason: 'ContainerStopped',
+          action,
+          message,
+        });
+      logger.warn({ guest, detail: message }, 'Guest was harmed');
+    },
+    possiblyHarmed(guest) {
+      const message = describePossibleHarm(guest);
+      for (const object of new Set([cluster, ownerOf(guest.migration)]))
+        events.record(object, { type: 'Warning', reason: 'GuestPossiblyHarmed', action, message });
+      logger.warn({ guest, detail: message }, 'Guest may have been harmed');
+    },
+    recovered(guest) {
+      const message = describeRecovery(guest);
+      events.record(cluster, { type: 'Normal', reason: 'HarmEnded', action, message });
+      logger.info({ guest }, 'Guest is no longer listed as harmed');
+    },
+    restarted(guest) {
+      const message = describeRestart(guest);
+      events.record(ownerOf(guest.migration), {
+        type: 'Warning',
+        reason: 'ContainerStopped',
+        action,
+        message,
+      });
+      logger.warn({ guest }, 'Started a container again after its migration failed');
+    },
+  };
+}

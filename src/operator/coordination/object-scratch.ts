@@ -1,0 +1,57 @@
+import type { Cluster } from '../../balancing/model/cluster.ts';
+import { createMigrationScratch } from '../../migrations/migration-scratch.ts';
+import type { PolicyScratch } from '../../policy/evaluation/evaluation-context.ts';
+import type { ClusterHolder } from '../../policy/status/activity.ts';
+import { createReportCache, type ReportCache } from '../../resources/report-writer.ts';
+import { type Peer, peerKey } from './peers.ts';
+
+/** What the operator knows about a cluster without a request. If it changes, a policy's status is outdated. */
+export interface Situation {
+  /** The nodes that the last probe found offline. */
+  readonly offlineNodes: readonly string[];
+  readonly maintenanceSteps: readonly string[];
+  /** The VMIDs of the possibly harmed guests. */
+  readonly possiblyHarmed: readonly number[];
+}
+
+/** The in-memory state of a policy or a maintenance between reconciles. It may be lost at any moment. */
+export interface ObjectScratch extends PolicyScratch {
+  /** The reason and message of the last failure reported in an Event. */
+  announcedFailure?: string | undefined;
+  readonly reports: ReportCache;
+  /** The situation in which a policy's status was last evaluated or refreshed. */
+  reportedSituation?: Situation;
+  /** The cluster as it was when a policy's active run started. */
+  runCluster?: Cluster | undefined;
+  /** The object that held the cluster when a policy last asked for it. */
+  holder?: ClusterHolder | undefined;
+  /** The monotonic time before which a policy's outdated status is not refreshed. */
+  refreshAfter?: number | undefined;
+  /** The monotonic time at which a stalled policy last read the loads. Undefined if they are outdated. */
+  loadsReadAt?: number | undefined;
+  /** The nodes that were above `relieveAbove.memory` then. */
+  fullNodes?: readonly string[] | undefined;
+}
+
+export type ObjectScratches = ReturnType<typeof createObjectScratches>;
+
+export function createObjectScratches() {
+  const scratches = new Map<string, { readonly uid: string; readonly scratch: ObjectScratch }>();
+  return {
+    /** Returns the object's state. A recreated object gets a new state. */
+    of(peer: Peer): ObjectScratch {
+      const key = peerKey(peer);
+      const { uid } = peer.metadata;
+      const known = scratches.get(key);
+      if (known?.uid === uid) return known.scratch;
+      const scratch = { ...createMigrationScratch(), reports: createReportCache() };
+      scratches.set(key, { uid, scratch });
+      return scratch;
+    },
+    /** Returns when the object's last migration ended, if known. */
+    lastEnd: (key: string) => scratches.get(key)?.scratch.lastEnd,
+    forget(key: string): void {
+      scratches.delete(key);
+    },
+  };
+}
