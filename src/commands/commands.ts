@@ -21,7 +21,7 @@ export const COMMANDS: readonly CommandEntry[] = commandEntries({
   },
   drain: {
     summary: 'moves all guests off a node and keeps it empty, without Kubernetes',
-    load: async () => (await import('./maintenance.ts')).drain,
+    load: async () => (await import('./maintenance/commands.ts')).drain,
   },
   init: {
     summary: 'creates a Proxmox token and a configuration file, and shows the first plan',
@@ -41,7 +41,7 @@ export const COMMANDS: readonly CommandEntry[] = commandEntries({
   },
   reboot: {
     summary: 'drains and reboots nodes one at a time, without Kubernetes',
-    load: async () => (await import('./maintenance.ts')).reboot,
+    load: async () => (await import('./maintenance/commands.ts')).reboot,
   },
   simulate: {
     summary: 'serves a simulated Proxmox cluster from a scenario',

@@ -2,14 +2,14 @@ import type { MaintenanceAction } from '../../api/maintenance-actions.ts';
 import { invalidInput } from '../../lib/errors.ts';
 import { PVE_CLUSTERS } from '../../resources/kinds.ts';
 import type { Command, CommandIo, ExitCode } from '../command.ts';
+import { kubernetesHome } from '../maintenance/kubernetes/kubernetes-home.ts';
 import {
   runWish,
   SHARED_DRAIN_OPTIONS,
   SHARED_REBOOT_OPTIONS,
   wishOf,
-} from '../maintain/maintenance-options.ts';
+} from '../maintenance/maintenance-options.ts';
 import { type OptionValues, parseOptions } from '../option-table.ts';
-import { kubernetesHome } from './maintain/kubernetes-home.ts';
 import { type CommandClient, KUBERNETES_OPTIONS, withKubernetes } from './shared/kubernetes-options.ts';
 import { findNamespace, listObjects } from './shared/objects.ts';
 

@@ -1,7 +1,7 @@
 // @extended: It runs many variants on the simulator.
 
 import { expect } from 'chai';
-import { createProgressDisplay } from '../../../src/commands/maintain/progress-display.ts';
+import { createProgressDisplay } from '../../../src/commands/maintenance/progress-display.ts';
 import { viewMaintenance } from '../../../src/presentation/view-maintenance.ts';
 import type { StoredMaintenance } from '../../../src/resources/kinds.ts';
 import { recordedIo } from '../../support/commands/command-io.ts';

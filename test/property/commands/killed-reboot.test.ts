@@ -1,7 +1,7 @@
 // @extended: It is slow.
 
 import { expect } from 'chai';
-import type { MaintenanceValues } from '../../../src/commands/maintain/maintenance-options.ts';
+import type { MaintenanceValues } from '../../../src/commands/maintenance/maintenance-options.ts';
 import { BOUND, killableReboot, NODES } from '../../support/maintenance/killable-command.ts';
 import { callsUpTo } from '../../support/policies/killable-calls.ts';
 import { sampledKills } from '../../support/properties/searches.ts';

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
-import { followMaintenance } from '../../../src/commands/maintain/follow-maintenance.ts';
-import { gateHooksOf } from '../../../src/commands/maintain/gates/gate-options.ts';
+import { followMaintenance } from '../../../src/commands/maintenance/follow-maintenance.ts';
+import { gateHooksOf } from '../../../src/commands/maintenance/gates/gate-options.ts';
 import { NEVER_ABORTED } from '../../../src/lib/abort.ts';
 import { type RecordedIo, recordedIo } from '../../support/commands/command-io.ts';
 import { addBoundGuest } from '../../support/maintenance/meddling-person.ts';

@@ -1,10 +1,10 @@
 import { setImmediate } from 'node:timers/promises';
 import { expect } from 'chai';
 import type { GateStatus } from '../../../src/api/generated/node-maintenance.ts';
-import { createGateKeeper, requireGates } from '../../../src/commands/maintain/gates/gate-keeper.ts';
-import { gateHooksOf } from '../../../src/commands/maintain/gates/gate-options.ts';
-import { runHook } from '../../../src/commands/maintain/gates/run-hook.ts';
-import type { MaintenanceHome } from '../../../src/commands/maintain/maintenance-home.ts';
+import { createGateKeeper, requireGates } from '../../../src/commands/maintenance/gates/gate-keeper.ts';
+import { gateHooksOf } from '../../../src/commands/maintenance/gates/gate-options.ts';
+import { runHook } from '../../../src/commands/maintenance/gates/run-hook.ts';
+import type { MaintenanceHome } from '../../../src/commands/maintenance/maintenance-home.ts';
 import { NEVER_ABORTED } from '../../../src/lib/abort.ts';
 import { type Clock, systemClock } from '../../../src/lib/clock.ts';
 import { OperatorError } from '../../../src/lib/errors.ts';

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import type { MaintainedNode } from '../../../src/api/generated/node-maintenance.ts';
-import { describePause, findLongPause } from '../../../src/commands/maintain/earlier-work/long-pause.ts';
+import { describePause, findLongPause } from '../../../src/commands/maintenance/earlier-work/long-pause.ts';
 import { formatTime } from '../../../src/lib/timestamp.ts';
 
 const hour = (hours: number) => Date.parse('2026-01-01T00:00:00Z') + hours * 3_600_000;

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import type { PreviewStatus } from '../../../src/api/generated/node-maintenance.ts';
-import { createOwnGuestFinder, describeOwnDowntime } from '../../../src/commands/maintain/own-guest.ts';
+import { createOwnGuestFinder, describeOwnDowntime } from '../../../src/commands/maintenance/own-guest.ts';
 import { NEVER_ABORTED } from '../../../src/lib/abort.ts';
 import { bind } from '../../../src/proxmox/responses/reader.ts';
 import { vm } from '../../support/balancing/loaded-cluster.ts';

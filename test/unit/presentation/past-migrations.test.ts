@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import type { NodeMaintenanceStatus } from '../../../src/api/generated/node-maintenance.ts';
-import { createProgressDisplay } from '../../../src/commands/maintain/progress-display.ts';
+import { createProgressDisplay } from '../../../src/commands/maintenance/progress-display.ts';
 import { summarizeMaintenance } from '../../../src/presentation/maintenance-progress.ts';
 import { viewHistory } from '../../../src/presentation/view-migrations.ts';
 import { recordedIo } from '../../support/commands/command-io.ts';

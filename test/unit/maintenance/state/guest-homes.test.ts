@@ -1,7 +1,10 @@
 // @extended: It is slow.
 import { expect } from 'chai';
 import type { NodeMaintenanceStatus } from '../../../../src/api/generated/node-maintenance.ts';
-import { newMaintenance, parseMaintenance } from '../../../../src/commands/standalone/filed-maintenance.ts';
+import {
+  newMaintenance,
+  parseMaintenance,
+} from '../../../../src/commands/maintenance/local/filed-maintenance.ts';
 import { homesOf, MAX_HOMES_IN_OBJECT, withHomes } from '../../../../src/maintenance/state/guest-homes.ts';
 import { statusProblems } from '../../../support/crds/crd-status.ts';
 import { HOUR, MINUTE, outdatedWorld, runUntil } from '../../../support/maintenance/recovery-world.ts';

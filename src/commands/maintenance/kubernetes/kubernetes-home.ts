@@ -11,10 +11,10 @@ import {
   type StoredMaintenance,
   type StoredPolicy,
 } from '../../../resources/kinds.ts';
-import { isSameWork, type MaintenanceHome, type NewSpec } from '../../maintain/maintenance-home.ts';
-import { describeOwnDowntime, identifyMachine } from '../../maintain/own-guest.ts';
-import { inContext } from '../shared/kubernetes-options.ts';
-import { annotate, listIfPermitted, listObjects } from '../shared/objects.ts';
+import { inContext } from '../../kubectl/shared/kubernetes-options.ts';
+import { annotate, listIfPermitted, listObjects } from '../../kubectl/shared/objects.ts';
+import { isSameWork, type MaintenanceHome, type NewSpec } from '../maintenance-home.ts';
+import { describeOwnDowntime, identifyMachine } from '../own-guest.ts';
 import { deleteAbandonedDrafts, previewOf } from './draft-preview.ts';
 import { awaitFreshStatus } from './fresh-status.ts';
 import { renewMaintenance } from './renew-maintenance.ts';

@@ -1,25 +1,25 @@
-import type { BalancePolicySpec } from '../../api/generated/balance-policy.ts';
-import type { NodeMaintenanceSpec } from '../../api/generated/node-maintenance.ts';
-import type { SettingTerms } from '../../balancing/model/setting-terms.ts';
-import { NEVER_ABORTED } from '../../lib/abort.ts';
-import { createMaintenanceContext } from '../../maintenance/drain/maintenance-migrations.ts';
-import { nodesHeldBy, nodesHeldByCommands } from '../../maintenance/state/held-nodes.ts';
-import { createMaintenanceAnnouncer } from '../../maintenance/state/maintenance-announcer.ts';
+import type { BalancePolicySpec } from '../../../api/generated/balance-policy.ts';
+import type { NodeMaintenanceSpec } from '../../../api/generated/node-maintenance.ts';
+import type { SettingTerms } from '../../../balancing/model/setting-terms.ts';
+import { NEVER_ABORTED } from '../../../lib/abort.ts';
+import { createMaintenanceContext } from '../../../maintenance/drain/maintenance-migrations.ts';
+import { nodesHeldBy, nodesHeldByCommands } from '../../../maintenance/state/held-nodes.ts';
+import { createMaintenanceAnnouncer } from '../../../maintenance/state/maintenance-announcer.ts';
 import type {
   BaseMaintenanceContext,
   MaintenanceContext,
   OtherOwners,
-} from '../../maintenance/state/maintenance-context.ts';
-import { createMaintenanceScratch } from '../../maintenance/state/maintenance-scratch.ts';
-import { type MigrationContext, NO_OTHER_MIGRATIONS } from '../../migrations/migration-context.ts';
-import { createMigrationScratch } from '../../migrations/migration-scratch.ts';
-import { isMigratingAgain } from '../../migrations/record/watched-migrations.ts';
-import { type WatchAnnouncer, watchGuests } from '../../migrations/watch/watch-guests.ts';
-import { blockingPlanner } from '../../plan-worker/planner.ts';
-import type { NodeHolds } from '../../proxmox/nodes/node-holds.ts';
-import { isLockOf } from '../../proxmox/nodes/reboot-lock.ts';
-import type { RunRecord } from '../balance/run-record.ts';
-import { describeHookFlags } from '../maintain/gates/gate-options.ts';
+} from '../../../maintenance/state/maintenance-context.ts';
+import { createMaintenanceScratch } from '../../../maintenance/state/maintenance-scratch.ts';
+import { type MigrationContext, NO_OTHER_MIGRATIONS } from '../../../migrations/migration-context.ts';
+import { createMigrationScratch } from '../../../migrations/migration-scratch.ts';
+import { isMigratingAgain } from '../../../migrations/record/watched-migrations.ts';
+import { type WatchAnnouncer, watchGuests } from '../../../migrations/watch/watch-guests.ts';
+import { blockingPlanner } from '../../../plan-worker/planner.ts';
+import type { NodeHolds } from '../../../proxmox/nodes/node-holds.ts';
+import { isLockOf } from '../../../proxmox/nodes/reboot-lock.ts';
+import type { RunRecord } from '../../balance/run-record.ts';
+import { describeHookFlags } from '../gates/gate-options.ts';
 import type { FiledRecord } from './filed-maintenance.ts';
 
 /** What a maintenance needs in order to run in this process. */

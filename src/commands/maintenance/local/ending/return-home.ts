@@ -1,23 +1,23 @@
-import { findCondition } from '../../../api/condition-updates.ts';
-import type { MaintainedNode, NodeMaintenanceStatus } from '../../../api/generated/node-maintenance.ts';
-import { describeWait } from '../../../api/wait.ts';
-import { TARGET_UPTIME_SECONDS } from '../../../balancing/constraints/target-block.ts';
-import { vmidAndName } from '../../../balancing/model/guest-name.ts';
-import { abbreviateList } from '../../../lib/text/listing.ts';
-import { formatTime } from '../../../lib/timestamp.ts';
-import { retryFailedGuests } from '../../../maintenance/drain/failure-wait.ts';
-import { returnGuests } from '../../../maintenance/drain/return-guests.ts';
-import { timerStart } from '../../../maintenance/state/drain-timer.ts';
-import { absentGuests, homesOf } from '../../../maintenance/state/guest-homes.ts';
-import { whyHarmed, whyNotFinished } from '../../../maintenance/state/harm.ts';
+import { findCondition } from '../../../../api/condition-updates.ts';
+import type { MaintainedNode, NodeMaintenanceStatus } from '../../../../api/generated/node-maintenance.ts';
+import { describeWait } from '../../../../api/wait.ts';
+import { TARGET_UPTIME_SECONDS } from '../../../../balancing/constraints/target-block.ts';
+import { vmidAndName } from '../../../../balancing/model/guest-name.ts';
+import { abbreviateList } from '../../../../lib/text/listing.ts';
+import { formatTime } from '../../../../lib/timestamp.ts';
+import { retryFailedGuests } from '../../../../maintenance/drain/failure-wait.ts';
+import { returnGuests } from '../../../../maintenance/drain/return-guests.ts';
+import { timerStart } from '../../../../maintenance/state/drain-timer.ts';
+import { absentGuests, homesOf } from '../../../../maintenance/state/guest-homes.ts';
+import { whyHarmed, whyNotFinished } from '../../../../maintenance/state/harm.ts';
 import {
   REBOOT_POLL_MS,
   timeoutOf,
   WAITING_POLL_MS,
-} from '../../../maintenance/state/maintenance-context.ts';
-import { entryOf, inState, withNode } from '../../../maintenance/state/node-entries.ts';
-import { followMigrations } from '../../../migrations/follow-migrations.ts';
-import { readQuorateInventory } from '../../../migrations/quorum.ts';
+} from '../../../../maintenance/state/maintenance-context.ts';
+import { entryOf, inState, withNode } from '../../../../maintenance/state/node-entries.ts';
+import { followMigrations } from '../../../../migrations/follow-migrations.ts';
+import { readQuorateInventory } from '../../../../migrations/quorum.ts';
 import { createTolerance } from '../drive-maintenance.ts';
 import type { LocalEngine } from '../local-engine.ts';
 

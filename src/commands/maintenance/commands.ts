@@ -1,22 +1,20 @@
-import { type MaintenanceAction, rebootsNodes } from '../api/maintenance-actions.ts';
-import { usageError } from '../lib/errors.ts';
-import { matchesAnyGlob } from '../lib/text/glob.ts';
-import { present } from '../lib/text/listing.ts';
-import { shellQuote } from '../lib/text/shell-quote.ts';
-import { describeRecovery, describeRestart } from '../migrations/record/harm-messages.ts';
-import { createNodeHolds } from '../proxmox/nodes/node-holds.ts';
-import { createProxmoxCluster } from '../proxmox/proxmox-cluster.ts';
-import { bind } from '../proxmox/responses/reader.ts';
-import { createRunRecord } from './balance/run-record.ts';
-import { NO_LOCK, openRunState, stateLocation, takeSharedLock } from './balance/run-state.ts';
-import type { Command, CommandIo, ExitCode, Help } from './command.ts';
-import { backendOf, CONNECTION_OPTIONS, namesCluster } from './connection/connection-options.ts';
-import type { LiveCluster } from './connection/live-cluster.ts';
-import { readingTerms } from './files/advice-terms.ts';
-import { defaultPolicy, readPolicyFile } from './files/policy-file.ts';
-import { readSetUp, SET_UP_OPTION, warnOfIgnored, withSetUpCluster } from './files/set-up.ts';
-import { SHARED_DRAIN_OPTIONS, SHARED_REBOOT_OPTIONS, wishOf } from './maintain/maintenance-options.ts';
-import { createOwnGuestFinder, identifyMachine } from './maintain/own-guest.ts';
+import { type MaintenanceAction, rebootsNodes } from '../../api/maintenance-actions.ts';
+import { usageError } from '../../lib/errors.ts';
+import { matchesAnyGlob } from '../../lib/text/glob.ts';
+import { present } from '../../lib/text/listing.ts';
+import { shellQuote } from '../../lib/text/shell-quote.ts';
+import { describeRecovery, describeRestart } from '../../migrations/record/harm-messages.ts';
+import { createNodeHolds } from '../../proxmox/nodes/node-holds.ts';
+import { createProxmoxCluster } from '../../proxmox/proxmox-cluster.ts';
+import { bind } from '../../proxmox/responses/reader.ts';
+import { createRunRecord } from '../balance/run-record.ts';
+import { NO_LOCK, openRunState, stateLocation, takeSharedLock } from '../balance/run-state.ts';
+import type { Command, CommandIo, ExitCode, Help } from '../command.ts';
+import { backendOf, CONNECTION_OPTIONS, namesCluster } from '../connection/connection-options.ts';
+import type { LiveCluster } from '../connection/live-cluster.ts';
+import { readingTerms } from '../files/advice-terms.ts';
+import { defaultPolicy, readPolicyFile } from '../files/policy-file.ts';
+import { readSetUp, SET_UP_OPTION, warnOfIgnored, withSetUpCluster } from '../files/set-up.ts';
 import {
   isTrueText,
   type OptionTable,
@@ -24,13 +22,15 @@ import {
   parseOptions,
   variableText,
   withoutSecrets,
-} from './option-table.ts';
-import { endLocally } from './standalone/ending/end-maintenance.ts';
-import { type LocalWish, maintainLocally } from './standalone/file-home.ts';
-import type { LocalRun } from './standalone/local-engine.ts';
-import { findOwnNode } from './standalone/own-node.ts';
-import { printable } from './terminal/table.ts';
-import { loggerFor } from './terminal/terminal-logger.ts';
+} from '../option-table.ts';
+import { printable } from '../terminal/table.ts';
+import { loggerFor } from '../terminal/terminal-logger.ts';
+import { endLocally } from './local/ending/end-maintenance.ts';
+import { type LocalWish, maintainLocally } from './local/file-home.ts';
+import type { LocalRun } from './local/local-engine.ts';
+import { findOwnNode } from './local/own-node.ts';
+import { SHARED_DRAIN_OPTIONS, SHARED_REBOOT_OPTIONS, wishOf } from './maintenance-options.ts';
+import { createOwnGuestFinder, identifyMachine } from './own-guest.ts';
 
 /** The options that select the policy and the state. Printed commands repeat them. */
 const PLACE_OPTIONS = {

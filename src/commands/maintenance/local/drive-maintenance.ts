@@ -1,27 +1,27 @@
-import { failedConditions, findCondition } from '../../api/condition-updates.ts';
-import { outcomeOfError } from '../../api/error-outcomes.ts';
-import type { RebootIntent } from '../../api/generated/node-maintenance.ts';
-import { describeWait, untilTime } from '../../api/wait.ts';
-import { statusEquals } from '../../kubernetes/runtime/status-writer.ts';
-import { isOperatorError, messageOf } from '../../lib/errors.ts';
-import { asSentence } from '../../lib/text/sentence.ts';
-import { hasOpenReboot } from '../../maintenance/hold/hold.ts';
-import { releaseHold } from '../../maintenance/hold/hold-parts.ts';
-import { recoverFromLock } from '../../maintenance/hold/reboot-lock.ts';
-import { recoveryOf, retryIfRequested } from '../../maintenance/reboot/failed-node.ts';
-import { followReboot } from '../../maintenance/reboot/follow-reboot.ts';
-import { followTurn, type TurnFinding } from '../../maintenance/reboot/follow-turn.ts';
-import { takeMaintenanceSteps } from '../../maintenance/reconcile-steps.ts';
+import { failedConditions, findCondition } from '../../../api/condition-updates.ts';
+import { outcomeOfError } from '../../../api/error-outcomes.ts';
+import type { RebootIntent } from '../../../api/generated/node-maintenance.ts';
+import { describeWait, untilTime } from '../../../api/wait.ts';
+import { statusEquals } from '../../../kubernetes/runtime/status-writer.ts';
+import { isOperatorError, messageOf } from '../../../lib/errors.ts';
+import { asSentence } from '../../../lib/text/sentence.ts';
+import { hasOpenReboot } from '../../../maintenance/hold/hold.ts';
+import { releaseHold } from '../../../maintenance/hold/hold-parts.ts';
+import { recoverFromLock } from '../../../maintenance/hold/reboot-lock.ts';
+import { recoveryOf, retryIfRequested } from '../../../maintenance/reboot/failed-node.ts';
+import { followReboot } from '../../../maintenance/reboot/follow-reboot.ts';
+import { followTurn, type TurnFinding } from '../../../maintenance/reboot/follow-turn.ts';
+import { takeMaintenanceSteps } from '../../../maintenance/reconcile-steps.ts';
 import {
   IMMEDIATE_REQUEUE_MS,
   type MaintenanceContext,
   REBOOT_POLL_MS,
   timeoutOf,
-} from '../../maintenance/state/maintenance-context.ts';
-import { failedWithGuests, nodeIn, rebootingNode } from '../../maintenance/state/node-entries.ts';
-import { followMigrations } from '../../migrations/follow-migrations.ts';
-import { dropRun } from '../../migrations/run/run.ts';
-import type { StoredMaintenance } from '../../resources/kinds.ts';
+} from '../../../maintenance/state/maintenance-context.ts';
+import { failedWithGuests, nodeIn, rebootingNode } from '../../../maintenance/state/node-entries.ts';
+import { followMigrations } from '../../../migrations/follow-migrations.ts';
+import { dropRun } from '../../../migrations/run/run.ts';
+import type { StoredMaintenance } from '../../../resources/kinds.ts';
 import type { LocalEngine } from './local-engine.ts';
 
 /** Does for a maintenance in a file what the operator's queues do for a NodeMaintenance. */

@@ -2,8 +2,8 @@ import { API_VERSION } from '../../../api/resource.ts';
 import { NEVER_ABORTED } from '../../../lib/abort.ts';
 import { isOperatorError } from '../../../lib/errors.ts';
 import { NODE_MAINTENANCES, type StoredMaintenance } from '../../../resources/kinds.ts';
-import type { NewSpec } from '../../maintain/maintenance-home.ts';
-import type { KubernetesSession } from '../shared/kubernetes-options.ts';
+import type { KubernetesSession } from '../../kubectl/shared/kubernetes-options.ts';
+import type { NewSpec } from '../maintenance-home.ts';
 
 /** What the steps of `kubectl cslb drain` and `reboot` share. */
 export interface PluginSession extends KubernetesSession {

@@ -1,9 +1,9 @@
-import type { Cluster } from '../../../balancing/model/cluster.ts';
-import { present } from '../../../lib/text/listing.ts';
-import { unlockCommands } from '../../../maintenance/hold/foreign-lock.ts';
-import { describeGuestsDown } from '../../../maintenance/status/guests-left-behind.ts';
-import { holdPoolOf } from '../../../proxmox/inventory/hold-pools.ts';
-import { parseLock, REBOOT_POOL } from '../../../proxmox/nodes/reboot-lock.ts';
+import type { Cluster } from '../../../../balancing/model/cluster.ts';
+import { present } from '../../../../lib/text/listing.ts';
+import { unlockCommands } from '../../../../maintenance/hold/foreign-lock.ts';
+import { describeGuestsDown } from '../../../../maintenance/status/guests-left-behind.ts';
+import { holdPoolOf } from '../../../../proxmox/inventory/hold-pools.ts';
+import { parseLock, REBOOT_POOL } from '../../../../proxmox/nodes/reboot-lock.ts';
 
 /** Names what maintenances have left in the cluster, with the commands that clean up. This module does no I/O. */
 

@@ -3,9 +3,9 @@ import { requestAnnotation } from '../../../api/request-annotation.ts';
 import { REQUESTED_AT } from '../../../api/resource.ts';
 import { isOperatorError } from '../../../lib/errors.ts';
 import { NODE_MAINTENANCES, type StoredMaintenance } from '../../../resources/kinds.ts';
-import type { Freshness } from '../../maintain/maintenance-home.ts';
-import { annotate } from '../shared/objects.ts';
-import { readOperatorLease } from '../shared/operator-lease.ts';
+import { annotate } from '../../kubectl/shared/objects.ts';
+import { readOperatorLease } from '../../kubectl/shared/operator-lease.ts';
+import type { Freshness } from '../maintenance-home.ts';
 import { type PluginSession, readMaintenance } from './session.ts';
 
 const POLL_MS = 500;

@@ -1,9 +1,9 @@
 import { join } from 'node:path';
-import { fieldsOf, parseFields } from '../../lib/fields.ts';
-import type { ProxmoxClient } from '../../proxmox/client/client.ts';
-import { readClusterStatus } from '../../proxmox/responses/cluster.ts';
-import { bind } from '../../proxmox/responses/reader.ts';
-import { readIfPresent } from '../files/state-directory.ts';
+import { fieldsOf, parseFields } from '../../../lib/fields.ts';
+import type { ProxmoxClient } from '../../../proxmox/client/client.ts';
+import { readClusterStatus } from '../../../proxmox/responses/cluster.ts';
+import { bind } from '../../../proxmox/responses/reader.ts';
+import { readIfPresent } from '../../files/state-directory.ts';
 
 interface Machine {
   /** Whether the client runs `pvesh` on this machine. */
