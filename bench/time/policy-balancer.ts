@@ -2,7 +2,7 @@ import type { BalancePolicySpec } from '../../src/api/generated/balance-policy.t
 import { validatePolicy } from '../../src/api/validation/validate-manifest.ts';
 import { makePlan } from '../../src/balancing/planner.ts';
 import { type BalanceRun, standaloneContext } from '../../src/commands/balance/run-balance.ts';
-import { createRunRecord } from '../../src/commands/balance/run-record.ts';
+import { createRunRecord } from '../../src/commands/state/run-record.ts';
 import { type Clock, systemClock } from '../../src/lib/clock.ts';
 import { invalidInput } from '../../src/lib/errors.ts';
 import { silentLogger } from '../../src/lib/logger.ts';

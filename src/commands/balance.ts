@@ -18,18 +18,8 @@ import { createBalanceProgress } from './balance/balance-progress.ts';
 import { balanceReport, balanceResult, skippedReport } from './balance/balance-result.ts';
 import { createBalanceScreen } from './balance/balance-screen.ts';
 import { balancePolicy } from './balance/balance-spec.ts';
-import type { RunLock } from './balance/cluster-lock.ts';
 import { warnOfOverrides } from './balance/overridden-settings.ts';
 import { type BalanceRun, runBalance } from './balance/run-balance.ts';
-import { createRunRecord, type RunRecord } from './balance/run-record.ts';
-import {
-  NO_LOCK,
-  openRunState,
-  type StateLocation,
-  stateLocation,
-  takeSharedLock,
-} from './balance/run-state.ts';
-import { detectPolicyChange } from './balance/shared-state.ts';
 import type { Command, CommandIo, ExitCode, TextSink } from './command.ts';
 import { CONNECTION_OPTIONS } from './connection/connection-options.ts';
 import { type LiveCluster, withLiveCluster } from './connection/live-cluster.ts';
@@ -37,6 +27,16 @@ import { balanceTerms } from './files/advice-terms.ts';
 import { loadPolicyFile } from './files/policy-file.ts';
 import { mergeOptions, outputFormat } from './option-table.ts';
 import { writeReport } from './plan/plan-report.ts';
+import type { RunLock } from './state/cluster-lock.ts';
+import { createRunRecord, type RunRecord } from './state/run-record.ts';
+import {
+  NO_LOCK,
+  openRunState,
+  type StateLocation,
+  stateLocation,
+  takeSharedLock,
+} from './state/run-state.ts';
+import { detectPolicyChange } from './state/shared-state.ts';
 import { canRedraw } from './terminal/live-screen.ts';
 import { tableViewOf } from './terminal/plan-lines.ts';
 import { createSearchProgress } from './terminal/progress.ts';

@@ -6,8 +6,8 @@ import type { GuestWatch } from '../../migrations/guest-watch.ts';
 import { belongsToPlan } from '../../migrations/record/migration-record.ts';
 import { correctedOutcome } from '../../migrations/record/watched-migrations.ts';
 import { planReport } from '../plan/plan-report.ts';
+import type { RunRecord } from '../state/run-record.ts';
 import type { BalanceProgress } from './balance-progress.ts';
-import type { RunRecord } from './run-record.ts';
 
 export type BalanceResult = ReturnType<typeof balanceResult>;
 

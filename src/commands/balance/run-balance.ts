@@ -32,7 +32,7 @@ import { migrationLimits } from '../../policy/settings.ts';
 import { specDigest } from '../../policy/spec-digest.ts';
 import { runStopReason } from '../../policy/stop-reason.ts';
 import { rejectMisspelledExclusions } from '../files/policy-file.ts';
-import type { RunRecord } from './run-record.ts';
+import type { RunRecord } from '../state/run-record.ts';
 
 /**
  * The inputs of one run of `cslb balance`. If `signal` is aborted, in-flight migrations continue in Proxmox,

@@ -7,8 +7,6 @@ import { describeRecovery, describeRestart } from '../../migrations/record/harm-
 import { createNodeHolds } from '../../proxmox/nodes/node-holds.ts';
 import { createProxmoxCluster } from '../../proxmox/proxmox-cluster.ts';
 import { bind } from '../../proxmox/responses/reader.ts';
-import { createRunRecord } from '../balance/run-record.ts';
-import { NO_LOCK, openRunState, stateLocation, takeSharedLock } from '../balance/run-state.ts';
 import type { Command, CommandIo, ExitCode, Help } from '../command.ts';
 import { backendOf, CONNECTION_OPTIONS, namesCluster } from '../connection/connection-options.ts';
 import type { LiveCluster } from '../connection/live-cluster.ts';
@@ -23,6 +21,8 @@ import {
   variableText,
   withoutSecrets,
 } from '../option-table.ts';
+import { createRunRecord } from '../state/run-record.ts';
+import { NO_LOCK, openRunState, stateLocation, takeSharedLock } from '../state/run-state.ts';
 import { printable } from '../terminal/table.ts';
 import { loggerFor } from '../terminal/terminal-logger.ts';
 import { endLocally } from './local/ending/end-maintenance.ts';

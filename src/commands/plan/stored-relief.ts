@@ -3,10 +3,10 @@ import { abbreviateList } from '../../lib/text/listing.ts';
 import { nameOf } from '../../migrations/record/companions.ts';
 import { cpuReliefNodes } from '../../policy/evaluation/kept-relief.ts';
 import { earliestOpenTime } from '../../policy/windows.ts';
-import { createRunRecord } from '../balance/run-record.ts';
-import { NO_LOCK, openRunState, stateLocation } from '../balance/run-state.ts';
 import type { CommandIo } from '../command.ts';
 import type { SetUp } from '../files/set-up.ts';
+import { createRunRecord } from '../state/run-record.ts';
+import { NO_LOCK, openRunState, stateLocation } from '../state/run-state.ts';
 import type { PlanPreview } from './plan-preview.ts';
 
 const SEE_NEXT_RUN = '`cslb balance --dry-run` shows the plan of the next run.';

@@ -5,9 +5,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { expect } from 'chai';
-import { takeFileLock } from '../../../src/commands/balance/file-lock.ts';
+import { takeFileLock } from '../../../src/commands/state/file-lock.ts';
 
-const MODULE = new URL('../../../src/commands/balance/file-lock.ts', import.meta.url).href;
+const MODULE = new URL('../../../src/commands/state/file-lock.ts', import.meta.url).href;
 /** The flag that removes SQLite, as on Node 20. */
 const NO_SQLITE = '--no-experimental-sqlite';
 

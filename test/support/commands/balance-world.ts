@@ -8,8 +8,8 @@ import { createBalanceProgress } from '../../../src/commands/balance/balance-pro
 import { type BalanceResult, balanceResult } from '../../../src/commands/balance/balance-result.ts';
 import { balancePolicy } from '../../../src/commands/balance/balance-spec.ts';
 import { type BalanceRun, runBalance } from '../../../src/commands/balance/run-balance.ts';
-import { createRunRecord, type StateFile } from '../../../src/commands/balance/run-record.ts';
 import { balanceTerms } from '../../../src/commands/files/advice-terms.ts';
+import { createRunRecord, type StateFile } from '../../../src/commands/state/run-record.ts';
 import { plainStyle } from '../../../src/commands/terminal/style.ts';
 import { silentLogger } from '../../../src/lib/logger.ts';
 import type { WatchRecord } from '../../../src/migrations/record/watch-record.ts';

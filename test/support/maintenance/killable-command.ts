@@ -1,9 +1,9 @@
 import type { BalancePolicySpec } from '../../../src/api/generated/balance-policy.ts';
 import type { NodeMaintenanceStatus } from '../../../src/api/generated/node-maintenance.ts';
-import { createRunRecord, type StateFile } from '../../../src/commands/balance/run-record.ts';
 import { defaultPolicy } from '../../../src/commands/files/policy-file.ts';
 import { maintainLocally } from '../../../src/commands/maintenance/local/file-home.ts';
 import { type MaintenanceValues, wishOf } from '../../../src/commands/maintenance/maintenance-options.ts';
+import { createRunRecord, type StateFile } from '../../../src/commands/state/run-record.ts';
 import { NEVER_ABORTED } from '../../../src/lib/abort.ts';
 import { silentLogger } from '../../../src/lib/logger.ts';
 import { SOLE_LEADERSHIP } from '../../../src/migrations/migration-context.ts';

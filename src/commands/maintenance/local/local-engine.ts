@@ -18,7 +18,7 @@ import { type WatchAnnouncer, watchGuests } from '../../../migrations/watch/watc
 import { blockingPlanner } from '../../../plan-worker/planner.ts';
 import type { NodeHolds } from '../../../proxmox/nodes/node-holds.ts';
 import { isLockOf } from '../../../proxmox/nodes/reboot-lock.ts';
-import type { RunRecord } from '../../balance/run-record.ts';
+import type { RunRecord } from '../../state/run-record.ts';
 import { describeHookFlags } from '../gates/gate-options.ts';
 import type { FiledRecord } from './filed-maintenance.ts';
 

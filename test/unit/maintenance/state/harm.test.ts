@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import type { HarmedGuest } from '../../../../src/api/generated/pve-cluster.ts';
 import { describeWait } from '../../../../src/api/wait.ts';
-import { createRunWatch } from '../../../../src/commands/balance/run-watch.ts';
+import { createRunWatch } from '../../../../src/commands/state/run-watch.ts';
 import { whyHarmed, whyNotFinished, whyNotProven } from '../../../../src/maintenance/state/harm.ts';
 import type { MaintenanceContext } from '../../../../src/maintenance/state/maintenance-context.ts';
 import type { WatchRecord } from '../../../../src/migrations/record/watch-record.ts';

@@ -2,8 +2,8 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { type LockOperations, takeClusterLock } from '../../../../src/commands/balance/cluster-lock.ts';
-import { sharedRecordFile } from '../../../../src/commands/balance/shared-state.ts';
+import { type LockOperations, takeClusterLock } from '../../../../src/commands/state/cluster-lock.ts';
+import { sharedRecordFile } from '../../../../src/commands/state/shared-state.ts';
 import { messageOf } from '../../../../src/lib/errors.ts';
 import { createVirtualClock } from '../../../support/virtual-time/virtual-clock.ts';
 
