@@ -2,10 +2,14 @@ import { usageError } from '../lib/errors.ts';
 import { checkReport, formatCheck } from './check/check-table.ts';
 import { explainCheck } from './check/explained-check.ts';
 import type { Command } from './command.ts';
+import {
+  describeClusterOptions,
+  inspectionOptions,
+  withInspectedCluster,
+} from './connection/cluster-source.ts';
 import { CONNECTION_OPTIONS } from './connection/connection-options.ts';
 import { outputFormat, parseOptions } from './option-table.ts';
 import { NODE_SIZE, PERCENTAGE, parseNodeSize, parsePercentage } from './option-values.ts';
-import { describeClusterOptions, inspectionOptions, withInspectedCluster } from './plan/cluster-source.ts';
 import { writeReport } from './plan/plan-report.ts';
 import { FAILOVER_RESULTS } from './terminal/failover-result.ts';
 import { createCheckProgress } from './terminal/progress.ts';

@@ -1,12 +1,16 @@
 import { usageError } from '../lib/errors.ts';
 import type { Command } from './command.ts';
+import {
+  describeClusterOptions,
+  inspectionOptions,
+  withInspectedCluster,
+} from './connection/cluster-source.ts';
 import { CONNECTION_OPTIONS } from './connection/connection-options.ts';
 import { type OptionValues, outputFormat, parseOptions, patternFormat } from './option-table.ts';
 import { DISK_SIZE, MEMORY_SIZE, parseSize } from './option-values.ts';
 import { migrationsReport } from './place/capacity-migrations.ts';
 import { explainChoice, type PlaceRequest } from './place/explained-choice.ts';
 import { formatChoices, receivingNodes } from './place/place-table.ts';
-import { describeClusterOptions, inspectionOptions, withInspectedCluster } from './plan/cluster-source.ts';
 import { styleFor } from './terminal/style.ts';
 import { noteLines, printable } from './terminal/table.ts';
 

@@ -3,19 +3,19 @@ import { usageError } from '../lib/errors.ts';
 import { present } from '../lib/text/listing.ts';
 import { strategyOf } from './balance/balance-spec.ts';
 import type { Command, CommandIo, ExitCode } from './command.ts';
-import { CONNECTION_OPTIONS } from './connection/connection-options.ts';
-import { type PlanInput, readPlanInput } from './files/plan-input.ts';
-import { policyCountError } from './files/policy-file.ts';
-import { type OptionValues, outputFormat, parseOptions } from './option-table.ts';
 import {
   clusterSource,
   describeClusterOptions,
   PLANNED_CLUSTER_OPTIONS,
   rejectSharedStdin,
   withLoadedCluster,
-} from './plan/cluster-source.ts';
+} from './connection/cluster-source.ts';
+import { CONNECTION_OPTIONS } from './connection/connection-options.ts';
+import { readingOnce } from './connection/loaded-cluster.ts';
+import { type PlanInput, readPlanInput } from './files/plan-input.ts';
+import { policyCountError } from './files/policy-file.ts';
+import { type OptionValues, outputFormat, parseOptions } from './option-table.ts';
 import { type Comparison, comparePlans } from './plan/compare-outcomes.ts';
-import { readingOnce } from './plan/loaded-cluster.ts';
 import { previewMaintenances } from './plan/maintenance-preview.ts';
 import { maintenanceNotes } from './plan/maintenance-text.ts';
 import { countMigrations, type PlanPreview, previewPlan, warningsOf } from './plan/plan-preview.ts';

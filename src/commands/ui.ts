@@ -4,17 +4,17 @@ import { logIfUnexpected } from '../lib/logger.ts';
 import { MISSING_HISTORY } from '../migrations/plan/history-source.ts';
 import { createRoomStore } from '../proxmox/loads/room-store.ts';
 import type { Command, CommandIo } from './command.ts';
-import { CONNECTION_OPTIONS } from './connection/connection-options.ts';
-import type { LiveCluster } from './connection/live-cluster.ts';
-import { withSetUpCluster } from './files/set-up.ts';
-import { parseOptions } from './option-table.ts';
 import {
   clusterSource,
   PLANNED_CLUSTER_OPTIONS,
   readPolicyOptions,
   withPolicy,
-} from './plan/cluster-source.ts';
-import { type LoadedCluster, readLiveCluster, readSnapshot } from './plan/loaded-cluster.ts';
+} from './connection/cluster-source.ts';
+import { CONNECTION_OPTIONS } from './connection/connection-options.ts';
+import type { LiveCluster } from './connection/live-cluster.ts';
+import { type LoadedCluster, readLiveCluster, readSnapshot } from './connection/loaded-cluster.ts';
+import { withSetUpCluster } from './files/set-up.ts';
+import { parseOptions } from './option-table.ts';
 import { loggerFor } from './terminal/terminal-logger.ts';
 import {
   createPlanFeed,

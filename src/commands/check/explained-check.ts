@@ -20,7 +20,7 @@ import { invalidInput } from '../../lib/errors.ts';
 import { present } from '../../lib/text/listing.ts';
 import { cpuTimeLimit } from '../../plan-worker/planning-time.ts';
 import { describeSpecWarnings } from '../../policy/status/placement-messages.ts';
-import { examineRunning, type LoadedCluster, settingsOf } from '../plan/loaded-cluster.ts';
+import { examineRunning, type LoadedCluster, settingsOf } from '../connection/loaded-cluster.ts';
 
 /**
  * The failure scenario to check. An empty scenario checks the same failures as a BalancePolicy's

@@ -18,7 +18,7 @@ import { abbreviateList, present } from '../../lib/text/listing.ts';
 import { cpuTimeLimit, PLANNING_CPU_MS } from '../../plan-worker/planning-time.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { describeUnmatchedExclusions } from '../check/explained-check.ts';
-import { examineRunning, type LoadedCluster, settingsOf } from '../plan/loaded-cluster.ts';
+import { examineRunning, type LoadedCluster, settingsOf } from '../connection/loaded-cluster.ts';
 import { withCommands } from './capacity-migrations.ts';
 
 /** A new guest as the user describes it. */

@@ -1,8 +1,8 @@
 import { isDeepStrictEqual } from 'node:util';
+import { type PolicyOptions, withFlags } from '../connection/cluster-source.ts';
+import type { LoadedCluster } from '../connection/loaded-cluster.ts';
 import type { PlanInput } from '../files/plan-input.ts';
 import { defaultPolicy } from '../files/policy-file.ts';
-import { type PolicyOptions, withFlags } from './cluster-source.ts';
-import type { LoadedCluster } from './loaded-cluster.ts';
 import { type MaintenancePreview, previewMaintenances } from './maintenance-preview.ts';
 import {
   type BrokenRule,

@@ -5,7 +5,7 @@ import { isOperatorError } from '../../lib/errors.ts';
 import { asPhrase } from '../../lib/text/sentence.ts';
 import { commandPlanning, type Planning } from '../../migrations/plan/plan-migrations.ts';
 import { createBlockingPlanner } from '../../plan-worker/planner.ts';
-import type { LoadedCluster } from './loaded-cluster.ts';
+import type { LoadedCluster } from '../connection/loaded-cluster.ts';
 
 /**
  * Returns how to plan for a loaded cluster, as of the time when it was read.

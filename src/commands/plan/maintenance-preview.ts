@@ -16,8 +16,8 @@ import { shutdownWithoutKubernetes } from '../../maintenance/state/kubernetes-sh
 import type { NodeSurvey } from '../../maintenance/state/obstacles.ts';
 import { missingPowerPrivileges } from '../../proxmox/access/missing-privileges.ts';
 import { toReading } from '../../proxmox/responses/reader.ts';
+import type { LoadedCluster } from '../connection/loaded-cluster.ts';
 import type { InputMaintenance } from '../files/plan-input.ts';
-import type { LoadedCluster } from './loaded-cluster.ts';
 import { failoverFactsOf, planningFor } from './loaded-planning.ts';
 
 /** What `cslb plan` can say about a NodeMaintenance in its input. */

@@ -15,8 +15,8 @@ import { indexCluster } from '../../balancing/rules/cluster-index.ts';
 import { examinationsOf } from '../../migrations/plan/examine-guests.ts';
 import { waitChangesPlan } from '../../policy/evaluation/plan-policy.ts';
 import { explainCheck } from '../check/explained-check.ts';
+import { examineRunning, type LoadedCluster, settingsOf } from '../connection/loaded-cluster.ts';
 import type { PlanInput } from '../files/plan-input.ts';
-import { examineRunning, type LoadedCluster, settingsOf } from './loaded-cluster.ts';
 import {
   type DrainPreview,
   drainsIn,

@@ -23,7 +23,7 @@ import { describeImpasse } from '../../policy/status/empty-plan.ts';
 import { describeUnmet, fieldOf } from '../../policy/status/placement-messages.ts';
 import { dataProblem, describePlanningTimeout } from '../../policy/status/policy-conditions.ts';
 import { summarizeMovability } from '../../presentation/movability-summary.ts';
-import type { Examinations, LoadedCluster } from './loaded-cluster.ts';
+import type { Examinations, LoadedCluster } from '../connection/loaded-cluster.ts';
 import { planningFor } from './loaded-planning.ts';
 import { drainsIn, type MaintenancePreview, withoutDrainedNodes } from './maintenance-preview.ts';
 import { cannotFinish, describeMaintenance } from './maintenance-text.ts';

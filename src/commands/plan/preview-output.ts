@@ -1,12 +1,12 @@
 import { memoryOutlookOf } from '../../balancing/model/memory-outlook.ts';
 import { unique } from '../../lib/collections.ts';
 import { countOf, present } from '../../lib/text/listing.ts';
+import { readTimeOf } from '../connection/loaded-cluster.ts';
 import { plannedLines, type TableView } from '../terminal/plan-lines.ts';
 import { plainStyle } from '../terminal/style.ts';
 import { noteLines, paragraphs } from '../terminal/table.ts';
 import type { Comparison } from './compare-outcomes.ts';
 import { comparisonSections, describeExecution, summarizeComparison } from './comparison-text.ts';
-import { readTimeOf } from './loaded-cluster.ts';
 import type { MaintenancePreview } from './maintenance-preview.ts';
 import { maintenanceLines, maintenanceNotes } from './maintenance-text.ts';
 import { formatMarkdown } from './markdown.ts';

@@ -23,7 +23,7 @@ import { viewCluster } from '../../presentation/view-cluster.ts';
 import { createExaminationCache } from '../../proxmox/guests/examination-cache.ts';
 import { type ReportContents, reportContents } from '../../resources/report-contents.ts';
 import { explainCheck } from '../check/explained-check.ts';
-import { type Examinations, type LoadedCluster, readTimeOf } from '../plan/loaded-cluster.ts';
+import { type Examinations, type LoadedCluster, readTimeOf } from '../connection/loaded-cluster.ts';
 import { maintenanceNotes } from '../plan/maintenance-text.ts';
 import { type PlanPreview, previewPlan } from '../plan/plan-preview.ts';
 import { pageAssets } from './assets.ts';

@@ -3,7 +3,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { expect } from 'chai';
 import { runCommandLine } from '../../../src/commands/command-line.ts';
 import { COMMANDS } from '../../../src/commands/commands.ts';
-import { readSnapshot } from '../../../src/commands/plan/loaded-cluster.ts';
+import { readSnapshot } from '../../../src/commands/connection/loaded-cluster.ts';
 import { previewPlan } from '../../../src/commands/plan/plan-preview.ts';
 import { BUG_NOTICE } from '../../../src/commands/terminal/terminal-logger.ts';
 import { examineInBackground, REFRESH_MS } from '../../../src/commands/ui/plan-feed.ts';

@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { expect } from 'chai';
-import { readSnapshot } from '../../../src/commands/plan/loaded-cluster.ts';
+import { readSnapshot } from '../../../src/commands/connection/loaded-cluster.ts';
 import { planningFor } from '../../../src/commands/plan/loaded-planning.ts';
 import { REFRESH_MS } from '../../../src/commands/ui/plan-feed.ts';
 import { NO_OTHER_MIGRATIONS } from '../../../src/migrations/migration-context.ts';

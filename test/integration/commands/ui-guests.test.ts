@@ -4,7 +4,7 @@ import {
   type Examinations,
   type LoadedCluster,
   readSnapshot,
-} from '../../../src/commands/plan/loaded-cluster.ts';
+} from '../../../src/commands/connection/loaded-cluster.ts';
 import { previewPlan } from '../../../src/commands/plan/plan-preview.ts';
 import { examineInBackground, examineRecorded } from '../../../src/commands/ui/plan-feed.ts';
 import { recordedIo } from '../../support/commands/command-io.ts';

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { readSnapshot } from '../../../../src/commands/plan/loaded-cluster.ts';
+import { readSnapshot } from '../../../../src/commands/connection/loaded-cluster.ts';
 import { createPlanFeed, planPage } from '../../../../src/commands/ui/plan-feed.ts';
 import { recordedIo } from '../../../support/commands/command-io.ts';
 import { createPlanFolder, SKEWED } from '../../../support/commands/plan-folder.ts';

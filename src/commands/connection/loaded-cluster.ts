@@ -37,11 +37,11 @@ import { parseProxmoxJson } from '../../proxmox/responses/parse-json.ts';
 import { type BoundReader, bind, ifRecorded, type ProxmoxReader } from '../../proxmox/responses/reader.ts';
 import { createSnapshotReader } from '../../proxmox/snapshots/snapshot.ts';
 import type { CommandIo } from '../command.ts';
-import type { LiveCluster } from '../connection/live-cluster.ts';
 import { nameOf, readText } from '../files/manifest-file.ts';
 import { checkPolicy, defaultPolicy } from '../files/policy-file.ts';
 import { snapshotLimit } from '../files/snapshot-limit.ts';
 import { loggerFor } from '../terminal/terminal-logger.ts';
+import type { LiveCluster } from './live-cluster.ts';
 
 /** A cluster as a command has read it, live or from a snapshot. */
 export interface LoadedCluster {

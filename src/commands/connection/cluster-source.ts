@@ -6,7 +6,6 @@ import { NEVER_ABORTED } from '../../lib/abort.ts';
 import { usageError } from '../../lib/errors.ts';
 import { strategyOf } from '../balance/balance-spec.ts';
 import type { CommandIo, Help } from '../command.ts';
-import { CONNECTION_OPTIONS, namesCluster } from '../connection/connection-options.ts';
 import { readingTerms } from '../files/advice-terms.ts';
 import { PROXLB_OPTION, readPolicyFile, rejectMisspelledExclusions } from '../files/policy-file.ts';
 import {
@@ -20,6 +19,7 @@ import type { OptionTable, OptionValues } from '../option-table.ts';
 import { createSearchProgress } from '../terminal/progress.ts';
 import { printable } from '../terminal/table.ts';
 import { loggerFor } from '../terminal/terminal-logger.ts';
+import { CONNECTION_OPTIONS, namesCluster } from './connection-options.ts';
 import { type LoadedCluster, readLiveCluster, readSnapshot, settingsOf } from './loaded-cluster.ts';
 
 /** The options that select the cluster, the policy and the strategy. */
