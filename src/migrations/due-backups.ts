@@ -47,8 +47,17 @@ export function startOf({ startTimes: [first = Number.POSITIVE_INFINITY] }: Sche
   return first;
 }
 
-/** Returns the first job of the guest that starts within `neededMs`, unless waiting would not give the guest that time. */
-export function findDueBackup(guest: Guest, neededMs: number, facts: BackupSchedule): DueBackup | undefined {
+/**
+ * Returns the first job of the guest that starts within `neededMs`, unless waiting would not give the guest that time.
+ *
+ * @param group The guests that need the same pause, because they go down together.
+ */
+export function findDueBackup(
+  guest: Guest,
+  neededMs: number,
+  facts: BackupSchedule,
+  group: readonly Guest[] = [guest],
+): DueBackup | undefined {
   const { jobs, proxmoxTime, lastBackupMs } = facts;
   const runMs = MAX_START_DELAY_MS + (lastBackupMs.get(guest.node) ?? 0);
   function leavesPause(some: readonly ScheduledBackup[]): boolean {
@@ -63,7 +72,7 @@ export function findDueBackup(guest: Guest, neededMs: number, facts: BackupSched
   const met = jobsMetBy(guest, neededMs, facts);
   if (met.length === 0) return undefined;
   // A job that runs too often is left out, so that it does not cost the guest its other backups.
-  const awaited = jobs.filter((job) => job.includes(guest) && leavesPause([job]));
+  const awaited = jobs.filter((job) => group.some(job.includes) && leavesPause([job]));
   const first = minBy(
     awaited.filter((job) => met.includes(job)),
     startOf,

@@ -32,6 +32,8 @@ interface BackupQuestion {
 interface Interruption {
   readonly guest: Guest;
   readonly durationMs: number;
+  /** The guests that go down with the node, if this guest does. */
+  readonly group?: readonly Guest[];
 }
 
 export async function whyAwaitingBackup(
@@ -49,10 +51,11 @@ function interruptionsOf(question: BackupQuestion): readonly Interruption[] {
   const { drain, guests: leaving } = question.decision;
   const targets = targetsOf(drain.plan.migrations);
   const index = indexCluster(drain.cluster, drain.settings);
+  const group = drain.cluster.guests.filter((guest) => missesBackupInReboot(guest, question));
   return drain.cluster.guests.toSorted(ascending(({ vmid }) => vmid)).flatMap((guest) => {
     const isHeldBack = guest.dueBackup !== undefined && leaving.some(({ vmid }) => vmid === guest.vmid);
     if (targets.has(guest.vmid) || isHeldBack) return [{ guest, durationMs: durationOf(guest, index) }];
-    return missesBackupInReboot(guest, question) ? [{ guest, durationMs: downtimeOf(question.spec) }] : [];
+    return group.includes(guest) ? [{ guest, durationMs: downtimeOf(question.spec), group }] : [];
   });
 }
 
@@ -75,8 +78,8 @@ function whyJobIsDue(
   interruptions: readonly Interruption[],
   schedule: BackupSchedule,
 ): Wait | undefined {
-  const met = interruptions.flatMap(({ guest, durationMs }) => {
-    const backup = findDueBackup(guest, durationMs, schedule) ?? guest.dueBackup;
+  const met = interruptions.flatMap(({ guest, durationMs, group }) => {
+    const backup = findDueBackup(guest, durationMs, schedule, group) ?? guest.dueBackup;
     return backup ? [{ guest, backup }] : [];
   });
   const first = minBy(met, ({ backup }) => backup.startTime)?.backup;
@@ -90,7 +93,9 @@ function whyJobIsDue(
   };
   return withWindowOutlook(wait, question, (time) => {
     const later = scheduleAt(schedule, time);
-    return interruptions.flatMap(({ guest, durationMs }) => findDueBackup(guest, durationMs, later) ?? []);
+    return interruptions.flatMap(
+      ({ guest, durationMs, group }) => findDueBackup(guest, durationMs, later, group) ?? [],
+    );
   });
 }
 

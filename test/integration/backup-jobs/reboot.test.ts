@@ -37,6 +37,20 @@ describe('the reboot of a node on which a guest stays', () => {
     expect(site.condition('Ready')?.message).to.include(NAMED);
   });
 
+  it("does not wait if its guests' jobs take turns, so that no pause is long enough for all", async () => {
+    const backupJobs = [
+      { id: 'first', guests: [100], schedule: '*:00/30' },
+      { id: 'second', guests: [101], schedule: '*:15/30' },
+    ];
+    const site = await sites([BOUND, container(101, 'pve1', 4, localDisk(16))], {
+      minutesBefore: 5,
+      backupJobs,
+    });
+    site.maintain(REBOOT);
+    await site.pass(2);
+    expect(site.hasRebooted()).to.equal(true);
+  });
+
   it('waits while the jobs cannot be read', async () => {
     const site = await sites([BOUND], { minutesBefore: 600 });
     site.failingPaths.push(/cluster\/backup$/);
