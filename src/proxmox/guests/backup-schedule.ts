@@ -27,6 +27,8 @@ export interface ScheduledBackup {
   readonly startTimes: readonly number[];
   /** The time after which further starts are not known. */
   readonly knownUntil: number;
+  /** The latest start that this reader has seen pass. */
+  readonly lastStartTime?: number | undefined;
   includes(guest: Guest): boolean;
 }
 
@@ -91,21 +93,27 @@ export function createBackupSchedule() {
     const jobs = enabled.map((job): ScheduledBackup => {
       const { id = '', node, schedule = '', 'next-run': nextRun } = job;
       const starts = analyses.get(schedule)?.starts ?? [];
-      const passed =
-        lastJobs.find((last) => last.id === id)?.startTimes.filter((time) => time <= proxmoxTime) ?? [];
+      const last = lastJobs.find((each) => each.id === id);
+      const passed = last?.startTimes.filter((time) => time <= proxmoxTime) ?? [];
+      const lastStartTime =
+        passed.findLast((time) => time + MAX_START_DELAY_MS <= proxmoxTime) ?? last?.lastStartTime;
+      const lacksStarts = starts.length === 0 && nextRun !== undefined && lastStartTime !== undefined;
+      // Without computed starts, the next pause counts as no longer than the last, or a frequent job is awaited for ever.
+      const pauseEnd = lacksStarts ? 2 * (1_000 * nextRun) - lastStartTime : Number.POSITIVE_INFINITY;
       const selects = selectorOf(job);
       return {
         id,
         startTimes: unique([...passed, ...starts, ...(nextRun === undefined ? [] : [1_000 * nextRun])])
           .filter((time) => time + MAX_START_DELAY_MS > proxmoxTime)
           .sort(ascending((time) => time)),
-        knownUntil: starts[MAX_STARTS - 1] ?? Number.POSITIVE_INFINITY,
+        knownUntil: starts[MAX_STARTS - 1] ?? pauseEnd,
+        lastStartTime,
         includes: (guest) => (node ?? guest.node) === guest.node && selects(guest),
       };
     });
     lastJobs = jobs;
     const isFrequent = jobs.some(
-      ({ startTimes: [first = 0, second = Infinity] }) => second - first <= FREQUENT_MS,
+      ({ knownUntil, startTimes: [first = 0, second = knownUntil] }) => second - first <= FREQUENT_MS,
     );
     const tasks = isFrequent ? (await reader.read(taskList, '/cluster/tasks')).data : [];
     return { jobs, lastBackupMs: lastBackupDurations(tasks), proxmoxTime };

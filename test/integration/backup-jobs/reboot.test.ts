@@ -51,6 +51,15 @@ describe('the reboot of a node on which a guest stays', () => {
     expect(site.hasRebooted()).to.equal(true);
   });
 
+  it('waits only once for a job that runs every 15 minutes, if its starts cannot be computed', async () => {
+    const backupJobs = [{ ...NIGHTLY, schedule: '*/15' }];
+    const site = await sites([BOUND], { minutesBefore: 5, savingMinutes: 1, backupJobs });
+    site.failingPaths.push(/schedule-analyze/);
+    site.maintain(REBOOT);
+    await site.pass(12);
+    expect([site.isSaved(100), site.hasRebooted()]).to.deep.equal([true, true]);
+  });
+
   it('waits while the jobs cannot be read', async () => {
     const site = await sites([BOUND], { minutesBefore: 600 });
     site.failingPaths.push(/cluster\/backup$/);
