@@ -9,6 +9,7 @@ import { describeTargetBlock } from '../../balancing/model/block.ts';
 import { type Guest, onlineNodes } from '../../balancing/model/cluster.ts';
 import { describeDueBackup } from '../../balancing/model/guest-activity.ts';
 import { guestLabel, vmidAndName } from '../../balancing/model/guest-name.ts';
+import { byVmid } from '../../balancing/model/order.ts';
 import { SPEC_TERMS } from '../../balancing/model/setting-terms.ts';
 import { indexCluster } from '../../balancing/rules/cluster-index.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
@@ -156,7 +157,7 @@ export async function returnGuests(
       dueBackup ? [[vmid, describeDueBackup(dueBackup)] as const] : [],
     ),
   ]);
-  const busy = [...away.filter(isBusyForNow), ...cluster.unreadable.filter(isAbsent)];
+  const busy = [...away.filter(isBusyForNow), ...cluster.unreadable.filter(isAbsent)].sort(byVmid);
   if (busy.length > 0)
     return await report(context, {
       node: name,
@@ -209,7 +210,9 @@ async function updateTimer(
 function afterBackup(guests: readonly Guest[]): WayOut {
   return {
     until: untilEvent('The return goes on after the backup job.'),
-    advice: guests.some(({ dueBackup }) => dueBackup) ? SKIP_BACKUP_WAIT : undefined,
+    advice: guests.some(({ dueBackup }) => dueBackup)
+      ? SKIP_BACKUP_WAIT
+      : 'If the job hangs, stop its task in Proxmox.',
   };
 }
 
