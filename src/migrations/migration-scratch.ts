@@ -72,6 +72,10 @@ export interface Run {
   readonly exchangeDeadlines?: ReadonlyMap<PlannedMigration, number>;
   /** The migrations that overfill their target halfway through an exchange, each with the most bytes that it may use. */
   readonly halfwayLimits?: ReadonlyMap<PlannedMigration, number>;
+  /** Whether the run waits out a burst on a target, because a new plan would need another approval or window. */
+  readonly awaitsBursts?: boolean;
+  /** Since when a busy target has held up the run, in monotonic time. */
+  readonly busySince?: number | undefined;
   /** All migrations of the plan. */
   readonly planned: readonly PlannedMigration[];
   /** The migrations that have not been requested yet, in plan order. */
