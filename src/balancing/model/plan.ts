@@ -32,6 +32,8 @@ interface ChosenSettings extends HasTerms, GrantedMoves {
   readonly repeatsRounds?: boolean;
   /** A round of Cslb that is already planned. The planner keeps it, and only adds the rounds that follow. */
   readonly firstRound?: Plan;
+  /** Set if the rounds stand for many plans. It limits their total, and `maxMigrations` then limits each round. */
+  readonly maxJobMigrations?: number;
   /** The policy's limit for each migration, in bytes per second. Planning uses it to estimate how long a copy takes. */
   readonly bandwidthLimitBytes?: number | undefined;
   readonly containerCopyLimit?: ContainerCopyLimit;

@@ -26,10 +26,11 @@ export function repeatRounds({ cluster, settings, shouldStop }: StageInput, next
     });
     // A plan is checked by the limits of one strategy, and counts towards the daily limit as a whole or not at all.
     const canJoin =
-      first.relief === undefined && round.countsTowardsDailyLimit === first.countsTowardsDailyLimit;
+      settings.maxJobMigrations !== undefined ||
+      (first.relief === undefined && round.countsTowardsDailyLimit === first.countsTowardsDailyLimit);
     if (
       round.migrations.length === 0 ||
-      migrations.length >= settings.maxMigrations ||
+      migrations.length >= (settings.maxJobMigrations ?? settings.maxMigrations) ||
       !canJoin ||
       shouldStop()
     )
@@ -46,10 +47,10 @@ function settingsAfter(
   { migrations, countsTowardsDailyLimit }: Plan,
   { sharedRelief: _, ...settings }: BalanceSettings,
 ): BalanceSettings {
-  const { maxMigrations, remainingDailyMigrations: remaining } = settings;
+  const { maxMigrations, maxJobMigrations = maxMigrations, remainingDailyMigrations: remaining } = settings;
   return {
     ...withSpared(settings, [...targetsOf(migrations).keys()]),
-    maxMigrations: Math.max(1, maxMigrations - migrations.length),
+    maxMigrations: Math.max(1, Math.min(maxMigrations, maxJobMigrations - migrations.length)),
     ...(remaining !== undefined &&
       countsTowardsDailyLimit && { remainingDailyMigrations: Math.max(0, remaining - migrations.length) }),
   };

@@ -32,6 +32,8 @@ export interface Comparison {
   readonly drains: Difference<PlanOutcome['drains'][number]>;
   /** A guest that gets another target is both removed and added. */
   readonly migrations: Difference<OwnedMigration> & { readonly unchanged: number };
+  /** Set if a job of Cslb goes on beyond the compared migrations. */
+  readonly leavesWork?: true;
   /** The guests that stayed and no longer do, and the reverse, each in its new state. */
   readonly guests: { readonly movable: readonly GuestMobility[]; readonly staying: readonly GuestMobility[] };
   /** A rule is also added if it was broken before, but only the earlier plan repairs it. */
@@ -72,6 +74,7 @@ function compareOutcomes(before: PlanOutcome, after: PlanOutcome): Comparison {
     },
     drains: difference(before.drains, after.drains, ({ maintenance, node }) => [maintenance, node]),
     migrations: { ...migrations, unchanged: after.migrations.length - migrations.added.length },
+    ...((before.leavesWork || after.leavesWork) && { leavesWork: true }),
     guests: {
       movable: after.guests.filter((guest) => !stays(guest) && stayed.has(guest.vmid)),
       staying: after.guests.filter((guest) => stays(guest) && !stayed.has(guest.vmid)),

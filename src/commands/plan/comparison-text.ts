@@ -42,10 +42,11 @@ export function summarizeComparison(comparison: Comparison, preview: PlanPreview
     counted(brokenRules.removed, 'rule', 'no longer broken'),
     failover.changed && `failover ${failover.before.answer} becomes ${failover.after.answer}`,
   ]);
+  const rest = comparison.leavesWork ? '; later migrations were not compared' : '';
   if (phrases.length > 0)
-    return `${isConclusive(preview) ? 'Changes' : 'Changes, as far as known'}: ${phrases.join('; ')}`;
+    return `${isConclusive(preview) ? 'Changes' : 'Changes, as far as known'}: ${phrases.join('; ')}${rest}`;
   if (!isConclusive(preview)) return 'The effect of this change is not known';
-  return 'No difference in the plan for the cluster as it was read';
+  return `No difference in the plan for the cluster as it was read${rest}`;
 }
 
 /** Whether the lack of a difference in the comparison means that the change does nothing. */

@@ -30,6 +30,8 @@ export interface PlanOutcome {
   readonly execution: Execution;
   readonly drains: readonly { readonly maintenance: string; readonly node: string }[];
   readonly migrations: readonly OwnedMigration[];
+  /** Whether further migrations would follow those. */
+  readonly leavesWork: boolean;
   readonly guests: readonly GuestMobility[];
   readonly brokenRules: readonly BrokenRule[];
   readonly failover: { readonly answer: FailoverAnswer; readonly message: string };
@@ -75,10 +77,11 @@ export async function findOutcome(
   const examinations = examinationsOf(examined.guests);
   const preview = await previewPlan(loaded, maintenances, examinations);
   const { cluster } = preview;
-  // A plan that waits has limits of its own, which would make a change of the mode or the windows look like another job.
-  const compared = waitChangesPlan(loaded.policy.spec, loaded.inventory.proxmoxTime)
-    ? await previewPlan(loaded, maintenances, examinations, { ignoresWaits: true })
-    : preview;
+  // The limits of one plan would hide a change, or make another mode, window or `maxMigrations` look like another job.
+  const compared =
+    preview.plan.forecast || waitChangesPlan(loaded.policy.spec, loaded.inventory.proxmoxTime)
+      ? await previewPlan(loaded, maintenances, examinations, { isCompared: true })
+      : preview;
   const hasPolicy = execution.state !== 'NoPolicy';
   const drains = drainsIn(maintenances);
   const planned = hasPolicy ? compared.job.migrations : [];
@@ -90,6 +93,7 @@ export async function findOutcome(
       ...drains.flatMap(({ migrations, name }) => ownedBy(name, migrations)),
       ...ownedBy(null, planned),
     ],
+    leavesWork: hasPolicy && compared.job.leavesWork === true,
     guests: guests.map((guest) => {
       const drain = drains.find(({ node }) => node === guest.node);
       const byPolicy = () => (hasPolicy ? whyStays(guest, nodes) : 'there is no policy');

@@ -14,9 +14,10 @@ import { bulkShutdownWait } from '../../migrations/bulk-shutdown.ts';
 import { NO_OTHER_MIGRATIONS } from '../../migrations/migration-context.ts';
 import { examineIfFew } from '../../migrations/plan/examine-guests.ts';
 import { forecastRounds } from '../../migrations/plan/forecast-rounds.ts';
+import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
 import { findEmptying } from '../../migrations/record/emptied-nodes.ts';
 import { closuresFor } from '../../policy/evaluation/closed-nodes.ts';
-import { type PolicyRequest, planPolicy, withEndedMigrations } from '../../policy/evaluation/plan-policy.ts';
+import { planPolicy, withEndedMigrations } from '../../policy/evaluation/plan-policy.ts';
 import { sleepClosures, sleepQuestion } from '../../policy/evaluation/sleep-closures.ts';
 import { describeExemptPlan } from '../../policy/status/daily-limit-notes.ts';
 import { describeImpasse } from '../../policy/status/empty-plan.ts';
@@ -29,6 +30,7 @@ import { drainsIn, type MaintenancePreview, withoutDrainedNodes } from './mainte
 import { cannotFinish, describeMaintenance } from './maintenance-text.ts';
 
 const MAX_NOTES_PER_KIND = 5;
+const MAX_COMPARED_MIGRATIONS = 100;
 const NO_QUORUM = 'The cluster has no quorum: nothing may be migrated.';
 
 /** What a command has found out about a plan. The table, Markdown, JSON and the web UI all render this. */
@@ -61,12 +63,13 @@ export interface PlanPreview {
  *
  * @param earlier The guests that were already examined. Planning reads only some guests, so these explain why
  *   the others stay. With `ReadIfFew`, the others are read after planning, unless there are many.
+ * @param isCompared Whether to plan the job as `--compare` needs it: without a wait, and beyond `maxMigrations`.
  */
 export async function previewPlan(
   loaded: LoadedCluster,
   maintenances: readonly MaintenancePreview[],
   earlier: Examinations | 'ReadIfFew',
-  waits: Pick<PolicyRequest, 'ignoresWaits'> = {},
+  { isCompared = false } = {},
 ): Promise<PlanPreview> {
   const cluster = withoutDrainedNodes(loaded, maintenances);
   const { inventory } = cluster;
@@ -89,14 +92,26 @@ export async function previewPlan(
   const closures = [...closuresFor(spec, findEmptying(inventory, own)), ...sleepClosures(sleeping)];
   const made = await planPolicy(
     { ...planning, examineOthers, terms: cluster.terms, historySource: cluster.historySource },
-    { inventory, spec, status, others: NO_OTHER_MIGRATIONS, closures, isRequested: false, ...waits },
+    {
+      inventory,
+      spec,
+      status,
+      others: NO_OTHER_MIGRATIONS,
+      closures,
+      isRequested: false,
+      ignoresWaits: isCompared,
+    },
     {},
   );
   const { settings, clusterWithCooldowns } = made;
   // The doubts come first, because what is read from here on has no bearing on the plan.
   const doubts = doubtsAbout(cluster, examinations);
   const plan = inventory.quorate
-    ? await forecastRounds(planning, { inventory, isRequested: false }, made)
+    ? await forecastRounds(
+        planning,
+        { inventory, isRequested: false },
+        isCompared ? asWholeJob(made, examinations) : made,
+      )
     : neverBalanced(made.plan);
   const job = wholeJob(plan);
   const besideStatus = plan.problems.filter(({ kind }) => kind !== 'Conflict' || lacksData(plan.result));
@@ -134,6 +149,16 @@ export async function previewPlan(
       ...notesOnResult(plan, boundGuests.length > 0 && boundGuests.length === movability.guests),
     ],
     impasse: describeImpasse(plan),
+  };
+}
+
+/** Prepares a forecast over many plans. It gets all examinations at once, because each surprise repeats every round. */
+function asWholeJob(made: LivePlan, examinations: Examinations): LivePlan {
+  const maxJobMigrations = Math.max(MAX_COMPARED_MIGRATIONS, made.settings.maxMigrations);
+  return {
+    ...made,
+    cluster: withExaminations(made.cluster, examinations),
+    settings: { ...made.settings, maxJobMigrations },
   };
 }
 

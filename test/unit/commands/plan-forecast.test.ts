@@ -59,9 +59,22 @@ describe('cslb plan for a cluster that needs several rounds of Cslb', () => {
     expect([vmidsOf(added), removed]).to.deep.equal([[100], []]);
   });
 
+  it('compares the jobs beyond maxMigrations', async () => {
+    const { added } = await compared({ tolerance: '45%', maxMigrations: 2 }, { maxMigrations: 2 });
+
+    expect(vmidsOf(added)).to.deep.equal([100]);
+  });
+
+  it('says that a comparison leaves out what a daily limit postpones', async () => {
+    const text = await printed({ maxMigrationsPerDay: 2 }, '--compare', policy('old.json', {}));
+
+    expect(text).to.include('later migrations were not compared');
+  });
+
   for (const [change, spec] of [
     ['the mode Approve', { mode: 'Approve' }],
     ['the mode DryRun', { mode: 'DryRun' }],
+    ['a lower maxMigrations', { maxMigrations: 1 }],
     ['a closed window', { mode: 'Automatic', windows: CLOSED }],
     ['an open window', { mode: 'Automatic', windows: ALWAYS_OPEN }],
   ] as const) {
