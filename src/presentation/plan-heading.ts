@@ -39,8 +39,8 @@ export function describeNextMigrations({ migrations, count }: PlanView): string 
   const named = migrations
     .slice(0, MAX_NAMED_MIGRATIONS)
     .map(
-      ({ name, vmid, type, source, target }) =>
-        `${name || 'guest'} (${vmid}${type === 'lxc' ? ', restarts' : ''}) from ${source} to ${target}`,
+      ({ name, vmid, type, source, target, isForecast }) =>
+        `${name || 'guest'} (${vmid}${type === 'lxc' ? ', restarts' : ''}${isForecast ? ', forecast' : ''}) from ${source} to ${target}`,
     );
   return `Move ${named.join(', ')}${count > named.length ? ` and ${count - named.length} more` : ''}.`;
 }

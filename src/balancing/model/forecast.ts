@@ -17,9 +17,11 @@ export function describeImbalanceChange(plan: Plan): string {
   return `${formatPercent(plan.imbalance.value)}${after === undefined ? '' : ` → ${formatPercent(after)}`}`;
 }
 
-/** Says that a plan is not the last one. Returns undefined if it covers the job, or if that is unknown. */
-export function describeRemainingWork({ leavesWork }: Pick<Plan, 'leavesWork'>): string | undefined {
-  return leavesWork ? 'More migrations will follow in a further plan.' : undefined;
+/** Says that a plan is not, or may not be, the last one. Returns undefined if it covers the job, or if that is unknown. */
+export function describeRemainingWork({ leavesWork, unreadInForecast = 0 }: Plan): string | undefined {
+  if (leavesWork) return 'More migrations will follow in a further plan.';
+  if (unreadInForecast === 0) return undefined;
+  return `The forecast of later rounds leaves out ${countOf(unreadInForecast, 'guest')} that could not be read.`;
 }
 
 /** Returns a plan together with its forecast, which is what people are shown. Nothing executes the result. */

@@ -353,15 +353,15 @@ export interface Plan extends LoadFindings {
   readonly nextRound?: readonly PlannedMigration[];
   /** The rounds that are expected to follow this plan, and their result. Only a preview of Cslb has it. */
   readonly forecast?: Pick<Plan, 'migrations' | 'predicted' | 'nodes' | 'postponed'>;
+  /** How many guests a later round of the forecast wanted to move, but could not read. */
+  readonly unreadInForecast?: number;
   /** The imbalance expected after all migrations; equals `imbalance` when there are none. */
   readonly predicted: Imbalance;
   /** Guests that may not move, each with the first reason found. Sorted by VMID. */
   readonly skipped: readonly SkippedGuest[];
   /** Whether planning timed out. If so, a better plan may exist. */
   readonly cutShort: boolean;
-  /**
-   * The configuration problems. Problems with exclusions come first, and the others are sorted by subject.
-   */
+  /** The configuration problems. Problems with exclusions come first, and the others are sorted by subject. */
   readonly problems: readonly PlacementProblem[];
   /** The full nodes, sorted by name. Any entry makes the cluster unbalanced. Cslb lists them only if it is. */
   readonly fullNodes: readonly FullNode[];

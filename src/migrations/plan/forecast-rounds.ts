@@ -17,9 +17,11 @@ export async function forecastRounds(
 ): Promise<Plan> {
   if (settings.strategy !== 'Cslb' || settings.repeatsRounds || plan.migrations.length === 0) return plan;
   const room = roomOnDemand(planning, inventory);
-  const { plan: whole } = await planWithCache(planning, {
-    cluster: withExaminations(clusterWithCooldowns, examinationsOf(cluster.guests)),
-    compute: (known) => room.planWithKeptRoom(known, { ...settings, repeatsRounds: true, firstRound: plan }),
+  const known = examinationsOf(cluster.guests);
+  const { plan: whole, examinations } = await planWithCache(planning, {
+    cluster: withExaminations(clusterWithCooldowns, known),
+    compute: (examined) =>
+      room.planWithKeptRoom(examined, { ...settings, repeatsRounds: true, firstRound: plan }),
     settings,
     budget: { ...planning.budget, carriedOver: new Map() },
     proxmoxTime: inventory.proxmoxTime,
@@ -30,5 +32,11 @@ export async function forecastRounds(
   const migrations = whole.migrations
     .slice(plan.migrations.length)
     .map((migration) => ({ ...migration, isForecast: true }) as const);
-  return { ...plan, leavesWork, forecast: { migrations, predicted, nodes, ...(postponed && { postponed }) } };
+  const unread = [...examinations].filter(([vmid, { kind }]) => kind === 'Unread' && !known.has(vmid));
+  return {
+    ...plan,
+    leavesWork,
+    unreadInForecast: unread.length,
+    forecast: { migrations, predicted, nodes, ...(postponed && { postponed }) },
+  };
 }

@@ -5,10 +5,13 @@ import { openAdviceWorld } from '../../support/advice/advice-world.ts';
 import { balancedClusters, MINUTE_MS } from '../../support/closed-loop/balanced-cluster.ts';
 import { everydayCluster } from '../../support/closed-loop/everyday-cluster.ts';
 import { siteOf, smallVms, waitingSites } from '../../support/closed-loop/waiting-site.ts';
+import { liveLabs } from '../../support/commands/live-lab.ts';
+import { runCslb } from '../../support/commands/run-cslb.ts';
 import { proxmoxDocument } from '../../support/scenarios/proxmox-document.ts';
 
 describe("the forecast of a dry run's later rounds", () => {
   const start = balancedClusters();
+  const labs = liveLabs();
   const startSite = waitingSites();
 
   it('is marked in the table of the plugin, whose command why does not say that such a guest stays', async () => {
@@ -31,6 +34,20 @@ describe("the forecast of a dry run's later rounds", () => {
     } finally {
       await world.close();
     }
+  });
+
+  it('says that it leaves out unreadable guests, which do not fail --strict', async () => {
+    const { nodes, guests = [], storages = [] } = siteOf([smallVms(9), smallVms(1), smallVms(1)]);
+    const { env, simulator } = await labs.start({ nodes, guests, storages });
+    simulator.control.addFault({
+      matches: { path: /10[1-8]\/config$/ },
+      times: 100,
+      effect: { kind: 'nullData' },
+    });
+    const { stdout, code } = await runCslb(['plan', '--strict'], { env });
+
+    expect(stdout).to.include('leaves out 8 guests that could not be read');
+    expect(code).to.equal(0);
   });
 
   it('is cut to the limit of the status, which still has its length and its result', async () => {

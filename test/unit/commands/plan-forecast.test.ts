@@ -68,7 +68,7 @@ describe('cslb plan for a cluster that needs several rounds of Cslb', () => {
   it('says that a comparison leaves out what a daily limit postpones', async () => {
     const text = await printed({ maxMigrationsPerDay: 2 }, '--compare', policy('old.json', {}));
 
-    expect(text).to.include('later migrations were not compared');
+    expect(text.replaceAll('\n', ' ')).to.include('later migrations were not compared');
   });
 
   for (const [change, spec] of [
