@@ -35,7 +35,7 @@ export const AREAS: Readonly<Record<string, MutationScope>> = {
     ],
     tests: [
       'test/unit/guards/{bulk-shutdown,emptied-node,later-evaluations,maintenance-limits,pauses,planning-limits}.test.ts',
-      'test/unit/guards/{kept-relief,preflight,reported-state,running-plan,stored-status,waiting-relief}.test.ts',
+      'test/unit/guards/{busy-target,kept-relief,preflight,reported-state,running-plan,stored-status,waiting-relief}.test.ts',
       'test/unit/operator/controllers/balance-policy/**/*.test.ts',
       'test/unit/migrations/{outcome,record,run}/*.test.ts',
       'test/unit/policy/evaluation/*.test.ts',

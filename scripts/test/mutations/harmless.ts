@@ -7,6 +7,11 @@ const STORES_UNDEFINED = 'It narrows a type. A field that is undefined is not st
 /** The mutants that change no decision. */
 export const HARMLESS: readonly HarmlessMutants[] = [
   {
+    file: 'src/migrations/run/continue-run.ts',
+    mutants: ["awaitBurst: preflight.kind === 'Clear' -> false"],
+    reason: NARROWS,
+  },
+  {
     file: 'src/policy/evaluation/approval.ts',
     mutants: ['useUpPlan: status.plan === undefined -> false'],
     reason: NARROWS,

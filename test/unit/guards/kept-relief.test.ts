@@ -1,4 +1,5 @@
 import { expect } from 'chai';
+import { withStats } from '../../../src/balancing/model/cluster.ts';
 import { createBalanceWorld } from '../../support/commands/balance-world.ts';
 import { type Balancer, byOperator } from '../../support/guards/balancers.ts';
 import {
@@ -301,6 +302,18 @@ describe('a relief of CPU that the operator plans', () => {
       expect(dropped[0]?.message).to.include(`kept for the window is discarded, because ${why}`);
     });
   }
+
+  it('waits out a burst on its targets during its run in the window', async () => {
+    const balancer = byOperator({ ...SPEC, tolerance: '5%', migration: { concurrency: { total: 1 } } });
+    const { proxmox, run } = balancer;
+    overload(proxmox, 60);
+    showCluster(proxmox, (cluster) =>
+      proxmox.requests.length === 0 ? cluster : withStats(cluster, () => ({ cpuUsedShare: 0.99 })),
+    );
+    await run(2_000);
+
+    expect(readyOf(balancer)).to.include('It is dropped if that lasts for 5 minutes');
+  });
 
   it('is dropped if the spec changes', async () => {
     const { world, proxmox, run } = byOperator(SPEC);

@@ -98,6 +98,8 @@ describe('the review of whether a waiting plan holds up a relief', () => {
 
   it('keeps a relief that cures its node, although the latest plan is longer', () => {
     expect(verdict(OVERLOADED, OVERLOADED, { own: first, ...shortFor('pve1', 60) })).to.equal('waits on');
+    const kept = { ...KEPT, own: { ...KEPT.own, ...first }, ...shortFor('pve1', 60) };
+    expect(verdict(OVERLOADED, OVERLOADED, kept)).to.equal('waits on');
   });
 });
 

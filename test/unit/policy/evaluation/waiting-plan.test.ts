@@ -8,10 +8,12 @@ import {
   describeWindowRelief,
   readCpuShortages,
   startCondition,
+  whyWindowWasMissed,
 } from '../../../../src/policy/evaluation/kept-relief.ts';
 import { replayPlan } from '../../../../src/policy/evaluation/replay-plan.ts';
 import {
   describeDip,
+  describeHiddenRelief,
   isSamePlan,
   presentBasis,
   withBasis,
@@ -222,4 +224,31 @@ describe('while the latest plan would even out the load in part, a run', () => {
       expect('balancingSince' in continueBalancing(policy, findings, PLAN_TIME)({})).to.equal(!isKept);
     });
   }
+});
+
+describe('the note on a relief that a waiting plan holds up', () => {
+  const live = livePlan(steadyNodes([...vmsOn(1, 8, 1, 4), ...vmsOn(2, 8, 1), ...vmsOn(3, 8, 1)]));
+  const relief = basisOf(live);
+  function note(kind: string, mode: string, short = 'pve1', relieves = relief.relieves.slice(0, 0)) {
+    const context = { runner: { kind }, record: { policy: { spec: { mode } } } } as EvaluationContext;
+    const proposal = { basis: { ...relief, relieves }, latestPlan: live.plan };
+    return describeHiddenRelief(context, proposal, new Map([[short, 3_600_000]]));
+  }
+
+  it('has the advice for its runner and its mode', () => {
+    expect(note('Operator', 'Approve')).to.include('back to false').and.include('approve the new plan');
+    expect(note('Command', 'Automatic')).to.include('run this command once').and.not.include('approve');
+  });
+
+  it('is absent if the waiting plan relieves that node, or the latest plan does not', () => {
+    expect(note('Operator', 'Approve', 'pve1', [...relief.relieves])).to.equal(undefined);
+    expect(note('Operator', 'Approve', 'pve2')).to.equal(undefined);
+  });
+});
+
+describe('a plan that is approved for a window', () => {
+  it('is not said to have missed a window that is still ahead', () => {
+    const policy = { spec: { windows: [] }, status: { plan: { approvedUntil: '2026-01-02T00:00:00Z' } } };
+    expect(whyWindowWasMissed(policy as unknown as Policy, Date.UTC(2026, 0, 1))).to.equal(undefined);
+  });
 });

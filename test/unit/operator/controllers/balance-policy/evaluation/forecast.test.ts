@@ -1,6 +1,8 @@
 import { expect } from 'chai';
 import { findCondition } from '../../../../../../src/api/condition-updates.ts';
 import { viewClusters } from '../../../../../../src/presentation/view-cluster.ts';
+import { createBalanceWorld } from '../../../../../support/commands/balance-world.ts';
+import { policySpec } from '../../../../../support/policies/policy-spec.ts';
 import { createPolicyWorld } from '../../../../../support/policies/policy-world.ts';
 
 const vmidsOf = (entries: readonly { vmid: number }[] = []) => entries.map(({ vmid }) => vmid);
@@ -43,6 +45,14 @@ describe('the dry run of a policy that needs several rounds of Cslb', () => {
     });
     expect(page?.planHeading?.effect).to.equal(waiting?.planHeading?.effect);
     expect(page?.nodes).to.deep.equal(waiting?.nodes);
+  });
+
+  it('previews only one run in cslb balance', async () => {
+    const world = createBalanceWorld({ policy: policySpec({ mode: 'DryRun', tolerance: '5%' }) });
+    await world.run();
+
+    expect(world.status.plan?.migrationCount).to.be.above(0);
+    expect(world.status.plan).to.not.have.any.keys('laterMigrations', 'leavesWork');
   });
 
   it('says that work remains beyond maxMigrations', async () => {
