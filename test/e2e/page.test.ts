@@ -60,12 +60,15 @@ describe('the web UI, in a real browser,', () => {
     await headline(page, 'lab is not balanced.');
     expect(page.url()).not.to.include('secret');
     await page
-      .getByText('Planned with Cslb. The fullest target, pve02, will use 24.6% of its memory.')
+      .getByText('Planned with Cslb. The fullest target, pve02, will use 44.8% of its memory.')
       .waitFor();
     expect(await page.getByRole('row').count()).to.be.above(3);
     expect(await page.getByRole('button', { name: /^(?!pve)/ }).count()).to.equal(0);
     await page.getByRole('searchbox').fill('107');
-    expect(await page.getByText(/\(107\) stays on/).count()).to.equal(1);
+    expect(await page.getByText(/\(107\) does not stay/).count()).to.equal(1);
+    expect(await page.getByText('forecast', { exact: true }).count()).to.equal(4);
+    await page.getByRole('searchbox').fill('103');
+    expect(await page.getByText(/\(103\) stays on/).count()).to.equal(1);
     expect(await accessibilityViolations(page)).to.deep.equal([]);
     await page.reload();
     await headline(page, 'lab is not balanced.');

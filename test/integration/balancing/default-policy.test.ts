@@ -1,4 +1,5 @@
 import { expect } from 'chai';
+import { maxBy } from '../../../src/lib/collections.ts';
 import { viewPlan } from '../../../src/presentation/view-migrations.ts';
 import { balancedClusters, MINUTE_MS } from '../../support/closed-loop/balanced-cluster.ts';
 import { overfilledTarget } from '../../support/closed-loop/cslb-oracle.ts';
@@ -51,16 +52,18 @@ describe('the whole operator with the default strategy', () => {
       };
       const world = await start(scenario, { ...lifted, mode: 'DryRun' });
       await world.pass(MINUTE_MS);
-      const outlook = viewPlan({ policy: world.policy(), maintenances: [] })?.outlook;
+      const { outlook, count = 0 } = viewPlan({ policy: world.policy(), maintenances: [] }) ?? {};
 
       world.edit({ spec: lifted });
       await world.pass(2 * MINUTE_MS);
+      expect(world.startedMigrations.flatMap(overfilledTarget)).to.have.lengthOf(1);
+      await world.pass(60 * MINUTE_MS, () => world.plans.length >= count);
 
+      const fullest = maxBy(world.nodes(), ({ memory }) => memory)?.name;
       const percent = (100 * world.fullestMemory()).toFixed(1);
       expect(outlook).to.equal(
-        `Planned with Cslb. The fullest target, pve2, will use ${percent}% of its memory.`,
+        `Planned with Cslb. The fullest target, ${fullest}, will use ${percent}% of its memory.`,
       );
-      expect(world.startedMigrations.flatMap(overfilledTarget)).to.have.lengthOf(1);
     });
   }
 
