@@ -8,8 +8,13 @@ const STORES_UNDEFINED = 'It narrows a type. A field that is undefined is not st
 export const HARMLESS: readonly HarmlessMutants[] = [
   {
     file: 'src/migrations/run/continue-run.ts',
-    mutants: ["awaitBurst: preflight.kind === 'Clear' -> false"],
+    mutants: ["awaitBurst: preflight.kind !== 'Prevented' -> false"],
     reason: NARROWS,
+  },
+  {
+    file: 'src/migrations/run/continue-run.ts',
+    mutants: ["awaitBurst: preflight.kind === 'Clear' -> true"],
+    reason: 'A migration that is dropped for another cause would restart the timer too. The wait still ends.',
   },
   {
     file: 'src/policy/evaluation/approval.ts',
