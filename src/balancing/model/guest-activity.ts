@@ -49,3 +49,8 @@ export function afterBackupJobs(cluster: Cluster): Cluster {
   if (!cluster.guests.some(({ mayAwaitBackup }) => mayAwaitBackup)) return cluster;
   return { ...cluster, guests: cluster.guests.map(({ mayAwaitBackup: _, ...guest }) => guest) };
 }
+
+/** Whether the guest is being backed up, or a job that may include it is due or running. */
+export function waitsForBackup({ activeTask, mayAwaitBackup }: Guest): boolean {
+  return mayAwaitBackup === true || activeTask === 'vzdump';
+}

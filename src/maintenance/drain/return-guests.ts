@@ -7,7 +7,7 @@ import { tieBlock } from '../../balancing/constraints/node-ties.ts';
 import { whyNotATarget } from '../../balancing/constraints/target-block.ts';
 import { describeTargetBlock } from '../../balancing/model/block.ts';
 import { type Guest, onlineNodes } from '../../balancing/model/cluster.ts';
-import { describeDueBackup } from '../../balancing/model/guest-activity.ts';
+import { describeDueBackup, waitsForBackup } from '../../balancing/model/guest-activity.ts';
 import { guestLabel, vmidAndName } from '../../balancing/model/guest-name.ts';
 import { byVmid } from '../../balancing/model/order.ts';
 import { SPEC_TERMS } from '../../balancing/model/setting-terms.ts';
@@ -184,10 +184,6 @@ export async function returnGuests(
  */
 function isBusyForNow({ lock, activeTask, mayAwaitBackup }: Guest): boolean {
   return (lock !== undefined && lock !== 'suspended') || activeTask !== undefined || mayAwaitBackup === true;
-}
-
-function waitsForBackup({ activeTask, mayAwaitBackup }: Guest): boolean {
-  return mayAwaitBackup === true || activeTask === 'vzdump';
 }
 
 /**

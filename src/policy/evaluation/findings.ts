@@ -3,6 +3,7 @@ import { withConditions } from '../../api/condition-updates.ts';
 import type { BalancePolicyStatus, PlanStatus } from '../../api/generated/balance-policy.ts';
 import { POLICY_LIMITS } from '../../api/generated/status-limits.ts';
 import { describeRemainingWork, wholeJob } from '../../balancing/model/forecast.ts';
+import { waitsForBackup } from '../../balancing/model/guest-activity.ts';
 import { PERMISSIONS } from '../../balancing/model/permissions.ts';
 import type { Plan } from '../../balancing/model/plan.ts';
 import { present } from '../../lib/text/listing.ts';
@@ -201,9 +202,7 @@ export function publishFindings(context: EvaluationContext, { live, proposal, be
   const isNew = result !== before.evaluation?.result;
   if (isNew && result === 'Balanced') announce.balanced(summarize(shownPlan));
   const owesWarning = result === 'Exhausted' && (isNew || scratch.isExhaustionUnannounced === true);
-  scratch.isExhaustionUnannounced =
-    owesWarning &&
-    live.cluster.guests.some(({ mayAwaitBackup, activeTask }) => mayAwaitBackup || activeTask === 'vzdump');
+  scratch.isExhaustionUnannounced = owesWarning && live.cluster.guests.some(waitsForBackup);
   if (owesWarning && !scratch.isExhaustionUnannounced) announce.exhausted(summarize(shownPlan));
   if (ruleConflict !== undefined && ruleConflict !== before.evaluation?.ruleConflict)
     announce.ruleConflict(ruleConflict);

@@ -13,6 +13,7 @@ import {
 } from '../../balancing/model/block.ts';
 import { type Cluster, type Guest, type OnlineNode, onlineNodes } from '../../balancing/model/cluster.ts';
 import { isOpen } from '../../balancing/model/exclusions.ts';
+import { waitsForBackup } from '../../balancing/model/guest-activity.ts';
 import { guestLabel } from '../../balancing/model/guest-name.ts';
 import type { Impasse } from '../../balancing/model/impasse.ts';
 import { byVmid, compareNames } from '../../balancing/model/order.ts';
@@ -147,7 +148,7 @@ export function explainObstacle(
     if (remedies.length > 0) return { cause, remedy: remedies.join(' ') };
   }
   if (block === 'LocalImage' && guest?.type === 'lxc') return { cause, remedy: BIND_MOUNT_REMEDY };
-  if (block === 'BusyWithTask' && (guest?.mayAwaitBackup || guest?.activeTask === 'vzdump')) {
+  if (block === 'BusyWithTask' && guest && waitsForBackup(guest)) {
     const remedy = termsOf(scope.settings).avoidBackupJob ?? BLOCK_REMEDIES[block];
     return { cause, remedy, backupHold: 'Job' };
   }
