@@ -129,6 +129,17 @@ for (const release of readReleases()) {
       expect(guests.filter(({ node }) => left.some(({ name }) => name === node))).to.deep.equal([]);
       await expectReadyAsBefore();
     });
+
+    if (!release.situations.kept) return;
+    it('executes a kept relief in its window, although the load has ended', async () => {
+      const { status } = await open('kept');
+      const kept = (status?.plan?.migrations ?? []).map((move) => `${moveOf(move)} OK`);
+      await world.pass(15 * MINUTE, () => kept.every((move) => tasks(world).includes(move)));
+
+      expect(status?.plan?.keptUntil).to.be.a('string');
+      expect(tasks(world)).to.deep.equal(kept).and.not.deep.equal([]);
+      await expectReadyAsBefore();
+    });
   });
 }
 

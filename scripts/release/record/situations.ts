@@ -3,6 +3,10 @@ import type { ScenarioScript } from '../../../test/support/scenarios/document.ts
 /** Makes a migration take minutes, so that it is still in flight when the state is recorded. */
 const SLOW = { migrationBandwidth: '32Mi' };
 
+/** Together, these guests overload the CPU of pve1, and use no more memory than the guest of another node. */
+const BUSY_VMIDS = [101, 102, 103];
+const BUSY_GUEST = { cpus: 8, memory: '3Gi', demand: { cpu: 6, memory: '2300Mi' } };
+
 /** The stored states from which users may upgrade. */
 export const SITUATIONS: Readonly<Record<string, ScenarioScript>> = {
   migrating: {
@@ -34,6 +38,17 @@ export const SITUATIONS: Readonly<Record<string, ScenarioScript>> = {
       { pve: { demand: { vmid: 201, memory: '14Gi' } } },
       { pve: { demand: { vmid: 201, cpu: 3 } } },
       { wait: { within: '5m', conditions: { Ready: 'True CoolingDown' }, blocked: { CoolingDown: 1 } } },
+      { operator: 'stop' },
+    ],
+  },
+  kept: {
+    title: 'A relief of CPU waits for the window, and its load has ended',
+    proxmox: { guests: Object.fromEntries(BUSY_VMIDS.map((vmid) => [vmid, BUSY_GUEST])) },
+    policies: { lab: { interval: '5m', windows: [{ schedule: '30 13 * * *', duration: '1h' }] } },
+    steps: [
+      { run: '65m' },
+      ...BUSY_VMIDS.map((vmid) => ({ pve: { demand: { vmid, cpu: 0.2 } } })),
+      { run: '20m' },
       { operator: 'stop' },
     ],
   },
