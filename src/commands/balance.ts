@@ -19,6 +19,7 @@ import { balanceReport, balanceResult, skippedReport } from './balance/balance-r
 import { createBalanceScreen } from './balance/balance-screen.ts';
 import { balancePolicy } from './balance/balance-spec.ts';
 import { warnOfOverrides } from './balance/overridden-settings.ts';
+import { isRareRun } from './balance/previous-run.ts';
 import { type BalanceRun, runBalance } from './balance/run-balance.ts';
 import type { Command, CommandIo, ExitCode, TextSink } from './command.ts';
 import { CONNECTION_OPTIONS } from './connection/connection-options.ts';
@@ -48,9 +49,6 @@ const UNASKED_WARNING =
   'cslb: warning: mode Approve needs a terminal to ask, so this run migrates without approval: use mode DryRun or Automatic.\n';
 
 const NO_ROOM_NOTE = 'This run keeps no room for stopped or growing guests; with --policy it does.\n';
-
-/** If runs are further apart than this, no later run makes up for a run that has met a backup job. */
-const RARE_RUN_MS = 12 * 3_600_000;
 
 export const balance: Command = {
   help: {
@@ -224,7 +222,7 @@ async function balanceOnce(
   let isSettling = false;
   let isWatching = false;
   let needsAttention = false;
-  const isRareRun = io.clock.now() - Date.parse(record.status.lastEvaluationTime ?? '') > RARE_RUN_MS;
+  const isRare = isRareRun(record.status, io.clock.now());
   let misspelledEntries: readonly string[] = [];
   try {
     const readOnlyUser = createReadOnlyUser(cluster.client);
@@ -269,7 +267,7 @@ async function balanceOnce(
       },
       onBackupWait: (message) => progressOutput.write(`${printable(message)}\n`),
       onHeldByBackup(hold) {
-        needsAttention = hold === 'Unread' || isRareRun;
+        needsAttention = hold === 'Unread' || isRare;
       },
       onWatching(message) {
         if (!isWatching) progressOutput.write(`${printable(message)}\n`);

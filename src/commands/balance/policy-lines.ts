@@ -47,7 +47,8 @@ export async function choosePolicy(
 ): Promise<PolicyChoice> {
   const lines = document ? policyLines(document, env) : [];
   const init = isFromInit ? await findInitLine(file, lines) : undefined;
-  const named = lines.filter((line) => line !== init?.line && line.path !== '').map(({ path }) => path); // An empty line after that of init asks for no policy.
+  const named = lines.filter((line) => line !== init?.line && line.path !== '').map(({ path }) => path);
+  // An empty line after that of init asks for no policy.
   const path = named.at(-1) ?? (lines.at(-1)?.path || undefined);
   const counts = async (other: string) => path !== undefined && (await isOneFile([path, other]));
   const overriddenPaths: string[] = [];

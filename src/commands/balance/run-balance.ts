@@ -33,6 +33,7 @@ import { specDigest } from '../../policy/spec-digest.ts';
 import { runStopReason } from '../../policy/stop-reason.ts';
 import { rejectMisspelledExclusions } from '../files/policy-file.ts';
 import type { RunRecord } from '../state/run-record.ts';
+import { hasFoundWork } from './previous-run.ts';
 
 /**
  * The inputs of one run of `cslb balance`. If `signal` is aborted, in-flight migrations continue in Proxmox,
@@ -45,7 +46,7 @@ export interface BalanceRun
   readonly announceWatch: WatchAnnouncer;
   /** Set if the guests' history costs too much to read. */
   readonly missingHistory?: MissingHistory | undefined;
-  /** Whether to wait for a short backup job, for all migrations, and until their guests have run for a while. */
+  /** Whether to wait until all migrations have ended, and their guests have run for a while. */
   readonly wait: boolean;
   /**
    * The lock that excludes concurrent runs. The lock may expire, so it is checked before each migration
@@ -198,9 +199,11 @@ async function readAwaited(
  */
 async function evaluate(context: EvaluationContext, run: BalanceRun) {
   const { seekApproval } = run;
+  // Without waiting, a schedule that meets the job in every run would never balance.
+  const mayAwaitJob = run.wait || hasFoundWork(context.record.status);
   for (let isFirst = true; ; isFirst = false) {
     const inventory = await evaluatePolicy(context);
-    if (isFirst && run.wait && (await awaitFrequentBackup(context, run, inventory.proxmoxTime))) continue;
+    if (isFirst && mayAwaitJob && (await awaitFrequentBackup(context, run, inventory.proxmoxTime))) continue;
     const { activity, plan } = context.record.status;
     if (activity === 'Idle' && context.scratch.backupHold) run.onHeldByBackup?.(context.scratch.backupHold);
     if (activity !== 'AwaitingApproval' || !plan || !(await seekApproval?.(plan))) return inventory;

@@ -59,6 +59,33 @@ describe('the commands, in the minute of a backup job', () => {
     expect(simulator.clock.now() - start).to.be.below(10_000);
     expect(code).to.equal(0);
   });
+
+  it('balance from the second run on if every run with --no-wait meets a frequent job', async () => {
+    const { env, clock, advance, simulator } = await startLab('hourly');
+    const counts = [];
+    for (let run = 0; run < 3; run += 1) {
+      await runCslb(['balance', '--no-wait', '--quiet', '--max-migrations', '1'], { env, clock: clock() });
+      await advance(HOUR_MS - (simulator.clock.now() % HOUR_MS));
+      counts.push(simulator.cluster.tasks().filter(({ source }) => source !== undefined).length);
+    }
+    expect(counts).to.deep.equal([0, 1, 2]);
+  });
+
+  for (const [hours, found, isReported] of [
+    [20, 'no work', false],
+    [23, 'no work', true],
+    [13, 'work', true],
+  ] as const) {
+    it(`${isReported ? 'name the job' : 'print nothing'} with --quiet ${hours} hours after a run that found ${found}`, async () => {
+      const { env, clock, advance } = await startLab(`${found === 'work' ? '0,' : ''}${hours}:00`);
+      const flags = found === 'work' ? [] : ['--exclude-node', 'pve1'];
+      expect((await runCslb(['balance', ...flags], { env, clock: clock() })).code).to.equal(0);
+      await advance(hours * HOUR_MS);
+      const { stderr } = await runCslb(['balance', '--quiet'], { env, clock: clock() });
+      expect(stderr).to.match(isReported ? /schedule it at another time/ : /^$/);
+    });
+  }
+
   for (const state of ['due', 'running']) {
     it(`tell a nightly run to avoid a job that is ${state}, even with --quiet`, async () => {
       const { env, clock, advance, simulator } = await startLab('daily');
