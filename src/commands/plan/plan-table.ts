@@ -70,7 +70,7 @@ export function verdict(
     return `${style('red', 'Cannot be evaluated')}: too few online nodes are known; ${nothing}.`;
   }
   const { value, tolerance, resources } = plan.imbalance;
-  const withoutMigrations = hasKeptRelief ? 'only the kept relief would run' : nothing;
+  const withoutMigrations = hasKeptRelief ? 'at most the kept relief would run' : nothing;
   const outlook =
     plan.migrations.length === 0
       ? withoutMigrations

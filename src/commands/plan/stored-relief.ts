@@ -30,7 +30,7 @@ export async function withStoredRelief(
     const note = `\`cslb balance\` keeps a relief of ${nodes} for its window, which runs first unless the settings have changed: ${moves}.`;
     return { ...withNote(`${note} ${SEE_NEXT_RUN}`), hasKeptRelief: true };
   } catch (error) {
-    if (!isOperatorError(error, 'InvalidInput')) throw error;
+    if (!isOperatorError(error)) throw error;
     return withNote(`The state file cannot be read, so a relief may be kept for the window. ${SEE_NEXT_RUN}`);
   }
 }

@@ -1,5 +1,7 @@
 // @extended
 
+import { syncBuiltinESMExports } from 'node:module';
+import os from 'node:os';
 import { expect } from 'chai';
 import { runCommandLine } from '../../../src/commands/command-line.ts';
 import { COMMANDS } from '../../../src/commands/commands.ts';
@@ -38,8 +40,8 @@ describe('cslb balance with a node that has been out of CPU for an hour', () => 
       const vmidsOf = (entries: readonly { vmid: number }[] = []) => entries.map(({ vmid }) => vmid);
       return { planned: vmidsOf(plan?.migrations), moved: vmidsOf(migrations), message };
     }
-    async function printedPlan() {
-      const io = recordedIo({ env: lab.env, clock: lab.clock() });
+    async function printedPlan(env = lab.env) {
+      const io = recordedIo({ env, clock: lab.clock() });
       expect(await runCommandLine(['plan', '--policy', file], io, COMMANDS)).to.equal(0);
       return io.written.stdout.replace(/\s+/g, ' ');
     }
@@ -60,6 +62,7 @@ describe('cslb balance with a node that has been out of CPU for an hour', () => 
     expect(await printedPlan())
       .to.include('keeps a relief of pve1 for its window')
       .and.include(`qemu/${planned[0]} 'vm-${planned[0]}' to pve`)
+      .and.include('at most the kept relief would run')
       .and.not.include('nothing would be migrated');
     expect(await balance('--dry-run')).to.deep.include({ planned, moved: [] });
     expect(await balance())
@@ -68,6 +71,21 @@ describe('cslb balance with a node that has been out of CPU for an hour', () => 
       .with.members(planned);
     expect(await balance('--dry-run')).to.deep.include({ planned: [] });
     expect(await printedPlan()).to.not.include('relief');
+  });
+
+  it('is previewed by cslb plan for a user without a home directory', async () => {
+    const { lab, printedPlan } = await afterAnHour(() => "windows: [{schedule: '0 22 * * *', duration: 1h}]");
+    const { homedir } = os;
+    os.homedir = () => expect.fail('uv_os_homedir returned ENOENT');
+    syncBuiltinESMExports();
+    try {
+      expect(await printedPlan({ ...lab.env, HOME: '', XDG_STATE_HOME: '' })).to.include(
+        'The state file cannot be read',
+      );
+    } finally {
+      os.homedir = homedir;
+      syncBuiltinESMExports();
+    }
   });
 
   it('previews the whole plan that it asks about in the mode Approve', async () => {
