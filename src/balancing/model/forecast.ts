@@ -17,6 +17,11 @@ export function describeImbalanceChange(plan: Plan): string {
   return `${formatPercent(plan.imbalance.value)}${after === undefined ? '' : ` → ${formatPercent(after)}`}`;
 }
 
+/** Whether another plan will follow this one, under either strategy. */
+export function isPartialPlan({ leavesWork, evensOut }: Plan): boolean {
+  return leavesWork === true || evensOut === 'InPart';
+}
+
 /** Says that a plan is not, or may not be, the last one. Returns undefined if it covers the job, or if that is unknown. */
 export function describeRemainingWork({ leavesWork, unreadInForecast = 0 }: Plan): string | undefined {
   if (leavesWork) return 'More migrations will follow in a further plan.';

@@ -1,5 +1,5 @@
 import type { MigrationEntry } from '../../api/generated/balance-policy.ts';
-import { describeImbalanceChange } from '../../balancing/model/forecast.ts';
+import { describeImbalanceChange, isPartialPlan } from '../../balancing/model/forecast.ts';
 import { memoryOutlookOf } from '../../balancing/model/memory-outlook.ts';
 import type { Plan } from '../../balancing/model/plan.ts';
 import type { SettingTerms } from '../../balancing/model/setting-terms.ts';
@@ -61,7 +61,7 @@ export function createBalanceProgress(
       print(plans, `Plan, imbalance ${describeImbalanceChange(newPlan)}:`);
       for (const line of planLines(viewPlanned(newPlan.migrations), view)) plans.write(`${line}\n`);
       for (const line of noteLines([memoryOutlookOf(newPlan)])) print(plans, line);
-      if (newPlan.evensOut === 'InPart' || newPlan.leavesWork) print(plans, 'More follow in the next run.');
+      if (isPartialPlan(newPlan)) print(plans, 'More follow in the next run.');
     },
     ended(entry, end) {
       ended.push({ ...end, entry });

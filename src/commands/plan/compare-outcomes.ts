@@ -32,7 +32,9 @@ export interface Comparison {
   readonly drains: Difference<PlanOutcome['drains'][number]>;
   /** A guest that gets another target is both removed and added. */
   readonly migrations: Difference<OwnedMigration> & { readonly unchanged: number };
-  /** Set if a job of Cslb goes on beyond the compared migrations. */
+  /** Set if the limit of one plan changes, which the migrations of whole jobs do not show. */
+  readonly maxMigrations?: { readonly before: number; readonly after: number };
+  /** Set if a job goes on beyond the compared migrations. */
   readonly leavesWork?: true;
   /** The guests that stayed and no longer do, and the reverse, each in its new state. */
   readonly guests: { readonly movable: readonly GuestMobility[]; readonly staying: readonly GuestMobility[] };
@@ -51,12 +53,22 @@ export async function comparePlans(
   earlier: PlanInput,
   options: PolicyOptions,
 ): Promise<{ readonly preview: PlanPreview; readonly comparison: Comparison }> {
-  const { preview, outcome } = await findOutcome(cluster, maintenances, executionOf(cluster.policy));
   const policy = withFlags(earlier.policy ?? defaultPolicy(), options);
+  // Optimize has no forecast, so beside its one plan, the later rounds of Cslb would look like a difference.
+  const extent = policy.spec.strategy === cluster.policy.spec.strategy ? 'WholeJob' : 'OnePlan';
+  const { preview, outcome } = await findOutcome(cluster, maintenances, executionOf(cluster.policy), extent);
   const scope = { cluster, policy: earlier.policy && policy, subject: earlier.policy ?? cluster.policy };
   const earlierMaintenances = await previewMaintenances(earlier.maintenances, scope);
-  const before = await findOutcome({ ...cluster, policy }, earlierMaintenances, executionOf(earlier.policy));
-  return { preview, comparison: compareOutcomes(before.outcome, outcome) };
+  const before = await findOutcome(
+    { ...cluster, policy },
+    earlierMaintenances,
+    executionOf(earlier.policy),
+    extent,
+  );
+  const maxMigrations = { before: policy.spec.maxMigrations, after: cluster.policy.spec.maxMigrations };
+  const changesLimit = earlier.policy !== undefined && maxMigrations.before !== maxMigrations.after;
+  const comparison = { ...compareOutcomes(before.outcome, outcome), ...(changesLimit && { maxMigrations }) };
+  return { preview, comparison };
 }
 
 function compareOutcomes(before: PlanOutcome, after: PlanOutcome): Comparison {

@@ -25,13 +25,14 @@ export function describeExecution({ state, windows }: Execution): string {
 
 /** Sums up a comparison in one sentence, which contains no text from users. */
 export function summarizeComparison(comparison: Comparison, preview: PlanPreview): string {
-  const { execution, drains, migrations, guests, brokenRules, failover } = comparison;
+  const { execution, maxMigrations, drains, migrations, guests, brokenRules, failover } = comparison;
   const counted = ({ length }: readonly unknown[], noun: string, what: string) =>
     length > 0 && `${countOf(length, noun)} ${what}`;
   const { before, after } = execution;
   const transition = before.state === 'NoPolicy' ? 'new policy,' : `${before.state} becomes`;
   const phrases = present([
     execution.changed && (before.state === after.state ? 'other windows' : `${transition} ${after.state}`),
+    maxMigrations && `maxMigrations ${maxMigrations.before} becomes ${maxMigrations.after}`,
     counted(drains.added, 'drain', 'added'),
     counted(drains.removed, 'drain', 'removed'),
     counted(migrations.added, 'migration', 'added'),

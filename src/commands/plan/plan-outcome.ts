@@ -4,6 +4,7 @@ import type { ExplainedGuest, ExplainedNode } from '../../balancing/diagnostics/
 import { findViolations } from '../../balancing/diagnostics/violations.ts';
 import type { Cluster } from '../../balancing/model/cluster.ts';
 import type { FailoverAnswer } from '../../balancing/model/failover-verdict.ts';
+import { isPartialPlan } from '../../balancing/model/forecast.ts';
 import {
   type BalanceSettings,
   type PlannedMigration,
@@ -23,7 +24,7 @@ import {
   type MaintenancePreview,
   withoutDrainedNodes,
 } from './maintenance-preview.ts';
-import { type PlanPreview, previewPlan } from './plan-preview.ts';
+import { type ComparedExtent, type PlanPreview, previewPlan } from './plan-preview.ts';
 
 /** What one version of the manifests does to a cluster, in the terms in which two versions are compared. */
 export interface PlanOutcome {
@@ -72,6 +73,7 @@ export async function findOutcome(
   loaded: LoadedCluster,
   maintenances: readonly MaintenancePreview[],
   execution: Execution,
+  extent: ComparedExtent,
 ): Promise<{ readonly preview: PlanPreview; readonly outcome: PlanOutcome }> {
   const examined = await examineRunning(withoutDrainedNodes(loaded, maintenances));
   const examinations = examinationsOf(examined.guests);
@@ -80,7 +82,7 @@ export async function findOutcome(
   // The limits of one plan would hide a change, or make another mode, window or `maxMigrations` look like another job.
   const compared =
     preview.plan.forecast || waitChangesPlan(loaded.policy.spec, loaded.inventory.proxmoxTime)
-      ? await previewPlan(loaded, maintenances, examinations, { isCompared: true })
+      ? await previewPlan(loaded, maintenances, examinations, extent)
       : preview;
   const hasPolicy = execution.state !== 'NoPolicy';
   const drains = drainsIn(maintenances);
@@ -93,7 +95,7 @@ export async function findOutcome(
       ...drains.flatMap(({ migrations, name }) => ownedBy(name, migrations)),
       ...ownedBy(null, planned),
     ],
-    leavesWork: hasPolicy && compared.job.leavesWork === true,
+    leavesWork: hasPolicy && isPartialPlan(compared.job),
     guests: guests.map((guest) => {
       const drain = drains.find(({ node }) => node === guest.node);
       const byPolicy = () => (hasPolicy ? whyStays(guest, nodes) : 'there is no policy');

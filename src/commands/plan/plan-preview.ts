@@ -58,18 +58,21 @@ export interface PlanPreview {
   readonly hasKeptRelief?: true;
 }
 
+/** How far `--compare` follows the rounds of Cslb: up to `maxMigrations`, or beyond it. */
+export type ComparedExtent = 'OnePlan' | 'WholeJob';
+
 /**
  * Makes the plan of a policy that has no status yet.
  *
  * @param earlier The guests that were already examined. Planning reads only some guests, so these explain why
  *   the others stay. With `ReadIfFew`, the others are read after planning, unless there are many.
- * @param isCompared Whether to plan the job as `--compare` needs it: without a wait, and beyond `maxMigrations`.
+ * @param compared Set for `--compare`, which plans as if the job started at once.
  */
 export async function previewPlan(
   loaded: LoadedCluster,
   maintenances: readonly MaintenancePreview[],
   earlier: Examinations | 'ReadIfFew',
-  { isCompared = false } = {},
+  compared?: ComparedExtent,
 ): Promise<PlanPreview> {
   const cluster = withoutDrainedNodes(loaded, maintenances);
   const { inventory } = cluster;
@@ -99,7 +102,7 @@ export async function previewPlan(
       others: NO_OTHER_MIGRATIONS,
       closures,
       isRequested: false,
-      ignoresWaits: isCompared,
+      ignoresWaits: compared !== undefined,
     },
     {},
   );
@@ -110,7 +113,7 @@ export async function previewPlan(
     ? await forecastRounds(
         planning,
         { inventory, isRequested: false },
-        isCompared ? asWholeJob(made, examinations) : made,
+        compared === 'WholeJob' ? asWholeJob(made, examinations) : made,
       )
     : neverBalanced(made.plan);
   const job = wholeJob(plan);

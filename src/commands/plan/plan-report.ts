@@ -1,5 +1,5 @@
 import { stringify } from 'yaml';
-import { wholeJob } from '../../balancing/model/forecast.ts';
+import { isPartialPlan, wholeJob } from '../../balancing/model/forecast.ts';
 import type { Plan, PlannedMigration } from '../../balancing/model/plan.ts';
 import type { CommandIo } from '../command.ts';
 import { noteLines } from '../terminal/table.ts';
@@ -37,7 +37,7 @@ export function planReport(plan: Plan): object {
     predicted: imbalanceReport(plan.predicted),
     laterMigrations: (plan.forecast?.migrations ?? []).map(migrationReport),
     laterPredicted: imbalanceReport(job.predicted),
-    leavesWork: plan.leavesWork === true || plan.evensOut === 'InPart',
+    leavesWork: isPartialPlan(plan),
     skipped: job.skipped.map(({ vmid, reason }) => ({ vmid, reason })),
     problems: [...plan.problems, ...(plan.violations ?? [])].map(({ subject, reason }) => ({
       subject,

@@ -65,6 +65,21 @@ describe('cslb plan for a cluster that needs several rounds of Cslb', () => {
     expect(vmidsOf(added)).to.deep.equal([100]);
   });
 
+  it('names a change of maxMigrations, although the same guests move in the end', async () => {
+    const flags = ['--compare', policy('old.json', { maxMigrations: 1 })];
+
+    expect(await printed({}, ...flags)).to.include('maxMigrations 1 becomes 5');
+    expect((await report({}, ...flags)).comparison.maxMigrations).to.deep.equal({ before: 1, after: 5 });
+  });
+
+  it('compares one plan of each if the strategy changes, and says that more follows', async () => {
+    const flags = ['--compare', policy('old.json', { maxMigrations: 2 })];
+    const { migrations, leavesWork } = (await report({ strategy: 'Optimize', maxMigrations: 2 }, ...flags))
+      .comparison;
+
+    expect([migrations.removed.length + migrations.unchanged, leavesWork]).to.deep.equal([2, true]);
+  });
+
   it('says that a comparison leaves out what a daily limit postpones', async () => {
     const text = await printed({ maxMigrationsPerDay: 2 }, '--compare', policy('old.json', {}));
 
