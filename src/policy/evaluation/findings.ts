@@ -202,10 +202,16 @@ export function publishFindings(context: EvaluationContext, { live, proposal, be
   const isNew = result !== before.evaluation?.result;
   if (isNew && result === 'Balanced') announce.balanced(summarize(shownPlan));
   const owesWarning = result === 'Exhausted' && (isNew || scratch.isExhaustionUnannounced === true);
-  scratch.isExhaustionUnannounced = owesWarning && live.cluster.guests.some(waitsForBackup);
+  scratch.isExhaustionUnannounced = owesWarning && mayBeHeldByBackup(live);
   if (owesWarning && !scratch.isExhaustionUnannounced) announce.exhausted(summarize(shownPlan));
   if (ruleConflict !== undefined && ruleConflict !== before.evaluation?.ruleConflict)
     announce.ruleConflict(ruleConflict);
+}
+
+/** Whether a backup may be why a plan is empty. A backup on a target holds back no guest that the plan needs. */
+function mayBeHeldByBackup({ cluster, plan }: Findings['live']): boolean {
+  const targets = new Set(plan.nodes.filter(({ role }) => role === 'Target').map(({ name }) => name));
+  return cluster.guests.some((guest) => waitsForBackup(guest) && !targets.has(guest.node));
 }
 
 /** Reports the end of a relief that was kept for a window, unless the same spec keeps another one in its place. */
