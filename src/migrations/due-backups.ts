@@ -1,7 +1,7 @@
 import { longestMigrationMs } from '../balancing/constraints/copy-time.ts';
 import { companionsOf } from '../balancing/constraints/guest-block.ts';
 import { remainingMemoryShare } from '../balancing/constraints/headroom.ts';
-import type { Guest } from '../balancing/model/cluster.ts';
+import { type Guest, onlineNodes } from '../balancing/model/cluster.ts';
 import { relieves } from '../balancing/model/goals.ts';
 import type { PlannedMigration } from '../balancing/model/plan.ts';
 import { isInterdependent } from '../balancing/review/end-of-plan.ts';
@@ -90,17 +90,18 @@ export function createUrgencyTest(
   plan: readonly PlannedMigration[],
   index: ClusterIndex,
 ): (guest: Guest) => boolean {
-  const { cluster, settings } = index;
-  if (!relieves(settings, 'memory')) return () => false;
-  const full = cluster.nodes
-    .filter(
-      (node) =>
-        node.availability === 'Online' && remainingMemoryShare(node, index) > settings.relieveAbove.memory,
-    )
-    .map(({ name }) => name);
+  if (!relieves(index.settings, 'memory')) return () => false;
+  const full = nodesOutOfMemory(index);
   const isRelief = plan.some(({ source }) => full.includes(source));
   const helpers = plan.filter((step) => isRelief && isInterdependent(step, plan));
   return ({ vmid, node }) => full.includes(node) || helpers.some((step) => step.vmid === vmid);
+}
+
+/** Returns the nodes that need a relief of memory. The index must have its memory accounted. */
+export function nodesOutOfMemory(index: ClusterIndex): readonly string[] {
+  return onlineNodes(index.cluster)
+    .filter((node) => remainingMemoryShare(node, index) > index.settings.relieveAbove.memory)
+    .map(({ name }) => name);
 }
 
 /** Lets the guest wait for a job, if there is one, like the guests of a node on which a job already runs. */

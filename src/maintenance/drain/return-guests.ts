@@ -5,6 +5,7 @@ import { isSuspended } from '../../api/suspension.ts';
 import { untilEvent, untilTime, type Wait, type WayOut } from '../../api/wait.ts';
 import { tieBlock } from '../../balancing/constraints/node-ties.ts';
 import { whyNotATarget } from '../../balancing/constraints/target-block.ts';
+import { accountMemory } from '../../balancing/load/memory-account.ts';
 import { describeTargetBlock } from '../../balancing/model/block.ts';
 import { type Guest, onlineNodes } from '../../balancing/model/cluster.ts';
 import { describeDueBackup, waitsForBackup } from '../../balancing/model/guest-activity.ts';
@@ -14,6 +15,7 @@ import { SPEC_TERMS } from '../../balancing/model/setting-terms.ts';
 import { indexCluster } from '../../balancing/rules/cluster-index.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
 import { asSentence } from '../../lib/text/sentence.ts';
+import { nodesOutOfMemory } from '../../migrations/due-backups.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { SKIP_BACKUP_WAIT } from '../state/advice.ts';
@@ -143,6 +145,10 @@ export async function returnGuests(
     node,
     next.plan.migrations.length > 0 || !away.some(waitsForBackup),
   );
+  const isExtended = startTime === undefined && now - Date.parse(node.since) > timeoutMs;
+  const full = isExtended ? nodeAwaitingRelief(context, inventory, back) : undefined;
+  if (full !== undefined)
+    return await finish(() => `a backup job outlasted timeouts.drain, and ${full} needs a relief of memory`);
   const isCurrent = await startMigrations(context, inventory, next);
   if (!isCurrent || next.plan.migrations.length > 0) {
     const why = isCurrent ? whyNotStarted(context, inventory) : undefined;
@@ -201,6 +207,20 @@ async function updateTimer(
   const timed = withDrainTime(node, canMove, now - (scratch.usedReturnMs ?? 0));
   if (timerStart(timed) !== before) await record.store((status) => withNode(status, timed));
   return timerStart(timed);
+}
+
+/** Returns a node that is out of memory, and that a policy could relieve if the return did not hold all policies up. */
+function nodeAwaitingRelief(
+  { peers }: MaintenanceContext,
+  { cluster }: Inventory,
+  { settings }: LivePlan,
+): string | undefined {
+  if (peers.policies.every(({ mode, suspend }) => mode === 'DryRun' || suspend)) return undefined;
+  return nodesOutOfMemory(indexCluster(accountMemory(cluster, settings), settings)).find((name) =>
+    cluster.guests.some(
+      (guest) => guest.node === name && guest.status === 'running' && !waitsForBackup(guest),
+    ),
+  );
 }
 
 function afterBackup(guests: readonly Guest[]): WayOut {

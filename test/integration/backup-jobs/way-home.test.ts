@@ -42,6 +42,27 @@ describe('the return after a reboot', () => {
     );
   });
 
+  for (const [mode, state, result] of [
+    ['Automatic', 'Done', 'gives way to the relief of a node that fills'],
+    ['DryRun', 'Returning', 'goes on waiting although a node fills'],
+  ]) {
+    it(`${result} after timeouts.drain, beside a policy in the mode ${mode}`, async () => {
+      const growing = [300, 301, 302, 303].map((vmid) => vm(vmid, 'pve3', 16, { demand: { memory: '1Gi' } }));
+      const site = await sites([vm(100, 'pve1', 2), ...growing], { minutesBefore: 600 });
+      const { control } = site.proxmox;
+      site.maintain(REBOOT, mode);
+      await site.pass(3);
+      control.backupJob('pve2', { vmids: [100], durationMs: 6 * 3_600_000 });
+      await site.pass(45);
+      expect(site.maintenance().nodes?.[0]?.state).to.equal('Returning');
+      for (const { vmid } of growing) control.setDemand(vmid, { memory: 15 * 2 ** 30 });
+      await site.pass(10);
+
+      expect(site.maintenance().nodes?.[0]?.state).to.equal(state);
+      expect(Math.max(...site.memory()) < 90).to.equal(state === 'Done');
+    });
+  }
+
   it('gives up on a lock without a task, although a frequent job keeps stopping its timer', async () => {
     const site = await sites([vm(100, 'pve1', 2), ...vmsOn([0, 2, 3])], { minutesBefore: 600 });
     site.maintain(REBOOT);
