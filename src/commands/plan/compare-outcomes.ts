@@ -13,7 +13,7 @@ import {
   type OwnedMigration,
   type PlanOutcome,
 } from './plan-outcome.ts';
-import type { PlanPreview } from './plan-preview.ts';
+import type { ComparedExtent, PlanPreview } from './plan-preview.ts';
 
 export interface Difference<T> {
   readonly added: readonly T[];
@@ -54,17 +54,20 @@ export async function comparePlans(
   options: PolicyOptions,
 ): Promise<{ readonly preview: PlanPreview; readonly comparison: Comparison }> {
   const policy = withFlags(earlier.policy ?? defaultPolicy(), options);
-  // Optimize has no forecast, so beside its one plan, the later rounds of Cslb would look like a difference.
-  const extent = policy.spec.strategy === cluster.policy.spec.strategy ? 'WholeJob' : 'OnePlan';
-  const { preview, outcome } = await findOutcome(cluster, maintenances, executionOf(cluster.policy), extent);
+  const outcomeAfter = (extent: ComparedExtent) =>
+    findOutcome(cluster, maintenances, executionOf(cluster.policy), extent);
+  let after = await outcomeAfter('WholeJob');
   const scope = { cluster, policy: earlier.policy && policy, subject: earlier.policy ?? cluster.policy };
   const earlierMaintenances = await previewMaintenances(earlier.maintenances, scope);
-  const before = await findOutcome(
-    { ...cluster, policy },
-    earlierMaintenances,
-    executionOf(earlier.policy),
-    extent,
-  );
+  const outcomeBefore = (extent: ComparedExtent) =>
+    findOutcome({ ...cluster, policy }, earlierMaintenances, executionOf(earlier.policy), extent);
+  let before = await outcomeBefore('WholeJob');
+  // Optimize has no forecast, so beside a part of its job, the later rounds of Cslb would look like a difference.
+  if (policy.spec.strategy !== cluster.policy.spec.strategy) {
+    if (after.outcome.leavesWork) before = await outcomeBefore('OnePlan');
+    else if (before.outcome.leavesWork) after = await outcomeAfter('OnePlan');
+  }
+  const { preview, outcome } = after;
   const maxMigrations = { before: policy.spec.maxMigrations, after: cluster.policy.spec.maxMigrations };
   const changesLimit = earlier.policy !== undefined && maxMigrations.before !== maxMigrations.after;
   const comparison = { ...compareOutcomes(before.outcome, outcome), ...(changesLimit && { maxMigrations }) };

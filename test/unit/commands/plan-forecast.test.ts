@@ -80,6 +80,24 @@ describe('cslb plan for a cluster that needs several rounds of Cslb', () => {
     expect([migrations.removed.length + migrations.unchanged, leavesWork]).to.deep.equal([2, true]);
   });
 
+  it('compares the whole job of Cslb with a plan of Optimize that leaves no work', async () => {
+    const { removed, unchanged } = await compared(
+      { maxMigrations: 1 },
+      { strategy: 'Optimize', maxMigrations: 20 },
+    );
+
+    expect(removed.length + unchanged).to.equal(4);
+  });
+
+  it('compares one plan of Cslb with an earlier plan of Optimize that leaves work', async () => {
+    const { added, unchanged } = await compared(
+      { strategy: 'Optimize', maxMigrations: 2 },
+      { maxMigrations: 2 },
+    );
+
+    expect(added.length + unchanged).to.equal(2);
+  });
+
   it('says that a comparison leaves out what a daily limit postpones', async () => {
     const text = await printed({ maxMigrationsPerDay: 2 }, '--compare', policy('old.json', {}));
 
