@@ -1,7 +1,6 @@
 import type { NodeMaintenanceSpec } from '../../api/generated/node-maintenance.ts';
 import { rebootsNodes } from '../../api/maintenance-actions.ts';
 import { untilEvent, type Wait } from '../../api/wait.ts';
-import { longestMigrationMs } from '../../balancing/constraints/copy-time.ts';
 import type { Guest } from '../../balancing/model/cluster.ts';
 import { describeDueBackup } from '../../balancing/model/guest-activity.ts';
 import { vmidAndName } from '../../balancing/model/guest-name.ts';
@@ -11,10 +10,8 @@ import { indexCluster } from '../../balancing/rules/cluster-index.ts';
 import { ascending, minBy } from '../../lib/collections.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
 import { durationOf, findDueBackup } from '../../migrations/due-backups.ts';
-import { MAX_LEAD_MS } from '../../migrations/plan/backup-wait.ts';
 import type { Planning } from '../../migrations/plan/plan-migrations.ts';
 import { type BackupSchedule, scheduleAt } from '../../proxmox/guests/backup-schedule.ts';
-import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { toReading } from '../../proxmox/responses/reader.ts';
 import { SKIP_BACKUP_WAIT } from '../state/advice.ts';
 import { timeoutOf } from '../state/maintenance-context.ts';
@@ -29,15 +26,12 @@ interface BackupQuestion {
   readonly decision: DrainDecision;
   /** When the turn would go on, by the Proxmox clock. */
   readonly time: number;
-  readonly inventory: Inventory;
 }
 
 /** For how long a turn keeps a guest from being backed up. */
 interface Interruption {
   readonly guest: Guest;
   readonly durationMs: number;
-  /** How long the drain takes before the guest goes down. */
-  readonly leadMs?: number;
   /** The guests that go down with the node, if this guest does. */
   readonly group?: readonly Guest[];
 }
@@ -58,12 +52,10 @@ function interruptionsOf(question: BackupQuestion): readonly Interruption[] {
   const targets = targetsOf(drain.plan.migrations);
   const index = indexCluster(drain.cluster, drain.settings);
   const group = drain.cluster.guests.filter((guest) => missesBackupInReboot(guest, question));
-  const moving = drain.cluster.guests.filter(({ vmid }) => targets.has(vmid));
-  const leadMs = moving.length === 0 ? 0 : Math.min(MAX_LEAD_MS, longestMigrationMs(moving, index));
   return drain.cluster.guests.toSorted(ascending(({ vmid }) => vmid)).flatMap((guest) => {
     const isHeldBack = guest.dueBackup !== undefined && leaving.some(({ vmid }) => vmid === guest.vmid);
     if (targets.has(guest.vmid) || isHeldBack) return [{ guest, durationMs: durationOf(guest, index) }];
-    return group.includes(guest) ? [{ guest, durationMs: downtimeOf(question.spec), leadMs, group }] : [];
+    return group.includes(guest) ? [{ guest, durationMs: downtimeOf(question.spec), group }] : [];
   });
 }
 
@@ -73,20 +65,14 @@ function missesBackupInReboot(guest: Guest, { node, spec, decision }: BackupQues
   return rebootsNodes(spec.action) && stays && !guest.template;
 }
 
-/** A timeout is usually twice the expected time. It may also be tight or very generous, so the estimate has bounds. */
+/** `timeouts.reboot` may be tight or very generous, so it estimates a node's downtime only within these bounds. */
 const MIN_DOWNTIME_MS = 900_000;
 const MAX_DOWNTIME_MS = 1_800_000;
+/** The rest of the timeout is a reserve, which a healthy node does not need. */
+const DOWNTIME_SHARE = 0.75;
 
 function downtimeOf(spec: NodeMaintenanceSpec): number {
-  return Math.min(MAX_DOWNTIME_MS, Math.max(MIN_DOWNTIME_MS, timeoutOf(spec, 'reboot') / 2));
-}
-
-/** Prefers a pause that also has room for the drain, so that a node is not emptied only to wait for the job. */
-function dueDuring({ guest, durationMs, leadMs = 0, group }: Interruption, schedule: BackupSchedule) {
-  return (
-    findDueBackup(guest, leadMs + durationMs, schedule, group) ??
-    findDueBackup(guest, durationMs, schedule, group)
-  );
+  return Math.min(MAX_DOWNTIME_MS, Math.max(MIN_DOWNTIME_MS, DOWNTIME_SHARE * timeoutOf(spec, 'reboot')));
 }
 
 function whyJobIsDue(
@@ -94,9 +80,8 @@ function whyJobIsDue(
   interruptions: readonly Interruption[],
   schedule: BackupSchedule,
 ): Wait | undefined {
-  const met = interruptions.flatMap((interruption) => {
-    const { guest } = interruption;
-    const backup = dueDuring(interruption, schedule) ?? guest.dueBackup;
+  const met = interruptions.flatMap(({ guest, durationMs, group }) => {
+    const backup = findDueBackup(guest, durationMs, schedule, group) ?? guest.dueBackup;
     return backup ? [{ guest, backup }] : [];
   });
   const first = minBy(met, ({ backup }) => backup.startTime)?.backup;
@@ -108,11 +93,11 @@ function whyJobIsDue(
     until: untilEvent('The maintenance goes on after the job.'),
     advice: SKIP_BACKUP_WAIT,
   };
-  const { spec, time, inventory, node } = question;
-  const jobMs = inventory.shortestBackupMs.get(node) ?? 0;
-  return withWindowOutlook(wait, { spec, time, jobMs }, (start) => {
-    const later = scheduleAt(schedule, start);
-    return interruptions.flatMap((interruption) => dueDuring(interruption, later) ?? []);
+  return withWindowOutlook(wait, question, (time) => {
+    const later = scheduleAt(schedule, time);
+    return interruptions.flatMap(
+      ({ guest, durationMs, group }) => findDueBackup(guest, durationMs, later, group) ?? [],
+    );
   });
 }
 

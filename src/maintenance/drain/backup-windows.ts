@@ -12,13 +12,6 @@ import { type MaintenanceContext, timeoutOf } from '../state/maintenance-context
 /** Schedules usually repeat every week, so the windows of a week stand for all. */
 const LOOK_AHEAD_MS = 7 * DAY_MS;
 
-interface WindowQuestion {
-  readonly spec: NodeMaintenanceSpec;
-  readonly time: number;
-  /** How long a job runs on the node at least. */
-  readonly jobMs: number;
-}
-
 /**
  * Adds that the window ends during the wait, if it does. The wait needs a person if every window does.
  *
@@ -26,14 +19,13 @@ interface WindowQuestion {
  */
 export function withWindowOutlook(
   wait: Wait,
-  { spec, time, jobMs }: WindowQuestion,
+  { spec, time }: { readonly spec: NodeMaintenanceSpec; readonly time: number },
   dueAt: (time: number) => readonly DueBackup[],
 ): Wait {
   const neededMs = rebootsNodes(spec.action) ? timeoutOf(spec, 'reboot') : 0;
-  const endOf = ({ startTime, endTime }: DueBackup) => Math.max(endTime, startTime + jobMs);
   for (let start = time; ; ) {
     const gap = nextGap(spec.windows, start);
-    if (!gap || !dueAt(start).some((backup) => endOf(backup) + neededMs > gap.closes)) {
+    if (!gap || !dueAt(start).some(({ endTime }) => endTime + neededMs > gap.closes)) {
       const until = untilEvent(
         'This window leaves no time after the job, so the maintenance goes on in a later one.',
       );
@@ -50,7 +42,7 @@ export function withWindowOutlook(
   };
 }
 
-/** Adds that the last window ended during a wait for a job. A job may run longer than its earlier runs. */
+/** Adds that the last window ended during a wait for a job. How long a job runs is not known beforehand. */
 export function withLostWindow(
   { scratch, record }: MaintenanceContext,
   pause: Wait | undefined,

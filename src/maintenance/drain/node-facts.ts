@@ -251,13 +251,7 @@ async function evaluateNode(context: MaintenanceContext, entry: MaintainedNode, 
       },
     },
   );
-  const backupWait = await whyAwaitingBackup(context, {
-    node,
-    spec,
-    decision,
-    inventory,
-    time: inventory.proxmoxTime,
-  });
+  const backupWait = await whyAwaitingBackup(context, { node, spec, decision, time: inventory.proxmoxTime });
   return {
     ...decision,
     backupWait,

@@ -21,7 +21,7 @@ import { movedGuests } from '../record/companions.ts';
 /** Finds out whether a plan would meet a backup job, and which guests the next plan then has to leave in place. */
 
 /** The most time that the earlier migrations of a plan add to what a guest needs. A longer plan begins, and is cut short. */
-export const MAX_LEAD_MS = 1_800_000;
+const MAX_LEAD_MS = 1_800_000;
 /** A balancing plan waits at most this long before a job, although other guests would be quick enough. */
 const MAX_SHARED_WAIT_MS = 900_000;
 

@@ -7,7 +7,6 @@ import { type ClusterStatus, MAX_NODES, type TaskEntry } from '../responses/clus
 import { isGuest } from '../responses/cluster-resources.ts';
 import { listedBootTime } from '../responses/node-status.ts';
 import { bind, ifReadable, type ProxmoxReader, type ProxmoxResponse } from '../responses/reader.ts';
-import { shortestBackupDurations } from '../tasks/backups.ts';
 import { type BulkShutdown, findBulkShutdown } from '../tasks/bulk-shutdown.ts';
 import { type NodeBulkTask, nodeBulkTasks } from '../tasks/node-bulk-tasks.ts';
 import { isShutdownTask } from '../tasks/power-tasks.ts';
@@ -40,8 +39,6 @@ export interface Inventory extends ClusterStatus {
   /** The busy nodes for which `listedMigrations` may be incomplete. */
   readonly taskReadFailures: DroppedTasks['failures'];
   readonly nodeBulkTasks: readonly NodeBulkTask[];
-  /** How long the quickest recent backup job took, for each node that lists one. */
-  readonly shortestBackupMs: ReadonlyMap<string, number>;
   /** No migration may start while this is set. */
   readonly bulkShutdown?: BulkShutdown;
   readonly apiCalls: number;
@@ -154,7 +151,6 @@ export async function readInventory(
     listedMigrations: listMigrations([...reads.tasks, ...dropped.tasks], guestFacts(reads, ha), proxmoxTime),
     taskReadFailures: dropped.failures,
     nodeBulkTasks: nodeBulkTasks(running),
-    shortestBackupMs: shortestBackupDurations(reads.tasks),
     ...(bulkShutdown && { bulkShutdown }),
     apiCalls,
   };

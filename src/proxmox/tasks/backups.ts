@@ -1,4 +1,4 @@
-import { ascending, descending } from '../../lib/collections.ts';
+import { ascending } from '../../lib/collections.ts';
 import { DAY_MS } from '../../lib/duration.ts';
 import { isRunning, type TaskEntry, taskList } from '../responses/cluster.ts';
 import { apiPath, type BoundReader } from '../responses/reader.ts';
@@ -20,26 +20,12 @@ export function mayBackUp({ type, id }: TaskEntry, vmid: number): boolean {
 
 /** Returns how long each node's last finished backup took, in milliseconds. */
 export function lastBackupDurations(tasks: readonly TaskEntry[]): ReadonlyMap<string, number> {
-  return durationsByNode(tasks.filter(isEndedBackup).sort(ascending(({ starttime }) => starttime)));
-}
-
-/** Returns how long each node's quickest listed backup job of several guests took, in milliseconds. */
-export function shortestBackupDurations(tasks: readonly TaskEntry[]): ReadonlyMap<string, number> {
-  const jobs = tasks.filter((task) => isEndedBackup(task) && parseVmid(task.id) === undefined);
-  return durationsByNode(jobs.sort(descending(durationMsOf)));
-}
-
-function isEndedBackup(task: TaskEntry): boolean {
-  return task.type === 'vzdump' && !isRunning(task);
-}
-
-/** A node's last task in the list counts. */
-function durationsByNode(tasks: readonly TaskEntry[]): ReadonlyMap<string, number> {
-  return new Map(tasks.map((task) => [task.node, durationMsOf(task)]));
-}
-
-function durationMsOf({ starttime, endtime = starttime }: TaskEntry): number {
-  return 1_000 * (endtime - starttime);
+  const ended = tasks
+    .filter((task) => task.type === 'vzdump' && !isRunning(task))
+    .sort(ascending(({ starttime }) => starttime));
+  return new Map(
+    ended.map(({ node, starttime, endtime = starttime }) => [node, 1_000 * (endtime - starttime)]),
+  );
 }
 
 /** Asks the node itself whether a backup job of several guests runs on it. */

@@ -26,49 +26,13 @@ describe('the reboot of a node on which a guest stays', () => {
     });
   }
 
-  it('does not drain the node if the job would come near meanwhile', async () => {
+  it('waits for a job that has come near during the drain', async () => {
     const site = await sites([BOUND, vm(101, 'pve1', 32)], {
-      minutesBefore: 22,
+      minutesBefore: 17,
       migrationBandwidth: '112Mi',
     });
     site.maintain(REBOOT);
     await site.pass(15);
-    expect([site.maintenance().nodes?.[0]?.state, site.nodeOf(101)]).to.deep.equal(['Waiting', 'pve1']);
-    expect(site.condition('Ready')?.message).to.include(NAMED);
-  });
-
-  for (const [earlierMinutes, stalled] of [
-    [[150], 'True'],
-    [[20, 150], undefined],
-  ] as const) {
-    it(`${stalled ? 'stalls' : 'does not stall'} in a window of two hours if earlier jobs took ${earlierMinutes.join(' and ')} minutes`, async () => {
-      const site = await sites([BOUND, { ...BOUND, vmid: 101 }], {
-        minutesBefore: 200 * earlierMinutes.length + 10,
-      });
-      for (const minutes of earlierMinutes) {
-        site.proxmox.control.backupJob('pve1', { durationMs: (minutes / 2) * 60_000 });
-        await site.pass(200);
-      }
-      site.maintain({
-        ...REBOOT,
-        timeouts: { drain: '20m' },
-        windows: [{ schedule: '50 0 * * *', duration: '2h' }],
-      });
-      await site.pass(2);
-      expect([site.condition('Ready')?.reason, site.condition('Stalled')?.status]).to.deep.equal([
-        'NodeBusy',
-        stalled,
-      ]);
-    });
-  }
-
-  it('waits for a job that has come near during a slow drain', async () => {
-    const site = await sites([BOUND, vm(101, 'pve1', 32)], {
-      minutesBefore: 30,
-      migrationBandwidth: '25Mi',
-    });
-    site.maintain(REBOOT);
-    await site.pass(28);
     expect([site.maintenance().nodes?.[0]?.state, site.hasRebooted()]).to.deep.equal(['Drained', false]);
     expect(site.condition('Ready')?.message).to.include(NAMED);
   });
@@ -96,6 +60,20 @@ describe('the reboot of a node on which a guest stays', () => {
     expect([site.isSaved(100), site.hasRebooted()]).to.deep.equal([true, true]);
   });
 
+  it('waits for a job that is 20 minutes away if timeouts.reboot allows for a slow boot', async () => {
+    const site = await sites([BOUND], { minutesBefore: 20 });
+    site.maintain({ ...REBOOT, timeouts: { reboot: '30m' } });
+    await site.pass(2);
+    expect([site.condition('Ready')?.reason, site.hasRebooted()]).to.deep.equal(['NodeBusy', false]);
+  });
+
+  it('does not wait for a job if the drain is much quicker than its estimate', async () => {
+    const site = await sites([BOUND, vm(101, 'pve1', 8, localDisk(100))], { minutesBefore: 30 });
+    site.maintain({ ...REBOOT, migration: { localDisks: true, containers: 'Never' } });
+    await site.pass(8);
+    expect(site.hasRebooted()).to.equal(true);
+  });
+
   it('waits while the jobs cannot be read', async () => {
     const site = await sites([BOUND], { minutesBefore: 600 });
     site.failingPaths.push(/cluster\/backup$/);
@@ -107,7 +85,8 @@ describe('the reboot of a node on which a guest stays', () => {
   for (const [situation, change, minutesBefore, reboot] of [
     ['is disabled', { enabled: false }, 5, '20m'],
     ['runs on another node', { node: 'pve2' }, 5, '20m'],
-    ['is 20 minutes away', {}, 20, '30m'],
+    ['is 18 minutes away', {}, 18, '20m'],
+    ['is 28 minutes away', {}, 28, '30m'],
     ['is an hour away', {}, 60, '2h'],
     ['runs every 15 minutes', { schedule: '*/15' }, 5, '10m'],
   ] as const) {
