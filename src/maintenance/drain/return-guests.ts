@@ -209,18 +209,14 @@ async function updateTimer(
   return timerStart(timed);
 }
 
-/** Returns a node that is out of memory, and that a policy could relieve if the return did not hold all policies up. */
+/** Returns a node that is out of memory, and whose planned relief the return holds up. */
 function nodeAwaitingRelief(
   { peers }: MaintenanceContext,
   { cluster }: Inventory,
   { settings }: LivePlan,
 ): string | undefined {
-  if (peers.policies.every(({ mode, suspend }) => mode === 'DryRun' || suspend)) return undefined;
-  return nodesOutOfMemory(indexCluster(accountMemory(cluster, settings), settings)).find((name) =>
-    cluster.guests.some(
-      (guest) => guest.node === name && guest.status === 'running' && !waitsForBackup(guest),
-    ),
-  );
+  const index = indexCluster(accountMemory(cluster, settings), settings);
+  return nodesOutOfMemory(index).find((name) => peers.waitingSources.includes(name));
 }
 
 function afterBackup(guests: readonly Guest[]): WayOut {

@@ -76,6 +76,8 @@ export interface BaseMaintenanceContext
 export interface OtherOwners {
   /** The specs from which the maintenance inherits its settings, the oldest first. */
   readonly policies: readonly BalancePolicySpec[];
+  /** The source nodes of the policies' plans that wait for a maintenance. */
+  readonly waitingSources: readonly string[];
   heldNodes(inventory: Inventory): readonly HeldNode[];
   migrations(): OtherMigrations;
   /** Reserves the cluster. Returns the owner that still migrates guests, if any. */

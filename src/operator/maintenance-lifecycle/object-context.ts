@@ -136,6 +136,10 @@ export function connectedContext(
       .filter(({ metadata }) => metadata.deletionTimestamp === undefined)
       .sort((one, other) => compareAge(one.metadata, other.metadata))
       .map(({ spec }) => spec),
+    waitingSources: found.policies
+      .filter(({ status }) => status?.activity === 'NodeMaintenance')
+      .flatMap(({ status }) => status?.plan?.migrations ?? [])
+      .map(({ source }) => source),
     heldNodes: (inventory) => [
       ...heldNodes(found.maintenances.filter((each) => !previewsNewRound(record.object, each))),
       ...nodesHeldByCommands(inventory),

@@ -42,15 +42,17 @@ describe('the return after a reboot', () => {
     );
   });
 
-  for (const [mode, state, result] of [
-    ['Automatic', 'Done', 'gives way to the relief of a node that fills'],
-    ['DryRun', 'Returning', 'goes on waiting although a node fills'],
-  ]) {
-    it(`${result} after timeouts.drain, beside a policy in the mode ${mode}`, async () => {
+  for (const [situation, policy, state] of [
+    ['has planned its relief', {}, 'Done'],
+    ['is a dry run', { mode: 'DryRun' }, 'Returning'],
+    ['is outside its window', { windows: [{ schedule: '0 8 * * *', duration: '1h' }] }, 'Returning'],
+    ['may not move its guests', { exclusions: { vmids: [300, 301, 302, 303] } }, 'Returning'],
+  ] as const) {
+    it(`${state === 'Done' ? 'ends' : 'waits on'} after timeouts.drain if a node fills, and the policy ${situation}`, async () => {
       const growing = [300, 301, 302, 303].map((vmid) => vm(vmid, 'pve3', 16, { demand: { memory: '1Gi' } }));
       const site = await sites([vm(100, 'pve1', 2), ...growing], { minutesBefore: 600 });
       const { control } = site.proxmox;
-      site.maintain(REBOOT, mode);
+      site.maintain(REBOOT, policy);
       await site.pass(3);
       control.backupJob('pve2', { vmids: [100], durationMs: 6 * 3_600_000 });
       await site.pass(45);

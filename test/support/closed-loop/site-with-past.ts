@@ -63,8 +63,8 @@ async function startSite({ judge: _, ...scenario }: ScenarioDocument, startTime 
       restart();
     },
     /** Creates a NodeMaintenance, and starts the operator. Returns a function that reads its `Ready` message. */
-    maintain(spec: object, mode = 'DryRun'): () => string | undefined {
-      putSiteObjects(api, proxmox, policySpec({ mode }), clock.now());
+    maintain(spec: object, balancing: object = { mode: 'DryRun' }): () => string | undefined {
+      putSiteObjects(api, proxmox, policySpec(balancing), clock.now());
       const metadata = { ...policy().metadata, uid: 'maintenance' };
       api.put({ ...manifestOf('soak', { clusterRef: policy().spec.clusterRef, ...spec }), metadata });
       restart();

@@ -103,6 +103,7 @@ export function createLocalEngine(run: LocalRun, record: FiledRecord, stage: 'Op
   const { failingTargets = [], hardToMigrate = [] } = state.status;
   const peers: OtherOwners = {
     policies: policy ? [policy] : [],
+    waitingSources: [],
     heldNodes: (inventory) => nodesHeldByCommands(inventory).filter((node) => !marked.includes(node.name)),
     migrations: () => ({ ...NO_OTHER_MIGRATIONS, failingTargets, hardToMigrate }),
     // The lock of the state excludes `cslb balance`.
