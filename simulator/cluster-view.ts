@@ -1,8 +1,8 @@
 import { serviceOf } from './ha/service.ts';
 import type { Cluster } from './world/cluster.ts';
-import { demandedCores, type Guest, guestMemoryBytes, hostMemoryBytes } from './world/guest.ts';
+import { type Guest, guestMemoryBytes, hostMemoryBytes } from './world/guest.ts';
 import type { HarmDone } from './world/harm.ts';
-import { nodeLoad, updateLoadAverage } from './world/load.ts';
+import { grantedCores, nodeLoad, updateLoadAverage } from './world/load.ts';
 import { type Node, uptimeSeconds } from './world/node.ts';
 import type { Task } from './world/tasks/task.ts';
 
@@ -64,7 +64,7 @@ export function createClusterView(cluster: Cluster, settle: () => void): Cluster
 function viewOfGuest(cluster: Cluster, guest: Guest) {
   const { vmid, type, name, node, status, lock } = guest;
   const elapsed = cluster.elapsedMs();
-  const granted = nodeLoad(cluster, cluster.node(node)).granted;
+  const load = nodeLoad(cluster, cluster.node(node));
   return {
     vmid,
     type,
@@ -79,7 +79,7 @@ function viewOfGuest(cluster: Cluster, guest: Guest) {
     /** The guest's HA state. Undefined if HA does not manage the guest. */
     haState: serviceOf(cluster, guest)?.state,
     /** CPU usage, as a fraction of the guest's own CPUs. */
-    cpu: (demandedCores(guest, elapsed) * granted) / guest.cpus,
+    cpu: grantedCores(guest, load, elapsed) / guest.cpus,
     /** Memory usage as seen inside the guest. */
     memoryBytes: guestMemoryBytes(guest, elapsed),
     /** The memory that the guest uses on its node. */

@@ -1,11 +1,15 @@
+import { backlogThreads, shareCores } from '../../simulator/world/cpu-sharing.ts';
 import { currentLoad, currentNodeLoad } from '../../src/balancing/load/load.ts';
 import { splitLoads } from '../../src/balancing/load/load-history.ts';
 import { type Cluster, type Load, type OnlineNode, onlineNodes } from '../../src/balancing/model/cluster.ts';
+import { sumBy } from '../../src/lib/collections.ts';
 import type { ObservedLoads } from '../../src/proxmox/loads/load-store.ts';
 import { absentNode } from '../../test/support/balancing/cluster-model.ts';
 import { type LoadProfile, STEP_MINUTES } from './load-profile.ts';
 
 const MINUTE_MS = 60_000;
+/** The ceiling of a guest whose node is not saturated. */
+const UNCUT = Number.POSITIVE_INFINITY;
 const START_TIME = Date.UTC(2026, 0, 5);
 
 /** Returns the time at which a minute of the load profile ends, in milliseconds since the epoch. */
@@ -67,16 +71,54 @@ export function createReplayedCluster({ start, factorsOf, lifetimes, reboots = [
     return { nodes, guests };
   }
 
-  /** The guests of a saturated node share its CPUs, so their reported use is below their demand. */
+  /** Returns the most cores that each guest of a saturated node gets, by VMID. */
+  function ceilingsOf({ nodes, guests }: Demand): ReadonlyMap<number, number> {
+    const saturated = nodes.filter(({ node, load }) => load.busyCpus > node.stats.cpuThreads);
+    return new Map(
+      saturated.flatMap(({ node: { name, stats } }) => {
+        const wants = guests
+          .filter(({ node }) => node === name)
+          .map(({ vmid, load }) => ({
+            vmid,
+            type: byVmid.get(vmid)?.guest.type ?? 'qemu',
+            wantedCores: load.busyCpus,
+          }));
+        const ceilings = shareCores(stats.cpuThreads, ownLoads.get(name)?.busyCpus ?? 0, wants);
+        return wants.map(({ vmid, type }) => [vmid, ceilings[type]] as const);
+      }),
+    );
+  }
+
+  /** The ceilings of each past minute, under the placement of that time. */
+  const pastCeilings: ReadonlyMap<number, number>[] = [];
+
+  function recordCeilingsUntil(minute: number): void {
+    while (pastCeilings.length <= minute) pastCeilings.push(ceilingsOf(demandAt(pastCeilings.length)));
+  }
+
+  /** Returns each node's runnable threads, by name. A guest that gets too little counts with all its vCPUs. */
+  function loadAveragesAt(minute: number): ReadonlyMap<string, number> {
+    const demand = demandAt(minute);
+    const ceilings = ceilingsOf(demand);
+    const backlogOn = (name: string) =>
+      sumBy(
+        demand.guests.filter(({ node }) => node === name),
+        ({ vmid, load }) =>
+          backlogThreads(byVmid.get(vmid)?.guest.cpuCount ?? 0, load.busyCpus, ceilings.get(vmid) ?? UNCUT),
+      );
+    return new Map(
+      demand.nodes.map(({ node, load }) => [node.name, Math.max(0, load.busyCpus) + backlogOn(node.name)]),
+    );
+  }
+
+  /** A saturated node cuts its busiest guests, so their reported use is below their demand. */
   function computeLoads(minute: number): ObservedLoads {
     const demand = demandAt(minute);
-    const served = new Map(
-      demand.nodes.map(({ node, load }) => [node.name, Math.min(1, node.stats.cpuThreads / load.busyCpus)]),
-    );
+    const ceilings = ceilingsOf(demand);
     const guests = demand.guests.map(({ vmid, node, load }) => ({
       vmid,
       node,
-      load: { ...load, busyCpus: load.busyCpus * (served.get(node) ?? 1) },
+      load: { ...load, busyCpus: Math.min(load.busyCpus, ceilings.get(vmid) ?? UNCUT) },
       settling: false,
     }));
     const nodes = demand.nodes.map(({ node, load: { busyCpus, memoryBytes } }) => {
@@ -112,15 +154,17 @@ export function createReplayedCluster({ start, factorsOf, lifetimes, reboots = [
         ...(migrated.has(vmid) && { arrivedLive: true as const }),
       };
     });
+    const loadAverages = loadAveragesAt(minute);
     const nodes = online.map((node) => {
       const observed = loads.nodes.get(node.name);
       if (observed === undefined) return absentNode(node.name, 'Offline');
       const { busyCpus, memoryBytes } = observed.load;
+      const threads = loadAverages.get(node.name) ?? 0;
       const stats = {
         ...node.stats,
         memoryUsedBytes: memoryBytes,
         cpuUsedShare: busyCpus / node.stats.cpuThreads,
-        loadAverage: [busyCpus, busyCpus, busyCpus] as const,
+        loadAverage: [threads, threads, threads] as const,
       };
       return { ...node, uptimeSeconds: observed.uptimeSeconds, stats };
     });
@@ -131,11 +175,14 @@ export function createReplayedCluster({ start, factorsOf, lifetimes, reboots = [
   function historyAt(now: number, node: string, vmid: number | undefined): readonly object[] {
     const known = vmid === undefined ? undefined : byVmid.get(vmid);
     const length = Math.min(now + 1 - (known?.firstMinute ?? 0), known ? 1_440 : 60);
+    recordCeilingsUntil(now);
     return Array.from({ length }, (_, row) => {
       const minute = now - length + 1 + row;
       const time = timeOf(minute) / 1_000;
       if (known) {
-        return { time, cpu: Math.min(1, known.guest.cpuUsedShare * factorsOf(known.position, minute).cpu) };
+        const { guest, position } = known;
+        const ceilingShare = (pastCeilings[minute]?.get(guest.vmid) ?? UNCUT) / guest.cpuCount;
+        return { time, cpu: Math.min(1, ceilingShare, guest.cpuUsedShare * factorsOf(position, minute).cpu) };
       }
       const { load = NO_LOAD, cpus = 1 } = loadsAt(minute).nodes.get(node) ?? {};
       return { time, cpu: load.busyCpus / cpus, memused: load.memoryBytes };
@@ -159,6 +206,7 @@ export function createReplayedCluster({ start, factorsOf, lifetimes, reboots = [
         status: 'OK',
       },
     ];
+    recordCeilingsUntil(minute);
     cache.clear();
     places.set(vmid, target);
     startMinutes.set(vmid, minute);

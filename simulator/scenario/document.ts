@@ -75,6 +75,10 @@ const NODE = record(
      * disk count too.
      */
     loadPerBusyCpu: or(value({ type: 'number', minimum: 1, maximum: 100 }), 1),
+    /** Whether a guest that gets too little CPU time keeps all its vCPUs runnable, which the load average counts. */
+    backlogs: or(FLAG, false),
+    /** The tasks that always wait for a disk. They count in the load average, and use no CPU. */
+    tasksInIoWait: or(value({ type: 'number', minimum: 0, maximum: 8192 }), 0),
     /** The fraction of the unused memory that holds the page cache, which counts as neither used nor free. */
     pageCacheShare: or(value({ type: 'number', minimum: 0, maximum: 1 }), 0.1),
     /** The size of the ZFS cache (ARC). The cache counts as used memory, and shrinks if memory runs short. */

@@ -57,6 +57,8 @@ export interface Guest
    * When the guest's load history (RRD) starts. The history is stored per VMID, so it survives migrations.
    */
   readonly historyStartTime: number;
+  /** Each change of the CPU usage that pvestatd has seen, as a fraction of the guest's own CPUs, oldest first. */
+  readonly cpuHistory: Demand['points'][number][];
   /** The periods in which the guest was stopped, oldest first. The last one has no end while it still is. */
   readonly stops: { readonly from: number; until?: number }[];
   /** The periods in which a VM's process existed only for a backup, in the form of `stops`. */
@@ -112,6 +114,7 @@ export function createGuest(specification: GuestSpecification, node: Node, start
     historyStartTime: start - specification.uptimeMs,
     stops: specification.status === 'stopped' ? [{ from: Number.NEGATIVE_INFINITY }] : [],
     prelaunches: [],
+    cpuHistory: [],
     pid: 2000 + (specification.vmid % 1_000_000),
     machine: machineOf(specification.config, node),
     statistics: undefined,

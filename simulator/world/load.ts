@@ -1,4 +1,6 @@
+import { sumBy } from '../../src/lib/collections.ts';
 import type { Cluster } from './cluster.ts';
+import { backlogThreads, type CoreCeilings, NO_CEILINGS, shareCores } from './cpu-sharing.ts';
 import { demandedCores, type Guest, hostMemoryBytes } from './guest.ts';
 import { mergeableBytes } from './guest-memory.ts';
 import { type Node, SWAP_BYTES } from './node.ts';
@@ -9,8 +11,7 @@ export interface NodeLoad {
   readonly demandedCores: number;
   /** CPU usage, as a fraction of the node's logical CPUs. */
   readonly cpu: number;
-  /** How much of its CPU demand each guest gets, 0 to 1. */
-  readonly granted: number;
+  readonly ceilings: CoreCeilings;
   /** The memory demand before deduplication by KSM. */
   readonly memoryNeedBytes: number;
   /** The fraction of time in which some process waits for memory. */
@@ -54,7 +55,7 @@ export function nodeLoad(cluster: Cluster, node: Node): NodeLoad {
   return {
     demandedCores: cores,
     cpu: Math.min(1, cores / node.cpus),
-    granted: Math.min(1, node.cpus / cores),
+    ceilings: ceilingsOn(cluster, node, cores),
     memoryNeedBytes: need,
     memoryPressure: Math.max(0, 1 - (node.thrashesAboveBytes ?? need) / Math.max(1, need)),
     mergedFraction,
@@ -81,6 +82,41 @@ function nodeCores(cluster: Cluster, node: Node): number {
   return cores;
 }
 
+/** @param cores The node's whole demand. */
+function ceilingsOn(cluster: Cluster, node: Node, cores: number): CoreCeilings {
+  if (cores <= node.cpus) return NO_CEILINGS;
+  const guests = Array.from(cluster.guestsOn(node.name), (guest) => ({
+    type: guest.type,
+    wantedCores: demandedCores(guest, cluster.elapsedMs()),
+  }));
+  return shareCores(node.cpus, node.base.cpu, guests);
+}
+
+/** Returns the cores that a guest gets under its node's load. Proxmox reports these, and never the demand. */
+export function grantedCores(guest: Guest, { ceilings }: NodeLoad, elapsedMs: number): number {
+  return Math.min(demandedCores(guest, elapsedMs), ceilings[guest.type]);
+}
+
+/** Returns how many threads run on the node, or wait for its CPUs. */
+function runnableThreads(cluster: Cluster, node: Node): number {
+  const cores = nodeCores(cluster, node);
+  if (!node.backlogs || cores <= node.cpus) return cores;
+  const ceilings = ceilingsOn(cluster, node, cores);
+  const backlogOf = (guest: Guest) =>
+    backlogThreads(guest.cpus, demandedCores(guest, cluster.elapsedMs()), ceilings[guest.type]);
+  return cores + sumBy([...cluster.guestsOn(node.name)], backlogOf);
+}
+
+/** Returns the fraction of the node's CPUs for which a thread waits. It reaches 1 at two runnable threads a CPU. */
+export function nodeCpuPressure(cluster: Cluster, node: Node): number {
+  return Math.min(1, Math.max(0, runnableThreads(cluster, node) / node.cpus - 1));
+}
+
+/** Returns the fraction of its time in which a guest waits for a CPU. */
+export function guestCpuPressure(guest: Guest, { ceilings }: NodeLoad, elapsedMs: number): number {
+  return Math.max(0, 1 - ceilings[guest.type] / demandedCores(guest, elapsedMs));
+}
+
 /**
  * Whether the node has memory for the guest. Guests that are migrating to the node count with all their
  * memory.
@@ -96,7 +132,7 @@ export function hasMemoryFor(cluster: Cluster, node: Node, guest: Guest): boolea
 
 /** Returns the value that the load averages approach while the present demand lasts. */
 export function settledLoadAverage(cluster: Cluster, node: Node): number {
-  return node.loadPerBusyCpu * nodeCores(cluster, node);
+  return node.loadPerBusyCpu * runnableThreads(cluster, node) + node.tasksInIoWait;
 }
 
 const WINDOWS_MS = [60_000, 300_000, 900_000] as const;

@@ -79,7 +79,7 @@ export interface NodeSample {
   readonly time: number;
   readonly loadAverage: number;
   readonly cpu: number;
-  /** The fraction of demanded CPU time that guests did not get. */
+  /** See `nodeCpuPressure`. */
   readonly cpuPressure: number;
   /** See `NodeLoad.memoryPressure`. */
   readonly memoryPressure: number;

@@ -1,7 +1,14 @@
 import type { Cluster } from './cluster.ts';
-import { countersOf, demandedCores, type Guest, type GuestStatistics } from './guest.ts';
+import { countersOf, type Guest, type GuestStatistics } from './guest.ts';
 import { reportedMemory } from './guest-memory.ts';
-import { type NodeLoad, nodeLoad, settledLoadAverage, updateLoadAverage } from './load.ts';
+import {
+  grantedCores,
+  type NodeLoad,
+  nodeCpuPressure,
+  nodeLoad,
+  settledLoadAverage,
+  updateLoadAverage,
+} from './load.ts';
 import { type Node, ROOT_USED_BYTES, uptimeSeconds } from './node.ts';
 
 const ROUND_MS = 10_000;
@@ -44,6 +51,8 @@ function reportStatistics(cluster: Cluster, node: Node, first: boolean): void {
     const known =
       first || (guest.statistics?.node === node.name && guest.statistics.startTime === guest.startTime);
     guest.statistics = known ? current : { ...current, cpu: 0 };
+    if (guest.status !== 'stopped' && guest.cpuHistory.at(-1)?.value !== current.cpu)
+      guest.cpuHistory.push({ atMs: cluster.elapsedMs(), value: current.cpu });
   }
 }
 
@@ -58,7 +67,7 @@ function recordHistory(cluster: Cluster, node: Node, load: NodeLoad): void {
     time: cluster.now(),
     loadAverage: node.loadAverage[0],
     cpu: load.cpu,
-    cpuPressure: 1 - load.granted,
+    cpuPressure: nodeCpuPressure(cluster, node),
     memoryPressure: load.memoryPressure,
     memoryUsedBytes: load.memoryUsedBytes,
     zfsCacheBytes: load.zfsCacheBytes,
@@ -67,21 +76,17 @@ function recordHistory(cluster: Cluster, node: Node, load: NodeLoad): void {
 }
 
 /** Returns the guest's live statistics, given the load of its node. */
-export function liveStatistics(
-  cluster: Cluster,
-  guest: Guest,
-  { granted, mergedFraction }: NodeLoad,
-): GuestStatistics {
+export function liveStatistics(cluster: Cluster, guest: Guest, load: NodeLoad): GuestStatistics {
   const elapsed = cluster.elapsedMs();
   const uptime = guest.status === 'stopped' ? 0 : uptimeSeconds(guest.startTime, cluster.now());
   const workingSeconds = Math.min(uptime, uptimeSeconds(guest.startTime, guest.haltedSince ?? cluster.now()));
-  const memory = reportedMemory(guest, cluster.node(guest.node), mergedFraction, elapsed);
+  const memory = reportedMemory(guest, cluster.node(guest.node), load.mergedFraction, elapsed);
   return {
     node: guest.node,
     startTime: guest.startTime,
     status: reportedStatus(guest),
     uptimeSeconds: uptime,
-    cpu: (demandedCores(guest, elapsed) * granted) / guest.cpus,
+    cpu: grantedCores(guest, load, elapsed) / guest.cpus,
     memoryBytes: memory.memoryBytes,
     hostMemoryBytes: memory.hostMemoryBytes,
     counters: countersOf(guest, workingSeconds),

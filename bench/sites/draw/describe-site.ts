@@ -11,6 +11,7 @@ export function describeSite(site: DrawnSite): string {
     site.strategy,
     site.windowHours !== undefined && `window ${site.windowHours}h`,
     site.shortage !== 'none' && `short of ${site.shortage}`,
+    site.saturation !== undefined && `saturated (${site.saturation})`,
     site.load,
     site.backups === 'no' ? 'no job' : `${site.backups} job at +${leadMinutes}m`,
     site.containerShare > 0 && (site.restartsContainers ? 'CTs restart' : 'CTs stay'),

@@ -1,7 +1,8 @@
 import type { ScenarioDocument } from '../../../simulator/scenario/document.ts';
 import type { GuestDocument } from '../../../simulator/scenario/guest-document.ts';
+import { sumBy } from '../../../src/lib/collections.ts';
 import { container, ordinaryCluster, vm } from '../../../test/support/maintenance/ordinary-clusters.ts';
-import { drawCpuSteps, type Range } from './draw-load.ts';
+import { drawCpuSteps, HOST_CPUS, type Range } from './draw-load.ts';
 import { diceFor } from './lots.ts';
 import { BACKUP_SCHEDULES, type DrawnSite, LINK_MIB, nodeNames } from './site.ts';
 
@@ -23,6 +24,8 @@ const MEMORY_USE: Readonly<Record<DrawnSite['shortage'], readonly [Range, Range,
     [0.3, 0.45],
   ],
 };
+/** The share of its node's load that a guest with as many vCPUs as that node causes. */
+const WIDE_GUEST_SHARE = 0.4;
 const HOST_GIB = 2;
 const UPTIME = '900h';
 
@@ -33,10 +36,13 @@ export function drawCluster(site: DrawnSite): ScenarioDocument {
   return ordinaryCluster(
     names.flatMap((name, position) => drawGuests(site, name, position)),
     {
-      nodes: names.map((name) => ({
+      nodes: names.map((name, position) => ({
         name,
         cpus,
         memory: `${memoryGiB}Gi`,
+        base: { cpu: HOST_CPUS },
+        backlogs: true,
+        tasksInIoWait: position === 0 && site.saturation === 'I/O wait' ? cpus : 0,
         uptime: UPTIME,
         newKernel: '7.0.9-1-pve',
       })),
@@ -47,32 +53,58 @@ export function drawCluster(site: DrawnSite): ScenarioDocument {
   );
 }
 
-/** Fills a node with guests. Their CPU load is roughly in proportion to their memory. */
 function drawGuests(site: DrawnSite, node: string, position: number): readonly GuestDocument[] {
-  const { nodeCount, cpus, memoryGiB, largestDiskGiB } = site.hardware;
+  const { cpus, largestDiskGiB } = site.hardware;
+  const sizes = drawSizes(site, node, position);
+  const hasWideGuest = position === 0 && site.saturation === 'wide guest';
+  const guests = site.saturation === undefined ? sizes : withExactShares(sizes, hasWideGuest);
+  return guests.map(({ isContainer, usedGiB, diskGiB, share }, number) => {
+    const vmid = 100 * (position + 1) + number;
+    const steps = drawCpuSteps(site, { vmid, position, share });
+    const peakCpus = Math.ceil(Math.max(...steps.map(({ value }) => value)));
+    // Proxmox reports all of the node's CPUs for a container without a limit.
+    const hasAllCpus = isContainer ? site.saturation === 'unlimited CTs' : hasWideGuest && number === 0;
+    return (isContainer ? container : vm)(vmid, node, Math.ceil(usedGiB), {
+      cpus: hasAllCpus ? cpus : Math.min(cpus, peakCpus + 1),
+      uptime: UPTIME,
+      config: { onboot: 1 },
+      demand: { cpu: { steps }, memory: `${Math.round(usedGiB * 1_024)}Mi` },
+      disks: [{ storage: largestDiskGiB === undefined ? 'ceph' : 'zfs', size: `${diskGiB}Gi` }],
+    });
+  });
+}
+
+interface DrawnGuest {
+  readonly isContainer: boolean;
+  readonly usedGiB: number;
+  readonly diskGiB: number;
+  /** The guest's share of its node's CPU load. */
+  readonly share: number;
+}
+
+/** Scales the shares to a sum of 1, so that the node's demand stays within its narrow range. */
+function withExactShares(guests: readonly DrawnGuest[], isFirstWide: boolean): readonly DrawnGuest[] {
+  const wide = guests.slice(0, Number(isFirstWide)).map((guest) => ({ ...guest, share: WIDE_GUEST_SHARE }));
+  const others = guests.slice(wide.length);
+  const factor = (1 - wide.length * WIDE_GUEST_SHARE) / sumBy(others, ({ share }) => share);
+  return [...wide, ...others.map((guest) => ({ ...guest, share: factor * guest.share }))];
+}
+
+/** Fills a node with guests. Their CPU load is roughly in proportion to their memory. */
+function drawSizes(site: DrawnSite, node: string, position: number): readonly DrawnGuest[] {
+  const { nodeCount, memoryGiB, largestDiskGiB } = site.hardware;
   const { pick, between } = diceFor(site.seed, `guests of ${node}`);
   const [first, middle, last] = MEMORY_USE[site.shortage];
-  const otherRange = position === nodeCount - 1 ? last : middle;
+  const otherRange = position === nodeCount - 1 || site.saturation !== undefined ? last : middle;
   const totalGiB = between(...(position === 0 ? first : otherRange)) * memoryGiB - HOST_GIB;
-  const guests: GuestDocument[] = [];
+  const guests: DrawnGuest[] = [];
   for (let leftGiB = totalGiB; leftGiB > 0.5; ) {
-    const vmid = 100 * (position + 1) + guests.length;
     const hasLargestDisk = position === 0 && guests.length === 0;
     const isContainer = between(0, 1) < site.containerShare && !hasLargestDisk;
     const usedGiB = Math.min(leftGiB, pick(isContainer ? [2, 3, 4] : [3, 4, 4, 6]) * between(0.85, 0.98));
     const ordinaryDiskGiB = pick(isContainer ? [8, 16] : [16, 32, 32]);
     const diskGiB = hasLargestDisk ? (largestDiskGiB ?? ordinaryDiskGiB) : ordinaryDiskGiB;
-    const steps = drawCpuSteps(site, { vmid, position, share: (usedGiB / totalGiB) * between(0.8, 1.2) });
-    const peakCpus = Math.ceil(Math.max(...steps.map(({ value }) => value)));
-    guests.push(
-      (isContainer ? container : vm)(vmid, node, Math.ceil(usedGiB), {
-        cpus: Math.min(cpus, peakCpus + 1),
-        uptime: UPTIME,
-        config: { onboot: 1 },
-        demand: { cpu: { steps }, memory: `${Math.round(usedGiB * 1_024)}Mi` },
-        disks: [{ storage: largestDiskGiB === undefined ? 'ceph' : 'zfs', size: `${diskGiB}Gi` }],
-      }),
-    );
+    guests.push({ isContainer, usedGiB, diskGiB, share: (usedGiB / totalGiB) * between(0.8, 1.2) });
     leftGiB -= usedGiB;
   }
   return guests;

@@ -6,6 +6,8 @@ export type Range = readonly [least: number, most: number];
 
 /** How long the cluster runs before the product starts, so that the nodes have an hour of statistics. */
 export const HISTORY_MS = 65 * MINUTE_MS;
+/** The CPUs that a node uses without guests. */
+export const HOST_CPUS = 0.2;
 const STEP_MS = 5 * MINUTE_MS;
 
 /** What the guests of a node want, as a share of its CPUs. */
@@ -13,7 +15,9 @@ const LEVELS = {
   idle: [0.05, 0.2],
   ordinary: [0.2, 0.5],
   busy: [0.75, 0.9],
+  slight: [0.96, 1.05],
   overloaded: [1, 1.4],
+  heavy: [1.4, 2.5],
 } as const satisfies Record<string, Range>;
 
 interface LoadedGuest {
@@ -39,6 +43,13 @@ export function drawCpuSteps(site: DrawnSite, { vmid, position, share }: LoadedG
 /** Load rises soon after the work has begun, and shifts while a plan waits for its window. */
 function drawNodeLoad(site: DrawnSite, position: number): (time: number) => number {
   const { between } = diceFor(site.seed, `load of node ${position}`);
+  if (site.saturation !== undefined) {
+    const saturated: Range = site.saturation === 'heavy' ? LEVELS.heavy : LEVELS.slight;
+    // The other nodes have room for the first one's load.
+    const other: Range = site.saturation === 'heavy' ? LEVELS.idle : LEVELS.ordinary;
+    const level = between(...(position === 0 ? saturated : other)) - HOST_CPUS / site.hardware.cpus;
+    return () => level;
+  }
   const isLast = position === site.hardware.nodeCount - 1;
   const usualLevel = isLast ? LEVELS.idle : LEVELS.ordinary;
   const firstLevel: Range = position === 0 && site.shortage === 'cpu' ? LEVELS.overloaded : usualLevel;

@@ -1,9 +1,25 @@
 import { drawTimes } from './draw-times.ts';
 import { type Lot, lotOf } from './lots.ts';
-import { type DrawnSite, type Hardware, isMaintenance, nodeNames, type Work } from './site.ts';
+import {
+  type DrawnSite,
+  type Hardware,
+  isMaintenance,
+  nodeNames,
+  type SiteSaturation,
+  type Work,
+} from './site.ts';
+
+/** The seeds in this range draw a saturated node. */
+const SATURATED_SEEDS = { first: 1_001, last: 2_000 };
 
 /** The seeds of the committed results. */
-export const SITE_SEEDS: readonly number[] = Array.from({ length: 100 }, (_, position) => position + 1);
+export const SITE_SEEDS: readonly number[] = [
+  ...Array.from({ length: 100 }, (_, position) => position + 1),
+  ...Array.from({ length: 30 }, (_, position) => position + SATURATED_SEEDS.first),
+];
+
+/** Any five of those seeds in a row have every kind of saturation. */
+const SATURATIONS: readonly SiteSaturation[] = ['heavy', 'heavy', 'unlimited CTs', 'I/O wait', 'wide guest'];
 
 /** A seed's last digit chooses the work, so that any ten seeds in a row have every kind. */
 const KINDS: readonly Work['kind'][] = [
@@ -33,6 +49,38 @@ const COPIES_DISKS: Readonly<Record<Work['kind'], readonly boolean[]>> = {
 
 /** Draws a site. Most have three small, full nodes with containers and local disks. */
 export function drawSite(seed: number): DrawnSite {
+  const isSaturated = SATURATED_SEEDS.first <= seed && seed <= SATURATED_SEEDS.last;
+  return isSaturated ? drawSaturatedSite(seed) : drawOrdinarySite(seed);
+}
+
+/** Draws a site whose plans wait for an approval or a window, so that the size of one plan matters. */
+function drawSaturatedSite(seed: number): DrawnSite {
+  const lot = lotOf(seed);
+  const saturation = SATURATIONS[seed % SATURATIONS.length] ?? 'heavy';
+  const hardware = { ...drawHardware(lot), largestDiskGiB: lot('small disk', [undefined, 32, 100]) };
+  const work = drawWork(lot('work', ['Approve', 'Approve', 'Automatic']), hardware, lot);
+  const windowHours = work.kind === 'Automatic' ? 1 : undefined;
+  const copiesDisks = hardware.largestDiskGiB !== undefined;
+  const hasBusyContainers = saturation === 'unlimited CTs';
+  return {
+    seed,
+    work,
+    strategy: saturation === 'heavy' ? lot('strategy', ['Cslb', 'Cslb', 'Optimize']) : 'Cslb',
+    hardware,
+    containerShare: hasBusyContainers ? 0.6 : lot('containers', [0, 0.3]),
+    restartsContainers: hasBusyContainers || lot('restarts containers', [true, false]),
+    copiesDisks,
+    shortage: 'cpu',
+    saturation,
+    load: lot('load', ['steady', 'steady', 'wavering']),
+    backups: 'no',
+    refusedPath: undefined,
+    windowHours,
+    ...drawTimes({ seed, work, hardware, copiesDisks, windowHours }),
+  };
+}
+
+function drawOrdinarySite(seed: number): DrawnSite {
   const lot = lotOf(seed);
   const hardware = drawHardware(lot);
   const work = drawWork(KINDS[seed % KINDS.length] ?? 'Automatic', hardware, lot);

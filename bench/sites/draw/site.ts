@@ -12,6 +12,8 @@ export interface DrawnSite {
   readonly copiesDisks: boolean;
   /** What the first node is short of at the start. */
   readonly shortage: 'cpu' | 'memory' | 'none';
+  /** Set for the sites that are about a saturated first node. */
+  readonly saturation?: SiteSaturation;
   /** Under `rising` load, the emptiest node gets busy. Under `shifting` load, the second node takes over from the first. */
   readonly load: 'steady' | 'wavering' | 'rising' | 'shifting';
   readonly backups: 'no' | 'nightly' | 'hourly' | 'half-hourly';
@@ -26,6 +28,12 @@ export interface DrawnSite {
   /** When the scoring ends at the latest. */
   readonly endTime: number;
 }
+
+/**
+ * Under `heavy` saturation, the first node's guests want 140 to 250% of its CPUs. In the other kinds they want 96 to
+ * 105%, and each kind is a way in which the load average suggests far more.
+ */
+export type SiteSaturation = 'heavy' | 'unlimited CTs' | 'I/O wait' | 'wide guest';
 
 export interface Hardware {
   readonly nodeCount: number;

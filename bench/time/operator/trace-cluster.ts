@@ -47,7 +47,7 @@ export function isUp({ online, powerCycle }: Node): boolean {
 function scenarioOf(trace: Trace): ScenarioDocument {
   // The judge of reboots has nothing to judge here, and would look at the cluster after every event.
   const { judge: _, ...scenario } = ordinaryCluster(traceGuests(trace, stepsOf(trace)), {
-    nodes: traceNodes(trace),
+    nodes: traceNodes(trace).map((node) => ({ ...node, backlogs: true })),
   });
   return scenario;
 }

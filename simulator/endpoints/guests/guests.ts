@@ -1,6 +1,6 @@
 import { serviceOf } from '../../ha/service.ts';
 import { configFileOf, type Guest, isQemuSilent } from '../../world/guest.ts';
-import { nodeLoad } from '../../world/load.ts';
+import { guestCpuPressure, nodeLoad } from '../../world/load.ts';
 import { liveStatistics } from '../../world/statistics.ts';
 import { serverError } from '../common/api-error.ts';
 import { diskBytes, lockAndTags, usedDiskBytes } from '../common/guest-entry.ts';
@@ -72,8 +72,7 @@ function describe(call: Call, guest: Guest, full: boolean) {
     template: guest.template ? 1 : undefined,
     ...lockAndTags(guest),
   };
-  // CPU pressure is the fraction of the guests' demand that the node cannot serve.
-  const pressures = pressuresOf(1 - load.granted, load.memoryPressure);
+  const pressures = pressuresOf(guestCpuPressure(guest, load, call.cluster.elapsedMs()), load.memoryPressure);
   const reportsPressure = call.profile.features.has('pressure');
   if (guest.type === 'lxc') {
     return {

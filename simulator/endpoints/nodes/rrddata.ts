@@ -3,7 +3,7 @@ import { demandAt } from '../../scenario/demand.ts';
 import type { Guest } from '../../world/guest.ts';
 import { reportedMemory } from '../../world/guest-memory.ts';
 import { nodeLoad, swapOf } from '../../world/load.ts';
-import { ROOT_DISK_BYTES, ROOT_USED_BYTES } from '../../world/node.ts';
+import { type Node, ROOT_DISK_BYTES, ROOT_USED_BYTES } from '../../world/node.ts';
 import { diskBytes, usedDiskBytes } from '../common/guest-entry.ts';
 import { hasStatistics } from '../common/node-entry.ts';
 import { AUDIT_GUEST, AUDIT_NODE, type Call, get, type Route } from '../common/route.ts';
@@ -66,7 +66,7 @@ function nodeRows(call: Call) {
       loadavg: sample.loadAverage,
       maxcpu: node.cpus,
       cpu: sample.cpu,
-      iowait: node.swappingBytes > 0 ? 0.3 : 0.001,
+      iowait: ioWaitOf(node, sample.cpu),
       memtotal: node.memoryBytes,
       memused: sample.memoryUsedBytes,
       swaptotal: swap?.total,
@@ -86,8 +86,13 @@ function nodeRows(call: Call) {
   });
 }
 
+/** Tasks that wait for a disk show as I/O wait only while a CPU is otherwise idle. */
+function ioWaitOf({ swappingBytes, tasksInIoWait, cpus }: Node, cpuUsage: number): number {
+  return swappingBytes > 0 ? 0.3 : Math.max(0.001, Math.min(1 - cpuUsage, tasksInIoWait / cpus));
+}
+
 /**
- * Returns a guest's load history as RRD rows, computed from its simulated CPU and memory demand. Rows from
+ * Returns a guest's load history as RRD rows, with the CPU time that it got, and its memory demand. Rows from
  * before the guest's first start contain only `time`. If the guest was stopped for most of a row's period, the row has
  * its size, but no usage. `cf=MAX` changes only `mem`.
  */
@@ -135,6 +140,7 @@ function rowsOf({ cluster, profile }: Call, guest: Guest) {
   const { mergedFraction } = nodeLoad(cluster, node);
   const startTime = cluster.now() - cluster.elapsedMs();
   const hasPressure = profile.features.has('pressure');
+  const usage = { shape: 'steps', points: guest.cpuHistory } as const;
   const constant = {
     maxcpu: guest.cpus,
     maxmem: guest.memoryBytes,
@@ -152,7 +158,7 @@ function rowsOf({ cluster, profile }: Call, guest: Guest) {
     return {
       ...constant,
       time,
-      cpu: Math.min(1, demandAt(guest.cpuDemand, elapsedMs) / guest.cpus),
+      cpu: demandAt(usage, elapsedMs),
       mem: memory.memoryBytes,
       ...(hasPressure && guest.type === 'qemu' ? { memhost: memory.hostMemoryBytes } : {}),
     };

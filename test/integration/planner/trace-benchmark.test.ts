@@ -9,8 +9,10 @@ import { burstyTrace } from '../../../bench/time/bursty-trace.ts';
 import { mixedTrace } from '../../../bench/time/mixed-trace.ts';
 import { policyBalancer } from '../../../bench/time/policy-balancer.ts';
 import { type BalancerFactory, noBalancer, replay } from '../../../bench/time/replay.ts';
+import { createReplayedCluster } from '../../../bench/time/replayed-cluster.ts';
 import { loadProfileOf, readTrace, type Trace } from '../../../bench/time/trace.ts';
 import { measureTraces } from '../../../bench/time/trace-command.ts';
+import { onlineNodes } from '../../../src/balancing/model/cluster.ts';
 import { DAY, during, steady, times, traceOf } from '../../support/balancing/made-up-trace.ts';
 
 const peaksOf = async (trace: Trace, balancer: BalancerFactory = noBalancer) =>
@@ -32,6 +34,18 @@ describe('the benchmark on traces', () => {
     [0, during(1, 99, 6), 1],
     [1, steady(9)],
   ]);
+
+  it('shows what the guests of a saturated node got, also after a migration, and their vCPUs in the load average', () => {
+    const cluster = createReplayedCluster(
+      loadProfileOf(traceOf(2, [...times(2, [0, steady(9)]), [0, steady(6)]])),
+    );
+    expect(cluster.loadsAt(9).guests.map(({ load }) => load.busyCpus)).to.deep.equal([7, 7, 6]);
+    expect(onlineNodes(cluster.clusterAt(9))[0]?.stats.loadAverage[0]).to.equal(26);
+    cluster.migrate(101, 'pve2', 9);
+    const [before, after] = cluster.historyAt(10, 'pve1', 100).slice(-2);
+    expect(before).to.include({ cpu: 0.7 });
+    expect(after).to.include({ cpu: 0.9 });
+  });
 
   it('compares no balancer, the simple rule and Optimize by hot hours, migrations, GiB and CPU time not served', async () => {
     const { rows } = await measureTraces([fileOf('one.json.gz', overloaded)], {}, () => undefined);

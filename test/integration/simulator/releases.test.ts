@@ -135,6 +135,25 @@ describe('the releases that are simulated', () => {
     expect(known[0]).to.include({ maxcpu: 16, memtotal: 128 * 1024 ** 3 });
   });
 
+  it('record the CPU time that a guest got while its node was saturated, and not its demand', async () => {
+    const guests = [100, 101].map(
+      (vmid) => ({ vmid, type: 'qemu', node: 'pve1', cpus: 8, memory: '1Gi', demand: { cpu: 8 } }) as const,
+    );
+    const nodes = [{ name: 'pve1', cpus: 8, memory: '8Gi', base: { cpu: 0 } }];
+    const simulator = await running.start({ users: fixtureScenario('9.1').users, nodes, guests });
+    await running.clock.advance(600_000);
+    simulator.control.setDemand(101, { cpu: 0 });
+    await running.clock.advance(300_000);
+    const usageOf = async (vmid: number) => {
+      const rows = await pveGet(simulator, `/nodes/pve1/qemu/${vmid}/rrddata?timeframe=hour`);
+      return [rows.at(-10).cpu, rows.at(-1).cpu];
+    };
+    expect([await usageOf(100), await usageOf(101)]).to.deep.equal([
+      [0.5, 1],
+      [0.5, 0],
+    ]);
+  });
+
   it('export statistics of all nodes that can be asked, with their time', async () => {
     const simulator = await start('9.1');
     simulator.control.setNodeOffline('pve3');

@@ -41,10 +41,9 @@ describe('the simulated load', () => {
     const load = nodeLoad(cluster, node);
     expect(load.cpu).to.equal(1);
     expect(load.demandedCores).to.equal(40);
-    expect(load.granted).to.equal(16 / 40);
     expect(node.loadAverage[0]).to.equal(40);
     wait(cluster, 10);
-    expect(cluster.guests.get(100)?.statistics?.cpu).to.be.closeTo((7.9 * 0.4) / 8, 1e-9);
+    expect(cluster.guests.get(100)?.statistics?.cpu).to.be.closeTo((16 - 0.5) / 5 / 8, 1e-9);
   });
 
   it('counts the cache of ZFS as used, until guests need the memory', () => {

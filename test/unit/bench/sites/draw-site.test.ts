@@ -2,6 +2,9 @@ import { expect } from 'chai';
 import { drawCluster } from '../../../../bench/sites/draw/draw-cluster.ts';
 import { drawSite, SITE_SEEDS } from '../../../../bench/sites/draw/draw-site.ts';
 import { BACKUP_TIME, type DrawnSite, isMaintenance } from '../../../../bench/sites/draw/site.ts';
+import { createScenario } from '../../../../simulator/scenario/read-document.ts';
+import { startCluster } from '../../../../simulator/start-cluster.ts';
+import { nodeLoad } from '../../../../simulator/world/load.ts';
 
 type Features = Readonly<Record<string, (site: DrawnSite) => boolean>>;
 
@@ -46,6 +49,28 @@ describe('the drawn sites of bench:sites', () => {
     );
     expect(kindsOf(windowed)).to.have.members(['Automatic', 'Approve', 'Drain', 'Reboot']);
   });
+
+  for (const [saturation, least, most] of [
+    ['heavy', 1.4, 2.5],
+    ['unlimited CTs', 0.96, 1.05],
+    ['I/O wait', 0.96, 1.05],
+    ['wide guest', 0.96, 1.05],
+  ] as const) {
+    it(`have nodes that want ${least} to ${most} times their CPUs, and a higher load average (${saturation})`, () => {
+      const loads = sites
+        .filter((site) => site.saturation === saturation && site.load === 'steady')
+        .map((site) => {
+          const cluster = startCluster(createScenario(drawCluster(site)), site.startTime);
+          const node = cluster.node('pve1');
+          return {
+            demand: nodeLoad(cluster, node).demandedCores / node.cpus,
+            average: node.loadAverage[0] / node.cpus,
+          };
+        });
+      for (const { demand } of loads) expect(demand).to.be.within(least, most);
+      expect(loads.some(({ demand, average }) => average > 1.2 * demand)).to.equal(true);
+    });
+  }
 
   it('drain and reboot with a command too', () => {
     const commands = sites.filter(({ work }) => isMaintenance(work) && work.runner === 'command');
