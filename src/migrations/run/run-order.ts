@@ -58,6 +58,8 @@ export function readinessOf(pending: GuestMove, { before, inFlight, ended, relat
   }
   const sameTarget = before.find(({ target }) => target === pending.target);
   if (sameTarget) return waits(`guest ${sameTarget.vmid} comes to ${pending.target} first`);
+  const leaving = before.find(({ source }) => source === pending.target);
+  if (leaving) return waits(`guest ${leaving.vmid} leaves ${pending.target} first`);
   const sameRule = before.find(({ vmid }) => relations.shareRule(vmid, pending.vmid));
   if (sameRule) return waits(`guest ${sameRule.vmid} of the same rule goes first`);
   for (const { vmid } of before) {

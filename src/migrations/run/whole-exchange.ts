@@ -14,9 +14,7 @@ export function needsWholeExchange({ target }: PlannedMigration, { settings }: R
 
 /** Returns an earlier migration that has not made the room that this one, or the rest of its exchange, counts on. */
 export function awaitedDeparture(migration: PlannedMigration, run: Run): PlannedMigration | undefined {
-  const { planned, ended } = run;
-  const hasLeft = ({ vmid, source }: PlannedMigration) =>
-    ended.some((move) => move.succeeded && move.vmid === vmid && move.source === source);
+  const { planned } = run;
   const makesRoomForReturn =
     needsWholeExchange(migration, run) &&
     planned
@@ -25,7 +23,20 @@ export function awaitedDeparture(migration: PlannedMigration, run: Run): Planned
   const nodes = makesRoomForReturn ? [migration.target, migration.source] : [migration.target];
   return planned
     .slice(0, planned.indexOf(migration))
-    .find((earlier) => nodes.includes(earlier.source) && !hasLeft(earlier));
+    .find((earlier) => nodes.includes(earlier.source) && !hasSucceeded(earlier, run));
+}
+
+function hasSucceeded({ vmid, source }: PlannedMigration, { ended }: Run): boolean {
+  return ended.some((move) => move.succeeded && move.vmid === vmid && move.source === source);
+}
+
+/** Returns the migrations of a run that were dropped or have failed. */
+export function lostMigrations(
+  run: Run,
+  inFlight: readonly { readonly vmid: number }[],
+): readonly PlannedMigration[] {
+  const open = new Set([...run.remaining, ...inFlight].map(({ vmid }) => vmid));
+  return run.planned.filter((step) => !open.has(step.vmid) && !hasSucceeded(step, run));
 }
 
 /** Whether the departure that a migration awaits is still pending or in flight, and so may yet succeed. */

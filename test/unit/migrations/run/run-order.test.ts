@@ -52,10 +52,12 @@ describe('a planned migration', () => {
     ['nothing else is planned or running', {}, 'Now'],
     ['an earlier one concerns other nodes', { before: [move('201 pve3 pve4')] }, 'Now'],
     [
-      'an earlier one will move a guest off the target, because room is checked separately',
+      'an earlier one will move a guest off the target',
       { before: [move('201 pve2 pve3')] },
-      'Now',
+      'Waits',
+      /guest 201 leaves pve2 first/,
     ],
+    ['a running migration takes a guest off the target', { inFlight: [move('201 pve2 pve3')] }, 'Now'],
     [
       'an earlier one has the same target',
       { before: [move('201 pve3 pve2')] },
