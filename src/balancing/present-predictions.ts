@@ -1,40 +1,19 @@
 import { saturatedNodes } from './constraints/saturated-nodes.ts';
-import { weighPrediction } from './cslb/cslb.ts';
+import { predictScores } from './cslb/predicted-scores.ts';
 import { describeMissingStats } from './diagnostics/missing-stats.ts';
-import { nodeUtilization } from './diagnostics/node-assessment.ts';
 import { accountMemory } from './load/memory-account.ts';
-import { type Cluster, onlineNodes } from './model/cluster.ts';
+import { onlineNodes } from './model/cluster.ts';
 import { exclusionOf } from './model/exclusions.ts';
-import {
-  type BalanceSettings,
-  type Imbalance,
-  type Plan,
-  type PlannedLoad,
-  type PlannedMigration,
-  type StrategyName,
-  targetsOf,
-} from './model/plan.ts';
+import { type Plan, type PlannedMigration, type StrategyName, targetsOf } from './model/plan.ts';
 import { buildProblem } from './optimize/problem/problem.ts';
 import { formUnits } from './optimize/problem/unit.ts';
 import { currentAssignment, moveUnit } from './optimize/state/assignment.ts';
 import { plannedSharesOf, predictedImbalance } from './optimize/state/spread.ts';
 import { preparedCluster } from './planner.ts';
-import { predictDuringRun } from './prediction/predicted-cluster.ts';
+import { type PredictedLoads, type PresentInput, withPrediction } from './prediction/predicted-loads.ts';
 import { indexCluster } from './rules/cluster-index.ts';
 
 /** Predicts what the migrations of an earlier plan would do to the present loads. */
-
-/** The cluster as it was read for the latest plan, and that plan's settings. */
-interface PresentInput {
-  readonly cluster: Cluster;
-  readonly settings: BalanceSettings;
-}
-
-interface PredictedLoads {
-  readonly imbalance: Imbalance;
-  /** The load of each node after the migrations, by name. */
-  readonly loads: ReadonlyMap<string, PlannedLoad>;
-}
 
 type Predictor = (migrations: readonly PlannedMigration[], present: PresentInput) => PredictedLoads;
 
@@ -49,15 +28,7 @@ export function withPresentPredictions(plan: Plan, present: PresentInput): Plan 
   const prediction = hasLoadsFor(plan.migrations, present)
     ? PREDICTORS[plan.strategy](outstanding, present)
     : undefined;
-  const involved = new Set(plan.migrations.flatMap(({ source, target }) => [source, target]));
-  return {
-    ...plan,
-    predicted: prediction?.imbalance ?? { ...plan.imbalance, value: undefined },
-    nodes: plan.nodes.map(({ planned: _, ...node }) => {
-      const planned = involved.has(node.name) && prediction?.loads.get(node.name);
-      return planned ? { ...node, planned } : node;
-    }),
-  };
+  return withPrediction(plan, prediction);
 }
 
 function hasLoadsFor(migrations: readonly PlannedMigration[], { cluster, settings }: PresentInput): boolean {
@@ -83,21 +54,6 @@ function outstandingMigrations(
   // A plan may move a guest twice, and the second migration then starts on the target of the first.
   const vmids = new Set(possible.map(({ vmid }) => vmid));
   return migrations.filter(({ vmid }) => vmids.has(vmid));
-}
-
-/** Scores the predicted cluster, as a plan of several rounds does. */
-function predictScores(
-  migrations: readonly PlannedMigration[],
-  { cluster, settings }: PresentInput,
-): PredictedLoads {
-  const predicted = predictDuringRun(migrations, indexCluster(cluster, settings));
-  const { imbalance, nodes } = weighPrediction(
-    accountMemory(cluster, settings),
-    accountMemory(predicted, settings),
-    settings,
-  );
-  const loads = nodes.map(({ node, weight }) => [node.name, { weight, ...nodeUtilization(node) }] as const);
-  return { imbalance, loads: new Map(loads) };
 }
 
 /** Rates the assignment that the migrations lead to, as the search of Optimize does. */

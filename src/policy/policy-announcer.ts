@@ -1,6 +1,6 @@
 import type { ErrorOutcome } from '../api/error-outcomes.ts';
 import type { HistoryEntry, MigrationEntry } from '../api/generated/balance-policy.ts';
-import { describeForecast, describeImbalanceChange } from '../balancing/model/forecast.ts';
+import { describeEstimate, describeForecast, describeImbalanceChange } from '../balancing/model/forecast.ts';
 import { memoryOutlookOf } from '../balancing/model/memory-outlook.ts';
 import type { Plan } from '../balancing/model/plan.ts';
 import type { Logger } from '../lib/logger.ts';
@@ -60,7 +60,12 @@ export function createPolicyAnnouncer(
         return `${vmids.join('+')} ${each.source} → ${each.target}`;
       });
       const text = `Plan ${planId}, imbalance ${describeImbalanceChange(plan)}: ${abbreviateList(migrations, 10)}. ${memoryOutlookOf(plan)}`;
-      emit('Normal', 'Planned', 'Plan', present([text, describeForecast(plan)]).join(' '));
+      emit(
+        'Normal',
+        'Planned',
+        'Plan',
+        present([text, describeForecast(plan), describeEstimate(plan)]).join(' '),
+      );
       logger.info({ planId, migrations: plan.migrations }, 'Planned migrations');
       unhonouredTags(plan);
     },

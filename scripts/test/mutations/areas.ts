@@ -50,6 +50,7 @@ export const AREAS: Readonly<Record<string, MutationScope>> = {
     ],
     tests: [
       'test/unit/policy/evaluation/{plan-obstacles,review-plan,waiting-plan}.test.ts',
+      'test/unit/balancing/stages/saturated-rounds.test.ts',
       'test/unit/guards/{kept-relief,waiting-relief}.test.ts',
       'test/unit/operator/controllers/balance-policy/evaluation/approval.test.ts',
     ],

@@ -815,7 +815,7 @@ export interface NodeEntry {
    */
   readonly plannedWeight?: number;
   /**
-   * The CPU usage after the plan, if different.
+   * The CPU usage after the plan, if different. It may be an estimate if a source is saturated.
    */
   readonly plannedCpu?: string;
   /**
@@ -1050,7 +1050,7 @@ export interface PlanStatus {
        */
       readonly plannedWeight?: number;
       /**
-       * The CPU usage after the plan, if different.
+       * The CPU usage after the plan, if different. It may be an estimate if a source is saturated.
        */
       readonly plannedCpu?: string;
       /**

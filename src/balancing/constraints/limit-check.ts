@@ -1,8 +1,8 @@
-import { sumBy } from '../../lib/collections.ts';
+import { indexBy, sumBy } from '../../lib/collections.ts';
 import { currentLoad } from '../load/load.ts';
 import { NOTICEABLE_CPU_SHARE } from '../load/minimum-gain.ts';
 import type { TargetBlock } from '../model/block.ts';
-import type { Guest, OnlineNode } from '../model/cluster.ts';
+import { type Guest, type OnlineNode, onlineNodes } from '../model/cluster.ts';
 import type { BalanceSettings } from '../model/plan.ts';
 import { FULL_CAPACITY } from '../model/thresholds.ts';
 import type { ClusterIndex } from '../rules/cluster-index.ts';
@@ -46,19 +46,36 @@ export function limitsPresentCpu({ strategy, minimumGain }: BalanceSettings): bo
   return strategy === 'Cslb' && minimumGain > 0;
 }
 
+/**
+ * Returns a test of whether a later round would saturate its target by the estimated demand. A node that was saturated
+ * takes no guest at all, because nobody knows how much room its relief leaves.
+ */
+function createEstimateCheck(settings: BalanceSettings) {
+  const { nodes: saturated = [], cluster } = settings.demandEstimate ?? {};
+  const guests = indexBy(cluster?.guests ?? [], ({ vmid }) => vmid);
+  const nodes = indexBy(cluster ? onlineNodes(cluster) : [], ({ name }) => name);
+  return (moved: readonly Guest[], { name }: OnlineNode): boolean => {
+    const target = nodes.get(name);
+    if (target === undefined) return false;
+    const cpus = sumBy(moved, (guest) => currentLoad(guests.get(guest.vmid) ?? guest).busyCpus);
+    return saturated.includes(name) || exceededCpuLimit(cpus, target, settings) !== undefined;
+  };
+}
+
 type LimitCheck = (moved: readonly Guest[], target: OnlineNode) => TargetBlock | undefined;
 
 /** Returns a function that names the first of some limits which the guests of one migration would exceed. */
 export function createLimitCheck(index: ClusterIndex, saturations: Saturations) {
+  const exceedsEstimate = createEstimateCheck(index.settings);
   let budgets: readonly Budget[] | undefined;
   const customChecks: Readonly<Record<CustomLimit, LimitCheck>> = {
     Headroom: (moved, target) => headroomBlock(moved, target, index),
     Saturation: (moved, target) => saturationBlock(moved, target, saturations),
     Cpu(moved, target) {
+      if (!limitsPresentCpu(index.settings)) return undefined;
       const cpus = sumBy(moved, (guest) => currentLoad(guest).busyCpus);
-      return limitsPresentCpu(index.settings) && exceededCpuLimit(cpus, target, index.settings)
-        ? { kind: 'NoGain' }
-        : undefined;
+      const isTooBusy = exceededCpuLimit(cpus, target, index.settings) || exceedsEstimate(moved, target);
+      return isTooBusy ? { kind: 'NoGain' } : undefined;
     },
   };
   function blockBy(limit: TargetLimit, moved: readonly Guest[], target: OnlineNode): TargetBlock | undefined {

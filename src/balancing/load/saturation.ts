@@ -1,13 +1,17 @@
-import { maxBy, sumBy } from '../../lib/collections.ts';
-import { type Cluster, type Guest, type OnlineNode, onlineNodes } from '../model/cluster.ts';
+import { maxBy, sumBy, unique } from '../../lib/collections.ts';
+import type { DemandEstimate } from '../model/attempt-settings.ts';
+import { type Cluster, type Guest, type OnlineNode, onlineNodes, withStats } from '../model/cluster.ts';
+import { isOpen } from '../model/exclusions.ts';
 import { compareGuests } from '../model/order.ts';
+import type { BalanceSettings } from '../model/plan.ts';
 import type { Saturation } from '../model/plan-findings.ts';
 import { SATURATED_SHARE, SHORT_SHARE } from '../model/thresholds.ts';
 import { currentLoad, currentNodeLoad } from './load.ts';
 import { NOTICEABLE_CPU_SHARE } from './minimum-gain.ts';
 
 /**
- * One guest, or the host itself, can keep a node saturated: it takes whatever CPU time other guests free
+ * On a saturated node, Proxmox reports what the guests get, and not what they want, so their demand has to be estimated.
+ * One guest, or the host itself, can even keep a node saturated: it takes whatever CPU time other guests free
  * (docs/development/decisions/exchanges.md#saturated-nodes).
  */
 
@@ -17,8 +21,77 @@ const DOMINANT_SHARE = 0.6;
 const WORTHWHILE_SHARE = 0.1;
 /** The load average is still rising while that of one minute exceeds that of five by this factor. */
 const RISING_FACTOR = 1.25;
+/** Linux cuts the busiest guests first. A guest that gets less than this fraction of what they get has all that it wants. */
+const CUT_FRACTION = 0.6;
+/** A guest that is cut is taken to want at most this fraction of its idle vCPUs, and at most twice its use. */
+const WANTED_IDLE_FRACTION = 0.5;
 
-/** Returns the saturated nodes by name. */
+/**
+ * Estimates the demand on those of the named nodes that are saturated (docs/development/decisions/saturated-demand.md).
+ * Returns undefined if no guest seems to wait, or if the policy does not go by real CPU use.
+ */
+export function estimateDemand(
+  cluster: Cluster,
+  settings: BalanceSettings,
+  names: readonly string[],
+): DemandEstimate | undefined {
+  if (settings.weights.cpu === 0 || settings.minimumGain === 0) return undefined;
+  const saturated = onlineNodes(cluster).filter(
+    (node) => hasQueue(node) && names.includes(node.name) && isOpen(node.name, settings),
+  );
+  if (saturated.length === 0) return undefined;
+  const byNode = Map.groupBy(cluster.guests, ({ node }) => node);
+  const unmetCpus = new Map(saturated.flatMap((node) => shareWaitingCpus(node, byNode.get(node.name) ?? [])));
+  const unmetOn = (name: string) => sumBy(byNode.get(name) ?? [], ({ vmid }) => unmetCpus.get(vmid) ?? 0);
+  const nodes = saturated.map(({ name }) => name).filter((name) => unmetOn(name) > 0);
+  if (nodes.length === 0) return undefined;
+  const guests = cluster.guests.map((guest) => {
+    const cpus = unmetCpus.get(guest.vmid);
+    return cpus ? { ...guest, cpuUsedShare: guest.cpuUsedShare + cpus / guest.cpuCount } : guest;
+  });
+  const wanting = withStats({ ...cluster, guests }, (node) => {
+    if (!nodes.includes(node.name)) return {};
+    const cpus = currentNodeLoad(node).busyCpus + unmetOn(node.name);
+    return { cpuUsedShare: cpus / node.stats.cpuThreads, loadAverage: [cpus, cpus, cpus] };
+  });
+  return { nodes, cluster: wanting };
+}
+
+/** Whether tasks wait for a node's CPUs. The last minute has to confirm that, because the use is only that of a few seconds. */
+function hasQueue(node: OnlineNode): boolean {
+  const { loadAverage, cpuThreads } = node.stats;
+  return waitingCpus(node) > 0 && loadAverage[0] >= SATURATED_SHARE * cpuThreads;
+}
+
+/** Shares a node's waiting CPUs among the guests that are cut. Returns each VMID with its part. */
+function shareWaitingCpus(
+  node: OnlineNode,
+  guests: readonly Guest[],
+): readonly (readonly [number, number])[] {
+  const mostOf = (guest: Guest) =>
+    Math.min(cpusOf(guest), WANTED_IDLE_FRACTION * (guest.cpuCount - cpusOf(guest)));
+  const cut = cutGuests(guests).filter((guest) => mostOf(guest) > 0);
+  const fraction = Math.min(1, waitingCpus(node) / sumBy(cut, mostOf));
+  return cut.map((guest) => [guest.vmid, fraction * mostOf(guest)]);
+}
+
+/** All containers together weigh as much as all VMs, so many small guests of one type can be cut beside a large one of the other. */
+function cutGuests(guests: readonly Guest[]): readonly Guest[] {
+  const groups = [...Map.groupBy(guests, ({ type }) => type).values()];
+  const cutGroups = busiestOf(groups, (group) => sumBy(group, cpusOf));
+  return unique([guests, ...cutGroups].flatMap((group) => busiestOf(group, cpusOf)));
+}
+
+function busiestOf<T>(siblings: readonly T[], usedCpus: (sibling: T) => number): readonly T[] {
+  const mostCpus = Math.max(...siblings.map(usedCpus));
+  return siblings.filter((sibling) => usedCpus(sibling) >= CUT_FRACTION * mostCpus);
+}
+
+function cpusOf(guest: Guest): number {
+  return currentLoad(guest).busyCpus;
+}
+
+/** Returns the nodes that one guest or the host keeps saturated, by name. */
 export function findSaturations(cluster: Cluster): ReadonlyMap<string, Saturation> {
   const busy = onlineNodes(cluster).filter(({ stats }) => stats.cpuUsedShare > SHORT_SHARE);
   if (busy.length === 0) return new Map();
@@ -33,7 +106,6 @@ export function findSaturations(cluster: Cluster): ReadonlyMap<string, Saturatio
 
 function saturationOf(node: OnlineNode, guests: readonly Guest[]): Saturation | undefined {
   const { cpuThreads } = node.stats;
-  const cpusOf = (guest: Guest) => currentLoad(guest).busyCpus;
   const hostCpus = Math.max(0, currentNodeLoad(node).busyCpus - sumBy(guests, cpusOf));
   const busiest = maxBy(guests, cpusOf);
   const guest = busiest && cpusOf(busiest) > hostCpus ? busiest : undefined;

@@ -1,6 +1,15 @@
+import type { Cluster } from './cluster.ts';
 import type { ReliefScope } from './goals.ts';
 import type { Waiver } from './impasse.ts';
 import type { PlanBasis } from './plan-basis.ts';
+
+/** What the guests of saturated nodes are estimated to want (see `saturation.ts`). */
+export interface DemandEstimate {
+  /** The names of those nodes. */
+  readonly nodes: readonly string[];
+  /** The cluster with that demand in place of the measured CPU use. A node's share may exceed 1. */
+  readonly cluster: Cluster;
+}
 
 /** What a stage or a trial changes for one attempt. No user sets it. */
 export interface AttemptSettings {
@@ -18,6 +27,8 @@ export interface AttemptSettings {
   readonly controlPlanesMayLeave?: readonly string[];
   /** The fraction of its memory above which no step may take a target, even if memory has no weight. */
   readonly memoryCeiling?: number;
+  /** The estimate after the earlier rounds of a plan. A target must have CPUs for that demand too. */
+  readonly demandEstimate?: DemandEstimate;
   readonly waiver?: Waiver;
   /** What the plan was made for. Only the preflight check of a policy's migrations has it. */
   readonly planBasis?: PlanBasis;

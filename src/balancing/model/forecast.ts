@@ -1,5 +1,5 @@
 import { formatPercent } from '../../lib/percent.ts';
-import { countOf } from '../../lib/text/listing.ts';
+import { abbreviateList, countOf } from '../../lib/text/listing.ts';
 import { type Plan, targetsOf } from './plan.ts';
 
 /**
@@ -27,6 +27,13 @@ export function describeRemainingWork({ leavesWork, unreadInForecast = 0 }: Plan
   if (leavesWork) return 'More migrations will follow in a further plan.';
   if (unreadInForecast === 0) return undefined;
   return `The forecast of later rounds leaves out ${countOf(unreadInForecast, 'guest')} that could not be read.`;
+}
+
+/** Warns that a plan's predictions rest on an estimate of the CPU demand, if they do. */
+export function describeEstimate({ estimatedNodes, leavesWork }: Plan): string | undefined {
+  if (estimatedNodes === undefined) return undefined;
+  const outlook = leavesWork ? '' : ' Another plan may follow.';
+  return `The predictions are estimates, because the CPUs of ${abbreviateList(estimatedNodes)} are saturated, and Proxmox does not report how much more the guests want.${outlook}`;
 }
 
 /** Returns a plan together with its forecast, which is what people are shown. Nothing executes the result. */

@@ -47,6 +47,8 @@ export interface MissingMemory extends Omit<MemoryEstimate, 'isExchange'> {
 
 export interface LoadFindings {
   readonly saturations?: readonly Saturation[];
+  /** The saturated nodes on whose estimated demand the predictions rest, or those of the forecast. */
+  readonly estimatedNodes?: readonly string[] | undefined;
   readonly dominantGuests?: readonly DominantGuest[];
   /** Only a strategy's own plan has these. `makePlan` confirms or drops them. */
   readonly memoryEstimates?: readonly MemoryEstimate[];

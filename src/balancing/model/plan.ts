@@ -351,6 +351,8 @@ export interface Plan extends LoadFindings {
   readonly leavesWork?: boolean | undefined;
   /** The migrations that show `leavesWork`. Their guests are examined too, because they may be unable to move. */
   readonly nextRound?: readonly PlannedMigration[];
+  /** What the plan would be without an estimate of the demand. It is set only if the later rounds had one. */
+  readonly measuredMigrations?: readonly PlannedMigration[];
   /** The rounds that are expected to follow this plan, and their result. Only a preview of Cslb has it. */
   readonly forecast?: Pick<Plan, 'migrations' | 'predicted' | 'nodes' | 'postponed'>;
   /** How many guests a later round of the forecast wanted to move, but could not read. */
@@ -387,7 +389,12 @@ export interface Plan extends LoadFindings {
 }
 
 /** Returns the plan's findings without its migrations. */
-export function withoutMigrations({ leavesWork: _, nextRound: __, ...plan }: Plan): Plan {
+export function withoutMigrations({
+  leavesWork: _,
+  nextRound: __,
+  estimatedNodes: ___,
+  ...plan
+}: Plan): Plan {
   return {
     ...plan,
     migrations: [],

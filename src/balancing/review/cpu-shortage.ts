@@ -35,6 +35,16 @@ export function shortageMs(minutes: readonly CpuMinute[], settings: BalanceSetti
   const short = minutes.filter(
     ({ usedShare = 0, pressure = 0 }) => usedShare > level || pressure > pressureLevel,
   );
+  return lastedMs(short, now);
+}
+
+/** Like `shortageMs`, for the time in which the node's CPUs have run out. */
+export function saturationMs(minutes: readonly CpuMinute[], now: number): number {
+  const saturated = minutes.filter(({ usedShare = 0 }) => usedShare >= SATURATED_SHARE);
+  return lastedMs(saturated, now);
+}
+
+function lastedMs(short: readonly CpuMinute[], now: number): number {
   const first = short.find(
     ({ time }, position) => (short.length - position) * MINUTE_MS >= SHORT_MINUTES_FRACTION * (now - time),
   );

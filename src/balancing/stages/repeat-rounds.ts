@@ -1,5 +1,9 @@
 import { indexBy } from '../../lib/collections.ts';
-import { withSpared } from '../model/attempt-settings.ts';
+import { predictScores } from '../cslb/predicted-scores.ts';
+import { isShortOf } from '../cslb/real-use.ts';
+import { estimateDemand } from '../load/saturation.ts';
+import { type DemandEstimate, withSpared } from '../model/attempt-settings.ts';
+import { onlineNodes } from '../model/cluster.ts';
 import {
   type BalanceSettings,
   type NodeAssessment,
@@ -7,7 +11,9 @@ import {
   type PlannedMigration,
   targetsOf,
 } from '../model/plan.ts';
+import { migrationsOffFullNodes, overloadedNodes } from '../model/urgency.ts';
 import { predictDuringRun } from '../prediction/predicted-cluster.ts';
+import { withPrediction } from '../prediction/predicted-loads.ts';
 import { indexCluster } from '../rules/cluster-index.ts';
 import type { NextStage, StageInput } from './stage.ts';
 
@@ -15,15 +21,47 @@ import type { NextStage, StageInput } from './stage.ts';
  * Repeats Cslb's round on the predicted cluster, so that one approval, window or preview covers the job. In a round, a
  * node sends or receives one guest (docs/development/decisions/cslb.md#rounds).
  */
-export function repeatRounds({ cluster, settings, shouldStop }: StageInput, next: NextStage): Plan {
+export function repeatRounds(input: StageInput, next: NextStage): Plan {
+  const { cluster, settings } = input;
   const first = settings.firstRound ?? next();
   if (settings.strategy !== 'Cslb' || !settings.repeatsRounds || first.migrations.length === 0) return first;
   const index = indexCluster(cluster, settings);
+  const planByUse: RoundPlanner = (earlier, roundSettings) =>
+    asLaterRound(next({ cluster: predictDuringRun(earlier, index), settings: roundSettings }), AFTER_EARLIER);
+  const measured = joinRounds(first, input, planByUse);
+  const estimate = estimateDemand(cluster, settings, overloadedNodes(first));
+  if (estimate === undefined) return measured;
+  const wanting = indexCluster(estimate.cluster, settings);
+  const whole = joinRounds(first, input, (earlier, roundSettings) => {
+    const demandEstimate = { ...estimate, cluster: predictDuringRun(earlier, wanting) };
+    const limited = { ...roundSettings, demandEstimate };
+    const byUse = planByUse(earlier, withSpared(limited, guestsOnReliefTargets(earlier, estimate)));
+    // A lack of memory is measured, and kills guests, so its relief comes first.
+    if (migrationsOffFullNodes(byUse).length > 0) return byUse;
+    return planByDemand(demandEstimate, limited, next) ?? byUse;
+  });
+  const prediction = predictScores(whole.migrations, input);
+  return { ...withPrediction(whole, prediction), measuredMigrations: measured.migrations };
+}
+
+/**
+ * Returns the guests of the nodes that take load from a saturated one. They stay until a later plan has measured that load.
+ * By measured use alone, the relieved node looks too empty, and those nodes too busy beside it.
+ */
+function guestsOnReliefTargets(
+  migrations: readonly PlannedMigration[],
+  { nodes, cluster }: DemandEstimate,
+): readonly number[] {
+  const targets = migrations.filter(({ source }) => nodes.includes(source)).map(({ target }) => target);
+  return cluster.guests.filter(({ node }) => targets.includes(node)).map(({ vmid }) => vmid);
+}
+
+/** Plans the round that follows some migrations. */
+type RoundPlanner = (earlier: readonly PlannedMigration[], settings: BalanceSettings) => Plan;
+
+function joinRounds(first: Plan, { settings, shouldStop }: StageInput, planRound: RoundPlanner): Plan {
   for (let { migrations } = first; ; ) {
-    const round = next({
-      cluster: predictDuringRun(migrations, index),
-      settings: settingsAfter({ ...first, migrations }, settings),
-    });
+    const round = planRound(migrations, settingsAfter({ ...first, migrations }, settings));
     // A plan is checked by the limits of one strategy, and counts towards the daily limit as a whole or not at all.
     const canJoin =
       settings.maxJobMigrations !== undefined ||
@@ -35,8 +73,26 @@ export function repeatRounds({ cluster, settings, shouldStop }: StageInput, next
       shouldStop()
     )
       return wholePlan(first, migrations, round);
-    migrations = [...migrations, ...round.migrations.map(asLaterMigration)];
+    migrations = [...migrations, ...round.migrations];
   }
+}
+
+/**
+ * Plans a round for the saturated nodes that are still short of CPU by the estimate, if it has a migration. The estimate
+ * is too rough to justify a move off any other node.
+ */
+function planByDemand(
+  { cluster, nodes }: DemandEstimate,
+  settings: BalanceSettings,
+  next: NextStage,
+): Plan | undefined {
+  const short = onlineNodes(cluster)
+    .filter((node) => nodes.includes(node.name) && isShortOf('cpu', node))
+    .map(({ name }) => name);
+  if (short.length === 0) return undefined;
+  const others = cluster.guests.filter(({ node }) => !short.includes(node)).map(({ vmid }) => vmid);
+  const round = next({ cluster, settings: withSpared(settings, others) });
+  return round.migrations.length > 0 ? asLaterRound(round, BY_ESTIMATE) : undefined;
 }
 
 /**
@@ -56,14 +112,17 @@ function settingsAfter(
   };
 }
 
+const AFTER_EARLIER = 'the earlier migrations';
+const BY_ESTIMATE = `${AFTER_EARLIER}, and by an estimate of the CPU demand`;
+
 /** Marks the figures of a later round as predictions. Its sentences begin with a node's name. */
-function asLaterMigration(migration: PlannedMigration): PlannedMigration {
-  const { purpose, reason } = migration;
-  return {
+function asLaterRound(round: Plan, premise: string): Plan {
+  const migrations = round.migrations.map((migration) => ({
     ...migration,
-    ...(purpose && { purpose: `After the earlier migrations, ${purpose}` }),
-    reason: `after the earlier migrations, ${reason}`,
-  };
+    ...(migration.purpose && { purpose: `After ${premise}, ${migration.purpose}` }),
+    reason: `after ${premise}, ${migration.reason}`,
+  }));
+  return { ...round, migrations };
 }
 
 /** @param rest The round that would follow the migrations. Its loads are those that they lead to. */

@@ -28,7 +28,7 @@ export async function forecastRounds(
     isRequested,
     isForecast: true,
   });
-  const { predicted, nodes, postponed, leavesWork } = whole;
+  const { predicted, nodes, postponed, leavesWork, estimatedNodes } = whole;
   const migrations = whole.migrations
     .slice(plan.migrations.length)
     .map((migration) => ({ ...migration, isForecast: true }) as const);
@@ -36,6 +36,7 @@ export async function forecastRounds(
   return {
     ...plan,
     leavesWork,
+    ...(estimatedNodes && { estimatedNodes }),
     unreadInForecast: unread.length,
     forecast: { migrations, predicted, nodes, ...(postponed && { postponed }) },
   };

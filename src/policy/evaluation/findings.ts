@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { withConditions } from '../../api/condition-updates.ts';
 import type { BalancePolicyStatus, PlanStatus } from '../../api/generated/balance-policy.ts';
 import { POLICY_LIMITS } from '../../api/generated/status-limits.ts';
-import { describeRemainingWork, wholeJob } from '../../balancing/model/forecast.ts';
+import { describeEstimate, describeRemainingWork, wholeJob } from '../../balancing/model/forecast.ts';
 import { isHeldByBackup } from '../../balancing/model/guest-activity.ts';
 import { PERMISSIONS } from '../../balancing/model/permissions.ts';
 import type { Plan } from '../../balancing/model/plan.ts';
@@ -69,7 +69,9 @@ export function evaluationOf(found: Plan, before: Evaluation | undefined, now: n
     ...(violations && { violations: shorten(violations, MAX_FINDING_LENGTH) }),
   };
   const result = awaitsCpuHistory(found) ? 'Undecided' : found.result.kind;
-  if (result === 'Undecided' || result === 'Balanced') return { result, ...findings };
+  const isImbalanced =
+    found.result.kind === 'Undecided' ? found.result.isImbalanced : found.result.kind !== 'Balanced';
+  if (!isImbalanced) return { result, ...findings };
   // Cap `imbalancedSince` at the current time, in case the clock was set back.
   const since = Math.min(now, Date.parse(before?.imbalancedSince ?? '') || now);
   return { result, imbalancedSince: formatTime(since), ...findings };
@@ -173,6 +175,7 @@ function describeWaitingPlan(
     isDelayed && `The plan cannot start yet: ${delay.reason}.`,
     isDelayed && delay.advice,
     relief,
+    describeEstimate(shownPlan),
     describeRemainingWork(shownPlan),
   ]);
 }

@@ -68,7 +68,7 @@ const PAUSED = Number.POSITIVE_INFINITY;
 /** The further fraction of a node's CPUs that a new plan must free to replace a relief on offer. */
 const BETTER_RELIEF_SHARE = 0.1;
 /**
- * Against a plan that only takes other guests, the relief on offer also counts this many times. On a small node, one
+ * A plan with no more migrations must free this multiple of the pending plan's CPU, plus the margin. On a small node, one
  * guest's burst exceeds `BETTER_RELIEF_SHARE`.
  */
 const OTHER_GUESTS_FACTOR = 2;
@@ -106,17 +106,32 @@ function whyItHoldsUpRelief(review: Review): Objection | undefined {
 function neglectedNode({ stored, basis, live, cpuShortages, isCommitted }: Review): string | undefined {
   const { plan, cluster, settings } = live;
   const short = nodesShortFor(isCommitted ? LASTING_SHORTAGE_MS : BUSY_MS, cpuShortages);
-  if (short.length === 0 || !coversBasis(basisOf(live), basis)) return undefined;
-  const isLonger = plan.migrations.length > stored.migrationCount;
+  if (short.length === 0) return undefined;
+  const latest = basisOf(live);
+  if (!coversBasis(latest, basis)) return undefined;
   return onlineNodes(cluster).find((node) => {
     const { name } = node;
     const isReliefForApproval = stored.keptUntil === undefined && relievesNode(basis, name);
     // A partial relief that has its approval is worth more than a better one that may never get one.
     if (!short.includes(name) || (isReliefForApproval && isCommitted)) return false;
     const cpus = freedCpus(name, movesOf(stored), cluster);
-    const cpusToBeat = isReliefForApproval ? cpusToReplaceOffer(cpus, node, isLonger) : cpus;
-    return freedCpus(name, plan.migrations, cluster) > cpusToBeat && staysShortWithout(cpus, node, settings);
+    const freesMore = (migrations: readonly PlannedMigration[]) => {
+      const isLonger = migrations.length > stored.migrationCount;
+      const cpusToBeat = isReliefForApproval ? cpusToReplaceOffer(cpus, node, isLonger) : cpus;
+      return freedCpus(name, migrations, cluster) > cpusToBeat;
+    };
+    // The estimate of the demand wavers, so the measured load has to speak against a relief on offer too.
+    const needsMeasurement = isReliefForApproval && !hasBecomeFull(name, basis, latest);
+    if (needsMeasurement && !freesMore(plan.measuredMigrations ?? plan.migrations)) return false;
+    return freesMore(plan.migrations) && staysShortWithout(cpus, node, settings);
   })?.name;
+}
+
+/** Whether a node's CPU use has risen above `relieveAbove` since the stored plan was made. */
+function hasBecomeFull(name: string, stored: PlanBasis, latest: PlanBasis): boolean {
+  const isFullIn = ({ relieves }: PlanBasis) =>
+    relieves.some(({ node, resource, isAboveLimit }) => node === name && resource === 'cpu' && isAboveLimit);
+  return isFullIn(latest) && !isFullIn(stored);
 }
 
 /**

@@ -79,8 +79,8 @@ export function presentBasis(stored: PlanStatus, live: LivePlan, shortages: CpuS
 /** Returns the latest plan with the predictions that the stored plan's migrations have for the present loads. */
 export function withPredictionsFor(stored: PlanStatus, live: LivePlan): Plan {
   if (isSamePlan(live.plan.migrations, stored)) return live.plan;
-  const { predicted, nodes } = withPresentPredictions({ ...live.plan, migrations: movesOf(stored) }, live);
-  return { ...live.plan, predicted, nodes };
+  const predicted = withPresentPredictions({ ...live.plan, migrations: movesOf(stored) }, live);
+  return { ...predicted, migrations: live.plan.migrations };
 }
 
 /** Returns the present loads with the stored plan's migrations, and without what only the latest search has concluded. */

@@ -1273,7 +1273,7 @@ spec:
                         minimum: 0
                         maximum: 9007199254740991
                       plannedCpu:
-                        description: The CPU usage after the plan, if different.
+                        description: The CPU usage after the plan, if different. It may be an estimate if a source is saturated.
                         type: string
                         maxLength: 16
                       plannedMemory:
@@ -1631,7 +1631,7 @@ spec:
                                 minimum: 0
                                 maximum: 9007199254740991
                               plannedCpu:
-                                description: The CPU usage after the plan, if different.
+                                description: The CPU usage after the plan, if different. It may be an estimate if a source is saturated.
                                 type: string
                                 maxLength: 16
                               plannedMemory:

@@ -1,0 +1,142 @@
+// @extended
+import { expect } from 'chai';
+import type { GuestDocument } from '../../../simulator/scenario/guest-document.ts';
+import { findCondition } from '../../../src/api/condition-updates.ts';
+import { type SiteWithPast, sitesWithPast } from '../../support/closed-loop/site-with-past.ts';
+import { trueNodes } from '../../support/closed-loop/true-loads.ts';
+import { nodes, ON_ZFS, ordinaryCluster, vm } from '../../support/maintenance/ordinary-clusters.ts';
+
+/** Three nodes of 16 CPUs with nine nearly idle VMs each. Their load averages overstate a saturation. */
+function quietCluster(traits: Partial<GuestDocument> = {}) {
+  const size = { cpus: 4, uptime: '900h', demand: { cpu: 0.2, memory: '3600Mi' }, ...traits };
+  const guests = [1, 2, 3].flatMap((node) =>
+    Array.from({ length: 9 }, (_, at) => vm(100 * node + at, `pve${node}`, 4, size)),
+  );
+  return ordinaryCluster(guests, {
+    nodes: nodes(3, 16, '64Gi').map((node) => ({ ...node, backlogs: true })),
+  });
+}
+
+/** Lets each VM that began on a node want so many CPUs. */
+function setDemand({ proxmox }: SiteWithPast, node: number, cpu: number): void {
+  for (let at = 0; at < 9; at += 1) proxmox.control.setDemand(100 * node + at, { cpu });
+}
+
+const highestDemand = ({ proxmox }: SiteWithPast) =>
+  Math.max(...trueNodes(proxmox.cluster).map(({ cpu }) => cpu));
+const approve = (site: SiteWithPast) =>
+  site.annotate({ 'pve-cslb.io/approve': site.status().plan?.id ?? '' });
+const balanced = (site: SiteWithPast) => findCondition(site.status().conditions, 'Balanced');
+
+describe("a policy of Cslb whose first node's guests want 180% of its CPUs", () => {
+  const startSite = sitesWithPast();
+  async function start(spec: object, traits?: Partial<GuestDocument>) {
+    const site = await startSite(quietCluster(traits));
+    setDemand(site, 1, 3.2);
+    await site.pass(20);
+    site.operate(spec);
+    await site.pass(1);
+    return site;
+  }
+
+  for (const [guests, traits, migration] of [
+    ['VMs on shared storage', {}, {}],
+    ['containers on local disks', { type: 'lxc', ...ON_ZFS }, { containers: 'Restart', localDisks: true }],
+  ] as const) {
+    it(`serves all ${guests} after one approval, and calls its predictions estimates`, async () => {
+      const site = await start({ mode: 'Approve', migration }, traits);
+      expect(site.status().evaluation?.remarks).to.match(
+        /predictions are estimates.*Another plan may follow/,
+      );
+      approve(site);
+      await site.pass(15);
+      expect(highestDemand(site)).to.be.below(0.9);
+      expect(site.ready()).not.to.include('estimates');
+    });
+  }
+
+  it('serves all guests after one window in a quiet night', async () => {
+    const site = await start({ windows: [{ schedule: '0 2 * * *', duration: '1h' }] });
+    await site.pass(70);
+    setDemand(site, 1, 0.2);
+    await site.pass(90);
+    setDemand(site, 1, 3.2);
+    expect(highestDemand(site)).to.be.below(0.9);
+  });
+
+  it('forecasts the whole relief in a dry run', async () => {
+    const site = await start({ mode: 'DryRun' });
+    expect(site.status().plan?.laterMigrations).to.have.length(4);
+    expect(site.ready()).to.include('The predictions are estimates');
+  });
+
+  it('keeps the ID of its plan while only the load average changes', async () => {
+    const site = await start({ mode: 'Approve' });
+    const id = site.status().plan?.id;
+    for (const backlogs of [false, true]) {
+      setDemand(site, 1, 1.8);
+      Object.assign(site.proxmox.cluster.node('pve1'), { backlogs });
+      await site.pass(11);
+      expect(site.status().plan).to.include({ id, migrationCount: 5 });
+    }
+  });
+});
+
+describe('an automatic policy of Optimize whose first node becomes saturated', () => {
+  const startSite = sitesWithPast();
+  async function start(spec: object = {}, traits?: Partial<GuestDocument>) {
+    const site = await startSite(quietCluster(traits));
+    await site.pass(50);
+    site.operate({ strategy: 'Optimize', ...spec });
+    await site.pass(17);
+    setDemand(site, 1, 3.6);
+    return site;
+  }
+
+  it('reports Stabilizing between its migrations, and neither balance nor a lack of CPUs', async () => {
+    const site = await start();
+    await site.pass(10);
+    const seen = [];
+    for (let minute = 0; minute < 60 && highestDemand(site) > 1; minute += 1) {
+      seen.push(balanced(site));
+      await site.pass(1);
+    }
+    expect(highestDemand(site)).to.be.below(1);
+    expect(seen.map((each) => each?.status)).not.to.include('True');
+    expect(seen.map((each) => each?.reason)).not.to.include('StrategyExhausted');
+    expect(seen.find((each) => each?.reason === 'Stabilizing')?.message).to.include(
+      'CPUs of pve1 are saturated',
+    );
+  });
+
+  it('leaves Balanced True during a burst of three minutes', async () => {
+    const site = await start({ interval: '1m' });
+    for (let minute = 1; minute <= 8; minute += 1) {
+      await site.pass(1);
+      if (minute === 3) setDemand(site, 1, 0.2);
+      expect(balanced(site)?.status, `minute ${minute}`).to.equal('True');
+    }
+  });
+
+  it("does not call the saturation a burst if the node's history is unreadable", async () => {
+    const site = await start({ interval: '1m' });
+    site.failingPaths.push(/pve1\/rrddata/);
+    await site.pass(2);
+    expect(balanced(site)).to.include({ status: 'Unknown', reason: 'Stabilizing' });
+  });
+
+  it('names the setting for local disks once the averages have caught up', async () => {
+    const site = await start({}, ON_ZFS);
+    await site.pass(11);
+    expect(balanced(site)?.reason).to.equal('Stabilizing');
+    await site.pass(10);
+    expect(site.ready()).to.include('localDisks');
+  });
+
+  it('advises more CPUs if the other nodes are saturated too', async () => {
+    const site = await start();
+    for (const node of [2, 3]) setDemand(site, node, 3.6);
+    await site.pass(21);
+    expect(site.ready()).to.include('Add CPUs');
+  });
+});

@@ -1,0 +1,122 @@
+import { expect } from 'chai';
+import { type Cluster, type Guest, withStats } from '../../../../src/balancing/model/cluster.ts';
+import { describeEstimate } from '../../../../src/balancing/model/forecast.ts';
+import { ballast, planWith, steadyNodes, vm } from '../../../support/balancing/steady-nodes.ts';
+import { KEPT, shortFor, verdict } from '../../../support/policies/plan-verdicts.ts';
+
+/** Returns guests of pve1 that get so many of their 12 vCPUs. */
+const busy = (count: number, cpus: number, first = 100, traits: Partial<Guest> = {}) =>
+  Array.from({ length: count }, (_, at) =>
+    vm(first + at, 1, 0, { cpuCount: 12, cpuUsedShare: cpus / 12, ...traits }),
+  );
+const IDLE_NODES = [ballast(200, 8), ballast(300, 8)];
+
+/** Returns nodes of 32 CPUs. pve1 has the given load averages. */
+function withLoadAverage(one: number, guests = [...busy(8, 4), ...IDLE_NODES], five = one): Cluster {
+  return withStats(steadyNodes(guests), ({ name }) =>
+    name === 'pve1' ? { loadAverage: [one, five, five] } : {},
+  );
+}
+
+const waiting = (cluster: Cluster, spec: object = {}) => planWith(cluster, spec, { repeatsRounds: true });
+const plannedCpus = ({ plan }: ReturnType<typeof waiting>) =>
+  plan.nodes.map(({ planned }) => planned && Math.round(32 * Number(planned.cpuUsedShare)));
+
+describe('a waiting plan of Cslb for a saturated node', () => {
+  it('grows with the load average, and predicts the estimated demand', () => {
+    const [slight, heavy] = [waiting(withLoadAverage(32)), waiting(withLoadAverage(64))];
+    expect([slight.moves.length, heavy.moves.length]).to.deep.equal([4, 5]);
+    expect(plannedCpus(heavy)).to.deep.equal([24, 24, 16]);
+    expect(heavy.moves[0]).to.equal(slight.moves[0]);
+  });
+
+  it('shows the measured loads, and calls only the predictions estimates', () => {
+    const { plan } = waiting(withLoadAverage(64));
+    expect(plan.nodes[0]?.cpuUsedShare).to.equal(1);
+    expect(plan.migrations.slice(0, 2).map(({ purpose }) => purpose)).to.deep.equal([
+      'pve1 is overloaded.',
+      'After the earlier migrations, and by an estimate of the CPU demand, pve1 is overloaded.',
+    ]);
+    expect(describeEstimate(plan)).to.match(/are estimates.* pve1 .*Another plan may follow/);
+    expect(describeEstimate(waiting(withLoadAverage(32)).plan)).to.equal(undefined);
+  });
+
+  it('says that it leaves work if maxMigrations ends it before the estimated demand fits', () => {
+    expect(waiting(withLoadAverage(64), { maxMigrations: 4 }).plan.leavesWork).to.equal(true);
+  });
+
+  it('does not take a load average that is still rising for the whole demand', () => {
+    expect(waiting(withLoadAverage(33, undefined, 10)).moves).to.have.length(5);
+  });
+
+  for (const [limit, guests, wantedCpus] of [
+    ['twice the use of a guest with many vCPUs', busy(16, 2), 64],
+    ['half of the idle vCPUs', busy(4, 8), 40],
+    ['the busiest guests', [...busy(2, 8), ...busy(8, 2, 110)], 36],
+    ['the busiest VMs and the busiest containers', [...busy(2, 8), ...busy(8, 2, 110, { type: 'lxc' })], 52],
+  ] as const) {
+    it(`limits an overstated load average to ${limit}`, () => {
+      const cpus = plannedCpus(waiting(withLoadAverage(500, [...guests, ...IDLE_NODES])));
+      expect(cpus.reduce((sum = 0, each = 0) => sum + each)).to.equal(wantedCpus);
+    });
+  }
+
+  it('saturates no target by the estimate, although the measured use would fit', () => {
+    const guests = [...busy(8, 4), ballast(200, 8, 10)];
+    expect(waiting(withLoadAverage(32, guests), { tolerance: '5%' }).moves).to.have.length(3);
+    expect(plannedCpus(waiting(withLoadAverage(64, guests), { tolerance: '5%' }))).to.deep.equal([48, 26]);
+  });
+
+  it('sends no guest to the relieved node, and takes none from its targets', () => {
+    const small = [201, 202, 301, 302].map((vmid) => vm(vmid, 10, 1));
+    const cluster = withLoadAverage(64, [
+      ...busy(8, 4),
+      ...IDLE_NODES,
+      ...small,
+      ballast(400, 60, 20),
+      vm(401, 20),
+    ]);
+    const { migrations } = waiting(cluster, { maxMigrations: 10, tolerance: '5%' }).plan;
+    expect(migrations.map(({ target }) => target)).not.to.include('pve1');
+    expect([...new Set(migrations.map(({ source }) => source))]).to.have.members(['pve1', 'pve4']);
+  });
+
+  it('relieves a node that is out of memory before it follows the estimate', () => {
+    const full = [ballast(200, 91), vm(201, 4), vm(202, 4)];
+    const cluster = withLoadAverage(64, [...busy(8, 4), ballast(120, 20), ...full, ballast(300, 8)]);
+    expect(waiting(cluster).moves.slice(0, 3)).to.deep.equal(['201 pve3', '202 pve3', '100 pve3']);
+  });
+
+  for (const [situation, plan] of [
+    ['the plan starts at once', () => planWith(withLoadAverage(64))],
+    ['minimumGain is 0%', () => waiting(withLoadAverage(64), { stabilization: { minimumGain: '0%' } })],
+    [
+      'the node uses only 93% of its CPUs',
+      () => waiting(withLoadAverage(64, [...busy(8, 3.72), ...IDLE_NODES])),
+    ],
+    ['the last minute does not confirm the saturation', () => waiting(withLoadAverage(27))],
+  ] as const) {
+    it(`uses no estimate if ${situation}`, () => {
+      const { migrations, estimatedNodes } = plan().plan;
+      expect([migrations.length > 0, estimatedNodes]).to.deep.equal([true, undefined]);
+    });
+  }
+});
+
+describe("the review of a waiting relief, if its node's load average rises", () => {
+  const REPLACED = 'Change 0: pve1 is short of CPU, and another plan relieves it';
+  const lasting = shortFor('pve1', 60);
+
+  it('keeps the plan on offer if only the estimate has changed', () => {
+    expect(verdict(withLoadAverage(33), withLoadAverage(64), lasting)).to.equal('waits on');
+  });
+
+  it('replaces the plan on offer if the node has become saturated since', () => {
+    const short = withLoadAverage(30, [...busy(8, 3.72), ...IDLE_NODES]);
+    expect(verdict(short, withLoadAverage(64), lasting)).to.equal(REPLACED);
+  });
+
+  it('replaces a relief that an automatic policy keeps, which costs no approval', () => {
+    expect(verdict(withLoadAverage(33), withLoadAverage(64), { ...KEPT, ...lasting })).to.equal(REPLACED);
+  });
+});
