@@ -24,7 +24,7 @@ export function nodeOutcomes(
   function roleOf(participant: Participant, own: readonly CslbMove[]): NodeRole {
     if (participant.overloaded) return 'Overloaded';
     if (own.length > 0) return own.some(({ source }) => source === participant) ? 'Source' : 'Target';
-    if (choice?.sources.includes(participant) && participant.movable.length > 0) return 'Source';
+    if (choice?.sources.includes(participant)) return 'Source';
     return choice?.targets.includes(participant) ? 'Target' : 'Neutral';
   }
   return new Map(

@@ -354,7 +354,7 @@ describe('planCslb', () => {
       const plan = planCslb(withGuests({ lock: 'backup' }, 101, 102), settings());
       expect(whyExhausted(plan)).to.equal('No guest of pve1 may move');
       expect(plan.skipped.map(({ reason }) => reason)).to.deep.equal(['locked (backup)', 'locked (backup)']);
-      expect(rolesOf(plan).pve1).to.equal('Neutral');
+      expect(rolesOf(plan).pve1).to.equal('Source');
     });
 
     it('if a move would only carry the load elsewhere', () => {
