@@ -772,12 +772,14 @@ spec:
                             enum: [Copy, Replica, HA]
                             maxLength: 7
                           copiedBytes:
-                            description: The configured size of the local disks that its migration copies.
+                            description: The configured size of the local disks that its migration copies, as far as they have one.
                             type: integer
                             minimum: 0
                             maximum: 9007199254740991
                           copySeconds:
-                            description: Roughly how long that copy takes. A running container is down meanwhile.
+                            description: >-
+                              Roughly how long that copy takes. A running container is down meanwhile. Absent if a disk
+                              has no size, or if the guest's replication fails or has never run.
                             type: integer
                             minimum: 0
                             maximum: 9007199254740991

@@ -91,7 +91,9 @@ export function viewPreview({
 
 /** Says how a guest moves, as a suffix for its name. An older operator reports no size. */
 function describeWay({ via, outcome, copiedBytes, copySeconds }: PreviewedGuest): string {
-  if (copiedBytes === undefined || copySeconds === undefined) return via ? VIA[via] : '';
+  if (copiedBytes === undefined) return via ? VIA[via] : '';
+  if (copySeconds === undefined)
+    return ` (copies ${formatBytes(copiedBytes)} or more${outcome === 'Restart' ? ', down for an unknown time' : ''})`;
   const downtime = outcome === 'Restart' ? `, down for ${describeContainerDowntime(copySeconds)}` : '';
   return ` (copies ${formatBytes(copiedBytes)}${downtime})`;
 }

@@ -171,7 +171,7 @@ export function localBytesOf({ storages }: Cluster): LocalBytes {
     examination?.kind === 'Examined'
       ? localVolumes(examination, storages)
           .filter(({ kind }) => kind === 'Disk')
-          .reduce((sum, { bytes }) => sum + bytes, 0)
+          .reduce((sum, { bytes }) => (bytes === 'Unknown' ? sum : sum + bytes), 0)
       : 0;
 }
 

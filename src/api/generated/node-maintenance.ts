@@ -624,11 +624,11 @@ export interface PreviewedGuest {
    */
   readonly via?: 'Copy' | 'Replica' | 'HA';
   /**
-   * The configured size of the local disks that its migration copies.
+   * The configured size of the local disks that its migration copies, as far as they have one.
    */
   readonly copiedBytes?: number;
   /**
-   * Roughly how long that copy takes. A running container is down meanwhile.
+   * Roughly how long that copy takes. A running container is down meanwhile. Absent if a disk has no size, or if the guest's replication fails or has never run.
    */
   readonly copySeconds?: number;
   /**

@@ -1,16 +1,18 @@
 import { formatBytes } from '../../lib/bytes.ts';
 import { sum, sumBy } from '../../lib/collections.ts';
 import { formatDuration } from '../../lib/duration.ts';
+import { present } from '../../lib/text/listing.ts';
 import { type Cluster, type Guest, requiredMemoryBytes } from '../model/cluster.ts';
 import type { BalanceSettings, Plan, PlannedMigration } from '../model/plan.ts';
 import { type ClusterIndex, indexCluster } from '../rules/cluster-index.ts';
 import { withNotes } from './migration-notes.ts';
-import { copiedBytes } from './volumes.ts';
+import { replicaFault } from './unknown-copies.ts';
+import { copiedBytes, copiedDisks, knownCopiedBytes } from './volumes.ts';
 
 /** Estimates what a migration of local disks costs (docs/development/decisions/guest-shutdown.md#long-copies). */
 
 /** The speed of a 1 Gbit/s network. Proxmox does not report the speed of the migration network. */
-const ASSUMED_BYTES_PER_SECOND = 100 * 2 ** 20;
+export const ASSUMED_BYTES_PER_SECOND = 100 * 2 ** 20;
 const STOP_AND_START_SECONDS = 20;
 /** What a migration may take besides copying: HA has to pick it up, or a container has to shut down. */
 const MAX_OVERHEAD_MS = 120_000;
@@ -31,16 +33,26 @@ export function migrationSpeed({ cluster, settings }: ClusterIndex): number {
   return Math.min(ASSUMED_BYTES_PER_SECOND, ...limits);
 }
 
-/** Returns undefined if no disk of a known size is copied. */
+/** Returns the known part of a copy, or undefined if no disk of a known size is copied. */
 export function diskCopyOf(guests: readonly Guest[], index: ClusterIndex): DiskCopy | undefined {
-  const bytes = sum(copiedBytes(guests, index).values());
+  const bytes = sum(knownCopiedBytes(guests, index).values());
   return bytes === 0 ? undefined : { bytes, seconds: Math.ceil(bytes / migrationSpeed(index)) };
+}
+
+/** Whether a migration copies a disk that has no size, so that `diskCopyOf` is only a lower bound. */
+export function hasUnsizedCopy(guest: Guest, index: ClusterIndex): boolean {
+  return copiedDisks(guest, index).some(({ bytes }) => bytes === 'Unknown');
+}
+
+/** Whether `diskCopyOf` covers all that a migration to the target copies. Only then may a message state a time. */
+export function isCopyTimeKnown(guest: Guest, target: string, index: ClusterIndex): boolean {
+  return !hasUnsizedCopy(guest, index) && replicaFault(guest, target) === undefined;
 }
 
 /** Returns how long the migration of these guests may take, by a cautious estimate. */
 export function longestMigrationMs(guests: readonly Guest[], index: ClusterIndex): number {
   const vms = guests.filter(({ type, status }) => type === 'qemu' && status !== 'stopped');
-  const bytes = MEMORY_COPIES * sumBy(vms, requiredMemoryBytes) + (diskCopyOf(guests, index)?.bytes ?? 0);
+  const bytes = MEMORY_COPIES * sumBy(vms, requiredMemoryBytes) + sum(copiedBytes(guests, index).values());
   return MAX_OVERHEAD_MS + (1_000 * bytes) / migrationSpeed(index);
 }
 
@@ -64,9 +76,15 @@ export function withCopyCosts(plan: Plan, cluster: Cluster, settings: BalanceSet
 function describeCopy(migration: PlannedMigration, index: ClusterIndex): string | undefined {
   const guests = [migration, ...migration.companions].flatMap(({ vmid }) => index.guest(vmid) ?? []);
   const copy = diskCopyOf(guests, index);
-  if (copy === undefined) return undefined;
+  if (copy === undefined && !guests.some((guest) => hasUnsizedCopy(guest, index))) return undefined;
+  const isKnown = (guest: Guest) => isCopyTimeKnown(guest, migration.target, index);
+  const amounts = present([
+    copy && `${formatBytes(copy.bytes)} of disks`,
+    !guests.every(isKnown) && 'data of unknown size',
+  ]).join(' and ');
   const containers = guests.filter(({ type, status }) => type === 'lxc' && status !== 'stopped');
+  if (!containers.every(isKnown)) return `It copies ${amounts}, so its downtime is unknown.`;
   const whileDown = diskCopyOf(containers, index);
   const downtime = whileDown ? `, with a downtime of ${describeContainerDowntime(whileDown.seconds)}` : '';
-  return `It copies ${formatBytes(copy.bytes)} of disks${downtime}.`;
+  return `It copies ${amounts}${downtime}.`;
 }

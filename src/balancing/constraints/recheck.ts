@@ -13,6 +13,7 @@ import { createLimitCheck } from './limit-check.ts';
 import { saturatedNodes } from './saturated-nodes.ts';
 import { hiddenMemoryBlock, ownTargetBlock, targetBlock } from './target-block.ts';
 import { limitsThatHold, type MovePurpose, purposeOf, type TargetLimit } from './target-limits.ts';
+import { replicaFault } from './unknown-copies.ts';
 import { copiedBytes } from './volumes.ts';
 
 /** What keeps a planned migration from starting. `reason` is a phrase. */
@@ -116,7 +117,7 @@ function isSameGuest({ type, name, isNameUnknown }: Guest, planned: Companion): 
 
 /**
  * Counts the `examined` guests whose configurations, now that they have been read, invalidate the plan. Planning
- * assumed that these guests can migrate, have no ties, no local disks to copy, no inflated balloon and no
+ * assumed that these guests can migrate, have no ties, no local disks to copy, no faulty replication, no inflated balloon and no
  * undetected hugepages. Only the planned targets are checked. `besidesCopies` leaves out the guests that only have disks to copy.
  */
 export function countRefutingGuests(
@@ -138,6 +139,7 @@ export function countRefutingGuests(
       node?.availability === 'Online' &&
       guestBlock(guest, index) === undefined &&
       ownTargetBlock({ ...guest, node: source }, node, index) === undefined &&
+      replicaFault(guest, target) === undefined &&
       !(isDrained(source, settings.placement) && examinedGuest(guest)?.ties) &&
       !(lacksRoomForBalloons && examinedGuest(guest)?.balloonedBytes) &&
       hasHugepages(guest) === hasHugepages({ ...guest, examination: undefined })

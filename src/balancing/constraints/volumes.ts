@@ -1,9 +1,13 @@
 import { addTo } from '../../lib/collections.ts';
-import type { Guest } from '../model/cluster.ts';
+import { examined, type Guest } from '../model/cluster.ts';
+import { isDrained } from '../model/exclusions.ts';
+import { onlyRepairs } from '../model/goals.ts';
 import type { ExaminedGuest, GuestVolume } from '../model/guest-examination.ts';
+import type { BalanceSettings } from '../model/plan.ts';
 import type { ClusterIndex } from '../rules/cluster-index.ts';
 
 type StorageIndex = Pick<ClusterIndex, 'storage'>;
+type PlanningIndex = Pick<ClusterIndex, 'storage' | 'settings'>;
 
 /** Whether only one node has the volume. Moving the guest then means copying it. */
 export function isLocal(volume: GuestVolume, index: StorageIndex): boolean {
@@ -28,16 +32,65 @@ export function isInUse({ key, volume }: GuestVolume): boolean {
 const MIN_FREE_FRACTION = 0.1;
 
 /**
- * Returns the disk bytes that migrating the guests would copy, by storage. Replicated disks do not count,
- * because a replicated guest only moves to its replication targets.
+ * Returns the disks that a migration copies in full. Replicated disks do not count, because a replicated guest only
+ * moves to its replication targets.
  */
-export function copiedBytes(guests: readonly Guest[], index: StorageIndex): ReadonlyMap<string, number> {
+export function copiedDisks(guest: Guest, index: StorageIndex): readonly GuestVolume[] {
+  const examination = examined(guest);
+  const disks = examination ? localDisks(examination, index) : [];
+  return disks.filter(({ replicated }) => !replicated || guest.replicationTargets === undefined);
+}
+
+/** Returns a lower bound for the volume's configured size. */
+export function knownBytes({ bytes }: Pick<GuestVolume, 'bytes'>): number {
+  return bytes === 'Unknown' ? 0 : bytes;
+}
+
+/**
+ * Returns the guess for a disk of unknown size: the size of the guest's largest disk, on any storage. An unused disk is
+ * often the original of a disk that was moved. Returns undefined if no disk has a size.
+ */
+export function guessedDiskBytes(guest: Guest): number | undefined {
+  const sizes = (examined(guest)?.volumes ?? []).flatMap(({ kind, bytes }) =>
+    kind === 'Disk' && bytes !== 'Unknown' ? [bytes] : [],
+  );
+  return sizes.length > 0 ? Math.max(...sizes) : undefined;
+}
+
+/** Whether a migration of the guest would serve a drain or a maintenance, which a guess must not stall. */
+export function movesForDrain(guest: Guest, settings: BalanceSettings): boolean {
+  return onlyRepairs(settings) || isDrained(guest.node, settings.placement);
+}
+
+/**
+ * Returns the disk bytes that migrating the guests would copy, by storage. A disk of unknown size counts with its guess,
+ * except in a drain (docs/development/decisions/cslb.md#unknown-copies).
+ */
+export function copiedBytes(guests: readonly Guest[], index: PlanningIndex): ReadonlyMap<string, number> {
+  const { settings } = index;
+  const isGuessed = (guest: Guest) =>
+    settings.unknownCopies === undefined
+      ? !movesForDrain(guest, settings)
+      : settings.unknownCopies === 'Avoid';
+  return sumByStorage(guests, index, (disk, guest) =>
+    disk.bytes === 'Unknown' && isGuessed(guest) ? (guessedDiskBytes(guest) ?? 0) : knownBytes(disk),
+  );
+}
+
+/** Like `copiedBytes`, but without any guess. */
+export function knownCopiedBytes(guests: readonly Guest[], index: StorageIndex): ReadonlyMap<string, number> {
+  return sumByStorage(guests, index, knownBytes);
+}
+
+function sumByStorage(
+  guests: readonly Guest[],
+  index: StorageIndex,
+  bytesOf: (disk: GuestVolume, guest: Guest) => number,
+): ReadonlyMap<string, number> {
   const copied = new Map<string, number>();
-  for (const { examination, replicationTargets } of guests) {
-    if (examination?.kind !== 'Examined') continue;
-    for (const { storage, bytes, replicated } of localDisks(examination, index)) {
-      if (storage === undefined || (replicated && replicationTargets !== undefined)) continue;
-      addTo(copied, storage, bytes);
+  for (const guest of guests) {
+    for (const disk of copiedDisks(guest, index)) {
+      if (disk.storage !== undefined) addTo(copied, disk.storage, bytesOf(disk, guest));
     }
   }
   return copied;
@@ -53,7 +106,11 @@ export function availableDiskBytes(storage: string, node: string, index: Storage
 }
 
 /** Returns the node's first storage that lacks space for the guests' disks, or undefined if all disks fit. */
-export function fullStorage(guests: readonly Guest[], node: string, index: StorageIndex): string | undefined {
+export function fullStorage(
+  guests: readonly Guest[],
+  node: string,
+  index: PlanningIndex,
+): string | undefined {
   const copied = [...copiedBytes(guests, index)];
   return copied.find(([storage, bytes]) => bytes > availableDiskBytes(storage, node, index))?.[0];
 }

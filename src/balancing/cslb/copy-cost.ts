@@ -1,4 +1,7 @@
-import { diskCopyOf, migrationSpeed } from '../constraints/copy-time.ts';
+import { sum } from '../../lib/collections.ts';
+import { migrationSpeed } from '../constraints/copy-time.ts';
+import { hasUnknownCopy } from '../constraints/unknown-copies.ts';
+import { copiedBytes } from '../constraints/volumes.ts';
 import type { Guest, OnlineNode } from '../model/cluster.ts';
 import type { BalanceSettings } from '../model/plan.ts';
 import type { ClusterIndex } from '../rules/cluster-index.ts';
@@ -16,30 +19,38 @@ const URGENT_HALVING_COPY_SECONDS = 3_600;
 /** An unread guest counts as free, and so gets read, until this many guests have proved to have a copy. */
 const SAMPLED_COPIES = 6;
 
-/** Returns the seconds that a migration of the guest spends on its disks. */
-export type CopySeconds = (guest: Guest) => number;
+/** Returns the seconds that a migration of the guest spends on its disks, or Infinity if there is no estimate. */
+export type CopySeconds = (guest: Guest, target: OnlineNode) => number;
 
 /** Whether disk copies count against a move. `minimumGain: 0%` asks for pve-cslb's order instead. */
 export function weighsCopies({ strategy, localDisks, minimumGain }: BalanceSettings): boolean {
   return strategy === 'Cslb' && localDisks && minimumGain > 0;
 }
 
+/** Returns the estimate for one plan. */
+export function estimateCopies(index: ClusterIndex): CopySeconds {
+  if (index.settings.minimumGain === 0) return () => 0;
+  const secondsOf = estimateBySize(index);
+  return (guest, { name }) =>
+    hasUnknownCopy(guest, name, index) ? Number.POSITIVE_INFINITY : secondsOf(guest);
+}
+
 /**
- * Returns the estimate for one plan. Once enough copies are known, an unread guest counts with its boot disk, and with
+ * Estimates the seconds from the disks' sizes. Once enough copies are known, an unread guest counts with its boot disk, and with
  * the median size of the further disks in those copies. It is then read only if it is the best choice even so.
  */
-export function estimateCopies(index: ClusterIndex): CopySeconds {
+function estimateBySize(index: ClusterIndex): (guest: Guest) => number {
   if (!weighsCopies(index.settings)) return () => 0;
+  const bytesPerSecond = migrationSpeed(index);
   const copies = new Map<number, number>();
   const furtherBytes: number[] = [];
   for (const guest of index.cluster.guests) {
-    const copy = guest.examination && diskCopyOf([guest], index);
-    if (copy === undefined) continue;
-    copies.set(guest.vmid, copy.seconds);
-    furtherBytes.push(Math.max(0, copy.bytes - (guest.bootDiskBytes ?? 0)));
+    const bytes = sum(copiedBytes([guest], index).values());
+    if (bytes === 0) continue;
+    copies.set(guest.vmid, Math.ceil(bytes / bytesPerSecond));
+    furtherBytes.push(Math.max(0, bytes - (guest.bootDiskBytes ?? 0)));
   }
   const medianBytes = furtherBytes.sort((left, right) => left - right)[Math.floor(copies.size / 2)] ?? 0;
-  const bytesPerSecond = migrationSpeed(index);
   return ({ vmid, examination, replicationTargets, bootDiskBytes = 0 }) => {
     if (examination !== undefined || copies.size < SAMPLED_COPIES) return copies.get(vmid) ?? 0;
     const bytes = (replicationTargets ? 0 : bootDiskBytes) + medianBytes;

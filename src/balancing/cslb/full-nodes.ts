@@ -70,14 +70,18 @@ function reliefMove(
   { shares, blockOf, reliefBlockOf, index, saturations, copySeconds }: CslbContext,
 ): CslbMove | undefined {
   const targets = emptiestFirst(candidates, index);
-  const guests = lightestFirst(guestsWorthMoving(source), shares).toSorted(ascending(copySeconds));
+  const pairs = lightestFirst(guestsWorthMoving(source), shares)
+    .flatMap((guest) =>
+      targets.map((target) => ({ guest, target, seconds: copySeconds(guest, target.node) })),
+    )
+    .sort(ascending(({ seconds }) => seconds));
   const unlessSaturated: typeof blockOf = (guest, target, after) =>
     saturationBlock([guest], target.node, saturations) ?? reliefBlockOf(guest, target, after);
   for (const whyNot of [blockOf, unlessSaturated, reliefBlockOf]) {
-    for (const guest of guests) {
-      const target = targets.find((each) => whyNot(guest, each, earlier) === undefined);
-      if (target !== undefined) return { guest, load: movedLoad(guest), source, target, kind: 'Relief' };
-    }
+    const pair = pairs.find(({ guest, target }) => whyNot(guest, target, earlier) === undefined);
+    if (pair === undefined) continue;
+    const { guest, target } = pair;
+    return { guest, load: movedLoad(guest), source, target, kind: 'Relief' };
   }
   return undefined;
 }

@@ -18,7 +18,7 @@ export function explainMove(
 ): Pick<PlannedMigration, 'purpose' | 'evidence' | 'reason'> {
   const [from, to] = [source.node.name, target.node.name];
   const full = kind === 'Relief' && fullNodes.find(({ name }) => name === from);
-  const hasCopies = source.movable.some((guest) => copySeconds(guest) > 0);
+  const hasCopies = source.movable.some((guest) => copySeconds(guest, target.node) > 0);
   if (full) {
     const chosen = hasCopies ? 'guest with the shortest disk copy' : 'lightest guest';
     return {

@@ -8,6 +8,9 @@ export const MIN_RELIEF = 0.01;
 /** A node that is short of CPU does not notice the loss of less than this fraction of its CPUs. */
 export const NOTICEABLE_CPU_SHARE = 0.05;
 
+/** Cheaper migrations replace a costly one if together they achieve this fraction of its gain. */
+export const COMPARABLE_GAIN = 0.8;
+
 /** Whether a plan lowers the imbalance by less than `minimumGain`. */
 export function isBelowMinimumGain(before: Imbalance, after: Imbalance, minimumGain: number): boolean {
   return minimumGain > 0 && (before.value ?? 0) - (after.value ?? 0) < minimumGain - EPSILON;

@@ -19,6 +19,12 @@ export interface AttemptSettings {
   readonly avoidsFailedTargets?: boolean;
   /** The guests that stay in this attempt, because others are tried first. */
   readonly sparedVmids?: readonly number[];
+  /**
+   * Overrides where a guess about a disk copy counts. By default, it counts unless the guest has to move.
+   * - `Avoid`: it counts for every guest, and Optimize makes no copy of unknown length that has an alternative.
+   * - `Ignore`: only known sizes count.
+   */
+  readonly unknownCopies?: 'Avoid' | 'Ignore';
   /** Whether the guests that are hard to migrate may move for the plan's goals (see `last-resort.ts`). */
   readonly usesLastResort?: boolean;
   /** The nodes that guests may leave for the plan's goals although they have started recently. */

@@ -153,8 +153,8 @@ export interface GuestVolume {
   readonly volume: string;
   /** The name of the storage. Undefined for a host path. */
   readonly storage: string | undefined;
-  /** The size, or 0 if unknown. */
-  readonly bytes: number;
+  /** The configured size. Proxmox has none for an unused disk, or for a container's volume without a limit. */
+  readonly bytes: number | 'Unknown';
   /**
    * - `CloudInit`: a cloud-init drive, which PVE copies automatically;
    * - `Image`: a CD image;

@@ -1,4 +1,5 @@
 import { sumBy } from '../../lib/collections.ts';
+import { knownBytes } from '../constraints/volumes.ts';
 import { nodesWithGuests } from '../load/load.ts';
 import { type Cluster, examined, type Guest, onlineNodes } from '../model/cluster.ts';
 import { type ExaminedGuest, isNeededToStart } from '../model/guest-examination.ts';
@@ -92,7 +93,7 @@ export function withGuestOn({ cluster, guest }: ExpectedGuest, name: string): Cl
   const placed = { ...guest, node: name };
   const volumes = examined(guest)?.volumes ?? [];
   const storages = cluster.storages.map((storage) => {
-    const added = sumBy(volumes, (each) => (each.storage === storage.name ? each.bytes : 0));
+    const added = sumBy(volumes, (each) => (each.storage === storage.name ? knownBytes(each) : 0));
     if (added === 0 || storage.fills === undefined) return storage;
     const fills = storage.fills.map((fill) =>
       fill.node === name ? { ...fill, usedBytes: fill.usedBytes + added } : fill,
@@ -178,8 +179,8 @@ function examinationOf(
   // A linked clone shares its disks with the template.
   const isLinked = isClone && like?.template === true && disk === undefined;
   const volumes = disk
-    ? [{ key: 'disk', storage: disk.storage, bytes: disk.bytes ?? sumBy(disks, ({ bytes }) => bytes) }]
-    : disks.map(({ key, storage, bytes }) => ({ key, storage, bytes: isLinked ? 0 : bytes }));
+    ? [{ key: 'disk', storage: disk.storage, bytes: disk.bytes ?? sumBy(disks, knownBytes) }]
+    : disks.map((each) => ({ key: each.key, storage: each.storage, bytes: isLinked ? 0 : knownBytes(each) }));
   return {
     kind: 'Examined',
     // Proxmox's migration preconditions for the `like` guest do not apply to a new guest.

@@ -1,6 +1,6 @@
 import { sumBy } from '../../lib/collections.ts';
 import { withoutHaRefusals } from '../constraints/mobility.ts';
-import { copiedBytes } from '../constraints/volumes.ts';
+import { copiedBytes, knownCopiedBytes } from '../constraints/volumes.ts';
 import { withHiddenMemoryMoved } from '../load/hidden-memory.ts';
 import { asMigrated, currentLoad, memoryChanges } from '../load/load.ts';
 import { type Cluster, examined, type Guest, withStats } from '../model/cluster.ts';
@@ -27,7 +27,12 @@ export function predictCapacity(cluster: Cluster, targets: Targets): Cluster {
  */
 export function predictDuringRun(migrations: readonly PlannedMigration[], before: ClusterIndex): Cluster {
   if (migrations.length === 0) return before.cluster;
-  const steps = [reverseReplication, shiftMemory, shiftCpuDemand, fillTargetDisks];
+  const fillDisksAsPlanned = shiftDisks(
+    ({ target }) => target,
+    1,
+    (guests) => copiedBytes(guests, before),
+  );
+  const steps = [reverseReplication, shiftMemory, shiftCpuDemand, fillDisksAsPlanned];
   return withHiddenMemoryMoved(predict(before.cluster, targetsOf(migrations), steps), before);
 }
 
@@ -126,14 +131,18 @@ function addedCpus(node: string, moves: readonly PredictedMove[]): number {
 const fillTargetDisks = shiftDisks(({ target }) => target, 1);
 const freeSourceDisks = shiftDisks(({ guest }) => guest.node, -1);
 
-function shiftDisks(nodeOf: (move: PredictedMove) => string, sign: 1 | -1): PredictionStep {
+function shiftDisks(
+  nodeOf: (move: PredictedMove) => string,
+  sign: 1 | -1,
+  bytesOf = knownCopiedBytes,
+): PredictionStep {
   return (cluster, moves) => {
     const index = { storage: (name: string) => cluster.storages.find((each) => each.name === name) };
     const guestsAt = (node: string) =>
       moves.filter((move) => nodeOf(move) === node).map(({ guest }) => guest);
     const storages = cluster.storages.map((storage) => {
       const fills = storage.fills?.map((fill) => {
-        const bytes = copiedBytes(guestsAt(fill.node), index).get(storage.name) ?? 0;
+        const bytes = bytesOf(guestsAt(fill.node), index).get(storage.name) ?? 0;
         return { ...fill, usedBytes: Math.max(0, fill.usedBytes + sign * bytes) };
       });
       return fills ? { ...storage, fills } : storage;

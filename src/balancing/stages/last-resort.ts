@@ -5,6 +5,7 @@ import { byVmid } from '../model/order.ts';
 import { type BalanceSettings, type Plan, targetsOf } from '../model/plan.ts';
 import { movesGuestOff } from '../model/urgency.ts';
 import { type PlanFor, planAroundFailures, planHalfwayRelief, withFullNodesOf } from './after-failures.ts';
+import { preferKnownCopies } from './known-copies.ts';
 import type { NextStage, StageInput } from './stage.ts';
 
 /**
@@ -16,8 +17,9 @@ import type { NextStage, StageInput } from './stage.ts';
  * A node that an unfinished exchange has left too full is relieved before anything else is done.
  */
 export function useLastResort({ cluster, settings }: StageInput, next: NextStage): Plan {
-  const planFor: PlanFor = (attempt) => next({ settings: attempt });
-  if (settings.strategy === 'Cslb') return planCslbWithLastResort(cluster, settings, planFor);
+  const planOnce: PlanFor = (attempt) => next({ settings: attempt });
+  if (settings.strategy === 'Cslb') return planCslbWithLastResort(cluster, settings, planOnce);
+  const planFor: PlanFor = (attempt) => preferKnownCopies(cluster, attempt, planOnce);
   const urgent: BalanceSettings = {
     ...onlyUrgent(settings),
     reliefScope: 'MemoryShortage',

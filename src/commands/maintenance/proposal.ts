@@ -5,7 +5,10 @@ import type {
 } from '../../api/generated/node-maintenance.ts';
 import { rebootsNodes } from '../../api/maintenance-actions.ts';
 import { isWhollyRead, needsPerson } from '../../api/remedies.ts';
-import { describeContainerDowntime } from '../../balancing/constraints/copy-time.ts';
+import {
+  ASSUMED_BYTES_PER_SECOND,
+  describeContainerDowntime,
+} from '../../balancing/constraints/copy-time.ts';
 import { vmidAndName } from '../../balancing/model/guest-name.ts';
 import { isPermission, type MovePermission, PERMISSIONS } from '../../balancing/model/permissions.ts';
 import { minBy, unique } from '../../lib/collections.ts';
@@ -226,7 +229,12 @@ async function withoutLongCopies(trial: Trial, wish: Wish, previewOf: Previewer)
 function longCopiesIn({ guests }: PreviewStatus, spec: NewSpec): readonly PreviewedGuest[] {
   const maxSeconds = maxCopySeconds({ ...spec, ...COPY_LIMIT });
   if (maxSeconds === undefined || !rebootsNodes(spec.action)) return [];
-  return guests.filter(({ outcome, copySeconds = 0 }) => outcome === 'Restart' && copySeconds > maxSeconds);
+  // A copy of unknown length takes at least as long as its disks of known size.
+  const leastSeconds = ({ copySeconds, copiedBytes = 0 }: PreviewedGuest) =>
+    copySeconds ?? copiedBytes / ASSUMED_BYTES_PER_SECOND;
+  return guests.filter(
+    (guest) => guest.outcome === 'Restart' && guest.via === 'Copy' && leastSeconds(guest) > maxSeconds,
+  );
 }
 
 /** Names the flags that would spare containers a long copy, unless the user has given them. */
@@ -333,13 +341,14 @@ export function describeCost(
 
 /** Returns undefined if no running container has its disks copied. */
 function describeLongestRestart(guests: readonly PreviewedGuest[]): string | undefined {
-  const copied = guests.filter(({ outcome, via }) => outcome === 'Restart' && via === 'Copy');
+  const copied = guests.filter(
+    ({ outcome, via, copiedBytes }) => outcome === 'Restart' && (via === 'Copy' || copiedBytes !== undefined),
+  );
   if (copied.length === 0) return undefined;
   const seconds = Math.max(...copied.map(({ copySeconds = 0 }) => copySeconds));
-  const longest =
-    seconds > 0
-      ? `; the longest takes ${describeContainerDowntime(seconds)} at 1 Gbit/s or your bandwidth limit`
-      : '';
+  const longest = copied.some(({ copySeconds }) => copySeconds === undefined)
+    ? '; the longest takes an unknown time'
+    : `; the longest takes ${describeContainerDowntime(seconds)} at 1 Gbit/s or your bandwidth limit`;
   return `down for a stop, any copy of disks and a start at every move${longest}`;
 }
 

@@ -35,7 +35,7 @@ export function volumeOf(vmid: number, key: string, value: VolumeValue, disk?: L
     key,
     volume,
     storage,
-    bytes: disk?.size ?? configuredBytes(value),
+    bytes: disk?.size || configuredBytes(key, value),
     kind: kindOf(value, disk),
     local: disk !== undefined || storage === undefined,
     inSnapshot: Boolean(disk?.is_vmstate) || Object.keys(disk?.referenced_in_snapshot ?? {}).length > 0,
@@ -52,12 +52,15 @@ function kindOf({ volume, storage, options }: VolumeValue, disk: LocalDisk | und
 
 const SIZE_UNITS = ['', 'K', 'M', 'G', 'T'];
 
-/** The size in bytes from options like `size=8G` and `size=512M`. 0 when there is none. */
-function configuredBytes({ options }: VolumeValue): number {
+/** The largest size of an EFI disk or of a TPM's state, which Proxmox chooses itself. */
+const FIRMWARE_BYTES = 4 * 2 ** 20;
+
+/** Reads the size from an option such as `size=8G`. A size of 0 means that the volume has no limit. */
+function configuredBytes(key: string, { options }: VolumeValue): GuestVolume['bytes'] {
   const size = options.find((option) => option.startsWith('size='));
-  const match = /^size=(\d+(?:\.\d+)?)([KMGT]?)$/.exec(size ?? '');
-  if (!match) return 0;
-  return Math.round(Number(match[1]) * 1024 ** SIZE_UNITS.indexOf(match[2] ?? ''));
+  const [, amount, unit = ''] = /^size=(\d+(?:\.\d+)?)([KMGT]?)$/.exec(size ?? '') ?? [];
+  if (Number(amount) > 0) return Math.round(Number(amount) * 1024 ** SIZE_UNITS.indexOf(unit));
+  return /^(?:efidisk|tpmstate)\d/.test(key) ? FIRMWARE_BYTES : 'Unknown';
 }
 
 /**

@@ -70,7 +70,10 @@ export function withSizing(cluster: Cluster, { configured = 'Booting', growth = 
  * in isolation, so two of them could together violate the rule.
  */
 export function spillOver(cluster: Cluster, settings: BalanceSettings) {
-  const index = indexCluster(cluster, withoutOptOut(settings, 'HaFlag'));
+  const index = indexCluster(cluster, {
+    ...withoutOptOut(settings, 'HaFlag'),
+    unknownCopies: 'Ignore' as const,
+  });
   const nodes = onlineNodes(cluster);
   const free = new Map(nodes.map((node) => [node, availableMemoryBytes(node, index)]));
   const freeOn = (node: OnlineNode) => free.get(node) ?? 0;

@@ -1,8 +1,10 @@
 import { getOrCreate } from '../../../lib/collections.ts';
 import { controlPlaneBlock, controlPlaneOf } from '../../constraints/control-planes.ts';
+import { hasUnsizedCopy } from '../../constraints/copy-time.ts';
 import { possibleMemberBlock } from '../../constraints/placement-block.ts';
 import { ownTargetBlock } from '../../constraints/target-block.ts';
 import { targetProfile } from '../../constraints/target-profile.ts';
+import { hasAvoidableCopy } from '../../constraints/unknown-copies.ts';
 import type { Guest, OnlineNode } from '../../model/cluster.ts';
 import { isWaived } from '../../model/impasse.ts';
 import type { BoundRule } from '../../model/placement.ts';
@@ -111,6 +113,7 @@ function isOrdinary({ guest, companions }: Unit, index: ClusterIndex): boolean {
     companions.length === 0 &&
     (guest.ha === undefined || index.rulesOf(guest.vmid).length === 0) &&
     guest.replicationTargets === undefined &&
+    !(index.settings.unknownCopies === 'Avoid' && hasUnsizedCopy(guest, index)) &&
     !index.requiredRulesOf(guest.vmid).some(confines)
   );
 }
@@ -121,6 +124,7 @@ function confines(rule: BoundRule): boolean {
 }
 
 function isAllowed(guest: Guest, target: OnlineNode, index: ClusterIndex): boolean {
+  if (index.settings.unknownCopies === 'Avoid' && hasAvoidableCopy(guest, target.name, index)) return false;
   return (
     index
       .requiredRulesOf(guest.vmid)

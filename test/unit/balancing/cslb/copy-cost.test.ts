@@ -2,38 +2,17 @@ import { expect } from 'chai';
 import type { Guest } from '../../../../src/balancing/model/cluster.ts';
 import { makePlan } from '../../../../src/balancing/planner.ts';
 import { planAndExamine, unlimitedBudget } from '../../../../src/migrations/plan/examined-plan.ts';
-import { examined, gib, volume } from '../../../support/balancing/cluster-model.ts';
+import { examined } from '../../../support/balancing/cluster-model.ts';
+import {
+  COPIES,
+  clusterWith,
+  container,
+  disks,
+  movesOf,
+  SHARED,
+  STORAGES,
+} from '../../../support/balancing/local-disks.ts';
 import { ballast, planWith, steadyNodes, vm } from '../../../support/balancing/steady-nodes.ts';
-
-const COPIES = { migration: { containers: 'Restart', localDisks: true } };
-const STORAGES = {
-  storages: ['zfs', 'shared'].map((name) => ({
-    name,
-    shared: name === 'shared',
-    nodes: ['pve1', 'pve2', 'pve3'],
-  })),
-};
-const SHARED = { bootDiskBytes: gib(500), examination: examined({ volumes: [volume({ bytes: gib(500) })] }) };
-
-/** Local disks of these sizes in GiB, the boot disk first. */
-function disks(...sizes: readonly number[]): Partial<Guest> {
-  const volumes = sizes.map((size, at) =>
-    volume({ key: `scsi${at}`, bytes: gib(size), storage: 'zfs', local: true }),
-  );
-  return { bootDiskBytes: gib(sizes[0] ?? 0), examination: examined({ volumes }) };
-}
-
-const container = (vmid: number, memoryGib: number, diskGib: number) =>
-  vm(vmid, memoryGib, 0, { type: 'lxc', ...disks(diskGib) });
-
-/** Returns three nodes. The guests are on pve1, which is filled up to `usedGib`. */
-function clusterWith(guests: readonly Guest[], usedGib = 75) {
-  const restGib = guests.reduce((rest, { memoryBytes }) => rest - memoryBytes / gib(1), usedGib);
-  return steadyNodes([...guests, ballast(199, restGib), ballast(200, 40), ballast(300, 30)], STORAGES);
-}
-
-const movesOf = (guests: readonly Guest[], usedGib?: number, spec: object = {}) =>
-  planWith(clusterWith(guests, usedGib), { ...COPIES, ...spec }).moves;
 
 describe('Cslb with local disks', () => {
   const LARGE = vm(100, 10, 0, disks(500));

@@ -163,7 +163,7 @@ describe('examination of a VM', () => {
       ['scsi0', 'local-lvm:vm-104-disk-0', 'Disk', true, 137438953472],
       ['local:iso/drivers.iso', 'local:iso/drivers.iso', 'Image', true, 797966336],
       ['local-lvm:vm-104-cloudinit', 'local-lvm:vm-104-cloudinit', 'CloudInit', true, 4194304],
-      ['local-lvm:vm-104-disk-2', 'local-lvm:vm-104-disk-2', 'Disk', true, 0],
+      ['local-lvm:vm-104-disk-2', 'local-lvm:vm-104-disk-2', 'Disk', true, 'Unknown'],
     ]);
   });
 

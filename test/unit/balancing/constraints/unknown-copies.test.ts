@@ -1,0 +1,132 @@
+import { expect } from 'chai';
+import { spillOver } from '../../../../src/balancing/capacity/model/sizing.ts';
+import { longestMigrationMs, withCopyCosts } from '../../../../src/balancing/constraints/copy-time.ts';
+import { whyNoLongerPossible } from '../../../../src/balancing/constraints/recheck.ts';
+import type { Cluster, Guest } from '../../../../src/balancing/model/cluster.ts';
+import type { ReplicaDoubt } from '../../../../src/balancing/model/guest-examination.ts';
+import { indexCluster } from '../../../../src/balancing/rules/cluster-index.ts';
+import { examined, gib, volume } from '../../../support/balancing/cluster-model.ts';
+import { COPIES, clusterWith, disks, movesOf, STORAGES } from '../../../support/balancing/local-disks.ts';
+import { ballast, planWith, steadyNodes, vm } from '../../../support/balancing/steady-nodes.ts';
+import { decidedDrain } from '../../../support/maintenance/decided-drain.ts';
+
+const ROOT = volume({ storage: 'zfs', local: true });
+const unsized = (key: string) => ({ ...ROOT, key, bytes: 'Unknown' }) as const;
+const UNUSED = { examination: examined({ volumes: [volume({ bytes: gib(200) }), unsized('unused0')] }) };
+const UNLIMITED = { examination: examined({ volumes: [ROOT, unsized('mp0')] }) };
+const replicated = (...replicaDoubts: readonly ReplicaDoubt[]) => ({
+  replicationTargets: ['pve3'],
+  examination: examined({ volumes: [ROOT], replicaDoubts }),
+});
+const FAILING = replicated({ kind: 'Failing', target: 'pve3', error: '', syncTime: undefined });
+const TWO_REPLICAS = { ...FAILING, replicationTargets: ['pve2', 'pve3'] };
+const UNKNOWN: Readonly<Record<string, Partial<Guest>>> = {
+  'an unused disk': UNUSED,
+  'only an unused disk': { examination: examined({ volumes: [unsized('unused0')] }) },
+  'a volume without a limit': UNLIMITED,
+  'a failing replication': FAILING,
+  'a replication that has never run': replicated({ kind: 'NeverSynced', target: 'pve3' }),
+};
+
+/** Leaves 100 GiB for copies on these nodes. */
+function withLittleSpace(cluster: Cluster, ...nodes: readonly string[]): Cluster {
+  const fills = nodes.map((node) => ({ node, totalBytes: gib(1_000), usedBytes: gib(800) }));
+  return { ...cluster, storages: cluster.storages.map((each) => ({ ...each, fills })) };
+}
+
+for (const strategy of ['Cslb', 'Optimize']) {
+  describe(`${strategy} with an unknown copy`, () => {
+    const movesWith = (...guests: readonly Guest[]) => movesOf(guests, 75, { strategy, maxMigrations: 1 });
+
+    for (const [title, traits] of Object.entries(UNKNOWN)) {
+      it(`moves a guest with ${title} only if no equal guest has a known copy`, () => {
+        expect(movesWith(vm(100, 20, 0, traits), vm(101, 20, 0, disks(32)))).to.deep.equal(['101 pve3']);
+        expect(movesWith(vm(100, 20, 0, traits))).to.deep.equal(['100 pve3']);
+      });
+    }
+
+    it('counts an unused disk like the largest disk, and so prefers it to a still larger copy', () => {
+      expect(movesWith(vm(100, 20, 0, disks(500)), vm(101, 20, 0, UNUSED))).to.deep.equal(['101 pve3']);
+    });
+
+    it('prefers a replica whose state was not read to a full copy', () => {
+      const unread = vm(101, 20, 0, replicated({ kind: 'Unread', target: 'pve3' }));
+      expect(movesWith(vm(100, 20, 0, disks(32)), unread)).to.deep.equal(['101 pve3']);
+    });
+
+    it('sends a guest with two replicas to the working one, also with replicatedDisks alone', () => {
+      const spec = { strategy, migration: { replicatedDisks: true } };
+      expect(movesOf([vm(100, 20, 0, TWO_REPLICAS)], 75, spec)).to.deep.equal(['100 pve2']);
+    });
+
+    it('prefers a guest that helps far less to a failing replication', () => {
+      expect(movesWith(vm(100, 20, 0, FAILING), vm(101, 5, 0, disks(32)))).to.deep.equal(['101 pve3']);
+    });
+
+    it('sends an unused disk to no storage that lacks space for the largest disk', () => {
+      const planFor = (...full: readonly string[]) =>
+        planWith(withLittleSpace(clusterWith([vm(100, 20, 0, UNUSED)]), ...full), { ...COPIES, strategy });
+      expect(planFor('pve3').moves).to.deep.equal(['100 pve2']);
+      expect(planFor('pve2', 'pve3').plan.skipped[0]).to.include({ vmid: 100, block: 'StorageFull' });
+    });
+  });
+}
+
+describe('the reason of a migration', () => {
+  function reasonOf(traits: Partial<Guest>) {
+    const { plan, cluster, settings } = planWith(clusterWith([vm(100, 20, 0, traits)]), COPIES);
+    return withCopyCosts(plan, cluster, settings).migrations[0]?.reason;
+  }
+
+  it("states a container's downtime only if every copied disk has a size", () => {
+    expect(reasonOf({ type: 'lxc', ...disks(8) })).to.include('8Gi of disks, with a downtime of about 2m');
+    expect(reasonOf({ type: 'lxc', ...UNLIMITED })).to.include(
+      'It copies 8Gi of disks and data of unknown size, so its downtime is unknown',
+    );
+  });
+
+  it("admits the copy of a VM's unused disk", () => {
+    expect(reasonOf(UNUSED)).to.match(/It copies data of unknown size\.?$/);
+  });
+});
+
+describe('a guessed disk size', () => {
+  const MOVES = { containers: 'Restart', localDisks: true } as const;
+  const alone = (traits: Partial<Guest>) =>
+    steadyNodes([vm(100, 10, 0, { type: 'lxc', ...traits }), ballast(200, 60), ballast(300, 10)], STORAGES);
+
+  async function rebootTargets(cluster: Cluster) {
+    const spec = { migration: MOVES, guestsThatCannotMove: 'Shutdown', maxContainerCopyTime: '3m' } as const;
+    const { drain, shutDown } = await decidedDrain(cluster, { spec });
+    expect(shutDown).to.deep.equal([]);
+    return drain.plan.migrations.map(
+      (each) => whyNoLongerPossible(each, cluster, drain.settings) ?? each.target,
+    );
+  }
+
+  it('steers a maintenance to the target that has the space, as a working replica does', async () => {
+    expect(await rebootTargets(alone(UNUSED))).to.deep.equal(['pve3']);
+    expect(await rebootTargets(withLittleSpace(alone(UNUSED), 'pve3'))).to.deep.equal(['pve2']);
+    expect(await rebootTargets(alone(TWO_REPLICAS))).to.deep.equal(['pve2']);
+  });
+
+  it('neither stalls a drain nor shuts a guest down if no target has the space', async () => {
+    const cluster = withLittleSpace(alone(UNUSED), 'pve2', 'pve3');
+    expect(await rebootTargets(cluster)).to.deep.equal(['pve3']);
+    const spec = { ...COPIES, strategy: 'Optimize', placement: { drainNodes: ['pve1'] } };
+    expect(planWith(cluster, spec).moves).to.deep.equal(['100 pve3']);
+  });
+
+  it('lengthens the time that balancing keeps free before a backup', () => {
+    const { cluster, settings } = planWith(alone(UNUSED), COPIES);
+    const index = indexCluster(cluster, settings);
+    const durationOf = (traits: Partial<Guest>) => longestMigrationMs([vm(100, 10, 0, traits)], index);
+    expect(durationOf(UNUSED)).to.equal(durationOf(disks(200)));
+  });
+
+  it('does not keep the failover check from moving a guest off a node that has outgrown its memory', () => {
+    const cluster = withLittleSpace(clusterWith([vm(100, 20, 0, UNUSED)], 110), 'pve2', 'pve3');
+    const { settings } = planWith(alone(UNUSED), COPIES);
+    expect(spillOver(cluster, settings).migrations.map(({ guest }) => guest.vmid)).to.deep.equal([100]);
+  });
+});
