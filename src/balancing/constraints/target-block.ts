@@ -52,9 +52,18 @@ export function targetBlock(
   }
   const why = whyNotATarget(target, index.settings);
   if (why !== undefined) return { kind: 'TargetUnavailable', why };
-  const persistentBlock = persistentTargetBlock(guest, target, index, companions);
-  if (persistentBlock) return persistentBlock;
-  const moved = [guest, ...companions];
+  return (
+    persistentTargetBlock(guest, target, index, companions) ??
+    capacityBlock([guest, ...companions], target, index)
+  );
+}
+
+/** Returns why the target lacks the memory or the disk space for all of these guests. */
+export function capacityBlock(
+  moved: readonly Guest[],
+  target: OnlineNode,
+  index: ClusterIndex,
+): TargetBlock | undefined {
   if (!hasFreeMemory(moved, target, index, index.settings.placement)) {
     const isReserved = hasFreeMemory(moved, target, index, NO_PLACEMENT);
     if (!isReserved) return { kind: 'NoRoom' };

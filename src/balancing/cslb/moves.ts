@@ -22,6 +22,13 @@ export interface CslbMove extends Transfer {
   readonly kind: 'Original' | 'Best' | 'Cheaper' | 'Relief';
 }
 
+export interface HelpfulMove extends CslbMove {
+  /** The result of `gainOf`. */
+  readonly gain: number;
+  /** The gain, divided by the penalty for the guest's disk copy. It is 0 for an unknown copy. */
+  readonly worth: number;
+}
+
 /** The inputs from which CSLB chooses moves. */
 export interface CslbContext extends Weighings {
   readonly settings: BalanceSettings;
@@ -42,6 +49,8 @@ export interface CslbContext extends Weighings {
   ) => TargetBlock | undefined;
   /** Like `blockOf`, but without preferred rules, overcommit limits and saturations, which must not keep a full node from being relieved. */
   readonly reliefBlockOf: CslbContext['blockOf'];
+  /** Whether guests that may each go to the target also fit there together. */
+  readonly haveRoom: (guests: readonly Guest[], target: Participant) => boolean;
 }
 
 /** What CSLB does about an unbalanced cluster. */

@@ -69,12 +69,12 @@ export function weighCluster(
   return { byLoadAverage: [byLoadAverage, byUse].some(hasOverload) ? undefined : byLoadAverage, byUse };
 }
 
-function hasOverload({ nodes }: Weights): boolean {
+export function hasOverload({ nodes }: Weights): boolean {
   return nodes.some(({ overloaded }) => overloaded);
 }
 
 /** Returns the load that a node gains by the transfers. It is negative for a source. */
-function changeOn(node: OnlineNode, transfers: readonly Transfer[]): Load {
+export function changeOn(node: OnlineNode, transfers: readonly Transfer[]): Load {
   return sumOfLoads(
     transfers.flatMap(({ load, source, target }) => {
       if (target.node === node) return [load];

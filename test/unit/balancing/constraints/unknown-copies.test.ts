@@ -63,6 +63,11 @@ for (const strategy of ['Cslb', 'Optimize']) {
       expect(movesWith(vm(100, 20, 0, FAILING), vm(101, 5, 0, disks(32)))).to.deep.equal(['101 pve3']);
     });
 
+    it('moves a guest with a volume without a limit at once if the others cannot do the job', () => {
+      const guests = [vm(100, 20, 0, UNLIMITED), vm(101, 3, 0, disks(8))];
+      for (const usedGib of [75, 99]) expect(movesOf(guests, usedGib, { strategy })).to.include('100 pve3');
+    });
+
     it('sends an unused disk to no storage that lacks space for the largest disk', () => {
       const planFor = (...full: readonly string[]) =>
         planWith(withLittleSpace(clusterWith([vm(100, 20, 0, UNUSED)]), ...full), { ...COPIES, strategy });

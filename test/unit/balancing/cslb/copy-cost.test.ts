@@ -1,5 +1,6 @@
 import { expect } from 'chai';
 import type { Guest } from '../../../../src/balancing/model/cluster.ts';
+import { NO_PLACEMENT } from '../../../../src/balancing/model/placement.ts';
 import { makePlan } from '../../../../src/balancing/planner.ts';
 import { planAndExamine, unlimitedBudget } from '../../../../src/migrations/plan/examined-plan.ts';
 import { examined } from '../../../support/balancing/cluster-model.ts';
@@ -13,6 +14,9 @@ import {
   STORAGES,
 } from '../../../support/balancing/local-disks.ts';
 import { ballast, planWith, steadyNodes, vm } from '../../../support/balancing/steady-nodes.ts';
+
+const smallVms = (length: number, memoryGib: number, busyCpus = 0) =>
+  Array.from({ length }, (_, at) => vm(101 + at, memoryGib, busyCpus, disks(8)));
 
 describe('Cslb with local disks', () => {
   const LARGE = vm(100, 10, 0, disks(500));
@@ -39,9 +43,46 @@ describe('Cslb with local disks', () => {
 
   it('moves the large guest if the small one cannot move, or gains less than minimumGain', () => {
     expect(movesOf([LARGE, { ...SMALL, lock: 'backup' }])).to.deep.equal(['100 pve3']);
-    const slight = [LARGE, vm(101, 2, 0, disks(8))];
+    const slight = [LARGE, ...smallVms(5, 2)];
     expect(movesOf(slight)).to.deep.equal(['101 pve3']);
     expect(movesOf(slight, 75, { stabilization: { minimumGain: '10%' } })).to.deep.equal(['100 pve3']);
+  });
+
+  it('moves small guests first only if together they gain about as much as the large one', () => {
+    expect(movesOf([LARGE, ...smallVms(4, 2)])).to.deep.equal(['101 pve3']);
+    expect(movesOf([LARGE, ...smallVms(3, 2)])).to.deep.equal(['100 pve3']);
+  });
+
+  it('moves a small guest that gains far less than the large one, if that reaches the tolerance', () => {
+    const guests = [LARGE, ...smallVms(1, 3)];
+    const { predicted } = planWith(clusterWith(smallVms(1, 3)), COPIES).plan;
+    const percent = Math.ceil(100 * (predicted.value ?? 0));
+    expect(movesOf(guests, 75, { tolerance: `${percent}%` })).to.deep.equal(['101 pve3']);
+    expect(movesOf(guests, 75, { tolerance: `${percent - 1}%` })).to.deep.equal(['100 pve3']);
+  });
+
+  it('moves no small guest first just because a second large guest is a little cheaper', () => {
+    expect(movesOf([LARGE, ...smallVms(2, 2), vm(110, 10, 0, disks(400))])).to.deep.equal(['110 pve3']);
+  });
+
+  it('keeps the only room for a busy VM if the small guests do not fit there together', () => {
+    const guests = [vm(100, 8, 10, disks(200)), ...smallVms(3, 6, 3), ballast(199, 20, 8), ballast(200, 30)];
+    const movesWith = (memoryReserveFraction: number) =>
+      planWith(steadyNodes(guests, STORAGES), COPIES, {
+        placement: { ...NO_PLACEMENT, memoryReserveFraction },
+      }).moves;
+    expect(movesWith(0)).to.deep.equal(['101 pve2']);
+    expect(movesWith(0.6)).to.deep.equal(['100 pve2']);
+  });
+
+  it('leaves the only room to a busy VM, although an idle VM has a smaller disk', () => {
+    const guests = [
+      vm(100, 24, 13, disks(200)),
+      ...smallVms(1, 12, 1),
+      ballast(199, 40, 14),
+      ballast(200, 55, 1),
+    ];
+    expect(planWith(steadyNodes(guests, STORAGES), COPIES).moves).to.deep.equal(['100 pve2']);
   });
 
   it('copies a large VM before it restarts a small container', () => {
@@ -54,10 +95,15 @@ describe('Cslb with local disks', () => {
   });
 
   it('gives up less gain for a shorter copy on a node that is short of memory, for VMs and containers', () => {
-    const vms = [vm(100, 10, 0, disks(100)), vm(101, 4, 0, disks(8))];
+    const vms = [vm(100, 10, 0, disks(100)), ...smallVms(3, 4)];
     expect(movesOf(vms, 75)).to.deep.equal(['101 pve3']);
     expect(movesOf(vms, 91)).to.deep.equal(['100 pve3']);
-    expect(movesOf([container(100, 10, 100), container(101, 4, 8)], 91)).to.deep.equal(['100 pve3']);
+    expect(
+      movesOf(
+        vms.map((each) => ({ ...each, type: 'lxc' })),
+        91,
+      ),
+    ).to.deep.equal(['100 pve3']);
   });
 
   it('relieves a full node that the scores overlook by the guest with the shortest copy', () => {
