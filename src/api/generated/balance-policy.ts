@@ -835,7 +835,7 @@ export interface NodeEntry {
    */
   readonly guests: number;
   /**
-   * The node's role in planning. Source and Target are candidates, whether or not a migration uses them.
+   * The node's role in planning. Under Cslb, Source and Target are candidates, whether or not a migration uses them. Optimize gives these roles only to the nodes of its migrations.
    */
   readonly role: 'Source' | 'Target' | 'Neutral' | 'Overloaded' | 'Excluded' | 'Maintenance' | 'Offline' | 'Unknown';
   /**

@@ -1295,7 +1295,9 @@ spec:
                         minimum: 0
                         maximum: 1000000
                       role:
-                        description: The node's role in planning. Source and Target are candidates, whether or not a migration uses them.
+                        description: >-
+                          The node's role in planning. Under Cslb, Source and Target are candidates, whether or not a
+                          migration uses them. Optimize gives these roles only to the nodes of its migrations.
                         type: string
                         enum: [Source, Target, Neutral, Overloaded, Excluded, Maintenance, Offline, Unknown]
                         maxLength: 16
