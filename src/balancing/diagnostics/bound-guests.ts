@@ -1,8 +1,10 @@
 import { present } from '../../lib/text/listing.ts';
 import { permissionsToMove } from '../constraints/mobility.ts';
 import { tiesAgainst } from '../constraints/node-ties.ts';
-import { type Cluster, type Guest, onlineNodes } from '../model/cluster.ts';
+import { localDisks } from '../constraints/volumes.ts';
+import { type Cluster, examined, type Guest, onlineNodes } from '../model/cluster.ts';
 import { TIE_KINDS } from '../model/guest-examination.ts';
+import { describeLeftoverDisks } from '../model/leftover-disks.ts';
 import { byVmid } from '../model/order.ts';
 import {
   type MovePermission,
@@ -41,7 +43,7 @@ export function findBoundGuests(
       const reason =
         needed.length === 0
           ? describeBond(guest, index)
-          : needed.map((each) => PERMISSIONS[each].neededBecause).join(', and ');
+          : needed.map((each) => describeNeed(each, guest, index)).join(', and ');
       return {
         vmid: guest.vmid,
         name: guest.name,
@@ -51,6 +53,14 @@ export function findBoundGuests(
       };
     })
     .sort(byVmid);
+}
+
+/** Says why a guest needs a permission. */
+function describeNeed(permission: MovePermission, guest: Guest, index: ClusterIndex): string {
+  const { neededBecause } = PERMISSIONS[permission];
+  const examination = examined(guest);
+  if (permission === 'RestartContainers' || examination === undefined) return neededBecause;
+  return describeLeftoverDisks(localDisks(examination, index)) ?? neededBecause;
 }
 
 /** Says what binds a guest that no permission frees. A tie names its setting, so all else that is needed follows. */

@@ -1,10 +1,16 @@
 import { formatBytes } from '../../lib/bytes.ts';
 import { getOrCreate, indexBy } from '../../lib/collections.ts';
-import { companionsOf, examinationBlock } from '../constraints/guest-block.ts';
+import { companionsOf, examinationBlock, lackingPermissions } from '../constraints/guest-block.ts';
 import { tieBlockEverywhere } from '../constraints/node-ties.ts';
 import { persistentTargetBlock, whyNotATarget } from '../constraints/target-block.ts';
 import { targetProfile } from '../constraints/target-profile.ts';
-import { describeGuestBlock, describeTargetBlock, type GuestBlock, isAboutTarget } from '../model/block.ts';
+import {
+  describeGuestBlock,
+  describeTargetBlock,
+  type GuestBlock,
+  isAboutPermission,
+  isAboutTarget,
+} from '../model/block.ts';
 import {
   type Cluster,
   examined,
@@ -14,6 +20,7 @@ import {
   type UnavailableNode,
 } from '../model/cluster.ts';
 import { byName, byVmid, groupPairs } from '../model/order.ts';
+import { PERMISSIONS } from '../model/permissions.ts';
 import { type BalanceSettings, type Plan, type SkippedGuest, targetsOf } from '../model/plan.ts';
 import { type ClusterIndex, indexCluster } from '../rules/cluster-index.ts';
 import { dependsOnOtherGuests } from '../rules/rule-types.ts';
@@ -144,6 +151,7 @@ export function* explainOneByOne(
       continue;
     }
     const { vmid, type, name, node, tags, ha, template, kubernetesNode } = guest;
+    const skip = skips.get(vmid);
     yield {
       vmid,
       type,
@@ -155,7 +163,7 @@ export function* explainOneByOne(
       ...reasonOf(
         guest,
         targets.get(vmid),
-        skips.get(vmid) ?? skipFromExamination(guest, index),
+        skip ? completeSkip(skip, guest, index) : skipFromExamination(guest, index),
         postponed.has(vmid),
       ),
       ...(!template && examined(guest) === undefined && { unexamined: true }),
@@ -164,6 +172,19 @@ export function* explainOneByOne(
       obstacles: template ? NONE : obstaclesOf(guest),
     };
   }
+}
+
+/**
+ * Adds what a container's configuration says to the plan's reason, which ends at the forbidden restart. If no setting
+ * frees the container, for example because of a bind mount, the restart is not mentioned.
+ */
+function completeSkip(skip: SkippedGuest, guest: Guest, index: ClusterIndex): SkippedGuest {
+  const examination = examined(guest);
+  if (skip.block !== 'ContainerNeedsRestart' || examination === undefined) return skip;
+  const block = examinationBlock(examination, guest, index);
+  if (block === undefined) return skip;
+  const further = describeGuestBlock(block);
+  return { ...skip, reason: isAboutPermission(block.kind) ? `${skip.reason}; ${further}` : further };
 }
 
 /** Returns why a running guest cannot migrate, in case its configuration was read only after planning. */
@@ -197,13 +218,19 @@ function reasonOf(
 const NONE: readonly Obstacle[] = [];
 
 /**
- * Describes why a guest cannot migrate to any node. The text names no volume, so that several guests can
- * share one `Obstacle`.
+ * Describes why no setting lets a guest migrate to any node. The text names no volume, so that several guests
+ * can share one `Obstacle`.
  */
 function describeGlobalBlock({ kind }: GuestBlock): string {
   return kind === 'Passthrough'
     ? 'it uses devices of its own node'
     : 'it has volumes that only its own node has';
+}
+
+/** Names all the settings that a guest lacks, for a node that would otherwise take it. */
+function describeLackingPermissions(guest: Guest, index: ClusterIndex): string {
+  const fields = lackingPermissions(guest, index).map((each) => PERMISSIONS[each].field);
+  return `it may go to this node only with ${fields.join(' and ')}`;
 }
 
 /**
@@ -220,13 +247,15 @@ function obstacleFinder(index: ClusterIndex): (guest: Guest) => readonly Obstacl
     const examination = examined(guest);
     const globalBlock = examination && examinationBlock(examination, guest, index);
     const others = online.map(({ name }) => name).filter((name) => name !== guest.node);
-    if (globalBlock)
+    if (globalBlock && !isAboutPermission(globalBlock.kind))
       return others.length === 0 ? NONE : [{ detail: describeGlobalBlock(globalBlock), nodes: others }];
+    const lacking = globalBlock && describeLackingPermissions(guest, index);
     const companions = companionsOf(guest, index);
     const blocked = online.flatMap((node) => {
-      const block =
-        node.name === guest.node ? undefined : persistentTargetBlock(guest, node, index, companions);
-      return block ? [[describeTargetBlock(block, 'this node'), node.name] as const] : [];
+      if (node.name === guest.node) return [];
+      const block = persistentTargetBlock(guest, node, index, companions);
+      const detail = block ? describeTargetBlock(block, 'this node') : lacking;
+      return detail === undefined ? [] : [[detail, node.name] as const];
     });
     return blocked.length === 0
       ? NONE

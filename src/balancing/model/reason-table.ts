@@ -5,6 +5,7 @@ import type { Guest, UnavailableNode } from './cluster.ts';
 import { describeDueBackup } from './guest-activity.ts';
 import type { GuestVolume, NeededRelease } from './guest-examination.ts';
 import { describeHidingPlaces, type HiddenMemory } from './hidden-memory.ts';
+import { describeLeftoverDisks } from './leftover-disks.ts';
 import { describeLack, type NetworkLack } from './network-defect.ts';
 import { reason, reasonTable } from './reason-row.ts';
 import { describeKeptRoom, type RoomHolders } from './room-facts.ts';
@@ -171,6 +172,9 @@ export const GUEST_REASONS = reasonTable({
     }) => {
       if (longCopy)
         return `copying its ${longCopy.size} of disks would keep it down for ${longCopy.downtime}`;
+      const leftovers = describeLeftoverDisks(volumes);
+      if (leftovers)
+        return `${leftovers}, and local disks migrate only with migration.${isReplicated ? 'replicatedDisks' : 'localDisks'}: true`;
       return isReplicated
         ? 'it has disks on local storage, and may only go to their replicas with migration.replicatedDisks: true'
         : `it has disks on local storage (${abbreviateList(unique(volumes.map(({ storage, volume }) => storage ?? volume)).sort())}), which are only copied with migration.localDisks: true`;
