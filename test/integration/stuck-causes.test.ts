@@ -52,7 +52,7 @@ const CASES: Readonly<Record<string, Case>> = {
   },
   'the exclusion of all guests that would fit': {
     site: siteOf([[20, 4, 4, 4], [22], [22]], {}, { spec: { exclusions: { vmids: [101, 102, 103] } } }),
-    says: /^3 guests cannot leave pve1.*: excluded by VMID\. Change the exclusions/,
+    says: /^4 guests cannot leave pve1.*: excluded by VMID\. Change the exclusions/,
     follow: withSpec({}),
   },
   "HA's positive affinity of all guests of a node": {
@@ -92,7 +92,7 @@ const CASES: Readonly<Record<string, Case>> = {
   },
   'five containers rather than a small locked VM': {
     site: siteOf([[[1, OBSTACLES.locks], 8, 8, 8, 4, 2], [8], [8]], OBSTACLES.containers),
-    says: /^5 guests cannot leave pve1.*set `migration.containers: Restart`/,
+    says: /^6 guests cannot leave pve1.*set `migration.containers: Restart`/,
     follow: withSpec({ migration: { containers: 'Restart' } }),
   },
   'memory rather than CPUs if the busy targets lack memory': {
@@ -114,12 +114,12 @@ const CASES: Readonly<Record<string, Case>> = {
       [[[16, { ...OBSTACLES.devices, ...OBSTACLES['local disks'] }, 1], 2, 2, 2], [2], [2]],
       LOCAL_CONTAINER,
     ),
-    says: /^3 guests cannot leave pve1.*set `migration.containers: Restart`.* and `migration.localDisks: true`/,
+    says: /^4 guests cannot leave pve1.*set `migration.containers: Restart`.* and `migration.localDisks: true`/,
     follow: withSpec({ migration: { containers: 'Restart', localDisks: true } }),
   },
   "four VMs' devices rather than one small container": {
     site: siteOf([[[2, OBSTACLES.containers], 6, 6, 6, 6], [4], [4]], OBSTACLES.devices),
-    says: /^4 guests cannot leave pve1.*Remove the device/,
+    says: /^5 guests cannot leave pve1.*Remove the device/,
     follow: () => siteOf([[[2, OBSTACLES.containers], 6, 6, 6, 6], [4], [4]]),
   },
   'a Pin that closes the only node with room': {
@@ -176,7 +176,7 @@ const CASES: Readonly<Record<string, Case>> = {
       'exclusions.vmids',
       [100],
     ),
-    says: /^3 guests cannot leave pve1.*set `migration.containers: Restart`/,
+    says: /^4 guests cannot leave pve1.*set `migration.containers: Restart`/,
     follow: (site) => withField(site, 'migration.containers', 'Restart'),
   },
   "the memory of a VM's own node if its device keeps it there anyway": {

@@ -39,16 +39,16 @@ describe('the message of a cluster in which nothing moves', () => {
     });
   const dryRun = async (site: Site) => (await runOnSite(site, labs.folder, ['balance', '--dry-run'])).stdout;
 
-  it('names the four guests with local disks, and neither the excluded router nor another mode', async () => {
+  it('blames the local disks, and neither the excluded router nor another mode', async () => {
     const site = routerSite(UNEVEN, OBSTACLES['local disks'], { mode: 'DryRun' });
     const expected =
-      /^4 guests cannot leave pve1, such as vm-10\d \(10\d\): it has disks on local storage\. To let 6 guests move, set `migration.localDisks: true` \(a copy of the disks per move\)\. The imbalance of [\d.]+% exceeds the tolerance of 15.0%\. This is a dry run\.\n?$/;
+      /^5 guests cannot leave pve1, such as vm-10\d \(10\d\): it has disks on local storage\. To let 6 guests move, set `migration.localDisks: true` \(a copy of the disks per move\)\. The imbalance of [\d.]+% exceeds the tolerance of 15.0%\. This is a dry run\.\n?$/;
 
     expect(await dryRun(site)).to.match(expected);
     await evaluated(site, async (world) => {
       expect(readyMessageOf(world)).to.match(expected);
       expect(await outputOf(world, 'plan')).to.match(
-        /4 guests cannot leave.*1 is excluded.*LocalDisk \(101/s,
+        /5 guests cannot leave.*1 is excluded.*LocalDisk \(101/s,
       );
     });
   });
@@ -94,7 +94,7 @@ describe('the message of a cluster in which nothing moves', () => {
   it("names HA's own balancer, and how to turn it off", async () => {
     const site = { ...routerSite(UNEVEN, OBSTACLES["HA's balancer"]), hasHaBalancer: true };
 
-    expect(await dryRun(site)).to.match(/^4 guests cannot leave pve1.* Turn off `ha-auto-rebalance`/);
+    expect(await dryRun(site)).to.match(/^5 guests cannot leave pve1.* Turn off `ha-auto-rebalance`/);
   });
 
   it('prints the command that removes a leftover lock, after which the operator migrates the guest', () =>

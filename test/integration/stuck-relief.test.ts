@@ -61,7 +61,7 @@ const CASES: Readonly<Record<string, readonly [Site, RegExp]>> = {
   ],
   'the containers that cause most of the load': [
     withHaPair(2, [6, 6, 6, 6]),
-    /^4 guests cannot leave pve1.*Restart/,
+    /^6 guests cannot leave pve1.*Restart/,
   ],
   'shared=1 for bind mounts': [
     BONDS['bind mounts'](UNEVEN),
@@ -190,7 +190,7 @@ describe('the first message of a stuck cluster with the default strategy', () =>
       { spec: { strategy: 'Optimize', weights: { cpu: 1, memory: 0 } } },
     );
 
-    expect(await messageOf(site)).to.match(/^22 guests cannot leave pve1.*Restart/);
+    expect(await messageOf(site)).to.match(/^24 guests cannot leave pve1.*Restart/);
   });
 
   it("names the full node's guests, although a modest CPU load could be evened out between the other nodes", async () => {

@@ -78,10 +78,8 @@ function openClosedTargets({ cluster, settings }: StuckPlan, now: number): Candi
 type BoundGuests = ReturnType<typeof findBoundGuests>;
 
 /** Frees the guests that stay only for a reason that may pass, such as a task, a lock, a pause or a cooldown. */
-function liftTransientBlocks(
-  { plan, cluster, settings }: StuckPlan,
-  bound: BoundGuests,
-): CandidateRemedy | undefined {
+function liftTransientBlocks(stuck: StuckPlan, bound: BoundGuests): CandidateRemedy | undefined {
+  const { plan, cluster, settings } = stuck;
   const staying = new Set(plan.skipped.filter(({ block }) => !isAboutTarget(block)).map(({ vmid }) => vmid));
   for (const { vmid } of bound) staying.delete(vmid);
   const waiting = cluster.guests.filter(({ vmid, status }) => status !== 'stopped' && staying.has(vmid));
@@ -93,7 +91,7 @@ function liftTransientBlocks(
       const [obstacle] = groupStaying(
         findStaying(migration, cluster, settings).filter(({ vmid }) => vmids.has(vmid)),
       );
-      return obstacle && { ...explainObstacle(obstacle, { cluster, settings }), freed: obstacle };
+      return obstacle && { ...explainObstacle(obstacle, stuck), freed: obstacle };
     },
   };
 }
@@ -142,7 +140,11 @@ function useKeptRoom({ cluster, settings }: StuckPlan): CandidateRemedy | undefi
 }
 
 /** Returns a candidate for each limit of the policy that either plan has met. */
-function loosenLimits({ plan, settings }: StuckPlan, optimize = plan): readonly CandidateRemedy[] {
+function loosenLimits(stuck: StuckPlan, optimize = stuck.plan): readonly CandidateRemedy[] {
+  const { plan, settings } = stuck;
+  /** Returns the candidate for a limit that keeps guests in place, or undefined if the limit keeps none. */
+  const loosenFor = (staying: StayingGroup | undefined, remedy: string, change: CandidateRemedy['change']) =>
+    staying && { change, explain: () => ({ remedy, cause: describeStaying(staying, stuck) }) };
   const stays = (kind: BlockKind) =>
     [plan, optimize].flatMap(({ skipped }) => groupStaying(skipped.filter(({ block }) => block === kind)))[0];
   const { placement, relieveAbove, maxMigrations } = settings;
@@ -174,15 +176,6 @@ function loosenLimits({ plan, settings }: StuckPlan, optimize = plan): readonly 
     isHeadroomLarge && loosenFor(noRoom, capacityRemedy('raise relieveAbove.memory'), withUsualHeadroom),
     keepsFailoverCapacity && riskFailover,
   ].flatMap((candidate) => candidate || []);
-}
-
-/** Returns the candidate for a limit that keeps guests in place, or undefined if the limit keeps none. */
-function loosenFor(
-  staying: StayingGroup | undefined,
-  remedy: string,
-  change: CandidateRemedy['change'],
-): CandidateRemedy | undefined {
-  return staying && { change, explain: () => ({ remedy, cause: describeStaying(staying) }) };
 }
 
 function capacityRemedy(action: string): string {
@@ -243,7 +236,8 @@ function grantFewerPermissions(
     .map((part) => grantPermissions(stuck, part));
 }
 
-function grantPermissions({ cluster, settings }: StuckPlan, bound: BoundGuests): CandidateRemedy | undefined {
+function grantPermissions(stuck: StuckPlan, bound: BoundGuests): CandidateRemedy | undefined {
+  const { cluster, settings } = stuck;
   const remedy = remedyFor(bound, settings);
   if (remedy === undefined) return undefined;
   const { permissions } = remedy;
@@ -262,7 +256,7 @@ function grantPermissions({ cluster, settings }: StuckPlan, bound: BoundGuests):
         maxBy(Map.groupBy(freed, ({ reason }) => reason).values(), ({ length }) => length) ?? [];
       return (
         typical && {
-          cause: describeStaying([typical, ...freed.filter((guest) => guest !== typical)]),
+          cause: describeStaying([typical, ...freed.filter((guest) => guest !== typical)], stuck),
           remedy: present([
             adviseOnReplication(migration, cluster),
             describeRemedy({ ...remedy, isCertain: remedy.isCertain && isCounted }, termsOf(settings)),

@@ -57,7 +57,7 @@ export function explainDeadEnd(
   const [dominant, ...alsoDominant] = describeDominance(plan, optimize);
   const acceptance = describeAcceptance(stuck, optimize);
   if (dominant && acceptance) return { cause: dominant, remedy: [acceptance, ...alsoDominant].join(' ') };
-  const cause = obstacle ? describeStaying(obstacle) : dominant;
+  const cause = obstacle ? describeStaying(obstacle, stuck) : dominant;
   const advise = (remedy: string) => ({ ...(cause && { cause }), remedy });
   const addition = whatToAdd(stuck, obstacle);
   const [absent] = absentNodes(stuck);

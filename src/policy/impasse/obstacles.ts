@@ -1,5 +1,6 @@
 import { lastingBlock, visibleTaskBlock } from '../../balancing/constraints/guest-block.ts';
 import { memoryShare } from '../../balancing/constraints/headroom.ts';
+import { mobilityOf } from '../../balancing/constraints/mobility.ts';
 import { partitionGuests, skippedGuest } from '../../balancing/constraints/movable-guests.ts';
 import { tiesAgainst } from '../../balancing/constraints/node-ties.ts';
 import { ownTargetBlock } from '../../balancing/constraints/target-block.ts';
@@ -9,6 +10,8 @@ import {
   describeGuestBlock,
   describeTargetBlock,
   type GuestBlock,
+  isAboutCapacity,
+  isAboutTarget,
   traitsOfGuestBlock,
 } from '../../balancing/model/block.ts';
 import { type Cluster, type Guest, type OnlineNode, onlineNodes } from '../../balancing/model/cluster.ts';
@@ -122,20 +125,34 @@ function knownBond(guest: Guest, index: ClusterIndex): GuestBlock | undefined {
   return block && traitsOfGuestBlock(block).group !== 'Unexamined' ? block : undefined;
 }
 
-/** Says in a sentence which guests cannot leave their node, and why. */
-export function describeStaying([first, ...others]: StayingGroup): string {
-  const { reason } = first;
-  if (others.length === 0) return `${guestLabel(first)} cannot leave ${first.node}: ${reason}.`;
-  return `${countOf(others.length + 1, 'guest')} cannot leave ${first.node}, such as ${guestLabel(first)}: ${reason}.`;
+/** Says in a sentence how many guests cannot leave the group's node, and why the group's first guest cannot. */
+export function describeStaying(group: StayingGroup, stuck: StuckPlan): string {
+  const [first] = group;
+  const { node, reason } = first;
+  if (group.length === 1) return `${guestLabel(first)} cannot leave ${node}: ${reason}.`;
+  return `${countOf(countStaying(group, stuck), 'guest')} cannot leave ${node}, such as ${guestLabel(first)}: ${reason}.`;
+}
+
+/**
+ * Counts a group together with the other guests that cannot leave its node, whatever their reason. The plan names a
+ * guest's obstacle on one target only, so `mobilityOf` decides whether every target has one.
+ */
+function countStaying(group: StayingGroup, { plan, cluster, settings }: StuckPlan): number {
+  const index = indexCluster(cluster, settings);
+  const isOnNode = ({ node }: Guest | SkippedGuest) => node === group[0].node;
+  const held = plan.skipped
+    .filter(isOnNode)
+    .filter(({ block }) => (isAboutTarget(block) ? isAboutCapacity(block) : block !== 'Template'));
+  const bound = cluster.guests
+    .filter((guest) => isOnNode(guest) && guest.status === 'running')
+    .filter((guest) => mobilityOf(guest, index, { kind: 'InGeneral' }).nature !== 'Free');
+  return new Set([...group, ...held, ...bound].map(({ vmid }) => vmid)).size;
 }
 
 /** Names an obstacle, and takes its remedy from the table of reasons. */
-export function explainObstacle(
-  obstacle: StayingGroup,
-  scope: Pick<StuckPlan, 'cluster' | 'settings'>,
-): Impasse {
+export function explainObstacle(obstacle: StayingGroup, scope: StuckPlan): Impasse {
   const [{ block, vmid, node }, second] = obstacle;
-  const cause = describeStaying(obstacle);
+  const cause = describeStaying(obstacle, scope);
   const guest = scope.cluster.guests.find((each) => each.vmid === vmid);
   if (block === 'TiedToNode' && guest && guest.homeNode === undefined) {
     const ties = onlineNodes(scope.cluster).flatMap(({ name }) => tiesAgainst(guest, name, scope));

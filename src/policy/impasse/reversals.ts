@@ -138,7 +138,7 @@ function liftRules(stuck: StuckPlan): CandidateRemedy | undefined {
       if (need) return { ...explainObstacle(need, stuck), freed };
       // No user has written the rule on control planes, so it is named even if it keeps little load.
       return {
-        ...explainRule(obstacle, index),
+        ...explainRule(obstacle, stuck),
         freed,
         isSideIssue: obstacle[0].block !== 'JoinsControlPlane',
       };
@@ -168,21 +168,21 @@ function keptByRule(guest: Guest, target: string, index: ClusterIndex): SkippedG
   return block && skippedGuest(guest, block.kind, describeTargetBlock(block, target));
 }
 
-function explainRule(obstacle: StayingGroup, index: ClusterIndex): Impasse {
+function explainRule(obstacle: StayingGroup, stuck: StuckPlan): Impasse {
   const [{ vmid, block }] = obstacle;
-  const cause = describeStaying(obstacle);
+  const cause = describeStaying(obstacle, stuck);
   // Optimize moves such a group as a whole if that helps, so the group is too large.
   if (block === 'MovesWithOthers') return { cause, remedy: 'Take guests out of that HA rule.' };
   const allowed =
     (block === 'PinnedElsewhere' || block === 'HaNodeAffinity') &&
-    absentNodes(index).find((name) => ruleAgainstNode(vmid, name, afterReturnOf(name, index)) === undefined);
+    absentNodes(stuck).find((name) => ruleAgainstNode(vmid, name, afterReturnOf(name, stuck)) === undefined);
   return allowed
     ? { cause, remedy: `Bring ${allowed} back into service, which the rule allows.` }
-    : explainObstacle(obstacle, index);
+    : explainObstacle(obstacle, stuck);
 }
 
 /** Returns the index for the moment when an absent node is back, and has not sent statistics yet. HA prefers online nodes. */
-function afterReturnOf(name: string, { cluster, settings }: ClusterIndex): ClusterIndex {
+function afterReturnOf(name: string, { cluster, settings }: StuckPlan): ClusterIndex {
   const nodes = cluster.nodes.map((node) =>
     node.name === name && node.availability !== 'Online'
       ? { ...node, availability: 'Unknown' as const }

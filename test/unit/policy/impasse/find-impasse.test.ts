@@ -1,0 +1,44 @@
+import { expect } from 'chai';
+import type { Guest } from '../../../../src/balancing/model/cluster.ts';
+import { makePlan } from '../../../../src/balancing/planner.ts';
+import { findImpasse } from '../../../../src/policy/impasse/find-impasse.ts';
+import { examined, volume } from '../../../support/balancing/cluster-model.ts';
+import { ballast, planWith, steadyNodes, vm } from '../../../support/balancing/steady-nodes.ts';
+import { createVirtualClock } from '../../../support/virtual-time/virtual-clock.ts';
+
+const LOCAL = { examination: examined({ volumes: [volume({ storage: 'zfs' })] }) };
+const CONTAINER = { ...LOCAL, type: 'lxc' } as const;
+
+/** Returns the cause and the remedy for a stuck cluster with these guests on pve1. Only pve3 has much room. */
+async function adviceFor(guests: readonly Guest[], spec: object = {}): Promise<string> {
+  const storages = [{ name: 'zfs', shared: false, nodes: ['pve1', 'pve2', 'pve3'] }];
+  const stuck = planWith(steadyNodes([...guests, ballast(200, 70), ballast(300, 20)], { storages }), spec);
+  expect(stuck.plan.result.kind).to.equal('Exhausted');
+  const { cause, remedy } = await findImpasse(stuck, undefined, {
+    clock: createVirtualClock(0),
+    compute: async (cluster, settings) => makePlan(cluster, settings),
+  });
+  return `${cause} ${remedy}`;
+}
+
+describe('the number of guests that cannot leave a node', () => {
+  const twoVms = [vm(100, 25, 0, LOCAL), vm(101, 25, 0, LOCAL)];
+
+  it('includes the containers, although the remedy frees only the VMs', async () => {
+    const advice = await adviceFor([...twoVms, vm(102, 10, 0, CONTAINER), vm(103, 10, 0, CONTAINER)]);
+    expect(advice).to.match(/^4 guests cannot leave pve1.* set `migration.localDisks: true`/);
+  });
+
+  it('includes an excluded and a locked guest', async () => {
+    const advice = await adviceFor([...twoVms, ballast(102, 20), vm(103, 0.01, 0, { lock: 'backup' })]);
+    expect(advice).to.match(/^4 guests cannot leave pve1/);
+  });
+
+  it('leaves out a stopped guest, a template, and a guest that is only too small to help', async () => {
+    const stopped = { ...LOCAL, status: 'stopped' } as const;
+    const others = [vm(102, 1, 0, stopped), vm(103, 1, 0, { ...stopped, template: true }), vm(104, 0.01)];
+    expect(await adviceFor([...twoVms, vm(105, 20, 0, LOCAL), ...others])).to.match(
+      /^3 guests cannot leave pve1/,
+    );
+  });
+});
