@@ -4,7 +4,7 @@ import { examined, type Guest, onlineNodes } from '../model/cluster.ts';
 import { exclusionOf, isDrained, isExcludedNode } from '../model/exclusions.ts';
 import type { GuestExamination, GuestVolume } from '../model/guest-examination.ts';
 import { type HaService, serviceId } from '../model/high-availability.ts';
-import { isWaived } from '../model/impasse.ts';
+import { areWaitsWaived, isWaived } from '../model/impasse.ts';
 import type { MovePermission } from '../model/permissions.ts';
 import type { BalanceSettings } from '../model/plan.ts';
 import { termsOf } from '../model/setting-terms.ts';
@@ -42,6 +42,11 @@ function unlessMomentary(block: GuestBlock | undefined): GuestBlock | undefined 
   return block && traitsOfGuestBlock(block).group !== 'Momentary' ? block : undefined;
 }
 
+/** Also drops a failed examination, because Proxmox refuses to examine a locked VM. */
+function ifOutlastsWaits(block: GuestBlock | undefined): GuestBlock | undefined {
+  return block && traitsOfGuestBlock(block).group !== 'Unexamined' ? unlessMomentary(block) : undefined;
+}
+
 /** Returns why the guest itself may not migrate, ignoring the guests that HA would move along with it. */
 function ownBlock(guest: Guest, index: ClusterIndex): GuestBlock | undefined {
   const { status } = guest;
@@ -55,7 +60,11 @@ function ownBlock(guest: Guest, index: ClusterIndex): GuestBlock | undefined {
   const mayMove = status === 'running' || (status === 'stopped' && isDrained(node.name, settings.placement));
   // A task that holds a lock may have paused the guest itself.
   const mayResume = status === 'paused' && guest.lock === undefined;
-  if ((mayMove || mayResume) && isWaived(guest, settings)) return keptTogether(guest, index);
+  if (mayMove || mayResume) {
+    if (isWaived(guest, settings)) return keptTogether(guest, index);
+    if (areWaitsWaived(guest, settings))
+      return exclusionBlock(guest, index) ?? setUpBlock(guest, index, ifOutlastsWaits);
+  }
   if (!mayMove) return { kind: 'NotRunning', status };
   return exclusionBlock(guest, index) ?? taskBlock(guest) ?? passingBlock(guest) ?? setUpBlock(guest, index);
 }

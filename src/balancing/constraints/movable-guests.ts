@@ -3,7 +3,7 @@ import type { Guest } from '../model/cluster.ts';
 import { isDrained } from '../model/exclusions.ts';
 import { pursues } from '../model/goals.ts';
 import { isStoppedAtRest } from '../model/guest-activity.ts';
-import { isWaived } from '../model/impasse.ts';
+import { areWaitsWaived, isWaived } from '../model/impasse.ts';
 import type { SkippedGuest } from '../model/plan.ts';
 import type { ClusterIndex } from '../rules/cluster-index.ts';
 import { companionsOf, guestBlock } from './guest-block.ts';
@@ -59,8 +59,8 @@ function lastResortBlock(guest: Guest, index: ClusterIndex): GuestBlock | undefi
     .flatMap((each) => each.startCooldownUntil ?? [])
     .sort()
     .at(-1);
-  if ((movedBack ?? hardUntil ?? startedUntil) === undefined || isWaived(guest, index.settings))
-    return undefined;
+  if ((movedBack ?? hardUntil ?? startedUntil) === undefined) return undefined;
+  if (isWaived(guest, index.settings) || areWaitsWaived(guest, index.settings)) return undefined;
   if (guest.homeNode !== undefined || isDrained(guest.node, placement)) return undefined;
   if (movedBack !== undefined) return { kind: 'MovedBack', ...movedBack };
   if (hardUntil !== undefined && !usesLastResort) return { kind: 'HardToMigrate', until: hardUntil };

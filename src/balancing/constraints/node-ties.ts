@@ -4,6 +4,7 @@ import { type Cluster, examined, type Guest } from '../model/cluster.ts';
 import { isDrained } from '../model/exclusions.ts';
 import type { NodeTie } from '../model/guest-examination.ts';
 import { guestLabel } from '../model/guest-name.ts';
+import { areWaitsWaived } from '../model/impasse.ts';
 import { type BalanceSettings, type Plan, type PlannedMigration, targetsOf } from '../model/plan.ts';
 import { ignoreTiesTerm } from '../model/setting-terms.ts';
 import type { ClusterIndex } from '../rules/cluster-index.ts';
@@ -22,7 +23,9 @@ type TieBlock = Extract<GuestBlock, { kind: 'TiedToNode' }>;
  */
 export function tieBlock(guest: Guest, target: string, index: ClusterIndex): TieBlock | undefined {
   const { settings } = index;
-  const ties = tiesAgainst(guest, target, index);
+  const ties = tiesAgainst(guest, target, index).filter(
+    ({ harm }) => harm !== 'Unread' || !areWaitsWaived(guest, settings),
+  );
   const isLimited = guest.onlyTargets?.includes(target) === false;
   const isAstray = guest.homeNode !== undefined && guest.homeNode !== target;
   if (ties.length === 0 && !isLimited && !isAstray) return undefined;

@@ -23,6 +23,8 @@ export interface Impasse {
 export interface Waiver {
   /** The guests whose own state and configuration do not count. The targets' capacity still does. */
   readonly vmids?: ReadonlySet<number>;
+  /** The guests whose tasks, locks, pauses, cooldowns and failed reads do not count. Their configuration still does. */
+  readonly endsWaitsOf?: ReadonlySet<number>;
   /** Whether nodes receive guests although they have just booted, or are closed for a time. */
   readonly opensTargets?: boolean;
   /** Whether Cslb sends guests back to nodes that they have left within a day. */
@@ -36,6 +38,13 @@ export function isWaived(
   { waiver }: { readonly waiver?: Waiver },
 ): boolean {
   return waiver?.vmids?.has(vmid) === true;
+}
+
+export function areWaitsWaived(
+  { vmid }: { readonly vmid: number },
+  { waiver }: { readonly waiver?: Waiver },
+): boolean {
+  return waiver?.endsWaitsOf?.has(vmid) === true;
 }
 
 export type BackupHold = 'Job' | 'Unread';

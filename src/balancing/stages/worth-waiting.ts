@@ -30,6 +30,6 @@ export function planAfterWaits(
   }
   const waiting = cluster.guests.filter(isFreeSoon).map(({ vmid }) => vmid);
   if (waiting.length === 0) return undefined;
-  const vmids = new Set([...(settings.waiver?.vmids ?? []), ...waiting]);
-  return next({ settings: { ...settings, waiver: { ...settings.waiver, vmids } } });
+  const endsWaitsOf = new Set([...(settings.waiver?.endsWaitsOf ?? []), ...waiting]);
+  return next({ settings: { ...settings, waiver: { ...settings.waiver, endsWaitsOf } } });
 }

@@ -1,6 +1,11 @@
 import { BUDGET_SETTINGS, exceeds, withoutBudgets } from '../../balancing/constraints/budget.ts';
+import { guestBlock } from '../../balancing/constraints/guest-block.ts';
 import { measureKeptRoom } from '../../balancing/constraints/kept-room.ts';
-import { TARGET_UPTIME_SECONDS, whyNotATarget } from '../../balancing/constraints/target-block.ts';
+import {
+  ownTargetBlock,
+  TARGET_UPTIME_SECONDS,
+  whyNotATarget,
+} from '../../balancing/constraints/target-block.ts';
 import { findBoundGuests } from '../../balancing/diagnostics/bound-guests.ts';
 import { findReliefs } from '../../balancing/diagnostics/relief.ts';
 import { describeRemedy, remedyFor, withFurtherPermissions } from '../../balancing/diagnostics/remedy.ts';
@@ -15,7 +20,7 @@ import type { BalanceSettings, Plan, PlannedMigration } from '../../balancing/mo
 import { describeKeptRoom } from '../../balancing/model/room-facts.ts';
 import { termsOf } from '../../balancing/model/setting-terms.ts';
 import { TARGET_MEMORY_LIMIT } from '../../balancing/model/thresholds.ts';
-import { indexCluster } from '../../balancing/rules/cluster-index.ts';
+import { type ClusterIndex, indexCluster } from '../../balancing/rules/cluster-index.ts';
 import { indexBy, maxBy, sumBy } from '../../lib/collections.ts';
 import { present } from '../../lib/text/listing.ts';
 import { formatTime } from '../../lib/timestamp.ts';
@@ -85,15 +90,27 @@ function liftTransientBlocks(stuck: StuckPlan, bound: BoundGuests): CandidateRem
   const waiting = cluster.guests.filter(({ vmid, status }) => status !== 'stopped' && staying.has(vmid));
   const vmids = new Set(waiting.map(({ vmid }) => vmid));
   if (vmids.size === 0) return undefined;
+  const change = (each: BalanceSettings) => ({ ...each, waiver: { endsWaitsOf: vmids } });
   return {
-    change: (each) => ({ ...each, waiver: { vmids } }),
+    change,
     explain(migration) {
+      const later = indexCluster(cluster, change(settings));
       const [obstacle] = groupStaying(
-        findStaying(migration, cluster, settings).filter(({ vmid }) => vmids.has(vmid)),
+        findStaying(migration, cluster, settings).filter(
+          ({ vmid }) => vmids.has(vmid) && couldGo(vmid, migration.target, later),
+        ),
       );
       return obstacle && { ...explainObstacle(obstacle, stuck), freed: obstacle };
     },
   };
+}
+
+/** Whether a guest's own state and configuration allow a migration to the target. */
+function couldGo(vmid: number, target: string, index: ClusterIndex): boolean {
+  const guest = index.guest(vmid);
+  const node = index.node(target);
+  if (guest === undefined || node?.availability !== 'Online') return false;
+  return (guestBlock(guest, index) ?? ownTargetBlock(guest, node, index)) === undefined;
 }
 
 /**
@@ -327,8 +344,12 @@ function freeGuests(
       // One small guest that would still fit is not to blame if more guests may move and find no room.
       const isSideIssue = lacksRoom && movableCount > blamedCount;
       if (isAboutPermission(obstacle[0].block)) {
-        const found = permission?.explain(migration);
-        return found && { ...found, isSideIssue };
+        // The permissions' own candidate knows only running guests, and so cannot explain a paused one.
+        const found = permission?.explain(migration) ?? {
+          ...explainObstacle(obstacle, stuck),
+          freed: obstacle,
+        };
+        return { ...found, isSideIssue };
       }
       const impasse = withFurtherPermissions(explainObstacle(obstacle, stuck), migration.vmid, stuck);
       return { ...impasse, freed: obstacle, effort: 'Guests', isSideIssue };

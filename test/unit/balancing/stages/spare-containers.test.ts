@@ -41,6 +41,11 @@ describe('Cslb with containers: Restart', () => {
     });
   }
 
+  it('does not wait for a VM in cooldown that is replicated only to a node without room', () => {
+    const cooling = vm(103, 15, 1, { ...WAITS['its cooldown'], replicationTargets: ['pve2'] });
+    expect(movesOf([...mixed.with(3, cooling), ballast(201, 38)])).to.deep.equal(['102 pve3']);
+  });
+
   it('does not wait for a VM with a leftover lock, or one that keeps failing', () => {
     expect(movesOf(mixed.with(3, vm(103, 15, 1, { lock: 'backup' })))).to.deep.equal(['102 pve3']);
     const recentFailures = { guests: new Map([[103, { count: 2, untilMs: 1 }]]), targets: new Map() };

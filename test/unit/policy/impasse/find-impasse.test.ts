@@ -42,3 +42,26 @@ describe('the number of guests that cannot leave a node', () => {
     );
   });
 });
+
+describe('the remedy for a node with guests that wait', () => {
+  const spec = { migration: { replicatedDisks: true } };
+  const containers = [vm(110, 22, 0, CONTAINER), vm(111, 22, 0, CONTAINER)];
+  const cooling = (vmid: number, gib: number, replica: string) =>
+    vm(vmid, gib, 0, { ...LOCAL, cooldownUntil: '2026-01-05T12:00:00Z', replicationTargets: [replica] });
+
+  it("is the containers' settings if the VM in cooldown has no replica on the node with room", async () => {
+    expect(await adviceFor([cooling(100, 26, 'pve2'), ...containers], spec)).to.include(
+      '`migration.containers: Restart`',
+    );
+  });
+
+  it('is to wait for the VM that has a replica there, although more VMs in cooldown have none', async () => {
+    const vms = [cooling(100, 1, 'pve2'), cooling(101, 1, 'pve2'), cooling(102, 26, 'pve3')];
+    expect(await adviceFor([...vms, ...containers], spec)).to.match(/^vm-102 .*in cooldown until .* Wait/);
+  });
+
+  it('is the setting for local disks if paused VMs would still need it once resumed', async () => {
+    const paused = [100, 101].map((vmid) => vm(vmid, 20, 0, { ...LOCAL, status: 'paused' }));
+    expect(await adviceFor([...paused, ballast(102, 70)])).to.include('Set `migration.localDisks`');
+  });
+});
