@@ -11,13 +11,15 @@ import { mayFill, unsharedRules } from './unshared-placement.ts';
 
 /**
  * Returns the exclusions of `other` that `own` lacks, such as `vmids: 100`. It compares only the specs. A dry run and
- * a suspended policy move nothing, so they lack none.
+ * a suspended policy move nothing, so they lack none. A policy does not lack the exclusion of a node that it drains,
+ * because that exclusion would stop the drain.
  */
 export function unsharedEntries(own: BalancePolicySpec, other: BalancePolicySpec): readonly string[] {
   if (movesNothing(own)) return [];
   const entries = EXCLUSION_LISTS.flatMap(([list, { matches }]) =>
     (other.exclusions[list] ?? [])
       .filter((entry) => !matches(own.exclusions[list] ?? [], entry, { caseSensitiveTags: false }))
+      .filter((entry) => list !== 'nodes' || mayFill(own, String(entry)))
       .map((entry) => `${list}: ${entry}`),
   );
   const lacksProxlbTags = other.placement.proxlbTags && !own.placement.proxlbTags;
@@ -54,9 +56,9 @@ export function unprotectedIn(
 ): UnsharedProtection {
   const inSpec = unsharedInSpec(own, other);
   if (!lacksProtection(inSpec)) return inSpec;
-  const usesNode = (name: string) => !isExcludedNode(name, own.exclusions);
   function mayMove(guest: Guest): boolean {
-    if (guest.template || !usesNode(guest.node) || exclusionOf(guest, own, cluster)) return false;
+    if (guest.template || isExcludedNode(guest.node, own.exclusions) || exclusionOf(guest, own, cluster))
+      return false;
     if (guest.status === 'stopped') return isDrained(guest.node, own.placement);
     return guest.type === 'qemu' || own.migration.containers !== 'Never';
   }
@@ -73,7 +75,7 @@ export function unprotectedIn(
   return {
     excluded: [
       ...nodes
-        .filter((name) => isExcludedNode(name, other.exclusions) && usesNode(name))
+        .filter((name) => isExcludedNode(name, other.exclusions) && mayFill(own, name))
         .map((name) => `node ${name}`),
       ...movable
         .filter((guest) => policyExclusionOf(guest, other, cluster))

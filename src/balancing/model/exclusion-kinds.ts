@@ -1,10 +1,19 @@
 import { unique } from '../../lib/collections.ts';
 import { matchesAnyGlob } from '../../lib/text/glob.ts';
-import type { Cluster, Guest, UnreadableGuest } from './cluster.ts';
+import type { Cluster, GuestType } from './cluster.ts';
 import { matchesAnyName, matchesAnyTag, type TagStyle } from './name-matching.ts';
 
 /** An entry of an exclusion list, or a value that entries are compared with. */
 export type ExclusionEntry = string | number;
+
+/** What exclusions match a guest by. An unreadable guest, and a guest in a report, lack some of it. */
+export interface ExcludableGuest {
+  readonly vmid: number;
+  readonly type?: GuestType;
+  readonly name?: string | undefined;
+  readonly tags?: readonly string[] | undefined;
+  readonly pool?: string | undefined;
+}
 
 /** How one list of `spec.exclusions` works. */
 export interface ExclusionKind<Entry extends ExclusionEntry = ExclusionEntry> {
@@ -13,7 +22,7 @@ export interface ExclusionKind<Entry extends ExclusionEntry = ExclusionEntry> {
   matches(entries: readonly Entry[], value: Entry, style: TagStyle): boolean;
   /** Absent if the list excludes nodes. */
   readonly ofGuest?: {
-    valuesOf(guest: Guest | UnreadableGuest): readonly Entry[];
+    valuesOf(guest: ExcludableGuest): readonly Entry[];
     /** Completes "it is excluded by". */
     describe(value: Entry): string;
   };
@@ -42,7 +51,7 @@ const EXCLUSION_KINDS = {
   },
   types: {
     ofGuest: {
-      valuesOf: (guest) => ('type' in guest ? [guest.type] : []),
+      valuesOf: ({ type }) => (type === undefined ? [] : [type]),
       describe: () => 'type',
     },
     lacksValuesIn: ({ unreadable }) => unreadable.length > 0,

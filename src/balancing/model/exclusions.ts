@@ -1,6 +1,6 @@
 import { matchesAnyGlob } from '../../lib/text/glob.ts';
 import type { Guest } from './cluster.ts';
-import { EXCLUSION_LISTS } from './exclusion-kinds.ts';
+import { EXCLUSION_LISTS, type ExcludableGuest } from './exclusion-kinds.ts';
 import { matchesAnyName, matchesAnyTag, type TagStyle } from './name-matching.ts';
 import type { OptOut, Placement } from './placement.ts';
 import type { Exclusions, PlacementSettings } from './plan.ts';
@@ -74,7 +74,7 @@ interface ExcludingSettings {
 
 /** Like `exclusionOf`, without the tags and opt-outs that count under every policy. */
 export function policyExclusionOf(
-  guest: Guest,
+  guest: ExcludableGuest,
   { exclusions, placement }: ExcludingSettings,
   style: TagStyle,
 ): string | undefined {
@@ -84,6 +84,6 @@ export function policyExclusionOf(
     const value = ofGuest.valuesOf(guest).find((each) => matches(entries, each, style));
     if (value !== undefined) return ofGuest.describe(value);
   }
-  const proxlbTag = placement.proxlbTags && guest.tags.find((tag) => tag.startsWith(PROXLB_IGNORE_PREFIX));
+  const proxlbTag = placement.proxlbTags && guest.tags?.find((tag) => tag.startsWith(PROXLB_IGNORE_PREFIX));
   return proxlbTag ? `its tag ${proxlbTag}` : undefined;
 }

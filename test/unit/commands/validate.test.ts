@@ -41,6 +41,16 @@ describe('cslb validate', () => {
     });
   });
 
+  it('does not warn if one policy drains a node and the other excludes it', async () => {
+    const policies = Object.entries({
+      night: { strategy: 'Optimize', placement: { drainNodes: ['pve3'] } },
+      day: { exclusions: { nodes: ['pve3'] } },
+    }).map(([name, spec]) =>
+      stringify({ ...parse(policyManifest({ mode: 'Automatic', ...spec })), metadata: { name } }),
+    );
+    expect(await run(['-'], policies.join('---\n'))).to.include({ code: 0, stderr: '' });
+  });
+
   const ruled = (changes: object = {}, placement: object = {}) => ({
     placement: {
       rules: [{ name: 'dns', type: 'AntiAffinity', guests: { vmids: [100, 101] }, ...changes }],

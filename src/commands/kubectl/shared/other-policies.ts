@@ -1,4 +1,5 @@
 import { specInForce } from '../../../api/suspension.ts';
+import { isDrained, policyExclusionOf } from '../../../balancing/model/exclusions.ts';
 import { objectKey } from '../../../kubernetes/client/kubernetes-object.ts';
 import { describeUnshared, unsharedEntries } from '../../../policy/unshared-exclusions.ts';
 import type { ExplainedGuests } from '../../../presentation/guest-reasons.ts';
@@ -34,10 +35,17 @@ export function describeDisagreements(
   subject: StoredPolicy,
   all: GuestsByPolicy,
 ): readonly string[] {
-  const reasonOf = (policy: StoredPolicy) =>
-    all.get(policy)?.guests.find((guest) => guest.vmid === vmid)?.reason ?? '';
+  const guestIn = (policy: StoredPolicy) => all.get(policy)?.guests.find((guest) => guest.vmid === vmid);
+  const reasonOf = (policy: StoredPolicy) => guestIn(policy)?.reason ?? '';
+  /** Whether `excluding` only keeps away from a node that `moving` drains, which is what the guides recommend. */
+  function onlyAvoidsDrain(moving: StoredPolicy, excluding: StoredPolicy): boolean {
+    const guest = guestIn(excluding);
+    if (guest?.reason !== 'NodeExcluded' || !isDrained(guest.node, moving.spec.placement)) return false;
+    return policyExclusionOf(guest, excluding.spec, { caseSensitiveTags: false }) === undefined;
+  }
   function describe(moving: StoredPolicy, excluding: StoredPolicy): readonly string[] {
     if (!EXCLUDED.includes(reasonOf(excluding)) || KEPT.includes(reasonOf(moving))) return [];
+    if (onlyAvoidsDrain(moving, excluding)) return [];
     if (unsharedEntries(specInForce(moving), excluding.spec).length === 0) return [];
     return [
       describeUnshared(moving.metadata.name, [

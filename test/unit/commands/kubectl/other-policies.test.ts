@@ -32,6 +32,17 @@ describe('kubectl cslb why, for a guest that one of two policies excludes,', () 
       expect(await why(...args)).to.include("'night' may move what 'day' excludes (guest 100)");
   });
 
+  it('warns about a guest of a drained node only if the guest itself is excluded too', async () => {
+    put('night', { strategy: 'Optimize', placement: { drainNodes: ['pve1'] } }, 'NoRoom');
+    put('day', { exclusions: { nodes: ['pve1'], vmids: [101] } }, 'NodeExcluded');
+    expect(await why())
+      .to.include('stays on pve1')
+      .and.not.include('may move what');
+
+    put('day', { exclusions: { nodes: ['pve1'], vmids: [100] } }, 'NodeExcluded');
+    expect(await why()).to.include('may move what');
+  });
+
   for (const [situation, spec, reason] of [
     ['excludes the guest by name', { exclusions: { names: ['router'] } }, 'Excluded'],
     ['is a dry run', { mode: 'DryRun' }, 'NotNeeded'],

@@ -100,3 +100,20 @@ describe("a policy that lacks another policy's placement", () => {
       expect(warningsOf(world)).to.deep.equal([]);
     });
 });
+
+describe('a policy that drains a node which another policy excludes', () => {
+  async function warningsWith(exclusions: object) {
+    const world = worldWith({ exclusions }, { strategy: 'Optimize', placement: { drainNodes: ['pve1'] } });
+    await untilMigrations(world, 1);
+    return warningsOf(world).map(({ message }) => message);
+  }
+
+  it('gets no Warning', async () => {
+    expect(await warningsWith({ nodes: ['pve1'] })).to.deep.equal([]);
+  });
+
+  it('still gets a Warning for a further node, and for an excluded guest of the drained node', async () => {
+    const [message] = await warningsWith({ nodes: ['pve1', 'pve2'], vmids: [900] });
+    expect(message).to.include('excludes (node pve2, guest 900)');
+  });
+});
