@@ -65,7 +65,7 @@ export const place: Command = {
     ],
     body: [
       'Finds the best node for a new guest, or for each of several, and explains why not the others; ' +
-        'nothing is created. The strategy Optimize would leave the guest there.',
+        'nothing is created. It warns if the strategy Optimize might move the guest later.',
       ...describeClusterOptions(OPTIONS),
       'Exit code: 0 done, 2 invalid input, 3 when the best node would exceed the threshold relieveAbove with the ' +
         'guest or has capacity only after migrations, or when the guest uses up the capacity for ' +

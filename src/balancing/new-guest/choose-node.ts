@@ -50,11 +50,11 @@ export interface RejectedNode extends ConsideredNode {
 }
 
 /**
- * Chooses a node by the priorities of the Optimize strategy: required rules, then balance, then preferred
- * rules. Among equally good nodes, the one with the lowest resulting utilisation wins. A node is avoided if
- * Optimize would migrate the new guest away from it.
+ * Chooses a node by required rules, and then by whether the guest fits below `relieveAbove` now. The other priorities
+ * are those of the Optimize strategy, with the stopped guests running: balance, then preferred rules. Among equally
+ * good nodes, the one with the lowest resulting utilisation wins.
  *
- * @param shouldStop Polled during the search. Once it returns true, the best node so far is chosen.
+ * @param shouldStop Ends the trial plan that finds out whether the guest `stays`. It does not affect the choice.
  */
 export function chooseNode(
   { cluster, guest }: ExpectedGuest,
@@ -64,26 +64,19 @@ export function chooseNode(
   const settings: BalanceSettings = { ...given, strategy: 'Optimize' };
   const expected = { cluster: accountMemory(sortCluster(cluster), settings), guest };
   const { free, blocked } = partitionNodes(expected, settings);
-  const later = withStoppedRunning(expected);
-  const ranked = rank(later, free, settings);
-  const staying = ranked.find(({ node }) => !shouldStop() && wouldStay(expected, node, settings, shouldStop));
-  const best = staying ?? ranked[0];
+  const [best, ...worse] = rank(expected, free, settings);
   if (best === undefined) {
     return { best: undefined, stays: false, overfilled: [], crowded: undefined, others: blocked };
   }
-  const others = ranked
-    .filter((each) => each !== best)
-    .map((each) => ({
-      ...loadWith(expected, each.node),
-      whyNot: `possible, but ${whyWorse(each, best, expected, settings)}`,
-    }));
+  const others = worse.map((each) => ({
+    ...loadWith(expected, each.node),
+    whyNot: `possible, but ${whyWorse(each, best, expected, settings)}`,
+  }));
   const load = loadWith(expected, best.node);
   const overfilled = overfilledBy(load, settings);
-  const crowded = later.cluster.nodes
-    .filter(({ name }) => name === best.node.name)
-    .map((node) => loadWith(later, node))
-    .find((each) => overfilledBy(each, settings).length > overfilled.length);
-  return { best: load, stays: staying !== undefined, overfilled, crowded, others: [...others, ...blocked] };
+  const crowded = crowdedLoad(expected, best.node, settings);
+  const stays = !shouldStop() && wouldStay(expected, best.node, settings, shouldStop);
+  return { best: load, stays, overfilled, crowded, others: [...others, ...blocked] };
 }
 
 /**
@@ -108,14 +101,35 @@ export function chooseNodes(
   return choices;
 }
 
-function overfilledBy(
+/** Returns by which fraction a node exceeds `relieveAbove`, or 0. A threshold of 100% is switched off. */
+function overfillOf(
   { cpuUsedShare = 0, memoryUsedShare = 0 }: ConsideredNode,
   { relieveAbove }: BalanceSettings,
-): readonly Resource[] {
-  const used = { memory: memoryUsedShare, cpu: cpuUsedShare };
-  return (['memory', 'cpu'] as const).filter(
-    (name) => relieveAbove[name] < 1 && used[name] > relieveAbove[name] + EPSILON,
-  );
+): Readonly<Record<Resource, number>> {
+  const beyond = (used: number, threshold: number) =>
+    threshold < 1 && used > threshold + EPSILON ? used - threshold : 0;
+  return {
+    memory: beyond(memoryUsedShare, relieveAbove.memory),
+    cpu: beyond(cpuUsedShare, relieveAbove.cpu),
+  };
+}
+
+function overfilledBy(load: ConsideredNode, settings: BalanceSettings): readonly Resource[] {
+  const overfill = overfillOf(load, settings);
+  return (['memory', 'cpu'] as const).filter((resource) => overfill[resource] > 0);
+}
+
+/** Returns a node's load with the guest and its stopped guests, if those take a further resource above `relieveAbove`. */
+function crowdedLoad(
+  expected: ExpectedGuest,
+  node: OnlineNode,
+  settings: BalanceSettings,
+): ConsideredNode | undefined {
+  const overfilled = overfilledBy(loadWith(expected, node), settings);
+  return withStoppedRunning(expected)
+    .cluster.nodes.filter(({ name }) => name === node.name)
+    .map((later) => loadWith(expected, later))
+    .find((load) => overfilledBy(load, settings).length > overfilled.length);
 }
 
 function wouldStay(
@@ -153,7 +167,9 @@ function withoutCapacity(node: ClusterNode): TargetBlock | undefined {
 
 interface RankedNode {
   readonly node: OnlineNode;
-  /** Optimize's score for the whole cluster if the guest is placed on this node. */
+  /** How far the node exceeds `relieveAbove` with the guest but without its stopped guests, as a fraction. */
+  readonly overfill: Readonly<Record<Resource, number>>;
+  /** Optimize's score for the whole cluster if the guest is placed on this node, and the stopped guests run. */
   readonly score: Score;
   /** The part of `score.overcommitted` that each setting accounts for. */
   readonly excesses: ReadonlyMap<BudgetSetting, number>;
@@ -169,7 +185,7 @@ function rank(
 ): readonly RankedNode[] {
   const [first] = free;
   if (first === undefined) return [];
-  const cluster = withGuestOn(expected, first.name);
+  const cluster = withGuestOn(withStoppedRunning(expected), first.name);
   const index = indexCluster(cluster, settings);
   const guest = { ...expected.guest, node: first.name };
   const movable = partitionGuests(index).movable.filter(({ vmid }) => vmid !== guest.vmid);
@@ -183,7 +199,8 @@ function rank(
       const position = problem.nodes.findIndex(({ name }) => name === node.name);
       moveUnit(assignment, unit, position);
       const fullness = Math.max(...utilizationOf(assignment, position));
-      return { node, score: scoreOf(assignment), excesses: excessesOf(assignment), fullness };
+      const overfill = overfillOf(loadWith(expected, node), settings);
+      return { node, overfill, score: scoreOf(assignment), excesses: excessesOf(assignment), fullness };
     })
     .sort(compareRanked);
 }
@@ -194,7 +211,14 @@ function excessesOf({ problem, room }: Assignment): RankedNode['excesses'] {
   return new Map(BUDGET_SETTINGS.map((each) => [each, overcommittedOf({ problem, room: roomOf(each) })]));
 }
 
+/** Memory counts first, because a lack of CPU only slows guests down. */
+function compareOverfill({ overfill: left }: RankedNode, { overfill: right }: RankedNode): number {
+  return left.memory - right.memory || left.cpu - right.cpu;
+}
+
 function compareRanked(left: RankedNode, right: RankedNode): number {
+  const order = left.score.unmet - right.score.unmet || compareOverfill(left, right);
+  if (order !== 0) return order;
   if (isBetterIgnoringCost(left.score, right.score)) return -1;
   if (isBetterIgnoringCost(right.score, left.score)) return 1;
   return left.fullness - right.fullness || compareNames(left.node.name, right.node.name);
@@ -212,13 +236,16 @@ function whyWorse(
   settings: BalanceSettings,
 ): string {
   const { node, score } = ranked;
-  if (compareRanked(ranked, best) < 0) return 'Optimize would soon migrate the guest away';
   if (score.unmet > best.score.unmet) {
     const index = indexCluster(withGuestOn(expected, best.node.name), settings);
     const block = placementTargetBlock({ ...expected.guest, node: best.node.name }, node.name, index);
     return block ? describeTargetBlock(block, node.name) : 'more guests would break required rules';
   }
-  if (score.overfull > best.score.overfull) return 'a node would be too full (see relieveAbove)';
+  if (compareOverfill(ranked, best) > 0) return 'a node would be too full (see relieveAbove)';
+  if (score.overfull > best.score.overfull) {
+    const when = crowdedLoad(expected, node, settings) ? ' once its stopped guests run' : '';
+    return `a node would be too full${when} (see relieveAbove)`;
+  }
   const exceeded = maxBy(ranked.excesses, ([setting, excess]) => excess - (best.excesses.get(setting) ?? 0));
   if (exceeded && score.overcommitted > best.score.overcommitted) return exceeded[0].whyNotChosen;
   const isLessEven = score.intolerable > best.score.intolerable;

@@ -101,7 +101,8 @@ a       2  16.2%   85.1%
 b       2  16.2%   85.1%
 
 OTHERS    CPU  MEMORY  WHY NOT
-c       10.6%   52.1%  possible, but a node would be too full (see relieveAbove)
+c       10.6%   52.1%  possible, but a node would be too full once its stopped
+                       guests run (see relieveAbove)
 
 This uses up the failover capacity: if a is lost afterwards, no place is found
 for some guests.

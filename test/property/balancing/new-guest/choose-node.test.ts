@@ -60,17 +60,13 @@ describe('whatever the cluster, the node chosen for a new guest', () => {
     ['likely clusters', plannerCase],
     ['strange clusters', unconstrainedCase],
   ] as const) {
-    it(`is one where Optimize leaves the guest, if there is any, on ${kind} @sampled`, () => {
+    it(`comes with a warning exactly if Optimize would move the guest, on ${kind} @sampled`, () => {
       fc.assert(
         fc.property(cases, wish, (one, wanted) => {
           const guest = expected(one, wanted);
-          const { best, stays, others } = chooseNode(guest, one.settings);
+          const { best, stays } = chooseNode(guest, one.settings);
           if (best === undefined) return;
           expect(isMigrated(guest, best.name, one), best.name).to.equal(!stays);
-          if (stays) return;
-          for (const { name, whyNot } of others) {
-            if (whyNot.startsWith('possible')) expect(isMigrated(guest, name, one), name).to.equal(true);
-          }
         }),
         sampledRuns(12),
       );
@@ -94,7 +90,7 @@ describe('whatever the cluster, the node chosen for a new guest', () => {
     });
   }
 
-  it('is practically always such a node on a balanced cluster @search', () => {
+  it('is practically always one where Optimize leaves the guest, on a balanced cluster @search', () => {
     let [staying, moved] = [0, 0];
     fc.assert(
       fc.property(plannerCase, wish, (one, wanted) => {

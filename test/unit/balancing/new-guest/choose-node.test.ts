@@ -3,6 +3,7 @@ import type { Cluster } from '../../../../src/balancing/model/cluster.ts';
 import type { BalanceSettings } from '../../../../src/balancing/model/plan.ts';
 import { chooseNode, chooseNodes, type NodeChoice } from '../../../../src/balancing/new-guest/choose-node.ts';
 import { type GuestRequest, modelNewGuest } from '../../../../src/balancing/new-guest/new-guest.ts';
+import { balanceSettings } from '../../../../src/policy/settings.ts';
 import {
   absentNode,
   examined,
@@ -14,7 +15,9 @@ import {
 } from '../../../support/balancing/cluster-model.ts';
 import { loaded, vm } from '../../../support/balancing/loaded-cluster.ts';
 import { optimize, rule } from '../../../support/balancing/placement-settings.ts';
+import { policySpec } from '../../../support/policies/policy-spec.ts';
 
+const DEFAULTS = balanceSettings(policySpec({}));
 const THREE = ['pve1', 'pve2', 'pve3'];
 const NOTHING: GuestRequest = {
   memoryBytes: undefined,
@@ -64,6 +67,35 @@ describe('the node for a new guest', () => {
       { name: 'pve3', cpuUsedShare: 2 / 32, memoryUsedShare: 0.32, whyNot: 'possible, but fuller' },
       { name: 'pve1', cpuUsedShare: 2 / 32, memoryUsedShare: 0.48, whyNot: 'possible, but fuller' },
     ]);
+  });
+
+  it('is the emptiest node of an uneven cluster, although Optimize would move the guest away from it', () => {
+    const sizes = { pve1: [40, 36], pve2: [16, 8], pve3: [17, 34, 10] };
+    const guests = Object.entries(sizes).flatMap(([name, own], at) =>
+      own.map((size, position) => vm(100 * (at + 1) + position, name, size)),
+    );
+    const choice = choose(loaded(THREE, guests), { memoryBytes: gib(12) }, DEFAULTS);
+
+    expect(choice.best?.name).to.equal('pve2');
+    expect(choice).to.deep.include({ stays: false, overfilled: [] });
+  });
+
+  const stopped = vm(202, 'pve2', 0, 0, { status: 'stopped', memoryMaxBytes: gib(50) });
+  const withStoppedVm = (pve1Gib: number) =>
+    loaded(['pve1', 'pve2'], [vm(101, 'pve1', pve1Gib), vm(201, 'pve2', 50), stopped]);
+
+  it('is the only node with room, with a warning that its stopped VM would no longer fit', () => {
+    const { best, overfilled, crowded } = choose(withStoppedVm(87), { tags: ['pve-cslb-stay'] }, DEFAULTS);
+
+    expect(best?.name).to.equal('pve2');
+    expect(overfilled).to.deep.equal([]);
+    expect(crowded).to.include({ name: 'pve2', memoryUsedShare: 1.08 });
+  });
+
+  it('is a fuller node with room if the emptier node needs its room for a stopped VM', () => {
+    expect(reasons(choose(withStoppedVm(70), {}, DEFAULTS))).to.deep.equal({
+      pve2: 'possible, but a node would be too full once its stopped guests run (see relieveAbove)',
+    });
   });
 
   it('keeps loads even, whatever strategy the policy has', () => {
