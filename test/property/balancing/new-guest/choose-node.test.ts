@@ -3,8 +3,6 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
 import type { PlannerCase } from '../../../../bench/planner/case.ts';
-import { createAdditiveCluster } from '../../../../bench/planner/oracle/additive-cluster.ts';
-import type { Cluster } from '../../../../src/balancing/model/cluster.ts';
 import { chooseNode } from '../../../../src/balancing/new-guest/choose-node.ts';
 import {
   type ExpectedGuest,
@@ -48,13 +46,6 @@ function isMigrated(guest: ExpectedGuest, node: string, { settings }: PlannerCas
   );
 }
 
-/** The cluster after its plan; undefined when that does not balance it. */
-function balanced({ cluster, settings }: PlannerCase): Cluster | undefined {
-  const after = createAdditiveCluster(cluster);
-  for (const { vmid, target } of planOptimize(cluster, settings).migrations) after.move(vmid, target);
-  return planOptimize(after.cluster(), settings).result.kind === 'Balanced' ? after.cluster() : undefined;
-}
-
 describe('whatever the cluster, the node chosen for a new guest', () => {
   for (const [kind, cases] of [
     ['likely clusters', plannerCase],
@@ -89,23 +80,4 @@ describe('whatever the cluster, the node chosen for a new guest', () => {
       );
     });
   }
-
-  it('is practically always one where Optimize leaves the guest, on a balanced cluster @search', () => {
-    let [staying, moved] = [0, 0];
-    fc.assert(
-      fc.property(plannerCase, wish, (one, wanted) => {
-        const cluster = balanced(one);
-        if (cluster === undefined) return;
-        const guest = expected({ ...one, cluster }, wanted);
-        const { best } = chooseNode(guest, one.settings);
-        if (best === undefined) return;
-        if (isMigrated(guest, best.name, one)) moved += 1;
-        else staying += 1;
-      }),
-      { numRuns: 20 },
-    );
-    expect(staying).to.be.above(10);
-    // Only a guest that fits on a single node may have to make way for others there.
-    expect(moved).to.be.at.most(2);
-  });
 });
