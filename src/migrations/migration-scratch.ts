@@ -72,6 +72,8 @@ export interface Run {
   readonly exchangeDeadlines?: ReadonlyMap<PlannedMigration, number>;
   /** The migrations that overfill their target halfway through an exchange, each with the most bytes that it may use. */
   readonly halfwayLimits?: ReadonlyMap<PlannedMigration, number>;
+  /** The migrations of a maintenance, each with the most bytes that its target may use once the guest has arrived. */
+  readonly memoryLimits?: ReadonlyMap<PlannedMigration, number>;
   /** Whether the run waits out a burst on a target, because a new plan would need another approval or window. */
   readonly awaitsBursts?: boolean;
   /** Since when a busy target has held up the run, in monotonic time. */

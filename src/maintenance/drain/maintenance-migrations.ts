@@ -40,6 +40,7 @@ import {
   withOwnSettings,
   withTermsOf,
 } from './inherited-settings.ts';
+import { MEMORY_WAVER, memoryLimits, presentExcess } from './memory-limits.ts';
 
 /** Plans and starts the migrations that drain a node and return its guests after the reboot. */
 
@@ -133,13 +134,26 @@ export async function planFor(
   inventory: Inventory,
 ): Promise<LivePlan> {
   const cluster = withDefects(inventory.cluster, context.record.status.nodes);
-  const first = await planWithHistory(context, settings, { ...inventory, cluster });
+  const first = await planWithinMemory(context, settings, { ...inventory, cluster });
   const repeated = repeatedTargets(first.plan, context.migrations.record.status);
   if (repeated.length === 0) return first;
   const reason = 'has failed to receive a guest';
   const closed = closeNodes(cluster, 'RepeatedFailure', ({ name }) => repeated.includes(name) && reason);
-  const second = await planWithHistory(context, settings, { ...inventory, cluster: closed });
+  const second = await planWithinMemory(context, settings, { ...inventory, cluster: closed });
   return movesAsMany(second.plan, first.plan) ? second : first;
+}
+
+/** Plans again from the present loads if the averages hide that a target has filled up. */
+async function planWithinMemory(
+  context: MaintenanceContext,
+  settings: PlanSettings,
+  inventory: Inventory,
+): Promise<LivePlan> {
+  const averaged = await planWithHistory(context, settings, inventory);
+  const excess = presentExcess(averaged);
+  if (excess === 0) return averaged;
+  const current = await planWithHistory(context, { ...settings, loadWindowMs: 0 }, inventory);
+  return excess > MEMORY_WAVER || movesAsMany(current.plan, averaged.plan) ? current : averaged;
 }
 
 async function planWithHistory(
@@ -162,8 +176,9 @@ async function planWithHistory(
 export async function startMigrations(
   context: MaintenanceContext,
   inventory: Inventory,
-  { plan, settings }: LivePlan,
+  live: LivePlan,
 ): Promise<boolean> {
+  const { plan, settings } = live;
   const { migrations, record, clock, announce } = context;
   const { scratch } = migrations;
   if ((await statisticsDelayMs(migrations, inventory.proxmoxTime)) > 0) return false;
@@ -181,6 +196,7 @@ export async function startMigrations(
     planId: planId(uid, generation, time, plan.migrations),
     planned: plan.migrations,
     settings,
+    memoryLimits: memoryLimits(live),
     specDigest: settingsDigest(context),
   });
   await continueRun(migrations, inventory);

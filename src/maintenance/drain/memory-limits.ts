@@ -1,0 +1,72 @@
+import { memoryChanges } from '../../balancing/load/load.ts';
+import { accountMemory } from '../../balancing/load/memory-account.ts';
+import type { PlannedMigration } from '../../balancing/model/plan.ts';
+import { indexCluster } from '../../balancing/rules/cluster-index.ts';
+import { addTo } from '../../lib/collections.ts';
+import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
+import { movedGuests } from '../../migrations/record/companions.ts';
+
+/**
+ * Says how full a maintenance's plan may make its targets (docs/development/decisions/drain-memory.md). This module
+ * does no I/O.
+ */
+
+/** By how much a node's memory use may waver without invalidating a plan, as a fraction of the node's memory. */
+export const MEMORY_WAVER = 0.02;
+
+/** A migration with its target's memory. The shares are fractions of the target's memory. */
+interface Arrival {
+  readonly migration: PlannedMigration;
+  readonly totalBytes: number;
+  /** The target's use right after this migration. */
+  readonly share: number;
+  /** The target's use after the whole plan. */
+  readonly finalShare: number;
+  /** Whether the whole plan leaves the target fuller than it is now. */
+  readonly fillsTarget: boolean;
+}
+
+/** Returns the most bytes that each migration's target may use with its guest. `overfill: Allow` sets no limits. */
+export function memoryLimits(live: LivePlan): ReadonlyMap<PlannedMigration, number> {
+  const threshold = live.settings.relieveAbove.memory;
+  return new Map(
+    limitedArrivals(live).map(({ migration, share, totalBytes }) => [
+      migration,
+      Math.max(threshold, share + MEMORY_WAVER) * totalBytes,
+    ]),
+  );
+}
+
+/** Returns how far the plan fills a target above `relieveAbove.memory`, as a fraction of that target's memory, or 0. */
+export function presentExcess(live: LivePlan): number {
+  const filling = limitedArrivals(live).filter(({ fillsTarget }) => fillsTarget);
+  return Math.max(0, ...filling.map(({ finalShare }) => finalShare - live.settings.relieveAbove.memory));
+}
+
+/** Predicts the arrivals from the present memory use, which the preflight check reads too. A plan may use averages. */
+function limitedArrivals({ plan, cluster, settings }: LivePlan): readonly Arrival[] {
+  if (!settings.placement.waitsForCapacity || plan.migrations.length === 0) return [];
+  const index = indexCluster(accountMemory(cluster, settings), settings);
+  const addedBytes = new Map<string, number>();
+  const steps = plan.migrations.map((migration) => {
+    const { source, target } = migration;
+    const guests = movedGuests(migration).flatMap(({ vmid }) => index.guest(vmid) ?? []);
+    // A guest may migrate twice, so it is not always on the node where the cluster has it.
+    const moves = guests.map((guest) => ({ guest: { ...guest, node: source }, target }));
+    for (const [node, bytes] of memoryChanges(moves)) addTo(addedBytes, node, bytes);
+    return { migration, stepBytes: addedBytes.get(target) ?? 0 };
+  });
+  return steps.flatMap(({ migration, stepBytes }) => {
+    const target = index.node(migration.target);
+    if (target?.availability !== 'Online') return [];
+    const { memoryUsedBytes, memoryTotalBytes: totalBytes } = target.stats;
+    const finalBytes = addedBytes.get(target.name) ?? 0;
+    return {
+      migration,
+      totalBytes,
+      share: (memoryUsedBytes + index.incomingBytes(target.name) + stepBytes) / totalBytes,
+      finalShare: (memoryUsedBytes + finalBytes) / totalBytes,
+      fillsTarget: finalBytes > 0,
+    };
+  });
+}
