@@ -39,7 +39,7 @@ import {
   timeoutOf,
   WAITING_POLL_MS,
 } from './state/maintenance-context.ts';
-import { checkDrainTimeout, hasBackupDelay } from './state/next-step.ts';
+import { checkDrainTimeout, hasBackupDelay, waitOfEntry } from './state/next-step.ts';
 import { whyDefective, withoutDefectCheck } from './state/node-defects.ts';
 import { entryOf, guestsOf, inState, withNode } from './state/node-entries.ts';
 import { advance, failNode, report, reportWork } from './status/report.ts';
@@ -237,7 +237,7 @@ async function takeNodeStep(
       const timed = withDrainTime(node, facts.unreadable !== undefined && state === 'Draining', now);
       const wasRead = facts.unreadable === undefined && facts.pause === undefined;
       const entry = {
-        ...inState(timed, state, now, { why, guests, notes }),
+        ...inState(timed, state, now, { why: waitOfEntry(why, facts), guests, notes }),
         ...(!wasRead && guestsOf(node)),
       };
       return await report(context, { why, entry, requeueMs: requeueDelayFor(context, why) });

@@ -4,7 +4,7 @@ import type { GateStatus } from '../../api/generated/node-maintenance.ts';
 import { rebootsNodes } from '../../api/maintenance-actions.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import { MAX_PAUSE_MS } from '../../maintenance/gates/gate-outcome.ts';
-import { entryOf } from '../../maintenance/state/node-entries.ts';
+import { entryOf, nodeIn } from '../../maintenance/state/node-entries.ts';
 import { nodesWithoutSteps } from '../../presentation/maintenance-progress.ts';
 import type { StoredMaintenance } from '../../resources/kinds.ts';
 import { createGateKeeper, type KeeperSession } from './gates/gate-keeper.ts';
@@ -21,6 +21,8 @@ export type FollowEnd =
       readonly harm: string | undefined;
       /** Names the guests that went down with the node, and that the maintenance has not started. */
       readonly interrupted: string | undefined;
+      /** Names the other nodes that are missing, so that the drained node should not be powered off. */
+      readonly missingNodes: string | undefined;
       /** The nodes that booted before the user's first hook had succeeded for them. */
       readonly unpatched: readonly string[];
     }
@@ -104,9 +106,11 @@ function endOf(maintenance: StoredMaintenance): FollowEnd | undefined {
   const unpatched = spec.gates?.includes('BeforeReboot') ? nodesWithoutSteps(status) : [];
   const harm = findCondition(conditions, 'GuestsDisplaced')?.message;
   const interrupted = findCondition(conditions, 'GuestsInterrupted')?.message;
+  const drained = nodeIn(status, 'Drained');
+  const missingNodes = drained?.reason === 'NodeUnavailable' ? drained.message : undefined;
   // The condition for the last node's guests follows one reconcile after `Complete`.
   if (isTrue(maintenance, 'Complete') && (!displaced || harm !== undefined))
-    return { kind: 'Complete', harm, interrupted, unpatched };
+    return { kind: 'Complete', harm, interrupted, missingNodes, unpatched };
   if (!isTrue(maintenance, 'Stalled')) return undefined;
   return { kind: 'Stalled', message: findCondition(conditions, 'Stalled')?.message ?? '' };
 }

@@ -29,7 +29,7 @@ import type { Maintenance } from '../state/maintenance.ts';
 import { type MaintenanceContext, timeoutOf } from '../state/maintenance-context.ts';
 import type { PreRebootFacts } from '../state/next-step.ts';
 import { whyDefective } from '../state/node-defects.ts';
-import type { NodeSurvey } from '../state/obstacles.ts';
+import { describeMissingNodes, describeStayingTemplates, type NodeSurvey } from '../state/obstacles.ts';
 import { whyBackupIsAtRisk } from './backup-risk.ts';
 import { describeLostWindow, withLostWindow } from './backup-windows.ts';
 import { type DrainDecision, decideDrain } from './decide-drain.ts';
@@ -105,6 +105,7 @@ export async function readPreRebootFacts(
   const { spec } = object;
   const isKeptEmpty = node.state === ACTIONS[spec.action].finalState;
   const lostWindow = describeLostWindow(context.scratch.backupDelay, context.record.status);
+  const place = { node: node.name, cluster: inventory.cluster, spec };
   const facts = {
     action: spec.action,
     program: context.host.terms.program,
@@ -118,6 +119,8 @@ export async function readPreRebootFacts(
         withLostWindow(whyPaused(object, context.clock.now(), requiredWindowMs(object, node)), lostWindow)),
     drainTimeoutMs: timeoutOf(spec, 'drain'),
     obstacle: undefined,
+    missingNodesWarning: describeMissingNodes(place),
+    templatesNote: describeStayingTemplates(place),
     notes: [],
     isBackupRunning: false,
     guests: [],

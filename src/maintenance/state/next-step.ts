@@ -90,6 +90,10 @@ export interface PreRebootFacts {
   readonly unreadable: Wait | undefined;
   /** Why the node must not go down now. */
   readonly obstacle: Wait | undefined;
+  /** Names the other nodes that are missing. A node that is kept empty reports that, because its user may power it off. */
+  readonly missingNodesWarning?: string | undefined;
+  /** Names the templates that stay on a node that is kept empty. */
+  readonly templatesNote?: string | undefined;
   /** Set if guests stay until the delay after failed migrations is over. */
   readonly nextAttempt?: Wait | undefined;
   /** Messages that are worth reporting but block nothing. */
@@ -169,7 +173,7 @@ export function nextStep(node: MaintainedNode, facts: PreRebootFacts, now: numbe
   if (unreadable) return { kind: 'Wait', why: unreadable };
   switch (ACTIONS[action].afterDrain) {
     case 'KeepEmpty':
-      return { kind: 'Wait', why: whyKeptEmpty(node.name) };
+      return { kind: 'Wait', why: whyKeptEmpty(node.name, facts) };
     case 'Reboot': {
       const why = obstacle ?? facts.backupRisk;
       return why ? { kind: 'Wait', why } : { kind: 'Reboot' };
@@ -177,9 +181,20 @@ export function nextStep(node: MaintainedNode, facts: PreRebootFacts, now: numbe
   }
 }
 
-function whyKeptEmpty(node: string): Wait {
+function whyKeptEmpty(node: string, { missingNodesWarning, templatesNote }: PreRebootFacts): Wait {
   const until = untilEvent('It stays empty until the maintenance is ended.');
-  return { reason: 'Drained', cause: `No guest is left on ${node}.`, until };
+  const details = present([missingNodesWarning, templatesNote]).join(' ');
+  return { reason: 'Drained', cause: `No guest is left on ${node}.`, until, ...(details && { details }) };
+}
+
+/**
+ * Returns what a waiting node's entry reports. A missing node leaves a drain complete and ready, so only the entry's
+ * reason tells a command to warn.
+ */
+export function waitOfEntry(why: Wait, { missingNodesWarning }: PreRebootFacts): Wait {
+  if (why.reason !== 'Drained' || missingNodesWarning === undefined) return why;
+  const until = untilEvent('The drain stays complete.');
+  return { reason: 'NodeUnavailable', cause: missingNodesWarning, until };
 }
 
 export type LockResult =

@@ -1,9 +1,11 @@
 import type { NodeMaintenanceSpec } from '../../api/generated/node-maintenance.ts';
+import { rebootsNodes } from '../../api/maintenance-actions.ts';
 import type { Reason } from '../../api/reasons.ts';
 import { REMEDIES } from '../../api/remedies.ts';
 import { type Explanation, untilEvent, type Wait, withOthers } from '../../api/wait.ts';
 import { TARGET_UPTIME_SECONDS } from '../../balancing/constraints/target-block.ts';
 import type { Cluster, Guest } from '../../balancing/model/cluster.ts';
+import { vmidAndName } from '../../balancing/model/guest-name.ts';
 import { HA_IDLE_STATES } from '../../balancing/model/high-availability.ts';
 import { compareNames } from '../../balancing/model/order.ts';
 import {
@@ -64,6 +66,9 @@ interface RebootPreconditions extends NodeSurvey {
   /** The maintenance's spec, which lists the accepted risks. */
   readonly spec: NodeMaintenanceSpec;
 }
+
+/** The preconditions that take no request to the node itself, which may be off. */
+type NodeInCluster = Pick<RebootPreconditions, 'node' | 'cluster' | 'spec'>;
 
 /**
  * Returns every reason against taking the node down now, the most severe first, and the messages that are worth
@@ -195,15 +200,45 @@ function otherMaintenance({ othersNodes: [other], lock }: RebootPreconditions): 
 function absentNodes(preconditions: RebootPreconditions): Found {
   const absent = unavailableNodes(preconditions).filter(({ mayBeOff }) => !mayBeOff);
   if (absent.length === 0) return false;
-  const cause = `Not available: ${abbreviateList(absent.map(({ name, detail }) => `${name} (${detail})`))}.`;
+  const cause = describeUnavailable(absent);
   // A node whose statistics are stale is up, and its detail says what to check.
   return absent.every(({ isStale }) => isStale)
     ? { cause, until: UNTIL_IT_HAS_PASSED }
     : { cause, advice: advise(preconditions.program, 'BringNodeBack') };
 }
 
+function describeUnavailable(nodes: ReturnType<typeof unavailableNodes>): string {
+  return `Not available: ${abbreviateList(nodes.map(({ name, detail }) => `${name} (${detail})`))}.`;
+}
+
+/**
+ * Warns the user of a drained node that other nodes are missing. Nodes that may be off count only if no majority of
+ * the nodes would remain.
+ */
+export function describeMissingNodes(facts: NodeInCluster): string | undefined {
+  const { node, cluster } = facts;
+  const missing = unavailableNodes(facts).filter(({ name }) => name !== node);
+  const isOff = cluster.nodes.some(({ name, availability }) => name === node && availability === 'Offline');
+  const remainingCount = cluster.nodes.length - missing.length - 1;
+  const keepsMajority = 2 * remainingCount > cluster.nodes.length;
+  const named = missing.filter(({ mayBeOff }) => !mayBeOff || !keepsMajority);
+  if (named.length === 0) return undefined;
+  const advice = keepsMajority
+    ? `Before you power ${node} off, check that the cluster can spare a further node.`
+    : `Do not power ${node} off meanwhile, because the cluster could lose its quorum.`;
+  return present([describeUnavailable(named), !isOff && advice]).join(' ');
+}
+
+/** Names the templates on a node that is kept empty. A reboot is too short for them to matter. */
+export function describeStayingTemplates({ node, cluster, spec }: NodeInCluster): string | undefined {
+  const templates = cluster.guests.filter((guest) => guest.node === node && guest.template);
+  if (rebootsNodes(spec.action) || templates.length === 0) return undefined;
+  const names = templates.sort(ascending(({ vmid }) => vmid)).map(vmidAndName);
+  return `Templates stay on ${node}: ${abbreviateList(names)}. Migrate them yourself to clone them while it is off, or to keep their local disks if you reinstall it.`;
+}
+
 /** Returns the unavailable nodes. The node to reboot is left out if it is only in HA maintenance mode. */
-function unavailableNodes({ node, cluster, spec: { nodesThatMayBeOff = [] } }: RebootPreconditions) {
+function unavailableNodes({ node, cluster, spec: { nodesThatMayBeOff = [] } }: NodeInCluster) {
   return cluster.nodes
     .flatMap((each) => (each.availability === 'Online' ? [] : [each]))
     .filter(({ name, availability }) => name !== node || availability !== 'Maintenance')
@@ -279,6 +314,7 @@ function notesOf(preconditions: RebootPreconditions, outage: OutageAssessment): 
   return present([
     wouldStart.length > 0 &&
       `The reboot of ${node} starts guests that are stopped now: ${nameGuests(wouldStart)}.`,
+    describeStayingTemplates(preconditions),
     off.length > 0 && `May be off: ${abbreviateList(off.map(({ name }) => name))}.`,
     ...outage.notes.map(describeFinding),
     first &&
