@@ -16,6 +16,7 @@ import { followTurn } from './reboot/follow-turn.ts';
 import type { MaintenanceContext } from './state/maintenance-context.ts';
 import { rebootingNode } from './state/node-entries.ts';
 import { withGuestPlaces } from './status/guest-places.ts';
+import { withoutLateReturns } from './status/unreturned-guests.ts';
 
 /**
  * Does the work that the state machine needs before it can choose the reconcile's last step, and returns that step.
@@ -77,8 +78,11 @@ async function readClusterAndUpdateRecords(
   await forgetDeletedGuests(context, inventory);
   await reportDisplacedGuests(context, inventory);
   await reportInterruptedGuests(context, inventory);
-  if (record.status.history?.length && inventory.quorate)
-    await record.store((status) => withGuestPlaces(status, inventory.cluster));
+  const { cluster, quorate } = inventory;
+  if (quorate && (record.status.history?.length || record.status.homes?.length))
+    await record.store((status) =>
+      withGuestPlaces(withoutLateReturns({ spec: record.object.spec, status }, cluster), cluster),
+    );
   const turn = await followTurn(context, inventory);
   await findNodeDefects(context, inventory);
   return { inventory, turn };

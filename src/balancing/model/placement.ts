@@ -64,6 +64,8 @@ export interface PlacementRule {
   readonly nodes: readonly string[];
   /** A `Preferred` rule has a lower priority than balance and required rules. */
   readonly enforcement: 'Required' | 'Preferred';
+  /** Set on a `Pin` that takes guests back to their home. No user has written it, so a migration does not cite it. */
+  readonly isReturn?: true;
 }
 
 /** A rule or an exclusion applies to every guest that `vmids`, `names`, `tags` or `pools` match. */
@@ -80,7 +82,7 @@ export interface RuleGuests {
 export const NO_PLACEMENT: Placement = { rules: [], drainNodes: [], memoryReserveFraction: 0 };
 
 /** A placement rule whose selectors have been resolved to the guests and nodes of a cluster. */
-export interface BoundRule extends Pick<PlacementRule, 'type' | 'enforcement'> {
+export interface BoundRule extends Pick<PlacementRule, 'type' | 'enforcement' | 'isReturn'> {
   /** The rule's name. A rule expanded from `perTag` has the tag appended: `apps/app-web`. */
   readonly name: string;
   /** The selected guests in any state, in ascending order. */

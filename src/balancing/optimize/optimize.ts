@@ -185,7 +185,7 @@ function describePlan(index: ClusterIndex, outcome: SearchOutcome, { wasUp }: Ti
     strategy: 'Optimize',
     imbalance: now.imbalance,
     nodes: assessNodes(cluster, settings, nodeOutcomes(after.assignment, migrations)),
-    migrations: describeMigrations(problem, migrations),
+    migrations: describeMigrations(problem, migrations, index.placementRules),
     predicted: predictedImbalance(after.assignment),
     skipped,
     cutShort: wasUp(),

@@ -275,7 +275,8 @@ export function takeGuestsHome({ cluster, settings }: StageInput, next: NextStag
     if (index.node(homeNode)?.availability !== 'Online' || !isOpen(homeNode, settings)) return [];
     const guests = { vmids: [vmid], tags: [], pools: [] };
     const enforcement = index.hasRules(vmid) ? 'Preferred' : 'Required';
-    return [{ name: `${vmid}-is-tied-to-${homeNode}`, type: 'Pin', guests, nodes: [homeNode], enforcement }];
+    const name = `${vmid}-is-tied-to-${homeNode}`;
+    return [{ name, type: 'Pin', guests, nodes: [homeNode], enforcement, isReturn: true }];
   });
   const placement = { ...settings.placement, rules: [...settings.placement.rules, ...rules] };
   return next({ settings: { ...settings, placement } });

@@ -6,6 +6,7 @@ import type { Cluster } from '../../balancing/model/cluster.ts';
 import { mergeExclusions } from '../../balancing/model/exclusion-kinds.ts';
 import { withoutOptOut } from '../../balancing/model/exclusions.ts';
 import type { Goal } from '../../balancing/model/goals.ts';
+import type { PlacementRule } from '../../balancing/model/placement.ts';
 import { SPEC_TERMS } from '../../balancing/model/setting-terms.ts';
 import { keepsTogether } from '../../balancing/rules/rule-types.ts';
 import { unique } from '../../lib/collections.ts';
@@ -127,26 +128,28 @@ export function returnSettings(
   const { nodes } = cluster;
   const absent = homesOfAbsent(new Map([...homes, ...returning]), cluster);
   const spec = movingOnly(inherited, new Set(absent.keys()), cluster);
-  const byHome = Map.groupBy(homesOfAbsent(returning, cluster), ([, home]) => home);
-  const pins = [...byHome].map(
-    ([home, guests], at) =>
-      ({
-        name: at === 0 ? 'return-after-reboot' : `return-after-reboot (${at + 1})`,
-        type: 'Pin',
-        guests: { vmids: guests.map(([vmid]) => vmid) },
-        nodes: [home],
-        enforcement: 'Preferred',
-      }) as const,
-  );
-  const placement = { ...spec.placement, rules: [...spec.placement.rules, ...pins], drainNodes: [] };
+  const placement = { ...spec.placement, drainNodes: [] };
   const settings = maintenanceSettings(withoutDrainedTargets(spec, nodes), placement, [
     'Rules',
     'Preferences',
   ]);
-  return withoutOptOut(
-    { ...settings, placement: { ...settings.placement, movesProxlbGroups: true } },
-    'StayTag',
+  const pinned = withReturnPins(settings, homesOfAbsent(returning, cluster));
+  return withoutOptOut({ ...pinned, placement: { ...pinned.placement, movesProxlbGroups: true } }, 'StayTag');
+}
+
+/** Adds a preferred rule for each home, which draws its guests there. */
+function withReturnPins(settings: PlanSettings, homes: Homes): PlanSettings {
+  const pins = [...Map.groupBy(homes, ([, home]) => home)].map(
+    ([home, guests], at): PlacementRule => ({
+      name: at === 0 ? 'return-after-reboot' : `return-after-reboot (${at + 1})`,
+      type: 'Pin',
+      guests: { vmids: guests.map(([vmid]) => vmid), tags: [], pools: [] },
+      nodes: [home],
+      enforcement: 'Preferred',
+      isReturn: true,
+    }),
   );
+  return { ...settings, placement: { ...settings.placement, rules: [...settings.placement.rules, ...pins] } };
 }
 
 /** Returns the settings that move stopped guests from one node to their home. Only a drain moves a stopped guest. */
@@ -158,7 +161,8 @@ export function stoppedReturnSettings(
   const spec = movingOnly(inherited, new Set(vmids), cluster);
   const others = cluster.nodes.map(({ name }) => name).filter((name) => name !== node && name !== home);
   const exclusions = { ...spec.exclusions, nodes: [...spec.exclusions.nodes, ...others] };
-  return drainSettings({ ...spec, exclusions }, node, 'Drain', cluster.nodes);
+  const settings = drainSettings({ ...spec, exclusions }, node, 'Drain', cluster.nodes);
+  return withReturnPins(settings, new Map(vmids.map((vmid) => [vmid, home])));
 }
 
 /** Makes the messages of a plan name ties as this user has to write them. */

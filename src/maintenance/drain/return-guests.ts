@@ -5,11 +5,8 @@ import { isSuspended } from '../../api/suspension.ts';
 import { untilEvent, untilTime, type Wait, type WayOut } from '../../api/wait.ts';
 import { visibleTaskBlock } from '../../balancing/constraints/guest-block.ts';
 import { needsMemoryRelief } from '../../balancing/constraints/headroom.ts';
-import { tieBlock } from '../../balancing/constraints/node-ties.ts';
-import { whyNotATarget } from '../../balancing/constraints/target-block.ts';
 import { accountMemory } from '../../balancing/load/memory-account.ts';
-import { describeTargetBlock } from '../../balancing/model/block.ts';
-import { type Guest, onlineNodes } from '../../balancing/model/cluster.ts';
+import type { Guest } from '../../balancing/model/cluster.ts';
 import { describeDueBackup, isHeldByBackup } from '../../balancing/model/guest-activity.ts';
 import { guestLabel, vmidAndName } from '../../balancing/model/guest-name.ts';
 import { byVmid } from '../../balancing/model/order.ts';
@@ -48,6 +45,7 @@ import { whyJustFailed } from './failure-wait.ts';
 import { returnSettings, stoppedReturnSettings, withTermsOf } from './inherited-settings.ts';
 import { planFor, policySpecOf, startMigrations, whyNotStarted } from './maintenance-migrations.ts';
 import { type NodeReading, whyPaused } from './node-facts.ts';
+import { explainReturnObstacles } from './return-obstacle.ts';
 
 const RETURN_POLL_MS = 5_000;
 /** How often the lock is renewed while a guest is harmed. The end of the harm triggers a reconcile. */
@@ -112,9 +110,12 @@ export async function returnGuests(
   const returning = cause === 'Request' ? homes : guestsDueToReturn(record.object);
   const absent = absentGuests(returning, cluster);
   const finish = (reasonOf: (guest: AbsentGuest) => string) => {
-    const staying = describeStaying(absent, reasonOf);
+    const staying = describeAbsent(absent, reasonOf, (guest) => `stays on ${guest.node || 'another node'}`);
+    // After a reboot, the entry outlasts later moves of these guests, so it tells only what has happened in this turn.
+    const note =
+      cause === 'Reboot' ? describeAbsent(absent, reasonOf, () => 'could not return in this turn') : staying;
     const stopped = cause === 'Reboot' && describeReturnedStopped(record.status, returning, cluster.guests);
-    const entry = inState(node, 'Done', clock.now(), { notes: present([node.message, staying, stopped]) });
+    const entry = inState(node, 'Done', clock.now(), { notes: present([node.message, note, stopped]) });
     const event =
       staying === undefined ? `All guests have returned to ${name}.` : `${name} is done, but ${staying}`;
     return advance(context, entry, event, (status) =>
@@ -161,13 +162,12 @@ export async function returnGuests(
     const why = whyBusy(busy, reasons, wayOut);
     return await report(context, { node: name, why, requeueMs: WAITING_POLL_MS });
   }
+  const obstacleTo = explainReturnObstacles(back.cluster, back.settings);
   return await finish(
-    ({ vmid, home, isStopped }) =>
-      whyJustFailed(context, vmid) ??
-      reasons.get(vmid) ??
-      whyHomeIsClosed(home, back) ??
-      tieAgainstReturn(vmid, home, back) ??
-      (isStopped && !movesStopped ? 'it is stopped' : `capacity or a rule keeps it off ${home}`),
+    (guest) =>
+      whyJustFailed(context, guest.vmid) ??
+      reasons.get(guest.vmid) ??
+      (guest.isStopped && !movesStopped ? 'it is stopped' : obstacleTo(guest)),
   );
 }
 
@@ -301,27 +301,14 @@ async function planStopped(
   return undefined;
 }
 
-/** Returns the harm of a guest's return, such as that its node still runs an older release. */
-function tieAgainstReturn(vmid: number, node: string, back: LivePlan): string | undefined {
-  const guest = back.cluster.guests.find((each) => each.vmid === vmid && each.status !== 'stopped');
-  const block = guest && tieBlock(guest, node, indexCluster(back.cluster, back.settings));
-  return block && describeTargetBlock(block, node);
-}
-
-function whyHomeIsClosed(home: string, { cluster, settings }: LivePlan): string | undefined {
-  const node = onlineNodes(cluster).find(({ name }) => name === home);
-  const why = node ? whyNotATarget(node, settings) : 'is not available';
-  return why && `${home} ${why}`;
-}
-
-function describeStaying(
-  staying: readonly AbsentGuest[],
+/** @param factOf Returns the phrase that follows a guest's name. */
+function describeAbsent(
+  absent: readonly AbsentGuest[],
   reasonOf: (guest: AbsentGuest) => string,
+  factOf: (guest: AbsentGuest) => string,
 ): string | undefined {
-  const listed = [...Map.groupBy(staying, reasonOf)].map(([reason, guests]) => {
-    const names = guests.map(
-      ({ name, vmid, node }) => `${guestLabel({ vmid, name })} stays on ${node || 'another node'}`,
-    );
+  const listed = [...Map.groupBy(absent, reasonOf)].map(([reason, guests]) => {
+    const names = guests.map((guest) => `${guestLabel(guest)} ${factOf(guest)}`);
     return `${abbreviateList(names)}: ${reason}`;
   });
   return listed.length === 0 ? undefined : `${abbreviateList(listed, 2, '; ')}.`;

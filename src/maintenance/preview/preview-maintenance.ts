@@ -32,6 +32,7 @@ import type { KubernetesShutdown } from '../state/kubernetes-shutdown.ts';
 import type { MaintenanceTerms } from '../state/maintenance.ts';
 import type { LeavingGuest } from '../state/next-step.ts';
 import type { NodeSurvey } from '../state/obstacles.ts';
+import { returnNotes } from './return-notes.ts';
 import { isBlockedForGood, withLeaversExamined } from './saved-plans.ts';
 
 export interface PreviewQuestion {
@@ -186,6 +187,7 @@ async function previewNode(
       ? await planIn(drained, returnSettings(policy, returning, homes, drained), displaced)
       : undefined;
   const returns = targetsOf(back?.plan.migrations ?? []);
+  const returned = predictAfterRun(drained, returns);
   const stuck = leaving.filter(({ why }) => why !== undefined);
   const guests: PreviewedGuest[] = [
     ...(back ? movedGuests(node, back, () => 'to return to its home after the reboot') : []),
@@ -214,11 +216,12 @@ async function previewNode(
     notes: [
       ...replicaNotes(drain, leftToHa),
       ...decision.notes,
+      ...(back ? returnNotes(back, returning, returned) : []),
       ...unknownNetworks(drain),
       ...leftToHa.flatMap((guest) => tiesAtRiskByHa(guest, drain)),
     ],
   };
-  const after = { cluster: predictAfterRun(drained, returns), displaced, homes, followsOtherTurns: true };
+  const after = { cluster: returned, displaced, homes, followsOtherTurns: true };
   return { turn, after, staysBlocked: isBlockedForGood(asked, stuck, drain.cluster) };
 }
 

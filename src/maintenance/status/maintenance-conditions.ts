@@ -18,6 +18,7 @@ import { timeoutOf } from '../state/maintenance-context.ts';
 import { describeKernels, whyDefective } from '../state/node-defects.ts';
 import { isSkippedAsOffline, nodeIn } from '../state/node-entries.ts';
 import { gateCondition } from './gate-condition.ts';
+import { describeUnreturnedGuests } from './unreturned-guests.ts';
 
 /** The wait reasons that are part of normal operation and keep `Ready` True. */
 export const EXPECTED_REASONS: readonly Reason[] = [
@@ -52,9 +53,11 @@ export function summarizeStatus(
     (why?.stalled ? why : undefined);
   const working = nodes.find(({ name }) => name === node);
   const done = nodes.filter(({ state }) => state === finalState).length;
-  const message = present([`${done} of ${nodes.length} nodes are done.`, describeMissedGates(nodes)]).join(
-    ' ',
-  );
+  const message = present([
+    `${done} of ${nodes.length} nodes are done.`,
+    describeMissedGates(nodes),
+    describeUnreturnedGuests({ spec, status }),
+  ]).join(' ');
   const ready: { readonly reason: Reason; readonly message: string } = working
     ? {
         reason: 'Maintaining',

@@ -118,7 +118,7 @@ describe('the return after a reboot', () => {
       await site.pass(10);
 
       expect([site.maintenance().node, site.nodeOf(100)]).to.deep.equal([undefined, 'pve2']);
-      expect(site.maintenance().nodes?.[0]?.message).to.include(`stays on pve2: ${HUNG}`);
+      expect(site.maintenance().nodes?.[0]?.message).to.include(`could not return in this turn: ${HUNG}`);
     });
   }
 
@@ -132,8 +132,9 @@ describe('the return after a reboot', () => {
       await site.pass(15);
     }
     expect(site.maintenance().nodes?.[0]?.message).to.include(
-      'stays on pve2: the return took longer than timeouts.drain',
+      'could not return in this turn: the return took longer than timeouts.drain',
     );
+    expect(site.condition('Ready')?.message).to.include('100 vm-100 on pve2 (from pve1)');
   });
 });
 

@@ -80,7 +80,7 @@ describe('cslb reboot --return', function () {
       ...CONSENT,
     ]);
     expect([code, absent(), reboots().length], text).to.deep.equal([0, [], 3]);
-    expect(text).not.to.include('stays on');
+    expect(text).not.to.include('could not return');
   });
 
   it('leaves a guest where a user has moved it after its return', async () => {
@@ -173,7 +173,8 @@ describe('cslb reboot --return', function () {
     await clock.advance(300_000);
     const { text } = await cslb(words);
     expect(text)
-      .to.include('cloud (101) stays on pve2: locked (suspended)')
+      .to.include('cloud (101) could not return in this turn: locked (suspended)')
+      .and.include('Now on pve2: 101 cloud')
       .and.not.include('cannot return yet');
   });
 

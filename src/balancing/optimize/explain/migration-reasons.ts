@@ -4,6 +4,7 @@ import { capitalize } from '../../../lib/text/sentence.ts';
 import { memoryDemandBytes } from '../../load/load.ts';
 import { describePressure, RESOURCE_NAMES } from '../../load/load-messages.ts';
 import type { Guest } from '../../model/cluster.ts';
+import type { BoundRule } from '../../model/placement.ts';
 import type { PlannedMigration } from '../../model/plan.ts';
 import { type Migration, reachedBy } from '../order/migration-order.ts';
 import { type Problem, resourceIndex } from '../problem/problem.ts';
@@ -23,6 +24,7 @@ import { spreadOf, utilizationOf } from '../state/spread.ts';
 export function describeMigrations(
   problem: Problem,
   migrations: readonly Migration[],
+  rules: readonly BoundRule[],
 ): readonly PlannedMigration[] {
   const start = currentAssignment(problem);
   const before = currentAssignment(problem);
@@ -33,8 +35,14 @@ export function describeMigrations(
     const [moved, from, to] = [problem.units[unit], problem.nodes[source], problem.nodes[target]];
     if (moved === undefined || from === undefined || to === undefined) return [];
     moveUnit(after, unit, target);
-    const isDrain = !migration.detour && isMisplaced(before, unit) && problem.forbiddenBy[unit] === undefined;
+    const homecoming = describeReturn(moved.guest, to.name, rules);
+    const isDrain =
+      !homecoming &&
+      !migration.detour &&
+      isMisplaced(before, unit) &&
+      problem.forbiddenBy[unit] === undefined;
     const aim =
+      homecoming ??
       describeRepair(before, end, migration) ??
       describeRelief(before, migration) ??
       migration.purpose?.phrase ??
@@ -62,6 +70,13 @@ export function describeMigrations(
       reason,
     };
   });
+}
+
+function describeReturn({ vmid }: Guest, target: string, rules: readonly BoundRule[]): string | undefined {
+  const returns = rules.some(
+    ({ isReturn, vmids, nodes }) => isReturn && vmids.includes(vmid) && nodes.includes(target),
+  );
+  return returns ? 'returns to its home node' : undefined;
 }
 
 function describeGuest(guest: Guest) {
@@ -108,11 +123,17 @@ function describeRelief(before: Assignment, { source, purpose }: Migration): str
   return `relieves ${name}, which ${pressure === undefined ? 'is too full' : describePressure(resource, pressure.share)}`;
 }
 
-function describePreference(before: Assignment, end: Assignment, { unit }: Migration): string | undefined {
+function describePreference(
+  before: Assignment,
+  end: Assignment,
+  { unit, target }: Migration,
+): string | undefined {
   const ended = rulesOf(end.rules.preferred, unit);
-  const kept = rulesOf(before.rules.preferred, unit).find(
-    (counted, position) => countBroken(ended[position] ?? counted) < countBroken(counted),
-  );
+  const kept = rulesOf(before.rules.preferred, unit).find((counted, position) => {
+    // A Pin may gain from the moves of its other guests, while this guest goes to a node that it does not allow.
+    const missesPin = counted.rule.behavior.relation === 'Nodes' && at(counted.rule.domainOf, target) !== -1;
+    return !missesPin && countBroken(ended[position] ?? counted) < countBroken(counted);
+  });
   return kept && `${kept.rule.title} prefers it elsewhere`;
 }
 

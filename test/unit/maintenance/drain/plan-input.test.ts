@@ -25,7 +25,9 @@ describe('a maintenance', () => {
     world.maintain({ nodes: ['pve1'], onlyIf: 'Always', afterwards: 'Return' });
     expect(await world.run(2 * HOUR, () => isComplete(world))).to.equal(true);
     expect(world.proxmox.requests.filter(({ vmid }) => vmid === 100)).to.have.lengthOf(1);
-    expect(maintainedNode(world, 'pve1')?.message).to.match(/\(100\) stays on pve\d: .*migrat/);
+    expect(maintainedNode(world, 'pve1')?.message).to.match(
+      /\(100\) could not return in this turn: .*migrat/,
+    );
   });
 
   it("is not limited by the policy's maxMigrationsPerDay", async () => {

@@ -89,7 +89,9 @@ describe("guests that were migrated away for a node's reboot", () => {
 
   it('are reported as staying away if they remain unreadable', async () => {
     const { world, home } = await rebootWithUnreadableGuest(9 * HOUR);
-    expect(world.maintenance().status?.nodes?.[0]?.message).to.include(`guest (${home[0]}) stays on pve`);
+    expect(world.maintenance().status?.nodes?.[0]?.message).to.include(
+      `guest (${home[0]}) could not return in this turn`,
+    );
   });
 
   it('stay away if the rebooted node no longer has room for them', async () => {
@@ -116,7 +118,9 @@ describe("guests that were migrated away for a node's reboot", () => {
       if (what === 'is suspended') world.maintain({ ...spec, suspend: true });
       expect(await world.run(3 * HOUR, () => stateOf(world, 'pve1') === 'Done')).to.equal(true);
       const staying = `(100) stays on ${world.proxmox.guests.get(100)?.node}: ${reason}.`;
-      expect(world.maintenance().status?.nodes?.[0]?.message).to.include(staying);
+      expect(world.maintenance().status?.nodes?.[0]?.message).to.include(
+        `(100) could not return in this turn: ${reason}.`,
+      );
       expect(world.events.findLast((event) => event.reason === 'NodeDone')?.message).to.include(staying);
     });
   }

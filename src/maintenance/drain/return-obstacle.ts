@@ -1,0 +1,41 @@
+import { tieBlock } from '../../balancing/constraints/node-ties.ts';
+import { targetBlock, whyNotATarget } from '../../balancing/constraints/target-block.ts';
+import { memoryDemandBytes } from '../../balancing/load/load.ts';
+import { accountMemory } from '../../balancing/load/memory-account.ts';
+import { describeTargetBlock, type TargetBlock } from '../../balancing/model/block.ts';
+import type { Cluster, Guest, OnlineNode } from '../../balancing/model/cluster.ts';
+import type { BalanceSettings } from '../../balancing/model/plan.ts';
+import { type ClusterIndex, indexCluster } from '../../balancing/rules/cluster-index.ts';
+import type { AbsentGuest } from '../state/guest-homes.ts';
+
+/**
+ * Returns a function that says why a guest's home does not take it back, as a phrase. A return and its preview ask this
+ * about the guests for which their plan has no reason.
+ *
+ * @param cluster The cluster after the other guests have returned.
+ */
+export function explainReturnObstacles(cluster: Cluster, settings: BalanceSettings) {
+  const index = indexCluster(accountMemory(cluster, settings), settings);
+  return ({ vmid, home }: AbsentGuest): string => {
+    const [guest, node] = [index.guest(vmid), index.node(home)];
+    if (node?.availability !== 'Online') return `${home} is not available`;
+    const closed = whyNotATarget(node, settings);
+    if (closed !== undefined) return `${home} ${closed}`;
+    const block = guest && blockAtHome(guest, node, index);
+    if (block) return describeTargetBlock(block, home);
+    const hasRule = index.placementRules.some((rule) => !rule.isReturn && rule.vmids.includes(vmid));
+    return hasRule
+      ? `capacity or a rule keeps it off ${home}`
+      : `${home} has too little spare capacity for it`;
+  };
+}
+
+function blockAtHome(guest: Guest, home: OnlineNode, index: ClusterIndex): TargetBlock | undefined {
+  if (guest.status === 'stopped') return targetBlock(guest, home, index);
+  const block = tieBlock(guest, home.name, index) ?? targetBlock(guest, home, index);
+  if (block) return block;
+  const limit = index.settings.relieveAbove.memory;
+  const { memoryUsedBytes, memoryTotalBytes } = home.stats;
+  const isTooFull = memoryUsedBytes + memoryDemandBytes(guest) > limit * memoryTotalBytes;
+  return isTooFull ? { kind: 'NoRoom', limit } : undefined;
+}

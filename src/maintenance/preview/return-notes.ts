@@ -1,0 +1,46 @@
+import type { Cluster } from '../../balancing/model/cluster.ts';
+import { vmidAndName } from '../../balancing/model/guest-name.ts';
+import { byVmid } from '../../balancing/model/order.ts';
+import { abbreviateList } from '../../lib/text/listing.ts';
+import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
+import { movesOf } from '../drain/displaced-guests.ts';
+import { explainReturnObstacles } from '../drain/return-obstacle.ts';
+import { hasJustBooted } from '../reboot/reboot-progress.ts';
+import { absentGuests, type Homes } from '../state/guest-homes.ts';
+
+/**
+ * Says what the return after a node's reboot costs, and which guests it leaves away.
+ *
+ * @param after The predicted cluster after the return.
+ */
+export function returnNotes(back: LivePlan, returning: Homes, after: Cluster): readonly string[] {
+  return [...secondOutages(back), ...stayingGuests(back, returning, after)];
+}
+
+function secondOutages(back: LivePlan): readonly string[] {
+  const restarted = movesOf(back)
+    .map(({ guest }) => guest)
+    .filter(({ type, status }) => type === 'lxc' && status !== 'stopped')
+    .sort(byVmid);
+  if (restarted.length === 0) return [];
+  return [
+    `Containers are down a second time when they return, for about as long: ${abbreviateList(restarted.map(vmidAndName))}.`,
+  ];
+}
+
+function stayingGuests({ plan, settings }: LivePlan, returning: Homes, after: Cluster): readonly string[] {
+  // Stopped guests have plans of their own, and a home that has just booted takes guests by the time of the return.
+  const absent = absentGuests(returning, after).filter(
+    ({ isStopped, home }) => !isStopped && !hasJustBooted(home, after),
+  );
+  if (absent.length === 0) return [];
+  const obstacleTo = explainReturnObstacles(after, settings);
+  const byReason = Map.groupBy(
+    absent,
+    (guest) => plan.skipped.find(({ vmid }) => vmid === guest.vmid)?.reason ?? obstacleTo(guest),
+  );
+  return [...byReason].map(
+    ([reason, guests]) =>
+      `${abbreviateList(guests.map(vmidAndName))} will probably not return after this reboot: ${reason}.`,
+  );
+}

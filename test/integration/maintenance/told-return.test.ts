@@ -1,0 +1,96 @@
+// @extended: It is slow.
+import { expect } from 'chai';
+import { maintainedSites } from '../../support/maintenance/maintained-site.ts';
+import { container, ON_ZFS, ordinaryCluster, vm } from '../../support/maintenance/ordinary-clusters.ts';
+import { patchNightLabs } from '../../support/maintenance/patch-night-lab.ts';
+
+const REBOOT = { action: 'Reboot', nodes: ['pve3'], onlyIf: 'Always', afterwards: 'Return' };
+/** These VMs fill pve3 to 95%. */
+const FULL_NODE = [0, 1, 2, 3, 4, 5].map((at) =>
+  vm(300 + at, 'pve3', 10, { demand: { cpu: 0.1, memory: '9850Mi' } }),
+);
+const TOO_FULL = 'it would take pve3 above 92.0% of its memory';
+
+describe('the preview of a reboot', function () {
+  this.timeout(120_000);
+  const openLab = patchNightLabs();
+
+  it("names a container's second outage only with --return", async () => {
+    const { cslb } = await openLab(ordinaryCluster([container(300, 'pve3', 2, ON_ZFS), vm(301, 'pve3', 2)]));
+    const command = 'reboot pve3 --restart-containers --copy-local-disks --dry-run';
+    expect((await cslb(`${command} --return`)).text)
+      .to.include('down a second time when they return, for about as long: 300 ct-300.')
+      .and.not.include('not return');
+    expect((await cslb(command)).text).not.to.include('second time');
+  });
+
+  it('names the VM that a full node does not get back', async () => {
+    const { cslb, nodeOf } = await openLab(ordinaryCluster(FULL_NODE));
+    const { code, text } = await cslb('reboot pve3 --return --yes');
+    const away = FULL_NODE.map(({ vmid }) => vmid).filter((vmid) => nodeOf(vmid) !== 'pve3');
+    expect([code, away.length], text).to.deep.equal([0, 1]);
+    expect(text)
+      .to.include(`vm-${away[0]} will probably not return after this reboot: ${TOO_FULL}.`)
+      .and.include(`(${away[0]}) could not return in this turn: ${TOO_FULL}.`);
+  });
+});
+
+describe('the status of a reboot', function () {
+  this.timeout(120_000);
+  const openSite = maintainedSites();
+
+  it('names only the guests that are still away after failed returns, and follows their later moves', async () => {
+    const site = await openSite(
+      [100, 101, 200, 300, 301].map((vmid) => vm(vmid, `pve${Math.floor(vmid / 100)}`, 8)),
+    );
+    const { cluster, control } = site.proxmox;
+    const ready = site.maintain({ ...REBOOT, nodes: ['pve2', 'pve3'] });
+    for (const number of [2, 3]) {
+      await site.until(() => cluster.nodes.get(`pve${number}`)?.online === false);
+      control.failNextMigration(100 * number, 'migration aborted');
+    }
+    await site.complete();
+    const place = cluster.guests.get(300)?.node;
+    expect(cluster.guests.get(200)?.node).to.equal('pve2');
+    expect(ready()).to.include(`not returned: 300 vm-300 on ${place} (from pve3).`);
+    expect(site.condition('Complete')?.message).to.equal(ready());
+    expect(JSON.stringify(site.maintenance().nodes)).not.to.include('stays on');
+
+    const other = place === 'pve1' ? 'pve2' : 'pve1';
+    control.moveGuest(300, other);
+    site.restart();
+    await site.pass(11);
+    expect(ready()).to.include(`300 vm-300 on ${other} (from pve3).`);
+    for (const node of ['pve3', 'pve1']) {
+      control.moveGuest(300, node);
+      await site.pass(11);
+      expect(ready()).to.equal('2 of 2 nodes are done.');
+    }
+  });
+
+  it('names no guest as away if no return was asked for', async () => {
+    const site = await openSite([vm(300, 'pve3', 2)]);
+    const ready = site.maintain({ ...REBOOT, afterwards: 'Stay' });
+    await site.complete();
+    expect(ready()).to.equal('1 of 1 nodes are done.');
+  });
+
+  it("gives the return as a migration's purpose, for a running and for a stopped guest", async () => {
+    const site = await openSite([vm(300, 'pve3', 2), vm(301, 'pve3', 2)]);
+    site.maintain(REBOOT);
+    await site.until(() => site.maintenance().nodes?.[0]?.state === 'Settling');
+    site.proxmox.control.actAsUser(301, 'shutdown');
+    await site.complete();
+    const [away, back] = ['pve3 is being drained.', 'Returns to its home node.'];
+    expect(site.maintenance().history?.map(({ purpose }) => purpose)).to.deep.equal([back, back, away, away]);
+  });
+
+  it('does not say that a booted node is shutting down while the cluster reports its old uptime', async () => {
+    const site = await openSite(FULL_NODE);
+    const ready = site.maintain(REBOOT);
+    await site.until(() => ready()?.includes('uptime') === true);
+    expect(ready()).to.equal(
+      'pve3 has booted. The cluster still reports the uptime of pve3 from before its reboot.',
+    );
+  });
+});
