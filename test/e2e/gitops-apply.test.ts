@@ -173,7 +173,7 @@ for (const tool of [FLUX, ARGO_CD]) {
       expect(object.spec).to.include({ maxMigrations: takesOverFromKubectl ? 5 : 1 });
     });
 
-    it('acts on annotations of users, whatever becomes of them, and the operator adds none', async () => {
+    it('keeps the approval of the printed command through a sync, and gets no annotation from the operator', async () => {
       const cluster = await lab.addCluster('asked', skewedCluster('asked'));
       const wanted = manifest('asked', { mode: 'Approve' }, { annotations: { team: 'platform' } });
       await manager.apply(wanted);
@@ -201,7 +201,7 @@ for (const tool of [FLUX, ARGO_CD]) {
       expect(annotationsOf(await lab.policy('asked'))).to.deep.equal({
         team: 'platform',
         'pve-cslb.io/requested-at': 'now',
-        ...(takesOverFromKubectl ? {} : { 'pve-cslb.io/approve': id }),
+        'pve-cslb.io/approve': id,
       });
       expect(cluster.migrateRequests()).to.equal(1);
     });

@@ -1,3 +1,4 @@
+import { annotateCommand } from '../../api/annotate-command.ts';
 import type { HarmedGuest, WatchedGuest } from '../../api/generated/pve-cluster.ts';
 import { ACCEPT_HARM } from '../../api/resource.ts';
 import { describeWait, type Wait } from '../../api/wait.ts';
@@ -211,12 +212,15 @@ export function describeHarm(guests: readonly HarmedGuest[], acceptCommand: stri
   return describeWait(harmWait(guests, acceptCommand));
 }
 
-/** Returns the command that accepts a PveCluster's harmed guests. Flux leaves its field manager's fields alone. */
+/** Returns the command that accepts a PveCluster's harmed guests. */
 export function acceptHarmCommand(
   { namespace, name }: { readonly namespace: string; readonly name: string },
   guests: readonly HarmedGuest[],
 ): string {
-  return `kubectl annotate --overwrite --field-manager cslb -n ${namespace} pvecluster ${name} ${ACCEPT_HARM}=${newestHarmTime(guests)}`;
+  return annotateCommand(
+    { resource: 'pvecluster', namespace, names: [name] },
+    { set: ACCEPT_HARM, value: newestHarmTime(guests) },
+  );
 }
 
 /** Returns the time that accepts all of these guests. */

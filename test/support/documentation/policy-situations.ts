@@ -223,7 +223,8 @@ export const POLICY_SITUATIONS: readonly (readonly [
       imbalanced,
       {
         kind: 'AwaitingApproval',
-        command: 'kubectl annotate --overwrite --namespace proxmox bpol lab pve-cslb.io/approve=1-a',
+        command:
+          'kubectl annotate --overwrite --field-manager cslb -n proxmox bpol lab pve-cslb.io/approve=1-a',
         planId: '1-a',
         expires: 0,
       },

@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
+import { annotateCommand } from '../../../api/annotate-command.ts';
 import { APPROVE } from '../../../api/resource.ts';
 import { type LockedNode, readLockedNode } from '../../../maintenance/hold/locked-node.ts';
 import { nodesHeldByCommands, withoutHeldNodes } from '../../../maintenance/state/held-nodes.ts';
@@ -106,7 +107,7 @@ export function createPolicyContext(
       warnings: () => describeOwnerless(record.object.ownerlessRules ?? [], { namespace, name }),
       notes: describeControlPlanesTogether,
       approveCommand: (planId) =>
-        `kubectl annotate --overwrite --namespace ${namespace} bpol ${name} ${APPROVE}=${planId}`,
+        annotateCommand({ resource: 'bpol', namespace, names: [name] }, { set: APPROVE, value: planId }),
       retryCommand,
       howToResume: () => howToResume(record.object),
       reportGuests: (live, plan) => reports.write(record.object, { ...live, plan }, scratch.reports),

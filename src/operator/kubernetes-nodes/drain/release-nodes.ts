@@ -1,3 +1,4 @@
+import { annotateCommand } from '../../../api/annotate-command.ts';
 import { type Explanation, untilEvent } from '../../../api/wait.ts';
 import type { NamespacedName } from '../../../kubernetes/client/kubernetes-object.ts';
 import { present } from '../../../lib/text/listing.ts';
@@ -82,19 +83,21 @@ export function nodeCommands(
   nodes: readonly { readonly name: string; readonly uncordon: boolean }[],
 ): string {
   const cordoned = nodes.filter(({ uncordon }) => uncordon);
-  const uncordon = cordoned.length > 0 ? `kubectl uncordon ${namesOf(cordoned)} && ` : '';
-  return `${uncordon}kubectl annotate node ${namesOf(nodes)} ${DRAIN_MARK}-`;
+  const uncordon = cordoned.length > 0 ? `kubectl uncordon ${namesOf(cordoned).join(' ')} && ` : '';
+  return uncordon + annotateCommand({ resource: 'node', names: namesOf(nodes) }, { remove: DRAIN_MARK });
 }
 
 function machineCommands(machines: readonly NamespacedName[]): readonly string[] {
-  return [...Map.groupBy(machines, ({ namespace }) => namespace)].map(
-    ([namespace, group]) =>
-      `kubectl annotate machines.cluster.x-k8s.io --namespace ${namespace} ${namesOf(group)} ${SKIP_REMEDIATION}-`,
+  return [...Map.groupBy(machines, ({ namespace }) => namespace)].map(([namespace, group]) =>
+    annotateCommand(
+      { resource: 'machines.cluster.x-k8s.io', namespace, names: namesOf(group) },
+      { remove: SKIP_REMEDIATION },
+    ),
   );
 }
 
-function namesOf(objects: readonly { readonly name: string }[]): string {
-  return objects.map(({ name }) => name).join(' ');
+function namesOf(objects: readonly { readonly name: string }[]): readonly string[] {
+  return objects.map(({ name }) => name);
 }
 
 /**

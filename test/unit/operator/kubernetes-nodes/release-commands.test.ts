@@ -58,7 +58,7 @@ describe('the commands that Stalled gives for releasing Kubernetes Nodes', () =>
     const { world, client } = await cordoned(['blue-0'], {});
     client.failKind('patch', 'Machine', apiError(403));
     expect(await stalledAfterSuspending(world)).to.include(
-      `\`kubectl annotate machines.cluster.x-k8s.io --namespace capi blue-0 ${SKIP}-; ` +
+      `\`kubectl annotate -n capi machines.cluster.x-k8s.io blue-0 ${SKIP}-; ` +
         'kubectl uncordon blue-0 && kubectl annotate node blue-0 pve-cslb.io/drained-`',
     );
   });

@@ -46,7 +46,7 @@ describe('a policy with the mode Approve', () => {
     expect(conditionOf(world, 'Ready')).to.equal('True AwaitingApproval');
     expect(conditionOf(world, 'Balanced')).to.equal('False Imbalanced');
     const { namespace, name } = world.policy().metadata;
-    const command = `kubectl annotate --overwrite --namespace ${namespace} bpol ${name} ${APPROVE}=${planOf(world)}`;
+    const command = `kubectl annotate --overwrite --field-manager cslb -n ${namespace} bpol ${name} ${APPROVE}=${planOf(world)}`;
     expect(messageOf(world, 'Ready').endsWith(`: ${command}`), messageOf(world, 'Ready')).to.equal(true);
   });
 
