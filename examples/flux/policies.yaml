@@ -20,9 +20,9 @@ spec:
   dependsOn:
     - {name: pve-cslb-operator, namespace: pve-cslb-system}
   chartRef: {kind: OCIRepository, name: pve-cslb-policies}
-  # Keep `disableWait`. Otherwise a stalled policy fails the release, and if your repository's defaults
-  # force `RemediateOnFailure`, Flux undoes the commit, even `suspend: true`.
-  # Add no `retryInterval`, which is invalid under those defaults.
+  # Keep `disableWait`. Otherwise a stalled policy fails the release, and Flux undoes the commit,
+  # even `suspend: true`.
+  # Add no `retryInterval`, which is invalid if your repository's defaults force `RemediateOnFailure`.
   # Keep `serverSideApply` off (Flux 2.8 or newer). Otherwise a field that init or kubectl has set
   # stays in the cluster when a commit removes it.
   install:
@@ -32,7 +32,14 @@ spec:
   upgrade:
     disableWait: true
     serverSideApply: disabled
-    strategy: {name: RetryOnFailure}
+    # Roll a rejected commit back. Otherwise its valid parts stay, even after you revert it.
+    strategy: {name: RemediateOnFailure}
+    remediation: {remediateLastFailure: true}
+    cleanupOnFail: true
+  rollback:
+    disableWait: true
+    serverSideApply: disabled
+    cleanupOnFail: true
   values:
     clusters:
       lab:

@@ -117,6 +117,37 @@ describe('a policy that has moved from kubectl into Git', () => {
       await expectEqualTo(firstCommit);
     });
 
+    const changed = { spec: { ...LAST_COMMIT, migration: { containers: 'Restart' } } };
+    const automatic = { spec: { ...LAST_COMMIT, mode: 'Automatic' } };
+    const mistyped = {
+      spec: {
+        ...LAST_COMMIT,
+        windows: [{ schedule: '0 8 * * *', duration: '8h', timeZone: 'Europe/Berln' }],
+      },
+    };
+    const rejectedCommits = {
+      'changes it and adds a policy': { day: mistyped, lab: changed, night: automatic },
+      'adds an invalid policy': { day: automatic, lab: changed, night: mistyped },
+      'renames it': { day: mistyped, home: automatic },
+    };
+    for (const [what, policies] of Object.entries(rejectedCommits)) {
+      it(`equals Git and stays stopped after a rejected commit that ${what}, and after its revert`, async () => {
+        const good = { policies: { day: { spec: LAST_COMMIT }, lab: { spec: LAST_COMMIT } } };
+        await installRelease(lab, EXAMPLE, valuesOf(firstCommit));
+        await upgradeRelease(lab, EXAMPLE, good);
+        expect(await type('kubectl cslb stop --all')).to.include({ code: 0 });
+        const fields = '{range .items[*]}{.metadata.name} {.metadata.annotations} {.spec}{"\\n"}{end}';
+        const stored = () => lab.kubectl(['get', 'bpol', SCOPE, `--output=jsonpath=${fields}`]);
+        const before = await stored();
+        expect(before).to.include('pve-cslb.io/stopped');
+
+        expect(await upgradeRelease(lab, EXAMPLE, { policies }).catch(String)).to.include('UPGRADE FAILED');
+        expect(await stored()).to.equal(before);
+        await upgradeRelease(lab, EXAMPLE, good);
+        expect(await stored()).to.equal(before);
+      });
+    }
+
     it('stays stopped through corrections and commits, and is not resumed while Git suspends it', async () => {
       await commitBoth(EXAMPLE);
       expect(await type('kubectl cslb stop --all')).to.include({ code: 0 });

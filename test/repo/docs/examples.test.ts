@@ -54,19 +54,28 @@ describe('the examples of the documentation', () => {
     expect(JSON.stringify(objects)).to.not.include('sync-wave');
   });
 
-  it('retry every failed sync, install and upgrade in place', () => {
+  it('retry every failed sync and install in place', () => {
     const retries = {
       Application: { 'spec.syncPolicy.retry.limit': -1, 'spec.syncPolicy.retry.refresh': true },
       Kustomization: { 'spec.retryInterval': '1m' },
-      HelmRelease: {
-        'spec.install.strategy.name': 'RetryOnFailure',
-        'spec.upgrade.strategy.name': 'RetryOnFailure',
-      },
+      HelmRelease: { 'spec.install.strategy.name': 'RetryOnFailure' },
     };
     for (const [kind, fields] of Object.entries(retries)) {
       expect(ofKind(kind)).to.not.be.empty;
       for (const object of ofKind(kind)) expect(object).to.nested.include(fields);
     }
+  });
+
+  it('retry a failed upgrade of the operator, and roll back a failed upgrade of the policies', () => {
+    const release = (name: string) =>
+      ofKind('HelmRelease').find(({ metadata }) => fieldsOf(metadata).name === name);
+    expect(release('pve-cslb-operator')).to.nested.include({
+      'spec.upgrade.strategy.name': 'RetryOnFailure',
+    });
+    expect(release('lab')).to.nested.include({
+      'spec.upgrade.strategy.name': 'RemediateOnFailure',
+      'spec.upgrade.remediation.remediateLastFailure': true,
+    });
   });
 
   it('let no stalled policy fail its HelmRelease, and have no field that Flux rejects with RemediateOnFailure', () => {
@@ -75,6 +84,7 @@ describe('the examples of the documentation', () => {
     expect(releases.find(({ metadata }) => fieldsOf(metadata).name === 'lab')).to.nested.include({
       'spec.install.disableWait': true,
       'spec.upgrade.disableWait': true,
+      'spec.rollback.disableWait': true,
     });
   });
 

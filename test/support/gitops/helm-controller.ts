@@ -11,10 +11,20 @@ interface Action {
   readonly disableTakeOwnership?: boolean;
 }
 
+const SERVER_SIDE = { enabled: 'true', disabled: 'false', auto: 'auto' };
+
+interface Upgrade extends Action {
+  readonly serverSideApply?: keyof typeof SERVER_SIDE;
+  readonly strategy?: { readonly name: string };
+  readonly remediation?: { readonly remediateLastFailure?: boolean };
+  readonly cleanupOnFail?: boolean;
+}
+
 /** The fields of a HelmRelease's spec that decide how its objects are applied. */
 export interface ReleaseSpec {
   readonly install?: Action & { readonly serverSideApply?: boolean };
-  readonly upgrade?: Action & { readonly serverSideApply?: 'enabled' | 'disabled' | 'auto' };
+  readonly upgrade?: Upgrade;
+  readonly rollback?: Pick<Upgrade, 'serverSideApply' | 'cleanupOnFail'>;
   readonly driftDetection?: { readonly mode: string };
 }
 
@@ -34,11 +44,31 @@ export async function installRelease(lab: ChartLab, { install = {} }: ReleaseSpe
   await lab.helm(['install', ...RELEASE, chartFolder('pve-cslb-policies'), ...flags], values);
 }
 
-export async function upgradeRelease(lab: ChartLab, { upgrade = {} }: ReleaseSpec, values: object) {
+/** Throws Helm's error if the upgrade fails, after the rollback that the HelmRelease asks for. */
+export async function upgradeRelease(
+  lab: ChartLab,
+  { upgrade = {}, rollback = {} }: ReleaseSpec,
+  values: object,
+) {
   const { applyMethod } = JSON.parse(await lab.helm(['get', 'metadata', ...RELEASE, '--output=json']));
   const modes = { enabled: true, disabled: false, auto: applyMethod === 'ssa' };
   const flags = flagsOf(upgrade, modes[upgrade.serverSideApply ?? 'auto']);
-  await lab.helm(['upgrade', ...RELEASE, chartFolder('pve-cslb-policies'), ...flags], values);
+  const cleanup = `--cleanup-on-fail=${upgrade.cleanupOnFail ?? false}`;
+  try {
+    await lab.helm(['upgrade', ...RELEASE, chartFolder('pve-cslb-policies'), ...flags, cleanup], values);
+  } catch (error) {
+    const { status } = JSON.parse(await lab.helm(['get', 'metadata', ...RELEASE, '--output=json']));
+    const remediates =
+      upgrade.strategy?.name !== 'RetryOnFailure' && upgrade.remediation?.remediateLastFailure;
+    const rollbackFlags = [
+      `--server-side=${SERVER_SIDE[rollback.serverSideApply ?? 'auto']}`,
+      `--cleanup-on-fail=${rollback.cleanupOnFail ?? false}`,
+    ];
+    // Flux only records a failed rollback, and goes on with the next commit.
+    if (status === 'failed' && remediates)
+      await lab.helm(['rollback', ...RELEASE, ...rollbackFlags]).catch(() => undefined);
+    throw error;
+  }
 }
 
 function flagsOf({ disableTakeOwnership = false }: Action, isServerSide: boolean): readonly string[] {
