@@ -1,5 +1,6 @@
 # A GitHub Actions workflow that comments on a pull request with what it will do to the Proxmox cluster.
 # Copy it to .github/workflows/ in the repository with your manifests.
+# It reads plain manifests. For a HelmRelease, see docs/guides/gitops.md#checking-a-helmrelease.
 name: Plan
 on:
   pull_request:

@@ -27,7 +27,7 @@ spec:
   sourceRef: {kind: GitRepository, name: flux-system}
   # Optional: fail as soon as a cluster is unreachable, and do not wait for a blocked maintenance.
   # These apply to plain manifests in apps/proxmox, and to the objects of a HelmRelease only if
-  # `healthChecks` lists them in place of `wait`.
+  # `healthChecks` lists them in place of `wait`. List the HelmRelease there too, or a rejected commit looks Ready.
   healthCheckExprs:
     - apiVersion: pve-cslb.io/v1alpha1
       kind: PveCluster

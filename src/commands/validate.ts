@@ -9,6 +9,7 @@ import { describeUnshared, lacksProtection, unsharedInSpec } from '../policy/uns
 import { windowProblem } from '../policy/windows.ts';
 import { commandLine } from '../proxmox/pvesh/node-shell.ts';
 import type { Command, CommandIo } from './command.ts';
+import { chartValuesField } from './files/chart-release.ts';
 import { findManifests, type ManifestSource, RENDER_COMMANDS } from './files/manifest-directory.ts';
 import { type ManifestDocument, nameOf, readManifestFile } from './files/manifest-file.ts';
 import { isOurs, KIND_NAMES, titleOfDocument } from './files/own-manifests.ts';
@@ -114,9 +115,18 @@ async function validateSource({ kind, path }: ManifestSource, io: CommandIo): Pr
   return (await readManifestFile(path, io)).flatMap((document): readonly Result[] => {
     if (isOurs(document.value)) return [validateDocument(path, document)];
     const fields = fieldsOf(document.value);
-    if (fields.apiVersion && fields.kind) return [{ kind: 'OtherKind', messages: [] }];
+    if (fields.apiVersion && fields.kind) return [otherKind(path, document)];
     return isRecord(fields.policies) || isRecord(fields.clusters) ? [chartValues(path)] : [];
   });
+}
+
+/** Returns the result for another project's object, with a warning if that object installs the policies chart. */
+function otherKind(path: string, document: ManifestDocument): Result {
+  const field = chartValuesField(document.value);
+  if (field === undefined) return { kind: 'OtherKind', messages: [] };
+  const advice = `Render the values of \`${field}\` with \`helm template\`, and check the result: see docs/guides/gitops.md#checking-a-helmrelease`;
+  const warning = `${titleOfDocument(path, document)}: WARNING: its clusters and policies are not checked. ${advice}.`;
+  return { kind: 'OtherKind', messages: [warning] };
 }
 
 /** Returns the result for a document that looks like values of the policies chart. */

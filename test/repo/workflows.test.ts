@@ -91,8 +91,8 @@ describe('the workflows', () => {
     expect(commands).to.match(/^sudo .* npm run test:root -- --all-tools$/m);
     const [, installed = ''] = /--no-install-recommends (.*)/.exec(commands) ?? [];
     const [, needed = ''] = /^packages=\((.*)\)$/m.exec(read('.ci/run')) ?? [];
-    // GitHub's image has systemd, and Chrome as a browser.
-    const provided = ['chromium-headless-shell', 'systemd'];
+    // GitHub's image has systemd and yq, and Chrome as a browser.
+    const provided = ['chromium-headless-shell', 'systemd', 'yq'];
     expect([...installed.split(' '), ...provided]).to.have.members(needed.split(' '));
   });
 
