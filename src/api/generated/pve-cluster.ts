@@ -235,7 +235,7 @@ export interface PveClusterStatus {
     readonly time: string;
   }[];
   /**
-   * When the cluster was last probed.
+   * When a probe last changed this status. A probe that finds nothing new does not update it, so an old time does not mean that the probes have stopped.
    */
   readonly lastProbeTime?: string;
 }

@@ -764,7 +764,9 @@ spec:
                         format: date-time
                         maxLength: 20
                 lastProbeTime:
-                  description: When the cluster was last probed.
+                  description: >-
+                    When a probe last changed this status. A probe that finds nothing new does not update it, so an old
+                    time does not mean that the probes have stopped.
                   type: string
                   format: date-time
                   maxLength: 40
