@@ -10,7 +10,7 @@ import type { BalanceSettings } from '../model/plan.ts';
 import { termsOf } from '../model/setting-terms.ts';
 import type { ClusterIndex } from '../rules/cluster-index.ts';
 import { followerBlock } from '../rules/ha-placement.ts';
-import { describeContainerDowntime, diskCopyOf } from './copy-time.ts';
+import { describeContainerDowntime, diskCopyOf, hasUnsizedCopy } from './copy-time.ts';
 import { hasOwnTies, privateNetworksOf, tieBlockEverywhere } from './node-ties.ts';
 import { keptTogether } from './placement-block.ts';
 import { ownTargetBlock } from './target-block.ts';
@@ -127,7 +127,9 @@ function longCopyBlock(guest: Guest, index: ClusterIndex): GuestBlock | undefine
   const copy = diskCopyOf([guest], index);
   if (copy === undefined || copy.seconds <= limit.maxSeconds) return undefined;
   if (companionsOf(guest, index).length + privateNetworksOf(guest, ignoredTies).length > 0) return undefined;
-  const longCopy = { size: formatBytes(copy.bytes), downtime: describeContainerDowntime(copy.seconds) };
+  const downtime =
+    describeContainerDowntime(copy.seconds) + (hasUnsizedCopy(guest, index) ? ' or longer' : '');
+  const longCopy = { size: formatBytes(copy.bytes), downtime };
   return { kind: 'LocalDisk', volumes: localDisks(examination, index), longCopy };
 }
 

@@ -4,10 +4,11 @@ import type {
   PreviewStatus,
 } from '../../api/generated/node-maintenance.ts';
 import type { Wait } from '../../api/wait.ts';
-import { diskCopyOf } from '../../balancing/constraints/copy-time.ts';
+import { diskCopyOf, isCopyTimeKnown } from '../../balancing/constraints/copy-time.ts';
 import { hiddenNetworkDetails, tiesAgainst } from '../../balancing/constraints/node-ties.ts';
 import { migrationReplicaNotes } from '../../balancing/constraints/replica-notes.ts';
-import { localDisks } from '../../balancing/constraints/volumes.ts';
+import { replicaFault } from '../../balancing/constraints/unknown-copies.ts';
+import { knownBytes, localDisks } from '../../balancing/constraints/volumes.ts';
 import { type Cluster, examined, type Guest } from '../../balancing/model/cluster.ts';
 import { afterBackupJobs } from '../../balancing/model/guest-activity.ts';
 import { vmidAndName } from '../../balancing/model/guest-name.ts';
@@ -15,7 +16,7 @@ import { type PlannedMigration, targetsOf } from '../../balancing/model/plan.ts'
 import type { Reading } from '../../balancing/outage/outage.ts';
 import { predictAfterRun } from '../../balancing/prediction/predicted-cluster.ts';
 import { type ClusterIndex, indexCluster } from '../../balancing/rules/cluster-index.ts';
-import { ascending, descending, indexBy, unique } from '../../lib/collections.ts';
+import { ascending, descending, indexBy, sumBy, unique } from '../../lib/collections.ts';
 import { formatPercent } from '../../lib/percent.ts';
 import { type LivePlan, type Planning, planAroundBackups } from '../../migrations/plan/plan-migrations.ts';
 import { NO_HISTORY, type PlanSettings } from '../../migrations/plan/planning-input.ts';
@@ -265,10 +266,11 @@ function movedGuests(
   purposeOf: (guest: Guest) => string,
 ): readonly PreviewedGuest[] {
   const index = indexCluster(plan.cluster, plan.settings);
+  const targets = targetsOf(plan.plan.migrations);
   return movesOf(plan).map(({ guest }) => ({
     ...moved(node, guest),
     ...(guest.node !== node && { reason: `it is on ${guest.node}, and moves ${purposeOf(guest)}` }),
-    ...disksOf(guest, index),
+    ...disksOf(guest, targets.get(guest.vmid) ?? guest.node, index),
   }));
 }
 
@@ -306,15 +308,21 @@ function filledTargets(node: string, { plan }: LivePlan): NodeTurn['targets'] {
 
 function disksOf(
   guest: Guest,
+  target: string,
   index: ClusterIndex,
 ): Pick<PreviewedGuest, 'via' | 'copiedBytes' | 'copySeconds'> {
   const examination = examined(guest);
   const disks = examination ? localDisks(examination, index) : [];
   if (disks.length === 0) return {};
   const isReplicated = guest.replicationTargets !== undefined && disks.every(({ replicated }) => replicated);
-  if (isReplicated) return { via: 'Replica' };
+  if (isReplicated) {
+    const copiesAll = replicaFault(guest, target) === 'NeverSynced';
+    return { via: 'Replica', ...(copiesAll && { copiedBytes: sumBy(disks, knownBytes) }) };
+  }
   const copy = diskCopyOf([guest], index);
-  return { via: 'Copy', ...(copy && { copiedBytes: copy.bytes, copySeconds: copy.seconds }) };
+  if (copy === undefined) return { via: 'Copy' };
+  const hasTime = isCopyTimeKnown(guest, target, index);
+  return { via: 'Copy', copiedBytes: copy.bytes, ...(hasTime && { copySeconds: copy.seconds }) };
 }
 
 function replicaNotes(drain: LivePlan, leftToHa: readonly Guest[]): readonly string[] {

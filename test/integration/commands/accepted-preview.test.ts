@@ -75,6 +75,28 @@ describe('cslb reboot', function () {
       expect(text).not.to.include('under a minute');
     });
 
+    it('promises no downtime with an unused disk, and shuts down only for the known part of a copy', async () => {
+      const withUnused = (size: string, name: string) => ({
+        name,
+        disks: [
+          { storage: 'zfs', size },
+          { storage: 'zfs', size, kind: 'unused' as const },
+        ],
+      });
+      const { cslb } = await open([
+        container(202, 'pve2', 4, withUnused('150Gi', 'files')),
+        container(203, 'pve2', 1, withUnused('12Gi', 'dns')),
+      ]);
+      const copying = await cslb('drain pve2 --dry-run');
+      expect(copying.text).to.include('202 files (copies 150Gi or more, down for an unknown time)');
+      expect(copying.text).to.include('the longest takes an unknown time');
+      const { text } = await cslb(`reboot pve2 --dry-run ${ALL_FLAGS}`);
+      expect(text).to.include(
+        '202 files: copying its 150Gi of disks would keep it down for about 26m or longer.',
+      );
+      expect(text).to.include('203 dns (copies 12Gi or more, down for an unknown time)');
+    });
+
     it('shuts that container down with --shut-down-guests, and still moves the small container', async () => {
       const { cslb, cluster } = await open(GUESTS);
       const { code, text } = await cslb(
