@@ -1,4 +1,5 @@
 import type { BalancePolicySpec, PolicyExclusions } from '../api/generated/balance-policy.ts';
+import { followsPveCslb } from '../balancing/load/minimum-gain.ts';
 import type { ExclusionList } from '../balancing/model/exclusion-kinds.ts';
 import { ALL_GOALS } from '../balancing/model/goals.ts';
 import type { Placement } from '../balancing/model/placement.ts';
@@ -80,7 +81,9 @@ export function balanceSettings(spec: Omit<BalancePolicySpec, 'clusterRef' | 'mo
     ...(isOptimize ? { ...history, ...optionalRelief } : CURRENT_LOADS),
     ...(!isOptimize &&
       !isBalancingOff &&
-      minimumGain > 0 && { sharedRelief: { ...history, ...optionalRelief } }),
+      !followsPveCslb({ strategy: spec.strategy, minimumGain }) && {
+        sharedRelief: { ...history, ...optionalRelief },
+      }),
     containers: migration.containers,
     localDisks: migration.localDisks,
     ...(migration.replicatedDisks && { replicatedDisks: true }),

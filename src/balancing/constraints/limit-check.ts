@@ -1,6 +1,6 @@
 import { indexBy, sumBy } from '../../lib/collections.ts';
 import { currentLoad } from '../load/load.ts';
-import { NOTICEABLE_CPU_SHARE } from '../load/minimum-gain.ts';
+import { followsPveCslb, NOTICEABLE_CPU_SHARE } from '../load/minimum-gain.ts';
 import type { TargetBlock } from '../model/block.ts';
 import { type Guest, type OnlineNode, onlineNodes } from '../model/cluster.ts';
 import type { BalanceSettings } from '../model/plan.ts';
@@ -42,8 +42,8 @@ export function exceededCpuLimit(
 }
 
 /** Whether the strategy applies `exceededCpuLimit` itself. Optimize goes by average loads, and pve-cslb has no such limit. */
-export function limitsPresentCpu({ strategy, minimumGain }: BalanceSettings): boolean {
-  return strategy === 'Cslb' && minimumGain > 0;
+export function limitsPresentCpu(settings: BalanceSettings): boolean {
+  return settings.strategy === 'Cslb' && !followsPveCslb(settings);
 }
 
 /**

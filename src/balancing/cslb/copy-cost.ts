@@ -2,6 +2,7 @@ import { sum } from '../../lib/collections.ts';
 import { migrationSpeed } from '../constraints/copy-time.ts';
 import { hasUnknownCopy } from '../constraints/unknown-copies.ts';
 import { copiedBytes } from '../constraints/volumes.ts';
+import { followsPveCslb } from '../load/minimum-gain.ts';
 import type { Guest, OnlineNode } from '../model/cluster.ts';
 import type { BalanceSettings } from '../model/plan.ts';
 import type { ClusterIndex } from '../rules/cluster-index.ts';
@@ -23,13 +24,13 @@ const SAMPLED_COPIES = 6;
 export type CopySeconds = (guest: Guest, target: OnlineNode) => number;
 
 /** Whether disk copies count against a move. `minimumGain: 0%` asks for pve-cslb's order instead. */
-export function weighsCopies({ strategy, localDisks, minimumGain }: BalanceSettings): boolean {
-  return strategy === 'Cslb' && localDisks && minimumGain > 0;
+export function weighsCopies(settings: BalanceSettings): boolean {
+  return settings.strategy === 'Cslb' && settings.localDisks && !followsPveCslb(settings);
 }
 
 /** Returns the estimate for one plan. */
 export function estimateCopies(index: ClusterIndex): CopySeconds {
-  if (index.settings.minimumGain === 0) return () => 0;
+  if (followsPveCslb(index.settings)) return () => 0;
   const secondsOf = estimateBySize(index);
   return (guest, { name }) =>
     hasUnknownCopy(guest, name, index) ? Number.POSITIVE_INFINITY : secondsOf(guest);

@@ -1,5 +1,5 @@
 import { formatPercent } from '../../lib/percent.ts';
-import type { Imbalance } from '../model/plan.ts';
+import type { BalanceSettings, Imbalance } from '../model/plan.ts';
 
 const EPSILON = 1e-9;
 
@@ -10,6 +10,17 @@ export const NOTICEABLE_CPU_SHARE = 0.05;
 
 /** Cheaper migrations replace a costly one if together they achieve this fraction of its gain. */
 export const COMPARABLE_GAIN = 0.8;
+
+/**
+ * Whether Cslb behaves like pve-cslb, which `minimumGain: 0%` asks for. It then trusts and shows that tool's weights,
+ * spares no containers, ignores the time for disk copies and the target's CPU limit, and asks Optimize for no relief.
+ */
+export function followsPveCslb({
+  strategy,
+  minimumGain,
+}: Pick<BalanceSettings, 'strategy' | 'minimumGain'>): boolean {
+  return strategy === 'Cslb' && minimumGain === 0;
+}
 
 /** Whether a plan lowers the imbalance by less than `minimumGain`. */
 export function isBelowMinimumGain(before: Imbalance, after: Imbalance, minimumGain: number): boolean {

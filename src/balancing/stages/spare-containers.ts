@@ -1,3 +1,4 @@
+import { followsPveCslb } from '../load/minimum-gain.ts';
 import { withSpared } from '../model/attempt-settings.ts';
 import type { BalanceSettings, Plan } from '../model/plan.ts';
 import { movesGuestOff, nodesOutOfMemory, overloadedNodes } from '../model/urgency.ts';
@@ -10,7 +11,7 @@ import { planAfterWaits } from './worth-waiting.ts';
  * migration relieves. Optimize weighs restarts in its search, and `minimumGain: 0%` asks for pve-cslb's order.
  */
 export function spareContainers({ cluster, settings }: StageInput, next: NextStage): Plan {
-  if (settings.strategy !== 'Cslb' || settings.minimumGain === 0 || settings.containers === 'Never')
+  if (settings.strategy !== 'Cslb' || followsPveCslb(settings) || settings.containers === 'Never')
     return next();
   const containers = cluster.guests.filter(mustRestart);
   if (containers.length === 0) return next();

@@ -534,7 +534,8 @@ spec:
                         The percentage points by which a plan must lower the imbalance, from 0% to 100%. Rules and
                         drains are exempt. Cslb also accepts a move that lowers its two nodes' load score by this
                         percentage. Optimize counts only the resource that it evens out, and may let the spread of
-                        the other grow up to the tolerance. Defaults to `1%`.
+                        the other grow up to the tolerance. With 0%, Cslb behaves like pve-cslb. To accept small
+                        gains, use 0.1%. Defaults to `1%`.
                       type: string
                       default: 1%
                       maxLength: 8
