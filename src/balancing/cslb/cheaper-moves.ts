@@ -2,7 +2,7 @@ import { sumOfLoads } from '../load/load.ts';
 import { COMPARABLE_GAIN } from '../load/minimum-gain.ts';
 import type { CslbContext, CslbMove, HelpfulMove } from './moves.ts';
 import { gainOf, weighByCapacity } from './real-use.ts';
-import { changeOn, hasOverload } from './weighing.ts';
+import { changeOn, hasOverloadedNode } from './weighing.ts';
 import { isBalanced } from './weight.ts';
 
 /**
@@ -58,5 +58,5 @@ function helpsAfter(
 /** Whether the cluster is within the tolerance after the moves, and no node is overloaded. */
 function endsImbalance(moves: readonly CslbMove[], { byUse }: CslbContext): boolean {
   const after = byUse.after(moves);
-  return isBalanced(after.imbalance) && !hasOverload(after);
+  return isBalanced(after.imbalance) && !hasOverloadedNode(after);
 }

@@ -40,7 +40,9 @@ export interface Weighing extends Weights {
 }
 
 export interface Weighings {
-  /** The weights of pve-cslb. It has none that make sense if a node is overloaded by either measure. */
+  /** Whether a node is overloaded by either measure. */
+  readonly hasOverload: boolean;
+  /** The weights of pve-cslb. It has none that make sense during an overload. */
   readonly byLoadAverage: Weighing | undefined;
   readonly byUse: Weighing;
 }
@@ -66,10 +68,11 @@ export function weighCluster(
     return { ...after([]), after };
   }
   const [byLoadAverage, byUse] = [weighingBy(weighLoadAverage), weighingBy(weighUse)];
-  return { byLoadAverage: [byLoadAverage, byUse].some(hasOverload) ? undefined : byLoadAverage, byUse };
+  const hasOverload = [byLoadAverage, byUse].some(hasOverloadedNode);
+  return { hasOverload, byLoadAverage: hasOverload ? undefined : byLoadAverage, byUse };
 }
 
-export function hasOverload({ nodes }: Weights): boolean {
+export function hasOverloadedNode({ nodes }: Weights): boolean {
   return nodes.some(({ overloaded }) => overloaded);
 }
 
