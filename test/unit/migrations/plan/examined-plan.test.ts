@@ -32,6 +32,7 @@ const planned = async (state: Cluster) => makePlan(state, settings());
 async function evaluated(
   findings: Readonly<Record<number, GuestExamination>>,
   wanted: BalanceSettings = settings(),
+  budget = unlimitedBudget(),
 ) {
   const looked: number[] = [];
   let plans = 0;
@@ -47,7 +48,7 @@ async function evaluated(
       return makePlan(state, wanted);
     },
     settings: wanted,
-    budget: unlimitedBudget(),
+    budget,
   });
   return { plan, plans, looked, moves: plan.migrations.map(({ vmid, target }) => `${vmid} ${target}`) };
 }
@@ -111,6 +112,11 @@ describe('planning', () => {
     expect(requiredMemoryBytes(seen[0]?.guests.find(({ vmid }) => vmid === 200) ?? guest(0, ''))).to.equal(
       gib(96),
     );
+  });
+
+  it('plans once if the budget allows exactly the one guest that moves @core', async () => {
+    const { plans, moves } = await evaluated({}, settings(), { maxGuests: 1, carriedOver: new Map() });
+    expect({ plans, moves }).to.deep.equal({ plans: 1, moves: ['101 pve2'] });
   });
 
   it('examines at most 100 guests, reports the rest with the reason NotExamined, and continues with them next time', async () => {
