@@ -41,6 +41,26 @@ export const AREAS: Readonly<Record<string, MutationScope>> = {
       'test/unit/policy/evaluation/*.test.ts',
     ],
   },
+  cslb: {
+    sources: [
+      'src/balancing/cslb/best-moves.ts',
+      'src/balancing/cslb/cheaper-moves.ts',
+      'src/balancing/cslb/copy-cost.ts',
+      'src/balancing/cslb/cslb.ts#planCslb,chooseByUse,chooseByLoadAverage,needsRelief,createContext,indexAfter',
+      'src/balancing/cslb/full-nodes.ts',
+      'src/balancing/cslb/moves.ts',
+      'src/balancing/cslb/original-moves.ts',
+      'src/balancing/cslb/real-use.ts',
+      'src/balancing/cslb/weighing.ts',
+      'src/balancing/cslb/weight.ts',
+    ],
+    tests: [
+      'test/unit/balancing/cslb/*.test.ts',
+      'test/unit/balancing/constraints/{kept-room,overcommitment,target-limits,unknown-copies}.test.ts',
+      'test/unit/balancing/load/minimum-gain.test.ts',
+      'test/unit/balancing/stages/{repeat-rounds,spare-containers}.test.ts',
+    ],
+  },
   'waiting-plan': {
     sources: [
       'src/policy/evaluation/review-plan.ts',

@@ -1,4 +1,5 @@
 import type { HarmlessMutants } from './compare-survivors.ts';
+import { HARMLESS_IN_CSLB } from './harmless-cslb.ts';
 
 const COMPARES_UNDEFINED = 'It narrows a type. The comparison that follows is false for a missing value.';
 const NARROWS = 'It narrows a type. The other case cannot occur here, or lacks the field that is compared.';
@@ -6,6 +7,7 @@ const STORES_UNDEFINED = 'It narrows a type. A field that is undefined is not st
 
 /** The mutants that change no decision. */
 export const HARMLESS: readonly HarmlessMutants[] = [
+  ...HARMLESS_IN_CSLB,
   {
     file: 'src/migrations/run/continue-run.ts',
     mutants: ["awaitBurst: preflight.kind !== 'Prevented' -> false"],

@@ -68,6 +68,11 @@ for (const strategy of ['Cslb', 'Optimize']) {
       for (const usedGib of [75, 99]) expect(movesOf(guests, usedGib, { strategy })).to.include('100 pve3');
     });
 
+    it('does not replace a failing replication by a guest that no target takes', () => {
+      const stranded = vm(101, 20, 0, { replicationTargets: [] });
+      expect(movesWith(vm(100, 20, 0, FAILING), stranded)).to.deep.equal(['100 pve3']);
+    });
+
     it('sends an unused disk to no storage that lacks space for the largest disk', () => {
       const planFor = (...full: readonly string[]) =>
         planWith(withLittleSpace(clusterWith([vm(100, 20, 0, UNUSED)]), ...full), { ...COPIES, strategy });

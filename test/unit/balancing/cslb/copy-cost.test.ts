@@ -3,7 +3,7 @@ import type { Guest } from '../../../../src/balancing/model/cluster.ts';
 import { NO_PLACEMENT } from '../../../../src/balancing/model/placement.ts';
 import { makePlan } from '../../../../src/balancing/planner.ts';
 import { planAndExamine, unlimitedBudget } from '../../../../src/migrations/plan/examined-plan.ts';
-import { examined } from '../../../support/balancing/cluster-model.ts';
+import { examined, gib } from '../../../support/balancing/cluster-model.ts';
 import {
   COPIES,
   clusterWith,
@@ -85,6 +85,82 @@ describe('Cslb with local disks', () => {
     expect(planWith(steadyNodes(guests, STORAGES), COPIES).moves).to.deep.equal(['100 pve2']);
   });
 
+  it('moves the large guest if the small one is pinned to its node', () => {
+    const rules = [{ name: 'here', type: 'Pin', guests: { vmids: [101] }, nodes: ['pve1'] }];
+    expect(movesOf([LARGE, SMALL], 75, { placement: { rules } })).to.deep.equal(['100 pve3']);
+    expect(movesOf([LARGE, SMALL, vm(102, 2, 0, disks(8))], 75, { placement: { rules } })).to.deep.equal([
+      '100 pve3',
+    ]);
+    expect(movesOf([LARGE, SMALL, vm(102, 10, 0, disks(8))], 75, { placement: { rules } })).to.deep.equal([
+      '102 pve3',
+    ]);
+  });
+
+  it('counts small guests that fit only on different targets together', () => {
+    const guests = [
+      vm(100, 8, 7, disks(200)),
+      ...smallVms(2, 6, 3),
+      ballast(199, 20, 14),
+      ballast(200, 30),
+      ballast(300, 30),
+    ];
+    const placement = { ...NO_PLACEMENT, memoryReserveFraction: 0.6 };
+    expect(planWith(steadyNodes(guests, STORAGES), COPIES, { placement }).moves).to.deep.equal(['101 pve2']);
+  });
+
+  it('counts no small guest that would stop helping after the others have moved', () => {
+    // After one idle VM, the memory is even. A second one would undo that gain, and hide what the busy VM adds.
+    const guests = [
+      vm(100, 15, 5, disks(500)),
+      ...smallVms(2, 15),
+      vm(110, 0, 4, disks(8)),
+      ballast(199, 25, 11),
+      ballast(200, 40),
+    ];
+    expect(planWith(steadyNodes(guests, STORAGES), { ...COPIES, tolerance: '1%' }).moves).to.deep.equal([
+      '101 pve2',
+    ]);
+  });
+
+  it('moves the large guest of a node that a small one would leave overloaded within the tolerance', () => {
+    const guests = [
+      vm(100, 5, 8, disks(50_000)),
+      ...smallVms(1, 5, 0.3),
+      ballast(198, 30, 12),
+      ballast(199, 30, 11.7),
+      ballast(200, 30, 16),
+    ];
+    expect(planWith(steadyNodes(guests, STORAGES), { ...COPIES, tolerance: '100%' }).moves).to.deep.equal([
+      '100 pve2',
+    ]);
+  });
+
+  it('gives up less gain for a shorter copy on a node that is short of CPU', () => {
+    const movesAt = (otherCpus: number) => {
+      const guests = [
+        vm(100, 1, 6, disks(100)),
+        ...smallVms(3, 1, 2),
+        ballast(199, 30, otherCpus),
+        ballast(200, 30),
+      ];
+      return planWith(steadyNodes(guests, STORAGES), COPIES).moves;
+    };
+    expect(movesAt(14)).to.deep.equal(['101 pve2']);
+    expect(movesAt(17.5)).to.deep.equal(['100 pve2']);
+  });
+
+  it('ignores even a failing replication with minimumGain: 0%', () => {
+    const replicaDoubts = [{ kind: 'Failing', target: 'pve3', error: '', syncTime: undefined }] as const;
+    const failing = vm(100, 10, 0, {
+      replicationTargets: ['pve3'],
+      examination: examined({ replicaDoubts }),
+    });
+    const cluster = steadyNodes([failing, SMALL, ballast(199, 55), ballast(300, 30)], STORAGES);
+    expect(planWith(cluster, { ...COPIES, stabilization: { minimumGain: '0%' } }).moves).to.deep.equal([
+      '100 pve3',
+    ]);
+  });
+
   it('copies a large VM before it restarts a small container', () => {
     expect(movesOf([LARGE, container(101, 10, 8)])).to.deep.equal(['100 pve3']);
   });
@@ -134,6 +210,14 @@ describe('Cslb with local disks', () => {
       });
       return { moved: migrations.map(({ vmid }) => vmid), reads };
     }
+
+    it('counts boot disks only once six copies are known, and only if copies are allowed', () => {
+      const unread = [vm(110, 10, 0, { bootDiskBytes: gib(500) }), vm(111, 10, 0, { bootDiskBytes: gib(8) })];
+      const withRead = (count: number) => [...smallVms(count, 0), ...unread];
+      expect(movesOf(withRead(5))).to.deep.equal(['110 pve3']);
+      expect(movesOf(withRead(6))).to.deep.equal(['111 pve3']);
+      expect(movesOf(withRead(6), 75, { migration: {} })).to.deep.equal(['110 pve3']);
+    });
 
     it('finds the five small boot disks among 35 guests, and reads at most twelve guests', async () => {
       const { moved, reads } = await planUnread((at) => disks(at < 30 ? 500 : 8));

@@ -21,7 +21,9 @@ describe('Cslb with a preferred rule', () => {
       expect(plan.skipped.map(({ reason }) => reason)).to.include(
         "it would break the preferred rule 'mine' on pve2",
       );
-      expect(planWith(beside(75), spec).moves).to.deep.equal(['101 pve2']);
+      const relief = planWith(beside(75), spec);
+      expect(relief.moves).to.deep.equal(['101 pve2']);
+      expect(relief.plan.skipped.map(({ vmid }) => vmid)).not.to.include(101);
     });
   }
 

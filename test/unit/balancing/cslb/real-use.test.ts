@@ -5,38 +5,9 @@ import { describeImbalanceChange } from '../../../../src/balancing/model/forecas
 import type { Plan } from '../../../../src/balancing/model/plan.ts';
 import { makePlan } from '../../../../src/balancing/planner.ts';
 import { balanceSettings } from '../../../../src/policy/settings.ts';
-import {
-  cluster,
-  gib,
-  guest,
-  havingLeft,
-  type NodeTraits,
-  node,
-} from '../../../support/balancing/cluster-model.ts';
+import { cluster, gib, havingLeft, type NodeTraits, node } from '../../../support/balancing/cluster-model.ts';
+import { using, vm } from '../../../support/balancing/percent-loads.ts';
 import { policySpec } from '../../../support/policies/policy-spec.ts';
-
-const THREADS = 32;
-
-/** A node with two threads a core, whose guests want these percentages of it. */
-function using(cpu: number, memory: number, traits: NodeTraits = {}): NodeTraits {
-  return {
-    load: (THREADS * cpu) / 100,
-    cpuUsedShare: Math.min(1, cpu / 100),
-    memoryUsedGib: memory,
-    ...traits,
-  };
-}
-
-/** A VM that uses these percentages of a node. A VMID's first digit is the guest's node. */
-function vm(vmid: number, cpu: number, memory: number, traits: Partial<Guest> = {}): Guest {
-  const load = {
-    cpuCount: THREADS,
-    cpuUsedShare: cpu / 100,
-    memoryBytes: gib(memory),
-    memoryMaxBytes: gib(20),
-  };
-  return guest(vmid, `pve${String(vmid)[0]}`, { ...load, ...traits });
-}
 
 function planFor(traits: readonly NodeTraits[], guests: readonly Guest[], spec: object = {}): Plan {
   const nodes = traits.map((each, at) => node(`pve${at + 1}`, each));

@@ -1,12 +1,37 @@
 import { expect } from 'chai';
 import { planCslb } from '../../../../src/balancing/cslb/cslb.ts';
-import { cluster, gib, type NodeTraits, node, settings } from '../../../support/balancing/cluster-model.ts';
+import { freeCores, guestWeight } from '../../../../src/balancing/cslb/weight.ts';
+import {
+  cluster,
+  gib,
+  guest,
+  type NodeTraits,
+  node,
+  settings,
+} from '../../../support/balancing/cluster-model.ts';
 
 function weigh(traits: readonly NodeTraits[], weights = { cpu: 40, memory: 60 }) {
   const nodes = traits.map((each, index) => node(`pve${index}`, each));
   const plan = planCslb(cluster({ nodes }), settings({ weights }));
   return plan.nodes.map(({ weight, role }) => ({ weight, overloaded: role === 'Overloaded' }));
 }
+
+describe('the free cores of an idle node', () => {
+  it('are its physical cores if their count is plausible, and otherwise its logical CPUs', () => {
+    const coresOf = (traits: NodeTraits) => freeCores(node('pve1', traits).stats);
+    expect(coresOf({ cpuCores: 16, cpuFlags: [] })).to.equal(16);
+    expect(coresOf({ cpuCores: 1 })).to.equal(1);
+    expect(coresOf({ cpuCores: 1, cpuFlags: [] })).to.equal(32);
+    expect(coresOf({ cpuCores: 2, cpuSockets: 4 })).to.equal(32);
+  });
+});
+
+describe('the weight of a guest', () => {
+  it('is that of a fully used guest if its size or its use is unknown', () => {
+    for (const traits of [{ memoryMaxBytes: 0 }, { memoryBytes: Number.NaN }])
+      expect(guestWeight(guest(100, 'pve1', traits), { cpu: 0, memory: 1 })).to.equal(100);
+  });
+});
 
 describe('the weight of a node', () => {
   it('is 100 when idle and grows as less is free', () => {
