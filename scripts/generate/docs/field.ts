@@ -55,11 +55,32 @@ function isWithin({ path }: Field, parent: Field): boolean {
   return `${path}.`.startsWith(`${parent.path}.`) || path.startsWith(`${parent.path}[]`);
 }
 
+/** A longer description is hard to read in a table's cell. */
+const MAX_SENTENCES_IN_CELL = 5;
+
+/** Makes the table of fields. A setting with a long description gets a section of its own below the table. */
 export function fieldTable(fields: readonly Field[]): string {
-  return table(
-    ['Field', 'Type', 'Description'],
-    fields.map(({ path, type, description }) => [code(path), type, description]),
+  const long = fields.filter(
+    (field) => field.path.startsWith('spec.') && sentencesOf(field).length > MAX_SENTENCES_IN_CELL,
   );
+  const rows = fields.map((field) => [
+    code(field.path),
+    field.type,
+    long.includes(field) ? summaryOf(field) : field.description,
+  ]);
+  const sections = long.map(({ path, description }) => `### ${code(path)}\n\n${description}`);
+  return [table(['Field', 'Type', 'Description'], rows), ...sections].join('\n\n');
+}
+
+/** Returns a description's first sentence and its default, with a link to the field's section. */
+function summaryOf(field: Field): string {
+  const kept = sentencesOf(field).filter((sentence, at) => at === 0 || sentence.startsWith('Defaults to'));
+  const anchor = field.path.toLowerCase().replaceAll(/\W/g, '');
+  return `${kept.join(' ')} See the [details](#${anchor}).`;
+}
+
+function sentencesOf({ description }: Field): readonly string[] {
+  return description.split(/(?<=\.)\s+/);
 }
 
 function typeOf(schema: StructuralSchema, isSetting: boolean): string {
