@@ -4,34 +4,46 @@ import { isOpen } from '../../balancing/model/exclusions.ts';
 import { SHORT_SHARE } from '../../balancing/model/thresholds.ts';
 import { movesGuestOff } from '../../balancing/model/urgency.ts';
 import { abbreviateList, countOf } from '../../lib/text/listing.ts';
-import { MISSING_HISTORY, type MissingHistory } from './history-source.ts';
+import { type HistorySource, MISSING_HISTORY, type MissingHistory } from './history-source.ts';
 import { type LivePlan, type Planning, planAroundBackups } from './plan-migrations.ts';
 import type { PlanRequest } from './planning-input.ts';
 
 /**
- * Makes a plan. If that is a command's, and relieves no node that is short of CPU, plans again with the history
- * that the search for exchanges needs (docs/development/decisions/load-history.md#commands).
+ * Makes a plan. A command, unlike the operator, starts without the CPU history that the search for exchanges needs.
+ * If its plan relieves none of the nodes that are short of CPU, it reads that history and plans again
+ * (docs/development/decisions/load-history.md#commands).
  */
 export async function planWithHistoryIfNeeded(planning: Planning, request: PlanRequest): Promise<LivePlan> {
   const first = await planAroundBackups(planning, request);
   const { historySource } = planning;
-  if (historySource === undefined || !mayExchange(request, first)) return first;
   const short = onlineNodes(first.cluster).filter(
     (node) => isOpen(node.name, first.settings) && isShortOf('cpu', node),
   );
   const relieves = ({ plan }: LivePlan) => short.some(({ name }) => movesGuestOff(plan, name));
-  if (short.length === 0 || relieves(first)) return first;
-  if (historySource.kind === 'Missing') return withUntriedExchange(first, short, historySource);
-  if (!short.some(hasLastingShortage)) return withUntriedExchange(first, short, MISSING_HISTORY.burst);
+  const needsHistory = short.length > 0 && !relieves(first) && mayExchange(request, first);
+  if (historySource === undefined || !needsHistory) return first;
 
-  const { samples, cpuHistory } = await historySource.read(request.inventory);
+  const history = await readHistory(historySource, short, request);
+  if (history.kind === 'Missing') return withUntriedExchange(first, short, history);
+
+  const second = await planAroundBackups({ ...planning, loads: history.loads }, request);
+  return relieves(second) || explainsMore(second, first) ? second : first;
+}
+
+/** Reads the CPU history, or says why there is none. It is not read if the shortage may be only a burst. */
+async function readHistory(
+  source: HistorySource,
+  short: readonly OnlineNode[],
+  { inventory }: PlanRequest,
+): Promise<MissingHistory | { readonly kind: 'Read'; readonly loads: Planning['loads'] }> {
+  if (source.kind === 'Missing') return source;
+  if (!short.some(hasLastingShortage)) return MISSING_HISTORY.burst;
+  const { samples, cpuHistory } = await source.read(inventory);
   if (cpuHistory.unread.size > 0) {
     const cause = `the CPU history of ${countOf(cpuHistory.unread.size, 'guest')} could not be read`;
-    return withUntriedExchange(first, short, { cause, remedy: 'check rrdcached on the nodes' });
+    return { kind: 'Missing', cause, remedy: 'check rrdcached on the nodes' };
   }
-  const loads = { loadHistory: () => samples, readCpuHistory: async () => cpuHistory };
-  const second = await planAroundBackups({ ...planning, loads }, request);
-  return relieves(second) || explainsMore(second, first) ? second : first;
+  return { kind: 'Read', loads: { loadHistory: () => samples, readCpuHistory: async () => cpuHistory } };
 }
 
 /** Returns how to make trial plans. A command plans with and without a history, so a remedy helps if it does in either plan. */
@@ -49,8 +61,8 @@ export function withAndWithoutHistory(planning: Planning): Planning {
 }
 
 /**
- * Whether a plan with a history has better advice, without changing the command's verdict. If both ask for memory, that
- * for a plain move is preferred, because the next run can use it at once.
+ * Whether a plan with a history has better advice, without changing the command's verdict. If both plans ask for
+ * memory, the first plan's amount is preferred: it allows a plain move, which the next run can make at once.
  */
 function explainsMore(second: LivePlan, first: LivePlan): boolean {
   const plans = [first.plan, second.plan];
@@ -80,7 +92,7 @@ function hasLastingShortage({ stats: { loadAverage, cpuThreads } }: OnlineNode):
 function withUntriedExchange(
   live: LivePlan,
   short: readonly OnlineNode[],
-  { cause, remedy }: Omit<MissingHistory, 'kind'>,
+  { cause, remedy }: MissingHistory,
 ): LivePlan {
   const { plan } = live;
   const names = short
