@@ -4,7 +4,7 @@ import { isRunning, type TaskEntry, taskList, timeIfNodeRemoved } from '../respo
 import type { GuestOnNode } from '../responses/guest-responses.ts';
 import { apiPath, type BoundReader, ifReadable, type Query } from '../responses/reader.ts';
 import { object, oneOf, TIME, text } from '../responses/schema.ts';
-import { isMigrateTask, parseUpid } from '../responses/upid.ts';
+import { isMigrateTask, parseUpid, type Upid } from '../responses/upid.ts';
 import { failureCause } from './failure-cause.ts';
 import { type Downtime, type GuestImpact, impactOf, progressOf, restartsOnSource } from './migration-log.ts';
 import { relocationDowntime } from './relocation-downtime.ts';
@@ -43,10 +43,11 @@ const HA_USER = 'root@pam';
  * (docs/development/proxmox-api.md §7.2).
  */
 export async function readTask(reader: BoundReader, upid: string) {
-  const { node, type, id, user } = parseUpid(upid) ?? {};
-  if (node === undefined) {
+  const task = parseUpid(upid);
+  if (task === undefined) {
     throw new OperatorError('InvalidInput', `'${upid.slice(0, 100)}' is not the UPID of a task.`);
   }
+  const { node } = task;
   try {
     const path = apiPath('nodes', node, 'tasks', upid, 'status');
     const { data, proxmoxTime } = await reader.read(taskStatus, path);
@@ -63,36 +64,45 @@ export async function readTask(reader: BoundReader, upid: string) {
     }
     // A stopped task without an exit status was killed before it could write one.
     const exitStatus = data.exitstatus || 'unexpected status';
-    const isOk = succeeded(exitStatus);
-    // Read further back if the log tail of a successful VM migration lacks the downtime. Cleanup messages for
-    // many local disks can follow the line that reports it. For a container, the target is needed instead.
-    const isEnough = (tail: readonly string[]) =>
-      !isOk || 'downtime' in impactOf(tail) || (type !== 'qmigrate' && targetInLog(tail, node) !== undefined);
-    const needsLog = !isOk || type === 'qmigrate' || type === 'vzmigrate';
-    const lines = needsLog ? await readLogTail(reader, upid, isEnough) : [];
-    /** Why the task failed. Undefined if it succeeded or the log gives no cause. */
-    const errorText = isOk ? undefined : failureCause(lines);
-    const logged = impactOf(lines);
-    const target = targetInLog(lines, node);
-    const mayBeRelocation = isOk && type === 'vzmigrate' && user === HA_USER && !logged.downtime;
-    const downtime =
-      mayBeRelocation && target !== undefined
-        ? await readRelocationDowntime(
-            reader,
-            { node, vmid: Number(id), type: 'lxc' },
-            target,
-            data.starttime,
-          )
-        : undefined;
-    const impact: GuestImpact = { ...logged, ...(downtime && { downtime }) };
-    const end = { exitStatus, errorText, ...(restartsOnSource(lines) && { restartedOnSource: true }) };
-    return { kind: 'Stopped', startTime, ...end, ...impact, proxmoxTime } as const;
+    const end = await readTaskEnd(reader, { ...task, upid }, exitStatus, data.starttime);
+    return { kind: 'Stopped', startTime, ...end, proxmoxTime } as const;
   } catch (error) {
     const proxmoxTime = timeIfPruned(error) ?? (await timeIfNodeRemoved(reader, node, error));
     if (proxmoxTime === undefined) throw error;
     // Nothing is left of the task: PVE deleted its log, or its node left the cluster.
     return { kind: 'Pruned', proxmoxTime } as const;
   }
+}
+
+/**
+ * Reads from a stopped task's log why it failed, and how it affected its guest.
+ *
+ * @param startSeconds When the task started by Proxmox's clock, in seconds since the epoch.
+ */
+async function readTaskEnd(
+  reader: BoundReader,
+  { upid, node, type, id, user }: Upid & { readonly upid: string },
+  exitStatus: string,
+  startSeconds: number,
+) {
+  const isOk = succeeded(exitStatus);
+  // Read further back if the log tail of a successful VM migration lacks the downtime. Cleanup messages for
+  // many local disks can follow the line that reports it. For a container, the target is needed instead.
+  const isEnough = (tail: readonly string[]) =>
+    !isOk || 'downtime' in impactOf(tail) || (type !== 'qmigrate' && targetInLog(tail, node) !== undefined);
+  const needsLog = !isOk || type === 'qmigrate' || type === 'vzmigrate';
+  const lines = needsLog ? await readLogTail(reader, upid, isEnough) : [];
+  /** Why the task failed. Undefined if it succeeded or the log gives no cause. */
+  const errorText = isOk ? undefined : failureCause(lines);
+  const logged = impactOf(lines);
+  const target = targetInLog(lines, node);
+  const mayBeRelocation = isOk && type === 'vzmigrate' && user === HA_USER && !logged.downtime;
+  const downtime =
+    mayBeRelocation && target !== undefined
+      ? await readRelocationDowntime(reader, { node, vmid: Number(id), type: 'lxc' }, target, startSeconds)
+      : undefined;
+  const impact: GuestImpact = { ...logged, ...(downtime && { downtime }) };
+  return { exitStatus, errorText, ...(restartsOnSource(lines) && { restartedOnSource: true }), ...impact };
 }
 
 /** Returns undefined if a task list cannot be read, because the migration's outcome does not depend on it. */
