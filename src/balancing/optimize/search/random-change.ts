@@ -5,13 +5,21 @@ import { type LoadGoal, reliefOf, setLevel, targetSpreadOf, totalPenalty } from 
 import { mayMoveUnit } from '../state/may-move.ts';
 
 /**
- * The probabilities that a random change is a `changeLevel` or an `exchange`. The remaining changes move a
+ * The probabilities that a random change is a `changeLevel` or a `swap`. The remaining changes move a
  * single unit.
  */
 const LEVEL_CHANGE_PROBABILITY = 0.02;
-const EXCHANGE_PROBABILITY = 0.3;
+const SWAP_PROBABILITY = 0.3;
 /** The probability of moving all guests of an Affinity rule to one node, if any such rule is violated. */
 const GATHER_PROBABILITY = 0.1;
+/** The probability of drawing among the units that have already moved. They are few, and the plan's cost depends on them. */
+const MOVED_UNIT_PROBABILITY = 0.5;
+/** The probability that a moved unit is tried on its initial node, which saves a migration. */
+const RETURN_PROBABILITY = 0.4;
+/** The probability that a swap trades a large unit for several small ones. */
+const GROUP_SWAP_PROBABILITY = 0.5;
+/** The width of the range from which a level's shift is drawn, as a fraction of the target spread. */
+const LEVEL_SHIFT_RANGE = 0.5;
 
 /**
  * The state of a random walk over assignments of units to nodes. Prices weigh other goals against the
@@ -51,9 +59,9 @@ export function changeAtRandom(walk: Walk): boolean {
   if (rules.length > 0 && random() < GATHER_PROBABILITY) {
     return gather(walk, rules[randomBelow(rules.length, random)]?.units ?? []);
   }
-  const unit =
-    moved.units.length > 0 && random() < 0.5 ? drawFrom(moved.units, random) : drawFrom(units, random);
-  return kind < LEVEL_CHANGE_PROBABILITY + EXCHANGE_PROBABILITY ? exchange(walk, unit) : migrate(walk, unit);
+  const drawsMovedUnit = moved.units.length > 0 && random() < MOVED_UNIT_PROBABILITY;
+  const unit = drawFrom(drawsMovedUnit ? moved.units : units, random);
+  return kind < LEVEL_CHANGE_PROBABILITY + SWAP_PROBABILITY ? swap(walk, unit) : migrate(walk, unit);
 }
 
 /** Returns a random integer in [0, count). */
@@ -76,7 +84,8 @@ function changeLevel(walk: Walk): void {
   const resource = randomBelow(problem.resources.length, random);
   const level = at(goal.level, resource);
   const before = totalPenalty(walk);
-  setLevel(problem, goal, resource, level + (random() - 0.5) * 0.5 * targetSpreadOf(problem, resource));
+  const shift = (random() - 0.5) * LEVEL_SHIFT_RANGE * targetSpreadOf(problem, resource);
+  setLevel(problem, goal, resource, level + shift);
   if (!accepts(walk, (totalPenalty(walk) - before) * walk.penaltyPrice))
     setLevel(problem, goal, resource, level);
 }
@@ -87,7 +96,8 @@ function migrate(walk: Walk, unit: number): boolean {
   const { problem, place } = assignment;
   const source = place[unit] ?? 0;
   const home = problem.origin[unit] ?? 0;
-  const target = source !== home && random() < 0.4 ? home : randomBelow(problem.nodes.length, random);
+  const target =
+    source !== home && random() < RETURN_PROBABILITY ? home : randomBelow(problem.nodes.length, random);
   if (target === source || !accepts(walk, priceOf(walk, unit, target))) return false;
   if (!mayMoveUnit(assignment, unit, target)) return false;
   moveUnit(assignment, unit, target);
@@ -124,7 +134,7 @@ function gather(walk: Walk, units: readonly number[]): boolean {
 const MAX_DRAWS = 30;
 
 /** Tries to swap a unit with another unit, or with several units of a similar total size. */
-function exchange(walk: Walk, unit: number): boolean {
+function swap(walk: Walk, unit: number): boolean {
   const { assignment, units, random } = walk;
   const { place, problem } = assignment;
   const other = drawFrom(units, random);
@@ -136,7 +146,7 @@ function exchange(walk: Walk, unit: number): boolean {
     { unit, source, target },
     { unit: other, source: target, target: source },
   ];
-  let missing = random() < 0.5 ? (sizes[unit] ?? 0) / 2 - (sizes[other] ?? 0) : 0;
+  let missing = random() < GROUP_SWAP_PROBABILITY ? (sizes[unit] ?? 0) / 2 - (sizes[other] ?? 0) : 0;
   for (let draw = 0; draw < MAX_DRAWS && missing > 0; draw += 1) {
     const next = drawFrom(units, random);
     if ((place[next] ?? 0) !== target || moves.some((move) => move.unit === next)) continue;
@@ -187,7 +197,8 @@ export function movedUnits({ problem, place }: Assignment, among: readonly numbe
   function update(unit: number): void {
     const position = positions[unit] ?? -1;
     const isMoved = at(place, unit) !== at(problem.origin, unit);
-    if (isMoved === position >= 0) return;
+    const isListed = position >= 0;
+    if (isMoved === isListed) return;
     if (isMoved) {
       positions[unit] = units.push(unit) - 1;
       return;
