@@ -1,6 +1,5 @@
 import { expect } from 'chai';
 import { closeNodes } from '../../../../src/balancing/model/closed-nodes.ts';
-import type { ClusterNode } from '../../../../src/balancing/model/cluster.ts';
 import { NO_OTHER_MIGRATIONS } from '../../../../src/migrations/migration-context.ts';
 import { continueRun } from '../../../../src/migrations/run/continue-run.ts';
 import { node } from '../../../support/balancing/cluster-model.ts';
@@ -9,34 +8,51 @@ import { createOwner, planned } from '../../../support/migrations/migration-owne
 describe('the preflight check of a guest for which its owner and another maintenance record different homes', () => {
   const homeAt = (home: string) => [{ vmid: 101, home, ties: ['BackupJob' as const], maintenanceUid: 'a' }];
 
-  for (const [purpose, whose, home] of [
-    ['Balancing', "the other maintenance's", 'pve2'],
-    ['Maintenance', 'its own', 'pve3'],
-  ] as const) {
-    it(`goes by ${whose} record for the purpose ${purpose}, as the plan does`, async () => {
-      const owner = createOwner({
-        purpose,
-        others: () => ({ ...NO_OTHER_MIGRATIONS, displaced: homeAt('pve2') }),
-      });
-      owner.stored.status = { displaced: homeAt('pve3') };
-      owner.plan([planned(`101 pve1 ${home}`)]);
-      await continueRun(owner.context);
-
-      expect(owner.proxmox.requests, owner.context.scratch.dropReason).to.have.length(1);
+  /** Expects the migration to start, while the other maintenance records pve2 as the home, and the owner pve3. */
+  async function expectMigration(purpose: 'Balancing' | 'Maintenance', target: string): Promise<void> {
+    const owner = createOwner({
+      purpose,
+      others: () => ({ ...NO_OTHER_MIGRATIONS, displaced: homeAt('pve2') }),
     });
+    owner.stored.status = { displaced: homeAt('pve3') };
+    owner.plan([planned(`101 pve1 ${target}`)]);
+    await continueRun(owner.context);
+
+    expect(owner.proxmox.requests, owner.context.scratch.dropReason).to.have.length(1);
   }
+
+  it("lets a policy move the guest to the home in the other maintenance's record", async () => {
+    await expectMigration('Balancing', 'pve2');
+  });
+
+  it('lets a maintenance move the guest to the home in its own record', async () => {
+    await expectMigration('Maintenance', 'pve3');
+  });
 });
 
 describe('a node with two causes that close it', () => {
-  const causes = ['FailingTarget', 'RepeatedFailure', 'Defect', 'Harm', 'Hold', 'EmptiedOrAsleep'] as const;
-  const close = (known: { nodes: ClusterNode[] }, cause: (typeof causes)[number]) =>
-    closeNodes(known, cause, () => cause);
+  type Cause = Parameters<typeof closeNodes>[1];
 
-  it('gets the message of the cause that has precedence, whichever closes it first', () => {
-    for (const [at, first] of causes.entries()) {
-      const pair = causes.slice(at, at + 2);
-      for (const order of [pair, pair.toReversed()])
-        expect(order.reduce(close, { nodes: [node('pve1')] }).nodes[0]?.closedReason).to.equal(first);
-    }
+  /** Closes a node twice. Each cause's message is its name. */
+  function messageAfter(first: Cause, second: Cause): string | undefined {
+    const closed = closeNodes({ nodes: [node('pve1')] }, first, () => first);
+    return closeNodes(closed, second, () => second).nodes[0]?.closedReason;
+  }
+
+  for (const { shown, hidden } of [
+    { shown: 'FailingTarget', hidden: 'RepeatedFailure' },
+    { shown: 'RepeatedFailure', hidden: 'Defect' },
+    { shown: 'Defect', hidden: 'Harm' },
+    { shown: 'Harm', hidden: 'Hold' },
+    { shown: 'Hold', hidden: 'EmptiedOrAsleep' },
+  ] as const) {
+    it(`gets the message of ${shown} rather than ${hidden}, whichever closes it first`, () => {
+      expect(messageAfter(shown, hidden)).to.equal(shown);
+      expect(messageAfter(hidden, shown)).to.equal(shown);
+    });
+  }
+
+  it('gets the message of EmptiedOrAsleep if both causes are of that kind', () => {
+    expect(messageAfter('EmptiedOrAsleep', 'EmptiedOrAsleep')).to.equal('EmptiedOrAsleep');
   });
 });
