@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { expect } from 'chai';
 import { balancedClusters, MINUTE_MS } from '../../support/closed-loop/balanced-cluster.ts';
 import { sizedCluster, warmVms, withWindowsVm } from '../../support/closed-loop/sized-cluster.ts';
