@@ -1,5 +1,5 @@
 import { isIP } from 'node:net';
-import { type Clock, scaledClock, systemClock } from '../src/lib/clock.ts';
+import { type Clock, systemClock } from '../src/lib/clock.ts';
 import { type Logger, silentLogger } from '../src/lib/logger.ts';
 import { createRandom } from '../src/lib/random.ts';
 import { createAccounts } from './access/accounts.ts';
@@ -14,6 +14,7 @@ import { createFaults } from './http/faults.ts';
 import { createRequestLog, type RequestRecord } from './http/request-log.ts';
 import { type ApiServer, createApiServer } from './http/server.ts';
 import { createListeners } from './listeners.ts';
+import { scaledClock } from './scaled-clock.ts';
 import type { ScenarioDocument } from './scenario/document.ts';
 import { createScenario } from './scenario/read-document.ts';
 import { startCluster } from './start-cluster.ts';

@@ -50,19 +50,6 @@ function sleep(milliseconds: number, signal?: AbortSignal): Promise<void> {
   });
 }
 
-/** Returns a clock that runs `speed` times faster than `base`, starting at the current time of `base`. */
-export function scaledClock(base: Clock, speed: number): Clock {
-  const wallStart = base.now();
-  const monotonicStart = base.monotonic();
-  const elapsed = () => (base.monotonic() - monotonicStart) * speed;
-  return {
-    now: () => wallStart + elapsed(),
-    monotonic: elapsed,
-    sleep: (milliseconds, signal) => base.sleep(milliseconds / speed, signal),
-    deadline: (milliseconds, signal) => base.deadline(milliseconds / speed, signal),
-  };
-}
-
 /**
  * Whether `time` is less than `maxAgeMs` away from `now` on the same wall clock. A time far in the future is
  * not recent, because an admin may have set the clock back.

@@ -8,7 +8,7 @@
  *
  * `error-outcomes.ts` maps each code to a controller's requeue, condition, event and log level.
  */
-const CATALOGUE = {
+export const ERROR_CATALOGUE = {
   // The Proxmox API
   Unreachable: 'Retry',
   CertificateUntrusted: 'Stall',
@@ -46,8 +46,7 @@ const CATALOGUE = {
   InvalidInput: 'User',
 } as const;
 
-export type ErrorCode = keyof typeof CATALOGUE;
-export const ERROR_CODES = Object.keys(CATALOGUE) as readonly ErrorCode[];
+export type ErrorCode = keyof typeof ERROR_CATALOGUE;
 
 /**
  * An error with a code from the catalogue. Its message states the problem and the fix, and has no secrets.
@@ -62,7 +61,7 @@ export class OperatorError extends Error {
   }
 
   get action() {
-    return CATALOGUE[this.code];
+    return ERROR_CATALOGUE[this.code];
   }
 }
 

@@ -7,7 +7,8 @@ import { expect } from 'chai';
 import { type DemoIo, ensureDemoTools } from '../../../scripts/demo/missing-tools.ts';
 import { DEMO_TOOLS } from '../../../scripts/demo/tools.mjs';
 import { findTools } from '../../../scripts/tools/tools.mjs';
-import { scaledClock, systemClock } from '../../../src/lib/clock.ts';
+import { scaledClock } from '../../../simulator/scaled-clock.ts';
+import { systemClock } from '../../../src/lib/clock.ts';
 import { runCommand } from '../../support/processes/run-command.ts';
 import { installFailingGo, installGo } from '../../support/processes/tool-programs.ts';
 

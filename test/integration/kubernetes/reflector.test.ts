@@ -1,9 +1,10 @@
 // @extended: It is slow.
 import { expect } from 'chai';
+import { scaledClock } from '../../../simulator/scaled-clock.ts';
 import { createApiClient } from '../../../src/kubernetes/client/api-client.ts';
 import type { KubeConnection } from '../../../src/kubernetes/kubeconfig/kube-connection.ts';
 import { createReflector } from '../../../src/kubernetes/runtime/reflector.ts';
-import { type Clock, scaledClock, systemClock } from '../../../src/lib/clock.ts';
+import { type Clock, systemClock } from '../../../src/lib/clock.ts';
 import { silentLogger } from '../../../src/lib/logger.ts';
 import {
   event,

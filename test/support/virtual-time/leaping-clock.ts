@@ -1,4 +1,5 @@
-import { type Clock, scaledClock, systemClock } from '../../../src/lib/clock.ts';
+import { scaledClock } from '../../../simulator/scaled-clock.ts';
+import { type Clock, systemClock } from '../../../src/lib/clock.ts';
 
 /** A clock for simulated clusters that runs faster than real time and can skip ahead. */
 export interface LeapingClock extends Clock {

@@ -1,7 +1,9 @@
 import { expect } from 'chai';
 import { outcomeOfError } from '../../../src/api/error-outcomes.ts';
 import { REASONS } from '../../../src/api/reasons.ts';
-import { ERROR_CODES, OperatorError } from '../../../src/lib/errors.ts';
+import { ERROR_CATALOGUE, type ErrorCode, OperatorError } from '../../../src/lib/errors.ts';
+
+const ERROR_CODES = Object.keys(ERROR_CATALOGUE) as readonly ErrorCode[];
 
 describe('what a controller does with an error', () => {
   for (const code of ERROR_CODES) {
