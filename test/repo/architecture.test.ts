@@ -36,11 +36,11 @@ const KEPT_PACKAGES = {
 
 /**
  * The layers of each layered directory, from top to bottom. A layer imports only those after it. `.` stands
- * for the directory's own files.
+ * for the directory's own files. A file that is named is a layer by itself.
  */
 const LAYERS: Readonly<Record<string, string>> = {
   balancing:
-    '. review stages drain new-guest capacity optimize cslb diagnostics prediction constraints rules load model outage',
+    'prediction/present-predictions.ts . review stages prediction/predicted-scores.ts drain new-guest capacity optimize cslb diagnostics prediction constraints rules load model outage',
   'balancing/capacity': '. recovery model',
   'balancing/optimize': '. explain cpu search order state problem',
   operator: 'metrics controllers maintenance-lifecycle kubernetes-nodes coordination',
@@ -103,7 +103,9 @@ function isAllowed(found: Import): boolean {
 function layerOf(path: string, directory: string, layers: readonly string[]): string | undefined {
   const [first = '', ...rest] = relative(join(SRC, directory), join(SRC, path)).split(sep);
   if (first === '..') return undefined;
-  return rest.length > 0 || layers.includes(first) ? first : '.';
+  const file = [first, ...rest].join('/');
+  if (layers.includes(file)) return file;
+  return rest.length > 0 ? first : '.';
 }
 
 /** The files of each cycle of imports. Imports of types count as well. */

@@ -7,7 +7,7 @@ import type { BalanceSettings } from '../model/plan.ts';
 import type { Saturation } from '../model/plan-findings.ts';
 import { SATURATED_SHARE, SHORT_SHARE } from '../model/thresholds.ts';
 import { currentLoad, currentNodeLoad } from './load.ts';
-import { NOTICEABLE_CPU_SHARE } from './minimum-gain.ts';
+import { followsPveCslb, NOTICEABLE_CPU_SHARE } from './minimum-gain.ts';
 
 /**
  * On a saturated node, Proxmox reports what the guests get, and not what they want, so their demand has to be estimated.
@@ -35,7 +35,7 @@ export function estimateDemand(
   settings: BalanceSettings,
   names: readonly string[],
 ): DemandEstimate | undefined {
-  if (settings.weights.cpu === 0 || settings.minimumGain === 0) return undefined;
+  if (settings.weights.cpu === 0 || followsPveCslb(settings)) return undefined;
   const saturated = onlineNodes(cluster).filter(
     (node) => hasQueue(node) && names.includes(node.name) && isOpen(node.name, settings),
   );

@@ -1,5 +1,4 @@
 import { indexBy } from '../../lib/collections.ts';
-import { predictScores } from '../cslb/predicted-scores.ts';
 import { isShortOf } from '../cslb/real-use.ts';
 import { estimateDemand } from '../load/saturation.ts';
 import { type DemandEstimate, withSpared } from '../model/attempt-settings.ts';
@@ -14,6 +13,7 @@ import {
 import { migrationsOffFullNodes, overloadedNodes } from '../model/urgency.ts';
 import { predictDuringRun } from '../prediction/predicted-cluster.ts';
 import { withPrediction } from '../prediction/predicted-loads.ts';
+import { predictScores } from '../prediction/predicted-scores.ts';
 import { indexCluster } from '../rules/cluster-index.ts';
 import type { NextStage, StageInput } from './stage.ts';
 

@@ -1,7 +1,7 @@
 import type { BalancePolicySpec, PlanStatus } from '../../api/generated/balance-policy.ts';
 import type { Plan, PlannedMigration } from '../../balancing/model/plan.ts';
 import type { PlanBasis } from '../../balancing/model/plan-basis.ts';
-import { withPresentPredictions } from '../../balancing/present-predictions.ts';
+import { withPresentPredictions } from '../../balancing/prediction/present-predictions.ts';
 import { basisOf } from '../../balancing/review/preflight-settings.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';

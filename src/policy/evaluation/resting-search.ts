@@ -1,7 +1,7 @@
 import { isAboutTarget } from '../../balancing/model/block.ts';
 import type { BalanceSettings, Plan } from '../../balancing/model/plan.ts';
 import { hasUrgentNeed } from '../../balancing/model/urgency.ts';
-import { withPresentPredictions } from '../../balancing/present-predictions.ts';
+import { withPresentPredictions } from '../../balancing/prediction/present-predictions.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
 import { digestOf } from '../spec-digest.ts';
 import { windowState } from '../windows.ts';

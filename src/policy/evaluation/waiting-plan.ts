@@ -6,7 +6,7 @@ import { byVmid } from '../../balancing/model/order.ts';
 import { type Plan, type PlannedMigration, targetsOf } from '../../balancing/model/plan.ts';
 import { type PlanBasis, relievesNode } from '../../balancing/model/plan-basis.ts';
 import { movesGuestOff } from '../../balancing/model/urgency.ts';
-import { withPresentPredictions } from '../../balancing/present-predictions.ts';
+import { withPresentPredictions } from '../../balancing/prediction/present-predictions.ts';
 import { busyGuestsOn } from '../../balancing/review/cpu-shortage.ts';
 import { basisOf, shortNodes } from '../../balancing/review/preflight-settings.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';

@@ -1,17 +1,17 @@
-import { saturatedNodes } from './constraints/saturated-nodes.ts';
-import { predictScores } from './cslb/predicted-scores.ts';
-import { describeMissingStats } from './diagnostics/missing-stats.ts';
-import { accountMemory } from './load/memory-account.ts';
-import { onlineNodes } from './model/cluster.ts';
-import { exclusionOf } from './model/exclusions.ts';
-import { type Plan, type PlannedMigration, type StrategyName, targetsOf } from './model/plan.ts';
-import { buildProblem } from './optimize/problem/problem.ts';
-import { formUnits } from './optimize/problem/unit.ts';
-import { currentAssignment, moveUnit } from './optimize/state/assignment.ts';
-import { plannedSharesOf, predictedImbalance } from './optimize/state/spread.ts';
-import { preparedCluster } from './planner.ts';
-import { type PredictedLoads, type PresentInput, withPrediction } from './prediction/predicted-loads.ts';
-import { indexCluster } from './rules/cluster-index.ts';
+import { saturatedNodes } from '../constraints/saturated-nodes.ts';
+import { describeMissingStats } from '../diagnostics/missing-stats.ts';
+import { accountMemory } from '../load/memory-account.ts';
+import { onlineNodes } from '../model/cluster.ts';
+import { exclusionOf } from '../model/exclusions.ts';
+import { type Plan, type PlannedMigration, type StrategyName, targetsOf } from '../model/plan.ts';
+import { buildProblem } from '../optimize/problem/problem.ts';
+import { formUnits } from '../optimize/problem/unit.ts';
+import { currentAssignment, moveUnit } from '../optimize/state/assignment.ts';
+import { plannedSharesOf, predictedImbalance } from '../optimize/state/spread.ts';
+import { preparedCluster } from '../planner.ts';
+import { indexCluster } from '../rules/cluster-index.ts';
+import { type PredictedLoads, type PresentInput, withPrediction } from './predicted-loads.ts';
+import { predictScores } from './predicted-scores.ts';
 
 /** Predicts what the migrations of an earlier plan would do to the present loads. */
 

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
-import type { Cluster } from '../../../src/balancing/model/cluster.ts';
-import { withPresentPredictions } from '../../../src/balancing/present-predictions.ts';
-import { ballast, planWith, steadyNodes, vm } from '../../support/balancing/steady-nodes.ts';
+import type { Cluster } from '../../../../src/balancing/model/cluster.ts';
+import { withPresentPredictions } from '../../../../src/balancing/prediction/present-predictions.ts';
+import { ballast, planWith, steadyNodes, vm } from '../../../support/balancing/steady-nodes.ts';
 
 for (const strategy of ['Cslb', 'Optimize']) {
   describe(`the present predictions of an earlier plan of ${strategy}`, () => {

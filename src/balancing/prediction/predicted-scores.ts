@@ -1,11 +1,11 @@
+import { weighPrediction } from '../cslb/cslb.ts';
 import { nodeUtilization } from '../diagnostics/node-assessment.ts';
 import { accountMemory } from '../load/memory-account.ts';
 import { estimateDemand } from '../load/saturation.ts';
 import type { PlannedMigration } from '../model/plan.ts';
-import { predictDuringRun } from '../prediction/predicted-cluster.ts';
-import type { PredictedLoads, PresentInput } from '../prediction/predicted-loads.ts';
 import { indexCluster } from '../rules/cluster-index.ts';
-import { weighPrediction } from './cslb.ts';
+import { predictDuringRun } from './predicted-cluster.ts';
+import type { PredictedLoads, PresentInput } from './predicted-loads.ts';
 
 /** Scores the cluster after a plan. The guests of a saturated source count with their estimated demand. */
 export function predictScores(
