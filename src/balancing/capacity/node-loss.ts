@@ -2,8 +2,8 @@ import { indexBy } from '../../lib/collections.ts';
 import { present } from '../../lib/text/listing.ts';
 import { failoverReplicaNotes } from '../constraints/replica-notes.ts';
 import type { Cluster } from '../model/cluster.ts';
-import type { NodeVerdict } from '../model/failover-verdict.ts';
-import type { BalanceSettings, NodeLoss } from '../model/plan.ts';
+import type { NodeLoss, NodeVerdict } from '../model/failover-verdict.ts';
+import type { BalanceSettings } from '../model/plan.ts';
 import type { TimeCheck } from '../optimize/state/deadlines.ts';
 import { assessFailover, type Failover } from './failover.ts';
 import {

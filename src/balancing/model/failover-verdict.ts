@@ -40,3 +40,15 @@ export interface NodeVerdict {
   readonly startedByHand: number;
   readonly message: string;
 }
+
+/** The worst-case effect on running guests if `Placement.failures` nodes fail. */
+export interface NodeLoss {
+  readonly survives: FailoverAnswer;
+  /** Why the check did not pass, or undefined if it did. */
+  readonly cause: FailoverProblem['cause'] | undefined;
+  readonly message: string;
+  /** Whether the check timed out, so that more time might have changed the result. */
+  readonly isCutShort: boolean;
+  /** The verdict for each node that was checked in time. Offline nodes have none. */
+  readonly nodes: readonly NodeVerdict[];
+}

@@ -2,7 +2,7 @@ import type { AttemptSettings } from './attempt-settings.ts';
 import type { BlockKind } from './block.ts';
 import type { GuestType, Pressure, UnavailableNode } from './cluster.ts';
 import type { ExclusionLists } from './exclusion-kinds.ts';
-import type { FailoverAnswer, FailoverProblem, NodeVerdict } from './failover-verdict.ts';
+import type { NodeLoss } from './failover-verdict.ts';
 import type { Goal } from './goals.ts';
 import type { NodeTie } from './guest-examination.ts';
 import type { Impasse, Waiver } from './impasse.ts';
@@ -296,18 +296,6 @@ export interface PlacementProblem {
 
 /** A requirement of the policy that the current placement does not meet. */
 export type Violation = Pick<PlacementProblem, 'subject' | 'reason'>;
-
-/** The worst-case effect on running guests if `Placement.failures` nodes fail. */
-export interface NodeLoss {
-  readonly survives: FailoverAnswer;
-  /** Why the check did not pass, or undefined if it did. */
-  readonly cause: FailoverProblem['cause'] | undefined;
-  readonly message: string;
-  /** Whether the check timed out, so that more time might have changed the result. */
-  readonly isCutShort: boolean;
-  /** The verdict for each node that was checked in time. Offline nodes have none. */
-  readonly nodes: readonly NodeVerdict[];
-}
 
 /**
  * Why a plan ignores a CPU imbalance above the tolerance:

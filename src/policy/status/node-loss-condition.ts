@@ -2,8 +2,7 @@ import type { ConditionUpdate } from '../../api/condition-updates.ts';
 import type { NodeEntry } from '../../api/generated/balance-policy.ts';
 import { POLICY_LIMITS } from '../../api/generated/status-limits.ts';
 import type { Reason } from '../../api/reasons.ts';
-import type { NodeVerdict } from '../../balancing/model/failover-verdict.ts';
-import type { NodeLoss } from '../../balancing/model/plan.ts';
+import type { NodeLoss, NodeVerdict } from '../../balancing/model/failover-verdict.ts';
 import { shorten } from '../../lib/text/shortened-text.ts';
 import type { Policy } from '../policy.ts';
 
