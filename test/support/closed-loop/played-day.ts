@@ -39,7 +39,11 @@ export async function playWithPolicy(day: DrawnDay, world: BalancedCluster) {
     const relievesMemory = needs.some(({ memory }) => memory.includes(source));
     const relievesCpu = needs.some(({ cpu }) => cpu.includes(source) || cpu.includes(target));
     if (relievesMemory || (relievesCpu && sparesStoppedGuests(cluster, vmid, target))) excused.add(target);
-    if (isSaturated(cluster, target) && !relievesMemory) ontoSaturated.push(`${vmid} to ${target}`);
+    const isExchanged = world
+      .status()
+      .plan?.migrations.some((step) => leavesBusyHost(cluster, step.vmid, target));
+    if (isSaturated(cluster, target) && !relievesMemory && !isExchanged)
+      ontoSaturated.push(`${vmid} to ${target}`);
   });
   const outOfMemory = await play(day, world.proxmox, async (minute) => {
     await world.pass(MINUTE_MS);
@@ -82,6 +86,13 @@ function isSaturated(cluster: Cluster, node: string): boolean {
       .filter((cores) => cores >= cpus / 2);
     return jobs.length === 1 && jobs[0] === cpus;
   });
+}
+
+/** Whether a guest that is about to move wants all CPUs of this node, and gets at most half because the host has a job too. */
+function leavesBusyHost(cluster: Cluster, vmid: number, node: string): boolean {
+  const { cpus, base } = cluster.node(node);
+  const guest = cluster.guests.get(vmid);
+  return guest?.node === node && demandedCores(guest, cluster.elapsedMs()) === cpus && base.cpu >= cpus / 2;
 }
 
 /** Returns the nodes that have run out of memory. Users wait for the end of a migration or a reboot before they act. */
