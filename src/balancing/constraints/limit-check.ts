@@ -48,17 +48,18 @@ export function limitsPresentCpu(settings: BalanceSettings): boolean {
 
 /**
  * Returns a test of whether a later round would saturate its target by the estimated demand. A node that was saturated
- * takes no guest at all, because nobody knows how much room its relief leaves.
+ * takes no guest at all.
  */
 function createEstimateCheck(settings: BalanceSettings) {
-  const { nodes: saturated = [], cluster } = settings.demandEstimate ?? {};
+  const { saturatedAtStart = [], estimatedCluster: cluster } = settings;
   const guests = indexBy(cluster?.guests ?? [], ({ vmid }) => vmid);
   const nodes = indexBy(cluster ? onlineNodes(cluster) : [], ({ name }) => name);
   return (moved: readonly Guest[], { name }: OnlineNode): boolean => {
+    if (saturatedAtStart.includes(name)) return true;
     const target = nodes.get(name);
     if (target === undefined) return false;
     const cpus = sumBy(moved, (guest) => currentLoad(guests.get(guest.vmid) ?? guest).busyCpus);
-    return saturated.includes(name) || exceededCpuLimit(cpus, target, settings) !== undefined;
+    return exceededCpuLimit(cpus, target, settings) !== undefined;
   };
 }
 

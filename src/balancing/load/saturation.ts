@@ -1,11 +1,10 @@
 import { maxBy, sumBy, unique } from '../../lib/collections.ts';
-import type { DemandEstimate } from '../model/attempt-settings.ts';
 import { type Cluster, type Guest, type OnlineNode, onlineNodes, withStats } from '../model/cluster.ts';
 import { isOpen } from '../model/exclusions.ts';
 import { compareGuests } from '../model/order.ts';
 import type { BalanceSettings } from '../model/plan.ts';
 import type { Saturation } from '../model/plan-findings.ts';
-import { SATURATED_SHARE, SHORT_SHARE } from '../model/thresholds.ts';
+import { QUEUEING_SHARE, SATURATED_SHARE, SHORT_SHARE } from '../model/thresholds.ts';
 import { currentLoad, currentNodeLoad } from './load.ts';
 import { followsPveCslb, NOTICEABLE_CPU_SHARE } from './minimum-gain.ts';
 
@@ -25,6 +24,14 @@ const RISING_FACTOR = 1.25;
 const CUT_FRACTION = 0.6;
 /** A guest that is cut is taken to want at most this fraction of its idle vCPUs, and at most twice its use. */
 const WANTED_IDLE_FRACTION = 0.5;
+
+/** What the guests of saturated nodes are estimated to want. */
+export interface DemandEstimate {
+  /** The names of those nodes. */
+  readonly nodes: readonly string[];
+  /** The cluster with that demand in place of the measured CPU use. A node's share may exceed 1. */
+  readonly cluster: Cluster;
+}
 
 /**
  * Estimates the demand on those of the named nodes that are saturated (docs/development/decisions/saturated-demand.md).
@@ -57,10 +64,10 @@ export function estimateDemand(
   return { nodes, cluster: wanting };
 }
 
-/** Whether tasks wait for a node's CPUs. The last minute has to confirm that, because the use is only that of a few seconds. */
+/** Whether tasks may wait for a node's CPUs. The last minute has to confirm that, because the use is only that of a few seconds. */
 function hasQueue(node: OnlineNode): boolean {
-  const { loadAverage, cpuThreads } = node.stats;
-  return waitingCpus(node) > 0 && loadAverage[0] >= SATURATED_SHARE * cpuThreads;
+  const { loadAverage, cpuThreads, cpuUsedShare } = node.stats;
+  return cpuUsedShare >= QUEUEING_SHARE && loadAverage[0] >= SATURATED_SHARE * cpuThreads;
 }
 
 /** Shares a node's waiting CPUs among the guests that are cut. Returns each VMID with its part. */

@@ -3,14 +3,6 @@ import type { ReliefScope } from './goals.ts';
 import type { Waiver } from './impasse.ts';
 import type { PlanBasis } from './plan-basis.ts';
 
-/** What the guests of saturated nodes are estimated to want (see `saturation.ts`). */
-export interface DemandEstimate {
-  /** The names of those nodes. */
-  readonly nodes: readonly string[];
-  /** The cluster with that demand in place of the measured CPU use. A node's share may exceed 1. */
-  readonly cluster: Cluster;
-}
-
 /** What a stage or a trial changes for one attempt. No user sets it. */
 export interface AttemptSettings {
   /** Narrows the goal `Relief`. Without it, optional relief is planned too. */
@@ -33,8 +25,10 @@ export interface AttemptSettings {
   readonly controlPlanesMayLeave?: readonly string[];
   /** The fraction of its memory above which no step may take a target, even if memory has no weight. */
   readonly memoryCeiling?: number;
-  /** The estimate after the earlier rounds of a plan. A target must have CPUs for that demand too. */
-  readonly demandEstimate?: DemandEstimate;
+  /** The nodes that were saturated before a plan's first round. Nobody knows how many CPUs their relief leaves free. */
+  readonly saturatedAtStart?: readonly string[];
+  /** The cluster after the earlier rounds, by the estimated demand. A target must have CPUs for that demand too. */
+  readonly estimatedCluster?: Cluster;
   readonly waiver?: Waiver;
   /** What the plan was made for. Only the preflight check of a policy's migrations has it. */
   readonly planBasis?: PlanBasis;

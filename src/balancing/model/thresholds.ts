@@ -75,5 +75,11 @@ export const CRITICAL_MEMORY_SHARE = 0.96;
 /** A node's memory use in Cslb's score. Above this value, the score continues as a straight line, so that it has no pole. */
 export const STRAIGHT_ABOVE_MEMORY = 0.97;
 
+/**
+ * A node's present CPU use. From this value, its load average is used to estimate the guests' demand. While more CPU time
+ * is idle, a high load average comes from tasks that wait for disks, or from short queues.
+ */
+export const QUEUEING_SHARE = 0.98;
+
 /** A node's CPU or memory use. At this value, the node is reported as overloaded, and Cslb fills no target beyond it. */
 export const FULL_CAPACITY = 1;

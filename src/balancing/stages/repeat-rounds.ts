@@ -1,7 +1,7 @@
 import { indexBy } from '../../lib/collections.ts';
 import { isShortOf } from '../cslb/real-use.ts';
-import { estimateDemand } from '../load/saturation.ts';
-import { type DemandEstimate, withSpared } from '../model/attempt-settings.ts';
+import { type DemandEstimate, estimateDemand } from '../load/saturation.ts';
+import { withSpared } from '../model/attempt-settings.ts';
 import { onlineNodes } from '../model/cluster.ts';
 import {
   type BalanceSettings,
@@ -28,18 +28,24 @@ export function repeatRounds(input: StageInput, next: NextStage): Plan {
   const index = indexCluster(cluster, settings);
   const planByUse: RoundPlanner = (earlier, roundSettings) =>
     asLaterRound(next({ cluster: predictDuringRun(earlier, index), settings: roundSettings }), AFTER_EARLIER);
-  const measured = joinRounds(first, input, planByUse);
   const estimate = estimateDemand(cluster, settings, overloadedNodes(first));
-  if (estimate === undefined) return measured;
+  if (estimate === undefined) return joinRounds(first, input, planByUse);
+  const planBesideSaturation: RoundPlanner = (earlier, roundSettings) =>
+    planByUse(earlier, withSpared(roundSettings, guestsOnReliefTargets(earlier, estimate)));
+  const closed = { ...input, settings: { ...settings, saturatedAtStart: estimate.nodes } };
+  const measured = joinRounds(first, closed, planBesideSaturation);
   const wanting = indexCluster(estimate.cluster, settings);
-  const whole = joinRounds(first, input, (earlier, roundSettings) => {
-    const demandEstimate = { ...estimate, cluster: predictDuringRun(earlier, wanting) };
-    const limited = { ...roundSettings, demandEstimate };
-    const byUse = planByUse(earlier, withSpared(limited, guestsOnReliefTargets(earlier, estimate)));
+  const estimated = joinRounds(first, closed, (earlier, roundSettings) => {
+    const estimatedCluster = predictDuringRun(earlier, wanting);
+    const byUse = planBesideSaturation(earlier, { ...roundSettings, estimatedCluster });
     // A lack of memory is measured, and kills guests, so its relief comes first.
     if (migrationsOffFullNodes(byUse).length > 0) return byUse;
-    return planByDemand(demandEstimate, limited, next) ?? byUse;
+    return planByDemand({ ...estimate, cluster: estimatedCluster }, roundSettings, next) ?? byUse;
   });
+  // An overstated demand makes the targets look full, which must not shrink the relief.
+  const reliefCount = ({ migrations }: Plan) =>
+    migrations.filter(({ source }) => estimate.nodes.includes(source)).length;
+  const whole = reliefCount(measured) > reliefCount(estimated) ? measured : estimated;
   const prediction = predictScores(whole.migrations, input);
   return { ...withPrediction(whole, prediction), measuredMigrations: measured.migrations };
 }

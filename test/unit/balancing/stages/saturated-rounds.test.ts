@@ -61,10 +61,16 @@ describe('a waiting plan of Cslb for a saturated node', () => {
     });
   }
 
-  it('saturates no target by the estimate, although the measured use would fit', () => {
+  it('adds no migration that would saturate its target by the estimate', () => {
+    const guests = [...busy(8, 4), ballast(200, 8, 14)];
+    expect(plannedCpus(waiting(withLoadAverage(64, guests)))).to.deep.equal([48, 30]);
+  });
+
+  it('moves no fewer guests than the measured use asks for, because the estimate may be too high', () => {
     const guests = [...busy(8, 4), ballast(200, 8, 10)];
-    expect(waiting(withLoadAverage(32, guests), { tolerance: '5%' }).moves).to.have.length(3);
-    expect(plannedCpus(waiting(withLoadAverage(64, guests), { tolerance: '5%' }))).to.deep.equal([48, 26]);
+    const countAt = (load: number) =>
+      waiting(withLoadAverage(load, guests), { tolerance: '5%' }).moves.length;
+    expect([32, 64].map(countAt)).to.deep.equal([3, 3]);
   });
 
   it('sends no guest to the relieved node, and takes none from its targets', () => {
@@ -91,8 +97,8 @@ describe('a waiting plan of Cslb for a saturated node', () => {
     ['the plan starts at once', () => planWith(withLoadAverage(64))],
     ['minimumGain is 0%', () => waiting(withLoadAverage(64), { stabilization: { minimumGain: '0%' } })],
     [
-      'the node uses only 93% of its CPUs',
-      () => waiting(withLoadAverage(64, [...busy(8, 3.72), ...IDLE_NODES])),
+      'the node uses only 97% of its CPUs',
+      () => waiting(withLoadAverage(64, [...busy(8, 3.88), ...IDLE_NODES])),
     ],
     ['the last minute does not confirm the saturation', () => waiting(withLoadAverage(27))],
   ] as const) {
