@@ -1,3 +1,6 @@
+import { sumBy } from '../../lib/collections.ts';
+import { memoryShare } from '../constraints/headroom.ts';
+import { freedMemoryBytes } from '../load/load.ts';
 import { COMPARABLE_GAIN } from '../load/minimum-gain.ts';
 import type { CslbContext, CslbMove, HelpfulMove } from './moves.ts';
 import { weighByCapacity } from './real-use.ts';
@@ -24,7 +27,7 @@ export function cheapestReplacement(
   return cheapestReplacement(next, cheaper, isPossible, context);
 }
 
-/** Whether a series of the cheaper moves would gain about as much as the best move, or balance the cluster. */
+/** Whether a series of the cheaper moves would gain about as much as the best move, balance the cluster, or relieve a full node. */
 function canReplace(
   best: CslbMove,
   cheaper: readonly CslbMove[],
@@ -47,9 +50,21 @@ function canReplace(
       .map(({ guest }) => guest);
     if (!isPossible(move) || !haveRoom(arrivals, move.target)) continue;
     series.push(move);
-    if (weight <= goal || endsImbalance(series, context)) return true;
+    if (weight <= goal || endsImbalance(series, context) || endsMemoryShortage(best, series, context))
+      return true;
   }
   return false;
+}
+
+/** Whether the moves take a full source below `relieveAbove`. Such a node cannot wait for the end of a long copy. */
+function endsMemoryShortage(
+  { source: { node } }: CslbMove,
+  moves: readonly CslbMove[],
+  { fullNodes }: CslbContext,
+): boolean {
+  const full = fullNodes.find(({ name }) => name === node.name);
+  const freedBytes = sumBy(moves, ({ guest }) => freedMemoryBytes(guest));
+  return full !== undefined && full.usedShare - memoryShare(freedBytes, node) <= full.relieveAbove;
 }
 
 /** Whether the cluster is within the tolerance after the moves, and no node is overloaded. */

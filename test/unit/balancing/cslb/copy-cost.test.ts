@@ -238,3 +238,20 @@ describe('Cslb with local disks', () => {
     });
   });
 });
+
+describe('Cslb on a node that is out of memory, beside a guest with a copy of hours', () => {
+  const guests = [vm(100, 30, 0, disks(2_000)), vm(101, 3, 0, disks(8))];
+
+  it('sends a small guest first only if that ends the lack of memory', () => {
+    expect(movesOf(guests, 93)).to.deep.equal(['101 pve3']);
+    expect(movesOf(guests, 95.5)).to.deep.equal(['100 pve3']);
+  });
+
+  it("does not count another node's lack of memory", () => {
+    const cluster = steadyNodes(
+      [...guests, ballast(199, 58), ballast(200, 92.5), ballast(300, 30)],
+      STORAGES,
+    );
+    expect(planWith(cluster, COPIES).moves).to.deep.equal(['100 pve3']);
+  });
+});
