@@ -10,6 +10,12 @@ export function replicaFault(guest: Guest, target: string): 'Failing' | 'NeverSy
   return kind === 'Unread' ? undefined : kind;
 }
 
+/** Whether the guest is replicated, and the job for each of its possible targets fails. */
+export function hasOnlyFailingReplicas(guest: Guest): boolean {
+  const { replicationTargets: targets = [] } = guest;
+  return targets.length > 0 && targets.every((target) => replicaFault(guest, target) === 'Failing');
+}
+
 /** Whether the migration copies a volume whose size cannot even be guessed, or relies on a faulty replication job. */
 export function hasUnknownCopy(guest: Guest, target: string, index: ClusterIndex): boolean {
   return (

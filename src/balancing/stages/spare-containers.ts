@@ -1,3 +1,4 @@
+import { hasOnlyFailingReplicas } from '../constraints/unknown-copies.ts';
 import { followsPveCslb } from '../load/minimum-gain.ts';
 import { withSpared } from '../model/attempt-settings.ts';
 import type { BalanceSettings, Plan } from '../model/plan.ts';
@@ -13,12 +14,13 @@ import { planAfterWaits } from './worth-waiting.ts';
 export function spareContainers({ cluster, settings }: StageInput, next: NextStage): Plan {
   if (settings.strategy !== 'Cslb' || followsPveCslb(settings) || settings.containers === 'Never')
     return next();
-  const containers = cluster.guests.filter(mustRestart);
-  if (containers.length === 0) return next();
+  if (!cluster.guests.some(mustRestart)) return next();
+  // A live migration that is bound to fail spares no container.
+  const deferred = cluster.guests.filter((guest) => mustRestart(guest) || hasOnlyFailingReplicas(guest));
   const restartingOn = (nodes: readonly string[]): BalanceSettings =>
     withSpared(
       settings,
-      containers.filter(({ node }) => !nodes.includes(node)).map(({ vmid }) => vmid),
+      deferred.filter(({ node }) => !nodes.includes(node)).map(({ vmid }) => vmid),
     );
   const live = next({ settings: restartingOn([]) });
   if (live.result.kind === 'Exhausted') {

@@ -82,6 +82,18 @@ for (const strategy of ['Cslb', 'Optimize']) {
   });
 }
 
+describe('Cslb with a VM whose replication fails', () => {
+  it('restarts a container instead, unless the VM has a working replica too', () => {
+    const container = vm(101, 20, 0, { type: 'lxc', ...disks(8) });
+    expect(movesOf([vm(100, 20, 0, FAILING), container])).to.deep.equal(['101 pve3']);
+    expect(movesOf([vm(100, 20, 0, TWO_REPLICAS), container])).to.deep.equal(['100 pve2']);
+  });
+
+  it('prefers even a copy of unknown size', () => {
+    expect(movesOf([vm(100, 20, 0, FAILING), vm(101, 15, 0, UNLIMITED)])).to.deep.equal(['101 pve3']);
+  });
+});
+
 describe('the reason of a migration', () => {
   function reasonOf(traits: Partial<Guest>) {
     const { plan, cluster, settings } = planWith(clusterWith([vm(100, 20, 0, traits)]), COPIES);
