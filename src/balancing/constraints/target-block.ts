@@ -27,7 +27,7 @@ import { vouchesForNode } from '../rules/rule-types.ts';
 import { architectureMismatch, cpuIncompatibility, type NodeCpu } from './cpu-compatibility.ts';
 import { tieBlock } from './node-ties.ts';
 import { placementTargetBlock } from './placement-block.ts';
-import { fullStorage, isLocal } from './volumes.ts';
+import { availableDiskBytes, fullStorage, isLocal, knownCopiedBytes } from './volumes.ts';
 
 /** The minimum uptime of a target node. Before that, booting still distorts the node's stats. */
 export const TARGET_UPTIME_SECONDS = 300;
@@ -72,7 +72,10 @@ export function capacityBlock(
   const hiddenBlock = hiddenMemoryBlock(moved, target, index);
   if (hiddenBlock) return hiddenBlock;
   const storage = fullStorage(moved, target.name, index);
-  return storage === undefined ? undefined : { kind: 'StorageFull', storage };
+  if (storage === undefined) return undefined;
+  const isGuess =
+    (knownCopiedBytes(moved, index).get(storage) ?? 0) <= availableDiskBytes(storage, target.name, index);
+  return { kind: 'StorageFull', storage, ...(isGuess && { isGuess }) };
 }
 
 /** Like `targetBlock`, but ignores the target's free capacity and whether it currently accepts guests. */

@@ -230,7 +230,7 @@ function describeGlobalBlock({ kind }: GuestBlock): string {
 /** Names all the settings that a guest lacks, for a node that would otherwise take it. */
 function describeLackingPermissions(guest: Guest, index: ClusterIndex): string {
   const fields = lackingPermissions(guest, index).map((each) => PERMISSIONS[each].field);
-  return `it may go to this node only with ${fields.join(' and ')}`;
+  return `it needs ${fields.join(' and ')}`;
 }
 
 /**

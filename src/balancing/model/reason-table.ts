@@ -366,8 +366,8 @@ export const TARGET_REASONS = reasonTable({
   StorageFull: reason(
     'Capacity',
     'Momentary',
-    ({ storage }: { storage: string }, target) =>
-      `storage ${storage} of ${target} has no space for its disks`,
+    ({ storage, isGuess }: { storage: string; isGuess?: true }, target) =>
+      `storage ${storage} of ${target} has no space for its disks${isGuess ? ', if each unused or unlimited volume is as large as its largest disk' : ''}`,
   ),
   /** The guest would return to a node that it left less than a day ago. */
   LeftLately: reason(

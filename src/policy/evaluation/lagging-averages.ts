@@ -53,7 +53,7 @@ function mayBePremature(
 export function withoutPrematureResult(plan: Plan, understatedNodes: readonly string[]): Plan {
   if (understatedNodes.length === 0) return plan;
   const { impasse: _, unrelievedNodes: _1, missingMemory: _2, dominantGuests: _3, ...measured } = plan;
-  const reason = `The CPUs of ${abbreviateList(understatedNodes)} are saturated, which the averages of the load history do not show yet`;
+  const reason = `The CPUs of ${abbreviateList(understatedNodes)} are saturated, but too little of the load history shows that to plan a relief`;
   const isImbalanced = plan.result.kind === 'Exhausted';
   return { ...measured, result: { kind: 'Undecided', reason, awaitsLoadHistory: true, isImbalanced } };
 }

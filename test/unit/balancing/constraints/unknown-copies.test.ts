@@ -79,6 +79,18 @@ for (const strategy of ['Cslb', 'Optimize']) {
       expect(planFor('pve3').moves).to.deep.equal(['100 pve2']);
       expect(planFor('pve2', 'pve3').plan.skipped[0]).to.include({ vmid: 100, block: 'StorageFull' });
     });
+
+    it('says so if only a guessed size does not fit', () => {
+      const reasonOf = (traits: Partial<Guest>) =>
+        planWith(withLittleSpace(clusterWith([vm(100, 20, 0, traits)]), 'pve2', 'pve3'), {
+          ...COPIES,
+          strategy,
+        }).plan.skipped[0]?.reason;
+      expect(reasonOf(UNUSED)).to.include('if each unused or unlimited volume is as large');
+      expect(reasonOf(disks(200)))
+        .to.include('has no space')
+        .and.not.include('unused');
+    });
   });
 }
 

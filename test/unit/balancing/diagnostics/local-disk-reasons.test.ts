@@ -55,7 +55,7 @@ describe('the reason of a VM whose main disk is on shared storage', () => {
 
 describe('the report of a guest with local disks', () => {
   const BOTH_SETTINGS = {
-    detail: 'it may go to this node only with migration.containers: Restart and migration.localDisks: true',
+    detail: 'it needs migration.containers: Restart and migration.localDisks: true',
     nodes: ['pve2', 'pve3'],
   };
 
@@ -79,7 +79,7 @@ describe('the report of a guest with local disks', () => {
 
   it("names the setting for the replica's node, and the missing replica for the other node", () => {
     expect(explain([local('scsi0')], { replicationTargets: ['pve2'] }).obstacles).to.deep.equal([
-      { detail: 'it may go to this node only with migration.replicatedDisks: true', nodes: ['pve2'] },
+      { detail: 'it needs migration.replicatedDisks: true', nodes: ['pve2'] },
       { detail: 'it is not replicated to this node', nodes: ['pve3'] },
     ]);
   });
