@@ -211,9 +211,10 @@ function excessesOf({ problem, room }: Assignment): RankedNode['excesses'] {
   return new Map(BUDGET_SETTINGS.map((each) => [each, overcommittedOf({ problem, room: roomOf(each) })]));
 }
 
-/** Memory counts first, because a lack of CPU only slows guests down. */
+/** Compares which thresholds are exceeded, and then by how much. Memory counts first, because a lack of CPU only slows guests down. */
 function compareOverfill({ overfill: left }: RankedNode, { overfill: right }: RankedNode): number {
-  return left.memory - right.memory || left.cpu - right.cpu;
+  const byThreshold = (resource: Resource) => Number(left[resource] > 0) - Number(right[resource] > 0);
+  return byThreshold('memory') || byThreshold('cpu') || left.memory - right.memory || left.cpu - right.cpu;
 }
 
 function compareRanked(left: RankedNode, right: RankedNode): number {

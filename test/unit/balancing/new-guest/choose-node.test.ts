@@ -69,6 +69,13 @@ describe('the node for a new guest', () => {
     ]);
   });
 
+  it('is an idle node rather than one without free CPUs, if the memory of both would be too full', () => {
+    const busy = { ...vm(101, 'pve1', 85), cpuCount: 32, cpuUsedShare: 1 };
+    expect(choose(loaded(['pve1', 'pve2'], [busy, vm(201, 'pve2', 86)]), {}, DEFAULTS).best?.name).to.equal(
+      'pve2',
+    );
+  });
+
   it('is the emptiest node of an uneven cluster, although Optimize would move the guest away from it', () => {
     const sizes = { pve1: [40, 36], pve2: [16, 8], pve3: [17, 34, 10] };
     const guests = Object.entries(sizes).flatMap(([name, own], at) =>
