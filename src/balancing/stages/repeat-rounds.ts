@@ -1,4 +1,5 @@
 import { indexBy } from '../../lib/collections.ts';
+import { estimateCopies } from '../cslb/copy-cost.ts';
 import { isShortOf } from '../cslb/real-use.ts';
 import { type DemandEstimate, estimateDemand } from '../load/saturation.ts';
 import { withSpared } from '../model/attempt-settings.ts';
@@ -14,7 +15,7 @@ import { migrationsOffFullNodes, overloadedNodes } from '../model/urgency.ts';
 import { predictDuringRun } from '../prediction/predicted-cluster.ts';
 import { withPrediction } from '../prediction/predicted-loads.ts';
 import { predictScores } from '../prediction/predicted-scores.ts';
-import { indexCluster } from '../rules/cluster-index.ts';
+import { type ClusterIndex, indexCluster } from '../rules/cluster-index.ts';
 import type { NextStage, StageInput } from './stage.ts';
 
 /**
@@ -85,7 +86,7 @@ function joinRounds(first: Plan, { settings, shouldStop }: StageInput, planRound
 
 /**
  * Plans a round for the saturated nodes that are still short of CPU by the estimate, if it has a migration. The estimate
- * is too rough to justify a move off any other node.
+ * is too rough to justify a long disk copy, or a move off any other node.
  */
 function planByDemand(
   { cluster, nodes }: DemandEstimate,
@@ -98,7 +99,19 @@ function planByDemand(
   if (short.length === 0) return undefined;
   const others = cluster.guests.filter(({ node }) => !short.includes(node)).map(({ vmid }) => vmid);
   const round = next({ cluster, settings: withSpared(settings, others) });
-  return round.migrations.length > 0 ? asLaterRound(round, BY_ESTIMATE) : undefined;
+  const isJustified = round.migrations.length > 0 && !hasLongCopy(round, indexCluster(cluster, settings));
+  return isJustified ? asLaterRound(round, BY_ESTIMATE) : undefined;
+}
+
+/** A longer disk copy holds up the rest of the relief, and can cost its guest a backup. */
+const LONG_COPY_SECONDS = 1_800;
+
+function hasLongCopy({ migrations }: Plan, index: ClusterIndex): boolean {
+  const copySeconds = estimateCopies(index);
+  return migrations.some(({ vmid, target }) => {
+    const [guest, node] = [index.guest(vmid), index.node(target)];
+    return guest && node?.availability === 'Online' && copySeconds(guest, node) > LONG_COPY_SECONDS;
+  });
 }
 
 /**

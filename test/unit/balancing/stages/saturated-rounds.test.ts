@@ -1,6 +1,7 @@
 import { expect } from 'chai';
 import { type Cluster, type Guest, withStats } from '../../../../src/balancing/model/cluster.ts';
 import { describeEstimate } from '../../../../src/balancing/model/forecast.ts';
+import { COPIES, disks, STORAGES } from '../../../support/balancing/local-disks.ts';
 import { ballast, planWith, steadyNodes, vm } from '../../../support/balancing/steady-nodes.ts';
 import { KEPT, shortFor, verdict } from '../../../support/policies/plan-verdicts.ts';
 
@@ -71,6 +72,14 @@ describe('a waiting plan of Cslb for a saturated node', () => {
     const countAt = (load: number) =>
       waiting(withLoadAverage(load, guests), { tolerance: '5%' }).moves.length;
     expect([32, 64].map(countAt)).to.deep.equal([3, 3]);
+  });
+
+  it('adds no long disk copy for the estimate alone', () => {
+    const countWith = (diskGib: number) => {
+      const cluster = withLoadAverage(64, [...busy(8, 4, 100, disks(diskGib)), ...IDLE_NODES]);
+      return waiting({ ...cluster, ...STORAGES }, COPIES).moves.length;
+    };
+    expect([100, 200].map(countWith)).to.deep.equal([5, 4]);
   });
 
   it('sends no guest to the relieved node, and takes none from its targets', () => {
