@@ -154,6 +154,7 @@ export const AREAS: Readonly<Record<string, MutationScope>> = {
       'src/balancing/review/end-of-plan.ts',
     ],
     tests: [
+      'test/unit/balancing/stages/saturated-rounds.test.ts',
       'test/unit/balancing/constraints/{kept-room,limit-check,room-budgets,target-limits}.test.ts',
       'test/unit/balancing/review/end-of-plan.test.ts',
     ],

@@ -106,9 +106,7 @@ function whyItHoldsUpRelief(review: Review): Objection | undefined {
 function neglectedNode({ stored, basis, live, cpuShortages, isCommitted }: Review): string | undefined {
   const { plan, cluster, settings } = live;
   const short = nodesShortFor(isCommitted ? LASTING_SHORTAGE_MS : BUSY_MS, cpuShortages);
-  if (short.length === 0) return undefined;
-  const latest = basisOf(live);
-  if (!coversBasis(latest, basis)) return undefined;
+  if (short.length === 0 || !coversBasis(basisOf(live), basis)) return undefined;
   return onlineNodes(cluster).find((node) => {
     const { name } = node;
     const isReliefForApproval = stored.keptUntil === undefined && relievesNode(basis, name);
@@ -120,18 +118,12 @@ function neglectedNode({ stored, basis, live, cpuShortages, isCommitted }: Revie
       const cpusToBeat = isReliefForApproval ? cpusToReplaceOffer(cpus, node, isLonger) : cpus;
       return freedCpus(name, migrations, cluster) > cpusToBeat;
     };
-    // The estimate of the demand wavers, so the measured load has to speak against a relief on offer too.
-    const needsMeasurement = isReliefForApproval && !hasBecomeFull(name, basis, latest);
+    // The estimate of the demand wavers, so it replaces a relief on offer only if the node has become full since.
+    const wasFull = basis.relieves.some((relief) => relief.node === name && relief.isAboveLimit);
+    const needsMeasurement = isReliefForApproval && wasFull;
     if (needsMeasurement && !freesMore(plan.measuredMigrations ?? plan.migrations)) return false;
     return freesMore(plan.migrations) && staysShortWithout(cpus, node, settings);
   })?.name;
-}
-
-/** Whether a node's CPU use has risen above `relieveAbove` since the stored plan was made. */
-function hasBecomeFull(name: string, stored: PlanBasis, latest: PlanBasis): boolean {
-  const isFullIn = ({ relieves }: PlanBasis) =>
-    relieves.some(({ node, resource, isAboveLimit }) => node === name && resource === 'cpu' && isAboveLimit);
-  return isFullIn(latest) && !isFullIn(stored);
 }
 
 /**

@@ -51,11 +51,8 @@ describe('an approved plan that relieves a busy node, and then sends a guest the
     site.proxmox.control.lockGuest(200, 'backup');
     await site.pass(15);
     expect(site.migrations.map(({ vmid }) => vmid)).to.deep.equal([100]);
-    expect(
-      site.api
-        .all('Event')
-        .map(({ note }) => note)
-        .join(),
-    ).to.include('pve2 is out of CPU, and guest 200 has not left it');
+    expect(JSON.stringify(site.api.all('Event'))).to.include(
+      'pve2 is out of CPU, and guest 200 has not left it',
+    );
   });
 });

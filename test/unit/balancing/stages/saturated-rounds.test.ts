@@ -126,12 +126,38 @@ describe("the review of a waiting relief, if its node's load average rises", () 
     expect(verdict(withLoadAverage(33), withLoadAverage(64), lasting)).to.equal('waits on');
   });
 
-  it('replaces the plan on offer if the node has become saturated since', () => {
-    const short = withLoadAverage(30, [...busy(8, 3.72), ...IDLE_NODES]);
-    expect(verdict(short, withLoadAverage(64), lasting)).to.equal(REPLACED);
-  });
+  const fullNode = [ballast(400, 88), vm(401, 6)];
+  for (const [situation, spec, others] of [
+    ['replaces the plan on offer if the node has become full since', {}, []],
+    ['replaces that plan also if it relieves another full node', { maxMigrations: 6 }, fullNode],
+  ] as const) {
+    it(situation, () => {
+      const clusterAt = (load: number, cpus: number) =>
+        withLoadAverage(load, [...busy(8, cpus), ...IDLE_NODES, ...others]);
+      const circumstances = {
+        ...lasting,
+        spec: { ...spec, tolerance: '90%', weights: { cpu: 100, memory: 0 } },
+      };
+      expect(verdict(clusterAt(30, 3.78), clusterAt(64, 4), circumstances)).to.equal(REPLACED);
+    });
+  }
 
   it('replaces a relief that an automatic policy keeps, which costs no approval', () => {
     expect(verdict(withLoadAverage(33), withLoadAverage(64), { ...KEPT, ...lasting })).to.equal(REPLACED);
+  });
+});
+
+describe('a later round beside a saturated node', () => {
+  const withLoadOfPve2 = (cpus: number) =>
+    steadyNodes([...busy(6, 4), ballast(200, 8, cpus), ballast(300, 8, 2)]);
+  const movesWith = (limits: object) => planWith(withLoadOfPve2(0), {}, limits).moves;
+
+  it('avoids a node that was saturated at the start, however idle it seems', () => {
+    expect(movesWith({ saturatedAtStart: ['pve2'] })).to.deep.equal(['100 pve3']);
+  });
+
+  it('avoids a target only if its estimated demand leaves no CPUs for the guest', () => {
+    expect(movesWith({ estimatedCluster: withLoadOfPve2(28) })).to.deep.equal(['100 pve2']);
+    expect(movesWith({ estimatedCluster: withLoadOfPve2(29) })).to.deep.equal(['100 pve3']);
   });
 });
