@@ -114,6 +114,11 @@ const dropUnusedKubernetesParts: Plugin = {
     onResolve({ filter: /^@kubernetes\/client-node$/ }, () => ({ path: main, sideEffects: false }));
     onResolve({ filter: UNUSED_PACKAGES }, ({ path }) => ({ path, namespace: 'unused' }));
     onLoad({ filter: /./, namespace: 'unused' }, () => ({ contents: 'module.exports = {};' }));
+    // The program parses a kubeconfig itself, and hands it to the package as JSON, so it needs no second YAML parser.
+    onResolve({ filter: /^js-yaml$/ }, ({ path, resolveDir }) =>
+      resolveDir === folder ? { path, namespace: 'json-only' } : undefined,
+    );
+    onLoad({ filter: /./, namespace: 'json-only' }, () => ({ contents: 'export const load = JSON.parse;' }));
     onLoad({ filter: /[/\\]client-node[/\\].*index\.js$/ }, ({ path }) => {
       const contents = Object.entries(KUBERNETES_INDEXES).find(([file]) => join(folder, file) === path)?.[1];
       return contents === undefined ? undefined : { contents };
