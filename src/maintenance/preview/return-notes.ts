@@ -29,9 +29,12 @@ function secondOutages(back: LivePlan): readonly string[] {
 }
 
 function stayingGuests({ plan, settings }: LivePlan, returning: Homes, after: Cluster): readonly string[] {
-  // Stopped guests have plans of their own, and a home that has just booted takes guests by the time of the return.
+  // A home that has just booted, or is closed for now, as by this maintenance's own hold, may be open by the return.
+  const isOpenNow = (home: string) =>
+    !hasJustBooted(home, after) && after.nodes.find(({ name }) => name === home)?.closedReason === undefined;
+  // Stopped guests have plans of their own.
   const absent = absentGuests(returning, after).filter(
-    ({ isStopped, home }) => !isStopped && !hasJustBooted(home, after),
+    ({ isStopped, home }) => !isStopped && isOpenNow(home),
   );
   if (absent.length === 0) return [];
   const obstacleTo = explainReturnObstacles(after, settings);
