@@ -122,10 +122,10 @@ describe('the manual', () => {
       const [hours = 0, , migrations = 0] = row?.[1]?.split(' | ').map(Number) ?? [];
       return { hours, migrations };
     });
-    const saving = (less = 0, more = 0) => `about ${10 * Math.round(10 * (1 - less / more))}%`;
+    const saving = (less = 0, more = 0) => `about ${5 * Math.round(20 * (1 - less / more))}%`;
     expect(read('docs/guides/policy.md'))
       .to.include(`\`Optimize\` needs ${saving(optimize?.migrations, cslb?.migrations)} fewer migrations`)
-      .and.include(`\`Cslb\` leaves nodes above 90% for ${saving(cslb?.hours, optimize?.hours)} less time`);
+      .and.include(`and leaves nodes above 90% for ${saving(optimize?.hours, cslb?.hours)} less time`);
   });
 
   it('starts the upgrade notes with the steps for the last build', () => {
