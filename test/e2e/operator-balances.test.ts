@@ -28,18 +28,19 @@ describe('the operator balances a cluster and', () => {
       tags: ['pve-cslb-ignore'],
     } as const;
     pve = await lab.addCluster('lab', skewedCluster('lab', { hotNodes: 2, guests: [ignored] }));
-    await lab.addPolicy('lab', { ...LIGHTEST_FIRST, migration: { containers: 'Restart' } });
     operator = lab.startOperator();
+    // A later probe could count the guests while the container restarts.
+    cluster = await lab.clusterWhen(
+      'lab',
+      'is ready',
+      (current) => stateOf(current, 'Ready') === 'True Succeeded',
+    );
+    await lab.addPolicy('lab', { ...LIGHTEST_FIRST, migration: { containers: 'Restart' } });
     planned = await lab.policyWhen('lab', 'has a plan', ({ status }) => status?.plan !== undefined);
     policy = await lab.policyWhen(
       'lab',
       'is balanced',
       (current) => stateOf(current, 'Balanced') === 'True Balanced',
-    );
-    cluster = await lab.clusterWhen(
-      'lab',
-      'is ready',
-      (current) => stateOf(current, 'Ready') === 'True Succeeded',
     );
   });
 
