@@ -72,8 +72,8 @@ export interface Run {
   readonly exchangeDeadlines?: ReadonlyMap<PlannedMigration, number>;
   /** The migrations that overfill their target halfway through an exchange, each with the most bytes that it may use. */
   readonly halfwayLimits?: ReadonlyMap<PlannedMigration, number>;
-  /** The migrations of a maintenance, each with the most bytes that its target may use once the guest has arrived. */
-  readonly memoryLimits?: ReadonlyMap<PlannedMigration, number>;
+  /** The migrations of a maintenance, each with the limit of its target. */
+  readonly memoryLimits?: ReadonlyMap<PlannedMigration, MemoryLimit>;
   /** Whether the run waits out a burst on a target, because a new plan would need another approval or window. */
   readonly awaitsBursts?: boolean;
   /** Since when a busy target has held up the run, in monotonic time. */
@@ -112,4 +112,11 @@ export function createMigrationScratch(): MigrationScratch {
 /** Returns the state of the migration with this entry ID, and creates it on first use. */
 export function entryScratch({ entries }: MigrationScratch, id: string): EntryScratch {
   return getOrCreate(entries, id, () => ({ arrivals: new Map(), unclearSince: new Map() }));
+}
+
+export interface MemoryLimit {
+  /** The most that the target may use once the guest has arrived. */
+  readonly bytes: number;
+  /** What the target used beside its guests when the plan was made, if that is known. */
+  readonly hostBytes: number | undefined;
 }

@@ -42,7 +42,7 @@ function withoutCache(node: OnlineNode, guests: readonly Guest[], statedBytes = 
   if (releasedBytes <= 0) return node;
   const inUse = (usedBytes: number, guestsBytes: number) =>
     Math.max(usedBytes - releasedBytes, Math.min(usedBytes, guestsBytes + MIN_HOST_BYTES + minCacheBytes));
-  const averageGuestsBytes = sumBy(guests, (guest) => heldLoad(guest, comparedLoad(guest)).memoryBytes);
+  const averageGuestsBytes = averageHeldBytes(guests);
   const averageInUse = (load: Load) => ({
     ...load,
     memoryBytes: inUse(load.memoryBytes, averageGuestsBytes),
@@ -60,6 +60,28 @@ function withoutCache(node: OnlineNode, guests: readonly Guest[], statedBytes = 
     ...(average && { average: averageInUse(average) }),
     ...(earlier && { earlier: averageInUse(earlier) }),
   };
+}
+
+/** Returns the memory that a node uses beside its guests, or undefined if one of them is unreadable. */
+export function nonGuestBytes(
+  { name, stats }: OnlineNode,
+  { guests, unreadable }: Cluster,
+): number | undefined {
+  if (unreadable.some(({ node }) => node === name)) return undefined;
+  const residents = guests.filter(({ node }) => node === name);
+  return Math.max(0, stats.memoryUsedBytes - sumBy(residents, freedMemoryBytes));
+}
+
+/** Returns by how much `nonGuestBytes` exceeds its average, or 0 if that is unknown. */
+export function nonGuestGrowthBytes(node: OnlineNode, cluster: Cluster): number {
+  if (node.average === undefined) return 0;
+  const residents = cluster.guests.filter((guest) => guest.node === node.name);
+  const averageBytes = Math.max(0, node.average.memoryBytes - averageHeldBytes(residents));
+  return Math.max(0, (nonGuestBytes(node, cluster) ?? 0) - averageBytes);
+}
+
+function averageHeldBytes(guests: readonly Guest[]): number {
+  return sumBy(guests, (guest) => heldLoad(guest, comparedLoad(guest)).memoryBytes);
 }
 
 /** Lowers the node's present and average use of memory. */

@@ -1,8 +1,9 @@
 import { memoryChanges } from '../../balancing/load/load.ts';
-import { accountMemory } from '../../balancing/load/memory-account.ts';
+import { accountMemory, nonGuestBytes, nonGuestGrowthBytes } from '../../balancing/load/memory-account.ts';
 import type { PlannedMigration } from '../../balancing/model/plan.ts';
 import { indexCluster } from '../../balancing/rules/cluster-index.ts';
 import { addTo } from '../../lib/collections.ts';
+import type { MemoryLimit } from '../../migrations/migration-scratch.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
 import { movedGuests } from '../../migrations/record/companions.ts';
 
@@ -15,24 +16,24 @@ import { movedGuests } from '../../migrations/record/companions.ts';
 export const MEMORY_WAVER = 0.02;
 
 /** A migration with its target's memory. The shares are fractions of the target's memory. */
-interface Arrival {
+interface Arrival extends Pick<MemoryLimit, 'hostBytes'> {
   readonly migration: PlannedMigration;
   readonly totalBytes: number;
   /** The target's use right after this migration. */
   readonly share: number;
-  /** The target's use after the whole plan. */
+  /** The target's use after the whole plan, without the recent growth of the host's own memory. */
   readonly finalShare: number;
   /** Whether the whole plan leaves the target fuller than it is now. */
   readonly fillsTarget: boolean;
 }
 
 /** Returns the most bytes that each migration's target may use with its guest. `overfill: Allow` sets no limits. */
-export function memoryLimits(live: LivePlan): ReadonlyMap<PlannedMigration, number> {
+export function memoryLimits(live: LivePlan): ReadonlyMap<PlannedMigration, MemoryLimit> {
   const threshold = live.settings.relieveAbove.memory;
   return new Map(
-    limitedArrivals(live).map(({ migration, share, totalBytes }) => [
+    limitedArrivals(live).map(({ migration, share, totalBytes, hostBytes }) => [
       migration,
-      Math.max(threshold, share + MEMORY_WAVER) * totalBytes,
+      { bytes: Math.max(threshold, share + MEMORY_WAVER) * totalBytes, hostBytes },
     ]),
   );
 }
@@ -64,8 +65,9 @@ function limitedArrivals({ plan, cluster, settings }: LivePlan): readonly Arriva
     return {
       migration,
       totalBytes,
+      hostBytes: nonGuestBytes(target, index.cluster),
       share: (memoryUsedBytes + index.incomingBytes(target.name) + stepBytes) / totalBytes,
-      finalShare: (memoryUsedBytes + finalBytes) / totalBytes,
+      finalShare: (memoryUsedBytes - nonGuestGrowthBytes(target, index.cluster) + finalBytes) / totalBytes,
       fillsTarget: finalBytes > 0,
     };
   });

@@ -1,7 +1,7 @@
 // @extended: It is slow.
 import { expect } from 'chai';
 import { maintainedSites } from '../../support/maintenance/maintained-site.ts';
-import { ordinaryCluster, vm } from '../../support/maintenance/ordinary-clusters.ts';
+import { nodes, ordinaryCluster, vm } from '../../support/maintenance/ordinary-clusters.ts';
 import { patchNightLabs } from '../../support/maintenance/patch-night-lab.ts';
 
 const MIB = 2 ** 20;
@@ -76,6 +76,13 @@ describe('a maintenance whose target fills up after the first migration', functi
     await site.complete();
   });
 
+  it("keeps its plan if only a target's ZFS cache has grown", async () => {
+    const site = await begin(DRAIN);
+    Object.assign(site.proxmox.cluster.node('pve2'), { zfsCacheBytes: 10_000 * MIB });
+    await site.complete();
+    expect(site.migrations.filter(({ target }) => target === 'pve2')).to.have.lengthOf(3);
+  });
+
   it('fills the targets further with overfill: Allow', async () => {
     const site = await begin(DRAIN, { policy: { placement: { overfill: 'Allow' } } });
     for (const vmid of [150, 250]) site.control.actAsUser(vmid, 'start');
@@ -89,5 +96,35 @@ describe('a maintenance whose target fills up after the first migration', functi
     await site.complete();
     expect(site.fullest()).to.equal(93);
     expect(site.migrations).to.have.lengthOf(6);
+  });
+});
+
+describe('a rolling reboot whose rebooted nodes refill their ZFS cache', function () {
+  this.timeout(120_000);
+  const openSite = maintainedSites();
+  const CACHE_BYTES = 3_200 * MIB;
+  const traits = { ...using(2_900), disks: [{ storage: 'zfs', size: '4Gi' }] };
+  /** Two nodes hold all of these guests with 89% of their memory. */
+  const all = [1, 2, 3].flatMap((node) =>
+    [0, 1, 2, 3, 4, 5].map((at) => vm(100 * node + at, `pve${node}`, 3, traits)),
+  );
+
+  it('shuts no guest down on Proxmox VE 8, which does not report that cache', async () => {
+    const site = await openSite(all, {
+      cluster: { name: 'lab', version: '8.4' },
+      nodes: nodes(3, 8, '32Gi'),
+      migrationBandwidth: '280Mi',
+    });
+    site.maintain({
+      ...REBOOT,
+      nodes: ['pve1', 'pve2'],
+      migration: { localDisks: true },
+      guestsThatMayShutDown: all.map(({ vmid }) => vmid),
+    });
+    const leavers = () => site.migrations.filter(({ source }) => source === 'pve2');
+    await site.until(() => leavers().length > 4);
+    Object.assign(site.proxmox.cluster.node('pve1'), { zfsCacheBytes: CACHE_BYTES });
+    await site.complete();
+    expect(leavers()).to.have.lengthOf(9);
   });
 });
