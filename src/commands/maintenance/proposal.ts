@@ -12,7 +12,7 @@ import {
 import { vmidAndName } from '../../balancing/model/guest-name.ts';
 import { isPermission, type MovePermission, PERMISSIONS } from '../../balancing/model/permissions.ts';
 import { minBy, unique } from '../../lib/collections.ts';
-import { abbreviateList, countOf } from '../../lib/text/listing.ts';
+import { abbreviateList, countOf, present } from '../../lib/text/listing.ts';
 import { maxCopySeconds } from '../../maintenance/drain/shutdown-consent.ts';
 import type { NewSpec } from './maintenance-home.ts';
 
@@ -213,12 +213,14 @@ async function withoutLongCopies(trial: Trial, wish: Wish, previewOf: Previewer)
   // A user who asks for copies, and for no shutdown, gets as few shutdowns as possible.
   const proposed = wish.accepted.includes('CopyLocalDisks') ? [] : trial.chosen;
   const allowed = SHUTDOWNS.filter((each) => proposed.includes(each) || wish.accepted.includes(each));
-  const before = longCopiesIn(trial.preview, wish.spec).length;
+  // Only a preview with the limit shows whether the known part of a copy exceeds it.
+  const countLongCopies = ({ preview }: Trial) => longCopiesIn(preview, wish.spec, 'Possible').length;
+  const before = countLongCopies(trial);
   if (allowed.length === 0 || before === 0) return trial;
   const chosen = unique<SettingRemedy>([...trial.chosen, ...allowed, 'LimitCopies']);
   const limited = await addMissing({ chosen, named: trial.named }, wish, previewOf);
   const countBlockers = ({ preview }: Trial) => preview.blockers.filter(needsPerson).length;
-  const helps = longCopiesIn(limited.preview, wish.spec).length < before;
+  const helps = countLongCopies(limited) < before;
   if (!helps || !isWhollyRead(limited.preview.blockers) || countBlockers(limited) > countBlockers(trial))
     return trial;
   const unused = allowed.filter((each) => !trial.chosen.includes(each) && !usedBy(limited).includes(each));
@@ -226,14 +228,19 @@ async function withoutLongCopies(trial: Trial, wish: Wish, previewOf: Previewer)
 }
 
 /** Returns the containers that a copy of their disks keeps down for longer than their node's reboot would. */
-function longCopiesIn({ guests }: PreviewStatus, spec: NewSpec): readonly PreviewedGuest[] {
+function longCopiesIn(
+  { guests }: PreviewStatus,
+  spec: NewSpec,
+  certainty: 'Certain' | 'Possible',
+): readonly PreviewedGuest[] {
   const maxSeconds = maxCopySeconds({ ...spec, ...COPY_LIMIT });
   if (maxSeconds === undefined || !rebootsNodes(spec.action)) return [];
   // A copy of unknown length takes at least as long as its disks of known size.
-  const leastSeconds = ({ copySeconds, copiedBytes = 0 }: PreviewedGuest) =>
-    copySeconds ?? copiedBytes / ASSUMED_BYTES_PER_SECOND;
+  const secondsOf = ({ copySeconds, copiedBytes = 0 }: PreviewedGuest) =>
+    copySeconds ??
+    (certainty === 'Certain' ? copiedBytes / ASSUMED_BYTES_PER_SECOND : Number.POSITIVE_INFINITY);
   return guests.filter(
-    (guest) => guest.outcome === 'Restart' && guest.via === 'Copy' && leastSeconds(guest) > maxSeconds,
+    (guest) => guest.outcome === 'Restart' && guest.via === 'Copy' && secondsOf(guest) > maxSeconds,
   );
 }
 
@@ -242,7 +249,7 @@ export function describeShorterWay(
   { preview, used }: MaintenanceProposal,
   { spec, accepted }: Wish,
 ): string | undefined {
-  const names = unique(longCopiesIn(preview, spec).map(vmidAndName));
+  const names = unique(longCopiesIn(preview, spec, 'Certain').map(vmidAndName));
   if (names.length === 0 || used.includes('LimitCopies') || accepted.includes('ShutDownGuests'))
     return undefined;
   return `Copying keeps ${abbreviateList(names)} down for longer than a reboot takes: --shut-down-guests avoids that, or --shut-down-ha-guests for an HA guest.`;
@@ -346,10 +353,11 @@ function describeLongestRestart(guests: readonly PreviewedGuest[]): string | und
   );
   if (copied.length === 0) return undefined;
   const seconds = Math.max(...copied.map(({ copySeconds = 0 }) => copySeconds));
-  const longest = copied.some(({ copySeconds }) => copySeconds === undefined)
-    ? '; the longest takes an unknown time'
-    : `; the longest takes ${describeContainerDowntime(seconds)} at 1 Gbit/s or your bandwidth limit`;
-  return `down for a stop, any copy of disks and a start at every move${longest}`;
+  const times = present([
+    copied.some(({ copySeconds }) => copySeconds === undefined) && 'an unknown time',
+    seconds > 0 && `${describeContainerDowntime(seconds)} at 1 Gbit/s or your bandwidth limit`,
+  ]);
+  return `down for a stop, any copy of disks and a start at every move; the longest takes ${times.join(', and at least ')}`;
 }
 
 /** Says which flags the maintenance does without, and why. */

@@ -22,9 +22,9 @@ describe('cslb reboot', function () {
     running = undefined;
   });
 
-  async function open(guests: readonly GuestDocument[]) {
+  async function open(guests: readonly GuestDocument[], changes: object = {}) {
     const clock = createVirtualClock();
-    const scenario = ordinaryCluster(guests, { migrationBandwidth: '110Mi' });
+    const scenario = ordinaryCluster(guests, { migrationBandwidth: '110Mi', ...changes });
     const simulator = await startDirectSimulator({ scenario, clock });
     running = simulator;
     await clock.advance(60_000);
@@ -95,6 +95,25 @@ describe('cslb reboot', function () {
         '202 files: copying its 150Gi of disks would keep it down for about 26m or longer.',
       );
       expect(text).to.include('203 dns (copies 12Gi or more, down for an unknown time)');
+    });
+
+    const WITH_UNUSED = container(204, 'pve2', 1, {
+      disks: [
+        { storage: 'zfs', size: '8Gi' },
+        { storage: 'zfs', size: '1Gi', kind: 'unused' },
+      ],
+    });
+
+    it('still names the longest known downtime beside a copy of unknown length', async () => {
+      const { cslb } = await open([...GUESTS, WITH_UNUSED]);
+      const { text } = await cslb('drain pve2 --dry-run');
+      expect(text).to.include('the longest takes an unknown time, and at least about 26m');
+    });
+
+    it("counts the datacenter's bandwidth limit for the known part of a copy", async () => {
+      const { cslb } = await open([WITH_UNUSED], { options: { bwlimit: 'migration=20480' } });
+      const { text } = await cslb(`reboot pve2 --dry-run ${ALL_FLAGS}`);
+      expect(text).to.include('copying its 8Gi of disks would keep it down for about 7m or longer.');
     });
 
     it('shuts that container down with --shut-down-guests, and still moves the small container', async () => {
