@@ -148,6 +148,23 @@ describe('a policy that has moved from kubectl into Git', () => {
       });
     }
 
+    it("stays stopped through a rejected takeover by an existing release, with the guide's annotation", async () => {
+      const day = { spec: LAST_COMMIT };
+      await installRelease(lab, EXAMPLE, { policies: { day } });
+      expect(await type('kubectl cslb stop --all')).to.include({ code: 0 });
+      await lab.kubectl(['annotate', SCOPE, 'bpol', 'lab', 'helm.sh/resource-policy=keep']);
+      const stored = () =>
+        lab.kubectl(['get', 'bpol', 'lab', SCOPE, '--output=jsonpath={.metadata.uid} {.spec.suspend}']);
+      const before = await stored();
+      expect(before).to.match(/ true$/);
+
+      const rejected = { policies: { day: mistyped, lab: automatic } };
+      expect(await upgradeRelease(lab, EXAMPLE, rejected).catch(String)).to.include('UPGRADE FAILED');
+      await upgradeRelease(lab, EXAMPLE, { policies: { day, lab: automatic } });
+      expect(await stored()).to.equal(before);
+      await lab.kubectl(['annotate', SCOPE, 'bpol', 'lab', 'helm.sh/resource-policy-']);
+    });
+
     it('stays stopped through corrections and commits, and is not resumed while Git suspends it', async () => {
       await commitBoth(EXAMPLE);
       expect(await type('kubectl cslb stop --all')).to.include({ code: 0 });
