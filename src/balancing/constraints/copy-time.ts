@@ -2,17 +2,19 @@ import { formatBytes } from '../../lib/bytes.ts';
 import { sum, sumBy } from '../../lib/collections.ts';
 import { formatDuration } from '../../lib/duration.ts';
 import { present } from '../../lib/text/listing.ts';
-import { type Cluster, type Guest, requiredMemoryBytes } from '../model/cluster.ts';
+import { type Cluster, examined, type Guest, requiredMemoryBytes } from '../model/cluster.ts';
 import type { BalanceSettings, Plan, PlannedMigration } from '../model/plan.ts';
 import { type ClusterIndex, indexCluster } from '../rules/cluster-index.ts';
 import { withNotes } from './migration-notes.ts';
-import { replicaFault } from './unknown-copies.ts';
-import { copiedBytes, copiedDisks, knownCopiedBytes } from './volumes.ts';
+import { hasUnknownCopy, replicaFault } from './unknown-copies.ts';
+import { copiedBytes, copiedDisks, knownCopiedBytes, localDisks } from './volumes.ts';
 
 /** Estimates what a migration of local disks costs (docs/development/decisions/guest-shutdown.md#long-copies). */
 
 /** The speed of a 1 Gbit/s network. Proxmox does not report the speed of the migration network. */
 export const ASSUMED_BYTES_PER_SECOND = 100 * 2 ** 20;
+/** A longer disk copy holds up the rest of a plan, and can cost its guest a backup. */
+export const LONG_COPY_SECONDS = 1_800;
 const STOP_AND_START_SECONDS = 20;
 /** What a migration may take besides copying: HA has to pick it up, or a container has to shut down. */
 const MAX_OVERHEAD_MS = 120_000;
@@ -47,6 +49,27 @@ export function hasUnsizedCopy(guest: Guest, index: ClusterIndex): boolean {
 /** Whether `diskCopyOf` covers all that a migration to the target copies. Only then may a message state a time. */
 export function isCopyTimeKnown(guest: Guest, target: string, index: ClusterIndex): boolean {
   return !hasUnsizedCopy(guest, index) && replicaFault(guest, target) === undefined;
+}
+
+/**
+ * Returns the seconds with which an unknown copy ranks, which is usually Infinity. A first replication sends at most the
+ * guest's disks, so it is preferred to a copy that takes far longer than those.
+ */
+export function rankOfUnknownCopy(guest: Guest, target: string, index: ClusterIndex): number {
+  const examination = examined(guest);
+  if (!examination || replicaFault(guest, target) !== 'NeverSynced') return Number.POSITIVE_INFINITY;
+  const mostBytes = sumBy(localDisks(examination, index), ({ bytes }) =>
+    bytes === 'Unknown' ? Number.POSITIVE_INFINITY : bytes,
+  );
+  return LONG_COPY_SECONDS + mostBytes / migrationSpeed(index);
+}
+
+/** Returns the seconds with which the restart of a container ranks. They include guesses, so no message may state them. */
+export function rankOfRestart(guest: Guest, target: string, index: ClusterIndex): number {
+  const copySeconds = hasUnknownCopy(guest, target, index)
+    ? rankOfUnknownCopy(guest, target, index)
+    : sum(copiedBytes([guest], index).values()) / migrationSpeed(index);
+  return STOP_AND_START_SECONDS + Math.ceil(copySeconds);
 }
 
 /** Returns how long the migration of these guests may take, by a cautious estimate. */

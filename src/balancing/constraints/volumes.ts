@@ -1,4 +1,4 @@
-import { addTo } from '../../lib/collections.ts';
+import { addTo, sumBy } from '../../lib/collections.ts';
 import { examined, type Guest } from '../model/cluster.ts';
 import { isDrained } from '../model/exclusions.ts';
 import { onlyRepairs } from '../model/goals.ts';
@@ -73,8 +73,26 @@ export function copiedBytes(guests: readonly Guest[], index: PlanningIndex): Rea
       ? !movesForDrain(guest, settings)
       : settings.unknownCopies === 'Avoid';
   return sumByStorage(guests, index, (disk, guest) =>
-    disk.bytes === 'Unknown' && isGuessed(guest) ? (guessedDiskBytes(guest) ?? 0) : knownBytes(disk),
+    disk.bytes === 'Unknown' && isGuessed(guest)
+      ? Math.min(guessedDiskBytes(guest) ?? 0, mostUnsizedBytes(disk, guest, index))
+      : knownBytes(disk),
   );
+}
+
+/**
+ * Limits a guess, because a guest's disks cannot hold more data than their storage does on its node. Returns Infinity if
+ * Proxmox does not report that usage.
+ */
+function mostUnsizedBytes({ storage = '' }: GuestVolume, guest: Guest, index: StorageIndex): number {
+  const usedBytes = usageOf(storage, guest.node, index)?.usedBytes;
+  if (!usedBytes) return Number.POSITIVE_INFINITY;
+  const disks = copiedDisks(guest, index).filter((disk) => disk.storage === storage);
+  const unsized = disks.filter(({ bytes }) => bytes === 'Unknown');
+  return Math.max(0, usedBytes - sumBy(disks, knownBytes)) / unsized.length;
+}
+
+function usageOf(storage: string, node: string, index: StorageIndex) {
+  return index.storage(storage)?.fills?.find((each) => each.node === node);
 }
 
 /** Like `copiedBytes`, but without any guess. */
@@ -100,7 +118,7 @@ function sumByStorage(
  * Returns how many bytes may be copied to a node's storage, or Infinity if Proxmox does not report its usage.
  */
 export function availableDiskBytes(storage: string, node: string, index: StorageIndex): number {
-  const fill = index.storage(storage)?.fills?.find((each) => each.node === node);
+  const fill = usageOf(storage, node, index);
   if (fill === undefined) return Number.POSITIVE_INFINITY;
   return fill.totalBytes * (1 - MIN_FREE_FRACTION) - fill.usedBytes;
 }

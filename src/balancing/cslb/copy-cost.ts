@@ -1,5 +1,5 @@
 import { sum } from '../../lib/collections.ts';
-import { migrationSpeed } from '../constraints/copy-time.ts';
+import { migrationSpeed, rankOfUnknownCopy } from '../constraints/copy-time.ts';
 import { hasUnknownCopy } from '../constraints/unknown-copies.ts';
 import { copiedBytes } from '../constraints/volumes.ts';
 import { followsPveCslb } from '../load/minimum-gain.ts';
@@ -33,7 +33,7 @@ export function estimateCopies(index: ClusterIndex): CopySeconds {
   if (followsPveCslb(index.settings)) return () => 0;
   const secondsOf = estimateBySize(index);
   return (guest, { name }) =>
-    hasUnknownCopy(guest, name, index) ? Number.POSITIVE_INFINITY : secondsOf(guest);
+    hasUnknownCopy(guest, name, index) ? rankOfUnknownCopy(guest, name, index) : secondsOf(guest);
 }
 
 /**

@@ -1,10 +1,14 @@
+import { sumBy } from '../../lib/collections.ts';
+import { rankOfRestart } from '../constraints/copy-time.ts';
 import { hasAvoidableCopy, replicaFault } from '../constraints/unknown-copies.ts';
 import { fullStorage } from '../constraints/volumes.ts';
 import { COMPARABLE_GAIN } from '../load/minimum-gain.ts';
 import type { Cluster } from '../model/cluster.ts';
+import { isDrained } from '../model/exclusions.ts';
 import { onlyRepairs } from '../model/goals.ts';
 import { type BalanceSettings, type Plan, type Resource, targetsOf } from '../model/plan.ts';
 import { movesGuestOff } from '../model/urgency.ts';
+import { mustRestart } from '../optimize/problem/unit.ts';
 import { type ClusterIndex, indexCluster } from '../rules/cluster-index.ts';
 import type { PlanFor } from './after-failures.ts';
 
@@ -18,7 +22,7 @@ export function preferKnownCopies(cluster: Cluster, settings: BalanceSettings, p
   const index = indexCluster(cluster, { ...settings, unknownCopies: 'Avoid' as const });
   if (!takesAvoidableRisk(plan, index)) return plan;
   const cautious = planFor(index.settings);
-  return !overfills(cautious, plan, settings) && doesTheJob(cautious, plan, index) ? cautious : plan;
+  return isPreferable(cautious, plan, index) ? cautious : plan;
 }
 
 function movesOf({ migrations }: Plan, index: ClusterIndex) {
@@ -36,23 +40,62 @@ function takesAvoidableRisk(plan: Plan, index: ClusterIndex): boolean {
   });
 }
 
-/** Whether the cautious plan takes a target's memory above `relieveAbove`, and further than the first plan does. */
-function overfills(cautious: Plan, first: Plan, { relieveAbove }: BalanceSettings): boolean {
-  const limitOf = (node: string) => Math.max(relieveAbove.memory, useOf(first, node, 'memory').after);
-  return cautious.migrations.some(({ target }) => useOf(cautious, target, 'memory').after > limitOf(target));
+/** Whether the cautious plan takes a target above `relieveAbove`, and further than the first plan does. */
+function overfills(resource: Resource, cautious: Plan, first: Plan, { settings }: ClusterIndex): boolean {
+  const limitOf = (node: string) =>
+    Math.max(settings.relieveAbove[resource], useOf(first, node, resource).after);
+  return cautious.migrations.some(({ target }) => useOf(cautious, target, resource).after > limitOf(target));
+}
+
+/** Whether the cautious plan should replace the first one. */
+function isPreferable(cautious: Plan, first: Plan, index: ClusterIndex): boolean {
+  if (overfills('memory', cautious, first, index) || !meetsSameNeeds(cautious, first, index)) return false;
+  // A migration that is likely to fail has no gain or cost to compare with.
+  if (movesOf(first, index).some(({ guest, target }) => replicaFault(guest, target) === 'Failing'))
+    return true;
+  if (overfills('cpu', cautious, first, index)) return false;
+  if (restartSeconds(cautious, index) > restartSeconds(first, index)) return false;
+  return onlyRepairs(index.settings)
+    ? keepsPreferences(cautious, first, index)
+    : gainsAsMuch(cautious, first, index);
+}
+
+/** Whether the cautious plan repairs as much, and takes guests off the same full nodes, or drains and returns the same guests. */
+function meetsSameNeeds(cautious: Plan, first: Plan, index: ClusterIndex): boolean {
+  const { settings, placementRules } = index;
+  if (cautious.migrations.length === 0 || cautious.unmet.after > first.unmet.after) return false;
+  if (!onlyRepairs(settings)) return relievedBy(first).every(({ name }) => movesGuestOff(cautious, name));
+  const returning = placementRules.filter(({ isReturn }) => isReturn).flatMap(({ vmids }) => vmids);
+  const targets = targetsOf(cautious.migrations);
+  return movesOf(first, index).every(({ guest: { vmid, node }, target }) =>
+    returning.includes(vmid)
+      ? targets.get(vmid) === target
+      : targets.has(vmid) || !isDrained(node, settings.placement),
+  );
+}
+
+function relievedBy(plan: Plan) {
+  return plan.fullNodes.filter(({ name }) => movesGuestOff(plan, name));
+}
+
+/**
+ * Whether the cautious plan has no more migrations, and the same target for each guest of a preferred rule. In a
+ * maintenance, every Affinity rule is preferred.
+ */
+function keepsPreferences(cautious: Plan, first: Plan, { placementRules }: ClusterIndex): boolean {
+  const [before, after] = [targetsOf(first.migrations), targetsOf(cautious.migrations)];
+  const ruled = placementRules
+    .filter(({ enforcement }) => enforcement === 'Preferred')
+    .flatMap(({ vmids }) => vmids);
+  return (
+    cautious.migrations.length <= first.migrations.length &&
+    ruled.every((vmid) => before.get(vmid) === after.get(vmid))
+  );
 }
 
 /** Whether the cautious plan achieves so much that the avoided migrations need not follow it. */
-function doesTheJob(cautious: Plan, first: Plan, index: ClusterIndex): boolean {
-  const { settings } = index;
-  if (cautious.migrations.length === 0 || cautious.unmet.after > first.unmet.after) return false;
-  const moves = movesOf(first, index);
-  const targets = targetsOf(cautious.migrations);
-  if (onlyRepairs(settings)) return moves.every(({ guest }) => targets.has(guest.vmid));
-  const relieved = first.fullNodes.filter(({ name }) => movesGuestOff(first, name));
-  if (!relieved.every(({ name }) => movesGuestOff(cautious, name))) return false;
-  // A migration that is likely to fail has no gain to compare with.
-  if (moves.some(({ guest, target }) => replicaFault(guest, target) === 'Failing')) return true;
+function gainsAsMuch(cautious: Plan, first: Plan, { settings }: ClusterIndex): boolean {
+  const relieved = relievedBy(first);
   if (relieved.length > 0) {
     return relieved.every(({ name, resource, relieveAbove }) =>
       isComparable(useOf(cautious, name, resource).after, useOf(first, name, resource), relieveAbove),
@@ -61,6 +104,11 @@ function doesTheJob(cautious: Plan, first: Plan, index: ClusterIndex): boolean {
   const mayContinue = cautious.migrations.length >= settings.maxMigrations;
   const imbalance = { before: first.imbalance.value ?? 0, after: first.predicted.value ?? 0 };
   return mayContinue || isComparable(cautious.predicted.value ?? 0, imbalance, settings.tolerance);
+}
+
+function restartSeconds(plan: Plan, index: ClusterIndex): number {
+  const restarts = movesOf(plan, index).filter(({ guest }) => mustRestart(guest));
+  return sumBy(restarts, ({ guest, target }) => rankOfRestart(guest, target, index));
 }
 
 /** A load or an imbalance, before and after a plan. */

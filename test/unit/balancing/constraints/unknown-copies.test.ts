@@ -6,7 +6,14 @@ import type { Cluster, Guest } from '../../../../src/balancing/model/cluster.ts'
 import type { ReplicaDoubt } from '../../../../src/balancing/model/guest-examination.ts';
 import { indexCluster } from '../../../../src/balancing/rules/cluster-index.ts';
 import { examined, gib, volume } from '../../../support/balancing/cluster-model.ts';
-import { COPIES, clusterWith, disks, movesOf, STORAGES } from '../../../support/balancing/local-disks.ts';
+import {
+  COPIES,
+  clusterWith,
+  container,
+  disks,
+  movesOf,
+  STORAGES,
+} from '../../../support/balancing/local-disks.ts';
 import { ballast, planWith, steadyNodes, vm } from '../../../support/balancing/steady-nodes.ts';
 import { decidedDrain } from '../../../support/maintenance/decided-drain.ts';
 
@@ -19,13 +26,14 @@ const replicated = (...replicaDoubts: readonly ReplicaDoubt[]) => ({
   examination: examined({ volumes: [ROOT], replicaDoubts }),
 });
 const FAILING = replicated({ kind: 'Failing', target: 'pve3', error: '', syncTime: undefined });
+const NEVER_SYNCED = replicated({ kind: 'NeverSynced', target: 'pve3' });
 const TWO_REPLICAS = { ...FAILING, replicationTargets: ['pve2', 'pve3'] };
 const UNKNOWN: Readonly<Record<string, Partial<Guest>>> = {
   'an unused disk': UNUSED,
   'only an unused disk': { examination: examined({ volumes: [unsized('unused0')] }) },
   'a volume without a limit': UNLIMITED,
   'a failing replication': FAILING,
-  'a replication that has never run': replicated({ kind: 'NeverSynced', target: 'pve3' }),
+  'a replication that has never run': NEVER_SYNCED,
 };
 
 /** Leaves 100 GiB for copies on these nodes. */
@@ -47,6 +55,29 @@ for (const strategy of ['Cslb', 'Optimize']) {
 
     it('counts an unused disk like the largest disk, and so prefers it to a still larger copy', () => {
       expect(movesWith(vm(100, 20, 0, disks(500)), vm(101, 20, 0, UNUSED))).to.deep.equal(['101 pve3']);
+    });
+
+    it("prefers a small container's first replication to a copy that takes over half an hour longer", () => {
+      const small = vm(100, 20, 0, { type: 'lxc', ...NEVER_SYNCED });
+      expect(movesWith(small, container(101, 20, 150))).to.deep.equal(['101 pve3']);
+      expect(movesWith(small, container(101, 20, 500))).to.deep.equal(['100 pve3']);
+    });
+
+    it("restarts no container to avoid a VM's first replication", () => {
+      expect(movesWith(vm(100, 20, 0, NEVER_SYNCED), container(101, 20, 8))).to.deep.equal(['100 pve3']);
+    });
+
+    it("guesses no more data than the source's storage holds, unless it reports no usage", () => {
+      function movesAt(usedGib: number) {
+        const cluster = withLittleSpace(clusterWith([vm(100, 20, 0, UNUSED)]), 'pve2', 'pve3');
+        const source = { node: 'pve1', totalBytes: gib(1_000), usedBytes: gib(usedGib) };
+        const storages = cluster.storages.map((each) => ({
+          ...each,
+          fills: [source, ...(each.fills ?? [])],
+        }));
+        return planWith({ ...cluster, storages }, { ...COPIES, strategy }).moves;
+      }
+      expect([90, 110, 0].map(movesAt)).to.deep.equal([['100 pve3'], [], []]);
     });
 
     it('prefers a replica whose state was not read to a full copy', () => {
@@ -96,9 +127,8 @@ for (const strategy of ['Cslb', 'Optimize']) {
 
 describe('Cslb with a VM whose replication fails', () => {
   it('restarts a container instead, unless the VM has a working replica too', () => {
-    const container = vm(101, 20, 0, { type: 'lxc', ...disks(8) });
-    expect(movesOf([vm(100, 20, 0, FAILING), container])).to.deep.equal(['101 pve3']);
-    expect(movesOf([vm(100, 20, 0, TWO_REPLICAS), container])).to.deep.equal(['100 pve2']);
+    expect(movesOf([vm(100, 20, 0, FAILING), container(101, 20, 8)])).to.deep.equal(['101 pve3']);
+    expect(movesOf([vm(100, 20, 0, TWO_REPLICAS), container(101, 20, 8)])).to.deep.equal(['100 pve2']);
   });
 
   it('prefers even a copy of unknown size', () => {
@@ -129,9 +159,9 @@ describe('a guessed disk size', () => {
   const alone = (traits: Partial<Guest>) =>
     steadyNodes([vm(100, 10, 0, { type: 'lxc', ...traits }), ballast(200, 60), ballast(300, 10)], STORAGES);
 
-  async function rebootTargets(cluster: Cluster) {
+  async function rebootTargets(cluster: Cluster, placement: object = {}) {
     const spec = { migration: MOVES, guestsThatCannotMove: 'Shutdown', maxContainerCopyTime: '3m' } as const;
-    const { drain, shutDown } = await decidedDrain(cluster, { spec });
+    const { drain, shutDown } = await decidedDrain(cluster, { spec, placement });
     expect(shutDown).to.deep.equal([]);
     return drain.plan.migrations.map(
       (each) => whyNoLongerPossible(each, cluster, drain.settings) ?? each.target,
@@ -142,6 +172,36 @@ describe('a guessed disk size', () => {
     expect(await rebootTargets(alone(UNUSED))).to.deep.equal(['pve3']);
     expect(await rebootTargets(withLittleSpace(alone(UNUSED), 'pve3'))).to.deep.equal(['pve2']);
     expect(await rebootTargets(alone(TWO_REPLICAS))).to.deep.equal(['pve2']);
+  });
+
+  const withFullPoolOnPve3 = (...guests: readonly Guest[]) =>
+    withLittleSpace(steadyNodes([...guests, ballast(300, 10)], STORAGES), 'pve3');
+
+  it('makes a maintenance restart no container of another node', async () => {
+    const cluster = withFullPoolOnPve3(vm(100, 20, 0, UNUSED), ballast(200, 60), container(201, 20, 8));
+    expect(await rebootTargets(cluster)).to.deep.equal(['pve3']);
+  });
+
+  it('is unlike a failing replication, for which a maintenance makes room at the working replica', async () => {
+    const guests = [vm(100, 20, 0, TWO_REPLICAS), ballast(200, 60), vm(201, 20), ballast(300, 10)];
+    const { drain } = await decidedDrain(steadyNodes(guests, STORAGES), { spec: { migration: MOVES } });
+    expect(drain.plan.migrations.map(({ vmid, target }) => `${vmid} ${target}`)).to.deep.equal([
+      '201 pve3',
+      '100 pve2',
+    ]);
+  });
+
+  it('steers a maintenance to no target that lacks the CPUs', async () => {
+    const cluster = withFullPoolOnPve3(vm(100, 10, 16, UNUSED), ballast(200, 20, 24));
+    expect(await rebootTargets(cluster)).to.deep.equal(['pve3']);
+  });
+
+  it('does not make a maintenance separate the guests of an Affinity rule', async () => {
+    const cluster = withFullPoolOnPve3(vm(100, 20, 0, UNUSED), vm(101, 20), ballast(200, 60));
+    const rules = [
+      { name: 'pair', type: 'Affinity', enforcement: 'Required', guests: { vmids: [100, 101] } },
+    ];
+    expect(await rebootTargets(cluster, { rules })).to.deep.equal(['pve3', 'pve3']);
   });
 
   it('neither stalls a drain nor shuts a guest down if no target has the space', async () => {
