@@ -20,6 +20,8 @@ const DOMINANT_SHARE = 0.6;
 const WORTHWHILE_SHARE = 0.1;
 /** The load average is still rising while that of one minute exceeds that of five by this factor. */
 const RISING_FACTOR = 1.25;
+/** A minute into a heavy overload, the load average shows about a third of its final excess over the CPUs. */
+const RISING_EXCESS_FACTOR = 3;
 /** Linux cuts the busiest guests first. A guest that gets less than this fraction of what they get has all that it wants. */
 const CUT_FRACTION = 0.6;
 /** A guest that is cut is taken to want at most this fraction of its idle vCPUs, and at most twice its use. */
@@ -44,7 +46,7 @@ export function estimateDemand(
 ): DemandEstimate | undefined {
   if (settings.weights.cpu === 0 || followsPveCslb(settings)) return undefined;
   const saturated = onlineNodes(cluster).filter(
-    (node) => hasQueue(node) && names.includes(node.name) && isOpen(node.name, settings),
+    (node) => queuedCpus(node) > 0 && names.includes(node.name) && isOpen(node.name, settings),
   );
   if (saturated.length === 0) return undefined;
   const byNode = Map.groupBy(cluster.guests, ({ node }) => node);
@@ -64,10 +66,11 @@ export function estimateDemand(
   return { nodes, cluster: wanting };
 }
 
-/** Whether tasks may wait for a node's CPUs. The last minute has to confirm that, because the use is only that of a few seconds. */
-function hasQueue(node: OnlineNode): boolean {
-  const { loadAverage, cpuThreads, cpuUsedShare } = node.stats;
-  return cpuUsedShare >= QUEUEING_SHARE && loadAverage[0] >= SATURATED_SHARE * cpuThreads;
+/** Returns how many more CPUs the node's tasks seem to want. Unlike `waitingCpus`, it is 0 until the load average shows a queue. */
+function queuedCpus({ stats: { loadAverage, cpuThreads, cpuUsedShare } }: OnlineNode): number {
+  if (cpuUsedShare < QUEUEING_SHARE) return 0;
+  const [one, five] = loadAverage;
+  return Math.max(0, one - cpuThreads) * (one > RISING_FACTOR * five ? RISING_EXCESS_FACTOR : 1);
 }
 
 /** Shares a node's waiting CPUs among the guests that are cut. Returns each VMID with its part. */
@@ -78,7 +81,7 @@ function shareWaitingCpus(
   const mostOf = (guest: Guest) =>
     Math.min(cpusOf(guest), WANTED_IDLE_FRACTION * (guest.cpuCount - cpusOf(guest)));
   const cut = cutGuests(guests).filter((guest) => mostOf(guest) > 0);
-  const fraction = Math.min(1, waitingCpus(node) / sumBy(cut, mostOf));
+  const fraction = Math.min(1, queuedCpus(node) / sumBy(cut, mostOf));
   return cut.map((guest) => [guest.vmid, fraction * mostOf(guest)]);
 }
 

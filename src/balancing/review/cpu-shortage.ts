@@ -38,9 +38,9 @@ export function shortageMs(minutes: readonly CpuMinute[], settings: BalanceSetti
   return lastedMs(short, now);
 }
 
-/** Like `shortageMs`, for the time in which the node's CPUs have run out. */
-export function saturationMs(minutes: readonly CpuMinute[], now: number): number {
-  const saturated = minutes.filter(({ usedShare = 0 }) => usedShare >= SATURATED_SHARE);
+/** Like `shortageMs`, for the time in which the node has used at least this fraction of its CPUs. */
+export function saturationMs(minutes: readonly CpuMinute[], leastShare: number, now: number): number {
+  const saturated = minutes.filter(({ usedShare = 0 }) => usedShare >= leastShare);
   return lastedMs(saturated, now);
 }
 

@@ -1,9 +1,10 @@
-import { indexBy } from '../../lib/collections.ts';
+import { indexBy, sumBy } from '../../lib/collections.ts';
+import { LONG_COPY_SECONDS } from '../constraints/copy-time.ts';
 import { estimateCopies } from '../cslb/copy-cost.ts';
 import { isShortOf } from '../cslb/real-use.ts';
 import { type DemandEstimate, estimateDemand } from '../load/saturation.ts';
 import { withSpared } from '../model/attempt-settings.ts';
-import { onlineNodes } from '../model/cluster.ts';
+import { type Cluster, onlineNodes } from '../model/cluster.ts';
 import {
   type BalanceSettings,
   type NodeAssessment,
@@ -11,6 +12,7 @@ import {
   type PlannedMigration,
   targetsOf,
 } from '../model/plan.ts';
+import { SHORT_SHARE } from '../model/thresholds.ts';
 import { migrationsOffFullNodes, overloadedNodes } from '../model/urgency.ts';
 import { predictDuringRun } from '../prediction/predicted-cluster.ts';
 import { withPrediction } from '../prediction/predicted-loads.ts';
@@ -29,16 +31,15 @@ export function repeatRounds(input: StageInput, next: NextStage): Plan {
   const index = indexCluster(cluster, settings);
   const planByUse: RoundPlanner = (earlier, roundSettings) =>
     asLaterRound(next({ cluster: predictDuringRun(earlier, index), settings: roundSettings }), AFTER_EARLIER);
+  const measured = joinRounds(first, input, planByUse);
   const estimate = estimateDemand(cluster, settings, overloadedNodes(first));
-  if (estimate === undefined) return joinRounds(first, input, planByUse);
-  const planBesideSaturation: RoundPlanner = (earlier, roundSettings) =>
-    planByUse(earlier, withSpared(roundSettings, guestsOnReliefTargets(earlier, estimate)));
+  if (estimate === undefined) return measured;
   const closed = { ...input, settings: { ...settings, saturatedAtStart: estimate.nodes } };
-  const measured = joinRounds(first, closed, planBesideSaturation);
   const wanting = indexCluster(estimate.cluster, settings);
   const estimated = joinRounds(first, closed, (earlier, roundSettings) => {
     const estimatedCluster = predictDuringRun(earlier, wanting);
-    const byUse = planBesideSaturation(earlier, { ...roundSettings, estimatedCluster });
+    const spared = withSpared(roundSettings, guestsOnReliefTargets(earlier, estimate));
+    const byUse = planByUse(earlier, { ...spared, estimatedCluster });
     // A lack of memory is measured, and kills guests, so its relief comes first.
     if (migrationsOffFullNodes(byUse).length > 0) return byUse;
     return planByDemand({ ...estimate, cluster: estimatedCluster }, roundSettings, next) ?? byUse;
@@ -46,9 +47,22 @@ export function repeatRounds(input: StageInput, next: NextStage): Plan {
   // An overstated demand makes the targets look full, which must not shrink the relief.
   const reliefCount = ({ migrations }: Plan) =>
     migrations.filter(({ source }) => estimate.nodes.includes(source)).length;
-  const whole = reliefCount(measured) > reliefCount(estimated) ? measured : estimated;
+  // Only the measured rounds can relieve a target that the first round has overloaded.
+  const excessAfter = ({ migrations }: Plan) => excessMillicores(predictDuringRun(migrations, wanting));
+  const isMeasuredBetter =
+    reliefCount(measured) > reliefCount(estimated) || excessAfter(measured) < excessAfter(estimated);
+  const whole = isMeasuredBetter ? measured : estimated;
   const prediction = predictScores(whole.migrations, input);
   return { ...withPrediction(whole, prediction), measuredMigrations: measured.migrations };
+}
+
+/** Returns how much CPU use the nodes would have to lose so that none is short. It is rounded, so that equal plans tie. */
+function excessMillicores(cluster: Cluster): number {
+  const cpus = sumBy(
+    onlineNodes(cluster),
+    ({ stats }) => Math.max(0, stats.cpuUsedShare - SHORT_SHARE) * stats.cpuThreads,
+  );
+  return Math.round(1_000 * cpus);
 }
 
 /**
@@ -102,9 +116,6 @@ function planByDemand(
   const isJustified = round.migrations.length > 0 && !hasLongCopy(round, indexCluster(cluster, settings));
   return isJustified ? asLaterRound(round, BY_ESTIMATE) : undefined;
 }
-
-/** A longer disk copy holds up the rest of the relief, and can cost its guest a backup. */
-const LONG_COPY_SECONDS = 1_800;
 
 function hasLongCopy({ migrations }: Plan, index: ClusterIndex): boolean {
   const copySeconds = estimateCopies(index);

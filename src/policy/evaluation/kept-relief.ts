@@ -1,6 +1,7 @@
 import type { PlanStatus } from '../../api/generated/balance-policy.ts';
 import type { PlanBasis } from '../../balancing/model/plan-basis.ts';
-import { shortageMs } from '../../balancing/review/cpu-shortage.ts';
+import { QUEUEING_SHARE } from '../../balancing/model/thresholds.ts';
+import { saturationMs, shortageMs } from '../../balancing/review/cpu-shortage.ts';
 import { shortNodes } from '../../balancing/review/preflight-settings.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
@@ -14,8 +15,15 @@ import type { EvaluationContext } from './evaluation-context.ts';
  * (docs/development/decisions/status.md#relief-in-a-window).
  */
 
-/** For how long each node has been short of CPU, by name. A value is undefined if the node's history is unreadable. */
-export type CpuShortages = ReadonlyMap<string, number | undefined>;
+interface CpuShortage {
+  /** For how long the node has been short of CPU. */
+  readonly lastedMs: number;
+  /** For how long it has been so busy that its demand can only be estimated. */
+  readonly saturatedMs: number;
+}
+
+/** Each node's shortage, by name. A value is undefined if the node's history is unreadable. */
+export type CpuShortages = ReadonlyMap<string, CpuShortage | undefined>;
 
 /** A shortage this long is no burst. It is an hour, less the two minutes that Proxmox's history of an hour may lack. */
 export const LASTING_SHORTAGE_MS = 58 * 60_000;
@@ -33,13 +41,19 @@ export async function readCpuShortages(
     .filter(({ node, resource }) => resource === 'cpu' && sources.includes(node))
     .map(async ({ node }) => {
       const minutes = await proxmox.readCpuMinutes(node, signal);
-      return [node, minutes && shortageMs(minutes, live.settings, proxmoxTime)] as const;
+      const shortage = minutes && {
+        lastedMs: shortageMs(minutes, live.settings, proxmoxTime),
+        saturatedMs: saturationMs(minutes, QUEUEING_SHARE, proxmoxTime),
+      };
+      return [node, shortage] as const;
     });
   return new Map(await Promise.all(reads));
 }
 
 export function nodesShortFor(milliseconds: number, shortages: CpuShortages): readonly string[] {
-  return [...shortages].filter(([, lastedMs = 0]) => lastedMs >= milliseconds).map(([node]) => node);
+  return [...shortages]
+    .filter(([, shortage]) => (shortage?.lastedMs ?? 0) >= milliseconds)
+    .map(([node]) => node);
 }
 
 /** Returns the nodes whose CPU a plan relieves. */

@@ -25,7 +25,9 @@ export async function readUnderstatedNodes(
   if (!mayBePremature(plan, nodes, record.policy)) return [];
   const reads = nodes.filter(isUnderstated).map(async ({ name }) => {
     const minutes = await proxmox.readCpuMinutes(name, signal);
-    return minutes === undefined || saturationMs(minutes, proxmoxTime) >= BUSY_MS ? [name] : [];
+    return minutes === undefined || saturationMs(minutes, SATURATED_SHARE, proxmoxTime) >= BUSY_MS
+      ? [name]
+      : [];
   });
   return (await Promise.all(reads)).flat();
 }

@@ -113,6 +113,9 @@ function neglectedNode({ stored, basis, live, cpuShortages, isCommitted }: Revie
     // A partial relief that has its approval is worth more than a better one that may never get one.
     if (!short.includes(name) || (isReliefForApproval && isCommitted)) return false;
     const cpus = freedCpus(name, movesOf(stored), cluster);
+    // A relief never shrinks again, so the estimate for a burst must not enlarge a plan that already helps the node.
+    const isBurst = (cpuShortages.get(name)?.saturatedMs ?? 0) < BUSY_MS;
+    if (isBurst && plan.estimatedNodes?.includes(name) && cpus > 0) return false;
     const freesMore = (migrations: readonly PlannedMigration[]) => {
       const isLonger = migrations.length > stored.migrationCount;
       const cpusToBeat = isReliefForApproval ? cpusToReplaceOffer(cpus, node, isLonger) : cpus;

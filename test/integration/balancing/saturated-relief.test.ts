@@ -82,6 +82,38 @@ describe("a policy of Cslb whose first node's guests want 180% of its CPUs", () 
   });
 });
 
+describe('a policy of Cslb whose first node is slightly overloaded', () => {
+  const startSite = sitesWithPast();
+
+  it('keeps its offer through a burst that saturates the node', async () => {
+    const site = await startSite(quietCluster());
+    for (const node of [1, 2, 3]) setDemand(site, node, node === 1 ? 1.6 : 0.7);
+    await site.pass(20);
+    site.operate({ mode: 'Approve' });
+    await site.pass(8.5);
+    const id = site.status().plan?.id;
+    setDemand(site, 1, 1.85);
+    await site.pass(2.5);
+    setDemand(site, 1, 1.6);
+    await site.pass(10);
+    expect(site.status().plan?.id).to.be.a('string').and.equal(id);
+  });
+
+  it('runs the part of an approved relief that a busy target has CPUs for', async () => {
+    const site = await startSite(quietCluster());
+    setDemand(site, 1, 1.85);
+    await site.pass(20);
+    site.operate({ mode: 'Approve', windows: [{ schedule: '0 1 * * *', duration: '30m' }] });
+    await site.pass(1);
+    approve(site);
+    await site.pass(1);
+    setDemand(site, 2, 1.45);
+    await site.pass(70);
+    expect(highestDemand(site)).to.be.below(1);
+    expect(site.migrations.filter(({ target }) => target === 'pve2')).to.have.length(1);
+  });
+});
+
 describe('an automatic policy of Optimize whose first node becomes saturated', () => {
   const startSite = sitesWithPast();
   async function start(spec: object = {}, traits?: Partial<GuestDocument>) {

@@ -19,8 +19,10 @@ export const APPROVED = {
   own: { approvedUntil: '2026-01-02T00:00:00Z' },
 };
 export const KEPT = { isCommitted: true, isWindowClosed: true, own: { keptUntil: '2026-01-02T00:00:00Z' } };
-export const shortFor = (node: string, minutes: number) => ({
-  cpuShortages: new Map([[node, minutes * MINUTE_MS]]),
+export const shortFor = (node: string, minutes: number, saturatedMinutes = minutes) => ({
+  cpuShortages: new Map([
+    [node, { lastedMs: minutes * MINUTE_MS, saturatedMs: saturatedMinutes * MINUTE_MS }],
+  ]),
 });
 
 interface Circumstances extends Partial<Review> {

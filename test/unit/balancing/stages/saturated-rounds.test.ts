@@ -3,7 +3,7 @@ import { type Cluster, type Guest, withStats } from '../../../../src/balancing/m
 import { describeEstimate } from '../../../../src/balancing/model/forecast.ts';
 import { COPIES, disks, STORAGES } from '../../../support/balancing/local-disks.ts';
 import { ballast, planWith, steadyNodes, vm } from '../../../support/balancing/steady-nodes.ts';
-import { KEPT, shortFor, verdict } from '../../../support/policies/plan-verdicts.ts';
+import { APPROVED, KEPT, shortFor, verdict } from '../../../support/policies/plan-verdicts.ts';
 
 /** Returns guests of pve1 that get so many of their 12 vCPUs. */
 const busy = (count: number, cpus: number, first = 100, traits: Partial<Guest> = {}) =>
@@ -47,7 +47,13 @@ describe('a waiting plan of Cslb for a saturated node', () => {
   });
 
   it('does not take a load average that is still rising for the whole demand', () => {
-    expect(waiting(withLoadAverage(33, undefined, 10)).moves).to.have.length(5);
+    expect(waiting(withLoadAverage(43, undefined, 20)).moves).to.have.length(5);
+    expect(waiting(withLoadAverage(43)).moves).to.have.length(4);
+  });
+
+  it('estimates only a slight excess if a rising load average is barely above the CPUs', () => {
+    const cpus = plannedCpus(waiting(withLoadAverage(33, undefined, 10)));
+    expect(cpus.reduce((sum = 0, each = 0) => sum + each)).to.be.within(34, 36);
   });
 
   for (const [limit, guests, wantedCpus] of [
@@ -96,6 +102,19 @@ describe('a waiting plan of Cslb for a saturated node', () => {
     expect([...new Set(migrations.map(({ source }) => source))]).to.have.members(['pve1', 'pve4']);
   });
 
+  it('relieves a target that the first guest overloads by the estimate', () => {
+    const wide = vm(100, 1, 0, { cpuCount: 32, cpuUsedShare: 0.5 });
+    const others = [
+      ballast(101, 1, 8),
+      ballast(102, 1, 8),
+      vm(200, 4, 6),
+      ballast(201, 4, 4),
+      ballast(300, 8, 12),
+    ];
+    const { moves } = waiting(withLoadAverage(64, [wide, ...others]), { tolerance: '5%' });
+    expect(moves).to.deep.equal(['100 pve2', '200 pve3']);
+  });
+
   it('relieves a node that is out of memory before it follows the estimate', () => {
     const full = [ballast(200, 91), vm(201, 4), vm(202, 4)];
     const cluster = withLoadAverage(64, [...busy(8, 4), ballast(120, 20), ...full, ballast(300, 8)]);
@@ -109,6 +128,7 @@ describe('a waiting plan of Cslb for a saturated node', () => {
       'the node uses only 97% of its CPUs',
       () => waiting(withLoadAverage(64, [...busy(8, 3.88), ...IDLE_NODES])),
     ],
+    ['a rising load average has not reached the CPUs', () => waiting(withLoadAverage(31, undefined, 10))],
     ['the last minute does not confirm the saturation', () => waiting(withLoadAverage(27))],
   ] as const) {
     it(`uses no estimate if ${situation}`, () => {
@@ -144,6 +164,38 @@ describe("the review of a waiting relief, if its node's load average rises", () 
 
   it('replaces a relief that an automatic policy keeps, which costs no approval', () => {
     expect(verdict(withLoadAverage(33), withLoadAverage(64), { ...KEPT, ...lasting })).to.equal(REPLACED);
+  });
+
+  it('enlarges a relief by the estimate only after five saturated minutes', () => {
+    const verdictAfter = (minutes: number) =>
+      verdict(withLoadAverage(33), withLoadAverage(64), { ...KEPT, ...shortFor('pve1', 60, minutes) });
+    expect([4, 5].map(verdictAfter)).to.deep.equal(['waits on', REPLACED]);
+  });
+
+  it('replaces a plan for another node by a relief, however brief the saturation is', () => {
+    const others = [...IDLE_NODES, ballast(400, 60), vm(401, 20)];
+    const [quiet, saturated] = [
+      steadyNodes([...busy(8, 0.5), ...others]),
+      withLoadAverage(64, [...busy(8, 4), ...others]),
+    ];
+    expect(verdict(quiet, saturated, shortFor('pve1', 5, 0))).to.equal(REPLACED);
+  });
+});
+
+describe('the review of a waiting relief that sends three guests to a target', () => {
+  const TOO_BUSY = /^Change 5: .*(pve2 would need more|CPUs of pve2 are saturated)/;
+  const withTargetAt = (cpus: number) =>
+    withLoadAverage(64, [...busy(8, 4), ballast(200, 8, cpus), ballast(300, 8)]);
+
+  for (const [kind, circumstances] of Object.entries({ 'an approved': APPROVED, 'a kept': KEPT })) {
+    it(`keeps ${kind} relief while the target has CPUs for the first guest`, () => {
+      expect(verdict(withTargetAt(0), withTargetAt(27), circumstances)).to.equal('waits on');
+      expect(verdict(withTargetAt(0), withTargetAt(29), circumstances)).to.match(TOO_BUSY);
+    });
+  }
+
+  it('replaces an unapproved relief unless the target has CPUs for all guests', () => {
+    expect(verdict(withTargetAt(0), withTargetAt(27))).to.match(TOO_BUSY);
   });
 });
 

@@ -58,7 +58,7 @@ describe('a stored plan', () => {
 });
 
 describe('the basis of a stored plan', () => {
-  const shortFor = (node: string, lastedMs: number) => new Map([[node, lastedMs]]);
+  const shortFor = (node: string, lastedMs: number) => new Map([[node, { lastedMs, saturatedMs: 0 }]]);
   const busyVmids = [100, 101, 102, 103, 104, 105, 106, 107];
 
   it('keeps the busy guests of a relieved node while it is quiet, and renews them while it is short', () => {
@@ -246,7 +246,11 @@ describe('the note on a relief that a waiting plan holds up', () => {
   function note(kind: string, mode: string, short = 'pve1', relieves = relief.relieves.slice(0, 0)) {
     const context = { runner: { kind }, record: { policy: { spec: { mode } } } } as EvaluationContext;
     const proposal = { basis: { ...relief, relieves }, latestPlan: live.plan };
-    return describeHiddenRelief(context, proposal, new Map([[short, 3_600_000]]));
+    return describeHiddenRelief(
+      context,
+      proposal,
+      new Map([[short, { lastedMs: 3_600_000, saturatedMs: 0 }]]),
+    );
   }
 
   it('has the advice for its runner and its mode', () => {
