@@ -235,13 +235,14 @@ function longCopiesIn(
 ): readonly PreviewedGuest[] {
   const maxSeconds = maxCopySeconds({ ...spec, ...COPY_LIMIT });
   if (maxSeconds === undefined || !rebootsNodes(spec.action)) return [];
-  // A copy of unknown length takes at least as long as its disks of known size.
-  const secondsOf = ({ copySeconds, copiedBytes = 0 }: PreviewedGuest) =>
-    copySeconds ??
-    (certainty === 'Certain' ? copiedBytes / ASSUMED_BYTES_PER_SECOND : Number.POSITIVE_INFINITY);
-  return guests.filter(
-    (guest) => guest.outcome === 'Restart' && guest.via === 'Copy' && secondsOf(guest) > maxSeconds,
-  );
+  const isLong = (guest: PreviewedGuest) =>
+    leastCopySeconds(guest) > maxSeconds || (certainty === 'Possible' && guest.copySeconds === undefined);
+  return guests.filter((guest) => guest.outcome === 'Restart' && guest.via === 'Copy' && isLong(guest));
+}
+
+/** A copy of unknown length takes at least as long as its disks of known size. */
+function leastCopySeconds({ copySeconds, copiedBytes = 0 }: PreviewedGuest): number {
+  return copySeconds ?? copiedBytes / ASSUMED_BYTES_PER_SECOND;
 }
 
 /** Names the flags that would spare containers a long copy, unless the user has given them. */
@@ -352,7 +353,7 @@ function describeLongestRestart(guests: readonly PreviewedGuest[]): string | und
     ({ outcome, via, copiedBytes }) => outcome === 'Restart' && (via === 'Copy' || copiedBytes !== undefined),
   );
   if (copied.length === 0) return undefined;
-  const seconds = Math.max(...copied.map(({ copySeconds = 0 }) => copySeconds));
+  const seconds = Math.max(...copied.map(leastCopySeconds));
   const times = present([
     copied.some(({ copySeconds }) => copySeconds === undefined) && 'an unknown time',
     seconds > 0 && `${describeContainerDowntime(seconds)} at 1 Gbit/s or your bandwidth limit`,

@@ -89,7 +89,7 @@ describe('cslb reboot', function () {
       ]);
       const copying = await cslb('drain pve2 --dry-run');
       expect(copying.text).to.include('202 files (copies 150Gi or more, down for an unknown time)');
-      expect(copying.text).to.include('the longest takes an unknown time');
+      expect(copying.text).to.include('the longest takes an unknown time, and at least about 26m');
       const { text } = await cslb(`reboot pve2 --dry-run ${ALL_FLAGS}`);
       expect(text).to.include(
         '202 files: copying its 150Gi of disks would keep it down for about 26m or longer.',
