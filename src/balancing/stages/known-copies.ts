@@ -1,4 +1,4 @@
-import { sumBy } from '../../lib/collections.ts';
+import { sumBy, unique } from '../../lib/collections.ts';
 import { rankOfRestart } from '../constraints/copy-time.ts';
 import { hasAvoidableCopy, replicaFault } from '../constraints/unknown-copies.ts';
 import { fullStorage } from '../constraints/volumes.ts';
@@ -56,7 +56,7 @@ function isPreferable(cautious: Plan, first: Plan, index: ClusterIndex): boolean
   if (overfills('cpu', cautious, first, index)) return false;
   if (restartSeconds(cautious, index) > restartSeconds(first, index)) return false;
   return onlyRepairs(index.settings)
-    ? keepsPreferences(cautious, first, index)
+    ? !disturbsMore(cautious, first, index)
     : gainsAsMuch(cautious, first, index);
 }
 
@@ -78,19 +78,15 @@ function relievedBy(plan: Plan) {
   return plan.fullNodes.filter(({ name }) => movesGuestOff(plan, name));
 }
 
-/**
- * Whether the cautious plan has no more migrations, and the same target for each guest of a preferred rule. In a
- * maintenance, every Affinity rule is preferred.
- */
-function keepsPreferences(cautious: Plan, first: Plan, { placementRules }: ClusterIndex): boolean {
+/** Whether the cautious plan restarts more containers, or separates the guests of an Affinity rule, which a maintenance only prefers. */
+function disturbsMore(cautious: Plan, first: Plan, index: ClusterIndex): boolean {
+  if (restartsOf(cautious, index).length > restartsOf(first, index).length) return true;
   const [before, after] = [targetsOf(first.migrations), targetsOf(cautious.migrations)];
-  const ruled = placementRules
-    .filter(({ enforcement }) => enforcement === 'Preferred')
-    .flatMap(({ vmids }) => vmids);
-  return (
-    cautious.migrations.length <= first.migrations.length &&
-    ruled.every((vmid) => before.get(vmid) === after.get(vmid))
-  );
+  return index.placementRules.some(({ type, vmids }) => {
+    const nodeCount = (targets: typeof before) =>
+      unique(vmids.map((vmid) => targets.get(vmid) ?? index.guest(vmid)?.node)).length;
+    return type === 'Affinity' && nodeCount(after) > nodeCount(before);
+  });
 }
 
 /** Whether the cautious plan achieves so much that the avoided migrations need not follow it. */
@@ -106,9 +102,12 @@ function gainsAsMuch(cautious: Plan, first: Plan, { settings }: ClusterIndex): b
   return mayContinue || isComparable(cautious.predicted.value ?? 0, imbalance, settings.tolerance);
 }
 
+function restartsOf(plan: Plan, index: ClusterIndex) {
+  return movesOf(plan, index).filter(({ guest }) => mustRestart(guest));
+}
+
 function restartSeconds(plan: Plan, index: ClusterIndex): number {
-  const restarts = movesOf(plan, index).filter(({ guest }) => mustRestart(guest));
-  return sumBy(restarts, ({ guest, target }) => rankOfRestart(guest, target, index));
+  return sumBy(restartsOf(plan, index), ({ guest, target }) => rankOfRestart(guest, target, index));
 }
 
 /** A load or an imbalance, before and after a plan. */

@@ -183,7 +183,7 @@ describe('a guessed disk size', () => {
   });
 
   it('is unlike a failing replication, for which a maintenance makes room at the working replica', async () => {
-    const guests = [vm(100, 20, 0, TWO_REPLICAS), ballast(200, 60), vm(201, 20), ballast(300, 10)];
+    const guests = [vm(100, 20, 0, TWO_REPLICAS), ballast(200, 60), container(201, 20, 8), ballast(300, 10)];
     const { drain } = await decidedDrain(steadyNodes(guests, STORAGES), { spec: { migration: MOVES } });
     expect(drain.plan.migrations.map(({ vmid, target }) => `${vmid} ${target}`)).to.deep.equal([
       '201 pve3',
@@ -196,12 +196,21 @@ describe('a guessed disk size', () => {
     expect(await rebootTargets(cluster)).to.deep.equal(['pve3']);
   });
 
-  it('does not make a maintenance separate the guests of an Affinity rule', async () => {
-    const cluster = withFullPoolOnPve3(vm(100, 20, 0, UNUSED), vm(101, 20), ballast(200, 60));
+  it('steers the guests of an Affinity rule only together', async () => {
     const rules = [
       { name: 'pair', type: 'Affinity', enforcement: 'Required', guests: { vmids: [100, 101] } },
     ];
-    expect(await rebootTargets(cluster, { rules })).to.deep.equal(['pve3', 'pve3']);
+    const targetsAt = (usedGib: number) =>
+      rebootTargets(withFullPoolOnPve3(vm(100, 20, 0, UNUSED), vm(101, 20), ballast(200, usedGib)), {
+        rules,
+      });
+    expect(await targetsAt(60)).to.deep.equal(['pve3', 'pve3']);
+    expect(await targetsAt(30)).to.deep.equal(['pve2', 'pve2']);
+  });
+
+  it('makes a maintenance move a VM live to free the target that has the space', async () => {
+    const cluster = withFullPoolOnPve3(vm(100, 20, 0, UNUSED), ballast(200, 60), vm(201, 20));
+    expect(await rebootTargets(cluster)).to.deep.equal(['pve3', 'pve2']);
   });
 
   it('neither stalls a drain nor shuts a guest down if no target has the space', async () => {
