@@ -1,4 +1,3 @@
-import { limitsPresentCpu } from '../../balancing/constraints/limit-check.ts';
 import { type StepObstacle, unreadNodeAdvice } from '../../balancing/constraints/recheck.ts';
 import { accountMemory } from '../../balancing/load/memory-account.ts';
 import type { PlannedMigration } from '../../balancing/model/plan.ts';
@@ -13,7 +12,6 @@ import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
 import { nameOf } from '../../migrations/record/companions.ts';
 import { checkStep } from '../../migrations/run/preflight.ts';
 import { halfwayLimits } from './halfway-guests.ts';
-import { cpuReliefNodes } from './kept-relief.ts';
 
 interface WaitingPlan {
   readonly migrations: readonly PlannedMigration[];
@@ -61,30 +59,11 @@ export function replayPlan(
     coversBasis(latest, basis) &&
     (live.plan.migrations.length < migrations.length ||
       obstaclesAtEnd(live.plan.migrations, latest, index, false).length === 0);
-  const obstaclesAfter = (moves: readonly PlannedMigration[]) =>
-    obstaclesAtEnd(moves, basis, index, !hasAlternative);
-  const essential = maySkip && limitsPresentCpu(settings) ? withoutFurtherRelief(possible, basis) : possible;
   const all = [
-    ...(remaining.length > 0 ? remaining : steps).flatMap(({ migration, found }) =>
-      found?.kind === 'Busy' && !essential.includes(migration) ? [] : (found ?? []),
-    ),
-    ...obstaclesAfter(possible).filter(({ kind }) => kind !== 'Busy'),
-    ...obstaclesAfter(essential).filter(({ kind }) => kind === 'Busy'),
+    ...(remaining.length > 0 ? remaining : steps).flatMap(({ found }) => found ?? []),
+    ...obstaclesAtEnd(possible, basis, index, !hasAlternative),
   ];
   return minBy(all, ({ kind }) => PRECEDENCE[kind]);
-}
-
-/**
- * Leaves out the guests that a relief of CPU sends to a target after its first. The run drops each one that its target has no
- * CPUs for, and a part of the relief is better than none.
- */
-function withoutFurtherRelief(migrations: readonly PlannedMigration[], basis: PlanBasis) {
-  return migrations.filter(
-    (step) =>
-      step === migrations.find(({ target }) => target === step.target) ||
-      !cpuReliefNodes(basis).includes(step.source) ||
-      isInterdependent(step, migrations),
-  );
 }
 
 /** Names the guest of an obstacle. While one of its nodes cannot be read, or is awaited, the obstacle is not known to last. */

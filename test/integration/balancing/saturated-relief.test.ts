@@ -99,18 +99,17 @@ describe('a policy of Cslb whose first node is slightly overloaded', () => {
     expect(site.status().plan?.id).to.be.a('string').and.equal(id);
   });
 
-  it('runs the part of an approved relief that a busy target has CPUs for', async () => {
+  it('replaces a kept relief whose target has become too busy by day for all of its guests', async () => {
     const site = await startSite(quietCluster());
     setDemand(site, 1, 1.85);
-    await site.pass(20);
-    site.operate({ mode: 'Approve', windows: [{ schedule: '0 1 * * *', duration: '30m' }] });
-    await site.pass(1);
-    approve(site);
-    await site.pass(1);
+    await site.pass(61);
+    site.operate({ windows: [{ schedule: '0 2 * * *', duration: '30m' }] });
+    await site.pass(6);
+    const arrivals = () => site.status().plan?.migrations?.filter(({ target }) => target === 'pve2');
+    expect(arrivals()).to.have.length.above(1);
     setDemand(site, 2, 1.45);
-    await site.pass(70);
-    expect(highestDemand(site)).to.be.below(1);
-    expect(site.migrations.filter(({ target }) => target === 'pve2')).to.have.length(1);
+    await site.pass(20);
+    expect(arrivals()).to.deep.equal([]);
   });
 });
 

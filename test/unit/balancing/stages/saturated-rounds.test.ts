@@ -3,7 +3,7 @@ import { type Cluster, type Guest, withStats } from '../../../../src/balancing/m
 import { describeEstimate } from '../../../../src/balancing/model/forecast.ts';
 import { COPIES, disks, STORAGES } from '../../../support/balancing/local-disks.ts';
 import { ballast, planWith, steadyNodes, vm } from '../../../support/balancing/steady-nodes.ts';
-import { APPROVED, KEPT, shortFor, verdict } from '../../../support/policies/plan-verdicts.ts';
+import { KEPT, shortFor, verdict } from '../../../support/policies/plan-verdicts.ts';
 
 /** Returns guests of pve1 that get so many of their 12 vCPUs. */
 const busy = (count: number, cpus: number, first = 100, traits: Partial<Guest> = {}) =>
@@ -172,6 +172,13 @@ describe("the review of a waiting relief, if its node's load average rises", () 
     expect([4, 5].map(verdictAfter)).to.deep.equal(['waits on', REPLACED]);
   });
 
+  it('enlarges a relief by measured use without waiting for a saturation', () => {
+    const clusterAt = (...cpus: readonly number[]) =>
+      steadyNodes([...cpus.flatMap((each, at) => busy(4, each, 100 + 4 * at)), ...IDLE_NODES]);
+    const circumstances = { ...KEPT, ...shortFor('pve1', 60, 0) };
+    expect(verdict(clusterAt(7.5, 0.1), clusterAt(0.1, 7.5), circumstances)).to.equal(REPLACED);
+  });
+
   it('replaces a plan for another node by a relief, however brief the saturation is', () => {
     const others = [...IDLE_NODES, ballast(400, 60), vm(401, 20)];
     const [quiet, saturated] = [
@@ -179,23 +186,6 @@ describe("the review of a waiting relief, if its node's load average rises", () 
       withLoadAverage(64, [...busy(8, 4), ...others]),
     ];
     expect(verdict(quiet, saturated, shortFor('pve1', 5, 0))).to.equal(REPLACED);
-  });
-});
-
-describe('the review of a waiting relief that sends three guests to a target', () => {
-  const TOO_BUSY = /^Change 5: .*(pve2 would need more|CPUs of pve2 are saturated)/;
-  const withTargetAt = (cpus: number) =>
-    withLoadAverage(64, [...busy(8, 4), ballast(200, 8, cpus), ballast(300, 8)]);
-
-  for (const [kind, circumstances] of Object.entries({ 'an approved': APPROVED, 'a kept': KEPT })) {
-    it(`keeps ${kind} relief while the target has CPUs for the first guest`, () => {
-      expect(verdict(withTargetAt(0), withTargetAt(27), circumstances)).to.equal('waits on');
-      expect(verdict(withTargetAt(0), withTargetAt(29), circumstances)).to.match(TOO_BUSY);
-    });
-  }
-
-  it('replaces an unapproved relief unless the target has CPUs for all guests', () => {
-    expect(verdict(withTargetAt(0), withTargetAt(27))).to.match(TOO_BUSY);
   });
 });
 
