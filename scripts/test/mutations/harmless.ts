@@ -81,6 +81,11 @@ export const HARMLESS: readonly HarmlessMutants[] = [
   },
   {
     file: 'src/migrations/run/preflight.ts',
+    mutants: ["excessOverLimit: target?.availability !== 'Online' -> false"],
+    reason: 'It narrows a type. An earlier check has refused any other target.',
+  },
+  {
+    file: 'src/migrations/run/preflight.ts',
     mutants: [
       "checkInProxmox: reading.kind === 'Present' -> true",
       "checkInProxmox: examination?.kind === 'Examined' -> true",
