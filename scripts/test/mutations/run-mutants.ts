@@ -177,15 +177,29 @@ async function findKiller(runs: readonly UnchangedRun[], id: number, mutation: M
   for (const each of runs) {
     if (spentMs >= maxMs) break;
     spentMs += each.milliseconds;
-    switchTo({ id, mutation, maxEvaluations: each.seen.evaluations() * ENDLESS.factor + ENDLESS.extra });
-    try {
-      await run(each.test);
-      each.misses += 1;
-    } catch {
-      return each;
-    }
+    if (await kills(each, id, mutation)) return each;
+    each.misses += 1;
   }
   return undefined;
+}
+
+async function kills({ test, seen }: UnchangedRun, id: number, mutation: Mutation): Promise<boolean> {
+  const limitAfter = (unchanged: MutationSwitch) => unchanged.evaluations() * ENDLESS.factor + ENDLESS.extra;
+  const mutated = switchTo({ id, mutation, maxEvaluations: limitAfter(seen) });
+  if (await passes(test)) return false;
+  if (mutated.evaluations() <= limitAfter(seen)) return true;
+  // Tests share a cache of plans, so a test may have far more work now than it had at first.
+  const repeated = switchTo(undefined);
+  await passes(test);
+  switchTo({ id, mutation, maxEvaluations: limitAfter(repeated) });
+  return !(await passes(test));
+}
+
+function passes(test: Mocha.Test): Promise<boolean> {
+  return run(test).then(
+    () => true,
+    () => false,
+  );
 }
 
 async function run({ fn, ctx }: Mocha.Test): Promise<void> {

@@ -72,6 +72,12 @@ describe('runMutants', () => {
     expect(readFileSync(join(cwd, 'count.mts'), 'utf8')).to.equal(SOURCE);
   });
 
+  it('does not take the work after a cache miss for an endless loop', () => {
+    const refill = 'Array.from({ length: 100 }, () => count(99))';
+    const { stdout } = mutate(`(runs++ === 0 || ${refill}) && count(3) === 3`);
+    expect(stdout).to.equal('limit < 100 -> true\n');
+  });
+
   it('refuses a test that passes only once', () =>
     expect(mutate('count(3) === 3 + runs++').stderr).to.include(
       'This test fails without a mutation: counts',
