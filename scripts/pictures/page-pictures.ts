@@ -16,8 +16,6 @@ export interface PagePictures {
   close(): Promise<void>;
 }
 
-/** Some migrations in the history make a better picture. */
-const GOOD_SCORE = 4;
 const MANIFEST = new URL('../demo/maintenance.yaml', import.meta.url);
 export const VIEWPORT = { width: 1180, height: 1_200 };
 
@@ -54,7 +52,8 @@ export async function captureWebUi(lab: Lab, folder: URL): Promise<PagePictures>
 
   return {
     async whileBalancing(signal) {
-      await lab.policy.until((policy) => scoreOf(policy) >= GOOD_SCORE, signal);
+      // A later plan may have only one source, and so never run two migrations at once.
+      await lab.policy.until((policy) => scoreOf(policy) > 0, signal);
       await page.locator('.step progress').nth(1).waitFor();
       // Each screenshot shows one section, which needs a margin.
       await page.addStyleTag({ content: 'section[aria-labelledby] { padding: 16px }' });
