@@ -2,11 +2,11 @@ import { systemUuid } from '../../../simulator/endpoints/guests/guest-config.ts'
 import type { ScenarioDocument } from '../../../simulator/scenario/document.ts';
 import { findCondition } from '../../../src/api/condition-updates.ts';
 import { createRandom } from '../../../src/lib/random.ts';
-import { blockingPlanner } from '../../../src/plan-worker/planner.ts';
 import type { StoredPolicy } from '../../../src/resources/kinds.ts';
 import { createFakeApiClient } from '../kubernetes/fake-api-client.ts';
 import { addKubernetesNode } from '../policies/kubernetes-nodes.ts';
 import { policySpec } from '../policies/policy-spec.ts';
+import { untimedPlanner } from '../policies/untimed-planner.ts';
 import { putSiteObjects, startSiteOperator } from '../soak/sites/site-operator.ts';
 import { startSocketlessCluster } from '../soak/sites/socketless-cluster.ts';
 import { createVirtualClock } from '../virtual-time/virtual-clock.ts';
@@ -48,7 +48,7 @@ export type BalancedCluster = Awaited<ReturnType<typeof startBalancedCluster>>;
 export async function startBalancedCluster(
   scenario: ScenarioDocument,
   spec: object = {},
-  planner = blockingPlanner,
+  planner = untimedPlanner,
 ) {
   const clock = createVirtualClock(START - HISTORY_MS);
   const proxmox = await startSocketlessCluster(scenario, clock);
