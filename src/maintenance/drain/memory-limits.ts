@@ -57,18 +57,20 @@ function limitedArrivals({ plan, cluster, settings }: LivePlan): readonly Arriva
     for (const [node, bytes] of memoryChanges(moves)) addTo(addedBytes, node, bytes);
     return { migration, stepBytes: addedBytes.get(target) ?? 0 };
   });
-  return steps.flatMap(({ migration, stepBytes }) => {
-    const target = index.node(migration.target);
+  return [...Map.groupBy(steps, ({ migration }) => migration.target)].flatMap(([name, arrivals]) => {
+    const target = index.node(name);
     if (target?.availability !== 'Online') return [];
     const { memoryUsedBytes, memoryTotalBytes: totalBytes } = target.stats;
-    const finalBytes = addedBytes.get(target.name) ?? 0;
-    return {
+    const finalBytes = addedBytes.get(name) ?? 0;
+    const hostBytes = nonGuestBytes(target, index.cluster);
+    const growthBytes = nonGuestGrowthBytes(target, index.cluster);
+    return arrivals.map(({ migration, stepBytes }) => ({
       migration,
       totalBytes,
-      hostBytes: nonGuestBytes(target, index.cluster),
-      share: (memoryUsedBytes + index.incomingBytes(target.name) + stepBytes) / totalBytes,
-      finalShare: (memoryUsedBytes - nonGuestGrowthBytes(target, index.cluster) + finalBytes) / totalBytes,
+      hostBytes,
+      share: (memoryUsedBytes + index.incomingBytes(name) + stepBytes) / totalBytes,
+      finalShare: (memoryUsedBytes - growthBytes + finalBytes) / totalBytes,
       fillsTarget: finalBytes > 0,
-    };
+    }));
   });
 }
