@@ -236,12 +236,12 @@ function longCopiesIn(
   const maxSeconds = maxCopySeconds({ ...spec, ...COPY_LIMIT });
   if (maxSeconds === undefined || !rebootsNodes(spec.action)) return [];
   const isLong = (guest: PreviewedGuest) =>
-    leastCopySeconds(guest) > maxSeconds || (certainty === 'Possible' && guest.copySeconds === undefined);
+    knownCopySeconds(guest) > maxSeconds || (certainty === 'Possible' && guest.copySeconds === undefined);
   return guests.filter((guest) => guest.outcome === 'Restart' && guest.via === 'Copy' && isLong(guest));
 }
 
-/** A copy of unknown length takes at least as long as its disks of known size. */
-function leastCopySeconds({ copySeconds, copiedBytes = 0 }: PreviewedGuest): number {
+/** For a copy of unknown length, this counts only the disks of known size. */
+function knownCopySeconds({ copySeconds, copiedBytes = 0 }: PreviewedGuest): number {
   return copySeconds ?? copiedBytes / ASSUMED_BYTES_PER_SECOND;
 }
 
@@ -353,12 +353,12 @@ function describeLongestRestart(guests: readonly PreviewedGuest[]): string | und
     ({ outcome, via, copiedBytes }) => outcome === 'Restart' && (via === 'Copy' || copiedBytes !== undefined),
   );
   if (copied.length === 0) return undefined;
-  const seconds = Math.max(...copied.map(leastCopySeconds));
+  const seconds = Math.max(...copied.map(knownCopySeconds));
   const times = present([
     copied.some(({ copySeconds }) => copySeconds === undefined) && 'an unknown time',
     seconds > 0 && `${describeContainerDowntime(seconds)} at 1 Gbit/s or your bandwidth limit`,
   ]);
-  return `down for a stop, any copy of disks and a start at every move; the longest takes ${times.join(', and at least ')}`;
+  return `down for a stop, any copy of disks and a start at every move; the longest takes ${times.join('; disks of known size alone can take ')}`;
 }
 
 /** Says which flags the maintenance does without, and why. */

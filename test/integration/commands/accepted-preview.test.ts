@@ -89,7 +89,9 @@ describe('cslb reboot', function () {
       ]);
       const copying = await cslb('drain pve2 --dry-run');
       expect(copying.text).to.include('202 files (copies 150Gi or more, down for an unknown time)');
-      expect(copying.text).to.include('the longest takes an unknown time, and at least about 26m');
+      expect(copying.text).to.include(
+        'the longest takes an unknown time; disks of known size alone can take about 26m',
+      );
       const { text } = await cslb(`reboot pve2 --dry-run ${ALL_FLAGS}`);
       expect(text).to.include(
         '202 files: copying its 150Gi of disks would keep it down for about 26m or longer.',
@@ -107,7 +109,9 @@ describe('cslb reboot', function () {
     it('still names the longest known downtime beside a copy of unknown length', async () => {
       const { cslb } = await open([...GUESTS, WITH_UNUSED]);
       const { text } = await cslb('drain pve2 --dry-run');
-      expect(text).to.include('the longest takes an unknown time, and at least about 26m');
+      expect(text).to.include(
+        'the longest takes an unknown time; disks of known size alone can take about 26m',
+      );
     });
 
     it("counts the datacenter's bandwidth limit for the known part of a copy", async () => {
