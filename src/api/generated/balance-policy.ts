@@ -256,7 +256,7 @@ export interface BalancePolicySpec {
       readonly memory: string;
     };
     /**
-     * Limits on the configured resources of a target's running guests, relative to its size. They apply only to migrations for balance.
+     * Limits on the configured resources of a target's running guests, relative to its size. Only urgent migrations may exceed them.
      */
     readonly overcommit: {
       /**

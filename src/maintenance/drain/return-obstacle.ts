@@ -1,3 +1,5 @@
+import { exceeds, settingOf } from '../../balancing/constraints/budget.ts';
+import { measureBudgets } from '../../balancing/constraints/limit-check.ts';
 import { tieBlock } from '../../balancing/constraints/node-ties.ts';
 import { targetBlock, whyNotATarget } from '../../balancing/constraints/target-block.ts';
 import { memoryDemandBytes } from '../../balancing/load/load.ts';
@@ -16,6 +18,7 @@ import type { AbsentGuest } from '../state/guest-homes.ts';
  */
 export function explainReturnObstacles(cluster: Cluster, settings: BalanceSettings) {
   const index = indexCluster(accountMemory(cluster, settings), settings);
+  const budgets = measureBudgets(index);
   return ({ vmid, home }: AbsentGuest): string => {
     const [guest, node] = [index.guest(vmid), index.node(home)];
     if (node?.availability !== 'Online') return `${home} is not available`;
@@ -23,6 +26,9 @@ export function explainReturnObstacles(cluster: Cluster, settings: BalanceSettin
     if (closed !== undefined) return `${home} ${closed}`;
     const block = guest && blockAtHome(guest, node, index);
     if (block) return describeTargetBlock(block, home);
+    const exceeded = guest && budgets.find((budget) => exceeds(budget.taken(guest), budget.left(node)));
+    if (exceeded)
+      return `${describeTargetBlock(exceeded.block(node), home)} (see ${settingOf(exceeded.limit).name})`;
     const hasRule = index.placementRules.some((rule) => !rule.isReturn && rule.vmids.includes(vmid));
     return hasRule
       ? `capacity or a rule keeps it off ${home}`

@@ -10,6 +10,10 @@ const FULL_NODE = [0, 1, 2, 3, 4, 5].map((at) =>
   vm(300 + at, 'pve3', 10, { demand: { cpu: 0.1, memory: '9850Mi' } }),
 );
 const TOO_FULL = 'it would take pve3 above 92.0% of its memory';
+/** These containers use a sixth of pve3's memory, but their limits add up to 125% of it. */
+const GENEROUS_LIMITS = [0, 1, 2, 3, 4].map((at) =>
+  container(300 + at, 'pve3', 16, { demand: { cpu: 0.1, memory: '2Gi' } }),
+);
 
 describe('the preview of a reboot', function () {
   this.timeout(120_000);
@@ -32,6 +36,15 @@ describe('the preview of a reboot', function () {
     expect(text)
       .to.include(`vm-${away[0]} will probably not return after this reboot: ${TOO_FULL}.`)
       .and.include(`(${away[0]}) could not return in this turn: ${TOO_FULL}.`);
+  });
+
+  it('names placement.overcommit if the limits of containers keep one from a nearly empty home', async () => {
+    const { cslb } = await openLab(ordinaryCluster(GENEROUS_LIMITS));
+    const { text } = await cslb('reboot pve3 --return --restart-containers --yes');
+    const reason = 'the guests of pve3 would be configured with too much memory (see placement.overcommit).';
+    expect(text)
+      .to.include(`will probably not return after this reboot: ${reason}`)
+      .and.include(`could not return in this turn: ${reason}`);
   });
 });
 
@@ -66,6 +79,17 @@ describe('the status of a reboot', function () {
       await site.pass(11);
       expect(ready()).to.equal('2 of 2 nodes are done.');
     }
+  });
+
+  it('names no container as away once the policy has lifted placement.overcommit', async () => {
+    const site = await openSite(GENEROUS_LIMITS);
+    const ready = site.maintain(
+      { ...REBOOT, migration: { containers: 'Restart' } },
+      { mode: 'DryRun', placement: { overcommit: { memory: 'Unlimited' } } },
+    );
+    await site.complete();
+    expect(ready()).to.equal('1 of 1 nodes are done.');
+    expect(site.migrations.filter(({ target }) => target === 'pve3')).to.have.lengthOf(5);
   });
 
   it('names no guest as away if no return was asked for', async () => {

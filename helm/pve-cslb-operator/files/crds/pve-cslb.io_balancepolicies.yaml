@@ -798,7 +798,7 @@ spec:
                     overcommit:
                       description: >-
                         Limits on the configured resources of a target's running guests, relative to its size.
-                        They apply only to migrations for balance.
+                        Only urgent migrations may exceed them.
                       type: object
                       default: {}
                       properties:
