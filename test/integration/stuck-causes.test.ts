@@ -290,6 +290,32 @@ describe('the cause that a stuck cluster is told', () => {
       .and.not.include('stop guests');
   });
 
+  it('advises CPUs if the busy guests lack them, although an idle guest needs mainly memory', async () => {
+    const site = siteOf([
+      [
+        [6, {}, 4],
+        [3, {}, 3.2],
+      ],
+      [
+        [6, {}, 0.6],
+        [6, {}, 0.6],
+        [4, {}, 3.1],
+        [4, {}, 0.3],
+      ],
+      [
+        [6, {}, 4],
+        [5, {}, 4],
+        [4, {}, 0.2],
+      ],
+    ]);
+
+    const { message } = await BALANCERS['the operator'](
+      { ...site, spec: { strategy: 'Optimize' } },
+      labs.folder,
+    );
+    expect(message).to.include('Add CPUs to pve2');
+  });
+
   it('is none in a command either, if the operator can exchange guests', async () => {
     const onNode = (cpus: number) => [[4, {}, cpus] as const, [4, {}, cpus] as const, 18];
     const site = siteOf([onNode(4), onNode(1.8), onNode(1.8)], {}, { spec: { strategy: 'Optimize' } });

@@ -30,13 +30,18 @@ function roomOnTarget(crowded: StayingGroup, { plan, cluster, settings }: StuckP
   const { name, cpuUsedShare = 0, memoryUsedShare = 0 } = load;
   const vmids = new Set(crowded.map(({ vmid }) => vmid));
   const needs = cluster.guests.filter(({ vmid }) => vmids.has(vmid)).map((guest) => sharesOn(target, guest));
-  const { cpu = 0, memory = 0 } = minBy(needs, (need) => need.memory) ?? {};
+  const limits = { cpu: settings.relieveAbove.cpu, memory: TARGET_MEMORY_LIMIT };
+  // A guest that would fit, such as an idle one, does not show what the target lacks.
+  const tooLarge = needs.filter(
+    (need) => cpuUsedShare + need.cpu > limits.cpu || memoryUsedShare + need.memory > limits.memory,
+  );
+  const { cpu = 0, memory = 0 } = minBy(tooLarge.length > 0 ? tooLarge : needs, (need) => need.memory) ?? {};
   const resource = named === undefined && cpuUsedShare + cpu > memoryUsedShare + memory ? 'cpu' : 'memory';
-  const usedShare = { cpu: cpuUsedShare + cpu, memory: memoryUsedShare + memory }[resource];
+  const leastNeed = minBy(needs, (need) => need[resource])?.[resource] ?? 0;
+  const usedShare = { cpu: cpuUsedShare, memory: memoryUsedShare }[resource] + leastNeed;
   const stoppable = cluster.guests.filter((guest) => guest.node === name && guest.status !== 'stopped');
   const leastShare = usedShare - sumBy(stoppable, (guest) => sharesOn(target, guest)[resource]);
-  const limit = resource === 'cpu' ? settings.relieveAbove.cpu : TARGET_MEMORY_LIMIT;
-  if (stoppable.length > 0 && leastShare <= limit) return describeAddition(resource, name);
+  if (stoppable.length > 0 && leastShare <= limits[resource]) return describeAddition(resource, name);
   return `${HARDWARE[resource]} to ${name}, which is too small for ${crowded.length === 1 ? 'that guest' : 'each of them'} even when empty`;
 }
 
