@@ -226,7 +226,8 @@ function announceNewResult(
 ): void {
   const result = record.status.evaluation?.result;
   const isNew = result !== before.evaluation?.result;
-  if (isNew && result === 'Balanced') announce.balanced(summarize(proposal.shownPlan));
+  const isBalanced = result === 'Balanced' && dataProblem(live.cluster) === undefined;
+  if (isNew && isBalanced) announce.balanced(summarize(proposal.shownPlan));
   const wasPostponed = scratch.isExhaustionUnannounced === true;
   const owesWarning = result === 'Exhausted' && (isNew || wasPostponed);
   const isPostponed = owesWarning && mayBeHeldByBackup(live);

@@ -139,6 +139,11 @@ describe("a policy's conditions", () => {
 describe('an evaluation', () => {
   const announcements = (given: Evaluated) => Object.keys(reported(given).announced);
 
+  it('announces no balance while a guest is unreadable', () => {
+    const unreadable = [{ vmid: 101, node: 'pve1', detail: 'its node has no statistics of it' }];
+    expect(announcements({ made: BALANCED, cluster: { unreadable } })).to.deep.equal([]);
+  });
+
   for (const [names, given] of [
     [['planned'], {}],
     [['balanced'], { made: BALANCED }],
