@@ -12,7 +12,7 @@ import {
 import { vmidAndName } from '../../balancing/model/guest-name.ts';
 import { isPermission, type MovePermission, PERMISSIONS } from '../../balancing/model/permissions.ts';
 import { minBy, unique } from '../../lib/collections.ts';
-import { abbreviateList, countOf, present } from '../../lib/text/listing.ts';
+import { abbreviateList, countOf } from '../../lib/text/listing.ts';
 import { maxCopySeconds } from '../../maintenance/drain/shutdown-consent.ts';
 import type { NewSpec } from './maintenance-home.ts';
 
@@ -240,7 +240,7 @@ function longCopiesIn(
   return guests.filter((guest) => guest.outcome === 'Restart' && guest.via === 'Copy' && isLong(guest));
 }
 
-/** For a copy of unknown length, this counts only the disks of known size. */
+/** For a copy of unknown length, this counts only the disks of known size, and no bandwidth limit. */
 function knownCopySeconds({ copySeconds, copiedBytes = 0 }: PreviewedGuest): number {
   return copySeconds ?? copiedBytes / ASSUMED_BYTES_PER_SECOND;
 }
@@ -353,12 +353,16 @@ function describeLongestRestart(guests: readonly PreviewedGuest[]): string | und
     ({ outcome, via, copiedBytes }) => outcome === 'Restart' && (via === 'Copy' || copiedBytes !== undefined),
   );
   if (copied.length === 0) return undefined;
+  return `down for a stop, any copy of disks and a start at every move; the longest takes ${describeLongestCopy(copied)}`;
+}
+
+function describeLongestCopy(copied: readonly PreviewedGuest[]): string {
   const seconds = Math.max(...copied.map(knownCopySeconds));
-  const times = present([
-    copied.some(({ copySeconds }) => copySeconds === undefined) && 'an unknown time',
-    seconds > 0 && `${describeContainerDowntime(seconds)} at 1 Gbit/s or your bandwidth limit`,
-  ]);
-  return `down for a stop, any copy of disks and a start at every move; the longest takes ${times.join('; disks of known size alone can take ')}`;
+  const time = describeContainerDowntime(seconds);
+  if (copied.every(({ copySeconds }) => copySeconds !== undefined))
+    return `${time} at 1 Gbit/s or your bandwidth limit`;
+  if (seconds === 0) return 'an unknown time';
+  return `an unknown time; disks of known size alone can take ${time}, or longer with a bandwidth limit`;
 }
 
 /** Says which flags the maintenance does without, and why. */

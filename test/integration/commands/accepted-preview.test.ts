@@ -120,6 +120,12 @@ describe('cslb reboot', function () {
       expect(text).to.include('copying its 8Gi of disks would keep it down for about 7m or longer.');
     });
 
+    it('does not claim to count the bandwidth limit in the cost of a copy of unknown length', async () => {
+      const { cslb } = await open([WITH_UNUSED], { options: { bwlimit: 'migration=20480' } });
+      const { text } = await cslb('drain pve2 --dry-run');
+      expect(text).to.include('can take about 2m, or longer with a bandwidth limit');
+    });
+
     it('shuts that container down with --shut-down-guests, and still moves the small container', async () => {
       const { cslb, cluster } = await open(GUESTS);
       const { code, text } = await cslb(
