@@ -4,6 +4,7 @@ import { copiedBytes, knownCopiedBytes } from '../constraints/volumes.ts';
 import { withHiddenMemoryMoved } from '../load/hidden-memory.ts';
 import { asMigrated, currentLoad, memoryChanges } from '../load/load.ts';
 import { type Cluster, examined, type Guest, withStats } from '../model/cluster.ts';
+import { isRunningContainer } from '../model/guest-activity.ts';
 import { type PlannedMigration, targetsOf } from '../model/plan.ts';
 import type { ClusterIndex } from '../rules/cluster-index.ts';
 
@@ -41,7 +42,15 @@ export function predictAfterRun(cluster: Cluster, targets: Targets): Cluster {
   const moved = new Map(targets);
   for (const { vmid, node } of cluster.guests) if (moved.get(vmid) === node) moved.delete(vmid);
   if (!cluster.guests.some(({ vmid }) => moved.has(vmid))) return cluster;
-  const steps = [reverseReplication, allowReturn, shiftMemory, shiftCpuUse, fillTargetDisks, freeSourceDisks];
+  const steps = [
+    reverseReplication,
+    allowReturn,
+    restartContainers,
+    shiftMemory,
+    shiftCpuUse,
+    fillTargetDisks,
+    freeSourceDisks,
+  ];
   return predict({ ...cluster, guests: cluster.guests.map(withoutHaRefusals) }, moved, steps);
 }
 
@@ -95,6 +104,11 @@ const allowReturn = changeGuests((guest, reversed) => {
   if (!examination?.allowedNodes) return guest;
   return { ...guest, examination: { ...examination, allowedNodes: reversed(examination.allowedNodes) } };
 });
+
+/** A restarted container counts with its whole memory limit towards `placement.overcommit`. */
+const restartContainers = changeGuests((guest) =>
+  isRunningContainer(guest) ? { ...guest, uptimeSeconds: 0, arrivedByRestart: true } : guest,
+);
 
 const shiftMemory: PredictionStep = (cluster, moves) => {
   const added = memoryChanges(moves);

@@ -26,13 +26,12 @@ export function explainReturnObstacles(cluster: Cluster, settings: BalanceSettin
     if (closed !== undefined) return `${home} ${closed}`;
     const block = guest && blockAtHome(guest, node, index);
     if (block) return describeTargetBlock(block, home);
+    const hasRule = index.placementRules.some((rule) => !rule.isReturn && rule.vmids.includes(vmid));
+    if (hasRule) return `capacity or a rule keeps it off ${home}`;
     const exceeded = guest && budgets.find((budget) => exceeds(budget.taken(guest), budget.left(node)));
     if (exceeded)
       return `${describeTargetBlock(exceeded.block(node), home)} (see ${settingOf(exceeded.limit).name})`;
-    const hasRule = index.placementRules.some((rule) => !rule.isReturn && rule.vmids.includes(vmid));
-    return hasRule
-      ? `capacity or a rule keeps it off ${home}`
-      : `${home} has too little spare capacity for it`;
+    return `${home} has too little spare capacity for it`;
   };
 }
 

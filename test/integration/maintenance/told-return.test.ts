@@ -46,6 +46,16 @@ describe('the preview of a reboot', function () {
       .to.include(`will probably not return after this reboot: ${reason}`)
       .and.include(`could not return in this turn: ${reason}`);
   });
+
+  it('names the containers that stay away because their restart makes their whole limits count', async () => {
+    const guests = Array.from({ length: 9 }, (_, at) =>
+      container(300 + at, 'pve3', 16, { uptime: '900h', demand: { cpu: 0.1, memory: '2Gi' } }),
+    );
+    const { cslb, nodeOf } = await openLab(ordinaryCluster(guests));
+    const { text } = await cslb('reboot pve3 --return --restart-containers --yes');
+    expect(guests.filter(({ vmid }) => nodeOf(vmid) !== 'pve3')).not.to.have.lengthOf(0);
+    expect(text).to.include('will probably not return');
+  });
 });
 
 describe('the status of a reboot', function () {
@@ -90,6 +100,21 @@ describe('the status of a reboot', function () {
     await site.complete();
     expect(ready()).to.equal('1 of 1 nodes are done.');
     expect(site.migrations.filter(({ target }) => target === 'pve3')).to.have.lengthOf(5);
+  });
+
+  it('does not blame placement.overcommit for a container that a rule keeps away too', async () => {
+    const site = await openSite(GENEROUS_LIMITS);
+    const rules = [
+      { name: 'away', type: 'Pin', enforcement: 'Preferred', guests: { vmids: [304] }, nodes: ['pve1'] },
+    ];
+    site.maintain(
+      { ...REBOOT, migration: { containers: 'Restart' } },
+      { mode: 'DryRun', placement: { rules } },
+    );
+    await site.complete();
+    expect(site.maintenance().nodes?.[0]?.message).to.include(
+      '(304) could not return in this turn: capacity or a rule keeps it off pve3.',
+    );
   });
 
   it('names no guest as away if no return was asked for', async () => {

@@ -14,6 +14,21 @@ describe('the cluster that is predicted after a drain', () => {
     expect(predictAfterRun(cluster, new Map([[100, 'pve2']])).guests[0]).to.deep.include(jobTo('pve1'));
   });
 
+  for (const [type, arrivedByRestart, uptimeSeconds] of [
+    ['lxc', true, 0],
+    ['qemu', undefined, 900],
+  ] as const) {
+    it(`shows a moved guest of type ${type} as ${arrivedByRestart ? 'restarted' : 'still running'}`, () => {
+      const cluster = steadyNodes([vm(100, 4, 0, { type, uptimeSeconds: 900 }), ballast(200, 4)]);
+      const [moved] = predictAfterRun(cluster, new Map([[100, 'pve2']])).guests;
+
+      expect([moved?.arrivedByRestart, moved?.uptimeSeconds]).to.deep.equal([
+        arrivedByRestart,
+        uptimeSeconds,
+      ]);
+    });
+  }
+
   it('has an HA guest only on its target, so that its rule does not explain why another guest stays', () => {
     const cluster = steadyNodes([vm(100, 60), vm(200, 4), ballast(201, 50), ballast(300, 70)]);
     const ha = { ...cluster.ha, services: [{ vmid: 200, node: 'pve2' }] };
