@@ -309,10 +309,7 @@ describe('the cause that a stuck cluster is told', () => {
       ],
     ]);
 
-    const { message } = await BALANCERS['the operator'](
-      { ...site, spec: { strategy: 'Optimize' } },
-      labs.folder,
-    );
+    const { message } = await BALANCERS['the operator']({ ...site, spec: { strategy: 'Optimize' } });
     expect(message).to.include('Add CPUs to pve2');
   });
 
