@@ -3,6 +3,7 @@ import { present } from '../../lib/text/listing.ts';
 import { failoverReplicaNotes } from '../constraints/replica-notes.ts';
 import type { Cluster } from '../model/cluster.ts';
 import type { NodeLoss, NodeVerdict } from '../model/failover-verdict.ts';
+import { onlyRepairs } from '../model/goals.ts';
 import type { BalanceSettings } from '../model/plan.ts';
 import type { TimeCheck } from '../optimize/state/deadlines.ts';
 import { assessFailover, type Failover } from './failover.ts';
@@ -56,7 +57,9 @@ export function evaluateNodeLoss(
   const checked = unchecked > 0 ? verdicts.filter(({ loss }) => !isPair(loss)) : verdicts;
   if (checked.length < kept.length) return { nodeLoss, capacity: undefined };
   const capacity = capacityOf(checked, {});
-  if (capacity || model.resized.length === 0) return { nodeLoss, capacity };
+  // A maintenance restarts containers itself. Counted at their limits, they could not return to their empty home.
+  const countsBooting = capacity !== undefined && !onlyRepairs(settings);
+  if (countsBooting || model.resized.length === 0) return { nodeLoss, capacity };
   // Booting guests were counted at their configured memory, so retry with their actual usage. Otherwise a
   // single guest reboot could leave `capacity` undefined, and plans would stop preserving it.
   const sizing = { configured: 'None' } as const;

@@ -27,11 +27,14 @@ export function explainReturnObstacles(cluster: Cluster, settings: BalanceSettin
     const block = guest && blockAtHome(guest, node, index);
     if (block) return describeTargetBlock(block, home);
     const hasRule = index.placementRules.some((rule) => !rule.isReturn && rule.vmids.includes(vmid));
-    if (hasRule) return `capacity or a rule keeps it off ${home}`;
     const exceeded = guest && budgets.find((budget) => exceeds(budget.taken(guest), budget.left(node)));
-    if (exceeded)
-      return `${describeTargetBlock(exceeded.block(node), home)} (see ${settingOf(exceeded.limit).name})`;
-    return `${home} has too little spare capacity for it`;
+    if (exceeded) {
+      const cause = `${describeTargetBlock(exceeded.block(node), home)} (see ${settingOf(exceeded.limit).name})`;
+      return hasRule ? `${cause}, and a rule may keep it away too` : cause;
+    }
+    return hasRule
+      ? `capacity or a rule keeps it off ${home}`
+      : `${home} has too little spare capacity for it`;
   };
 }
 

@@ -1,7 +1,15 @@
 // @extended: It is slow.
 import { expect } from 'chai';
+import { liveLabs } from '../../support/commands/live-lab.ts';
+import { balancePolicy } from '../../support/lab/lab-objects.ts';
 import { maintainedSites } from '../../support/maintenance/maintained-site.ts';
-import { container, ON_ZFS, ordinaryCluster, vm } from '../../support/maintenance/ordinary-clusters.ts';
+import {
+  container,
+  nodes,
+  ON_ZFS,
+  ordinaryCluster,
+  vm,
+} from '../../support/maintenance/ordinary-clusters.ts';
 import { patchNightLabs } from '../../support/maintenance/patch-night-lab.ts';
 
 const REBOOT = { action: 'Reboot', nodes: ['pve3'], onlyIf: 'Always', afterwards: 'Return' };
@@ -17,6 +25,7 @@ const GENEROUS_LIMITS = [0, 1, 2, 3, 4].map((at) =>
 
 describe('the preview of a reboot', function () {
   this.timeout(120_000);
+  const labs = liveLabs();
   const openLab = patchNightLabs();
 
   it("names a container's second outage only with --return", async () => {
@@ -55,6 +64,38 @@ describe('the preview of a reboot', function () {
     const { text } = await cslb('reboot pve3 --return --restart-containers --yes');
     expect(guests.filter(({ vmid }) => nodeOf(vmid) !== 'pve3')).not.to.have.lengthOf(0);
     expect(text).to.include('will probably not return');
+  });
+
+  it('predicts the full return that follows with placement.failures, although containers have just restarted', async () => {
+    const disks = [{ storage: 'zfs', size: '2Gi' }];
+    const using = (gibibytes: number) => ({ uptime: '900h', demand: { cpu: 0.1, memory: `${gibibytes}Gi` } });
+    const guests = [
+      container(100, 'pve1', 7, { ...using(5), disks }),
+      container(101, 'pve1', 20, { ...using(5), disks }),
+      vm(102, 'pve1', 5, using(4)),
+      container(103, 'pve1', 6, { ...using(3), disks }),
+      container(200, 'pve2', 6, { ...using(2), disks }),
+      vm(201, 'pve2', 3, using(2)),
+      container(202, 'pve2', 8, { ...using(2), disks }),
+      vm(203, 'pve2', 6, using(5)),
+      vm(204, 'pve2', 4, using(3)),
+      container(300, 'pve3', 12, { ...using(4), disks }),
+      container(301, 'pve3', 18, { ...using(6), disks }),
+      vm(302, 'pve3', 5, using(4)),
+    ];
+    const { cslb, nodeOf } = await openLab(
+      ordinaryCluster(guests, { nodes: nodes(3, 8, '32Gi'), migrationBandwidth: '1Gi' }),
+    );
+    const spec = { placement: { failures: 1 } };
+    const policy = labs.save(
+      'policy.yaml',
+      JSON.stringify(balancePolicy({ name: 'lab', namespace: 'lab' }, spec)),
+    );
+    const { text } = await cslb(
+      `reboot pve3 --return --restart-containers --copy-local-disks --yes --policy ${policy}`,
+    );
+    expect([300, 301, 302].map(nodeOf)).to.deep.equal(['pve3', 'pve3', 'pve3']);
+    expect(text).to.include('down a second time').and.not.include('not return');
   });
 });
 
@@ -102,7 +143,7 @@ describe('the status of a reboot', function () {
     expect(site.migrations.filter(({ target }) => target === 'pve3')).to.have.lengthOf(5);
   });
 
-  it('does not blame placement.overcommit for a container that a rule keeps away too', async () => {
+  it('names placement.overcommit and the rules if both keep a container away', async () => {
     const site = await openSite(GENEROUS_LIMITS);
     const rules = [
       { name: 'away', type: 'Pin', enforcement: 'Preferred', guests: { vmids: [304] }, nodes: ['pve1'] },
@@ -113,7 +154,7 @@ describe('the status of a reboot', function () {
     );
     await site.complete();
     expect(site.maintenance().nodes?.[0]?.message).to.include(
-      '(304) could not return in this turn: capacity or a rule keeps it off pve3.',
+      '(see placement.overcommit), and a rule may keep it away too.',
     );
   });
 
