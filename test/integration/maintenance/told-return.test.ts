@@ -5,6 +5,7 @@ import { balancePolicy } from '../../support/lab/lab-objects.ts';
 import { maintainedSites } from '../../support/maintenance/maintained-site.ts';
 import {
   container,
+  HA,
   nodes,
   ON_ZFS,
   ordinaryCluster,
@@ -22,6 +23,8 @@ const TOO_FULL = 'it would take pve3 above 92.0% of its memory';
 const GENEROUS_LIMITS = [0, 1, 2, 3, 4].map((at) =>
   container(300 + at, 'pve3', 16, { demand: { cpu: 0.1, memory: '2Gi' } }),
 );
+
+const using = (gibibytes: number) => ({ uptime: '900h', demand: { cpu: 0.1, memory: `${gibibytes}Gi` } });
 
 describe('the preview of a reboot', function () {
   this.timeout(120_000);
@@ -68,7 +71,6 @@ describe('the preview of a reboot', function () {
 
   it('predicts the full return that follows with placement.failures, although containers have just restarted', async () => {
     const disks = [{ storage: 'zfs', size: '2Gi' }];
-    const using = (gibibytes: number) => ({ uptime: '900h', demand: { cpu: 0.1, memory: `${gibibytes}Gi` } });
     const guests = [
       container(100, 'pve1', 7, { ...using(5), disks }),
       container(101, 'pve1', 20, { ...using(5), disks }),
@@ -156,6 +158,33 @@ describe('the status of a reboot', function () {
     expect(site.maintenance().nodes?.[0]?.message).to.include(
       '(see placement.overcommit), and a rule may keep it away too.',
     );
+  });
+
+  it('names no guest as away with placement.failures, although the drain has just restarted containers', async () => {
+    const guests = [
+      vm(100, 'pve1', 6, using(5)),
+      container(101, 'pve1', 8, using(4)),
+      vm(102, 'pve1', 3, using(2)),
+      container(103, 'pve1', 16, using(4)),
+      container(104, 'pve1', 4, using(2)),
+      container(200, 'pve2', 10, using(5)),
+      container(201, 'pve2', 20, using(5)),
+      vm(202, 'pve2', 6, using(5)),
+      container(203, 'pve2', 3, using(2)),
+      container(300, 'pve3', 8, using(2)),
+      vm(301, 'pve3', 3, using(2)),
+      vm(302, 'pve3', 7, using(6)),
+      container(303, 'pve3', 16, using(4)),
+    ].map((guest) => ({ ...guest, ...HA }));
+    const site = await openSite(guests, { nodes: nodes(3, 8, '32Gi') });
+    const ready = site.maintain(
+      { ...REBOOT, nodes: ['pve1', 'pve2', 'pve3'], migration: { containers: 'Restart' } },
+      { mode: 'DryRun', placement: { failures: 1 } },
+    );
+    await site.complete();
+    const away = guests.filter(({ vmid, node }) => site.proxmox.cluster.guests.get(vmid)?.node !== node);
+    expect(away.map(({ vmid }) => vmid)).to.deep.equal([]);
+    expect(ready()).to.equal('3 of 3 nodes are done.');
   });
 
   it('names no guest as away if no return was asked for', async () => {
