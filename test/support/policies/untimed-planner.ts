@@ -1,7 +1,7 @@
 import { makePlan } from '../../../src/balancing/planner.ts';
 import type { Planner } from '../../../src/plan-worker/planner.ts';
 
-/** A planner without the limit of CPU time, with which a slow machine would cut a search short and get another plan. */
+/** Plans without a limit of CPU time, so that a slow machine gets the same plan as a fast machine. */
 export const untimedPlanner: Planner = {
   async compute(cluster, settings, { signal }) {
     signal.throwIfAborted();
