@@ -57,6 +57,8 @@ const COMMON_FIELDS = {
   pool: TEXT,
   disks: list(DISK),
   uptime: or(TIME, '200h'),
+  /** How much the CPU demand wavers every ten seconds, as a fraction of it. The scenario's `seed` decides how. */
+  cpuNoise: or(value({ type: 'number', minimum: 0, maximum: 2 }), 0),
   /** Makes HA manage the guest. */
   ha: HA_RESOURCE,
   /** The guest's initial HA state. If set, HA manages the guest even if the `ha` field is omitted. */

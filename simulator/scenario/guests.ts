@@ -1,3 +1,4 @@
+import { createRandom } from '../../src/lib/random.ts';
 import { constantDemand } from './demand.ts';
 import { volumesOf } from './disks.ts';
 import type { FilledScenario } from './document.ts';
@@ -8,14 +9,13 @@ import { isList, type OptionsDocument, SIZE, type Size } from './values.ts';
 export type GuestSpecification = ReturnType<typeof guestOf>;
 
 /** Returns a scenario's individual guests, followed by the generated members of its guest groups. */
-export function expandGuests(
-  { guests, guestGroups, storages, options }: FilledScenario,
-  random: () => number,
-): readonly GuestSpecification[] {
+export function expandGuests(scenario: FilledScenario): readonly GuestSpecification[] {
+  const { guests, guestGroups, storages, seed } = scenario;
+  const random = createRandom(seed);
   const storage = (storages.find((each) => each.shared) ?? storages[0])?.name;
   const disks = storage === undefined ? [] : [{ storage, size: '32Gi' }];
   const members = guestGroups.flatMap((group) => membersOf(group, random));
-  return [...guests, ...members].map((guest) => guestOf({ disks, ...guest }, options, storages));
+  return [...guests, ...members].map((guest) => guestOf({ disks, ...guest }, scenario));
 }
 
 function membersOf(group: GuestGroupDocument, random: () => number): GuestDocument[] {
@@ -44,14 +44,18 @@ function membersOf(group: GuestGroupDocument, random: () => number): GuestDocume
   });
 }
 
-function guestOf(document: GuestDocument, options: OptionsDocument, storages: FilledScenario['storages']) {
-  const { cpuType, demand, ...guest } = GUEST.fill(document);
+function guestOf(document: GuestDocument, { options, storages, seed }: FilledScenario) {
+  const { cpuType, cpuNoise, demand, ...guest } = GUEST.fill(document);
   const { cpus, memoryBytes, type, vmid, ha, haState } = guest;
   return {
     ...guest,
     name: guest.name ?? `${prefixOf(guest)}-${vmid}`,
     status: guest.template ? 'stopped' : guest.status,
     cpuDemand: demand.cpu ?? constantDemand(0.1 * cpus),
+    cpuNoise: {
+      deviation: cpuNoise,
+      seed: Math.floor(2 ** 32 * createRandom(Math.imul(seed, 0x85ebca6b) + vmid)()),
+    },
     memoryDemand: demand.memory ?? constantDemand(Math.round(memoryBytes / 2)),
     tags: storedTags(guest.tags, options),
     disks: volumesOf(guest.disks ?? [], type, vmid, storages),

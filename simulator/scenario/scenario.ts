@@ -1,4 +1,3 @@
-import { createRandom } from '../../src/lib/random.ts';
 import { type FilledScenario, SCENARIO, type ScenarioDocument } from './document.ts';
 import { expandGuests, type GuestSpecification } from './guests.ts';
 import type { Profile } from './profile.ts';
@@ -22,7 +21,7 @@ export function fillScenario(document: ScenarioDocument): Scenario {
   return {
     ...scenario,
     nodes: scenario.nodes.map((node) => nodeOf(node, scenario.cluster.version)),
-    guests: expandGuests(scenario, createRandom(scenario.seed)),
+    guests: expandGuests(scenario),
   };
 }
 

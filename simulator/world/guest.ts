@@ -1,4 +1,4 @@
-import { type Demand, demandAt } from '../scenario/demand.ts';
+import { type Demand, demandAt, noiseAt } from '../scenario/demand.ts';
 import type { GuestSpecification } from '../scenario/guests.ts';
 import { machineOf } from './machine.ts';
 import type { Node } from './node.ts';
@@ -129,7 +129,7 @@ export function isQemuSilent({ type, hanging, isInSnapshot }: Guest): boolean {
 /** Returns the guest's CPU demand in cores, before any contention. */
 export function demandedCores(guest: Guest, elapsedMs: number): number {
   if (guest.status !== 'running') return 0;
-  return Math.min(guest.cpus, demandAt(guest.cpuDemand, elapsedMs));
+  return Math.min(guest.cpus, demandAt(guest.cpuDemand, elapsedMs) * noiseAt(guest.cpuNoise, elapsedMs));
 }
 
 /** The memory use that the guest itself sees. A paused guest keeps its memory. */

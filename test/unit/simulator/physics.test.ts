@@ -98,6 +98,39 @@ describe('the simulated load', () => {
     expect(node.history.at(-1)).to.include({ loadAverage: 8, cpu: 0.25, cpuPressure: 0 });
   });
 
+  describe('with `cpuNoise`', () => {
+    /** Returns the CPU demand of a guest with a mean of two CPUs, every five seconds for two hours. */
+    function demandsOf({ seed = 1, vmid = 100, cpuNoise = 0.3 }) {
+      const cluster = createWorld({
+        seed,
+        nodes: [{ name: 'pve1', cpus: 16, memory: '64Gi', base: { cpu: 0 } }],
+        guests: [{ vmid, type: 'qemu', node: 'pve1', cpus: 16, memory: '4Gi', demand: { cpu: 2 }, cpuNoise }],
+      });
+      return Array.from({ length: 1_440 }, () => {
+        const { demandedCores } = nodeLoad(cluster, cluster.node('pve1'));
+        wait(cluster, 5);
+        return demandedCores;
+      });
+    }
+
+    it("wavers by that fraction around the guest's demand, in steps of ten seconds", () => {
+      const demands = demandsOf({});
+      const meanOf = (values: number[]) => values.reduce((sum, value) => sum + value) / values.length;
+      expect(meanOf(demands)).to.be.closeTo(2, 0.08);
+      expect(Math.sqrt(meanOf(demands.map((demand) => (demand / 2 - 1) ** 2)))).to.be.closeTo(0.3, 0.04);
+      expect(demands[1]).to.equal(demands[0]);
+      expect(new Set(demands).size).to.equal(720);
+      expect(new Set(demandsOf({ cpuNoise: 0 }))).to.deep.equal(new Set([2]));
+    });
+
+    it('is the same for the same seed, and differs between seeds and between guests', () => {
+      const demands = demandsOf({});
+      expect(demandsOf({})).to.deep.equal(demands);
+      for (const other of [{ seed: 2 }, { vmid: 101 }])
+        expect(demandsOf(other).filter((demand, at) => demand === demands[at])).to.deep.equal([]);
+    });
+  });
+
   it("reports less of a VM's memory on Proxmox VE 8 if its address space is larger, but not on 9", () => {
     const hostViewGib = (version: '8.4' | '9.1', extraAddressSpace: string) => {
       const size = { cpus: 2, memory: '4Gi', demand: { memory: '4Gi' } };
