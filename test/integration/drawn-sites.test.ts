@@ -1,6 +1,7 @@
 // @extended: It runs the whole product for hours of virtual time.
 import { expect } from 'chai';
 import { drawCluster } from '../../bench/sites/draw/draw-cluster.ts';
+import { NO_QUIRKS } from '../../bench/sites/draw/draw-quirks.ts';
 import { drawSite } from '../../bench/sites/draw/draw-site.ts';
 import { playSite } from '../../bench/sites/play/play-site.ts';
 import { formatResult } from '../../bench/sites/results/results-file.ts';
@@ -28,7 +29,7 @@ describe('npm run bench:sites', () => {
   }
 
   it('scores the copied disks and the downtime of containers in a drain', async () => {
-    const site = drawSite(4);
+    const site = { ...drawSite(4), quirks: NO_QUIRKS };
     const drained = drawCluster(site).guests?.filter(({ node }) => node === 'pve1') ?? [];
     const gibOf = (guests: typeof drained) =>
       sumBy(guests, ({ disks }) => Number.parseInt(String(disks?.[0]?.size), 10));
@@ -46,6 +47,23 @@ describe('npm run bench:sites', () => {
     expect(approved.score.planIds).to.be.above(0);
     expect(automatic.score.migrations).to.be.above(0);
     expect(automatic.score.planIds).to.equal(0);
+  });
+
+  it('lets guests start shortly before the product, and a migration fail', async () => {
+    const site = drawSite(6);
+    const tasksWith = async (quirks: Partial<typeof site.quirks>) => {
+      const { story } = await playSite({ ...site, quirks: { ...NO_QUIRKS, ...quirks } });
+      return story.filter((line) => line.includes(' Task: qmigrate'));
+    };
+
+    const [usual] = await tasksWith({});
+    const [delayed] = await tasksWith({ startedGuests: 'all' });
+    const [failed, ...later] = await tasksWith({ failingMigration: 'once' });
+
+    expect(usual).to.include(', OK at');
+    expect(String(delayed) > String(usual), `${delayed} follows ${usual}`).to.equal(true);
+    expect(failed).to.include(', migration aborted at');
+    expect(later.at(-1)).to.include(', OK at');
   });
 
   it('exits with 2 if the file with the results is missing', async () => {

@@ -5,14 +5,19 @@ import { BACKUP_TIME, type DrawnSite, type Work } from './site.ts';
 /** Lists a site's traits in one line. */
 export function describeSite(site: DrawnSite): string {
   const { largestDiskGiB, linkGbit, limitMiB } = site.hardware;
+  const { hasTinyGuests, hasUnsizedDisks, replicas, startedGuests, failingMigration } = site.quirks;
   const leadMinutes = (BACKUP_TIME - site.workTime) / MINUTE_MS;
   return present([
     describeWork(site.work),
     site.strategy,
     site.windowHours !== undefined && `window ${site.windowHours}h`,
+    site.hasSecondDay && 'two days',
+    site.evenCpuShare !== undefined && `even at ${Math.round(100 * site.evenCpuShare)}%`,
     site.shortage !== 'none' && `short of ${site.shortage}`,
     site.saturation !== undefined && `saturated (${site.saturation})`,
     site.load,
+    `noise ${Math.round(100 * site.cpuNoise)}%`,
+    `load average x${site.loadPerBusyCpu}`,
     site.backups === 'no' ? 'no job' : `${site.backups} job at +${leadMinutes}m`,
     site.containerShare > 0 && (site.restartsContainers ? 'CTs restart' : 'CTs stay'),
     largestDiskGiB === undefined
@@ -21,6 +26,11 @@ export function describeSite(site: DrawnSite): string {
     `${linkGbit}GbE`,
     limitMiB !== undefined && `bwlimit ${limitMiB}Mi`,
     site.refusedPath !== undefined && `no ${site.refusedPath}`,
+    hasTinyGuests && 'tiny guests',
+    hasUnsizedDisks && 'unsized disks',
+    replicas !== undefined && `${replicas} replicas`,
+    startedGuests !== undefined && `${startedGuests} just started`,
+    failingMigration !== undefined && `a migration fails ${failingMigration}`,
   ]).join(', ');
 }
 

@@ -24,6 +24,11 @@ const MEMORY_USE: Readonly<Record<DrawnSite['shortage'], readonly [Range, Range,
     [0.3, 0.45],
   ],
 };
+/** The share of its memory that each node of an even site uses. */
+const EVEN_MEMORY_USE: Range = [0.55, 0.8];
+/** A node's tiny guests take this share of its guests' memory. */
+const TINY_GUESTS_SHARE = 0.15;
+const TINY_GUEST: Omit<DrawnGuest, 'isContainer'> = { usedGiB: 0.4, diskGiB: 4, share: 0.002 };
 /** The share of its node's load that a guest with as many vCPUs as that node causes. */
 const WIDE_GUEST_SHARE = 0.4;
 const HOST_GIB = 2;
@@ -33,43 +38,57 @@ export function drawCluster(site: DrawnSite): ScenarioDocument {
   const { cpus, memoryGiB, linkGbit, limitMiB } = site.hardware;
   const names = nodeNames(site.hardware);
   const schedule = BACKUP_SCHEDULES[site.backups];
-  return ordinaryCluster(
-    names.flatMap((name, position) => drawGuests(site, name, position)),
-    {
-      nodes: names.map((name, position) => ({
-        name,
-        cpus,
-        memory: `${memoryGiB}Gi`,
-        base: { cpu: HOST_CPUS },
-        backlogs: true,
-        tasksInIoWait: position === 0 && site.saturation === 'I/O wait' ? cpus : 0,
-        uptime: UPTIME,
-        newKernel: '7.0.9-1-pve',
-      })),
-      migrationBandwidth: `${LINK_MIB[linkGbit]}Mi`,
-      backupJobs: schedule === undefined ? [] : [{ id: site.backups, schedule }],
-      options: limitMiB === undefined ? {} : { bwlimit: `migration=${limitMiB * 1_024}` },
-    },
-  );
+  const guests = names.flatMap((name, position) => drawGuests(site, name, position));
+  return ordinaryCluster(guests, {
+    seed: site.seed,
+    replication: guests.flatMap((guest) => replicationOf(guest, site)),
+    nodes: names.map((name, position) => ({
+      name,
+      cpus,
+      memory: `${memoryGiB}Gi`,
+      base: { cpu: HOST_CPUS },
+      backlogs: true,
+      loadPerBusyCpu: site.loadPerBusyCpu,
+      tasksInIoWait: position === 0 && site.saturation === 'I/O wait' ? cpus : 0,
+      uptime: UPTIME,
+      newKernel: '7.0.9-1-pve',
+    })),
+    migrationBandwidth: `${LINK_MIB[linkGbit]}Mi`,
+    backupJobs: schedule === undefined ? [] : [{ id: site.backups, schedule }],
+    options: limitMiB === undefined ? {} : { bwlimit: `migration=${limitMiB * 1_024}` },
+  });
+}
+
+function replicationOf({ vmid, node }: GuestDocument, { quirks: { replicas }, hardware }: DrawnSite) {
+  const turn = (vmid % 100) % 3;
+  if (replicas === undefined || turn === 2) return [];
+  const fault = replicas === 'failing' && turn === 0 && { error: 'out of space' };
+  return nodeNames(hardware)
+    .filter((name) => name !== node)
+    .map((target) => ({ guest: vmid, target, ...fault }));
 }
 
 function drawGuests(site: DrawnSite, node: string, position: number): readonly GuestDocument[] {
   const { cpus, largestDiskGiB } = site.hardware;
   const sizes = drawSizes(site, node, position);
   const hasWideGuest = position === 0 && site.saturation === 'wide guest';
-  const guests = site.saturation === undefined ? sizes : withExactShares(sizes, hasWideGuest);
+  const isExact = site.saturation !== undefined || site.evenCpuShare !== undefined;
+  const guests = isExact ? withExactShares(sizes, hasWideGuest) : sizes;
   return guests.map(({ isContainer, usedGiB, diskGiB, share }, number) => {
     const vmid = 100 * (position + 1) + number;
     const steps = drawCpuSteps(site, { vmid, position, share });
     const peakCpus = Math.ceil(Math.max(...steps.map(({ value }) => value)));
     // Proxmox reports all of the node's CPUs for a container without a limit.
     const hasAllCpus = isContainer ? site.saturation === 'unlimited CTs' : hasWideGuest && number === 0;
+    const disk = { storage: largestDiskGiB === undefined ? 'ceph' : 'zfs', size: `${diskGiB}Gi` };
+    const hasUnusedDisk = site.quirks.hasUnsizedDisks && number % 2 === 1;
     return (isContainer ? container : vm)(vmid, node, Math.ceil(usedGiB), {
       cpus: hasAllCpus ? cpus : Math.min(cpus, peakCpus + 1),
       uptime: UPTIME,
       config: { onboot: 1 },
       demand: { cpu: { steps }, memory: `${Math.round(usedGiB * 1_024)}Mi` },
-      disks: [{ storage: largestDiskGiB === undefined ? 'ceph' : 'zfs', size: `${diskGiB}Gi` }],
+      cpuNoise: site.cpuNoise,
+      disks: hasUnusedDisk ? [disk, { ...disk, kind: 'unused' }] : [disk],
     });
   });
 }
@@ -96,7 +115,15 @@ function drawSizes(site: DrawnSite, node: string, position: number): readonly Dr
   const { pick, between } = diceFor(site.seed, `guests of ${node}`);
   const [first, middle, last] = MEMORY_USE[site.shortage];
   const otherRange = position === nodeCount - 1 || site.saturation !== undefined ? last : middle;
-  const totalGiB = between(...(position === 0 ? first : otherRange)) * memoryGiB - HOST_GIB;
+  const usedShare =
+    site.evenCpuShare === undefined
+      ? between(...(position === 0 ? first : otherRange))
+      : diceFor(site.seed, 'even memory').between(...EVEN_MEMORY_USE);
+  const allGiB = usedShare * memoryGiB - HOST_GIB;
+  const tinyCount = site.quirks.hasTinyGuests
+    ? Math.round((TINY_GUESTS_SHARE * allGiB) / TINY_GUEST.usedGiB)
+    : 0;
+  const totalGiB = allGiB - tinyCount * TINY_GUEST.usedGiB;
   const guests: DrawnGuest[] = [];
   for (let leftGiB = totalGiB; leftGiB > 0.5; ) {
     const hasLargestDisk = position === 0 && guests.length === 0;
@@ -107,5 +134,6 @@ function drawSizes(site: DrawnSite, node: string, position: number): readonly Dr
     guests.push({ isContainer, usedGiB, diskGiB, share: (usedGiB / totalGiB) * between(0.8, 1.2) });
     leftGiB -= usedGiB;
   }
-  return guests;
+  const drawTiny = () => ({ ...TINY_GUEST, isContainer: between(0, 1) < site.containerShare });
+  return [...guests, ...Array.from({ length: tinyCount }, drawTiny)];
 }

@@ -9,6 +9,8 @@ export const HISTORY_MS = 65 * MINUTE_MS;
 /** The CPUs that a node uses without guests. */
 export const HOST_CPUS = 0.2;
 const STEP_MS = 5 * MINUTE_MS;
+/** When the working day begins and ends, in hours after the opening of the night's window. */
+const WORKING_HOURS: Range = [8, 16];
 
 /** What the guests of a node want, as a share of its CPUs. */
 const LEVELS = {
@@ -30,7 +32,7 @@ interface LoadedGuest {
 
 /** Draws the CPUs that a guest wants over time, from the start of the history. */
 export function drawCpuSteps(site: DrawnSite, { vmid, position, share }: LoadedGuest) {
-  const levelAt = drawNodeLoad(site, position);
+  const levelAt = withWorkingDay(drawNodeLoad(site, position), site, position);
   const { between } = diceFor(site.seed, `load of guest ${vmid}`);
   const firstTime = site.startTime - HISTORY_MS;
   return Array.from({ length: Math.ceil((site.endTime - firstTime) / STEP_MS) }, (_, step) => {
@@ -40,9 +42,24 @@ export function drawCpuSteps(site: DrawnSite, { vmid, position, share }: LoadedG
   }).filter(({ value }, step, all) => value !== all[step - 1]?.value);
 }
 
+type LevelAt = (time: number) => number;
+
+/** Overloads the last node by day, so that its relief has to wait for a window in which the load has ended. */
+function withWorkingDay(levelAt: LevelAt, site: DrawnSite, position: number): LevelAt {
+  if (!site.hasSecondDay || position !== site.hardware.nodeCount - 1) return levelAt;
+  const level = diceFor(site.seed, 'working day').between(...LEVELS.slight);
+  const [first, last] = WORKING_HOURS;
+  return (time) => {
+    const hour = (time - site.workTime) / (60 * MINUTE_MS);
+    return first <= hour && hour < last ? level : levelAt(time);
+  };
+}
+
 /** Load rises soon after the work has begun, and shifts while a plan waits for its window. */
-function drawNodeLoad(site: DrawnSite, position: number): (time: number) => number {
+function drawNodeLoad(site: DrawnSite, position: number): LevelAt {
   const { between } = diceFor(site.seed, `load of node ${position}`);
+  const { evenCpuShare } = site;
+  if (evenCpuShare !== undefined) return () => evenCpuShare - HOST_CPUS / site.hardware.cpus;
   if (site.saturation !== undefined) {
     const saturated: Range = site.saturation === 'heavy' ? LEVELS.heavy : LEVELS.slight;
     // The other nodes have room for the first one's load.

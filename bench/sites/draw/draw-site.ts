@@ -1,5 +1,6 @@
+import { drawQuirks, NO_QUIRKS } from './draw-quirks.ts';
 import { drawTimes } from './draw-times.ts';
-import { type Lot, lotOf } from './lots.ts';
+import { diceFor, type Lot, lotOf } from './lots.ts';
 import {
   type DrawnSite,
   type Hardware,
@@ -11,11 +12,14 @@ import {
 
 /** The seeds in this range draw a saturated node. */
 const SATURATED_SEEDS = { first: 1_001, last: 2_000 };
+/** The seeds in this range draw an even cluster. */
+const EVEN_SEEDS = { first: 2_001, last: 3_000 };
 
 /** The seeds of the committed results. */
 export const SITE_SEEDS: readonly number[] = [
   ...Array.from({ length: 100 }, (_, position) => position + 1),
   ...Array.from({ length: 30 }, (_, position) => position + SATURATED_SEEDS.first),
+  ...Array.from({ length: 20 }, (_, position) => position + EVEN_SEEDS.first),
 ];
 
 /** Any five of those seeds in a row have every kind of saturation. */
@@ -47,14 +51,58 @@ const COPIES_DISKS: Readonly<Record<Work['kind'], readonly boolean[]>> = {
   Reboot: [true, true, false],
 };
 
+/** A site without the traits that every kind of site draws alike. */
+type NoiselessSite = Omit<DrawnSite, 'cpuNoise' | 'loadPerBusyCpu'>;
+
 /** Draws a site. Most have three small, full nodes with containers and local disks. */
 export function drawSite(seed: number): DrawnSite {
-  const isSaturated = SATURATED_SEEDS.first <= seed && seed <= SATURATED_SEEDS.last;
-  return isSaturated ? drawSaturatedSite(seed) : drawOrdinarySite(seed);
+  const lot = lotOf(seed);
+  return {
+    ...drawKindOfSite(seed),
+    cpuNoise: lot('noise', [0.1, 0.2, 0.3]),
+    // This range is an assumption. Recorded nodes have 1.2 to 1.7, but all of them are nearly idle.
+    loadPerBusyCpu: Math.round(diceFor(seed, 'load average').between(105, 170)) / 100,
+  };
+}
+
+function drawKindOfSite(seed: number): NoiselessSite {
+  const isAmong = ({ first, last }: typeof EVEN_SEEDS) => first <= seed && seed <= last;
+  if (isAmong(EVEN_SEEDS)) return drawEvenSite(seed);
+  return isAmong(SATURATED_SEEDS) ? drawSaturatedSite(seed) : drawOrdinarySite(seed);
+}
+
+/** Draws a site whose guests may all move, although none needs to. */
+function drawEvenSite(seed: number): NoiselessSite {
+  const lot = lotOf(seed);
+  const hardware = { ...drawHardware(lot), largestDiskGiB: lot('small disk', [undefined, 32]) };
+  const work = drawWork(seed % 2 === 0 ? 'Automatic' : 'Approve', hardware, lot);
+  const copiesDisks = hardware.largestDiskGiB !== undefined;
+  const evenCpuShare = Math.round(diceFor(seed, 'even load').between(45, 65)) / 100;
+  const timing = {
+    seed,
+    work,
+    hardware,
+    copiesDisks,
+    evenCpuShare,
+    windowHours: undefined,
+    hasSecondDay: false,
+  };
+  return {
+    ...timing,
+    strategy: 'Cslb',
+    containerShare: lot('containers', [0.3, 0.6]),
+    restartsContainers: true,
+    shortage: 'none',
+    quirks: NO_QUIRKS,
+    load: 'steady',
+    backups: 'no',
+    refusedPath: undefined,
+    ...drawTimes(timing),
+  };
 }
 
 /** Draws a site whose plans wait for an approval or a window, so that the size of one plan matters. */
-function drawSaturatedSite(seed: number): DrawnSite {
+function drawSaturatedSite(seed: number): NoiselessSite {
   const lot = lotOf(seed);
   const saturation = SATURATIONS[seed % SATURATIONS.length] ?? 'heavy';
   const hardware = { ...drawHardware(lot), largestDiskGiB: lot('small disk', [undefined, 32, 100]) };
@@ -62,39 +110,40 @@ function drawSaturatedSite(seed: number): DrawnSite {
   const windowHours = work.kind === 'Automatic' ? 1 : undefined;
   const copiesDisks = hardware.largestDiskGiB !== undefined;
   const hasBusyContainers = saturation === 'unlimited CTs';
+  const timing = { seed, work, hardware, copiesDisks, windowHours, hasSecondDay: false };
   return {
-    seed,
-    work,
+    ...timing,
     strategy: saturation === 'heavy' ? lot('strategy', ['Cslb', 'Cslb', 'Optimize']) : 'Cslb',
-    hardware,
     containerShare: hasBusyContainers ? 0.6 : lot('containers', [0, 0.3]),
     restartsContainers: hasBusyContainers || lot('restarts containers', [true, false]),
-    copiesDisks,
     shortage: 'cpu',
     saturation,
+    quirks: NO_QUIRKS,
     load: lot('load', ['steady', 'steady', 'wavering']),
     backups: 'no',
     refusedPath: undefined,
-    windowHours,
-    ...drawTimes({ seed, work, hardware, copiesDisks, windowHours }),
+    ...drawTimes(timing),
   };
 }
 
-function drawOrdinarySite(seed: number): DrawnSite {
+function drawOrdinarySite(seed: number): NoiselessSite {
   const lot = lotOf(seed);
   const hardware = drawHardware(lot);
   const work = drawWork(KINDS[seed % KINDS.length] ?? 'Automatic', hardware, lot);
   const windowHours = drawWindowHours(work, lot);
   const copiesDisks = hardware.largestDiskGiB !== undefined && lot('copies disks', COPIES_DISKS[work.kind]);
   const planWaits = windowHours !== undefined && !isMaintenance(work);
+  const strategy = lot('strategy', ['Cslb', 'Cslb', 'Optimize']);
+  // A second day costs as much CPU time as ten sites, so only a few sites of the default strategy have one.
+  const mayMove = copiesDisks || hardware.largestDiskGiB === undefined;
+  const hasSecondDay = planWaits && mayMove && strategy === 'Cslb' && lot('second day', [true, false]);
+  const timing = { seed, work, hardware, copiesDisks, windowHours, hasSecondDay };
   return {
-    seed,
-    work,
-    strategy: lot('strategy', ['Cslb', 'Cslb', 'Optimize']),
-    hardware,
+    ...timing,
+    strategy,
     containerShare: lot('containers', [0, 0.3, 0.3, 0.6]),
     restartsContainers: work.kind === 'Drain' || lot('restarts containers', [true, false]),
-    copiesDisks,
+    quirks: drawQuirks(work, hardware, lot),
     shortage: isMaintenance(work) ? 'none' : lot('shortage', ['cpu', 'cpu', 'memory']),
     load: lot('load', [planWaits ? 'shifting' : 'steady', 'wavering', 'rising']),
     backups: lot('backups', [
@@ -108,8 +157,7 @@ function drawOrdinarySite(seed: number): DrawnSite {
       'half-hourly',
     ]),
     refusedPath: lot('refused path', REFUSED_PATHS),
-    windowHours,
-    ...drawTimes({ seed, work, hardware, copiesDisks, windowHours }),
+    ...drawTimes(timing),
   };
 }
 

@@ -1,17 +1,16 @@
+import { DAY_MS } from '../../../src/lib/duration.ts';
 import { MINUTE_MS } from '../../../test/support/soak/sites/calendar.ts';
 import { diceFor, lotOf } from './lots.ts';
-import {
-  BACKUP_TIME,
-  type DrawnSite,
-  isMaintenance,
-  LINK_MIB,
-  type MaintenanceWork,
-  type Work,
-} from './site.ts';
+import { BACKUP_TIME, type DrawnSite, isMaintenance, LINK_MIB, type MaintenanceWork } from './site.ts';
 
-type UntimedSite = Pick<DrawnSite, 'seed' | 'work' | 'hardware' | 'copiesDisks' | 'windowHours'>;
+type UntimedSite = Pick<
+  DrawnSite,
+  'seed' | 'work' | 'hardware' | 'copiesDisks' | 'windowHours' | 'hasSecondDay' | 'evenCpuShare'
+>;
 
 const BALANCING_MINUTES = 100;
+/** A needless migration is rare, so an even site runs for longer. */
+const EVEN_MINUTES = 240;
 const MAINTENANCE_MINUTES = 600;
 /** Roughly how long a node without guests takes to reboot. */
 const REBOOT_MINUTES = 6;
@@ -27,7 +26,7 @@ export function drawTimes(site: UntimedSite): Pick<DrawnSite, 'startTime' | 'wor
   return {
     startTime: workTime - waitMinutes * MINUTE_MS,
     workTime,
-    endTime: workTime + scoredMinutes(work) * MINUTE_MS,
+    endTime: workTime + scoredMinutes(site) * MINUTE_MS + (site.hasSecondDay ? DAY_MS : 0),
   };
 }
 
@@ -51,7 +50,8 @@ function drawCopyLeadMinutes({ seed, hardware, copiesDisks }: UntimedSite, work:
   return wayOutMinutes + diceFor(seed, 'copy lead').between(0.7, 1.3) * copyMinutes(LINK_MIB[1]);
 }
 
-function scoredMinutes(work: Work): number {
+function scoredMinutes({ work, evenCpuShare }: UntimedSite): number {
+  if (evenCpuShare !== undefined) return EVEN_MINUTES;
   if (isMaintenance(work)) return MAINTENANCE_MINUTES;
   return BALANCING_MINUTES + (work.kind === 'Timer' ? work.periodMinutes : 0);
 }

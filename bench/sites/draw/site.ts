@@ -14,6 +14,12 @@ export interface DrawnSite {
   readonly shortage: 'cpu' | 'memory' | 'none';
   /** Set for the sites that are about a saturated first node. */
   readonly saturation?: SiteSaturation;
+  /** Set if all nodes use this share of their CPUs, and the same share of their memory. No migration is needed then. */
+  readonly evenCpuShare?: number;
+  readonly quirks: Quirks;
+  /** How much each guest's CPU demand wavers every ten seconds, as a fraction of it. */
+  readonly cpuNoise: number;
+  readonly loadPerBusyCpu: number;
   /** Under `rising` load, the emptiest node gets busy. Under `shifting` load, the second node takes over from the first. */
   readonly load: 'steady' | 'wavering' | 'rising' | 'shifting';
   readonly backups: 'no' | 'nightly' | 'hourly' | 'half-hourly';
@@ -21,6 +27,8 @@ export interface DrawnSite {
   readonly refusedPath: string | undefined;
   /** A daily window that opens at `workTime`. */
   readonly windowHours: number | undefined;
+  /** Whether the site runs until after the next day's window. The guests of its last node are busy by day. */
+  readonly hasSecondDay: boolean;
   /** When the product starts, in milliseconds since the epoch. */
   readonly startTime: number;
   /** When the first guest may move, after the wait for a window or an approval. */
@@ -34,6 +42,20 @@ export interface DrawnSite {
  * 105%, and each kind is a way in which the load average suggests far more.
  */
 export type SiteSaturation = 'heavy' | 'unlimited CTs' | 'I/O wait' | 'wide guest';
+
+/** The irregularities that many planner rules exist for. */
+export interface Quirks {
+  /** Whether each node also runs many small, idle guests. */
+  readonly hasTinyGuests: boolean;
+  /** Whether every second guest has an unused disk, for which Proxmox reports no size. */
+  readonly hasUnsizedDisks: boolean;
+  /** Set if two guests in three are replicated to the other nodes. With `failing`, the jobs of half of those fail. */
+  readonly replicas: 'working' | 'failing' | undefined;
+  /** Which guests of the first node have started shortly before the product. */
+  readonly startedGuests: 'one' | 'all' | undefined;
+  /** How often the migration of the guest that is tried first fails. */
+  readonly failingMigration: 'once' | 'always' | undefined;
+}
 
 export interface Hardware {
   readonly nodeCount: number;

@@ -1,4 +1,5 @@
 import { bytesToCopy } from '../../../simulator/guests/volumes.ts';
+import type { Guest } from '../../../simulator/world/guest.ts';
 import { sumBy } from '../../../src/lib/collections.ts';
 import { MINUTE_MS } from '../../../test/support/soak/sites/calendar.ts';
 import { startScoring } from '../../time/operator/score.ts';
@@ -36,7 +37,7 @@ export async function playSite(site: DrawnSite): Promise<PlayedSite> {
     stalls,
     faults: faults.length,
     migrations: moves.length,
-    restarts: guests.flatMap(({ stops }) => stops).length,
+    restarts: guests.flatMap((guest) => stopsOf(guest, site)).length,
     copied: Math.round(readCopiedBytes() / 2 ** 30),
     downtime: Math.round(containerDowntimeMs(world) / MINUTE_MS),
     minutes: maintenance ? Math.round((clock.now() - site.workTime) / MINUTE_MS) : 0,
@@ -70,11 +71,16 @@ function countCopiedBytes({ cluster }: SiteWorld): () => number {
   return () => bytes;
 }
 
+/** Returns the periods in which a guest was stopped since the product's start. */
+function stopsOf({ stops }: Guest, { startTime }: DrawnSite) {
+  return stops.filter(({ from }) => from >= startTime);
+}
+
 /** Returns how long the containers have been stopped in total. Every guest of a site runs at its start. */
-function containerDowntimeMs({ cluster }: SiteWorld): number {
+function containerDowntimeMs({ site, cluster }: SiteWorld): number {
   const containers = [...cluster.guests.values()].filter(({ type }) => type === 'lxc');
   return sumBy(
-    containers.flatMap(({ stops }) => stops),
+    containers.flatMap((guest) => stopsOf(guest, site)),
     ({ from, until = cluster.now() }) => until - from,
   );
 }

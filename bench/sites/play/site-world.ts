@@ -8,6 +8,7 @@ import { HISTORY_MS } from '../draw/draw-load.ts';
 import { diceFor } from '../draw/lots.ts';
 import type { DrawnSite } from '../draw/site.ts';
 import { runBackupJob } from './backup-job.ts';
+import { BOOT_LEAD_MS, failMigrations, rebootGuests } from './mishaps.ts';
 import { createStory } from './story.ts';
 
 export type SiteWorld = Awaited<ReturnType<typeof openSiteWorld>>;
@@ -28,7 +29,10 @@ export async function openSiteWorld(site: DrawnSite) {
     proxmox.settle();
   }
 
-  await pass(HISTORY_MS);
+  await pass(HISTORY_MS - BOOT_LEAD_MS);
+  rebootGuests(proxmox, site.quirks);
+  await pass(BOOT_LEAD_MS);
+  failMigrations(proxmox, site.quirks);
   return {
     site,
     clock,

@@ -60,7 +60,7 @@ describe('the drawn sites of bench:sites', () => {
       const loads = sites
         .filter((site) => site.saturation === saturation && site.load === 'steady')
         .map((site) => {
-          const cluster = startCluster(createScenario(drawCluster(site)), site.startTime);
+          const cluster = startCluster(createScenario(drawCluster({ ...site, cpuNoise: 0 })), site.startTime);
           const node = cluster.node('pve1');
           return {
             demand: nodeLoad(cluster, node).demandedCores / node.cpus,
@@ -71,6 +71,46 @@ describe('the drawn sites of bench:sites', () => {
       expect(loads.some(({ demand, average }) => average > 1.2 * demand)).to.equal(true);
     });
   }
+
+  it('have ten-second noise, and a load average of 1.05 to 1.7 for each busy CPU', () => {
+    const clusters = sites.filter(({ seed }) => seed % 4 === 0 && seed > 60).map(drawCluster);
+    const factors = clusters.flatMap(({ nodes }) => nodes.map(({ loadPerBusyCpu = 1 }) => loadPerBusyCpu));
+    expect(Math.min(...factors)).to.be.within(1.05, 1.2);
+    expect(Math.max(...factors)).to.be.within(1.55, 1.7);
+    expect(clusters.flatMap(({ guests = [] }) => guests).filter(({ cpuNoise }) => !cpuNoise)).to.deep.equal(
+      [],
+    );
+  });
+
+  it('include even clusters at 45 to 65% CPU', () => {
+    const even = sites.filter(({ evenCpuShare }) => evenCpuShare !== undefined);
+    expect(kindsOf(even)).to.have.members(['Automatic', 'Approve']);
+    for (const site of even) {
+      const cluster = startCluster(createScenario(drawCluster({ ...site, cpuNoise: 0 })), site.startTime);
+      const loads = [...cluster.nodes.values()].map((node) => nodeLoad(cluster, node));
+      const memoryGiB = loads.map(({ memoryUsedBytes }) => memoryUsedBytes / 2 ** 30);
+      expect(site.evenCpuShare).to.be.within(0.45, 0.65);
+      for (const { cpu } of loads) expect(cpu).to.be.closeTo(Number(site.evenCpuShare), 0.001);
+      expect(Math.max(...memoryGiB) - Math.min(...memoryGiB)).to.be.below(1);
+    }
+  });
+
+  it('give policies tiny guests, disks without a size, replicas, recent starts and failing migrations', () => {
+    const policies = sites.filter(({ work }) => !isMaintenance(work));
+    const clusters = policies.filter(({ seed }) => seed <= 40).map(drawCluster);
+    const guests = clusters.flatMap((cluster) => cluster.guests ?? []);
+    const jobs = clusters.flatMap((cluster) => cluster.replication ?? []);
+    expect(guests.filter(({ demand }) => demand?.memory === '410Mi').length).to.be.above(50);
+    expect(guests.some(({ disks }) => disks?.some(({ kind }) => kind === 'unused'))).to.equal(true);
+    expect([...new Set(jobs.map(({ error }) => error !== undefined))]).to.have.members([true, false]);
+    expect(policies.map(({ quirks }) => quirks.startedGuests)).to.include.members(['one', 'all']);
+    expect(policies.map(({ quirks }) => quirks.failingMigration)).to.include.members(['once', 'always']);
+  });
+
+  it("run until after the next day's window at a few sites", () => {
+    const long = sites.filter(({ workTime, endTime }) => endTime - workTime > 25 * 3_600_000);
+    expect(long.filter(({ windowHours }) => windowHours !== undefined).length).to.be.within(3, 8);
+  });
 
   it('drain and reboot with a command too', () => {
     const commands = sites.filter(({ work }) => isMaintenance(work) && work.runner === 'command');
