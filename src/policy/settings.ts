@@ -26,7 +26,7 @@ export const DEFAULT_WEIGHTS = { cpu: 40, memory: 60 };
 // These defaults are applied here rather than by the CRD, because the strategy Cslb rejects most of the fields, and
 // because a value that a user has set is stricter than the same default.
 const DEFAULT_LOAD_WINDOW = '15m';
-/** The moves of Cslb use no history. */
+/** The moves of Cslb need neither a day of CPU history nor averages of memory. */
 const CURRENT_LOADS = { usesCpuHistory: false, loadWindowMs: 0 };
 
 /**

@@ -795,7 +795,7 @@ export interface NodeEntry {
    */
   readonly weight?: number;
   /**
-   * The CPU usage, such as `63.2%`, if known. Optimize reports an average.
+   * The CPU usage that the strategy compared, such as `63.2%`, if known. It is usually an average.
    */
   readonly cpu?: string;
   /**

@@ -1,6 +1,6 @@
 import { indexBy, sumBy } from '../../lib/collections.ts';
 import { currentLoad } from '../load/load.ts';
-import { followsPveCslb, NOTICEABLE_CPU_SHARE } from '../load/minimum-gain.ts';
+import { decidesByUse, NOTICEABLE_CPU_SHARE } from '../load/minimum-gain.ts';
 import type { TargetBlock } from '../model/block.ts';
 import { type Guest, type OnlineNode, onlineNodes } from '../model/cluster.ts';
 import type { BalanceSettings } from '../model/plan.ts';
@@ -41,11 +41,6 @@ export function exceededCpuLimit(
   return isExceeded && weights.cpu > 0 ? limit : undefined;
 }
 
-/** Whether the strategy applies `exceededCpuLimit` itself. Optimize goes by average loads, and pve-cslb has no such limit. */
-export function limitsPresentCpu(settings: BalanceSettings): boolean {
-  return settings.strategy === 'Cslb' && !followsPveCslb(settings);
-}
-
 /**
  * Returns a test of whether a later round would saturate its target by the estimated demand. A node that was saturated
  * takes no guest at all.
@@ -73,7 +68,7 @@ export function createLimitCheck(index: ClusterIndex, saturations: Saturations) 
     Headroom: (moved, target) => headroomBlock(moved, target, index),
     Saturation: (moved, target) => saturationBlock(moved, target, saturations),
     Cpu(moved, target) {
-      if (!limitsPresentCpu(index.settings)) return undefined;
+      if (!decidesByUse(index.settings)) return undefined;
       const cpus = sumBy(moved, (guest) => currentLoad(guest).busyCpus);
       const isTooBusy = exceededCpuLimit(cpus, target, index.settings) || exceedsEstimate(moved, target);
       return isTooBusy ? { kind: 'NoGain' } : undefined;

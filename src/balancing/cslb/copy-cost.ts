@@ -2,7 +2,7 @@ import { sum } from '../../lib/collections.ts';
 import { migrationSpeed, rankOfUnknownCopy } from '../constraints/copy-time.ts';
 import { hasUnknownCopy } from '../constraints/unknown-copies.ts';
 import { copiedBytes } from '../constraints/volumes.ts';
-import { followsPveCslb } from '../load/minimum-gain.ts';
+import { decidesByUse, followsPveCslb } from '../load/minimum-gain.ts';
 import type { Guest, OnlineNode } from '../model/cluster.ts';
 import type { BalanceSettings } from '../model/plan.ts';
 import type { ClusterIndex } from '../rules/cluster-index.ts';
@@ -25,7 +25,7 @@ export type CopySeconds = (guest: Guest, target: OnlineNode) => number;
 
 /** Whether disk copies count against a move. `minimumGain: 0%` asks for pve-cslb's order instead. */
 export function weighsCopies(settings: BalanceSettings): boolean {
-  return settings.strategy === 'Cslb' && settings.localDisks && !followsPveCslb(settings);
+  return decidesByUse(settings) && settings.localDisks;
 }
 
 /** Returns the estimate for one plan. */

@@ -115,11 +115,12 @@ function presentUse(node: OnlineNode, maxCpuShare = 1): Use {
 }
 
 /**
- * Proxmox measures CPU use over a few seconds, so it counts only as far as the mean of the three load averages confirms
- * it. The last minute is enough to confirm that the CPUs have run out.
+ * Returns a node's use without a spike. A single reading of its CPUs counts only as far as the mean of the three load
+ * averages confirms it. The last minute is enough to confirm that the CPUs have run out.
  */
 function lastingUse(node: OnlineNode): Use {
-  const { loadAverage, cpuThreads } = node.stats;
+  const { loadAverage, cpuThreads, presentCpuShare } = node.stats;
+  if (presentCpuShare !== undefined) return presentUse(node);
   const [one, five, fifteen] = loadAverage;
   const confirmedCpus = one >= EXHAUSTED.cpu * cpuThreads ? one : (one + five + fifteen) / 3;
   return presentUse(node, shareOf(confirmedCpus, cpuThreads));

@@ -43,8 +43,11 @@ export function nodeUtilization(
   node: ClusterNode,
 ): Pick<NodeAssessment, 'cpuUsedShare' | 'memoryUsedShare' | 'present'> {
   if (node.availability !== 'Online') return { cpuUsedShare: undefined, memoryUsedShare: undefined };
-  const present = utilizationAt(node, currentNodeLoad(node));
-  return node.average === undefined ? present : { ...utilizationAt(node, node.average), present };
+  const { average, stats } = node;
+  const measured = utilizationAt(node, currentNodeLoad(node));
+  if (average === undefined && stats.presentCpuShare === undefined) return measured;
+  const present = { ...measured, cpuUsedShare: stats.presentCpuShare ?? measured.cpuUsedShare };
+  return { ...(average ? utilizationAt(node, average) : measured), present };
 }
 
 function utilizationAt(

@@ -20,6 +20,8 @@ export interface LoadSample {
   /** Two values for each key: the busy CPUs and the memory in bytes. */
   readonly values: Float32Array;
   readonly placement?: SampledPlacement;
+  /** The names of the nodes whose CPUs had run out. */
+  readonly saturatedNodes?: readonly string[];
 }
 
 /** Where the guests ran at the time of a sample. */

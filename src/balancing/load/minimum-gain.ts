@@ -22,6 +22,11 @@ export function followsPveCslb({
   return strategy === 'Cslb' && minimumGain === 0;
 }
 
+/** Whether Cslb's own moves go by the real use of CPUs. Optimize has averages of its own, and pve-cslb has load averages. */
+export function decidesByUse(settings: Pick<BalanceSettings, 'strategy' | 'minimumGain'>): boolean {
+  return settings.strategy === 'Cslb' && !followsPveCslb(settings);
+}
+
 /** Whether a plan lowers the imbalance by less than `minimumGain`. */
 export function isBelowMinimumGain(before: Imbalance, after: Imbalance, minimumGain: number): boolean {
   return minimumGain > 0 && (before.value ?? 0) - (after.value ?? 0) < minimumGain - EPSILON;

@@ -107,8 +107,10 @@ export interface NodeStats {
   readonly pveVersion: string;
   /** The load averages over 1, 5 and 15 minutes. */
   readonly loadAverage: readonly [number, number, number];
-  /** The utilisation of all logical CPUs over the last 10 s, 0 to 1 (`/cluster/resources`). */
+  /** The utilisation of all logical CPUs, 0 to 1. Proxmox measures it over 10 s, and `withAverageCpu` over minutes. */
   readonly cpuUsedShare: number;
+  /** The utilisation over the last 10 s. It is set only if `cpuUsedShare` is an average, here and for the node's guests. */
+  readonly presentCpuShare?: number;
   readonly memoryTotalBytes: number;
   /** The used memory, without the page cache. PVE's `memory.free` leaves that out too, so it is not read. */
   readonly memoryUsedBytes: number;
@@ -294,7 +296,7 @@ export interface Cluster {
   readonly unsettledLoad?: string;
   /** The CPU usage of the last day. If it is absent, Optimize treats the given loads as steady. */
   readonly cpuHistory?: CpuHistory;
-  /** The average loads by VMID or node name, for the relief that Cslb shares. Its own moves use the current loads. */
+  /** The average loads by VMID or node name, for the relief that Cslb shares. Its own moves use the stats. */
   readonly reliefAverages?: ReadonlyMap<number | string, Load | undefined>;
   /** Set for the plans in which nodes keep room for their own guests (see `kept-room.ts`). */
   readonly roomFacts?: RoomFacts;

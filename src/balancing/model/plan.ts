@@ -165,7 +165,7 @@ export interface NodeAssessment extends Utilization {
    * that take no part in balancing.
    */
   readonly weight: number | undefined;
-  /** The current utilisation. It is set only if `cpuUsedShare` and `memoryUsedShare` are averages. */
+  /** The current utilisation. It is set only if `cpuUsedShare` or `memoryUsedShare` is an average. */
   readonly present?: Utilization;
   /** The average pressure, or undefined if the node does not report it. */
   readonly pressure?: Pressure;

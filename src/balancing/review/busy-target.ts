@@ -1,9 +1,10 @@
 import { sumBy } from '../../lib/collections.ts';
 import { formatPercent } from '../../lib/percent.ts';
-import { exceededCpuLimit, limitsPresentCpu } from '../constraints/limit-check.ts';
+import { exceededCpuLimit } from '../constraints/limit-check.ts';
 import { presentPurpose } from '../constraints/recheck.ts';
 import { limitsFor } from '../constraints/target-limits.ts';
 import { currentLoad } from '../load/load.ts';
+import { decidesByUse } from '../load/minimum-gain.ts';
 import type { PlannedMigration } from '../model/plan.ts';
 import { FULL_CAPACITY, SATURATED_SHARE } from '../model/thresholds.ts';
 import { cpuSpeedOf } from '../optimize/problem/resource-load.ts';
@@ -46,7 +47,7 @@ function keepsCpuLimit(step: PlannedMigration, index: ClusterIndex): boolean {
   // A maintenance has no basis, and any migration of a repair may make room for another one.
   if (settings.planBasis?.repairedGuests !== 0) return false;
   if (!limitsFor(presentPurpose(step, index)).includes('Cpu')) return false;
-  return (settings.strategy === 'Optimize' || limitsPresentCpu(settings)) && settings.weights.cpu > 0;
+  return (settings.strategy === 'Optimize' || decidesByUse(settings)) && settings.weights.cpu > 0;
 }
 
 /** Whether the step's target gives a guest away too, or its source has already received one and may be too full. */

@@ -1,5 +1,5 @@
 import { hasOnlyFailingReplicas } from '../constraints/unknown-copies.ts';
-import { followsPveCslb } from '../load/minimum-gain.ts';
+import { decidesByUse } from '../load/minimum-gain.ts';
 import { withSpared } from '../model/attempt-settings.ts';
 import type { BalanceSettings, Plan } from '../model/plan.ts';
 import { movesGuestOff, nodesOutOfMemory, overloadedNodes } from '../model/urgency.ts';
@@ -12,8 +12,7 @@ import { planAfterWaits } from './worth-waiting.ts';
  * migration relieves. Optimize weighs restarts in its search, and `minimumGain: 0%` asks for pve-cslb's order.
  */
 export function spareContainers({ cluster, settings }: StageInput, next: NextStage): Plan {
-  if (settings.strategy !== 'Cslb' || followsPveCslb(settings) || settings.containers === 'Never')
-    return next();
+  if (!decidesByUse(settings) || settings.containers === 'Never') return next();
   if (!cluster.guests.some(mustRestart)) return next();
   // A live migration that is bound to fail spares no container.
   const deferred = cluster.guests.filter((guest) => mustRestart(guest) || hasOnlyFailingReplicas(guest));

@@ -190,7 +190,7 @@ async function readReliefFacts(
   const { usesCpuHistory, loadWindowMs: milliseconds } = settings.sharedRelief;
   if (scarceResources(cluster, settings, { hasHistory: usesCpuHistory }).length === 0) return {};
   const history = usesCpuHistory && { cpuHistory: await loads.readCpuHistory(inventory, signal) };
-  const averaged = withAverageLoads(cluster, loads.loadHistory(), {
+  const averaged = withAverageLoads(inventory.cluster, loads.loadHistory(), {
     now: inventory.proxmoxTime,
     milliseconds,
   });

@@ -9,10 +9,11 @@ import {
   samplePlacement,
   splitLoads,
 } from '../../balancing/load/load-history.ts';
-import type { Cluster, Load } from '../../balancing/model/cluster.ts';
+import { type Cluster, type Load, onlineNodes } from '../../balancing/model/cluster.ts';
 import { type CpuHistory, INTERVAL_MS } from '../../balancing/model/cpu-history.ts';
+import { SATURATED_SHARE } from '../../balancing/model/thresholds.ts';
 import { isRecent } from '../../lib/clock.ts';
-import { getOrCreate, sumBy } from '../../lib/collections.ts';
+import { ascending, getOrCreate, sumBy } from '../../lib/collections.ts';
 import { SETTLE_SECONDS } from '../inventory/guest-entry.ts';
 import type { VmMemories } from '../inventory/host-memory.ts';
 import { isRunning, taskList } from '../responses/cluster.ts';
@@ -48,6 +49,14 @@ const MAX_SAMPLES = 60;
 /** What one node's checksum adds to a sample. */
 const CHECKSUM_BYTES = 32;
 
+/** What becomes a sample. Its time is on the Proxmox clock. */
+interface LoadReading {
+  readonly time: number;
+  readonly loads: Loads;
+  /** The used fraction of each node's CPUs, by name. */
+  readonly cpuShares: ReadonlyMap<string, number>;
+}
+
 export type LoadStore = ReturnType<typeof createLoadStore>;
 
 /**
@@ -69,8 +78,12 @@ export function createLoadStore(reader: ProxmoxReader, openAccount?: OpenAccount
   // CPU history is recorded only once a policy has asked for it.
   let recordsCpu = false;
 
-  function store(time: number, loads: Loads, placement: SampledPlacement): void {
-    const sample = { ...packLoads(time, loads, stored.at(-1)?.sample), placement };
+  function store(reading: LoadReading, placement: SampledPlacement): void {
+    const { time, loads, cpuShares } = reading;
+    const saturatedNodes = [...cpuShares]
+      .filter(([, share]) => share >= SATURATED_SHARE)
+      .map(([name]) => name);
+    const sample = { ...packLoads(time, loads, stored.at(-1)?.sample), placement, saturatedNodes };
     const sharesKeys = sample.keys === stored.at(-1)?.sample.keys;
     const keyBytes = sharesKeys ? 0 : 8 * sample.keys.length;
     const bytes = sample.values.byteLength + keyBytes + CHECKSUM_BYTES * placement.checksums.size;
@@ -79,7 +92,7 @@ export function createLoadStore(reader: ProxmoxReader, openAccount?: OpenAccount
       // If the memory budget is exhausted, evict the oldest sample so that averages stay current.
       const oldest = stored.shift();
       oldest?.reservation.close();
-      if (oldest) store(time, loads, placement);
+      if (oldest) store(reading, placement);
       return;
     }
     stored.push({ sample, reservation });
@@ -127,7 +140,8 @@ export function createLoadStore(reader: ProxmoxReader, openAccount?: OpenAccount
     async readCpuHistory(cluster: Cluster, now: number, signal: AbortSignal): Promise<CpuHistory> {
       // With a long `probeInterval`, the last sample may be too old to represent the current load.
       const isStale = now - (stored.at(-1)?.sample.time ?? 0) >= INTERVAL_MS;
-      if (isStale) store(now, currentLoads(cluster), currentPlacement(cluster));
+      const cpuShares = new Map(onlineNodes(cluster).map(({ name, stats }) => [name, stats.cpuUsedShare]));
+      if (isStale) store({ time: now, loads: currentLoads(cluster), cpuShares }, currentPlacement(cluster));
       if (isStale || !recordsCpu) cpu.record(samples());
       recordsCpu = true;
       const unread = await restoreCpu(cluster.guests, now, bind(reader, signal));
@@ -155,11 +169,13 @@ export function createLoadStore(reader: ProxmoxReader, openAccount?: OpenAccount
       if (last === undefined) {
         const since = await readSettledTime(bind(reader, signal), now);
         if (since > now) return;
-        for (const [time, loads] of estimatePastLoads(observed, histories, since, now))
-          store(time, loads, placement);
+        for (const past of estimatePastLoads(observed, histories, since, now)) store(past, placement);
       }
       const present = splitObservedLoads(observed, nodeByVmid);
-      store(now, present, placement);
+      const cpuShares = new Map(
+        [...observed.nodes].map(([name, { load, cpus }]) => [name, ratio(load.busyCpus, cpus)]),
+      );
+      store({ time: now, loads: present, cpuShares }, placement);
       room.observe(present, nodeHistories);
       if (recordsCpu) cpu.record(samples());
       nodeByVmid = new Map(observed.guests.map(({ vmid, node }) => [vmid, node]));
@@ -187,16 +203,16 @@ async function readSettledTime(reader: BoundReader, now: number): Promise<number
 
 /**
  * Estimates node and guest loads between two Proxmox times from node history alone. It assumes that each
- * guest's fraction of its node's load was constant. Returns pairs of Proxmox time and loads, oldest first.
+ * guest's fraction of its node's load was constant. The oldest reading comes first.
  */
 function estimatePastLoads(
   { nodes, guests }: ObservedLoads,
   histories: ReadonlyMap<string, readonly NodeMinute[]>,
   since: number,
   now: number,
-): readonly (readonly [number, Loads])[] {
+): readonly LoadReading[] {
   const byNode = Map.groupBy(guests, ({ node }) => node);
-  const past = new Map<number, Map<LoadKey, Load>>();
+  const past = new Map<number, { loads: Map<LoadKey, Load>; cpuShares: Map<string, number> }>();
   for (const [name, minutes] of histories) {
     const node = nodes.get(name);
     if (node === undefined) continue;
@@ -206,7 +222,11 @@ function estimatePastLoads(
       const milliseconds = time * 1_000;
       if (cpu === undefined || memused === undefined) continue;
       if (milliseconds < firstTime || milliseconds >= now) continue;
-      const loads = getOrCreate(past, milliseconds, () => new Map());
+      const { loads, cpuShares } = getOrCreate(past, milliseconds, () => ({
+        loads: new Map(),
+        cpuShares: new Map(),
+      }));
+      cpuShares.set(name, cpu);
       const cpuRatio = ratio(cpu * node.cpus, node.load.busyCpus);
       const memoryRatio = ratio(memused, node.load.memoryBytes);
       const overhead = { busyCpus: cpu * node.cpus, memoryBytes: memused };
@@ -219,11 +239,11 @@ function estimatePastLoads(
       loads.set(name, overhead);
     }
   }
-  return [...past].sort(([left], [right]) => left - right);
+  return [...past].map(([time, reading]) => ({ time, ...reading })).sort(ascending(({ time }) => time));
 }
 
-function ratio(pastValue: number, now: number): number {
-  return now > 0 ? pastValue / now : 0;
+function ratio(part: number, whole: number): number {
+  return whole > 0 ? part / whole : 0;
 }
 
 interface ObservedGuest extends GuestWithLoad {

@@ -1252,7 +1252,8 @@ spec:
                         minimum: 0
                         maximum: 9007199254740991
                       cpu:
-                        description: The CPU usage, such as `63.2%`, if known. Optimize reports an average.
+                        description: >-
+                          The CPU usage that the strategy compared, such as `63.2%`, if known. It is usually an average.
                         type: string
                         maxLength: 16
                       memory:

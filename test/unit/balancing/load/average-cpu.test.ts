@@ -1,0 +1,103 @@
+import { expect } from 'chai';
+import { withAverageCpu } from '../../../../src/balancing/load/average-cpu.ts';
+import { currentLoads, currentPlacement } from '../../../../src/balancing/load/average-load.ts';
+import { type LoadSample, packLoads } from '../../../../src/balancing/load/load-history.ts';
+import { type Cluster, onlineNodes, withStats } from '../../../../src/balancing/model/cluster.ts';
+import { balanceSettings } from '../../../../src/policy/settings.ts';
+import { ballast, planWith, steadyNodes, vm } from '../../../support/balancing/steady-nodes.ts';
+import { policySpec } from '../../../support/policies/policy-spec.ts';
+
+const NOW = Date.UTC(2026, 0, 5);
+
+/** Returns nodes of 32 CPUs. The two guests of pve1 share so many of them. */
+const using = (cpus: number, traits: Partial<Cluster> = {}) =>
+  steadyNodes([vm(100, 20, cpus / 2), vm(101, 20, cpus / 2), ballast(200, 40, 8)], traits);
+
+function sampleOf(cluster: Cluster, secondsAgo: number): LoadSample {
+  const saturatedNodes = onlineNodes(cluster)
+    .filter(({ stats }) => stats.cpuUsedShare >= 0.95)
+    .map(({ name }) => name);
+  const sample = packLoads(NOW - 1_000 * secondsAgo, currentLoads(cluster));
+  return { ...sample, placement: currentPlacement(cluster), saturatedNodes };
+}
+
+/** Returns a sample for each of the last minutes, oldest first. */
+const minutesOf = (...clusters: readonly Cluster[]) =>
+  clusters.map((cluster, at) => sampleOf(cluster, 60 * (clusters.length - at) - 30));
+
+const averaged = (cluster: Cluster, samples: readonly LoadSample[], spec: object = {}) =>
+  withAverageCpu(cluster, balanceSettings(policySpec(spec)), samples, NOW);
+
+const busyCpus = (cluster: Cluster) => ({
+  nodes: onlineNodes(cluster).map(({ stats }) => 32 * stats.cpuUsedShare),
+  guests: cluster.guests.map(({ cpuUsedShare }) => 32 * cpuUsedShare),
+});
+
+describe('the CPU use by which Cslb decides', () => {
+  it('is the mean of the present reading and the samples, for nodes and for guests', () => {
+    const cluster = averaged(using(24), minutesOf(using(8), using(8), using(8)));
+    expect(busyCpus(cluster)).to.deep.equal({ nodes: [12, 8], guests: [6, 6, 8] });
+  });
+
+  it('is reported beside the present reading, and gives the score whatever the load averages are', () => {
+    const lagging = withStats(using(8), () => ({ loadAverage: [1, 1, 1] }));
+    const [node] = planWith(averaged(lagging, minutesOf(using(20), using(20)))).plan.nodes;
+    expect(node).to.include({ cpuUsedShare: 0.5, weight: 40 / 0.5 + 60 / 0.6 });
+    expect(node?.present?.cpuUsedShare).to.equal(0.25);
+  });
+
+  it("counts a migrated guest's past on its present node", () => {
+    const moved = steadyNodes([vm(100, 20, 2), vm(101, 20, 2, { node: 'pve2' }), ballast(200, 40, 8)]);
+    expect(busyCpus(averaged(moved, minutesOf(using(16), using(16)))).nodes).to.deep.equal([6, 14]);
+  });
+
+  it('leaves out a guest that has stopped, and counts a new guest with its reading', () => {
+    const guests = [vm(100, 20, 8), vm(101, 0, 0, { status: 'stopped' }), vm(102, 4, 3), ballast(200, 40, 8)];
+    const cluster = averaged(steadyNodes(guests), minutesOf(using(16), using(16)));
+    expect(busyCpus(cluster)).to.deep.equal({ nodes: [11, 8], guests: [8, 0, 3, 8] });
+  });
+
+  it("includes a spike of the host's own load in part, and a load that has ended not at all", () => {
+    const duringBackup = withStats(using(8), ({ name }) =>
+      name === 'pve1' ? { cpuUsedShare: 20 / 32 } : {},
+    );
+    expect(busyCpus(averaged(duringBackup, minutesOf(using(8), using(8)))).nodes).to.deep.equal([12, 8]);
+    expect(busyCpus(averaged(using(8), minutesOf(duringBackup, duringBackup))).nodes).to.deep.equal([8, 8]);
+  });
+
+  it('is the mean for a node that is saturated only in the present reading', () => {
+    const cluster = averaged(using(32), minutesOf(using(32), using(8), using(8)));
+    expect(busyCpus(cluster).nodes).to.deep.equal([20, 8]);
+  });
+
+  it('is the present reading for a node whose saturation the latest sample confirms', () => {
+    const cluster = averaged(using(32), minutesOf(using(8), using(8), using(32)));
+    expect(busyCpus(cluster)).to.deep.equal({ nodes: [32, 8], guests: [16, 16, 8] });
+  });
+
+  it("is the guests' mean on a node that has been saturated in all samples", () => {
+    const uneven = steadyNodes([vm(100, 20, 25), vm(101, 20, 7), ballast(200, 40, 8)]);
+    expect(busyCpus(averaged(uneven, minutesOf(using(32), using(32)))).guests).to.deep.equal([19, 13, 8]);
+  });
+
+  const relieved = steadyNodes([vm(100, 20, 28), vm(101, 20, 20, { node: 'pve2' }), ballast(200, 40, 8)]);
+  const steady = minutesOf(using(8), using(8));
+  for (const [situation, cluster, samples, spec] of [
+    ['there are no samples', using(24), [], {}],
+    ['there is only one sample', using(24), minutesOf(using(8)), {}],
+    ['the samples are from before a gap', using(24), [720, 660].map((age) => sampleOf(using(8), age)), {}],
+    ['one of two samples may be that reading', using(24), [65, 5].map((age) => sampleOf(using(8), age)), {}],
+    ['a guest has since left a saturated node', relieved, minutesOf(using(32), using(32)), {}],
+    ['minimumGain is 0%', using(24), steady, { stabilization: { minimumGain: '0%' } }],
+    ['the strategy is Optimize', using(24), steady, { strategy: 'Optimize' }],
+  ] as const) {
+    it(`is the present reading if ${situation}`, () => {
+      expect(averaged(cluster, samples, spec)).to.deep.equal(cluster);
+    });
+  }
+
+  it('is the present reading for a node with an unreadable guest', () => {
+    const unreadable = [{ vmid: 102, node: 'pve1' }] as unknown as Cluster['unreadable'];
+    expect(busyCpus(averaged(using(24, { unreadable }), steady)).nodes).to.deep.equal([24, 8]);
+  });
+});
