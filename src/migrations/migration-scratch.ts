@@ -80,6 +80,8 @@ export interface Run {
   readonly busySince?: number | undefined;
   /** All migrations of the plan. */
   readonly planned: readonly PlannedMigration[];
+  /** The migrations that wait until their source has been measured, and are skipped if it no longer needs them. */
+  readonly optional?: readonly PlannedMigration[];
   /** The migrations that have not been requested yet, in plan order. */
   readonly remaining: readonly PlannedMigration[];
   /** The finished moves, oldest first. */

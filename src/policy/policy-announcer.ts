@@ -3,6 +3,7 @@ import type { HistoryEntry, MigrationEntry } from '../api/generated/balance-poli
 import { describeEstimate, describeForecast, describeImbalanceChange } from '../balancing/model/forecast.ts';
 import { memoryOutlookOf } from '../balancing/model/memory-outlook.ts';
 import type { Plan } from '../balancing/model/plan.ts';
+import { describeEarlyEnd } from '../balancing/review/early-end.ts';
 import type { Logger } from '../lib/logger.ts';
 import { abbreviateList, present } from '../lib/text/listing.ts';
 import type { MigrationAnnouncer } from '../migrations/migration-context.ts';
@@ -64,7 +65,7 @@ export function createPolicyAnnouncer(
         'Normal',
         'Planned',
         'Plan',
-        present([text, describeForecast(plan), describeEstimate(plan)]).join(' '),
+        present([text, describeForecast(plan), describeEstimate(plan), describeEarlyEnd(plan)]).join(' '),
       );
       logger.info({ planId, migrations: plan.migrations }, 'Planned migrations');
       unhonouredTags(plan);

@@ -49,6 +49,8 @@ export interface LoadFindings {
   readonly saturations?: readonly Saturation[];
   /** The saturated nodes on whose estimated demand the predictions rest, or those of the forecast. */
   readonly estimatedNodes?: readonly string[] | undefined;
+  /** The nodes that are short of CPU, and not of memory. Only Cslb lists them, unless it follows pve-cslb. */
+  readonly busyNodes?: readonly string[];
   readonly dominantGuests?: readonly DominantGuest[];
   /** Only a strategy's own plan has these. `makePlan` confirms or drops them. */
   readonly memoryEstimates?: readonly MemoryEstimate[];

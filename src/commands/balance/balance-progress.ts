@@ -3,6 +3,7 @@ import { describeEstimate, describeImbalanceChange, isPartialPlan } from '../../
 import { memoryOutlookOf } from '../../balancing/model/memory-outlook.ts';
 import type { Plan } from '../../balancing/model/plan.ts';
 import type { SettingTerms } from '../../balancing/model/setting-terms.ts';
+import { describeEarlyEnd } from '../../balancing/review/early-end.ts';
 import type { Logger } from '../../lib/logger.ts';
 import { present } from '../../lib/text/listing.ts';
 import { describeNotConverging } from '../../migrations/record/downtime.ts';
@@ -61,7 +62,9 @@ export function createBalanceProgress(
       for (const message of describeOtherWarnings(newPlan, terms)) print(warnings, `cslb: ${message}`);
       print(plans, `Plan, imbalance ${describeImbalanceChange(newPlan)}:`);
       for (const line of planLines(viewPlanned(newPlan.migrations), view)) plans.write(`${line}\n`);
-      for (const line of noteLines(present([memoryOutlookOf(newPlan), describeEstimate(newPlan)])))
+      for (const line of noteLines(
+        present([memoryOutlookOf(newPlan), describeEstimate(newPlan), describeEarlyEnd(newPlan)]),
+      ))
         print(plans, line);
       if (isPartialPlan(newPlan)) print(plans, 'More follow in the next run.');
     },

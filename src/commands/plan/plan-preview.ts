@@ -8,6 +8,7 @@ import { describeEstimate, describeRemainingWork, wholeJob } from '../../balanci
 import type { PlacementProblem, Plan } from '../../balancing/model/plan.ts';
 import { describeLoadFindings } from '../../balancing/model/plan-findings.ts';
 import { lacksData } from '../../balancing/model/plan-result.ts';
+import { describeEarlyEnd } from '../../balancing/review/early-end.ts';
 import { sumBy } from '../../lib/collections.ts';
 import { abbreviateList, countOf, present } from '../../lib/text/listing.ts';
 import { bulkShutdownWait } from '../../migrations/bulk-shutdown.ts';
@@ -130,7 +131,7 @@ export async function previewPlan(
     notesBesideStatus: [
       ...notesOnInput(job, cluster, besideStatus),
       ...closed,
-      ...present([describeEstimate(plan)]),
+      ...present([describeEstimate(plan), describeEarlyEnd(plan)]),
     ],
     doubts,
   };
@@ -262,6 +263,7 @@ function notesOnResult(plan: Plan, areAllBound: boolean): readonly string[] {
     describeUnmet(plan),
     ...describePlanningTimeout(plan),
     describeEstimate(plan),
+    describeEarlyEnd(plan),
     describeRemainingWork(plan),
     ...(plan.impasse ? [] : [...describeLoadFindings(plan), !areAllBound && plan.advice?.message]),
   ]);

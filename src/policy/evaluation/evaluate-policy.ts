@@ -1,3 +1,4 @@
+import { optionalMigrations } from '../../balancing/review/early-end.ts';
 import { preflightSettings } from '../../balancing/review/preflight-settings.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import { readQuorateInventory } from '../../migrations/quorum.ts';
@@ -91,6 +92,7 @@ function startProposedRun(context: EvaluationContext, { spec }: Policy, { propos
     planned: migrations,
     settings: preflightSettings(live, basis),
     awaitsBursts: proposal.approved || proposal.isKept,
+    optional: optionalMigrations({ ...proposal.shownPlan, migrations }),
     specDigest: specDigest(spec),
     countsTowardsDailyLimit: statusFields.plan?.countsTowardsDailyLimit,
     halfwayLimits: halfwayLimits(live, migrations, basis),

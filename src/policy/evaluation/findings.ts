@@ -6,6 +6,7 @@ import { describeEstimate, describeRemainingWork, wholeJob } from '../../balanci
 import { isHeldByBackup } from '../../balancing/model/guest-activity.ts';
 import { PERMISSIONS } from '../../balancing/model/permissions.ts';
 import type { Plan } from '../../balancing/model/plan.ts';
+import { describeEarlyEnd } from '../../balancing/review/early-end.ts';
 import { present } from '../../lib/text/listing.ts';
 import { shorten } from '../../lib/text/shortened-text.ts';
 import { formatTime } from '../../lib/timestamp.ts';
@@ -176,6 +177,7 @@ function describeWaitingPlan(
     isDelayed && delay.advice,
     relief,
     describeEstimate(shownPlan),
+    describeEarlyEnd(shownPlan),
     describeRemainingWork(shownPlan),
   ]);
 }

@@ -4,7 +4,13 @@ import type { GuestDocument } from '../../../simulator/scenario/guest-document.t
 import { findCondition } from '../../../src/api/condition-updates.ts';
 import { type SiteWithPast, sitesWithPast } from '../../support/closed-loop/site-with-past.ts';
 import { trueNodes } from '../../support/closed-loop/true-loads.ts';
-import { nodes, ON_ZFS, ordinaryCluster, vm } from '../../support/maintenance/ordinary-clusters.ts';
+import {
+  container,
+  nodes,
+  ON_ZFS,
+  ordinaryCluster,
+  vm,
+} from '../../support/maintenance/ordinary-clusters.ts';
 
 /** Three nodes of 16 CPUs with nine nearly idle VMs each. Their load averages overstate a saturation. */
 function quietCluster(traits: Partial<GuestDocument> = {}) {
@@ -110,6 +116,41 @@ describe('a policy of Cslb whose first node is slightly overloaded', () => {
     setDemand(site, 2, 1.45);
     await site.pass(20);
     expect(arrivals()).to.deep.equal([]);
+  });
+});
+
+describe('a lab of containers without CPU limits, whose first node wants 104% of its CPUs', () => {
+  const startSite = sitesWithPast();
+  /** The CPUs that each node's containers want. */
+  const DEMANDS = [
+    [0.75, 1.6, 0.1, 0.15, 0.1, 1.15, 1.65, 1.8, 0.45, 0.2, 0.3],
+    [0.25, 0.55, 0.3, 0.35, 0.25, 0.65, 0.15, 0.35, 0.15],
+    [0.2, 0.15, 0.3, 0.25, 0.05, 0.15, 0.1, 0.3, 0.05],
+  ];
+  const guests = DEMANDS.flatMap((demands, node) =>
+    demands.map((cpu, at) => {
+      const demand = { cpu, memory: `${[3_000, 4_100, 3_400][node]}Mi` };
+      return container(100 * (node + 1) + at, `pve${node + 1}`, 5, { cpus: 8, uptime: '900h', demand });
+    }),
+  );
+
+  it('is relieved by one approval and at most three restarts, without a warning', async () => {
+    const hosts = nodes(3, 8, '64Gi').map((node) => ({ ...node, base: { cpu: 0.1 }, backlogs: true }));
+    const site = await startSite(ordinaryCluster(guests, { nodes: hosts }));
+    await site.pass(20);
+    site.operate({ mode: 'Approve', migration: { containers: 'Restart' } });
+    await site.pass(1);
+    expect(site.status().plan?.migrationCount).to.be.above(3);
+    expect(site.status().evaluation?.remarks).to.include('The relief of pve1 may end early');
+
+    approve(site);
+    await site.pass(20);
+
+    const events = site.api.all('Event');
+    expect(site.migrations).to.have.length.within(1, 3);
+    expect(highestDemand(site)).to.be.below(0.9);
+    expect(balanced(site)?.status).to.equal('True');
+    expect(JSON.stringify(events)).to.include('pve1 is no longer short of CPU').and.not.include('"Warning"');
   });
 });
 

@@ -1,0 +1,37 @@
+import { unique } from '../../lib/collections.ts';
+import { abbreviateList } from '../../lib/text/listing.ts';
+import { gainOf, isShortOf, movedLoad } from '../cslb/real-use.ts';
+import { normalizeWeights } from '../cslb/weight.ts';
+import { sumOfLoads } from '../load/load.ts';
+import type { Plan, PlannedMigration } from '../model/plan.ts';
+import type { ClusterIndex } from '../rules/cluster-index.ts';
+import { isInterdependent } from './end-of-plan.ts';
+
+/** Ends a relief of CPU once its node is relieved (docs/development/decisions/saturated-demand.md#measuring-between-migrations). */
+
+/** Returns the migrations that follow another one off a node that is short of CPU now, and that no other one counts on. */
+export function optionalMigrations({ migrations, busyNodes = [] }: Plan): readonly PlannedMigration[] {
+  return migrations.filter(
+    (step) =>
+      busyNodes.includes(step.source) &&
+      step !== migrations.find(({ source }) => source === step.source) &&
+      !(step.isForecast || isInterdependent(step, migrations)),
+  );
+}
+
+export function describeEarlyEnd(plan: Plan): string | undefined {
+  const nodes = unique(optionalMigrations(plan).map(({ source }) => source));
+  if (nodes.length === 0) return undefined;
+  return `The relief of ${abbreviateList(nodes)} may end early, because the load is measured after each migration.`;
+}
+
+/** Whether a migration's source is short of nothing, and the migration would gain less than `minimumGain`. */
+export function hasBecomeNeedless(step: PlannedMigration, index: ClusterIndex): boolean {
+  const [source, target] = [index.node(step.source), index.node(step.target)];
+  if (source?.availability !== 'Online' || target?.availability !== 'Online') return false;
+  if (isShortOf('cpu', source) || isShortOf('memory', source)) return false;
+  const guests = [step, ...step.companions].flatMap(({ vmid }) => index.guest(vmid) ?? []);
+  const { weights, minimumGain } = index.settings;
+  const gain = gainOf(sumOfLoads(guests.map(movedLoad)), source, target, normalizeWeights(weights));
+  return guests.length > 0 && gain < minimumGain;
+}

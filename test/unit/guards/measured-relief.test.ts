@@ -1,0 +1,100 @@
+import { expect } from 'chai';
+import { findCondition } from '../../../src/api/condition-updates.ts';
+import { type NodeStats, withStats } from '../../../src/balancing/model/cluster.ts';
+import { byOperator } from '../../support/guards/balancers.ts';
+import { using } from '../../support/guards/small-cluster.ts';
+import { showCluster } from '../../support/proxmox-cluster/other-responses.ts';
+
+const MAY_END_EARLY = 'The relief of pve1 may end early';
+
+const cpuAt = (share: number): Partial<NodeStats> => ({ cpuUsedShare: share, loadAverage: [99, 99, 99] });
+const SATURATED = cpuAt(1);
+const RELIEVED = { ...cpuAt(0.05), ...using(5) };
+
+describe('an approved relief of CPU with several migrations', () => {
+  async function offer(first = SATURATED, spec: object = {}) {
+    const concurrency = { total: 4, perNode: 4 };
+    const balancer = byOperator({
+      mode: 'Approve',
+      interval: '1h',
+      exclusions: { nodes: ['pve2'] },
+      migration: { concurrency },
+      ...spec,
+    });
+    const { world, proxmox, run, status } = balancer;
+    /** The statistics of pve1, and those of the other nodes. */
+    const shown = { source: first, others: {} };
+    showCluster(proxmox, (cluster) => {
+      const guests = cluster.guests.map((guest) =>
+        guest.vmid < 200 ? { ...guest, cpuCount: 8, cpuUsedShare: 0.4 } : guest,
+      );
+      return withStats({ ...cluster, guests }, ({ name }) => (name === 'pve1' ? shown.source : shown.others));
+    });
+    await run(1);
+    const { id = '', migrationCount = 0 } = status().plan ?? {};
+    expect(migrationCount).to.be.above(1);
+    return {
+      ...balancer,
+      shown,
+      migrationCount,
+      approve: () => world.apply('lab', { annotations: { 'pve-cslb.io/approve': id } }),
+      ready: () => findCondition(status().conditions, 'Ready')?.message,
+      dropped: () => world.events.filter(({ reason }) => reason === 'MigrationsDropped'),
+    };
+  }
+
+  it('says beforehand that it may end early', async () => {
+    const { ready, world } = await offer();
+    expect(ready()).to.include(MAY_END_EARLY);
+    expect(JSON.stringify(world.events.find(({ reason }) => reason === 'Planned'))).to.include(MAY_END_EARLY);
+  });
+
+  it('starts the second migration only once the statistics show the first', async () => {
+    const { run, approve, status, ready } = await offer();
+    approve();
+    expect(await run(1)).to.have.length(1);
+    while (status().history === undefined) expect(await run(1)).to.have.length(1);
+    expect(await run(20)).to.have.length(1);
+    expect(ready()).to.include('the load of pve1 is measured first');
+    expect(await run(20)).to.have.length(2);
+  });
+
+  it('skips the later migrations with Normal Events once they would gain too little', async () => {
+    const { run, approve, shown, dropped, migrationCount, world } = await offer();
+    approve();
+    await run(1);
+    shown.source = RELIEVED;
+    expect(await run(600)).to.have.length(1);
+    expect(dropped()).to.have.length(migrationCount - 1);
+    expect(JSON.stringify(dropped()[0])).to.include('pve1 is no longer short of CPU');
+    expect(world.events.filter(({ type }) => type === 'Warning')).to.deep.equal([]);
+  });
+
+  for (const [situation, source, others] of [
+    ['its node stays short of CPU, although no migration gains', { ...cpuAt(0.91), ...using(5) }, using(70)],
+    ['its node has become short of memory', { ...cpuAt(0.05), ...using(91) }, cpuAt(0.7)],
+    ['its node is relieved, and each migration still gains', cpuAt(0.8), {}],
+  ] as const) {
+    it(`runs in full if ${situation}`, async () => {
+      const { run, approve, shown, migrationCount } = await offer();
+      approve();
+      await run(1);
+      Object.assign(shown, { source, others });
+      expect(await run(900)).to.have.length(migrationCount);
+    });
+  }
+
+  for (const [situation, first, spec] of [
+    ['its node is also out of memory', { ...SATURATED, ...using(95) }, {}],
+    ['its node is above a lower relieveAbove.memory', SATURATED, { relieveAbove: { memory: '45%' } }],
+    ['CPU has no weight', SATURATED, { weights: { cpu: 0, memory: 100 } }],
+    ['minimumGain is 0%', SATURATED, { stabilization: { minimumGain: '0%' } }],
+  ] as const) {
+    it(`neither waits nor announces an early end if ${situation}`, async () => {
+      const { run, approve, ready } = await offer(first, spec);
+      expect(ready()).not.to.include('end early');
+      approve();
+      expect(await run(1)).to.have.length.above(1);
+    });
+  }
+});
