@@ -1,8 +1,8 @@
-import { indexBy, sumBy } from '../../lib/collections.ts';
+import { sumBy } from '../../lib/collections.ts';
 import { currentLoad } from '../load/load.ts';
 import { decidesByUse, NOTICEABLE_CPU_SHARE } from '../load/minimum-gain.ts';
 import type { TargetBlock } from '../model/block.ts';
-import { type Guest, type OnlineNode, onlineNodes } from '../model/cluster.ts';
+import type { Guest, OnlineNode } from '../model/cluster.ts';
 import type { BalanceSettings } from '../model/plan.ts';
 import { FULL_CAPACITY } from '../model/thresholds.ts';
 import type { ClusterIndex } from '../rules/cluster-index.ts';
@@ -41,28 +41,10 @@ export function exceededCpuLimit(
   return isExceeded && weights.cpu > 0 ? limit : undefined;
 }
 
-/**
- * Returns a test of whether a later round would saturate its target by the estimated demand. A node that was saturated
- * takes no guest at all.
- */
-function createEstimateCheck(settings: BalanceSettings) {
-  const { saturatedAtStart = [], estimatedCluster: cluster } = settings;
-  const guests = indexBy(cluster?.guests ?? [], ({ vmid }) => vmid);
-  const nodes = indexBy(cluster ? onlineNodes(cluster) : [], ({ name }) => name);
-  return (moved: readonly Guest[], { name }: OnlineNode): boolean => {
-    if (saturatedAtStart.includes(name)) return true;
-    const target = nodes.get(name);
-    if (target === undefined) return false;
-    const cpus = sumBy(moved, (guest) => currentLoad(guests.get(guest.vmid) ?? guest).busyCpus);
-    return exceededCpuLimit(cpus, target, settings) !== undefined;
-  };
-}
-
 type LimitCheck = (moved: readonly Guest[], target: OnlineNode) => TargetBlock | undefined;
 
 /** Returns a function that names the first of some limits which the guests of one migration would exceed. */
 export function createLimitCheck(index: ClusterIndex, saturations: Saturations) {
-  const exceedsEstimate = createEstimateCheck(index.settings);
   let budgets: readonly Budget[] | undefined;
   const customChecks: Readonly<Record<CustomLimit, LimitCheck>> = {
     Headroom: (moved, target) => headroomBlock(moved, target, index),
@@ -70,8 +52,7 @@ export function createLimitCheck(index: ClusterIndex, saturations: Saturations) 
     Cpu(moved, target) {
       if (!decidesByUse(index.settings)) return undefined;
       const cpus = sumBy(moved, (guest) => currentLoad(guest).busyCpus);
-      const isTooBusy = exceededCpuLimit(cpus, target, index.settings) || exceedsEstimate(moved, target);
-      return isTooBusy ? { kind: 'NoGain' } : undefined;
+      return exceededCpuLimit(cpus, target, index.settings) ? { kind: 'NoGain' } : undefined;
     },
   };
   function blockBy(limit: TargetLimit, moved: readonly Guest[], target: OnlineNode): TargetBlock | undefined {

@@ -1,4 +1,3 @@
-import type { Cluster } from './cluster.ts';
 import type { ReliefScope } from './goals.ts';
 import type { Waiver } from './impasse.ts';
 import type { PlanBasis } from './plan-basis.ts';
@@ -25,10 +24,6 @@ export interface AttemptSettings {
   readonly controlPlanesMayLeave?: readonly string[];
   /** The fraction of its memory above which no step may take a target, even if memory has no weight. */
   readonly memoryCeiling?: number;
-  /** The nodes that were saturated before a plan's first round. Nobody knows how many CPUs their relief leaves free. */
-  readonly saturatedAtStart?: readonly string[];
-  /** The cluster after the earlier rounds, by the estimated demand. A target must have CPUs for that demand too. */
-  readonly estimatedCluster?: Cluster;
   readonly waiver?: Waiver;
   /** What the plan was made for. Only the preflight check of a policy's migrations has it. */
   readonly planBasis?: PlanBasis;

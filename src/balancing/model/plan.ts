@@ -190,6 +190,8 @@ export interface PlannedMigration {
   readonly evidence?: string;
   /** A message that explains the choice of guest and target, with all its numbers. */
   readonly reason: string;
+  /** Whether the measured use asks for no migration at this point, and only an estimate of the demand does. */
+  readonly restsOnEstimate?: boolean;
   /** Set for a migration of `Plan.forecast`. */
   readonly isForecast?: true;
 }
@@ -339,8 +341,6 @@ export interface Plan extends LoadFindings {
   readonly leavesWork?: boolean | undefined;
   /** The migrations that show `leavesWork`. Their guests are examined too, because they may be unable to move. */
   readonly nextRound?: readonly PlannedMigration[];
-  /** What the plan would be without an estimate of the demand. It is set only if the later rounds had one. */
-  readonly measuredMigrations?: readonly PlannedMigration[];
   /** The rounds that are expected to follow this plan, and their result. Only a preview of Cslb has it. */
   readonly forecast?: Pick<Plan, 'migrations' | 'predicted' | 'nodes' | 'postponed'>;
   /** How many guests a later round of the forecast wanted to move, but could not read. */

@@ -1,4 +1,4 @@
-import { indexBy, sumBy } from '../../lib/collections.ts';
+import { indexBy } from '../../lib/collections.ts';
 import { LONG_COPY_SECONDS } from '../constraints/copy-time.ts';
 import { estimateCopies } from '../cslb/copy-cost.ts';
 import { isShortOf } from '../cslb/real-use.ts';
@@ -12,7 +12,6 @@ import {
   type PlannedMigration,
   targetsOf,
 } from '../model/plan.ts';
-import { SHORT_SHARE } from '../model/thresholds.ts';
 import { migrationsOffFullNodes, overloadedNodes } from '../model/urgency.ts';
 import { predictDuringRun } from '../prediction/predicted-cluster.ts';
 import { withPrediction } from '../prediction/predicted-loads.ts';
@@ -31,50 +30,34 @@ export function repeatRounds(input: StageInput, next: NextStage): Plan {
   const index = indexCluster(cluster, settings);
   const planByUse: RoundPlanner = (earlier, roundSettings) =>
     asLaterRound(next({ cluster: predictDuringRun(earlier, index), settings: roundSettings }), AFTER_EARLIER);
-  const measured = joinRounds(first, input, planByUse);
-  const estimate = estimateDemand(cluster, settings, overloadedNodes(first));
-  if (estimate === undefined) return measured;
-  const closed = { ...input, settings: { ...settings, saturatedAtStart: estimate.nodes } };
+  const overloaded = overloadedNodes(first);
+  const estimate = estimateDemand(cluster, settings, overloaded);
+  if (estimate === undefined) return joinRounds(first, input, planByUse);
+  // By measured use, a relieved node looks too empty. So only the nodes that need relief now send guests, and any
+  // balancing waits for a plan that has measured the true loads.
+  const sources = [...overloaded, ...first.fullNodes.map(({ name }) => name)];
   const wanting = indexCluster(estimate.cluster, settings);
-  const estimated = joinRounds(first, closed, (earlier, roundSettings) => {
-    const estimatedCluster = predictDuringRun(earlier, wanting);
-    const spared = withSpared(roundSettings, guestsOnReliefTargets(earlier, estimate));
-    const byUse = planByUse(earlier, { ...spared, estimatedCluster });
+  const whole = joinRounds(first, input, (earlier, roundSettings) => {
+    const byUse = planByUse(earlier, withOnlyGuestsOf(sources, cluster, roundSettings));
     // A lack of memory is measured, and kills guests, so its relief comes first.
     if (migrationsOffFullNodes(byUse).length > 0) return byUse;
-    return planByDemand({ ...estimate, cluster: estimatedCluster }, roundSettings, next) ?? byUse;
+    const predicted = { ...estimate, cluster: predictDuringRun(earlier, wanting) };
+    const round = planByDemand(predicted, roundSettings, next) ?? byUse;
+    const restsOnEstimate = byUse.migrations.length === 0;
+    return { ...round, migrations: round.migrations.map((each) => ({ ...each, restsOnEstimate })) };
   });
-  // An overstated demand makes the targets look full, which must not shrink the relief.
-  const reliefCount = ({ migrations }: Plan) =>
-    migrations.filter(({ source }) => estimate.nodes.includes(source)).length;
-  // Only the measured rounds can relieve a target that the first round has overloaded.
-  const excessAfter = ({ migrations }: Plan) => excessMillicores(predictDuringRun(migrations, wanting));
-  const isMeasuredBetter =
-    reliefCount(measured) > reliefCount(estimated) || excessAfter(measured) < excessAfter(estimated);
-  const whole = isMeasuredBetter ? measured : estimated;
-  const prediction = predictScores(whole.migrations, input);
-  return { ...withPrediction(whole, prediction), measuredMigrations: measured.migrations };
+  return withPrediction(whole, predictScores(whole.migrations, input));
 }
 
-/** Returns how much CPU use the nodes would have to lose so that none is short. It is rounded, so that equal plans tie. */
-function excessMillicores(cluster: Cluster): number {
-  const cpus = sumBy(
-    onlineNodes(cluster),
-    ({ stats }) => Math.max(0, stats.cpuUsedShare - SHORT_SHARE) * stats.cpuThreads,
+function withOnlyGuestsOf(
+  nodes: readonly string[],
+  { guests }: Cluster,
+  settings: BalanceSettings,
+): BalanceSettings {
+  return withSpared(
+    settings,
+    guests.filter(({ node }) => !nodes.includes(node)).map(({ vmid }) => vmid),
   );
-  return Math.round(1_000 * cpus);
-}
-
-/**
- * Returns the guests of the nodes that take load from a saturated one. They stay until a later plan has measured that load.
- * By measured use alone, the relieved node looks too empty, and those nodes too busy beside it.
- */
-function guestsOnReliefTargets(
-  migrations: readonly PlannedMigration[],
-  { nodes, cluster }: DemandEstimate,
-): readonly number[] {
-  const targets = migrations.filter(({ source }) => nodes.includes(source)).map(({ target }) => target);
-  return cluster.guests.filter(({ node }) => targets.includes(node)).map(({ vmid }) => vmid);
 }
 
 /** Plans the round that follows some migrations. */
@@ -111,8 +94,7 @@ function planByDemand(
     .filter((node) => nodes.includes(node.name) && isShortOf('cpu', node))
     .map(({ name }) => name);
   if (short.length === 0) return undefined;
-  const others = cluster.guests.filter(({ node }) => !short.includes(node)).map(({ vmid }) => vmid);
-  const round = next({ cluster, settings: withSpared(settings, others) });
+  const round = next({ cluster, settings: withOnlyGuestsOf(short, cluster, settings) });
   const isJustified = round.migrations.length > 0 && !hasLongCopy(round, indexCluster(cluster, settings));
   return isJustified ? asLaterRound(round, BY_ESTIMATE) : undefined;
 }

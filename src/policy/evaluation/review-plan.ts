@@ -107,25 +107,25 @@ function neglectedNode({ stored, basis, live, cpuShortages, isCommitted }: Revie
   const { plan, cluster, settings } = live;
   const short = nodesShortFor(isCommitted ? LASTING_SHORTAGE_MS : BUSY_MS, cpuShortages);
   if (short.length === 0 || !coversBasis(basisOf(live), basis)) return undefined;
+  const isOffer = stored.keptUntil === undefined;
   return onlineNodes(cluster).find((node) => {
     const { name } = node;
-    const isReliefForApproval = stored.keptUntil === undefined && relievesNode(basis, name);
+    const isReliefForApproval = isOffer && relievesNode(basis, name);
     // A partial relief that has its approval is worth more than a better one that may never get one.
     if (!short.includes(name) || (isReliefForApproval && isCommitted)) return false;
     const cpus = freedCpus(name, movesOf(stored), cluster);
     // A relief never shrinks again, so the estimate for a burst must not enlarge a plan that already helps the node.
     const isBurst = (cpuShortages.get(name)?.saturatedMs ?? 0) < BUSY_MS;
     if (isBurst && plan.estimatedNodes?.includes(name) && cpus > 0) return false;
-    const freesMore = (migrations: readonly PlannedMigration[]) => {
-      const isLonger = migrations.length > stored.migrationCount;
-      const cpusToBeat = isReliefForApproval ? cpusToReplaceOffer(cpus, node, isLonger) : cpus;
-      return freedCpus(name, migrations, cluster) > cpusToBeat;
-    };
-    // The estimate of the demand wavers, so it replaces a relief on offer only if the node has become full since.
+    // The estimate of the demand wavers, so it lengthens a relief on offer only if the node has become full since.
     const wasFull = basis.relieves.some((relief) => relief.node === name && relief.isAboveLimit);
     const needsMeasurement = isReliefForApproval && wasFull;
-    if (needsMeasurement && !freesMore(plan.measuredMigrations ?? plan.migrations)) return false;
-    return freesMore(plan.migrations) && staysShortWithout(cpus, node, settings);
+    const migrations = plan.migrations.filter(
+      ({ restsOnEstimate }) => !(needsMeasurement && restsOnEstimate),
+    );
+    const isLonger = migrations.length > stored.migrationCount;
+    const cpusToBeat = isOffer ? cpusToReplaceOffer(cpus, node, isLonger) : cpus;
+    return freedCpus(name, migrations, cluster) > cpusToBeat && staysShortWithout(cpus, node, settings);
   })?.name;
 }
 

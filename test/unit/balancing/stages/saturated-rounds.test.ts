@@ -102,7 +102,7 @@ describe('a waiting plan of Cslb for a saturated node', () => {
     expect([...new Set(migrations.map(({ source }) => source))]).to.have.members(['pve1', 'pve4']);
   });
 
-  it('relieves a target that the first guest overloads by the estimate', () => {
+  it('leaves a target that the first guest overloads to the next plan', () => {
     const wide = vm(100, 1, 0, { cpuCount: 32, cpuUsedShare: 0.5 });
     const others = [
       ballast(101, 1, 8),
@@ -112,7 +112,7 @@ describe('a waiting plan of Cslb for a saturated node', () => {
       ballast(300, 8, 12),
     ];
     const { moves } = waiting(withLoadAverage(64, [wide, ...others]), { tolerance: '5%' });
-    expect(moves).to.deep.equal(['100 pve2', '200 pve3']);
+    expect(moves).to.deep.equal(['100 pve2']);
   });
 
   it('relieves a node that is out of memory before it follows the estimate', () => {
@@ -162,6 +162,14 @@ describe("the review of a waiting relief, if its node's load average rises", () 
     });
   }
 
+  it('keeps a plan for balance on offer if a relief would free only a little more of the same node', () => {
+    const clusterAt = (cpus: number, busiest: number) =>
+      withLoadAverage(64, [...busy(1, busiest), ...busy(1, 5, 101), ...busy(8, cpus, 110), ...IDLE_NODES]);
+    const circumstances = { ...shortFor('pve1', 5), spec: { maxMigrations: 1 } };
+    expect(verdict(clusterAt(2, 4), clusterAt(2.5, 6), circumstances)).to.equal('waits on');
+    expect(verdict(clusterAt(2, 4), clusterAt(1.5, 14), circumstances)).to.equal(REPLACED);
+  });
+
   it('replaces a relief that an automatic policy keeps, which costs no approval', () => {
     expect(verdict(withLoadAverage(33), withLoadAverage(64), { ...KEPT, ...lasting })).to.equal(REPLACED);
   });
@@ -186,20 +194,5 @@ describe("the review of a waiting relief, if its node's load average rises", () 
       withLoadAverage(64, [...busy(8, 4), ...others]),
     ];
     expect(verdict(quiet, saturated, shortFor('pve1', 5, 0))).to.equal(REPLACED);
-  });
-});
-
-describe('a later round beside a saturated node', () => {
-  const withLoadOfPve2 = (cpus: number) =>
-    steadyNodes([...busy(6, 4), ballast(200, 8, cpus), ballast(300, 8, 2)]);
-  const movesWith = (limits: object) => planWith(withLoadOfPve2(0), {}, limits).moves;
-
-  it('avoids a node that was saturated at the start, however idle it seems', () => {
-    expect(movesWith({ saturatedAtStart: ['pve2'] })).to.deep.equal(['100 pve3']);
-  });
-
-  it('avoids a target only if its estimated demand leaves no CPUs for the guest', () => {
-    expect(movesWith({ estimatedCluster: withLoadOfPve2(28) })).to.deep.equal(['100 pve2']);
-    expect(movesWith({ estimatedCluster: withLoadOfPve2(29) })).to.deep.equal(['100 pve3']);
   });
 });
