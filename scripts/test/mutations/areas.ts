@@ -35,7 +35,7 @@ export const AREAS: Readonly<Record<string, MutationScope>> = {
     ],
     tests: [
       'test/unit/guards/{bulk-shutdown,emptied-node,later-evaluations,maintenance-limits,pauses,planning-limits}.test.ts',
-      'test/unit/guards/{busy-target,kept-relief,preflight,reported-state,running-plan,stored-status,waiting-relief}.test.ts',
+      'test/unit/guards/{busy-target,kept-relief,measured-relief,preflight,reported-state,running-plan,stored-status,waiting-relief}.test.ts',
       'test/unit/operator/controllers/balance-policy/**/*.test.ts',
       'test/unit/migrations/{outcome,record,run}/*.test.ts',
       'test/unit/policy/evaluation/*.test.ts',
@@ -53,11 +53,13 @@ export const AREAS: Readonly<Record<string, MutationScope>> = {
       'src/balancing/cslb/real-use.ts',
       'src/balancing/cslb/weighing.ts',
       'src/balancing/cslb/weight.ts',
+      'src/balancing/load/average-cpu.ts',
     ],
     tests: [
       'test/unit/balancing/cslb/*.test.ts',
       'test/unit/balancing/constraints/{kept-room,overcommitment,target-limits,unknown-copies}.test.ts',
-      'test/unit/balancing/load/minimum-gain.test.ts',
+      'test/unit/balancing/load/{average-cpu,minimum-gain}.test.ts',
+      'test/unit/guards/measured-relief.test.ts',
       'test/unit/balancing/stages/{repeat-rounds,spare-containers}.test.ts',
     ],
   },
