@@ -176,6 +176,15 @@ function createGuestControl({ cluster, nodeOf, guestOf }: ClusterAccess) {
         merged.flatMap(([key, value]) => (value === undefined ? [] : [[key, value]])),
       );
     },
+    /** Changes the state of a storage on all nodes. */
+    configureStorage(
+      name: string,
+      changes: Partial<Record<'disabled' | 'deleted' | 'unreachable', boolean>>,
+    ): void {
+      const storage = cluster.scenario.storages.find((each) => each.name === name);
+      if (storage === undefined) throw new Error(`There is no storage '${name}'.`);
+      Object.assign(storage, changes);
+    },
     /** Moves all of the guest's disks to another storage immediately, and deletes the old volumes. */
     moveDisks(vmid: number, storage: string): void {
       const guest = guestOf(vmid);

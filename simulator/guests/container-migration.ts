@@ -15,14 +15,8 @@ import {
 import { formatSize } from './migration-log.ts';
 import { runStartTask, startGuest } from './start.ts';
 import { shutDown } from './stop.ts';
-import {
-  bytesToCopy,
-  isShared,
-  localDisks,
-  missingVolume,
-  unavailableStorages,
-  volumeError,
-} from './volumes.ts';
+import { checkStorages } from './vm-checks.ts';
+import { bytesToCopy, isShared, localDisks, missingVolume, volumeError } from './volumes.ts';
 
 const MOVE_MS = 1_000;
 const POLL_MS = 100;
@@ -43,6 +37,7 @@ export function* migrateContainer(work: MigrationContext): Process {
   const lost = missingVolume(cluster, guest);
   if (lost !== undefined) throw log.aborted(lost);
   checkContainer(work);
+  checkStorages(work);
   if (running) {
     log.line(`shutdown CT ${guest.vmid}`);
     yield* shutDown(cluster, task, guest, options.shutdownTimeoutMs);
@@ -78,7 +73,7 @@ export function* migrateContainer(work: MigrationContext): Process {
   log.finished();
 }
 
-function checkContainer({ cluster, guest, target, options, log }: MigrationContext): void {
+function checkContainer({ guest, options, log }: MigrationContext): void {
   if (guest.status !== 'stopped' && !options.restart) {
     throw log.aborted('lxc live migration is currently not implemented');
   }
@@ -87,11 +82,6 @@ function checkContainer({ cluster, guest, target, options, log }: MigrationConte
     if (!/^mp\d+$/.test(key) || !text.startsWith('/') || /(^|,)shared=1(,|$)/.test(text)) continue;
     const kind = text.startsWith('/dev/') ? 'device' : 'bind';
     throw log.aborted(`cannot migrate local ${kind} mount point '${key}'`);
-  }
-  if (options.targetStorage !== undefined) return;
-  const [storage] = unavailableStorages(cluster, guest, target.name);
-  if (storage !== undefined) {
-    throw log.aborted(`storage '${storage}' is not available on node '${target.name}'`);
   }
 }
 

@@ -1,6 +1,6 @@
 import { localDevices, missingDevices } from './devices.ts';
 import type { MigrationContext } from './migration.ts';
-import { localDisks, missingVolume, unavailableStorages, volumeError } from './volumes.ts';
+import { localDisks, missingVolume, storageError, volumeError } from './volumes.ts';
 
 // Storages that can send a volume together with its snapshots.
 const SENDS_SNAPSHOTS = ['zfspool', 'dir', 'nfs', 'btrfs'];
@@ -29,13 +29,15 @@ export function checkVm(work: MigrationContext): void {
   if (missing.length > 0) {
     throw log.aborted(`can't migrate to '${target.name}': missing mapped devices ${missing.join(', ')}`);
   }
-  if (options.targetStorage === undefined) {
-    const [storage] = unavailableStorages(cluster, guest, target.name);
-    if (storage !== undefined) {
-      throw log.aborted(`storage '${storage}' is not available on node '${target.name}'`);
-    }
-  }
+  checkStorages(work);
   checkDisks(work);
+}
+
+/** Unlike the preconditions and the request, the task of a VM or a container also checks unused disks. */
+export function checkStorages({ cluster, guest, target, options, log }: MigrationContext): void {
+  const nodes = options.targetStorage === undefined ? [guest.node, target.name] : [guest.node];
+  const error = storageError(cluster, guest.disks, nodes);
+  if (error !== undefined) throw log.aborted(error);
 }
 
 function checkDisks({ cluster, guest, target, options, log }: MigrationContext): void {

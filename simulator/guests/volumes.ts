@@ -41,7 +41,7 @@ export function bytesToCopy(cluster: Cluster, guest: Guest, target: string): num
 }
 
 /**
- * Returns the storages that the guest's disks and CD images need but that are missing or disabled on the
+ * Returns the storages that the guest's attached disks and CD images need but that are missing or disabled on the
  * node.
  */
 export function unavailableStorages(cluster: Cluster, guest: Guest, node: string): string[] {
@@ -53,6 +53,22 @@ export function unavailableStorages(cluster: Cluster, guest: Guest, node: string
   );
   const needed = guest.disks.filter((disk) => disk.kind !== 'unused').map((disk) => disk.storage);
   return [...new Set(needed)].filter((storage) => !available.has(storage));
+}
+
+/** Returns PVE's error if the storage of one of the disks is not enabled on each of the nodes. It need not be reachable. */
+export function storageError(
+  cluster: Cluster,
+  disks: readonly DiskSpecification[],
+  nodes: readonly string[],
+): string | undefined {
+  for (const { storage: name } of disks) {
+    const storage = cluster.scenario.storages.find((each) => each.name === name);
+    if (storage === undefined || storage.deleted) return `storage '${name}' does not exist`;
+    if (storage.disabled) return `storage '${name}' is disabled`;
+    const lacking = nodes.find((node) => !cluster.storagesOn(node).includes(storage));
+    if (lacking !== undefined) return `storage '${name}' is not available on node '${lacking}'`;
+  }
+  return undefined;
 }
 
 /**

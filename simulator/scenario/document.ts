@@ -113,6 +113,10 @@ const STORAGE = derived(
       /** The nodes that have the storage. Defaults to all. */
       nodes: list(NAME, 1),
       disabled: or(FLAG, false),
+      /** The storage is gone from the cluster's configuration, although disks may still name it. */
+      deleted: or(FLAG, false),
+      /** No node reports the storage as available. Its guests keep running. */
+      unreachable: or(FLAG, false),
       /** The host of an NFS or CIFS storage, the portal of an iSCSI storage, and the volume below an LVM. */
       server: TEXT,
       portal: TEXT,

@@ -142,7 +142,7 @@ export function createCluster(scenario: Scenario, ha: Ha, start: number): Cluste
     elapsedMs: () => timeline.now() - start,
     node,
     guestsOn: (name) => guestsByNode.get(name) ?? [],
-    storagesOn: (name) => scenario.storages.filter(isOnNode(name)),
+    storagesOn: (name) => scenario.storages.filter(isOnNode(name)).filter(({ deleted }) => !deleted),
     networksOn: (name) =>
       scenario.networks
         .filter(isOnNode(name))

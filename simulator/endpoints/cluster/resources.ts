@@ -77,16 +77,17 @@ function storages(call: Call) {
 }
 
 export function storageEntry(cluster: Cluster, node: Node, storage: StorageSpecification) {
+  const isAvailable = node.online && !storage.unreachable;
   return {
     id: `storage/${node.name}/${storage.name}`,
     storage: storage.name,
     node: node.name,
     type: 'storage',
     plugintype: storage.type,
-    status: node.online ? 'available' : 'unknown',
+    status: isAvailable ? 'available' : 'unknown',
     shared: storage.shared ? 1 : 0,
     content: storage.content,
-    ...(node.online
+    ...(isAvailable
       ? {
           disk: Math.min(storage.sizeBytes, usedBytesOn(cluster, storage, node.name)),
           maxdisk: storage.sizeBytes,

@@ -1,5 +1,5 @@
 import { unsupportedIdentity } from '../../guests/identity.ts';
-import { unavailableStorages } from '../../guests/volumes.ts';
+import { storageError } from '../../guests/volumes.ts';
 import { startMigration } from '../../ha/start-migration.ts';
 import { type Guest, kindOf } from '../../world/guest.ts';
 import type { Node } from '../../world/node.ts';
@@ -121,14 +121,9 @@ function checkVm(call: Call, guest: Guest, target: Node, storage: string | undef
     }
   }
   if (storage !== undefined) return;
-  const [missing] = unavailableStorages(cluster, guest, target.name);
-  if (missing === undefined) return;
-  const disabled = cluster.scenario.storages.find((each) => each.name === missing)?.disabled;
-  throw serverError(
-    disabled
-      ? `storage '${missing}' is disabled`
-      : `storage '${missing}' is not available on node '${target.name}'`,
-  );
+  const attached = guest.disks.filter(({ kind }) => kind !== 'unused');
+  const error = storageError(cluster, attached, [guest.node, target.name]);
+  if (error !== undefined) throw serverError(error);
 }
 
 function checkContainer(call: Call, guest: Guest): void {

@@ -5,6 +5,7 @@ import { checkMove, dependents } from '../../ha/placement.ts';
 import { isHaManaged } from '../../ha/service.ts';
 import type { DiskSpecification } from '../../scenario/disks.ts';
 import { type Guest, serviceId } from '../../world/guest.ts';
+import { serverError } from '../common/api-error.ts';
 import { NODE } from '../common/parameters.ts';
 import { type Call, get, type Route } from '../common/route.ts';
 import { guestOf } from './guests.ts';
@@ -20,6 +21,10 @@ function vmPreconditions(call: Call) {
   checkQuorum(call);
   const guest = guestOf(call, 'qemu');
   checkLock(guest);
+  const deleted = cluster.scenario.storages.find(
+    ({ name, deleted }) => deleted && guest.disks.some(({ storage }) => storage === name),
+  );
+  if (deleted) throw serverError(`storage '${deleted.name}' does not exist`);
   const running = guest.status !== 'stopped';
   const devices = localDevices(cluster, guest, running);
   const reasons = otherNodes(call).map((node) => {

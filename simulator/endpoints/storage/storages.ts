@@ -13,7 +13,8 @@ function isVisible(call: Call, storage: StorageSpecification): boolean {
 function configuration(call: Call) {
   const type = call.parameters.text('type');
   const storages = call.cluster.scenario.storages.filter(
-    (storage) => isVisible(call, storage) && (type === undefined || storage.type === type),
+    (storage) =>
+      !storage.deleted && isVisible(call, storage) && (type === undefined || storage.type === type),
   );
   return call.shuffle(
     storages.map((storage) => ({
@@ -57,7 +58,7 @@ function nodeStorages(call: Call) {
         type: storage.type,
         content: storage.content,
         enabled: storage.disabled ? 0 : 1,
-        active: storage.disabled ? 0 : 1,
+        active: storage.disabled || storage.unreachable ? 0 : 1,
         shared: storage.shared ? 1 : 0,
         total,
         used,
