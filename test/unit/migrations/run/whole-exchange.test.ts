@@ -2,6 +2,8 @@ import { expect } from 'chai';
 import type { PlannedMigration } from '../../../../src/balancing/model/plan.ts';
 import type { PlanBasis } from '../../../../src/balancing/model/plan-basis.ts';
 import { runPreflight } from '../../../../src/migrations/run/preflight.ts';
+import { NO_RELATIONS } from '../../../../src/migrations/run/run-order.ts';
+import { isDepartureAhead, lostMigrations } from '../../../../src/migrations/run/whole-exchange.ts';
 import { optimize } from '../../../support/balancing/placement-settings.ts';
 import { createOwner, planned } from '../../../support/migrations/migration-owner.ts';
 
@@ -24,6 +26,24 @@ async function verdictOf(migrations: readonly PlannedMigration[], planBasis: Pla
   const result = await runPreflight(context, run, MOVE, [], cluster);
   return result.kind === 'Clear' ? result.kind : result.reason;
 }
+
+describe('the lost migrations of a run', () => {
+  it('include a departure that has ended without success, but none that is still in flight', () => {
+    const run = createOwner().plan([MOVE, RETURN], { settings: optimize({ planBasis: BALANCE }) });
+    const started = { ...run, remaining: [RETURN] };
+    expect(lostMigrations(started, [{ vmid: 101 }])).to.deep.equal([]);
+    expect(lostMigrations(started, [])).to.deep.equal([MOVE]);
+  });
+});
+
+describe('the departure that makes room for a guest', () => {
+  it('may still succeed while it is in flight, but not once it has ended', () => {
+    const run = createOwner().plan([MOVE, RETURN], { settings: optimize({ planBasis: BALANCE }) });
+    const state = { before: [], inFlight: [], ended: [], relations: NO_RELATIONS };
+    expect(isDepartureAhead(RETURN, run, { ...state, inFlight: [MOVE] })).to.equal(true);
+    expect(isDepartureAhead(RETURN, run, state)).to.equal(false);
+  });
+});
 
 describe('the preflight check of a guest that fits its target', () => {
   const STAYED = 'guest 999 has not made room on pve2';
