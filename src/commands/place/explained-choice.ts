@@ -1,7 +1,7 @@
 import { describeLoss } from '../../balancing/capacity/failover-summary.ts';
 import { evaluateNodeLoss, findLostCapacity } from '../../balancing/capacity/node-loss.ts';
 import { hiddenNetworkDetails } from '../../balancing/constraints/node-ties.ts';
-import { isLocal } from '../../balancing/constraints/volumes.ts';
+import { isInUse, isLocal } from '../../balancing/constraints/volumes.ts';
 import { RESOURCE_NAMES } from '../../balancing/load/load-messages.ts';
 import type { Cluster, Guest } from '../../balancing/model/cluster.ts';
 import type { BalanceSettings } from '../../balancing/model/plan.ts';
@@ -180,7 +180,8 @@ function modelGuestNotes(
   const isExamined = examination?.kind === 'Examined';
   const { volumes, devices } = isExamined ? examination : { volumes: [], devices: [] };
   // Proxmox clones a template to another node only from shared storage.
-  const isBound = template && volumes.some((volume) => volume.kind === 'Disk' && isLocal(volume, index));
+  const isBound =
+    template && volumes.filter(isInUse).some((volume) => volume.kind === 'Disk' && isLocal(volume, index));
   return [
     isBound &&
       !isClone &&
