@@ -48,6 +48,8 @@ export const BLOCK_REASONS = {
   TiedToNode:
     'It could lose its backups, a snippet, its network or another host resource, or would go to an older release or another CPU vendor.',
   LocalImage: 'It uses a CD image, a directory or a device of its node, which Proxmox does not copy.',
+  StorageDisabled:
+    'The storage of a disk, even an unused one, is disabled, deleted or not enabled on its node.',
   FixedDisk: 'A local disk is a linked clone or belongs to another VMID, as CSI volumes do.',
   LocalSnapshot: 'It has a snapshot of a disk on local storage.',
   StorageUnavailable: 'No target has the storages of its disks.',

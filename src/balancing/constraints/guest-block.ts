@@ -168,8 +168,9 @@ export function examinationBlock(
 ): GuestBlock | undefined {
   if (examination.kind === 'Refused') return { kind: 'RefusedByProxmox', detail: examination.detail };
   if (examination.kind === 'Unread') return { kind: 'NotExamined', detail: examination.detail };
-  const { devices, volumes } = examination;
+  const { devices, volumes, storageFaults } = examination;
   if (devices.length > 0) return { kind: 'Passthrough', devices };
+  if (storageFaults) return { kind: 'StorageDisabled', faults: storageFaults, type: guest.type };
   const local = volumes.filter((volume) => isLocal(volume, index));
   const image = local.find(({ kind }) => kind === 'Image' || kind === 'NodePath');
   if (image) return { kind: 'LocalImage', volume: image };

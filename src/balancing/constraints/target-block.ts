@@ -27,7 +27,7 @@ import { vouchesForNode } from '../rules/rule-types.ts';
 import { architectureMismatch, cpuIncompatibility, type NodeCpu } from './cpu-compatibility.ts';
 import { tieBlock } from './node-ties.ts';
 import { placementTargetBlock } from './placement-block.ts';
-import { availableDiskBytes, fullStorage, isLocal, knownCopiedBytes } from './volumes.ts';
+import { availableDiskBytes, fullStorage, isInUse, isLocal, knownCopiedBytes } from './volumes.ts';
 
 /** The minimum uptime of a target node. Before that, booting still distorts the node's stats. */
 export const TARGET_UPTIME_SECONDS = 300;
@@ -182,9 +182,11 @@ function examinedBlock(
     const storage = index.storage(volume.storage);
     if (storage?.nodes.includes(name)) continue;
     // Accept a storage that the Proxmox user cannot see if PVE has listed the VM's allowed nodes. That list
-    // already takes all storages into account.
+    // covers the storages of attached disks, and nothing speaks against those of the others.
     if (storage === undefined && guest.type === 'qemu' && allowedNodes !== undefined) continue;
     const isInactive = storage?.inactiveNodes?.includes(name) === true;
+    // Proxmox has to reach a shared storage only for the volumes that the guest uses.
+    if (isInactive && !isInUse(volume)) continue;
     return {
       kind: 'StorageUnavailable',
       volume,

@@ -222,6 +222,7 @@ const NONE: readonly Obstacle[] = [];
  * can share one `Obstacle`.
  */
 function describeGlobalBlock({ kind }: GuestBlock): string {
+  if (kind === 'StorageDisabled') return 'a storage of its disks is disabled or deleted';
   return kind === 'Passthrough'
     ? 'it uses devices of its own node'
     : 'it has volumes that only its own node has';

@@ -37,6 +37,8 @@ export interface ExaminedGuest {
   /** The guest's networks that are neither a bridge nor a VNet whose zone the Proxmox user can see. */
   readonly hiddenNetworks?: readonly string[];
   readonly volumes: readonly GuestVolume[];
+  /** Absent if there are none. */
+  readonly storageFaults?: readonly StorageFault[];
   /** The VM's CPU type. Undefined for a container. */
   readonly cpu: GuestCpu | undefined;
   /** The VM's hardware requirements. Undefined for a container. */
@@ -55,6 +57,14 @@ export interface ExaminedGuest {
    * The key of a container's first bind mount with `shared=1`. Such a mount migrates, but cannot be cloned.
    */
   readonly sharedMount?: string;
+}
+
+/** A storage that has volumes of a guest, and that the guest's node is known not to have enabled. */
+export interface StorageFault {
+  readonly storage: string;
+  readonly state: 'Disabled' | 'Deleted' | 'DisabledOrDeleted' | 'NotOnNode';
+  /** The configuration keys of the volumes. Empty if only a snapshot or a pending change names the storage. */
+  readonly keys: readonly string[];
 }
 
 /** A replication job that is not known to work. */

@@ -3,12 +3,13 @@ import { formatPercent } from '../../lib/percent.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
 import type { Guest, UnavailableNode } from './cluster.ts';
 import { describeDueBackup } from './guest-activity.ts';
-import type { GuestVolume, NeededRelease } from './guest-examination.ts';
+import type { GuestVolume, NeededRelease, StorageFault } from './guest-examination.ts';
 import { describeHidingPlaces, type HiddenMemory } from './hidden-memory.ts';
 import { describeLeftoverDisks } from './leftover-disks.ts';
 import { describeLack, type NetworkLack } from './network-defect.ts';
 import { reason, reasonTable } from './reason-row.ts';
 import { describeKeptRoom, type RoomHolders } from './room-facts.ts';
+import { describeStorageFault } from './storage-fault.ts';
 
 /**
  * One row for each reason why a guest cannot migrate, with its nature, its group and its message. Guests in the same
@@ -142,6 +143,12 @@ export const GUEST_REASONS = reasonTable({
       `it uses devices of its node: ${abbreviateList(devices)}`,
   ),
   TiedToNode: TIED_TO_NODE,
+  StorageDisabled: reason(
+    'Lasting',
+    'Volumes',
+    ({ faults, type }: { faults: readonly StorageFault[]; type: Guest['type'] }) =>
+      faults.map((fault) => describeStorageFault(fault, type)).join('; '),
+  ),
   LocalImage: reason(
     'Lasting',
     'Volumes',

@@ -8,8 +8,10 @@ import {
   permissionsToMove,
 } from '../../balancing/constraints/mobility.ts';
 import { isAboutCapacity } from '../../balancing/model/block.ts';
-import { type Guest, requiredMemoryBytes } from '../../balancing/model/cluster.ts';
+import { examined, type Guest, requiredMemoryBytes } from '../../balancing/model/cluster.ts';
+import type { MovePermission } from '../../balancing/model/permissions.ts';
 import type { SkippedGuest } from '../../balancing/model/plan.ts';
+import { describeStorageFault, preventsStart } from '../../balancing/model/storage-fault.ts';
 import { formatBytes } from '../../lib/bytes.ts';
 import { lostTarget } from './failed-targets.ts';
 import { type ConsentScope, consentToMakeRoom, horizonOf, mayShutDown } from './shutdown-consent.ts';
@@ -27,6 +29,8 @@ export interface Stay {
   readonly phrase: string;
   /** What lets the guest go, all of it together. */
   readonly remedies: readonly Remedy[];
+  /** The permissions with which the guest would migrate. They are its way out if something forbids its shutdown. */
+  readonly permissions?: readonly MovePermission[];
 }
 
 export interface FateScope extends ConsentScope {
@@ -48,6 +52,8 @@ export function fateOf(
     const phrase = `${lost} cannot take it since its reboot, and neither can another node: repair ${lost}`;
     return { kind: 'Stays', stay: { reason: 'NodeDegraded', phrase, remedies: ['ActOnGuests'] } };
   }
+  const outage = mobility.nature === 'Passing' ? undefined : whyNotStartable(guest);
+  if (outage) return { kind: 'Stays', stay: stayFor(['ActOnGuests'], outage) };
   const bound = (stay: Stay): Fate => ({
     kind:
       guest.status === 'running' && mayShutDown(guest, scope.spec, scope.haOnReboot) ? 'ShutDown' : 'Stays',
@@ -79,6 +85,12 @@ export function fateOf(
       return { kind: 'LeftToHa' };
     }
   }
+}
+
+/** A guest that runs on a disabled or deleted storage cannot move, and would stay down after a shutdown. */
+function whyNotStartable(guest: Guest): string | undefined {
+  const fault = examined(guest)?.storageFaults?.find(preventsStart);
+  return fault && `it can neither move nor start, because ${describeStorageFault(fault, guest.type)}`;
 }
 
 function stayFor(remedies: readonly Remedy[], phrase: string): Stay {
@@ -117,9 +129,10 @@ function lastingStay(guest: Guest, { reason }: Mobility, scope: FateScope): Stay
     );
   const shutdown = needed.includes('CopyLocalDisks') ? cheapShutdown(guest, scope) : undefined;
   const diskReason = () => mobilityWith(['RestartContainers'], guest, index, horizonOf(scope.spec)).reason;
-  if (shutdown) return stayFor(shutdown, diskReason());
+  if (shutdown) return { ...stayFor(shutdown, diskReason()), permissions: needed };
   // A guest is listed under each of its remedies, so its phrase has to explain both.
-  return stayFor(needed, needed.length > 1 ? `${reason}, and ${diskReason()}` : reason);
+  const phrase = needed.length > 1 ? `${reason}, and ${diskReason()}` : reason;
+  return { ...stayFor(needed, phrase), permissions: needed };
 }
 
 function shutdownRemedies({ ha }: Guest, { spec, haOnReboot }: FateScope): readonly Remedy[] {

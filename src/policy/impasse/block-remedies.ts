@@ -13,7 +13,7 @@ export const BLOCK_REMEDIES: Readonly<Record<BlockKind, string>> = {
   BusyWithTask: 'Wait until the task has ended.',
   CoolingDown: 'Wait, or shorten `stabilization.guestCooldown`.',
   Settling: 'Wait 25 seconds.',
-  KubernetesNode: 'Uncordon or repair the Node.',
+  KubernetesNode: 'Run `kubectl uncordon` for the Node, or repair it.',
   NodeUnavailable: 'Check the node.',
   RefusedByProxmox:
     "If Proxmox names a version, upgrade the target's packages. Otherwise, its migration dialog shows why.",
@@ -40,6 +40,7 @@ export const BLOCK_REMEDIES: Readonly<Record<BlockKind, string>> = {
     'Remove the device if the guest can do without it, or give a VM a resource mapping that supports live migration.',
   TiedToNode: 'Remove or ignore the tie.',
   LocalImage: 'Remove that volume if the guest can do without it, or use shared storage.',
+  StorageDisabled: 'Enable the storage, or remove the disk.',
   FixedDisk: 'Move the disk to shared storage.',
   LocalSnapshot: 'Delete the snapshot, or use shared storage.',
   StorageUnavailable: 'Enable the storage on more nodes, or use shared storage.',

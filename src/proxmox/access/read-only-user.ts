@@ -1,17 +1,11 @@
 import type { Cluster } from '../../balancing/model/cluster.ts';
 import { isOperatorError } from '../../lib/errors.ts';
 import { examineGuest } from '../guests/examine-guest.ts';
+import { preconditionFromConfig } from '../guests/examine-vm.ts';
 import { createTargetChecks } from '../guests/target-checks.ts';
-import { keysOf } from '../guests/ties/guest-options.ts';
-import { DRIVES, volumesIn } from '../guests/volume-value.ts';
 import { storagesOf } from '../inventory/cluster-reads.ts';
 import { clusterResources } from '../responses/cluster-resources.ts';
-import {
-  type GuestConfig,
-  type GuestOnNode,
-  type VmPrecondition,
-  vmConfig,
-} from '../responses/guest-responses.ts';
+import { type GuestOnNode, vmConfig } from '../responses/guest-responses.ts';
 import type { ProxmoxReader, ProxmoxResponse } from '../responses/reader.ts';
 import { validateResponse } from '../responses/schema.ts';
 
@@ -79,15 +73,5 @@ export function createExaminer(given: ProxmoxReader, cluster: Cluster, signal: A
     /** Uses only the configuration, because Proxmox reports no preconditions of a locked guest. */
     examineLocked: (guest: GuestOnNode) => examineGuest(configReader, guest, signal, targetChecks),
     unseen: notes,
-  };
-}
-
-/** Builds a VM's precondition response from its configuration (docs/development/proxmox-api.md §6.1). */
-function preconditionFromConfig(config: GuestConfig, localStorages: ReadonlySet<string>): VmPrecondition {
-  return {
-    local_disks: volumesIn(config, DRIVES)
-      .filter(([, { storage }]) => storage !== undefined && localStorages.has(storage))
-      .map(([, { volume, options }]) => ({ volid: volume, cdrom: options.includes('media=cdrom') })),
-    local_resources: keysOf('qemu', config, 'Device'),
   };
 }

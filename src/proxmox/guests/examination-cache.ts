@@ -192,9 +192,10 @@ export function createExaminationCache(
   };
 }
 
-/** Whether the examination rests on a failed read, or names a replication job that may work at its next run. */
-function maySoonChange({ ties, replicaDoubts }: ExaminedGuest): boolean {
+/** Whether the examination rests on a failed read, or names a storage or a replication job that may soon work again. */
+function maySoonChange({ ties, replicaDoubts, storageFaults }: ExaminedGuest): boolean {
   return (
+    storageFaults !== undefined ||
     ties?.some(({ harm }) => harm === 'Unread') ||
     replicaDoubts?.some(({ kind }) => kind !== 'Unread') === true
   );

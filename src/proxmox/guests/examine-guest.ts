@@ -39,17 +39,18 @@ export async function examineGuest(
 ): Promise<GuestExamination> {
   const bound = bind(reader, signal);
   try {
-    const { config, machine, proxmoxTime, ...found } = await (guest.type === 'qemu'
+    const { config, machine, deletedStorage, proxmoxTime, ...found } = await (guest.type === 'qemu'
       ? examineVm(bound, guest)
       : examineContainer(bound, guest));
     onConfig?.(configDigest(config));
+    const facts = { config, machine, volumes: found.volumes, deletedStorage, proxmoxTime };
     return {
       kind: 'Examined',
       ...found,
       // Sort the nodes, which Proxmox lists in random order, so that two results can be compared.
       allowedNodes: found.allowedNodes?.toSorted(),
       refusals: found.refusals.toSorted((left, right) => compareNames(left.node, right.node)),
-      ...(await targetChecks.check(guest, { config, machine, proxmoxTime }, signal)),
+      ...(await targetChecks.check(guest, facts, signal)),
     };
   } catch (error) {
     if (error instanceof ProxmoxError && error.code === 'ServerError' && /is locked \(/.test(error.text)) {
@@ -96,6 +97,7 @@ async function examineContainer(reader: BoundReader, guest: GuestToExamine) {
   return {
     config,
     machine: undefined,
+    deletedStorage: undefined,
     proxmoxTime,
     allowedNodes: rules['allowed-nodes'],
     refusals: parseNodeRejections(rules['not-allowed-nodes']),

@@ -6,6 +6,7 @@ import type {
 import { indexBy, unique } from '../../lib/collections.ts';
 import { listOf } from '../../lib/fields.ts';
 import { ifNodeResponds } from '../../lib/local-error.ts';
+import { ProxmoxError } from '../client/proxmox-error.ts';
 import {
   type GuestConfig,
   guestPath,
@@ -21,6 +22,8 @@ import { BALLOON_FIELDS, inflatedBalloon } from './balloon.ts';
 import type { GuestToExamine } from './guest.ts';
 import { parseNodeRejections } from './node-refusals.ts';
 import { machineVersion } from './start-requirements.ts';
+import { DELETED_STORAGE } from './storage-faults.ts';
+import { keysOf } from './ties/guest-options.ts';
 import { DRIVES, parseVolumeValue, volumeOf, volumesIn } from './volume-value.ts';
 
 /** GET .../status/current. Only a running VM reports its machine type, such as `pc-q35-10.1+pve0`. */
@@ -37,17 +40,19 @@ export const DEVICE_MAPPING = /(?:^|,)mapping=([^,]+)/;
 export const DIRECTORY_MAPPING = /(?:^|,)(?:dirid=)?([^,=]+)(?:,|$)/;
 
 export async function examineVm(reader: BoundReader, guest: GuestToExamine) {
-  const [{ data: config }, { data: precondition, proxmoxTime }, { data: status }] = await Promise.all([
+  const [{ data: config, proxmoxTime }, { reported, deletedStorage }, { data: status }] = await Promise.all([
     // Read the running configuration, without pending changes.
     reader.read(vmConfig, guestPath(guest, 'config'), { current: 1 }),
-    reader.read(vmPrecondition, guestPath(guest, 'migrate')),
+    readPrecondition(reader, guest),
     reader.read(vmStatus, guestPath(guest, 'status', 'current')),
   ]);
+  const precondition = reported ?? preconditionFromConfig(config);
   // A running VM keeps the machine type that it was started with.
   const machine = status['running-machine'] ?? String(config.machine ?? '');
   return {
     config,
     machine: machineVersion(machine),
+    deletedStorage,
     proxmoxTime,
     allowedNodes: precondition.allowed_nodes,
     refusals: [
@@ -61,6 +66,33 @@ export async function examineVm(reader: BoundReader, guest: GuestToExamine) {
     cpu: await cpuOf(reader, config),
     needs: hardwareNeeds(config),
     ...inflatedBalloon(status),
+  };
+}
+
+/** Proxmox reports no preconditions if any volume of the VM is on a deleted storage. It names that storage instead. */
+async function readPrecondition(
+  reader: BoundReader,
+  guest: GuestToExamine,
+): Promise<{ readonly reported?: VmPrecondition; readonly deletedStorage?: string }> {
+  try {
+    return { reported: (await reader.read(vmPrecondition, guestPath(guest, 'migrate'))).data };
+  } catch (error) {
+    const deletedStorage = error instanceof ProxmoxError ? DELETED_STORAGE.exec(error.text)?.[1] : undefined;
+    if (deletedStorage === undefined) throw error;
+    return { deletedStorage };
+  }
+}
+
+/** Builds a VM's precondition response from its configuration (docs/development/proxmox-api.md §6.1). */
+export function preconditionFromConfig(
+  config: GuestConfig,
+  localStorages: ReadonlySet<string> = new Set(),
+): VmPrecondition {
+  return {
+    local_disks: volumesIn(config, DRIVES)
+      .filter(([, { storage }]) => storage !== undefined && localStorages.has(storage))
+      .map(([, { volume, options }]) => ({ volid: volume, cdrom: options.includes('media=cdrom') })),
+    local_resources: keysOf('qemu', config, 'Device'),
   };
 }
 

@@ -58,6 +58,11 @@ interface CacheEntry {
 /** Stands for the node of a path that belongs to no node. No node has an empty name. */
 export const CLUSTER = '';
 
+/** Only the query parameter `path` selects another resource. The other ones are the same in each request for a path. */
+function keyOf(path: string, query: Query): string {
+  return query.path === undefined ? path : `${path}?${query.path}`;
+}
+
 function isUsable({ time, response }: CacheEntry, now: number, maxAgeMs: number): boolean {
   if (response === undefined) return isRecent(time, now, SHORT_TTL_MS);
   return isRecent(time, now, Math.min(maxAgeMs, response.kind === 'Data' ? LONG_TTL_MS : SHORT_TTL_MS));
@@ -65,23 +70,23 @@ function isUsable({ time, response }: CacheEntry, now: number, maxAgeMs: number)
 
 /** Caches responses that rarely change. Entries count against the memory budget until they are evicted. */
 export function createResponseCache(reader: ProxmoxReader, openAccount?: OpenAccount) {
-  /** The entries by path, and then by node. */
+  /** The entries by path and query, and then by node. */
   const entries = new Map<string, Map<string, CacheEntry>>();
   let sweepTime: number | undefined;
 
-  function evict(path: string, node: string, entry: CacheEntry): void {
+  function evict(key: string, node: string, entry: CacheEntry): void {
     entry.account?.close();
-    const byNode = entries.get(path);
+    const byNode = entries.get(key);
     // A newer entry may have replaced this one.
     if (byNode?.get(node) === entry) byNode.delete(node);
-    if (byNode?.size === 0) entries.delete(path);
+    if (byNode?.size === 0) entries.delete(key);
   }
 
   function evictExpired(now: number): void {
     if (now === sweepTime) return;
     sweepTime = now;
-    for (const [path, byNode] of entries) {
-      for (const [node, entry] of byNode) if (!isUsable(entry, now, LONG_TTL_MS)) evict(path, node, entry);
+    for (const [key, byNode] of entries) {
+      for (const [node, entry] of byNode) if (!isUsable(entry, now, LONG_TTL_MS)) evict(key, node, entry);
     }
   }
 
@@ -102,8 +107,9 @@ export function createResponseCache(reader: ProxmoxReader, openAccount?: OpenAcc
   }
 
   function load(path: string, node: string, query: Query, now: number): CacheEntry {
-    const old = entries.get(path)?.get(node);
-    if (old) evict(path, node, old);
+    const key = keyOf(path, query);
+    const old = entries.get(key)?.get(node);
+    if (old) evict(key, node, old);
     evictExpired(now);
     const account = openAccount?.(MAX_RESPONSE_BYTES);
     const fullPath = node === CLUSTER ? path : apiPath('nodes', node) + path;
@@ -113,16 +119,16 @@ export function createResponseCache(reader: ProxmoxReader, openAccount?: OpenAcc
       (response) => {
         entry.response = response;
       },
-      () => evict(path, node, entry),
+      () => evict(key, node, entry),
     );
-    getOrCreate(entries, path, () => new Map()).set(node, entry);
+    getOrCreate(entries, key, () => new Map()).set(node, entry);
     return entry;
   }
 
   return {
     reader({ now, maxAgeMs, signal, onFailed }: CachedReaderOptions): CachedReader {
       function entryOf(node: string, path: string, query: Query): CacheEntry {
-        const known = entries.get(path)?.get(node);
+        const known = entries.get(keyOf(path, query))?.get(node);
         return known && isUsable(known, now, maxAgeMs(node)) ? known : load(path, node, query, now);
       }
 

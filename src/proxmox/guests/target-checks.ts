@@ -1,5 +1,5 @@
 import { type Cluster, onlineNodes } from '../../balancing/model/cluster.ts';
-import type { ExaminedGuest, NodeTie } from '../../balancing/model/guest-examination.ts';
+import type { ExaminedGuest, GuestVolume, NodeTie } from '../../balancing/model/guest-examination.ts';
 import { partition } from '../../lib/collections.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
 import type { GuestConfig } from '../responses/guest-responses.ts';
@@ -10,6 +10,7 @@ import { cardsOf } from './networks/network-card.ts';
 import { findReplicaDoubts } from './replication-state.ts';
 import { CLUSTER, createResponseCache, LONG_TTL_MS, SHORT_TTL_MS } from './response-cache.ts';
 import { findTooOldNodes } from './start-requirements.ts';
+import { findStorageFaults } from './storage-faults.ts';
 import { backupTies } from './ties/backup-jobs.ts';
 import { keysOf } from './ties/guest-options.ts';
 import { createKnownOutages } from './ties/known-outages.ts';
@@ -17,8 +18,8 @@ import { snippetTies } from './ties/snippets.ts';
 import type { GuestToCheck, TieContext } from './ties/tie-context.ts';
 
 /**
- * How long backup jobs and a node's replication jobs are cached, so that one request serves all guests in a policy
- * evaluation.
+ * How long backup jobs, a node's replication jobs and the storages' configuration are cached, so that one request
+ * serves all guests in a policy evaluation.
  */
 const MAX_JOBS_AGE_MS = 60_000;
 /**
@@ -42,9 +43,9 @@ export function createTargetChecks(reader: ProxmoxReader, openAccount?: OpenAcco
 
   async function check(
     guest: GuestToCheck,
-    { config, machine, proxmoxTime: now }: GuestFacts,
+    { config, machine, volumes = [], deletedStorage, proxmoxTime: now }: GuestFacts,
     signal: AbortSignal,
-  ): Promise<Pick<ExaminedGuest, 'lacks' | 'ties' | 'unverifiedNodes' | 'hiddenNetworks' | 'replicaDoubts'>> {
+  ): Promise<Findings> {
     const targets = [...nodes.keys()].filter((name) => name !== guest.node);
     // The migration may rest on an older inventory, in which its target was online.
     if (guest.target !== undefined && !nodes.has(guest.target)) targets.push(guest.target);
@@ -80,7 +81,7 @@ export function createTargetChecks(reader: ProxmoxReader, openAccount?: OpenAcco
     }
     const cards = cardsOf(guest.type, config, nodes.get(guest.node) ?? '');
     const readerFor = (maxAgeMs: number) => responses.reader({ now, maxAgeMs: () => maxAgeMs, signal });
-    const [networks, snippets, backups, tooOld, replicaDoubts] = await Promise.all([
+    const [networks, snippets, backups, tooOld, replicaDoubts, storageFaults] = await Promise.all([
       confirmed(
         (each) => checkNetworks(cards, each),
         ({ lacks, ties }) => [...lacks.map(({ node }) => node), ...ties.flatMap((tie) => tie.nodes)],
@@ -89,6 +90,11 @@ export function createTargetChecks(reader: ProxmoxReader, openAccount?: OpenAcco
       backupTies(context(MAX_JOBS_AGE_MS)),
       machine === undefined ? [] : findTooOldNodes(machine, targets, guest.target, readerFor),
       findReplicaDoubts(guest, replicationTargets.get(guest.vmid) ?? [], readerFor(MAX_JOBS_AGE_MS)),
+      findStorageFaults(volumes, deletedStorage, {
+        guest,
+        storages,
+        cached: readerFor(guest.target === undefined ? MAX_JOBS_AGE_MS : MAX_PREFLIGHT_AGE_MS),
+      }),
     ]);
     const { unverifiedNodes, hiddenNetworks } = networks;
     const hasFailed = (target: string) => failedNodes.has(target) || failedNodes.has(guest.node);
@@ -102,6 +108,7 @@ export function createTargetChecks(reader: ProxmoxReader, openAccount?: OpenAcco
       ...(unverifiedNodes.length > 0 && { unverifiedNodes }),
       ...(hiddenNetworks.length > 0 && { hiddenNetworks }),
       ...(replicaDoubts.length > 0 && { replicaDoubts }),
+      ...(storageFaults.length > 0 && { storageFaults }),
     };
   }
 
@@ -128,7 +135,15 @@ export function createTargetChecks(reader: ProxmoxReader, openAccount?: OpenAcco
   };
 }
 
+type Findings = Pick<
+  ExaminedGuest,
+  'lacks' | 'ties' | 'unverifiedNodes' | 'hiddenNetworks' | 'replicaDoubts' | 'storageFaults'
+>;
+
 interface GuestFacts {
+  readonly volumes?: readonly GuestVolume[];
+  /** The storage that Proxmox has called missing when it was asked for a VM's preconditions. */
+  readonly deletedStorage?: string | undefined;
   readonly config: GuestConfig;
   /** The version of a VM's machine type. */
   readonly machine: string | undefined;

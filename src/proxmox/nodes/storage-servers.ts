@@ -16,7 +16,15 @@ import { readInterface } from './node-services.ts';
 export const storageConfigs = list(
   object(
     { storage: text() },
-    { content: text(), server: text(), server2: text(), portal: text(), base: text(), disable: ANYTHING },
+    {
+      content: text(),
+      nodes: text(),
+      server: text(),
+      server2: text(),
+      portal: text(),
+      base: text(),
+      disable: ANYTHING,
+    },
   ),
 );
 /** GET /nodes/{node}/network and /cluster/config/nodes */

@@ -2,6 +2,7 @@ import { compareNames } from '../../balancing/model/order.ts';
 import { parseProxlbTag, pinnedNodes } from '../../balancing/rules/proxlb-tags.ts';
 import { getOrCreate } from '../../lib/collections.ts';
 import { fieldsOf } from '../../lib/fields.ts';
+import { DELETED_STORAGE } from '../guests/storage-faults.ts';
 import { hostKey, USUAL_BRIDGES } from '../nodes/storage-servers.ts';
 import { apiPath } from '../responses/reader.ts';
 import { anonymousCpuType } from './guest-scrubbers.ts';
@@ -99,7 +100,7 @@ function renamed(snapshot: Snapshot, rename: Rename): Snapshot {
     ...(user !== undefined && { user: anonymousUser(user, rename) }),
     times: change(times, (time) => time),
     responses: change(responses, (data, path) => scrubberFor(path)?.(data, rename)),
-    errors: change(errors, anonymousError),
+    errors: change(errors, (error) => anonymousError(error, rename)),
     ...(changes && { changes: change(changes, (lines) => anonymousChanges(lines, rename)) }),
   };
 }
@@ -125,21 +126,28 @@ function renamedPath(key: string, rename: Rename): string {
         return part;
     }
   });
-  return [apiPath(...changed), ...query].join('?');
+  const renamedQuery = query.map((each) =>
+    each.replace(/(?<=^path=\/storage\/).*/s, (name) => rename('storage', name)),
+  );
+  return [apiPath(...changed), ...renamedQuery].join('?');
 }
 
 /** The phrases that are kept in error messages, because errors are classified by them. */
 const KNOWN_ERROR_PHRASES =
   /(?:VM|CT) is locked \([a-z-]+\)|binary not installed|not initialized|rados_connect failed - No such file or directory|does not exist/;
 
-function anonymousError({ code, status, text: errorText, fields }: RecordedError): RecordedError {
+function anonymousError(
+  { code, status, text: errorText, fields }: RecordedError,
+  rename: Rename,
+): RecordedError {
+  const storage = DELETED_STORAGE.exec(errorText)?.[1];
   const knownPhrase = (untrusted: string) => KNOWN_ERROR_PHRASES.exec(untrusted)?.[0] ?? '';
   const names = Object.entries(fields).map(([field, fieldError]) => [field, knownPhrase(fieldError)]);
   return {
     code,
     message: `Proxmox VE did not respond as expected (${code}).`,
     status,
-    text: knownPhrase(errorText),
+    text: storage ? `storage '${rename('storage', storage)}' does not exist` : knownPhrase(errorText),
     fields: Object.fromEntries(names),
   };
 }

@@ -1,4 +1,5 @@
 import { IGNORE_TAG, STAY_TAG } from '../../balancing/model/exclusions.ts';
+import { mayAuditStorage, permissions } from '../access/missing-privileges.ts';
 import type { scheduledStarts } from '../guests/backup-schedule.ts';
 import type { machineTypes } from '../guests/start-requirements.ts';
 import type { BackupJob } from '../guests/ties/backup-jobs.ts';
@@ -18,6 +19,7 @@ import type {
 } from '../responses/cluster-resources.ts';
 import type { NodeStatus } from '../responses/node-status.ts';
 import type { Infer } from '../responses/schema.ts';
+import { matches } from '../responses/schema.ts';
 import { formatUpid, HA_USER, parseUpid, parseVmid } from '../responses/upid.ts';
 import { nodesNamedIn, type taskLog } from '../tasks/task-log.ts';
 import { succeeded } from '../tasks/tasks.ts';
@@ -243,6 +245,11 @@ const SCRUBBERS: readonly (readonly [RegExp, Scrubber])[] = [
   [
     /^\/nodes\/[^/]+\/(qemu|lxc)\/\d+\/rrddata(\?cf=MAX&timeframe=(hour|day|week))?$/,
     listOf(record<Infer<typeof usageRows>>(numeric('time', 'mem', 'maxmem', 'netout', 'diskwrite'))),
+  ],
+  [
+    /^\/access\/permissions\?path=\/storage\//,
+    (held) =>
+      matches(permissions, held) && mayAuditStorage(held) ? { '/storage': { 'Datastore.Audit': 1 } } : {},
   ],
   [/^\/nodes\/[^/]+\/qemu$/, listOf(record<Infer<typeof vmList>>(numeric('vmid', 'mem', 'memhost')))],
   [

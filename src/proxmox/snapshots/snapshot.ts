@@ -124,9 +124,14 @@ export function createSnapshotReader(json: unknown, defaultTime = 0): SnapshotRe
 
 /**
  * Returns the path under which a snapshot has a response. It ignores the query, except that it keeps apart a node's
- * whole list of recent tasks, each timeframe of a container's highest use, and each schedule's starts.
+ * whole list of recent tasks, each timeframe of a container's highest use, each schedule's starts, and the privileges
+ * on each ACL path.
  */
-export function recordedPath(path: string, { source, since, cf, timeframe, schedule }: Query = {}): string {
+export function recordedPath(
+  path: string,
+  { source, since, cf, timeframe, schedule, path: aclPath }: Query = {},
+): string {
+  if (aclPath !== undefined) return `${path}?path=${aclPath}`;
   if (schedule !== undefined) return `${path}?schedule=${encodeURIComponent(schedule)}`;
   if (cf === 'MAX') return `${path}?cf=MAX&timeframe=${timeframe}`;
   return source === 'all' && since !== undefined ? `${path}?source=all` : path;
@@ -161,7 +166,7 @@ const DEFAULT_RESPONSES: Readonly<Record<string, unknown>> = {
 
 /** Optional paths, which only make a plan more accurate. */
 const OPTIONAL_PATH =
-  /^\/(nodes\/[^/]+\/(network|sdn|capabilities|rrddata|storage|replication|qemu$|tasks$)|cluster\/(qemu|backup|jobs|sdn))\b/;
+  /^\/(nodes\/[^/]+\/(network|sdn|capabilities|rrddata|storage|replication|qemu$|tasks$)|cluster\/(qemu|backup|jobs|sdn)|access\/permissions\?path)\b/;
 
 /** The paths that `examineGuest` reads. */
 const GUEST_PATH = /^\/nodes\/[^/]+\/(qemu|lxc)\/\d+\/(config|migrate|status\/current)$/;

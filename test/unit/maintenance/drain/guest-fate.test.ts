@@ -125,6 +125,10 @@ const ROWS: Readonly<Record<BlockKind, Row>> = {
   ],
   LocalImage: ['Lasting', found({ volumes: [{ ...LOCAL, kind: 'Image' }] })],
   FixedDisk: ['Lasting', found({ volumes: [{ ...LOCAL, fixed: 'LinkedClone' }] })],
+  StorageDisabled: [
+    'Lasting',
+    found({ storageFaults: [{ storage: 'old', state: 'Disabled', keys: ['unused0'] }] }),
+  ],
   LocalSnapshot: ['Lasting', found({ volumes: [{ ...LOCAL, inSnapshot: true }] }, { localDisks: true })],
   StorageUnavailable: ['Lasting', found({ volumes: [volume({ storage: 'only1' })] })],
   NotReplicated: ['Lasting', { guest: { replicationTargets: ['pve9'] } }],

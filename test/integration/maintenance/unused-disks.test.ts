@@ -1,0 +1,138 @@
+// @extended: It runs the whole operator on the simulator.
+
+import { expect } from 'chai';
+import { findCondition } from '../../../src/api/condition-updates.ts';
+import type { StoredMaintenance } from '../../../src/resources/kinds.ts';
+import { sitesWithPast } from '../../support/closed-loop/site-with-past.ts';
+import { FAULTS, HIDING_TOKENS, withOldDisk } from '../../support/maintenance/old-storage.ts';
+import { HA } from '../../support/maintenance/ordinary-clusters.ts';
+
+const DRAIN = { action: 'Drain', nodes: ['pve1'], migration: { containers: 'Restart' } };
+const REBOOT = { ...DRAIN, action: 'Reboot', onlyIf: 'Always', guestsThatCannotMove: 'Shutdown' };
+
+describe('a guest with a disk on an old storage', function () {
+  this.timeout(120_000);
+  const openSite = sitesWithPast();
+
+  async function open(...lab: Parameters<typeof withOldDisk>) {
+    const site = await openSite(withOldDisk(...lab));
+    const guest = () => site.proxmox.cluster.guests.get(100);
+    const status = () => site.api.all<StoredMaintenance>('NodeMaintenance')[0]?.status;
+    const holds = (type: 'Stalled' | 'Complete') =>
+      findCondition(status()?.conditions, type)?.status === 'True';
+    return { ...site, guest, holds, moved: () => site.migrations.map(({ vmid }) => vmid) };
+  }
+
+  for (const type of ['qemu', 'lxc'] as const) {
+    for (const version of ['8.4', '9.2'] as const) {
+      for (const [storage, fact] of FAULTS) {
+        it(`stalls a drain at once if the storage of its unused disk ${fact} (${type}, ${version})`, async () => {
+          const site = await open({ storage, guest: { type }, version });
+          const ready = site.maintain(DRAIN);
+          await site.pass(2);
+          expect(site.holds('Stalled')).to.equal(true);
+          expect(ready()).to.include(`storage old of its unused0 ${fact}: `).and.not.include('waits until');
+          expect(site.moved()).to.deep.equal([]);
+        });
+      }
+
+      it(`moves if the shared storage of its unused disk is unreachable (${type}, ${version})`, async () => {
+        const site = await open({ storage: { unreachable: true }, guest: { type }, version });
+        site.maintain(DRAIN);
+        await site.pass(10);
+        expect(site.guest()?.node).to.not.equal('pve1');
+      });
+    }
+
+    it(`waits while the storage of an attached disk is unreachable (${type})`, async () => {
+      const site = await open({ storage: { unreachable: true }, guest: { type }, kind: 'disk' });
+      const ready = site.maintain(DRAIN);
+      await site.pass(3);
+      expect(ready()).to.include('waits until this has passed');
+      expect(site.moved()).to.not.include(100);
+    });
+
+    it(`goes down with its node and starts again if the storage of its unused disk is deleted (${type})`, async () => {
+      const site = await open({ storage: { deleted: true }, guest: { type } });
+      site.maintain(REBOOT);
+      await site.pass(25);
+      expect(site.holds('Complete')).to.equal(true);
+      expect(site.guest()).to.include({ node: 'pve1', status: 'running' });
+      expect(site.moved()).to.deep.equal([101]);
+    });
+
+    it(`is not shut down if the storage of an attached disk is disabled (${type})`, async () => {
+      const site = await open({ storage: { disabled: true }, guest: { type }, kind: 'disk' });
+      const ready = site.maintain(REBOOT);
+      await site.pass(10);
+      expect(ready()).to.include('it can neither move nor start, because storage old');
+      expect(site.holds('Stalled')).to.equal(true);
+      expect(site.guest()?.status).to.equal('running');
+    });
+  }
+
+  it('leaves soon after a user has enabled the storage', async () => {
+    const site = await open({ storage: { disabled: true } });
+    site.maintain(DRAIN);
+    await site.pass(2);
+    site.proxmox.control.configureStorage('old', { disabled: false });
+    await site.pass(8);
+    expect(site.holds('Complete')).to.equal(true);
+  });
+
+  it('gets no request if its storage is disabled while another guest migrates', async () => {
+    const site = await open({
+      storage: {},
+      guest: { memory: '1Gi', demand: { cpu: 0.01, memory: '500Mi' } },
+    });
+    site.maintain({ ...DRAIN, migration: { concurrency: { total: 1 } } });
+    while (site.migrations.length === 0) await site.pass(1 / 60);
+    expect(site.moved()).to.deep.equal([101]);
+    site.proxmox.control.configureStorage('old', { disabled: true });
+    await site.pass(10);
+    expect(site.moved()).to.deep.equal([101]);
+    expect(site.holds('Stalled')).to.equal(true);
+  });
+
+  it('gets no request if its storage is disabled and the list of storages cannot be read', async () => {
+    const site = await open({ storage: { disabled: true, type: 'rbd' } });
+    site.failingPaths.push(/^\/storage$/);
+    const ready = site.maintain(DRAIN);
+    await site.pass(3);
+    expect(ready()).to.include('storage old of its unused0 is disabled or deleted');
+    expect(site.moved()).to.deep.equal([]);
+  });
+
+  for (const [title, acl] of Object.entries(HIDING_TOKENS)) {
+    it(`moves as a VM if the token ${title}`, async () => {
+      const site = await open({ storage: {}, acl });
+      site.maintain(DRAIN);
+      await site.pass(10);
+      expect(site.guest()?.node).to.not.equal('pve1');
+    });
+
+    it(`is asked for the privilege as a container, and not shut down, if the token ${title}`, async () => {
+      const site = await open({ storage: {}, guest: { type: 'lxc' }, acl });
+      const ready = site.maintain(REBOOT);
+      await site.pass(10);
+      expect(ready()).to.include('the user lacks Datastore.Audit on it');
+      expect(site.guest()?.status).to.equal('running');
+    });
+
+    it(`stalls as a VM whose storage Proxmox calls deleted, even if the token ${title}`, async () => {
+      const site = await open({ storage: { deleted: true }, acl });
+      const ready = site.maintain(DRAIN);
+      await site.pass(2);
+      expect(ready()).to.include('does not exist: remove unused0 from the VM');
+    });
+  }
+
+  for (const strategy of ['Cslb', 'Optimize']) {
+    it(`is left alone by ${strategy}, which moves the other guest`, async () => {
+      const site = await open({ storage: { disabled: true }, guest: HA, gibibytes: 28 });
+      site.operate({ strategy });
+      await site.pass(20);
+      expect(site.moved()).to.deep.equal([101]);
+    });
+  }
+});
