@@ -1,6 +1,11 @@
 import type { Cluster, KubernetesNodeRole } from '../../../balancing/model/cluster.ts';
 import { present } from '../../../lib/text/listing.ts';
-import { etcdMembers, type KubernetesNode, unavailableReason } from '../model/kubernetes-node.ts';
+import {
+  etcdMembers,
+  type KubernetesNode,
+  unavailableReason,
+  unavailableReasonWithAdvice,
+} from '../model/kubernetes-node.ts';
 import type { FoundNodes } from './find-nodes.ts';
 import type { NodeMatch } from './match-nodes.ts';
 
@@ -38,11 +43,8 @@ function rolesInCluster(matches: readonly NodeMatch[]) {
   const unavailable = matches.find(
     ({ node }) => isControlPlane(node) && unavailableReason(node) !== undefined,
   );
-  const unavailableName =
-    unavailable?.source.isTrusted || unavailable?.vmid !== undefined ? unavailable.node.name : 'another one';
   const quorumReason =
-    unavailable &&
-    `is a control-plane node, and stays while ${unavailableName} ${unavailableReason(unavailable.node)}`;
+    unavailable && `is a control-plane node, and stays while ${describeUnavailable(unavailable)}`;
   return matches.flatMap(({ node, vmid }) => {
     if (vmid === undefined) return [];
     const { name, cluster, pool } = node;
@@ -51,9 +53,16 @@ function rolesInCluster(matches: readonly NodeMatch[]) {
       hasSplitRoles && etcd.has(node) && 'etcd',
       !isControlPlane(node) && hyphenate('workers', pool),
     ]).map((group) => hyphenate(cluster.split('/').at(-1), group));
-    const unfit = unavailableReason(node) ?? (isControlPlane(node) ? quorumReason : undefined);
+    const unfit = unavailableReasonWithAdvice(node) ?? (isControlPlane(node) ? quorumReason : undefined);
     return [{ vmid, name, cluster, isControlPlane: isControlPlane(node), groups, unfit }];
   });
+}
+
+/** Names a Node only if it is one of the PveCluster's guests, or the PveCluster may see all Nodes. */
+function describeUnavailable({ node, source, vmid }: NodeMatch): string {
+  return source.isTrusted || vmid !== undefined
+    ? `${node.name} ${unavailableReasonWithAdvice(node)}`
+    : `another one ${unavailableReason(node)}`;
 }
 
 function hyphenate(...parts: readonly (string | undefined)[]): string {

@@ -1,7 +1,7 @@
 import type { KubernetesCluster, OperatorPod } from '../../../balancing/outage/kubernetes.ts';
 import { type NamespacedName, objectKey } from '../../../kubernetes/client/kubernetes-object.ts';
 import type { DrainAuthority } from '../access/node-api.ts';
-import { etcdMembers, type KubernetesNode, unavailableReason } from '../model/kubernetes-node.ts';
+import { etcdMembers, type KubernetesNode, unavailableReasonWithAdvice } from '../model/kubernetes-node.ts';
 import type { Pod } from '../model/pod.ts';
 import type { TargetWithPods } from './drain-node.ts';
 import { asCordoned, whyConstrained, whyExcluded, whyFull } from './scheduling.ts';
@@ -31,7 +31,7 @@ export async function readKubernetesClusters(
     if (!first) continue;
     const goesDown = (node: KubernetesNode) =>
       affected.some((target) => target.node.name === node.name) || runsOnHost(node, host);
-    const whyDown = (node: KubernetesNode) => unavailableReason(node) ?? whyGuestDown(node, view);
+    const whyDown = (node: KubernetesNode) => unavailableReasonWithAdvice(node) ?? whyGuestDown(node, view);
     const memberOf = (node: KubernetesNode) => ({
       name: node.name,
       shutsDownWith: goesDown(node) ? host : undefined,

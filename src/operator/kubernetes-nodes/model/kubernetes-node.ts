@@ -165,6 +165,17 @@ export function unavailableReason({ isDeleted, isCordoned, isReady }: Kubernetes
 }
 
 /**
+ * Like `unavailableReason`, but adds the way out of a cordon that the operator will not lift. That names the Node, so it
+ * is only for a reader who may know its name.
+ */
+export function unavailableReasonWithAdvice(node: KubernetesNode): string | undefined {
+  const { name, cluster, isDeleted, drainMark } = node;
+  const reason = unavailableReason(node);
+  if (isDeleted || !node.isCordoned || drainMark !== undefined) return reason;
+  return `${reason}: if not, run \`kubectl uncordon ${name}\`${cluster === '' ? '' : ` in the cluster '${cluster}'`}`;
+}
+
+/**
  * Returns one cluster's etcd members. If no node has the etcd role, each API server is assumed to run etcd.
  */
 export function etcdMembers(nodes: readonly KubernetesNode[]): readonly KubernetesNode[] {
