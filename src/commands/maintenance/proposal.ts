@@ -1,8 +1,4 @@
-import type {
-  NodeMaintenanceSpec,
-  PreviewedGuest,
-  PreviewStatus,
-} from '../../api/generated/node-maintenance.ts';
+import type { PreviewedGuest, PreviewStatus } from '../../api/generated/node-maintenance.ts';
 import { rebootsNodes } from '../../api/maintenance-actions.ts';
 import { isWhollyRead, needsPerson } from '../../api/remedies.ts';
 import {
@@ -10,137 +6,23 @@ import {
   describeContainerDowntime,
 } from '../../balancing/constraints/copy-time.ts';
 import { vmidAndName } from '../../balancing/model/guest-name.ts';
-import { isPermission, type MovePermission, PERMISSIONS } from '../../balancing/model/permissions.ts';
+import { isPermission } from '../../balancing/model/permissions.ts';
 import { minBy, unique } from '../../lib/collections.ts';
 import { abbreviateList, countOf } from '../../lib/text/listing.ts';
 import { maxCopySeconds } from '../../maintenance/drain/shutdown-consent.ts';
 import type { NewSpec } from './maintenance-home.ts';
-
-/** The fields with which a NodeMaintenance gets past guests that cannot leave. */
-type RemedySettings = Pick<
-  NodeMaintenanceSpec,
-  | 'migration'
-  | 'guestsThatCannotMove'
-  | 'haGuestsThatCannotMove'
-  | 'guestsThatMayShutDown'
-  | 'maxContainerCopyTime'
->;
-
-/** The remedies that are a setting of the maintenance itself. */
-export type SettingRemedy =
-  | MovePermission
-  | 'ShutDownGuests'
-  | 'ShutDownHaGuests'
-  | 'ShutDownToFit'
-  | 'LimitCopies';
+import {
+  ALL_SETTINGS,
+  COPY_LIMIT,
+  isSettingRemedy,
+  type RemedySettings,
+  SETTINGS,
+  type SettingRemedy,
+} from './remedy-settings.ts';
 
 /** Finds the settings that a cluster needs for a maintenance, and says what they cost. */
 
-interface SettingTraits {
-  /** The setting as it is written in a manifest. `named` are the VMIDs for `guestsThatMayShutDown`. */
-  field(named: readonly number[]): string;
-  sets(named: readonly number[]): RemedySettings;
-  /** The flag that accepts the setting. Without one, the setting is used whenever it helps. */
-  readonly flag?:
-    | 'restart-containers'
-    | 'copy-local-disks'
-    | 'shut-down-guests'
-    | 'shut-down-ha-guests'
-    | 'shut-down-to-fit';
-  /** Whether the setting causes downtime, which `--yes` does not accept. */
-  readonly needsConsent: boolean;
-  readonly noun: string;
-  readonly cost: string;
-  /** What follows for the guests if the setting is not used, as a phrase. */
-  readonly ifUnused: string;
-  affects(guest: PreviewedGuest, named: readonly number[]): boolean;
-}
-
-/** With its stop and its start, a container that is copied for this long is down about as long as a node that reboots. */
-const COPY_LIMIT = { maxContainerCopyTime: '3m' } as const;
 const SHUTDOWNS: readonly SettingRemedy[] = ['ShutDownGuests', 'ShutDownHaGuests'];
-
-export const SETTINGS: Readonly<Record<SettingRemedy, SettingTraits>> = {
-  RestartContainers: {
-    ...settingOf('RestartContainers'),
-    flag: 'restart-containers',
-    needsConsent: true,
-    noun: 'container',
-    cost: 'down for a stop and a start at every move, often under a minute',
-    ifUnused: 'no running container moves',
-    affects: ({ outcome }) => outcome === 'Restart',
-  },
-  UseReplicas: {
-    ...settingOf('UseReplicas'),
-    needsConsent: false,
-    noun: 'guest',
-    cost: 'no downtime for VMs; a replication job that works sends only the latest changes',
-    ifUnused: 'no guest moves to a replica',
-    affects: ({ via }) => via === 'Replica',
-  },
-  CopyLocalDisks: {
-    ...settingOf('CopyLocalDisks'),
-    flag: 'copy-local-disks',
-    needsConsent: false,
-    noun: 'guest',
-    cost: 'the copy can take hours; VMs keep running, but containers are down meanwhile',
-    ifUnused: 'no disk is copied',
-    affects: ({ via }) => via === 'Copy',
-  },
-  ShutDownGuests: {
-    field: () => 'guestsThatCannotMove: Shutdown',
-    sets: () => ({ guestsThatCannotMove: 'Shutdown' }),
-    flag: 'shut-down-guests',
-    needsConsent: true,
-    noun: 'guest',
-    cost: 'down while the node reboots',
-    ifUnused: 'no guest without HA is bound to its node',
-    affects: ({ vmid, outcome, via }, named) =>
-      outcome === 'Shutdown' && via !== 'HA' && !named.includes(vmid),
-  },
-  ShutDownHaGuests: {
-    field: () => 'haGuestsThatCannotMove: Shutdown',
-    sets: () => ({ haGuestsThatCannotMove: 'Shutdown' }),
-    flag: 'shut-down-ha-guests',
-    needsConsent: true,
-    noun: 'HA guest',
-    cost: 'down while the node reboots, until HA starts them again; HA kills any that takes over 60 seconds to shut down',
-    ifUnused: 'no HA guest is bound to its node',
-    affects: ({ vmid, outcome, via }, named) =>
-      outcome === 'Shutdown' && via === 'HA' && !named.includes(vmid),
-  },
-  ShutDownToFit: {
-    field: (named) => `guestsThatMayShutDown: [${named.join(', ')}]`,
-    sets: (named) => (named.length > 0 ? { guestsThatMayShutDown: named } : {}),
-    flag: 'shut-down-to-fit',
-    needsConsent: true,
-    noun: 'guest',
-    cost: 'could migrate if the other nodes had room; down while the node reboots',
-    ifUnused: 'no VM has to go down for lack of room',
-    affects: ({ vmid, outcome }, named) => outcome === 'Shutdown' && named.includes(vmid),
-  },
-  LimitCopies: {
-    field: () => `maxContainerCopyTime: ${COPY_LIMIT.maxContainerCopyTime}`,
-    sets: () => COPY_LIMIT,
-    needsConsent: false,
-    noun: 'container',
-    cost: 'a container goes down with its node if that is shorter than copying its disks',
-    ifUnused: 'no copy takes that long',
-    // A preview lists these containers among the guests that are shut down.
-    affects: () => false,
-  },
-};
-
-function settingOf(permission: MovePermission): Pick<SettingTraits, 'field' | 'sets'> {
-  const { field, granted } = PERMISSIONS[permission];
-  return { field: () => field, sets: () => ({ migration: granted }) };
-}
-
-function isSettingRemedy(remedy: string): remedy is SettingRemedy {
-  return Object.hasOwn(SETTINGS, remedy);
-}
-
-export const ALL_SETTINGS = Object.keys(SETTINGS).filter(isSettingRemedy);
 
 export interface MaintenanceProposal {
   readonly preview: PreviewStatus;
@@ -150,6 +32,8 @@ export interface MaintenanceProposal {
   readonly used: readonly SettingRemedy[];
   /** The guests that may go down for lack of room, by VMID. */
   readonly named: readonly number[];
+  /** Whether disks are copied because guests may not go down. A user who expects a reboot has to accept those hours. */
+  readonly copiesInstead: boolean;
 }
 
 interface Wish {
@@ -175,26 +59,53 @@ interface Trial extends Selection {
   readonly preview: PreviewStatus;
 }
 
-/** Chooses the settings of a maintenance by previewing it. */
+/**
+ * Chooses the settings of a maintenance by previewing it. It begins with the moves that flags permit, so that no guest
+ * goes down which could move.
+ */
 export async function propose(wish: Wish, previewOf: Previewer): Promise<MaintenanceProposal> {
-  const fewest = await findFewestSettings(wish, previewOf);
+  const preferred = await addMissing(
+    { chosen: wish.accepted.filter(isPermission), named: [] },
+    wish,
+    previewOf,
+  );
+  const copying = await withCopiesInstead(preferred, wish, previewOf);
+  const fewest = await findFewestSettings(copying ?? preferred, wish, previewOf);
   const trial = await withoutLongCopies(fewest, wish, previewOf);
   const forReturn = wish.hasMovedGuests ? wish.accepted.filter(isPermission) : [];
   const chosen = unique([...trial.chosen, ...forReturn]);
   const isEnough = chosen.length === trial.chosen.length;
-  return proposalOf(
-    isEnough ? trial : await addMissing({ chosen, named: trial.named }, wish, previewOf),
-    wish,
-  );
+  const complete = isEnough ? trial : await addMissing({ chosen, named: trial.named }, wish, previewOf);
+  return { ...proposalOf(complete, wish), copiesInstead: copying !== undefined };
 }
 
 /**
- * Finds the fewest settings with which a preview has no blocker that a setting removes. It begins with the moves that
- * flags permit, so that no guest goes down which could move. A setting that affects no guest may still be needed, so
- * it is dropped only if another preview does without it.
+ * Tries copies of local disks if a reboot with shutdowns is blocked, because Kubernetes may refuse a shutdown. Returns
+ * undefined unless a blocker asks for copies, or they remove a blocker and add none.
  */
-async function findFewestSettings(wish: Wish, previewOf: Previewer): Promise<Trial> {
-  const first = await addMissing({ chosen: wish.accepted.filter(isPermission), named: [] }, wish, previewOf);
+async function withCopiesInstead(trial: Trial, wish: Wish, previewOf: Previewer): Promise<Trial | undefined> {
+  const { chosen, named, preview } = trial;
+  const before = preview.blockers.filter(needsPerson);
+  if (before.length === 0 || !hasShutdown(trial) || chosen.includes('CopyLocalDisks')) return undefined;
+  const copying = await addMissing({ chosen: [...chosen, 'CopyLocalDisks'], named }, wish, previewOf);
+  const after = copying.preview.blockers.filter(needsPerson);
+  const count = (blockers: typeof before, remedy: string) =>
+    blockers.filter((each) => each.remedy === remedy).length;
+  const addsNone = after.every(({ remedy }) => count(after, remedy) <= count(before, remedy));
+  return count(before, 'CopyLocalDisks') > 0 || (addsNone && after.length < before.length)
+    ? copying
+    : undefined;
+}
+
+function hasShutdown({ chosen }: Selection): boolean {
+  return chosen.some((each) => SHUTDOWNS.includes(each));
+}
+
+/**
+ * Finds the fewest settings with which a preview has no blocker that a setting removes. A setting that affects no guest
+ * may still be needed, so it is dropped only if another preview does without it.
+ */
+async function findFewestSettings(first: Trial, wish: Wish, previewOf: Previewer): Promise<Trial> {
   const { chosen, named, preview } = first;
   const needed: Selection = {
     chosen: chosen.filter((setting) => usedBy(first).includes(setting)),
@@ -285,6 +196,8 @@ function optionsFor(
 ): readonly SettingRemedy[] {
   if (remedy === 'RestartContainers' && !accepted.includes(remedy) && accepted.includes('ShutDownGuests'))
     return ['ShutDownGuests', remedy];
+  // A copy in place of a shutdown is left to `withCopiesInstead`.
+  if (remedy === 'CopyLocalDisks' && hasShutdown(trial)) return [];
   if (isSettingRemedy(remedy)) return [remedy];
   if (remedy === 'LetHaMigrate') return accepted.filter((setting) => setting === 'ShutDownHaGuests');
   // Guests that need a permission to move can be shut down instead, which leaves their room to the others.
@@ -294,7 +207,10 @@ function optionsFor(
     : [];
 }
 
-function proposalOf(trial: Trial, { accepted, mayInheritRestarts }: Wish): MaintenanceProposal {
+function proposalOf(
+  trial: Trial,
+  { accepted, mayInheritRestarts }: Wish,
+): Omit<MaintenanceProposal, 'copiesInstead'> {
   const { preview, chosen, named } = trial;
   const used = ALL_SETTINGS.filter((each) => chosen.includes(each) || usedBy(trial).includes(each));
   // It is not known yet what a busy or unread guest will need, so it gets what the flags accept.

@@ -29,9 +29,8 @@ import {
   hasBlockedGuests,
   type MaintenanceProposal,
   propose,
-  SETTINGS,
-  type SettingRemedy,
 } from './proposal.ts';
+import { SETTINGS, type SettingRemedy } from './remedy-settings.ts';
 
 export interface MaintenanceOrder {
   readonly spec: NewSpec;
@@ -244,7 +243,7 @@ function alternatives(
   return present([
     used.includes('ShutDownGuests') &&
       !mayInheritCopies &&
-      !accepted.includes('CopyLocalDisks') &&
+      ![...used, ...accepted].includes('CopyLocalDisks') &&
       'If only local disks keep a guest, --copy-local-disks moves it instead.',
     preview.blockers.some(({ remedy }) => remedy === 'LetHaMigrate') &&
       !accepted.includes('ShutDownHaGuests') &&
@@ -252,15 +251,16 @@ function alternatives(
   ]);
 }
 
-/** @throws OperatorError `Usage` unless the user agrees. `--yes` agrees to no downtime. */
+/** @throws OperatorError `Usage` unless the user agrees. `--yes` agrees to no downtime, nor to a copy in its place. */
 async function obtainConsent(
   { io, stop }: MaintenanceSession,
-  { used }: MaintenanceProposal,
+  { used, copiesInstead }: MaintenanceProposal,
   { accepted, asks }: MaintenanceOrder,
 ): Promise<void> {
-  const flags = used
-    .filter((setting) => SETTINGS[setting].needsConsent && !accepted.includes(setting))
-    .map((setting) => `--${SETTINGS[setting].flag}`);
+  const missing = used
+    .filter((setting) => SETTINGS[setting].needsConsent || (copiesInstead && setting === 'CopyLocalDisks'))
+    .filter((setting) => !accepted.includes(setting));
+  const flags = missing.map((setting) => `--${SETTINGS[setting].flag}`);
   if (asks) {
     const hasDowntime = used.some((setting) => SETTINGS[setting].needsConsent);
     const unattended = `nothing was started: without a terminal, add ${['--yes', ...flags].join(' ')}.`;
@@ -269,7 +269,10 @@ async function obtainConsent(
       stop,
     );
   } else if (flags.length > 0) {
-    throw usageError(`nothing was started, because --yes accepts no downtime: add ${flags.join(' ')}.`);
+    const copy = missing.includes('CopyLocalDisks') ? ', and no copy in place of a shutdown' : '';
+    throw usageError(
+      `nothing was started, because --yes accepts no downtime${copy}: add ${flags.join(' ')}.`,
+    );
   }
   stop.throwIfAborted();
 }

@@ -1,11 +1,15 @@
 import { MAINTENANCE_LIMITS } from '../../api/generated/status-limits.ts';
 import type { Wait } from '../../api/wait.ts';
 import type { Cluster, Guest } from '../../balancing/model/cluster.ts';
-import { ascending } from '../../lib/collections.ts';
+import { vmidAndName } from '../../balancing/model/guest-name.ts';
+import { ascending, unique } from '../../lib/collections.ts';
+import { abbreviateList } from '../../lib/text/listing.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
+import { adviseRemedy } from '../state/advice.ts';
 import type { KubernetesShutdown } from '../state/kubernetes-shutdown.ts';
 import type { LeavingGuest, PreRebootFacts } from '../state/next-step.ts';
-import { assessObstacles } from '../state/obstacles.ts';
+import { assessObstacles, type NodeSurvey } from '../state/obstacles.ts';
+import type { BoundGuest } from './leaving-guests.ts';
 import { describeOwnGuests, ownContainers, withOwnReason, withoutOwnShutdown } from './own-guests.ts';
 import { leavingInPlace, type PlannedGuests, type PlanSource, planGuests } from './plan-guests.ts';
 import type { RoomQuestion } from './room-shortage.ts';
@@ -33,6 +37,8 @@ export interface DrainDecision
 const MAX_SHUT_DOWN = MAINTENANCE_LIMITS['reboot.guests'];
 /** How often a decision may choose the guests that go down to make room. Each choice takes plans. */
 const MAX_CHOICES = 3;
+/** Why a guest goes down although it could move (see `HostGuests.unbound`). */
+const ALREADY_DRAINED = 'its Kubernetes node is already drained for the shutdown';
 
 /** Decides what happens to each guest of a node, and what blocks it. The maintenance and its preview call this. */
 export async function decideDrain(question: RoomQuestion, source: DrainSource): Promise<DrainDecision> {
@@ -47,24 +53,30 @@ export async function decideDrain(question: RoomQuestion, source: DrainSource): 
   const shutDown = kubernetes.vmids.toSorted((one, other) => one - other).slice(0, MAX_SHUT_DOWN);
   const leaves = ({ vmid }: Pick<Guest, 'vmid'>) => !shutDown.includes(vmid);
   // A bound guest that may not go down keeps its node waiting.
-  const spared = bound.map(({ guest: { vmid, name }, why }): LeavingGuest => {
+  const spared = bound.map(({ guest: { vmid, name }, why, permissions }): LeavingGuest => {
     const cause = kubernetes.kept.get(vmid) ?? `a reboot shuts down at most ${MAX_SHUT_DOWN} guests`;
     const message = `${cause}, and ${why.message}`;
-    return { vmid, name, why: { ...why, message, stalled: true, remedies: ['ActOnGuests'] } };
+    return { vmid, name, why: { ...why, message, stalled: true, remedies: permissions ?? ['ActOnGuests'] } };
   });
+  const reasons = new Map(bound.map(({ guest, why }) => [guest.vmid, why.message]));
+  const kubernetesAdvice = adviseMigration(
+    bound.filter(({ guest }) => !leaves(guest)),
+    survey.program,
+  );
   const { obstacles, notes } = assessObstacles({
     ...survey,
     node,
     cluster,
     spec,
     kubernetes: kubernetes.clusters,
+    kubernetesAdvice,
   });
   return {
     guests: [...leaving.map((guest) => withOwnReason(guest, ownGuests)), ...spared]
       .filter(leaves)
       .sort(ascending(({ vmid }) => vmid)),
     shutDown,
-    shutDownReasons: new Map(bound.map(({ guest, why }) => [guest.vmid, why.message])),
+    shutDownReasons: new Map(shutDown.map((vmid) => [vmid, reasons.get(vmid) ?? ALREADY_DRAINED])),
     proposed,
     leftToHa,
     drain: { ...drain, plan: { ...plan, migrations: plan.migrations.filter(leaves) } },
@@ -72,6 +84,15 @@ export async function decideDrain(question: RoomQuestion, source: DrainSource): 
     obstacles: obstacles.concat(kubernetes.obstacle ?? []),
     notes: [...describeOwnGuests(ownGuests, node, cluster), ...kubernetes.notes, ...notes],
   };
+}
+
+/** Names the settings with which the Kubernetes nodes among these guests would migrate instead of going down. */
+function adviseMigration(down: readonly BoundGuest[], program: NodeSurvey['program']): string | undefined {
+  const movable = down.filter(({ guest, permissions }) => guest.kubernetesNode && permissions);
+  if (movable.length === 0) return undefined;
+  const names = abbreviateList(movable.map(({ guest }) => vmidAndName(guest)));
+  const needed = unique(movable.flatMap(({ permissions = [] }) => permissions));
+  return `Or let ${names} migrate: ${needed.map((each) => adviseRemedy(program, each)).join(' ')}`;
 }
 
 /**

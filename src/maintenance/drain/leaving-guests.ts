@@ -24,12 +24,17 @@ export interface DrainQuestion {
   readonly survey: NodeSurvey;
 }
 
+export interface BoundGuest extends Pick<Stay, 'permissions'> {
+  readonly guest: Guest;
+  readonly why: StayReason;
+}
+
 /** The guests of a node that its drain concerns. */
 export interface NodeGuests {
   /** Those that have to leave before the node is drained, including any that migrate to it. */
   readonly leaving: readonly LeavingGuest[];
   /** Those that cannot move and may go down with the node, with the reason. Sorted by VMID. */
-  readonly bound: readonly { readonly guest: Guest; readonly why: StayReason }[];
+  readonly bound: readonly BoundGuest[];
   /** Those that Proxmox HA moves away by itself while the node shuts down. */
   readonly leftToHa: readonly Guest[];
 }
@@ -69,7 +74,7 @@ export function sortGuests(question: DrainQuestion, cluster: Cluster, plan: Plan
 
 function sortUnplanned(unplanned: readonly Guest[], question: DrainQuestion, cluster: Cluster, plan: Plan) {
   const stuck: LeavingGuest[] = [];
-  const bound: NodeGuests['bound'][number][] = [];
+  const bound: BoundGuest[] = [];
   const leftToHa: Guest[] = [];
   if (unplanned.length === 0) return { stuck, bound, leftToHa };
   const { spec, settings, survey } = question;
@@ -94,7 +99,8 @@ function sortUnplanned(unplanned: readonly Guest[], question: DrainQuestion, clu
     const stay = fate.kind === 'LeftToHa' ? whyNotByHa(guest) : fate.stay;
     const why = stay && stayReasonOf(guest, stay, question, cluster);
     if (!why) leftToHa.push(guest);
-    else if (fate.kind === 'ShutDown') bound.push({ guest, why });
+    else if (fate.kind === 'ShutDown')
+      bound.push({ ...(fate.stay.permissions && { permissions: fate.stay.permissions }), guest, why });
     else stuck.push({ vmid, name, why });
   }
   return { stuck, bound, leftToHa };

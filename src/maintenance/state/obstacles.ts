@@ -60,6 +60,8 @@ export interface NodeSurvey {
 
 /** The facts that decide whether a node may go down. Whether its guests can migrate is checked elsewhere. */
 interface RebootPreconditions extends NodeSurvey {
+  /** How to keep the Kubernetes nodes running that would go down with the node, if a setting can. */
+  readonly kubernetesAdvice?: string | undefined;
   readonly node: string;
   readonly cluster: Cluster;
   readonly kubernetes: OutageFacts['kubernetes'];
@@ -120,18 +122,22 @@ const MAX_FINDINGS = 3;
 const UNTIL_IT_HAS_PASSED = untilEvent(REMEDIES.Wait);
 
 /** Returns one reason to wait for each subject that objects. A check whose result is `Unknown` objects too. */
-function outageObstacles({ objections }: OutageAssessment, { program, impact }: NodeSurvey): readonly Wait[] {
+function outageObstacles(
+  { objections }: OutageAssessment,
+  { program, impact, kubernetesAdvice }: RebootPreconditions,
+): readonly Wait[] {
   return [...Map.groupBy(objections, ({ subject }) => subject)].map(([subject, findings]) => {
     const shown = findingsToShow(findings);
     const { message, remedy } = shown.at(-1) ?? {};
     const earlier = shown.slice(0, -1).map(describeFinding);
+    const isPermanent = findings.some((finding) => finding.isPermanent);
     const advice = present([
       remedy && `${remedy}.`,
+      subject === 'Kubernetes' && isPermanent && kubernetesAdvice,
       subject === 'Ceph' && adviseOnCeph(findings, program),
       subject === 'Quorum' && impact.isQDeviceUnknown && advise(program, 'DenyQDevice'),
     ]).join(' ');
     const reason = OUTAGE_REASONS[subject];
-    const isPermanent = findings.some((finding) => finding.isPermanent);
     const cause = [...earlier, `${message}${remedy ? ':' : '.'}`].join(' ');
     const wait: Wait =
       remedy || (isPermanent && advice)

@@ -5,6 +5,7 @@ import { NODE_MAINTENANCES, type StoredMaintenance } from '../../../src/resource
 import { type RecordedIoOptions, recordedIo } from '../commands/command-io.ts';
 import type { PolicySpec } from '../lab/lab-objects.ts';
 import { inMemory, onRealServer } from '../scenarios/api-place.ts';
+import type { ScenarioScript } from '../scenarios/document.ts';
 import { openScenarioWorld, type ScenarioWorld } from '../scenarios/scenario-world.ts';
 import { commandClock } from '../virtual-time/command-clock.ts';
 
@@ -12,7 +13,7 @@ import { commandClock } from '../virtual-time/command-clock.ts';
 export interface CommandWorld
   extends Pick<
     ScenarioWorld,
-    'namespace' | 'operators' | 'simulator' | 'pass' | 'patch' | 'close' | 'policy'
+    'namespace' | 'operators' | 'simulator' | 'pass' | 'patch' | 'close' | 'policy' | 'addMaintenance'
   > {
   /**
    * @param options `onWait` is called whenever the command waits, with what it has printed. The command's clock is
@@ -51,6 +52,7 @@ export async function openCommandWorld(
   document: ScenarioDocument,
   policy: PolicySpec = {},
   openPlace = onRealServer,
+  kubernetes: Pick<ScenarioScript, 'kubernetesNodes' | 'evictsPods'> = {},
 ): Promise<CommandWorld> {
   const place = await openPlace('maintain');
   const { client, namespace } = place;
@@ -59,6 +61,7 @@ export async function openCommandWorld(
     steps: [],
     policies: { lab: { mode: 'DryRun', interval: '1h', ...policy } },
     expect: { tasks: [] },
+    ...kubernetes,
   } as const;
   const world = await openScenarioWorld(script, { ...place, document });
   world.startOperator();

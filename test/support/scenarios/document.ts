@@ -28,6 +28,8 @@ export interface ScenarioScript {
   readonly kubernetesNodes?: Readonly<
     Record<string, { readonly vmid: number; readonly ready: boolean; readonly controlPlane?: boolean }>
   >;
+  /** Whether the operator may drain the `kubernetesNodes`. Defaults to false. */
+  readonly evictsPods?: boolean;
   /** Whether the nodes serve certificates from a CA other than the cluster's. Defaults to false. */
   readonly foreignCertificates?: boolean;
   /** Whether operators act only while they hold the lease; false when absent. */

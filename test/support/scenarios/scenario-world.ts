@@ -106,6 +106,7 @@ export async function openScenarioWorld(
       operators.push(
         base.addOperator({
           client: withNodes(refusing(admin, refusals), file.kubernetesNodes),
+          evictsPods: file.evictsPods === true,
           looksForNodes: file.kubernetesNodes !== undefined,
           namespace,
           ...(election ? { election } : {}),

@@ -41,6 +41,8 @@ export interface OperatorRunOptions {
   readonly random?: () => number;
   /** Whether it looks for guests that are Kubernetes nodes. */
   readonly looksForNodes?: boolean;
+  /** Whether it may drain those nodes, as with the chart's `rbac.evictPods`. */
+  readonly evictsPods?: boolean;
   readonly checkpointConfigMap?: NamespacedName | undefined;
   /** Wraps the operator's API client. */
   readonly over?: (client: ApiClient) => ApiClient;
@@ -89,6 +91,7 @@ export function startOperatorRun(options: OperatorRunOptions): OperatorRun {
     instance: 'operator',
     checkpointConfigMap: options.checkpointConfigMap,
     namespaces: [namespace],
+    evictsPodsFor: options.evictsPods ? [namespace] : [],
     ...(options.looksForNodes && { nodeLabels: { namespaces: [namespace], zone: undefined } }),
     clock,
     random,
