@@ -321,6 +321,7 @@ async function reboot(
         node,
         inventory,
         shutDown: facts.shutDown,
+        shutDownReasons: facts.shutDownReasons ?? new Map(),
         networkNotes: facts.networkNotes ?? [],
         lockTime,
       });

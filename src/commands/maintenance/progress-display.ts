@@ -67,6 +67,13 @@ export function createProgressDisplay(io: CommandIo) {
     once(entry.id, `${lead}${describeMigration(asPast(entry))}`);
   }
 
+  /** The line below the picture is soon replaced, so the reasons why guests go down also stay above it. */
+  function printShutdownReasons({ status = {} }: StoredMaintenance): void {
+    const { name, state, reason, message } = entryOf(status, status.reboot?.node) ?? {};
+    if (state === 'Rebooting' && !reason && message && status.reboot?.guests?.length)
+      once(`node ${name}`, message, undefined, readable);
+  }
+
   function printChanges(maintenance: StoredMaintenance): void {
     const now = shutDownGuests(maintenance);
     const named = (guests: readonly string[]) => abbreviateList(guests, MAX_NAMED_GUESTS);
@@ -100,6 +107,7 @@ export function createProgressDisplay(io: CommandIo) {
         printChanges(maintenance);
         return;
       }
+      printShutdownReasons(maintenance);
       screen ??= createLiveScreen(io);
       screen.show((size) => [
         ...maintenancePicture(maintenance, { ...size, style, now: io.clock.now() }),

@@ -91,6 +91,7 @@ function requiredWindowMs({ spec, status }: Maintenance, { state }: MaintainedNo
 /** The facts about a node, with its drain plan if one was made. */
 export interface NodeReading extends PreRebootFacts, Pick<DrainDecision, 'evictPods'> {
   readonly drain?: LivePlan;
+  readonly shutDownReasons?: DrainDecision['shutDownReasons'];
   /** The notes about network changes that the node's boot activates. */
   readonly networkNotes?: readonly string[];
 }

@@ -18,6 +18,7 @@ import { inState, withNode } from '../state/node-entries.ts';
 import { storeRefusal } from '../status/report.ts';
 import { readBaseline } from './baseline.ts';
 import { nextSlot } from './reboot-slot.ts';
+import { explainShutdowns } from './shutdown-note.ts';
 import { withoutTurn } from './turn-record.ts';
 
 /** The request timeout. It is long because the node's daemon queues requests. */
@@ -43,6 +44,8 @@ interface RebootRequest {
   readonly inventory: Inventory;
   /** The guests that the reboot may shut down. */
   readonly shutDown: readonly number[];
+  /** Why each of those guests does not move, as a phrase. */
+  readonly shutDownReasons: ReadonlyMap<number, string>;
   /** The network changes that the boot activates, which the reboot's Event and the node's entry name. */
   readonly networkNotes: readonly string[];
   /** When the reboot lock was last written, by Proxmox's clock. Undefined without the privilege for it. */
@@ -65,6 +68,8 @@ interface Intent extends Pick<Turn, 'deadline'> {
   readonly reboot: RebootIntent;
   /** The node's new entry for `status.nodes`, in the state `Rebooting`. */
   readonly entry: MaintainedNode;
+  /** What the entry and the reboot's Event say about the reboot's effects. */
+  readonly notes: readonly string[];
 }
 
 /**
@@ -83,7 +88,9 @@ export async function requestReboot(
   const baseline = await readBaseline(context, name, request.inventory.cluster);
   const turn = await awaitTurn(context, request);
   if ('why' in turn) return turn;
-  const before = record.status.reboot;
+  const { reboot: before, preview } = record.status;
+  const shutdowns = { node: name, reasons: request.shutDownReasons, preview };
+  const notes = present([...request.networkNotes, explainShutdowns(shutdowns, request.inventory.cluster)]);
   const why = await send(context, request, {
     reboot: {
       node: name,
@@ -93,9 +100,8 @@ export async function requestReboot(
       ...baseline,
       ...(shutDown.length > 0 && { guests: shutDown }),
     },
-    entry: inState({ ...entry, rebootTime: formatTime(clock.now()) }, 'Rebooting', clock.now(), {
-      notes: request.networkNotes,
-    }),
+    entry: inState({ ...entry, rebootTime: formatTime(clock.now()) }, 'Rebooting', clock.now(), { notes }),
+    notes,
     deadline: turn.deadline,
   });
   return why && { why, requeueMs: why.reason === 'ClusterHeld' ? WAITING_POLL_MS : REBOOT_POLL_MS };
@@ -157,7 +163,7 @@ async function send(
 ): Promise<Wait | undefined> {
   const { record, proxmox, clock, announce } = context;
   const { node, shutDown, inventory, lockTime } = request;
-  const { reboot, entry, deadline } = intent;
+  const { reboot, entry, notes, deadline } = intent;
   const { name } = node;
   const { reboot: before, turn } = record.status;
   const isInSlot = () => clock.monotonic() < deadline;
@@ -194,7 +200,7 @@ async function send(
     case 'Accepted': {
       const sentences = [
         describeReboot(name, shutDown, inventory.cluster),
-        ...request.networkNotes,
+        ...notes,
         lockTime === undefined && WITHOUT_LOCK,
       ];
       announce.reached(name, 'Rebooting', present(sentences).join(' '));

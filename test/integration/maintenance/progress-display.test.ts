@@ -81,9 +81,24 @@ describe('while two nodes reboot and a container is shut down, the progress disp
     const screen = (await terminal.lines()).join('\n');
     display.end();
 
-    expect(screen).to.match(/^Maintenance kernel: node \d of 2\n {2}Down now: 200 router\.\n/);
+    expect(screen).to.match(
+      /^\S+ Guests that go down with pve2: .*\n(?: {9}.*\n)*Maintenance kernel: node \d of 2\n {2}Down now: 200 router\.\n/,
+    );
     expect(screen).to.match(/pve2 +●◐○ +is rebooting/);
     expect(screen.match(/Maintenance kernel/g)).to.have.lengthOf(1);
+  });
+
+  it('keeps the reason for the shutdown on a terminal after the reboot, once', async () => {
+    const terminal = openTerminal({ columns: 200, rows: 24 });
+    const display = createProgressDisplay(recordedIo({ terminal }));
+    for (const { maintenance } of moments) display.update(maintenance);
+    display.end();
+    const screen = (await terminal.lines()).join('\n');
+
+    expect(screen.match(/Guests that go down with .*? \(/g)).to.deep.equal([
+      'Guests that go down with pve2: 200 router (',
+    ]);
+    expect(screen).to.not.include('The preview had');
   });
 
   it('marks the maintenance as finished only in its last status', () => {

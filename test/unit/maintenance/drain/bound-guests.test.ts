@@ -52,7 +52,7 @@ describe('when guests cannot leave the node to be rebooted, a maintenance', () =
     expect(world.proxmox.power.starts).to.deep.equal([900]);
     expect(statusOf(world, 900)).to.equal('running');
     expect(world.events.map(({ message }) => message)).to.include(
-      'pve3 reboots, and shuts down guests that cannot leave: 900, 901.',
+      'pve3 reboots, and shuts down guests that cannot leave: 900, 901. Guests that go down with pve3: 900 vm-900, 901 vm-901 (it has disks on local storage (local-lvm), which are only copied with migration.localDisks: true).',
     );
     expectNoHarm(world);
   });
