@@ -20,7 +20,8 @@ export function describeStorageFault(fault: StorageFault, type: Guest['type']): 
   const [fact, remedy] = STATES[fault.state];
   const disks = abbreviateList(fault.keys);
   const cause = `storage ${fault.storage} of its ${disks || 'snapshot or pending change'} ${fact}`;
-  if (disks === '' || preventsStart(fault)) return `${cause}: ${remedy}`;
+  if (disks === '' || preventsStart(fault))
+    return `${cause}: ${remedy}, or remove what is on it from the guest`;
   if (fault.state !== 'Deleted')
     return `${cause}: ${remedy}, and then remove ${disks} if you no longer need that data`;
   return `${cause}: remove ${disks} from ${type === 'qemu' ? 'the VM' : "the container's file in /etc/pve/lxc"}`;

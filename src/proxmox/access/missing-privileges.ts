@@ -106,11 +106,6 @@ export function mayStartGuest(permissions: Permissions, vmid: number): boolean {
   return own ? own['VM.PowerMgmt'] !== undefined : permissions['/vms']?.['VM.PowerMgmt'] === 1;
 }
 
-/** Whether the credentials would see a storage, given the response for that storage's ACL path alone. */
-export function mayAuditStorage(permissions: Permissions): boolean {
-  return Object.values(permissions).some((privileges) => Object.hasOwn(privileges, 'Datastore.Audit'));
-}
-
 function isGrantedForAllGuests(permissions: Permissions, privilege: string): boolean {
   const held = (path: string) => permissions[path]?.[privilege];
   return (

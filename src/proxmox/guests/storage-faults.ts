@@ -1,9 +1,8 @@
 import type { GuestVolume, StorageFault } from '../../balancing/model/guest-examination.ts';
 import { compareNames } from '../../balancing/model/order.ts';
 import { indexBy, unique } from '../../lib/collections.ts';
-import { mayAuditStorage, permissions } from '../access/missing-privileges.ts';
-import { storageConfigs } from '../nodes/storage-servers.ts';
 import { isSet } from '../responses/lenient.ts';
+import { mayAuditStorage, storageConfigs, storagePermissions } from '../responses/storage-responses.ts';
 import { parsedOnce } from './response-cache.ts';
 import type { GuestToCheck, TieContext } from './ties/tie-context.ts';
 
@@ -13,7 +12,7 @@ export const DELETED_STORAGE = /storage '([\w.-]+)' does not exist/;
 type StorageContext = Pick<TieContext, 'storages' | 'cached'> & { readonly guest: GuestToCheck };
 
 const configsIn = parsedOnce(storageConfigs, (configs) => indexBy(configs, ({ storage }) => storage));
-const mayAuditIn = parsedOnce(permissions, mayAuditStorage);
+const mayAuditIn = parsedOnce(storagePermissions, mayAuditStorage);
 
 /**
  * Finds the storages of a guest's volumes that its own node cannot use. Proxmox then migrates the guest to no node, even if

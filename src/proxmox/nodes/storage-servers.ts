@@ -7,26 +7,12 @@ import { fieldsOf } from '../../lib/fields.ts';
 import type { Inventory } from '../inventory/inventory.ts';
 import { isSet } from '../responses/lenient.ts';
 import { apiPath, type BoundReader, ifRecorded, toReading, unlessError } from '../responses/reader.ts';
-import { ANYTHING, type Infer, list, object, record, text } from '../responses/schema.ts';
+import { ANYTHING, type Infer, list, record } from '../responses/schema.ts';
+import { storageConfigs } from '../responses/storage-responses.ts';
 import { readInterface } from './node-services.ts';
 
 /** Finds the storages whose server is a node of the cluster (docs/development/proxmox-api.md §14.8). */
 
-/** GET /storage. It lists only the storages for which the user has Datastore.Audit. */
-export const storageConfigs = list(
-  object(
-    { storage: text() },
-    {
-      content: text(),
-      nodes: text(),
-      server: text(),
-      server2: text(),
-      portal: text(),
-      base: text(),
-      disable: ANYTHING,
-    },
-  ),
-);
 /** GET /nodes/{node}/network and /cluster/config/nodes */
 const entries = list(record(ANYTHING));
 

@@ -1,5 +1,4 @@
 import { IGNORE_TAG, STAY_TAG } from '../../balancing/model/exclusions.ts';
-import { mayAuditStorage, permissions } from '../access/missing-privileges.ts';
 import type { scheduledStarts } from '../guests/backup-schedule.ts';
 import type { machineTypes } from '../guests/start-requirements.ts';
 import type { BackupJob } from '../guests/ties/backup-jobs.ts';
@@ -8,7 +7,6 @@ import type { HaManagerStatus } from '../inventory/ha-state.ts';
 import type { vmList } from '../inventory/host-memory.ts';
 import type { usageRows } from '../loads/last-run.ts';
 import type { NodeMinute } from '../loads/node-history.ts';
-import type { storageConfigs } from '../nodes/storage-servers.ts';
 import { migrationLimitKib } from '../responses/bandwidth-limit.ts';
 import type { clusterStatus, DatacenterOptions, replicationJobs, TaskEntry } from '../responses/cluster.ts';
 import type {
@@ -20,6 +18,7 @@ import type {
 import type { NodeStatus } from '../responses/node-status.ts';
 import type { Infer } from '../responses/schema.ts';
 import { matches } from '../responses/schema.ts';
+import { mayAuditStorage, type storageConfigs, storagePermissions } from '../responses/storage-responses.ts';
 import { formatUpid, HA_USER, parseUpid, parseVmid } from '../responses/upid.ts';
 import { nodesNamedIn, type taskLog } from '../tasks/task-log.ts';
 import { succeeded } from '../tasks/tasks.ts';
@@ -249,7 +248,9 @@ const SCRUBBERS: readonly (readonly [RegExp, Scrubber])[] = [
   [
     /^\/access\/permissions\?path=\/storage\//,
     (held) =>
-      matches(permissions, held) && mayAuditStorage(held) ? { '/storage': { 'Datastore.Audit': 1 } } : {},
+      matches(storagePermissions, held) && mayAuditStorage(held)
+        ? { '/storage': { 'Datastore.Audit': 1 } }
+        : {},
   ],
   [/^\/nodes\/[^/]+\/qemu$/, listOf(record<Infer<typeof vmList>>(numeric('vmid', 'mem', 'memhost')))],
   [

@@ -1,0 +1,25 @@
+import { ANYTHING, type Infer, list, object, record, text } from './schema.ts';
+
+/** GET /storage. It lists only the storages for which the user has Datastore.Audit. */
+export const storageConfigs = list(
+  object(
+    { storage: text() },
+    {
+      content: text(),
+      nodes: text(),
+      server: text(),
+      server2: text(),
+      portal: text(),
+      base: text(),
+      disable: ANYTHING,
+    },
+  ),
+);
+
+/** GET /access/permissions?path=/storage/{storage}: the caller's privileges on that one ACL path. */
+export const storagePermissions = record(record(ANYTHING));
+
+/** Whether the caller would see the storage if it existed. */
+export function mayAuditStorage(held: Infer<typeof storagePermissions>): boolean {
+  return Object.values(held).some((privileges) => Object.hasOwn(privileges, 'Datastore.Audit'));
+}
