@@ -92,9 +92,12 @@ async function withCopiesInstead(trial: Trial, wish: Wish, previewOf: Previewer)
   const count = (blockers: typeof before, remedy: string) =>
     blockers.filter((each) => each.remedy === remedy).length;
   const addsNone = after.every(({ remedy }) => count(after, remedy) <= count(before, remedy));
-  return count(before, 'CopyLocalDisks') > 0 || (addsNone && after.length < before.length)
-    ? copying
-    : undefined;
+  const helps = count(before, 'CopyLocalDisks') > 0 || (addsNone && after.length < before.length);
+  if (!helps) return undefined;
+  // A shutdown that no guest needs any more may still ask for a privilege.
+  const needed = copying.chosen.filter((each) => !SHUTDOWNS.includes(each) || usedBy(copying).includes(each));
+  if (after.length === 0 || needed.length === copying.chosen.length) return copying;
+  return await addMissing({ chosen: needed, named: copying.named }, wish, previewOf);
 }
 
 function hasShutdown({ chosen }: Selection): boolean {

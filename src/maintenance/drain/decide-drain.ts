@@ -9,7 +9,7 @@ import { adviseRemedy } from '../state/advice.ts';
 import type { KubernetesShutdown } from '../state/kubernetes-shutdown.ts';
 import type { LeavingGuest, PreRebootFacts } from '../state/next-step.ts';
 import { assessObstacles, type NodeSurvey } from '../state/obstacles.ts';
-import type { BoundGuest } from './leaving-guests.ts';
+import type { ShutdownCandidate } from './leaving-guests.ts';
 import { describeOwnGuests, ownContainers, withOwnReason, withoutOwnShutdown } from './own-guests.ts';
 import { leavingInPlace, type PlannedGuests, type PlanSource, planGuests } from './plan-guests.ts';
 import type { RoomQuestion } from './room-shortage.ts';
@@ -87,7 +87,10 @@ export async function decideDrain(question: RoomQuestion, source: DrainSource): 
 }
 
 /** Names the settings with which the Kubernetes nodes among these guests would migrate instead of going down. */
-function adviseMigration(down: readonly BoundGuest[], program: NodeSurvey['program']): string | undefined {
+function adviseMigration(
+  down: readonly ShutdownCandidate[],
+  program: NodeSurvey['program'],
+): string | undefined {
   const movable = down.filter(({ guest, permissions }) => guest.kubernetesNode && permissions);
   if (movable.length === 0) return undefined;
   const names = abbreviateList(movable.map(({ guest }) => vmidAndName(guest)));

@@ -30,7 +30,7 @@ export interface Stay {
   /** What lets the guest go, all of it together. */
   readonly remedies: readonly Remedy[];
   /** The permissions with which the guest would migrate. They are its way out if something forbids its shutdown. */
-  readonly permissions?: readonly MovePermission[];
+  readonly permissions?: readonly MovePermission[] | undefined;
 }
 
 export interface FateScope extends ConsentScope {

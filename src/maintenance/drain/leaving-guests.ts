@@ -24,7 +24,8 @@ export interface DrainQuestion {
   readonly survey: NodeSurvey;
 }
 
-export interface BoundGuest extends Pick<Stay, 'permissions'> {
+/** A guest that cannot move and may go down with its node. */
+export interface ShutdownCandidate extends Pick<Stay, 'permissions'> {
   readonly guest: Guest;
   readonly why: StayReason;
 }
@@ -34,7 +35,7 @@ export interface NodeGuests {
   /** Those that have to leave before the node is drained, including any that migrate to it. */
   readonly leaving: readonly LeavingGuest[];
   /** Those that cannot move and may go down with the node, with the reason. Sorted by VMID. */
-  readonly bound: readonly BoundGuest[];
+  readonly bound: readonly ShutdownCandidate[];
   /** Those that Proxmox HA moves away by itself while the node shuts down. */
   readonly leftToHa: readonly Guest[];
 }
@@ -74,7 +75,7 @@ export function sortGuests(question: DrainQuestion, cluster: Cluster, plan: Plan
 
 function sortUnplanned(unplanned: readonly Guest[], question: DrainQuestion, cluster: Cluster, plan: Plan) {
   const stuck: LeavingGuest[] = [];
-  const bound: BoundGuest[] = [];
+  const bound: ShutdownCandidate[] = [];
   const leftToHa: Guest[] = [];
   if (unplanned.length === 0) return { stuck, bound, leftToHa };
   const { spec, settings, survey } = question;
@@ -99,8 +100,7 @@ function sortUnplanned(unplanned: readonly Guest[], question: DrainQuestion, clu
     const stay = fate.kind === 'LeftToHa' ? whyNotByHa(guest) : fate.stay;
     const why = stay && stayReasonOf(guest, stay, question, cluster);
     if (!why) leftToHa.push(guest);
-    else if (fate.kind === 'ShutDown')
-      bound.push({ ...(fate.stay.permissions && { permissions: fate.stay.permissions }), guest, why });
+    else if (fate.kind === 'ShutDown') bound.push({ guest, why, permissions: fate.stay.permissions });
     else stuck.push({ vmid, name, why });
   }
   return { stuck, bound, leftToHa };

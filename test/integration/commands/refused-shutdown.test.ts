@@ -6,6 +6,7 @@ import { type CommandWorld, openCommandWorld } from '../../support/maintenance/c
 import {
   container,
   HA,
+  MAINTENANCE_PRIVILEGES,
   nodes,
   ON_ZFS,
   ordinaryCluster,
@@ -31,8 +32,16 @@ describe('kubectl cslb reboot, with one control-plane VM and two workers on loca
   let world: CommandWorld;
   afterEach(() => world.close());
 
-  async function open(guests: readonly GuestDocument[], evictsPods = false): Promise<void> {
-    const scenario = ordinaryCluster(guests, { nodes: nodes(3, 8, '32Gi'), migrationBandwidth: '1000Mi' });
+  async function open(
+    guests: readonly GuestDocument[],
+    evictsPods = false,
+    privileges = MAINTENANCE_PRIVILEGES,
+  ): Promise<void> {
+    const scenario = ordinaryCluster(
+      guests,
+      { nodes: nodes(3, 8, '32Gi'), migrationBandwidth: '1000Mi' },
+      privileges,
+    );
     world = await openCommandWorld(scenario, {}, inMemory, { kubernetesNodes: NODES, evictsPods });
     await world.pass(60_000);
   }
@@ -84,6 +93,16 @@ describe('kubectl cslb reboot, with one control-plane VM and two workers on loca
       .cluster.tasks()
       .map(({ type }) => type);
     expect(types).to.include.members(['qmigrate', 'stopall']).and.not.include('qmshutdown');
+  });
+
+  it('proposes copies to a token that may not start guests', async () => {
+    await open(
+      kubernetesVms(),
+      false,
+      MAINTENANCE_PRIVILEGES.filter((name) => name !== 'VM.PowerMgmt'),
+    );
+    const { code, text, settings } = await preview();
+    expect({ code, settings }, text).to.deep.equal({ code: 0, settings: [COPIES] });
   });
 
   it('still shuts down a container that is no Kubernetes node', async () => {

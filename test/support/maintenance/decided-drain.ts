@@ -1,6 +1,7 @@
 import { POLICY_DEFAULTS } from '../../../src/api/generated/balance-policy-defaults.ts';
 import type { NodeMaintenanceSpec } from '../../../src/api/generated/node-maintenance.ts';
 import type { Cluster } from '../../../src/balancing/model/cluster.ts';
+import type { KubernetesCluster } from '../../../src/balancing/outage/kubernetes.ts';
 import { makePlan } from '../../../src/balancing/planner.ts';
 import { type DrainDecision, decideDrain } from '../../../src/maintenance/drain/decide-drain.ts';
 import {
@@ -26,6 +27,8 @@ export interface DrainTraits {
   readonly kept?: readonly number[];
   /** The guests that could move, but go down because they are drained Kubernetes nodes. */
   readonly drained?: readonly number[];
+  /** The Kubernetes clusters that would lose nodes. */
+  readonly kubernetes?: readonly KubernetesCluster[];
   readonly planner?: typeof makePlan;
 }
 
@@ -69,7 +72,7 @@ export function drainQuestion(
 /** Decides `drainQuestion`, by default with the real planner, and notes the plans and examinations that it takes. */
 export async function decidedDrain(
   cluster: Cluster,
-  { kept = [], drained = [], planner = makePlan, ...traits }: DrainTraits = {},
+  { kept = [], drained = [], kubernetes = [], planner = makePlan, ...traits }: DrainTraits = {},
 ): Promise<DrainDecision & { readonly plans: number; readonly examinedVmids: readonly number[] }> {
   let plans = 0;
   const examinedVmids: number[] = [];
@@ -85,6 +88,7 @@ export async function decidedDrain(
     },
     checkShutdown: async (bound) => ({
       ...NO_SHUTDOWN,
+      clusters: { kind: 'Read', value: kubernetes },
       vmids: [...bound.map(({ vmid }) => vmid), ...drained].filter((vmid) => !kept.includes(vmid)),
       kept: new Map(kept.map((vmid) => [vmid, 'it is a node of this Kubernetes cluster'])),
     }),

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import type { Cluster, Guest } from '../../../../src/balancing/model/cluster.ts';
 import { makePlan } from '../../../../src/balancing/planner.ts';
-import { haService, NO_HA } from '../../../support/balancing/cluster-model.ts';
+import { haService, NO_HA, volume } from '../../../support/balancing/cluster-model.ts';
 import { decidedDrain } from '../../../support/maintenance/decided-drain.ts';
 import {
   container,
@@ -38,6 +38,53 @@ describe('decideDrain with Kubernetes', () => {
     expect(await downWith([201, 202])).to.deep.equal([203]);
     expect(await downWith([201, 202, 203])).to.deep.equal([]);
   });
+});
+
+describe('decideDrain for Kubernetes nodes with local disks', () => {
+  const spec = { guestsThatCannotMove: 'Shutdown', migration: { localDisks: false } } as const;
+  const isNode = { kubernetesNode: { name: 'cp1', cluster: '', isControlPlane: true, groups: [] } };
+  const withDisk = (vmid: number, traits: object = {}) =>
+    liveVm(vmid, 1, traits, { volumes: [volume({ local: true })] });
+  const onlyMember = [{ name: 'cp1', shutsDownWith: 'pve1', unavailable: undefined }];
+  const kubernetes = [{ name: '', etcdMembers: onlyMember, apiServers: [], operator: undefined }];
+
+  async function adviceFor(guests: readonly Guest[], kept: readonly number[] = []) {
+    const { obstacles } = await decidedDrain(withRoom([9], guests), { spec, kubernetes, kept });
+    return obstacles.map(({ advice }) => advice).join(' ');
+  }
+
+  it('asks for a copy if the shutdown is refused, unless a device binds the VM', async () => {
+    const { guests } = await decidedDrain(withRoom([9], [withDisk(101), withDevice(102)]), {
+      spec,
+      kept: [101, 102],
+    });
+    expect(guests.map(({ why }) => why?.remedies)).to.deep.equal([['CopyLocalDisks'], ['ActOnGuests']]);
+  });
+
+  it('offers a copy of only the movable nodes that would go down, if etcd would lose its majority', async () => {
+    const guests = [withDisk(101, isNode), withDisk(102), withDevice(103, isNode), withDisk(104, isNode)];
+    expect(await adviceFor(guests, [104])).to.include(
+      'Or let 101 vm-101 migrate: Set `migration.localDisks: true`',
+    );
+    expect(await adviceFor([withDevice(101, isNode)]))
+      .to.include('etcd members')
+      .and.not.include('Or let');
+  });
+});
+
+describe('decideDrain for a guest with a disk on a disabled storage', () => {
+  const decide = (key: string, traits: object = {}) => {
+    const storageFaults = [{ storage: 'old', state: 'Disabled', keys: [key] }] as const;
+    return outcomeOf(withRoom([9], [liveVm(101, 1, traits, { storageFaults })]), { spec: SHUTDOWN });
+  };
+
+  it('shuts the guest down only if that disk is unused', async () => {
+    expect(await decide('unused0')).to.deep.include({ down: [101], stuck: [] });
+    expect((await decide('scsi1')).stuck.join()).to.match(/^101 ActOnGuests: it can neither move nor start/);
+  });
+
+  it('first waits for a task of the guest', async () =>
+    expect((await decide('scsi1', { activeTask: 'vzdump' })).stuck.join()).to.match(/^101 Wait/));
 });
 
 describe('decideDrain for a command that runs in guest 101', () => {
