@@ -4,12 +4,18 @@ import { memoryDemandBytes } from '../load/load.ts';
 import { type Guest, onlineNodes } from '../model/cluster.ts';
 import { isOpen } from '../model/exclusions.ts';
 import { isRunningContainer } from '../model/guest-activity.ts';
+import type { Placement } from '../model/placement.ts';
 import type { RoomFacts } from '../model/room-facts.ts';
 import type { ClusterIndex } from '../rules/cluster-index.ts';
 import type { Budget } from './budget.ts';
 
 /** The uptime after which a guest's memory usage is assumed to have stopped growing: one full day. */
 export const WARM_UP_SECONDS = 86_400;
+
+/** Whether the memory limit is the default, which counts containers by their use. A user's own limit is taken literally. */
+export function hasDefaultMemoryLimit({ memoryOvercommitRatio }: Placement): boolean {
+  return memoryOvercommitRatio === 1;
+}
 
 /**
  * Returns the budgets of `placement.overcommit`, and whether strict mode makes a difference to them. Balancing checks
@@ -20,8 +26,7 @@ export const WARM_UP_SECONDS = 86_400;
  *   made in strict mode stay valid for longer, because configured memory predicts peak usage.
  */
 export function measureOvercommitment(index: ClusterIndex, isStrictMode = false) {
-  // The default limit counts containers as the kept room does. A limit that a user has chosen is taken literally.
-  const facts = index.settings.placement.memoryOvercommitRatio === 1 ? index.cluster.roomFacts : undefined;
+  const facts = hasDefaultMemoryLimit(index.settings.placement) ? index.cluster.roomFacts : undefined;
   const counting = (bytesOf: (guest: Guest) => number) =>
     memoryBudget(index, (guest) =>
       facts && guest.type === 'lxc' ? eventualMemoryBytes(guest, facts) : bytesOf(guest),

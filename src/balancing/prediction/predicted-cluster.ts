@@ -105,7 +105,7 @@ const allowReturn = changeGuests((guest, reversed) => {
   return { ...guest, examination: { ...examination, allowedNodes: reversed(examination.allowedNodes) } };
 });
 
-/** A restarted container counts with its whole memory limit towards `placement.overcommit`. */
+/** A restarted container counts with its whole memory limit towards a `placement.overcommit` that a user has chosen. */
 const restartContainers = changeGuests((guest) =>
   isRunningContainer(guest) ? { ...guest, uptimeSeconds: 0, arrivedByRestart: true } : guest,
 );

@@ -2,11 +2,13 @@ import { isDeepStrictEqual } from 'node:util';
 import { POLICY_DEFAULTS } from '../../api/generated/balance-policy-defaults.ts';
 import type { NodeMaintenanceSpec } from '../../api/generated/node-maintenance.ts';
 import { ACTIONS, type MaintenanceAction } from '../../api/maintenance-actions.ts';
+import { hasDefaultMemoryLimit } from '../../balancing/constraints/overcommitment.ts';
 import type { Cluster } from '../../balancing/model/cluster.ts';
 import { mergeExclusions } from '../../balancing/model/exclusion-kinds.ts';
 import { withoutOptOut } from '../../balancing/model/exclusions.ts';
 import type { Goal } from '../../balancing/model/goals.ts';
 import type { PlacementRule } from '../../balancing/model/placement.ts';
+import type { BalanceSettings } from '../../balancing/model/plan.ts';
 import { SPEC_TERMS } from '../../balancing/model/setting-terms.ts';
 import { keepsTogether } from '../../balancing/rules/rule-types.ts';
 import { unique } from '../../lib/collections.ts';
@@ -107,6 +109,12 @@ export function drainSettings(
   return { ...settings, placement: { ...settings.placement, leavesStoppedGuests } };
 }
 
+/** Returns the settings with only those limits of `placement.overcommit` that a user has chosen. */
+export function withoutDefaultLimit<S extends BalanceSettings>(settings: S): S {
+  const { memoryOvercommitRatio: _, ...placement } = settings.placement;
+  return hasDefaultMemoryLimit(settings.placement) ? { ...settings, placement } : settings;
+}
+
 /** Returns the spec under which no other guests move than these. */
 function movingOnly(spec: PolicySpec, vmids: ReadonlySet<number>, { guests }: Cluster): PolicySpec {
   const others = guests.map(({ vmid }) => vmid).filter((vmid) => !vmids.has(vmid));
@@ -115,7 +123,8 @@ function movingOnly(spec: PolicySpec, vmids: ReadonlySet<number>, { guests }: Cl
 
 /**
  * Returns the settings that migrate guests back to their homes. The policy's own rules take precedence. A guest that
- * is at home never moves, not even to make room.
+ * is at home never moves, not even to make room. The default limit on configured memory does not apply, because the
+ * home has held its guests before.
  *
  * @param homes All known homes. An absent guest may follow a returning one, to which a rule binds it.
  */
@@ -133,7 +142,7 @@ export function returnSettings(
     'Rules',
     'Preferences',
   ]);
-  const pinned = withReturnPins(settings, homesOfAbsent(returning, cluster));
+  const pinned = withReturnPins(withoutDefaultLimit(settings), homesOfAbsent(returning, cluster));
   return withoutOptOut({ ...pinned, placement: { ...pinned.placement, movesProxlbGroups: true } }, 'StayTag');
 }
 

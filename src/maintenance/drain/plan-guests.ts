@@ -1,5 +1,6 @@
 import { guestBlock } from '../../balancing/constraints/guest-block.ts';
 import { skippedGuest } from '../../balancing/constraints/movable-guests.ts';
+import { hasDefaultMemoryLimit } from '../../balancing/constraints/overcommitment.ts';
 import { describeGuestBlock, traitsOfGuestBlock } from '../../balancing/model/block.ts';
 import { type Cluster, type Guest, withExaminations } from '../../balancing/model/cluster.ts';
 import type { GuestExamination } from '../../balancing/model/guest-examination.ts';
@@ -10,6 +11,8 @@ import { partition } from '../../lib/collections.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
 import type { PlanSettings } from '../../migrations/plan/planning-input.ts';
 import type { StayReason } from '../state/next-step.ts';
+import { movesAsMany } from './failed-targets.ts';
+import { withoutDefaultLimit } from './inherited-settings.ts';
 import { type DrainQuestion, guestsOn, type NodeGuests, sortGuests } from './leaving-guests.ts';
 import { assessRoom, type RoomQuestion, type RoomShortage, shortageReason } from './room-shortage.ts';
 import { allowsShutdown } from './shutdown-consent.ts';
@@ -144,7 +147,7 @@ async function planWith(
   planned: PlanSettings,
   staying: readonly Guest[],
 ): Promise<Attempt> {
-  const drain = await source.plan(planned);
+  const drain = await planSparingOtherNodes(question.node, source, planned);
   const cluster = await withExamined(question, drain, source);
   const index = indexCluster(cluster, question.settings);
   // The planner only knows that these guests are to stay. A busy one has a reason of its own to wait.
@@ -156,6 +159,29 @@ async function planWith(
   });
   const skipped = drain.plan.skipped.map((each) => reasons.find(({ vmid }) => vmid === each.vmid) ?? each);
   return { drain, cluster, staying, ...sortGuests(question, cluster, { ...drain.plan, skipped }) };
+}
+
+/**
+ * Plans so that the default limit on configured memory only chooses targets. A guest of another node moves only if the
+ * drain needs that even without this limit (docs/development/decisions/drain-memory.md#the-default-overcommit-limit).
+ */
+async function planSparingOtherNodes(
+  node: string,
+  source: PlanSource,
+  settings: PlanSettings,
+): Promise<LivePlan> {
+  const limited = await source.plan(settings);
+  const others = limited.cluster.guests.filter((guest) => guest.node !== node);
+  const moved = targetsOf(limited.plan.migrations);
+  if (!hasDefaultMemoryLimit(settings.placement) || !others.some(({ vmid }) => moved.has(vmid)))
+    return limited;
+  const unlimited = await source.plan(withoutDefaultLimit(settings));
+  const needed = targetsOf(unlimited.plan.migrations);
+  const spared = others.filter(({ vmid }) => !needed.has(vmid));
+  const leavesMoreBehind = unlimited.plan.unmet.after > limited.plan.unmet.after;
+  if (leavesMoreBehind || !spared.some(({ vmid }) => moved.has(vmid))) return limited;
+  const sparing = await source.plan(leavingInPlace(settings, spared));
+  return movesAsMany(sparing.plan, unlimited.plan) ? sparing : unlimited;
 }
 
 /** Returns settings under which these guests do not move. */

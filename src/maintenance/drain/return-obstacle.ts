@@ -1,5 +1,5 @@
-import { exceeds, settingOf } from '../../balancing/constraints/budget.ts';
-import { measureBudgets } from '../../balancing/constraints/limit-check.ts';
+import { settingOf } from '../../balancing/constraints/budget.ts';
+import { createLimitCheck } from '../../balancing/constraints/limit-check.ts';
 import { tieBlock } from '../../balancing/constraints/node-ties.ts';
 import { targetBlock, whyNotATarget } from '../../balancing/constraints/target-block.ts';
 import { memoryDemandBytes } from '../../balancing/load/load.ts';
@@ -18,7 +18,7 @@ import type { AbsentGuest } from '../state/guest-homes.ts';
  */
 export function explainReturnObstacles(cluster: Cluster, settings: BalanceSettings) {
   const index = indexCluster(accountMemory(cluster, settings), settings);
-  const budgets = measureBudgets(index);
+  const limitBlock = createLimitCheck(index, new Map());
   return ({ vmid, home }: AbsentGuest): string => {
     const [guest, node] = [index.guest(vmid), index.node(home)];
     if (node?.availability !== 'Online') return `${home} is not available`;
@@ -27,9 +27,9 @@ export function explainReturnObstacles(cluster: Cluster, settings: BalanceSettin
     const block = guest && blockAtHome(guest, node, index);
     if (block) return describeTargetBlock(block, home);
     const hasRule = index.placementRules.some((rule) => !rule.isReturn && rule.vmids.includes(vmid));
-    const exceeded = guest && budgets.find((budget) => exceeds(budget.taken(guest), budget.left(node)));
+    const exceeded = guest && limitBlock([guest], node, ['Overcommit']);
     if (exceeded) {
-      const cause = `${describeTargetBlock(exceeded.block(node), home)} (see ${settingOf(exceeded.limit).name})`;
+      const cause = `${describeTargetBlock(exceeded, home)} (see ${settingOf('Overcommit').name})`;
       return hasRule ? `${cause}, and a rule may keep it away too` : cause;
     }
     return hasRule

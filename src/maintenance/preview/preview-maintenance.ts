@@ -33,6 +33,7 @@ import type { KubernetesShutdown } from '../state/kubernetes-shutdown.ts';
 import type { MaintenanceTerms } from '../state/maintenance.ts';
 import type { LeavingGuest } from '../state/next-step.ts';
 import type { NodeSurvey } from '../state/obstacles.ts';
+import { explainOtherMoves } from './move-purposes.ts';
 import { returnNotes } from './return-notes.ts';
 import { isBlockedForGood, withLeaversExamined } from './saved-plans.ts';
 
@@ -192,7 +193,7 @@ async function previewNode(
   const stuck = leaving.filter(({ why }) => why !== undefined);
   const guests: PreviewedGuest[] = [
     ...(back ? movedGuests(node, back, () => 'to return to its home after the reboot') : []),
-    ...movedGuests(node, drain, (guest) => purposeInDrain(guest, migrations)),
+    ...movedGuests(node, drain, explainOtherMoves(drain)),
     ...leftToHa.map((guest) => ({ ...moved(node, guest), via: 'HA' as const })),
     ...cluster.guests
       .filter(({ vmid }) => shutDown.includes(vmid))
@@ -272,14 +273,6 @@ function movedGuests(
     ...(guest.node !== node && { reason: `it is on ${guest.node}, and moves ${purposeOf(guest)}` }),
     ...disksOf(guest, targets.get(guest.vmid) ?? guest.node, index),
   }));
-}
-
-/** A drain does not balance, so a guest of another node either gives its place to a later guest or follows a rule. */
-function purposeInDrain({ vmid, node }: Guest, migrations: readonly PlannedMigration[]): string {
-  const own = migrations.findIndex((each) => [each, ...each.companions].some((moved) => moved.vmid === vmid));
-  return migrations.slice(own + 1).some(({ target }) => target === node)
-    ? 'to make room there for another guest'
-    : 'because of a placement rule or an HA rule';
 }
 
 function moved(node: string, { vmid, name, type, status }: Guest): PreviewedGuest {

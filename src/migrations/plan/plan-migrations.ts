@@ -1,4 +1,5 @@
 import { keepsRoom } from '../../balancing/constraints/kept-room.ts';
+import { hasDefaultMemoryLimit } from '../../balancing/constraints/overcommitment.ts';
 import { withAverageLoads } from '../../balancing/load/average-load.ts';
 import {
   type Cluster,
@@ -8,6 +9,7 @@ import {
   withExaminations,
 } from '../../balancing/model/cluster.ts';
 import { pursues } from '../../balancing/model/goals.ts';
+import { isRunningContainer } from '../../balancing/model/guest-activity.ts';
 import type { GuestExamination } from '../../balancing/model/guest-examination.ts';
 import { type BalanceSettings, type Plan, withoutMigrations } from '../../balancing/model/plan.ts';
 import { indexCluster } from '../../balancing/rules/cluster-index.ts';
@@ -168,8 +170,10 @@ async function readFacts(
 ): Promise<Pick<Cluster, 'failoverFacts' | 'roomFacts' | 'cpuHistory'>> {
   const needsCpuHistory =
     settings.usesCpuHistory && (pursues(settings, 'Balance') || pursues(settings, 'Relief'));
+  const countsContainerPeaks =
+    hasDefaultMemoryLimit(settings.placement) && inventory.cluster.guests.some(isRunningContainer);
   return {
-    ...(keepsRoom(indexCluster(inventory.cluster, settings)) && {
+    ...((countsContainerPeaks || keepsRoom(indexCluster(inventory.cluster, settings))) && {
       roomFacts: await proxmox.readRoomFacts(inventory, signal, []),
     }),
     ...(settings.placement.failures !== undefined && {
