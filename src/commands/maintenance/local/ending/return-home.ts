@@ -3,6 +3,9 @@ import type { MaintainedNode, NodeMaintenanceStatus } from '../../../../api/gene
 import { describeWait } from '../../../../api/wait.ts';
 import { TARGET_UPTIME_SECONDS } from '../../../../balancing/constraints/target-block.ts';
 import { vmidAndName } from '../../../../balancing/model/guest-name.ts';
+import { byVmid } from '../../../../balancing/model/order.ts';
+import type { PlannedMigration } from '../../../../balancing/model/plan.ts';
+import { unique } from '../../../../lib/collections.ts';
 import { abbreviateList } from '../../../../lib/text/listing.ts';
 import { formatTime } from '../../../../lib/timestamp.ts';
 import { retryFailedGuests } from '../../../../maintenance/drain/failure-wait.ts';
@@ -18,6 +21,7 @@ import {
 import { entryOf, inState, withNode } from '../../../../maintenance/state/node-entries.ts';
 import { followMigrations } from '../../../../migrations/follow-migrations.ts';
 import { readQuorateInventory } from '../../../../migrations/quorum.ts';
+import { movedGuests } from '../../../../migrations/record/companions.ts';
 import { createTolerance } from '../drive-maintenance.ts';
 import type { LocalEngine } from '../local-engine.ts';
 
@@ -38,11 +42,8 @@ export async function returnHome(engine: LocalEngine, say: Say): Promise<void> {
   for (let before = Number.POSITIVE_INFINITY; absent.length < before; absent = await readAbsent()) {
     before = absent.length;
     const available: string[] = [];
-    for (const [home, guests] of Map.groupBy(absent, (guest) => guest.home)) {
-      if (!(await awaitHome(engine, home, say))) continue;
-      say(`Moving back to ${home}: ${abbreviateList(guests.map(vmidAndName))}.`);
-      available.push(home);
-    }
+    for (const home of unique(absent.map((guest) => guest.home)))
+      if (await awaitHome(engine, home, say)) available.push(home);
     const [first] = available;
     if (first !== undefined) await returnAll(engine, first, say);
   }
@@ -86,6 +87,7 @@ async function returnAll(engine: LocalEngine, home: string, say: Say): Promise<v
     const inventory = await readQuorateInventory(context.migrations);
     const requeueMs = await returnGuests(context, entry(), inventory, 'Request');
     dueAt = context.clock.monotonic() + requeueMs;
+    for (const sentence of describeMoves(context.migrations.scratch.run?.planned ?? [])) say(sentence);
     const wait = entryOf(record.status, home)?.state === 'Returning' ? waitMessage(record.status) : undefined;
     if (wait !== undefined && wait !== shown) say(`Waiting: ${wait}`);
     shown = wait;
@@ -95,6 +97,13 @@ async function returnAll(engine: LocalEngine, home: string, say: Say): Promise<v
   const { message } = entryOf(record.status, home) ?? {};
   if (message !== undefined) say(message);
   await record.store((status) => withNode(status, inState(returning, 'Done', context.clock.now())));
+}
+
+function describeMoves(migrations: readonly PlannedMigration[]): readonly string[] {
+  return [...Map.groupBy(migrations, ({ target }) => target)].map(([home, some]) => {
+    const guests = some.flatMap(movedGuests).sort(byVmid);
+    return `Moving back to ${home}: ${abbreviateList(guests.map(vmidAndName))}.`;
+  });
 }
 
 /** Returns what the maintenance waits for. The caller reports a stall. */
