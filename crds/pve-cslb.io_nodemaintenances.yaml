@@ -966,7 +966,7 @@ spec:
                     maximum: 999999999
                 away:
                   description: >-
-                    Operator's bookkeeping. The VMIDs of guests that return to `awayFrom` after its reboot.
+                    Operator's bookkeeping. The VMIDs of guests that return home after the reboot of `awayFrom`.
                   type: array
                   maxItems: 256
                   x-kubernetes-list-type: atomic
@@ -1036,7 +1036,7 @@ spec:
                 awayFrom:
                   # No `default`: older versions of this CRD do not know it.
                   description: >-
-                    Operator's bookkeeping. The node that the guests in `away` left.
+                    Operator's bookkeeping. The node in whose turn the guests in `away` return.
                   type: string
                   maxLength: 63
                 turn:

@@ -121,7 +121,9 @@ export const CONDITION_MEANINGS: Readonly<
       False: 'Some nodes remain, or need another reboot.',
       Unknown: 'The nodes have not been read.',
     },
-    GuestsDisplaced: { True: 'Guests stay away from the node that they are tied to.' },
+    GuestsDisplaced: {
+      True: 'Guests stay away from the node that they are tied to, or a control-plane VM stays beside another one.',
+    },
     AtGate: { True: 'A node waits at the gate that the reason names, and `status.gate` describes.' },
     GuestsInterrupted: {
       True: 'Guests stay down after a boot: a drain could not start them, or their node booted outside its turn.',

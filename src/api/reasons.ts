@@ -86,6 +86,7 @@ export const MAINTENANCE_REASONS = {
   AfterReboot: 'A node is back, and waits at the gate after its reboot.',
   GateFailed: 'A gate was failed, or nobody passed it in time. The node stays as it is until you retry it.',
   Complete: 'Every node is done.',
+  ControlPlaneJoined: 'A reboot has put a control-plane VM beside another one, and the VM has not returned.',
   TieBroken: 'A drain has moved guests despite their ties.',
   NodesLeft: 'Some nodes still need a reboot.',
   NoRoom: 'The other nodes lack the capacity for a drain.',

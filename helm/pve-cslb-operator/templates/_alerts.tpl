@@ -100,7 +100,7 @@ last value holds until the next pod reports one. With `status=""`, they give the
     severity: warning
   annotations:
     summary: Guests are away from the node that they depend on.
-    description: A maintenance has moved guests that may now lack backups, a network or a file. The condition GuestsDisplaced of {{ "{{ $labels.namespace }}/{{ $labels.maintenance }}{{ $labels.policy }}" }} names them and their home nodes.
+    description: A maintenance has moved guests that may now lack backups, a network or a file, or that share a host with another control-plane VM. The condition GuestsDisplaced of {{ "{{ $labels.namespace }}/{{ $labels.maintenance }}{{ $labels.policy }}" }} names them and their home nodes.
 - alert: PveCslbPolicyNotReady
   expr: >-
     max by (namespace, policy) (last_over_time(pve_cslb_policy_condition{status="",condition="Ready"}[15m]) == 0)

@@ -256,11 +256,11 @@ export interface BalancePolicySpec {
       readonly memory: string;
     };
     /**
-     * Limits on the configured resources of a target's running guests, relative to its size. Only urgent migrations may exceed them.
+     * Limits on the configured resources of a target's running guests, relative to its size. Only a drain, the repair of a required rule, and the relief of a node above `relieveAbove` may exceed them, if no other target fits.
      */
     readonly overcommit: {
       /**
-       * The memory limit, from 10% to 1000%, or Unlimited. If a node already exceeds it, that node's ratio is the limit. If the load then stays uneven, guests that have run for a day count with their actual usage. Up to 100%, a node also keeps room for the host and for guests that have stopped within a week. At exactly 100%, balancing always counts a container with its highest usage of the week. Defaults to `100%`.
+       * The memory limit, from 10% to 1000%, or Unlimited. If a node already exceeds it, that node's ratio is the limit. If the load then stays uneven, guests that have run for a day count with their actual usage. Up to 100%, a node also keeps room for the host and for guests that have stopped within a week. At exactly 100%, a container always counts with its highest usage of the week, and the return after a reboot ignores the limit. Defaults to `100%`.
        */
       readonly memory: string;
       /**

@@ -299,7 +299,7 @@ export interface NodeMaintenanceStatus {
    */
   readonly interrupted?: readonly number[];
   /**
-   * Operator's bookkeeping. The VMIDs of guests that return to `awayFrom` after its reboot.
+   * Operator's bookkeeping. The VMIDs of guests that return home after the reboot of `awayFrom`.
    *
    * Items: A VMID.
    */
@@ -350,7 +350,7 @@ export interface NodeMaintenanceStatus {
     }[];
   };
   /**
-   * Operator's bookkeeping. The node that the guests in `away` left.
+   * Operator's bookkeeping. The node in whose turn the guests in `away` return.
    */
   readonly awayFrom?: string;
   readonly turn?: TurnRecord;

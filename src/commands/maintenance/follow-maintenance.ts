@@ -17,7 +17,7 @@ export type FollowEnd =
   | { readonly kind: 'Deleted' | 'Interrupted' }
   | {
       readonly kind: 'Complete';
-      /** Names the guests that stay away from the node that they are tied to. */
+      /** Names the guests that stay away from the node that they are tied to, or beside another control-plane VM. */
       readonly harm: string | undefined;
       /** Names the guests that went down with the node, and that the maintenance has not started. */
       readonly interrupted: string | undefined;
@@ -104,7 +104,8 @@ function endOf(maintenance: StoredMaintenance): FollowEnd | undefined {
   const { spec, status = {} } = maintenance;
   const { conditions, displaced } = status;
   const unpatched = spec.gates?.includes('BeforeReboot') ? nodesWithoutSteps(status) : [];
-  const harm = findCondition(conditions, 'GuestsDisplaced')?.message;
+  const away = findCondition(conditions, 'GuestsDisplaced');
+  const harm = away?.reason === 'TieBroken' ? `ties are broken. ${away.message}` : away?.message;
   const interrupted = findCondition(conditions, 'GuestsInterrupted')?.message;
   const drained = nodeIn(status, 'Drained');
   const missingNodes = drained?.reason === 'NodeUnavailable' ? drained.message : undefined;

@@ -305,11 +305,13 @@ function finish(
   switch (end.kind) {
     case 'Complete':
       say(describeCompletion(spec, end.unpatched));
-      if (end.harm !== undefined) say(`Warning: ties are broken. ${end.harm}`);
+      if (end.harm !== undefined) say(`Warning: ${end.harm}`);
       if (end.interrupted !== undefined) say(`Warning: ${end.interrupted}`);
       if (end.missingNodes !== undefined) say(`Warning: ${end.missingNodes}`);
-      if (!reboots) howToEnd(ending);
-      else if (wording.keepsCompleteReboot) howToEnd('The object starts nothing more. To remove it:');
+      if (!reboots) {
+        howToEnd(ending);
+        howToList();
+      } else if (wording.keepsCompleteReboot) howToEnd('The object starts nothing more. To remove it:');
       return end.unpatched.length > 0 || end.interrupted !== undefined ? 3 : 0;
     case 'Started':
       howToEnd(ending);

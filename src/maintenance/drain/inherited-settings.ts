@@ -10,6 +10,7 @@ import type { Goal } from '../../balancing/model/goals.ts';
 import type { PlacementRule } from '../../balancing/model/placement.ts';
 import type { BalanceSettings } from '../../balancing/model/plan.ts';
 import { SPEC_TERMS } from '../../balancing/model/setting-terms.ts';
+import { indexCluster } from '../../balancing/rules/cluster-index.ts';
 import { keepsTogether } from '../../balancing/rules/rule-types.ts';
 import { unique } from '../../lib/collections.ts';
 import { matchesAnyGlob } from '../../lib/text/glob.ts';
@@ -136,7 +137,9 @@ export function returnSettings(
 ): PlanSettings {
   const { nodes } = cluster;
   const absent = homesOfAbsent(new Map([...homes, ...returning]), cluster);
-  const spec = movingOnly(inherited, new Set(absent.keys()), cluster);
+  const drawn = drawnByPreferences(inherited, cluster);
+  const movable = [...absent.keys()].filter((vmid) => returning.has(vmid) || !drawn.includes(vmid));
+  const spec = movingOnly(inherited, new Set(movable), cluster);
   const placement = { ...spec.placement, drainNodes: [] };
   const settings = maintenanceSettings(withoutDrainedTargets(spec, nodes), placement, [
     'Rules',
@@ -144,6 +147,15 @@ export function returnSettings(
   ]);
   const pinned = withReturnPins(withoutDefaultLimit(settings), homesOfAbsent(returning, cluster));
   return withoutOptOut({ ...pinned, placement: { ...pinned.placement, movesProxlbGroups: true } }, 'StayTag');
+}
+
+/** Returns the guests that a preferred rule could move by themselves, and that follow no other guest. */
+function drawnByPreferences(spec: PolicySpec, cluster: Cluster): readonly number[] {
+  const { placementRules, partnersOf } = indexCluster(cluster, maintenanceSettings(spec, spec.placement, []));
+  const bound = placementRules.filter(keepsTogether).flatMap(({ vmids }) => vmids);
+  return placementRules
+    .flatMap(({ enforcement, vmids }) => (enforcement === 'Preferred' ? vmids : []))
+    .filter((vmid) => !bound.includes(vmid) && partnersOf(vmid).length === 0);
 }
 
 /** Adds a preferred rule for each home, which draws its guests there. */

@@ -3,6 +3,7 @@ import type { MaintainedNode, NodeMaintenanceStatus } from '../../api/generated/
 import { MAINTENANCE_LIMITS } from '../../api/generated/status-limits.ts';
 import { isSuspended } from '../../api/suspension.ts';
 import { untilEvent, untilTime, type Wait, type WayOut } from '../../api/wait.ts';
+import { controlPlaneOf } from '../../balancing/constraints/control-planes.ts';
 import { visibleTaskBlock } from '../../balancing/constraints/guest-block.ts';
 import { needsMemoryRelief } from '../../balancing/constraints/headroom.ts';
 import { accountMemory } from '../../balancing/load/memory-account.ts';
@@ -25,12 +26,14 @@ import {
   type Homes,
   homesOf,
   homesOfAbsent,
+  returningFirst,
   returningGuests,
   withDeparture,
   withHomes,
   withoutAway,
 } from '../state/guest-homes.ts';
 import { whyHarmed } from '../state/harm.ts';
+import { joinedVms } from '../state/joined-vms.ts';
 import type { Maintenance } from '../state/maintenance.ts';
 import {
   type MaintenanceContext,
@@ -39,8 +42,15 @@ import {
   WAITING_POLL_MS,
 } from '../state/maintenance-context.ts';
 import { inState, withNode } from '../state/node-entries.ts';
+import { describeJoinedVms } from '../status/guests-left-behind.ts';
 import { advance, report } from '../status/report.ts';
-import { assessDisplacedGuests, withDisplacedGuests, withPlannedGuests } from './displaced-guests.ts';
+import {
+  assessDisplacedGuests,
+  lastingJoins,
+  withControlPlanes,
+  withDisplacedGuests,
+  withPlannedGuests,
+} from './displaced-guests.ts';
 import { whyJustFailed } from './failure-wait.ts';
 import { returnSettings, stoppedReturnSettings, withTermsOf } from './inherited-settings.ts';
 import { planFor, policySpecOf, startMigrations, whyNotStarted } from './maintenance-migrations.ts';
@@ -67,28 +77,34 @@ export function withLeavingGuests(
   const homes = withDeparture(before, spec, { node, leaving: state === 'Draining' ? [] : guests, drain });
   const displaced = drain ? withPlannedGuests(known, drain) : known;
   const status = withHomes(withDisplacedGuests(withoutAway(stored), displaced), homes, host.maxHomes);
-  const away = [...returningGuests(spec, node, { homes, displaced, away: isResumed ? earlier : [] })]
-    .flatMap(([vmid, home]) => (home === node ? [vmid] : []))
+  const promised = isResumed ? earlier : [];
+  const away = [...returningGuests(spec, node, { homes, displaced, away: promised })]
+    .flatMap(([vmid, home]) => (home === node || promised.includes(vmid) ? [vmid] : []))
     .slice(0, MAINTENANCE_LIMITS.away);
   return away.length === 0 ? status : { ...status, away, awayFrom: node };
 }
 
-/** Brings `status.displaced` and its condition up to date. */
+/** Brings `status.displaced` and its condition up to date. The condition also names the joined control-plane VMs. */
 export async function reportDisplacedGuests(
   context: MaintenanceContext,
   { cluster }: Inventory,
 ): Promise<void> {
   const { record, announce } = context;
   const before = findCondition(record.status.conditions, 'GuestsDisplaced');
-  if (!record.status.displaced && !before) return;
+  const joined = describeJoinedVms(lastingJoins(record.object, cluster), cluster);
+  if (!record.status.displaced && !before && joined === undefined) return;
   const { entries, condition } = assessDisplacedGuests(
     record.object,
     cluster,
     policySpecOf(context).migration.ignoreTies,
     { ...SPEC_TERMS, ...context.host.terms.settings },
   );
-  await record.storeConditions([condition], (status) => withDisplacedGuests(status, entries));
-  if (!before && condition.status === 'True') announce.displaced(condition.message);
+  await record.storeConditions([withControlPlanes(condition, joined)], (status) =>
+    withDisplacedGuests(status, entries),
+  );
+  if (before?.reason !== 'TieBroken' && condition.status === 'True') announce.displaced(condition.message);
+  const after = findCondition(record.status.conditions, 'GuestsDisplaced');
+  if (joined !== undefined && after?.message !== before?.message) announce.joinedVms(joined);
 }
 
 /**
@@ -128,11 +144,16 @@ export async function returnGuests(
   const timeoutMs = timeoutOf(record.object.spec, 'drain');
   const ended = whyReturnEnds(record.object, node, now);
   if (ended !== undefined) return await finish(() => ended);
-  const settings = withTermsOf(
-    host.terms.settings,
-    returnSettings(policySpecOf(context), returning, homes, cluster),
-  );
-  const back = await planFor(context, { ...settings, movesHardGuests: cause === 'Request' }, inventory);
+  const planReturn = (guests: Homes) => {
+    const settings = withTermsOf(
+      host.terms.settings,
+      returnSettings(policySpecOf(context), guests, homes, cluster),
+    );
+    return planFor(context, { ...settings, movesHardGuests: cause === 'Request' }, inventory);
+  };
+  const urgent = returningFirst(returning, joinedVms(homes, cluster, name));
+  const first = urgent && (await planReturn(urgent));
+  const back = first?.plan.migrations.length ? first : await planReturn(returning);
   // Unless a user has asked for a return, a guest that is tied to its home stays away while it is stopped.
   const movesStopped = cause === 'Request' || record.object.spec.afterwards === 'Return';
   const isTurnOfStopped = movesStopped && back.plan.migrations.length === 0;
@@ -201,10 +222,12 @@ function reasonsToStay(
 
 /**
  * Whether a guest is worth waiting for, as during a nightly backup. A permanently locked guest could not have left its
- * node in the first place, unless a user has hibernated it since.
+ * node in the first place, unless a user has hibernated it since. A control-plane VM also waits for its members to be Ready.
  */
 function isBusyForNow(guest: Guest): boolean {
   const isLocked = guest.lock !== undefined && guest.lock !== 'suspended';
+  const awaitsMember = controlPlaneOf(guest) !== undefined && guest.kubernetesNode?.unfit !== undefined;
+  if (awaitsMember && guest.status === 'running') return true;
   return (isLocked || visibleTaskBlock(guest) !== undefined) && !isInHungBackup(guest);
 }
 

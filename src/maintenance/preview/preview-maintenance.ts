@@ -3,13 +3,14 @@ import type {
   PreviewedGuest,
   PreviewStatus,
 } from '../../api/generated/node-maintenance.ts';
+import { rebootsNodes } from '../../api/maintenance-actions.ts';
 import type { Wait } from '../../api/wait.ts';
 import { diskCopyOf, isCopyTimeKnown } from '../../balancing/constraints/copy-time.ts';
 import { hiddenNetworkDetails, tiesAgainst } from '../../balancing/constraints/node-ties.ts';
 import { migrationReplicaNotes } from '../../balancing/constraints/replica-notes.ts';
 import { replicaFault } from '../../balancing/constraints/unknown-copies.ts';
 import { knownBytes, localDisks } from '../../balancing/constraints/volumes.ts';
-import { type Cluster, examined, type Guest } from '../../balancing/model/cluster.ts';
+import { type Cluster, examined, type Guest, withExaminations } from '../../balancing/model/cluster.ts';
 import { afterBackupJobs } from '../../balancing/model/guest-activity.ts';
 import { vmidAndName } from '../../balancing/model/guest-name.ts';
 import { type PlannedMigration, targetsOf } from '../../balancing/model/plan.ts';
@@ -18,6 +19,7 @@ import { predictAfterRun } from '../../balancing/prediction/predicted-cluster.ts
 import { type ClusterIndex, indexCluster } from '../../balancing/rules/cluster-index.ts';
 import { ascending, descending, indexBy, sumBy, unique } from '../../lib/collections.ts';
 import { formatPercent } from '../../lib/percent.ts';
+import { examinationsOf } from '../../migrations/plan/examine-guests.ts';
 import { type LivePlan, type Planning, planAroundBackups } from '../../migrations/plan/plan-migrations.ts';
 import { NO_HISTORY, type PlanSettings } from '../../migrations/plan/planning-input.ts';
 import type { Displacement } from '../../migrations/record/migration-record.ts';
@@ -28,11 +30,13 @@ import { type DrainDecision, decideDrain } from '../drain/decide-drain.ts';
 import { movesOf, withPlannedGuests } from '../drain/displaced-guests.ts';
 import { drainSettings, type PolicySpec, returnSettings, withTermsOf } from '../drain/inherited-settings.ts';
 import { inTurnOrder } from '../state/candidates.ts';
-import { type Homes, returningGuests, withDeparture } from '../state/guest-homes.ts';
+import { type Homes, returningFirst, returningGuests, withDeparture } from '../state/guest-homes.ts';
+import { joinedVms } from '../state/joined-vms.ts';
 import type { KubernetesShutdown } from '../state/kubernetes-shutdown.ts';
 import type { MaintenanceTerms } from '../state/maintenance.ts';
 import type { LeavingGuest } from '../state/next-step.ts';
 import type { NodeSurvey } from '../state/obstacles.ts';
+import { controlPlaneNotes } from './control-plane-notes.ts';
 import { explainOtherMoves } from './move-purposes.ts';
 import { returnNotes } from './return-notes.ts';
 import { isBlockedForGood, withLeaversExamined } from './saved-plans.ts';
@@ -180,14 +184,15 @@ async function previewNode(
   });
   const { guests: leaving, shutDown, leftToHa, drain, obstacles } = decision;
   const { migrations } = drain.plan;
-  const drained = predictAfterRun(drain.cluster, targetsOf(migrations));
+  const targets = targetsOf(migrations);
+  const drained = predictAfterRun(drain.cluster, targets);
   const displaced = withPlannedGuests(before.displaced, drain);
   const homes = withDeparture(before.homes, spec, { node, leaving, drain });
-  const returning = returningGuests(spec, node, { homes, displaced });
-  const back =
-    returning.size > 0
-      ? await planIn(drained, returnSettings(policy, returning, homes, drained), displaced)
-      : undefined;
+  const joined = joinedVms(homes, drained, node);
+  const returning = returningGuests(spec, node, { homes, displaced, away: [...joined.keys()] });
+  const back = await previewReturn(returning, joined, drained, (guests, known) =>
+    planIn(known, returnSettings(policy, guests, homes, known), displaced),
+  );
   const returns = targetsOf(back?.plan.migrations ?? []);
   const returned = predictAfterRun(drained, returns);
   const stuck = leaving.filter(({ why }) => why !== undefined);
@@ -216,6 +221,7 @@ async function previewNode(
     brokenTies: broken,
     returnsHome: broken.every(({ vmid }) => returns.get(vmid) === node),
     notes: [
+      ...controlPlaneNotes({ node, reboots: rebootsNodes(spec.action), targets, drained, joined, returns }),
       ...replicaNotes(drain, leftToHa),
       ...decision.notes,
       ...(back ? returnNotes(back, returning, returned) : []),
@@ -225,6 +231,26 @@ async function previewNode(
   };
   const after = { cluster: returned, displaced, homes, followsOtherTurns: true };
   return { turn, after, staysBlocked: isBlockedForGood(asked, stuck, drain.cluster) };
+}
+
+/** Returns all migrations after a node's reboot as one plan, or undefined if no guest is to return. */
+async function previewReturn(
+  returning: Homes,
+  joined: Homes,
+  drained: Cluster,
+  plan: (guests: Homes, cluster: Cluster) => Promise<LivePlan>,
+): Promise<LivePlan | undefined> {
+  if (returning.size === 0) return undefined;
+  const urgent = returningFirst(returning, joined);
+  if (!urgent) return await plan(returning, drained);
+  const { plan: first, cluster } = await plan(urgent, drained);
+  const rest = await plan(returning, predictAfterRun(cluster, targetsOf(first.migrations)));
+  const migrations = [...first.migrations, ...rest.plan.migrations];
+  const known = withExaminations(
+    cluster,
+    examinationsOf(rest.cluster.guests.filter(({ vmid }) => !urgent.has(vmid))),
+  );
+  return { ...rest, cluster: known, plan: { ...rest.plan, migrations } };
 }
 
 /**

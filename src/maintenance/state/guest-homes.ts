@@ -3,9 +3,10 @@ import { MAINTENANCE_LIMITS } from '../../api/generated/status-limits.ts';
 import { rebootsNodes } from '../../api/maintenance-actions.ts';
 import type { Cluster } from '../../balancing/model/cluster.ts';
 import { targetsOf } from '../../balancing/model/plan.ts';
-import { ascending } from '../../lib/collections.ts';
+import { ascending, unique } from '../../lib/collections.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
 import type { Displacement } from '../../migrations/record/migration-record.ts';
+import { controlPlanesIn, joinedVms } from './joined-vms.ts';
 import type { Maintenance } from './maintenance.ts';
 import { activeNode } from './node-entries.ts';
 
@@ -86,12 +87,31 @@ export function withDeparture(
     // A guest also returns if a user has to move it off the node.
     ...(spec.afterwards === 'Return' ? leaving.map(({ vmid }) => [vmid, node] as const) : []),
   ];
-  return new Map([...homes, ...added.filter(([vmid]) => !homes.has(vmid))]);
+  const all = new Map([...homes, ...added.filter(([vmid]) => !homes.has(vmid))]);
+  if (!drain || !rebootsNodes(spec.action) || spec.afterwards === 'Return') return all;
+  // A control-plane VM that an earlier turn has left apart belongs where it is, because its first home may be taken.
+  const joined = joinedVms(homes, drain.cluster);
+  for (const vm of controlPlanesIn(drain.cluster).flat())
+    if (vm.node === node && all.has(vm.vmid) && !joined.has(vm.vmid)) all.set(vm.vmid, node);
+  return all;
+}
+
+/** Promises a return, at the end of the present turn, to the control-plane VMs that are beside another one. */
+export function withJoinedVms(
+  { spec, status = {} }: Pick<Maintenance, 'spec' | 'status'>,
+  cluster: Cluster,
+): NodeMaintenanceStatus {
+  const node = activeNode(status)?.name;
+  if (node === undefined || !rebootsNodes(spec.action)) return status;
+  const joined = joinedVms(homesOf(status), cluster, node);
+  if (joined.size === 0) return status;
+  const away = unique([...joined.keys(), ...(status.away ?? [])]).slice(0, MAINTENANCE_LIMITS.away);
+  return { ...status, away, awayFrom: node };
 }
 
 /**
  * Returns the guests that migrate home after a node's reboot: all with `afterwards: Return`, and otherwise those that
- * are tied to the node or were promised a return to it.
+ * are tied to the node or were promised a return, as a control-plane VM beside another one is.
  */
 export function returningGuests(
   spec: NodeMaintenanceSpec,
@@ -114,6 +134,15 @@ export function returningGuests(
 export function guestsDueToReturn({ spec, status = {} }: Pick<Maintenance, 'spec' | 'status'>): Homes {
   const { displaced = [], away = [] } = status;
   return returningGuests(spec, activeNode(status)?.name, { homes: homesOf(status), displaced, away });
+}
+
+/**
+ * Returns the guests that get a plan of their own before the others return, if there are any. These are the control-plane
+ * VMs that are beside another one, because a full node may not get all of its guests back.
+ */
+export function returningFirst(returning: Homes, joined: Homes): Homes | undefined {
+  const first = new Map([...returning].filter(([vmid]) => joined.has(vmid)));
+  return first.size > 0 && first.size < returning.size ? first : undefined;
 }
 
 /** A guest that is not on its home node. A guest that could not be read has only some of the facts. */

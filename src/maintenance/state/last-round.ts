@@ -1,7 +1,7 @@
 import type { MaintainedNode, NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
 import { rebootsNodes } from '../../api/maintenance-actions.ts';
 import { formatTime } from '../../lib/timestamp.ts';
-import { MAX_AWAY_MS, withHomes, withoutAway } from './guest-homes.ts';
+import { type Homes, MAX_AWAY_MS, withHomes, withoutAway } from './guest-homes.ts';
 import type { Maintenance } from './maintenance.ts';
 import { isSkippedAsOffline } from './node-entries.ts';
 
@@ -10,11 +10,13 @@ import { isSkippedAsOffline } from './node-entries.ts';
  * still for days. Policies and users have placed and stopped guests as they wanted in between. A new round also notes its start.
  *
  * @param waiting The nodes that need their turn now.
+ * @param kept The homes that stay known, because their guests still have to return.
  */
 export function withoutLastRound(
   { spec, status = {} }: Pick<Maintenance, 'spec' | 'status'>,
   waiting: readonly MaintainedNode[],
   now: number,
+  kept: Homes,
 ): NodeMaintenanceStatus {
   if (waiting.length === 0 || !rebootsNodes(spec.action)) return status;
   const { lastEvaluationTime = '' } = status;
@@ -23,7 +25,7 @@ export function withoutLastRound(
   const hasStoodStill = times.every((time) => now - Date.parse(time) > MAX_AWAY_MS);
   if (!wasOver && !hasStoodStill) return status;
   const { interrupted: _, ...rest } = status;
-  return withHomes(withoutAway(wasOver ? { ...rest, roundTime: formatTime(now) } : status), new Map());
+  return withHomes(withoutAway(wasOver ? { ...rest, roundTime: formatTime(now) } : status), kept);
 }
 
 /** Whether no node has or awaits its turn. */

@@ -41,6 +41,10 @@ export function createMaintenanceAnnouncer(onEvent: (event: PolicyEvent) => void
       record('Warning', 'TieBroken', message);
       logger.warn({ detail: message }, 'Guests stay away from the node that they are tied to');
     },
+    joinedVms(message: string) {
+      record('Warning', 'ControlPlaneJoined', message);
+      logger.warn({ detail: message }, 'Control-plane VMs stay on one host');
+    },
     leftDown(message: string) {
       record('Warning', 'GuestsLeftBehind', message);
       logger.warn({ detail: message }, 'Guests stay down after a boot');

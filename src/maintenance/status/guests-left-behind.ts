@@ -1,11 +1,14 @@
-import type { Cluster, Guest } from '../../balancing/model/cluster.ts';
+import { rebootsNodes } from '../../api/maintenance-actions.ts';
+import { type Cluster, examined, type Guest } from '../../balancing/model/cluster.ts';
 import { vmidAndName } from '../../balancing/model/guest-name.ts';
 import type { BalanceSettings } from '../../balancing/model/plan.ts';
-import { abbreviateList } from '../../lib/text/listing.ts';
+import { abbreviateList, present } from '../../lib/text/listing.ts';
 import { describeBrokenTies, stillDisplaced } from '../../migrations/record/displaced.ts';
 import { startCommand } from '../hold/foreign-lock.ts';
-import { guestsDueToReturn } from '../state/guest-homes.ts';
+import { guestsDueToReturn, type Homes, homesOf } from '../state/guest-homes.ts';
+import { controlPlanesIn, joinedVms } from '../state/joined-vms.ts';
 import type { Maintenance } from '../state/maintenance.ts';
+import { describeSharedHost } from './shared-hosts.ts';
 
 /** Names the guests that an ended maintenance leaves behind, with their commands. This module does no I/O. */
 
@@ -42,31 +45,75 @@ export function describeGuestsDownByNode(
   );
 }
 
+/** Names the hosts that these control-plane VMs share with others, and the commands that spread them. Undefined for no VMs. */
+export function describeJoinedVms(joined: Homes, cluster: Cluster): string | undefined {
+  if (joined.size === 0) return undefined;
+  const hosts = controlPlanesIn(cluster).flatMap((plane) =>
+    [...Map.groupBy(plane, ({ node }) => node)]
+      .filter(([, vms]) => vms.length > 1 && vms.some(({ vmid }) => joined.has(vmid)))
+      .map(([host]) => `${describeSharedHost(host, plane)}.`),
+  );
+  const moves = [...joined].map(([vmid, home]) => {
+    const guest = cluster.guests.find((each) => each.vmid === vmid);
+    return guest ? `run \`${returnCommand(guest, home)}\`` : `move ${vmid} to ${home}`;
+  });
+  return `${hosts.join(' ')} To spread the VMs, ${moves.join(', and then ')}.`;
+}
+
+/** What was read when a maintenance ended. */
+export interface FinalReading {
+  readonly cluster: Cluster;
+  readonly ignoredTies: BalanceSettings['ignoredTies'];
+  /** The guests that balancing will never bring back after a drain. */
+  readonly stranded: Homes;
+}
+
 /**
- * Returns messages about the guests that have a broken tie or had yet to return.
+ * Returns messages about the guests that have a broken tie, had yet to return, or will never return by themselves.
  *
  * @param read Undefined if the cluster could not be read.
  */
 export function describeAbsentGuests(
   maintenance: Pick<Maintenance, 'spec' | 'status'>,
-  read: { readonly cluster: Cluster; readonly ignoredTies: BalanceSettings['ignoredTies'] } | undefined,
+  read: FinalReading | undefined,
 ): readonly string[] {
-  const { displaced = [] } = maintenance.status ?? {};
+  const { spec, status = {} } = maintenance;
+  const { displaced = [] } = status;
   const tied = read ? stillDisplaced(displaced, read.cluster, read.ignoredTies) : displaced;
-  const homes = new Map([
+  const joined: Homes = read ? joinedVms(homesOf(status), read.cluster) : new Map();
+  const due = new Map([
     ...tied.map(({ vmid, home }) => [vmid, home] as const),
     ...guestsDueToReturn(maintenance),
   ]);
-  const sentences = [...homes].flatMap(([vmid, home]) => {
+  const sentences = [...new Map([...due, ...(read?.stranded ?? [])])].flatMap(([vmid, home]) => {
     const guest = read?.cluster.guests.find((each) => each.vmid === vmid);
-    if (guest?.node === home) return [];
     const entry = tied.find((each) => each.vmid === vmid);
+    if (guest?.node === home || (joined.has(vmid) && !entry)) return [];
     const harm = entry ? ` It ${describeBrokenTies(entry)}.` : '';
     if (!guest) return `${vmid} could not be read: check that it is on ${home}.${harm}`;
-    return `${vmidAndName(guest)} is on ${guest.node}.${harm} To move it back: \`${returnCommand(guest, home)}\`.`;
+    const outlook = due.has(vmid) ? '' : `, and ${describeOutlook(guest)}`;
+    return `${vmidAndName(guest)} is on ${guest.node}${outlook}.${harm} To move it back: \`${returnCommand(guest, home)}\`.`;
   });
   const groups = Map.groupBy(sentences, (_, position) => Math.floor(position / GUESTS_PER_MESSAGE));
-  return [...groups.values()].map((group) => group.join(' '));
+  const unread =
+    read || rebootsNodes(spec.action) ? [] : [...homesOf(status)].filter(([vmid]) => !due.has(vmid));
+  return present([
+    read && describeJoinedVms(joined, read.cluster),
+    ...[...groups.values()].map((group) => group.join(' ')),
+    describeUnreadGuests(unread),
+  ]);
+}
+
+function describeOutlook(guest: Guest): string {
+  return guest.examination && !examined(guest)
+    ? 'its disks could not be read, so balancing may not bring it back'
+    : 'balancing will not bring it back';
+}
+
+function describeUnreadGuests(homes: readonly (readonly [number, string])[]): string | undefined {
+  if (homes.length === 0) return undefined;
+  const names = homes.map(([vmid, home]) => `${vmid} (from ${home})`);
+  return `The cluster could not be read. Check which of the drained guests you have to move back: ${abbreviateList(names, MAX_NAMED_GUESTS)}.`;
 }
 
 /** Returns a command that works on any node. */

@@ -1,12 +1,19 @@
-import type { Cluster } from '../../balancing/model/cluster.ts';
+import { rebootsNodes } from '../../api/maintenance-actions.ts';
+import { type Cluster, withExaminations } from '../../balancing/model/cluster.ts';
 import { isOperatorError, messageOf } from '../../lib/errors.ts';
 import { policySpecOf } from '../../maintenance/drain/maintenance-migrations.ts';
+import { strandedGuests } from '../../maintenance/drain/stranded-guests.ts';
 import { hasOpenReboot } from '../../maintenance/hold/hold.ts';
 import { recoverFromLock } from '../../maintenance/hold/reboot-lock.ts';
 import { followTurn } from '../../maintenance/reboot/follow-turn.ts';
-import { guestsDueToReturn } from '../../maintenance/state/guest-homes.ts';
+import { homesOf } from '../../maintenance/state/guest-homes.ts';
 import { timeoutOf } from '../../maintenance/state/maintenance-context.ts';
-import { describeAbsentGuests, describeGuestsDown } from '../../maintenance/status/guests-left-behind.ts';
+import {
+  describeAbsentGuests,
+  describeGuestsDown,
+  type FinalReading,
+} from '../../maintenance/status/guests-left-behind.ts';
+import { examineIfFew } from '../../migrations/plan/examine-guests.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { clusterOfReboot } from './clean-up.ts';
 import type { ConnectedObjectContext, ObjectContext } from './maintenance-services.ts';
@@ -46,12 +53,9 @@ export async function nameLeftGuests(context: ObjectContext, isInDoubt: boolean)
   const { record, scratch, events, logger } = context;
   const { status, object } = record;
   const down = hasOpenReboot(status) ? status.reboot : isInDoubt && status.turn;
-  const mayBeAway = status.displaced !== undefined || guestsDueToReturn(object).size > 0;
+  const mayBeAway = homesOf(status).size > 0;
   if (scratch.namedGuestsOf === object.metadata.uid || !(down || mayBeAway)) return;
-  const read = await ifReadable(context, async (connected, { cluster }) => ({
-    cluster,
-    ignoredTies: policySpecOf(connected).migration.ignoreTies,
-  }));
+  const read = await ifReadable(context, readAbsentGuests);
   scratch.namedGuestsOf = object.metadata.uid;
   // The guests of a node that is going down may still be reported as running.
   const guests = (read?.cluster ?? UNREAD).guests.filter(
@@ -62,6 +66,25 @@ export async function nameLeftGuests(context: ObjectContext, isInDoubt: boolean)
     events.record(object, { type: 'Warning', reason: 'GuestsLeftBehind', action: 'Maintain', message });
     logger.warn({ detail: message }, 'A deleted maintenance leaves guests behind');
   }
+}
+
+async function readAbsentGuests(
+  connected: ConnectedObjectContext,
+  inventory: Inventory,
+): Promise<FinalReading> {
+  const { record, peers, proxmox, workloads, signal } = connected;
+  const cluster = workloads?.identify(inventory.cluster) ?? inventory.cluster;
+  const ignoredTies = policySpecOf(connected).migration.ignoreTies;
+  // A reboot has `afterwards` to bring guests back, so those that stay do so by the user's choice.
+  if (rebootsNodes(record.object.spec.action)) return { cluster, ignoredTies, stranded: new Map() };
+  const homes = homesOf(record.status);
+  const known = strandedGuests(homes, cluster, peers.policies);
+  const doubtful = cluster.guests.filter(
+    ({ vmid, node }) => (homes.get(vmid) ?? node) !== node && !known.has(vmid),
+  );
+  const examinations = await examineIfFew(doubtful, (guest) => proxmox.examineGuest(guest, signal));
+  const examined = withExaminations(cluster, examinations);
+  return { cluster: examined, ignoredTies, stranded: strandedGuests(homes, examined, peers.policies) };
 }
 
 /** Returns undefined if the cluster cannot be read, or has no quorum. */

@@ -41,6 +41,7 @@ const SEVERITIES: Readonly<Record<Reason, Severity | 'None'>> = {
   CephUnhealthy: 'Warning',
   ServesStorage: 'Warning',
   NodeDegraded: 'Warning',
+  ControlPlaneJoined: 'Warning',
   TieBroken: 'Warning',
   TokenExpiring: 'Warning',
 

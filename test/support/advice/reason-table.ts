@@ -117,6 +117,7 @@ export const ADVICE_BY_REASON: Readonly<Record<Reason, Row>> = {
   SecretUnbound: WARNING,
   TokenExpiring: WARNING,
   IdentityUnproven: WARNING,
+  ControlPlaneJoined: WARNING,
   TieBroken: WARNING,
   NoRoomForFailures: FAILOVER_VERDICT,
   GuestsStayDown: FAILOVER_VERDICT,

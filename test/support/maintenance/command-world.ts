@@ -2,6 +2,7 @@ import type { ScenarioDocument } from '../../../simulator/scenario/document.ts';
 import { runCommandLine } from '../../../src/commands/command-line.ts';
 import { KUBECTL_COMMANDS, KUBECTL_CSLB } from '../../../src/commands/kubectl/kubectl-commands.ts';
 import { NODE_MAINTENANCES, type StoredMaintenance } from '../../../src/resources/kinds.ts';
+import { CONTROL_PLANE_TAG } from '../closed-loop/balanced-cluster.ts';
 import { type RecordedIoOptions, recordedIo } from '../commands/command-io.ts';
 import type { PolicySpec } from '../lab/lab-objects.ts';
 import { inMemory, onRealServer } from '../scenarios/api-place.ts';
@@ -56,8 +57,12 @@ export async function openCommandWorld(
 ): Promise<CommandWorld> {
   const place = await openPlace('maintain');
   const { client, namespace } = place;
+  const members = (document.guests ?? []).filter(({ tags }) => tags?.includes(CONTROL_PLANE_TAG));
   const script = {
     title: '',
+    kubernetesNodes: Object.fromEntries(
+      members.map(({ vmid }) => [`cp-${vmid}`, { vmid, ready: true, controlPlane: true }]),
+    ),
     steps: [],
     policies: { lab: { mode: 'DryRun', interval: '1h', ...policy } },
     expect: { tasks: [] },

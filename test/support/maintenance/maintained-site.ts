@@ -1,9 +1,13 @@
 import { expect } from 'chai';
+import { systemUuid } from '../../../simulator/endpoints/guests/guest-config.ts';
 import type { ScenarioDocument } from '../../../simulator/scenario/document.ts';
 import type { GuestDocument } from '../../../simulator/scenario/guest-document.ts';
 import { findCondition } from '../../../src/api/condition-updates.ts';
+import { type KubernetesObject, objectKey } from '../../../src/kubernetes/client/kubernetes-object.ts';
 import type { StoredMaintenance } from '../../../src/resources/kinds.ts';
+import { CONTROL_PLANE_TAG } from '../closed-loop/balanced-cluster.ts';
 import { sitesWithPast } from '../closed-loop/site-with-past.ts';
+import { addKubernetesNode } from '../policies/kubernetes-nodes.ts';
 import { ordinaryCluster } from './ordinary-clusters.ts';
 
 const STEPS_PER_MINUTE = 30;
@@ -13,9 +17,17 @@ export function maintainedSites() {
   const startSite = sitesWithPast();
   return async (guests: readonly GuestDocument[], changes: Partial<ScenarioDocument> = {}) => {
     const site = await startSite(ordinaryCluster(guests, { migrationBandwidth: '1000Mi', ...changes }));
+    const setReady = (vmid: number, isReady: boolean) =>
+      addKubernetesNode(site.api, `cp-${vmid}`, vmid, {
+        roles: [CONTROL_PLANE_TAG],
+        systemUuid: systemUuid(vmid),
+        isReady,
+      });
+    for (const { vmid, tags } of guests) if (tags?.includes(CONTROL_PLANE_TAG)) setReady(vmid, true);
     await site.pass(20);
     const maintenance = () => site.api.all<StoredMaintenance>('NodeMaintenance')[0]?.status ?? {};
-    const condition = (type: 'Ready' | 'Complete') => findCondition(maintenance().conditions, type);
+    const condition = (type: 'Ready' | 'Complete' | 'GuestsDisplaced') =>
+      findCondition(maintenance().conditions, type);
     /** Lets time pass until the test holds, and fails after an hour. */
     async function until(isReached: () => boolean): Promise<void> {
       for (let step = 0; !isReached(); step += 1) {
@@ -25,6 +37,24 @@ export function maintainedSites() {
       }
     }
     const complete = () => until(() => condition('Complete')?.status === 'True');
-    return { ...site, maintenance, condition, until, complete };
+    function remove(kind: 'NodeMaintenance' | 'BalancePolicy'): void {
+      for (const object of site.api.all(kind)) site.api.remove(kind, objectKey(object));
+    }
+    return {
+      ...site,
+      maintenance,
+      condition,
+      until,
+      complete,
+      remove,
+      /** Sets whether the Node of a control-plane VM is Ready. */
+      setReady,
+      nodeOf: (vmid: number) => site.proxmox.cluster.guests.get(vmid)?.node,
+      /** Returns the messages of the Warning Events with this reason. */
+      warnings: (wanted: string) =>
+        site.api
+          .all<KubernetesObject & { type: string; reason: string; note: string }>('Event')
+          .flatMap(({ type, reason, note }) => (type === 'Warning' && reason === wanted ? note : [])),
+    };
   };
 }

@@ -798,7 +798,8 @@ spec:
                     overcommit:
                       description: >-
                         Limits on the configured resources of a target's running guests, relative to its size.
-                        Only urgent migrations may exceed them.
+                        Only a drain, the repair of a required rule, and the relief of a node above `relieveAbove`
+                        may exceed them, if no other target fits.
                       type: object
                       default: {}
                       properties:
@@ -807,8 +808,9 @@ spec:
                             The memory limit, from 10% to 1000%, or Unlimited. If a node already exceeds it, that
                             node's ratio is the limit. If the load then stays uneven, guests that have run for a day
                             count with their actual usage. Up to 100%, a node also keeps room for the host and for
-                            guests that have stopped within a week. At exactly 100%, balancing always counts
-                            a container with its highest usage of the week. Defaults to `100%`.
+                            guests that have stopped within a week. At exactly 100%, a container always counts
+                            with its highest usage of the week, and the return after a reboot ignores the limit.
+                            Defaults to `100%`.
                           type: string
                           default: 100%
                           maxLength: 9
