@@ -24,12 +24,16 @@ const GENEROUS_LIMITS = [0, 1, 2, 3, 4].map((at) =>
   container(300 + at, 'pve3', 16, { demand: { cpu: 0.1, memory: '2Gi' } }),
 );
 
+const OWN_LIMIT = { placement: { overcommit: { memory: '99%' } } };
+
 const using = (gibibytes: number) => ({ uptime: '900h', demand: { cpu: 0.1, memory: `${gibibytes}Gi` } });
 
 describe('the preview of a reboot', function () {
   this.timeout(120_000);
   const labs = liveLabs();
   const openLab = patchNightLabs();
+  const savePolicy = (spec: object) =>
+    labs.save('policy.yaml', JSON.stringify(balancePolicy({ name: 'lab', namespace: 'lab' }, spec)));
 
   it("names a container's second outage only with --return", async () => {
     const { cslb } = await openLab(ordinaryCluster([container(300, 'pve3', 2, ON_ZFS), vm(301, 'pve3', 2)]));
@@ -50,21 +54,42 @@ describe('the preview of a reboot', function () {
       .and.include(`(${away[0]}) could not return in this turn: ${TOO_FULL}.`);
   });
 
-  it('names placement.overcommit if the limits of containers keep one from a nearly empty home', async () => {
+  it('is followed by a return that announces only the guests for which it has room', async () => {
+    const { cslb, nodeOf } = await openLab(ordinaryCluster(FULL_NODE));
+    await cslb('drain pve3 --yes');
+    const { text } = await cslb('drain --end --return');
+    const vmids = FULL_NODE.map(({ vmid }) => vmid);
+    const announced = [...text.matchAll(/Moving back to pve3: [^.]*/g)].join();
+    const returned = vmids.filter((vmid) => nodeOf(vmid) === 'pve3');
+    expect(returned).to.have.lengthOf(5);
+    expect(
+      vmids.filter((vmid) => announced.includes(`vm-${vmid}`)),
+      text,
+    ).to.deep.equal(returned);
+    expect((await cslb('drain --end --return')).text)
+      .to.include(TOO_FULL)
+      .and.not.include('Moving back');
+  });
+
+  it('names a chosen placement.overcommit if the limits of containers keep one from a nearly empty home', async () => {
     const { cslb } = await openLab(ordinaryCluster(GENEROUS_LIMITS));
-    const { text } = await cslb('reboot pve3 --return --restart-containers --yes');
+    const { text } = await cslb(
+      `reboot pve3 --return --restart-containers --yes --policy ${savePolicy(OWN_LIMIT)}`,
+    );
     const reason = 'the guests of pve3 would be configured with too much memory (see placement.overcommit).';
     expect(text)
       .to.include(`will probably not return after this reboot: ${reason}`)
       .and.include(`could not return in this turn: ${reason}`);
   });
 
-  it('names the containers that stay away because their restart makes their whole limits count', async () => {
+  it('names the containers that stay away because their restart makes their whole limits count towards a chosen limit', async () => {
     const guests = Array.from({ length: 9 }, (_, at) =>
       container(300 + at, 'pve3', 16, { uptime: '900h', demand: { cpu: 0.1, memory: '2Gi' } }),
     );
     const { cslb, nodeOf } = await openLab(ordinaryCluster(guests));
-    const { text } = await cslb('reboot pve3 --return --restart-containers --yes');
+    const { text } = await cslb(
+      `reboot pve3 --return --restart-containers --yes --policy ${savePolicy(OWN_LIMIT)}`,
+    );
     expect(guests.filter(({ vmid }) => nodeOf(vmid) !== 'pve3')).not.to.have.lengthOf(0);
     expect(text).to.include('will probably not return');
   });
@@ -88,11 +113,7 @@ describe('the preview of a reboot', function () {
     const { cslb, nodeOf } = await openLab(
       ordinaryCluster(guests, { nodes: nodes(3, 8, '32Gi'), migrationBandwidth: '1Gi' }),
     );
-    const spec = { placement: { failures: 1 } };
-    const policy = labs.save(
-      'policy.yaml',
-      JSON.stringify(balancePolicy({ name: 'lab', namespace: 'lab' }, spec)),
-    );
+    const policy = savePolicy({ placement: { failures: 1 } });
     const { text } = await cslb(
       `reboot pve3 --return --restart-containers --copy-local-disks --yes --policy ${policy}`,
     );
@@ -152,7 +173,7 @@ describe('the status of a reboot', function () {
     ];
     site.maintain(
       { ...REBOOT, migration: { containers: 'Restart' } },
-      { mode: 'DryRun', placement: { rules } },
+      { mode: 'DryRun', placement: { ...OWN_LIMIT.placement, rules } },
     );
     await site.complete();
     expect(site.maintenance().nodes?.[0]?.message).to.include(

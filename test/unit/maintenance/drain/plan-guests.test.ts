@@ -1,6 +1,7 @@
 import { expect } from 'chai';
 import { skippedGuest } from '../../../../src/balancing/constraints/movable-guests.ts';
 import type { Cluster, ClusterNode, Guest } from '../../../../src/balancing/model/cluster.ts';
+import type { Plan } from '../../../../src/balancing/model/plan.ts';
 import { makePlan } from '../../../../src/balancing/planner.ts';
 import { absentNode, node } from '../../../support/balancing/cluster-model.ts';
 import { type DrainTraits, decidedDrain } from '../../../support/maintenance/decided-drain.ts';
@@ -145,5 +146,42 @@ describe('planGuests', () => {
     it(`${isExamined ? 'examines' : 'does not examine'} ${title}`, async () => {
       const { examinedVmids } = await decidedDrain(withRoom([9], [{ ...guest, examination: undefined }]));
       expect(examinedVmids.includes(101)).to.equal(isExamined);
+    });
+});
+
+describe('planGuests if its first plan moves guests of another node', () => {
+  const guests = [liveVm(100, 1), ...[200, 201].map((vmid) => liveVm(vmid, 1, { node: 'pve2' }))];
+  const CHOSEN = { placement: { overcommit: { memory: '99%' } } };
+  /** Each case lists the guests that its plans move, and which of those plans counts. */
+  const CASES: readonly (readonly [string, readonly (readonly number[])[], number, DrainTraits?])[] = [
+    ['plans once if only guests of the drained node move', [[100]], 0],
+    ['keeps that plan under a limit that a user has chosen', [[100, 200]], 0, CHOSEN],
+    [
+      'keeps that plan if they move even without the default limit',
+      [
+        [100, 200],
+        [100, 200],
+      ],
+      0,
+    ],
+    ['keeps that plan if the one without the default limit leaves a guest behind', [[100, 200], []], 0],
+    ['prefers a plan within the default limit that spares them', [[100, 200], [100], [100]], 2],
+    ['gives up the default limit if it blocks a needed move', [[100, 200, 201], [100, 200], [100]], 1],
+  ];
+  for (const [title, moves, chosen, traits] of CASES)
+    it(title, async () => {
+      const plans: Plan[] = [];
+      const planner: typeof makePlan = (cluster, settings) => {
+        const vmids = moves[plans.length] ?? expect.fail('one plan too many');
+        const real = makePlan(cluster, settings);
+        const migrations = real.migrations.flatMap((first) => vmids.map((vmid) => ({ ...first, vmid })));
+        const unmet = { ...real.unmet, after: Number(!vmids.includes(100)) };
+        const plan = { ...real, migrations, unmet };
+        plans.push(plan);
+        return plan;
+      };
+      const { drain } = await decidedDrain(withRoom([20, 20], guests), { ...traits, planner });
+      expect(plans).to.have.lengthOf(moves.length);
+      expect(plans.findIndex(({ unmet }) => unmet === drain.plan.unmet)).to.equal(chosen);
     });
 });
