@@ -67,11 +67,6 @@ const PAUSED = Number.POSITIVE_INFINITY;
 
 /** The further fraction of a node's CPUs that a new plan must free to replace a relief on offer. */
 const BETTER_RELIEF_SHARE = 0.1;
-/**
- * A plan with no more migrations must free this multiple of the pending plan's CPU, plus the margin. On a small node, one
- * guest's burst exceeds `BETTER_RELIEF_SHARE`.
- */
-const OTHER_GUESTS_FACTOR = 2;
 /** A plan that frees this many times as much always wins, because the guests of the relief on offer have become idle. */
 const IDLE_RELIEF_FACTOR = 4;
 
@@ -123,8 +118,7 @@ function neglectedNode({ stored, basis, live, cpuShortages, isCommitted }: Revie
     const migrations = plan.migrations.filter(
       ({ restsOnEstimate }) => !(needsMeasurement && restsOnEstimate),
     );
-    const isLonger = migrations.length > stored.migrationCount;
-    const cpusToBeat = isOffer ? cpusToReplaceOffer(cpus, node, isLonger) : cpus;
+    const cpusToBeat = isOffer ? cpusToReplaceOffer(cpus, node) : cpus;
     return freedCpus(name, migrations, cluster) > cpusToBeat && staysShortWithout(cpus, node, settings);
   })?.name;
 }
@@ -133,9 +127,8 @@ function neglectedNode({ stored, basis, live, cpuShortages, isCommitted }: Revie
  * Returns how many CPUs a new plan must free to replace a relief that awaits approval. The latest plan takes the guests
  * that are busiest at the moment, so without a margin, wavering load would change the plan's ID at each evaluation.
  */
-function cpusToReplaceOffer(offeredCpus: number, { stats }: OnlineNode, isNewPlanLonger: boolean): number {
-  const countedCpus = isNewPlanLonger ? offeredCpus : OTHER_GUESTS_FACTOR * offeredCpus;
-  return Math.min(countedCpus + BETTER_RELIEF_SHARE * stats.cpuThreads, IDLE_RELIEF_FACTOR * offeredCpus);
+function cpusToReplaceOffer(offeredCpus: number, { stats }: OnlineNode): number {
+  return Math.min(offeredCpus + BETTER_RELIEF_SHARE * stats.cpuThreads, IDLE_RELIEF_FACTOR * offeredCpus);
 }
 
 /** Can the plan run? */

@@ -118,8 +118,8 @@ describe('the review of whether a waiting plan holds up a relief', () => {
   });
 
   for (const { offeredCpus, busiestCpus, isReplaced } of [
-    { offeredCpus: 2, busiestCpus: 7, isReplaced: false },
-    { offeredCpus: 2, busiestCpus: 7.5, isReplaced: true },
+    { offeredCpus: 2, busiestCpus: 5, isReplaced: false },
+    { offeredCpus: 2, busiestCpus: 5.5, isReplaced: true },
     { offeredCpus: 0.9, busiestCpus: 4, isReplaced: true },
   ]) {
     it(`${isReplaced ? 'replaces' : 'keeps'} an unapproved relief that frees ${offeredCpus} of 32 CPUs if another guest would free ${busiestCpus}`, () => {
