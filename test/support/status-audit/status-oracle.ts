@@ -1,62 +1,61 @@
 import type { Cluster } from '../../../simulator/world/cluster.ts';
 import type { BalancePolicyStatus } from '../../../src/api/generated/balance-policy.ts';
-import { trueNodes } from '../closed-loop/true-loads.ts';
+import type { TrueNode } from '../closed-loop/true-loads.ts';
 import type { AuditedSite } from './audited-site.ts';
 
 /** Judges a status by the manual's formulas and the simulator's true state. It imports only a type from `src`. */
 
 type Spec = AuditedSite['spec'];
-export type TrueSample = ReturnType<typeof sampleTruth>;
+type TrueSample = readonly TrueNode[];
 
-/** A node's use, as fractions. `confirmedCpu` is the CPU use as far as the load averages confirm it. */
+/** A node's use, as fractions. */
 interface NodeUse {
   readonly name: string;
   readonly cpu: number;
-  readonly confirmedCpu: number;
   readonly memory: number;
 }
 
-/** The allowed error in percentage points. The operator averages fewer samples for Optimize than the oracle does. */
+/** The allowed error in percentage points. The operator averages fewer samples than the oracle does. */
 const MARGIN_POINTS = { present: 0.5, averaged: 1.5 };
+/** The fraction of the 15 minutes over which each strategy averages a resource. With 0, only the present counts. */
+const AVERAGED_FRACTION = { Cslb: { cores: 10 / 15, hostBytes: 0 }, Optimize: { cores: 1, hostBytes: 1 } };
 /** The allowed error of a score, as a fraction. */
 const SCORE_MARGIN = 0.01;
 
 const total = (values: readonly number[]) => values.reduce((sum, each) => sum + each, 0);
 const average = (values: readonly number[]) => total(values) / values.length;
 
-export function sampleTruth(cluster: Cluster) {
-  return trueNodes(cluster).map((node) => ({
-    ...node,
-    loadAverage: average(cluster.node(node.name).loadAverage),
-  }));
-}
-
 /** Returns each node's use if the guests had their average load of the samples, and if some ran on other nodes. */
-function usesOf(samples: readonly TrueSample[], targets = new Map<number, string>()): readonly NodeUse[] {
+function usesOf(
+  samples: readonly TrueSample[],
+  { strategy }: Spec,
+  targets = new Map<number, string>(),
+): readonly NodeUse[] {
   const present = samples.at(-1) ?? [];
-  const past = Map.groupBy(
-    samples.flat().flatMap(({ guests }) => guests),
-    ({ vmid }) => vmid,
-  );
+  function averageOf(vmid: number, key: 'cores' | 'hostBytes'): number {
+    const count = Math.max(1, Math.round(AVERAGED_FRACTION[strategy][key] * samples.length));
+    const guests = samples
+      .slice(-count)
+      .flat()
+      .flatMap((node) => node.guests);
+    return average(guests.filter((guest) => guest.vmid === vmid).map((guest) => guest[key]));
+  }
   return present.map((node) => {
     const hosted = present.flatMap(({ name, guests }) =>
       guests.filter(({ vmid }) => (targets.get(vmid) ?? name) === node.name),
     );
     const added = (key: 'cores' | 'hostBytes') =>
-      total(hosted.map(({ vmid }) => average((past.get(vmid) ?? []).map((guest) => guest[key])))) -
-      total(node.guests.map((guest) => guest[key]));
-    const addedCpu = added('cores') / node.cpus;
+      total(hosted.map(({ vmid }) => averageOf(vmid, key))) - total(node.guests.map((guest) => guest[key]));
     return {
       name: node.name,
-      cpu: node.cpu + addedCpu,
-      confirmedCpu: Math.min(node.cpu, node.loadAverage / node.cpus) + addedCpu,
+      cpu: node.cpu + added('cores') / node.cpus,
       memory: node.memory + added('hostBytes') / node.memoryBytes,
     };
   });
 }
 
-function scoreOf({ confirmedCpu, memory }: NodeUse, { weights }: Spec): number {
-  const weighted = weights.cpu / (1 - confirmedCpu) + weights.memory / (1 - memory);
+function scoreOf({ cpu, memory }: NodeUse, { weights }: Spec): number {
+  const weighted = weights.cpu / (1 - cpu) + weights.memory / (1 - memory);
   return (100 * weighted) / (weights.cpu + weights.memory);
 }
 
@@ -80,7 +79,6 @@ export function findWrongFigures(
   spec: Spec,
 ): readonly string[] {
   const isCslb = spec.strategy === 'Cslb';
-  const compared = isCslb ? samples.slice(-1) : samples;
   const points = isCslb ? MARGIN_POINTS.present : MARGIN_POINTS.averaged;
   const faults: string[] = [];
   function check(field: string, shown: string | number | undefined, truth: number, margin = points): void {
@@ -92,9 +90,9 @@ export function findWrongFigures(
   }
   const entryOf = (use: NodeUse) => status.nodes?.find(({ name }) => name === use.name);
 
-  const uses = usesOf(compared);
+  const uses = usesOf(samples, spec);
   for (const use of uses) {
-    check(`cpu of ${use.name}`, entryOf(use)?.cpu, 100 * use.cpu);
+    check(`cpu of ${use.name}`, entryOf(use)?.cpu, 100 * use.cpu, MARGIN_POINTS.averaged);
     check(`memory of ${use.name}`, entryOf(use)?.memory, 100 * use.memory);
     checkScore(`weight of ${use.name}`, entryOf(use)?.weight, use);
   }
@@ -109,10 +107,10 @@ export function findWrongFigures(
     faults.push(`result is ${status.evaluation?.result} at an imbalance of ${imbalance.toFixed(1)}`);
   if (migrations.length === 0) return faults;
 
-  const after = usesOf(compared, new Map(migrations.map(({ vmid, target }) => [vmid, target])));
+  const after = usesOf(samples, spec, new Map(migrations.map(({ vmid, target }) => [vmid, target])));
   for (const use of after) {
     const { cpu, memory, weight, plannedCpu, plannedMemory, plannedWeight } = entryOf(use) ?? {};
-    check(`plannedCpu of ${use.name}`, plannedCpu ?? cpu, 100 * use.cpu);
+    check(`plannedCpu of ${use.name}`, plannedCpu ?? cpu, 100 * use.cpu, MARGIN_POINTS.averaged);
     check(`plannedMemory of ${use.name}`, plannedMemory ?? memory, 100 * use.memory);
     checkScore(`plannedWeight of ${use.name}`, plannedWeight ?? weight, use);
   }

@@ -1,13 +1,10 @@
 import { expect } from 'chai';
 import { LOT_SEEDS } from '../../../../support/closed-loop/rounds.ts';
 import { sitesWithPast } from '../../../../support/closed-loop/site-with-past.ts';
+import { trueNodes } from '../../../../support/closed-loop/true-loads.ts';
 import { taggedSeeds } from '../../../../support/properties/searches.ts';
 import { drawAuditedSite } from '../../../../support/status-audit/audited-site.ts';
-import {
-  compareRecords,
-  findWrongFigures,
-  sampleTruth,
-} from '../../../../support/status-audit/status-oracle.ts';
+import { compareRecords, findWrongFigures } from '../../../../support/status-audit/status-oracle.ts';
 
 const STEPS_PER_MINUTE = 6;
 const AVERAGED_STEPS = 15 * STEPS_PER_MINUTE;
@@ -25,7 +22,7 @@ describe("a policy's status under changing load and long waits for approval", ()
       const { cluster, control } = site.proxmox;
       await site.pass(20);
       site.operate(spec);
-      let samples = Array.from({ length: AVERAGED_STEPS }, () => sampleTruth(cluster));
+      let samples = Array.from({ length: AVERAGED_STEPS }, () => trueNodes(cluster));
       let waitingEvaluations = 0;
 
       function audit(): void {
@@ -47,7 +44,7 @@ describe("a policy's status under changing load and long waits for approval", ()
       let approvalStep = awayMinutes * STEPS_PER_MINUTE;
       for (let step = 0; step < minutes * STEPS_PER_MINUTE; step += 1) {
         const { lastEvaluationTime } = site.status();
-        samples = [...samples.slice(1), sampleTruth(cluster)];
+        samples = [...samples.slice(1), trueNodes(cluster)];
         await site.pass(1 / STEPS_PER_MINUTE);
         if (site.status().lastEvaluationTime === lastEvaluationTime) continue;
         audit();
