@@ -37,7 +37,9 @@ export function exceededCpuLimit(
   limit = strategy === 'Optimize' ? relieveAbove.cpu : FULL_CAPACITY,
 ): number | undefined {
   const addedShare = addedCpus / stats.cpuThreads;
-  const isExceeded = addedShare >= NOTICEABLE_CPU_SHARE && stats.cpuUsedShare + addedShare > limit;
+  // An average lags behind a target that has become busy, which the preflight check would then reject.
+  const usedShare = Math.max(stats.cpuUsedShare, stats.presentCpuShare ?? 0);
+  const isExceeded = addedShare >= NOTICEABLE_CPU_SHARE && usedShare + addedShare > limit;
   return isExceeded && weights.cpu > 0 ? limit : undefined;
 }
 

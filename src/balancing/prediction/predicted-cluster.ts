@@ -131,8 +131,10 @@ const shiftCpuDemand: PredictionStep = (cluster, moves) =>
     const cpus = addedCpus(name, moves);
     const shifted = (average: number) => Math.max(0, average + cpus);
     const [one, five, fifteen] = stats.loadAverage;
+    const shiftedShare = (share: number) => Math.max(0, share + cpus / Math.max(1, stats.cpuThreads));
     return {
-      cpuUsedShare: Math.max(0, stats.cpuUsedShare + cpus / Math.max(1, stats.cpuThreads)),
+      cpuUsedShare: shiftedShare(stats.cpuUsedShare),
+      ...(stats.presentCpuShare !== undefined && { presentCpuShare: shiftedShare(stats.presentCpuShare) }),
       loadAverage: [shifted(one), shifted(five), shifted(fifteen)],
     };
   });

@@ -66,8 +66,8 @@ describe('the CPU use by which Cslb decides', () => {
   });
 
   it('is the mean for a node that is saturated only in the present reading', () => {
-    const cluster = averaged(using(32), minutesOf(using(32), using(8), using(8)));
-    expect(busyCpus(cluster).nodes).to.deep.equal([20, 8]);
+    const cluster = averaged(using(32), minutesOf(using(8), using(8), using(8)));
+    expect(busyCpus(cluster).nodes).to.deep.equal([14, 8]);
   });
 
   it('is the present reading for a node whose saturation the latest sample confirms', () => {
@@ -75,12 +75,47 @@ describe('the CPU use by which Cslb decides', () => {
     expect(busyCpus(cluster)).to.deep.equal({ nodes: [32, 8], guests: [16, 16, 8] });
   });
 
-  it("is the guests' mean on a node that has been saturated in all samples", () => {
-    const uneven = steadyNodes([vm(100, 20, 25), vm(101, 20, 7), ballast(200, 40, 8)]);
-    expect(busyCpus(averaged(uneven, minutesOf(using(32), using(32)))).guests).to.deep.equal([19, 13, 8]);
+  for (const [change, usual, latest, isReading] of [
+    ['has risen by more than 30 points', 4, [20, 20, 20], true],
+    ['has risen by less', 4, [16, 16, 16], false],
+    ['has taken most of its free CPUs', 24, [31, 31, 31], true],
+    ['has risen, apart from a dip in the latest sample', 4, [28, 4, 28], true],
+    ['has fallen by more than 15 points', 24, [24, 16, 16], true],
+    ['has fallen by less', 24, [24, 20, 20], false],
+    ['has dipped in one reading', 24, [24, 24, 2], false],
+  ] as const) {
+    it(`is the ${isReading ? 'present reading' : 'mean'} for a node whose load ${change}`, () => {
+      const [first, second, present] = latest;
+      const past = [...Array<number>(7).fill(usual), first, second].map((cpus) => using(cpus));
+      const [node] = onlineNodes(averaged(using(present), minutesOf(...past)));
+      expect(node?.stats.presentCpuShare === undefined).to.equal(isReading);
+    });
+  }
+
+  it('is the present reading for a node that has become saturated during a gap in the samples', () => {
+    const samples = [420, 360, 300].map((age) => sampleOf(using(8), age));
+    expect(busyCpus(averaged(using(32), samples)).nodes).to.deep.equal([32, 8]);
   });
 
-  const relieved = steadyNodes([vm(100, 20, 28), vm(101, 20, 20, { node: 'pve2' }), ballast(200, 40, 8)]);
+  it('is the present reading for a node that one guest saturates', () => {
+    const cluster = steadyNodes([vm(100, 20, 31), vm(101, 20, 1), ballast(200, 40, 8)]);
+    expect(busyCpus(averaged(cluster, minutesOf(using(8), using(8)))).nodes).to.deep.equal([32, 8]);
+  });
+
+  it('sends no guest to a target that has no CPUs for it in the present reading', () => {
+    const withTargetAt = (cpus: number) =>
+      steadyNodes([vm(100, 30, 12), vm(101, 30, 12), ballast(200, 4, cpus / 2), ballast(201, 4, cpus / 2)]);
+    const samples = minutesOf(...Array.from({ length: 9 }, () => withTargetAt(2)));
+    const movesAt = (cpus: number) => planWith(averaged(withTargetAt(cpus), samples)).moves;
+    expect([18, 22].map(movesAt)).to.deep.equal([['100 pve2'], []]);
+  });
+
+  it("is the guests' mean on a node that has been saturated in all samples", () => {
+    const uneven = steadyNodes([vm(100, 20, 19), vm(101, 20, 13), ballast(200, 40, 8)]);
+    expect(busyCpus(averaged(uneven, minutesOf(using(32), using(32)))).guests).to.deep.equal([17, 15, 8]);
+  });
+
+  const relieved = steadyNodes([vm(100, 20, 19), vm(101, 20, 19, { node: 'pve2' }), ballast(200, 40, 8)]);
   const steady = minutesOf(using(8), using(8));
   for (const [situation, cluster, samples, spec] of [
     ['there are no samples', using(24), [], {}],
