@@ -2,6 +2,7 @@ import type { MigrationEntry } from '../api/generated/balance-policy.ts';
 import type { Explanation } from '../api/wait.ts';
 import type { GuestExamination } from '../balancing/model/guest-examination.ts';
 import type { BalanceSettings, PlannedMigration } from '../balancing/model/plan.ts';
+import type { GuestCpus } from '../balancing/review/early-end.ts';
 import { getOrCreate } from '../lib/collections.ts';
 import type { GuestMove } from './record/companions.ts';
 
@@ -82,6 +83,8 @@ export interface Run {
   readonly planned: readonly PlannedMigration[];
   /** The migrations that wait until their source has been measured, and are skipped if it no longer needs them. */
   readonly optional?: readonly PlannedMigration[];
+  /** The guests' load at the start, if the run is a relief for a window. It is expected to return if it ends meanwhile. */
+  readonly expectedCpus?: GuestCpus | undefined;
   /** The migrations that have not been requested yet, in plan order. */
   readonly remaining: readonly PlannedMigration[];
   /** The finished moves, oldest first. */

@@ -1,13 +1,24 @@
-import { unique } from '../../lib/collections.ts';
+import { sumBy, unique } from '../../lib/collections.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
 import { gainOf, isShortOf, movedLoad } from '../cslb/real-use.ts';
 import { normalizeWeights } from '../cslb/weight.ts';
-import { sumOfLoads } from '../load/load.ts';
+import { currentLoad, sumOfLoads } from '../load/load.ts';
+import type { Cluster } from '../model/cluster.ts';
 import type { Plan, PlannedMigration } from '../model/plan.ts';
 import type { ClusterIndex } from '../rules/cluster-index.ts';
 import { isInterdependent } from './end-of-plan.ts';
 
 /** Ends a relief of CPU once its node is relieved (docs/development/decisions/saturated-demand.md#measuring-between-migrations). */
+
+/** A load has ended if its guests use less than this fraction of the CPUs that they used at the start of the run. */
+const ENDED_FRACTION = 0.7;
+
+/** The CPUs that each guest uses, by VMID. */
+export type GuestCpus = ReadonlyMap<number, number>;
+
+export function busyCpusOf({ guests }: Cluster): GuestCpus {
+  return new Map(guests.map((guest) => [guest.vmid, currentLoad(guest).busyCpus]));
+}
 
 /** Returns the migrations that follow another one off a node that is short of CPU now, and that no other one counts on. */
 export function optionalMigrations({ migrations, busyNodes = [] }: Plan): readonly PlannedMigration[] {
@@ -25,11 +36,22 @@ export function describeEarlyEnd(plan: Plan): string | undefined {
   return `The relief of ${abbreviateList(nodes)} may end early, because the load is measured after each migration.`;
 }
 
-/** Whether a migration's source is short of nothing, and the migration would gain less than `minimumGain`. */
-export function hasBecomeNeedless(step: PlannedMigration, index: ClusterIndex): boolean {
+/**
+ * Whether a migration's source is short of nothing, and the migration would gain less than `minimumGain`.
+ *
+ * @param expected The load that is expected to return. If it has ended, a measurement says nothing.
+ */
+export function hasBecomeNeedless(
+  step: PlannedMigration,
+  index: ClusterIndex,
+  expected?: GuestCpus,
+): boolean {
   const [source, target] = [index.node(step.source), index.node(step.target)];
   if (source?.availability !== 'Online' || target?.availability !== 'Online') return false;
   if (isShortOf('cpu', source) || isShortOf('memory', source)) return false;
+  const staying = index.cluster.guests.filter(({ node }) => node === source.name);
+  const expectedCpus = sumBy(staying, ({ vmid }) => expected?.get(vmid) ?? 0);
+  if (sumBy(staying, (guest) => currentLoad(guest).busyCpus) < ENDED_FRACTION * expectedCpus) return false;
   const guests = [step, ...step.companions].flatMap(({ vmid }) => index.guest(vmid) ?? []);
   const { weights, minimumGain } = index.settings;
   const gain = gainOf(sumOfLoads(guests.map(movedLoad)), source, target, normalizeWeights(weights));

@@ -1,4 +1,4 @@
-import { optionalMigrations } from '../../balancing/review/early-end.ts';
+import { busyCpusOf, optionalMigrations } from '../../balancing/review/early-end.ts';
 import { preflightSettings } from '../../balancing/review/preflight-settings.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import { readQuorateInventory } from '../../migrations/quorum.ts';
@@ -17,6 +17,7 @@ import { exchangeDeadlines } from './exchange-deadlines.ts';
 import { expireRecords } from './expired-records.ts';
 import { evaluationOf, type Findings, publishFindings, reportFindings, startsRun } from './findings.ts';
 import { followHalfwayGuests, halfwayLimits } from './halfway-guests.ts';
+import { isWindowRelief } from './kept-relief.ts';
 import { propose, showProposal } from './propose.ts';
 import { recordLoads } from './refresh-loads.ts';
 import { scheduleEvaluation } from './schedule.ts';
@@ -86,6 +87,7 @@ function announceMovedBack(
 
 function startProposedRun(context: EvaluationContext, { spec }: Policy, { proposal, live }: Findings): void {
   const { id: planId, migrations, statusFields, basis } = proposal;
+  const { plan } = statusFields;
   context.scratch.knownRun = planId;
   startRun(context, {
     planId,
@@ -93,8 +95,9 @@ function startProposedRun(context: EvaluationContext, { spec }: Policy, { propos
     settings: preflightSettings(live, basis),
     awaitsBursts: proposal.approved || proposal.isKept,
     optional: optionalMigrations({ ...proposal.shownPlan, migrations }),
+    expectedCpus: plan && isWindowRelief(plan, basis) ? busyCpusOf(live.cluster) : undefined,
     specDigest: specDigest(spec),
-    countsTowardsDailyLimit: statusFields.plan?.countsTowardsDailyLimit,
+    countsTowardsDailyLimit: plan?.countsTowardsDailyLimit,
     halfwayLimits: halfwayLimits(live, migrations, basis),
     exchangeDeadlines: exchangeDeadlines(spec, live, proposal, context.clock.now()),
   });

@@ -70,6 +70,20 @@ describe("a policy of Cslb whose first node's guests want 180% of its CPUs", () 
     expect(highestDemand(site)).to.be.below(0.9);
   });
 
+  for (const [when, minute] of [
+    ['just before its window opens', 119.2],
+    ['during its first migration', 120.1],
+  ] as const) {
+    it(`runs a kept relief in full if the load ends ${when}`, async () => {
+      const site = await start({ windows: [{ schedule: '0 2 * * *', duration: '1h' }] });
+      await site.pass(minute - 21);
+      setDemand(site, 1, 0.2);
+      await site.pass(20);
+      setDemand(site, 1, 3.2);
+      expect(highestDemand(site)).to.be.below(0.9);
+    });
+  }
+
   it('forecasts the whole relief in a dry run', async () => {
     const site = await start({ mode: 'DryRun' });
     expect(site.status().plan?.laterMigrations).to.have.length(4);

@@ -1,5 +1,6 @@
 import { expect } from 'chai';
 import { findCondition } from '../../../src/api/condition-updates.ts';
+import { packLoads } from '../../../src/balancing/load/load-history.ts';
 import { type NodeStats, withStats } from '../../../src/balancing/model/cluster.ts';
 import { byOperator } from '../../support/guards/balancers.ts';
 import { using } from '../../support/guards/small-cluster.ts';
@@ -68,6 +69,36 @@ describe('an approved relief of CPU with several migrations', () => {
     expect(dropped()).to.have.length(migrationCount - 1);
     expect(JSON.stringify(dropped()[0])).to.include('pve1 is no longer short of CPU');
     expect(world.events.filter(({ type }) => type === 'Warning')).to.deep.equal([]);
+  });
+
+  describe('while the operator takes samples, but has too few for an average', () => {
+    async function afterFirst(source: Partial<NodeStats>) {
+      const relief = await offer();
+      const { proxmox, run, approve, shown } = relief;
+      proxmox.loadHistory = () => [packLoads(proxmox.now(), new Map())];
+      approve();
+      await run(1);
+      shown.source = source;
+      return relief;
+    }
+
+    it('goes on as soon as the statistics show that its node is still saturated', async () => {
+      const { run } = await afterFirst(SATURATED);
+      expect(await run(70)).to.have.length(2);
+    });
+
+    it('skips nothing for a dip of two minutes', async () => {
+      const { run, shown, dropped } = await afterFirst(RELIEVED);
+      expect(await run(120)).to.have.length(1);
+      shown.source = SATURATED;
+      expect([(await run(15)).length, dropped()]).to.deep.equal([2, []]);
+    });
+
+    it('decides by the present reading three minutes after the migration', async () => {
+      const { run, dropped, migrationCount } = await afterFirst(RELIEVED);
+      await run(240);
+      expect(dropped()).to.have.length(migrationCount - 1);
+    });
   });
 
   for (const [situation, source, others] of [
