@@ -165,7 +165,7 @@ describe(`the commands of ${PAGE} for a clone, on an empty cluster,`, () => {
   });
 
   it('show the commit that is installed, as older-builds.md says', async () => {
-    const [show = ''] = blocksBelow('docs/operations/older-builds.md', 'Which build you run');
+    const [show = ''] = blocksBelow('docs/development/older-builds.md', 'Which build you run');
     expect((await type(show)).stdout).to.match(/tag: "?89abcde/);
   });
 

@@ -27,8 +27,8 @@ describe('a borderline case ends as in every release', () => {
   }
 
   it('or its exception has an upgrade note', () => {
-    const notes = ['upgrading', 'older-builds']
-      .map((page) => readFileSync(new URL(`../../docs/operations/${page}.md`, import.meta.url), 'utf8'))
+    const notes = ['operations/upgrading', 'development/older-builds']
+      .map((page) => readFileSync(new URL(`../../docs/${page}.md`, import.meta.url), 'utf8'))
       .join('\n');
     for (const { breaks, upgradeNote, reason } of REVIEWED_BREAKS) {
       if (!breaks.some((sentence) => BORDERLINE_CASES.has(sentence.split(': ')[0] ?? ''))) continue;

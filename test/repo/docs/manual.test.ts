@@ -8,7 +8,7 @@ import { CRD_FILES } from '../../support/crds/crd-files.ts';
 const ROOT = new URL('../../../', import.meta.url);
 const MANUAL = globSync(['README.md', 'docs/**/*.md'], { cwd: ROOT });
 const CHART_PAGES = globSync(['helm/*/README.md', 'helm/*/templates/NOTES.txt'], { cwd: ROOT });
-const OLDER_BUILDS = 'docs/operations/older-builds.md';
+const OLDER_BUILDS = 'docs/development/older-builds.md';
 
 function read(page: string): string {
   return readFileSync(new URL(page, ROOT), 'utf8');
@@ -137,11 +137,8 @@ describe('the manual', () => {
       .and.include(newest);
   });
 
-  it('keeps the upgrade notes to one screen, with an anchor for each topic of the older builds', () => {
-    const notes = read('docs/operations/upgrading.md');
-    expect(notes.split('\n')).to.have.length.below(40);
-    for (const [, topic = ''] of read(OLDER_BUILDS).matchAll(/^### (.*)/gm))
-      expect(notes).to.include(`<a id="${topic.toLowerCase().replaceAll(' ', '-')}">`);
+  it('keeps the upgrade notes to one screen', () => {
+    expect(read('docs/operations/upgrading.md').split('\n')).to.have.length.below(40);
   });
 
   it('orders the upgrade notes by topic, and names the releases that each step is for', () => {

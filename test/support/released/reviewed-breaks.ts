@@ -4,7 +4,7 @@ interface ReviewedBreak {
   readonly release: string;
   readonly reason: string;
   /**
-   * An excerpt of the note in docs/operations/upgrading.md or older-builds.md. Every changed outcome of a borderline case needs
+   * An excerpt of the note in docs/operations/upgrading.md or docs/development/older-builds.md. Every changed outcome of a borderline case needs
    * one.
    */
   readonly upgradeNote?: string;
