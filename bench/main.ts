@@ -68,5 +68,5 @@ for (const line of formatTable(
   console.log(line);
 }
 
-console.log('\nOptimize (docs/benchmarks.md):');
+console.log('\nOptimize (bench/README.md):');
 await printBenchmark('Short');

@@ -1,4 +1,4 @@
-// Measures how the cost of the commands and of the operator grows with a live cluster (docs/benchmarks.md):
+// Measures how the cost of the commands and of the operator grows with a live cluster (bench/README.md):
 //
 //   npm run bench:live [-- --only operator --only preview]
 import { parseArgs } from 'node:util';

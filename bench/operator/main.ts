@@ -1,4 +1,4 @@
-// Measures the startup time, the memory and the CPU time of the built operator (docs/benchmarks.md):
+// Measures the startup time, the memory and the CPU time of the built operator (bench/README.md):
 //
 //   npm run bench:operator [-- --clusters 200] [--source | --program FILE] [--only start|load|optimize]
 //                          [--semi-space MIB]

@@ -1,4 +1,4 @@
-// The planner's benchmark (docs/benchmarks.md):
+// The planner's benchmark (bench/README.md):
 //
 //   node bench/planner/main.ts           the short one, about a minute
 //   node bench/planner/main.ts --full    all sizes and seeds

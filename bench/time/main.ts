@@ -1,4 +1,4 @@
-// Replays changing loads against the planner, with migrations that take no time (docs/benchmarks.md). It is a quick
+// Replays changing loads against the planner, with migrations that take no time (bench/README.md). It is a quick
 // tool for development. The published results on traces come from operator/main.ts.
 //
 //   npm run bench:time                    prints the table for generated loads, in a few minutes

@@ -5,7 +5,7 @@ import { invalidInput, messageOf } from '../../src/lib/errors.ts';
 import { cluster, guest, node } from '../../test/support/balancing/cluster-model.ts';
 import { type LoadProfile, STEP_MINUTES } from './load-profile.ts';
 
-/** The recorded load of VMs on invented nodes. docs/benchmarks.md describes the format. */
+/** The recorded load of VMs on invented nodes. bench/README.md describes the format. */
 export interface Trace {
   readonly stepSeconds: number;
   readonly historySteps: number;
@@ -66,7 +66,7 @@ const SCHEMA = record(
 /** Reads a trace from a JSON file, which may be gzipped. Throws `InvalidInput` if the file is not one. */
 export function readTrace(path: string): Trace {
   const invalid = (problem: string) =>
-    invalidInput(`${path} is not a trace as docs/benchmarks.md describes it: ${problem}.`);
+    invalidInput(`${path} is not a trace as bench/README.md describes it: ${problem}.`);
   let trace: unknown;
   try {
     const bytes = readFileSync(path);

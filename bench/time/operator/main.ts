@@ -1,4 +1,4 @@
-// Runs balancers on a simulated cluster, and scores what the cluster does (docs/benchmarks.md).
+// Runs balancers on a simulated cluster, and scores what the cluster does (bench/README.md).
 //
 //   npm run bench:time:operator           compares all balancers on generated load
 //       --trace FILE...                   uses recorded load instead

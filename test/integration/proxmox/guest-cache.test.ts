@@ -139,7 +139,7 @@ describe('evaluations with cached guests', () => {
     expect((await evaluate(270, STRICT)).moved).to.deep.equal([100]);
   });
 
-  it('make as many requests as docs/benchmarks.md states', async () => {
+  it('make as many requests as bench/README.md states', async () => {
     const { evaluate } = await connect();
     expect((await evaluate(60)).paths.filter((path) => path === '/cluster/backup')).to.have.lengthOf(1);
     // The first plan reads the guest that it moves again, with each node's unapplied network changes.

@@ -2,7 +2,9 @@ import { existsSync, globSync, readFileSync } from 'node:fs';
 import { expect } from 'chai';
 
 const ROOT = new URL('../../../', import.meta.url);
-const PAGES = globSync(['*.md', 'docs/**/*.md', '{simulator,test}/**/README.md'], { cwd: ROOT }).toSorted();
+const PAGES = globSync(['*.md', 'docs/**/*.md', '{bench,simulator,test}/**/README.md'], {
+  cwd: ROOT,
+}).toSorted();
 /** npm runs these by itself. */
 const OF_NPM = ['prepare', 'prepack', 'postpack'];
 

@@ -5,7 +5,7 @@ import { type Calendar, type Chance, HOUR_MS, type Hours, MINUTE_MS, SECOND_MS }
 import type { SiteLife } from './site-life.ts';
 import type { SiteSize } from './site-load.ts';
 
-/** Healthy sites and their ordinary events. All rates are model-labelled guesses, which docs/benchmarks.md lists. */
+/** Healthy sites and their ordinary events. All rates are model-labelled guesses, which bench/README.md lists. */
 
 export const SITE_NAMES = ['home', 'company', 'ci', 'vdi', 'hosting'] as const;
 export type SiteName = (typeof SITE_NAMES)[number];
