@@ -255,7 +255,7 @@ const JUDGE = record(
 );
 
 /**
- * The definition of a scenario file (docs/reference/simulator.md). The file's JSON Schema, types and defaults
+ * The definition of a scenario file (simulator/scenario/README.md). The file's JSON Schema, types and defaults
  * are all derived from this definition. Cross-references, such as a guest's node, are validated in
  * `references.ts`.
  */

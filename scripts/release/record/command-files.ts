@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { stringify } from 'yaml';
 import { labScenario } from '../../../test/support/simulator/scenarios.ts';
 
-const SIMULATOR_PAGE = new URL('../../../docs/reference/simulator.md', import.meta.url);
+const SIMULATOR_PAGE = new URL('../../../simulator/scenario/README.md', import.meta.url);
 
 const policy = (spec: object) =>
   stringify({
@@ -53,6 +53,6 @@ export function commandFiles(): Readonly<Record<string, string>> {
 
 function documentedScenario(): string {
   const [, scenario] = /^```yaml\n(.*?)^```$/ms.exec(readFileSync(SIMULATOR_PAGE, 'utf8')) ?? [];
-  if (scenario === undefined) throw new Error('docs/reference/simulator.md shows no scenario');
+  if (scenario === undefined) throw new Error('simulator/scenario/README.md shows no scenario');
   return scenario;
 }

@@ -11,7 +11,7 @@ import { runCommandLine } from '../../../src/commands/command-line.ts';
 import { COMMANDS } from '../../../src/commands/commands.ts';
 import { recordedIo } from '../../support/commands/command-io.ts';
 
-const DOCUMENTED = readFile(new URL('../../../docs/reference/simulator.md', import.meta.url), 'utf8');
+const DOCUMENTED = readFile(new URL('../../../simulator/scenario/README.md', import.meta.url), 'utf8');
 
 describe('cslb simulate', () => {
   let directory: string;
@@ -116,5 +116,12 @@ describe('cslb simulate', () => {
     const yaml = /```yaml\n([\s\S]*?)```/.exec(await DOCUMENTED)?.[1] ?? '';
     const { guests, events } = createScenario(parseScenario(yaml));
     expect([guests.length, events.length]).to.deep.equal([52, 3]);
+  });
+
+  it("takes the manual's first scenario, with the events that the manual adds", async () => {
+    const page = await readFile(new URL('../../../docs/reference/simulator.md', import.meta.url), 'utf8');
+    const yaml = Array.from(page.matchAll(/```yaml\n(.*?)```/gs), ([, block]) => block).join('');
+    const { guests, events } = createScenario(parseScenario(yaml));
+    expect([guests.length, events.length]).to.deep.equal([8, 3]);
   });
 });
