@@ -72,6 +72,7 @@ const CONTROL_PLANE_LABELS = [
   `${ROLE}control-plane`,
   `${ROLE}controlplane`,
   `${ROLE}master`,
+  // Every Node with this label counts, although MicroK8s has only three voters.
   'node.kubernetes.io/microk8s-controlplane',
 ];
 
