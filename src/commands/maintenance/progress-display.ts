@@ -34,7 +34,7 @@ export function createProgressDisplay(io: CommandIo) {
   const history = new Map<string, HistoryEntry>();
   /** When the command started to follow, in the whole seconds that a history has. */
   const startedAt = Date.parse(formatTime(io.clock.now()));
-  /** The IDs of the migrations that had ended by then. */
+  /** The IDs of the migrations that had ended by then. They are printed with their own time. */
   const earlier = new Set<string>();
   let screen: LiveScreen | undefined;
   let last: StoredMaintenance | undefined;
