@@ -2,6 +2,7 @@ import { expect } from 'chai';
 import {
   conditionOf,
   expectConsistentRecord,
+  history,
   inFlight,
   isBalanced,
   messageOf,
@@ -129,7 +130,7 @@ describe('a policy that cannot do its job', () => {
     expect(messageOf(world, 'Ready')).to.contain('create it again once it is gone, or delete this policy.');
   });
 
-  it('stalls when its PveCluster is another physical cluster, and continues when it is the old one again', async () => {
+  it('stalls if its PveCluster points at another cluster during a migration, and continues once that is reverted', async () => {
     const world = createSerialPolicyWorld();
     await world.run(5_000);
     const { identity } = world.proxmox;
@@ -144,6 +145,20 @@ describe('a policy that cannot do its job', () => {
     world.setCluster('Ready');
     expect(await world.run(HOUR_MS, () => isBalanced(world))).to.equal(true);
     expectConsistentRecord(world);
+  });
+
+  it('balances the other cluster if its PveCluster is pointed there while no migration is in flight', async () => {
+    const world = createSerialPolicyWorld({ maxMigrations: 1, interval: '1h' });
+    await world.run(30 * MINUTE_MS);
+    expect(inFlight(world)).to.deep.equal([]);
+    expect(world.proxmox.requests).to.have.lengthOf(1);
+    world.proxmox.identity = 'other CC:DD';
+    world.setCluster('Ready');
+    await world.run(HOUR_MS, () => inFlight(world).length > 0);
+    expect(inFlight(world).map(({ identity }) => identity)).to.deep.equal(['other CC:DD']);
+    await world.run(10 * MINUTE_MS, () => history(world).length > 1);
+    expect(history(world).map(({ outcome }) => outcome)).to.deep.equal(['Succeeded', 'Succeeded']);
+    expect(conditionOf(world, 'Ready')).to.match(/^True /);
   });
 
   it('migrates nothing without a quorum, and reports it', async () => {
