@@ -13,7 +13,7 @@ import { descending, maxBy } from '../../lib/collections.ts';
 import { type CandidateRemedy, EFFORTS, type RemedyEffort, type StuckPlan } from './candidate.ts';
 import { DECISIVE_LOAD_SHARE, loadShareOf } from './obstacles.ts';
 
-/** Decides which of the remedies that bring relief matters most (docs/reference/status.md#when-nothing-moves). */
+/** Decides which of the remedies that bring relief matters most (docs/development/decisions/advice.md#one-remedy). */
 
 /** A remedy with which a trial plan has relieved a busy node, or filled an empty one. */
 export interface TriedRemedy {

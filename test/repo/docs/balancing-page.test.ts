@@ -97,7 +97,7 @@ describe('the table of limits in the rules of balancing', () => {
     HostRoom: 'Room to grow',
     StoppedRoom: 'Room for stopped guests',
   };
-  const CELLS = { EachStep: 'Each step', AtEnd: 'At the end', IfPossible: 'If possible', Lifted: 'Lifted' };
+  const CELLS = { EachStep: 'Holds', AtEnd: 'Holds', IfPossible: 'If possible', Lifted: 'Lifted' };
 
   it("equals the planner's table", () => {
     const expected = Object.entries(TARGET_LIMITS).map(([limit, row]) => [
