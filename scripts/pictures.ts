@@ -1,6 +1,9 @@
 // Generates the pictures in docs/images/ from the demo: the web UI, the dashboard and kubectl's output.
 //
 //   npm run pictures
+//   node scripts/bootstrap.mjs --control-plane --helm node scripts/pictures.ts --terminal
+//
+// --terminal leaves out the web UI, and so needs no browser.
 import { writeFileSync } from 'node:fs';
 import { styleFor } from '../src/commands/terminal/style.ts';
 import { balance, connect } from './demo/balancing.ts';
@@ -48,11 +51,11 @@ async function makePictures(): Promise<void> {
       const printed = await lab.kubectl([...command.split(' '), '--namespace', NAMESPACE]);
       return printed.trimEnd().split('\n');
     };
-    const pages = await captureWebUi(lab, IMAGES);
+    const pages = process.argv.includes('--terminal') ? undefined : await captureWebUi(lab, IMAGES);
     const screens = recordScreens(lab.policy, lab.simulated.simulator.clock, colored, () =>
       typed('get bpol'),
     );
-    await Promise.all([balance(lab, output, plain, signal), pages.whileBalancing(signal)]);
+    await Promise.all([balance(lab, output, plain, signal), pages?.whileBalancing(signal)]);
     const { lines, aside } = await screens.best();
     save('demo.svg', 'npm run demo, while two guests are being migrated', lines);
     save('kubectl-get.svg', 'kubectl get, during a run and after it', [
@@ -66,6 +69,7 @@ async function makePictures(): Promise<void> {
       prompt('describe bpol lab'),
       ...excerpt(await typed('describe bpol lab'), DESCRIBED),
     ]);
+    if (!pages) return;
     await pages.whenBalanced();
     await pages.whileRebooting(signal);
     await pages.close();

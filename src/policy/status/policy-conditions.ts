@@ -1,5 +1,5 @@
 import { type ConditionUpdate, MAX_CONDITION_MESSAGE_LENGTH } from '../../api/condition-updates.ts';
-import type { MigrationEntry } from '../../api/generated/balance-policy.ts';
+import type { BalancePolicyStatus, MigrationEntry } from '../../api/generated/balance-policy.ts';
 import type { Reason } from '../../api/reasons.ts';
 import { describeWait, untilEvent, type Wait } from '../../api/wait.ts';
 import { describeIdleness, describeShortage } from '../../balancing/load/load-messages.ts';
@@ -166,7 +166,10 @@ export function readyCondition(
     return ready('DryRun', `${found} This is a dry run.`);
   const wait = waitDuring(activity, terms);
   const status = isReadyDuring(activity) ? 'True' : 'False';
-  return { type: 'Ready', status, reason: wait.reason, message: `${describeWait(wait)} ${found}` };
+  // A plan may go on within the tolerance, where the reason `Imbalanced` would contradict `Balanced`.
+  const isBalanced = activity.kind === 'AwaitingEvaluation' && plan.result.kind === 'Balanced';
+  const reason = isBalanced ? balancedReason(plan) : wait.reason;
+  return { type: 'Ready', status, reason, message: `${describeWait(wait)} ${found}` };
 }
 
 function balancedCondition(
@@ -260,10 +263,13 @@ export function settlingConditions(conflict?: string): readonly ConditionUpdate[
 }
 
 /** Returns the conditions after none of a plan's migrations could start. */
-export function nothingStartedConditions(conflict?: string, dropReason?: string): readonly ConditionUpdate[] {
+export function nothingStartedConditions(
+  { result, ruleConflict }: Partial<NonNullable<BalancePolicyStatus['evaluation']>> = {},
+  dropReason?: string,
+): readonly ConditionUpdate[] {
   const until = untilEvent('The next evaluation makes a new plan.');
   const message = describeWait({ cause: describeNothingStarted({ dropReason }), until });
-  return workingConditions('Imbalanced', message, conflict);
+  return workingConditions(result === 'Balanced' ? 'Balanced' : 'Imbalanced', message, ruleConflict);
 }
 
 /**

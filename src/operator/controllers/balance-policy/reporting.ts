@@ -41,7 +41,7 @@ export async function reportSettling({ record }: PolicyContext): Promise<void> {
 }
 
 export async function reportNothingStarted({ record, scratch }: PolicyContext): Promise<void> {
-  const conditions = nothingStartedConditions(currentEvaluation(record)?.ruleConflict, scratch.dropReason);
+  const conditions = nothingStartedConditions(currentEvaluation(record), scratch.dropReason);
   await storeActivity(record, 'Idle', conditions);
 }
 

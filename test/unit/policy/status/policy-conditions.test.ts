@@ -150,7 +150,10 @@ describe('the conditions of a policy', () => {
       'RuleConflict',
     ]);
     expect(shown(settlingConditions(stalled))).to.deep.equal(['RuleConflict', 'RuleConflict']);
-    expect(shown(nothingStartedConditions(stalled))).to.deep.equal(['RuleConflict', 'RuleConflict']);
+    expect(shown(nothingStartedConditions(stalled ? { ruleConflict: stalled } : {}))).to.deep.equal([
+      'RuleConflict',
+      'RuleConflict',
+    ]);
   });
 
   // The result must not depend on earlier conditions.

@@ -147,7 +147,9 @@ describe('a policy with the strategy Optimize', () => {
           const ready = conditionOf(world, 'Ready') ?? '';
           const balanced = conditionOf(world, 'Balanced') ?? '';
           const atWork = /Migrating|Settling|Progressing|Imbalanced/.test(`${ready} ${balanced}`);
-          return balanced !== '' && !atWork && (world.policy().status?.migrations ?? []).length === 0;
+          const { migrations = [], plan, activity } = world.policy().status ?? {};
+          const awaitsEvaluation = activity === 'Idle' && Boolean(plan?.migrationCount);
+          return balanced !== '' && !atWork && !awaitsEvaluation && migrations.length === 0;
         };
         // Guests whose migrations always fail keep a policy in exponential backoff.
         const pauses = () =>

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { conditionOf } from '../../../../../support/policies/policy-assertions.ts';
+import { conditionOf, messageOf } from '../../../../../support/policies/policy-assertions.ts';
 import { createPolicyWorld, type PolicyWorld } from '../../../../../support/policies/policy-world.ts';
 
 const MINUTE = 60_000;
@@ -16,6 +16,11 @@ function begin(spec: object = {}): PolicyWorld {
 
 function imbalanceOf(world: PolicyWorld): string | undefined {
   return world.policy().status?.imbalance?.value;
+}
+
+/** Returns the conditions that `kubectl get` shows side by side. */
+function statesOf(world: PolicyWorld) {
+  return [conditionOf(world, 'Ready'), conditionOf(world, 'Balanced')];
 }
 
 /** Puts three guests on each node, but one of pve1 on pve2. */
@@ -40,6 +45,26 @@ describe('a policy that evens out the load with Optimize', () => {
     const requests = world.proxmox.requests.length;
     await world.run(6 * HOUR);
     expect(world.proxmox.requests).to.have.lengthOf(requests);
+  });
+
+  it('gives Ready the reason Balanced while a plan below the tolerance waits for the next evaluation @extended', async () => {
+    const world = begin();
+    const waits = () => world.policy().status?.activity === 'Idle';
+    expect(await world.run(HOUR, waits)).to.equal(true);
+    expect(statesOf(world)).to.deep.equal(['True Imbalanced', 'False Imbalanced']);
+
+    expect(await world.run(2 * HOUR, () => waits() && imbalanceOf(world) === '25.0%')).to.equal(true);
+    expect(messageOf(world, 'Ready')).to.include('Guests migrate at the next evaluation');
+    expect(statesOf(world)).to.deep.equal(['True Balanced', 'True Balanced']);
+  });
+
+  it('gives Ready the reason Balanced if no migration of a plan below the tolerance can start', async () => {
+    const world = begin();
+    expect(await world.run(2 * HOUR, () => imbalanceOf(world) === '25.0%')).to.equal(true);
+    world.proxmox.runsBackupOfMany = async () => true;
+    const isDropped = () => `${messageOf(world, 'Ready')}`.startsWith('None of the planned migrations');
+    expect(await world.run(HOUR, isDropped)).to.equal(true);
+    expect(statesOf(world)).to.deep.equal(['True Balanced', 'True Balanced']);
   });
 
   it('starts nothing within the tolerance', async () => {
