@@ -191,9 +191,10 @@ function onePolicy(
     now,
     style: isStale ? plainStyle : style,
   };
+  const options = { nodes: currentNodes(facts), explainsBalance: false };
   return policy.status?.nodes === undefined
     ? above.slice(0, -1)
-    : [...above, ...caption, ...dashboard(observation, view, currentNodes(facts))];
+    : [...above, ...caption, ...dashboard(observation, view, options)];
 }
 
 /** Draws the maintenances that are working on a node, which matter more than anything but a problem. */

@@ -62,6 +62,12 @@ export function observe(
   };
 }
 
+interface DashboardOptions {
+  readonly nodes?: readonly CurrentNode[];
+  /** Whether to show the message of `Balanced`. It repeats that of `Ready`, so a screen needs only one of them. */
+  readonly explainsBalance?: boolean;
+}
+
 /**
  * Renders the node loads and migrations from a policy's status. With short names, the output is 76 columns
  * wide. It needs one row per node and nine more rows.
@@ -69,10 +75,11 @@ export function observe(
 export function dashboard(
   observation: Observation,
   view: View,
-  nodes: readonly CurrentNode[] = observation.status.nodes ?? [],
+  { nodes = observation.status.nodes ?? [], explainsBalance = true }: DashboardOptions = {},
 ): readonly string[] {
   const { status } = observation;
-  const above = [...nodeTable(observation, nodes, view), '', ...imbalanceLines(observation, view)];
+  const imbalance = imbalanceLines(observation, view, explainsBalance);
+  const above = [...nodeTable(observation, nodes, view), '', ...imbalance];
   const showsPlan = ['Migrating', 'AwaitingApproval', 'OutsideWindow'].includes(status.activity ?? '');
   const waiting = showsPlan ? waitingMigrations(status) : [];
   return [...above, ...migrationTable(observation, waiting, { ...view, rows: view.rows - above.length })];
@@ -134,20 +141,27 @@ function fractionOf(percentage = '0%'): number {
   return Number.parseFloat(percentage) / 100;
 }
 
-function imbalanceLines({ status, imbalances }: Observation, { columns, style }: View): readonly string[] {
+function imbalanceLines(
+  { status, imbalances }: Observation,
+  { columns, style }: View,
+  explainsBalance: boolean,
+): readonly string[] {
   const { conditions, imbalance } = status;
   const balanced = findCondition(conditions, 'Balanced');
   const trend = imbalances.length === 0 ? 'not known yet' : imbalances.slice(-6).join(' → ');
   const tolerance = imbalance === undefined ? '' : `, tolerated ${imbalance.tolerance}`;
   const state = balanced?.status ?? 'Unknown';
+  const imbalanceLine = `Imbalance  ${style('bold', trend)}${tolerance}`;
+  const stateLine = `Balanced   ${style(state === 'True' ? 'green' : 'yellow', state)}`;
+  if (!explainsBalance) return [imbalanceLine, stateLine, ''];
   const label = `Balanced   ${state}  `;
   const indent = ' '.repeat(label.length);
   const messageLines = wrapText(printable(balanced?.message ?? ''), columns - 1, indent);
   const [first = '', ...more] = messageLines.map((line) => line.trim());
   const second = printable(more.join(' '), Math.max(1, columns - 1 - indent.length));
   return [
-    `Imbalance  ${style('bold', trend)}${tolerance}`,
-    `Balanced   ${style(state === 'True' ? 'green' : 'yellow', state)}  ${style('dim', first)}`,
+    imbalanceLine,
+    `${stateLine}  ${style('dim', first)}`,
     // This line exists even when it is empty, so that the lines below it do not jump.
     second === '' ? '' : indent + style('dim', second),
   ];

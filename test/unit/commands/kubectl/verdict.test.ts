@@ -34,6 +34,16 @@ describe('the verdict of kubectl cslb plan', () => {
       .and.not.match(/restart/i);
   });
 
+  for (const [situation, spec, balanced] of [
+    ['a balanced cluster', { tolerance: '100%' }, 'True'],
+    ['a dry run with a plan', { mode: 'DryRun', migration: { containers: 'Restart' } }, 'False'],
+  ] as const)
+    it(`has the imbalance's sentence once in status, for ${situation}`, async () => {
+      const output = await outputOf(spec, 'status');
+      expect(output.match(/The imbalance of/g), output).to.have.lengthOf(1);
+      expect(output).to.include(`Balanced ${balanced}`);
+    });
+
   it('names the setting that frees the guests once, as status does', async () => {
     for (const command of ['plan', 'status'])
       expect((await outputOf({ tolerance: '1%' }, command)).match(/containers: Restart/g)).to.have.lengthOf(
