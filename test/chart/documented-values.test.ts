@@ -3,11 +3,13 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
+import { parse } from 'yaml';
 import { createIdentity } from '../../simulator/access/certificates.ts';
 import { API_VERSION } from '../../src/api/resource.ts';
 import { validateManifest } from '../../src/api/validation/validate-manifest.ts';
-import { runHelm } from '../support/chart/helm.ts';
-import { renderChart } from '../support/chart/render-chart.ts';
+import { chartFolder, runHelm } from '../support/chart/helm.ts';
+import { objectOf, renderChart } from '../support/chart/render-chart.ts';
+import { blocksOf } from '../support/documentation/documented-blocks.ts';
 import { DOCUMENTED_VALUES } from '../support/documentation/documented-values.ts';
 
 const ROOT = new URL('../../', import.meta.url);
@@ -69,4 +71,26 @@ describe('what the documentation installs', () => {
     expect(cluster).to.have.nested.property('spec.tls.caRef.name', 'lab-ca');
     expect(objects.map(({ kind, metadata }) => `${kind} ${metadata.name}`)).to.include('ConfigMap lab-ca');
   });
+});
+
+describe('the values for grafana-operator in docs/reference/metrics.md', () => {
+  const chart = 'pve-cslb-operator';
+  const namespace = 'balancing';
+
+  for (const release of [chart, 'balancer'])
+    it(`refer to the ConfigMap and key of the dashboard, in a release named ${release}`, async () => {
+      const [shown = ''] = blocksOf('docs/reference/metrics.md', 'yaml');
+      const objects = await renderChart({ chart, release, namespace, values: parse(shown) });
+      const { metadata, spec } = objectOf(objects, 'GrafanaDashboard');
+      const { name, key } = (spec as { configMapRef: { name: string; key: string } }).configMapRef;
+      const map = objectOf(
+        objects.filter((each) => each.metadata.name === name),
+        'ConfigMap',
+      );
+      // Helm puts an object without a namespace into that of the release.
+      expect(map.metadata.namespace).to.equal(metadata.namespace ?? namespace);
+      const { [key]: text = 'null' } = map.data as Readonly<Record<string, string>>;
+      const dashboard = readFileSync(`${chartFolder(chart)}/files/dashboards/pve-cslb.json`, 'utf8');
+      expect(JSON.parse(text)).to.deep.equal(JSON.parse(dashboard));
+    });
 });
