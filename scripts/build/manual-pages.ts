@@ -55,7 +55,7 @@ function commandSections(program: Program, { help: { usage, body, examples } }: 
 }
 
 function bodyLines(part: Help['body'][number]): readonly string[] {
-  if (typeof part === 'string') return ['.PP', roff(part)];
+  if (typeof part === 'string') return ['.PP', breakableAddresses(roff(part))];
   const items = Object.entries(part.options).flatMap(([name, each]) => item(usageOf(name, each), each.help));
   return part.title === 'Options' ? items : ['.PP', roff(`${part.title}:`), ...items];
 }
@@ -78,6 +78,11 @@ function reference(program: string): string {
 
 function verbatim(text: string): readonly string[] {
   return ['.nf', roff(text), '.fi'];
+}
+
+/** Lets roff break a web address after a slash of its path, because it warns of a word that is wider than the page. */
+function breakableAddresses(text: string): string {
+  return text.replaceAll(/(?<=https:\/\/)\S+/g, (address) => address.replaceAll('/', '/\\:'));
 }
 
 /** Escapes text so that roff prints it unchanged, and commands can be pasted from the page. */

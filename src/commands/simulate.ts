@@ -6,6 +6,7 @@ import { whenAborted } from '../lib/abort.ts';
 import { orInvalidInput, usageError } from '../lib/errors.ts';
 import { readLimitedFile } from '../lib/limited-file.ts';
 import { YAML_FILE } from '../lib/limited-yaml.ts';
+import { manualUrl } from '../lib/manual.ts';
 import type { Command } from './command.ts';
 import { parseAddress } from './operator/http-server.ts';
 import { parseOptions, patternFormat } from './option-table.ts';
@@ -44,12 +45,11 @@ export const simulate: Command = {
     ],
     body: [
       'Serves the simulated Proxmox VE cluster of a scenario over HTTPS, with the real API, until it is ' +
-        'stopped with SIGINT or SIGTERM. docs/reference/simulator.md describes scenarios.',
+        'stopped with SIGINT or SIGTERM.',
+      `The manual has a scenario to start from: ${manualUrl('docs/reference/simulator.md')}`,
       { title: 'Options', options: OPTIONS },
     ],
-    examples: [
-      'cslb simulate --scenario examples/skewed.yaml --listen 127.0.0.1:0 --speed 30 --ca-out /tmp/ca.pem',
-    ],
+    examples: ['cslb simulate --scenario scenario.yaml --listen 127.0.0.1:0 --speed 30 --ca-out /tmp/ca.pem'],
   },
   options: OPTIONS,
   async run(args, io) {

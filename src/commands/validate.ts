@@ -1,8 +1,10 @@
+import project from '../../package.json' with { type: 'json' };
 import type { BalancePolicySpec } from '../api/generated/balance-policy.ts';
 import { scheduleWarning, timeZoneWarning } from '../api/validation/schedule-warnings.ts';
 import { validateManifest } from '../api/validation/validate-manifest.ts';
 import { invalidInput, isOperatorError, usageError } from '../lib/errors.ts';
 import { fieldsOf, isRecord } from '../lib/fields.ts';
+import { manualUrl } from '../lib/manual.ts';
 import { countOf, present } from '../lib/text/listing.ts';
 import { oneLine } from '../lib/text/untrusted-text.ts';
 import { describeUnshared, lacksProtection, unsharedInSpec } from '../policy/unshared-exclusions.ts';
@@ -32,7 +34,7 @@ export const validate: Command = {
     examples: [
       'cslb validate apps',
       'kubectl kustomize apps/proxmox | cslb validate -',
-      'helm template policies ./helm/pve-cslb-policies | cslb validate -',
+      'helm template CHART --values values.yaml | cslb validate -',
     ],
   },
   operand: { value: 'FILE' },
@@ -124,7 +126,7 @@ async function validateSource({ kind, path }: ManifestSource, io: CommandIo): Pr
 function otherKind(path: string, document: ManifestDocument): Result {
   const field = chartValuesField(document.value);
   if (field === undefined) return { kind: 'OtherKind', messages: [] };
-  const advice = `Render the values of \`${field}\` with \`helm template\`, and check the result: see docs/guides/gitops.md#checking-a-helmrelease`;
+  const advice = `Render the values of \`${field}\` with \`helm template\`, and check the result: see ${manualUrl('docs/guides/gitops.md#checking-a-helmrelease')}`;
   const warning = `${titleOfDocument(path, document)}: WARNING: its clusters and policies are not checked. ${advice}.`;
   return { kind: 'OtherKind', messages: [warning] };
 }
@@ -132,7 +134,7 @@ function otherKind(path: string, document: ManifestDocument): Result {
 /** Returns the result for a document that looks like values of the policies chart. */
 function chartValues(path: string): Result {
   const render = commandLine('helm', 'template', './helm/pve-cslb-policies', '--values', path);
-  const advice = `If it has values for the policies chart, run \`${render} | cslb validate -\``;
+  const advice = `If it has values for the policies chart, run \`${render} | cslb validate -\` in a clone of ${project.repository}`;
   return {
     kind: 'NotRendered',
     messages: [`${nameOf(path)}: WARNING: not checked, because it is not a manifest. ${advice}.`],

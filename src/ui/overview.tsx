@@ -32,8 +32,8 @@ export function Overview({ clusters }: { readonly clusters: readonly ClusterView
       <div class="empty">
         <h1>There is no cluster yet.</h1>
         <p>
-          You can see no PveCluster and no BalancePolicy here. Create both, and they appear. The manual says
-          how, in docs/guides/install.md.
+          You can see no PveCluster and no BalancePolicy here. Create both with{' '}
+          <code>kubectl cslb init HOST</code>, and they appear.
         </p>
       </div>
     );

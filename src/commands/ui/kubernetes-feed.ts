@@ -6,6 +6,7 @@ import { createReflector } from '../../kubernetes/runtime/reflector.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { messageOf, OperatorError } from '../../lib/errors.ts';
 import { type Logger, logIfUnexpected } from '../../lib/logger.ts';
+import { manualUrl } from '../../lib/manual.ts';
 import { groupByCluster, type VisibleObjects } from '../../presentation/cluster-facts.ts';
 import { permissionKey } from '../../presentation/ui-data.ts';
 import { viewClusters } from '../../presentation/view-cluster.ts';
@@ -224,8 +225,7 @@ async function visibleNamespace(
     return visible;
   } catch (error) {
     if (!(error instanceof ApiError) || error.status !== 404) throw explainAuthError(error);
-    const message =
-      'this Kubernetes cluster does not know BalancePolicies: install the operator first (docs/guides/install.md), or choose another --context.';
+    const message = `this Kubernetes cluster does not know BalancePolicies: install the operator first (${manualUrl('docs/guides/install.md')}), or choose another --context.`;
     throw new OperatorError('InvalidInput', message, { cause: error });
   }
 }

@@ -1,5 +1,6 @@
 import type { RebootIntent } from '../../api/generated/node-maintenance.ts';
 import { untilEvent, type Wait } from '../../api/wait.ts';
+import { manualUrl } from '../../lib/manual.ts';
 import { asSentence } from '../../lib/text/sentence.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
@@ -22,8 +23,7 @@ import { recoverHold } from './hold.ts';
 
 const RENEW_INTERVAL_MS = 5 * 60_000;
 
-export const WITHOUT_LOCK =
-  'The credentials lack Pool.Allocate on /pool, so drains are not locked and each reboot waits for its time slot: see docs/guides/maintenance.md.';
+export const WITHOUT_LOCK = `The credentials lack Pool.Allocate on /pool, so drains are not locked and each reboot waits for its time slot: see ${manualUrl('docs/guides/maintenance.md')}.`;
 
 /**
  * Returns the lock's ID if the lock belongs to this maintenance. The ID is normally the maintenance's UID. A

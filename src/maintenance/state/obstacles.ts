@@ -16,6 +16,7 @@ import {
 import { NO_MDS_CHECK } from '../../balancing/outage/ceph.ts';
 import { describeFinding, type OutageFinding, type OutageSubject } from '../../balancing/outage/outage.ts';
 import { ascending, indexBy, partition, unique } from '../../lib/collections.ts';
+import { manualUrl } from '../../lib/manual.ts';
 import { matchesAnyGlob } from '../../lib/text/glob.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
 import { shellQuote } from '../../lib/text/shell-quote.ts';
@@ -189,7 +190,7 @@ function missingPrivileges({ missingPrivileges, seesAllGuests, program }: Reboot
   if (missing.length === 0) return undefined;
   return {
     cause: `The credentials lack ${missing.join(', ')}:`,
-    advice: `run \`${program} init HOST --maintenance\`, or see docs/guides/maintenance.md for a token of your own.`,
+    advice: `run \`${program} init HOST --maintenance\`, or see ${manualUrl('docs/guides/maintenance.md')} for a token of your own.`,
     stalled: true,
   };
 }

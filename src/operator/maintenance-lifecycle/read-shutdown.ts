@@ -1,6 +1,7 @@
 import { rebootsNodes } from '../../api/maintenance-actions.ts';
 import type { Cluster } from '../../balancing/model/cluster.ts';
 import { objectKey } from '../../kubernetes/client/kubernetes-object.ts';
+import { manualUrl } from '../../lib/manual.ts';
 import {
   type HostGuests,
   type KubernetesShutdown,
@@ -40,7 +41,9 @@ export async function readKubernetesShutdown(
   const result = await orFailure(examine(context, guests));
   if (!(result instanceof RequestFailure)) return result;
   const { message, isDenied } = result;
-  const detail = isDenied ? `${message}; docs/guides/kubernetes-nodes.md lists what it needs` : message;
+  const detail = isDenied
+    ? `${message}; ${manualUrl('docs/guides/kubernetes-nodes.md')} lists what it needs`
+    : message;
   return {
     ...NO_SHUTDOWN,
     vmids: [...bound, ...unbound].map(({ vmid }) => vmid),

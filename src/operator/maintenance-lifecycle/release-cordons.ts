@@ -2,6 +2,7 @@ import { findCondition } from '../../api/condition-updates.ts';
 import { describeWait, type Explanation, type Wait } from '../../api/wait.ts';
 import { objectKey } from '../../kubernetes/client/kubernetes-object.ts';
 import { sumBy, unique } from '../../lib/collections.ts';
+import { manualUrl } from '../../lib/manual.ts';
 import { present } from '../../lib/text/listing.ts';
 import { allowsShutdown } from '../../maintenance/drain/shutdown-consent.ts';
 import { clusterKeyOf, type StoredMaintenance } from '../../resources/kinds.ts';
@@ -26,7 +27,7 @@ import { retryCommand } from './retry-command.ts';
  */
 const MAX_RELEASE_MESSAGE_LENGTH = 560;
 
-const UNKNOWN_CORDONS = `Nodes with the annotation ${DRAIN_MARK} may still be cordoned: check with \`kubectl get nodes\`, and see docs/guides/kubernetes-nodes.md.`;
+const UNKNOWN_CORDONS = `Nodes with the annotation ${DRAIN_MARK} may still be cordoned: check with \`kubectl get nodes\`, and see ${manualUrl('docs/guides/kubernetes-nodes.md')}.`;
 
 /**
  * Removes every cordon and annotation that the maintenance has set, even if its PveCluster is deleted.

@@ -1,4 +1,5 @@
 import { OperatorError } from '../../lib/errors.ts';
+import { manualUrl } from '../../lib/manual.ts';
 import type { BoundReader } from '../responses/reader.ts';
 import { type Infer, oneOf, record } from '../responses/schema.ts';
 
@@ -120,7 +121,7 @@ export function describeMissing(missing: readonly string[]): string {
     const needed = NEEDED_PRIVILEGES.find((each) => nameOf(each) === name);
     return needed ? `${name} (${needed.purpose})` : name;
   });
-  return `The credentials lack ${list.join(', ')}: give the user and, with privilege separation, the token itself a role with these privileges; docs/guides/proxmox.md has the commands.`;
+  return `The credentials lack ${list.join(', ')}: give the user and, with privilege separation, the token itself a role with these privileges; ${manualUrl('docs/guides/proxmox.md')} has the commands.`;
 }
 
 export function nameOf({ privilege, on }: NeededPrivilege): string {

@@ -35,7 +35,10 @@ async function allHelp(screen: Screen): Promise<readonly string[]> {
 }
 
 async function longestLine(screen: Screen): Promise<string> {
-  const lines = (await allHelp(screen)).flatMap((text) => text.split('\n'));
+  // A web address is never split.
+  const lines = (await allHelp(screen))
+    .flatMap((text) => text.split('\n'))
+    .filter((line) => !/^https:\S+$/.test(line));
   return lines.reduce((longest, line) => (line.length > longest.length ? line : longest));
 }
 
@@ -86,6 +89,11 @@ describe('the help of cslb and kubectl cslb', () => {
         expect(listed, name).to.include.members(Object.keys((await load()).options ?? {}));
       }
     }
+  });
+
+  it('names no file of the repository by its path, because the packages lack those files', async () => {
+    const words = (await allHelp({})).join(' ').split(/\s+/);
+    expect(words.filter((word) => /^\W*(docs|examples|helm|simulator|crds)\//.test(word))).to.deep.equal([]);
   });
 
   it('describes a command after `help COMMAND`, as kubectl does', async () => {

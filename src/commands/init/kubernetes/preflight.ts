@@ -4,6 +4,7 @@ import { PODS } from '../../../kubernetes/client/api-client.ts';
 import { ApiError } from '../../../kubernetes/client/api-error.ts';
 import { NEVER_ABORTED } from '../../../lib/abort.ts';
 import { invalidInput, OperatorError } from '../../../lib/errors.ts';
+import { manualUrl } from '../../../lib/manual.ts';
 import { present } from '../../../lib/text/listing.ts';
 import { commandLine } from '../../../proxmox/pvesh/node-shell.ts';
 import { BALANCE_POLICIES, PVE_CLUSTERS, SECRETS } from '../../../resources/kinds.ts';
@@ -135,7 +136,7 @@ async function waitForPod(first: Deployment, target: KubernetesTarget): Promise<
 function describeMissingOperator({ contextFlags }: KubernetesTarget): string {
   const cause = 'The operator is not installed:';
   if (PUBLISHED_CHARTS === null)
-    return `${cause} install it as docs/guides/install.md#the-operator-from-a-clone shows, and run the command again.`;
+    return `${cause} install it as ${manualUrl('docs/guides/install.md#the-operator-from-a-clone')} shows, and run the command again.`;
   const command = commandLine(
     ...['helm', 'upgrade', '--install', 'pve-cslb-operator'],
     ...[`${PUBLISHED_CHARTS}/pve-cslb-operator`, '--version', project.version],

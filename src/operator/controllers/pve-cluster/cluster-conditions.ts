@@ -2,6 +2,7 @@ import { type ConditionUpdate, failedConditions } from '../../../api/condition-u
 import { outcomeOfError } from '../../../api/error-outcomes.ts';
 import { objectKey } from '../../../kubernetes/client/kubernetes-object.ts';
 import { isOperatorError } from '../../../lib/errors.ts';
+import { manualUrl } from '../../../lib/manual.ts';
 import { formatTime } from '../../../lib/timestamp.ts';
 import { notQuorate } from '../../../migrations/quorum.ts';
 import type { ClusterIdentity } from '../../../proxmox/access/identity.ts';
@@ -83,7 +84,7 @@ function authorized(
   if (missingPrivileges.length > 0)
     return { type, status: 'False', reason: 'Forbidden', message: describeMissing(missingPrivileges) };
   const message = rebootsWithoutLock
-    ? 'The credentials may balance and reboot nodes, but lack Pool.Allocate on /pool, so two maintenances can drain at the same time: see docs/guides/maintenance.md.'
+    ? `The credentials may balance and reboot nodes, but lack Pool.Allocate on /pool, so two maintenances can drain at the same time: see ${manualUrl('docs/guides/maintenance.md')}.`
     : 'The credentials have all needed privileges.';
   if (tokenExpiresAt !== undefined && expiresSoon(tokenExpiresAt, proxmoxTime)) {
     const expiry = `The token expires at ${formatTime(tokenExpiresAt)}: put a new one into the Secret, as \`kubectl cslb init HOST --replace-token\` does.`;

@@ -1,4 +1,5 @@
 import type { Logger } from '../../../lib/logger.ts';
+import { manualUrl } from '../../../lib/manual.ts';
 import { type ApiServer, orFailure, RequestFailure } from './api-server.ts';
 import { listNodes, mayListNodes } from './node-api.ts';
 
@@ -13,7 +14,9 @@ export function createListPermission(server: ApiServer, logger: Logger) {
   function remember(isAllowed: boolean): void {
     if (!isAllowed && !isDenied) {
       logger.warn(
-        { advice: 'Grant the operator list on nodes, as docs/guides/kubernetes-nodes.md shows' },
+        {
+          advice: `Grant the operator list on nodes, as ${manualUrl('docs/guides/kubernetes-nodes.md')} shows`,
+        },
         'May not list Nodes, so balancing may join control-plane VMs, and migrate Nodes that are cordoned or not Ready',
       );
     }

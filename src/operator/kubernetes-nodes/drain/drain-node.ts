@@ -1,5 +1,6 @@
 import { type Explanation, untilEvent } from '../../../api/wait.ts';
 import { indexBy } from '../../../lib/collections.ts';
+import { manualUrl } from '../../../lib/manual.ts';
 import { abbreviateList } from '../../../lib/text/listing.ts';
 import { formatTime } from '../../../lib/timestamp.ts';
 import { describeFailure, orFailure, type RequestFailure } from '../access/api-server.ts';
@@ -40,7 +41,7 @@ export function waitAfter(failure: RequestFailure): Explanation {
     : { cause, until: UNTIL_ACCEPTED };
 }
 
-const GRANT_PERMISSIONS = 'docs/guides/kubernetes-nodes.md lists the permissions.';
+const GRANT_PERMISSIONS = `${manualUrl('docs/guides/kubernetes-nodes.md')} lists the permissions.`;
 const UNTIL_ACCEPTED = untilEvent('The operator keeps trying.');
 const UNTIL_DONE = untilEvent('The reboot waits for that.');
 

@@ -1,6 +1,7 @@
 import { annotateCommand } from '../../../api/annotate-command.ts';
 import { type Explanation, untilEvent } from '../../../api/wait.ts';
 import type { NamespacedName } from '../../../kubernetes/client/kubernetes-object.ts';
+import { manualUrl } from '../../../lib/manual.ts';
 import { present } from '../../../lib/text/listing.ts';
 import { orFailure, RequestFailure } from '../access/api-server.ts';
 import type { NodeSource } from '../access/node-access.ts';
@@ -74,7 +75,7 @@ export function heldBy(source: NodeSource, by: string, nodes = source.store.late
   return nodes.filter((node) => holderOf(node) === by && !hasForeignMark(source, node));
 }
 
-const MORE = 'More nodes remain: docs/guides/kubernetes-nodes.md shows how to find them.';
+const MORE = `More nodes remain: ${manualUrl('docs/guides/kubernetes-nodes.md')} shows how to find them.`;
 /** More nodes than this never fit into a message. */
 const MAX_NODES = 64;
 

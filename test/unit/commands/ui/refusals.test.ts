@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { runCommandLine } from '../../../../src/commands/command-line.ts';
 import { KUBECTL_COMMANDS, KUBECTL_CSLB } from '../../../../src/commands/kubectl/kubectl-commands.ts';
+import { manualUrl } from '../../../../src/lib/manual.ts';
 import { recordedIo } from '../../../support/commands/command-io.ts';
 import { runCslb } from '../../../support/commands/run-cslb.ts';
 
@@ -69,7 +70,7 @@ describe('a web UI that cannot start', () => {
 
   it('reports that the operator is not installed', async () => {
     expect(await refusal(['--namespace', 'lab'], kubeconfigFor(404))).to.equal(
-      'kubectl cslb: this Kubernetes cluster does not know BalancePolicies: install the operator first (docs/guides/install.md), or choose another --context.\n',
+      `kubectl cslb: this Kubernetes cluster does not know BalancePolicies: install the operator first (${manualUrl('docs/guides/install.md')}), or choose another --context.\n`,
     );
   });
 

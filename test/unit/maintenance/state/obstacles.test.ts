@@ -1,6 +1,7 @@
 // @extended: It is slow.
 import { expect } from 'chai';
 import type { CephHealthIssue } from '../../../../src/balancing/outage/ceph-state.ts';
+import { manualUrl } from '../../../../src/lib/manual.ts';
 import type { ShutdownImpact } from '../../../../src/proxmox/nodes/shutdown-impact.ts';
 import { cephWith, quorumOf } from '../../../support/balancing/cluster-services.ts';
 import {
@@ -129,8 +130,7 @@ const OBSTACLES: readonly Obstacle[] = [
       proxmox.power.missingPrivileges = [];
     },
     reason: 'Forbidden',
-    message:
-      'The credentials lack Sys.PowerMgmt on /nodes: run `kubectl cslb init HOST --maintenance`, or see docs/guides/maintenance.md for a token of your own.',
+    message: `The credentials lack Sys.PowerMgmt on /nodes: run \`kubectl cslb init HOST --maintenance\`, or see ${manualUrl('docs/guides/maintenance.md')} for a token of your own.`,
   },
   {
     title: 'the credentials may not see every guest',
@@ -141,8 +141,7 @@ const OBSTACLES: readonly Obstacle[] = [
       proxmox.hidesGuests = false;
     },
     reason: 'Forbidden',
-    message:
-      'The credentials lack VM.Audit on /vms: run `kubectl cslb init HOST --maintenance`, or see docs/guides/maintenance.md for a token of your own.',
+    message: `The credentials lack VM.Audit on /vms: run \`kubectl cslb init HOST --maintenance\`, or see ${manualUrl('docs/guides/maintenance.md')} for a token of your own.`,
   },
   {
     title: 'a guest cannot leave the node',
