@@ -7,7 +7,7 @@ import {
   mobilityWith,
   permissionsToMove,
 } from '../../balancing/constraints/mobility.ts';
-import { isAboutCapacity } from '../../balancing/model/block.ts';
+import { describeGuestBlock, isAboutCapacity } from '../../balancing/model/block.ts';
 import { examined, type Guest, requiredMemoryBytes } from '../../balancing/model/cluster.ts';
 import type { MovePermission } from '../../balancing/model/permissions.ts';
 import type { SkippedGuest } from '../../balancing/model/plan.ts';
@@ -54,11 +54,10 @@ export function fateOf(
   }
   const outage = mobility.nature === 'Passing' ? undefined : whyNotStartable(guest);
   if (outage) return { kind: 'Stays', stay: stayFor(['ActOnGuests'], outage) };
-  const bound = (stay: Stay): Fate => ({
-    kind:
-      guest.status === 'running' && mayShutDown(guest, scope.spec, scope.haOnReboot) ? 'ShutDown' : 'Stays',
-    stay,
-  });
+  const bound = (stay: Stay): Fate =>
+    guest.status === 'running' && mayShutDown(guest, scope.spec, scope.haOnReboot)
+      ? shutdownIfRead(guest, stay)
+      : { kind: 'Stays', stay };
   const waits: Fate = { kind: 'Stays', stay: stayFor(['Wait'], skipped.reason) };
   const withoutRoom = (): Fate => {
     const stay = lackOfRoom(guest, mobility, skipped);
@@ -91,6 +90,13 @@ export function fateOf(
 function whyNotStartable(guest: Guest): string | undefined {
   const fault = examined(guest)?.storageFaults?.find(preventsStart);
   return fault && `it can neither move nor start, because ${describeStorageFault(fault, guest.type)}`;
+}
+
+/** Only the examination shows whether a guest could start again, so a guest whose examination has failed waits. */
+function shutdownIfRead({ examination }: Guest, stay: Stay): Fate {
+  if (examination?.kind !== 'Unread') return { kind: 'ShutDown', stay };
+  const phrase = describeGuestBlock({ kind: 'NotExamined', detail: examination.detail });
+  return { kind: 'Stays', stay: stayFor(['Wait'], phrase) };
 }
 
 function stayFor(remedies: readonly Remedy[], phrase: string): Stay {

@@ -43,12 +43,13 @@ export async function examineGuest(
       ? examineVm(bound, guest)
       : examineContainer(bound, guest));
     onConfig?.(configDigest(config));
-    const facts = { config, machine, volumes: found.volumes, deletedStorage, proxmoxTime };
+    const { volumes, allowedNodes } = found;
+    const facts = { config, machine, volumes, allowedNodes, deletedStorage, proxmoxTime };
     return {
       kind: 'Examined',
       ...found,
       // Sort the nodes, which Proxmox lists in random order, so that two results can be compared.
-      allowedNodes: found.allowedNodes?.toSorted(),
+      allowedNodes: allowedNodes?.toSorted(),
       refusals: found.refusals.toSorted((left, right) => compareNames(left.node, right.node)),
       ...(await targetChecks.check(guest, facts, signal)),
     };

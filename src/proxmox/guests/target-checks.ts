@@ -43,7 +43,7 @@ export function createTargetChecks(reader: ProxmoxReader, openAccount?: OpenAcco
 
   async function check(
     guest: GuestToCheck,
-    { config, machine, volumes = [], deletedStorage, proxmoxTime: now }: GuestFacts,
+    { config, machine, volumes = [], allowedNodes, deletedStorage, proxmoxTime: now }: GuestFacts,
     signal: AbortSignal,
   ): Promise<Findings> {
     const targets = [...nodes.keys()].filter((name) => name !== guest.node);
@@ -92,6 +92,7 @@ export function createTargetChecks(reader: ProxmoxReader, openAccount?: OpenAcco
       findReplicaDoubts(guest, replicationTargets.get(guest.vmid) ?? [], readerFor(MAX_JOBS_AGE_MS)),
       findStorageFaults(volumes, deletedStorage, {
         guest,
+        allowedNodes,
         storages,
         cached: readerFor(guest.target === undefined ? MAX_JOBS_AGE_MS : MAX_PREFLIGHT_AGE_MS),
       }),
@@ -142,6 +143,7 @@ type Findings = Pick<
 
 interface GuestFacts {
   readonly volumes?: readonly GuestVolume[];
+  readonly allowedNodes?: readonly string[] | undefined;
   /** The storage that Proxmox has called missing when it was asked for a VM's preconditions. */
   readonly deletedStorage?: string | undefined;
   readonly config: GuestConfig;

@@ -71,6 +71,33 @@ describe('a guest with a disk on an old storage', function () {
     });
   }
 
+  for (const [request, path, type, storage] of [
+    ["a container's configuration", /lxc\/100\/config/, 'lxc', { disabled: true }],
+    ["the token's privileges", /\?path=\/storage/, 'lxc', { deleted: true }],
+    ['both the storages and the privileges', /^\/storage$|\?path=\/storage/, 'qemu', { disabled: true }],
+  ] as const) {
+    it(`is not shut down with an attached disk on it once the request for ${request} fails`, async () => {
+      const site = await open({ storage, guest: { type }, kind: 'disk' });
+      const ready = site.maintain({ ...REBOOT, migration: { containers: 'Never' } });
+      await site.pass(2);
+      expect(ready()).to.include('it can neither move nor start');
+      site.failingPaths.push(path);
+      await site.pass(15);
+      expect(site.proxmox.cluster.nodes.get('pve1')?.online).to.equal(true);
+      expect(site.holds('Complete'), ready()).to.equal(false);
+      expect(ready()).to.include('it could not be read');
+    });
+  }
+
+  it("moves as a VM with an attached disk on a hidden storage if the token's privileges cannot be read", async () => {
+    const [acl = []] = Object.values(HIDING_TOKENS);
+    const site = await open({ storage: {}, kind: 'disk', acl });
+    site.failingPaths.push(/\?path=\/storage/);
+    site.maintain(DRAIN);
+    await site.pass(10);
+    expect(site.guest()?.node).to.not.equal('pve1');
+  });
+
   it('leaves soon after a user has enabled the storage', async () => {
     const site = await open({ storage: { disabled: true } });
     site.maintain(DRAIN);

@@ -25,13 +25,14 @@ async function startSite({ judge: _, ...scenario }: ScenarioDocument, startTime 
     if (migration) migrations.push({ ...migration, time: startedAt });
   });
   const requests: string[] = [];
-  /** The paths whose requests get a server error. */
+  /** The paths whose requests get a server error. A query parameter `path` is appended, as in `?path=/storage/nas`. */
   const failingPaths: RegExp[] = [];
   const { send } = proxmox.transport;
   proxmox.transport.send = async (request, signal) => {
     requests.push(request.path);
     const result = await send(request, signal);
-    if (result.kind !== 'Answered' || !failingPaths.some((path) => path.test(request.path))) return result;
+    const asked = request.path + (request.query?.path === undefined ? '' : `?path=${request.query.path}`);
+    if (result.kind !== 'Answered' || !failingPaths.some((path) => path.test(asked))) return result;
     return {
       ...result,
       response: { ...result.response, status: 500, reason: 'broken', body: '{"data":null}' },
