@@ -47,7 +47,7 @@ export function createMemoryBudget(
 
   return {
     /**
-     * Opens an account for a tenant, which is a PveCluster. A tenant may use at most half of the memory that
+     * Opens an account for a tenant, which is a namespace. A tenant may use at most half of the memory that
      * the other tenants leave free.
      */
     open(tenant: string, maxBytes: number): MemoryAccount {
