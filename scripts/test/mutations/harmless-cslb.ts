@@ -12,10 +12,7 @@ export const HARMLESS_IN_CSLB: readonly HarmlessMutants[] = [
   },
   {
     file: 'src/balancing/cslb/copy-cost.ts',
-    mutants: [
-      "weighsCopies: settings.strategy === 'Cslb' -> true",
-      'weighsCopies: !followsPveCslb(settings) -> true',
-    ],
+    mutants: ['weighsCopies: decidesByUse(settings) -> true'],
     reason:
       'The estimate does not ask for these settings. Only the number of guests that are read ahead would change.',
   },

@@ -66,10 +66,10 @@ export function withAverageCpu(
 
   const shares = new Map(onlineNodes(cluster).map((node) => [node.name, averageShareOf(node)]));
   const guests = cluster.guests.map((guest) => {
-    const average = averages.get(guest.vmid);
-    const isAveraged =
-      shares.get(guest.node) !== undefined && guest.status !== 'stopped' && guest.cpuCount > 0;
-    return average && isAveraged ? { ...guest, cpuUsedShare: average.busyCpus / guest.cpuCount } : guest;
+    if (shares.get(guest.node) === undefined || guest.status === 'stopped' || guest.cpuCount === 0)
+      return guest;
+    const { busyCpus } = averages.get(guest.vmid) ?? currentLoad(guest);
+    return { ...guest, cpuUsedShare: busyCpus / guest.cpuCount };
   });
   return withStats({ ...cluster, guests }, ({ name, stats }) => {
     const cpuUsedShare = shares.get(name);

@@ -50,7 +50,7 @@ export interface LoadFindings {
   /** The saturated nodes on whose estimated demand the predictions rest, or those of the forecast. */
   readonly estimatedNodes?: readonly string[] | undefined;
   /** The nodes that are short of CPU, and not of memory. Only Cslb lists them, unless it follows pve-cslb. */
-  readonly busyNodes?: readonly string[];
+  readonly cpuBoundNodes?: readonly string[];
   readonly dominantGuests?: readonly DominantGuest[];
   /** Only a strategy's own plan has these. `makePlan` confirms or drops them. */
   readonly memoryEstimates?: readonly MemoryEstimate[];

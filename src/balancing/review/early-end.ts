@@ -21,10 +21,10 @@ export function busyCpusOf({ guests }: Cluster): GuestCpus {
 }
 
 /** Returns the migrations that follow another one off a node that is short of CPU now, and that no other one counts on. */
-export function optionalMigrations({ migrations, busyNodes = [] }: Plan): readonly PlannedMigration[] {
+export function optionalMigrations({ migrations, cpuBoundNodes = [] }: Plan): readonly PlannedMigration[] {
   return migrations.filter(
     (step) =>
-      busyNodes.includes(step.source) &&
+      cpuBoundNodes.includes(step.source) &&
       step !== migrations.find(({ source }) => source === step.source) &&
       !(step.isForecast || isInterdependent(step, migrations)),
   );

@@ -23,11 +23,11 @@ describe('an approved relief of CPU with several migrations', () => {
       ...spec,
     });
     const { world, proxmox, run, status } = balancer;
-    /** The statistics of pve1, and those of the other nodes. */
-    const shown = { source: first, others: {} };
+    /** The statistics of pve1 and of the other nodes, and the CPU use of each guest of pve1. */
+    const shown = { source: first, others: {}, guestShare: 0.4 };
     showCluster(proxmox, (cluster) => {
       const guests = cluster.guests.map((guest) =>
-        guest.vmid < 200 ? { ...guest, cpuCount: 8, cpuUsedShare: 0.4 } : guest,
+        guest.vmid < 200 ? { ...guest, cpuCount: 8, cpuUsedShare: shown.guestShare } : guest,
       );
       return withStats({ ...cluster, guests }, ({ name }) => (name === 'pve1' ? shown.source : shown.others));
     });
@@ -70,6 +70,19 @@ describe('an approved relief of CPU with several migrations', () => {
     expect(JSON.stringify(dropped()[0])).to.include('pve1 is no longer short of CPU');
     expect(world.events.filter(({ type }) => type === 'Warning')).to.deep.equal([]);
   });
+
+  for (const [plan, windows, runsInFull] of [
+    ['a plan for a window runs in full', [{ schedule: '2 * * * *', duration: '30m' }], true],
+    ['a plan without a window ends', [], false],
+  ] as const) {
+    it(`has its load end during the first migration, and ${plan}`, async () => {
+      const { run, approve, shown, migrationCount } = await offer(SATURATED, { windows });
+      approve();
+      while ((await run(1)).length === 0);
+      Object.assign(shown, { source: RELIEVED, guestShare: 0.01 });
+      expect(await run(400)).to.have.length(runsInFull ? migrationCount : 1);
+    });
+  }
 
   describe('while the operator takes samples, but has too few for an average', () => {
     async function afterFirst(source: Partial<NodeStats>) {

@@ -131,8 +131,27 @@ describe('the CPU use by which Cslb decides', () => {
     });
   }
 
-  it('is the present reading for a node with an unreadable guest', () => {
-    const unreadable = [{ vmid: 102, node: 'pve1' }] as unknown as Cluster['unreadable'];
-    expect(busyCpus(averaged(using(24, { unreadable }), steady)).nodes).to.deep.equal([24, 8]);
+  it('is the present reading only for the node of an unreadable guest', () => {
+    const cpusWith = (node: string) => {
+      const unreadable = [{ vmid: 102, node }] as unknown as Cluster['unreadable'];
+      return busyCpus(averaged(using(14, { unreadable }), steady)).nodes[0];
+    };
+    expect(['pve1', 'pve2'].map(cpusWith)).to.deep.equal([14, 10]);
+  });
+
+  it('is the present reading for a node that was offline in the samples', () => {
+    const alone = steadyNodes([vm(100, 20, 4), vm(101, 20, 4)]);
+    const nodes = onlineNodes(averaged(using(8), minutesOf(alone, alone)));
+    expect(nodes.map(({ stats }) => stats.presentCpuShare)).to.deep.equal([0.25, undefined]);
+  });
+
+  it('is 0 for a guest whose CPU count is unknown', () => {
+    const cluster = steadyNodes([vm(100, 20, 0, { cpuCount: 0 }), vm(101, 20, 4), ballast(200, 40, 8)]);
+    expect(busyCpus(averaged(cluster, steady)).guests[0]).to.equal(0);
+  });
+
+  it('stays the mean for a node that is nearly always saturated', () => {
+    const [node] = onlineNodes(averaged(using(32), minutesOf(using(31), using(32), using(32))));
+    expect(node?.stats).to.include({ cpuUsedShare: 31.75 / 32, presentCpuShare: 1 });
   });
 });
