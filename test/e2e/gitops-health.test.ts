@@ -102,7 +102,7 @@ describe('a GitOps health check', () => {
   ];
 
   for (const [index, [what, ready, spec, judgements = IN_ORDER]] of good.entries()) {
-    it(`sees that a policy is healthy when it is ${what} @core`, async () => {
+    it(`sees that a policy is healthy when it is ${what}${index === 0 ? ' @core' : ''}`, async () => {
       const name = `good-${index}`;
       await addPolicy(name, { cluster: 'calm', ...spec });
       expect(await judge(await policyThat(name, ready))).to.deep.equal(judgements);

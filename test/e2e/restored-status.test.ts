@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { expect } from 'chai';
 import { writeStatus } from '../../src/kubernetes/runtime/status-writer.ts';
 import { FIELD_MANAGER, NODE_MAINTENANCES, type StoredMaintenance } from '../../src/resources/kinds.ts';

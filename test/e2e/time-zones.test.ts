@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { expect } from 'chai';
 import { isTimeZone } from '../../src/api/validation/schedule-warnings.ts';
 import { validatePolicy } from '../../src/api/validation/validate-manifest.ts';

@@ -103,7 +103,7 @@ for (const release of readReleases()) {
       await expectReadyAsBefore();
     });
 
-    it("preserves the guests' cooldowns", async () => {
+    it("preserves the guests' cooldowns @extended", async () => {
       const before = await open('resting', withLowerTolerance);
       // On the recorded targets, the resting guest would only shift the load.
       for (const vmid of [301, 401]) world.simulator.control.setDemand(vmid, { memory: 2 ** 29 });
@@ -117,7 +117,7 @@ for (const release of readReleases()) {
     });
 
     if (release.situations.waiting) {
-      it('keeps the ID of a plan that awaits approval, renews its figures, and executes it once approved', async () => {
+      it('keeps the ID of a plan that awaits approval, renews its figures, and executes it once approved @extended', async () => {
         const { status: before } = await open('waiting');
         const planned = (before?.plan?.migrations ?? []).map((move) => `${moveOf(move)} OK`);
         world.simulator.control.setDemand(401, { memory: 7.5 * 2 ** 30 });
@@ -141,7 +141,7 @@ for (const release of readReleases()) {
         expect(tasks(world)).to.deep.equal(planned).and.have.length.above(1);
       });
 
-      it("opens a dry run's forecast, and makes the same forecast again", async () => {
+      it("opens a dry run's forecast, and makes the same forecast again @extended", async () => {
         const { status: before } = await open('forecast');
         await world.pass(2 * MINUTE);
         const { status } = await read<StoredPolicy>(BALANCE_POLICIES);
@@ -170,7 +170,7 @@ for (const release of readReleases()) {
     });
 
     if (!release.situations.kept) return;
-    it('executes a kept relief in its window, although the load has ended', async () => {
+    it('executes a kept relief in its window, although the load has ended @extended', async () => {
       const { status } = await open('kept');
       const kept = (status?.plan?.migrations ?? []).map((move) => `${moveOf(move)} OK`);
       await world.pass(15 * MINUTE, () => kept.every((move) => tasks(world).includes(move)));

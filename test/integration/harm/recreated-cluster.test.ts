@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { expect } from 'chai';
 import type { StoredCluster } from '../../../src/resources/kinds.ts';
 import { guestsOn, type HarmWorld, harmWorlds } from '../../support/maintenance/harm-world.ts';

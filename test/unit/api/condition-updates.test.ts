@@ -45,7 +45,7 @@ describe('withConditions', () => {
     expect(others).to.deep.equal([]);
   });
 
-  it('keeps messages within what the CRDs take', () => {
+  it('keeps messages within what the CRDs take @extended', () => {
     const long = { ...READY, message: '🦑 ä x'.repeat(2_000) };
     const conditions = withConditions(undefined, [long], 3, FIRST);
     expect(statusProblems('BalancePolicy', { conditions })).to.deep.equal([]);

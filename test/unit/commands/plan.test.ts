@@ -54,7 +54,7 @@ Not balanced: imbalance 47.7%, tolerance 20%; 4 migrations would bring it to
     expect([code, stderr]).to.deep.equal([0, '']);
   });
 
-  it('says in its last line that nothing moves, and why above', async () => {
+  it('says in its last line that nothing moves, and why above @extended', async () => {
     const lastLines = async (name: string, tolerance: string) => {
       const { code, stdout } = await folder.planOf(
         { snapshot: vectorNamed(name).snapshot, tolerance },

@@ -192,7 +192,7 @@ for (const [name, create] of BALANCERS) {
       expect(await run(1)).to.deep.equal([]);
     });
 
-    it('brings no guest back to a node that it has taken it from within a day', async () => {
+    it('brings no guest back to a node that it has taken it from within a day @extended', async () => {
       const { proxmox, run } = create({
         ...ONLY_FIRST,
         interval: '30s',
@@ -343,7 +343,7 @@ describe('before it executes a plan, the operator also', () => {
     });
   }
 
-  it('plans with the memory that a migration of another policy will take', async () => {
+  it('plans with the memory that a migration of another policy will take @extended', async () => {
     const { world, proxmox, run, status } = byOperator({ ...ONLY_FIRST, mode: 'DryRun' });
     showOtherPolicy(world, {
       migrations: [inFlight(proxmox, { vmid: 999, target: 'pve4', memory: '90Gi' })],

@@ -23,7 +23,7 @@ const told = (world: PolicyWorld) =>
   world.maintenance().status?.conditions?.find(({ type }) => type === 'Ready')?.message;
 
 describe('a node that stays off', () => {
-  it('is reported with a hint to use nodesThatMayBeOff, is skipped once listed there, and gets its turn when it is back', async () => {
+  it('is reported with a hint to use nodesThatMayBeOff, is skipped once listed there, and gets its turn when it is back @extended', async () => {
     const world = createPolicyWorld();
     const { power } = world.proxmox;
     power.broken.add('pve3');

@@ -41,7 +41,7 @@ describe("the opening of a cluster's page", () => {
     });
   }
 
-  it('names the migrations of a short plan, and the first three of a long plan', async () => {
+  it('names the migrations of a short plan, and the first three of a long plan @extended', async () => {
     const short = await evaluated({ mode: 'DryRun', maxMigrations: 1 });
     const long = await evaluated({ mode: 'DryRun', strategy: 'Optimize', tolerance: '1%' });
 

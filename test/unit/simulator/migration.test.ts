@@ -322,7 +322,7 @@ describe('a simulated migration through HA', () => {
 });
 
 describe('any simulated migrations', () => {
-  it('leave every guest on one node, unlocked, running if it ran, and no memory on its way', () => {
+  it('leave every guest on one node, unlocked, running if it ran, and no memory on its way @extended', () => {
     const step = fc.record({
       vmid: fc.constantFrom(100, 101, 102, 103, 200, 201),
       target: fc.constantFrom('pve1', 'pve2', 'pve3'),

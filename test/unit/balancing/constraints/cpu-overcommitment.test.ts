@@ -26,7 +26,7 @@ function idleCluster(guests: Readonly<Record<string, number>>, memoryGib: number
 describe('the CPUs that guests are configured with', () => {
   const uneven = idleCluster({ large: 8, other: 8, small: 2 }, 10);
 
-  it('limit what a plan for balance gives a node', () => {
+  it('limit what a plan for balance gives a node @extended', () => {
     const comingWith = (cpuOvercommitShare?: number) => {
       const placement = cpuOvercommitShare === undefined ? {} : { cpuOvercommitRatio: cpuOvercommitShare };
       const { migrations } = makePlan(uneven, optimize({ placement }));

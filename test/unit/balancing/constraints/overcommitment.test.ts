@@ -34,7 +34,7 @@ function targetsOf(
 }
 
 describe('the memory that guests are configured with', () => {
-  it('limits what Optimize gives a node for the sake of balance', () => {
+  it('limits what Optimize gives a node for the sake of balance @extended', () => {
     expect(targetsOf(AFTER_A_START, { memoryOvercommitRatio: 1 })).to.deep.equal([]);
     expect(targetsOf(AFTER_A_START, { memoryOvercommitRatio: 1.1 })).to.have.length.above(0);
     expect(targetsOf(AFTER_A_START, {})).to.have.length.above(0);

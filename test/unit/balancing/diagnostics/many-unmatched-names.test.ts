@@ -21,7 +21,7 @@ function cpuMicrosecondsOf(work: () => void): number {
 }
 
 describe('the search for what an unmatched name may have meant, beside 10,000 guests,', () => {
-  it('suggests a name, and takes less time for 128 names than 20,000 edit distances take', () => {
+  it('suggests a name, and takes less time for 128 names than 20,000 edit distances take @extended', () => {
     const names = namesFrom(0, 10_000);
     const typo = `${nameOf(9_999)}x`;
     const rules = Array.from({ length: 8 }, (_, at) => ({

@@ -221,7 +221,7 @@ describe('the problems of a placement', () => {
     });
   }
 
-  it('are that `perTag` matches more tags than it makes rules for', () => {
+  it('are that `perTag` matches more tags than it makes rules for @extended', () => {
     const guests = Array.from({ length: 65 }, (_, at) => vm(101 + at, 'pve1', 1, 0, { tags: [`app-${at}`] }));
     const apps = rule('Spread', [], { name: 'apps', perTag: 'app-*' });
     const problems = (count: number) =>

@@ -91,7 +91,7 @@ describe('the pages in swap and balloons', () => {
     expect(migrations.map(({ vmid }) => vmid)).to.have.members(others.map(({ vmid }) => vmid));
   });
 
-  it("get room in a drain from a target's own guests", () => {
+  it("get room in a drain from a target's own guests @extended", () => {
     const names = ['pve2', 'pve3', 'pve4'];
     const residents = names.flatMap((name, row) =>
       Array.from({ length: 15 }, (_, column) => vm(200 + 20 * row + column, name, 1)),

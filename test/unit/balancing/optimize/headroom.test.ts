@@ -42,7 +42,7 @@ function fullCluster() {
 }
 
 describe('Optimize on nodes whose memory is nearly full', () => {
-  it('evens out the CPU load by a swap that leaves headroom, although a cheaper swap would leave none', () => {
+  it('evens out the CPU load by a swap that leaves headroom, although a cheaper swap would leave none @extended', () => {
     const settings = optimize({
       tolerance: 0.1,
       targetSpread: 0.05,

@@ -200,7 +200,7 @@ describe('planOptimize', () => {
     });
   });
 
-  it('gives the same plan in whatever order nodes and guests are listed', () => {
+  it('gives the same plan in whatever order nodes and guests are listed @extended', () => {
     const guests = Array.from({ length: 30 }, (_, index) =>
       vm(101 + index, index % 5 === 0 ? 'pve2' : 'pve1', 1 + (index % 4), (index % 3) / 2),
     );
@@ -212,7 +212,7 @@ describe('planOptimize', () => {
     expect(planOptimize(turned, optimize())).to.deep.equal(plan);
   });
 
-  it('makes the best plan found so far when it is told to stop', () => {
+  it('makes the best plan found so far when it is told to stop @extended', () => {
     const guests = Array.from({ length: 40 }, (_, index) => vm(101 + index, 'pve1', 2));
     const model = loaded(['pve1', 'pve2', 'pve3'], guests);
     let asked = 0;

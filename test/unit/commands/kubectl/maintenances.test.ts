@@ -50,7 +50,7 @@ describe('kubectl cslb during a maintenance', () => {
     expect(suspended()).to.deep.equal([false, false]);
   });
 
-  it('resumes every suspended object with `resume --all`, and reports an object that it may not resume', async () => {
+  it('resumes every suspended object with `resume --all`, and reports an object that it may not resume @extended', async () => {
     server.put(policyWith());
     await run('stop', '--all');
     expect(await run('resume', '--all')).to.include({ code: 0 });

@@ -30,7 +30,7 @@ describe('a maintenance', () => {
     );
   });
 
-  it("is not limited by the policy's maxMigrationsPerDay", async () => {
+  it("is not limited by the policy's maxMigrationsPerDay @extended", async () => {
     const world = createPolicyWorld(3, 3);
     world.setCluster('Ready');
     world.apply('lab', { spec: { mode: 'DryRun', maxMigrationsPerDay: 1 } });

@@ -107,7 +107,7 @@ describe('a node whose reboot fails', () => {
     expectNoHarm(world);
   });
 
-  it('gets a new request in the next window if Proxmox refused the first request', async () => {
+  it('gets a new request in the next window if Proxmox refused the first request @extended', async () => {
     const world = createPolicyWorld();
     world.proxmox.power.faults.set('pve3', 'Refused');
     const windows = [{ schedule: '0 1 * * *', duration: '4h' }];

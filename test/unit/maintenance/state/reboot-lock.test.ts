@@ -30,7 +30,7 @@ describe('the reboot lock of a cluster', () => {
     expectNoHarm(world);
   });
 
-  it('makes a maintenance wait while another holder has it, and the message gives the command that removes the lock', async () => {
+  it('makes a maintenance wait while another holder has it, and the message gives the command that removes the lock @extended', async () => {
     const world = createPolicyWorld();
     world.proxmox.power.lock = ELSEWHERE;
     world.maintain(ONE);

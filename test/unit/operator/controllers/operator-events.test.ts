@@ -90,7 +90,7 @@ describe('a change to objects', () => {
 
   const evaluations = () => proxmox.calls.filter((call) => call === 'readInventory').length;
 
-  it('is noticed in whatever order a policy, its cluster and its Secret appear', async () => {
+  it('is noticed in whatever order a policy, its cluster and its Secret appear @extended', async () => {
     putPolicy({});
     await clock.advance(1_000);
     expect(ready()).to.equal('False ClusterNotFound');
@@ -243,7 +243,7 @@ describe('a change to objects', () => {
     }
   });
 
-  it('lets a policy migrate until the cluster is balanced', async () => {
+  it('lets a policy migrate until the cluster is balanced @extended', async () => {
     client.put(SECRET);
     putCluster();
     putPolicy({ mode: 'Automatic', interval: '1m' });

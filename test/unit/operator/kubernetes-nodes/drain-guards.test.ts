@@ -34,7 +34,7 @@ describe('a maintenance that drains a Kubernetes Node', () => {
     await finish(world);
   });
 
-  it('does not evict a pod without a controller that appears after the cordon', async () => {
+  it('does not evict a pod without a controller that appears after the cordon @extended', async () => {
     const world = worldWithWorker();
     world.api.protectedPods.add('shop/web');
     await runUntil(world, () => cordonedNodes(world.api).length > 0);

@@ -289,7 +289,7 @@ describe('Proxmox client: responses', () => {
     expect(error.message).to.contain('not valid HTTP');
   });
 
-  it('reads as much as 10,000 guests take', async () => {
+  it('reads as much as 10,000 guests take @extended', async () => {
     const guests = Array.from({ length: 10_000 }, (_, index) => ({
       vmid: 100 + index,
       filler: 'x'.repeat(600),

@@ -59,7 +59,7 @@ describe('inventory', () => {
       });
     }
 
-    it('among 10,000: only they are left out', async () => {
+    it('among 10,000: only they are left out @extended', async () => {
       const responses = clusterResponses();
       const entry = guestEntry(responses, 101);
       for (let vmid = 1_000; vmid < 11_000; vmid += 1)

@@ -95,7 +95,7 @@ describe('the estimate of what a JSON text takes', () => {
     expect(read(objects.join()) - read(alike.join())).to.equal(99 * 200);
   });
 
-  it('leaves room for 10,000 guests whose keys come in any order, as Perl writes them', () => {
+  it('leaves room for 10,000 guests whose keys come in any order, as Perl writes them @extended', () => {
     const keys = Array.from({ length: 22 }, (_, key) => `key${key}`);
     // Perl's order depends on 64 random numbers and on a few neighbours that change places.
     const turn = (guest: number) => {

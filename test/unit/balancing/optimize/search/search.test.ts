@@ -76,7 +76,7 @@ describe('the search of Optimize', () => {
     expect(movesOf(planned(3))).to.deep.equal(ways.slice(0, 3));
   });
 
-  it('brings as many guests of an Affinity together as there is capacity for', () => {
+  it('brings as many guests of an Affinity together as there is capacity for @extended', () => {
     const names = [...THREE, 'pve4'];
     const guests = [
       vm(101, 'pve1', 50),

@@ -26,7 +26,7 @@ function evaluations(world: PolicyWorld): number {
 }
 
 describe("a policy whose operator's clock is set back", () => {
-  it('is evaluated as often as before', async () => {
+  it('is evaluated as often as before @extended', async () => {
     const world = begin({ mode: 'DryRun' });
     await world.run(5 * MINUTE);
     world.leapWall(-10 * HOUR);
@@ -36,7 +36,7 @@ describe("a policy whose operator's clock is set back", () => {
     expect(evaluations(world) - before).to.be.within(55, 65);
   });
 
-  it('migrates once the imbalance has lasted for its window, even a zero one', async () => {
+  it('migrates once the imbalance has lasted for its window, even a zero one @extended', async () => {
     for (const [window, minutes] of [
       ['0s', 2],
       ['15m', 18],
@@ -60,7 +60,7 @@ describe("a policy whose operator's clock is set back", () => {
     expect(world.proxmox.requests).to.deep.equal([]);
   });
 
-  it('does not extend cooldowns', async () => {
+  it('does not extend cooldowns @extended', async () => {
     const world = begin({ stabilization: { guestCooldown: '2h' } });
     await world.run(HOUR, () => isBalanced(world));
     const rested = new Set(world.proxmox.requests.map(({ vmid }) => vmid));

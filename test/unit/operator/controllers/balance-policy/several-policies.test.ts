@@ -39,7 +39,7 @@ describe('several policies on one cluster', () => {
     expect(held).to.have.lengthOf.above(0);
   });
 
-  it('stay exclusive while the oldest finds nothing to migrate', async () => {
+  it('stay exclusive while the oldest finds nothing to migrate @extended', async () => {
     const world = begin();
     world.apply('old', { spec: { ...SPEC, tolerance: '100%' } });
     await world.run(HOUR_MS);
@@ -49,7 +49,7 @@ describe('several policies on one cluster', () => {
     expect(world.proxmox.requests).to.deep.equal([]);
   });
 
-  it('stay exclusive while the caches lag', async () => {
+  it('stay exclusive while the caches lag @extended', async () => {
     const world = begin();
     // The caches keep showing the initial state.
     const stale = structuredClone(world.api.all('BalancePolicy')) as ReturnType<
@@ -159,7 +159,7 @@ describe('several policies on one cluster', () => {
     ['waits for approval', { mode: 'Approve' }, false],
     ['is outside its windows', { windows: [{ schedule: '0 9 * * *', duration: '1h' }] }, false],
   ] as const) {
-    it(`are ${holds ? '' : 'not '}held by one with a rule that cannot be kept and that ${what}`, async () => {
+    it(`are ${holds ? '' : 'not '}held by one with a rule that cannot be kept and that ${what} @extended`, async () => {
       const world = begin();
       const rules = [{ name: 'gone', type: 'Pin', guests: { vmids: [300] }, nodes: ['pve99'] }];
       world.apply('old', { spec: { ...SPEC, ...spec, placement: { rules } } });
@@ -170,7 +170,7 @@ describe('several policies on one cluster', () => {
     });
   }
 
-  it('are not held by one whose entries are of another physical cluster', async () => {
+  it('are not held by one whose entries are of another physical cluster @extended', async () => {
     const world = begin();
     await world.run(5_000);
     world.proxmox.identity = 'other CC:DD';
@@ -259,7 +259,7 @@ function messages(world: PolicyWorld): string {
 }
 
 describe('untracked migrations', () => {
-  it('by our own user keep the policy from acting until they have ended', async () => {
+  it('by our own user keep the policy from acting until they have ended @extended', async () => {
     const world = createPolicyWorld();
     world.apply('lab', { spec: { ...SPEC, mode: 'DryRun' } });
     await world.run(1_000);

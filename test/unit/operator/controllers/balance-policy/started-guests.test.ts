@@ -19,7 +19,7 @@ describe('a policy and guests with a short uptime', () => {
     expect(history(world)).to.have.length.above(0);
   });
 
-  it('refills a node right after a maintenance has migrated every guest of the cluster', async () => {
+  it('refills a node right after a maintenance has migrated every guest of the cluster @extended', async () => {
     const world = createPolicyWorld(3, 0);
     for (let vmid = 100; vmid < 112; vmid += 1) world.proxmox.addGuest(vmid, 'pve1');
     world.apply('lab', { spec: { mode: 'DryRun' } });

@@ -13,7 +13,7 @@ const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;
 
 describe('a policy whose status is wiped', () => {
-  it('records every task exactly once, whenever the wipe happens', async () => {
+  it('records every task exactly once, whenever the wipe happens @extended', async () => {
     for (let at = 0; at < 60_000; at += 1_700) {
       const world = createSerialPolicyWorld({ migration: { concurrency: { total: 2, perNode: 1 } } });
       await world.run(at);

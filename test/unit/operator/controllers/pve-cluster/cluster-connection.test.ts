@@ -216,7 +216,7 @@ describe('the connection that a PveCluster asks for', () => {
   });
 
   for (const content of [TOKEN_SECRET, LOGIN]) {
-    it(`shows no secret in condition, event or log, whatever is sent back to a ${Object.keys(content)[1]}`, async () => {
+    it(`shows no secret in condition, event or log, whatever is sent back to a ${Object.keys(content)[1]} @extended`, async () => {
       const shown: unknown[] = [];
       for (const tls of [
         { insecureSkipVerify: true },

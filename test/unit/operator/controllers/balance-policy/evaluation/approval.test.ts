@@ -161,7 +161,7 @@ describe('a policy with the mode Approve', () => {
     expect(world.proxmox.requests.length).to.be.greaterThan(1);
   });
 
-  it('does not take an approval twice, not even after a restart', async () => {
+  it('does not take an approval twice, not even after a restart @extended', async () => {
     const world = await begin();
     approve(world, planOf(world));
     await world.run(MINUTE, () => world.proxmox.requests.length > 0);
@@ -175,7 +175,7 @@ describe('a policy with the mode Approve', () => {
     expect(conditionOf(world, 'Ready')).to.equal('True AwaitingApproval');
   });
 
-  it('replans when its plan has waited too long, or the spec has changed', async () => {
+  it('replans when its plan has waited too long, or the spec has changed @extended', async () => {
     const world = await begin({ approvalTimeout: '30m' });
     const first = planOf(world);
     await world.run(40 * MINUTE);

@@ -117,7 +117,7 @@ describe('a policy with the strategy Optimize', () => {
       expect(world.proxmox.requests).to.not.be.empty;
     });
 
-    it('does not keep a node from being drained', async () => {
+    it('does not keep a node from being drained @extended', async () => {
       const world = await evaluated(
         { ...spec, placement: { drainNodes: ['pve1'] }, stabilization: { window: '1h' } },
         { idleUntil: 3 },

@@ -58,7 +58,7 @@ describe('a policy that evens out the load with Optimize', () => {
     expect(statesOf(world)).to.deep.equal(['True Balanced', 'True Balanced']);
   });
 
-  it('gives Ready the reason Balanced if no migration of a plan below the tolerance can start', async () => {
+  it('gives Ready the reason Balanced if no migration of a plan below the tolerance can start @extended', async () => {
     const world = begin();
     expect(await world.run(2 * HOUR, () => imbalanceOf(world) === '25.0%')).to.equal(true);
     world.proxmox.runsBackupOfMany = async () => true;
@@ -67,7 +67,7 @@ describe('a policy that evens out the load with Optimize', () => {
     expect(statesOf(world)).to.deep.equal(['True Balanced', 'True Balanced']);
   });
 
-  it('starts nothing within the tolerance', async () => {
+  it('starts nothing within the tolerance @extended', async () => {
     const world = createPolicyWorld();
     spreadOut(world);
     world.apply('lab', { spec: OPTIMIZE });

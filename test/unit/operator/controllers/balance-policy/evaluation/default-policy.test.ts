@@ -96,7 +96,7 @@ describe('a policy whose strategy Cslb is stuck', () => {
     expect(world.proxmox.requests).to.deep.equal([]);
   });
 
-  it('searches again only after an hour, on request, or some time after guests have changed', async () => {
+  it('searches again only after an hour, on request, or some time after guests have changed @extended', async () => {
     const world = needingExchange();
     let searches = 0;
     onSearch(world, () => {

@@ -63,7 +63,7 @@ describe('a policy that drains nodes', () => {
     );
   });
 
-  it('sets Drained to Unknown, rather than keep an old result, while it migrates or cannot reach Proxmox', async () => {
+  it('sets Drained to Unknown, rather than keep an old result, while it migrates or cannot reach Proxmox @extended', async () => {
     const world = createPolicyWorld();
     world.proxmox.addGuest(901, 'pve1', { memoryBytes: 2 ** 30 });
     for (const { vmid, node } of [...world.proxmox.guests.values()]) {
@@ -99,7 +99,7 @@ describe('a policy that drains nodes', () => {
     expect(world.proxmox.requests).to.deep.equal([]);
   });
 
-  it('does not report a node as empty if the token cannot see all guests', async () => {
+  it('does not report a node as empty if the token cannot see all guests @extended', async () => {
     const world = createPolicyWorld();
     world.proxmox.hidesGuests = true;
     world.apply('lab', drain('pve6'));

@@ -19,7 +19,7 @@ const logged = ({ logger }: PolicyWorld, text: string) =>
 
 describe("a policy's exclusion that matches nothing", () => {
   for (const strategy of ['Cslb', 'Optimize']) {
-    it(`gets one Event and one log line before the first migration, and ${strategy} goes on`, async () => {
+    it(`gets one Event and one log line before the first migration, and ${strategy} goes on @extended`, async () => {
       const world = worldWith({ ...MISSPELLED, mode: 'Automatic', strategy });
       expect(await world.run(WHILE_MS, () => logged(world, 'Started migration').length > 0)).to.equal(true);
       expect(warningsOf(world)[0]?.message).to.include('pve02 (did you mean pve2?)');
@@ -75,7 +75,7 @@ describe('a node that a policy excludes in capitals', () => {
     expect(warningsOf(world)).to.deep.equal([]);
   });
 
-  it('gets no guest from a maintenance', async () => {
+  it('gets no guest from a maintenance @extended', async () => {
     const world = worldWith({ mode: 'DryRun', exclusions });
     world.maintain({ action: 'Drain', nodes: ['pve1'] });
     await world.run(WHILE_MS);

@@ -13,7 +13,7 @@ function createWorld(): PolicyWorld {
 }
 
 describe('a policy whose planning is delegated', () => {
-  it('reports that no plan could be made, and tries again', async () => {
+  it('reports that no plan could be made, and tries again @extended', async () => {
     const world = createWorld();
     world.planner = {
       compute: async () => {

@@ -38,7 +38,7 @@ describe('the operator on a cluster with the tags of ProxLB', () => {
     expect(warningsOf(world)[0]?.message).to.include('plb_ignore');
   });
 
-  it('drains by the tags and the excluded names of a younger policy that is no dry run', async () => {
+  it('drains by the tags and the excluded names of a younger policy that is no dry run @extended', async () => {
     const world = taggedWorld();
     world.apply('first', { spec: { mode: 'DryRun' } });
     await world.run(2_000);

@@ -55,7 +55,7 @@ describe('a policy with stabilization', () => {
     expect(world.proxmox.guests.get(vmid)?.node).to.equal('pve2');
   });
 
-  it('gives a manually migrated guest the same cooldown as one that it migrated itself', async () => {
+  it('gives a manually migrated guest the same cooldown as one that it migrated itself @extended', async () => {
     const world = begin({ mode: 'DryRun', stabilization: { guestCooldown: '2h' } });
     const [vmid = 0] = world.proxmox.guests.keys();
     world.proxmox.startForeign(vmid, 'pve2', { user: 'jane@pam' });
@@ -154,7 +154,7 @@ describe('a policy with stabilization', () => {
     expect(world.proxmox.requests).to.have.lengthOf.above(2);
   });
 
-  it('leaves a guest alone that it has migrated, also after a restart', async () => {
+  it('leaves a guest alone that it has migrated, also after a restart @extended', async () => {
     const world = begin({ stabilization: { guestCooldown: '2h' } });
     await world.run(HOUR, () => isBalanced(world));
     const [moved] = world.proxmox.requests;
@@ -179,7 +179,7 @@ describe('a policy with stabilization', () => {
     expectConsistentRecord(world);
   });
 
-  it('leaves a guest alone that another policy on the cluster has migrated', async () => {
+  it('leaves a guest alone that another policy on the cluster has migrated @extended', async () => {
     const world = begin({ maxMigrations: 1, stabilization: { guestCooldown: '24h' } });
     await world.run(HOUR, () => world.proxmox.requests.length > 0);
     await world.run(MINUTE, () => (world.policy().status?.migrations ?? []).length === 0);

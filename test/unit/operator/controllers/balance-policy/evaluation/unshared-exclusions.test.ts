@@ -82,7 +82,7 @@ describe("a policy that lacks another policy's placement", () => {
   const rules = [{ name: 'dns', type: 'AntiAffinity', guests: { vmids: [200, 900] } }];
   const careful = { strategy: 'Optimize', placement: { rules, drainNodes: ['p*6'] } };
 
-  it('gets a Warning with the required rule and the drained node by its first migration', async () => {
+  it('gets a Warning with the required rule and the drained node by its first migration @extended', async () => {
     const world = worldWith(careful);
     await untilMigrations(world, 1);
     expect(warningsOf(world).map(({ message }) => message)).to.deep.equal([
@@ -108,7 +108,7 @@ describe('a policy that drains a node which another policy excludes', () => {
     return warningsOf(world).map(({ message }) => message);
   }
 
-  it('gets no Warning', async () => {
+  it('gets no Warning @extended', async () => {
     expect(await warningsWith({ nodes: ['pve1'] })).to.deep.equal([]);
   });
 

@@ -44,7 +44,7 @@ async function untilOneIsDown(world: PolicyWorld): Promise<void> {
 }
 
 describe('a node on which guests do not start', () => {
-  it('receives only one guest before the policy stalls with the reason GuestHarmed', async () => {
+  it('receives only one guest before the policy stalls with the reason GuestHarmed @extended', async () => {
     const world = begin(['pve3']);
     await world.run(3 * HOUR_MS);
     expect(downGuests(world)).to.have.lengthOf(1);
@@ -82,7 +82,7 @@ describe('a node on which guests do not start', () => {
     expect(downGuests(world)).to.deep.equal([]);
   });
 
-  it('keeps the policy from migrating even after retry-nodes, because a retry does not accept the harm', async () => {
+  it('keeps the policy from migrating even after retry-nodes, because a retry does not accept the harm @extended', async () => {
     const world = begin(['pve3']);
     await world.run(HOUR_MS);
     const before = world.proxmox.requests.length;
@@ -91,7 +91,7 @@ describe('a node on which guests do not start', () => {
     expect(world.proxmox.requests).to.have.lengthOf(before);
   });
 
-  it('gets the Event HarmAccepted once for an accepted guest, and not for accept-harm with a time in the future', async () => {
+  it('gets the Event HarmAccepted once for an accepted guest, and not for accept-harm with a time in the future @extended', async () => {
     const world = begin(['pve3']);
     await world.run(HOUR_MS);
     const accept = async (time: number) => {
@@ -200,7 +200,7 @@ describe('when its only target cannot start guests, a drain', () => {
     placement: { drainNodes: ['pve1'] },
   };
 
-  it('stops after the first harmed guest, although the statistics show that guest as running for a while', async () => {
+  it('stops after the first harmed guest, although the statistics show that guest as running for a while @extended', async () => {
     const world = begin(['pve3'], SPEC);
     await world.run(10 * MINUTE_MS);
     expect(downGuests(world)).to.have.lengthOf(1);

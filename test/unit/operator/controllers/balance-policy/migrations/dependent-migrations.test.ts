@@ -108,14 +108,14 @@ describe('planned migrations that depend on each other', () => {
       402: { node: 'pve4', memoryBytes: gib(1) },
     };
 
-    it('run one after the other, although the target of the second has enough free memory', async () => {
+    it('run one after the other, although the target of the second has enough free memory @extended', async () => {
       const world = await begin(EXCHANGE, FULL, { strategy: 'Optimize' });
       await world.run(10 * MINUTE, () => outcomes(world).length === 2);
       expect(tasksOf(world)).to.deep.equal(EXCHANGE);
       expect(overlaps(world)).to.equal(false);
     });
 
-    it('stop if the first fails, so that the full node does not exceed relieveAbove', async () => {
+    it('stop if the first fails, so that the full node does not exceed relieveAbove @extended', async () => {
       const world = await begin(EXCHANGE, FULL, { strategy: 'Optimize' });
       world.proxmox.course(401, { exitStatus: 'migration aborted' });
       await world.run(10 * MINUTE, () => dropped(world).length > 0);

@@ -112,7 +112,7 @@ describe('guests that HA moves together', () => {
     expectConsistentRecord(world);
   });
 
-  it('each count towards the concurrency limits while any of them is migrating', async () => {
+  it('each count towards the concurrency limits while any of them is migrating @extended', async () => {
     const world = createGroupWorld({
       migration: { concurrency: { total: 3, perNode: 3 } },
       exclusions: { vmids: [103, 104, 105, 200, 300, 301, 302, 303] },
@@ -218,7 +218,7 @@ describe('guests that HA moves together', () => {
     expect(world.proxmox.requests).to.deep.equal([]);
   });
 
-  it('wait until status.cooldowns has room for all of them', async () => {
+  it('wait until status.cooldowns has room for all of them @extended', async () => {
     const world = createGroupWorld();
     const full = (count: number) => ({
       cooldowns: Array.from({ length: count }, (_, index) => ({
