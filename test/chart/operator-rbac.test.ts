@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { expect } from 'chai';
 import { type RenderedObject, renderChart } from '../support/chart/render-chart.ts';
 

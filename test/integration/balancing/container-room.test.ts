@@ -42,12 +42,12 @@ describe('the whole operator, beside containers', () => {
     ...[200, 300].flatMap((first) => [...warmVms(first, 1), ...idleContainers(first + 10, 6, traits)]),
   ];
 
-  for (const [strategy, version, tag] of [
-    ['Cslb', '9.2', ' @core'],
-    ['Optimize', '9.2', ''],
-    ['Cslb', '8.4', ''],
+  for (const [strategy, version] of [
+    ['Cslb', '9.2'],
+    ['Optimize', '9.2'],
+    ['Cslb', '8.4'],
   ] as const) {
-    it(`leaves a running container the memory for its nightly job, with ${strategy} on version ${version}${tag}`, async () => {
+    it(`leaves a running container the memory for its nightly job, with ${strategy} on version ${version}`, async () => {
       const site = await start(besideJob([60, DAY_MINUTES + 60]), version);
       await site.pass(DAY_MINUTES + 45);
       site.operate({ strategy });
@@ -98,7 +98,7 @@ describe('the whole operator, beside containers', () => {
     });
   }
 
-  it('balances onto nodes whose idle containers a backup has restarted @core', async () => {
+  it('balances onto nodes whose idle containers a backup has restarted', async () => {
     const site = await start(besideIdle());
     for (const vmid of [...series(210, 6), ...series(310, 6)])
       site.proxmox.control.backup(vmid, 40_000, 'stop');

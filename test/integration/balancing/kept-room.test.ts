@@ -16,7 +16,7 @@ for (const strategy of ['Cslb', 'Optimize']) {
       return world;
     }
 
-    it(`leaves a stopped VM the memory to start again${strategy === 'Cslb' ? ' @core' : ''}`, async () => {
+    it(`leaves a stopped VM the memory to start again`, async () => {
       const world = await withStoppedVm();
       world.proxmox.control.setGuestStatus(100, 'running');
       await world.pass(10_000);

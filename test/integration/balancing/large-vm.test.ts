@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { expect } from 'chai';
 import type { ScenarioDocument } from '../../../simulator/scenario/document.ts';
 import { balancedClusters, MINUTE_MS } from '../../support/closed-loop/balanced-cluster.ts';
@@ -25,7 +26,7 @@ for (const extraAddressSpace of ['0', '2Gi']) {
       expect(await movedGuests(largeVmAlone(extraAddressSpace))).to.deep.equal([]);
     });
 
-    it('moves none of four equal VMs on three nodes @extended', async () => {
+    it('moves none of four equal VMs on three nodes', async () => {
       expect(await movedGuests(equalVms(extraAddressSpace))).to.deep.equal([]);
     });
   });

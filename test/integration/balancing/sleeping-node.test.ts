@@ -22,7 +22,7 @@ describe('the whole operator, beside a node that is switched off every day', () 
   }
 
   for (const strategy of ['Cslb', 'Optimize']) {
-    it(`sends it no guest with ${strategy}, and advises an exclusion${strategy === 'Cslb' ? ' @core' : ''}`, async () => {
+    it(`sends it no guest with ${strategy}, and advises an exclusion`, async () => {
       const site = await afterNights();
       site.operate({ strategy });
       await site.pass(15);

@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readdirSync, symlinkSync } from 'node:fs';
@@ -30,7 +31,7 @@ describe('cslb balance', () => {
       .map(({ path }) => path);
   }
 
-  it('migrates until the cluster is balanced, and then nothing more', async () => {
+  it('migrates until the cluster is balanced, and then nothing more @core', async () => {
     const lab = await labs.start();
     const first = await run(lab);
     // The load averages of the nodes lag behind.
@@ -60,7 +61,7 @@ describe('cslb balance', () => {
     });
   });
 
-  it('migrates nothing in a dry run, whichever source asks for it', async () => {
+  it('migrates nothing in a dry run, whichever source asks for it @core', async () => {
     const lab = await labs.start();
     const file = labs.save('cslb.yaml', 'dry_run: true\n');
     const runs = [
@@ -177,7 +178,7 @@ describe('cslb balance', () => {
     expect((await call('--version')).stdout).to.match(/^cslb \d/);
   });
 
-  it('writes long output to a pipe without truncating it @extended', async () => {
+  it('writes long output to a pipe without truncating it', async () => {
     const idle = { type: 'lxc', cpus: 1, memory: '16Mi', demand: { cpu: 0, memory: '1Mi' } } as const;
     const containers = {
       count: 900,
@@ -200,7 +201,7 @@ describe('cslb balance', () => {
     expect(JSON.parse(answer).plan.skipped).to.have.lengthOf.above(800);
   });
 
-  it('migrates although the disk of its log is full, and reports it @extended', async () => {
+  it('migrates although the disk of its log is full, and reports it', async () => {
     const lab = await labs.start();
     const { binary, args, environment } = checkoutProgram([]);
     const toFullDisk = ['-c', 'exec "$0" "$@" >/dev/full', binary];

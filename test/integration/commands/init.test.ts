@@ -199,7 +199,7 @@ describe('cslb init', () => {
     expect(existsSync(configFile())).to.equal(false);
   });
 
-  it('sends nothing until the certificate is confirmed, even with --yes @core', async () => {
+  it('sends nothing until the certificate is confirmed, even with --yes', async () => {
     const cluster = await start();
     const env = { HOME: files.folder, CSLB_PROXMOX_PASS: ADMIN_PASSWORD, CSLB_INSECURE: '1' };
     expectRejection(cluster, await interactive(cluster, ''), /^Cancelled/);

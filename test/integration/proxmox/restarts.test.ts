@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { expect } from 'chai';
 import type { AclDocument } from '../../../simulator/scenario/document.ts';
 import type { GuestDocument } from '../../../simulator/scenario/guest-document.ts';

@@ -1,4 +1,3 @@
-// @extended: It is slow.
 import { expect } from 'chai';
 import type { ScenarioDocument } from '../../../simulator/scenario/document.ts';
 import type { EventDocument } from '../../../simulator/scenario/event-document.ts';

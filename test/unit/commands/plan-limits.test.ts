@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { expect } from 'chai';
 import { responsesOf } from '../../support/balancing/cslb-vectors.ts';
 import { fieldSnapshot } from '../../support/commands/field-case.ts';

@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { expect } from 'chai';
 import { apiError } from '../../support/kubernetes/fake-api-client.ts';
 import {

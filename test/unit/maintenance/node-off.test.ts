@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { expect } from 'chai';
 import {
   boundWorld,
@@ -23,7 +24,7 @@ const told = (world: PolicyWorld) =>
   world.maintenance().status?.conditions?.find(({ type }) => type === 'Ready')?.message;
 
 describe('a node that stays off', () => {
-  it('is reported with a hint to use nodesThatMayBeOff, is skipped once listed there, and gets its turn when it is back @extended', async () => {
+  it('is reported with a hint to use nodesThatMayBeOff, is skipped once listed there, and gets its turn when it is back', async () => {
     const world = createPolicyWorld();
     const { power } = world.proxmox;
     power.broken.add('pve3');

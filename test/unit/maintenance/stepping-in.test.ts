@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { expect } from 'chai';
 import { GATED_NODES } from '../../../src/api/resource.ts';
 import { whileSettling } from '../../../src/maintenance/state/next-step.ts';

@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { expect } from 'chai';
 import { describePlanState } from '../../../src/presentation/relative-time.ts';
 import { viewClusters } from '../../../src/presentation/view-cluster.ts';
@@ -41,7 +42,7 @@ describe("the opening of a cluster's page", () => {
     });
   }
 
-  it('names the migrations of a short plan, and the first three of a long plan @extended', async () => {
+  it('names the migrations of a short plan, and the first three of a long plan', async () => {
     const short = await evaluated({ mode: 'DryRun', maxMigrations: 1 });
     const long = await evaluated({ mode: 'DryRun', strategy: 'Optimize', tolerance: '1%' });
 

@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { expect } from 'chai';
 import type { Cluster } from '../../../../src/balancing/model/cluster.ts';
 import { chooseNodes } from '../../../../src/balancing/new-guest/choose-node.ts';
@@ -26,7 +27,7 @@ function idleCluster(guests: Readonly<Record<string, number>>, memoryGib: number
 describe('the CPUs that guests are configured with', () => {
   const uneven = idleCluster({ large: 8, other: 8, small: 2 }, 10);
 
-  it('limit what a plan for balance gives a node @extended', () => {
+  it('limit what a plan for balance gives a node', () => {
     const comingWith = (cpuOvercommitShare?: number) => {
       const placement = cpuOvercommitShare === undefined ? {} : { cpuOvercommitRatio: cpuOvercommitShare };
       const { migrations } = makePlan(uneven, optimize({ placement }));

@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { expect } from 'chai';
 import { findPlacementProblems } from '../../../../src/balancing/diagnostics/placement-problems.ts';
 import { indexCluster } from '../../../../src/balancing/rules/cluster-index.ts';
@@ -21,7 +22,7 @@ function cpuMicrosecondsOf(work: () => void): number {
 }
 
 describe('the search for what an unmatched name may have meant, beside 10,000 guests,', () => {
-  it('suggests a name, and takes less time for 128 names than 20,000 edit distances take @extended', () => {
+  it('suggests a name, and takes less time for 128 names than 20,000 edit distances take', () => {
     const names = namesFrom(0, 10_000);
     const typo = `${nameOf(9_999)}x`;
     const rules = Array.from({ length: 8 }, (_, at) => ({

@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { expect } from 'chai';
 import { makePlan } from '../../../../src/balancing/planner.ts';
 import { cluster, gib, node } from '../../../support/balancing/cluster-model.ts';
@@ -42,7 +43,7 @@ function fullCluster() {
 }
 
 describe('Optimize on nodes whose memory is nearly full', () => {
-  it('evens out the CPU load by a swap that leaves headroom, although a cheaper swap would leave none @extended', () => {
+  it('evens out the CPU load by a swap that leaves headroom, although a cheaper swap would leave none', () => {
     const settings = optimize({
       tolerance: 0.1,
       targetSpread: 0.05,

@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { expect } from 'chai';
 import { createBalanceWorld } from '../../../support/commands/balance-world.ts';
 
@@ -29,7 +30,7 @@ describe('a run of cslb balance', () => {
     expect(world.warnings).to.have.lengthOf(1);
   });
 
-  it('gives up after a long outage, and the next run continues @extended', async () => {
+  it('gives up after a long outage, and the next run continues', async () => {
     const world = createBalanceWorld();
     world.proxmox.fail('readTask', 'Unreachable', 10);
     const error = await world.run().then(
@@ -58,7 +59,7 @@ describe('a run of cslb balance', () => {
     expect(world.proxmox.requests).to.deep.equal([]);
   });
 
-  it('does not wait for a migration that is overdue, and starts nothing beside it @extended', async () => {
+  it('does not wait for a migration that is overdue, and starts nothing beside it', async () => {
     const world = createBalanceWorld();
     world.proxmox.course(100, { milliseconds: 5 * HOUR_MS });
     const late = await world.run();
@@ -97,7 +98,7 @@ describe('a run of cslb balance', () => {
     ]);
   });
 
-  it('evaluates the cluster once, however long its migrations take @extended', async () => {
+  it('evaluates the cluster once, however long its migrations take', async () => {
     const world = createBalanceWorld();
     for (const vmid of [100, 200]) world.proxmox.course(vmid, { milliseconds: HOUR_MS });
     await world.run();

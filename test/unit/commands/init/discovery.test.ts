@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { X509Certificate } from 'node:crypto';
 import { expect } from 'chai';
 import { createIdentity } from '../../../../simulator/access/certificates.ts';

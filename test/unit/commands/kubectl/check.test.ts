@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { expect } from 'chai';
 import type { Condition } from '../../../../src/api/generated/condition.ts';
 import { systemClock } from '../../../../src/lib/clock.ts';

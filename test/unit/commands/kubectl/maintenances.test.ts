@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { expect } from 'chai';
 import { runKubectlCslb } from '../../../support/commands/run-kubectl-cslb.ts';
 import { type PolicyServer, startPolicyServer } from '../../../support/kubernetes/policy-server.ts';
@@ -50,7 +51,7 @@ describe('kubectl cslb during a maintenance', () => {
     expect(suspended()).to.deep.equal([false, false]);
   });
 
-  it('resumes every suspended object with `resume --all`, and reports an object that it may not resume @extended', async () => {
+  it('resumes every suspended object with `resume --all`, and reports an object that it may not resume', async () => {
     server.put(policyWith());
     await run('stop', '--all');
     expect(await run('resume', '--all')).to.include({ code: 0 });

@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { expect } from 'chai';
 import { runKubectlCslb } from '../../../support/commands/run-kubectl-cslb.ts';
 import { startPolicyServer } from '../../../support/kubernetes/policy-server.ts';

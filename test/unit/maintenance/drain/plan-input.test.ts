@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { expect } from 'chai';
 import { guestsOn, isComplete, maintainedNode } from '../../../support/policies/maintenance-assertions.ts';
 import { createPolicyWorld } from '../../../support/policies/policy-world.ts';
@@ -30,7 +31,7 @@ describe('a maintenance', () => {
     );
   });
 
-  it("is not limited by the policy's maxMigrationsPerDay @extended", async () => {
+  it("is not limited by the policy's maxMigrationsPerDay", async () => {
     const world = createPolicyWorld(3, 3);
     world.setCluster('Ready');
     world.apply('lab', { spec: { mode: 'DryRun', maxMigrationsPerDay: 1 } });

@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { expect } from 'chai';
 import { createOperator } from '../../../../src/operator/controllers/operator.ts';
 import { blockingPlanner } from '../../../../src/plan-worker/planner.ts';
@@ -90,7 +91,7 @@ describe('a change to objects', () => {
 
   const evaluations = () => proxmox.calls.filter((call) => call === 'readInventory').length;
 
-  it('is noticed in whatever order a policy, its cluster and its Secret appear @extended', async () => {
+  it('is noticed in whatever order a policy, its cluster and its Secret appear', async () => {
     putPolicy({});
     await clock.advance(1_000);
     expect(ready()).to.equal('False ClusterNotFound');
@@ -243,7 +244,7 @@ describe('a change to objects', () => {
     }
   });
 
-  it('lets a policy migrate until the cluster is balanced @extended', async () => {
+  it('lets a policy migrate until the cluster is balanced', async () => {
     client.put(SECRET);
     putCluster();
     putPolicy({ mode: 'Automatic', interval: '1m' });

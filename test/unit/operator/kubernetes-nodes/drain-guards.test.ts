@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { expect } from 'chai';
 import {
   addKubernetesNode,
@@ -34,7 +35,7 @@ describe('a maintenance that drains a Kubernetes Node', () => {
     await finish(world);
   });
 
-  it('does not evict a pod without a controller that appears after the cordon @extended', async () => {
+  it('does not evict a pod without a controller that appears after the cordon', async () => {
     const world = worldWithWorker();
     world.api.protectedPods.add('shop/web');
     await runUntil(world, () => cordonedNodes(world.api).length > 0);

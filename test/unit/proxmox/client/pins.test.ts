@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { once } from 'node:events';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { createServer, type TLSSocket } from 'node:tls';

@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { expect } from 'chai';
 import { largeClusterResponses } from '../../../../bench/large-cluster.ts';
 import { readInventory } from '../../../../src/proxmox/inventory/inventory.ts';

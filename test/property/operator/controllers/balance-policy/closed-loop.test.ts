@@ -6,12 +6,12 @@ import { balanceNextDay, balanceUntilRest, LOT_SEEDS } from '../../../../support
 import { type SteadyCluster, steadyCluster } from '../../../../support/closed-loop/steady-cluster.ts';
 
 /** Equal VMs on Proxmox VE 8, and large guests on small nodes with KSM. */
-const CORE_SEEDS = [12, 17];
+const CORE_SEEDS = [17];
 /**
  * Full nodes that only an exchange relieves, a saturated node whose relief comes last in a long plan for the balance, and two
  * clusters with a second round.
  */
-const REGRESSION_SEEDS = [81, 31, 1015, 1018];
+const REGRESSION_SEEDS = [12, 81, 31, 1015, 1018];
 /**
  * Clusters whose first plan rests on a figure that Proxmox VE 8 does not report: the size of a partly used VM, and what
  * KSM goes on saving. The better placement needs a guest to return, so it has to wait for a day.

@@ -8,14 +8,14 @@ import { compareRecords, findWrongFigures } from '../../../../support/status-aud
 
 const STEPS_PER_MINUTE = 6;
 const AVERAGED_STEPS = 15 * STEPS_PER_MINUTE;
-const CORE_SEEDS = [2, 3];
+const KEPT_SEEDS = { core: [2], extended: [3] };
 
 describe("a policy's status under changing load and long waits for approval", () => {
   const start = sitesWithPast();
 
-  for (const [seed, tier] of taggedSeeds({ core: CORE_SEEDS }, LOT_SEEDS)) {
+  for (const [seed, tier] of taggedSeeds(KEPT_SEEDS, LOT_SEEDS)) {
     const { scenario, spec, dice, drawDemand, awayMinutes, failsFirstMigration } = drawAuditedSite(seed);
-    const minutes = CORE_SEEDS.includes(seed) ? awayMinutes + 15 : 180;
+    const minutes = Object.values(KEPT_SEEDS).flat().includes(seed) ? awayMinutes + 15 : 180;
 
     it(`matches the true state at each evaluation: seed ${seed}, ${spec.strategy}${tier}`, async () => {
       const site = await start(scenario);

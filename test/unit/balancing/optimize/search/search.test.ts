@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { expect } from 'chai';
 import type { Cluster } from '../../../../../src/balancing/model/cluster.ts';
 import type { Plan } from '../../../../../src/balancing/model/plan.ts';
@@ -76,7 +77,7 @@ describe('the search of Optimize', () => {
     expect(movesOf(planned(3))).to.deep.equal(ways.slice(0, 3));
   });
 
-  it('brings as many guests of an Affinity together as there is capacity for @extended', () => {
+  it('brings as many guests of an Affinity together as there is capacity for', () => {
     const names = [...THREE, 'pve4'];
     const guests = [
       vm(101, 'pve1', 50),

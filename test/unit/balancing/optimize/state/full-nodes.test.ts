@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { expect } from 'chai';
 import type { PlacementRule } from '../../../../../src/balancing/model/placement.ts';
 import type { Plan } from '../../../../../src/balancing/model/plan.ts';
@@ -63,14 +64,14 @@ describe('a node above relieveAbove', () => {
     const placement = { rules: [rule('AntiAffinity', [100, 101])] };
     const settings = optimize({ ...MARKS, relieveAbove, minimumGain: 0.01, placement });
 
-    it('is named with the lack of room, and minimumGain is not blamed @extended', () => {
+    it('is named with the lack of room, and minimumGain is not blamed', () => {
       const plan = planOptimize(loaded(NODES, guests), settings);
 
       expect(summarize(plan)).to.include('pve1 uses 96.0% of its memory').and.not.include('minimumGain');
       expect(plan.skipped.map(({ reason }) => reason).join()).to.include('has no room for its memory');
     });
 
-    it('does not make the search repeat a round that has moved nothing @extended', () => {
+    it('does not make the search repeat a round that has moved nothing', () => {
       let polls = 0;
       planOptimize(loaded(NODES, guests), settings, () => {
         polls += 1;
@@ -103,7 +104,7 @@ describe('a node above relieveAbove', () => {
   describe('is relieved first', () => {
     const crowded = Array.from({ length: 14 }, (_, at) => vm(200 + at, 'pve1', 7));
 
-    it('before small replicas are spread, and none of them goes there until then @extended', () => {
+    it('before small replicas are spread, and none of them goes there until then', () => {
       const replicas = [vm(101, 'pve2', 1), vm(102, 'pve2', 1), vm(103, 'pve3', 1), vm(104, 'pve3', 1)];
       const placement = { rules: [rule('Spread', [101, 102, 103, 104])] };
       const model = loaded(NODES, [...crowded, ...replicas]);

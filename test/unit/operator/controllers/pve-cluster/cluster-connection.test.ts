@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { inspect } from 'node:util';
 import { expect } from 'chai';
@@ -216,7 +217,7 @@ describe('the connection that a PveCluster asks for', () => {
   });
 
   for (const content of [TOKEN_SECRET, LOGIN]) {
-    it(`shows no secret in condition, event or log, whatever is sent back to a ${Object.keys(content)[1]} @extended`, async () => {
+    it(`shows no secret in condition, event or log, whatever is sent back to a ${Object.keys(content)[1]}`, async () => {
       const shown: unknown[] = [];
       for (const tls of [
         { insecureSkipVerify: true },
