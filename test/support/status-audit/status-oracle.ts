@@ -32,8 +32,9 @@ function usesOf(
   targets = new Map<number, string>(),
 ): readonly NodeUse[] {
   const present = samples.at(-1) ?? [];
+  const fractions = strategy === 'Cslb' ? AVERAGED_FRACTION.Cslb : AVERAGED_FRACTION.Optimize;
   function averageOf(vmid: number, key: 'cores' | 'hostBytes'): number {
-    const count = Math.max(1, Math.round(AVERAGED_FRACTION[strategy][key] * samples.length));
+    const count = Math.max(1, Math.round(fractions[key] * samples.length));
     const guests = samples
       .slice(-count)
       .flat()

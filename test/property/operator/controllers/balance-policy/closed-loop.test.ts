@@ -7,11 +7,12 @@ import { type SteadyCluster, steadyCluster } from '../../../../support/closed-lo
 
 /** Equal VMs on Proxmox VE 8, and large guests on small nodes with KSM. */
 const CORE_SEEDS = [17];
+const EXTENDED_SEEDS = [12];
 /**
  * Full nodes that only an exchange relieves, a saturated node whose relief comes last in a long plan for the balance, and two
  * clusters with a second round.
  */
-const REGRESSION_SEEDS = [12, 81, 31, 1015, 1018];
+const REGRESSION_SEEDS = [81, 31, 1015, 1018];
 /**
  * Clusters whose first plan rests on a figure that Proxmox VE 8 does not report: the size of a partly used VM, and what
  * KSM goes on saving. The better placement needs a guest to return, so it has to wait for a day.
@@ -49,7 +50,8 @@ describe('the whole operator with Optimize under steady load, judged by the true
   }
 
   for (const seed of CORE_SEEDS) itBalances(`mild seed ${seed}`, steadyCluster(seed, MILD), '');
-  for (const seed of REGRESSION_SEEDS) itBalances(`mild seed ${seed}`, steadyCluster(seed, MILD));
+  for (const seed of [...EXTENDED_SEEDS, ...REGRESSION_SEEDS])
+    itBalances(`mild seed ${seed}`, steadyCluster(seed, MILD));
   for (const seed of LOT_SEEDS.filter((each) => !CORRECTED_SEEDS.includes(each)))
     itBalances(`seed ${seed}`, steadyCluster(seed), ' @search');
 
