@@ -28,7 +28,7 @@ function planAlways({ world }: OperatorBalancer, migrations: readonly PlannedMig
 describe('a policy with a stabilization.window', () => {
   const STABILIZING = { interval: '10s', stabilization: { window: '10m' } };
 
-  it('keeps waiting in its next evaluation, although its plan would balance only in part @extended', async () => {
+  it('keeps waiting in its next evaluation, although its plan would balance only in part', async () => {
     const { run } = byOperator({ ...STABILIZING, strategy: 'Optimize', maxMigrations: 1 });
     expect(await run(12)).to.deep.equal([]);
   });
