@@ -1,4 +1,3 @@
-// @extended: It is slow.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
@@ -65,8 +64,8 @@ describe('the arguments in the operator chart', () => {
   });
 });
 
-describe('the pods of the operator chart', () => {
-  it('fit the Pod Security Standard restricted', async () => {
+describe('the pods of the operator chart @extended', () => {
+  it('fit the Pod Security Standard restricted @core', async () => {
     const { pod, container } = await renderOperator();
     expect(pod.securityContext).to.deep.include({
       runAsNonRoot: true,

@@ -1,4 +1,3 @@
-// @extended: It is slow.
 import { expect } from 'chai';
 import { BALANCE_POLICIES, type StoredPolicy } from '../../src/resources/kinds.ts';
 import type { ControlPlane } from '../support/control-plane/control-plane.ts';

@@ -5,9 +5,12 @@ import { openScenarioWorld } from '../support/scenarios/scenario-world.ts';
 
 /** The scenarios that `npm test` runs: what most users do, and one or two of each subject. */
 const CORE_SCENARIOS = [
-  ...['balances', 'container-restart', 'local-disk'],
-  ...['optimize', 'dry-run', 'approve', 'outside-window', 'kept-apart', 'ha-moves'],
-  ...['failed-migration', 'lost-answer', 'quorum-lost'],
+  'balances',
+  'approve',
+  'outside-window',
+  'ha-moves',
+  'failed-migration',
+  'quorum-lost',
 ];
 /** These scenarios write the main parts of each status, or depend on the API server. The others have one in memory. */
 const ON_REAL_SERVER = [

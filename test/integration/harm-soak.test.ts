@@ -7,7 +7,7 @@ const TIMEOUT_MS = 300_000;
 /** The runs that every change is tested with, and their tags. The other kinds of harm during a reboot are searches. */
 const KEPT: Readonly<Record<Work, Partial<Record<HarmName, string>>>> = {
   Balance: { 'VMs that crash': '' },
-  Drain: { 'no harm': ' @extended', 'a VM that crashes on its source': '' },
+  Drain: { 'no harm': ' @extended', 'a VM that crashes on its source': ' @extended' },
   Reboot: { 'no harm': ' @extended', 'VMs that crash': ' @extended' },
 };
 

@@ -1,4 +1,3 @@
-// @extended: It is slow.
 import { readFileSync } from 'node:fs';
 import { expect } from 'chai';
 import { runCslb } from '../support/commands/run-cslb.ts';

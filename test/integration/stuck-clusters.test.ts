@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { expect } from 'chai';
 import type { GuestDocument } from '../../simulator/scenario/guest-document.ts';
 import { type AdviceWorld, NAMESPACE } from '../support/advice/advice-world.ts';
@@ -39,7 +40,7 @@ describe('the message of a cluster in which nothing moves', () => {
     });
   const dryRun = async (site: Site) => (await runOnSite(site, labs.folder, ['balance', '--dry-run'])).stdout;
 
-  it('blames the local disks, and neither the excluded router nor another mode', async () => {
+  it('blames the local disks, and neither the excluded router nor another mode @core', async () => {
     const site = routerSite(UNEVEN, OBSTACLES['local disks'], { mode: 'DryRun' });
     const expected =
       /^5 guests cannot leave pve1, such as vm-10\d \(10\d\): it has disks on local storage\. To let 6 guests move, set `migration.localDisks: true` \(a copy of the disks per move\)\. The imbalance of [\d.]+% exceeds the tolerance of 15.0%\. This is a dry run\.\n?$/;

@@ -30,7 +30,7 @@ describe('the whole operator with the default strategy', () => {
     // Memory has no weight, so that only the headroom protects the targets.
     const spec = { strategy, tolerance: '15%', weights: { cpu: 1, memory: 0 }, exclusions: { vmids: [100] } };
 
-    it(`fills no target to relieve CPU, with ${situation}`, async () => {
+    it(`fills no target to relieve CPU, with ${situation} @extended`, async () => {
       const world = await start(scenario, { ...spec, maxMigrations: 1 });
 
       await world.pass(2 * MINUTE_MS);

@@ -45,7 +45,7 @@ describe('the whole operator, before a backup job', () => {
   }
 
   for (const [situation, job, strategy, version] of [
-    ['with Cslb @core', WEEKLY, 'Cslb', '9.2'],
+    ['with Cslb', WEEKLY, 'Cslb', '9.2'],
     ['with Optimize', WEEKLY, 'Optimize', '9.2'],
     ['if that job is in vzdump.cron', { ...WEEKLY, legacy: true }, 'Cslb', '8.4'],
   ] as const) {

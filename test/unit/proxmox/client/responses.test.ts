@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import { readdirSync } from 'node:fs';
 import type { ServerResponse } from 'node:http';
 import { gzipSync } from 'node:zlib';
@@ -289,7 +290,7 @@ describe('Proxmox client: responses', () => {
     expect(error.message).to.contain('not valid HTTP');
   });
 
-  it('reads as much as 10,000 guests take @extended', async () => {
+  it('reads as much as 10,000 guests take', async () => {
     const guests = Array.from({ length: 10_000 }, (_, index) => ({
       vmid: 100 + index,
       filler: 'x'.repeat(600),
@@ -320,7 +321,7 @@ describe('Proxmox client: responses', () => {
     expect(written).to.be.greaterThan(1024 ** 2);
   });
 
-  it('does not parse what would fill the memory, however small it is on the wire @extended', async () => {
+  it('does not parse what would fill the memory, however small it is on the wire', async () => {
     const body = `{"data":[${'[[]],'.repeat(6_700_000)}0]}`;
     const packed = gzipSync(body);
     expect(packed.length).to.be.lessThan(64 * 1024);
@@ -340,7 +341,7 @@ describe('Proxmox client: responses', () => {
     expect(error.message).to.contain('It is nested too deeply');
   });
 
-  it('recognizes an error page without reading all of it @extended', async () => {
+  it('recognizes an error page without reading all of it', async () => {
     reply(
       502,
       'Bad Gateway',

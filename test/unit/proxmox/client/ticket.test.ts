@@ -1,3 +1,4 @@
+// @extended: It is slow.
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { expect } from 'chai';
 import { OperatorError } from '../../../../src/lib/errors.ts';

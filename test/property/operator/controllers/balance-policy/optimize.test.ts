@@ -126,45 +126,50 @@ function watch(proxmox: FakeProxmoxCluster, input: Case): readonly string[] {
 }
 
 describe('a policy with the strategy Optimize', () => {
-  it('respects rules, drained nodes and capacity at every migrate request, and comes to rest, whichever migrations fail', async () => {
-    let moves = 0;
-    await fc.assert(
-      fc.asyncProperty(anyAcceptedCase, async (input) => {
-        const world = createPolicyWorld();
-        const { proxmox } = world;
-        for (const vmid of [...proxmox.guests.keys()]) proxmox.removeGuest(vmid);
-        const filled = new Map<string, number>();
-        input.guests.forEach((guest, index) => {
-          const room = (node: string) => (filled.get(node) ?? OWN_GIB) + guest.gib <= NODE_GIB;
-          const node = [guest.node, ...NODES].find(room) ?? guest.node;
-          filled.set(node, (filled.get(node) ?? OWN_GIB) + guest.gib);
-          proxmox.addGuest(vmidOf(index), node, { memoryBytes: gib(guest.gib) });
-          if (guest.fails) proxmox.course(vmidOf(index), { exitStatus: 'migration aborted' });
-        });
-        const wrong = watch(proxmox, input);
-        world.apply('lab', { spec: specOf(input) });
-        const rests = () => {
-          const ready = conditionOf(world, 'Ready') ?? '';
-          const balanced = conditionOf(world, 'Balanced') ?? '';
-          const atWork = /Migrating|Settling|Progressing|Imbalanced/.test(`${ready} ${balanced}`);
-          const { migrations = [], plan, activity } = world.policy().status ?? {};
-          const awaitsEvaluation = activity === 'Idle' && Boolean(plan?.migrationCount);
-          return balanced !== '' && !atWork && !awaitsEvaluation && migrations.length === 0;
-        };
-        // Guests whose migrations always fail keep a policy in exponential backoff.
-        const pauses = () =>
-          input.guests.some(({ fails }) => fails) &&
-          conditionOf(world, 'Ready') === 'False MigrationsFailing';
-        const rested = (await world.run(6 * HOUR, rests)) || pauses();
-        moves += proxmox.tasks.length;
-        expect(wrong).to.deep.equal([]);
-        expectConsistentRecord(world);
-        expect(rested, JSON.stringify(world.policy().status?.conditions)).to.equal(true);
-      }),
-      // Each run simulates a whole world, so shrinking would take too long.
-      { numRuns: 4, endOnFailure: true },
-    );
-    // It would be easy to keep every rule and move nothing.
-    expect(moves).to.be.above(4);
-  });
+  for (const [numRuns, tier] of [
+    [2, ''],
+    [4, ' @extended'],
+  ] as const) {
+    it(`respects rules, drained nodes and capacity at every migrate request, and comes to rest, whichever migrations fail: ${numRuns} clusters${tier}`, async () => {
+      let moves = 0;
+      await fc.assert(
+        fc.asyncProperty(anyAcceptedCase, async (input) => {
+          const world = createPolicyWorld();
+          const { proxmox } = world;
+          for (const vmid of [...proxmox.guests.keys()]) proxmox.removeGuest(vmid);
+          const filled = new Map<string, number>();
+          input.guests.forEach((guest, index) => {
+            const room = (node: string) => (filled.get(node) ?? OWN_GIB) + guest.gib <= NODE_GIB;
+            const node = [guest.node, ...NODES].find(room) ?? guest.node;
+            filled.set(node, (filled.get(node) ?? OWN_GIB) + guest.gib);
+            proxmox.addGuest(vmidOf(index), node, { memoryBytes: gib(guest.gib) });
+            if (guest.fails) proxmox.course(vmidOf(index), { exitStatus: 'migration aborted' });
+          });
+          const wrong = watch(proxmox, input);
+          world.apply('lab', { spec: specOf(input) });
+          const rests = () => {
+            const ready = conditionOf(world, 'Ready') ?? '';
+            const balanced = conditionOf(world, 'Balanced') ?? '';
+            const atWork = /Migrating|Settling|Progressing|Imbalanced/.test(`${ready} ${balanced}`);
+            const { migrations = [], plan, activity } = world.policy().status ?? {};
+            const awaitsEvaluation = activity === 'Idle' && Boolean(plan?.migrationCount);
+            return balanced !== '' && !atWork && !awaitsEvaluation && migrations.length === 0;
+          };
+          // Guests whose migrations always fail keep a policy in exponential backoff.
+          const pauses = () =>
+            input.guests.some(({ fails }) => fails) &&
+            conditionOf(world, 'Ready') === 'False MigrationsFailing';
+          const rested = (await world.run(6 * HOUR, rests)) || pauses();
+          moves += proxmox.tasks.length;
+          expect(wrong).to.deep.equal([]);
+          expectConsistentRecord(world);
+          expect(rested, JSON.stringify(world.policy().status?.conditions)).to.equal(true);
+        }),
+        // Each run simulates a whole world, so shrinking would take too long.
+        { numRuns, endOnFailure: true },
+      );
+      // It would be easy to keep every rule and move nothing.
+      expect(moves).to.be.above(numRuns);
+    });
+  }
 });
