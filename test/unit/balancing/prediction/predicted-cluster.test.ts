@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { type Cluster, onlineNodes } from '../../../../src/balancing/model/cluster.ts';
+import { type Cluster, onlineNodes, withStats } from '../../../../src/balancing/model/cluster.ts';
 import type { PlannedMigration } from '../../../../src/balancing/model/plan.ts';
 import { predictAfterRun, predictDuringRun } from '../../../../src/balancing/prediction/predicted-cluster.ts';
 import { indexCluster } from '../../../../src/balancing/rules/cluster-index.ts';
@@ -99,5 +99,16 @@ describe('the prediction for a VM of 4 GiB, 8 busy CPUs and a local disk of 10 G
     expect(afterMove(100, 'pve1')).to.equal(before);
     expect(afterMove(999, 'pve1')).to.equal(before);
     expect(predictDuringRun([], index())).to.equal(before);
+  });
+});
+
+describe('the cluster that is predicted for a later round', () => {
+  it("shifts a node's latest CPU reading along with its average, and invents none", () => {
+    const read = steadyNodes([vm(100, 30, 8), ballast(101, 40, 8), ballast(200, 4, 4)]);
+    const cluster = withStats(read, ({ name }) => (name === 'pve2' ? { presentCpuShare: 0.5 } : {}));
+    const { plan, settings: planned } = planWith(cluster);
+    const predicted = onlineNodes(predictDuringRun(plan.migrations, indexCluster(cluster, planned)));
+
+    expect(predicted.map(({ stats }) => stats.presentCpuShare)).to.deep.equal([undefined, 0.75]);
   });
 });
