@@ -1,9 +1,10 @@
 import { sumBy, unique } from '../../lib/collections.ts';
-import { abbreviateList } from '../../lib/text/listing.ts';
+import { abbreviateList, present } from '../../lib/text/listing.ts';
 import { gainOf, isShortOf, movedLoad } from '../cslb/real-use.ts';
 import { normalizeWeights } from '../cslb/weight.ts';
 import { currentLoad, sumOfLoads } from '../load/load.ts';
 import type { Cluster } from '../model/cluster.ts';
+import { describeEstimate } from '../model/forecast.ts';
 import type { Plan, PlannedMigration } from '../model/plan.ts';
 import type { ClusterIndex } from '../rules/cluster-index.ts';
 import { isInterdependent } from './end-of-plan.ts';
@@ -30,7 +31,12 @@ export function optionalMigrations({ migrations, cpuBoundNodes = [] }: Plan): re
   );
 }
 
-export function describeEarlyEnd(plan: Plan): string | undefined {
+/** Returns the sentences that say why a relief of CPU may turn out longer or shorter than its plan. */
+export function reliefCaveats(plan: Plan): readonly string[] {
+  return present([describeEstimate(plan), describeEarlyEnd(plan)]);
+}
+
+function describeEarlyEnd(plan: Plan): string | undefined {
   const nodes = unique(optionalMigrations(plan).map(({ source }) => source));
   if (nodes.length === 0) return undefined;
   return `The relief of ${abbreviateList(nodes)} may end early, because the load is measured after each migration.`;

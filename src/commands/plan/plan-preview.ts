@@ -4,11 +4,11 @@ import { type ExplainedGuests, explainGuests } from '../../balancing/diagnostics
 import { assessMovability, type Movability } from '../../balancing/diagnostics/movability.ts';
 import { type PermissionRemedy, remedyFor } from '../../balancing/diagnostics/remedy.ts';
 import { withExaminations } from '../../balancing/model/cluster.ts';
-import { describeEstimate, describeRemainingWork, wholeJob } from '../../balancing/model/forecast.ts';
+import { describeRemainingWork, wholeJob } from '../../balancing/model/forecast.ts';
 import type { PlacementProblem, Plan } from '../../balancing/model/plan.ts';
 import { describeLoadFindings } from '../../balancing/model/plan-findings.ts';
 import { lacksData } from '../../balancing/model/plan-result.ts';
-import { describeEarlyEnd } from '../../balancing/review/early-end.ts';
+import { reliefCaveats } from '../../balancing/review/early-end.ts';
 import { sumBy } from '../../lib/collections.ts';
 import { abbreviateList, countOf, present } from '../../lib/text/listing.ts';
 import { bulkShutdownWait } from '../../migrations/bulk-shutdown.ts';
@@ -128,11 +128,7 @@ export async function previewPlan(
   // The notes on the input must not depend on the other guests, which are read next.
   const remarks = {
     notes: [...notesOnInput(job, cluster, plan.problems), ...closed],
-    notesBesideStatus: [
-      ...notesOnInput(job, cluster, besideStatus),
-      ...closed,
-      ...present([describeEstimate(plan), describeEarlyEnd(plan)]),
-    ],
+    notesBesideStatus: [...notesOnInput(job, cluster, besideStatus), ...closed, ...reliefCaveats(plan)],
     doubts,
   };
   const known = withExaminations(
@@ -262,8 +258,7 @@ function notesOnResult(plan: Plan, areAllBound: boolean): readonly string[] {
     plan.result.kind === 'Undecided' && `${plan.result.reason}.`,
     describeUnmet(plan),
     ...describePlanningTimeout(plan),
-    describeEstimate(plan),
-    describeEarlyEnd(plan),
+    ...reliefCaveats(plan),
     describeRemainingWork(plan),
     ...(plan.impasse ? [] : [...describeLoadFindings(plan), !areAllBound && plan.advice?.message]),
   ]);
