@@ -137,8 +137,8 @@ export function returnSettings(
 ): PlanSettings {
   const { nodes } = cluster;
   const absent = homesOfAbsent(new Map([...homes, ...returning]), cluster);
-  const drawn = drawnByPreferences(inherited, cluster);
-  const movable = [...absent.keys()].filter((vmid) => returning.has(vmid) || !drawn.includes(vmid));
+  const drawn = new Set(drawnByPreferences(inherited, cluster));
+  const movable = [...absent.keys()].filter((vmid) => returning.has(vmid) || !drawn.has(vmid));
   const spec = movingOnly(inherited, new Set(movable), cluster);
   const placement = { ...spec.placement, drainNodes: [] };
   const settings = maintenanceSettings(withoutDrainedTargets(spec, nodes), placement, [
@@ -152,10 +152,10 @@ export function returnSettings(
 /** Returns the guests that a preferred rule could move by themselves, and that follow no other guest. */
 function drawnByPreferences(spec: PolicySpec, cluster: Cluster): readonly number[] {
   const { placementRules, partnersOf } = indexCluster(cluster, maintenanceSettings(spec, spec.placement, []));
-  const bound = placementRules.filter(keepsTogether).flatMap(({ vmids }) => vmids);
+  const bound = new Set(placementRules.filter(keepsTogether).flatMap(({ vmids }) => vmids));
   return placementRules
     .flatMap(({ enforcement, vmids }) => (enforcement === 'Preferred' ? vmids : []))
-    .filter((vmid) => !bound.includes(vmid) && partnersOf(vmid).length === 0);
+    .filter((vmid) => !bound.has(vmid) && partnersOf(vmid).length === 0);
 }
 
 /** Adds a preferred rule for each home, which draws its guests there. */
