@@ -63,9 +63,8 @@ function interruptionsOf(question: BackupQuestion): readonly Interruption[] {
 
 /**
  * Whether a reboot waits for the backup of a guest that stays on the node, because a node that is down skips its run.
- * It waits for a job with `repeat-missed` too.
- * A template does not change. A stopped guest counts only before the drain: a later wait would keep the running guests
- * away from a job that is limited to their node.
+ * It waits for a job with `repeat-missed` too. A template does not change. A stopped guest counts only before the drain:
+ * a later wait would keep the running guests away from a job that is limited to their node.
  */
 function holdsUpReboot(guest: Guest, { node, spec, decision, hasTurnBegun }: BackupQuestion): boolean {
   const stays = guest.node === node && !decision.guests.some(({ vmid }) => vmid === guest.vmid);

@@ -222,7 +222,8 @@ function reasonsToStay(
 
 /**
  * Whether a guest is worth waiting for, as during a nightly backup. A permanently locked guest could not have left its
- * node in the first place, unless a user has hibernated it since. A control-plane VM also waits for its members to be Ready.
+ * node in the first place, unless a user has hibernated it since. A running control-plane VM is also worth waiting
+ * for while a Node of its control plane is cordoned or not Ready.
  */
 function isBusyForNow(guest: Guest): boolean {
   const isLocked = guest.lock !== undefined && guest.lock !== 'suspended';

@@ -1,6 +1,7 @@
 import type { PreviewStatus } from '../../api/generated/node-maintenance.ts';
 import type { Cluster } from '../../balancing/model/cluster.ts';
 import { vmidAndName } from '../../balancing/model/guest-name.ts';
+import { byVmid } from '../../balancing/model/order.ts';
 import { descending } from '../../lib/collections.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
 
@@ -28,7 +29,7 @@ export function explainShutdowns(
     ) === true;
   const down = guests
     .filter(({ vmid }) => reasons.has(vmid))
-    .sort((one, other) => one.vmid - other.vmid)
+    .sort(byVmid)
     .sort(descending(({ vmid }) => Number(wasToMove(vmid))));
   if (down.length === 0) return undefined;
   const causes = [...Map.groupBy(down, ({ vmid }) => reasons.get(vmid))].map(

@@ -16,8 +16,7 @@ import type {
   storageResource,
 } from '../responses/cluster-resources.ts';
 import type { NodeStatus } from '../responses/node-status.ts';
-import type { Infer } from '../responses/schema.ts';
-import { matches } from '../responses/schema.ts';
+import { type Infer, matches } from '../responses/schema.ts';
 import { mayAuditStorage, type storageConfigs, storagePermissions } from '../responses/storage-responses.ts';
 import { formatUpid, HA_USER, parseUpid, parseVmid } from '../responses/upid.ts';
 import { nodesNamedIn, type taskLog } from '../tasks/task-log.ts';
