@@ -83,7 +83,7 @@ export interface Run {
   readonly planned: readonly PlannedMigration[];
   /** The migrations that wait until their source has been measured, and are skipped if it no longer needs them. */
   readonly optional?: readonly PlannedMigration[];
-  /** The guests' load at the start, if the run is a relief for a window. It is expected to return if it ends meanwhile. */
+  /** The guests' load at the start, if the plan was approved. A pause of that load must not cost the approval. */
   readonly expectedCpus?: GuestCpus | undefined;
   /** The migrations that have not been requested yet, in plan order. */
   readonly remaining: readonly PlannedMigration[];

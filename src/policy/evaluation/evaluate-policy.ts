@@ -17,7 +17,6 @@ import { exchangeDeadlines } from './exchange-deadlines.ts';
 import { expireRecords } from './expired-records.ts';
 import { evaluationOf, type Findings, publishFindings, reportFindings, startsRun } from './findings.ts';
 import { followHalfwayGuests, halfwayLimits } from './halfway-guests.ts';
-import { isWindowRelief } from './kept-relief.ts';
 import { propose, showProposal } from './propose.ts';
 import { recordLoads } from './refresh-loads.ts';
 import { scheduleEvaluation } from './schedule.ts';
@@ -87,7 +86,6 @@ function announceMovedBack(
 
 function startProposedRun(context: EvaluationContext, { spec }: Policy, { proposal, live }: Findings): void {
   const { id: planId, migrations, statusFields, basis } = proposal;
-  const { plan } = statusFields;
   context.scratch.knownRun = planId;
   startRun(context, {
     planId,
@@ -95,9 +93,9 @@ function startProposedRun(context: EvaluationContext, { spec }: Policy, { propos
     settings: preflightSettings(live, basis),
     awaitsBursts: proposal.approved || proposal.isKept,
     optional: optionalMigrations({ ...proposal.shownPlan, migrations }),
-    expectedCpus: plan && isWindowRelief(plan, basis) ? busyCpusOf(live.cluster) : undefined,
+    expectedCpus: proposal.approved ? busyCpusOf(live.cluster) : undefined,
     specDigest: specDigest(spec),
-    countsTowardsDailyLimit: plan?.countsTowardsDailyLimit,
+    countsTowardsDailyLimit: statusFields.plan?.countsTowardsDailyLimit,
     halfwayLimits: halfwayLimits(live, migrations, basis),
     exchangeDeadlines: exchangeDeadlines(spec, live, proposal, context.clock.now()),
   });

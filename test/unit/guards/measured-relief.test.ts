@@ -71,18 +71,60 @@ describe('an approved relief of CPU with several migrations', () => {
     expect(world.events.filter(({ type }) => type === 'Warning')).to.deep.equal([]);
   });
 
-  for (const [plan, windows, runsInFull] of [
-    ['a plan for a window runs in full', [{ schedule: '2 * * * *', duration: '30m' }], true],
-    ['a plan without a window ends', [], false],
+  for (const [load, guestShare] of [
+    ['is lighter in the window', 0.4],
+    ['ends during the first migration', 0.01],
   ] as const) {
-    it(`has its load end during the first migration, and ${plan}`, async () => {
-      const { run, approve, shown, migrationCount } = await offer(SATURATED, { windows });
+    it(`runs in full, and announces no early end, if it has waited for a window and its load ${load}`, async () => {
+      const windows = [{ schedule: '2 * * * *', duration: '30m' }];
+      const { run, approve, shown, migrationCount, ready, world } = await offer(SATURATED, { windows });
+      expect(JSON.stringify([ready(), world.events])).not.to.include(MAY_END_EARLY);
       approve();
       while ((await run(1)).length === 0);
-      Object.assign(shown, { source: RELIEVED, guestShare: 0.01 });
-      expect(await run(400)).to.have.length(runsInFull ? migrationCount : 1);
+      Object.assign(shown, { source: RELIEVED, guestShare });
+      expect(await run(400)).to.have.length(migrationCount);
     });
   }
+
+  for (const [window, delaySeconds, endsEarly] of [
+    ['that window', 1, true],
+    ['the next window', 660, false],
+  ] as const) {
+    it(`${endsEarly ? 'ends early' : 'runs in full'} if it was planned in a window, and is approved in ${window}`, async () => {
+      const windows = [{ schedule: '*/10 * * * *', duration: '9m' }];
+      const { run, approve, shown, migrationCount } = await offer(SATURATED, { windows });
+      await run(delaySeconds);
+      approve();
+      await run(1);
+      shown.source = RELIEVED;
+      expect(await run(400)).to.have.length(endsEarly ? 1 : migrationCount);
+    });
+  }
+
+  describe('whose guests become idle during the first migration', () => {
+    async function afterSixIdleMinutes() {
+      const relief = await offer();
+      relief.approve();
+      await relief.run(1);
+      Object.assign(relief.shown, { source: RELIEVED, guestShare: 0.01 });
+      expect(await relief.run(360)).to.have.length(1);
+      return relief;
+    }
+
+    it('says what it waits for, and runs in full once the load has returned', async () => {
+      const { run, shown, ready, migrationCount } = await afterSixIdleMinutes();
+      expect(ready()).to.include('the load of pve1 has fallen').and.include('within 10 minutes');
+      Object.assign(shown, { source: SATURATED, guestShare: 0.4 });
+      expect(await run(400)).to.have.length(migrationCount);
+    });
+
+    it('skips all later migrations after ten quiet minutes', async () => {
+      const { run, dropped, migrationCount } = await afterSixIdleMinutes();
+      expect(dropped()).to.deep.equal([]);
+      expect(await run(330)).to.have.length(1);
+      expect(dropped()).to.have.length(migrationCount - 1);
+    });
+  });
 
   describe('while the operator takes samples, but has too few for an average', () => {
     async function afterFirst(source: Partial<NodeStats>) {
