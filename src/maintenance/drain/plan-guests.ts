@@ -3,6 +3,7 @@ import { skippedGuest } from '../../balancing/constraints/movable-guests.ts';
 import { hasDefaultMemoryLimit } from '../../balancing/constraints/overcommitment.ts';
 import { describeGuestBlock, traitsOfGuestBlock } from '../../balancing/model/block.ts';
 import { type Cluster, type Guest, withExaminations } from '../../balancing/model/cluster.ts';
+import { isRunningContainer } from '../../balancing/model/guest-activity.ts';
 import type { GuestExamination } from '../../balancing/model/guest-examination.ts';
 import type { PlacementRule } from '../../balancing/model/placement.ts';
 import { targetsOf } from '../../balancing/model/plan.ts';
@@ -147,7 +148,7 @@ async function planWith(
   planned: PlanSettings,
   staying: readonly Guest[],
 ): Promise<Attempt> {
-  const drain = await planSparingOtherNodes(question.node, source, planned);
+  const drain = await planSparingContainers(question.node, source, planned);
   const cluster = await withExamined(question, drain, source);
   const index = indexCluster(cluster, question.settings);
   // The planner only knows that these guests are to stay. A busy one has a reason of its own to wait.
@@ -162,16 +163,16 @@ async function planWith(
 }
 
 /**
- * Plans so that the default limit on configured memory only chooses targets. A guest of another node moves only if the
+ * Plans so that the default limit on configured memory costs no restart. A container of another node moves only if the
  * drain needs that even without this limit (docs/development/decisions/drain-memory.md#the-default-overcommit-limit).
  */
-async function planSparingOtherNodes(
+async function planSparingContainers(
   node: string,
   source: PlanSource,
   settings: PlanSettings,
 ): Promise<LivePlan> {
   const limited = await source.plan(settings);
-  const others = limited.cluster.guests.filter((guest) => guest.node !== node);
+  const others = limited.cluster.guests.filter((guest) => guest.node !== node && isRunningContainer(guest));
   const moved = targetsOf(limited.plan.migrations);
   if (!hasDefaultMemoryLimit(settings.placement) || !others.some(({ vmid }) => moved.has(vmid)))
     return limited;

@@ -35,16 +35,29 @@ describe('placement.overcommit in cslb drain and cslb reboot', function () {
     return { text, away, nodeOf };
   }
 
+  it('restarts no container of another node for the default limit', async () => {
+    const { text, away } = await run('drain pve1', generousLimits(container), '8Gi');
+    expect(away).to.deep.equal([100]);
+    expect(text).not.to.include('rule');
+  });
+
+  it('moves a VM of another node if an idle VM would otherwise lose the room to grow', async () => {
+    const guests = [
+      vm(100, 'pve1', 16, using('15000Mi')),
+      vm(200, 'pve2', 20, using('8000Mi')),
+      vm(300, 'pve3', 8, using('7500Mi')),
+      vm(301, 'pve3', 10, using('9500Mi')),
+    ];
+    const { text, away, nodeOf } = await run('drain pve1', guests, '32Gi');
+    expect(nodeOf(100)).not.to.equal(nodeOf(200));
+    expect(away).to.have.lengthOf(2);
+    expect(text).to.include('moves to make room there').and.not.include('rule');
+  });
+
   for (const [kind, guest] of [
     ['containers', container],
     ['VMs', vm],
   ] as const) {
-    it(`moves no ${kind} of other nodes for the default limit`, async () => {
-      const { text, away } = await run('drain pve1', generousLimits(guest), '8Gi');
-      expect(away).to.deep.equal([100]);
-      expect(text).not.to.include('rule');
-    });
-
     it(`returns all ${kind} whose use fits, although their limits exceed their home`, async () => {
       const guests = [100, 101, 102, 103, 104, 105].map((vmid) => guest(vmid, 'pve1', 4, using('800Mi')));
       const { text, away } = await run('reboot pve1 --return', guests, '16Gi');
