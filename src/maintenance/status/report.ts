@@ -14,6 +14,7 @@ import {
   REBOOT_POLL_MS,
 } from '../state/maintenance-context.ts';
 import type { NodeFailure } from '../state/next-step.ts';
+import { whyDefective } from '../state/node-defects.ts';
 import { inState, withNode } from '../state/node-entries.ts';
 import { EXPECTED_REASONS, summarizeStatus } from './maintenance-conditions.ts';
 import { escalate } from './stalled-wait.ts';
@@ -69,7 +70,10 @@ export async function report(
     return { ...status, ...handledRequest(metadata), observedGeneration: generation, progress, conditions };
   });
   if (entry && event !== undefined) announce.reached(entry.name, entry.state, event);
-  if (why && !EXPECTED_REASONS.includes(why.reason) && messages() !== before) announce.waiting(why);
+  // A defect stalls the maintenance even in a step that waits for nothing, such as the end of a return.
+  const obstacle =
+    why && !EXPECTED_REASONS.includes(why.reason) ? why : whyDefective(record.object, host.terms);
+  if (obstacle && messages() !== before) announce.waiting(obstacle);
   return unfinished ? Math.min(requeueMs, REBOOT_POLL_MS) : requeueMs;
 }
 
