@@ -60,6 +60,8 @@ import { explainReturnObstacles } from './return-obstacle.ts';
 const RETURN_POLL_MS = 5_000;
 /** How often the lock is renewed while a guest is harmed. The end of the harm triggers a reconcile. */
 const LOCK_POLL_MS = 300_000;
+/** How long a return waits for the Nodes of a control plane. That outlasts their boot, whereas a cordon may last for days. */
+const CONTROL_PLANE_WAIT_MS = 900_000;
 const HUNG_BACKUP = 'its backup has run for more than a day (if that task hangs, stop it in Proxmox)';
 
 /** Notes where the guests that are about to move belong, which of them are displaced, and which return to the node. */
@@ -178,11 +180,11 @@ export async function returnGuests(
   }
   const reasons = reasonsToStay(cluster.guests, away, back);
   const busy = [...away.filter(isBusyForNow), ...cluster.unreadable.filter(isAbsent)].sort(byVmid);
-  if (busy.length > 0) {
-    const wayOut = startTime === undefined ? afterBackup(away) : untilDeadline(startTime + timeoutMs);
-    const why = whyBusy(busy, reasons, wayOut);
-    return await report(context, { node: name, why, requeueMs: WAITING_POLL_MS });
-  }
+  const wayOut = startTime === undefined ? afterBackup(away) : untilDeadline(startTime + timeoutMs);
+  const memberDeadline = (startTime ?? now) + Math.min(timeoutMs, CONTROL_PLANE_WAIT_MS);
+  const members = now < memberDeadline ? away.filter(awaitsControlPlane).sort(byVmid) : [];
+  const why = whyBusy(busy, reasons, wayOut) ?? whyBusy(members, reasons, untilDeadline(memberDeadline));
+  if (why) return await report(context, { node: name, why, requeueMs: WAITING_POLL_MS });
   const obstacleTo = explainReturnObstacles(back.cluster, back.settings);
   return await finish(
     (guest) =>
@@ -222,14 +224,17 @@ function reasonsToStay(
 
 /**
  * Whether a guest is worth waiting for, as during a nightly backup. A permanently locked guest could not have left its
- * node in the first place, unless a user has hibernated it since. A running control-plane VM is also worth waiting
- * for while a Node of its control plane is cordoned or not Ready.
+ * node in the first place, unless a user has hibernated it since.
  */
 function isBusyForNow(guest: Guest): boolean {
   const isLocked = guest.lock !== undefined && guest.lock !== 'suspended';
-  const awaitsMember = controlPlaneOf(guest) !== undefined && guest.kubernetesNode?.unfit !== undefined;
-  if (awaitsMember && guest.status === 'running') return true;
   return (isLocked || visibleTaskBlock(guest) !== undefined) && !isInHungBackup(guest);
+}
+
+/** Whether the guest is a running control-plane VM that may not move, because a Node is cordoned or not Ready. */
+function awaitsControlPlane(guest: Guest): boolean {
+  const isMember = controlPlaneOf(guest) !== undefined;
+  return isMember && guest.status === 'running' && guest.kubernetesNode?.unfit !== undefined;
 }
 
 function isInHungBackup({ backup, lock, activeTask }: Guest): boolean {
@@ -282,7 +287,8 @@ function whyBusy(
   guests: readonly Parameters<typeof vmidAndName>[0][],
   reasons: ReadonlyMap<number, string>,
   wayOut: WayOut,
-): Wait {
+): Wait | undefined {
+  if (guests.length === 0) return undefined;
   const known = guests.flatMap((guest) => {
     const reason = reasons.get(guest.vmid);
     return reason === undefined ? [] : [`${vmidAndName(guest)}: ${reason}`];

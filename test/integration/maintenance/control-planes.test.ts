@@ -73,6 +73,29 @@ describe('a control plane in a NodeMaintenance', function () {
     expect(site.nodeOf(101)).to.equal('pve1');
   });
 
+  it('holds up a reboot for only 15 minutes if another member stays not Ready, and then has a warning', async () => {
+    const site = await openSite(PLANE);
+    const ready = site.maintain(REBOOT);
+    await untilDown(site);
+    site.setReady(103, false);
+    await site.until(() => String(ready()).includes('cannot return yet'));
+    const deadline = Date.parse(/awaited until (\S+),/.exec(String(ready()))?.[1] ?? '');
+    expect((deadline - site.clock.now()) / 60_000).to.be.within(13, 15);
+    await site.pass(17);
+    expect(site.condition('Complete')?.status).to.equal('True');
+    expect(site.warnings('ControlPlaneJoined').join()).to.include(spreadCommand(site.nodeOf(101)));
+  });
+
+  it('has one Warning Event NodeDegraded if the return shows that the rebooted node starts no VM', async () => {
+    const site = await openSite(PLANE);
+    site.maintain({ ...REBOOT, nodes: ['*'] });
+    await untilDown(site);
+    site.proxmox.control.failStarts('pve1');
+    await site.pass(30);
+    expect(site.warnings('NodeDegraded')).to.have.lengthOf(1);
+    expect(site.warnings('NodeDegraded').join()).to.include('pve1 has failed to start a guest');
+  });
+
   it('has one warning with a command after a failed return, until the VMs are spread', async () => {
     const site = await openSite(PLANE);
     site.maintain(REBOOT);
