@@ -159,7 +159,7 @@ export async function readSnapshot(file: string, io: CommandIo): Promise<LoadedC
       reader.has(guestPath(guest, 'config')) &&
       (guest.type === 'lxc' ||
         reader.has(guestPath(guest, 'migrate')) ||
-        reader.wasLocked(guestPath(guest, 'migrate'))),
+        reader.wasRefused(guestPath(guest, 'migrate'))),
     failoverFacts: hasFailoverFacts
       ? reads.failoverFacts
       : () => assumeFailoverFacts(inventory, bind(reader, NEVER_ABORTED)),

@@ -2,6 +2,7 @@ import { OperatorError } from '../../lib/errors.ts';
 import { fieldsOf, listOf } from '../../lib/fields.ts';
 import { REQUEST_FAILURES } from '../client/client-observer.ts';
 import { ProxmoxError } from '../client/proxmox-error.ts';
+import { DELETED_STORAGE } from '../guests/storage-faults.ts';
 import { type ProxmoxReader, type Query, UnrecordedError } from '../responses/reader.ts';
 import {
   ANYTHING,
@@ -20,8 +21,8 @@ import {
 export interface SnapshotReader extends ProxmoxReader {
   /** Whether the snapshot has the response for this path. */
   has(path: string): boolean;
-  /** Whether Proxmox rejected the request because its guest was locked. */
-  wasLocked(path: string): boolean;
+  /** Whether Proxmox rejected the request because its guest was locked, or had a volume on a deleted storage. */
+  wasRefused(path: string): boolean;
   /** The BalancePolicy that was recorded with the cluster. It has not been validated. */
   readonly policy: unknown;
   /** The Proxmox user that has recorded the snapshot. Earlier releases did not store it. */
@@ -111,12 +112,16 @@ export function createSnapshotReader(json: unknown, defaultTime = 0): SnapshotRe
     return { data, proxmoxTime };
   }
 
-  const wasLocked = (path: string) => errors[path]?.text.includes('is locked (') === true;
+  function wasRefused(path: string): boolean {
+    const text = errors[path]?.text ?? '';
+    return text.includes('is locked (') || DELETED_STORAGE.test(text);
+  }
+
   return {
     policy,
     user,
     get,
-    wasLocked,
+    wasRefused,
     has: (path) => Object.hasOwn(responses, path),
     assumed: () => [...assumed].sort(),
   };

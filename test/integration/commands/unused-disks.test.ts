@@ -80,6 +80,16 @@ describe('with an unused disk on an old storage,', function () {
     }
   }
 
+  for (const flags of [[], ['--anonymise']]) {
+    it(`cslb check says yes after ${['cslb snapshot', ...flags].join(' ')} if a VM's storage is deleted`, async () => {
+      const cslb = await open({ storage: { deleted: true }, guest: HA });
+      const file = join(labs.folder, 'lab.json');
+      await cslb('snapshot', ...flags, file);
+      const { code, text } = await cslb('check', '--snapshot', file);
+      expect(code, text).to.equal(0);
+    });
+  }
+
   it('cslb place does not bind a template to its node for a local unused disk', async () => {
     const cslb = await open({ storage: ONLY_ON_PVE1, guest: { template: true, status: 'stopped' } });
     expect((await cslb('place', '--like', '100')).text)
