@@ -1,9 +1,9 @@
+import { diskCopyOf, isCopyTimeKnown, LONG_COPY_SECONDS } from '../../balancing/constraints/copy-time.ts';
 import { guestBlock } from '../../balancing/constraints/guest-block.ts';
 import { skippedGuest } from '../../balancing/constraints/movable-guests.ts';
 import { hasDefaultMemoryLimit } from '../../balancing/constraints/overcommitment.ts';
 import { describeGuestBlock, traitsOfGuestBlock } from '../../balancing/model/block.ts';
 import { type Cluster, type Guest, withExaminations } from '../../balancing/model/cluster.ts';
-import { isRunningContainer } from '../../balancing/model/guest-activity.ts';
 import type { GuestExamination } from '../../balancing/model/guest-examination.ts';
 import type { PlacementRule } from '../../balancing/model/placement.ts';
 import { targetsOf } from '../../balancing/model/plan.ts';
@@ -148,7 +148,7 @@ async function planWith(
   planned: PlanSettings,
   staying: readonly Guest[],
 ): Promise<Attempt> {
-  const drain = await planSparingContainers(question.node, source, planned);
+  const drain = await planSparingOtherNodes(question.node, source, planned);
   const cluster = await withExamined(question, drain, source);
   const index = indexCluster(cluster, question.settings);
   // The planner only knows that these guests are to stay. A busy one has a reason of its own to wait.
@@ -163,16 +163,17 @@ async function planWith(
 }
 
 /**
- * Plans so that the default limit on configured memory costs no restart. A container of another node moves only if the
- * drain needs that even without this limit (docs/development/decisions/drain-memory.md#the-default-overcommit-limit).
+ * Plans so that the default limit on configured memory costs no restart and no long copy on other nodes. Such a guest moves
+ * only if the drain needs that even without this limit (docs/development/decisions/drain-memory.md#the-default-overcommit-limit).
  */
-async function planSparingContainers(
+async function planSparingOtherNodes(
   node: string,
   source: PlanSource,
   settings: PlanSettings,
 ): Promise<LivePlan> {
   const limited = await source.plan(settings);
-  const others = limited.cluster.guests.filter((guest) => guest.node !== node && isRunningContainer(guest));
+  const quick = quicklyMovedVms(node, limited);
+  const others = limited.cluster.guests.filter((guest) => guest.node !== node && !quick.has(guest));
   const moved = targetsOf(limited.plan.migrations);
   if (!hasDefaultMemoryLimit(settings.placement) || !others.some(({ vmid }) => moved.has(vmid)))
     return limited;
@@ -183,6 +184,18 @@ async function planSparingContainers(
   if (leavesMoreBehind || !spared.some(({ vmid }) => moved.has(vmid))) return limited;
   const sparing = await source.plan(leavingInPlace(settings, spared));
   return movesAsMany(sparing.plan, unlimited.plan) ? sparing : unlimited;
+}
+
+/** Returns the VMs of other nodes that a plan moves, unless their disks together take long to copy. */
+function quicklyMovedVms(node: string, { plan, cluster, settings }: LivePlan): ReadonlySet<Guest> {
+  const index = indexCluster(cluster, settings);
+  const vms = [...targetsOf(plan.migrations)].flatMap(([vmid, target]) => {
+    const guest = index.guest(vmid);
+    return guest?.type === 'qemu' && guest.node !== node && isCopyTimeKnown(guest, target, index)
+      ? guest
+      : [];
+  });
+  return new Set((diskCopyOf(vms, index)?.seconds ?? 0) <= LONG_COPY_SECONDS ? vms : []);
 }
 
 /** Returns settings under which these guests do not move. */

@@ -41,18 +41,37 @@ describe('placement.overcommit in cslb drain and cslb reboot', function () {
     expect(text).not.to.include('rule');
   });
 
-  it('moves a VM of another node if an idle VM would otherwise lose the room to grow', async () => {
-    const guests = [
-      vm(100, 'pve1', 16, using('15000Mi')),
-      vm(200, 'pve2', 20, using('8000Mi')),
-      vm(300, 'pve3', 8, using('7500Mi')),
-      vm(301, 'pve3', 10, using('9500Mi')),
-    ];
-    const { text, away, nodeOf } = await run('drain pve1', guests, '32Gi');
-    expect(nodeOf(100)).not.to.equal(nodeOf(200));
-    expect(away).to.have.lengthOf(2);
-    expect(text).to.include('moves to make room there').and.not.include('rule');
-  });
+  /** On nodes of 32 GiB, the use of 100 fits beside the idle VM 200, but its size fits only if a guest leaves pve3. */
+  const besideIdleVm = (traits: Partial<GuestDocument>, ...smallGuests: readonly GuestDocument[]) => [
+    vm(100, 'pve1', 16, using('15000Mi')),
+    vm(200, 'pve2', 20, { ...using('8000Mi'), ...traits }),
+    vm(300, 'pve3', 10, { ...using('9500Mi'), ...traits }),
+    ...smallGuests,
+  ];
+  const localDisk = (size: string) => ({ disks: [{ storage: 'zfs', size }] });
+
+  for (const [disks, traits] of [
+    ['shared disks', {}],
+    ['a small local disk', localDisk('16Gi')],
+  ] as const) {
+    it(`moves another node's VM with ${disks} if an idle VM would otherwise lose the room to grow`, async () => {
+      const guests = besideIdleVm(traits, vm(301, 'pve3', 8, { ...using('7500Mi'), ...traits }));
+      const { text, away, nodeOf } = await run('drain pve1 --copy-local-disks', guests, '32Gi');
+      expect(nodeOf(100)).not.to.equal(nodeOf(200));
+      expect(away).to.have.lengthOf(2);
+      expect(text).to.include('moves to make room there within placement.overcommit').and.not.include('rule');
+    });
+  }
+
+  for (const [neighbour, small] of [
+    ['another such VM', vm(301, 'pve3', 8, { ...using('7500Mi'), ...localDisk('250Gi') })],
+    ['a container that is spared', container(301, 'pve3', 8, using('7500Mi'))],
+  ] as const) {
+    it(`copies no large VM of another node for the default limit, beside ${neighbour}`, async () => {
+      const guests = besideIdleVm(localDisk('250Gi'), small);
+      expect((await run('drain pve1 --copy-local-disks', guests, '32Gi')).away).to.deep.equal([100]);
+    });
+  }
 
   for (const [kind, guest] of [
     ['containers', container],
