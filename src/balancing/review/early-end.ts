@@ -11,8 +11,8 @@ import { isInterdependent } from './end-of-plan.ts';
 
 /** Ends a relief of CPU once its node is relieved (docs/development/decisions/saturated-demand.md#measuring-between-migrations). */
 
-/** A load has fallen if its guests use less than this fraction of the CPUs that they used at the start of the run. */
-const FALLEN_FRACTION = 0.7;
+/** A load has ended if its guests use less than this fraction of the CPUs that they used at the start of the run. */
+const ENDED_FRACTION = 0.7;
 
 /** The CPUs that each guest uses, by VMID. */
 export type GuestCpus = ReadonlyMap<number, number>;
@@ -42,18 +42,22 @@ function describeEarlyEnd(plan: Plan): string | undefined {
   return `The relief of ${abbreviateList(nodes)} may end early, because the load is measured after each migration.`;
 }
 
-/** Whether the guests that are still on a node use much less CPU than they did at the start of the run. */
-export function hasLoadFallen(name: string, { guests }: Cluster, atStart: GuestCpus): boolean {
-  const staying = guests.filter(({ node }) => node === name);
-  const earlierCpus = sumBy(staying, ({ vmid }) => atStart.get(vmid) ?? 0);
-  return sumBy(staying, (guest) => currentLoad(guest).busyCpus) < FALLEN_FRACTION * earlierCpus;
-}
-
-/** Whether a migration's source is short of nothing, and the migration would gain less than `minimumGain`. */
-export function hasBecomeNeedless(step: PlannedMigration, index: ClusterIndex): boolean {
+/**
+ * Whether a migration's source is short of nothing, and the migration would gain less than `minimumGain`.
+ *
+ * @param expected The load that is expected to return. If it has ended, a measurement says nothing.
+ */
+export function hasBecomeNeedless(
+  step: PlannedMigration,
+  index: ClusterIndex,
+  expected?: GuestCpus,
+): boolean {
   const [source, target] = [index.node(step.source), index.node(step.target)];
   if (source?.availability !== 'Online' || target?.availability !== 'Online') return false;
   if (isShortOf('cpu', source) || isShortOf('memory', source)) return false;
+  const staying = index.cluster.guests.filter(({ node }) => node === source.name);
+  const expectedCpus = sumBy(staying, ({ vmid }) => expected?.get(vmid) ?? 0);
+  if (sumBy(staying, (guest) => currentLoad(guest).busyCpus) < ENDED_FRACTION * expectedCpus) return false;
   const guests = [step, ...step.companions].flatMap(({ vmid }) => index.guest(vmid) ?? []);
   const { weights, minimumGain } = index.settings;
   const gain = gainOf(sumOfLoads(guests.map(movedLoad)), source, target, normalizeWeights(weights));

@@ -1,11 +1,10 @@
 import { withAverageCpu } from '../../balancing/load/average-cpu.ts';
-import { QUIET_MS } from '../../balancing/load/lasting-load.ts';
 import { accountMemory } from '../../balancing/load/memory-account.ts';
 import { withRunningMigrations } from '../../balancing/load/running-migrations.ts';
 import { onlineNodes } from '../../balancing/model/cluster.ts';
 import type { PlannedMigration } from '../../balancing/model/plan.ts';
 import { SATURATED_SHARE } from '../../balancing/model/thresholds.ts';
-import { hasBecomeNeedless, hasLoadFallen } from '../../balancing/review/early-end.ts';
+import { hasBecomeNeedless } from '../../balancing/review/early-end.ts';
 import { indexCluster } from '../../balancing/rules/cluster-index.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import type { MigrationContext } from '../migration-context.ts';
@@ -18,25 +17,22 @@ const MAX_SAMPLING_MS = 180_000;
 /**
  * Says whether the source of an optional migration still needs it. One reading is enough to show that the node is still
  * saturated. It is not enough to skip a migration, because it may be a dip, unless there are no samples to wait for.
- * `Paused` means that the node is relieved only because its guests have become idle, and that their load may return.
  */
 export async function measureSource(
   context: MigrationContext,
   { settings, ended, expectedCpus }: Run,
   migration: PlannedMigration,
   { cluster, proxmoxTime }: Inventory,
-): Promise<'Unmeasured' | 'Needed' | 'Paused' | 'Needless'> {
+): Promise<'Unmeasured' | 'Needed' | 'Needless'> {
   if ((await statisticsDelayMs(context, proxmoxTime)) > 0) return 'Unmeasured';
   const samples = context.proxmox.loadHistory();
   const averaged = withAverageCpu(cluster, settings, samples, proxmoxTime);
   const stats = onlineNodes(averaged).find(({ name }) => name === migration.source)?.stats;
   const mayBeDip = stats && stats.presentCpuShare === undefined && stats.cpuUsedShare < SATURATED_SHARE;
-  const hasMovedWithin = (periodMs: number) => ended.some(({ endTime }) => proxmoxTime - endTime < periodMs);
   const isSampling =
-    samples.some(({ time }) => proxmoxTime - time < MAX_SAMPLING_MS) && hasMovedWithin(MAX_SAMPLING_MS);
+    samples.some(({ time }) => proxmoxTime - time < MAX_SAMPLING_MS) &&
+    ended.some(({ endTime }) => proxmoxTime - endTime < MAX_SAMPLING_MS);
   if (mayBeDip && isSampling) return 'Unmeasured';
   const index = indexCluster(withRunningMigrations(accountMemory(averaged, settings)), settings);
-  if (!hasBecomeNeedless(migration, index)) return 'Needed';
-  const hasFallen = expectedCpus !== undefined && hasLoadFallen(migration.source, averaged, expectedCpus);
-  return hasFallen && hasMovedWithin(QUIET_MS) ? 'Paused' : 'Needless';
+  return hasBecomeNeedless(migration, index, expectedCpus) ? 'Needless' : 'Needed';
 }

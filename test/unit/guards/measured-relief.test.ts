@@ -101,30 +101,18 @@ describe('an approved relief of CPU with several migrations', () => {
     });
   }
 
-  describe('whose guests become idle during the first migration', () => {
-    async function afterSixIdleMinutes() {
-      const relief = await offer();
-      relief.approve();
-      await relief.run(1);
-      Object.assign(relief.shown, { source: RELIEVED, guestShare: 0.01 });
-      expect(await relief.run(360)).to.have.length(1);
-      return relief;
-    }
-
-    it('says what it waits for, and runs in full once the load has returned', async () => {
-      const { run, shown, ready, migrationCount } = await afterSixIdleMinutes();
-      expect(ready()).to.include('the load of pve1 has fallen').and.include('within 10 minutes');
-      Object.assign(shown, { source: SATURATED, guestShare: 0.4 });
+  for (const [policy, windows] of [
+    ['without a window', []],
+    ['in an open window', [{ schedule: '0 * * * *', duration: '30m' }]],
+  ] as const) {
+    it(`runs in full ${policy} if its guests become idle, because their load may only pause`, async () => {
+      const { run, approve, shown, migrationCount } = await offer(SATURATED, { windows });
+      approve();
+      expect(await run(1)).to.have.length(1);
+      Object.assign(shown, { source: RELIEVED, guestShare: 0.01 });
       expect(await run(400)).to.have.length(migrationCount);
     });
-
-    it('skips all later migrations after ten quiet minutes', async () => {
-      const { run, dropped, migrationCount } = await afterSixIdleMinutes();
-      expect(dropped()).to.deep.equal([]);
-      expect(await run(330)).to.have.length(1);
-      expect(dropped()).to.have.length(migrationCount - 1);
-    });
-  });
+  }
 
   describe('while the operator takes samples, but has too few for an average', () => {
     async function afterFirst(source: Partial<NodeStats>) {
