@@ -3,11 +3,12 @@ import { skippedGuest } from '../../../../src/balancing/constraints/movable-gues
 import type { Cluster, ClusterNode, Guest } from '../../../../src/balancing/model/cluster.ts';
 import type { Plan } from '../../../../src/balancing/model/plan.ts';
 import { makePlan } from '../../../../src/balancing/planner.ts';
-import { absentNode, node } from '../../../support/balancing/cluster-model.ts';
+import { absentNode, node, volume } from '../../../support/balancing/cluster-model.ts';
 import { type DrainTraits, decidedDrain } from '../../../support/maintenance/decided-drain.ts';
 import {
   container,
   liveVm,
+  localVm,
   MOVES,
   outcomeOf,
   SHUTDOWN,
@@ -150,11 +151,21 @@ describe('planGuests', () => {
 });
 
 describe('planGuests if its first plan moves guests of another node', () => {
-  const guests = [liveVm(100, 1), ...[200, 201].map((vmid) => liveVm(vmid, 1, { node: 'pve2' }))];
+  const other = { node: 'pve2' };
+  const guests = [
+    localVm(100, 1, 40),
+    ...[200, 201].map((vmid) => container(vmid, 1, other)),
+    liveVm(210, 1, other),
+    ...[211, 212].map((vmid) => localVm(vmid, 1, 150, other)),
+    liveVm(213, 1, other, { volumes: [volume({ storage: 'local', local: true, bytes: 'Unknown' })] }),
+  ];
   const CHOSEN = { placement: { overcommit: { memory: '99%' } } };
   /** Each case lists the guests that its plans move, and which of those plans counts. */
   const CASES: readonly (readonly [string, readonly (readonly number[])[], number, DrainTraits?])[] = [
     ['plans once if only guests of the drained node move', [[100]], 0],
+    ['keeps that plan if they are VMs that move quickly', [[100, 210, 211]], 0],
+    ['spares VMs whose disks together take long to copy', [[100, 211, 212], [100], [100]], 2],
+    ['spares a VM whose disk has no size', [[100, 213], [100], [100]], 2],
     ['keeps that plan under a limit that a user has chosen', [[100, 200]], 0, CHOSEN],
     [
       'keeps that plan if they move even without the default limit',
@@ -180,8 +191,24 @@ describe('planGuests if its first plan moves guests of another node', () => {
         plans.push(plan);
         return plan;
       };
-      const { drain } = await decidedDrain(withRoom([20, 20], guests), { ...traits, planner });
+      const { drain } = await decidedDrain(withRoom([20, 20], guests), { spec: MOVES, ...traits, planner });
       expect(plans).to.have.lengthOf(moves.length);
       expect(plans.findIndex(({ unmet }) => unmet === drain.plan.unmet)).to.equal(chosen);
     });
+});
+
+describe('planGuests for a container that may go down, but may not move', () => {
+  const spec = { guestsThatCannotMove: 'Shutdown' } as const;
+  const outcomeWith = (traits: Partial<Guest>) =>
+    outcomeOf(withRoom([20], [container(200, 1, traits)]), { spec });
+
+  it('shuts the container down once its configuration has been read', async () => {
+    expect(await outcomeWith({})).to.deep.include({ down: [200], stuck: [] });
+  });
+
+  it('waits while its configuration cannot be read', async () => {
+    const { down, stuck } = await outcomeWith({ examination: { kind: 'Unread', detail: 'got timeout' } });
+    expect(down).to.deep.equal([]);
+    expect(stuck.join()).to.include('200 Wait').and.include('got timeout');
+  });
 });
