@@ -83,8 +83,8 @@ export interface Run {
   readonly planned: readonly PlannedMigration[];
   /** The migrations that wait until their source has been measured, and are skipped if it no longer needs them. */
   readonly optional?: readonly PlannedMigration[];
-  /** The guests' load at the start, if the plan was approved. A pause of that load must not cost the approval. */
-  readonly expectedCpus?: GuestCpus | undefined;
+  /** The guests' load at the start of a policy's run. It is expected to return if it ends meanwhile. */
+  readonly expectedCpus?: GuestCpus;
   /** The migrations that have not been requested yet, in plan order. */
   readonly remaining: readonly PlannedMigration[];
   /** The finished moves, oldest first. */

@@ -19,11 +19,6 @@ export const HARMLESS: readonly HarmlessMutants[] = [
     reason: 'A migration that is dropped for another cause would restart the timer too. The wait still ends.',
   },
   {
-    file: 'src/policy/evaluation/evaluate-policy.ts',
-    mutants: ['startProposedRun: plan -> true'],
-    reason: NARROWS,
-  },
-  {
     file: 'src/policy/evaluation/approval.ts',
     mutants: ['useUpPlan: status.plan === undefined -> false'],
     reason: NARROWS,

@@ -93,7 +93,7 @@ function startProposedRun(context: EvaluationContext, { spec }: Policy, { propos
     settings: preflightSettings(live, basis),
     awaitsBursts: proposal.approved || proposal.isKept,
     optional: optionalMigrations({ ...proposal.shownPlan, migrations }),
-    expectedCpus: proposal.approved ? busyCpusOf(live.cluster) : undefined,
+    expectedCpus: busyCpusOf(live.cluster),
     specDigest: specDigest(spec),
     countsTowardsDailyLimit: statusFields.plan?.countsTowardsDailyLimit,
     halfwayLimits: halfwayLimits(live, migrations, basis),

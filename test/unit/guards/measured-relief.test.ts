@@ -4,6 +4,7 @@ import { packLoads } from '../../../src/balancing/load/load-history.ts';
 import { type NodeStats, withStats } from '../../../src/balancing/model/cluster.ts';
 import { byOperator } from '../../support/guards/balancers.ts';
 import { using } from '../../support/guards/small-cluster.ts';
+import { untimedPlanner } from '../../support/policies/untimed-planner.ts';
 import { showCluster } from '../../support/proxmox-cluster/other-responses.ts';
 
 const MAY_END_EARLY = 'The relief of pve1 may end early';
@@ -23,6 +24,8 @@ describe('an approved relief of CPU with several migrations', () => {
       ...spec,
     });
     const { world, proxmox, run, status } = balancer;
+    // The mutation check changes the planner under these tests, so a cached plan could come from a mutant.
+    world.planner = untimedPlanner;
     /** The statistics of pve1 and of the other nodes, and the CPU use of each guest of pve1. */
     const shown = { source: first, others: {}, guestShare: 0.4 };
     showCluster(proxmox, (cluster) => {
