@@ -9,17 +9,13 @@ import { withoutDefaultLimit } from '../drain/inherited-settings.ts';
 /** Returns a function that says why a drain moves a guest of another node, as a phrase that follows "moves". */
 export function explainOtherMoves({ plan: { migrations }, cluster, settings }: LivePlan) {
   const index = indexCluster(cluster, withoutDefaultLimit(settings));
-  // The default limit moves VMs, but no containers.
-  const limitBlocks = {
-    qemu: createLimitCheck(indexCluster(cluster, settings), new Map()),
-    lxc: createLimitCheck(index, new Map()),
-  };
+  const limitBlock = createLimitCheck(index, new Map());
   const targets = targetsOf(migrations);
-  return ({ vmid, type, node, homeNode }: Guest): string => {
+  return ({ vmid, node, homeNode }: Guest): string => {
     if (targets.get(vmid) === homeNode) return 'back to the node that it is tied to';
     const arriving = cluster.guests.filter((guest) => targets.get(guest.vmid) === node);
     const host = index.node(node);
-    if (host?.availability === 'Online' && limitBlocks[type](arriving, host, ['Overcommit']))
+    if (host?.availability === 'Online' && limitBlock(arriving, host, ['Overcommit']))
       return `to make room there within ${settingOf('Overcommit').name}`;
     const own = migrations.findIndex((migration) => targetsOf([migration]).has(vmid));
     const precedesArrival = migrations.slice(own + 1).some(({ target }) => target === node);

@@ -59,7 +59,7 @@ describe('placement.overcommit in cslb drain and cslb reboot', function () {
       const { text, away, nodeOf } = await run('drain pve1 --copy-local-disks', guests, '32Gi');
       expect(nodeOf(100)).not.to.equal(nodeOf(200));
       expect(away).to.have.lengthOf(2);
-      expect(text).to.include('moves to make room there within placement.overcommit').and.not.include('rule');
+      expect(text).to.include('moves to make room there for another guest').and.not.include('rule');
     });
   }
 
