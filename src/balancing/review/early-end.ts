@@ -11,8 +11,11 @@ import { isInterdependent } from './end-of-plan.ts';
 
 /** Ends a relief of CPU once its node is relieved (docs/development/decisions/saturated-demand.md#measuring-between-migrations). */
 
-/** A load has ended if its guests use less than this fraction of the CPUs that they used at the start of the run. */
-const ENDED_FRACTION = 0.7;
+/**
+ * A load has fallen if its guests use less than this fraction of the CPUs that they used at the start of the run. On a
+ * saturated node they got less than they wanted, so even a small fall in use means a large fall in demand.
+ */
+const FALLEN_FRACTION = 0.9;
 
 /** The CPUs that each guest uses, by VMID. */
 export type GuestCpus = ReadonlyMap<number, number>;
@@ -45,7 +48,7 @@ function describeEarlyEnd(plan: Plan): string | undefined {
 /**
  * Whether a migration's source is short of nothing, and the migration would gain less than `minimumGain`.
  *
- * @param expected The load that is expected to return. If it has ended, a measurement says nothing.
+ * @param expected The load that is expected to return. If it has fallen, a measurement says nothing.
  */
 export function hasBecomeNeedless(
   step: PlannedMigration,
@@ -57,7 +60,7 @@ export function hasBecomeNeedless(
   if (isShortOf('cpu', source) || isShortOf('memory', source)) return false;
   const staying = index.cluster.guests.filter(({ node }) => node === source.name);
   const expectedCpus = sumBy(staying, ({ vmid }) => expected?.get(vmid) ?? 0);
-  if (sumBy(staying, (guest) => currentLoad(guest).busyCpus) < ENDED_FRACTION * expectedCpus) return false;
+  if (sumBy(staying, (guest) => currentLoad(guest).busyCpus) < FALLEN_FRACTION * expectedCpus) return false;
   const guests = [step, ...step.companions].flatMap(({ vmid }) => index.guest(vmid) ?? []);
   const { weights, minimumGain } = index.settings;
   const gain = gainOf(sumOfLoads(guests.map(movedLoad)), source, target, normalizeWeights(weights));

@@ -117,6 +117,14 @@ describe('an approved relief of CPU with several migrations', () => {
     });
   }
 
+  it('runs in full if its guests use a fifth less than they got on the saturated node', async () => {
+    const { run, approve, shown, migrationCount } = await offer();
+    approve();
+    await run(1);
+    Object.assign(shown, { source: RELIEVED, guestShare: 0.32 });
+    expect(await run(400)).to.have.length(migrationCount);
+  });
+
   describe('while the operator takes samples, but has too few for an average', () => {
     async function afterFirst(source: Partial<NodeStats>) {
       const relief = await offer();
