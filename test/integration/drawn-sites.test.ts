@@ -72,7 +72,9 @@ describe('npm run bench:sites', () => {
     expect(stderr).to.include('missing.txt');
   });
 
-  it('finds no site that is harmed, compared with the committed results @search', async () => {
+  it('finds no site that is harmed, compared with the committed results @search', async function () {
+    // The sites take ten CPU minutes, and share the cores with the other searches.
+    this.timeout('2h');
     const { code, stdout, stderr } = await benchSites([]);
     expect(code, stdout + stderr).to.equal(0);
   });
