@@ -100,6 +100,8 @@ interface CarriedSettings {
   /** The guests that an unfinished exchange has left on a node that may be too full (see `after-failures.ts`). */
   readonly halfwayGuests?: readonly { readonly vmid: number; readonly node: string }[];
   readonly recentFailures?: RecentFailures;
+  /** The CPU spread for which a recent search has found no migration (see `uneven-cpu.ts`). */
+  readonly acceptedCpuSpread?: number | undefined;
   /** Whether Optimize only assesses the cluster, because a recent search was in vain (see `resting-search.ts`). */
   readonly skipsSearch?: boolean;
   /** Whether the plan is made while the policy's windows are closed. */
@@ -324,7 +326,7 @@ export interface Plan extends LoadFindings {
   /** Whether the load was well within the tolerance a few minutes ago, so the imbalance may be transient. */
   readonly imbalanceIsNew: boolean;
   readonly cpuSpread?: AcceptedCpuSpread;
-  /** Set if `cpuSpread` is accepted because a search has found no migration, now or before `skipsSearch`. */
+  /** Set if `cpuSpread` is accepted because a search has found no migration, now or for `acceptedCpuSpread`. */
   readonly cpuSearch?: 'Fruitless' | 'Reused';
   /** The nodes above `contentionThreshold` from which the plan moves no guest. */
   readonly unrelievedNodes?: readonly string[];

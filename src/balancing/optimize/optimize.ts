@@ -15,7 +15,7 @@ import { FULL_CAPACITY } from '../model/thresholds.ts';
 import { type ClusterIndex, indexCluster } from '../rules/cluster-index.ts';
 import { assessCpu, type CpuAssessment, whyCpuIsAccepted } from './cpu/cpu-assessment.ts';
 import { strainedNodes } from './cpu/relief.ts';
-import { findUnevenCpu } from './cpu/uneven-cpu.ts';
+import { findUnevenCpu, repeatsSearch } from './cpu/uneven-cpu.ts';
 import { findDominantGuests } from './explain/dominant-guest.ts';
 import { describeExhaustion } from './explain/exhaustion.ts';
 import { describeMigrations } from './explain/migration-reasons.ts';
@@ -105,6 +105,8 @@ interface SearchOutcome {
   /** Why the cluster cannot be evaluated, if it cannot. */
   readonly undecided: string | undefined;
   readonly cpu: CpuAssessment | undefined;
+  /** Whether the search was left out, because a recent one has found nothing for the same loads. */
+  readonly isRepeated: boolean;
   /** Why the load is not balanced yet, if the plan has that goal. */
   readonly unsettledLoad: string | undefined;
 }
@@ -149,12 +151,13 @@ function searchAmong(
     return relaxed;
   };
   const present = currentAssignment(strict);
+  const isRepeated = settings.skipsSearch === true || repeatsSearch(present, settings, cpu);
   const hasBusyGuest = cpu !== undefined && findDominantGuests(cluster, present)[0]?.resource === 'cpu';
   const solution: Solution =
-    undecided === undefined && !settings.skipsSearch
+    undecided === undefined && !isRepeated
       ? solve({ createProblem, settings, cpu, hasBusyGuest, isTimeUp, effort })
       : { problem: strict, found: undefined };
-  return { solution, blocked, undecided, cpu, unsettledLoad };
+  return { solution, blocked, undecided, cpu, isRepeated, unsettledLoad };
 }
 
 function describePlan(index: ClusterIndex, outcome: SearchOutcome, { wasUp }: TimeoutTracker): Plan {
@@ -251,7 +254,7 @@ function judgeAcceptable(
 function judgeUnimproved(
   plan: UnjudgedPlan,
   now: AssessedAssignment,
-  { solution: { slightGain }, blocked, cpu }: SearchOutcome,
+  { solution: { slightGain }, blocked, cpu, isRepeated }: SearchOutcome,
   index: ClusterIndex,
 ): Plan {
   const explained = { ...plan, ...loadFindings(index, now, blocked) };
@@ -262,7 +265,7 @@ function judgeUnimproved(
     return {
       ...explained,
       cpuSpread: unevenCpu.isHarmless ? 'Harmless' : 'NotWorthwhile',
-      cpuSearch: index.settings.skipsSearch ? 'Reused' : 'Fruitless',
+      cpuSearch: isRepeated ? 'Reused' : 'Fruitless',
       result: { kind: 'Balanced' },
     };
   }

@@ -9,6 +9,7 @@ import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import type { PolicyStore } from '../policy.ts';
 import type { PolicyAnnouncer } from '../policy-announcer.ts';
 import type { ClusterHolder } from '../status/activity.ts';
+import type { SpreadCache } from './accepted-spread.ts';
 import type { RestCache } from './resting-search.ts';
 import type { AdviceCache } from './trials.ts';
 
@@ -53,7 +54,7 @@ export interface PolicyRunner {
 }
 
 /** The in-memory state of a policy between evaluations. It may be lost at any moment. */
-export interface PolicyScratch extends MigrationScratch, AdviceCache, RestCache {
+export interface PolicyScratch extends MigrationScratch, AdviceCache, SpreadCache, RestCache {
   /** The ID of the approved plan that the last evaluation saw, whether or not that plan could start. */
   knownApproval?: string | undefined;
   /** The backup job for which the last plan has left guests in place. */

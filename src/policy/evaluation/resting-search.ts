@@ -1,21 +1,13 @@
-import type { BalancePolicySpec } from '../../api/generated/balance-policy.ts';
-import { visibleTaskBlock } from '../../balancing/constraints/guest-block.ts';
-import { TARGET_UPTIME_SECONDS } from '../../balancing/constraints/target-block.ts';
 import { isAboutTarget } from '../../balancing/model/block.ts';
-import { type Cluster, onlineNodes } from '../../balancing/model/cluster.ts';
 import type { BalanceSettings, Plan } from '../../balancing/model/plan.ts';
 import { hasUrgentNeed } from '../../balancing/model/urgency.ts';
-import { MIN_NARROWING_FRACTION } from '../../balancing/optimize/cpu/lasting-gaps.ts';
 import { withPresentPredictions } from '../../balancing/prediction/present-predictions.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
-import type { NodeClosure } from '../../migrations/record/emptied-nodes.ts';
-import { digestOf, placementDigest, specDigest } from '../spec-digest.ts';
+import { digestOf } from '../spec-digest.ts';
 import { windowState } from '../windows.ts';
+import { digestOfSubject, type SearchSubject } from './accepted-spread.ts';
 
-/**
- * Remembers that a search has timed out, or has found nothing for a CPU spread or for a relief under Cslb, so that it is
- * not repeated at every interval.
- */
+/** Remembers that a search has timed out, or has found no relief for Cslb, so that it is not repeated at every interval. */
 
 const REST_MS = 3_600_000;
 /**
@@ -42,11 +34,7 @@ export interface RestCache {
   restingSearches?: Partial<Record<SearchPurpose, RestingSearch | undefined>>;
 }
 
-interface SearchRequest {
-  readonly spec: BalancePolicySpec;
-  readonly cluster: Cluster;
-  readonly closures?: readonly NodeClosure[];
-  readonly monotonicTime: number;
+interface SearchRequest extends SearchSubject {
   readonly purpose: SearchPurpose;
   /** Whether a user has asked for this plan, which always searches. */
   readonly isRequested: boolean;
@@ -68,8 +56,7 @@ export async function planUnlessResting(
     const assessed = await planWith({ skipsSearch: true });
     if (isUnchanged(earlier, assessed)) {
       const plan = hasFound(earlier.plan) ? withLoadsOf(assessed, earlier.plan) : assessed.plan;
-      const { cutShort } = earlier.plan;
-      return { ...assessed, plan: { ...plan, cutShort }, coolingUntil: earlier.coolingUntil };
+      return { ...assessed, plan, coolingUntil: earlier.coolingUntil };
     }
   }
   const live = await planWith({});
@@ -81,8 +68,7 @@ export async function planUnlessResting(
 /** The relief after an unfinished exchange never rests, and neither does a search without the guests that await a backup. */
 function mayRest({ plan, settings, awaitedBackup }: LivePlan): boolean {
   const isFruitless =
-    plan.cpuSearch === 'Fruitless' ||
-    (plan.relief !== undefined && plan.relief.result.kind !== 'Imbalanced' && plan.migrations.length === 0);
+    plan.relief !== undefined && plan.relief.result.kind !== 'Imbalanced' && plan.migrations.length === 0;
   const hasTimedOut = plan.cutShort && (plan.strategy === 'Optimize' || plan.relief !== undefined);
   return (isFruitless || hasTimedOut) && settings.halfwayGuests === undefined && !awaitedBackup;
 }
@@ -104,7 +90,7 @@ function hasFound({ result, migrations, postponed }: Plan): boolean {
   return result.kind === 'Imbalanced' || migrations.length > 0 || postponed !== undefined;
 }
 
-function recordOf(live: LivePlan, subject: SearchRequest): RestingSearch {
+function recordOf(live: LivePlan, subject: SearchSubject): RestingSearch {
   const { plan, coolingUntil } = live;
   const { fullNodes, unrelievedNodes } = searchOf(plan);
   const isShort =
@@ -131,26 +117,14 @@ function isUnchanged({ plan: earlier, obstacles }: RestingSearch, assessed: Live
     ({ spread }, at) => spread - (searchOf(earlier).imbalance.resources[at]?.spread ?? 0),
   );
   if (hasFound(earlier)) return widenings.every((widening) => Math.abs(widening) <= SPREAD_DRIFT);
-  // An accepted CPU spread is searched again once it has widened by as much as is worth a migration.
-  const limit = earlier.cpuSearch ? MIN_NARROWING_FRACTION * plan.imbalance.tolerance : SPREAD_DRIFT;
-  return widenings.every((widening) => widening <= limit) && needsDigest(earlier) === needsDigest(plan);
+  return (
+    widenings.every((widening) => widening <= SPREAD_DRIFT) && needsDigest(earlier) === needsDigest(plan)
+  );
 }
 
 /** Returns the findings of Optimize, whose search is the one that rests. */
 function searchOf(plan: Plan) {
   return plan.relief ?? plan;
-}
-
-/** Returns a digest of the spec, the placement, the guests that a lock or a task holds, and the nodes that take no guests yet. */
-function digestOfSubject({ spec, cluster, closures = [] }: SearchRequest): string {
-  const busy = cluster.guests.filter((guest) => guest.lock ?? visibleTaskBlock(guest));
-  const booted = onlineNodes(cluster).filter(({ uptimeSeconds }) => uptimeSeconds < TARGET_UPTIME_SECONDS);
-  return digestOf([
-    [specDigest(spec), placementDigest(cluster)],
-    busy.map(({ vmid }) => vmid).sort(),
-    booted.map(({ name }) => name).sort(),
-    closures.map(({ node }) => node).sort(),
-  ]);
 }
 
 /** Returns a digest of what keeps guests from moving, and of how many must move. Neither depends on a search. */

@@ -60,7 +60,12 @@ export async function findImpasse(
       for (const stuck of strategies) {
         if (clock.monotonic() > deadline) return bestRemedy(found) ?? TIMED_OUT;
         // A remedy also helps if its migrations have to wait for another day.
-        const { remainingDailyMigrations: _, skipsSearch: __, ...settings } = stuck.settings;
+        const {
+          remainingDailyMigrations: _,
+          acceptedCpuSpread: __,
+          skipsSearch: ___,
+          ...settings
+        } = stuck.settings;
         const trial = await compute(stuck.cluster, change(settings));
         if (ifBalanced && stuck === own && trial.result.kind === 'Balanced') return ifBalanced;
         lastTrials.set(stuck, trial);

@@ -1,6 +1,7 @@
 // @extended: It is slow.
 import { expect } from 'chai';
 import { REQUESTED_AT } from '../../../src/api/resource.ts';
+import { GIB } from '../../../src/lib/bytes.ts';
 import { balancedClusters, HOUR_MS, MINUTE_MS } from '../../support/closed-loop/balanced-cluster.ts';
 import { equalVms, oneBusyVm } from '../../support/closed-loop/uneven-clusters.ts';
 import { nodes, ordinaryCluster, vm } from '../../support/maintenance/ordinary-clusters.ts';
@@ -87,6 +88,29 @@ describe('a spread that no placement can end', () => {
     world.proxmox.control.setDemand(101, { cpu: 1.9 });
     await world.pass(20 * MINUTE_MS);
     expect(world.migrations().map(({ vmid }) => vmid)).to.include(101);
+  });
+
+  it('does not delay the relief of a node whose memory slowly becomes tight', async () => {
+    const guest = (vmid: number, node: string, gib: number, cpu = 0) =>
+      vm(vmid, node, gib + 2, { cpus: 8, demand: { cpu, memory: `${gib}Gi` } });
+    const world = await start(
+      ordinaryCluster([
+        guest(100, 'pve1', 48, 7.5),
+        guest(200, 'pve2', 50),
+        guest(201, 'pve2', 4),
+        guest(300, 'pve3', 46),
+      ]),
+    );
+    const memoryOfPve2 = () => world.nodes()[1]?.memory;
+    await world.pass(6 * MINUTE_MS);
+    expect(world.fruitlessSearches()).to.equal(1);
+    expect(memoryOfPve2()).to.be.within(0.88, 0.89);
+
+    world.proxmox.control.setDemand(200, { memory: 51 * GIB });
+    await world.pass(10 * MINUTE_MS);
+
+    expect(world.migrations().map(({ vmid }) => vmid)).to.deep.equal([201]);
+    expect(memoryOfPve2()).to.be.below(0.86);
   });
 });
 
