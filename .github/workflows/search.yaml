@@ -14,7 +14,8 @@ permissions:
 jobs:
   search:
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    # The longest tests time out after two hours. The job lasts longer, so that its log names a test that hangs.
+    timeout-minutes: 180
     steps:
       - uses: actions/checkout@d23441a48e516b6c34aea4fa41551a30e30af803 # v6.1.0
         with:
