@@ -112,7 +112,8 @@ function decideStarted(cluster: Cluster, guest: Guest, service: Service): void {
   const node = selectNode(cluster, guest, isOutOfRestarts ? service.failedNodes : []);
   if (node === service.maintenanceNode) service.maintenanceNode = undefined;
   if (node === undefined || node === service.node) return;
-  if (cluster.node(service.node).haState === 'maintenance') service.maintenanceNode = service.node;
+  // HA forgets the node that a guest has left for a maintenance once it moves that guest on by its own choice.
+  service.maintenanceNode = cluster.node(service.node).haState === 'maintenance' ? service.node : undefined;
   enterState(cluster, service, commandFor(guest), { target: node });
 }
 

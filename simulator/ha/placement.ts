@@ -1,7 +1,7 @@
 import type { Cluster } from '../world/cluster.ts';
 import { type Guest, serviceId } from '../world/guest.ts';
-import { recoveryScores } from './recovery-scores.ts';
 import { hasFailback, nodeChoice, partners } from './rules.ts';
+import { scoreNodes } from './scheduler.ts';
 
 /**
  * The result of checking a guest's move against the HA rules (docs/development/proxmox-api.md §6.1, §10.2).
@@ -78,9 +78,7 @@ export function selectNode(
   const { maintenanceNode } = service;
   if (maintenanceNode !== undefined && candidates.includes(maintenanceNode)) return maintenanceNode;
   if (candidates.includes(service.node)) return service.node;
-  if (service.state !== 'recovery' && failedNodes.length === 0)
-    return leastLoaded(cluster, candidates, available);
-  const scores = recoveryScores(cluster, guest, available, (each) => usedNodes(each, available));
+  const scores = scoreNodes(cluster, guest, available, (each) => usedNodes(each, available));
   return lowestScoring(candidates, (node) => scores[available.indexOf(node)] ?? 0);
 }
 
@@ -116,16 +114,6 @@ function nodeWithMostPartners(
     nodes.filter((node) => counts.has(node)),
     (node) => -(counts.get(node) ?? 0),
   );
-}
-
-// Returns the node with the fewest HA guests, as PVE's `basic` HA scheduler does.
-function leastLoaded(
-  cluster: Cluster,
-  nodes: readonly string[],
-  available: readonly string[],
-): string | undefined {
-  const counts = countByNode([...cluster.guests.values()].flatMap((guest) => usedNodes(guest, available)));
-  return lowestScoring(nodes, (node) => counts.get(node) ?? 0);
 }
 
 /** Returns the node with the lowest score. Ties are broken by name. */

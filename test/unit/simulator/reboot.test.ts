@@ -154,6 +154,31 @@ describe('simulated HA, when a node reboots,', () => {
     expect(states(cluster)).to.deep.equal([true, 'online', 'pve1', 'running', 'started']);
   });
 
+  for (const [version, counted, target] of [
+    ['9.2', 'running guests', 'pve3'],
+    ['8.4', 'HA guests', 'pve2'],
+  ] as const)
+    it(`moves them to the node with the fewest ${counted} with \`migrate\` on ${version}`, () => {
+      const cluster = world([HA_VM, { ...VM, vmid: 200, node: 'pve2' }], {
+        cluster: { name: 'lab', version },
+        options: { ha: { shutdown_policy: 'migrate' } },
+      });
+      startPowerCycle(cluster, cluster.node('pve1'), 'reboot');
+      wait(cluster, 100);
+      expect(guestOf(cluster, 100).node).to.equal(target);
+    });
+
+  it('moves them by their configured size with `migrate` and the static scheduler', () => {
+    const large = { ...HA_VM, vmid: 200, node: 'pve2', memory: '12Gi' };
+    const small = [300, 301].map((vmid) => ({ ...HA_VM, vmid, node: 'pve3' }));
+    const cluster = world([HA_VM, large, ...small], {
+      options: { ha: { shutdown_policy: 'migrate' }, crs: { ha: 'static' } },
+    });
+    startPowerCycle(cluster, cluster.node('pve1'), 'reboot');
+    wait(cluster, 100);
+    expect(guestOf(cluster, 100).node).to.equal('pve3');
+  });
+
   it('holds the node up for as long as one of them has nowhere to go with `migrate`', () => {
     const cluster = world([HA_VM], {
       options: { ha: { shutdown_policy: 'migrate' } },

@@ -1,27 +1,29 @@
 import type { Cluster } from '../world/cluster.ts';
 import type { Guest } from '../world/guest.ts';
+import { isHaManaged } from './service.ts';
 
 /** The weights of mean CPU load, highest CPU load, mean memory load and highest memory load. */
 const WEIGHTS = [1, 2, 5, 10];
 
 /**
- * Scores the available nodes as recovery targets for a guest. Lower is better
+ * Scores the available nodes as targets for a guest, whether its node has failed or shuts down. Lower is better
  * (docs/development/proxmox-api.md §10.6). The simulator treats PVE's `dynamic` scheduler mode as `static`.
  *
  * @param nodesOf Returns the nodes that an HA guest occupies.
  */
-export function recoveryScores(
+export function scoreNodes(
   cluster: Cluster,
   guest: Guest,
   available: readonly string[],
   nodesOf: (service: Guest) => readonly string[],
 ): readonly number[] {
-  // Releases with automatic rebalancing also count the guests that HA does not manage.
-  const countsAll = available.every((name) => cluster.node(name).profile.features.has('haAutoRebalance'));
+  // A manager whose release has automatic rebalancing also counts the guests that HA does not manage.
+  const { master } = cluster.ha;
+  const countsAll = master !== undefined && cluster.node(master).profile.features.has('haAutoRebalance');
   const nodes = available.map((name) => ({
     size: cluster.node(name),
     guests: [...cluster.guests.values()].filter((each) =>
-      each.service
+      isHaManaged(cluster, each)
         ? nodesOf(each).includes(name)
         : countsAll && each.node === name && each.status === 'running',
     ),
