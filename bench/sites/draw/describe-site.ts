@@ -1,6 +1,6 @@
 import { present } from '../../../src/lib/text/listing.ts';
 import { MINUTE_MS } from '../../../test/support/soak/sites/calendar.ts';
-import { BACKUP_TIME, type DrawnSite, type Work } from './site.ts';
+import { BACKUP_TIME, type DrawnSite, type SiteHa, type Work } from './site.ts';
 
 /** Lists a site's traits in one line. */
 export function describeSite(site: DrawnSite): string {
@@ -15,6 +15,7 @@ export function describeSite(site: DrawnSite): string {
     site.evenCpuShare !== undefined && `even at ${Math.round(100 * site.evenCpuShare)}%`,
     site.shortage !== 'none' && `short of ${site.shortage}`,
     site.saturation !== undefined && `saturated (${site.saturation})`,
+    site.ha && describeHa(site.ha),
     site.load,
     `noise ${Math.round(100 * site.cpuNoise)}%`,
     `load average x${site.loadPerBusyCpu}`,
@@ -31,6 +32,15 @@ export function describeSite(site: DrawnSite): string {
     replicas !== undefined && `${replicas} replicas`,
     startedGuests !== undefined && `${startedGuests} just started`,
     failingMigration !== undefined && `a migration fails ${failingMigration}`,
+  ]).join(', ');
+}
+
+function describeHa({ version, rules, hasFailback, shutdownPolicy, shutsGuestsDown }: SiteHa): string {
+  return present([
+    `HA ${version} with ${rules} rules`,
+    hasFailback ? 'failback' : 'no failback',
+    `shutdown_policy=${shutdownPolicy}`,
+    shutsGuestsDown && 'HA guests may go down',
   ]).join(', ');
 }
 

@@ -2,6 +2,7 @@ import type { ScenarioDocument } from '../../../simulator/scenario/document.ts';
 import type { GuestDocument } from '../../../simulator/scenario/guest-document.ts';
 import { sumBy } from '../../../src/lib/collections.ts';
 import { container, ordinaryCluster, vm } from '../../../test/support/maintenance/ordinary-clusters.ts';
+import { isProtected, withHa } from './draw-ha.ts';
 import { drawCpuSteps, HOST_CPUS, type Range } from './draw-load.ts';
 import { diceFor } from './lots.ts';
 import { BACKUP_SCHEDULES, type DrawnSite, LINK_MIB, nodeNames } from './site.ts';
@@ -39,7 +40,7 @@ export function drawCluster(site: DrawnSite): ScenarioDocument {
   const names = nodeNames(site.hardware);
   const schedule = BACKUP_SCHEDULES[site.backups];
   const guests = names.flatMap((name, position) => drawGuests(site, name, position));
-  return ordinaryCluster(guests, {
+  const cluster = ordinaryCluster(guests, {
     seed: site.seed,
     replication: guests.flatMap((guest) => replicationOf(guest, site)),
     nodes: names.map((name, position) => ({
@@ -57,12 +58,13 @@ export function drawCluster(site: DrawnSite): ScenarioDocument {
     backupJobs: schedule === undefined ? [] : [{ id: site.backups, schedule }],
     options: limitMiB === undefined ? {} : { bwlimit: `migration=${limitMiB * 1_024}` },
   });
+  return site.ha ? withHa(cluster, site.ha) : cluster;
 }
 
-function replicationOf({ vmid, node }: GuestDocument, { quirks: { replicas }, hardware }: DrawnSite) {
-  const turn = (vmid % 100) % 3;
-  if (replicas === undefined || turn === 2) return [];
-  const fault = replicas === 'failing' && turn === 0 && { error: 'out of space' };
+function replicationOf(guest: GuestDocument, { quirks: { replicas }, hardware }: DrawnSite) {
+  const { vmid, node } = guest;
+  if (replicas === undefined || !isProtected(guest)) return [];
+  const fault = replicas === 'failing' && (vmid % 100) % 3 === 0 && { error: 'out of space' };
   return nodeNames(hardware)
     .filter((name) => name !== node)
     .map((target) => ({ guest: vmid, target, ...fault }));

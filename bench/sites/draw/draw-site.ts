@@ -6,6 +6,7 @@ import {
   type Hardware,
   isMaintenance,
   nodeNames,
+  type SiteHa,
   type SiteSaturation,
   type Work,
 } from './site.ts';
@@ -14,12 +15,15 @@ import {
 const SATURATED_SEEDS = { first: 1_001, last: 2_000 };
 /** The seeds in this range draw an even cluster. */
 const EVEN_SEEDS = { first: 2_001, last: 3_000 };
+/** The seeds in this range draw a cluster with Proxmox HA. */
+const HA_SEEDS = { first: 3_001, last: 4_000 };
 
 /** The seeds of the committed results. */
 export const SITE_SEEDS: readonly number[] = [
   ...Array.from({ length: 100 }, (_, position) => position + 1),
   ...Array.from({ length: 30 }, (_, position) => position + SATURATED_SEEDS.first),
   ...Array.from({ length: 20 }, (_, position) => position + EVEN_SEEDS.first),
+  ...Array.from({ length: 20 }, (_, position) => position + HA_SEEDS.first),
 ];
 
 /** Any five of those seeds in a row have every kind of saturation. */
@@ -37,6 +41,25 @@ const KINDS: readonly Work['kind'][] = [
   'Approve',
   'Timer',
   'Reboot',
+];
+
+/** The work of a site with HA, and what decides who moves its HA guests. */
+interface HaSituation extends Pick<SiteHa, 'hasFailback' | 'shutdownPolicy'> {
+  readonly kind: Work['kind'];
+}
+
+/** A seed's last digit chooses the situation. */
+const HA_SITUATIONS: readonly HaSituation[] = [
+  { kind: 'Reboot', hasFailback: true, shutdownPolicy: 'migrate' },
+  { kind: 'Automatic', hasFailback: true, shutdownPolicy: 'conditional' },
+  { kind: 'Approve', hasFailback: false, shutdownPolicy: 'migrate' },
+  { kind: 'Reboot', hasFailback: true, shutdownPolicy: 'conditional' },
+  { kind: 'Drain', hasFailback: false, shutdownPolicy: 'conditional' },
+  { kind: 'Reboot', hasFailback: true, shutdownPolicy: 'migrate' },
+  { kind: 'Reboot', hasFailback: false, shutdownPolicy: 'freeze' },
+  { kind: 'Reboot', hasFailback: false, shutdownPolicy: 'failover' },
+  { kind: 'Timer', hasFailback: false, shutdownPolicy: 'conditional' },
+  { kind: 'Reboot', hasFailback: true, shutdownPolicy: 'migrate' },
 ];
 
 /** One site in eight refuses a request that the product can do without. */
@@ -68,7 +91,37 @@ export function drawSite(seed: number): DrawnSite {
 function drawKindOfSite(seed: number): NoiselessSite {
   const isAmong = ({ first, last }: typeof EVEN_SEEDS) => first <= seed && seed <= last;
   if (isAmong(EVEN_SEEDS)) return drawEvenSite(seed);
+  if (isAmong(HA_SEEDS)) return drawHaSite(seed);
   return isAmong(SATURATED_SEEDS) ? drawSaturatedSite(seed) : drawOrdinarySite(seed);
+}
+
+/** Draws a site whose HA guests have a home node. Their disks are shared, or replicated to the other nodes. */
+function drawHaSite(seed: number): NoiselessSite {
+  const lot = lotOf(seed);
+  const { kind, ...situation } = HA_SITUATIONS[seed % HA_SITUATIONS.length] as HaSituation;
+  const hardware = { ...drawHardware(lot), largestDiskGiB: lot('small disk', [undefined, undefined, 32]) };
+  const work = drawWork(kind, hardware, lot);
+  const copiesDisks = hardware.largestDiskGiB !== undefined;
+  const windowHours = drawWindowHours(work, lot);
+  const ha: SiteHa = {
+    ...situation,
+    version: lot('version', ['9.2', '9.2', '8.4']),
+    rules: lot('HA rules', ['home', 'ranked', 'strict']),
+    shutsGuestsDown: kind === 'Reboot' && lot('shuts HA guests down', [true, false]),
+  };
+  const timing = { seed, work, hardware, copiesDisks, windowHours, ha, hasSecondDay: false };
+  return {
+    ...timing,
+    strategy: lot('strategy', ['Cslb', 'Cslb', 'Optimize']),
+    containerShare: lot('containers', [0, 0.3, 0.3, 0.6]),
+    restartsContainers: isMaintenance(work) || lot('restarts containers', [true, false]),
+    shortage: isMaintenance(work) ? 'none' : lot('shortage', ['cpu', 'cpu', 'memory']),
+    quirks: { ...NO_QUIRKS, replicas: copiesDisks ? 'working' : undefined },
+    load: lot('load', ['steady', 'wavering']),
+    backups: lot('backups', ['no', 'nightly']),
+    refusedPath: undefined,
+    ...drawTimes(timing),
+  };
 }
 
 /** Draws a site whose guests may all move, although none needs to. */

@@ -5,13 +5,15 @@ import { BACKUP_TIME, type DrawnSite, isMaintenance, LINK_MIB, type MaintenanceW
 
 type UntimedSite = Pick<
   DrawnSite,
-  'seed' | 'work' | 'hardware' | 'copiesDisks' | 'windowHours' | 'hasSecondDay' | 'evenCpuShare'
+  'seed' | 'work' | 'hardware' | 'copiesDisks' | 'windowHours' | 'hasSecondDay' | 'evenCpuShare' | 'ha'
 >;
 
 const BALANCING_MINUTES = 100;
 /** A needless migration is rare, so an even site runs for longer. */
 const EVEN_MINUTES = 240;
 const MAINTENANCE_MINUTES = 600;
+/** A site with HA has only small disks to copy. */
+const HA_MAINTENANCE_MINUTES = 240;
 /** Roughly how long a node without guests takes to reboot. */
 const REBOOT_MINUTES = 6;
 /** Roughly how long a node takes to move its other guests, to reboot and to pass its checks. */
@@ -50,8 +52,8 @@ function drawCopyLeadMinutes({ seed, hardware, copiesDisks }: UntimedSite, work:
   return wayOutMinutes + diceFor(seed, 'copy lead').between(0.7, 1.3) * copyMinutes(LINK_MIB[1]);
 }
 
-function scoredMinutes({ work, evenCpuShare }: UntimedSite): number {
+function scoredMinutes({ work, evenCpuShare, ha }: UntimedSite): number {
   if (evenCpuShare !== undefined) return EVEN_MINUTES;
-  if (isMaintenance(work)) return MAINTENANCE_MINUTES;
+  if (isMaintenance(work)) return ha ? HA_MAINTENANCE_MINUTES : MAINTENANCE_MINUTES;
   return BALANCING_MINUTES + (work.kind === 'Timer' ? work.periodMinutes : 0);
 }

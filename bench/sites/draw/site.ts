@@ -16,6 +16,8 @@ export interface DrawnSite {
   readonly saturation?: SiteSaturation;
   /** Set if all nodes use this share of their CPUs, and the same share of their memory. No migration is needed then. */
   readonly evenCpuShare?: number;
+  /** Set if Proxmox HA manages some of the guests. */
+  readonly ha?: SiteHa;
   readonly quirks: Quirks;
   /** How much each guest's CPU demand wavers every ten seconds, as a fraction of it. */
   readonly cpuNoise: number;
@@ -42,6 +44,18 @@ export interface DrawnSite {
  * 105%, and each kind is a way in which the load average suggests far more.
  */
 export type SiteSaturation = 'heavy' | 'unlimited CTs' | 'I/O wait' | 'wide guest';
+
+/** How a site uses Proxmox HA. It manages two guests in three, and gives each of them its own node as a home. */
+export interface SiteHa {
+  /** Version 8.4 has groups, and version 9.2 has rules. */
+  readonly version: '8.4' | '9.2';
+  /** A `home` rule lists only the home. The others also list the next node, and a `strict` rule allows no third. */
+  readonly rules: 'home' | 'ranked' | 'strict';
+  readonly hasFailback: boolean;
+  readonly shutdownPolicy: 'conditional' | 'freeze' | 'failover' | 'migrate';
+  /** Whether a reboot may shut HA guests down. */
+  readonly shutsGuestsDown: boolean;
+}
 
 /** The irregularities that many planner rules exist for. */
 export interface Quirks {

@@ -13,6 +13,7 @@ export function maintenanceFields(site: DrawnSite, { kind, nodes, returnsGuests 
     migration: migrationFields(site),
     windows: windowsOf(site),
     ...(kind === 'Reboot' && { guestsThatCannotMove: 'Shutdown' }),
+    ...(site.ha?.shutsGuestsDown && { haGuestsThatCannotMove: 'Shutdown' }),
     ...(returnsGuests && { afterwards: 'Return' }),
   };
 }
@@ -28,6 +29,7 @@ export function maintenanceArguments(
     ...(site.restartsContainers ? ['--restart-containers'] : []),
     ...(site.copiesDisks ? ['--copy-local-disks'] : []),
     ...(kind === 'Reboot' ? ['--shut-down-guests'] : []),
+    ...(site.ha?.shutsGuestsDown ? ['--shut-down-ha-guests'] : []),
     ...(returnsGuests ? ['--return'] : []),
   ];
 }

@@ -117,6 +117,20 @@ describe('the drawn sites of bench:sites', () => {
     expect(kindsOf(commands)).to.have.members(['Drain', 'Reboot']);
   });
 
+  it('balance, drain and reboot with HA, under each version, kind of rule and shutdown policy', () => {
+    const withHa = sites.filter(({ ha }) => ha !== undefined);
+    const valuesOf = (trait: string) => [...new Set(withHa.map(({ ha }) => ha[trait]))];
+    expect(kindsOf(withHa)).to.have.members(['Automatic', 'Approve', 'Timer', 'Drain', 'Reboot']);
+    expect(valuesOf('version')).to.have.members(['8.4', '9.2']);
+    expect(valuesOf('rules')).to.have.members(['home', 'ranked', 'strict']);
+    expect(valuesOf('hasFailback')).to.have.members([true, false]);
+    expect(valuesOf('shutdownPolicy')).to.have.members(['conditional', 'freeze', 'failover', 'migrate']);
+    for (const site of withHa) {
+      const { guests } = createScenario(drawCluster(site));
+      expect(guests.filter(({ ha }) => ha).length, `seed ${site.seed}`).to.be.above(guests.length / 2);
+    }
+  });
+
   it('refuse an optional request only at a few sites', () => {
     expect(sites.filter(({ refusedPath }) => refusedPath !== undefined).length).to.be.within(2, 16);
   });
