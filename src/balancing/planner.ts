@@ -9,9 +9,9 @@ import { compareNames, sortCluster } from './model/order.ts';
 import type { BalanceSettings, Plan } from './model/plan.ts';
 import { planOptimize } from './optimize/optimize.ts';
 import type { TimeCheck } from './optimize/state/deadlines.ts';
+import { colocateControlPlanesLast } from './stages/colocate-control-planes.ts';
 import { confirmMissingMemory } from './stages/confirm-memory.ts';
 import { keepDailyLimit } from './stages/daily-limit.ts';
-import { joinControlPlanesLast } from './stages/join-control-planes.ts';
 import { checkFailover, keepFailoverCapacity } from './stages/keep-capacity.ts';
 import { keepTies, takeGuestsHome } from './stages/keep-ties.ts';
 import { useLastResort } from './stages/last-resort.ts';
@@ -40,7 +40,7 @@ const STAGES: readonly ((input: StageInput, next: NextStage) => Plan)[] = [
   keepFailoverCapacity,
   // Lets control-plane VMs share a node if nothing else helps. It is outside `spareContainers` and `shareRelief`, because
   // restarting a container does less harm than risking a control plane's quorum.
-  joinControlPlanesLast,
+  colocateControlPlanesLast,
   // Tries Cslb without restarting containers first. It is outside `shareRelief`, so that a live migration which only
   // Optimize finds is preferred to a restart.
   spareContainers,

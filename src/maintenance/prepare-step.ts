@@ -13,7 +13,7 @@ import { type MaintenanceStep, nextMaintenanceStep, type Observations } from './
 import { reportInterruptedGuests } from './reboot/early-boots.ts';
 import { findNodeDefects } from './reboot/find-defects.ts';
 import { followTurn } from './reboot/follow-turn.ts';
-import { withJoinedVms } from './state/guest-homes.ts';
+import { withColocatedVms } from './state/guest-homes.ts';
 import type { MaintenanceContext } from './state/maintenance-context.ts';
 import { rebootingNode } from './state/node-entries.ts';
 import { withGuestPlaces } from './status/guest-places.ts';
@@ -78,7 +78,7 @@ async function readClusterAndUpdateRecords(
   await recoverFromLock(context, inventory);
   await forgetDeletedGuests(context, inventory);
   if (inventory.quorate && record.status.homes?.length)
-    await record.store((status) => withJoinedVms({ spec: record.object.spec, status }, inventory.cluster));
+    await record.store((status) => withColocatedVms({ spec: record.object.spec, status }, inventory.cluster));
   await reportDisplacedGuests(context, inventory);
   await reportInterruptedGuests(context, inventory);
   const { cluster, quorate } = inventory;

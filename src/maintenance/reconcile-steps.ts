@@ -8,7 +8,7 @@ import { followHarm } from '../migrations/watch/follow-harm.ts';
 import { windowState } from '../policy/windows.ts';
 import type { Inventory } from '../proxmox/inventory/inventory.ts';
 import { type Decision, decide } from './decide-step.ts';
-import { lastingJoins } from './drain/displaced-guests.ts';
+import { lastingColocations } from './drain/displaced-guests.ts';
 import { startMigrations } from './drain/maintenance-migrations.ts';
 import { whyPaused } from './drain/node-facts.ts';
 import { returnGuests, withLeavingGuests } from './drain/return-guests.ts';
@@ -175,11 +175,13 @@ async function startNextNode(context: MaintenanceContext, inventory: Inventory):
   for (const node of record.status.nodes ?? [])
     if (node.state === 'Waiting' && entryOf(candidates, node.name)?.state === 'Done')
       await recordEarlyBoot(context, node, inventory);
-  const joined = lastingJoins(record.object, inventory.cluster);
+  const colocated = lastingColocations(record.object, inventory.cluster);
   const isOver = candidates.waiting.length === 0 && candidates.why === undefined;
   await record.store((status) => ({
     // A passed gate counts only for the turn that has ended.
-    ...withoutGate(withoutLastRound({ ...record.object, status }, candidates.waiting, clock.now(), joined)),
+    ...withoutGate(
+      withoutLastRound({ ...record.object, status }, candidates.waiting, clock.now(), colocated),
+    ),
     nodes: isOver ? candidates.nodes.map(withoutDefectCheck) : candidates.nodes,
   }));
   await recordOutsideBoots(context, inventory);

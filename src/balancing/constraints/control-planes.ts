@@ -56,7 +56,7 @@ export function controlPlaneBlock(
 }
 
 /** Returns the migrations of a plan that override `controlPlaneBlock` in their turn, each with that block. */
-export function findJoins(
+export function findColocations(
   scope: Scope & { readonly plan: Plan },
 ): ReadonlyMap<PlannedMigration, TargetBlock> {
   const { migrations } = scope.plan;

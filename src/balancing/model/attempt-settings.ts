@@ -20,7 +20,7 @@ export interface AttemptSettings {
   readonly usesLastResort?: boolean;
   /** The nodes that guests may leave for the plan's goals although they have started recently. */
   readonly startedGuestsMayLeave?: readonly string[];
-  /** The nodes that control-plane VMs may leave although they then join another (see `join-control-planes.ts`). */
+  /** The nodes that control-plane VMs may leave although they then share a host (see `colocate-control-planes.ts`). */
   readonly controlPlanesMayLeave?: readonly string[];
   /** The fraction of its memory above which no step may take a target, even if memory has no weight. */
   readonly memoryCeiling?: number;

@@ -1,5 +1,5 @@
 import { unique } from '../../lib/collections.ts';
-import { findJoins } from '../constraints/control-planes.ts';
+import { findColocations } from '../constraints/control-planes.ts';
 import { isShortOf } from '../cslb/real-use.ts';
 import { type Cluster, onlineNodes } from '../model/cluster.ts';
 import type { BalanceSettings, Plan } from '../model/plan.ts';
@@ -21,7 +21,7 @@ export function basisOf(made: PlanWithInput): PlanBasis {
     isSharedRelief: plan.relief !== undefined,
     isUrgent: isUrgentPlan(plan),
     repairedGuests: Math.max(0, plan.unmet.before - plan.unmet.after),
-    controlPlanesMayLeave: unique([...findJoins(made).keys()].map(({ source }) => source)),
+    controlPlanesMayLeave: unique([...findColocations(made).keys()].map(({ source }) => source)),
   };
 }
 

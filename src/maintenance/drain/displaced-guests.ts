@@ -9,8 +9,8 @@ import { unique } from '../../lib/collections.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
 import { displacedCondition, stillDisplaced } from '../../migrations/record/displaced.ts';
 import type { Displacement } from '../../migrations/record/migration-record.ts';
+import { colocatedVms } from '../state/colocated-vms.ts';
 import { type Homes, homesOf } from '../state/guest-homes.ts';
-import { joinedVms } from '../state/joined-vms.ts';
 import type { Maintenance } from '../state/maintenance.ts';
 import { activeNode } from '../state/node-entries.ts';
 
@@ -80,15 +80,15 @@ export function assessDisplacedGuests(
  * Returns the control-plane VMs that a reboot has left beside another one, while no node has its turn. If a reboot has
  * ended without such VMs, it is not to blame for any that share a host later.
  */
-export function lastingJoins({ spec, status = {} }: Maintenance, cluster: Cluster): Homes {
+export function lastingColocations({ spec, status = {} }: Maintenance, cluster: Cluster): Homes {
   const hasEndedWell =
     findCondition(status.conditions, 'Complete')?.status === 'True' &&
     findCondition(status.conditions, 'GuestsDisplaced') === undefined;
   if (!rebootsNodes(spec.action) || activeNode(status) || hasEndedWell) return new Map();
-  return joinedVms(homesOf(status), cluster);
+  return colocatedVms(homesOf(status), cluster);
 }
 
-/** Adds the message about joined control-plane VMs, if any, to the condition about broken ties. */
+/** Adds the message about colocated control-plane VMs, if any, to the condition about broken ties. */
 export function withControlPlanes(ties: ConditionUpdate, message: string | undefined): ConditionUpdate {
   if (message === undefined) return ties;
   return ties.status === 'True'

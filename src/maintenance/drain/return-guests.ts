@@ -18,6 +18,7 @@ import { asSentence } from '../../lib/text/sentence.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { SKIP_BACKUP_WAIT } from '../state/advice.ts';
+import { colocatedVms } from '../state/colocated-vms.ts';
 import { hasTimedOut, timerStart, withDrainTime } from '../state/drain-timer.ts';
 import {
   type AbsentGuest,
@@ -33,7 +34,6 @@ import {
   withoutAway,
 } from '../state/guest-homes.ts';
 import { whyHarmed } from '../state/harm.ts';
-import { joinedVms } from '../state/joined-vms.ts';
 import type { Maintenance } from '../state/maintenance.ts';
 import {
   type MaintenanceContext,
@@ -42,11 +42,11 @@ import {
   WAITING_POLL_MS,
 } from '../state/maintenance-context.ts';
 import { inState, withNode } from '../state/node-entries.ts';
-import { describeJoinedVms } from '../status/guests-left-behind.ts';
+import { describeColocatedVms } from '../status/guests-left-behind.ts';
 import { advance, report } from '../status/report.ts';
 import {
   assessDisplacedGuests,
-  lastingJoins,
+  lastingColocations,
   withControlPlanes,
   withDisplacedGuests,
   withPlannedGuests,
@@ -86,27 +86,27 @@ export function withLeavingGuests(
   return away.length === 0 ? status : { ...status, away, awayFrom: node };
 }
 
-/** Brings `status.displaced` and its condition up to date. The condition also names the joined control-plane VMs. */
+/** Brings `status.displaced` and its condition up to date. The condition also names the colocated control-plane VMs. */
 export async function reportDisplacedGuests(
   context: MaintenanceContext,
   { cluster }: Inventory,
 ): Promise<void> {
   const { record, announce } = context;
   const before = findCondition(record.status.conditions, 'GuestsDisplaced');
-  const joined = describeJoinedVms(lastingJoins(record.object, cluster), cluster);
-  if (!record.status.displaced && !before && joined === undefined) return;
+  const colocated = describeColocatedVms(lastingColocations(record.object, cluster), cluster);
+  if (!record.status.displaced && !before && colocated === undefined) return;
   const { entries, condition } = assessDisplacedGuests(
     record.object,
     cluster,
     policySpecOf(context).migration.ignoreTies,
     { ...SPEC_TERMS, ...context.host.terms.settings },
   );
-  await record.storeConditions([withControlPlanes(condition, joined)], (status) =>
+  await record.storeConditions([withControlPlanes(condition, colocated)], (status) =>
     withDisplacedGuests(status, entries),
   );
   if (before?.reason !== 'TieBroken' && condition.status === 'True') announce.displaced(condition.message);
   const after = findCondition(record.status.conditions, 'GuestsDisplaced');
-  if (joined !== undefined && after?.message !== before?.message) announce.joinedVms(joined);
+  if (colocated !== undefined && after?.message !== before?.message) announce.colocatedVms(colocated);
 }
 
 /**
@@ -153,7 +153,7 @@ export async function returnGuests(
     );
     return planFor(context, { ...settings, movesHardGuests: cause === 'Request' }, inventory);
   };
-  const urgent = returningFirst(returning, joinedVms(homes, cluster, name));
+  const urgent = returningFirst(returning, colocatedVms(homes, cluster, name));
   const first = urgent && (await planReturn(urgent));
   const back = first?.plan.migrations.length ? first : await planReturn(returning);
   // Unless a user has asked for a return, a guest that is tied to its home stays away while it is stopped.

@@ -1,8 +1,8 @@
 import type { Cluster } from '../../balancing/model/cluster.ts';
 import { vmidAndName } from '../../balancing/model/guest-name.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
+import { type ControlPlaneVm, controlPlanesIn } from '../state/colocated-vms.ts';
 import type { Homes } from '../state/guest-homes.ts';
-import { type ControlPlaneVm, controlPlanesIn } from '../state/joined-vms.ts';
 import { describeSharedHost, hasMajority } from '../status/shared-hosts.ts';
 
 /** What a node's turn is predicted to do. */
@@ -14,18 +14,18 @@ interface PredictedTurn {
   /** The cluster after the drain. */
   readonly drained: Cluster;
   /** The VMs that are beside another one after the drain. */
-  readonly joined: Homes;
+  readonly colocated: Homes;
   /** The targets of the migrations after the reboot, by VMID. */
   readonly returns: ReadonlyMap<number, string>;
 }
 
-/** Names each host on which a drain joins control-plane VMs, or to which it moves their majority, and what ends that. */
+/** Names each host on which a drain colocates control-plane VMs, or to which it moves their majority, and what ends that. */
 export function controlPlaneNotes(turn: PredictedTurn): readonly string[] {
-  const { node, targets, drained, joined } = turn;
+  const { node, targets, drained, colocated } = turn;
   return controlPlanesIn(drained).flatMap((plane) =>
     [...Map.groupBy(plane, (vm) => vm.node)].flatMap(([host, vms]) => {
       const isNew = vms.some(({ vmid }) => targets.has(vmid));
-      const isRisky = vms.some(({ vmid }) => joined.has(vmid)) || hasMajority(host, plane);
+      const isRisky = vms.some(({ vmid }) => colocated.has(vmid)) || hasMajority(host, plane);
       if (!isNew || !isRisky) return [];
       return [
         `While ${node} ${turn.reboots ? 'reboots' : 'is drained'}, ${describeSharedHost(host, plane)}. ${describeEnd(vms, turn)}`.trim(),
@@ -34,9 +34,9 @@ export function controlPlaneNotes(turn: PredictedTurn): readonly string[] {
   );
 }
 
-function describeEnd(vms: readonly ControlPlaneVm[], { reboots, joined, returns }: PredictedTurn): string {
+function describeEnd(vms: readonly ControlPlaneVm[], { reboots, colocated, returns }: PredictedTurn): string {
   const named = (some: readonly ControlPlaneVm[]) => abbreviateList(some.map(vmidAndName), 3);
-  const due = vms.filter(({ vmid }) => joined.has(vmid));
+  const due = vms.filter(({ vmid }) => colocated.has(vmid));
   if (!reboots) return due.length === 0 ? '' : `After the drain, move ${named(due)} back yourself.`;
   const returning = vms.filter(({ vmid }) => returns.has(vmid));
   if (returning.length === 0) return due.length === 0 ? '' : 'That will probably outlast the reboot.';

@@ -30,8 +30,8 @@ import { type DrainDecision, decideDrain } from '../drain/decide-drain.ts';
 import { movesOf, withPlannedGuests } from '../drain/displaced-guests.ts';
 import { drainSettings, type PolicySpec, returnSettings, withTermsOf } from '../drain/inherited-settings.ts';
 import { inTurnOrder } from '../state/candidates.ts';
+import { colocatedVms } from '../state/colocated-vms.ts';
 import { type Homes, returningFirst, returningGuests, withDeparture } from '../state/guest-homes.ts';
-import { joinedVms } from '../state/joined-vms.ts';
 import type { KubernetesShutdown } from '../state/kubernetes-shutdown.ts';
 import type { MaintenanceTerms } from '../state/maintenance.ts';
 import type { LeavingGuest } from '../state/next-step.ts';
@@ -188,9 +188,9 @@ async function previewNode(
   const drained = predictAfterRun(drain.cluster, targets);
   const displaced = withPlannedGuests(before.displaced, drain);
   const homes = withDeparture(before.homes, spec, { node, leaving, drain });
-  const joined = joinedVms(homes, drained, node);
-  const returning = returningGuests(spec, node, { homes, displaced, away: [...joined.keys()] });
-  const back = await previewReturn(returning, joined, drained, (guests, known) =>
+  const colocated = colocatedVms(homes, drained, node);
+  const returning = returningGuests(spec, node, { homes, displaced, away: [...colocated.keys()] });
+  const back = await previewReturn(returning, colocated, drained, (guests, known) =>
     planIn(known, returnSettings(policy, guests, homes, known), displaced),
   );
   const returns = targetsOf(back?.plan.migrations ?? []);
@@ -221,7 +221,14 @@ async function previewNode(
     brokenTies: broken,
     returnsHome: broken.every(({ vmid }) => returns.get(vmid) === node),
     notes: [
-      ...controlPlaneNotes({ node, reboots: rebootsNodes(spec.action), targets, drained, joined, returns }),
+      ...controlPlaneNotes({
+        node,
+        reboots: rebootsNodes(spec.action),
+        targets,
+        drained,
+        colocated,
+        returns,
+      }),
       ...replicaNotes(drain, leftToHa),
       ...decision.notes,
       ...(back ? returnNotes(back, returning, returned) : []),
@@ -236,12 +243,12 @@ async function previewNode(
 /** Returns all migrations after a node's reboot as one plan, or undefined if no guest is to return. */
 async function previewReturn(
   returning: Homes,
-  joined: Homes,
+  colocated: Homes,
   drained: Cluster,
   plan: (guests: Homes, cluster: Cluster) => Promise<LivePlan>,
 ): Promise<LivePlan | undefined> {
   if (returning.size === 0) return undefined;
-  const urgent = returningFirst(returning, joined);
+  const urgent = returningFirst(returning, colocated);
   if (!urgent) return await plan(returning, drained);
   const { plan: first, cluster } = await plan(urgent, drained);
   const rest = await plan(returning, predictAfterRun(cluster, targetsOf(first.migrations)));

@@ -6,7 +6,7 @@ import { targetsOf } from '../../balancing/model/plan.ts';
 import { ascending, unique } from '../../lib/collections.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
 import type { Displacement } from '../../migrations/record/migration-record.ts';
-import { controlPlanesIn, joinedVms } from './joined-vms.ts';
+import { colocatedVms, controlPlanesIn } from './colocated-vms.ts';
 import type { Maintenance } from './maintenance.ts';
 import { activeNode } from './node-entries.ts';
 
@@ -90,22 +90,22 @@ export function withDeparture(
   const all = new Map([...homes, ...added.filter(([vmid]) => !homes.has(vmid))]);
   if (!drain || !rebootsNodes(spec.action) || spec.afterwards === 'Return') return all;
   // A control-plane VM that an earlier turn has left apart belongs where it is, because its first home may be taken.
-  const joined = joinedVms(homes, drain.cluster);
+  const colocated = colocatedVms(homes, drain.cluster);
   for (const vm of controlPlanesIn(drain.cluster).flat())
-    if (vm.node === node && all.has(vm.vmid) && !joined.has(vm.vmid)) all.set(vm.vmid, node);
+    if (vm.node === node && all.has(vm.vmid) && !colocated.has(vm.vmid)) all.set(vm.vmid, node);
   return all;
 }
 
 /** Promises a return, at the end of the present turn, to the control-plane VMs that are beside another one. */
-export function withJoinedVms(
+export function withColocatedVms(
   { spec, status = {} }: Pick<Maintenance, 'spec' | 'status'>,
   cluster: Cluster,
 ): NodeMaintenanceStatus {
   const node = activeNode(status)?.name;
   if (node === undefined || !rebootsNodes(spec.action)) return status;
-  const joined = joinedVms(homesOf(status), cluster, node);
-  if (joined.size === 0) return status;
-  const away = unique([...joined.keys(), ...(status.away ?? [])]).slice(0, MAINTENANCE_LIMITS.away);
+  const colocated = colocatedVms(homesOf(status), cluster, node);
+  if (colocated.size === 0) return status;
+  const away = unique([...colocated.keys(), ...(status.away ?? [])]).slice(0, MAINTENANCE_LIMITS.away);
   return { ...status, away, awayFrom: node };
 }
 
@@ -140,8 +140,8 @@ export function guestsDueToReturn({ spec, status = {} }: Pick<Maintenance, 'spec
  * Returns the guests that get a plan of their own before the others return, if there are any. These are the control-plane
  * VMs that are beside another one, because a full node may not get all of its guests back.
  */
-export function returningFirst(returning: Homes, joined: Homes): Homes | undefined {
-  const first = new Map([...returning].filter(([vmid]) => joined.has(vmid)));
+export function returningFirst(returning: Homes, colocated: Homes): Homes | undefined {
+  const first = new Map([...returning].filter(([vmid]) => colocated.has(vmid)));
   return first.size > 0 && first.size < returning.size ? first : undefined;
 }
 

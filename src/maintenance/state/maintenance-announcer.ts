@@ -41,7 +41,7 @@ export function createMaintenanceAnnouncer(onEvent: (event: PolicyEvent) => void
       record('Warning', 'TieBroken', message);
       logger.warn({ detail: message }, 'Guests stay away from the node that they are tied to');
     },
-    joinedVms(message: string) {
+    colocatedVms(message: string) {
       record('Warning', 'ControlPlaneJoined', message);
       logger.warn({ detail: message }, 'Control-plane VMs stay on one host');
     },

@@ -5,8 +5,8 @@ import type { BalanceSettings } from '../../balancing/model/plan.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
 import { describeBrokenTies, stillDisplaced } from '../../migrations/record/displaced.ts';
 import { startCommand } from '../hold/foreign-lock.ts';
+import { colocatedVms, controlPlanesIn } from '../state/colocated-vms.ts';
 import { guestsDueToReturn, type Homes, homesOf } from '../state/guest-homes.ts';
-import { controlPlanesIn, joinedVms } from '../state/joined-vms.ts';
 import type { Maintenance } from '../state/maintenance.ts';
 import { describeSharedHost } from './shared-hosts.ts';
 
@@ -46,14 +46,14 @@ export function describeGuestsDownByNode(
 }
 
 /** Names the hosts that these control-plane VMs share with others, and the commands that spread them. Undefined for no VMs. */
-export function describeJoinedVms(joined: Homes, cluster: Cluster): string | undefined {
-  if (joined.size === 0) return undefined;
+export function describeColocatedVms(colocated: Homes, cluster: Cluster): string | undefined {
+  if (colocated.size === 0) return undefined;
   const hosts = controlPlanesIn(cluster).flatMap((plane) =>
     [...Map.groupBy(plane, ({ node }) => node)]
-      .filter(([, vms]) => vms.length > 1 && vms.some(({ vmid }) => joined.has(vmid)))
+      .filter(([, vms]) => vms.length > 1 && vms.some(({ vmid }) => colocated.has(vmid)))
       .map(([host]) => `${describeSharedHost(host, plane)}.`),
   );
-  const moves = [...joined].map(([vmid, home]) => {
+  const moves = [...colocated].map(([vmid, home]) => {
     const guest = cluster.guests.find((each) => each.vmid === vmid);
     return guest ? `run \`${returnCommand(guest, home)}\`` : `move ${vmid} to ${home}`;
   });
@@ -80,7 +80,7 @@ export function describeAbsentGuests(
   const { spec, status = {} } = maintenance;
   const { displaced = [] } = status;
   const tied = read ? stillDisplaced(displaced, read.cluster, read.ignoredTies) : displaced;
-  const joined: Homes = read ? joinedVms(homesOf(status), read.cluster) : new Map();
+  const colocated: Homes = read ? colocatedVms(homesOf(status), read.cluster) : new Map();
   const due = new Map([
     ...tied.map(({ vmid, home }) => [vmid, home] as const),
     ...guestsDueToReturn(maintenance),
@@ -88,7 +88,7 @@ export function describeAbsentGuests(
   const sentences = [...new Map([...due, ...(read?.stranded ?? [])])].flatMap(([vmid, home]) => {
     const guest = read?.cluster.guests.find((each) => each.vmid === vmid);
     const entry = tied.find((each) => each.vmid === vmid);
-    if (guest?.node === home || (joined.has(vmid) && !entry)) return [];
+    if (guest?.node === home || (colocated.has(vmid) && !entry)) return [];
     const harm = entry ? ` It ${describeBrokenTies(entry)}.` : '';
     if (!guest) return `${vmid} could not be read: check that it is on ${home}.${harm}`;
     const outlook = due.has(vmid) ? '' : `, and ${describeOutlook(guest)}`;
@@ -98,7 +98,7 @@ export function describeAbsentGuests(
   const unread =
     read || rebootsNodes(spec.action) ? [] : [...homesOf(status)].filter(([vmid]) => !due.has(vmid));
   return present([
-    read && describeJoinedVms(joined, read.cluster),
+    read && describeColocatedVms(colocated, read.cluster),
     ...[...groups.values()].map((group) => group.join(' ')),
     describeUnreadGuests(unread),
   ]);

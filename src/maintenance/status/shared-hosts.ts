@@ -1,6 +1,6 @@
 import { vmidAndName } from '../../balancing/model/guest-name.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
-import type { ControlPlaneVm } from '../state/joined-vms.ts';
+import type { ControlPlaneVm } from '../state/colocated-vms.ts';
 
 /** Describes a host that runs several VMs of one control plane. */
 

@@ -44,7 +44,7 @@ export function strainedCluster(seed: number) {
 }
 
 /** Names each migration that has taken a control-plane VM to the node of another. */
-export function joinedControlPlanes({ startedMigrations, proxmox }: BalancedCluster): readonly string[] {
+export function colocatedControlPlanes({ startedMigrations, proxmox }: BalancedCluster): readonly string[] {
   const isControlPlane = ({ vmid }: { vmid: number }) =>
     proxmox.cluster.guests.get(vmid)?.tags.includes(CONTROL_PLANE_TAG) === true;
   return startedMigrations

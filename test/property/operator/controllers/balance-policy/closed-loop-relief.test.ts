@@ -4,7 +4,7 @@ import { expect } from 'chai';
 import { balancedClusters } from '../../../../support/closed-loop/balanced-cluster.ts';
 import { highest } from '../../../../support/closed-loop/full-cluster.ts';
 import { balanceUntilRest, LOT_SEEDS } from '../../../../support/closed-loop/rounds.ts';
-import { joinedControlPlanes, strainedCluster } from '../../../../support/closed-loop/strained-cluster.ts';
+import { colocatedControlPlanes, strainedCluster } from '../../../../support/closed-loop/strained-cluster.ts';
 import { taggedSeeds } from '../../../../support/properties/searches.ts';
 
 /** Both kinds of cluster, with Cslb. Every third drawn seed uses Optimize. */
@@ -23,9 +23,11 @@ describe('the whole operator on full nodes that run Kubernetes, judged by the tr
 
       const { moves, faults } = await balanceUntilRest(world);
 
-      expect([...faults, ...joinedControlPlanes(world), ...world.proxmox.cluster.violations]).to.deep.equal(
-        [],
-      );
+      expect([
+        ...faults,
+        ...colocatedControlPlanes(world),
+        ...world.proxmox.cluster.violations,
+      ]).to.deep.equal([]);
       expect(highest(world, 'cpu'), world.condition('Ready')?.message).to.be.at.most(0.9);
       expect(world.fullestMemory(), 'the fullest node').to.be.at.most(memoryLimit);
       expect(moves.length).to.be.within(1, 16);

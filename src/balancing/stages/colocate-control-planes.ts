@@ -1,5 +1,5 @@
 import { capitalize } from '../../lib/text/sentence.ts';
-import { controlPlaneOf, findJoins } from '../constraints/control-planes.ts';
+import { controlPlaneOf, findColocations } from '../constraints/control-planes.ts';
 import { withNotes } from '../constraints/migration-notes.ts';
 import { certainMemoryShares } from '../diagnostics/unstated-cache.ts';
 import { describeTargetBlock } from '../model/block.ts';
@@ -13,13 +13,13 @@ import { planAfterWaits } from './worth-waiting.ts';
 
 /**
  * Lets a node exceed its share of a control plane once no other migration is left: to make room for a drain or a required rule, or
- * to relieve a node above `relieveAbove.memory`. Such a plan serves only that need. Each migration that joins such VMs says so.
+ * to relieve a node above `relieveAbove.memory`. Such a plan serves only that need. Each migration that colocates such VMs says so.
  */
-export function joinControlPlanesLast(input: StageInput, next: NextStage): Plan {
-  const plan = planWithJoins(input, next);
-  const joins = findJoins({ ...input, plan });
+export function colocateControlPlanesLast(input: StageInput, next: NextStage): Plan {
+  const plan = planWithColocations(input, next);
+  const colocations = findColocations({ ...input, plan });
   const migrations = plan.migrations.map((migration) => {
-    const block = joins.get(migration);
+    const block = colocations.get(migration);
     return withNotes(
       migration,
       block ? [`${capitalize(describeTargetBlock(block, migration.target))}.`] : [],
@@ -28,7 +28,7 @@ export function joinControlPlanesLast(input: StageInput, next: NextStage): Plan 
   return { ...plan, migrations };
 }
 
-function planWithJoins({ cluster, settings }: StageInput, next: NextStage): Plan {
+function planWithColocations({ cluster, settings }: StageInput, next: NextStage): Plan {
   const plan = next();
   const hosts = cluster.guests.filter((guest) => controlPlaneOf(guest) !== undefined).map(({ node }) => node);
   if (hosts.length === 0 || plan.migrations.length > 0 || onlyRepairs(settings)) return plan;

@@ -30,7 +30,7 @@ export function controlPlanesIn({ guests, unreadable }: Cluster): readonly (read
  *
  * @param preferredHome If either of two VMs could return, the one with this home does.
  */
-export function joinedVms(homes: Places, cluster: Cluster, preferredHome?: string): Places {
+export function colocatedVms(homes: Places, cluster: Cluster, preferredHome?: string): Places {
   return new Map(controlPlanesIn(cluster).flatMap((plane) => returnsWithin(plane, homes, preferredHome)));
 }
 
@@ -46,7 +46,7 @@ function returnsWithin(plane: readonly ControlPlaneVm[], homes: Places, preferre
     return here.some((vm) => vm.home !== home) && atHome.length < here.length;
   }
   const returns: (readonly [number, string])[] = [];
-  // A VM that returns may join a third one, which then has to go home too.
+  // A VM that returns may land beside a third one, which then has to go home too.
   for (let next = vms.find(mustReturn); next; next = vms.find(mustReturn)) {
     next.node = next.home;
     returns.push([next.vmid, next.home]);
