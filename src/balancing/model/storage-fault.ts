@@ -22,7 +22,10 @@ export function describeStorageFault(fault: StorageFault, type: Guest['type']): 
   const cause = `storage ${fault.storage} of its ${disks || 'snapshot or pending change'} ${fact}`;
   if (disks === '' || preventsStart(fault))
     return `${cause}: ${remedy}, or remove what is on it from the guest`;
-  if (fault.state !== 'Deleted')
-    return `${cause}: ${remedy}, and then remove ${disks} if you no longer need that data`;
-  return `${cause}: remove ${disks} from ${type === 'qemu' ? 'the VM' : "the container's file in /etc/pve/lxc"}`;
+  const removal = `remove ${disks} from ${type === 'qemu' ? 'the VM' : "the container's file in /etc/pve/lxc"}`;
+  if (fault.state === 'Deleted') return `${cause}: ${removal}`;
+  const working = `${remedy}, and then remove ${disks} if you no longer need that data`;
+  // A storage that is not enabled on this node serves other nodes, so it must not be deleted.
+  if (fault.state === 'NotOnNode') return `${cause}: ${working}`;
+  return `${cause}: ${working}; if it no longer works, delete the storage instead, and ${removal}`;
 }

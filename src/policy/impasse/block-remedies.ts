@@ -40,7 +40,7 @@ export const BLOCK_REMEDIES: Readonly<Record<BlockKind, string>> = {
     'Remove the device if the guest can do without it, or give a VM a resource mapping that supports live migration.',
   TiedToNode: 'Remove or ignore the tie.',
   LocalImage: 'Remove that volume if the guest can do without it, or use shared storage.',
-  StorageDisabled: 'Enable the storage, or remove the disk.',
+  StorageDisabled: 'Enable the storage, or remove the disk. If the storage is dead, delete it first.',
   FixedDisk: 'Move the disk to shared storage.',
   LocalSnapshot: 'Delete the snapshot, or use shared storage.',
   StorageUnavailable: 'Enable the storage on more nodes, or use shared storage.',

@@ -44,6 +44,21 @@ describe('a guest with a disk on an old storage', function () {
       });
     }
 
+    it(`is told how to get rid of an unused disk whose disabled storage is dead (${type})`, async () => {
+      const site = await open({ storage: { disabled: true, unreachable: true }, guest: { type } });
+      const ready = site.maintain(DRAIN);
+      await site.pass(2);
+      const place = type === 'qemu' ? 'the VM' : "the container's file in /etc/pve/lxc";
+      expect(ready()).to.include(`delete the storage instead, and remove unused0 from ${place}`);
+    });
+
+    it(`is not told to delete a storage that other nodes use (${type})`, async () => {
+      const site = await open({ storage: { nodes: ['pve2', 'pve3'] }, guest: { type } });
+      const ready = site.maintain(DRAIN);
+      await site.pass(2);
+      expect(ready()).to.include('enable it there').and.not.include('delete the storage');
+    });
+
     it(`waits while the storage of an attached disk is unreachable (${type})`, async () => {
       const site = await open({ storage: { unreachable: true }, guest: { type }, kind: 'disk' });
       const ready = site.maintain(DRAIN);
