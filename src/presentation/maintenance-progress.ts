@@ -77,7 +77,7 @@ export function summarizeMaintenance(
     ...rebooted.map((node) => `Kernel of ${node.name}: ${describeKernelChange(node) ?? 'unknown'}.`),
     spec.gates !== undefined && describeMissingSteps(status),
     rebootsNodes(spec.action) && describeGuestsAtStake(status),
-    describeLongestDowntime(rebooted, history),
+    ...describeDowntime(rebooted, history, status.haRestartTime),
     ...describePlaces(history, status.places),
   ]);
 }
@@ -131,6 +131,21 @@ function describeGuestsAtStake(status: NodeMaintenanceStatus): string | undefine
   return `${lead}: ${abbreviateList(named, MAX_NAMED_GUESTS)}. ${restart}`;
 }
 
+/** HA's own migrations are in no history, so the downtime of the containers that it has moved is unknown. */
+function describeDowntime(
+  rebooted: readonly MaintainedNode[],
+  history: readonly HistoryEntry[],
+  haRestartTime: string | undefined,
+): readonly string[] {
+  const longest = describeLongestDowntime(rebooted, history);
+  if (haRestartTime === undefined || !rebooted.some(({ rebootTime }) => rebootTime === haRestartTime))
+    return present([longest && `Longest downtime: ${longest}.`]);
+  return present([
+    'HA has restarted containers to move them, and their downtime was not measured.',
+    longest && `Of the other guests, the longest was ${longest}.`,
+  ]);
+}
+
 function describeLongestDowntime(nodes: readonly MaintainedNode[], history: readonly HistoryEntry[]) {
   const downtimes = [
     ...nodes.map(({ name, downtime }) => ({
@@ -148,5 +163,5 @@ function describeLongestDowntime(nodes: readonly MaintainedNode[], history: read
   const longest = maxBy(downtimes, ({ milliseconds }) => milliseconds);
   if (!longest) return undefined;
   const { downtime, cause, milliseconds } = longest;
-  return `Longest downtime: ${milliseconds < 60_000 ? downtime : formatDuration(milliseconds)}, for ${cause}.`;
+  return `${milliseconds < 60_000 ? downtime : formatDuration(milliseconds)}, for ${cause}`;
 }

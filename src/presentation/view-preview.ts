@@ -57,6 +57,7 @@ export function viewPreview({
   nodes,
   guests,
   blockers,
+  advice,
   notes,
   targets = [],
 }: Omit<PreviewStatus, 'observedGeneration' | 'time'>): PreviewView {
@@ -82,7 +83,7 @@ export function viewPreview({
     ],
   }));
   const remedies = [...Map.groupBy(blockers, ({ remedy }) => remedy)].map(([remedy, some]) => ({
-    advice: adviceFor(remedy),
+    advice: advice?.remedy === remedy ? advice.message : adviceFor(remedy),
     needsPerson: needsPerson({ remedy }),
     blockers: some.map(({ message }) => message),
   }));

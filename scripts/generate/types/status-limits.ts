@@ -65,6 +65,7 @@ const KINDS = [
       'nodes[].guests[].name',
       'nodes[].guests[].reason',
       'nodes[].message',
+      'preview.advice.message',
       'preview.blockers',
       'preview.blockers[].message',
       'preview.blockers[].vmids',

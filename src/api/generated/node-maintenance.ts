@@ -353,6 +353,10 @@ export interface NodeMaintenanceStatus {
    * Operator's bookkeeping. The node in whose turn the guests in `away` return.
    */
   readonly awayFrom?: string;
+  /**
+   * Operator's bookkeeping. The `rebootTime` of the last node whose containers HA has restarted on other nodes.
+   */
+  readonly haRestartTime?: string;
   readonly turn?: TurnRecord;
   readonly reboot?: RebootIntent;
   /**
@@ -583,6 +587,19 @@ export interface PreviewStatus {
      */
     readonly vmids?: readonly number[];
   }[];
+  /**
+   * The ways out that would work on this cluster, if guests that only HA can move are in the way.
+   */
+  readonly advice?: {
+    /**
+     * The `remedy` of the blockers that the advice is for.
+     */
+    readonly remedy: string;
+    /**
+     * The advice, with its commands.
+     */
+    readonly message: string;
+  };
   /**
    * Ties that break, and other effects that block nothing.
    *

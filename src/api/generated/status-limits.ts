@@ -56,6 +56,7 @@ export const MAINTENANCE_LIMITS = {
   'nodes[].guests[].name': 32,
   'nodes[].guests[].reason': 160,
   'nodes[].message': 512,
+  'preview.advice.message': 1400,
   'preview.blockers': 20,
   'preview.blockers[].message': 400,
   'preview.blockers[].vmids': 32,

@@ -19,6 +19,7 @@ import {
 } from '../model/permissions.ts';
 import type { BlockTraits } from '../model/reason-row.ts';
 import type { ClusterIndex } from '../rules/cluster-index.ts';
+import { isAllowedOn } from '../rules/ha-placement.ts';
 import { companionsOf, examinationBlock, guestBlock, lastingBlock } from './guest-block.ts';
 import { ownTargetBlock, persistentTargetBlock, targetBlock } from './target-block.ts';
 
@@ -213,10 +214,7 @@ function mobilityTo(guest: Guest, node: ClusterNode, block: TargetBlock, index: 
 /** Whether HA's strict rules allow the guest on the node, and the guest can run there. */
 function mayHaMoveTo(guest: Guest, node: OnlineNode, index: ClusterIndex): boolean {
   const isAllowed = index.rulesOf(guest.vmid).every((rule) => {
-    if (rule.kind === 'NodeAffinity') {
-      const isListed = rule.nodes.some(({ name }) => name === node.name);
-      return !rule.strict || isListed === (rule.affinity === 'Positive');
-    }
+    if (rule.kind === 'NodeAffinity') return isAllowedOn(rule, node.name);
     const isPartnerThere = (vmid: number) => vmid !== guest.vmid && index.isOnOrMigratingTo(vmid, node.name);
     return rule.affinity === 'Positive' || !rule.vmids.some(isPartnerThere);
   });

@@ -9,6 +9,8 @@ export interface HaService {
   readonly state: string | undefined;
   /** Whether HA moves the guest back to a node that its rules prefer. */
   readonly failback: boolean;
+  /** The guest's HA group of PVE 8, which decides about its failback. */
+  readonly group?: string;
   /** Whether the guest takes part in PVE's own rebalancing, if that is enabled. */
   readonly autoRebalance: boolean;
   /** How many other nodes HA tries if the guest does not start; 1 if absent. */

@@ -210,7 +210,8 @@ export const TARGET_REASONS = reasonTable({
   HaNodeAffinity: reason(
     'LeftToHa',
     'Rules',
-    ({ rule }: { rule: string }, target) => `its HA rule '${rule}' does not allow ${target}`,
+    ({ rule, movesBack }: { rule: string; movesBack?: boolean }, target) =>
+      `its HA rule '${rule}' ${movesBack ? 'prefers another node, so HA would move it back from' : 'does not allow'} ${target}`,
   ),
   HaResourceAffinity: reason(
     'Lasting',

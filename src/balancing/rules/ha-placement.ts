@@ -1,6 +1,6 @@
 import type { GuestBlock, TargetBlock } from '../model/block.ts';
 import type { Guest } from '../model/cluster.ts';
-import { type HaRule, isResourceAffinity, type NodeAffinity } from '../model/high-availability.ts';
+import { isResourceAffinity, type NodeAffinity } from '../model/high-availability.ts';
 import type { ClusterIndex } from './cluster-index.ts';
 
 /**
@@ -13,7 +13,12 @@ export function haTargetBlock(guest: Guest, target: string, index: ClusterIndex)
   if (apart) return apart;
   for (const rule of index.rulesOf(guest.vmid)) {
     if (rule.kind === 'NodeAffinity') {
-      if (!wouldStayOn(rule, guest, target, index)) return { kind: 'HaNodeAffinity', rule: rule.name };
+      if (!wouldStayOn(rule, guest, target, index))
+        return {
+          kind: 'HaNodeAffinity',
+          rule: rule.name,
+          ...(isAllowedOn(rule, target) && { movesBack: true }),
+        };
     } else if (rule.affinity === 'Negative') {
       const there = rule.vmids.filter((vmid) => vmid !== guest.vmid && index.isOnOrMigratingTo(vmid, target));
       if (there.length > 0) {
@@ -38,12 +43,15 @@ export function haGroupBlock(guest: Guest, target: string, index: ClusterIndex):
 }
 
 /** Returns the node affinity that forbids the target, or that would make HA move the guest away again. */
-export function haNodeBlock(guest: Guest, target: string, index: ClusterIndex): HaRule | undefined {
+export function haNodeBlock(guest: Guest, target: string, index: ClusterIndex): NodeAffinity | undefined {
   return (
     guest.ha &&
     index
       .rulesOf(guest.vmid)
-      .find((rule) => rule.kind === 'NodeAffinity' && !wouldStayOn(rule, guest, target, index))
+      .find(
+        (rule): rule is NodeAffinity =>
+          rule.kind === 'NodeAffinity' && !wouldStayOn(rule, guest, target, index),
+      )
   );
 }
 
@@ -94,6 +102,15 @@ function anyNode(index: ClusterIndex): NodeAffinity {
   return { kind: 'NodeAffinity', name: '', vmids: [], nodes, strict: false, affinity: 'Positive' };
 }
 
+/** Whether the rule lets its guests run on the node, even if it prefers other nodes. */
+export function isAllowedOn(rule: NodeAffinity, node: string): boolean {
+  return !rule.strict || isListed(rule, node) === (rule.affinity === 'Positive');
+}
+
+function isListed({ nodes }: NodeAffinity, node: string): boolean {
+  return nodes.some(({ name }) => name === node);
+}
+
 const NO_GUESTS: ReadonlySet<number> = new Set();
 
 /** Whether HA would let the guest stay on the node, ignoring the `leaving` guests. */
@@ -104,10 +121,8 @@ function wouldStayOn(
   index: ClusterIndex,
   leaving = NO_GUESTS,
 ): boolean {
-  const isListed = rule.nodes.some(({ name }) => name === node);
-  const isAllowed = !rule.strict || isListed === (rule.affinity === 'Positive');
-  if (!ha?.failback && isAllowed && !isKeptOff(vmid, node, index, leaving)) return true;
-  if (rule.affinity === 'Negative') return !isListed;
+  if (!ha?.failback && isAllowedOn(rule, node) && !isKeptOff(vmid, node, index, leaving)) return true;
+  if (rule.affinity === 'Negative') return !isListed(rule, node);
   // HA picks a node only when it starts the guest, so a stopped guest may leave its preferred node.
   const choice =
     ha?.state === 'stopped' ? { ...rule, nodes: rule.nodes.filter(({ name }) => name !== current) } : rule;

@@ -245,7 +245,9 @@ function alternatives(
       !mayInheritCopies &&
       ![...used, ...accepted].includes('CopyLocalDisks') &&
       'If only local disks keep a guest, --copy-local-disks moves it instead.',
-    preview.blockers.some(({ remedy }) => remedy === 'LetHaMigrate') &&
+    // An older operator gives no advice of its own.
+    preview.advice === undefined &&
+      preview.blockers.some(({ remedy }) => remedy === 'LetHaMigrate') &&
       !accepted.includes('ShutDownHaGuests') &&
       'Or leave HA as it is, and accept their downtime with --shut-down-ha-guests.',
   ]);

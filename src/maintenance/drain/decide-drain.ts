@@ -14,6 +14,7 @@ import { describeOwnGuests, ownContainers, withOwnReason, withoutOwnShutdown } f
 import { leavingInPlace, type PlannedGuests, type PlanSource, planGuests } from './plan-guests.ts';
 import type { RoomQuestion } from './room-shortage.ts';
 import { withCopyLimit } from './shutdown-consent.ts';
+import { withWaysFromHome } from './ways-from-home.ts';
 
 /** Where a decision gets its facts from: the cluster as it is, or as a preview predicts it. */
 export interface DrainSource extends PlanSource {
@@ -23,7 +24,7 @@ export interface DrainSource extends PlanSource {
 
 export interface DrainDecision
   extends Pick<PreRebootFacts, 'guests' | 'shutDown' | 'notes'>,
-    Pick<PlannedGuests, 'leftToHa' | 'proposed'> {
+    Pick<PlannedGuests, 'leftToHa' | 'evacuation' | 'proposed'> {
   /** Why each guest of `shutDown` does not move, as a phrase. */
   readonly shutDownReasons: ReadonlyMap<number, string>;
   /** The plan without the guests that are shut down. */
@@ -44,11 +45,14 @@ const ALREADY_DRAINED = 'its Kubernetes node is already drained for the shutdown
 export async function decideDrain(question: RoomQuestion, source: DrainSource): Promise<DrainDecision> {
   const { node, spec, survey } = question;
   const { ownGuests = [] } = survey;
-  const { leaving, bound, leftToHa, drain, proposed, kubernetes } = await planWithKubernetes(
-    { ...question, settings: leavingInPlace(question.settings, ownContainers(ownGuests)) },
+  const asked = { ...question, settings: leavingInPlace(question.settings, ownContainers(ownGuests)) };
+  const planned = await planWithKubernetes(
+    asked,
     source,
     ownGuests.map(({ vmid }) => vmid),
   );
+  const { bound, leftToHa, evacuation, drain, proposed, kubernetes } = planned;
+  const leaving = withWaysFromHome(asked, planned);
   const { cluster, plan } = drain;
   const shutDown = kubernetes.vmids.toSorted((one, other) => one - other).slice(0, MAX_SHUT_DOWN);
   const leaves = ({ vmid }: Pick<Guest, 'vmid'>) => !shutDown.includes(vmid);
@@ -79,6 +83,7 @@ export async function decideDrain(question: RoomQuestion, source: DrainSource): 
     shutDownReasons: new Map(shutDown.map((vmid) => [vmid, reasons.get(vmid) ?? ALREADY_DRAINED])),
     proposed,
     leftToHa,
+    evacuation,
     drain: { ...drain, plan: { ...plan, migrations: plan.migrations.filter(leaves) } },
     evictPods: kubernetes.evictPods,
     obstacles: obstacles.concat(kubernetes.obstacle ?? []),

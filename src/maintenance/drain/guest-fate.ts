@@ -20,7 +20,7 @@ import { type ConsentScope, consentToMakeRoom, horizonOf, mayShutDown } from './
 export type Fate =
   /** With `ShutDown`, the guest may go down with its node. `stay` then applies if something else forbids that. */
   | { readonly kind: 'ShutDown' | 'Stays'; readonly stay: Stay }
-  /** HA moves the guest while the node shuts down, provided that `checkHaEvacuation` agrees. */
+  /** HA moves the guest while the node shuts down, unless `predictHaEvacuation` refuses that. */
   | { readonly kind: 'LeftToHa' };
 
 /** Why a guest keeps its node from being drained. */

@@ -1,5 +1,5 @@
-import { addUsage, createHaScheduler, toHaNode } from '../../balancing/capacity/model/ha-scheduler.ts';
-import { haCandidates } from '../../balancing/capacity/recovery/ha-recovery.ts';
+import { createHaChoice, haCountingModes, inHaOrder } from '../../balancing/capacity/model/ha-choice.ts';
+import { type HaCounting, toHaNode } from '../../balancing/capacity/model/ha-scheduler.ts';
 import { withoutHaRefusals } from '../../balancing/constraints/mobility.ts';
 import {
   availableMemoryBytes,
@@ -7,92 +7,182 @@ import {
   ownTargetBlock,
 } from '../../balancing/constraints/target-block.ts';
 import { memoryDemandBytes } from '../../balancing/load/load.ts';
+import { nonGuestGrowthBytes } from '../../balancing/load/memory-account.ts';
 import { describeTargetBlock, traitsOfTargetBlock } from '../../balancing/model/block.ts';
-import { type Guest, isUp, requiredMemoryBytes } from '../../balancing/model/cluster.ts';
+import {
+  type Guest,
+  isUp,
+  type OnlineNode,
+  onlineNodes,
+  requiredMemoryBytes,
+} from '../../balancing/model/cluster.ts';
 import { byName } from '../../balancing/model/order.ts';
 import { NO_PLACEMENT } from '../../balancing/model/placement.ts';
 import type { ClusterIndex } from '../../balancing/rules/cluster-index.ts';
-import { formatBytes } from '../../lib/bytes.ts';
 import { getOrCreate, sumBy } from '../../lib/collections.ts';
+import { formatPercent } from '../../lib/percent.ts';
 import type { Stay } from './guest-fate.ts';
 
 /**
  * Predicts how HA empties a node that shuts down with `shutdown_policy=migrate`. HA takes any node of the highest
  * priority, whatever its memory, networks or CPUs. After a failure it takes the same node again, and the shutdown
- * never ends (docs/development/proxmox-api.md §14.2).
- *
- * Returns a function that says why a guest must not be left to HA. Each node that HA may choose must be able to take the guest, and the
- * node that HA's scheduler prefers must also have room beside the guests that were checked before.
+ * never ends (docs/development/proxmox-api.md §14.2). This module does no I/O.
  */
-export function checkHaEvacuation(source: string, index: ClusterIndex): (guest: Guest) => Stay | undefined {
+
+export interface HaEvacuation {
+  /** Why a guest must not be left to HA, by VMID. */
+  readonly refusals: ReadonlyMap<number, Refusal>;
+  /** Where HA sends the guests. There are two forecasts if the nodes' versions leave open how HA counts guests. */
+  readonly forecasts: readonly HaForecast[];
+}
+
+export interface Refusal extends Stay {
+  /** The node that has no room for the guest, if that is the cause. */
+  readonly fullNode?: string;
+}
+
+export interface HaForecast {
+  /** Each guest's target, by VMID. */
+  readonly targets: ReadonlyMap<number, string>;
+  /** The share of its memory that each target then uses, by node name. */
+  readonly memoryShares: ReadonlyMap<string, number>;
+}
+
+export const NO_EVACUATION: HaEvacuation = { refusals: new Map(), forecasts: [] };
+
+interface EvacuationQuestion {
+  readonly node: string;
+  readonly guests: readonly Guest[];
+  /** The cluster once the node's other guests have left. */
+  readonly index: ClusterIndex;
+  /** The share of its memory that a target may use. Without it, a target only needs enough free memory. */
+  readonly memoryLimit: number | undefined;
+}
+
+/**
+ * Each node that HA's rules allow must be able to take a guest. The node that HA's scheduler chooses must also have
+ * room for it beside the guests that HA sends there earlier.
+ */
+export function predictHaEvacuation(question: EvacuationQuestion): HaEvacuation {
+  if (question.guests.length === 0) return NO_EVACUATION;
+  // The node that shuts down may run HA's manager itself, so its version counts too.
+  const runs = haCountingModes(onlineNodes(question.index)).map((counting) => evacuate(question, counting));
+  const refusals = runs.flatMap((run) => [...run.refusals]);
+  return { refusals: new Map(refusals), forecasts: runs.map(({ forecast }) => forecast) };
+}
+
+function evacuate(question: EvacuationQuestion, counting: HaCounting) {
+  const { node: source, guests, index } = question;
   const { scheduler = 'basic' } = index.ha;
-  const nodes = index.nodes
-    .filter((node) => node.name !== source && isUp(node))
+  const residents = Map.groupBy(index.cluster.guests, ({ node }) => node);
+  const usable = index.nodes
+    .filter(isUp)
     .sort(byName)
-    .map((node) =>
-      toHaNode(
-        node,
-        index.cluster.guests.filter((guest) => guest.node === node.name),
-        scheduler,
-        'Services',
-      ),
-    );
-  const online = new Set(nodes.map(({ name }) => name));
-  const choose = createHaScheduler(scheduler, nodes);
-  const places = new Map<number, string>();
+    .map((node) => toHaNode(node, residents.get(node.name) ?? [], scheduler, counting));
+  const { candidatesFor, assign } = createHaChoice(index, scheduler, usable, [source]);
+  const choices = inHaOrder(guests).map((guest) => {
+    const candidates = candidatesFor(guest);
+    return { guest, candidates, target: assign(guest) };
+  });
+  const targets = new Map(choices.flatMap(({ guest, target }) => (target ? [[guest.vmid, target]] : [])));
+  const memoryShares = new Map(
+    onlineNodes(index).flatMap((node) => {
+      const arriving = guests.filter(({ vmid }) => targets.get(vmid) === node.name);
+      return arriving.length === 0 ? [] : [[node.name, memoryShareWith(arriving, node, index)]];
+    }),
+  );
+
   const arrivals = new Map<string, Guest[]>();
-  const placeOf = (vmid: number) => places.get(vmid) ?? index.guest(vmid)?.node;
-
-  function refusalOn(guest: Guest, name: string, isPreferred: boolean): Stay | undefined {
-    const node = index.node(name);
-    if (node?.availability !== 'Online')
-      return {
-        reason: 'GuestsLeft',
-        phrase: `HA may move it to ${name}, which could not be read`,
-        remedies: ['Wait'],
-      };
-    if (node.closedReason !== undefined)
-      return {
-        reason: 'GuestsLeft',
-        phrase: `HA may move it to ${name}, which ${node.closedReason}`,
-        remedies: ['Wait'],
-      };
-    const block = ownTargetBlock(withoutHaRefusals(guest), node, index);
-    if (block) {
-      const phrase = `HA may move it to ${name}, but ${describeTargetBlock(block, name)}: give ${name} a lower priority in its HA rule`;
-      return {
-        reason: 'GuestsLeft',
-        phrase,
-        remedies: [traitsOfTargetBlock(block).nature === 'Passing' ? 'Wait' : 'ActOnGuests'],
-      };
+  const refusals = new Map<number, Refusal>();
+  for (const { guest, candidates, target } of choices) {
+    if (target === undefined) {
+      const phrase = "HA's rules leave it no node of the highest priority";
+      refusals.set(guest.vmid, { reason: 'GuestsLeft', phrase, remedies: ['ActOnGuests'] });
+      continue;
     }
-    const earlier = isPreferred ? (arrivals.get(name) ?? []) : [];
-    const freeBytes = availableMemoryBytes(node, index, NO_PLACEMENT) - sumBy(earlier, memoryDemandBytes);
-    const noRoom = (why: string): Stay => ({
-      reason: 'NoRoom',
-      phrase: `HA may move it to ${name}, ${why}`,
-      remedies: ['FreeCapacity'],
-    });
-    if (freeBytes < requiredMemoryBytes(guest))
-      return noRoom(`which has no room for its memory of ${formatBytes(requiredMemoryBytes(guest))}`);
-    const hiddenBlock = hiddenMemoryBlock([...earlier, guest], node, index);
-    return hiddenBlock && noRoom(`but ${describeTargetBlock(hiddenBlock, name)}`);
+    const earlier = getOrCreate(arrivals, target, () => []);
+    const refusal =
+      candidates.map((name) => whyUnfit(guest, name, index)).find(Boolean) ??
+      whyTooFull([...earlier, guest], target, memoryShares.get(target) ?? 0, question) ??
+      candidates.map((name) => whyTooLarge(guest, name, index)).find(Boolean);
+    if (refusal) refusals.set(guest.vmid, refusal);
+    earlier.push(guest);
   }
+  return { refusals, forecast: { targets, memoryShares } };
+}
 
-  return (guest) => {
-    const candidates = haCandidates(guest.vmid, online, placeOf, index);
-    const preferred = choose(guest, new Set(candidates));
-    if (preferred === undefined)
-      return {
-        reason: 'GuestsLeft',
-        phrase: "HA's rules leave it no node of the highest priority",
-        remedies: ['ActOnGuests'],
-      };
-    const [refusal] = candidates.flatMap((name) => refusalOn(guest, name, name === preferred.name) ?? []);
-    if (refusal) return refusal;
-    addUsage(preferred, guest, 1);
-    getOrCreate(arrivals, preferred.name, () => []).push(guest);
-    places.set(guest.vmid, preferred.name);
+/** Says why a node that HA may choose cannot run the guest, however much room it has. */
+function whyUnfit(guest: Guest, name: string, index: ClusterIndex): Refusal | undefined {
+  const node = index.node(name);
+  const waits = (why: string): Refusal => ({
+    reason: 'GuestsLeft',
+    phrase: `HA may move it to ${name}, which ${why}`,
+    remedies: ['Wait'],
+  });
+  if (node?.availability !== 'Online') return waits('could not be read');
+  if (node.closedReason !== undefined) return waits(node.closedReason);
+  const block = ownTargetBlock(withoutHaRefusals(guest), node, index);
+  return (
+    block && {
+      reason: 'GuestsLeft',
+      phrase: `HA may move it to ${name}, but ${describeTargetBlock(block, name)}: give ${name} a lower priority in its HA rule`,
+      remedies: [traitsOfTargetBlock(block).nature === 'Passing' ? 'Wait' : 'ActOnGuests'],
+    }
+  );
+}
+
+/**
+ * Says why the node that HA chooses cannot take all of `arriving`.
+ *
+ * @param finalShare The share of its memory that the node would use once HA has moved every guest.
+ */
+function whyTooFull(
+  arriving: readonly Guest[],
+  name: string,
+  finalShare: number,
+  { index, memoryLimit }: EvacuationQuestion,
+): Refusal | undefined {
+  const node = index.node(name);
+  if (node?.availability !== 'Online') return undefined;
+  const lack = describeLackOfMemory(arriving, node, index);
+  if (lack !== undefined) return noRoomOn(name, `HA would move it to ${name}, ${lack}`);
+  // As for the drain's own migrations, recent growth of the host's own memory does not count.
+  const growthShare = nonGuestGrowthBytes(node, index.cluster) / node.stats.memoryTotalBytes;
+  if (memoryLimit === undefined || memoryShareWith(arriving, node, index) - growthShare <= memoryLimit)
     return undefined;
-  };
+  const use = `${formatPercent(finalShare)} of its memory (see relieveAbove)`;
+  return noRoomOn(name, `HA would move it to ${name}, which would then use ${use}`);
+}
+
+/** Says why a node that HA may choose has no room even for this guest alone. */
+function whyTooLarge(guest: Guest, name: string, index: ClusterIndex): Refusal | undefined {
+  const node = index.node(name);
+  const lack = node?.availability === 'Online' ? describeLackOfMemory([guest], node, index) : undefined;
+  return lack === undefined ? undefined : noRoomOn(name, `HA may move it to ${name}, ${lack}`);
+}
+
+/** Returns a clause about the node, if it has no free memory for the last of the guests. */
+function describeLackOfMemory(
+  arriving: readonly Guest[],
+  node: OnlineNode,
+  index: ClusterIndex,
+): string | undefined {
+  const neededBytes =
+    sumBy(arriving.slice(0, -1), memoryDemandBytes) + sumBy(arriving.slice(-1), requiredMemoryBytes);
+  if (availableMemoryBytes(node, index, NO_PLACEMENT) < neededBytes) return 'which has no room for it';
+  const block = hiddenMemoryBlock(arriving, node, index);
+  return block && `but ${describeTargetBlock(block, node.name)}`;
+}
+
+function noRoomOn(fullNode: string, phrase: string): Refusal {
+  return { reason: 'NoRoom', phrase, remedies: ['FreeCapacity'], fullNode };
+}
+
+function memoryShareWith(
+  arriving: readonly Guest[],
+  { name, stats }: OnlineNode,
+  index: ClusterIndex,
+): number {
+  const usedBytes = stats.memoryUsedBytes + index.incomingBytes(name) + sumBy(arriving, memoryDemandBytes);
+  return usedBytes / stats.memoryTotalBytes;
 }

@@ -7,14 +7,15 @@ import type { Cluster, Guest } from '../../balancing/model/cluster.ts';
 import { hasTaskLock, isStoppedAtRest, unlockCommand } from '../../balancing/model/guest-activity.ts';
 import { type Plan, targetsOf } from '../../balancing/model/plan.ts';
 import { predictAfterRun } from '../../balancing/prediction/predicted-cluster.ts';
-import { indexCluster } from '../../balancing/rules/cluster-index.ts';
+import { type ClusterIndex, indexCluster } from '../../balancing/rules/cluster-index.ts';
 import { ascending, indexBy, partition } from '../../lib/collections.ts';
 import { present } from '../../lib/text/listing.ts';
 import type { PlanSettings } from '../../migrations/plan/planning-input.ts';
 import type { LeavingGuest, StayReason } from '../state/next-step.ts';
 import { haErrorCommands, type NodeSurvey } from '../state/obstacles.ts';
 import { type FateScope, fateOf, type Stay } from './guest-fate.ts';
-import { checkHaEvacuation } from './ha-evacuation.ts';
+import { type HaEvacuation, NO_EVACUATION, predictHaEvacuation } from './ha-evacuation.ts';
+import { memoryLimitForHa } from './memory-limits.ts';
 
 export interface DrainQuestion {
   readonly node: string;
@@ -22,6 +23,8 @@ export interface DrainQuestion {
   /** The settings that empty the node. */
   readonly settings: PlanSettings;
   readonly survey: NodeSurvey;
+  /** Whether the node's drain has started. */
+  readonly hasTurnBegun?: boolean;
 }
 
 /** A guest that cannot move and may go down with its node. */
@@ -38,6 +41,8 @@ export interface NodeGuests {
   readonly bound: readonly ShutdownCandidate[];
   /** Those that Proxmox HA moves away by itself while the node shuts down. */
   readonly leftToHa: readonly Guest[];
+  /** What HA would do with the guests that only it can move. */
+  readonly evacuation: HaEvacuation;
 }
 
 /** Templates always stay. For a reboot, stopped guests stay too, unless they may be stopped only for a moment. */
@@ -73,53 +78,59 @@ export function sortGuests(question: DrainQuestion, cluster: Cluster, plan: Plan
   return { ...others, leaving: [...planned, ...stuck, ...unreadable, ...arriving] };
 }
 
+/** Predicts the cluster after a plan. Its guests may take a node's room, or be the reason why a rule forbids a node. */
+export function indexAfterDrain(cluster: Cluster, plan: Plan, settings: PlanSettings): ClusterIndex {
+  const before = indexCluster(accountMemory(cluster, settings), settings);
+  const drained = withHiddenMemoryMoved(predictAfterRun(before.cluster, targetsOf(plan.migrations)), before);
+  return indexCluster(drained, settings);
+}
+
 function sortUnplanned(unplanned: readonly Guest[], question: DrainQuestion, cluster: Cluster, plan: Plan) {
   const stuck: LeavingGuest[] = [];
   const bound: ShutdownCandidate[] = [];
   const leftToHa: Guest[] = [];
-  if (unplanned.length === 0) return { stuck, bound, leftToHa };
-  const { spec, settings, survey } = question;
-  const before = indexCluster(accountMemory(cluster, settings), settings);
-  // The guests that leave first may take a node's room, or be the reason why a rule forbids it.
-  const drained = withHiddenMemoryMoved(predictAfterRun(before.cluster, targetsOf(plan.migrations)), before);
+  if (unplanned.length === 0) return { stuck, bound, leftToHa, evacuation: NO_EVACUATION };
+  const { node, spec, settings, survey, hasTurnBegun } = question;
   const scope: FateScope = {
     spec,
     haOnReboot: survey.impact.haOnReboot,
-    index: indexCluster(drained, settings),
+    index: indexAfterDrain(cluster, plan, settings),
     degradedNodes: survey.degradedNodes,
   };
-  const whyNotByHa = checkHaEvacuation(question.node, scope.index);
   const skipped = indexBy(plan.skipped, ({ vmid }) => vmid);
   const unexplained = {
     block: 'TargetUnavailable',
     reason: 'reason' in plan.result ? plan.result.reason : 'no other node may take it',
   } as const;
-  for (const guest of unplanned) {
+  const fates = unplanned.map((guest) => ({
+    guest,
+    fate: fateOf(guest, skipped.get(guest.vmid) ?? unexplained, scope),
+  }));
+  const evacuation = predictHaEvacuation({
+    node,
+    guests: fates.flatMap(({ guest, fate }) =>
+      fate.kind === 'LeftToHa' ? (scope.index.guest(guest.vmid) ?? guest) : [],
+    ),
+    index: scope.index,
+    memoryLimit: memoryLimitForHa(settings, hasTurnBegun),
+  });
+  for (const { guest, fate } of fates) {
     const { vmid, name } = guest;
-    const fate = fateOf(guest, skipped.get(vmid) ?? unexplained, scope);
-    const stay = fate.kind === 'LeftToHa' ? whyNotByHa(guest) : fate.stay;
+    const stay = fate.kind === 'LeftToHa' ? evacuation.refusals.get(vmid) : fate.stay;
     const why = stay && stayReasonOf(guest, stay, question, cluster);
     if (!why) leftToHa.push(guest);
     else if (fate.kind === 'ShutDown') bound.push({ guest, why, permissions: fate.stay.permissions });
     else stuck.push({ vmid, name, why });
   }
-  return { stuck, bound, leftToHa };
+  return { stuck, bound, leftToHa, evacuation };
 }
 
 function stayReasonOf(guest: Guest, stay: Stay, question: DrainQuestion, cluster: Cluster): StayReason {
   const advice = unblockAdvice(guest, question.survey) ?? maintenanceModeAdvice(guest, cluster);
   const remedies: readonly Remedy[] = advice === undefined ? stay.remedies : ['ActOnGuests'];
-  // Only HA guests can leave a node in maintenance mode.
-  const suggestsMode =
-    stay.reason === 'HaTakesBack' &&
-    (remedies.includes('UseHaMaintenance') ||
-      guestsOn(question, cluster).every(({ ha }) => ha !== undefined));
-  const mode =
-    suggestsMode &&
-    `HA's maintenance mode moves it: \`ha-manager crm-command node-maintenance enable ${question.node}\``;
   return {
     reason: stay.reason,
-    message: present([stay.phrase, advice, mode]).join('; '),
+    message: present([stay.phrase, advice]).join('; '),
     stalled: remedies.some((remedy) => needsPerson({ remedy })),
     remedies,
   };

@@ -5,6 +5,7 @@ import { indexCluster } from '../../balancing/rules/cluster-index.ts';
 import { addTo } from '../../lib/collections.ts';
 import type { MemoryLimit } from '../../migrations/migration-scratch.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
+import type { PlanSettings } from '../../migrations/plan/planning-input.ts';
 import { movedGuests } from '../../migrations/record/companions.ts';
 
 /**
@@ -36,6 +37,17 @@ export function memoryLimits(live: LivePlan): ReadonlyMap<PlannedMigration, Memo
       { bytes: Math.max(threshold, share + MEMORY_WAVER) * totalBytes, hostBytes },
     ]),
   );
+}
+
+/**
+ * Returns the share of its memory to which HA may fill a target, or undefined with `overfill: Allow`. Once guests have
+ * left their node, wavering use must not stop its reboot.
+ */
+export function memoryLimitForHa(
+  { placement, relieveAbove }: PlanSettings,
+  hasTurnBegun = false,
+): number | undefined {
+  return placement.waitsForCapacity ? relieveAbove.memory + (hasTurnBegun ? MEMORY_WAVER : 0) : undefined;
 }
 
 /** Returns how far the plan fills a target above `relieveAbove.memory`, as a fraction of that target's memory, or 0. */

@@ -241,8 +241,16 @@ async function evaluateNode(context: MaintenanceContext, entry: MaintainedNode, 
   const announced = (record.status.preview?.guests ?? [])
     .filter((guest) => guest.node === node && guest.outcome === 'Shutdown')
     .map(({ vmid }) => vmid);
+  const hasTurnBegun = entry.state !== 'Waiting';
   const decision = await decideDrain(
-    { node, spec, survey, announced, settings: settingsFor(context, entry, inventory.cluster.nodes) },
+    {
+      node,
+      spec,
+      survey,
+      announced,
+      hasTurnBegun,
+      settings: settingsFor(context, entry, inventory.cluster.nodes),
+    },
     {
       plan: (settings) => planFor(context, settings, inventory),
       examine: (guest) => proxmox.examineGuest(guest, signal),
@@ -258,7 +266,7 @@ async function evaluateNode(context: MaintenanceContext, entry: MaintainedNode, 
     node,
     spec,
     decision,
-    hasTurnBegun: entry.state !== 'Waiting',
+    hasTurnBegun,
     time: inventory.proxmoxTime,
   });
   return {

@@ -8,7 +8,7 @@ import type { GuestExamination } from '../../balancing/model/guest-examination.t
 import type { PlacementRule } from '../../balancing/model/placement.ts';
 import { targetsOf } from '../../balancing/model/plan.ts';
 import { indexCluster } from '../../balancing/rules/cluster-index.ts';
-import { partition } from '../../lib/collections.ts';
+import { partition, unique } from '../../lib/collections.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
 import type { PlanSettings } from '../../migrations/plan/planning-input.ts';
 import type { StayReason } from '../state/next-step.ts';
@@ -30,15 +30,14 @@ export interface PlanSource {
 
 export interface PlannedGuests extends NodeGuests {
   readonly drain: LivePlan;
+  /** The plan's cluster, with every guest examined whose fate depends on that. */
+  readonly cluster: Cluster;
   /** The guests that `guestsThatMayShutDown` would have to add, so that the others fit. */
   readonly proposed: readonly number[];
 }
 
 /** A plan, and the guests that it was told to leave behind. */
-interface Attempt extends NodeGuests {
-  readonly drain: LivePlan;
-  /** The plan's cluster, with every guest examined whose fate depends on that. */
-  readonly cluster: Cluster;
+interface Attempt extends Omit<PlannedGuests, 'proposed'> {
   readonly staying: readonly Guest[];
 }
 
@@ -54,8 +53,7 @@ export async function planGuests(
   source: PlanSource,
   spared: readonly number[],
 ): Promise<PlannedGuests> {
-  const attempt: Attempter = (staying) =>
-    planWith(question, source, leavingInPlace(question.settings, staying), staying);
+  const attempt: Attempter = (staying) => planAroundHa(question, source, staying);
   const whole = await attempt([]);
   const fits = hasRoomForRest(whole);
   // A busy guest is in no plan, and must still find room after the others have left.
@@ -77,6 +75,28 @@ export async function planGuests(
   const chosen = hasRoomForRest(packed) ? packed : loose;
   const fewer = await smallestAlternative(alternativesTo(chosen, shortage, question), attempt);
   return explained(fewer ?? chosen, shortage, question);
+}
+
+/**
+ * The planner does not know the guests that HA moves later. If they lack room on a node to which the plan sends guests
+ * too, a second plan does without that node.
+ */
+async function planAroundHa(
+  question: DrainQuestion,
+  source: PlanSource,
+  staying: readonly Guest[],
+): Promise<Attempt> {
+  const settings = leavingInPlace(question.settings, staying);
+  const first = await planWith(question, source, settings, staying);
+  const fullNodes = [...first.evacuation.refusals.values()].flatMap(({ fullNode }) => fullNode ?? []);
+  if (!first.drain.plan.migrations.some(({ target }) => fullNodes.includes(target))) return first;
+  const exclusions = { ...settings.exclusions, nodes: unique([...settings.exclusions.nodes, ...fullNodes]) };
+  const second = await planWith(question, source, { ...settings, exclusions }, staying);
+  const moved = targetsOf(second.drain.plan.migrations);
+  const movesAll = first.drain.plan.migrations.every(
+    ({ vmid, source }) => source !== question.node || moved.has(vmid),
+  );
+  return movesAll && second.evacuation.refusals.size === 0 ? second : first;
 }
 
 /** Whether no guest lacks room, apart from those that the plan was told to leave behind. */

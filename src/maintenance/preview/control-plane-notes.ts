@@ -1,9 +1,11 @@
 import type { Cluster } from '../../balancing/model/cluster.ts';
 import { vmidAndName } from '../../balancing/model/guest-name.ts';
+import { relocate } from '../../balancing/prediction/predicted-cluster.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
-import { type ControlPlaneVm, controlPlanesIn } from '../state/colocated-vms.ts';
+import type { HaEvacuation } from '../drain/ha-evacuation.ts';
+import { type ControlPlaneVm, colocatedVms, controlPlanesIn } from '../state/colocated-vms.ts';
 import type { Homes } from '../state/guest-homes.ts';
-import { describeSharedHost, hasMajority } from '../status/shared-hosts.ts';
+import { describeSharedHost, isSinglePointOfFailure } from '../status/shared-hosts.ts';
 
 /** What a node's turn is predicted to do. */
 interface PredictedTurn {
@@ -13,28 +15,53 @@ interface PredictedTurn {
   readonly targets: ReadonlyMap<number, string>;
   /** The cluster after the drain. */
   readonly drained: Cluster;
-  /** The VMs that are beside another one after the drain. */
-  readonly colocated: Homes;
+  /** The homes of the guests that the maintenance has moved by then. */
+  readonly homes: Homes;
   /** The targets of the migrations after the reboot, by VMID. */
   readonly returns: ReadonlyMap<number, string>;
 }
 
-/** Names each host on which a drain colocates control-plane VMs, or to which it moves their majority, and what ends that. */
-export function controlPlaneNotes(turn: PredictedTurn): readonly string[] {
-  const { node, targets, drained, colocated } = turn;
+/**
+ * Names each host on which the drain or HA colocates control-plane VMs, and what ends that. Of two forecasts for HA, it
+ * describes one that has such a host.
+ */
+export function controlPlaneNotes(turn: PredictedTurn, { forecasts }: HaEvacuation): readonly string[] {
+  const turns = forecasts.length === 0 ? [turn] : forecasts.map(({ targets }) => withHaMoves(turn, targets));
+  return turns.map(describeSharedHosts).find(({ length }) => length > 0) ?? [];
+}
+
+/** HA brings back the guests that it has moved for a shutdown. */
+function withHaMoves(turn: PredictedTurn, targets: PredictedTurn['targets']): PredictedTurn {
+  const homes = [...targets.keys()].map((vmid) => [vmid, turn.node] as const);
+  return {
+    ...turn,
+    targets: new Map([...turn.targets, ...targets]),
+    drained: relocate(turn.drained, targets),
+    homes: new Map([...turn.homes, ...homes]),
+    returns: new Map([...turn.returns, ...homes]),
+  };
+}
+
+function describeSharedHosts(turn: PredictedTurn): readonly string[] {
+  const { node, targets, drained, homes } = turn;
+  const colocated = colocatedVms(homes, drained, node);
   return controlPlanesIn(drained).flatMap((plane) =>
     [...Map.groupBy(plane, (vm) => vm.node)].flatMap(([host, vms]) => {
       const isNew = vms.some(({ vmid }) => targets.has(vmid));
-      const isRisky = vms.some(({ vmid }) => colocated.has(vmid)) || hasMajority(host, plane);
+      const isRisky = vms.some(({ vmid }) => colocated.has(vmid)) || isSinglePointOfFailure(host, plane);
       if (!isNew || !isRisky) return [];
       return [
-        `While ${node} ${turn.reboots ? 'reboots' : 'is drained'}, ${describeSharedHost(host, plane)}. ${describeEnd(vms, turn)}`.trim(),
+        `While ${node} ${turn.reboots ? 'reboots' : 'is drained'}, ${describeSharedHost(host, plane)}. ${describeEnd(vms, colocated, turn)}`.trim(),
       ];
     }),
   );
 }
 
-function describeEnd(vms: readonly ControlPlaneVm[], { reboots, colocated, returns }: PredictedTurn): string {
+function describeEnd(
+  vms: readonly ControlPlaneVm[],
+  colocated: Homes,
+  { reboots, returns }: PredictedTurn,
+): string {
   const named = (some: readonly ControlPlaneVm[]) => abbreviateList(some.map(vmidAndName), 3);
   const due = vms.filter(({ vmid }) => colocated.has(vmid));
   if (!reboots) return due.length === 0 ? '' : `After the drain, move ${named(due)} back yourself.`;

@@ -28,6 +28,7 @@ import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { whyBackupIsAtRisk } from '../drain/backup-risk.ts';
 import { type DrainDecision, decideDrain } from '../drain/decide-drain.ts';
 import { movesOf, withPlannedGuests } from '../drain/displaced-guests.ts';
+import type { HaEvacuation } from '../drain/ha-evacuation.ts';
 import { drainSettings, type PolicySpec, returnSettings, withTermsOf } from '../drain/inherited-settings.ts';
 import { inTurnOrder } from '../state/candidates.ts';
 import { colocatedVms } from '../state/colocated-vms.ts';
@@ -182,7 +183,7 @@ async function previewNode(
         bound.map(({ vmid }) => vmid),
       ),
   });
-  const { guests: leaving, shutDown, leftToHa, drain, obstacles } = decision;
+  const { guests: leaving, shutDown, leftToHa, evacuation, drain, obstacles } = decision;
   const { migrations } = drain.plan;
   const targets = targetsOf(migrations);
   const drained = predictAfterRun(drain.cluster, targets);
@@ -216,22 +217,18 @@ async function previewNode(
     guests: [...indexBy(guests, ({ vmid }) => vmid).values()].sort(ascending(({ vmid }) => vmid)),
     stuck,
     proposed: decision.proposed,
-    targets: filledTargets(node, drain),
+    targets: filledTargets(node, drain, evacuation),
     obstacles: obstacles.concat(backupRisk ?? []),
     brokenTies: broken,
     returnsHome: broken.every(({ vmid }) => returns.get(vmid) === node),
     notes: [
-      ...controlPlaneNotes({
-        node,
-        reboots: rebootsNodes(spec.action),
-        targets,
-        drained,
-        colocated,
-        returns,
-      }),
+      ...controlPlaneNotes(
+        { node, reboots: rebootsNodes(spec.action), targets, drained, homes, returns },
+        evacuation,
+      ),
       ...replicaNotes(drain, leftToHa),
       ...decision.notes,
-      ...(back ? returnNotes(back, returning, returned) : []),
+      ...returnNotes(back, returning, returned, leftToHa),
       ...unknownNetworks(drain),
       ...leftToHa.flatMap((guest) => tiesAtRiskByHa(guest, drain)),
     ],
@@ -324,12 +321,19 @@ function shutDownWith(node: string, { vmid, name, ha }: Guest, reason: string | 
   };
 }
 
-function filledTargets(node: string, { plan }: LivePlan): NodeTurn['targets'] {
+/** HA moves its guests last, so its forecasts include the plan's migrations. */
+function filledTargets(node: string, { plan }: LivePlan, { forecasts }: HaEvacuation): NodeTurn['targets'] {
   const names = new Set(plan.migrations.map(({ target }) => target));
-  return plan.nodes
-    .filter(({ name }) => names.has(name))
-    .sort(descending(({ planned }) => planned?.memoryUsedShare ?? 0))
-    .map(({ name, planned }) => ({ node, name, memory: formatPercent(planned?.memoryUsedShare) }));
+  const shares = new Map([
+    ...plan.nodes
+      .filter(({ name }) => names.has(name))
+      .map(({ name, planned }) => [name, planned?.memoryUsedShare] as const),
+    // Of two forecasts for a node, the fuller one comes last and wins.
+    ...forecasts.flatMap(({ memoryShares }) => [...memoryShares]).sort(ascending(([, share]) => share)),
+  ]);
+  return [...shares]
+    .sort(descending(([, share]) => share ?? 0))
+    .map(([name, share]) => ({ node, name, memory: formatPercent(share) }));
 }
 
 function disksOf(

@@ -1,4 +1,4 @@
-import type { Cluster } from '../../balancing/model/cluster.ts';
+import type { Cluster, Guest } from '../../balancing/model/cluster.ts';
 import { vmidAndName } from '../../balancing/model/guest-name.ts';
 import { byVmid } from '../../balancing/model/order.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
@@ -11,15 +11,23 @@ import { absentGuests, type Homes } from '../state/guest-homes.ts';
 /**
  * Says what the return after a node's reboot costs, and which guests it leaves away.
  *
+ * @param back The maintenance's own plan for the return, if it has one.
  * @param after The predicted cluster after the return.
+ * @param leftToHa The guests that HA moves away, and brings back by itself.
  */
-export function returnNotes(back: LivePlan, returning: Homes, after: Cluster): readonly string[] {
-  return [...secondOutages(back), ...stayingGuests(back, returning, after)];
+export function returnNotes(
+  back: LivePlan | undefined,
+  returning: Homes,
+  after: Cluster,
+  leftToHa: readonly Guest[],
+): readonly string[] {
+  if (!back) return secondOutages(leftToHa);
+  const moved = movesOf(back).map(({ guest }) => guest);
+  return [...secondOutages([...moved, ...leftToHa]), ...stayingGuests(back, returning, after)];
 }
 
-function secondOutages(back: LivePlan): readonly string[] {
-  const restarted = movesOf(back)
-    .map(({ guest }) => guest)
+function secondOutages(returning: readonly Guest[]): readonly string[] {
+  const restarted = returning
     .filter(({ type, status }) => type === 'lxc' && status !== 'stopped')
     .sort(byVmid);
   if (restarted.length === 0) return [];

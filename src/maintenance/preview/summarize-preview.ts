@@ -7,6 +7,7 @@ import { ascending, indexBy, unique } from '../../lib/collections.ts';
 import { abbreviateList, describeAlike } from '../../lib/text/listing.ts';
 import { asSentence } from '../../lib/text/sentence.ts';
 import { shorten, shortenMessage } from '../../lib/text/shortened-text.ts';
+import { adviseOnHomes } from '../state/home-advice.ts';
 import type { NodeTurn } from './preview-maintenance.ts';
 
 /** A preview as it is shown and stored. */
@@ -41,10 +42,12 @@ export function summarizePreview(turns: readonly NodeTurn[], general: readonly W
     return [...ties, ...own.filter((note) => !earlier.includes(note))].map((message) => ({ node, message }));
   });
   const targets = turns.flatMap((turn) => turn.targets);
+  const advice = adviseOnHomes(turns.flatMap(({ stuck }) => stuck.flatMap(({ why }) => why?.ways ?? [])));
   return {
     nodes: turns.map(({ node }) => ({ name: node })),
     guests: turns.flatMap(({ guests }) => guests),
     blockers: blockers.toSorted(ascending(({ remedy }) => order.indexOf(remedy))),
+    ...(advice && { advice }),
     notes,
     ...(targets.length > 0 && { targets }),
   };
@@ -91,7 +94,14 @@ function namesOf(guests: readonly { readonly vmid: number; readonly name: string
  * Cuts a preview to the size of a status. It keeps a guest of every kind of outcome and a blocker of every
  * remedy, because users give their consent by those.
  */
-export function fitPreview({ nodes, guests, blockers, notes, targets }: PreviewSummary): PreviewSummary {
+export function fitPreview({
+  nodes,
+  guests,
+  blockers,
+  advice,
+  notes,
+  targets,
+}: PreviewSummary): PreviewSummary {
   const hasDowntime = ({ outcome }: PreviewedGuest) => outcome !== 'Live' && outcome !== 'Offline';
   const kept = firstOf(
     guests,
@@ -118,6 +128,9 @@ export function fitPreview({ nodes, guests, blockers, notes, targets }: PreviewS
         message: shortenMessage(message, LIMITS['preview.blockers[].message']),
       }),
     ),
+    ...(advice && {
+      advice: { ...advice, message: shortenMessage(advice.message, LIMITS['preview.advice.message']) },
+    }),
     notes: firstOf(notes, LIMITS['preview.notes'], ({ node }) => node).map(({ node, message }) => ({
       node,
       message: shortenMessage(message, LIMITS['preview.notes[].message']),

@@ -1,6 +1,6 @@
 import type { MaintainedNode, RebootIntent } from '../../api/generated/node-maintenance.ts';
 import { untilEvent, untilTime, type Wait } from '../../api/wait.ts';
-import type { Cluster } from '../../balancing/model/cluster.ts';
+import type { Cluster, Guest } from '../../balancing/model/cluster.ts';
 import { isOperatorError } from '../../lib/errors.ts';
 import { ifNodeResponds } from '../../lib/local-error.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
@@ -167,11 +167,18 @@ async function send(
   const { name } = node;
   const { reboot: before, turn } = record.status;
   const isInSlot = () => clock.monotonic() < deadline;
+  const restartsByHa = movedByHa(name, shutDown, inventory.cluster).some(({ type }) => type === 'lxc');
+  const haRestart = restartsByHa && entry.rebootTime !== undefined && { haRestartTime: entry.rebootTime };
   let why: Wait | undefined;
   const response = await sendOnce(context, {
     timeoutMs: REQUEST_TIMEOUT_MS,
     storeIntent: () =>
-      record.store((status) => ({ ...withNode(withoutTurn(status), entry), node: name, reboot })),
+      record.store((status) => ({
+        ...withNode(withoutTurn(status), entry),
+        node: name,
+        reboot,
+        ...haRestart,
+      })),
     async preflight() {
       why = await preflight(context, request, reboot);
       return why === undefined;
@@ -277,16 +284,21 @@ async function preflight(
   return unproven ?? (await acquireHold(context, facts))?.why;
 }
 
-/** Describes a reboot, including the guests that it shuts down and those that HA evacuates first. */
-export function describeReboot(node: string, shutDown: readonly number[], { guests }: Cluster): string {
-  const movedByHa = guests.filter(
+/** Returns the guests that HA evacuates while their node shuts down. */
+function movedByHa(node: string, shutDown: readonly number[], { guests }: Cluster): readonly Guest[] {
+  return guests.filter(
     (guest) =>
       guest.node === node && guest.ha && guest.status !== 'stopped' && !shutDown.includes(guest.vmid),
   );
+}
+
+/** Describes a reboot, including the guests that it shuts down and those that HA evacuates first. */
+export function describeReboot(node: string, shutDown: readonly number[], cluster: Cluster): string {
+  const moved = movedByHa(node, shutDown, cluster);
   const more = present([
     shutDown.length > 0 && `shuts down guests that cannot leave: ${abbreviateList(shutDown)}`,
-    movedByHa.length > 0 &&
-      `relies on HA to move guests away first: ${abbreviateList(movedByHa.map(({ vmid }) => vmid))}`,
+    moved.length > 0 &&
+      `relies on HA to move guests away first: ${abbreviateList(moved.map(({ vmid }) => vmid))}`,
   ]);
   return more.length === 0 ? `${node} is empty and reboots.` : `${node} reboots, and ${more.join('; it ')}.`;
 }

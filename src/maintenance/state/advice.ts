@@ -36,6 +36,15 @@ const ADVICE = {
     manifest: (vmids) => `\`guestsThatMayShutDown: [${vmids}]\` allows it`,
     flags: () => '--shut-down-to-fit allows it when a maintenance starts',
   },
+  AcceptHaDowntime: {
+    manifest: () =>
+      'Or leave HA as it is, and accept their downtime with --shut-down-ha-guests (`haGuestsThatCannotMove: Shutdown` in a manifest).',
+    flags: () => 'Or leave HA as it is, and accept their downtime with --shut-down-ha-guests.',
+  },
+  ReturnGuests: {
+    manifest: () => 'Then reboot with --return (`afterwards: Return` in a manifest).',
+    flags: () => 'Then reboot with --return.',
+  },
   AcceptStorageOff: {
     manifest: (name) =>
       `name ${name} in spec.storagesThatMayBeOff (--storage-may-be-off ${name} when \`kubectl cslb\` starts it)`,

@@ -9,6 +9,7 @@ import { descending, unique } from '../../lib/collections.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
 import { advise, adviseRemedy, type MaintenanceProgram } from './advice.ts';
 import { hasTimedOut } from './drain-timer.ts';
+import { adviseOnHomes, type HomeWays } from './home-advice.ts';
 
 /**
  * The state machine of one node: Waiting → Draining → Drained → Rebooting → Settling → Done, or Failed. Pure:
@@ -67,6 +68,8 @@ export interface StayReason {
   readonly stalled?: boolean;
   /** What the guest needs in order to leave. */
   readonly remedies: readonly Remedy[];
+  /** Set if the guest is stuck because only HA can move it. */
+  readonly ways?: HomeWays;
 }
 
 /** A guest that has to leave the node before its reboot. */
@@ -302,12 +305,11 @@ export function stuckGuests(
   const { reason, stalled } = first.why;
   const cause = `Guests that cannot leave ${node}: ${abbreviateList(named, 3, '; ')}.`;
   if (!stalled) return { reason, cause, until: untilEvent(REMEDIES.Wait) };
-  return {
-    reason,
-    cause,
-    advice: remedies.map((remedy) => adviseRemedy(program, remedy)).join(' '),
-    stalled,
-  };
+  const own = adviseOnHomes(stuck.flatMap(({ why }) => why.ways ?? []));
+  const advice = remedies.map((remedy) =>
+    remedy === own?.remedy ? own.message : adviseRemedy(program, remedy),
+  );
+  return { reason, cause, advice: advice.join(' '), stalled };
 }
 
 export function whileRebooting(node: MaintainedNode, facts: RebootingFacts, now: number): RebootStep {

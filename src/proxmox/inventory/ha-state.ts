@@ -96,6 +96,7 @@ export function readHa(
       return {
         state: stateOf(wanted, [hastate || undefined, state]),
         failback: Boolean(entry.failback ?? 1) && !placement.withoutFailback.has(vmid),
+        ...(entry.group && { group: entry.group }),
         autoRebalance: Boolean(entry['auto-rebalance'] ?? 1),
         ...(maxRelocate !== 1 && { maxRelocate }),
         ...(maintenanceNode !== undefined && { maintenanceNode }),

@@ -838,6 +838,21 @@ spec:
                               type: integer
                               minimum: 1
                               maximum: 999999999
+                    advice:
+                      # No `default`: older versions of this CRD do not know it.
+                      description: >-
+                        The ways out that would work on this cluster, if guests that only HA can move are in the way.
+                      type: object
+                      required: [remedy, message]
+                      properties:
+                        remedy:
+                          description: The `remedy` of the blockers that the advice is for.
+                          type: string
+                          maxLength: 24
+                        message:
+                          description: The advice, with its commands.
+                          type: string
+                          maxLength: 1400
                     notes:
                       description: Ties that break, and other effects that block nothing.
                       type: array
@@ -1040,6 +1055,14 @@ spec:
                     Operator's bookkeeping. The node in whose turn the guests in `away` return.
                   type: string
                   maxLength: 63
+                haRestartTime:
+                  # No `default`: older versions of this CRD do not know it.
+                  description: >-
+                    Operator's bookkeeping. The `rebootTime` of the last node whose containers HA has restarted on
+                    other nodes.
+                  type: string
+                  format: date-time
+                  maxLength: 20
                 turn:
                   description: >-
                     Operator's bookkeeping. The node whose turn it is, as it was last seen, so that a boot is

@@ -12,6 +12,7 @@ import type { HaSchedulerName } from '../../model/high-availability.ts';
 import { hasCapacity } from '../../optimize/problem/problem.ts';
 import { deadlinesOf, type TimeCheck } from '../../optimize/state/deadlines.ts';
 import { type FailoverModel, runningOn } from '../model/failover-model.ts';
+import { haCountingModes } from '../model/ha-choice.ts';
 import type { HaCounting } from '../model/ha-scheduler.ts';
 import type { Loss } from '../model/loss.ts';
 import {
@@ -41,7 +42,7 @@ export function placeAfterLoss(
   scheduler: HaSchedulerName = model.cluster.ha.scheduler ?? 'basic',
 ): LossPlacement {
   const place = (assumed: FailoverModel) =>
-    haCountingModes(assumed, loss)
+    countingModesAfter(assumed, loss)
       .map((counting) =>
         placeOthers(assumed, loss, applyHaRecovery(assumed, loss, scheduler, counting), shouldStop),
       )
@@ -67,24 +68,11 @@ function assumingGuestsStart(model: FailoverModel, { nodes }: Loss): FailoverMod
   return { ...model, guests };
 }
 
-/**
- * Returns the ways in which this cluster's HA scheduler might count a node's load. Proxmox VE 9.2 counts all
- * running guests, and releases before 9.1 count only HA-managed guests. The behaviour of 9.1 depends on the
- * installed updates, so both ways are returned for it.
- */
-function haCountingModes(model: FailoverModel, loss: Loss): readonly HaCounting[] {
+/** Returns the ways of counting that could give different results after this loss. */
+function countingModesAfter(model: FailoverModel, loss: Loss): readonly HaCounting[] {
   if (!model.hasGuestsOutsideHa || !loss.nodes.some((node) => model.guests.get(node)?.some(({ ha }) => ha)))
     return ['Services'];
-  const left = model.online.filter(({ name }) => !loss.nodes.includes(name));
-  const versions = [...new Set(left.map(({ stats }) => stats.pveVersion))];
-  const isAtLeastPve9Minor = (version: string, minor: number) => {
-    const [major = 0, own = 0] = version.split('.').map(Number);
-    return version === '' || major > 9 || (major === 9 && own >= minor);
-  };
-  if (!versions.some((version) => isAtLeastPve9Minor(version, 1))) return ['Services'];
-  return versions.every((version) => version !== '' && isAtLeastPve9Minor(version, 2))
-    ? ['Guests']
-    : ['Services', 'Guests'];
+  return haCountingModes(model.online.filter(({ name }) => !loss.nodes.includes(name)));
 }
 
 /**

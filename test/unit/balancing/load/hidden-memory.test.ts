@@ -9,7 +9,7 @@ import {
 import type { Cluster, Guest } from '../../../../src/balancing/model/cluster.ts';
 import { makePlan } from '../../../../src/balancing/planner.ts';
 import { indexCluster } from '../../../../src/balancing/rules/cluster-index.ts';
-import { checkHaEvacuation } from '../../../../src/maintenance/drain/ha-evacuation.ts';
+import { predictHaEvacuation } from '../../../../src/maintenance/drain/ha-evacuation.ts';
 import { inflatedBalloon } from '../../../../src/proxmox/guests/balloon.ts';
 import { cluster, examined, gib, node } from '../../../support/balancing/cluster-model.ts';
 import { vm } from '../../../support/balancing/loaded-cluster.ts';
@@ -54,11 +54,12 @@ describe('the room that a drain needs on its target', () => {
       const verdicts = (freeGib: number) => {
         const model = twoNodes(guests, swapGib, freeGib);
         const room = measureRoom(model, drain(), guests);
-        const whyNotByHa = checkHaEvacuation('pve1', indexCluster(model, drain()));
+        const index = indexCluster(model, drain());
+        const { refusals } = predictHaEvacuation({ node: 'pve1', guests, index, memoryLimit: undefined });
         return [
           makePlan(model, drain()).migrations.length === guests.length,
           pack(room, room.units, { checks: 0 }) !== undefined,
-          guests.every((guest) => whyNotByHa(guest) === undefined),
+          refusals.size === 0,
         ];
       };
 

@@ -1,7 +1,12 @@
 import { expect } from 'chai';
 import { drawCluster } from '../../../../bench/sites/draw/draw-cluster.ts';
 import { drawSite, SITE_SEEDS } from '../../../../bench/sites/draw/draw-site.ts';
-import { BACKUP_TIME, type DrawnSite, isMaintenance } from '../../../../bench/sites/draw/site.ts';
+import {
+  BACKUP_TIME,
+  type DrawnSite,
+  isMaintenance,
+  type SiteHa,
+} from '../../../../bench/sites/draw/site.ts';
 import { createScenario } from '../../../../simulator/scenario/read-document.ts';
 import { startCluster } from '../../../../simulator/start-cluster.ts';
 import { nodeLoad } from '../../../../simulator/world/load.ts';
@@ -119,7 +124,7 @@ describe('the drawn sites of bench:sites', () => {
 
   it('balance, drain and reboot with HA, under each version, kind of rule and shutdown policy', () => {
     const withHa = sites.filter(({ ha }) => ha !== undefined);
-    const valuesOf = (trait: string) => [...new Set(withHa.map(({ ha }) => ha[trait]))];
+    const valuesOf = (trait: keyof SiteHa) => [...new Set(withHa.map(({ ha }) => ha?.[trait]))];
     expect(kindsOf(withHa)).to.have.members(['Automatic', 'Approve', 'Timer', 'Drain', 'Reboot']);
     expect(valuesOf('version')).to.have.members(['8.4', '9.2']);
     expect(valuesOf('rules')).to.have.members(['home', 'ranked', 'strict']);

@@ -1,0 +1,290 @@
+// @extended: It reboots simulated nodes.
+import { expect } from 'chai';
+import type { ScenarioDocument } from '../../../simulator/scenario/document.ts';
+import type { GuestDocument } from '../../../simulator/scenario/guest-document.ts';
+import { CONTROL_PLANE_TAG } from '../../support/closed-loop/balanced-cluster.ts';
+import {
+  commandsIn,
+  fullestInPreview,
+  type HomeRules,
+  homeOnly,
+  homeThenNext,
+  MIGRATE,
+  openHaLab,
+  paste,
+  withHomes,
+} from '../../support/maintenance/ha-lab.ts';
+import { maintainedSites } from '../../support/maintenance/maintained-site.ts';
+import { container, HA, nodes, ordinaryCluster, vm } from '../../support/maintenance/ordinary-clusters.ts';
+
+const NODES = nodes(3, 8, '32Gi').map((node) => ({ ...node, base: { cpu: 0.1, memory: '2Gi' } }));
+const OVERFILL = { placement: { overfill: 'Allow' } };
+const SET_MIGRATE = 'pvesh set /cluster/options --ha shutdown_policy=migrate';
+const BLOCKED = 3;
+
+/** Returns a guest that uses this much memory. */
+function using(make: typeof vm, vmid: number, node: string, gibibytes: number, more: object = {}) {
+  const demand = { cpu: 0.1, memory: `${Math.round(1_024 * gibibytes)}Mi` };
+  return make(vmid, node, Math.ceil(gibibytes), { demand, ...more });
+}
+
+/** Returns three HA VMs for each node. */
+function threeEach(gibibytes: number): readonly GuestDocument[] {
+  return [1, 2, 3].flatMap((host) =>
+    [1, 2, 3].map((at) => using(vm, 100 * host + at, `pve${host}`, gibibytes, HA)),
+  );
+}
+
+function openLab(
+  guests: readonly GuestDocument[],
+  rules: HomeRules,
+  changes: Partial<ScenarioDocument> = {},
+) {
+  return openHaLab(ordinaryCluster(guests, { nodes: NODES, ...withHomes(guests, rules), ...changes }));
+}
+
+const RANKED = { nodesOf: homeThenNext };
+
+describe('a reboot in which HA moves the guests', () => {
+  const large = [100, 101].map((vmid) => using(vm, vmid, 'pve3', 8, HA));
+  const fewOnPve1 = [
+    using(vm, 110, 'pve1', 15),
+    ...[120, 121, 122, 123].map((vmid) => using(vm, vmid, 'pve2', 2)),
+  ];
+
+  for (const version of ['9.1', '9.2'] as const)
+    it(`is blocked on ${version} if the node with the fewest running guests has no room for them`, async () => {
+      const lab = await openLab([...large, ...fewOnPve1], { version, nodesOf: homeOnly }, MIGRATE);
+      const { code, text } = await lab.cslb('reboot pve3', OVERFILL);
+      expect(code).to.equal(BLOCKED);
+      expect(text).to.include('101 vm-101 on pve3: HA would move it to pve1, which has no room for it.');
+      expect(lab.migrations()).to.deep.equal([]);
+    });
+
+  it('completes on 8.4, where HA counts only its own guests and so spreads them', async () => {
+    const lab = await openLab([...large, ...fewOnPve1], { version: '8.4', nodesOf: homeOnly }, MIGRATE);
+    const { code, text } = await lab.cslb('reboot pve3');
+    expect(code, text).to.equal(0);
+    expect(lab.migrations().map(({ target }) => target)).to.include.members(['pve1', 'pve2']);
+    expect(fullestInPreview(text)).to.be.closeTo(lab.peakMemory(), 0.02);
+  });
+
+  it('is blocked if two large guests meet on one node because HA takes containers first', async () => {
+    const leaving = [
+      using(vm, 100, 'pve3', 1, HA),
+      using(vm, 101, 'pve3', 8, HA),
+      using(container, 200, 'pve3', 8, HA),
+    ];
+    const others = [using(vm, 110, 'pve1', 15), using(vm, 120, 'pve2', 15)];
+    const lab = await openLab([...leaving, ...others], { nodesOf: homeOnly }, MIGRATE);
+    const { code, text } = await lab.cslb('reboot pve3', OVERFILL);
+    expect(code).to.equal(BLOCKED);
+    expect(text).to.include('101 vm-101 on pve3: HA would move it to pve1, which has no room for it.');
+  });
+
+  it('is blocked if HA would pass the memory limit, and completes with the advised overfill: Allow', async () => {
+    const lab = await openLab(threeEach(4.75), RANKED, MIGRATE);
+    const blocked = await lab.cslb('reboot pve1');
+    expect(blocked.code).to.equal(BLOCKED);
+    expect(blocked.text).to.match(/HA would move it to pve2, which would then use 9\d\.\d% of its memory/);
+    expect(blocked.text).to.include('`placement.overfill: Allow`');
+    expect(lab.migrations()).to.deep.equal([]);
+
+    const { code, text } = await lab.cslb('reboot pve1', OVERFILL);
+    expect(code, text).to.equal(0);
+    expect(lab.peakMemory()).to.be.above(0.92);
+    expect(fullestInPreview(text)).to.be.closeTo(lab.peakMemory(), 0.02);
+  });
+
+  it('advises no overfill if the free memory would not suffice either', async () => {
+    const lab = await openLab(threeEach(5.2), RANKED, MIGRATE);
+    const { text } = await lab.cslb('reboot pve1');
+    expect(text).to.include('--failback 0').and.not.include('overfill');
+  });
+
+  it("sends the drain's own guests to another node than the one that HA fills", async () => {
+    const leaving = [
+      using(vm, 100, 'pve1', 10, HA),
+      using(vm, 101, 'pve1', 10, HA),
+      using(vm, 102, 'pve1', 5),
+    ];
+    const others = [using(vm, 200, 'pve2', 5), using(vm, 300, 'pve3', 16)];
+    const lab = await openLab([...leaving, ...others], RANKED, MIGRATE);
+    const { code, text } = await lab.cslb('reboot pve1');
+    expect(code, text).to.equal(0);
+    expect(lab.cluster.guests.get(102)?.node).to.equal('pve3');
+    expect(lab.peakMemory()).to.be.below(0.92);
+  });
+
+  it('names both restarts of a container, and reports no downtime of milliseconds as the longest', async () => {
+    const lab = await openLab([container(100, 'pve1', 2, HA), vm(101, 'pve1', 2)], RANKED, MIGRATE);
+    const { code, text } = await lab.cslb('reboot pve1');
+    expect(code, text).to.equal(0);
+    expect(text).to.include('down a second time when they return, for about as long: 100 ct-100.');
+    expect(text).to.include('HA has restarted containers to move them, and their downtime was not measured.');
+    expect(text).not.to.include('Longest downtime');
+  });
+
+  it('reports the longest downtime if HA has moved only VMs', async () => {
+    const lab = await openLab([vm(100, 'pve1', 2, HA), vm(101, 'pve1', 2)], RANKED, MIGRATE);
+    const { text } = await lab.cslb('reboot pve1');
+    expect(text)
+      .to.match(/Longest downtime: \d+ms/)
+      .and.not.include('HA has restarted');
+  });
+});
+
+describe('the advice for guests with a home node', () => {
+  it('says that HA would move them back, and names both ways if both work', async () => {
+    const lab = await openLab(threeEach(3), RANKED);
+    const { code, text } = await lab.cslb('reboot pve1');
+    expect(code).to.equal(BLOCKED);
+    expect(text).to.include("'home-pve1' prefers another node, so HA would move it back from pve2");
+    expect(text).not.to.include('does not allow');
+    expect(commandsIn(text)).to.include.members([
+      SET_MIGRATE,
+      'for id in vm:101 vm:102 vm:103; do ha-manager set $id --failback 0; done',
+    ]);
+    expect(text).to.include('reboot with --return').and.include('with --failback 1');
+  });
+
+  it('says that a strict rule does not allow a node that it does not list', async () => {
+    const lab = await openLab(threeEach(3), { nodesOf: homeOnly, strict: true });
+    const { text } = await lab.cslb('drain pve1');
+    expect(text).to.include("its HA rule 'home-pve1' does not allow pve2").and.not.include('failback');
+  });
+
+  for (const [version, undo] of [
+    ['9.2', ['--failback 0', '--failback 1']],
+    ['8.4', ['--nofailback 1', '--nofailback 0']],
+  ] as const)
+    it(`names only the failback on ${version} if HA would overfill a node, and one command serves all nodes`, async () => {
+      const lab = await openLab(threeEach(4.75), { ...RANKED, version });
+      const blocked = await lab.cslb('reboot');
+      const [command = '', ...others] = commandsIn(blocked.text);
+      expect(others).to.deep.equal([]);
+      expect(blocked.text).to.include(`repeat the failback command with ${undo[1]}`);
+
+      lab.paste(command);
+      const { code, text } = await lab.cslb('reboot --return');
+      expect(code, text).to.equal(0);
+      expect(lab.peakMemory()).to.be.below(0.92);
+      expect(lab.displaced()).to.deep.equal([]);
+
+      lab.paste(command.replace(undo[0], undo[1]));
+      expect((await lab.cslb('drain pve1')).text).to.include('HA would move it back');
+    });
+
+  it('does not offer HA for one node if HA could not empty another node of the maintenance', async () => {
+    const guests = [
+      using(vm, 100, 'pve1', 2, HA),
+      using(vm, 200, 'pve2', 16, HA),
+      using(vm, 300, 'pve3', 16),
+    ];
+    const lab = await openLab(guests, RANKED);
+    expect(commandsIn((await lab.cslb('reboot pve1')).text)).to.include(SET_MIGRATE);
+    expect(commandsIn((await lab.cslb('reboot pve1 pve2')).text)).not.to.include(SET_MIGRATE);
+  });
+
+  it('offers a shutdown only under a policy with which HA guests can go down', async () => {
+    const failover = { options: { ha: { shutdown_policy: 'failover' } } };
+    const offersShutdown = async (changes: object) =>
+      (await (await openLab(threeEach(3), RANKED, changes)).cslb('reboot pve1')).text.includes(
+        '--shut-down-ha-guests',
+      );
+    expect([await offersShutdown({}), await offersShutdown(failover)]).to.deep.equal([true, false]);
+  });
+
+  it('names the shutdown policy too if HA guests have to go down even without failback', async () => {
+    const lab = await openLab(threeEach(7), RANKED, MIGRATE);
+    const blocked = await lab.cslb('reboot pve1');
+    expect(blocked.text).to.include('Some guests still lack room then');
+    commandsIn(blocked.text).forEach(lab.paste);
+    const { code, text } = await lab.cslb('reboot pve1 --return');
+    expect(code, text).to.equal(0);
+    expect(lab.displaced()).to.deep.equal([]);
+  });
+
+  it("names HA's maintenance mode for a drain only if HA would not overfill a node", async () => {
+    const mode = 'ha-manager crm-command node-maintenance enable pve1';
+    const roomy = await openLab(threeEach(3), RANKED);
+    expect(commandsIn((await roomy.cslb('drain pve1')).text)).to.deep.equal([mode]);
+
+    const full = await openLab(threeEach(4.75), RANKED);
+    const commands = commandsIn((await full.cslb('drain pve1')).text);
+    expect(commands).not.to.include(mode);
+    commands.forEach(full.paste);
+    expect((await full.cslb('drain pve1')).code).to.equal(0);
+    expect(full.peakMemory()).to.be.below(0.92);
+  });
+});
+
+describe('guests with a home node in a NodeMaintenance', function () {
+  this.timeout(120_000);
+  const openSite = maintainedSites();
+  const REBOOT = { action: 'Reboot', nodes: ['pve1'], onlyIf: 'Always' };
+  const member = (vmid: number, node: string) => vm(vmid, node, 4, { ...HA, tags: [CONTROL_PLANE_TAG] });
+
+  async function previewNotes(guests: readonly GuestDocument[], nodeCount: number, rules: HomeRules) {
+    const changes = { nodes: nodes(nodeCount, 8, '32Gi'), ...withHomes(guests, rules), ...MIGRATE };
+    const site = await openSite(guests, changes);
+    site.maintain(REBOOT);
+    await site.until(() => site.maintenance().preview !== undefined);
+    return (site.maintenance().preview?.notes ?? []).map(({ message }) => message).join(' ');
+  }
+
+  const plane = (count: number) => Array.from({ length: count }, (_, at) => member(101 + at, `pve${at + 1}`));
+
+  it("are named in the preview if HA gives a control plane's majority to one host", async () =>
+    expect(await previewNotes(plane(3), 3, RANKED))
+      .to.include('While pve1 reboots, pve2 holds the majority of a Kubernetes control plane (2 of 3 VMs')
+      .and.include('101 vm-101 returns after the reboot.'));
+
+  it('are named in the preview if HA gives half of a control plane to one host', async () =>
+    expect(await previewNotes(plane(4), 4, RANKED)).to.match(
+      /pve2 holds half of a Kubernetes control plane \(2 of 4 VMs[^)]*\), which fails if that host does/,
+    ));
+
+  it("get no note if HA's target has no control-plane VM", async () =>
+    expect(await previewNotes(plane(3), 4, { nodesOf: homeOnly })).not.to.include('control plane'));
+
+  it('stall it with one command for all nodes, which includes containers that may not restart yet', async () => {
+    const guests = [...threeEach(4.75), container(150, 'pve1', 1, HA)];
+    const site = await openSite(guests, { nodes: NODES, ...withHomes(guests, RANKED) });
+    const ready = site.maintain({ ...REBOOT, nodes: ['*'], afterwards: 'Return' });
+    await site.pass(2);
+    const [command = '', ...others] = commandsIn(ready() ?? '');
+    expect(others).to.deep.equal([]);
+    expect(command).to.include('vm:103 ct:150 vm:201').and.include('vm:303');
+    expect(site.maintenance().preview?.advice?.message).to.include(command);
+    expect(site.migrations).to.deep.equal([]);
+
+    paste(site.proxmox, command);
+    await site.until(() => site.migrations.length > 0);
+  });
+
+  it('are not offered to HA if another HA guest could then neither move nor go down', async () => {
+    const guests = [
+      vm(100, 'pve1', 2, HA),
+      vm(101, 'pve1', 2, { ...HA, config: { hostpci0: '0000:01:00.0' } }),
+    ];
+    const site = await openSite(guests, withHomes(guests, RANKED));
+    const ready = site.maintain(REBOOT);
+    await site.pass(2);
+    expect(ready()).to.include('--failback 0').and.not.include(SET_MIGRATE);
+  });
+
+  it('do not stall a drained node if their target has grown by less than two points', async () => {
+    const steps = [
+      { at: '0s', value: '16Gi' },
+      { at: '25m', value: '16900Mi' },
+    ];
+    const growing = vm(200, 'pve2', 18, { demand: { cpu: 0.1, memory: { steps } } });
+    const slow = using(vm, 101, 'pve1', 2, { disks: [{ storage: 'zfs', size: '500Gi' }] });
+    const guests = [using(vm, 100, 'pve1', 10.8, HA), slow, growing];
+    const site = await openSite(guests, { nodes: NODES, ...withHomes(guests, RANKED), ...MIGRATE });
+    site.maintain({ ...REBOOT, migration: { localDisks: true } });
+    await site.complete();
+    expect(site.warnings('NoRoom')).to.deep.equal([]);
+  });
+});

@@ -1,0 +1,82 @@
+import { expect } from 'chai';
+import { createRandom } from '../../../src/lib/random.ts';
+import {
+  commandsIn,
+  fullestInPreview,
+  homeOnly,
+  homeThenNext,
+  openHaLab,
+  withHomes,
+} from '../../support/maintenance/ha-lab.ts';
+import { container, HA, nodes, ordinaryCluster, vm } from '../../support/maintenance/ordinary-clusters.ts';
+import { taggedSeeds } from '../../support/properties/searches.ts';
+import { createDice } from '../../support/soak/dice.ts';
+
+const FIRST_DRAWN_SEED = 100 * Number(process.env.PROPERTY_SEED ?? 1);
+const SEEDS = taggedSeeds(
+  { extended: [1, 2, 3, 4, 5, 6, 7, 8] },
+  Array.from({ length: 30 }, (_, at) => FIRST_DRAWN_SEED + at),
+);
+const MEMORY_LIMIT = 0.92;
+const NODE_GIB = 32;
+const HOST_GIB = 2;
+
+/** Draws three nodes that use 35 to 75% of their memory. Most guests are under HA, with their node as a home. */
+function drawLab(seed: number) {
+  const { pick, between } = createDice(createRandom(seed));
+  const usedShare = between(0.4, 0.7);
+  const haShare = pick([0.6, 1]);
+  const guests = [1, 2, 3].flatMap((host) => {
+    const sizes = Array.from({ length: pick([3, 4, 5]) }, () => between(1, 3));
+    const guestsGib = (usedShare + between(-0.05, 0.05)) * NODE_GIB - HOST_GIB;
+    const factor = guestsGib / sizes.reduce((sum, size) => sum + size);
+    return sizes.map((size, at) =>
+      pick([vm, vm, container])(100 * host + at, `pve${host}`, Math.ceil(factor * size), {
+        demand: { cpu: 0.1, memory: `${Math.round(1_024 * factor * size)}Mi` },
+        ...((at === 0 || between(0, 1) < haShare) && HA),
+      }),
+    );
+  });
+  const nodesOf = pick([homeOnly, homeThenNext, homeThenNext]);
+  const strict = nodesOf === homeThenNext && pick([true, false, false]);
+  const scenario = ordinaryCluster(guests, {
+    nodes: nodes(3, 8, `${NODE_GIB}Gi`).map((node) => ({
+      ...node,
+      base: { cpu: 0.1, memory: `${HOST_GIB}Gi` },
+    })),
+    ...withHomes(guests, { version: pick(['8.4', '9.1', '9.2', '9.2'] as const), nodesOf, strict }),
+    options: {
+      ha: { shutdown_policy: pick(['conditional', 'conditional', 'conditional', 'failover', 'migrate']) },
+      crs: { ha: pick(['basic', 'basic', 'static']) },
+    },
+  });
+  return { scenario, words: pick(['reboot pve1', 'reboot pve2', 'reboot']) };
+}
+
+/** Returns the commands of the first way that the advice names. A way that needs several commands has them in a row. */
+function firstWay(text: string): readonly string[] {
+  const [advice = ''] = /→ (?:Let HA move|Letting HA|Turn their).*?(?= Or |$)/.exec(text) ?? [];
+  return commandsIn(advice);
+}
+
+describe('a reboot of a drawn lab whose HA guests have a home node', () => {
+  for (const [seed, tag] of SEEDS)
+    it(`completes within the memory limit after at most one piece of advice (seed ${seed})${tag}`, async () => {
+      const { scenario, words } = drawLab(seed);
+      const lab = await openHaLab(scenario);
+      let run = await lab.cslb(words);
+      if (run.code !== 0) {
+        expect(run.code, run.stdout).to.equal(3);
+        expect(lab.migrations(), 'the migrations of a blocked reboot').to.deep.equal([]);
+        firstWay(run.text).forEach(lab.paste);
+        run = await lab.cslb(`${words} --return`);
+      }
+
+      expect(run.code, run.stdout).to.equal(0);
+      expect(lab.peakMemory(), run.stdout).to.be.at.most(MEMORY_LIMIT);
+      expect(lab.cluster.violations).to.deep.equal([]);
+      expect([...lab.cluster.guests.values()].filter(({ status }) => status !== 'running')).to.deep.equal([]);
+      if (lab.migrations().length > 0)
+        expect(fullestInPreview(run.text), run.stdout).to.be.closeTo(lab.peakMemory(), 0.1);
+    });
+});
