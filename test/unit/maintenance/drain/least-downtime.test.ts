@@ -175,13 +175,19 @@ describe('when not all guests fit on the other nodes, a reboot', () => {
       strict: false,
       affinity: 'Positive',
     } as const;
-    const guests = [liveVm(100, 15, { ha }), container(200, 8), container(201, 1)];
-    const cluster = withRoom([10], guests, { ha: { ...NO_HA, rules: [home] } });
-    expect(await outcomeOf(cluster, { spec: SHUTDOWN, haOnReboot: 'Migrate' })).to.deep.equal({
-      down: [200],
-      moved: [201],
-      stuck: [],
-    });
+    for (const [overfill, size] of [
+      ['Never', 8.5],
+      ['Allow', 15],
+    ] as const) {
+      const guests = [liveVm(100, size, { ha }), container(200, 8), container(201, 1)];
+      const cluster = withRoom([10], guests, { ha: { ...NO_HA, rules: [home] } });
+      const traits = { spec: SHUTDOWN, haOnReboot: 'Migrate', placement: { overfill } } as const;
+      expect(await outcomeOf(cluster, traits), overfill).to.deep.equal({
+        down: [200],
+        moved: [201],
+        stuck: [],
+      });
+    }
   });
 
   it("uses a target with busy CPUs rather than shut a guest down, and gives the drain as each migration's purpose", async () => {
