@@ -103,16 +103,13 @@ describe('a reboot in which HA moves the guests', () => {
   });
 
   it("sends the drain's own guests to another node than the one that HA fills", async () => {
-    const leaving = [
-      using(vm, 100, 'pve1', 10, HA),
-      using(vm, 101, 'pve1', 10, HA),
-      using(vm, 102, 'pve1', 5),
-    ];
-    const others = [using(vm, 200, 'pve2', 5), using(vm, 300, 'pve3', 16)];
+    const own = [102, 103, 104, 105].map((vmid) => using(vm, vmid, 'pve1', 3));
+    const leaving = [using(vm, 100, 'pve1', 14, HA), ...own];
+    const others = [using(vm, 200, 'pve2', 11), using(vm, 300, 'pve3', 10)];
     const lab = await openLab([...leaving, ...others], RANKED, MIGRATE);
     const { code, text } = await lab.cslb('reboot pve1');
     expect(code, text).to.equal(0);
-    expect(lab.cluster.guests.get(102)?.node).to.equal('pve3');
+    expect([...lab.cluster.guestsOn('pve3')]).to.have.lengthOf(5);
     expect(lab.peakMemory()).to.be.below(0.92);
   });
 
