@@ -1,12 +1,15 @@
+/** Returns the command that sets HA's shutdown policy, as it stands in a message. */
+export function shutdownPolicyCommand(policy: 'migrate' | 'conditional'): string {
+  return `\`pvesh set /cluster/options --ha shutdown_policy=${policy}\``;
+}
+
 /** What removes a blocker of a maintenance, as a sentence. Previews list their blockers in this order. */
 export const REMEDIES = {
   ReadAgain: 'What happens there is unknown until it can be read.',
   GrantPrivileges: 'Grant the missing privileges to the token.',
   FixCluster: 'Fix the cluster first.',
-  LetHaMigrate:
-    'Let HA move them during the reboot: `pvesh set /cluster/options --ha shutdown_policy=migrate`.',
-  LetHaFreeze:
-    'Let HA stop them for the reboot: `pvesh set /cluster/options --ha shutdown_policy=conditional`.',
+  LetHaMigrate: `Let HA move them during the reboot: ${shutdownPolicyCommand('migrate')}.`,
+  LetHaFreeze: `Let HA stop them for the reboot: ${shutdownPolicyCommand('conditional')}.`,
   UseHaMaintenance: "Move the node's other guests away, and then put it into HA's maintenance mode.",
   FreeCapacity:
     'Shut guests down. If only `relieveAbove` is in the way, accept fuller nodes with `placement.overfill: Allow` in a BalancePolicy, which may be a DryRun.',

@@ -6,6 +6,7 @@ import { ascending, unique } from '../../lib/collections.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
 import { adviseRemedy } from '../state/advice.ts';
+import type { HomeWays } from '../state/home-advice.ts';
 import type { KubernetesShutdown } from '../state/kubernetes-shutdown.ts';
 import type { LeavingGuest, PreRebootFacts } from '../state/next-step.ts';
 import { assessObstacles, type NodeSurvey } from '../state/obstacles.ts';
@@ -14,7 +15,7 @@ import { describeOwnGuests, ownContainers, withOwnReason, withoutOwnShutdown } f
 import { leavingInPlace, type PlannedGuests, type PlanSource, planGuests } from './plan-guests.ts';
 import type { RoomQuestion } from './room-shortage.ts';
 import { withCopyLimit } from './shutdown-consent.ts';
-import { withWaysFromHome } from './ways-from-home.ts';
+import { waysAroundShutdown, withWaysFromHome } from './ways-from-home.ts';
 
 /** Where a decision gets its facts from: the cluster as it is, or as a preview predicts it. */
 export interface DrainSource extends PlanSource {
@@ -27,6 +28,8 @@ export interface DrainDecision
     Pick<PlannedGuests, 'leftToHa' | 'evacuation' | 'proposed'> {
   /** Why each guest of `shutDown` does not move, as a phrase. */
   readonly shutDownReasons: ReadonlyMap<number, string>;
+  /** Set if guests that go down could stay up without HA's failback. */
+  readonly waysAroundShutdown: HomeWays | undefined;
   /** The plan without the guests that are shut down. */
   readonly drain: LivePlan;
   /** Drains the Kubernetes nodes before the reboot. */
@@ -81,6 +84,7 @@ export async function decideDrain(question: RoomQuestion, source: DrainSource): 
       .sort(ascending(({ vmid }) => vmid)),
     shutDown,
     shutDownReasons: new Map(shutDown.map((vmid) => [vmid, reasons.get(vmid) ?? ALREADY_DRAINED])),
+    waysAroundShutdown: waysAroundShutdown(asked, planned),
     proposed,
     leftToHa,
     evacuation,

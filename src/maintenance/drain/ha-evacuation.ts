@@ -7,7 +7,6 @@ import {
   ownTargetBlock,
 } from '../../balancing/constraints/target-block.ts';
 import { memoryDemandBytes } from '../../balancing/load/load.ts';
-import { nonGuestGrowthBytes } from '../../balancing/load/memory-account.ts';
 import { describeTargetBlock, traitsOfTargetBlock } from '../../balancing/model/block.ts';
 import {
   type Guest,
@@ -50,13 +49,13 @@ export interface HaForecast {
 
 export const NO_EVACUATION: HaEvacuation = { refusals: new Map(), forecasts: [] };
 
-interface EvacuationQuestion {
+export interface EvacuationQuestion {
   readonly node: string;
   readonly guests: readonly Guest[];
   /** The cluster once the node's other guests have left. */
   readonly index: ClusterIndex;
-  /** The share of its memory that a target may use. Without it, a target only needs enough free memory. */
-  readonly memoryLimit: number | undefined;
+  /** Returns the share of its memory that a target may use. Without it, a target only needs enough free memory. */
+  readonly memoryLimit: ((node: string) => number) | undefined;
 }
 
 /**
@@ -146,9 +145,7 @@ function whyTooFull(
   if (node?.availability !== 'Online') return undefined;
   const lack = describeLackOfMemory(arriving, node, index);
   if (lack !== undefined) return noRoomOn(name, `HA would move it to ${name}, ${lack}`);
-  // As for the drain's own migrations, recent growth of the host's own memory does not count.
-  const growthShare = nonGuestGrowthBytes(node, index.cluster) / node.stats.memoryTotalBytes;
-  if (memoryLimit === undefined || memoryShareWith(arriving, node, index) - growthShare <= memoryLimit)
+  if (memoryLimit === undefined || memoryShareWith(arriving, node, index) <= memoryLimit(name))
     return undefined;
   const use = `${formatPercent(finalShare)} of its memory (see relieveAbove)`;
   return noRoomOn(name, `HA would move it to ${name}, which would then use ${use}`);

@@ -7,7 +7,7 @@ import type { Cluster, Guest } from '../../balancing/model/cluster.ts';
 import { hasTaskLock, isStoppedAtRest, unlockCommand } from '../../balancing/model/guest-activity.ts';
 import { type Plan, targetsOf } from '../../balancing/model/plan.ts';
 import { predictAfterRun } from '../../balancing/prediction/predicted-cluster.ts';
-import { type ClusterIndex, indexCluster } from '../../balancing/rules/cluster-index.ts';
+import { indexCluster } from '../../balancing/rules/cluster-index.ts';
 import { ascending, indexBy, partition } from '../../lib/collections.ts';
 import { present } from '../../lib/text/listing.ts';
 import type { PlanSettings } from '../../migrations/plan/planning-input.ts';
@@ -78,11 +78,14 @@ export function sortGuests(question: DrainQuestion, cluster: Cluster, plan: Plan
   return { ...others, leaving: [...planned, ...stuck, ...unreadable, ...arriving] };
 }
 
-/** Predicts the cluster after a plan. Its guests may take a node's room, or be the reason why a rule forbids a node. */
-export function indexAfterDrain(cluster: Cluster, plan: Plan, settings: PlanSettings): ClusterIndex {
+/**
+ * Indexes the cluster before and after a plan. The plan's guests may take a node's room, or be the reason why a rule
+ * forbids a node.
+ */
+export function indexAroundDrain(cluster: Cluster, plan: Plan, settings: PlanSettings) {
   const before = indexCluster(accountMemory(cluster, settings), settings);
   const drained = withHiddenMemoryMoved(predictAfterRun(before.cluster, targetsOf(plan.migrations)), before);
-  return indexCluster(drained, settings);
+  return { before, after: indexCluster(drained, settings) };
 }
 
 function sortUnplanned(unplanned: readonly Guest[], question: DrainQuestion, cluster: Cluster, plan: Plan) {
@@ -90,11 +93,12 @@ function sortUnplanned(unplanned: readonly Guest[], question: DrainQuestion, clu
   const bound: ShutdownCandidate[] = [];
   const leftToHa: Guest[] = [];
   if (unplanned.length === 0) return { stuck, bound, leftToHa, evacuation: NO_EVACUATION };
-  const { node, spec, settings, survey, hasTurnBegun } = question;
+  const { node, spec, settings, survey, hasTurnBegun = false } = question;
+  const { before, after } = indexAroundDrain(cluster, plan, settings);
   const scope: FateScope = {
     spec,
     haOnReboot: survey.impact.haOnReboot,
-    index: indexAfterDrain(cluster, plan, settings),
+    index: after,
     degradedNodes: survey.degradedNodes,
   };
   const skipped = indexBy(plan.skipped, ({ vmid }) => vmid);
@@ -112,7 +116,7 @@ function sortUnplanned(unplanned: readonly Guest[], question: DrainQuestion, clu
       fate.kind === 'LeftToHa' ? (scope.index.guest(guest.vmid) ?? guest) : [],
     ),
     index: scope.index,
-    memoryLimit: memoryLimitForHa(settings, hasTurnBegun),
+    memoryLimit: memoryLimitForHa(before, hasTurnBegun),
   });
   for (const { guest, fate } of fates) {
     const { vmid, name } = guest;

@@ -1,11 +1,10 @@
 import { memoryChanges } from '../../balancing/load/load.ts';
 import { accountMemory, nonGuestBytes, nonGuestGrowthBytes } from '../../balancing/load/memory-account.ts';
 import type { PlannedMigration } from '../../balancing/model/plan.ts';
-import { indexCluster } from '../../balancing/rules/cluster-index.ts';
+import { type ClusterIndex, indexCluster } from '../../balancing/rules/cluster-index.ts';
 import { addTo } from '../../lib/collections.ts';
 import type { MemoryLimit } from '../../migrations/migration-scratch.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
-import type { PlanSettings } from '../../migrations/plan/planning-input.ts';
 import { movedGuests } from '../../migrations/record/companions.ts';
 
 /**
@@ -41,13 +40,22 @@ export function memoryLimits(live: LivePlan): ReadonlyMap<PlannedMigration, Memo
 
 /**
  * Returns the share of its memory to which HA may fill a target, or undefined with `overfill: Allow`. Once guests have
- * left their node, wavering use must not stop its reboot.
+ * left their node, neither wavering use nor growth of a host's own memory may stop its reboot.
+ *
+ * @param present The cluster as it is. In a prediction, planned arrivals would look like such growth.
  */
 export function memoryLimitForHa(
-  { placement, relieveAbove }: PlanSettings,
-  hasTurnBegun = false,
-): number | undefined {
-  return placement.waitsForCapacity ? relieveAbove.memory + (hasTurnBegun ? MEMORY_WAVER : 0) : undefined;
+  present: ClusterIndex,
+  hasTurnBegun: boolean,
+): ((node: string) => number) | undefined {
+  const { placement, relieveAbove } = present.settings;
+  if (!placement.waitsForCapacity) return undefined;
+  return (name) => {
+    const node = present.node(name);
+    if (!hasTurnBegun || node?.availability !== 'Online') return relieveAbove.memory;
+    const growthShare = nonGuestGrowthBytes(node, present.cluster) / node.stats.memoryTotalBytes;
+    return relieveAbove.memory + MEMORY_WAVER + growthShare;
+  };
 }
 
 /** Returns how far the plan fills a target above `relieveAbove.memory`, as a fraction of that target's memory, or 0. */

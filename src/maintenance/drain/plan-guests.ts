@@ -88,7 +88,7 @@ async function planAroundHa(
 ): Promise<Attempt> {
   const settings = leavingInPlace(question.settings, staying);
   const first = await planWith(question, source, settings, staying);
-  const fullNodes = [...first.evacuation.refusals.values()].flatMap(({ fullNode }) => fullNode ?? []);
+  const fullNodes = overfilledByHa(first, settings);
   if (!first.drain.plan.migrations.some(({ target }) => fullNodes.includes(target))) return first;
   const exclusions = { ...settings.exclusions, nodes: unique([...settings.exclusions.nodes, ...fullNodes]) };
   const second = await planWith(question, source, { ...settings, exclusions }, staying);
@@ -96,7 +96,23 @@ async function planAroundHa(
   const movesAll = first.drain.plan.migrations.every(
     ({ vmid, source }) => source !== question.node || moved.has(vmid),
   );
-  return movesAll && second.evacuation.refusals.size === 0 ? second : first;
+  const isRefused = ({ evacuation }: Attempt) => evacuation.refusals.size > 0;
+  const isBetter = !isRefused(second) && (isRefused(first) || overfilledByHa(second, settings).length === 0);
+  return movesAll && isBetter ? second : first;
+}
+
+/** A node above `relieveAbove` counts even if it is still tolerated, because that margin is kept for wavering use. */
+function overfilledByHa(
+  { evacuation }: Attempt,
+  { placement, relieveAbove }: PlanSettings,
+): readonly string[] {
+  const shares = placement.waitsForCapacity
+    ? evacuation.forecasts.flatMap(({ memoryShares }) => [...memoryShares])
+    : [];
+  return [
+    ...[...evacuation.refusals.values()].flatMap(({ fullNode }) => fullNode ?? []),
+    ...shares.flatMap(([node, share]) => (share > relieveAbove.memory ? node : [])),
+  ];
 }
 
 /** Whether no guest lacks room, apart from those that the plan was told to leave behind. */

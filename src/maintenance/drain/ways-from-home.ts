@@ -1,17 +1,18 @@
 import { rebootsNodes } from '../../api/maintenance-actions.ts';
-import { mobilityWith, withoutHaRefusals } from '../../balancing/constraints/mobility.ts';
-import { accountMemory } from '../../balancing/load/memory-account.ts';
+import { mobilityWith, permissionsToMove, withoutHaRefusals } from '../../balancing/constraints/mobility.ts';
 import { type Cluster, type Guest, isUp } from '../../balancing/model/cluster.ts';
 import { byVmid } from '../../balancing/model/order.ts';
-import { ALL_PERMISSIONS } from '../../balancing/model/permissions.ts';
-import { type ClusterIndex, indexCluster } from '../../balancing/rules/cluster-index.ts';
+import { ALL_PERMISSIONS, withPermissions } from '../../balancing/model/permissions.ts';
+import { predictAfterRun } from '../../balancing/prediction/predicted-cluster.ts';
+import type { ClusterIndex } from '../../balancing/rules/cluster-index.ts';
 import { haNodeBlock, isAllowedOn } from '../../balancing/rules/ha-placement.ts';
+import { unique } from '../../lib/collections.ts';
 import { matchesAnyGlob } from '../../lib/text/glob.ts';
 import { present } from '../../lib/text/listing.ts';
 import type { HomeWays } from '../state/home-advice.ts';
 import type { LeavingGuest } from '../state/next-step.ts';
-import { predictHaEvacuation } from './ha-evacuation.ts';
-import { type DrainQuestion, guestsOn, indexAfterDrain } from './leaving-guests.ts';
+import { type EvacuationQuestion, type HaForecast, predictHaEvacuation } from './ha-evacuation.ts';
+import { type DrainQuestion, guestsOn, indexAroundDrain } from './leaving-guests.ts';
 import { memoryLimitForHa } from './memory-limits.ts';
 import type { PlannedGuests } from './plan-guests.ts';
 import { assessRoom } from './room-shortage.ts';
@@ -37,7 +38,7 @@ export function withWaysFromHome(question: DrainQuestion, planned: PlannedGuests
   // Only HA guests can leave a node in maintenance mode. The remedy for a drain says to move the others first.
   const hasOnlyHaGuests = guestsOn(question, planned.cluster).every(({ ha }) => ha !== undefined);
   const mode =
-    ways.canHaMove &&
+    ways.canUseMode &&
     (!ways.reboots || hasOnlyHaGuests) &&
     `HA's maintenance mode moves it: \`ha-manager crm-command node-maintenance enable ${question.node}\``;
   return leaving.map((guest) => {
@@ -47,50 +48,73 @@ export function withWaysFromHome(question: DrainQuestion, planned: PlannedGuests
   });
 }
 
+/** Returns the ways out if guests go down that could stay up without failback. */
+export function waysAroundShutdown(question: DrainQuestion, planned: PlannedGuests): HomeWays | undefined {
+  const { bound, cluster, evacuation } = planned;
+  // A command shuts containers down instead of restarting them if that leaves room for HA's guests.
+  const permissions = unique(bound.flatMap((each) => each.permissions ?? []));
+  const permitted = { ...question, settings: withPermissions(question.settings, permissions) };
+  const takesRoom = ({ targets }: HaForecast) =>
+    assessRoom(permitted, predictAfterRun(cluster, targets), []).staying.length > 0;
+  const isForHa =
+    bound.some(({ why }) => why.reason === 'HaTakesBack') ||
+    (bound.length > 0 && evacuation.forecasts.some(takesRoom));
+  if (!isForHa) return undefined;
+  const ways = findWays(evacuation.forecasts.length > 0 ? permitted : question, planned);
+  return ways.failingBack.length > 0 && !ways.needsShutdown ? ways : undefined;
+}
+
 function findWays(question: DrainQuestion, planned: PlannedGuests): HomeWays {
-  const { node, spec, settings, survey, hasTurnBegun } = question;
+  const { node, spec, settings, survey, hasTurnBegun = false } = question;
   const { haOnReboot } = survey.impact;
   const reboots = rebootsNodes(spec.action);
   const isLeftToHa = reboots && haOnReboot === 'Migrate';
-  const before = indexCluster(accountMemory(planned.cluster, settings), settings);
-  const index = indexAfterDrain(planned.cluster, planned.drain.plan, settings);
-  // A guest that lacks a permission today meets the same block once it has that permission.
-  const staying = guestsOn(question, index.cluster)
-    .filter(({ ha, status }) => ha !== undefined && status !== 'stopped')
-    .map((guest) => ({ guest, ...mobilityWith(ALL_PERMISSIONS, guest, index, horizonOf(spec)) }));
-  const leftToHa = staying.filter(({ nature }) => nature === 'LeftToHa').map(({ guest }) => guest);
-  const selected = planned.cluster.guests.filter(
-    (guest) => guest.ha && guest.status !== 'stopped' && matchesAnyGlob(spec.nodes, guest.node),
+  const { before, after } = indexAroundDrain(planned.cluster, planned.drain.plan, settings);
+  const selected = before.cluster.guests.filter(
+    (guest) => guest.ha && matchesAnyGlob(spec.nodes, guest.node) && (!reboots || guest.status !== 'stopped'),
   );
-  const homebound = selected.filter((guest) => reboots && guest.node !== node && isHomebound(guest, before));
-
-  // The shutdown policy holds for every node, so HA also has to be able to empty the maintenance's other nodes.
-  const fitsUnder = (memoryLimit: number | undefined) =>
-    [[node, leftToHa] as const, ...Map.groupBy(homebound, (guest) => guest.node)].every(
-      ([source, guests]) => {
-        const known = source === node ? index : before;
-        const { refusals } = predictHaEvacuation({ node: source, guests, index: known, memoryLimit });
-        return [...refusals.values()].every(({ remedies }) => remedies.includes('Wait'));
-      },
-    );
-  // HA cannot leave a guest behind, and the node does not go down until the last one has left.
+  const running = selected.filter(({ status }) => status !== 'stopped');
+  // A guest that lacks a permission today is left to HA once it has that permission.
+  const left = guestsOn(question, after.cluster).filter(
+    (guest) =>
+      guest.status !== 'stopped' &&
+      mobilityWith(ALL_PERMISSIONS, guest, after, horizonOf(spec)).nature === 'LeftToHa',
+  );
+  // A shutdown policy holds for every node. The maintenance mode moves all HA guests of this node, stuck or not.
+  const homebound = running.filter((guest) => guest.node !== node && isHomebound(guest, before));
+  const ofNode = running.filter((guest) => guest.node === node);
+  const fitsUnder = (limit: MemoryLimit, further: readonly Guest[]) =>
+    canEvacuate(left, after, limit) && canEvacuate(further, before, limit);
+  // HA cannot leave a guest behind, and a node does not go down until the last one has left.
   const mayAllLeave =
-    staying.every(({ nature }) => nature !== 'Lasting') && !planned.bound.some(({ guest }) => guest.ha);
-  const memoryLimit = memoryLimitForHa(settings, hasTurnBegun);
-  const isBalancedByHa = staying.some(({ block }) => block === 'HaRebalancing');
-  const failingBack = isBalancedByHa ? [] : selected.filter((guest) => failsBack(guest, before));
+    !planned.bound.some(({ guest }) => guest.ha) &&
+    selected.every((guest) => permissionsToMove(guest, before, horizonOf(spec)).needed !== undefined);
+  const memoryLimit = memoryLimitForHa(before, hasTurnBegun);
+  const failingBack = selected.filter((guest) => failsBack(guest, before)).sort(byVmid);
   const shortage = assessRoom(question, withoutFailback(planned.cluster, failingBack), []);
   return {
     program: survey.program,
     reboots,
     haOnReboot,
     returnsGuests: spec.afterwards === 'Return',
-    canHaMove: !isLeftToHa && mayAllLeave && fitsUnder(memoryLimit),
-    helpsOverfill: isLeftToHa && memoryLimit !== undefined && fitsUnder(undefined),
-    failingBack: failingBack.toSorted(byVmid),
+    canHaMove: reboots && !isLeftToHa && mayAllLeave && fitsUnder(memoryLimit, homebound),
+    canUseMode: !isLeftToHa && mayAllLeave && fitsUnder(memoryLimit, ofNode),
+    helpsOverfill: isLeftToHa && memoryLimit !== undefined && fitsUnder(undefined, homebound),
+    failingBack,
     needsShutdown: shortage.staying.length > 0,
     needsHaShutdown: shortage.staying.some(({ ha }) => ha !== undefined),
   };
+}
+
+type MemoryLimit = EvacuationQuestion['memoryLimit'];
+
+/** Whether HA could move these guests, if their nodes are emptied one at a time. An obstacle that passes does not count. */
+function canEvacuate(all: readonly Guest[], index: ClusterIndex, memoryLimit: MemoryLimit): boolean {
+  return [...Map.groupBy(all, ({ node }) => node)]
+    .flatMap(([node, guests]) => [
+      ...predictHaEvacuation({ node, guests, index, memoryLimit }).refusals.values(),
+    ])
+    .every(({ remedies }) => remedies.includes('Wait'));
 }
 
 /** Whether HA would not let the guest stay on any other node. */
@@ -100,10 +124,11 @@ function isHomebound(guest: Guest, index: ClusterIndex): boolean {
   );
 }
 
-/** Whether only the guest's failback keeps it from staying on some other node. */
+/** Whether only the guest's failback keeps it off some other node. If HA balances its guests itself, we move none. */
 function failsBack(guest: Guest, index: ClusterIndex): boolean {
   return (
     guest.ha?.failback === true &&
+    !index.ha.nativeRebalancing &&
     index.nodes.some(({ name }) => {
       const rule = name === guest.node ? undefined : haNodeBlock(guest, name, index);
       return rule !== undefined && isAllowedOn(rule, name);
@@ -112,11 +137,11 @@ function failsBack(guest: Guest, index: ClusterIndex): boolean {
 }
 
 function withoutFailback(cluster: Cluster, guests: readonly Guest[]): Cluster {
-  const changed = new Set(guests);
+  const changed = new Set(guests.map(({ vmid }) => vmid));
   return {
     ...cluster,
     guests: cluster.guests.map((guest) =>
-      guest.ha && changed.has(guest)
+      guest.ha && changed.has(guest.vmid)
         ? { ...withoutHaRefusals(guest), ha: { ...guest.ha, failback: false } }
         : guest,
     ),

@@ -33,6 +33,7 @@ import { drainSettings, type PolicySpec, returnSettings, withTermsOf } from '../
 import { inTurnOrder } from '../state/candidates.ts';
 import { colocatedVms } from '../state/colocated-vms.ts';
 import { type Homes, returningFirst, returningGuests, withDeparture } from '../state/guest-homes.ts';
+import { adviseAgainstShutdown } from '../state/home-advice.ts';
 import type { KubernetesShutdown } from '../state/kubernetes-shutdown.ts';
 import type { MaintenanceTerms } from '../state/maintenance.ts';
 import type { LeavingGuest } from '../state/next-step.ts';
@@ -228,6 +229,7 @@ async function previewNode(
       ),
       ...replicaNotes(drain, leftToHa),
       ...decision.notes,
+      ...(decision.waysAroundShutdown ? [adviseAgainstShutdown(decision.waysAroundShutdown)] : []),
       ...returnNotes(back, returning, returned, leftToHa),
       ...unknownNetworks(drain),
       ...leftToHa.flatMap((guest) => tiesAtRiskByHa(guest, drain)),

@@ -7,7 +7,7 @@ import { ascending, indexBy, unique } from '../../lib/collections.ts';
 import { abbreviateList, describeAlike } from '../../lib/text/listing.ts';
 import { asSentence } from '../../lib/text/sentence.ts';
 import { shorten, shortenMessage } from '../../lib/text/shortened-text.ts';
-import { adviseOnHomes } from '../state/home-advice.ts';
+import { adviseOnHomes, type HomeWays } from '../state/home-advice.ts';
 import type { NodeTurn } from './preview-maintenance.ts';
 
 /** A preview as it is shown and stored. */
@@ -42,7 +42,7 @@ export function summarizePreview(turns: readonly NodeTurn[], general: readonly W
     return [...ties, ...own.filter((note) => !earlier.includes(note))].map((message) => ({ node, message }));
   });
   const targets = turns.flatMap((turn) => turn.targets);
-  const advice = adviseOnHomes(turns.flatMap(({ stuck }) => stuck.flatMap(({ why }) => why?.ways ?? [])));
+  const advice = adviseOnHomes(waysOf(turns), 'Preview');
   return {
     nodes: turns.map(({ node }) => ({ name: node })),
     guests: turns.flatMap(({ guests }) => guests),
@@ -51,6 +51,16 @@ export function summarizePreview(turns: readonly NodeTurn[], general: readonly W
     notes,
     ...(targets.length > 0 && { targets }),
   };
+}
+
+/** Under `shutdown_policy=migrate` no HA guest can go down, so one that has to rules that way out for every node. */
+function waysOf(turns: readonly NodeTurn[]): readonly HomeWays[] {
+  const stuck = turns.flatMap((turn) => turn.stuck);
+  const stopsHaGuests =
+    stuck.some(({ why }) => why?.remedies.includes('ShutDownHaGuests')) ||
+    turns.some(({ guests }) => guests.some(({ outcome, via }) => outcome === 'Shutdown' && via === 'HA'));
+  const ways = stuck.flatMap(({ why }) => why?.ways ?? []);
+  return ways.map((each) => ({ ...each, canHaMove: each.canHaMove && !stopsHaGuests }));
 }
 
 function remedyOf({ reason, stalled }: Wait): Remedy {

@@ -45,6 +45,7 @@ const ADVICE = {
     manifest: () => 'Then reboot with --return (`afterwards: Return` in a manifest).',
     flags: () => 'Then reboot with --return.',
   },
+  ReturnGuestsLater: { manifest: () => 'Set `afterwards: Return` in the maintenance.', flags: undefined },
   AcceptStorageOff: {
     manifest: (name) =>
       `name ${name} in spec.storagesThatMayBeOff (--storage-may-be-off ${name} when \`kubectl cslb\` starts it)`,

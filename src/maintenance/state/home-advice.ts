@@ -1,4 +1,4 @@
-import { REMEDIES, type Remedy } from '../../api/remedies.ts';
+import { REMEDIES, type Remedy, shutdownPolicyCommand } from '../../api/remedies.ts';
 import type { Guest } from '../../balancing/model/cluster.ts';
 import { serviceId } from '../../balancing/model/high-availability.ts';
 import { unique } from '../../lib/collections.ts';
@@ -16,8 +16,10 @@ export interface HomeWays {
   readonly reboots: boolean;
   readonly haOnReboot: HaOnReboot;
   readonly returnsGuests: boolean;
-  /** Whether HA could move the guests in its maintenance mode, or under a `shutdown_policy=migrate` that is not set yet. */
+  /** Whether HA could move the guests during a reboot, under a `shutdown_policy=migrate` that is not set yet. */
   readonly canHaMove: boolean;
+  /** Whether HA's maintenance mode could move all HA guests of the node. */
+  readonly canUseMode: boolean;
   /** Whether HA's targets have enough free memory, so that only the memory limit is in the way. */
   readonly helpsOverfill: boolean;
   /** The guests on all of the maintenance's nodes whose failback is in the way, sorted by VMID. */
@@ -31,9 +33,13 @@ export interface HomeWays {
 /** The most guests or groups that a command lists, so that the advice fits into a status. */
 const MAX_LISTED = 40;
 
+/** A preview's advice is for a maintenance that may be started with other flags. A stall's is for one that has its settings. */
+type Occasion = 'Preview' | 'Stall';
+
 /** Returns the advice that works for all of these nodes, and the remedy whose general advice it replaces. */
 export function adviseOnHomes(
   all: readonly HomeWays[],
+  occasion: Occasion,
 ): { readonly remedy: Remedy; readonly message: string } | undefined {
   const [first] = all;
   if (!first) return undefined;
@@ -46,7 +52,7 @@ export function adviseOnHomes(
   };
   const { program, reboots, haOnReboot, canHaMove, helpsOverfill, failingBack } = ways;
   // The general advice for a drain is HA's maintenance mode.
-  if (!reboots && canHaMove) return undefined;
+  if (!reboots && all.every(({ canUseMode }) => canUseMode)) return undefined;
   const remedy = remedyOf(ways);
   const sentences = [
     canHaMove && `${REMEDIES.LetHaMigrate} That holds for every shutdown, until you set the policy back.`,
@@ -54,11 +60,15 @@ export function adviseOnHomes(
       remedy !== 'FreeCapacity' &&
       'Letting HA move them would not work: its targets cannot take all HA guests.',
     failingBack.length > 0
-      ? describeFailbackWay(ways)
+      ? describeFailbackWay(ways, occasion)
       : !canHaMove && "Make room on HA's targets, or shut guests down.",
     helpsOverfill &&
       'Or accept fuller nodes with `placement.overfill: Allow` in a BalancePolicy, which may be a DryRun.',
-    reboots && haOnReboot === 'Freeze' && advise(program, 'AcceptHaDowntime'),
+    reboots &&
+      haOnReboot === 'Freeze' &&
+      (occasion === 'Preview'
+        ? advise(program, 'AcceptHaDowntime')
+        : `Or accept their downtime. ${advise(program, 'ShutDownHaGuests')}`),
   ];
   return { remedy, message: present(sentences).join(' ') };
 }
@@ -68,23 +78,29 @@ function remedyOf({ reboots, haOnReboot }: HomeWays): Remedy {
   return haOnReboot === 'Migrate' ? 'FreeCapacity' : 'LetHaMigrate';
 }
 
-function describeFailbackWay(ways: HomeWays): string {
+function describeFailbackWay(ways: HomeWays, occasion: Occasion): string {
   const { program, reboots, haOnReboot, returnsGuests, canHaMove, needsShutdown, needsHaShutdown } = ways;
-  const { command, undo, isComplete } = failbackCommand(ways.failingBack);
-  const lead = `${canHaMove ? 'Or turn' : 'Turn'} their failback off, so that the maintenance can move them`;
   return present([
-    `${lead}: \`${command}\`.`,
-    !isComplete && 'The next preview lists the remaining guests.',
-    reboots && !returnsGuests && advise(program, 'ReturnGuests'),
+    `${canHaMove ? 'Or turn' : 'Turn'} their failback off, so that the maintenance chooses their targets: ${failbackSteps(ways.failingBack)}`,
+    reboots &&
+      !returnsGuests &&
+      advise(program, occasion === 'Preview' ? 'ReturnGuests' : 'ReturnGuestsLater'),
     needsShutdown &&
       'Some guests still lack room then, and the next preview says which would have to go down.',
-    reboots && needsHaShutdown && haOnReboot !== 'Freeze' && REMEDIES.LetHaFreeze,
-    `After the maintenance, undo it: repeat the failback command with ${undo}.`,
+    reboots &&
+      needsHaShutdown &&
+      haOnReboot !== 'Freeze' &&
+      `So also run ${shutdownPolicyCommand('conditional')}, and set that policy back afterwards.`,
   ]).join(' ');
 }
 
+/** Names the way in which guests that a preview shuts down could stay up. */
+export function adviseAgainstShutdown({ failingBack }: HomeWays): string {
+  return `Fewer guests go down if you turn HA's failback off first: ${failbackSteps(failingBack)}`;
+}
+
 /** A guest in a group of Proxmox VE 8 has no failback of its own, so its group is changed instead. */
-function failbackCommand(guests: readonly Guest[]) {
+function failbackSteps(guests: readonly Guest[]): string {
   const ids = guests.filter(({ ha }) => ha?.group === undefined).map(serviceId);
   const groups = unique(guests.flatMap(({ ha }) => ha?.group ?? [])).map((name) =>
     shellQuote(withoutBackticks(name)),
@@ -98,9 +114,10 @@ function failbackCommand(guests: readonly Guest[]) {
       ? `ha-manager ${verb} ${names[0]} ${option}`
       : `for id in ${names.slice(0, MAX_LISTED).join(' ')}; do ha-manager ${verb} $id ${option}; done`,
   );
-  return {
-    command: commands.join('; '),
-    undo: changes.map(({ undo }) => undo).join(' and '),
-    isComplete: changes.every(({ names }) => names.length <= MAX_LISTED),
-  };
+  return present([
+    `\`${commands.join('; ')}\`.`,
+    `After the maintenance, undo that by repeating it with ${changes.map(({ undo }) => undo).join(' and ')}.`,
+    changes.some(({ names }) => names.length > MAX_LISTED) &&
+      'The next preview has such a command for the remaining guests.',
+  ]).join(' ');
 }

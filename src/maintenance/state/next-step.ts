@@ -305,7 +305,10 @@ export function stuckGuests(
   const { reason, stalled } = first.why;
   const cause = `Guests that cannot leave ${node}: ${abbreviateList(named, 3, '; ')}.`;
   if (!stalled) return { reason, cause, until: untilEvent(REMEDIES.Wait) };
-  const own = adviseOnHomes(stuck.flatMap(({ why }) => why.ways ?? []));
+  const own = adviseOnHomes(
+    stuck.flatMap(({ why }) => why.ways ?? []),
+    'Stall',
+  );
   const advice = remedies.map((remedy) =>
     remedy === own?.remedy ? own.message : adviseRemedy(program, remedy),
   );

@@ -113,6 +113,46 @@ describe('a reboot in which HA moves the guests', () => {
     expect(lab.peakMemory()).to.be.below(0.92);
   });
 
+  it("does not take the drain's planned arrivals for growth of the host, and stall after them", async () => {
+    const sized = (node: string, first: number, sizes: readonly number[]) =>
+      sizes.map((gibibytes, at) => using(vm, first + at, node, gibibytes));
+    const guests = [
+      ...sized('pve1', 101, [4.3, 5.4, 5.3]),
+      ...sized('pve2', 201, [4.5, 3.2, 4.6, 5.8, 1.6]),
+      using(vm, 301, 'pve3', 7.5, HA),
+      ...sized('pve3', 302, [3.4, 2.6]),
+    ];
+    const lab = await openLab(guests, RANKED, MIGRATE);
+    const { code, text } = await lab.cslb('reboot pve3');
+    expect(code, text).to.equal(0);
+    expect(lab.peakMemory()).to.be.below(0.92);
+  });
+
+  it('says how failback would spare a container that goes down to make room for HA', async () => {
+    const leaving = [
+      using(vm, 100, 'pve1', 6, HA),
+      using(vm, 101, 'pve1', 6, HA),
+      using(container, 102, 'pve1', 9),
+    ];
+    const lab = await openLab(
+      [...leaving, using(vm, 200, 'pve2', 10), using(vm, 300, 'pve3', 20)],
+      RANKED,
+      MIGRATE,
+    );
+    const { text } = await lab.cslb('reboot pve1 --dry-run');
+    expect(text).to.include('shut down 102 ct-102').and.include('Fewer guests go down if');
+    commandsIn(text).forEach(lab.paste);
+    expect((await lab.cslb('reboot pve1 --dry-run')).text)
+      .to.include('restart 102 ct-102')
+      .and.not.include('Fewer guests');
+  });
+
+  it('does not blame failback for a container that goes down although it would find room', async () => {
+    const lab = await openLab([vm(100, 'pve1', 2, HA), container(102, 'pve1', 2)], RANKED, MIGRATE);
+    const { text } = await lab.cslb('reboot pve1 --shut-down-guests --dry-run');
+    expect(text).to.include('shut down 102 ct-102').and.not.include('failback');
+  });
+
   it('names both restarts of a container, and reports no downtime of milliseconds as the longest', async () => {
     const lab = await openLab([container(100, 'pve1', 2, HA), vm(101, 'pve1', 2)], RANKED, MIGRATE);
     const { code, text } = await lab.cslb('reboot pve1');
@@ -160,7 +200,7 @@ describe('the advice for guests with a home node', () => {
       const blocked = await lab.cslb('reboot');
       const [command = '', ...others] = commandsIn(blocked.text);
       expect(others).to.deep.equal([]);
-      expect(blocked.text).to.include(`repeat the failback command with ${undo[1]}`);
+      expect(blocked.text).to.include(`undo that by repeating it with ${undo[1]}`);
 
       lab.paste(command);
       const { code, text } = await lab.cslb('reboot --return');
@@ -181,6 +221,45 @@ describe('the advice for guests with a home node', () => {
     const lab = await openLab(guests, RANKED);
     expect(commandsIn((await lab.cslb('reboot pve1')).text)).to.include(SET_MIGRATE);
     expect(commandsIn((await lab.cslb('reboot pve1 pve2')).text)).not.to.include(SET_MIGRATE);
+  });
+
+  it('names no failback if HA balances its guests itself, because the maintenance would still move none', async () => {
+    const lab = await openLab(threeEach(3), RANKED, {
+      options: { crs: { ha: 'static', 'ha-auto-rebalance': 1 } },
+    });
+    const commands = commandsIn((await lab.cslb('reboot pve1')).text).join(' ');
+    expect(commands).to.include(SET_MIGRATE).and.not.include('failback');
+  });
+
+  it("does not name HA's maintenance mode if it would overfill a node with guests that have no home", async () => {
+    const home = using(vm, 100, 'pve1', 2, HA);
+    const others = [
+      using(vm, 101, 'pve1', 12, HA),
+      using(vm, 200, 'pve2', 17),
+      ...[300, 301, 302].map((vmid) => using(vm, vmid, 'pve3', 1)),
+    ];
+    const lab = await openHaLab(
+      ordinaryCluster([], { nodes: NODES, ...withHomes([home], RANKED), guests: [home, ...others] }),
+    );
+    expect((await lab.cslb('reboot pve1')).text)
+      .to.include(SET_MIGRATE)
+      .and.not.include('node-maintenance');
+  });
+
+  it("includes a stopped guest in a drain's command", async () => {
+    const lab = await openLab(
+      [...threeEach(4.75), vm(104, 'pve1', 1, { status: 'stopped', ha: { state: 'stopped' } })],
+      RANKED,
+    );
+    commandsIn((await lab.cslb('drain pve1')).text).forEach(lab.paste);
+    expect((await lab.cslb('drain pve1')).code).to.equal(0);
+  });
+
+  it('names the failback beside a shutdown that --shut-down-ha-guests allows', async () => {
+    const lab = await openLab(threeEach(3), RANKED);
+    const { code, text } = await lab.cslb('reboot pve1 --shut-down-ha-guests --dry-run');
+    expect(code).to.equal(0);
+    expect(text).to.include("Fewer guests go down if you turn HA's failback off first: `for id in vm:101");
   });
 
   it('offers a shutdown only under a policy with which HA guests can go down', async () => {
@@ -269,6 +348,19 @@ describe('guests with a home node in a NodeMaintenance', function () {
     const ready = site.maintain(REBOOT);
     await site.pass(2);
     expect(ready()).to.include('--failback 0').and.not.include(SET_MIGRATE);
+  });
+
+  it('are not offered to HA in the preview if an HA guest of another node has to go down', async () => {
+    const guests = [
+      vm(100, 'pve1', 2, HA),
+      vm(200, 'pve2', 2, { ...HA, config: { hostpci0: '0000:01:00.0' } }),
+    ];
+    const site = await openSite(guests, withHomes(guests, RANKED));
+    site.maintain({ ...REBOOT, nodes: ['pve1', 'pve2'] });
+    await site.pass(2);
+    expect(site.maintenance().preview?.advice?.message)
+      .to.include('--failback 0')
+      .and.not.include(SET_MIGRATE);
   });
 
   it('do not stall a drained node if their target has grown by less than two points', async () => {
