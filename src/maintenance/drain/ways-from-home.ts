@@ -88,7 +88,7 @@ function findWays(question: DrainQuestion, planned: PlannedGuests): HomeWays {
   // HA cannot leave a guest behind, and a node does not go down until the last one has left.
   const mayAllLeave =
     !planned.bound.some(({ guest }) => guest.ha) &&
-    selected.every((guest) => permissionsToMove(guest, before, horizonOf(spec)).needed !== undefined);
+    !guestsOn(question, after.cluster).some((guest) => guest.ha && isBound(guest, after, question));
   const memoryLimit = memoryLimitForHa(before, hasTurnBegun);
   const failingBack = selected.filter((guest) => failsBack(guest, before)).sort(byVmid);
   const shortage = assessRoom(question, withoutFailback(planned.cluster, failingBack), []);
@@ -104,6 +104,11 @@ function findWays(question: DrainQuestion, planned: PlannedGuests): HomeWays {
     needsShutdown: shortage.staying.length > 0,
     needsHaShutdown: shortage.staying.some(({ ha }) => ha !== undefined),
   };
+}
+
+/** Whether no permission would let the guest move. */
+function isBound(guest: Guest, index: ClusterIndex, { spec }: DrainQuestion): boolean {
+  return permissionsToMove(guest, index, horizonOf(spec)).needed === undefined;
 }
 
 type MemoryLimit = EvacuationQuestion['memoryLimit'];

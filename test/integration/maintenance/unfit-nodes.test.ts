@@ -224,7 +224,7 @@ describe('when HA moves the guests itself (shutdown_policy=migrate), a node', fu
   it("does not reboot if HA's preferred target is full, although another node has room", async () => {
     const world = await open(preferringPve1(RANKED, [vm(100, 'pve1', 40, HA), vm(200, 'pve2', 60)]), PVE1);
     expect(await untilReboot(world, 3)).to.equal(false);
-    expect(blockersOf(world)).to.include('HA may move it to pve2, which has no room');
+    expect(blockersOf(world)).to.include('HA would move it to pve2, which has no room');
   });
 
   it("reboots if HA's preferred target is full only because of its ZFS cache", async () => {
@@ -238,7 +238,7 @@ describe('when HA moves the guests itself (shutdown_policy=migrate), a node', fu
     const guests = [vm(100, 'pve1', 30, HA), vm(101, 'pve1', 30, HA), vm(200, 'pve2', 40)];
     const world = await open(preferringPve1(RANKED, guests), PVE1);
     expect(await untilReboot(world, 3)).to.equal(false);
-    expect(blockersOf(world)).to.include('101 vm-101 on pve1: HA may move it to pve2');
+    expect(blockersOf(world)).to.include('101 vm-101 on pve1: HA would move it to pve2');
   });
 
   it("does not reboot if one of HA's two equally preferred targets lacks the guest's bridge", async () => {
