@@ -2,7 +2,6 @@ import type { MigrationEntry } from '../api/generated/balance-policy.ts';
 import type { Explanation } from '../api/wait.ts';
 import type { GuestExamination } from '../balancing/model/guest-examination.ts';
 import type { BalanceSettings, PlannedMigration } from '../balancing/model/plan.ts';
-import type { GuestCpus } from '../balancing/review/early-end.ts';
 import { getOrCreate } from '../lib/collections.ts';
 import type { GuestMove } from './record/companions.ts';
 
@@ -81,10 +80,6 @@ export interface Run {
   readonly busySince?: number | undefined;
   /** All migrations of the plan. */
   readonly planned: readonly PlannedMigration[];
-  /** The migrations that wait until their source has been measured, and are skipped if it no longer needs them. */
-  readonly optional?: readonly PlannedMigration[];
-  /** The guests' load at the start of a policy's run. It is expected to return if it ends meanwhile. */
-  readonly expectedCpus?: GuestCpus;
   /** The migrations that have not been requested yet, in plan order. */
   readonly remaining: readonly PlannedMigration[];
   /** The finished moves, oldest first. */

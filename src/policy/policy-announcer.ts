@@ -1,9 +1,8 @@
 import type { ErrorOutcome } from '../api/error-outcomes.ts';
 import type { HistoryEntry, MigrationEntry } from '../api/generated/balance-policy.ts';
-import { describeForecast, describeImbalanceChange } from '../balancing/model/forecast.ts';
+import { describeEstimate, describeForecast, describeImbalanceChange } from '../balancing/model/forecast.ts';
 import { memoryOutlookOf } from '../balancing/model/memory-outlook.ts';
 import type { Plan } from '../balancing/model/plan.ts';
-import { reliefCaveats } from '../balancing/review/early-end.ts';
 import type { Logger } from '../lib/logger.ts';
 import { abbreviateList, present } from '../lib/text/listing.ts';
 import type { MigrationAnnouncer } from '../migrations/migration-context.ts';
@@ -65,7 +64,7 @@ export function createPolicyAnnouncer(
         'Normal',
         'Planned',
         'Plan',
-        present([text, describeForecast(plan), ...reliefCaveats(plan)]).join(' '),
+        present([text, describeForecast(plan), describeEstimate(plan)]).join(' '),
       );
       logger.info({ planId, migrations: plan.migrations }, 'Planned migrations');
       unhonouredTags(plan);

@@ -94,12 +94,6 @@ export function nextGap(
   return undefined;
 }
 
-/** Whether migrations were allowed for the whole time from `since` to `now`. */
-export function hasStayedOpen(windows: readonly MigrationWindow[], since: number, now: number): boolean {
-  const gap = nextGap(windows, since);
-  return gap ? now < gap.closes : windowState(windows, since).kind === 'Open';
-}
-
 /** The early part of a window is its first half, but at most this long. */
 const MAX_EARLY_MS = 3_600_000;
 

@@ -35,7 +35,7 @@ export const AREAS: Readonly<Record<string, MutationScope>> = {
     ],
     tests: [
       'test/unit/guards/{bulk-shutdown,emptied-node,later-evaluations,maintenance-limits,pauses,planning-limits}.test.ts',
-      'test/unit/guards/{busy-target,kept-relief,measured-relief,preflight,reported-state,running-plan,stored-status,waiting-relief}.test.ts',
+      'test/unit/guards/{busy-target,kept-relief,preflight,reported-state,running-plan,stored-status,waiting-relief}.test.ts',
       'test/unit/operator/controllers/balance-policy/**/*.test.ts',
       'test/unit/migrations/{outcome,record,run}/*.test.ts',
       'test/unit/policy/evaluation/*.test.ts',
@@ -59,7 +59,6 @@ export const AREAS: Readonly<Record<string, MutationScope>> = {
       'test/unit/balancing/cslb/*.test.ts',
       'test/unit/balancing/constraints/{kept-room,overcommitment,target-limits,unknown-copies}.test.ts',
       'test/unit/balancing/load/{average-cpu,minimum-gain}.test.ts',
-      'test/unit/guards/measured-relief.test.ts',
       'test/unit/balancing/stages/{repeat-rounds,spare-containers}.test.ts',
     ],
   },

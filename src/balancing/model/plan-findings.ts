@@ -49,11 +49,6 @@ export interface LoadFindings {
   readonly saturations?: readonly Saturation[];
   /** The saturated nodes on whose estimated demand the predictions rest, or those of the forecast. */
   readonly estimatedNodes?: readonly string[] | undefined;
-  /**
-   * The nodes whose relief may end early, because they are short of CPU and not of memory. Only Cslb lists them, unless it
-   * follows pve-cslb. A plan for a later window lists none, because the load in that window says nothing about the day's.
-   */
-  readonly cpuBoundNodes?: readonly string[];
   readonly dominantGuests?: readonly DominantGuest[];
   /** Only a strategy's own plan has these. `makePlan` confirms or drops them. */
   readonly memoryEstimates?: readonly MemoryEstimate[];

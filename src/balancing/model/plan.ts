@@ -104,8 +104,6 @@ interface CarriedSettings {
   readonly acceptedCpuSpread?: number | undefined;
   /** Whether Optimize only assesses the cluster, because a recent search was in vain (see `resting-search.ts`). */
   readonly skipsSearch?: boolean;
-  /** Whether the plan is made while the policy's windows are closed. */
-  readonly awaitsWindow?: boolean;
   /** How many more migrations that count are allowed today. There is no limit if this is absent. */
   readonly remainingDailyMigrations?: number;
 }

@@ -1,9 +1,8 @@
 import type { MigrationEntry } from '../../api/generated/balance-policy.ts';
-import { describeImbalanceChange, isPartialPlan } from '../../balancing/model/forecast.ts';
+import { describeEstimate, describeImbalanceChange, isPartialPlan } from '../../balancing/model/forecast.ts';
 import { memoryOutlookOf } from '../../balancing/model/memory-outlook.ts';
 import type { Plan } from '../../balancing/model/plan.ts';
 import type { SettingTerms } from '../../balancing/model/setting-terms.ts';
-import { reliefCaveats } from '../../balancing/review/early-end.ts';
 import type { Logger } from '../../lib/logger.ts';
 import { present } from '../../lib/text/listing.ts';
 import { describeNotConverging } from '../../migrations/record/downtime.ts';
@@ -62,7 +61,7 @@ export function createBalanceProgress(
       for (const message of describeOtherWarnings(newPlan, terms)) print(warnings, `cslb: ${message}`);
       print(plans, `Plan, imbalance ${describeImbalanceChange(newPlan)}:`);
       for (const line of planLines(viewPlanned(newPlan.migrations), view)) plans.write(`${line}\n`);
-      for (const line of noteLines(present([memoryOutlookOf(newPlan), ...reliefCaveats(newPlan)])))
+      for (const line of noteLines(present([memoryOutlookOf(newPlan), describeEstimate(newPlan)])))
         print(plans, line);
       if (isPartialPlan(newPlan)) print(plans, 'More follow in the next run.');
     },

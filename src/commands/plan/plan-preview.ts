@@ -4,11 +4,10 @@ import { type ExplainedGuests, explainGuests } from '../../balancing/diagnostics
 import { assessMovability, type Movability } from '../../balancing/diagnostics/movability.ts';
 import { type PermissionRemedy, remedyFor } from '../../balancing/diagnostics/remedy.ts';
 import { withExaminations } from '../../balancing/model/cluster.ts';
-import { describeRemainingWork, wholeJob } from '../../balancing/model/forecast.ts';
+import { describeEstimate, describeRemainingWork, wholeJob } from '../../balancing/model/forecast.ts';
 import type { PlacementProblem, Plan } from '../../balancing/model/plan.ts';
 import { describeLoadFindings } from '../../balancing/model/plan-findings.ts';
 import { lacksData } from '../../balancing/model/plan-result.ts';
-import { reliefCaveats } from '../../balancing/review/early-end.ts';
 import { sumBy } from '../../lib/collections.ts';
 import { abbreviateList, countOf, present } from '../../lib/text/listing.ts';
 import { bulkShutdownWait } from '../../migrations/bulk-shutdown.ts';
@@ -128,7 +127,11 @@ export async function previewPlan(
   // The notes on the input must not depend on the other guests, which are read next.
   const remarks = {
     notes: [...notesOnInput(job, cluster, plan.problems), ...closed],
-    notesBesideStatus: [...notesOnInput(job, cluster, besideStatus), ...closed, ...reliefCaveats(plan)],
+    notesBesideStatus: [
+      ...notesOnInput(job, cluster, besideStatus),
+      ...closed,
+      ...present([describeEstimate(plan)]),
+    ],
     doubts,
   };
   const known = withExaminations(
@@ -258,7 +261,7 @@ function notesOnResult(plan: Plan, areAllBound: boolean): readonly string[] {
     plan.result.kind === 'Undecided' && `${plan.result.reason}.`,
     describeUnmet(plan),
     ...describePlanningTimeout(plan),
-    ...reliefCaveats(plan),
+    describeEstimate(plan),
     describeRemainingWork(plan),
     ...(plan.impasse ? [] : [...describeLoadFindings(plan), !areAllBound && plan.advice?.message]),
   ]);

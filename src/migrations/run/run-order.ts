@@ -24,8 +24,6 @@ export interface RunState {
   /** The finished moves of this run, oldest first. */
   readonly ended: readonly EndedMove[];
   readonly relations: GuestRelations;
-  /** Whether the pending migration is among the run's `optional` ones. */
-  readonly isOptional?: boolean;
 }
 
 export function runStateAt(
@@ -35,8 +33,7 @@ export function runStateAt(
   relations: GuestRelations,
 ): RunState {
   const before = run.remaining.slice(0, run.remaining.indexOf(pending)).flatMap(guestMovesOf);
-  const isOptional = run.optional?.includes(pending) ?? false;
-  return { before, inFlight: inFlight.flatMap(guestMovesOf), ended: run.ended, relations, isOptional };
+  return { before, inFlight: inFlight.flatMap(guestMovesOf), ended: run.ended, relations };
 }
 
 export type Readiness =
@@ -51,8 +48,7 @@ const STATS_LAG_MS = 60_000;
  * Returns whether the ordering constraints allow this move to start. The state of the guest and of the target
  * node is checked later, by the preflight check.
  */
-export function readinessOf(pending: GuestMove, state: RunState): Readiness {
-  const { before, inFlight, ended, relations, isOptional } = state;
+export function readinessOf(pending: GuestMove, { before, inFlight, ended, relations }: RunState): Readiness {
   const same = before.find(({ vmid }) => vmid === pending.vmid);
   if (same) return waits(`it goes to ${same.target} first`);
   if (inFlight.some((move) => leadsTo(move, pending))) return waits(`it is on its way to ${pending.source}`);
@@ -64,9 +60,6 @@ export function readinessOf(pending: GuestMove, state: RunState): Readiness {
   if (sameTarget) return waits(`guest ${sameTarget.vmid} comes to ${pending.target} first`);
   const leaving = before.find(({ source }) => source === pending.target);
   if (leaving) return waits(`guest ${leaving.vmid} leaves ${pending.target} first`);
-  const sameSource = isOptional && [...inFlight, ...before].find(({ source }) => source === pending.source);
-  if (sameSource)
-    return waits(`guest ${sameSource.vmid} leaves ${pending.source} first, which may be enough`);
   const sameRule = before.find(({ vmid }) => relations.shareRule(vmid, pending.vmid));
   if (sameRule) return waits(`guest ${sameRule.vmid} of the same rule goes first`);
   for (const { vmid } of before) {

@@ -1,4 +1,3 @@
-import { busyCpusOf, optionalMigrations } from '../../balancing/review/early-end.ts';
 import { preflightSettings } from '../../balancing/review/preflight-settings.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import { readQuorateInventory } from '../../migrations/quorum.ts';
@@ -92,8 +91,6 @@ function startProposedRun(context: EvaluationContext, { spec }: Policy, { propos
     planned: migrations,
     settings: preflightSettings(live, basis),
     awaitsBursts: proposal.approved || proposal.isKept,
-    optional: optionalMigrations({ ...proposal.shownPlan, migrations }),
-    expectedCpus: busyCpusOf(live.cluster),
     specDigest: specDigest(spec),
     countsTowardsDailyLimit: statusFields.plan?.countsTowardsDailyLimit,
     halfwayLimits: halfwayLimits(live, migrations, basis),

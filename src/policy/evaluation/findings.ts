@@ -2,11 +2,10 @@ import { isDeepStrictEqual } from 'node:util';
 import { withConditions } from '../../api/condition-updates.ts';
 import type { BalancePolicyStatus, PlanStatus } from '../../api/generated/balance-policy.ts';
 import { POLICY_LIMITS } from '../../api/generated/status-limits.ts';
-import { describeRemainingWork, wholeJob } from '../../balancing/model/forecast.ts';
+import { describeEstimate, describeRemainingWork, wholeJob } from '../../balancing/model/forecast.ts';
 import { isHeldByBackup } from '../../balancing/model/guest-activity.ts';
 import { PERMISSIONS } from '../../balancing/model/permissions.ts';
 import type { Plan } from '../../balancing/model/plan.ts';
-import { reliefCaveats } from '../../balancing/review/early-end.ts';
 import { present } from '../../lib/text/listing.ts';
 import { shorten } from '../../lib/text/shortened-text.ts';
 import { formatTime } from '../../lib/timestamp.ts';
@@ -176,7 +175,7 @@ function describeWaitingPlan(
     isDelayed && `The plan cannot start yet: ${delay.reason}.`,
     isDelayed && delay.advice,
     relief,
-    ...reliefCaveats(shownPlan),
+    describeEstimate(shownPlan),
     describeRemainingWork(shownPlan),
   ]);
 }

@@ -17,7 +17,7 @@ import {
   planStatusFields,
   withPredictedImbalance,
 } from '../status/plan-status.ts';
-import { endOfNextWindow, hasStayedOpen, isEarlyInWindow, planWaits, windowState } from '../windows.ts';
+import { endOfNextWindow, isEarlyInWindow, planWaits, windowState } from '../windows.ts';
 import { isCommitted, movesOf, type PendingPlan, pendingPlan } from './approval.ts';
 import type { Assessment } from './assess-policy.ts';
 import { deservesKeeping, whyWindowWasMissed } from './kept-relief.ts';
@@ -169,13 +169,9 @@ function pendingProposal(
   const prediction = withPredictionsFor(plan, { ...evidence.live, plan: latestPlan });
   // A relief is stored with its present basis, so that it outlasts the next dip.
   const stored = withSpecDigest(basis.relieves.length > 0 ? withBasis(plan, basis) : plan, policy.spec);
-  const mayEndEarly = hasStayedOpen(policy.spec.windows, Date.parse(plan.time), now);
   return {
     latestPlan,
-    shownPlan: {
-      ...withStoredMigrations(prediction, plan, basis),
-      ...(!mayEndEarly && { cpuBoundNodes: [] }),
-    },
+    shownPlan: withStoredMigrations(prediction, plan, basis),
     basis,
     statusFields: {
       ...statusFields,

@@ -133,38 +133,43 @@ describe('a policy of Cslb whose first node is slightly overloaded', () => {
   });
 });
 
-describe('a lab of containers without CPU limits, whose first node wants 104% of its CPUs', () => {
+describe('an approved relief of a node whose guests want 170% of its CPUs', () => {
   const startSite = sitesWithPast();
-  /** The CPUs that each node's containers want. */
-  const DEMANDS = [
-    [0.75, 1.6, 0.1, 0.15, 0.1, 1.15, 1.65, 1.8, 0.45, 0.2, 0.3],
-    [0.25, 0.55, 0.3, 0.35, 0.25, 0.65, 0.15, 0.35, 0.15],
-    [0.2, 0.15, 0.3, 0.25, 0.05, 0.15, 0.1, 0.3, 0.05],
-  ];
-  const guests = DEMANDS.flatMap((demands, node) =>
-    demands.map((cpu, at) => {
-      const demand = { cpu, memory: `${[3_000, 4_100, 3_400][node]}Mi` };
-      return container(100 * (node + 1) + at, `pve${node + 1}`, 5, { cpus: 8, uptime: '900h', demand });
-    }),
+  const demand = { cpu: 1.7, memory: '1800Mi' };
+  const busy = Array.from({ length: 8 }, (_, at) => vm(100 + at, 'pve1', 2, { cpus: 4, demand }));
+  const others = [2, 3].map((node) =>
+    vm(100 * node, `pve${node}`, 16, { cpus: 4, demand: { cpu: 3, memory: '14Gi' } }),
   );
 
-  it('is relieved by one approval and at most three restarts, without a warning', async () => {
-    const hosts = nodes(3, 8, '64Gi').map((node) => ({ ...node, base: { cpu: 0.1 }, backlogs: true }));
-    const site = await startSite(ordinaryCluster(guests, { nodes: hosts }));
-    await site.pass(20);
-    site.operate({ mode: 'Approve', migration: { containers: 'Restart' } });
-    await site.pass(1);
-    expect(site.status().plan?.migrationCount).to.be.above(3);
-    expect(site.status().evaluation?.remarks).to.include('The relief of pve1 may end early');
-
+  /** Approves the first plan, and returns once its first migration has started. */
+  async function startRelief(spec: object = {}) {
+    const hosts = nodes(3, 8, '64Gi').map((node) => ({ ...node, backlogs: true }));
+    const site = await startSite(
+      ordinaryCluster([...busy, ...others], { nodes: hosts, migrationBandwidth: '600Mi' }),
+    );
+    site.operate({ mode: 'Approve', ...spec });
+    for (let seconds = 0; seconds < 600 && site.status().plan === undefined; seconds += 1)
+      await site.pass(1 / 60);
+    expect(site.status().plan?.migrationCount).to.equal(4);
     approve(site);
-    await site.pass(20);
+    for (let seconds = 0; seconds < 60 && site.migrations.length === 0; seconds += 1) await site.pass(1 / 60);
+    return site;
+  }
 
-    const events = site.api.all('Event');
-    expect(site.migrations).to.have.length.within(1, 3);
-    expect(highestDemand(site)).to.be.below(0.9);
-    expect(balanced(site)?.status).to.equal('True');
-    expect(JSON.stringify(events)).to.include('pve1 is no longer short of CPU').and.not.include('"Warning"');
+  it('runs in full although the demand dips to 100% for ten minutes', async () => {
+    const site = await startRelief();
+    for (const cpu of [1, 1.7]) {
+      for (const { vmid } of busy) site.proxmox.control.setDemand(vmid, { cpu });
+      await site.pass(10);
+    }
+    expect(site.migrations).to.have.length(4);
+    expect(trueNodes(site.proxmox.cluster)[0]?.cpu).to.be.below(0.9);
+  });
+
+  it('moves several guests off the node at once if concurrency allows that', async () => {
+    const site = await startRelief({ migration: { concurrency: { total: 2, perNode: 2 } } });
+    await site.pass(1 / 60);
+    expect(site.migrations.map(({ source }) => source)).to.deep.equal(['pve1', 'pve1']);
   });
 });
 

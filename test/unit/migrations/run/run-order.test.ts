@@ -52,17 +52,6 @@ describe('a planned migration', () => {
     ['nothing else is planned or running', {}, 'Now'],
     ['an earlier one concerns other nodes', { before: [move('201 pve3 pve4')] }, 'Now'],
     [
-      'it is optional, and another node is relieved',
-      { isOptional: true, inFlight: [move('201 pve3 pve4')] },
-      'Now',
-    ],
-    [
-      'it is optional, and its source is relieved',
-      { isOptional: true, inFlight: [move('102 pve1 pve4')] },
-      'Waits',
-      /guest 102 leaves pve1 first, which may be enough/,
-    ],
-    [
       'an earlier one will move a guest off the target',
       { before: [move('201 pve2 pve3')] },
       'Waits',

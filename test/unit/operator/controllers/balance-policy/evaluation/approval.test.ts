@@ -373,7 +373,6 @@ describe('a policy with the mode Approve', () => {
     await world.run(10 * MINUTE, () => outcomes(world).length === WHOLE_JOB.length - 1);
     await world.run(MINUTE);
 
-    // Guest 201 waits until the load of pve2 has been measured.
-    expect(world.proxmox.requests.map(({ vmid }) => vmid)).to.deep.equal([200, 101, 102, 201]);
+    expect(world.proxmox.requests.map(({ vmid }) => vmid)).to.deep.equal([200, 101, 201, 102]);
   });
 });
