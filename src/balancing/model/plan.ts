@@ -326,8 +326,8 @@ export interface Plan extends LoadFindings {
   readonly cpuSpread?: AcceptedCpuSpread;
   /** Set if `cpuSpread` is accepted because a search has found no migration, now or for `acceptedCpuSpread`. */
   readonly cpuSearch?: 'Fruitless' | 'Reused';
-  /** The nodes above `contentionThreshold` from which the plan moves no guest. */
-  readonly unrelievedNodes?: readonly string[];
+  /** The nodes above `contentionThreshold`, or nearly out of memory, if the plan moves no guest. */
+  readonly unrelievedNodes?: readonly Pick<FullNode, 'name' | 'resource'>[];
   /**
    * Whether the migrations count towards `remainingDailyMigrations`, or are exempt from it. Absent if there is
    * no daily limit, or nothing to migrate even without it.

@@ -1,4 +1,4 @@
-import type { Plan, PlannedMigration } from './plan.ts';
+import type { Plan, PlannedMigration, Resource } from './plan.ts';
 
 /** Which plans cannot wait. They skip the stabilization window, and may use up failover capacity. */
 
@@ -36,4 +36,12 @@ export function migrationsOffFullNodes(
 
 export function movesGuestOff({ migrations }: Plan, node: string): boolean {
   return migrations.some(({ source }) => source === node);
+}
+
+/** Returns the names of the nodes that a plan without migrations leaves short of a resource. */
+export function unrelievedOf(
+  resource: Resource,
+  { unrelievedNodes = [] }: Pick<Plan, 'unrelievedNodes'>,
+): readonly string[] {
+  return unrelievedNodes.filter((node) => node.resource === resource).map(({ name }) => name);
 }

@@ -174,9 +174,9 @@ function describePlan(index: ClusterIndex, outcome: SearchOutcome, { wasUp }: Ti
   const end = found === undefined ? now : assessed(found.whole);
   const isCpuIgnored =
     !now.ignoresSpreads && !isWithinTolerance(now.imbalance) && isWithinTolerance(now.lasting);
-  const contended = strainedNodes(now.assignment, cpu?.timeline.nodes ?? [], settings)
-    .filter(({ resource }) => resource === 'cpu')
-    .map(({ name }) => name);
+  const strained = strainedNodes(now.assignment, cpu?.timeline.nodes ?? [], settings).map(
+    ({ name, resource }) => ({ name, resource }),
+  );
   const staying =
     undecided !== undefined || end.isAcceptable ? [] : explainStayingGuests(index, end.assignment);
   const skipped = [...blocked, ...staying].sort((left, right) => left.vmid - right.vmid);
@@ -198,7 +198,7 @@ function describePlan(index: ClusterIndex, outcome: SearchOutcome, { wasUp }: Ti
     imbalanceIsNew:
       !cpu?.isLasting && !isWithinTolerance(now.lasting) && wasWellWithinTolerance(now.assignment, settings),
     ...(cpuSpread && { cpuSpread }),
-    ...(contended.length > 0 && migrations.length === 0 && { unrelievedNodes: contended }),
+    ...(strained.length > 0 && migrations.length === 0 && { unrelievedNodes: strained }),
     fullNodes: fullOrRelieved(now.assignment, relieved),
     idleBelow: problem.evensOutLoad && now.ignoresSpreads ? settings.ignoreBelow : undefined,
     unmet: { before: now.unmet, after: after.unmet },

@@ -4,6 +4,7 @@ import type { Cluster } from '../model/cluster.ts';
 import { onlyUrgent } from '../model/goals.ts';
 import { type BalanceSettings, type Plan, targetsOf } from '../model/plan.ts';
 import { failuresAgainst, makesFailureLikely } from '../model/recent-failures.ts';
+import { unrelievedOf } from '../model/urgency.ts';
 
 /** Plans the relief of nodes after migrations have failed (docs/development/decisions/exchanges.md#after-failures). */
 
@@ -118,7 +119,7 @@ export function planAroundFailures(settings: BalanceSettings, planFor: PlanFor):
 /** Adds the migration whose likely failure is all that keeps a node from being relieved. */
 function withAvoidedExchange(plan: Plan, settings: BalanceSettings, planFor: PlanFor): Plan {
   const { recentFailures, ...trusting } = settings;
-  if (plan.unrelievedNodes === undefined) return plan;
+  if (unrelievedOf('cpu', plan).length === 0) return plan;
   const [avoidedMigration] = planFor(trusting).migrations.flatMap(({ vmid, target, companions }) => {
     const vmids = [vmid, ...companions.map((each) => each.vmid)];
     const likely = failuresAgainst(recentFailures, vmids, target).filter(makesFailureLikely);

@@ -1,6 +1,6 @@
 import { isAboutTarget } from '../../balancing/model/block.ts';
 import type { BalanceSettings, Plan } from '../../balancing/model/plan.ts';
-import { hasUrgentNeed } from '../../balancing/model/urgency.ts';
+import { hasUrgentNeed, unrelievedOf } from '../../balancing/model/urgency.ts';
 import { withPresentPredictions } from '../../balancing/prediction/present-predictions.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
 import { digestOf } from '../spec-digest.ts';
@@ -92,9 +92,9 @@ function hasFound({ result, migrations, postponed }: Plan): boolean {
 
 function recordOf(live: LivePlan, subject: SearchSubject): RestingSearch {
   const { plan, coolingUntil } = live;
-  const { fullNodes, unrelievedNodes } = searchOf(plan);
+  const search = searchOf(plan);
   const isShort =
-    hasFound(plan) || hasUrgentNeed(plan) || fullNodes.length > 0 || unrelievedNodes !== undefined;
+    hasFound(plan) || hasUrgentNeed(plan) || search.fullNodes.length + unrelievedOf('cpu', search).length > 0;
   return {
     plan,
     coolingUntil,
@@ -138,8 +138,12 @@ function obstaclesDigest({ plan: { result, unmet, skipped }, settings }: LivePla
 
 /** Returns a digest of what a plan without migrations says that the cluster needs. */
 function needsDigest(plan: Plan): string {
-  const { result, fullNodes, unrelievedNodes } = searchOf(plan);
-  return digestOf([result.kind, unrelievedNodes, fullNodes.map(({ name }) => name)]);
+  const search = searchOf(plan);
+  return digestOf([
+    search.result.kind,
+    unrelievedOf('cpu', search),
+    search.fullNodes.map(({ name }) => name),
+  ]);
 }
 
 /** Returns the earlier plan with what has been measured since, and with the predictions that follow from that. */

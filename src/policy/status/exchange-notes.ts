@@ -1,6 +1,7 @@
 import type { BalancePolicyStatus } from '../../api/generated/balance-policy.ts';
 import { describeWait, untilTime } from '../../api/wait.ts';
 import type { Plan } from '../../balancing/model/plan.ts';
+import { unrelievedOf } from '../../balancing/model/urgency.ts';
 import { minBy, unique } from '../../lib/collections.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
 import type { OtherMigrations } from '../../migrations/migration-context.ts';
@@ -65,14 +66,11 @@ function delayedReturn(vmid: number, { live, status, others, proxmoxTime }: Situ
   return { vmid, origin, timeMs: Math.max(...ends), endsByRetry: byOthers === undefined };
 }
 
-function describeAvoided(
-  { avoidedMigration, unrelievedNodes = [] }: Plan,
-  retryCommand: string | undefined,
-): string | undefined {
-  if (avoidedMigration === undefined) return undefined;
-  const { vmid, target, untilMs } = avoidedMigration;
+function describeAvoided(plan: Plan, retryCommand: string | undefined): string | undefined {
+  if (plan.avoidedMigration === undefined) return undefined;
+  const { vmid, target, untilMs } = plan.avoidedMigration;
   return describeWait({
-    cause: `The exchange that would relieve the CPU of ${abbreviateList(unrelievedNodes)} ends with moving guest ${vmid} to ${target}. Such migrations have failed repeatedly, and another failure would leave a node too full,`,
+    cause: `The exchange that would relieve the CPU of ${abbreviateList(unrelievedOf('cpu', plan))} ends with moving guest ${vmid} to ${target}. Such migrations have failed repeatedly, and another failure would leave a node too full,`,
     until: untilTime(untilMs, (time) => `so it does not begin until ${time}.`),
     advice: adviseRetry(retryCommand),
   });

@@ -9,6 +9,7 @@ import type { Plan } from '../../balancing/model/plan.ts';
 import { describeLoadFindings } from '../../balancing/model/plan-findings.ts';
 import { lacksData } from '../../balancing/model/plan-result.ts';
 import type { SettingTerms } from '../../balancing/model/setting-terms.ts';
+import { unrelievedOf } from '../../balancing/model/urgency.ts';
 import { formatPercent } from '../../lib/percent.ts';
 import { abbreviateList, countOf, present } from '../../lib/text/listing.ts';
 import { shorten } from '../../lib/text/shortened-text.ts';
@@ -331,11 +332,16 @@ function summarizeAfter(cause: string | undefined, plan: Plan, omitted: readonly
   ].join(' ');
 }
 
-export function describeUnrelieved({ unrelievedNodes, result }: Plan): readonly string[] {
-  if (unrelievedNodes === undefined || result.kind === 'Exhausted') return [];
-  return [
-    `The CPUs of ${abbreviateList(unrelievedNodes)} are contended, but no possible migration would pay off yet.`,
-  ];
+/** Names the nodes that stay short of CPU or memory. An exhausted plan has its own cause. */
+export function describeUnrelieved(plan: Plan): readonly string[] {
+  if (plan.result.kind === 'Exhausted' || plan.migrations.length > 0) return [];
+  const cpu = unrelievedOf('cpu', plan);
+  // Cslb counts evenly full nodes as balanced, so only the relief that it shares with Optimize knows of them.
+  const memory = unrelievedOf('memory', plan.relief ?? plan);
+  return present([
+    cpu.length > 0 && `The CPUs of ${abbreviateList(cpu)} are contended`,
+    memory.length > 0 && `The memory of ${abbreviateList(memory)} is nearly full`,
+  ]).map((shortage) => `${shortage}, but no possible migration would pay off yet.`);
 }
 
 /** Returns a note if planning timed out, but found migrations or accepts a CPU spread. An exhausted plan says so itself. */
