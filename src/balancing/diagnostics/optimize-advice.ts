@@ -1,6 +1,9 @@
+import { maxBy } from '../../lib/collections.ts';
 import { countOf, present } from '../../lib/text/listing.ts';
+import { RESOURCE_NAMES } from '../load/load-messages.ts';
 import type { BalanceSettings, Imbalance, Plan } from '../model/plan.ts';
 import { NEAR_SHORTAGE } from '../model/thresholds.ts';
+import { SHARE_FIELDS } from './relief.ts';
 
 /** Whether the Cslb strategy plans no migration despite uneven load, a broken rule or an unfinished drain. */
 export function isCslbStuck({ strategy, migrations, result, violations = [] }: Plan): boolean {
@@ -43,12 +46,30 @@ export function describeOptimizePlan(plan: Plan): string {
   if (result.kind === 'Undecided') return `Optimize cannot be compared yet. ${result.reason}`;
   if (migrations.length === 0) return describeEmptyPlan(plan);
   const [before, after] = [points(plan.imbalance), points(plan.predicted)];
+  const count = countOf(migrations.length, 'migration');
+  if (after >= before && unmet.before === 0) return describeRelief(plan, count);
   const effects = present([
-    (before !== after || unmet.before === 0) && `the spread from ${before} to ${after} points`,
+    before !== after && `the spread from ${before} to ${after} points`,
     unmet.before > 0 && `the number of misplaced guests from ${unmet.before} to ${unmet.after}`,
   ]).join(' and ');
-  const count = countOf(migrations.length, 'migration');
   return `Optimize would take ${effects} with ${count}${describeRemainder(plan)}`;
+}
+
+/** Describes a plan that does not narrow the spread by the highest load that it lowers, such as a saturated node's CPU use. */
+function describeRelief({ nodes, imbalance, evensOut }: Plan, count: string): string {
+  const changes = nodes.flatMap((node) =>
+    imbalance.resources.map(({ name: resource }) => {
+      const field = SHARE_FIELDS[resource];
+      const [from, to] = [node[field], node.planned?.[field] ?? node[field]];
+      return { node: node.name, resource, from: points({ value: from }), to: points({ value: to }) };
+    }),
+  );
+  const lowered = changes.filter(({ from, to }) => to < from);
+  const highest = maxBy(lowered, ({ from }) => from);
+  if (highest === undefined) return `Optimize would plan ${count}, but would not narrow the spread either`;
+  const { node, resource, from, to } = highest;
+  const run = evensOut === 'InPart' ? ' in its first run' : '';
+  return `Optimize would take the ${RESOURCE_NAMES[resource]} use of ${node} from ${from}% to ${to}% with ${count}${run}`;
 }
 
 function describeEmptyPlan({ result, countsTowardsDailyLimit, cpuSpread, imbalance }: Plan): string {
@@ -73,6 +94,6 @@ function describeRemainder({ evensOut, predicted: { value = 0, tolerance } }: Pl
   return value > tolerance ? ', still above the tolerance' : '';
 }
 
-function points({ value = 0 }: Imbalance): number {
+function points({ value = 0 }: Pick<Imbalance, 'value'>): number {
   return Math.round(value * 100);
 }

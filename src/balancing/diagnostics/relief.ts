@@ -20,7 +20,7 @@ interface JudgedPlan {
   readonly cluster: Cluster;
 }
 
-const SHARE_FIELDS = { cpu: 'cpuUsedShare', memory: 'memoryUsedShare' } as const;
+export const SHARE_FIELDS = { cpu: 'cpuUsedShare', memory: 'memoryUsedShare' } as const;
 
 function rangeOf({ nodes }: Plan, field: keyof PlannedLoad) {
   const loads = nodes.flatMap((node) => (node.role === 'Excluded' ? [] : (node[field] ?? [])));

@@ -18,6 +18,33 @@ describe('the advice about Optimize', () => {
     );
   });
 
+  it("names the relieved node's load instead of a spread that stays the same", () => {
+    // The host of node b holds the memory that makes the spread.
+    const saturated = cluster({
+      nodes: [
+        node('a', { cpuUsedShare: 0.98, memoryUsedGib: 40 }),
+        node('b', { cpuUsedShare: 0.6, memoryUsedGib: 86 }),
+        node('c', { cpuUsedShare: 0.6, memoryUsedGib: 30 }),
+        node('d', { cpuUsedShare: 0.9, memoryUsedGib: 30 }),
+      ],
+      guests: [
+        guest(1, 'a', { cpuCount: 8, cpuUsedShare: 0.8, memoryBytes: gib(1), memoryMaxBytes: gib(1) }),
+      ],
+    });
+    const relief = makePlan(saturated, optimize({ weights: { cpu: 1, memory: 1 } }));
+    expect(describeOptimizePlan(relief)).to.equal(
+      'Optimize would take the CPU use of a from 98% to 78% with 1 migration',
+    );
+  });
+
+  it('promises nothing for a plan that lowers neither the spread nor any load', () => {
+    const useful = plan({});
+    const nodes = useful.nodes.map(({ planned: _, ...unchanged }) => unchanged);
+    expect(describeOptimizePlan({ ...useful, nodes, predicted: useful.imbalance })).to.equal(
+      'Optimize would plan 1 migration, but would not narrow the spread either',
+    );
+  });
+
   it('distinguishes why a plan is empty', () => {
     const accepted = plan({ tolerance: 0.7 });
     expect(describeOptimizePlan(accepted)).to.include('accepts the spread of 60 points');
