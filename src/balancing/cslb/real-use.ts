@@ -1,7 +1,7 @@
 import { sumBy } from '../../lib/collections.ts';
 import { currentLoad, freedMemoryBytes, mergedMemoryBytes } from '../load/load.ts';
 import { NOTICEABLE_CPU_SHARE } from '../load/minimum-gain.ts';
-import type { Guest, Load, OnlineNode } from '../model/cluster.ts';
+import { type Guest, hasAverageCpu, type Load, type OnlineNode } from '../model/cluster.ts';
 import type { Resource } from '../model/plan.ts';
 import {
   FULL_CAPACITY,
@@ -40,7 +40,7 @@ export function movedLoad(guest: Guest): Load {
  * help. Each node counts with its size, so that unequal nodes end equally full.
  */
 export function gainOf(load: Load, source: OnlineNode, target: OnlineNode, shares: ResourceWeights): number {
-  const [from, to] = [presentUse(source), presentUse(target)];
+  const [from, to] = [measuredUse(source), measuredUse(target)];
   const [leaving, arriving] = [useOn(source, load), useOn(target, load)];
   const sourcePart = {
     cpu: partOf(source.stats.cpuThreads, target.stats.cpuThreads),
@@ -63,7 +63,7 @@ export function weighByCapacity(
   const cpus = sumBy(nodes, ({ stats }) => stats.cpuThreads);
   const bytes = sumBy(nodes, ({ stats }) => stats.memoryTotalBytes);
   return sumBy(nodes, (node) =>
-    weightAt(plus(presentUse(node), useOn(node, changeOn(node))), {
+    weightAt(plus(measuredUse(node), useOn(node, changeOn(node))), {
       cpu: shares.cpu * shareOf(node.stats.cpuThreads, cpus),
       memory: shares.memory * shareOf(node.stats.memoryTotalBytes, bytes),
     }),
@@ -93,15 +93,18 @@ export function isShortOf(resource: Resource, node: OnlineNode): boolean {
 
 /** Whether a node has enough free CPUs for a further load. */
 export function hasCpusFor(load: Load, node: OnlineNode): boolean {
-  return presentUse(node).cpu + useOn(node, load).cpu < FULL_CAPACITY;
+  return measuredUse(node).cpu + useOn(node, load).cpu < FULL_CAPACITY;
 }
 
 export function useOn({ stats }: OnlineNode, { busyCpus, memoryBytes }: Load): Use {
   return { cpu: shareOf(busyCpus, stats.cpuThreads), memory: shareOf(memoryBytes, stats.memoryTotalBytes) };
 }
 
-/** Returns a node's use once the running migrations have ended, so that a plan does not repeat their work. */
-function presentUse(node: OnlineNode, maxCpuShare = 1): Use {
+/**
+ * Returns a node's use once the running migrations have ended, so that a plan does not repeat their work. The CPU use may
+ * be an average (see `hasAverageCpu`).
+ */
+function measuredUse(node: OnlineNode, maxCpuShare = 1): Use {
   const { cpuUsedShare, memoryUsedBytes, ksmSharedBytes, memoryTotalBytes } = node.stats;
   // What KSM saves counts as further memory that is in use. A node of unknown size has no room.
   const memory =
@@ -119,11 +122,11 @@ function presentUse(node: OnlineNode, maxCpuShare = 1): Use {
  * averages confirms it. The last minute is enough to confirm that the CPUs have run out.
  */
 function lastingUse(node: OnlineNode): Use {
-  const { loadAverage, cpuThreads, presentCpuShare } = node.stats;
-  if (presentCpuShare !== undefined) return presentUse(node);
+  if (hasAverageCpu(node.stats)) return measuredUse(node);
+  const { loadAverage, cpuThreads } = node.stats;
   const [one, five, fifteen] = loadAverage;
   const confirmedCpus = one >= EXHAUSTED.cpu * cpuThreads ? one : (one + five + fifteen) / 3;
-  return presentUse(node, shareOf(confirmedCpus, cpuThreads));
+  return measuredUse(node, shareOf(confirmedCpus, cpuThreads));
 }
 
 function exhaustedAt(use: Use, shares: ResourceWeights): readonly Resource[] {

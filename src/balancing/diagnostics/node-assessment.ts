@@ -1,6 +1,12 @@
 import { currentNodeLoad } from '../load/load.ts';
 import { averagePressure } from '../load/pressure.ts';
-import type { Cluster, ClusterNode, Load, OnlineNode } from '../model/cluster.ts';
+import {
+  type Cluster,
+  type ClusterNode,
+  hasAverageCpu,
+  type Load,
+  type OnlineNode,
+} from '../model/cluster.ts';
 import { isExcludedNode } from '../model/exclusions.ts';
 import { byName } from '../model/order.ts';
 import type { BalanceSettings, NodeAssessment, Utilization } from '../model/plan.ts';
@@ -45,7 +51,7 @@ export function nodeUtilization(
   if (node.availability !== 'Online') return { cpuUsedShare: undefined, memoryUsedShare: undefined };
   const { average, stats } = node;
   const measured = utilizationAt(node, currentNodeLoad(node));
-  if (average === undefined && stats.presentCpuShare === undefined) return measured;
+  if (average === undefined && !hasAverageCpu(stats)) return measured;
   const present = { ...measured, cpuUsedShare: stats.presentCpuShare ?? measured.cpuUsedShare };
   return { ...(average ? utilizationAt(node, average) : measured), present };
 }

@@ -109,7 +109,7 @@ export interface NodeStats {
   readonly loadAverage: readonly [number, number, number];
   /** The utilisation of all logical CPUs, 0 to 1. Proxmox measures it over 10 s, and `withAverageCpu` over minutes. */
   readonly cpuUsedShare: number;
-  /** The utilisation over the last 10 s. It is set only if `cpuUsedShare` is an average, here and for the node's guests. */
+  /** The utilisation over the last 10 s, which an average has replaced in `cpuUsedShare` (see `hasAverageCpu`). */
   readonly presentCpuShare?: number;
   readonly memoryTotalBytes: number;
   /** The used memory, without the page cache. PVE's `memory.free` leaves that out too, so it is not read. */
@@ -379,4 +379,9 @@ export function withExaminations(cluster: Cluster, read: ReadonlyMap<number, Gue
     return examination ? { ...guest, examination } : guest;
   });
   return { ...cluster, guests };
+}
+
+/** Whether `cpuUsedShare` is an average instead of the latest reading, for the node and for its guests. */
+export function hasAverageCpu(stats: NodeStats): stats is NodeStats & { readonly presentCpuShare: number } {
+  return stats.presentCpuShare !== undefined;
 }

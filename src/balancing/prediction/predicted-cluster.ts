@@ -3,7 +3,7 @@ import { withoutHaRefusals } from '../constraints/mobility.ts';
 import { copiedBytes, knownCopiedBytes } from '../constraints/volumes.ts';
 import { withHiddenMemoryMoved } from '../load/hidden-memory.ts';
 import { asMigrated, currentLoad, memoryChanges } from '../load/load.ts';
-import { type Cluster, examined, type Guest, withStats } from '../model/cluster.ts';
+import { type Cluster, examined, type Guest, hasAverageCpu, withStats } from '../model/cluster.ts';
 import { isRunningContainer } from '../model/guest-activity.ts';
 import { type PlannedMigration, targetsOf } from '../model/plan.ts';
 import type { ClusterIndex } from '../rules/cluster-index.ts';
@@ -134,7 +134,7 @@ const shiftCpuDemand: PredictionStep = (cluster, moves) =>
     const shiftedShare = (share: number) => Math.max(0, share + cpus / Math.max(1, stats.cpuThreads));
     return {
       cpuUsedShare: shiftedShare(stats.cpuUsedShare),
-      ...(stats.presentCpuShare !== undefined && { presentCpuShare: shiftedShare(stats.presentCpuShare) }),
+      ...(hasAverageCpu(stats) && { presentCpuShare: shiftedShare(stats.presentCpuShare) }),
       loadAverage: [shifted(one), shifted(five), shifted(fifteen)],
     };
   });

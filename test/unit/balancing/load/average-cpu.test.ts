@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { withAverageCpu } from '../../../../src/balancing/load/average-cpu.ts';
 import { currentLoads, currentPlacement } from '../../../../src/balancing/load/average-load.ts';
 import { type LoadSample, packLoads } from '../../../../src/balancing/load/load-history.ts';
-import { type Cluster, onlineNodes, withStats } from '../../../../src/balancing/model/cluster.ts';
+import { type Cluster, hasAverageCpu, onlineNodes, withStats } from '../../../../src/balancing/model/cluster.ts';
 import { balanceSettings } from '../../../../src/policy/settings.ts';
 import { ballast, planWith, steadyNodes, vm } from '../../../support/balancing/steady-nodes.ts';
 import { policySpec } from '../../../support/policies/policy-spec.ts';
@@ -88,9 +88,14 @@ describe('the CPU use by which Cslb decides', () => {
       const [first, second, present] = latest;
       const past = [...Array<number>(7).fill(usual), first, second].map((cpus) => using(cpus));
       const [node] = onlineNodes(averaged(using(present), minutesOf(...past)));
-      expect(node?.stats.presentCpuShare === undefined).to.equal(isReading);
+      expect(node && hasAverageCpu(node.stats)).to.equal(!isReading);
     });
   }
+
+  it('is the mean if the present reading is a spike, and only one sample is recent', () => {
+    const samples = [420, 360, 300, 240, 90].map((age) => sampleOf(using(8), age));
+    expect(busyCpus(averaged(using(32), samples)).nodes).to.deep.equal([12, 8]);
+  });
 
   it('is the present reading for a node that has become saturated during a gap in the samples', () => {
     const samples = [420, 360, 300].map((age) => sampleOf(using(8), age));
