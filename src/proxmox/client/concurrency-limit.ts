@@ -1,11 +1,11 @@
 import type { Clock } from '../../lib/clock.ts';
 
-/** More requests than a small cluster at rest ever queues. */
-const BULK_QUEUE_LENGTH = 20;
+/** From this many waiting requests on, the time that further connections save is worth their handshakes. */
+const BULK_QUEUE_LENGTH = 4;
 /** After a pause this long, the connections of a bulk read have closed. */
 const BULK_PAUSE_MS = 4_000;
 
-/** Recognises a bulk read, which is worth further connections. It begins with a long queue, and ends with a pause. */
+/** Recognises a bulk read, which is worth further connections. It begins with a queue, and ends with a pause. */
 export function createBulkDetector(clock: Pick<Clock, 'monotonic'>): (waiting: number) => boolean {
   let endsAt = Number.NEGATIVE_INFINITY;
   return (waiting) => {

@@ -48,7 +48,7 @@ describe('a concurrency limit', () => {
     expect(await next).to.equal('done');
   });
 
-  it('runs three tasks at once from a long queue until the next pause, and otherwise one', async () => {
+  it('runs three tasks at once from a queue of four until the next pause, and otherwise one', async () => {
     let now = 0;
     const bulkLimit = 3;
     const limit = createConcurrencyLimit(bulkLimit, LONG_MS, createBulkDetector({ monotonic: () => now }));
@@ -68,9 +68,10 @@ describe('a concurrency limit', () => {
       };
       return Math.max(...(await Promise.all(Array.from({ length: queuedTasks }, () => limit(task)))));
     }
-    expect(await mostAtOnce({ queuedTasks: 12, pauseMs: 0 })).to.equal(1);
-    expect(await mostAtOnce({ queuedTasks: 50, pauseMs: 0 })).to.equal(bulkLimit);
-    expect(await mostAtOnce({ queuedTasks: 12, pauseMs: 1_000 })).to.equal(bulkLimit);
-    expect(await mostAtOnce({ queuedTasks: 12, pauseMs: 5_000 })).to.equal(1);
+    // The first task starts at once, so it takes five to queue four.
+    expect(await mostAtOnce({ queuedTasks: 4, pauseMs: 0 })).to.equal(1);
+    expect(await mostAtOnce({ queuedTasks: 5, pauseMs: 0 })).to.equal(bulkLimit);
+    expect(await mostAtOnce({ queuedTasks: 4, pauseMs: 1_000 })).to.equal(bulkLimit);
+    expect(await mostAtOnce({ queuedTasks: 4, pauseMs: 5_000 })).to.equal(1);
   });
 });
