@@ -23,6 +23,16 @@ export type NewSpec = Partial<NodeMaintenanceSpec> &
  */
 export type Freshness = 'Fresh' | 'Likely' | 'Unknown';
 
+/** The previews from which one proposal is made. */
+interface ProposalPreviews {
+  /** Whether a policy may pass on restarts of containers. */
+  readonly mayInheritRestarts: boolean;
+  /** Whether a policy may pass on copies of disks. */
+  readonly mayInheritCopies: boolean;
+  /** All calls share one read of the cluster. */
+  previewOf(spec: NewSpec): Promise<PreviewStatus>;
+}
+
 /** Where a maintenance is stored and runs: in Kubernetes with the operator, or in a file with this process. */
 export interface MaintenanceHome {
   /** Returns the maintenance that an earlier command created for the same work, if it is still under way. */
@@ -32,9 +42,8 @@ export interface MaintenanceHome {
    * manifest: such a maintenance does not expire.
    */
   consentTimeOf(maintenance: StoredMaintenance): string | undefined;
-  /** Called once before the first preview. Returns whether a policy may pass on restarts and copies of disks. */
-  beginPreviews(): Promise<{ readonly mayInheritRestarts: boolean; readonly mayInheritCopies: boolean }>;
-  previewOf(spec: NewSpec): Promise<PreviewStatus>;
+  /** Called once for each proposal. */
+  beginPreviews(): Promise<ProposalPreviews>;
   /** Returns the preview of the nodes that an earlier command's maintenance has left, if there is one. */
   previewRest(maintenance: StoredMaintenance, nodes: readonly string[]): Promise<PreviewStatus | undefined>;
   /** Warns if the preview stops the guest that this command runs in. Absent if the maintenance never does that. */

@@ -119,8 +119,9 @@ async function startRound(
   // A draft selects every named node, whatever the clocks say.
   const everyNode = reboots ? ({ onlyIf: 'Always' } as const) : {};
   const hasMovedGuests = Boolean(earlier?.status?.history?.length || earlier?.status?.away?.length);
-  const wish = { spec, accepted: order.accepted, hasMovedGuests, ...(await home.beginPreviews()) };
-  const proposal = await propose(wish, (each) => home.previewOf({ ...each, ...everyNode }));
+  const { previewOf, ...inheritance } = await home.beginPreviews();
+  const wish = { spec, accepted: order.accepted, hasMovedGuests, ...inheritance };
+  const proposal = await propose(wish, (each) => previewOf({ ...each, ...everyNode }));
   const { preview } = proposal;
   requireGates(order.hooks, preview);
   const newName = nameOf(spec, preview.time);

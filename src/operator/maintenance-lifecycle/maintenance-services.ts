@@ -16,6 +16,7 @@ import type { ObjectScratches } from '../coordination/object-scratch.ts';
 import type { NodeAccess } from '../kubernetes-nodes/access/node-access.ts';
 import type { KnownNodes } from '../kubernetes-nodes/discovery/find-nodes.ts';
 import type { CheckpointStore } from './checkpoint-store.ts';
+import type { DraftReads } from './draft-reads.ts';
 import type { MaintenanceObjectScratch, MaintenanceScratches } from './maintenance-scratches.ts';
 
 /** What a maintenance needs from the operator's process. */
@@ -30,6 +31,7 @@ export interface MaintenanceServices extends RecordServices {
   readonly leadership: Leadership;
   readonly planner: Planner;
   readonly maintenanceScratches: MaintenanceScratches;
+  readonly draftReads: DraftReads;
   readonly checkpoints: CheckpointStore;
   /**
    * Whether the operator's RBAC permissions are namespace-scoped. Such an operator sets no finalizers:

@@ -230,12 +230,17 @@ async function readOsdHostnames(reader: BoundReader): Promise<ReadonlyMap<string
   }
 }
 
+/** Whether the error is how a node says that it has no Ceph. */
+export function saysCephIsAbsent(error: unknown): boolean {
+  return error instanceof ProxmoxError && error.code === 'ServerError' && WITHOUT_CEPH.test(error.text);
+}
+
 async function readStatus(reader: BoundReader, node: string): Promise<CephStatus | undefined> {
   try {
     return (await reader.read(cephStatus, apiPath('nodes', node, 'ceph', 'status'))).data;
   } catch (error) {
+    if (saysCephIsAbsent(error)) return undefined;
     if (!(error instanceof ProxmoxError) || error.code !== 'ServerError') throw error;
-    if (WITHOUT_CEPH.test(error.text)) return undefined;
     // Treat an unreachable Ceph as absent if nothing uses it. An admin may have removed Ceph and left its
     // configuration behind.
     if (UNREACHABLE.test(error.text) && !(await isInUse(reader, node))) return undefined;

@@ -19,12 +19,19 @@ const POLL_MS = 250;
 /** A draft of this age was left behind by a command that was killed, and the operator may not delete it. */
 const ABANDONED_AFTER_MS = 3_600_000;
 
+/** Returns a function that previews specs. Its drafts make the same request, so the operator reads the cluster once for all. */
+export function createPreviewer(session: PluginSession): (spec: NewSpec) => Promise<PreviewStatus> {
+  // The random part keeps two commands apart that start at the same time.
+  const request = `${formatTime(session.io.clock.now())} ${randomBytes(4).toString('hex')}`;
+  return (spec) => previewOf(session, spec, request);
+}
+
 /** Creates a draft, waits for its preview, and deletes it again. */
-export async function previewOf(session: PluginSession, spec: NewSpec): Promise<PreviewStatus> {
+async function previewOf(session: PluginSession, spec: NewSpec, request: string): Promise<PreviewStatus> {
   const draft = draftFields(spec.nodes);
   const metadata = {
     name: `draft-${randomBytes(4).toString('hex')}`,
-    annotations: { ...draft.metadata.annotations, [REQUESTED_AT]: formatTime(session.io.clock.now()) },
+    annotations: { ...draft.metadata.annotations, [REQUESTED_AT]: request },
   };
   await createMaintenance(session, metadata, { ...spec, ...draft.spec });
   try {

@@ -15,7 +15,7 @@ import { inContext } from '../../kubectl/shared/kubernetes-options.ts';
 import { annotate, listIfPermitted, listObjects } from '../../kubectl/shared/objects.ts';
 import { isSameWork, type MaintenanceHome, type NewSpec } from '../maintenance-home.ts';
 import { describeOwnDowntime, identifyMachine } from '../own-guest.ts';
-import { deleteAbandonedDrafts, previewOf } from './draft-preview.ts';
+import { createPreviewer, deleteAbandonedDrafts } from './draft-preview.ts';
 import { awaitFreshStatus } from './fresh-status.ts';
 import { renewMaintenance } from './renew-maintenance.ts';
 import { createMaintenance, manifestOf, type PluginSession, readMaintenance } from './session.ts';
@@ -35,9 +35,8 @@ export function kubernetesHome(session: PluginSession): MaintenanceHome {
     async beginPreviews() {
       await deleteAbandonedDrafts(session, listed);
       io.stderr.write('Asking the operator for a preview…\n');
-      return await readInheritance(session);
+      return { ...(await readInheritance(session)), previewOf: createPreviewer(session) };
     },
-    previewOf: (spec) => previewOf(session, spec),
     // A draft would wait for the maintenance's own lock, so this is the preview that the operator keeps up to date.
     previewRest: async ({ status }, nodes) =>
       status?.preview && {

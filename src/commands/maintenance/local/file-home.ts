@@ -11,6 +11,7 @@ import { refreshPreview } from '../../../maintenance/preview/refresh-preview.ts'
 import { findCandidates } from '../../../maintenance/state/candidates.ts';
 import { notQuorate } from '../../../migrations/quorum.ts';
 import { shutDownGuests } from '../../../presentation/maintenance-progress.ts';
+import { withRememberedReads } from '../../../proxmox/proxmox-cluster.ts';
 import type { StoredMaintenance } from '../../../resources/kinds.ts';
 import type { CommandIo, ExitCode } from '../../command.ts';
 import { rejectMisspelledExclusions } from '../../files/policy-file.ts';
@@ -118,12 +119,13 @@ function fileHome(run: LocalRun, wish: LocalWish, io: CommandIo): MaintenanceHom
     consentTimeOf: ({ metadata }) => metadata.creationTimestamp,
     async beginPreviews() {
       io.stderr.write('Working out a preview…\n');
+      const remembering = { ...run, proxmox: withRememberedReads(run.proxmox, run.signal) };
       return {
         mayInheritRestarts: policy?.migration.containers === 'Restart',
         mayInheritCopies: policy?.migration.localDisks === true,
+        previewOf: (spec) => previewOf(remembering, spec, storedFor(spec)),
       };
     },
-    previewOf: (spec) => previewOf(run, spec, storedFor(spec)),
     async previewRest(maintenance, nodes) {
       // The nodes are known to be due, so their clocks need not be read.
       const { bootedBefore: _, ...spec } = maintenance.spec;

@@ -79,7 +79,8 @@ export async function reconcileMaintenance(
           record,
           MAINTENANCE_LIMITS,
         );
-      const maintenance = connectedContext(shared, cluster, ended);
+      const proxmox = options.draftReads(record.object, cluster.proxmox, ended);
+      const maintenance = connectedContext(shared, { ...cluster, proxmox }, ended);
       await retryIfRequested(maintenance);
       const milliseconds = await takeMaintenanceSteps(maintenance);
       runScratch.announcedFailure = undefined;

@@ -18,6 +18,7 @@ import { createHarmKeeper } from '../../coordination/harm-keeper.ts';
 import { createObjectScratches } from '../../coordination/object-scratch.ts';
 import { createNodeAccess, type NodeAccessOptions } from '../../kubernetes-nodes/access/node-access.ts';
 import type { CheckpointOptions, CheckpointStore } from '../../maintenance-lifecycle/checkpoint-store.ts';
+import { createDraftReads } from '../../maintenance-lifecycle/draft-reads.ts';
 import type { ProbedCluster } from '../../maintenance-lifecycle/follow-orphan.ts';
 import { createMaintenanceScratches } from '../../maintenance-lifecycle/maintenance-scratches.ts';
 import type { MaintenanceServices } from '../../maintenance-lifecycle/maintenance-services.ts';
@@ -113,6 +114,7 @@ export function createServices(
     checkpoints,
     clusters,
     maintenanceScratches,
+    draftReads: createDraftReads(clock, options.signal),
     events: createEventRecorder({ client, component: COMPONENT, instance, clock, logger }),
     connections: createConnections(options.openProxmox),
     reports: createReportWriter(options),
