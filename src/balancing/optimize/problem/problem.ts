@@ -90,6 +90,8 @@ export interface Problem {
   readonly evensOutLoad: boolean;
   /** Whether the plan has neither the goal `Balance` nor `Relief`. */
   readonly onlyRepairs: boolean;
+  /** Whether a drain is discarded if it fills another node above its threshold (`overfill: Never`). */
+  readonly waitsForCapacity: boolean;
   /**
    * Spreads are ignored if every node's utilisation is below this value. If a node currently exceeds the
    * policy's `ignoreBelow`, this value is 0. Otherwise the search could settle for bringing that node just
@@ -124,7 +126,7 @@ export interface Problem {
   readonly allowsMemoryExcess?: boolean;
   /** Whether the search is a quick first attempt, which leaves out simulated annealing. */
   readonly isFirstAttempt?: boolean;
-  /** Whether annealing in a large cluster ends once all goals are met, or cannot be. A maintenance makes many plans. */
+  /** Whether annealing is left out if a drain cannot fit, and ends early in a large cluster. A maintenance makes many plans. */
   readonly annealsBriefly?: boolean;
 }
 
@@ -243,6 +245,7 @@ export function buildProblem(
     pressure: nodes.flatMap((_, node) => pressures.map((ofNodes) => ofNodes[node])),
     evensOutLoad: pursues(settings, 'Balance'),
     onlyRepairs: onlyRepairs(settings),
+    waitsForCapacity: settings.placement.waitsForCapacity === true,
     ignoreBelow: isIdle ? settings.ignoreBelow : 0,
     ceiling: Number.POSITIVE_INFINITY,
     tolerance: settings.tolerance,

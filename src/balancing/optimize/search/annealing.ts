@@ -42,8 +42,8 @@ const MIN_CHANGES = 40_000;
  */
 const FULL_BUDGET_PAIRS = 1_000;
 /**
- * Above this many pairs, `Problem.annealsBriefly` applies. Below it, annealing is cheap enough to go on for cheaper
- * migrations.
+ * Above this many pairs, brief annealing ends once all goals are met. Below it, annealing is cheap enough to go on for
+ * cheaper migrations.
  */
 const THOROUGH_PAIRS = 250;
 /** Before its hot runs, brief annealing tries a cool run for this fraction of the budget. That usually suffices. */
@@ -62,10 +62,9 @@ export function anneal({ assignment: best, held, goal, deadlines }: GreedyState,
   const { problem } = best;
   const units = [...problem.units.keys()].filter((unit) => held[unit] !== 1);
   if (units.length === 0 || problem.nodes.length < 2) return;
-  if (problem.isFirstAttempt || (best.unmet === 0 && isOverfilledInSum(best))) return;
+  if (problem.isFirstAttempt || isHopeless(best)) return;
   const pairs = units.length * problem.nodes.length;
   const isBrief = problem.annealsBriefly === true && pairs > THOROUGH_PAIRS;
-  if (isBrief && lacksMemoryInSum(best)) return;
   const costOf = (unit: number) => at(problem.migrationCost, unit);
   const meanCost = sumBy(units, costOf) / units.length;
   const penaltyPrice = 3 / Math.min(...goal.weight);
@@ -96,6 +95,14 @@ export function anneal({ assignment: best, held, goal, deadlines }: GreedyState,
     // CPU time, because the operator repeats this search every few minutes.
     if (!run.isShort && !isWorthwhile(score, present, problem)) return;
   }
+}
+
+/** Whether the nodes lack memory in sum, so that no other assignment would give a repair a better outcome. */
+function isHopeless(assignment: Assignment): boolean {
+  const { problem, unmet } = assignment;
+  if (problem.annealsBriefly && lacksMemoryInSum(assignment)) return true;
+  // If nodes may be overfilled, a tighter packing can still find room for the guests that are left.
+  return isOverfilledInSum(assignment) && (unmet === 0 || problem.waitsForCapacity);
 }
 
 interface AnnealingRun {
