@@ -5,7 +5,7 @@ import { parseArgs } from 'node:util';
 import { formatTable } from '../../src/commands/terminal/table.ts';
 import { stopSharedControlPlane } from '../../test/support/control-plane/shared-control-plane.ts';
 import { measureLive } from './measure.ts';
-import type { ProcessUsage } from './usage-recorder.ts';
+import type { ProcessUsage } from './usage-recorder.mjs';
 import { SERIES, type Series } from './workloads.ts';
 
 const subjectsOf = ({ workloads }: Series) => workloads.flatMap(({ programs }) => Object.keys(programs));
@@ -40,12 +40,9 @@ async function printSeries(series: Series): Promise<void> {
   const rows = subjects.map((subject) => row(`${subject}, CPU seconds`, subject, 'cpuSeconds', 1));
   if (series.showsElapsedTime)
     rows.push(...subjects.map((subject) => row(`${subject}, elapsed seconds`, subject, 'elapsedSeconds', 1)));
-  if (subjects.includes('operator')) {
-    rows.push(
-      row('operator, longest block in seconds', 'operator', 'longestBlockSeconds', 2),
-      row('operator, peak memory in MiB', 'operator', 'peakMemoryMiB', 0),
-    );
-  }
+  if (subjects.includes('operator'))
+    rows.push(row('operator, longest block in seconds', 'operator', 'longestBlockSeconds', 2));
+  rows.push(...subjects.map((subject) => row(`${subject}, peak memory in MiB`, subject, 'peakMemoryMiB', 0)));
   const titles = [...series.sizes.map(({ nodes, guests }) => `${nodes}/${guests}`), 'GROWTH'];
   const columns = [{ title: 'NODES/GUESTS' }, ...titles.map((title) => ({ title, align: 'right' as const }))];
   console.log(`\n${series.title}:\n`);

@@ -11,7 +11,7 @@ import { OPERATOR_TOKEN } from '../../test/support/lab/balance-scenario.ts';
 import { type Lab, openLab } from '../../test/support/lab/lab.ts';
 import type { ObjectName } from '../../test/support/lab/lab-objects.ts';
 import { imageSettings } from '../operator/image-settings.ts';
-import type { ProcessUsage } from './usage-recorder.ts';
+import type { ProcessUsage } from './usage-recorder.mjs';
 
 export interface ClusterSize {
   readonly nodes: number;
@@ -36,7 +36,7 @@ export interface Workload {
 
 export const NAME = 'large';
 const TIMEOUT_MS = 300_000;
-const RECORDER = new URL('usage-recorder.ts', import.meta.url).href;
+const RECORDER = new URL('usage-recorder.mjs', import.meta.url).href;
 
 /** Runs each of the workload's chosen programs once, as a process of its own, against one simulated cluster in this process. */
 export async function measureLive(
