@@ -9,6 +9,7 @@ import type { ExitCode, ProcessIo } from './commands/command.ts';
 import { COMPLETE_COMMAND, runCommandLine } from './commands/command-line.ts';
 import { COMMANDS } from './commands/commands.ts';
 import { KUBECTL_COMMANDS, KUBECTL_CSLB } from './commands/kubectl/kubectl-commands.ts';
+import { tuneV8ForCommand } from './commands/v8-flags.ts';
 import { systemClock } from './lib/clock.ts';
 import { readLimitedStream } from './lib/limited-file.ts';
 import { shellResult, startShell } from './lib/run-shell.ts';
@@ -80,6 +81,8 @@ for (const stream of OUTPUTS) {
 }
 
 const [, program = '', ...args] = process.argv;
+// The operator sets its own flags.
+if (args[0] !== 'operator') tuneV8ForCommand();
 let exitCode = await run(basename(program, '.mjs'));
 await flush(OUTPUTS);
 // Wait one tick, so that the error handler above runs if the last write failed.

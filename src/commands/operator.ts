@@ -26,7 +26,7 @@ import type { Command, CommandIo, TextSink } from './command.ts';
 import { FLAGS, type OperatorFlags, readFlags } from './operator/flags.ts';
 import { healthRoutes, monitorEventLoop } from './operator/health.ts';
 import { type HttpRoutes, type HttpServer, type ListenAddress, serve } from './operator/http-server.ts';
-import { tuneV8 } from './operator/v8-flags.ts';
+import { tuneV8ForOperator } from './v8-flags.ts';
 
 /** How long work in progress may continue after SIGTERM or SIGINT. Kubernetes sends SIGKILL after 30 s. */
 const GRACE_MS = 20_000;
@@ -80,7 +80,7 @@ async function runOperator(
   io: CommandIo,
   ended: AbortSignal,
 ): Promise<void> {
-  const scaleV8 = tuneV8();
+  const scaleV8 = tuneV8ForOperator();
   const { leaderElection } = flags;
   const signal = io.stopSignal();
   const instance = io.env.POD_NAME ?? hostname();

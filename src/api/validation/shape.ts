@@ -11,6 +11,8 @@ const quickValidatorOf = cachedCompiler({ allErrors: false });
 function cachedCompiler({ allErrors }: { readonly allErrors: boolean }) {
   const ajv = new Ajv({
     allErrors,
+    // Optimising the generated code would take more memory and time than it saves.
+    code: { optimize: false },
     // Include the value and its schema in each error.
     verbose: true,
     strict: false,

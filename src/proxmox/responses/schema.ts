@@ -22,7 +22,9 @@ type ObjectOf<Required extends Fields, Optional extends Fields> = {
 
 // A validated number is always finite: JSON such as `1e999` parses to Infinity, but Ajv rejects that value.
 // The meta-schema is disabled to save memory, which is safe because our schemas come from typed builders.
+// Optimising the generated code would take more memory and time than it saves.
 const ajv = new Ajv({
+  code: { optimize: false },
   meta: false,
   validateSchema: false,
   allowUnionTypes: true,

@@ -1,0 +1,31 @@
+import { setFlagsFromString } from 'node:v8';
+
+/** Trades memory against CPU time with V8's flags (docs/development/decisions/container-image.md). */
+
+/** These flags save memory by collecting garbage earlier and using fewer compilers. */
+const MEMORY_FLAGS = ['--heap-growing-percent=30', '--no-maglev'];
+/** A command has no launcher that limits the young generation, as the image does. This flag keeps it at its first size. */
+const COMMAND_FLAGS = [...MEMORY_FLAGS, '--semi-space-growth-factor=1'];
+/** With these flags, the HTTP parser of the Kubernetes client is compiled only once. */
+const OPERATOR_FLAGS = [...MEMORY_FLAGS, '--no-wasm-tier-up', '--no-wasm-dynamic-tiering'];
+
+/** The number of PveClusters from which the CPU time that the Maglev compiler saves is worth its memory. */
+const MIN_CLUSTERS_FOR_MAGLEV = 16;
+
+/** Sets the flags for a command, which may run on a Proxmox node that has little memory to spare. */
+export function tuneV8ForCommand(): void {
+  for (const flag of COMMAND_FLAGS) setFlagsFromString(flag);
+}
+
+/** Sets the flags for a small operator. Returns a function that adjusts them to the number of PveClusters. */
+export function tuneV8ForOperator(
+  setFlag: (flag: string) => void = setFlagsFromString,
+): (clusters: number) => void {
+  for (const flag of OPERATOR_FLAGS) setFlag(flag);
+  let usesMaglev = false;
+  return (clusters) => {
+    if (usesMaglev || clusters < MIN_CLUSTERS_FOR_MAGLEV) return;
+    usesMaglev = true;
+    setFlag('--maglev');
+  };
+}
