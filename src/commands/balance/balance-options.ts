@@ -281,7 +281,7 @@ export async function readBalanceOptions(args: readonly string[], io: CommandIo)
   };
 }
 
-const LOGIN_OPTIONS = [
+const OPTIONS_THAT_NAME_A_LOGIN = [
   'proxmox-node',
   'proxmox-backend',
   'token-id',
@@ -293,7 +293,7 @@ const LOGIN_OPTIONS = [
 /** Whether the command line or the environment says where to connect, or as whom. */
 export function namesLogin(commandLine: ConnectionSettings, env: Environment): boolean {
   const given = mergeOptions(CONNECTION_OPTIONS, optionsInEnvironment(CONNECTION_OPTIONS, env), commandLine);
-  return LOGIN_OPTIONS.some((name) => given[name] !== undefined);
+  return OPTIONS_THAT_NAME_A_LOGIN.some((name) => given[name] !== undefined);
 }
 
 /**

@@ -43,19 +43,23 @@ export const INIT_OPTIONS = {
   totp: { value: 'CODE', help: "the admin's current TOTP code; default: prompt if needed" },
 } as const;
 
-const {
-  'proxmox-node': _node,
-  'proxmox-proxy': _proxy,
-  'trust-on-first-use': _firstUse,
-  insecure: _insecure,
-  ...loginOptions
-} = CONNECTION_OPTIONS;
-
 /**
- * The connection options for the Proxmox login. They omit `--insecure` and `--trust-on-first-use`, so that an
+ * The connection options that `init` accepts for its login. They omit `--insecure` and `--trust-on-first-use`, so that an
  * admin's credentials are never sent to an unverified server.
  */
-export const LOGIN_OPTIONS = loginOptions;
+export const LOGIN_OPTIONS = {
+  'proxmox-backend': CONNECTION_OPTIONS['proxmox-backend'],
+  'proxmox-port': CONNECTION_OPTIONS['proxmox-port'],
+  'proxmox-ssh-key-file': CONNECTION_OPTIONS['proxmox-ssh-key-file'],
+  'token-id': CONNECTION_OPTIONS['token-id'],
+  'token-secret-file': CONNECTION_OPTIONS['token-secret-file'],
+  'token-secret': CONNECTION_OPTIONS['token-secret'],
+  'proxmox-user': CONNECTION_OPTIONS['proxmox-user'],
+  'password-file': CONNECTION_OPTIONS['password-file'],
+  'proxmox-pass': CONNECTION_OPTIONS['proxmox-pass'],
+  'ca-file': CONNECTION_OPTIONS['ca-file'],
+  fingerprint: CONNECTION_OPTIONS.fingerprint,
+} as const;
 
 const DEFAULT_LOGIN = { 'proxmox-user': 'root@pam' };
 
