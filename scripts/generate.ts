@@ -3,6 +3,7 @@
  * - from `crds/` and `src/api/`: the types and limits of our kinds, the API reference, and the CRDs and
  *   schema in the charts;
  * - from `src/commands/`: the tables of options in `docs/reference/cslb.md`;
+ * - from `src/operator/metrics/`: the tables in `docs/reference/metrics.md`;
  * - from the charts' values.yaml: their READMEs;
  * - from `package.json`: the version and the repository's address in other files.
  *
@@ -15,6 +16,7 @@ import { chartReadmes } from './generate/charts/chart-readme.ts';
 import { generatePoliciesSchema } from './generate/charts/policies-schema.ts';
 import { generateDocs } from './generate/docs/api-page.ts';
 import { generateCslbPage } from './generate/docs/cslb-page.ts';
+import { generateMetricsPage } from './generate/docs/metrics-page.ts';
 import { staleFiles, writeFiles } from './generate/generated-file.ts';
 import { projectStamps, stampedFiles } from './generate/stamped-files.ts';
 import { generateTypes } from './generate/types/generated-files.ts';
@@ -31,6 +33,7 @@ const files = [
   generateStatusLimits(root),
   ...generateDocs(root),
   await generateCslbPage(root),
+  generateMetricsPage(root),
   ...chartCrds(root),
   generatePoliciesSchema(root),
   ...chartReadmes(root),

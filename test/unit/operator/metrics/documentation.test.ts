@@ -1,39 +1,8 @@
 import { expect } from 'chai';
-import { createOperatorMetrics } from '../../../../src/operator/metrics/operator-metrics.ts';
-import {
-  type DocumentedMetric,
-  documentedMetrics,
-} from '../../../support/documentation/documented-metrics.ts';
-import { createVirtualClock } from '../../../support/virtual-time/virtual-clock.ts';
+import { registeredMetrics } from '../../../../scripts/generate/docs/metrics-page.ts';
+import { documentedMetrics } from '../../../support/documentation/documented-metrics.ts';
 
 const NAME = /^(pve_cslb|controller_runtime|workqueue|leader_election|rest_client|process)_[a-z_]+$/;
-
-/** Returns the metrics that the operator actually registers. */
-async function registered(): Promise<readonly DocumentedMetric[]> {
-  const { registry } = createOperatorMetrics({
-    version: '0',
-    clock: createVirtualClock(),
-    eventLoopLagMs: () => 0,
-    lease: 'lease',
-    apiServer: 'host',
-    policies: () => [],
-    clusters: () => [],
-    maintenances: () => [],
-  });
-  const metrics = await registry.getMetricsAsJSON();
-  return metrics.map(({ name, help, type }) => ({
-    name,
-    type: String(type),
-    labels: labelNames(registry.getSingleMetric(name)).join(', '),
-
-    meaning: help,
-  }));
-}
-
-function labelNames(metric: unknown): readonly string[] {
-  if (typeof metric !== 'object' || metric === null || !('labelNames' in metric)) return [];
-  return Array.isArray(metric.labelNames) ? metric.labelNames.map(String) : [];
-}
 
 /** Derives the unit from the name's suffix, following the Prometheus convention. */
 function unitOf(name: string): string {
@@ -42,19 +11,27 @@ function unitOf(name: string): string {
   return name.endsWith('_ratio') ? 'ratio' : 'number';
 }
 
-const byName = (left: DocumentedMetric, right: DocumentedMetric) => left.name.localeCompare(right.name);
-
 describe('docs/reference/metrics.md', () => {
-  it('has every metric with type, labels and meaning, and no other', async () => {
-    expect(documentedMetrics().toSorted(byName)).to.deep.equal((await registered()).toSorted(byName));
+  it('has every metric with type, labels and meaning, and no other', () => {
+    const documented = documentedMetrics();
+    const registered = registeredMetrics();
+    for (const { name, type, labels, help } of registered) {
+      const rows = documented.filter((each) => each.name === name);
+      expect(rows, `Run \`npm run generate\` for the row of ${name}`).to.deep.equal([
+        { name, type, labels: labels.join(', '), meaning: help },
+      ]);
+    }
+    const names = registered.map(({ name }) => name);
+    for (const { name } of documented)
+      expect(names, `Run \`npm run generate\` to remove the row of ${name}`).to.include(name);
   });
 
-  it('has readable names and descriptions', async () => {
-    for (const { name, meaning, type } of await registered()) {
+  it('has readable names and descriptions', () => {
+    for (const { name, help, type } of registeredMetrics()) {
       const unit = unitOf(name);
       expect(name).to.match(NAME);
-      expect(meaning, name).to.match(/^[A-Z].{20,}\.$/);
-      if (unit !== 'number') expect(meaning, name).to.contain(unit);
+      expect(help, name).to.match(/^[A-Z].{20,}\.$/);
+      if (unit !== 'number') expect(help, name).to.contain(unit);
       expect(name.endsWith('_total'), name).to.equal(type === 'counter');
     }
   });
