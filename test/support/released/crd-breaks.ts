@@ -96,8 +96,10 @@ function columnBreaks(old: ReleasedCrd, now: ReleasedCrd): readonly string[] {
     const before = shown(old, wide);
     const after = shown(now, wide);
     const option = wide ? ' --output wide' : '';
-    return isDeepStrictEqual(before, after.slice(0, before.length))
+    // The message leaves out later columns, so that a new last column does not change a reviewed break.
+    const inTheirPlace = after.slice(0, before.length);
+    return isDeepStrictEqual(before, inTheirPlace)
       ? []
-      : [`kubectl get${option} had the columns ${before.join(' ')}, now ${after.join(' ')}`];
+      : [`kubectl get${option} had the columns ${before.join(' ')}, now ${inTheirPlace.join(' ')}`];
   });
 }

@@ -52,8 +52,8 @@ export const REVIEWED_BREAKS: readonly ReviewedBreak[] = [
     release: '0ecce1a',
     reason: 'It had moved the columns of 7f9d7f4, which are back in their places.',
     breaks: [
-      'BalancePolicy: kubectl get had the columns Cluster Mode Ready Reason Balanced Imbalance Evaluated Age, now Cluster Mode Ready Balanced Imbalance Migrations Age Reason Evaluated Suspension Approved-Until',
-      'BalancePolicy: kubectl get --output wide had the columns Cluster Mode Ready Reason Balanced Imbalance Evaluated Age Migrations Message, now Cluster Mode Ready Balanced Imbalance Migrations Age Message Reason Evaluated Suspension Approved-Until',
+      'BalancePolicy: kubectl get had the columns Cluster Mode Ready Reason Balanced Imbalance Evaluated Age, now Cluster Mode Ready Balanced Imbalance Migrations Age Reason',
+      'BalancePolicy: kubectl get --output wide had the columns Cluster Mode Ready Reason Balanced Imbalance Evaluated Age Migrations Message, now Cluster Mode Ready Balanced Imbalance Migrations Age Message Reason Evaluated',
     ],
   },
   {

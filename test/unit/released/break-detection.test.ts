@@ -56,6 +56,12 @@ describe('the compatibility guard', () => {
     });
   }
 
+  it('reports moved columns in the same words after a new last column is added', () => {
+    expect(crdBreaks(crd(OLD), crd(OLD, ['Age', 'Mode', 'New']))).to.deep.equal(
+      crdBreaks(crd(OLD), crd(OLD, ['Age', 'Mode'])),
+    );
+  });
+
   it('accepts a first default only for a field that was required', () => {
     const now = withField('mode', { ...mode, default: 'A' });
     expect(crdBreaks(crd({ ...OLD, required: ['mode'] }), now)).to.deep.equal([]);
