@@ -12,8 +12,11 @@ import type { Budget } from './budget.ts';
 /** The uptime after which a guest's memory usage is assumed to have stopped growing: one full day. */
 export const WARM_UP_SECONDS = 86_400;
 
-/** Whether the memory limit is the default, which counts containers by their use. A user's own limit is taken literally. */
-export function hasDefaultMemoryLimit({ memoryOvercommitRatio }: Placement): boolean {
+/**
+ * Whether `overcommit.memory` is 100%, by default or because a user has written that. This limit counts containers by
+ * their use, whereas any other one is taken literally.
+ */
+export function limitsMemoryToNodeSize({ memoryOvercommitRatio }: Placement): boolean {
   return memoryOvercommitRatio === 1;
 }
 
@@ -26,7 +29,7 @@ export function hasDefaultMemoryLimit({ memoryOvercommitRatio }: Placement): boo
  *   made in strict mode stay valid for longer, because configured memory predicts peak usage.
  */
 export function measureOvercommitment(index: ClusterIndex, isStrictMode = false) {
-  const facts = hasDefaultMemoryLimit(index.settings.placement) ? index.cluster.roomFacts : undefined;
+  const facts = limitsMemoryToNodeSize(index.settings.placement) ? index.cluster.roomFacts : undefined;
   const counting = (bytesOf: (guest: Guest) => number) =>
     memoryBudget(index, (guest) =>
       facts && guest.type === 'lxc' ? eventualMemoryBytes(guest, facts) : bytesOf(guest),

@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { POLICY_DEFAULTS } from '../../api/generated/balance-policy-defaults.ts';
 import type { NodeMaintenanceSpec } from '../../api/generated/node-maintenance.ts';
 import { ACTIONS, type MaintenanceAction } from '../../api/maintenance-actions.ts';
-import { hasDefaultMemoryLimit } from '../../balancing/constraints/overcommitment.ts';
+import { limitsMemoryToNodeSize } from '../../balancing/constraints/overcommitment.ts';
 import type { Cluster } from '../../balancing/model/cluster.ts';
 import { mergeExclusions } from '../../balancing/model/exclusion-kinds.ts';
 import { withoutOptOut } from '../../balancing/model/exclusions.ts';
@@ -110,10 +110,10 @@ export function drainSettings(
   return { ...settings, placement: { ...settings.placement, leavesStoppedGuests } };
 }
 
-/** Returns the settings with only those limits of `placement.overcommit` that a user has chosen. */
+/** Returns the settings without `overcommit.memory` if that has its default value, 100%. */
 export function withoutDefaultLimit<S extends BalanceSettings>(settings: S): S {
   const { memoryOvercommitRatio: _, ...placement } = settings.placement;
-  return hasDefaultMemoryLimit(settings.placement) ? { ...settings, placement } : settings;
+  return limitsMemoryToNodeSize(settings.placement) ? { ...settings, placement } : settings;
 }
 
 /** Returns the spec under which no other guests move than these. */

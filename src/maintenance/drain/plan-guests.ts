@@ -1,7 +1,7 @@
 import { diskCopyOf, isCopyTimeKnown, LONG_COPY_SECONDS } from '../../balancing/constraints/copy-time.ts';
 import { guestBlock } from '../../balancing/constraints/guest-block.ts';
 import { skippedGuest } from '../../balancing/constraints/movable-guests.ts';
-import { hasDefaultMemoryLimit } from '../../balancing/constraints/overcommitment.ts';
+import { limitsMemoryToNodeSize } from '../../balancing/constraints/overcommitment.ts';
 import { describeGuestBlock, traitsOfGuestBlock } from '../../balancing/model/block.ts';
 import { type Cluster, type Guest, withExaminations } from '../../balancing/model/cluster.ts';
 import type { GuestExamination } from '../../balancing/model/guest-examination.ts';
@@ -211,7 +211,7 @@ async function planSparingOtherNodes(
   const quick = quicklyMovedVms(node, limited);
   const others = limited.cluster.guests.filter((guest) => guest.node !== node && !quick.has(guest));
   const moved = targetsOf(limited.plan.migrations);
-  if (!hasDefaultMemoryLimit(settings.placement) || !others.some(({ vmid }) => moved.has(vmid)))
+  if (!limitsMemoryToNodeSize(settings.placement) || !others.some(({ vmid }) => moved.has(vmid)))
     return limited;
   const unlimited = await source.plan(withoutDefaultLimit(settings));
   const needed = targetsOf(unlimited.plan.migrations);

@@ -1,5 +1,5 @@
 import { keepsRoom } from '../../balancing/constraints/kept-room.ts';
-import { hasDefaultMemoryLimit } from '../../balancing/constraints/overcommitment.ts';
+import { limitsMemoryToNodeSize } from '../../balancing/constraints/overcommitment.ts';
 import { withAverageLoads } from '../../balancing/load/average-load.ts';
 import {
   type Cluster,
@@ -171,7 +171,7 @@ async function readFacts(
   const needsCpuHistory =
     settings.usesCpuHistory && (pursues(settings, 'Balance') || pursues(settings, 'Relief'));
   const countsContainerPeaks =
-    hasDefaultMemoryLimit(settings.placement) && inventory.cluster.guests.some(isRunningContainer);
+    limitsMemoryToNodeSize(settings.placement) && inventory.cluster.guests.some(isRunningContainer);
   return {
     ...((countsContainerPeaks || keepsRoom(indexCluster(inventory.cluster, settings))) && {
       roomFacts: await proxmox.readRoomFacts(inventory, signal, []),
