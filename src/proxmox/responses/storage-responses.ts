@@ -1,6 +1,6 @@
 import { ANYTHING, type Infer, list, object, record, text } from './schema.ts';
 
-/** GET /storage. It lists only the storages for which the user has Datastore.Audit. */
+/** GET /storage. It lists only the storages for which the user has Datastore.Audit or Datastore.AllocateSpace. */
 export const storageConfigs = list(
   object(
     { storage: text() },
@@ -19,7 +19,7 @@ export const storageConfigs = list(
 /** GET /access/permissions?path=/storage/{storage}: the caller's privileges on that one ACL path. */
 export const storagePermissions = record(record(ANYTHING));
 
-/** Whether the caller would see the storage if it existed. */
+/** Whether the caller has Datastore.Audit, with which it would see the storage if it existed. */
 export function mayAuditStorage(held: Infer<typeof storagePermissions>): boolean {
   return Object.values(held).some((privileges) => Object.hasOwn(privileges, 'Datastore.Audit'));
 }
