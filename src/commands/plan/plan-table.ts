@@ -19,24 +19,41 @@ import { adviceLines, boundLines, remedyLines, waitingLines } from './staying-li
  * their nodes, those guests come first, and the setting that frees them comes last.
  */
 export function formatPlan(preview: PlanPreview, view: TableView): string {
-  const { job: plan, notes, movability, impasse } = preview;
-  const isBlocked = isBlockedByBoundGuests(preview);
-  const comesFirst = isBlocked || summarizeMovability(movability)?.isFew === true;
-  const namesRemedy = !isBlocked && (view.isVerbose || (plan.result.kind !== 'Balanced' && !impasse));
-  const bound = [...boundLines(preview, view), ...(namesRemedy ? remedyLines(preview) : [])];
-  const endsWithAdvice = impasse ? plan.impasse?.permissions !== undefined : isBlocked;
+  const { job: plan, notes } = preview;
+  const bound = [...boundLines(preview, view), ...(showsRemedies(preview, view) ? remedyLines(preview) : [])];
+  const boundPlace = placeOfBoundGuests(preview);
+  const advicePlace = placeOfAdvice(preview);
   return paragraphs([
-    comesFirst ? bound : [],
+    boundPlace === 'First' ? bound : [],
     nodeLines(plan.nodes, view.style),
     plannedLines(plan.migrations, view),
     noteLines([memoryOutlookOf(plan)]),
-    comesFirst ? [] : bound,
+    boundPlace === 'AfterMigrations' ? bound : [],
     waitingLines(preview, view),
     noteLines(notes),
-    impasse && !endsWithAdvice ? adviceLines(preview) : [],
+    advicePlace === 'BeforeVerdict' ? adviceLines(preview) : [],
     wrapText(verdict(plan, view.style, preview)),
-    endsWithAdvice ? adviceLines(preview) : [],
+    advicePlace === 'Last' ? adviceLines(preview) : [],
   ]);
+}
+
+/** The guests that are bound to their nodes come first if they are why the plan can do little or nothing. */
+function placeOfBoundGuests(preview: PlanPreview): 'First' | 'AfterMigrations' {
+  const canFewMove = summarizeMovability(preview.movability)?.isFew === true;
+  return isBlockedByBoundGuests(preview) || canFewMove ? 'First' : 'AfterMigrations';
+}
+
+/** Whether the list of bound guests also names the settings that free them. By default, it leaves that to any advice. */
+function showsRemedies(preview: PlanPreview, { isVerbose }: TableView): boolean {
+  if (isBlockedByBoundGuests(preview)) return false;
+  if (isVerbose) return true;
+  return preview.job.result.kind !== 'Balanced' && !preview.impasse;
+}
+
+/** Advice to let guests move comes last, as the user's next step. Any other advice explains the verdict. */
+function placeOfAdvice(preview: PlanPreview): 'BeforeVerdict' | 'Last' | 'Nowhere' {
+  if (preview.impasse) return preview.job.impasse?.permissions === undefined ? 'BeforeVerdict' : 'Last';
+  return isBlockedByBoundGuests(preview) ? 'Last' : 'Nowhere';
 }
 
 export function nodeLines(nodes: readonly NodeAssessment[], style: Style): string[] {

@@ -79,24 +79,56 @@ export function latestCopy<T extends Maintenance>(
   return remembered ?? (checkpoint?.metadata.uid === uid ? undefined : checkpoint);
 }
 
+/**
+ * Restores from a copy what a status that a user has removed must not lose: the hold, the displaced guests, and the
+ * one node whose work is open.
+ *
+ * @param isRecreated Whether the copy belongs to an earlier object of the same name.
+ */
 function withCopy(
-  empty: NodeMaintenanceStatus,
-  { nodes = [], hold, reboot, gate, displaced, lastHandledRetry }: NodeMaintenanceStatus,
+  emptied: NodeMaintenanceStatus,
+  copy: NodeMaintenanceStatus,
   isRecreated: boolean,
 ): NodeMaintenanceStatus {
-  const status = { ...(hold && recordsParts(hold) && { hold }), ...(displaced && { displaced }), ...empty };
-  // Without `lastHandledRetry`, an old retry annotation would look like a new request.
-  const retried = { ...status, ...(lastHandledRetry !== undefined && { lastHandledRetry }) };
-  const gated = nodes.find(({ name }) => name === gate?.node);
-  // A node that is back needs no reboot any more, so the next one would start without the answer.
-  if (gate && gated && gate.state !== 'Passed' && !reboot && !isRecreated)
-    return withNode({ ...retried, gate }, gated);
-  const node = nodes.find(({ name }) => name === reboot?.node);
-  if (!node || !reboot) return status;
+  const { hold, displaced, reboot } = copy;
+  const status = { ...(hold && recordsParts(hold) && { hold }), ...(displaced && { displaced }), ...emptied };
+  if (reboot) return withCopiedReboot(status, copy, reboot, isRecreated);
+  return isRecreated ? status : withCopiedGate(status, copy);
+}
+
+/** Restores a node that is rebooting, or whose reboot has failed. */
+function withCopiedReboot(
+  status: NodeMaintenanceStatus,
+  copy: NodeMaintenanceStatus,
+  reboot: NonNullable<NodeMaintenanceStatus['reboot']>,
+  isRecreated: boolean,
+): NodeMaintenanceStatus {
+  const node = copy.nodes?.find(({ name }) => name === reboot.node);
+  if (!node) return status;
   if (isRebooting(node)) return withNode({ ...status, node: node.name, reboot }, node);
+  if (node.state !== 'Failed') return status;
   // A recreated object inherits a failed node only if guests may still be down.
-  if (node.state !== 'Failed' || (isRecreated && !reboot.guests?.length)) return status;
-  return withNode({ ...retried, reboot }, node);
+  if (isRecreated && !reboot.guests?.length) return status;
+  return withNode({ ...withHandledRetry(status, copy), reboot }, node);
+}
+
+/**
+ * Restores a node whose gate has not been passed. A node that is back needs no reboot any more, so without its gate, the
+ * next node would start before the gate's answer.
+ */
+function withCopiedGate(status: NodeMaintenanceStatus, copy: NodeMaintenanceStatus): NodeMaintenanceStatus {
+  const { gate } = copy;
+  if (!gate || gate.state === 'Passed') return status;
+  const node = copy.nodes?.find(({ name }) => name === gate.node);
+  return node ? withNode({ ...withHandledRetry(status, copy), gate }, node) : status;
+}
+
+/** Restores `lastHandledRetry`. Without it, an old retry annotation would look like a new request. */
+function withHandledRetry(
+  status: NodeMaintenanceStatus,
+  { lastHandledRetry }: NodeMaintenanceStatus,
+): NodeMaintenanceStatus {
+  return lastHandledRetry === undefined ? status : { ...status, lastHandledRetry };
 }
 
 /**

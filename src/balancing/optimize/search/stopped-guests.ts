@@ -2,7 +2,7 @@ import { descending, sumBy } from '../../../lib/collections.ts';
 import { type Migration, reachedBy, reachedIfPossible } from '../order/migration-order.ts';
 import { type Problem, slotOf } from '../problem/problem.ts';
 import { at } from '../problem/typed-arrays.ts';
-import { moveUnit, unmetChange, unpreferredChange } from '../state/assignment.ts';
+import { type Assignment, moveUnit, unmetChange, unpreferredChange } from '../state/assignment.ts';
 import { mayMoveUnit } from '../state/may-move.ts';
 import { utilizationOf } from '../state/spread.ts';
 
@@ -15,35 +15,69 @@ export function redistributeStoppedGuests(
   problem: Problem,
   migrations: readonly Migration[],
 ): readonly Migration[] {
-  const isFree = ({ unit, detour }: Migration) => problem.memoryBudget.stopped[unit] === true && !detour;
-  if (!migrations.some(isFree)) return migrations;
-  const reached = reachedBy(problem, migrations);
-  const later = reachedBy({ ...problem, ...problem.withStopped }, migrations);
-  const fullnessOn = (node: number, unit: number) => {
-    moveUnit(later, unit, node);
-    return Math.max(...utilizationOf(later, node));
+  const mayRetarget = ({ unit, detour }: Migration) => problem.memoryBudget.stopped[unit] === true && !detour;
+  if (!migrations.some(mayRetarget)) return migrations;
+  const outcome: PlanOutcome = {
+    actual: reachedBy(problem, migrations),
+    allRunning: reachedBy({ ...problem, ...problem.withStopped }, migrations),
   };
-  const sizeOf = ({ unit }: Migration) =>
-    sumBy(
-      problem.resources.keys(),
-      (each) => at(problem.withStopped.demand, slotOf(problem, unit, each)) / at(problem.capacity, each),
-    );
+  const largestFirst = migrations
+    .filter(mayRetarget)
+    .sort(descending(({ unit }) => runningSize(problem, unit)));
   const targets = new Map<number, number>();
-  for (const { unit } of migrations.filter(isFree).sort(descending(sizeOf))) {
-    const here = at(reached.place, unit);
-    let [best, minFullness] = [here, fullnessOn(here, unit)];
-    for (const node of problem.nodes.keys()) {
-      const fullness = node === here ? minFullness : fullnessOn(node, unit);
-      if (fullness >= minFullness || !mayMoveUnit(reached, unit, node)) continue;
-      if (unmetChange(reached, unit, node) > 0 || unpreferredChange(reached, unit, node) > 0) continue;
-      [best, minFullness] = [node, fullness];
-    }
-    moveUnit(later, unit, best);
-    moveUnit(reached, unit, best);
-    targets.set(unit, best);
+  for (const { unit } of largestFirst) {
+    const target = emptiestTarget(outcome, unit);
+    moveUnit(outcome.allRunning, unit, target);
+    moveUnit(outcome.actual, unit, target);
+    targets.set(unit, target);
   }
-  const changed = migrations.map((each) =>
-    isFree(each) ? { ...each, target: targets.get(each.unit) ?? each.target } : each,
+  const retargeted = migrations.map((each) =>
+    mayRetarget(each) ? { ...each, target: targets.get(each.unit) ?? each.target } : each,
   );
-  return reachedIfPossible(problem, changed) === undefined ? migrations : changed;
+  // A target that suits the end of the plan may not be allowed at the time of its migration.
+  return reachedIfPossible(problem, retargeted) === undefined ? migrations : retargeted;
+}
+
+/** Two views of the cluster after the plan. Both have each unit on the same node. */
+interface PlanOutcome {
+  /** Stopped guests use nothing here. This view decides which targets are allowed. */
+  readonly actual: Assignment;
+  /** Stopped guests count as running here. This view decides which target is best. */
+  readonly allRunning: Assignment;
+}
+
+/** Returns what a unit would use if it ran, as the sum of its shares of the first node's resources. */
+function runningSize(problem: Problem, unit: number): number {
+  const shareOf = (resource: number) =>
+    at(problem.withStopped.demand, slotOf(problem, unit, resource)) / at(problem.capacity, resource);
+  return sumBy(problem.resources.keys(), shareOf);
+}
+
+/**
+ * Returns the allowed node that would be least full with the unit. The planned target wins a tie. This function tries the unit
+ * on each node of `allRunning`, so the caller has to move it to its target afterwards.
+ */
+function emptiestTarget({ actual, allRunning }: PlanOutcome, unit: number): number {
+  function fullnessAfterMoveTo(node: number): number {
+    moveUnit(allRunning, unit, node);
+    return Math.max(...utilizationOf(allRunning, node));
+  }
+  const planned = at(actual.place, unit);
+  let best = { node: planned, fullness: fullnessAfterMoveTo(planned) };
+  for (const node of actual.problem.nodes.keys()) {
+    if (node === planned) continue;
+    const fullness = fullnessAfterMoveTo(node);
+    if (fullness >= best.fullness) continue;
+    if (isAllowedTarget(actual, unit, node)) best = { node, fullness };
+  }
+  return best.node;
+}
+
+/** Whether the unit may go to the node, and breaks no further required or preferred rule there. */
+function isAllowedTarget(assignment: Assignment, unit: number, node: number): boolean {
+  return (
+    mayMoveUnit(assignment, unit, node) &&
+    unmetChange(assignment, unit, node) <= 0 &&
+    unpreferredChange(assignment, unit, node) <= 0
+  );
 }
