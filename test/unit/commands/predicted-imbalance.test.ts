@@ -5,7 +5,7 @@ import { plainStyle } from '../../../src/commands/terminal/style.ts';
 import { summarize } from '../../../src/policy/status/policy-conditions.ts';
 import { cluster, gib, guest, node, settings } from '../../support/balancing/cluster-model.ts';
 
-describe("a plan's prediction, after the load of a full node,", () => {
+describe('the summary of a plan that relieves a full node', () => {
   const full = cluster({
     nodes: [node('pve1', { memoryUsedGib: 124 }), node('pve2', { memoryUsedGib: 20 })],
     guests: [101, 102, 103].map((vmid) => guest(vmid, 'pve1', { memoryBytes: gib(30) })),
@@ -17,11 +17,11 @@ describe("a plan's prediction, after the load of a full node,", () => {
   ] as const) {
     const plan = () => makePlan(full, settings({ strategy, relieveAbove: { cpu: 0.95, memory: 0.92 } }));
 
-    it(`is called the ${figure} by cslb plan under ${strategy}`, () => {
+    it(`names the node's use and then the predicted ${figure} in cslb plan, with ${strategy}`, () => {
       expect(verdict(plan(), plainStyle)).to.match(new RegExp(`pve1 uses .* would bring the ${figure} to `));
     });
 
-    it(`is called the imbalance by the conditions under ${strategy}`, () => {
+    it(`names the node's use and then the predicted imbalance in the policy's conditions, with ${strategy}`, () => {
       expect(summarize(plan())).to.match(/pve1 uses .* planned, to an imbalance of [\d.]+%\./);
     });
   }
