@@ -2,12 +2,15 @@ import { setFlagsFromString } from 'node:v8';
 
 /** Trades memory against CPU time with V8's flags (docs/development/decisions/container-image.md). */
 
-/** These flags save memory by collecting garbage earlier and using fewer compilers. */
-const MEMORY_FLAGS = ['--heap-growing-percent=30', '--no-maglev'];
-/** A command has no launcher that limits the young generation, as the image does. This flag keeps it at its first size. */
-const COMMAND_FLAGS = [...MEMORY_FLAGS, '--semi-space-growth-factor=1'];
-/** With these flags, the HTTP parser of the Kubernetes client is compiled only once. */
-const OPERATOR_FLAGS = [...MEMORY_FLAGS, '--no-wasm-tier-up', '--no-wasm-dynamic-tiering'];
+/** With this flag, garbage is collected earlier. */
+const SLOW_HEAP_GROWTH = '--heap-growing-percent=30';
+/**
+ * A command has no launcher that limits the young generation, as the image does, so a flag keeps it at its first size.
+ * The Maglev compiler stays on, because a large preview would be too slow without it.
+ */
+const COMMAND_FLAGS = [SLOW_HEAP_GROWTH, '--semi-space-growth-factor=1'];
+/** The operator also saves memory by using fewer compilers. */
+const OPERATOR_FLAGS = [SLOW_HEAP_GROWTH, '--no-maglev', '--no-wasm-tier-up', '--no-wasm-dynamic-tiering'];
 
 /** The number of PveClusters from which the CPU time that the Maglev compiler saves is worth its memory. */
 const MIN_CLUSTERS_FOR_MAGLEV = 16;
