@@ -54,12 +54,11 @@ export const AREAS: Readonly<Record<string, MutationScope>> = {
       'src/balancing/cslb/weighing.ts',
       'src/balancing/cslb/weight.ts',
       'src/balancing/load/average-cpu.ts',
-      'src/balancing/load/saturated-samples.ts',
     ],
     tests: [
       'test/unit/balancing/cslb/*.test.ts',
       'test/unit/balancing/constraints/{kept-room,overcommitment,target-limits,unknown-copies}.test.ts',
-      'test/unit/balancing/load/{average-cpu,minimum-gain,saturated-samples}.test.ts',
+      'test/unit/balancing/load/{average-cpu,minimum-gain}.test.ts',
       'test/unit/balancing/stages/{repeat-rounds,spare-containers}.test.ts',
     ],
   },

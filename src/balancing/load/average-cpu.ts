@@ -2,11 +2,10 @@ import { sumBy } from '../../lib/collections.ts';
 import { type Cluster, type OnlineNode, onlineNodes, withStats } from '../model/cluster.ts';
 import type { BalanceSettings } from '../model/plan.ts';
 import { QUEUEING_SHARE } from '../model/thresholds.ts';
-import { currentLoads } from './current-loads.ts';
+import { currentLoads, currentPlacement } from './average-load.ts';
 import { currentLoad } from './load.ts';
 import { averageLoads, type LoadSample, type Loads, packLoads } from './load-history.ts';
 import { decidesByUse } from './minimum-gain.ts';
-import { withoutOutdatedCpu } from './saturated-samples.ts';
 import { findSaturations } from './saturation.ts';
 
 /** Averages the CPU use by which Cslb decides (docs/development/decisions/load-history.md#averages-under-cslb). */
@@ -38,7 +37,7 @@ export function withAverageCpu(
 ): Cluster {
   if (!decidesByUse(settings)) return cluster;
   const recent = history.filter(({ time }) => now - WINDOW_MS < time && time <= now - READING_MS);
-  const samples = withoutOutdatedCpu(recent, cluster, now);
+  const samples = sinceLastRelief(recent, cluster);
   const present = currentLoads(cluster);
   const averages = averageLoads([...samples, packLoads(now, present)]);
   const latest = samples.filter(({ time }) => time > now - LATEST_MS).map((sample) => averageLoads([sample]));
@@ -86,4 +85,13 @@ function hasChanged(average: number, latest: readonly number[]): boolean {
   // A spike in the present reading raises a short average, and must not make the other readings look like a fall.
   const hasFallen = Math.max(median, latest.at(-1) ?? 0) < average - CHANGE.fall;
   return hasFallen || (median > highest && average < QUEUEING_SHARE);
+}
+
+/** Leaves out the samples from before a saturated node's guests changed. Those guests got less than they use now. */
+function sinceLastRelief(samples: readonly LoadSample[], cluster: Cluster): readonly LoadSample[] {
+  const { checksums } = currentPlacement(cluster);
+  const last = samples.findLastIndex(({ saturatedNodes = [], placement }) =>
+    saturatedNodes.some((name) => placement?.checksums.get(name) !== checksums.get(name)),
+  );
+  return samples.slice(last + 1);
 }

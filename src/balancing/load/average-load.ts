@@ -1,10 +1,9 @@
 import { getOrCreate } from '../../lib/collections.ts';
 import { formatDuration } from '../../lib/duration.ts';
-import { type Cluster, type Guest, type Load, onlineNodes } from '../model/cluster.ts';
+import { type Cluster, type Guest, hasHugepages, type Load, onlineNodes } from '../model/cluster.ts';
 import { isOpen } from '../model/exclusions.ts';
 import type { BalanceSettings } from '../model/plan.ts';
-import { currentHeldLoad, currentLoads, currentPlacement, isActive } from './current-loads.ts';
-import { currentLoad, currentNodeLoad, retainedMemoryBytes, sumOfLoads } from './load.ts';
+import { currentLoad, currentNodeLoad, heldLoad, retainedMemoryBytes, sumOfLoads } from './load.ts';
 import {
   averageLoads,
   type LoadKey,
@@ -13,8 +12,9 @@ import {
   packLoads,
   peakMemoryBytes,
   type SampledPlacement,
+  samplePlacement,
+  splitLoads,
 } from './load-history.ts';
-import { withoutOutdatedCpu } from './saturated-samples.ts';
 
 /**
  * How long a sudden imbalance must last before it causes migrations, as a fraction of the averaging window.
@@ -44,12 +44,7 @@ export function withAverageLoads(
     history.filter(({ time }) => time > end - milliseconds && time <= end);
   const placement = currentPlacement(cluster);
   const present = packLoads(now, currentLoads(cluster));
-  const wholeAverageOf = averager([...samplesUntil(now), { ...present, placement }], placement);
-  const cpuAverages = averageLoads([...withoutOutdatedCpu(samplesUntil(now), cluster, now), present]);
-  function averageOf(key: LoadKey, node: string, latest?: Load): Load | undefined {
-    const whole = wholeAverageOf(key, node, latest);
-    return whole && { ...whole, busyCpus: (cpuAverages.get(key) ?? whole).busyCpus };
-  }
+  const averageOf = averager([...samplesUntil(now), { ...present, placement }], placement);
   const earlierOf = averager(samplesUntil(now - LASTING_FRACTION * milliseconds), placement);
   const guestAverage = (guest: Guest) => averageOf(guest.vmid, guest.node, currentHeldLoad(guest));
   const peaks = peakMemoryBytes(history.filter(({ time }) => time > now - PEAK_WINDOW_MS));
@@ -123,6 +118,30 @@ function rounded({ busyCpus, memoryBytes }: Load): Load {
     busyCpus: Math.max(0, Math.round(busyCpus / CPU_PRECISION) * CPU_PRECISION),
     memoryBytes: Math.max(0, Math.round(memoryBytes / MEMORY_PRECISION_BYTES) * MEMORY_PRECISION_BYTES),
   };
+}
+
+export function currentLoads(cluster: Cluster): Loads {
+  return splitLoads(
+    new Map(onlineNodes(cluster).map((node) => [node.name, currentNodeLoad(node)])),
+    cluster.guests.filter(isActive).map((guest) => ({ ...guest, load: currentHeldLoad(guest) })),
+  );
+}
+
+export function currentPlacement({ guests }: Cluster): SampledPlacement {
+  const isEstimated = (guest: Guest) => guest.memoryRetainedBytes !== undefined || hasHugepages(guest);
+  return samplePlacement(
+    guests
+      .filter(isActive)
+      .map((guest) => ({ vmid: guest.vmid, node: guest.node, isEstimated: isEstimated(guest) })),
+  );
+}
+
+function currentHeldLoad(guest: Guest): Load {
+  return heldLoad(guest, currentLoad(guest));
+}
+
+function isActive({ status }: Guest): boolean {
+  return status !== 'stopped';
 }
 
 /**

@@ -55,14 +55,6 @@ export function packLoads(time: number, loads: Loads, before?: LoadSample): Load
   return { time, keys, values };
 }
 
-/** Returns a sample without the loads of some guests and nodes. */
-export function withoutKeys(sample: LoadSample, keys: readonly LoadKey[]): LoadSample {
-  if (keys.length === 0) return sample;
-  const loads = new Map(averageLoads([sample]));
-  for (const key of keys) loads.delete(key);
-  return { ...sample, ...packLoads(sample.time, loads) };
-}
-
 /** Returns the average load of each key, over the samples that contain the key. */
 export function averageLoads(samples: readonly LoadSample[]): Loads {
   const sums = new Map<LoadKey, { busyCpus: number; memoryBytes: number; count: number }>();

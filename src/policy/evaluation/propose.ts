@@ -21,6 +21,7 @@ import { endOfNextWindow, isEarlyInWindow, planWaits, windowState } from '../win
 import { isCommitted, movesOf, type PendingPlan, pendingPlan } from './approval.ts';
 import type { Assessment } from './assess-policy.ts';
 import { deservesKeeping, whyWindowWasMissed } from './kept-relief.ts';
+import { withoutPrematureResult } from './lagging-averages.ts';
 import { delayAfter, type Objection, reviewPlan } from './review-plan.ts';
 import {
   presentBasis,
@@ -63,7 +64,7 @@ export interface PlanDelay extends Pick<Objection, 'reason' | 'advice'> {
 }
 
 /** A new plan, with the history by which a waiting plan is judged. */
-type Evidence = Pick<Assessment, 'live' | 'recentLoads' | 'cpuShortages'>;
+type Evidence = Pick<Assessment, 'live' | 'recentLoads' | 'cpuShortages' | 'understatedNodes'>;
 
 /**
  * Proposes the stored plan if it waits, and its review lets it go on waiting. Otherwise proposes the new plan.
@@ -112,7 +113,11 @@ export function showProposal({ statusFields }: Proposal): PolicyUpdate {
   return ({ plan: _, imbalance: __, ...status }) => ({ ...status, ...statusFields });
 }
 
-function newProposal(policy: Policy, { live, cpuShortages }: Evidence, now: number): Proposal {
+function newProposal(
+  policy: Policy,
+  { live, cpuShortages, understatedNodes }: Evidence,
+  now: number,
+): Proposal {
   const { uid, spec, generation } = policy;
   const { plan } = live;
   // Shortages are read for an automatic policy only while its window is closed.
@@ -131,7 +136,7 @@ function newProposal(policy: Policy, { live, cpuShortages }: Evidence, now: numb
     };
   return {
     latestPlan,
-    shownPlan: latestPlan,
+    shownPlan: withoutPrematureResult(latestPlan, understatedNodes),
     basis,
     statusFields: waiting ? { ...fields, plan: waiting } : fields,
     id,

@@ -1,9 +1,4 @@
-import {
-  averageLoads,
-  type LoadKey,
-  type LoadSample,
-  type Loads,
-} from '../../balancing/load/load-history.ts';
+import { averageLoads, type LoadKey, type LoadSample } from '../../balancing/load/load-history.ts';
 import {
   type CpuHistory,
   type CpuSeries,
@@ -94,9 +89,10 @@ export function createCpuRecorder(openAccount?: OpenAccount) {
       }
     },
     /**
-     * Returns a copy of every series. Index 0 of each copy is from `recent`, the loads of the five minutes before `now`.
+     * Returns a copy of every series. Index 0 of each copy is the average of the five minutes before `now`.
      */
-    series(recent: Loads, now: number): CpuHistory['series'] {
+    series(samples: readonly LoadSample[], now: number): CpuHistory['series'] {
+      const recent = averageLoads(samples.filter(({ time }) => time > now - INTERVAL_MS));
       const elapsed = intervalOf(now - INTERVAL_MS / 2) - newest;
       const copies = new Float32Array(stored.size * DAY_INTERVALS);
       return new Map(

@@ -1,6 +1,5 @@
-import { currentLoads, currentPlacement } from '../../balancing/load/current-loads.ts';
+import { currentLoads, currentPlacement } from '../../balancing/load/average-load.ts';
 import {
-  averageLoads,
   type GuestWithLoad,
   type LoadKey,
   type LoadSample,
@@ -10,7 +9,6 @@ import {
   samplePlacement,
   splitLoads,
 } from '../../balancing/load/load-history.ts';
-import { withoutOutdatedCpu } from '../../balancing/load/saturated-samples.ts';
 import { type Cluster, type Load, onlineNodes } from '../../balancing/model/cluster.ts';
 import { type CpuHistory, INTERVAL_MS } from '../../balancing/model/cpu-history.ts';
 import { SATURATED_SHARE } from '../../balancing/model/thresholds.ts';
@@ -147,7 +145,7 @@ export function createLoadStore(reader: ProxmoxReader, openAccount?: OpenAccount
       if (isStale || !recordsCpu) cpu.record(samples());
       recordsCpu = true;
       const unread = await restoreCpu(cluster.guests, now, bind(reader, signal));
-      return { series: cpu.series(latestLoads(samples(), cluster, now), now), unread };
+      return { series: cpu.series(samples(), now), unread };
     },
     /**
      * Stores the loads that a cluster probe observed. Also reads each node's history if the last read was at
@@ -183,12 +181,6 @@ export function createLoadStore(reader: ProxmoxReader, openAccount?: OpenAccount
       nodeByVmid = new Map(observed.guests.map(({ vmid, node }) => [vmid, node]));
     },
   };
-}
-
-/** Returns the average loads of the CPU history's newest interval. Outdated samples count until there is a newer one. */
-function latestLoads(samples: readonly LoadSample[], cluster: Cluster, now: number): Loads {
-  const latest = samples.filter(({ time }) => time > now - INTERVAL_MS);
-  return new Map([...averageLoads(latest), ...averageLoads(withoutOutdatedCpu(latest, cluster, now))]);
 }
 
 /**

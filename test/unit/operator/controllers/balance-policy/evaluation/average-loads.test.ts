@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { averageLoads, type LoadKey, packLoads } from '../../../../../../src/balancing/load/load-history.ts';
+import { type LoadKey, packLoads } from '../../../../../../src/balancing/load/load-history.ts';
 import type { Load } from '../../../../../../src/balancing/model/cluster.ts';
 import { summarizeCluster } from '../../../../../../src/presentation/cluster-headline.ts';
 import { createCpuRecorder } from '../../../../../../src/proxmox/loads/cpu-recorder.ts';
@@ -31,10 +31,7 @@ async function evaluated(spec: object, { forMinutes = 60, idleUntil = 1 }: Known
   proxmox.loadHistory = () => samples;
   const cpu = createCpuRecorder();
   cpu.record(samples);
-  proxmox.readCpuHistory = async () => {
-    const latest = samples.filter(({ time }) => time > proxmox.now() - 5 * MINUTE_MS);
-    return { series: cpu.series(averageLoads(latest), proxmox.now()), unread: new Set() };
-  };
+  proxmox.readCpuHistory = async () => ({ series: cpu.series(samples, proxmox.now()), unread: new Set() });
   world.apply('lab', { spec: { mode: 'DryRun', tolerance: '10%', ...spec } });
   await world.run(MINUTE_MS, () => world.policy().status?.lastEvaluationTime !== undefined);
   return world;
