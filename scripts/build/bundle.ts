@@ -34,7 +34,8 @@ export async function bundleProgram(folder: string): Promise<Metafile> {
     // Minifying saves memory, because Node retains the source. Names are kept for readable stack traces.
     minifyWhitespace: true,
     minifySyntax: true,
-    lineLimit: 200,
+    // An uncaught error prints its line of the source, so lines stay short enough for a terminal.
+    lineLimit: 400,
     // The licenses are written to a separate file.
     legalComments: 'none',
     banner: { js: REQUIRE },
