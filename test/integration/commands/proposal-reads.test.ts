@@ -41,13 +41,15 @@ describe('the previews of one proposal', function () {
     readonly failingOnce?: string;
     /** Is called once, before the first request that follows the printed preview. */
     afterPreview?(): void;
+    /** Is called before each request. */
+    beforeRequest?(path: string): void;
   }
 
   /** Returns a `cslb` whose open requests are answered together. Each such round is one wait of the user. */
   async function openLab({ judge: _, ...scenario }: ScenarioDocument) {
     const time = createVirtualClock(Date.UTC(2026, 0, 4));
     const proxmox = await startSocketlessCluster(scenario, time);
-    async function cslb(words: string, { failingOnce, afterPreview }: Interference = {}) {
+    async function cslb(words: string, { failingOnce, afterPreview, beforeRequest }: Interference = {}) {
       const clock = commandClock(time, time.advance);
       const io = recordedIo({ clock, env: { HOME: labs.folder, CSLB_TOKEN_SECRET: OPERATOR_TOKEN.secret } });
       const paths: string[] = [];
@@ -57,6 +59,7 @@ describe('the previews of one proposal', function () {
       const send: Transport['send'] = async (request, signal) => {
         if (!hasPreviewed && io.written.stdout !== '') afterPreview?.();
         hasPreviewed = io.written.stdout !== '';
+        beforeRequest?.(request.path);
         const fails = request.path === failingOnce && !paths.includes(request.path);
         paths.push(request.path);
         openRound ??= new Promise((resolve) => setImmediate(resolve));
@@ -115,6 +118,19 @@ describe('the previews of one proposal', function () {
       expect(disturbed.stdout).to.equal(healthy.stdout);
     });
   }
+
+  it('find a guest that has moved between the inventory and its examination', async () => {
+    const { cslb, proxmox } = await openLab(mixedLab(12));
+    const { stdout } = await cslb('reboot --dry-run', {
+      beforeRequest(path) {
+        const isThere = proxmox.cluster.guests.get(104)?.node === 'pve2';
+        if (isThere && path.startsWith('/nodes/pve2/qemu/104/')) proxmox.control.moveGuest(104, 'pve3');
+      },
+    });
+
+    expect(proxmox.cluster.guests.get(104)?.node).to.equal('pve3');
+    expect(stdout).to.include('104 vm-104').and.not.include('cannot leave');
+  });
 
   it('leave the drain a fresh view, so that it also moves a guest that has arrived since', async () => {
     const { cslb, proxmox } = await openLab(ordinaryCluster([vm(100, 'pve1', 4), vm(101, 'pve2', 4)]));
