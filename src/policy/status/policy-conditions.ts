@@ -339,9 +339,11 @@ export function describeUnrelieved(plan: Plan): readonly string[] {
   // Cslb counts evenly full nodes as balanced, so only the relief that it shares with Optimize knows of them.
   const memory = unrelievedOf('memory', plan.relief ?? plan);
   return present([
-    cpu.length > 0 && `The CPUs of ${abbreviateList(cpu)} are contended`,
-    memory.length > 0 && `The memory of ${abbreviateList(memory)} is nearly full`,
-  ]).map((shortage) => `${shortage}, but no possible migration would pay off yet.`);
+    cpu.length > 0 &&
+      `The CPUs of ${abbreviateList(cpu)} are contended, but no possible migration would pay off yet.`,
+    memory.length > 0 &&
+      `The memory of ${abbreviateList(memory)} is nearly full, and no possible migration helps enough: free memory there, or let more guests move.`,
+  ]);
 }
 
 /** Returns a note if planning timed out, but found migrations or accepts a CPU spread. An exhausted plan says so itself. */

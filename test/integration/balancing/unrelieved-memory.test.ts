@@ -28,6 +28,7 @@ for (const strategy of ['Cslb', 'Optimize']) {
       const site = await evaluated([28_400, 27_400, 27_400]);
       expect(site.memory()).to.deep.equal([91, 88, 88]);
       expect(site.ready()).to.include('The memory of pve1 is nearly full').and.not.include('CPUs');
+      expect(site.ready()).to.include('free memory there, or let more guests move');
     });
 
     it('names no node while each has enough memory', async () => {
