@@ -4,13 +4,7 @@ import type { GuestDocument } from '../../../simulator/scenario/guest-document.t
 import { findCondition } from '../../../src/api/condition-updates.ts';
 import { type SiteWithPast, sitesWithPast } from '../../support/closed-loop/site-with-past.ts';
 import { trueNodes } from '../../support/closed-loop/true-loads.ts';
-import {
-  container,
-  nodes,
-  ON_ZFS,
-  ordinaryCluster,
-  vm,
-} from '../../support/maintenance/ordinary-clusters.ts';
+import { nodes, ON_ZFS, ordinaryCluster, vm } from '../../support/maintenance/ordinary-clusters.ts';
 
 /** Three nodes of 16 CPUs with nine nearly idle VMs each. Their load averages overstate a saturation. */
 function quietCluster(traits: Partial<GuestDocument> = {}) {

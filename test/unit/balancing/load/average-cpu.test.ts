@@ -2,7 +2,12 @@ import { expect } from 'chai';
 import { withAverageCpu } from '../../../../src/balancing/load/average-cpu.ts';
 import { currentLoads, currentPlacement } from '../../../../src/balancing/load/average-load.ts';
 import { type LoadSample, packLoads } from '../../../../src/balancing/load/load-history.ts';
-import { type Cluster, hasAverageCpu, onlineNodes, withStats } from '../../../../src/balancing/model/cluster.ts';
+import {
+  type Cluster,
+  hasAverageCpu,
+  onlineNodes,
+  withStats,
+} from '../../../../src/balancing/model/cluster.ts';
 import { balanceSettings } from '../../../../src/policy/settings.ts';
 import { ballast, planWith, steadyNodes, vm } from '../../../support/balancing/steady-nodes.ts';
 import { policySpec } from '../../../support/policies/policy-spec.ts';
