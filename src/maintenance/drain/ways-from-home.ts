@@ -83,7 +83,7 @@ function findWays(question: DrainQuestion, planned: PlannedGuests): HomeWays {
   // A shutdown policy holds for every node. The maintenance mode moves all HA guests of this node, stuck or not.
   const homebound = running.filter((guest) => guest.node !== node && isHomebound(guest, before));
   const ofNode = running.filter((guest) => guest.node === node);
-  const fitsUnder = (limit: MemoryLimit, further: readonly Guest[]) =>
+  const fitsUnder = (limit: TargetLimit, further: readonly Guest[]) =>
     canEvacuate(left, after, limit) && canEvacuate(further, before, limit);
   // HA cannot leave a guest behind, and a node does not go down until the last one has left.
   const mayAllLeave =
@@ -111,10 +111,10 @@ function isBound(guest: Guest, index: ClusterIndex, { spec }: DrainQuestion): bo
   return permissionsToMove(guest, index, horizonOf(spec)).needed === undefined;
 }
 
-type MemoryLimit = EvacuationQuestion['memoryLimit'];
+type TargetLimit = EvacuationQuestion['memoryLimit'];
 
 /** Whether HA could move these guests, if their nodes are emptied one at a time. An obstacle that passes does not count. */
-function canEvacuate(all: readonly Guest[], index: ClusterIndex, memoryLimit: MemoryLimit): boolean {
+function canEvacuate(all: readonly Guest[], index: ClusterIndex, memoryLimit: TargetLimit): boolean {
   return [...Map.groupBy(all, ({ node }) => node)]
     .flatMap(([node, guests]) => [
       ...predictHaEvacuation({ node, guests, index, memoryLimit }).refusals.values(),
