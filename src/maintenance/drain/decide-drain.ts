@@ -10,12 +10,12 @@ import type { HomeWays } from '../state/home-advice.ts';
 import type { KubernetesShutdown } from '../state/kubernetes-shutdown.ts';
 import type { LeavingGuest, PreRebootFacts } from '../state/next-step.ts';
 import { assessObstacles, type NodeSurvey } from '../state/obstacles.ts';
+import { waysAroundShutdown, withWaysFromHome } from './homebound-guests.ts';
 import type { ShutdownCandidate } from './leaving-guests.ts';
 import { describeOwnGuests, ownContainers, withOwnReason, withoutOwnShutdown } from './own-guests.ts';
 import { leavingInPlace, type PlannedGuests, type PlanSource, planGuests } from './plan-guests.ts';
 import type { RoomQuestion } from './room-shortage.ts';
 import { withCopyLimit } from './shutdown-consent.ts';
-import { waysAroundShutdown, withWaysFromHome } from './ways-from-home.ts';
 
 /** Where a decision gets its facts from: the cluster as it is, or as a preview predicts it. */
 export interface DrainSource extends PlanSource {

@@ -2,16 +2,12 @@ import { rebootsNodes } from '../../api/maintenance-actions.ts';
 import { mobilityWith, permissionsToMove, withoutHaRefusals } from '../../balancing/constraints/mobility.ts';
 import { type Cluster, type Guest, isUp } from '../../balancing/model/cluster.ts';
 import { byVmid } from '../../balancing/model/order.ts';
-import { ALL_PERMISSIONS, withPermissions } from '../../balancing/model/permissions.ts';
-import { predictAfterRun } from '../../balancing/prediction/predicted-cluster.ts';
+import { ALL_PERMISSIONS } from '../../balancing/model/permissions.ts';
 import type { ClusterIndex } from '../../balancing/rules/cluster-index.ts';
 import { haNodeBlock, isAllowedOn } from '../../balancing/rules/ha-placement.ts';
-import { unique } from '../../lib/collections.ts';
 import { matchesAnyGlob } from '../../lib/text/glob.ts';
-import { present } from '../../lib/text/listing.ts';
 import type { HomeWays } from '../state/home-advice.ts';
-import type { LeavingGuest } from '../state/next-step.ts';
-import { type EvacuationQuestion, type HaForecast, predictHaEvacuation } from './ha-evacuation.ts';
+import { type EvacuationQuestion, predictHaEvacuation } from './ha-evacuation.ts';
 import { type DrainQuestion, guestsOn, indexAroundDrain } from './leaving-guests.ts';
 import { memoryLimitForHa } from './memory-limits.ts';
 import type { PlannedGuests } from './plan-guests.ts';
@@ -23,48 +19,7 @@ import { horizonOf } from './shutdown-consent.ts';
  * cluster's model, so that no advice leads to the next block. This module does no I/O.
  */
 
-/** Returns the leaving guests, and adds the ways out to those that are stuck because only HA can move them. */
-export function withWaysFromHome(question: DrainQuestion, planned: PlannedGuests): readonly LeavingGuest[] {
-  const { leaving, evacuation } = planned;
-  const isStuckAtHome = ({ vmid, why }: LeavingGuest) =>
-    why?.remedies.some(
-      (remedy) =>
-        remedy === 'LetHaMigrate' ||
-        remedy === 'UseHaMaintenance' ||
-        (remedy === 'FreeCapacity' && evacuation.refusals.has(vmid)),
-    );
-  if (!leaving.some(isStuckAtHome)) return leaving;
-  const ways = findWays(question, planned);
-  // Only HA guests can leave a node in maintenance mode. The remedy for a drain says to move the others first.
-  const hasOnlyHaGuests = guestsOn(question, planned.cluster).every(({ ha }) => ha !== undefined);
-  const mode =
-    ways.canUseMode &&
-    (!ways.reboots || hasOnlyHaGuests) &&
-    `HA's maintenance mode moves it: \`ha-manager crm-command node-maintenance enable ${question.node}\``;
-  return leaving.map((guest) => {
-    const { why } = guest;
-    if (!why || !isStuckAtHome(guest)) return guest;
-    return { ...guest, why: { ...why, message: present([why.message, mode]).join('; '), ways } };
-  });
-}
-
-/** Returns the ways out if guests go down that could stay up without failback. */
-export function waysAroundShutdown(question: DrainQuestion, planned: PlannedGuests): HomeWays | undefined {
-  const { bound, cluster, evacuation } = planned;
-  // A command shuts containers down instead of restarting them if that leaves room for HA's guests.
-  const permissions = unique(bound.flatMap((each) => each.permissions ?? []));
-  const permitted = { ...question, settings: withPermissions(question.settings, permissions) };
-  const takesRoom = ({ targets }: HaForecast) =>
-    assessRoom(permitted, predictAfterRun(cluster, targets), []).staying.length > 0;
-  const isForHa =
-    bound.some(({ why }) => why.reason === 'HaTakesBack') ||
-    (bound.length > 0 && evacuation.forecasts.some(takesRoom));
-  if (!isForHa) return undefined;
-  const ways = findWays(evacuation.forecasts.length > 0 ? permitted : question, planned);
-  return ways.failingBack.length > 0 && !ways.needsShutdown ? ways : undefined;
-}
-
-function findWays(question: DrainQuestion, planned: PlannedGuests): HomeWays {
+export function findWaysFromHome(question: DrainQuestion, planned: PlannedGuests): HomeWays {
   const { node, spec, settings, survey, hasTurnBegun = false } = question;
   const { haOnReboot } = survey.impact;
   const reboots = rebootsNodes(spec.action);
