@@ -338,11 +338,13 @@ export function describeUnrelieved(plan: Plan): readonly string[] {
   const cpu = unrelievedOf('cpu', plan);
   // Cslb counts evenly full nodes as balanced, so only the relief that it shares with Optimize knows of them.
   const memory = unrelievedOf('memory', plan.relief ?? plan);
+  const mayBeCache = plan.problems.some(({ kind }) => kind === 'UnstatedCache');
   return present([
     cpu.length > 0 &&
       `The CPUs of ${abbreviateList(cpu)} are contended, but no possible migration would pay off yet.`,
     memory.length > 0 &&
-      `The memory of ${abbreviateList(memory)} is nearly full, and no possible migration helps enough: free memory there, or let more guests move.`,
+      !mayBeCache &&
+      `The memory of ${abbreviateList(memory)} is nearly full, and no migration helps enough at present. If that lasts, free memory there.`,
   ]);
 }
 
