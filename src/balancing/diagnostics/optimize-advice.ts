@@ -55,7 +55,10 @@ export function describeOptimizePlan(plan: Plan): string {
   return `Optimize would take ${effects} with ${count}${describeRemainder(plan)}`;
 }
 
-/** Describes a plan that does not narrow the spread by the highest load that it lowers, such as a saturated node's CPU use. */
+/**
+ * Describes a plan that does not narrow the spread by the highest load that it lowers. It promises no figure, because
+ * the remaining guests of a saturated node take the CPUs that a migration frees.
+ */
 function describeRelief({ nodes, imbalance, evensOut }: Plan, count: string): string {
   const changes = nodes.flatMap((node) =>
     imbalance.resources.map(({ name: resource }) => {
@@ -67,9 +70,9 @@ function describeRelief({ nodes, imbalance, evensOut }: Plan, count: string): st
   const lowered = changes.filter(({ from, to }) => to < from);
   const highest = maxBy(lowered, ({ from }) => from);
   if (highest === undefined) return `Optimize would plan ${count}, but would not narrow the spread either`;
-  const { node, resource, from, to } = highest;
+  const { node, resource, from } = highest;
   const run = evensOut === 'InPart' ? ' in its first run' : '';
-  return `Optimize would take the ${RESOURCE_NAMES[resource]} use of ${node} from ${from}% to ${to}% with ${count}${run}`;
+  return `Optimize would take load off ${node}, which uses ${from}% of its ${RESOURCE_NAMES[resource]}, with ${count}${run}`;
 }
 
 function describeEmptyPlan({ result, countsTowardsDailyLimit, cpuSpread, imbalance }: Plan): string {

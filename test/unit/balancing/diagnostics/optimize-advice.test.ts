@@ -18,7 +18,7 @@ describe('the advice about Optimize', () => {
     );
   });
 
-  it("names the relieved node's load instead of a spread that stays the same", () => {
+  it("names the relieved node's load instead of a spread that stays the same, and promises no figure", () => {
     // The host of node b holds the memory that makes the spread.
     const saturated = cluster({
       nodes: [
@@ -33,7 +33,7 @@ describe('the advice about Optimize', () => {
     });
     const relief = makePlan(saturated, optimize({ weights: { cpu: 1, memory: 1 } }));
     expect(describeOptimizePlan(relief)).to.equal(
-      'Optimize would take the CPU use of a from 98% to 78% with 1 migration',
+      'Optimize would take load off a, which uses 98% of its CPU, with 1 migration',
     );
   });
 
