@@ -79,10 +79,11 @@ export async function planGuests(
 
 /**
  * The planner does not know the guests that HA moves later. If they lack room on a node to which the plan sends guests
- * too, a second plan does without that node.
+ * too, a second plan does without that node. That plan spares no guest that the preview shuts down, because the guest
+ * would fill its target further than the preview has said.
  */
 async function planAroundHa(
-  question: DrainQuestion,
+  question: RoomQuestion,
   source: PlanSource,
   staying: readonly Guest[],
 ): Promise<Attempt> {
@@ -97,8 +98,9 @@ async function planAroundHa(
     ({ vmid, source }) => source !== question.node || moved.has(vmid),
   );
   const isRefused = ({ evacuation }: Attempt) => evacuation.refusals.size > 0;
-  const isBetter = !isRefused(second) && (isRefused(first) || overfilledByHa(second, settings).length === 0);
-  return movesAll && isBetter ? second : first;
+  const keepsPreview = !question.announced?.some((vmid) => moved.has(vmid));
+  const isBetter = isRefused(first) ? keepsPreview : overfilledByHa(second, settings).length === 0;
+  return movesAll && !isRefused(second) && isBetter ? second : first;
 }
 
 /** A node above `relieveAbove` counts even if it is still tolerated, because that margin is kept for wavering use. */

@@ -80,13 +80,15 @@ function remedyOf({ reboots, haOnReboot }: HomeWays): Remedy {
 
 function describeFailbackWay(ways: HomeWays, occasion: Occasion): string {
   const { program, reboots, haOnReboot, returnsGuests, canHaMove, needsShutdown, needsHaShutdown } = ways;
+  const { change, undo } = failbackSteps(ways.failingBack);
   return present([
-    `${canHaMove ? 'Or turn' : 'Turn'} their failback off, so that the maintenance chooses their targets: ${failbackSteps(ways.failingBack)}`,
+    `${canHaMove ? 'Or turn' : 'Turn'} their failback off, so that the maintenance chooses their targets: ${change}`,
     reboots &&
       !returnsGuests &&
       advise(program, occasion === 'Preview' ? 'ReturnGuests' : 'ReturnGuestsLater'),
+    undo,
     needsShutdown &&
-      'Some guests still lack room then, and the next preview says which would have to go down.',
+      'Some guests may still lack room then, and the next preview says which would have to go down.',
     reboots &&
       needsHaShutdown &&
       haOnReboot !== 'Freeze' &&
@@ -96,11 +98,12 @@ function describeFailbackWay(ways: HomeWays, occasion: Occasion): string {
 
 /** Names the way in which guests that a preview shuts down could stay up. */
 export function adviseAgainstShutdown({ failingBack }: HomeWays): string {
-  return `Fewer guests go down if you turn HA's failback off first: ${failbackSteps(failingBack)}`;
+  const { change, undo } = failbackSteps(failingBack);
+  return `Fewer guests go down if you turn HA's failback off first: ${change} ${undo}`;
 }
 
 /** A guest in a group of Proxmox VE 8 has no failback of its own, so its group is changed instead. */
-function failbackSteps(guests: readonly Guest[]): string {
+function failbackSteps(guests: readonly Guest[]): { readonly change: string; readonly undo: string } {
   const ids = guests.filter(({ ha }) => ha?.group === undefined).map(serviceId);
   const groups = unique(guests.flatMap(({ ha }) => ha?.group ?? [])).map((name) =>
     shellQuote(withoutBackticks(name)),
@@ -114,10 +117,12 @@ function failbackSteps(guests: readonly Guest[]): string {
       ? `ha-manager ${verb} ${names[0]} ${option}`
       : `for id in ${names.slice(0, MAX_LISTED).join(' ')}; do ha-manager ${verb} $id ${option}; done`,
   );
-  return present([
-    `\`${commands.join('; ')}\`.`,
-    `After the maintenance, undo that by repeating it with ${changes.map(({ undo }) => undo).join(' and ')}.`,
-    changes.some(({ names }) => names.length > MAX_LISTED) &&
-      'The next preview has such a command for the remaining guests.',
-  ]).join(' ');
+  return {
+    change: present([
+      `\`${commands.join('; ')}\`.`,
+      changes.some(({ names }) => names.length > MAX_LISTED) &&
+        'The next preview has such a command for the remaining guests.',
+    ]).join(' '),
+    undo: `After the maintenance, undo that command by repeating it with ${changes.map(({ undo }) => undo).join(' and ')}.`,
+  };
 }

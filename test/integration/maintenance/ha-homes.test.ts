@@ -147,6 +147,16 @@ describe('a reboot in which HA moves the guests', () => {
       .and.not.include('Fewer guests');
   });
 
+  it('shuts down the containers of its preview, although overfill: Allow would let one fill a node later', async () => {
+    const containers = [102, 103, 104, 105].map((vmid) => using(container, vmid, 'pve1', 5.5));
+    const others = [using(vm, 100, 'pve1', 2, HA), using(vm, 200, 'pve2', 17), using(vm, 300, 'pve3', 18)];
+    const lab = await openLab([...containers, ...others], RANKED, MIGRATE);
+    const { code, text } = await lab.cslb('reboot pve1 --restart-containers --shut-down-guests', OVERFILL);
+    expect(code, text).to.equal(0);
+    expect(text).to.include('shut down 102 ct-102, 103 ct-103');
+    expect(lab.peakMemory()).to.be.closeTo(fullestInPreview(text), 0.02);
+  });
+
   it('does not blame failback for a container that goes down although it would find room', async () => {
     const lab = await openLab([vm(100, 'pve1', 2, HA), container(102, 'pve1', 2)], RANKED, MIGRATE);
     const { text } = await lab.cslb('reboot pve1 --shut-down-guests --dry-run');
@@ -182,7 +192,7 @@ describe('the advice for guests with a home node', () => {
       SET_MIGRATE,
       'for id in vm:101 vm:102 vm:103; do ha-manager set $id --failback 0; done',
     ]);
-    expect(text).to.include('reboot with --return').and.include('with --failback 1');
+    expect(text).to.match(/Then reboot with --return\. After the maintenance, undo .* with --failback 1/);
   });
 
   it('says that a strict rule does not allow a node that it does not list', async () => {
@@ -200,7 +210,7 @@ describe('the advice for guests with a home node', () => {
       const blocked = await lab.cslb('reboot');
       const [command = '', ...others] = commandsIn(blocked.text);
       expect(others).to.deep.equal([]);
-      expect(blocked.text).to.include(`undo that by repeating it with ${undo[1]}`);
+      expect(blocked.text).to.include(`undo that command by repeating it with ${undo[1]}`);
 
       lab.paste(command);
       const { code, text } = await lab.cslb('reboot --return');
@@ -274,7 +284,7 @@ describe('the advice for guests with a home node', () => {
   it('names the shutdown policy too if HA guests have to go down even without failback', async () => {
     const lab = await openLab(threeEach(7), RANKED, MIGRATE);
     const blocked = await lab.cslb('reboot pve1');
-    expect(blocked.text).to.include('Some guests still lack room then');
+    expect(blocked.text).to.include('Some guests may still lack room then');
     commandsIn(blocked.text).forEach(lab.paste);
     const { code, text } = await lab.cslb('reboot pve1 --return');
     expect(code, text).to.equal(0);
