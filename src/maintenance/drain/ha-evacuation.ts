@@ -65,12 +65,16 @@ export interface EvacuationQuestion {
 export function predictHaEvacuation(question: EvacuationQuestion): HaEvacuation {
   if (question.guests.length === 0) return NO_EVACUATION;
   // The node that shuts down may run HA's manager itself, so its version counts too.
-  const runs = haCountingModes(onlineNodes(question.index)).map((counting) => evacuate(question, counting));
+  const modes = haCountingModes(onlineNodes(question.index));
+  const runs = modes.map((counting) => evacuate(question, counting, modes.length === 1 ? 'would' : 'may'));
   const refusals = runs.flatMap((run) => [...run.refusals]);
   return { refusals: new Map(refusals), forecasts: runs.map(({ forecast }) => forecast) };
 }
 
-function evacuate(question: EvacuationQuestion, counting: HaCounting) {
+/** How a message words HA's choice of a target: as certain, or as one of two forecasts. */
+type Certainty = 'would' | 'may';
+
+function evacuate(question: EvacuationQuestion, counting: HaCounting, certainty: Certainty) {
   const { node: source, guests, index } = question;
   const { scheduler = 'basic' } = index.ha;
   const residents = Map.groupBy(index.cluster.guests, ({ node }) => node);
@@ -102,7 +106,7 @@ function evacuate(question: EvacuationQuestion, counting: HaCounting) {
     const earlier = getOrCreate(arrivals, target, () => []);
     const refusal =
       candidates.map((name) => whyUnfit(guest, name, index)).find(Boolean) ??
-      whyTooFull([...earlier, guest], target, memoryShares.get(target) ?? 0, question) ??
+      whyTooFull([...earlier, guest], target, memoryShares.get(target) ?? 0, question, certainty) ??
       candidates.map((name) => whyTooLarge(guest, name, index)).find(Boolean);
     if (refusal) refusals.set(guest.vmid, refusal);
     earlier.push(guest);
@@ -140,15 +144,16 @@ function whyTooFull(
   name: string,
   finalShare: number,
   { index, memoryLimit }: EvacuationQuestion,
+  certainty: Certainty,
 ): Refusal | undefined {
   const node = index.node(name);
   if (node?.availability !== 'Online') return undefined;
   const lack = describeLackOfMemory(arriving, node, index);
-  if (lack !== undefined) return noRoomOn(name, `HA would move it to ${name}, ${lack}`);
+  if (lack !== undefined) return noRoomOn(name, `HA ${certainty} move it to ${name}, ${lack}`);
   if (memoryLimit === undefined || memoryShareWith(arriving, node, index) <= memoryLimit(name))
     return undefined;
   const use = `${formatPercent(finalShare)} of its memory (see relieveAbove)`;
-  return noRoomOn(name, `HA would move it to ${name}, which would then use ${use}`);
+  return noRoomOn(name, `HA ${certainty} move it to ${name}, which would then use ${use}`);
 }
 
 /** Says why a node that HA may choose has no room even for this guest alone. */

@@ -1,7 +1,9 @@
+import { MAINTENANCE_LIMITS } from '../../api/generated/status-limits.ts';
 import { REMEDIES, type Remedy, shutdownPolicyCommand } from '../../api/remedies.ts';
 import type { Guest } from '../../balancing/model/cluster.ts';
 import { serviceId } from '../../balancing/model/high-availability.ts';
 import { unique } from '../../lib/collections.ts';
+import { manualUrl } from '../../lib/manual.ts';
 import { present } from '../../lib/text/listing.ts';
 import { shellQuote } from '../../lib/text/shell-quote.ts';
 import { withoutBackticks } from '../../lib/text/untrusted-text.ts';
@@ -22,6 +24,8 @@ export interface HomeWays {
   readonly canUseMode: boolean;
   /** Whether HA's targets have enough free memory, so that only the memory limit is in the way. */
   readonly helpsOverfill: boolean;
+  /** Whether a ZFS cache of unstated size may make the targets look fuller than they are. */
+  readonly mayCountCache: boolean;
   /** The guests on all of the maintenance's nodes whose failback is in the way, sorted by VMID. */
   readonly failingBack: readonly Guest[];
   /** Whether guests have to go down for room even without failback. */
@@ -50,15 +54,18 @@ export function adviseOnHomes(
     needsShutdown: all.some(({ needsShutdown }) => needsShutdown),
     needsHaShutdown: all.some(({ needsHaShutdown }) => needsHaShutdown),
   };
-  const { program, reboots, haOnReboot, canHaMove, helpsOverfill, failingBack } = ways;
+  const { program, reboots, haOnReboot, canHaMove, helpsOverfill, mayCountCache, failingBack } = ways;
   // The general advice for a drain is HA's maintenance mode.
   if (!reboots && all.every(({ canUseMode }) => canUseMode)) return undefined;
   const remedy = remedyOf(ways);
   const sentences = [
+    mayCountCache &&
+      !canHaMove &&
+      'If the nodes have a ZFS cache, first state its size in load.zfsCache of a policy, because it counts as used memory.',
     canHaMove && `${REMEDIES.LetHaMigrate} That holds for every shutdown, until you set the policy back.`,
     !canHaMove &&
       remedy !== 'FreeCapacity' &&
-      'Letting HA move them would not work: its targets cannot take all HA guests.',
+      'Letting HA move them may not work: as things stand, its targets cannot take all HA guests.',
     failingBack.length > 0
       ? describeFailbackWay(ways, occasion)
       : !canHaMove && "Make room on HA's targets, or shut guests down.",
@@ -96,10 +103,14 @@ function describeFailbackWay(ways: HomeWays, occasion: Occasion): string {
   ]).join(' ');
 }
 
-/** Names the way in which guests that a preview shuts down could stay up. */
+/** Names the way in which guests that a preview shuts down could stay up. The note must not be cut before its undo. */
 export function adviseAgainstShutdown({ failingBack }: HomeWays): string {
   const { change, undo } = failbackSteps(failingBack);
-  return `Fewer guests go down if you turn HA's failback off first: ${change} ${undo}`;
+  const way = "Fewer guests go down if you turn HA's failback off first";
+  const whole = `${way}: ${change} ${undo}`;
+  return whole.length <= MAINTENANCE_LIMITS['preview.notes[].message']
+    ? whole
+    : `${way}: see ${manualUrl('docs/guides/maintenance.md#ha-guests-with-a-home-node')}`;
 }
 
 /** A guest in a group of Proxmox VE 8 has no failback of its own, so its group is changed instead. */

@@ -1,6 +1,5 @@
 // @extended: It reboots simulated nodes.
 import { expect } from 'chai';
-import type { ScenarioDocument } from '../../../simulator/scenario/document.ts';
 import type { GuestDocument } from '../../../simulator/scenario/guest-document.ts';
 import { CONTROL_PLANE_TAG } from '../../support/closed-loop/balanced-cluster.ts';
 import {
@@ -8,42 +7,22 @@ import {
   fullestInPreview,
   type HomeRules,
   homeOnly,
-  homeThenNext,
   MIGRATE,
-  openHaLab,
   paste,
   withHomes,
 } from '../../support/maintenance/ha-lab.ts';
+import {
+  BLOCKED,
+  NODES,
+  OVERFILL,
+  openLab,
+  RANKED,
+  SET_MIGRATE,
+  threeEach,
+  using,
+} from '../../support/maintenance/ha-sites.ts';
 import { maintainedSites } from '../../support/maintenance/maintained-site.ts';
-import { container, HA, nodes, ordinaryCluster, vm } from '../../support/maintenance/ordinary-clusters.ts';
-
-const NODES = nodes(3, 8, '32Gi').map((node) => ({ ...node, base: { cpu: 0.1, memory: '2Gi' } }));
-const OVERFILL = { placement: { overfill: 'Allow' } };
-const SET_MIGRATE = 'pvesh set /cluster/options --ha shutdown_policy=migrate';
-const BLOCKED = 3;
-
-/** Returns a guest that uses this much memory. */
-function using(make: typeof vm, vmid: number, node: string, gibibytes: number, more: object = {}) {
-  const demand = { cpu: 0.1, memory: `${Math.round(1_024 * gibibytes)}Mi` };
-  return make(vmid, node, Math.ceil(gibibytes), { demand, ...more });
-}
-
-/** Returns three HA VMs for each node. */
-function threeEach(gibibytes: number): readonly GuestDocument[] {
-  return [1, 2, 3].flatMap((host) =>
-    [1, 2, 3].map((at) => using(vm, 100 * host + at, `pve${host}`, gibibytes, HA)),
-  );
-}
-
-function openLab(
-  guests: readonly GuestDocument[],
-  rules: HomeRules,
-  changes: Partial<ScenarioDocument> = {},
-) {
-  return openHaLab(ordinaryCluster(guests, { nodes: NODES, ...withHomes(guests, rules), ...changes }));
-}
-
-const RANKED = { nodesOf: homeThenNext };
+import { container, HA, nodes, vm } from '../../support/maintenance/ordinary-clusters.ts';
 
 describe('a reboot in which HA moves the guests', () => {
   const large = [100, 101].map((vmid) => using(vm, vmid, 'pve3', 8, HA));
@@ -57,7 +36,9 @@ describe('a reboot in which HA moves the guests', () => {
       const lab = await openLab([...large, ...fewOnPve1], { version, nodesOf: homeOnly }, MIGRATE);
       const { code, text } = await lab.cslb('reboot pve3', OVERFILL);
       expect(code).to.equal(BLOCKED);
-      expect(text).to.include('101 vm-101 on pve3: HA would move it to pve1, which has no room for it.');
+      // On 9.1, HA's choice depends on the installed updates.
+      const verb = version === '9.1' ? 'may' : 'would';
+      expect(text).to.include(`101 vm-101 on pve3: HA ${verb} move it to pve1, which has no room for it.`);
       expect(lab.migrations()).to.deep.equal([]);
     });
 
@@ -94,6 +75,38 @@ describe('a reboot in which HA moves the guests', () => {
     expect(code, text).to.equal(0);
     expect(lab.peakMemory()).to.be.above(0.92);
     expect(fullestInPreview(text)).to.be.closeTo(lab.peakMemory(), 0.02);
+  });
+
+  describe('on 8.4, where a ZFS cache counts as used memory', () => {
+    const openWithCache = (gibibytes: number) =>
+      openLab(
+        [1, 2, 3].map((host) => using(vm, 100 * host, `pve${host}`, gibibytes, HA)),
+        { ...RANKED, version: '8.4' },
+        { ...MIGRATE, nodes: NODES.map((node) => ({ ...node, zfsCache: '16Gi' })) },
+      );
+
+    it('completes if only that cache would pass the memory limit', async () => {
+      const lab = await openWithCache(6);
+      const { code, text } = await lab.cslb('reboot');
+      expect(code, text).to.equal(0);
+      expect(text).to.include('No guest goes down');
+      expect(lab.peakMemory()).to.be.below(0.5);
+    });
+
+    it('is blocked if the policy says that this memory is no cache', async () => {
+      const lab = await openWithCache(6);
+      const { code, text } = await lab.cslb('reboot', { load: { zfsCache: '1Mi' } });
+      expect(code).to.equal(BLOCKED);
+      expect(text).to.include('(see relieveAbove)').and.not.include('load.zfsCache');
+    });
+
+    it("asks for the cache's size before any other advice if a target seems to lack free memory", async () => {
+      const lab = await openWithCache(8);
+      const blocked = await lab.cslb('reboot');
+      expect(blocked.code).to.equal(BLOCKED);
+      expect(blocked.text).to.match(/load\.zfsCache.*failback/);
+      expect((await lab.cslb('reboot', { load: { zfsCache: '16Gi' } })).code).to.equal(0);
+    });
   });
 
   it('advises no overfill if the free memory would not suffice either', async () => {
@@ -178,130 +191,6 @@ describe('a reboot in which HA moves the guests', () => {
     expect(text)
       .to.match(/Longest downtime: \d+ms/)
       .and.not.include('HA has restarted');
-  });
-});
-
-describe('the advice for guests with a home node', () => {
-  it('says that HA would move them back, and names both ways if both work', async () => {
-    const lab = await openLab(threeEach(3), RANKED);
-    const { code, text } = await lab.cslb('reboot pve1');
-    expect(code).to.equal(BLOCKED);
-    expect(text).to.include("'home-pve1' prefers another node, so HA would move it back from pve2");
-    expect(text).not.to.include('does not allow');
-    expect(commandsIn(text)).to.include.members([
-      SET_MIGRATE,
-      'for id in vm:101 vm:102 vm:103; do ha-manager set $id --failback 0; done',
-    ]);
-    expect(text).to.match(/Then reboot with --return\. After the maintenance, undo .* with --failback 1/);
-  });
-
-  it('says that a strict rule does not allow a node that it does not list', async () => {
-    const lab = await openLab(threeEach(3), { nodesOf: homeOnly, strict: true });
-    const { text } = await lab.cslb('drain pve1');
-    expect(text).to.include("its HA rule 'home-pve1' does not allow pve2").and.not.include('failback');
-  });
-
-  for (const [version, undo] of [
-    ['9.2', ['--failback 0', '--failback 1']],
-    ['8.4', ['--nofailback 1', '--nofailback 0']],
-  ] as const)
-    it(`names only the failback on ${version} if HA would overfill a node, and one command serves all nodes`, async () => {
-      const lab = await openLab(threeEach(4.75), { ...RANKED, version });
-      const blocked = await lab.cslb('reboot');
-      const [command = '', ...others] = commandsIn(blocked.text);
-      expect(others).to.deep.equal([]);
-      expect(blocked.text).to.include(`undo that command by repeating it with ${undo[1]}`);
-
-      lab.paste(command);
-      const { code, text } = await lab.cslb('reboot --return');
-      expect(code, text).to.equal(0);
-      expect(lab.peakMemory()).to.be.below(0.92);
-      expect(lab.displaced()).to.deep.equal([]);
-
-      lab.paste(command.replace(undo[0], undo[1]));
-      expect((await lab.cslb('drain pve1')).text).to.include('HA would move it back');
-    });
-
-  it('does not offer HA for one node if HA could not empty another node of the maintenance', async () => {
-    const guests = [
-      using(vm, 100, 'pve1', 2, HA),
-      using(vm, 200, 'pve2', 16, HA),
-      using(vm, 300, 'pve3', 16),
-    ];
-    const lab = await openLab(guests, RANKED);
-    expect(commandsIn((await lab.cslb('reboot pve1')).text)).to.include(SET_MIGRATE);
-    expect(commandsIn((await lab.cslb('reboot pve1 pve2')).text)).not.to.include(SET_MIGRATE);
-  });
-
-  it('names no failback if HA balances its guests itself, because the maintenance would still move none', async () => {
-    const lab = await openLab(threeEach(3), RANKED, {
-      options: { crs: { ha: 'static', 'ha-auto-rebalance': 1 } },
-    });
-    const commands = commandsIn((await lab.cslb('reboot pve1')).text).join(' ');
-    expect(commands).to.include(SET_MIGRATE).and.not.include('failback');
-  });
-
-  it("does not name HA's maintenance mode if it would overfill a node with guests that have no home", async () => {
-    const home = using(vm, 100, 'pve1', 2, HA);
-    const others = [
-      using(vm, 101, 'pve1', 12, HA),
-      using(vm, 200, 'pve2', 17),
-      ...[300, 301, 302].map((vmid) => using(vm, vmid, 'pve3', 1)),
-    ];
-    const lab = await openHaLab(
-      ordinaryCluster([], { nodes: NODES, ...withHomes([home], RANKED), guests: [home, ...others] }),
-    );
-    expect((await lab.cslb('reboot pve1')).text)
-      .to.include(SET_MIGRATE)
-      .and.not.include('node-maintenance');
-  });
-
-  it("includes a stopped guest in a drain's command", async () => {
-    const lab = await openLab(
-      [...threeEach(4.75), vm(104, 'pve1', 1, { status: 'stopped', ha: { state: 'stopped' } })],
-      RANKED,
-    );
-    commandsIn((await lab.cslb('drain pve1')).text).forEach(lab.paste);
-    expect((await lab.cslb('drain pve1')).code).to.equal(0);
-  });
-
-  it('names the failback beside a shutdown that --shut-down-ha-guests allows', async () => {
-    const lab = await openLab(threeEach(3), RANKED);
-    const { code, text } = await lab.cslb('reboot pve1 --shut-down-ha-guests --dry-run');
-    expect(code).to.equal(0);
-    expect(text).to.include("Fewer guests go down if you turn HA's failback off first: `for id in vm:101");
-  });
-
-  it('offers a shutdown only under a policy with which HA guests can go down', async () => {
-    const failover = { options: { ha: { shutdown_policy: 'failover' } } };
-    const offersShutdown = async (changes: object) =>
-      (await (await openLab(threeEach(3), RANKED, changes)).cslb('reboot pve1')).text.includes(
-        '--shut-down-ha-guests',
-      );
-    expect([await offersShutdown({}), await offersShutdown(failover)]).to.deep.equal([true, false]);
-  });
-
-  it('names the shutdown policy too if HA guests have to go down even without failback', async () => {
-    const lab = await openLab(threeEach(7), RANKED, MIGRATE);
-    const blocked = await lab.cslb('reboot pve1');
-    expect(blocked.text).to.include('Some guests may still lack room then');
-    commandsIn(blocked.text).forEach(lab.paste);
-    const { code, text } = await lab.cslb('reboot pve1 --return');
-    expect(code, text).to.equal(0);
-    expect(lab.displaced()).to.deep.equal([]);
-  });
-
-  it("names HA's maintenance mode for a drain only if HA would not overfill a node", async () => {
-    const mode = 'ha-manager crm-command node-maintenance enable pve1';
-    const roomy = await openLab(threeEach(3), RANKED);
-    expect(commandsIn((await roomy.cslb('drain pve1')).text)).to.deep.equal([mode]);
-
-    const full = await openLab(threeEach(4.75), RANKED);
-    const commands = commandsIn((await full.cslb('drain pve1')).text);
-    expect(commands).not.to.include(mode);
-    commands.forEach(full.paste);
-    expect((await full.cslb('drain pve1')).code).to.equal(0);
-    expect(full.peakMemory()).to.be.below(0.92);
   });
 });
 
