@@ -79,6 +79,6 @@ describe('a policy of Optimize on nodes that only seem to stay short of memory',
     await site.pass(20);
     site.operate({ strategy: 'Optimize' });
     await site.pass(1);
-expect(site.ready()).to.include('set load.zfsCache').and.not.include('nearly full');
+    expect(site.ready()).to.include('set load.zfsCache').and.not.include('nearly full');
   });
 });
