@@ -1,11 +1,5 @@
-import { suspectCache } from '../../balancing/diagnostics/unstated-cache.ts';
 import { memoryChanges } from '../../balancing/load/load.ts';
-import {
-  accountMemory,
-  hidesCache,
-  nonGuestBytes,
-  nonGuestGrowthBytes,
-} from '../../balancing/load/memory-account.ts';
+import { accountMemory, nonGuestBytes, nonGuestGrowthBytes } from '../../balancing/load/memory-account.ts';
 import type { PlannedMigration } from '../../balancing/model/plan.ts';
 import { type ClusterIndex, indexCluster } from '../../balancing/rules/cluster-index.ts';
 import { addTo } from '../../lib/collections.ts';
@@ -47,7 +41,6 @@ export function memoryLimits(live: LivePlan): ReadonlyMap<PlannedMigration, Memo
 /**
  * Returns the share of its memory to which HA may fill a target, or undefined with `overfill: Allow`. Once guests have
  * left their node, neither wavering use nor growth of a host's own memory may stop its reboot.
- * What may be a ZFS cache of unstated size does not count. A target still needs enough free memory beside it.
  *
  * @param present The cluster as it is. In a prediction, planned arrivals would look like such growth.
  */
@@ -57,14 +50,11 @@ export function memoryLimitForHa(
 ): ((node: string) => number) | undefined {
   const { placement, relieveAbove } = present.settings;
   if (!placement.waitsForCapacity) return undefined;
-  const suspectedBytes = suspectCache(present.cluster, present.settings)?.zfsCacheBytes ?? 0;
   return (name) => {
     const node = present.node(name);
-    if (node?.availability !== 'Online') return relieveAbove.memory;
-    const { memoryTotalBytes } = node.stats;
-    const limit = relieveAbove.memory + (hidesCache(node) ? suspectedBytes / memoryTotalBytes : 0);
-    if (!hasTurnBegun) return limit;
-    return limit + MEMORY_WAVER + nonGuestGrowthBytes(node, present.cluster) / memoryTotalBytes;
+    if (!hasTurnBegun || node?.availability !== 'Online') return relieveAbove.memory;
+    const growthShare = nonGuestGrowthBytes(node, present.cluster) / node.stats.memoryTotalBytes;
+    return relieveAbove.memory + MEMORY_WAVER + growthShare;
   };
 }
 

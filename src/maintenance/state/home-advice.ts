@@ -2,6 +2,7 @@ import { MAINTENANCE_LIMITS } from '../../api/generated/status-limits.ts';
 import { REMEDIES, type Remedy, shutdownPolicyCommand } from '../../api/remedies.ts';
 import type { Guest } from '../../balancing/model/cluster.ts';
 import { serviceId } from '../../balancing/model/high-availability.ts';
+import type { Impasse } from '../../balancing/model/impasse.ts';
 import { unique } from '../../lib/collections.ts';
 import { manualUrl } from '../../lib/manual.ts';
 import { present } from '../../lib/text/listing.ts';
@@ -24,8 +25,8 @@ export interface HomeWays {
   readonly canUseMode: boolean;
   /** Whether HA's targets have enough free memory, so that only the memory limit is in the way. */
   readonly helpsOverfill: boolean;
-  /** Whether a ZFS cache of unstated size may make the targets look fuller than they are. */
-  readonly mayCountCache: boolean;
+  /** Set if a ZFS cache of unstated size may make the targets look fuller than they are. */
+  readonly cacheDoubt: Impasse | undefined;
   /** The guests on all of the maintenance's nodes whose failback is in the way, sorted by VMID. */
   readonly failingBack: readonly Guest[];
   /** Whether guests have to go down for room even without failback. */
@@ -54,14 +55,12 @@ export function adviseOnHomes(
     needsShutdown: all.some(({ needsShutdown }) => needsShutdown),
     needsHaShutdown: all.some(({ needsHaShutdown }) => needsHaShutdown),
   };
-  const { program, reboots, haOnReboot, canHaMove, helpsOverfill, mayCountCache, failingBack } = ways;
+  const { program, reboots, haOnReboot, canHaMove, helpsOverfill, cacheDoubt, failingBack } = ways;
   // The general advice for a drain is HA's maintenance mode.
   if (!reboots && all.every(({ canUseMode }) => canUseMode)) return undefined;
   const remedy = remedyOf(ways);
   const sentences = [
-    mayCountCache &&
-      !canHaMove &&
-      'If the nodes have a ZFS cache, first state its size in load.zfsCache of a policy, because it counts as used memory.',
+    ...(cacheDoubt && !canHaMove ? [cacheDoubt.cause, cacheDoubt.remedy, 'Try that first.'] : []),
     canHaMove && `${REMEDIES.LetHaMigrate} That holds for every shutdown, until you set the policy back.`,
     !canHaMove &&
       remedy !== 'FreeCapacity' &&

@@ -78,34 +78,30 @@ describe('a reboot in which HA moves the guests', () => {
   });
 
   describe('on 8.4, where a ZFS cache counts as used memory', () => {
-    const openWithCache = (gibibytes: number) =>
+    const openWith = (host: object) =>
       openLab(
-        [1, 2, 3].map((host) => using(vm, 100 * host, `pve${host}`, gibibytes, HA)),
+        [1, 2, 3].map((at) => using(vm, 100 * at, `pve${at}`, 6, HA)),
         { ...RANKED, version: '8.4' },
-        { ...MIGRATE, nodes: NODES.map((node) => ({ ...node, zfsCache: '16Gi' })) },
+        { ...MIGRATE, nodes: NODES.map((node) => ({ ...node, ...host })) },
       );
 
-    it('completes if only that cache would pass the memory limit', async () => {
-      const lab = await openWithCache(6);
-      const { code, text } = await lab.cslb('reboot');
-      expect(code, text).to.equal(0);
-      expect(text).to.include('No guest goes down');
-      expect(lab.peakMemory()).to.be.below(0.5);
-    });
-
-    it('is blocked if the policy says that this memory is no cache', async () => {
-      const lab = await openWithCache(6);
-      const { code, text } = await lab.cslb('reboot', { load: { zfsCache: '1Mi' } });
-      expect(code).to.equal(BLOCKED);
-      expect(text).to.include('(see relieveAbove)').and.not.include('load.zfsCache');
-    });
-
-    it("asks for the cache's size before any other advice if a target seems to lack free memory", async () => {
-      const lab = await openWithCache(8);
+    it("asks for the cache's size before any other advice, and completes once a policy states it", async () => {
+      const lab = await openWith({ zfsCache: '16Gi' });
       const blocked = await lab.cslb('reboot');
       expect(blocked.code).to.equal(BLOCKED);
-      expect(blocked.text).to.match(/load\.zfsCache.*failback/);
-      expect((await lab.cslb('reboot', { load: { zfsCache: '16Gi' } })).code).to.equal(0);
+      expect(blocked.text).to.match(/set load\.zfsCache to its size, such as 16Gi.*failback/);
+
+      const { code, text } = await lab.cslb('reboot', { load: { zfsCache: '16Gi' } });
+      expect(code, text).to.equal(0);
+      expect(text).to.include('No guest goes down');
+    });
+
+    it('stays blocked if the hosts use that memory themselves, and does not ask for a stated size again', async () => {
+      const lab = await openWith({ base: { cpu: 0.1, memory: '18Gi' } });
+      expect((await lab.cslb('reboot')).code).to.equal(BLOCKED);
+      const { code, text } = await lab.cslb('reboot', { load: { zfsCache: '128Mi' } });
+      expect(code).to.equal(BLOCKED);
+      expect(text).to.include('(see relieveAbove)').and.not.include('to its size');
     });
   });
 
