@@ -1,6 +1,6 @@
 import { rebootsNodes } from '../../api/maintenance-actions.ts';
 import { mobilityWith, permissionsToMove, withoutHaRefusals } from '../../balancing/constraints/mobility.ts';
-import { suspectCache } from '../../balancing/diagnostics/unstated-cache.ts';
+import { findUnstatedCache, suspectCache } from '../../balancing/diagnostics/unstated-cache.ts';
 import { type Cluster, type Guest, isUp } from '../../balancing/model/cluster.ts';
 import { byVmid } from '../../balancing/model/order.ts';
 import { ALL_PERMISSIONS } from '../../balancing/model/permissions.ts';
@@ -56,7 +56,9 @@ export function findWaysFromHome(question: DrainQuestion, planned: PlannedGuests
     canHaMove: reboots && !isLeftToHa && mayAllLeave && fitsUnder(memoryLimit, homebound),
     canUseMode: !isLeftToHa && mayAllLeave && fitsUnder(memoryLimit, ofNode),
     helpsOverfill: isLeftToHa && memoryLimit !== undefined && fitsUnder(undefined, homebound),
-    cacheDoubt: suspectCache(before.cluster, settings)?.impasse,
+    mayCountCache:
+      suspectCache(before.cluster, settings) !== undefined ||
+      findUnstatedCache(before.cluster, settings).length > 0,
     failingBack,
     needsShutdown: shortage.staying.length > 0,
     needsHaShutdown: shortage.staying.some(({ ha }) => ha !== undefined),

@@ -2,7 +2,6 @@ import { MAINTENANCE_LIMITS } from '../../api/generated/status-limits.ts';
 import { REMEDIES, type Remedy, shutdownPolicyCommand } from '../../api/remedies.ts';
 import type { Guest } from '../../balancing/model/cluster.ts';
 import { serviceId } from '../../balancing/model/high-availability.ts';
-import type { Impasse } from '../../balancing/model/impasse.ts';
 import { unique } from '../../lib/collections.ts';
 import { manualUrl } from '../../lib/manual.ts';
 import { present } from '../../lib/text/listing.ts';
@@ -25,8 +24,8 @@ export interface HomeWays {
   readonly canUseMode: boolean;
   /** Whether HA's targets have enough free memory, so that only the memory limit is in the way. */
   readonly helpsOverfill: boolean;
-  /** Set if a ZFS cache of unstated size may make the targets look fuller than they are. */
-  readonly cacheDoubt: Impasse | undefined;
+  /** Whether a ZFS cache may make the targets look too full, because no size is stated, or one that seems too small. */
+  readonly mayCountCache: boolean;
   /** The guests on all of the maintenance's nodes whose failback is in the way, sorted by VMID. */
   readonly failingBack: readonly Guest[];
   /** Whether guests have to go down for room even without failback. */
@@ -55,12 +54,15 @@ export function adviseOnHomes(
     needsShutdown: all.some(({ needsShutdown }) => needsShutdown),
     needsHaShutdown: all.some(({ needsHaShutdown }) => needsHaShutdown),
   };
-  const { program, reboots, haOnReboot, canHaMove, helpsOverfill, cacheDoubt, failingBack } = ways;
+  const { program, reboots, haOnReboot, canHaMove, helpsOverfill, mayCountCache, failingBack } = ways;
   // The general advice for a drain is HA's maintenance mode.
   if (!reboots && all.every(({ canUseMode }) => canUseMode)) return undefined;
   const remedy = remedyOf(ways);
   const sentences = [
-    ...(cacheDoubt && !canHaMove ? [cacheDoubt.cause, cacheDoubt.remedy, 'Try that first.'] : []),
+    // A guessed size would include Ceph's memory, and so let HA overfill a node.
+    mayCountCache &&
+      !canHaMove &&
+      'If memory is short, first check that load.zfsCache of a policy equals zfs_arc_max, or is 1Mi without ZFS: Proxmox VE 8 reports that cache as used memory.',
     canHaMove && `${REMEDIES.LetHaMigrate} That holds for every shutdown, until you set the policy back.`,
     !canHaMove &&
       remedy !== 'FreeCapacity' &&

@@ -89,19 +89,31 @@ describe('a reboot in which HA moves the guests', () => {
       const lab = await openWith({ zfsCache: '16Gi' });
       const blocked = await lab.cslb('reboot');
       expect(blocked.code).to.equal(BLOCKED);
-      expect(blocked.text).to.match(/set load\.zfsCache to its size, such as 16Gi.*failback/);
+      expect(blocked.text).to.match(/load\.zfsCache of a policy equals zfs_arc_max.*failback/);
 
       const { code, text } = await lab.cslb('reboot', { load: { zfsCache: '16Gi' } });
       expect(code, text).to.equal(0);
       expect(text).to.include('No guest goes down');
     });
 
-    it('stays blocked if the hosts use that memory themselves, and does not ask for a stated size again', async () => {
+    it('asks again if the stated size is far too small', async () => {
+      const lab = await openWith({ zfsCache: '16Gi' });
+      const { text } = await lab.cslb('reboot', { load: { zfsCache: '1100Mi' } });
+      expect(text).to.include('equals zfs_arc_max');
+    });
+
+    it("guesses no size, which would include Ceph's memory and let HA overfill a node", async () => {
+      const lab = await openWith({ zfsCache: '3Gi', base: { cpu: 0.1, memory: '15Gi' } });
+      const { text } = await lab.cslb('reboot');
+      expect(text).to.include('load.zfsCache').and.not.match(/\dGi/);
+    });
+
+    it('stays blocked if the hosts use that memory themselves, and asks no more once a policy says so', async () => {
       const lab = await openWith({ base: { cpu: 0.1, memory: '18Gi' } });
       expect((await lab.cslb('reboot')).code).to.equal(BLOCKED);
-      const { code, text } = await lab.cslb('reboot', { load: { zfsCache: '128Mi' } });
+      const { code, text } = await lab.cslb('reboot', { load: { zfsCache: '1Mi' } });
       expect(code).to.equal(BLOCKED);
-      expect(text).to.include('(see relieveAbove)').and.not.include('to its size');
+      expect(text).to.include('(see relieveAbove)').and.not.include('zfsCache');
     });
   });
 
