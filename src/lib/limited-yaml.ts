@@ -1,5 +1,6 @@
 import {
   Composer,
+  type CST,
   Document,
   type DocumentOptions,
   Lexer,
@@ -91,7 +92,7 @@ function largeDocumentError(advice: string): Error {
 
 function* compose(text: string, options: YamlOptions): Generator<Document> {
   const lines = new LineCounter();
-  const documents = new Composer(options).compose(new Parser(lines.addNewLine).parse(text));
+  const documents = composeSingly(new Parser(lines.addNewLine).parse(text), new Composer(options));
   for (;;) {
     const { value: document } = withoutStackTraces(() => documents.next());
     if (!document) return;
@@ -102,6 +103,15 @@ function* compose(text: string, options: YamlOptions): Generator<Document> {
     }
     yield document;
   }
+}
+
+/** `Composer.compose` yields a document only once it has built the next, which would need the memory of both. */
+function* composeSingly(tokens: Iterable<CST.Token>, composer: Composer): Generator<Document> {
+  for (const token of tokens) {
+    if (token.type === 'document') yield* composer.end();
+    yield* composer.next(token);
+  }
+  yield* composer.end();
 }
 
 /** The parser may keep an error for each token, and a stack trace would triple its size. */

@@ -140,7 +140,7 @@ spec: {clusterRef: {name: lab}, nodes: [pve1], action: Drain, suspend: true}`;
       'a rendered chart of 7 MB': () => [`---\n${crd}`.repeat(7e6 / crd.length) + VALID, 'is valid'],
       'the densest documents': () => [`---\n[${'{},'.repeat(83_000)}]\n`.repeat(6) + VALID, 'is valid'],
       'the most documents': () => ['---\n'.repeat(740_000) + VALID, 'is valid'],
-      'the longest strings': () => [`--- "${'a'.repeat(3.9e6)}"\n`.repeat(2) + VALID, 'is valid'],
+      'the longest strings': () => [`--- "${'a'.repeat(3.99e6)}"\n`.repeat(2) + VALID, 'is valid'],
       'the most syntax errors': () => [`---\n${']'.repeat(249_000)}\n`.repeat(6), 'is not valid YAML'],
       'the longest list': () => [JSON.stringify({ kind: 'List', items: Array(490_000).fill({}) }), 'found'],
       'the most invalid fields': () => [inPolicy({ nodes: Array(49_000).fill({}) }), 'spec.exclusions'],
@@ -180,7 +180,7 @@ spec: {clusterRef: {name: lab}, nodes: [pve1], action: Drain, suspend: true}`;
     });
 
     /** The other files are load tests. */
-    const QUICK = ['a policy of too many values', 'the longest list'];
+    const QUICK = ['a policy of too many values', 'the longest list', 'the longest strings'];
     for (const [what, make] of Object.entries(LARGEST)) {
       it(`let \`cslb validate\` read ${what}${QUICK.includes(what) ? '' : ' @search'}`, async () => {
         const [text, result] = make();
