@@ -49,19 +49,18 @@ export function readHa(
   const hold = unsettledNodeReason(states, new Set(nodesWithHaGuests)) ?? disarming.hold;
 
   return {
+    /** The node of HA's manager, if the endpoint cannot report the rules that a newer manager would apply. */
+    masterToCheck: placement.supportsRules ? undefined : shortText(manager.master_node),
     /**
      * Returns the cluster-wide HA state. It depends on the nodes' PVE versions, which differ during an
      * upgrade.
+     *
+     * @param master The version of `masterToCheck`, if that is a node of the cluster.
      */
-    clusterHa(nodes: readonly ClusterNode[]): ClusterHa {
-      const master = nodes.find(({ name }) => name === shortText(manager.master_node));
+    clusterHa(nodes: readonly ClusterNode[], master: NodeVersion | undefined): ClusterHa {
       const scheduler = schedulerOf(options, nodes);
-      const hiddenRulesReason =
-        !placement.supportsRules && master !== undefined && majorOf(master) >= MIN_MAJOR_WITH_RULES
-          ? `the endpoints are too old to report the rules that ${master.name} applies for HA: add one with Proxmox VE 9`
-          : undefined;
       return {
-        hold: hold ?? hiddenRulesReason,
+        hold: hold ?? (master && hiddenRulesReason(master)),
         ...((disarming.ignoring || disarming.hold !== undefined) && {
           disarmedVmids: [...configured].flatMap(([vmid, entry]) =>
             fieldsOf(entry).state === 'ignored' ? [] : [vmid],
@@ -153,6 +152,20 @@ function disarmingOf(disarm: unknown) {
 }
 
 const MIN_MAJOR_WITH_RULES = 9;
+
+export interface NodeVersion {
+  readonly name: string;
+  /** The Proxmox VE version, or '' if it is unknown. */
+  readonly pveVersion: string;
+}
+
+/** Says why HA's manager may apply rules that an endpoint with Proxmox VE 8 does not report. */
+function hiddenRulesReason({ name, pveVersion }: NodeVersion): string | undefined {
+  if (pveVersion === '') return `its manager runs on ${name}, whose version could not be read`;
+  return Number.parseInt(pveVersion, 10) >= MIN_MAJOR_WITH_RULES
+    ? `the endpoints are too old to report the rules that ${name} applies for HA: add one with Proxmox VE 9`
+    : undefined;
+}
 
 /** Returns a node's major PVE version. An unknown version counts as the newest. */
 function majorOf(node: ClusterNode): number {

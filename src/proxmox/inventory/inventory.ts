@@ -17,7 +17,7 @@ import { readGuests } from './guest-entry.ts';
 import { whyHeld } from './hold-pools.ts';
 import { createHostMemory, type HostMemory } from './host-memory.ts';
 import { type ListedMigration, listMigrations } from './listed-migrations.ts';
-import { readNodes, unreadNode } from './node-availability.ts';
+import { readNodes, readVersion, unreadNode } from './node-availability.ts';
 import {
   incomingMemory,
   type RunningMigration,
@@ -118,7 +118,8 @@ export async function readInventory(
   const unread = present.filter(({ availability }) => availability === 'Maintenance').map(({ name }) => name);
   const { guests: listed, unreadable } = readGuests(reads, nodes, running);
   const guests = hostMemory.apply(listed, hostMemory.estimate(reads.resources, unread));
-  const ha = reads.ha.clusterHa(nodes);
+  const master = present.find(({ name }) => name === reads.ha.masterToCheck);
+  const ha = reads.ha.clusterHa(nodes, master && (await readVersion(master, counted)));
   rejectOversizedRules({ nodes, ha });
   const dropped = await readDroppedTasks(
     counted,

@@ -6,10 +6,10 @@ import { asPhrase } from '../../lib/text/sentence.ts';
 import { type NodeResource, nodeIdentity, nodeResource } from '../responses/cluster-resources.ts';
 import { isSet, ownValue } from '../responses/lenient.ts';
 import { type NodeStatus, readNodeStatus } from '../responses/node-status.ts';
-import { type BoundReader, orError, type ProxmoxResponse } from '../responses/reader.ts';
+import { type BoundReader, ifReadable, orError, type ProxmoxResponse } from '../responses/reader.ts';
 import { describeMismatch, matches, validateResponse } from '../responses/schema.ts';
 import type { ClusterReads } from './cluster-reads.ts';
-import type { HaManagerStatus } from './ha-state.ts';
+import type { HaManagerStatus, NodeVersion } from './ha-state.ts';
 
 /**
  * Reads the cluster's nodes, sorted by name, with one call for each available node. If that call fails, the
@@ -29,6 +29,15 @@ export async function readNodes(reads: ClusterReads, reader: BoundReader): Promi
   return found.map((node) =>
     'status' in node ? onlineNode(node, reads.resourcesTime, version8Nodes) : node,
   );
+}
+
+/** Returns a node's version. A node in maintenance mode takes one call, because `readNodes` does not read it. */
+export async function readVersion(node: ClusterNode, reader: BoundReader): Promise<NodeVersion> {
+  const { name } = node;
+  if (node.availability === 'Online') return { name, pveVersion: node.stats.pveVersion };
+  if (node.availability !== 'Maintenance') return { name, pveVersion: '' };
+  const status = await ifReadable(readNodeStatus(reader, name), reader.signal);
+  return { name, pveVersion: versionOf(status?.data.pveversion) };
 }
 
 /** A node for which the cluster-wide responses show no problem. */

@@ -153,4 +153,15 @@ describe('the advice for guests with a home node', () => {
     expect((await full.cslb('drain pve1')).code).to.equal(0);
     expect(full.peakMemory()).to.be.below(0.92);
   });
+
+  for (const version of ['8.4', '9.2'] as const)
+    it(`lets a drain finish on ${version} once HA's manager is in the advised maintenance mode`, async () => {
+      const lab = await openLab(threeEach(3), { ...RANKED, version });
+      commandsIn((await lab.cslb('drain pve1')).text).forEach(lab.paste);
+      for (let round = 0; round < 30; round += 1) await lab.pass(20_000);
+      expect(lab.cluster.ha.master).to.equal('pve1');
+      const { code, text } = await lab.cslb('drain pve1');
+      expect(code, text).to.equal(0);
+      expect(lab.displaced()).to.deep.equal([101, 102, 103]);
+    });
 });

@@ -184,6 +184,30 @@ describe('The state of HA in an inventory', () => {
       );
     });
 
+    for (const [version, master, hold] of [
+      ['8.4', 'pve1', undefined],
+      [
+        '9.1',
+        'pve2',
+        'the endpoints are too old to report the rules that pve2 applies for HA: add one with Proxmox VE 9',
+      ],
+    ] as const)
+      it(`${hold ? 'holds' : 'does not hold'} HA guests if the manager is in maintenance mode and has ${version}`, async () => {
+        const responses = upgrading(master);
+        managerOf(responses).node_status[master] = 'maintenance';
+        expect((await inventoryOf(responses)).cluster.ha.hold).to.equal(hold);
+      });
+
+    for (const state of ['online', 'maintenance'])
+      it(`holds HA guests if the version of a manager in the state '${state}' cannot be read`, async () => {
+        const responses = upgrading('pve1');
+        managerOf(responses).node_status.pve1 = state;
+        delete responses['/nodes/pve1/status'];
+        expect((await inventoryOf(responses)).cluster.ha.hold).to.equal(
+          'its manager runs on pve1, whose version could not be read',
+        );
+      });
+
     it('reads rules if they are reported, and whether groups have failback', async () => {
       const responses = upgrading('pve2');
       const group = {
