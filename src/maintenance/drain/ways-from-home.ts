@@ -17,7 +17,7 @@ import { horizonOf } from './shutdown-consent.ts';
 
 /**
  * Finds the ways in which guests that only HA can move could leave their node. It tries each way on the
- * cluster's model, so that no advice leads to the next block. This module does no I/O.
+ * cluster's model, and leaves out the ways that the model shows to fail. This module does no I/O.
  */
 
 export function findWaysFromHome(question: DrainQuestion, planned: PlannedGuests): HomeWays {
