@@ -143,7 +143,7 @@ export const AREAS: Readonly<Record<string, MutationScope>> = {
     ],
     tests: [
       'test/unit/maintenance/drain/{decide-drain,failed-targets,guest-fate,guest-remedies,least-downtime}.test.ts',
-      'test/unit/maintenance/drain/{long-copies,plan-guests,room-shortage,shutdown-consent}.test.ts',
+      'test/unit/maintenance/drain/{long-copies,plan-around-ha,plan-guests,room-shortage,shutdown-consent}.test.ts',
     ],
   },
   'target-limits': {

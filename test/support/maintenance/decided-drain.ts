@@ -23,6 +23,7 @@ export interface DrainTraits {
   readonly haOnReboot?: HaOnReboot;
   readonly survey?: Partial<NodeSurvey>;
   readonly announced?: readonly number[];
+  readonly hasTurnBegun?: boolean;
   /** The guests that Kubernetes does not let go down. */
   readonly kept?: readonly number[];
   /** The guests that could move, but go down because they are drained Kubernetes nodes. */
@@ -35,7 +36,7 @@ export interface DrainTraits {
 /** Returns the question about a reboot of pve1 in a cluster model. `relieveAbove` is 90%. */
 export function drainQuestion(
   cluster: Cluster,
-  { placement, haOnReboot = 'Freeze', announced = [], ...traits }: DrainTraits = {},
+  { placement, haOnReboot = 'Freeze', announced = [], hasTurnBegun = false, ...traits }: DrainTraits = {},
 ): RoomQuestion {
   const spec = { action: 'Reboot', nodes: ['pve1'], ...traits.spec } as NodeMaintenanceSpec;
   const policy = withOwnSettings(
@@ -65,6 +66,7 @@ export function drainQuestion(
     spec,
     survey,
     announced,
+    hasTurnBegun,
     settings: drainSettings(policy, 'pve1', spec.action, cluster.nodes),
   };
 }

@@ -1,0 +1,133 @@
+import { expect } from 'chai';
+import type { Guest } from '../../../../src/balancing/model/cluster.ts';
+import { targetsOf } from '../../../../src/balancing/model/plan.ts';
+import { makePlan } from '../../../../src/balancing/planner.ts';
+import { haService, NO_HA } from '../../../support/balancing/cluster-model.ts';
+import { type DrainTraits, decidedDrain } from '../../../support/maintenance/decided-drain.ts';
+import { container, liveVm, MOVES, SHUTDOWN, withRoom } from '../../../support/maintenance/tight-cluster.ts';
+
+const HOME = {
+  kind: 'NodeAffinity',
+  name: 'home',
+  vmids: [100],
+  nodes: [
+    { name: 'pve1', priority: 2 },
+    { name: 'pve2', priority: 1 },
+  ],
+  strict: false,
+  affinity: 'Positive',
+} as const;
+const OVERFILL = { placement: { overfill: 'Allow' } } as const;
+const BEGUN = { hasTurnBegun: true };
+
+/** Decides a reboot of pve1, whose VM 100 only HA can move, and only to pve2. Sizes are in GiB of 100 per node. */
+async function rebootWith(
+  haSize: number,
+  room: readonly number[],
+  others: readonly Guest[],
+  traits: DrainTraits = {},
+) {
+  const guests = [liveVm(100, haSize, { ha: haService() }), ...others];
+  const cluster = withRoom(room, guests, { ha: { ...NO_HA, rules: [HOME] } });
+  let plansWithoutPve2 = 0;
+  const planner: typeof makePlan = (planned, settings) => {
+    if (settings.exclusions.nodes.includes('pve2')) plansWithoutPve2 += 1;
+    return makePlan(planned, settings);
+  };
+  const decision = await decidedDrain(cluster, { spec: MOVES, haOnReboot: 'Migrate', planner, ...traits });
+  return {
+    targets: Object.fromEntries(targetsOf(decision.drain.plan.migrations)),
+    stuck: decision.guests.flatMap(({ vmid, why }) => (why ? vmid : [])),
+    down: decision.shutDown,
+    plansWithoutPve2,
+  };
+}
+
+describe("planGuests if the planner's first target for VM 101 is pve2, which HA needs for VM 100", () => {
+  /** pve2 has 12 GiB left below its limit, and pve3 has 6. Each case gives the sizes of VMs 100 and 101. */
+  const CASES: readonly (readonly [string, number, number, DrainTraits, object])[] = [
+    ['plans once if both fit there', 4, 4, {}, { targets: { 101: 'pve2' }, plansWithoutPve2: 0 }],
+    ['sends VM 101 to pve3 if both would pass the limit', 10, 4, {}, { targets: { 101: 'pve3' } }],
+    [
+      'keeps the first plan if VM 101 fits nowhere else',
+      10,
+      7,
+      {},
+      { targets: { 101: 'pve2' }, stuck: [100] },
+    ],
+    [
+      'keeps the first plan if VM 100 is too large anyway',
+      14,
+      4,
+      {},
+      { targets: { 101: 'pve2' }, stuck: [100] },
+    ],
+    [
+      'plans once under overfill: Allow if both pass the limit, but fit',
+      10,
+      4,
+      OVERFILL,
+      { targets: { 101: 'pve2' }, plansWithoutPve2: 0 },
+    ],
+    [
+      'sends VM 101 to pve3 under overfill: Allow if both do not fit',
+      20,
+      4,
+      OVERFILL,
+      { targets: { 101: 'pve3' } },
+    ],
+    [
+      'sends VM 101 to pve3 if that keeps the margin of a begun turn free',
+      9,
+      4,
+      BEGUN,
+      { targets: { 101: 'pve3' } },
+    ],
+    ['keeps the first plan if VM 100 alone needs that margin', 13, 0.5, BEGUN, { targets: { 101: 'pve2' } }],
+    [
+      'sends VM 101 to pve3 if VM 100 then fits within that margin',
+      13,
+      4,
+      BEGUN,
+      { targets: { 101: 'pve3' } },
+    ],
+  ];
+  for (const [title, haSize, size, traits, expected] of CASES)
+    it(title, async () => {
+      const outcome = await rebootWith(haSize, [12, 6], [liveVm(101, size)], traits);
+      expect(outcome).to.deep.include({ stuck: [], ...expected });
+    });
+});
+
+describe('planGuests if HA lacks room on pve2', () => {
+  it('makes no plan without pve2 if the first plan sends no guest there', async () => {
+    expect(await rebootWith(14, [12, 20], [liveVm(101, 4)])).to.deep.include({
+      targets: { 101: 'pve3' },
+      stuck: [100],
+      plansWithoutPve2: 0,
+    });
+  });
+
+  it('accepts a plan that makes room by moving another guest of the other nodes', async () => {
+    const guests = [liveVm(101, 10), liveVm(300, 8, { node: 'pve3' }), liveVm(400, 8, { node: 'pve4' })];
+    expect(await rebootWith(7, [9, 8, 6], guests)).to.deep.include({
+      targets: { 101: 'pve4', 400: 'pve3' },
+      stuck: [],
+    });
+  });
+
+  for (const [title, announced, expected] of [
+    ['moves one of two containers to pve3', [], { targets: { 103: 'pve3' }, down: [102] }],
+    [
+      'moves that container if the preview shut down only the other',
+      [102],
+      { targets: { 103: 'pve3' }, down: [102] },
+    ],
+    ['moves no container that the preview shut down', [102, 103], { targets: {}, down: [102, 103] }],
+  ] as const)
+    it(`${title}, under overfill: Allow`, async () => {
+      const guests = [container(102, 17), container(103, 17)];
+      const outcome = await rebootWith(7, [13, 10], guests, { ...OVERFILL, spec: SHUTDOWN, announced });
+      expect(outcome).to.deep.include({ stuck: [], ...expected });
+    });
+});
