@@ -161,7 +161,7 @@ export interface NodeVersion {
 
 /** Says why HA's manager may apply rules that an endpoint with Proxmox VE 8 does not report. */
 function hiddenRulesReason({ name, pveVersion }: NodeVersion): string | undefined {
-  if (pveVersion === '') return `its manager runs on ${name}, whose version could not be read`;
+  if (pveVersion === '') return `its manager runs on ${name}, whose version is unknown`;
   return Number.parseInt(pveVersion, 10) >= MIN_MAJOR_WITH_RULES
     ? `the endpoints are too old to report the rules that ${name} applies for HA: add one with Proxmox VE 9`
     : undefined;

@@ -204,7 +204,7 @@ describe('The state of HA in an inventory', () => {
         managerOf(responses).node_status.pve1 = state;
         delete responses['/nodes/pve1/status'];
         expect((await inventoryOf(responses)).cluster.ha.hold).to.equal(
-          'its manager runs on pve1, whose version could not be read',
+          'its manager runs on pve1, whose version is unknown',
         );
       });
 
