@@ -59,10 +59,10 @@ export function adviseOnHomes(
   if (!reboots && all.every(({ canUseMode }) => canUseMode)) return undefined;
   const remedy = remedyOf(ways);
   const sentences = [
-    // A guessed size would include Ceph's memory, and so let HA overfill a node.
+    // Any size above the cache's present one would include Ceph's memory, and so let HA overfill a node.
     mayCountCache &&
       !canHaMove &&
-      'If memory is short, first check that load.zfsCache of a policy equals zfs_arc_max, or is 1Mi without ZFS: Proxmox VE 8 reports that cache as used memory.',
+      "If memory is short, first check load.zfsCache of a policy, because Proxmox VE 8 reports the ZFS cache as used memory. Set it to the smallest `size` in the nodes' /proc/spl/kstat/zfs/arcstats, in Gi or Mi, or to 1Mi without ZFS; a larger value can hide Ceph's memory.",
     canHaMove && `${REMEDIES.LetHaMigrate} That holds for every shutdown, until you set the policy back.`,
     !canHaMove &&
       remedy !== 'FreeCapacity' &&

@@ -89,7 +89,7 @@ describe('a reboot in which HA moves the guests', () => {
       const lab = await openWith({ zfsCache: '16Gi' });
       const blocked = await lab.cslb('reboot');
       expect(blocked.code).to.equal(BLOCKED);
-      expect(blocked.text).to.match(/load\.zfsCache of a policy equals zfs_arc_max.*failback/);
+      expect(blocked.text).to.match(/first check load\.zfsCache of a policy.*failback/);
 
       const { code, text } = await lab.cslb('reboot', { load: { zfsCache: '16Gi' } });
       expect(code, text).to.equal(0);
@@ -99,13 +99,21 @@ describe('a reboot in which HA moves the guests', () => {
     it('asks again if the stated size is far too small', async () => {
       const lab = await openWith({ zfsCache: '16Gi' });
       const { text } = await lab.cslb('reboot', { load: { zfsCache: '1100Mi' } });
-      expect(text).to.include('equals zfs_arc_max');
+      expect(text).to.include('first check load.zfsCache');
     });
 
     it("guesses no size, which would include Ceph's memory and let HA overfill a node", async () => {
       const lab = await openWith({ zfsCache: '3Gi', base: { cpu: 0.1, memory: '15Gi' } });
       const { text } = await lab.cslb('reboot');
       expect(text).to.include('load.zfsCache').and.not.match(/\dGi/);
+    });
+
+    it("asks for the cache's present size, with which a node with Ceph still counts as too full", async () => {
+      const lab = await openWith({ zfsCache: '2Gi', base: { cpu: 0.1, memory: '17Gi' } });
+      const { text } = await lab.cslb('reboot');
+      expect(text).to.include('/proc/spl/kstat/zfs/arcstats').and.not.include('zfs_arc_max');
+      expect((await lab.cslb('reboot', { load: { zfsCache: '2Gi' } })).code).to.equal(BLOCKED);
+      expect(lab.migrations()).to.deep.equal([]);
     });
 
     it('stays blocked if the hosts use that memory themselves, and asks no more once a policy says so', async () => {
