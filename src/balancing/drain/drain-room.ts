@@ -138,8 +138,28 @@ function limitsOf(
   return [...(hasThreshold ? [belowThreshold] : []), free, ...storages];
 }
 
+/** Returns the room that remains if memory is reserved on the nodes, which are given by name. */
+export function withReservedMemory(room: Room, reservedBytes: (node: string) => number): Room {
+  const reserved = room.problem.nodes.map(({ name }) => reservedBytes(name));
+  const limits = room.limits.map((limit) =>
+    limit.scarcity.kind === 'Storage'
+      ? limit
+      : { ...limit, left: limit.left.map((bytes, node) => Math.max(0, bytes - (reserved[node] ?? 0))) },
+  );
+  return { ...room, limits };
+}
+
 export function guestsIn({ problem }: Room, units: readonly number[]): readonly Guest[] {
   return units.flatMap((unit) => problem.units[unit] ?? []).flatMap(unitGuests);
+}
+
+/** Returns the name of each packed guest's target, by VMID. */
+export function targetsIn(room: Room, packing: Packing): ReadonlyMap<number, string> {
+  return new Map(
+    [...packing].flatMap(([unit, node]) =>
+      guestsIn(room, [unit]).map(({ vmid }) => [vmid, room.problem.nodes[node]?.name ?? ''] as const),
+    ),
+  );
 }
 
 /** Returns for each limit how much more the units take than all targets together have left. It may be negative. */

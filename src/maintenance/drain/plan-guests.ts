@@ -2,13 +2,16 @@ import { diskCopyOf, isCopyTimeKnown, LONG_COPY_SECONDS } from '../../balancing/
 import { guestBlock } from '../../balancing/constraints/guest-block.ts';
 import { skippedGuest } from '../../balancing/constraints/movable-guests.ts';
 import { limitsMemoryToNodeSize } from '../../balancing/constraints/overcommitment.ts';
+import { measureRoom, pack, targetsIn, withReservedMemory } from '../../balancing/drain/drain-room.ts';
+import { memoryDemandBytes } from '../../balancing/load/load.ts';
+import { accountMemory } from '../../balancing/load/memory-account.ts';
 import { describeGuestBlock, traitsOfGuestBlock } from '../../balancing/model/block.ts';
 import { type Cluster, type Guest, withExaminations } from '../../balancing/model/cluster.ts';
 import type { GuestExamination } from '../../balancing/model/guest-examination.ts';
 import type { PlacementRule } from '../../balancing/model/placement.ts';
 import { targetsOf } from '../../balancing/model/plan.ts';
 import { indexCluster } from '../../balancing/rules/cluster-index.ts';
-import { partition, unique } from '../../lib/collections.ts';
+import { partition, sumBy, unique } from '../../lib/collections.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
 import type { PlanSettings } from '../../migrations/plan/planning-input.ts';
 import type { StayReason } from '../state/next-step.ts';
@@ -69,7 +72,7 @@ export async function planGuests(
     : await planWith(
         question,
         source,
-        packedSettings(question.settings, shortage, whole.cluster),
+        packedSettings(question.settings, shortage.targets, whole.cluster),
         shortage.staying,
       );
   const chosen = hasRoomForRest(packed) ? packed : loose;
@@ -79,8 +82,7 @@ export async function planGuests(
 
 /**
  * The planner does not know the guests that HA moves later. If they lack room on a node to which the plan sends guests
- * too, a second plan does without that node. That plan spares no guest that the preview shuts down, because the guest
- * would fill its target further than the preview has said.
+ * too, a second plan does without that node. If that fails, the guests are packed into the room that HA's guests leave.
  */
 async function planAroundHa(
   question: RoomQuestion,
@@ -93,14 +95,48 @@ async function planAroundHa(
   if (!first.drain.plan.migrations.some(({ target }) => fullNodes.includes(target))) return first;
   const exclusions = { ...settings.exclusions, nodes: unique([...settings.exclusions.nodes, ...fullNodes]) };
   const second = await planWith(question, source, { ...settings, exclusions }, staying);
-  const moved = targetsOf(second.drain.plan.migrations);
-  const movesAll = first.drain.plan.migrations.every(
-    ({ vmid, source }) => source !== question.node || moved.has(vmid),
-  );
+  if (servesHaBetter(second, first, question)) return second;
+  const targets = packBesideHa(first, question);
+  if (!targets) return first;
+  const packed = await planWith(question, source, packedSettings(settings, targets, first.cluster), staying);
+  return servesHaBetter(packed, first, question) ? packed : first;
+}
+
+/**
+ * Whether `other` moves the node's guests too, and leaves HA more room. It must not spare a guest that the preview shuts
+ * down, because the guest would fill its target further than the preview has said.
+ */
+function servesHaBetter(other: Attempt, first: Attempt, question: RoomQuestion): boolean {
+  const moved = targetsOf(other.drain.plan.migrations);
+  const movesAll = movedOff(first, question).every(({ vmid }) => moved.has(vmid));
   const isRefused = ({ evacuation }: Attempt) => evacuation.refusals.size > 0;
   const keepsPreview = !question.announced?.some((vmid) => moved.has(vmid));
-  const isBetter = isRefused(first) ? keepsPreview : overfilledByHa(second, settings).length === 0;
-  return movesAll && !isRefused(second) && isBetter ? second : first;
+  const isBetter = isRefused(first) ? keepsPreview : overfilledByHa(other, question.settings).length === 0;
+  return movesAll && !isRefused(other) && isBetter;
+}
+
+/**
+ * Finds other targets for the guests that an attempt moves off the node, and reserves the memory of HA's guests. A packing
+ * fills one node after the other, so it keeps the memory limit even under `overfill: Allow`.
+ */
+function packBesideHa(attempt: Attempt, question: RoomQuestion): RoomShortage['targets'] | undefined {
+  const { settings } = question;
+  const cluster = accountMemory(attempt.cluster, settings);
+  const targetsOfHa = new Map(attempt.evacuation.forecasts.flatMap(({ targets }) => [...targets]));
+  const arrivingBytes = (node: string) =>
+    sumBy(
+      cluster.guests.filter(({ vmid }) => targetsOfHa.get(vmid) === node),
+      memoryDemandBytes,
+    );
+  const limited = { ...settings, placement: { ...settings.placement, waitsForCapacity: true } };
+  const room = withReservedMemory(measureRoom(cluster, limited, movedOff(attempt, question)), arrivingBytes);
+  const packing = pack(room, room.units, { checks: 0 });
+  return packing && targetsIn(room, packing);
+}
+
+function movedOff({ cluster, drain }: Attempt, question: RoomQuestion): readonly Guest[] {
+  const moved = targetsOf(drain.plan.migrations);
+  return guestsOn(question, cluster).filter(({ vmid }) => moved.has(vmid));
 }
 
 /** A node above `relieveAbove` counts even if it is still tolerated, because that margin is kept for wavering use. */
@@ -245,7 +281,7 @@ export function leavingInPlace(settings: PlanSettings, guests: readonly Guest[])
 /** Returns settings under which the only plan is the packing: its guests are pinned, and no other guest moves. */
 function packedSettings(
   settings: PlanSettings,
-  { targets }: RoomShortage,
+  targets: RoomShortage['targets'],
   { guests }: Cluster,
 ): PlanSettings {
   const pins = [...Map.groupBy(targets.keys(), (vmid) => targets.get(vmid) ?? '')].map(

@@ -13,6 +13,7 @@ import {
   type Scarcity,
   type Shortfall,
   shortfallsOf,
+  targetsIn,
 } from '../../balancing/drain/drain-room.ts';
 import { chooseStayingUnits, type Price } from '../../balancing/drain/least-downtime.ts';
 import { hiddenMemoriesOf } from '../../balancing/load/hidden-memory.ts';
@@ -103,9 +104,6 @@ export function assessRoom(
   const choice = chooseStayingUnits(room, (unit) => prices.get(unit) ?? []);
   const staying = guestsIn(room, choice.staying).toSorted(ascending(({ vmid }) => vmid));
   const isGiven = (guest: Guest) => consentFor(guest) === 'Given';
-  const targets = [...choice.packing].flatMap(([unit, node]) =>
-    guestsIn(room, [unit]).map(({ vmid }) => [vmid, room.problem.nodes[node]?.name ?? ''] as const),
-  );
   const shortfalls = shortfallsOf(room, choice.packing);
   const amountCount = sumBy(shortfalls, ({ amounts }) => amounts.size);
   const namesAmounts =
@@ -124,7 +122,7 @@ export function assessRoom(
   ]).join('');
   return {
     staying,
-    targets: new Map(targets),
+    targets: targetsIn(room, choice.packing),
     isAllowed: staying.every(isGiven),
     alternatives: alternativesIn(room, isGiven),
     lack: describeLack(scarce, condition, staying, question),

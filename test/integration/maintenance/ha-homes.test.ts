@@ -176,6 +176,21 @@ describe('a reboot in which HA moves the guests', () => {
       .and.not.include('Fewer guests');
   });
 
+  it("moves every guest of three full nodes if only a small container fits beside HA's guest", async () => {
+    const guests = [1, 2, 3].flatMap((host) => [
+      using(vm, 100 * host, `pve${host}`, 4.85, HA),
+      using(vm, 100 * host + 1, `pve${host}`, 6.8),
+      using(container, 100 * host + 2, `pve${host}`, 3.4),
+      using(container, 100 * host + 3, `pve${host}`, 2.5),
+    ]);
+    const lab = await openLab(guests, RANKED, MIGRATE);
+    const { code, text } = await lab.cslb('reboot --restart-containers --return');
+    expect(code, text).to.equal(0);
+    expect(text).not.to.include('shut down');
+    expect(lab.peakMemory()).to.be.below(0.92);
+    expect(lab.displaced()).to.deep.equal([]);
+  });
+
   it('shuts down the containers of its preview, although overfill: Allow would let one fill a node later', async () => {
     const containers = [102, 103, 104, 105].map((vmid) => using(container, vmid, 'pve1', 5.5));
     const others = [using(vm, 100, 'pve1', 2, HA), using(vm, 200, 'pve2', 17), using(vm, 300, 'pve3', 18)];

@@ -2,9 +2,18 @@ import { expect } from 'chai';
 import type { Guest } from '../../../../src/balancing/model/cluster.ts';
 import { targetsOf } from '../../../../src/balancing/model/plan.ts';
 import { makePlan } from '../../../../src/balancing/planner.ts';
+import { createRandom } from '../../../../src/lib/random.ts';
 import { haService, NO_HA } from '../../../support/balancing/cluster-model.ts';
 import { type DrainTraits, decidedDrain } from '../../../support/maintenance/decided-drain.ts';
-import { container, liveVm, MOVES, SHUTDOWN, withRoom } from '../../../support/maintenance/tight-cluster.ts';
+import {
+  container,
+  liveVm,
+  localVm,
+  MOVES,
+  SHUTDOWN,
+  withRoom,
+} from '../../../support/maintenance/tight-cluster.ts';
+import { createDice } from '../../../support/soak/dice.ts';
 
 const HOME = {
   kind: 'NodeAffinity',
@@ -130,4 +139,42 @@ describe('planGuests if HA lacks room on pve2', () => {
       const outcome = await rebootWith(7, [13, 10], guests, { ...OVERFILL, spec: SHUTDOWN, announced });
       expect(outcome).to.deep.include({ stuck: [], ...expected });
     });
+});
+
+describe("planGuests if the node's guests need pve3 and a part of pve2, which HA needs too", () => {
+  const SPLIT = { targets: { 101: 'pve3', 102: 'pve2' }, stuck: [], down: [] };
+
+  for (const [title, spec] of [
+    ['is not blocked', MOVES],
+    ['shuts no container down', SHUTDOWN],
+  ] as const)
+    it(`${title} if the smaller guest fits beside HA's`, async () => {
+      const guests = [liveVm(101, 17), container(102, 13)];
+      expect(await rebootWith(8, [23, 23], guests, { spec })).to.deep.include(SPLIT);
+    });
+
+  it("reserves no disk space for HA's guest", async () => {
+    const guests = [liveVm(101, 17), localVm(102, 13, 45)];
+    expect(await rebootWith(8, [23, 23], guests)).to.deep.include(SPLIT);
+  });
+
+  /** Tries every assignment of guests with these sizes to two nodes with this room. */
+  function haveRoom([size, ...rest]: readonly number[], one: number, other: number): boolean {
+    if (one < 0 || other < 0) return false;
+    return size === undefined || haveRoom(rest, one - size, other) || haveRoom(rest, one, other - size);
+  }
+
+  it('shuts down no container in 40 drawn clusters in which all guests have room', async () => {
+    const { pick, between } = createDice(createRandom(1));
+    for (let found = 0; found < 40; ) {
+      const sizes = Array.from({ length: pick([2, 3, 4, 5]) }, () => between(3, 18));
+      const haSize = between(4, 14);
+      const room = (between(1, 1.3) * sizes.reduce((sum, size) => sum + size, haSize)) / 2;
+      if (!haveRoom(sizes, room - haSize, room)) continue;
+      found += 1;
+      const guests = sizes.map((size, at) => container(101 + at, size));
+      const outcome = await rebootWith(haSize, [room, room], guests, { spec: SHUTDOWN });
+      expect(outcome, JSON.stringify({ sizes, haSize, room })).to.deep.include({ down: [], stuck: [] });
+    }
+  });
 });
