@@ -137,6 +137,7 @@ export const AREAS: Readonly<Record<string, MutationScope>> = {
       'src/maintenance/drain/guest-fate.ts',
       'src/maintenance/drain/leaving-guests.ts#guestsOn,sortGuests,sortUnplanned',
       'src/maintenance/drain/own-guests.ts',
+      'src/maintenance/drain/pack-beside-ha.ts',
       'src/maintenance/drain/plan-guests.ts',
       'src/maintenance/drain/room-shortage.ts',
       'src/maintenance/drain/shutdown-consent.ts',

@@ -17,7 +17,7 @@ import { indexCluster } from '../rules/cluster-index.ts';
  * constraints, but moves no other guest and ignores balance, so that many sets of guests can be tried cheaply.
  * Units and nodes are identified by their indexes in `Room.problem`.
  */
-export interface Room {
+export interface Room<Limit extends PackingLimit = RoomLimit> {
   readonly problem: Problem;
   /** All units, the largest first. */
   readonly units: readonly number[];
@@ -26,7 +26,7 @@ export interface Room {
   /** For each unit, the units that share a private network with it. They have to go to the same node. */
   readonly neighbours: readonly (readonly number[])[];
   /** The first limit is about memory. */
-  readonly limits: readonly RoomLimit[];
+  readonly limits: readonly Limit[];
 }
 
 /** What can run out on a target. */
@@ -34,17 +34,21 @@ export type Scarcity =
   | { readonly kind: 'MemoryBelowThreshold' | 'FreeMemory' }
   | { readonly kind: 'Storage'; readonly name: string };
 
-/** All amounts are in bytes. */
-interface RoomLimit {
-  readonly scarcity: Scarcity;
+/** A resource that a packing must not exhaust. */
+export interface PackingLimit {
   /** What each node has left. It is 0 for a node to which no unit may go. */
   readonly left: Float64Array;
-  /** How far each node is beyond the limit already. */
-  readonly overdrawn: Float64Array;
   /** Returns what a target must have left before the unit arrives, given the tally of `MemoryBudget.hidden`. */
   needed(tally: Float64Array, unit: number, target: number): number;
   /** What each unit then uses. */
   readonly taken: Float64Array;
+}
+
+/** All amounts are in bytes. */
+interface RoomLimit extends PackingLimit {
+  readonly scarcity: Scarcity;
+  /** How far each node is beyond the limit already. */
+  readonly overdrawn: Float64Array;
 }
 
 export interface Shortfall {
@@ -138,17 +142,6 @@ function limitsOf(
   return [...(hasThreshold ? [belowThreshold] : []), free, ...storages];
 }
 
-/** Returns the room that remains if memory is reserved on the nodes, which are given by name. */
-export function withReservedMemory(room: Room, reservedBytes: (node: string) => number): Room {
-  const reserved = room.problem.nodes.map(({ name }) => reservedBytes(name));
-  const limits = room.limits.map((limit) =>
-    limit.scarcity.kind === 'Storage'
-      ? limit
-      : { ...limit, left: limit.left.map((bytes, node) => Math.max(0, bytes - (reserved[node] ?? 0))) },
-  );
-  return { ...room, limits };
-}
-
 export function guestsIn({ problem }: Room, units: readonly number[]): readonly Guest[] {
   return units.flatMap((unit) => problem.units[unit] ?? []).flatMap(unitGuests);
 }
@@ -163,7 +156,7 @@ export function targetsIn(room: Room, packing: Packing): ReadonlyMap<number, str
 }
 
 /** Returns for each limit how much more the units take than all targets together have left. It may be negative. */
-export function excessBytes({ limits }: Room, units: readonly number[]): readonly number[] {
+export function excessBytes({ limits }: Room<PackingLimit>, units: readonly number[]): readonly number[] {
   return limits.map(
     ({ left, taken }) => sumBy(units, (unit) => at(taken, unit)) - sumBy(left, (bytes) => bytes),
   );
@@ -181,7 +174,11 @@ export function findRuleConflicts(room: Room): (unit: number) => boolean {
  * Finds targets for all the units, or returns undefined. It takes them in the given order to the fullest node with
  * room, and backtracks for a limited time.
  */
-export function pack(room: Room, units: readonly number[], effort: Effort): Packing | undefined {
+export function pack(
+  room: Room<PackingLimit>,
+  units: readonly number[],
+  effort: Effort,
+): Packing | undefined {
   effort.checks += units.length;
   if (excessBytes(room, units).some((bytes) => bytes > 0)) return undefined;
   const { problem, targets, neighbours } = room;

@@ -2,22 +2,20 @@ import { diskCopyOf, isCopyTimeKnown, LONG_COPY_SECONDS } from '../../balancing/
 import { guestBlock } from '../../balancing/constraints/guest-block.ts';
 import { skippedGuest } from '../../balancing/constraints/movable-guests.ts';
 import { limitsMemoryToNodeSize } from '../../balancing/constraints/overcommitment.ts';
-import { measureRoom, pack, targetsIn, withReservedMemory } from '../../balancing/drain/drain-room.ts';
-import { memoryDemandBytes } from '../../balancing/load/load.ts';
-import { accountMemory } from '../../balancing/load/memory-account.ts';
 import { describeGuestBlock, traitsOfGuestBlock } from '../../balancing/model/block.ts';
 import { type Cluster, type Guest, withExaminations } from '../../balancing/model/cluster.ts';
 import type { GuestExamination } from '../../balancing/model/guest-examination.ts';
 import type { PlacementRule } from '../../balancing/model/placement.ts';
 import { targetsOf } from '../../balancing/model/plan.ts';
 import { indexCluster } from '../../balancing/rules/cluster-index.ts';
-import { partition, sumBy, unique } from '../../lib/collections.ts';
+import { partition, unique } from '../../lib/collections.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
 import type { PlanSettings } from '../../migrations/plan/planning-input.ts';
 import type { StayReason } from '../state/next-step.ts';
 import { movesAsMany } from './failed-targets.ts';
 import { withoutDefaultLimit } from './inherited-settings.ts';
 import { type DrainQuestion, guestsOn, type NodeGuests, sortGuests } from './leaving-guests.ts';
+import { packBesideHa } from './pack-beside-ha.ts';
 import { assessRoom, type RoomQuestion, type RoomShortage, shortageReason } from './room-shortage.ts';
 import { allowsShutdown } from './shutdown-consent.ts';
 
@@ -96,7 +94,7 @@ async function planAroundHa(
   const exclusions = { ...settings.exclusions, nodes: unique([...settings.exclusions.nodes, ...fullNodes]) };
   const second = await planWith(question, source, { ...settings, exclusions }, staying);
   if (servesHaBetter(second, first, question)) return second;
-  const targets = packBesideHa(first, question);
+  const targets = packBesideHa(movedOff(first, question), first.evacuation, first.cluster, question.settings);
   if (!targets) return first;
   const packed = await planWith(question, source, packedSettings(settings, targets, first.cluster), staying);
   return servesHaBetter(packed, first, question) ? packed : first;
@@ -113,25 +111,6 @@ function servesHaBetter(other: Attempt, first: Attempt, question: RoomQuestion):
   const keepsPreview = !question.announced?.some((vmid) => moved.has(vmid));
   const isBetter = isRefused(first) ? keepsPreview : overfilledByHa(other, question.settings).length === 0;
   return movesAll && !isRefused(other) && isBetter;
-}
-
-/**
- * Finds other targets for the guests that an attempt moves off the node, and reserves the memory of HA's guests. A packing
- * fills one node after the other, so it keeps the memory limit even under `overfill: Allow`.
- */
-function packBesideHa(attempt: Attempt, question: RoomQuestion): RoomShortage['targets'] | undefined {
-  const { settings } = question;
-  const cluster = accountMemory(attempt.cluster, settings);
-  const targetsOfHa = new Map(attempt.evacuation.forecasts.flatMap(({ targets }) => [...targets]));
-  const arrivingBytes = (node: string) =>
-    sumBy(
-      cluster.guests.filter(({ vmid }) => targetsOfHa.get(vmid) === node),
-      memoryDemandBytes,
-    );
-  const limited = { ...settings, placement: { ...settings.placement, waitsForCapacity: true } };
-  const room = withReservedMemory(measureRoom(cluster, limited, movedOff(attempt, question)), arrivingBytes);
-  const packing = pack(room, room.units, { checks: 0 });
-  return packing && targetsIn(room, packing);
 }
 
 function movedOff({ cluster, drain }: Attempt, question: RoomQuestion): readonly Guest[] {

@@ -34,9 +34,9 @@ async function rebootWith(
   haSize: number,
   room: readonly number[],
   others: readonly Guest[],
-  traits: DrainTraits = {},
+  { haGuest, ...traits }: DrainTraits & { readonly haGuest?: Partial<Guest> } = {},
 ) {
-  const guests = [liveVm(100, haSize, { ha: haService() }), ...others];
+  const guests = [liveVm(100, haSize, { ha: haService(), ...haGuest }), ...others];
   const cluster = withRoom(room, guests, { ha: { ...NO_HA, rules: [HOME] } });
   let plansWithoutPve2 = 0;
   const planner: typeof makePlan = (planned, settings) => {
@@ -156,6 +156,28 @@ describe("planGuests if the node's guests need pve3 and a part of pve2, which HA
   it("reserves no disk space for HA's guest", async () => {
     const guests = [liveVm(101, 17), localVm(102, 13, 45)];
     expect(await rebootWith(8, [23, 23], guests)).to.deep.include(SPLIT);
+  });
+
+  const BUSY = { cpuCount: 16, cpuUsedShare: 1 };
+  const IDLE_CONTAINERS = [103, 104, 105, 106].map((vmid) => container(vmid, 4));
+
+  it("separates two containers that together would use all of a target's CPUs", async () => {
+    const guests = [container(101, 5, BUSY), container(102, 5, BUSY), ...IDLE_CONTAINERS];
+    const { targets, stuck } = await rebootWith(17.5, [28, 20], guests);
+    expect(stuck).to.deep.equal([]);
+    expect([targets[101], targets[102]]).to.have.members(['pve2', 'pve3']);
+  });
+
+  it("keeps a container off pve2 if it would use all CPUs together with HA's guest", async () => {
+    const guests = [container(101, 5, BUSY), container(102, 5), ...IDLE_CONTAINERS];
+    const { targets, stuck } = await rebootWith(17.5, [28, 20], guests, { haGuest: BUSY });
+    expect(stuck).to.deep.equal([]);
+    expect(targets).to.include({ 101: 'pve3', 102: 'pve2' });
+  });
+
+  it('shuts no container down for a lack of CPU alone', async () => {
+    const guests = [liveVm(101, 17), container(102, 13, BUSY)];
+    expect(await rebootWith(8, [23, 23], guests, { spec: SHUTDOWN, haGuest: BUSY })).to.deep.include(SPLIT);
   });
 
   /** Tries every assignment of guests with these sizes to two nodes with this room. */
