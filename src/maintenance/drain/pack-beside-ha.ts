@@ -13,16 +13,16 @@ import { sumBy } from '../../lib/collections.ts';
 import type { HaEvacuation } from './ha-evacuation.ts';
 
 /**
- * Finds targets for a node's guests in the room that the guests of HA leave, by VMID. A packing fills one node after the
- * other, so it keeps the memory limit even under `overfill: Allow`. It keeps the CPU limit too if it can, because a lack of
- * CPU never blocks a drain.
+ * Yields targets for a node's guests in the room that the guests of HA leave, by VMID. A packing fills one node after the
+ * other, so it keeps the memory limit even under `overfill: Allow`. The one that keeps the CPU limit too comes first. It may not
+ * suit HA, so one that ignores CPU follows: a lack of CPU never blocks a drain.
  */
-export function packBesideHa(
+export function* packBesideHa(
   guests: readonly Guest[],
   { forecasts }: HaEvacuation,
   cluster: Cluster,
   settings: BalanceSettings,
-): ReadonlyMap<number, string> | undefined {
+): Generator<ReadonlyMap<number, string>> {
   const limited = { ...settings, placement: { ...settings.placement, waitsForCapacity: true } };
   const room = measureRoom(accountMemory(cluster, settings), limited, guests);
   const { nodes, units } = room.problem;
@@ -48,10 +48,10 @@ export function packBesideHa(
       ? limit
       : { ...limit, left: afterArrivals(limit.left, memoryDemandBytes) },
   );
-  const packWithin = (limits: readonly PackingLimit[]) =>
-    pack({ ...room, limits }, room.units, { checks: 0 });
-  const packing = packWithin([...others, cpu]) ?? packWithin(others);
-  return packing && targetsIn(room, packing);
+  for (const limits of [[...others, cpu], others]) {
+    const packing = pack({ ...room, limits }, room.units, { checks: 0 });
+    if (packing) yield targetsIn(room, packing);
+  }
 }
 
 function busyCpusOf(guest: Guest): number {

@@ -94,10 +94,12 @@ async function planAroundHa(
   const exclusions = { ...settings.exclusions, nodes: unique([...settings.exclusions.nodes, ...fullNodes]) };
   const second = await planWith(question, source, { ...settings, exclusions }, staying);
   if (servesHaBetter(second, first, question)) return second;
-  const targets = packBesideHa(movedOff(first, question), first.evacuation, first.cluster, question.settings);
-  if (!targets) return first;
-  const packed = await planWith(question, source, packedSettings(settings, targets, first.cluster), staying);
-  return servesHaBetter(packed, first, question) ? packed : first;
+  const { evacuation, cluster } = first;
+  for (const targets of packBesideHa(movedOff(first, question), evacuation, cluster, question.settings)) {
+    const packed = await planWith(question, source, packedSettings(settings, targets, cluster), staying);
+    if (servesHaBetter(packed, first, question)) return packed;
+  }
+  return first;
 }
 
 /**

@@ -29,15 +29,20 @@ const HOME = {
 const OVERFILL = { placement: { overfill: 'Allow' } } as const;
 const BEGUN = { hasTurnBegun: true };
 
-/** Decides a reboot of pve1, whose VM 100 only HA can move, and only to pve2. Sizes are in GiB of 100 per node. */
+interface Traits extends DrainTraits {
+  readonly haGuest?: Partial<Guest>;
+  readonly homeNodes?: readonly (typeof HOME.nodes)[number][];
+}
+
+/** Decides a reboot of pve1, whose VM 100 only HA can move, by default only to pve2. Sizes are in GiB of 100 per node. */
 async function rebootWith(
   haSize: number,
   room: readonly number[],
   others: readonly Guest[],
-  { haGuest, ...traits }: DrainTraits & { readonly haGuest?: Partial<Guest> } = {},
+  { haGuest, homeNodes = HOME.nodes, ...traits }: Traits = {},
 ) {
   const guests = [liveVm(100, haSize, { ha: haService(), ...haGuest }), ...others];
-  const cluster = withRoom(room, guests, { ha: { ...NO_HA, rules: [HOME] } });
+  const cluster = withRoom(room, guests, { ha: { ...NO_HA, rules: [{ ...HOME, nodes: homeNodes }] } });
   let plansWithoutPve2 = 0;
   const planner: typeof makePlan = (planned, settings) => {
     if (settings.exclusions.nodes.includes('pve2')) plansWithoutPve2 += 1;
@@ -179,6 +184,16 @@ describe("planGuests if the node's guests need pve3 and a part of pve2, which HA
     const guests = [liveVm(101, 17), container(102, 13, BUSY)];
     expect(await rebootWith(8, [23, 23], guests, { spec: SHUTDOWN, haGuest: BUSY })).to.deep.include(SPLIT);
   });
+
+  for (const [title, spec] of [
+    ['is not blocked', MOVES],
+    ['shuts no container down', SHUTDOWN],
+  ] as const)
+    it(`${title} if the packing within the CPU limit fills a node that HA may choose too`, async () => {
+      const guests = [container(101, 6, BUSY), container(102, 5), ...IDLE_CONTAINERS];
+      const traits = { spec, haGuest: BUSY, homeNodes: [HOME.nodes[0]] };
+      expect(await rebootWith(12, [22, 19], guests, traits)).to.deep.include({ stuck: [], down: [] });
+    });
 
   /** Tries every assignment of guests with these sizes to two nodes with this room. */
   function haveRoom([size, ...rest]: readonly number[], one: number, other: number): boolean {
