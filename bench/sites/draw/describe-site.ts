@@ -35,12 +35,20 @@ export function describeSite(site: DrawnSite): string {
   ]).join(', ');
 }
 
-function describeHa({ version, rules, hasFailback, shutdownPolicy, shutsGuestsDown }: SiteHa): string {
+function describeHa({
+  version,
+  rules,
+  hasFailback,
+  shutdownPolicy,
+  shutsGuestsDown,
+  isTight,
+}: SiteHa): string {
   return present([
     `HA ${version} with ${rules} rules`,
     hasFailback ? 'failback' : 'no failback',
     `shutdown_policy=${shutdownPolicy}`,
     shutsGuestsDown && 'HA guests may go down',
+    isTight === true && 'tight',
   ]).join(', ');
 }
 

@@ -25,6 +25,12 @@ const MEMORY_USE: Readonly<Record<DrawnSite['shortage'], readonly [Range, Range,
     [0.3, 0.45],
   ],
 };
+/** The same shares at a tight HA site. Two nodes can just hold all guests, and the second is the fullest. */
+const TIGHT_MEMORY_USE: readonly [Range, Range, Range] = [
+  [0.5, 0.6],
+  [0.62, 0.72],
+  [0.4, 0.5],
+];
 /** The share of its memory that each node of an even site uses. */
 const EVEN_MEMORY_USE: Range = [0.55, 0.8];
 /** A node's tiny guests take this share of its guests' memory. */
@@ -115,7 +121,7 @@ function withExactShares(guests: readonly DrawnGuest[], isFirstWide: boolean): r
 function drawSizes(site: DrawnSite, node: string, position: number): readonly DrawnGuest[] {
   const { nodeCount, memoryGiB, largestDiskGiB } = site.hardware;
   const { pick, between } = diceFor(site.seed, `guests of ${node}`);
-  const [first, middle, last] = MEMORY_USE[site.shortage];
+  const [first, middle, last] = site.ha?.isTight ? TIGHT_MEMORY_USE : MEMORY_USE[site.shortage];
   const otherRange = position === nodeCount - 1 || site.saturation !== undefined ? last : middle;
   const usedShare =
     site.evenCpuShare === undefined

@@ -17,6 +17,8 @@ const SATURATED_SEEDS = { first: 1_001, last: 2_000 };
 const EVEN_SEEDS = { first: 2_001, last: 3_000 };
 /** The seeds in this range draw a cluster with Proxmox HA. */
 const HA_SEEDS = { first: 3_001, last: 4_000 };
+/** The seeds in this range draw a reboot in which the nodes have little room for the guests that HA moves. */
+const TIGHT_HA_SEEDS = { first: 5_001, last: 6_000 };
 
 /** The seeds of the committed results. */
 export const SITE_SEEDS: readonly number[] = [
@@ -24,6 +26,7 @@ export const SITE_SEEDS: readonly number[] = [
   ...Array.from({ length: 30 }, (_, position) => position + SATURATED_SEEDS.first),
   ...Array.from({ length: 20 }, (_, position) => position + EVEN_SEEDS.first),
   ...Array.from({ length: 20 }, (_, position) => position + HA_SEEDS.first),
+  ...Array.from({ length: 10 }, (_, position) => position + TIGHT_HA_SEEDS.first),
 ];
 
 /** Any five of those seeds in a row have every kind of saturation. */
@@ -44,7 +47,7 @@ const KINDS: readonly Work['kind'][] = [
 ];
 
 /** The work of a site with HA, and what decides who moves its HA guests. */
-interface HaSituation extends Pick<SiteHa, 'hasFailback' | 'shutdownPolicy'> {
+interface HaSituation extends Pick<SiteHa, 'hasFailback' | 'shutdownPolicy' | 'isTight'> {
   readonly kind: Work['kind'];
 }
 
@@ -61,6 +64,14 @@ const HA_SITUATIONS: readonly HaSituation[] = [
   { kind: 'Timer', hasFailback: false, shutdownPolicy: 'conditional' },
   { kind: 'Reboot', hasFailback: true, shutdownPolicy: 'migrate' },
 ];
+
+/** With failback, only HA can move its guests, and it does so after the maintenance has moved the others. */
+const TIGHT_HA_SITUATION: HaSituation = {
+  kind: 'Reboot',
+  hasFailback: true,
+  shutdownPolicy: 'migrate',
+  isTight: true,
+};
 
 /** One site in eight refuses a request that the product can do without. */
 const REFUSED_PATHS = ['/schedule-analyze', '/rrddata', ...Array<undefined>(14).fill(undefined)];
@@ -91,14 +102,14 @@ export function drawSite(seed: number): DrawnSite {
 function drawKindOfSite(seed: number): NoiselessSite {
   const isAmong = ({ first, last }: typeof EVEN_SEEDS) => first <= seed && seed <= last;
   if (isAmong(EVEN_SEEDS)) return drawEvenSite(seed);
-  if (isAmong(HA_SEEDS)) return drawHaSite(seed);
+  if (isAmong(HA_SEEDS)) return drawHaSite(seed, HA_SITUATIONS[seed % HA_SITUATIONS.length] as HaSituation);
+  if (isAmong(TIGHT_HA_SEEDS)) return drawHaSite(seed, TIGHT_HA_SITUATION);
   return isAmong(SATURATED_SEEDS) ? drawSaturatedSite(seed) : drawOrdinarySite(seed);
 }
 
 /** Draws a site whose HA guests have a home node. Their disks are shared, or replicated to the other nodes. */
-function drawHaSite(seed: number): NoiselessSite {
+function drawHaSite(seed: number, { kind, ...situation }: HaSituation): NoiselessSite {
   const lot = lotOf(seed);
-  const { kind, ...situation } = HA_SITUATIONS[seed % HA_SITUATIONS.length] as HaSituation;
   const hardware = { ...drawHardware(lot), largestDiskGiB: lot('small disk', [undefined, undefined, 32]) };
   const work = drawWork(kind, hardware, lot);
   const copiesDisks = hardware.largestDiskGiB !== undefined;

@@ -55,6 +55,8 @@ export interface SiteHa {
   readonly shutdownPolicy: 'conditional' | 'freeze' | 'failover' | 'migrate';
   /** Whether a reboot may shut HA guests down. */
   readonly shutsGuestsDown: boolean;
+  /** Whether the nodes are so full that HA's guests fit on their targets only if the other guests are well placed. */
+  readonly isTight?: boolean;
 }
 
 /** The irregularities that many planner rules exist for. */
