@@ -7,6 +7,7 @@ import type { Node } from '../world/node.ts';
 import { nextKernel } from '../world/node.ts';
 import { waitForTasks } from '../world/task-runner.ts';
 import { TaskFailure } from '../world/tasks/task.ts';
+import { emptyZfsCache } from '../world/zfs-cache.ts';
 import { requestStartAll, requestStopAll } from './startup.ts';
 
 export type PowerCommand = 'reboot' | 'shutdown';
@@ -85,6 +86,7 @@ function boot(cluster: Cluster, node: Node): void {
   node.loadAverage = [0, 0, 0];
   node.loadTime = cluster.now();
   node.agentMode = 'active';
+  emptyZfsCache(node);
   applyBootFault(cluster, node);
   cluster.setPower(node, true);
   requestStartAll(cluster, node);

@@ -81,8 +81,10 @@ const NODE = record(
     tasksInIoWait: or(value({ type: 'number', minimum: 0, maximum: 8192 }), 0),
     /** The fraction of the unused memory that holds the page cache, which counts as neither used nor free. */
     pageCacheShare: or(value({ type: 'number', minimum: 0, maximum: 1 }), 0.1),
-    /** The size of the ZFS cache (ARC). The cache counts as used memory, and shrinks if memory runs short. */
+    /** The largest size of the ZFS cache (ARC). The cache counts as used memory, and shrinks if memory runs short. */
     zfsCache: or(SIZE, 0),
+    /** The size of the ZFS cache when the scenario starts. If unset, the cache is full. */
+    zfsCacheAtStart: SIZE,
     /** The memory usage above which the node reports memory pressure. If unset, no pressure is reported. */
     thrashesAbove: SIZE,
     /** The amount of swap in active use, which causes a high I/O wait in the node's history. */

@@ -50,7 +50,10 @@ export function nodeLoad(cluster: Cluster, node: Node): NodeLoad {
   const mergedFraction = need > KSM_THRESHOLD * node.memoryBytes ? node.ksmShare : 0;
   const shared = Math.round(mergeable * mergedFraction);
   const needed = Math.min(node.memoryBytes, need - shared);
-  const zfsCacheBytes = Math.min(node.zfsCacheBytes, node.memoryBytes - needed);
+  const zfsCacheBytes = Math.min(
+    Math.max(0, node.zfsCacheBytes - node.zfsUnfilledBytes),
+    node.memoryBytes - needed,
+  );
   const used = needed + zfsCacheBytes;
   return {
     demandedCores: cores,

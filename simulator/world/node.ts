@@ -30,6 +30,8 @@ export interface Node extends NodeSpecification {
   startFaults: readonly StartFault[];
   /** One sample a minute for the last hour, oldest first. */
   readonly history: NodeSample[];
+  /** How far the ZFS cache is below its largest size, even if memory is free. */
+  zfsUnfilledBytes: number;
   bootTime: number;
   /** The number of boots since the scenario started. */
   boots: number;
@@ -92,7 +94,7 @@ export const ROOT_USED_BYTES = 11 * 1024 ** 3;
 export const SWAP_BYTES = 8 * 1024 ** 3;
 
 export function createNode(specification: NodeSpecification, number: number, start: number): Node {
-  const { profile, newKernel } = specification;
+  const { profile, newKernel, zfsCacheBytes, zfsCacheAtStartBytes = zfsCacheBytes } = specification;
   return {
     ...specification,
     number,
@@ -111,6 +113,7 @@ export function createNode(specification: NodeSpecification, number: number, sta
     isolation: undefined,
     startFaults: [],
     history: [],
+    zfsUnfilledBytes: Math.max(0, zfsCacheBytes - zfsCacheAtStartBytes),
     bootTime: start - specification.uptimeMs,
     boots: 0,
     powerCycle: undefined,

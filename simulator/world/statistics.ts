@@ -10,6 +10,7 @@ import {
   updateLoadAverage,
 } from './load.ts';
 import { type Node, ROOT_USED_BYTES, uptimeSeconds } from './node.ts';
+import { fillZfsCache } from './zfs-cache.ts';
 
 const ROUND_MS = 10_000;
 
@@ -25,6 +26,7 @@ export function startStatistics(cluster: Cluster): void {
     node.loadAverage = [load, load, load];
     reportStatistics(cluster, node, true);
     const round = () => {
+      if (node.online) fillZfsCache(cluster, node, ROUND_MS / 1_000);
       if (node.online && !node.statisticsFrozen) reportStatistics(cluster, node, false);
       cluster.timeline.after(ROUND_MS, round);
     };

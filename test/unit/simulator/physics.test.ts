@@ -1,5 +1,7 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
+import { startBackup } from '../../../simulator/guests/backup.ts';
+import { startPowerCycle } from '../../../simulator/nodes/power.ts';
 import { demandAt } from '../../../simulator/scenario/demand.ts';
 import type { NodeDocument } from '../../../simulator/scenario/document.ts';
 import type { Cluster } from '../../../simulator/world/cluster.ts';
@@ -73,6 +75,48 @@ describe('the simulated load', () => {
     expect(load()).to.include({ zfsCacheBytes: 30 * GIB, memoryUsedBytes: 42 * GIB });
     wait(cluster, 601);
     expect(load()).to.include({ zfsCacheBytes: 12 * GIB, memoryUsedBytes: 64 * GIB });
+  });
+
+  describe('with a ZFS cache of at most 30 GiB', () => {
+    function cachingNode(settings: Partial<NodeDocument>) {
+      const cluster = createWorld({
+        nodes: [{ name: 'pve1', cpus: 16, memory: '64Gi', zfsCache: '30Gi', ...settings }],
+        guests: [
+          { vmid: 100, type: 'lxc', node: 'pve1', cpus: 4, memory: '60Gi', demand: { memory: '1Gi' } },
+        ],
+      });
+      const node = cluster.node('pve1');
+      return { cluster, node, cacheGib: () => nodeLoad(cluster, node).zfsCacheBytes / GIB };
+    }
+
+    it('fills the cache slowly while a guest runs, and by 4 GiB a minute during a backup', () => {
+      const { cluster, node, cacheGib } = cachingNode({ zfsCacheAtStart: '1Gi' });
+      wait(cluster, 600);
+      expect(cacheGib()).to.be.closeTo(1.6, 0.1);
+      const guests = [...cluster.guestsOn('pve1')];
+      startBackup(cluster, { node, guests, mode: 'snapshot', durationMs: 900_000 }, '');
+      wait(cluster, 60);
+      expect(cacheGib()).to.be.closeTo(5.7, 0.1);
+      wait(cluster, 600);
+      expect(cacheGib()).to.equal(30);
+    });
+
+    it('leaves the cache small when the memory that it gave up is free again', () => {
+      const { cluster, node, cacheGib } = cachingNode({});
+      Object.assign(node, { base: { cpu: 0, memoryBytes: 53 * GIB } });
+      wait(cluster, 60);
+      Object.assign(node, { base: { cpu: 0, memoryBytes: 2 * GIB } });
+      wait(cluster, 60);
+      expect(cacheGib()).to.be.closeTo(10, 0.2);
+    });
+
+    it('starts with a small cache after a boot', () => {
+      const { cluster, node, cacheGib } = cachingNode({});
+      startPowerCycle(cluster, node, 'reboot');
+      wait(cluster, 600);
+      expect(node.boots).to.equal(1);
+      expect(cacheGib()).to.be.within(0.25, 1);
+    });
   });
 
   it('counts the page cache as neither used nor free, and gives it a tenth of the unused memory by default', () => {
