@@ -88,7 +88,7 @@ function hasChanged(average: number, latest: readonly number[]): boolean {
 }
 
 /** Leaves out the samples from before a saturated node's guests changed. Those guests got less than they use now. */
-function sinceLastRelief(samples: readonly LoadSample[], cluster: Cluster): readonly LoadSample[] {
+export function sinceLastRelief(samples: readonly LoadSample[], cluster: Cluster): readonly LoadSample[] {
   const { checksums } = currentPlacement(cluster);
   const last = samples.findLastIndex(({ saturatedNodes = [], placement }) =>
     saturatedNodes.some((name) => placement?.checksums.get(name) !== checksums.get(name)),

@@ -25,26 +25,35 @@ const MIN_HISTORY_MS = 300_000;
 /** For how long a peak in a guest's memory counts as recent. */
 const PEAK_WINDOW_MS = 3_600_000;
 
+/** The period of an average. It ends at `now`, in epoch milliseconds on the Proxmox clock. */
+export interface AveragingWindow {
+  readonly now: number;
+  readonly milliseconds: number;
+}
+
 /**
  * Adds average loads to the guests and nodes. A node's average is computed from its current guests, so a
- * migrated guest counts on its new node immediately.
- *
- * The averaging window ends at `now`, in epoch milliseconds on the Proxmox clock. If its length is 0, only
- * the current loads count.
+ * migrated guest counts on its new node immediately. If the window's length is 0, only the current loads count.
  *
  * @param history The samples, oldest first.
+ * @param restartedCpus The busy CPUs of the guests and overheads whose average covers only a part of the window.
  */
 export function withAverageLoads(
   cluster: Cluster,
   history: readonly LoadSample[],
-  { now, milliseconds }: { readonly now: number; readonly milliseconds: number },
+  { now, milliseconds }: AveragingWindow,
+  restartedCpus?: ReadonlyMap<LoadKey, number>,
 ): Cluster {
   if (milliseconds === 0) return cluster;
   const samplesUntil = (end: number) =>
     history.filter(({ time }) => time > end - milliseconds && time <= end);
   const placement = currentPlacement(cluster);
   const present = packLoads(now, currentLoads(cluster));
-  const averageOf = averager([...samplesUntil(now), { ...present, placement }], placement);
+  const wholeAverageOf = averager([...samplesUntil(now), { ...present, placement }], placement);
+  function averageOf(key: LoadKey, node: string, latest?: Load): Load | undefined {
+    const whole = wholeAverageOf(key, node, latest);
+    return whole && { ...whole, busyCpus: restartedCpus?.get(key) ?? whole.busyCpus };
+  }
   const earlierOf = averager(samplesUntil(now - LASTING_FRACTION * milliseconds), placement);
   const guestAverage = (guest: Guest) => averageOf(guest.vmid, guest.node, currentHeldLoad(guest));
   const peaks = peakMemoryBytes(history.filter(({ time }) => time > now - PEAK_WINDOW_MS));

@@ -18,10 +18,8 @@ export type PlanResult =
   | {
       readonly kind: 'Undecided';
       readonly reason: string;
-      /** Set if only the load history is too short, or lags behind. That is a normal wait, which ends by itself. */
+      /** Set if only the load history is too short. That is a normal wait, which ends by itself. */
       readonly awaitsLoadHistory?: true;
-      /** Whether the load is known to be uneven meanwhile, so that a stabilization window keeps running. */
-      readonly isImbalanced?: boolean;
     };
 
 /** Whether a plan is undecided because too little of the cluster could be read. */

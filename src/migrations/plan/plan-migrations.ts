@@ -1,6 +1,7 @@
 import { keepsRoom } from '../../balancing/constraints/kept-room.ts';
 import { limitsMemoryToNodeSize } from '../../balancing/constraints/overcommitment.ts';
 import { withAverageLoads } from '../../balancing/load/average-load.ts';
+import { withRestartedInterval } from '../../balancing/load/saturated-samples.ts';
 import {
   type Cluster,
   type Guest,
@@ -180,7 +181,14 @@ async function readFacts(
       failoverFacts: await proxmox.readFailoverFacts(inventory, isRequested, signal),
     }),
     ...(needsCpuHistory &&
-      loads !== 'Current' && { cpuHistory: await loads.readCpuHistory(inventory, signal) }),
+      loads !== 'Current' && {
+        cpuHistory: withRestartedInterval(
+          await loads.readCpuHistory(inventory, signal),
+          inventory.cluster,
+          loads.loadHistory(),
+          inventory.proxmoxTime,
+        ),
+      }),
   };
 }
 

@@ -22,7 +22,6 @@ import { assessEmptying, closuresFor } from './closed-nodes.ts';
 import type { EvaluationContext } from './evaluation-context.ts';
 import { withoutHalfwayBackoffs } from './halfway-guests.ts';
 import { type CpuShortages, readCpuShortages } from './kept-relief.ts';
-import { readUnderstatedNodes } from './lagging-averages.ts';
 import { planPolicy, withEndedMigrations } from './plan-policy.ts';
 import { assessSleep } from './sleep-closures.ts';
 
@@ -35,8 +34,6 @@ export interface Assessment {
   /** The recorded loads of the last `QUIET_MS`. A command has none. */
   readonly recentLoads: readonly LoadSample[];
   readonly cpuShortages: CpuShortages;
-  /** The nodes that stay saturated, although the averages of Optimize do not show it. */
-  readonly understatedNodes: readonly string[];
   /** The target nodes of this policy's failed migrations, excluding those recorded by other objects. */
   readonly failingTargets: readonly FailingTarget[];
   /** The nodes that somebody else may be emptying, and those that are switched off every day. */
@@ -96,7 +93,6 @@ export async function assessPolicy(context: EvaluationContext, inventory: Invent
   return {
     recentLoads,
     cpuShortages: await readCpuShortages(context, live, proxmoxTime),
-    understatedNodes: await readUnderstatedNodes(context, live, proxmoxTime),
     inventory,
     before,
     live,

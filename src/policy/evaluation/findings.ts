@@ -69,9 +69,7 @@ export function evaluationOf(found: Plan, before: Evaluation | undefined, now: n
     ...(violations && { violations: shorten(violations, MAX_FINDING_LENGTH) }),
   };
   const result = awaitsCpuHistory(found) ? 'Undecided' : found.result.kind;
-  const isImbalanced =
-    found.result.kind === 'Undecided' ? found.result.isImbalanced : found.result.kind !== 'Balanced';
-  if (!isImbalanced) return { result, ...findings };
+  if (found.result.kind === 'Undecided' || found.result.kind === 'Balanced') return { result, ...findings };
   // Cap `imbalancedSince` at the current time, in case the clock was set back.
   const since = Math.min(now, Date.parse(before?.imbalancedSince ?? '') || now);
   return { result, imbalancedSince: formatTime(since), ...findings };

@@ -21,7 +21,6 @@ import { endOfNextWindow, isEarlyInWindow, planWaits, windowState } from '../win
 import { isCommitted, movesOf, type PendingPlan, pendingPlan } from './approval.ts';
 import type { Assessment } from './assess-policy.ts';
 import { deservesKeeping, whyWindowWasMissed } from './kept-relief.ts';
-import { withoutPrematureResult } from './lagging-averages.ts';
 import { delayAfter, type Objection, reviewPlan } from './review-plan.ts';
 import {
   presentBasis,
@@ -64,7 +63,7 @@ export interface PlanDelay extends Pick<Objection, 'reason' | 'advice'> {
 }
 
 /** A new plan, with the history by which a waiting plan is judged. */
-type Evidence = Pick<Assessment, 'live' | 'recentLoads' | 'cpuShortages' | 'understatedNodes'>;
+type Evidence = Pick<Assessment, 'live' | 'recentLoads' | 'cpuShortages'>;
 
 /**
  * Proposes the stored plan if it waits, and its review lets it go on waiting. Otherwise proposes the new plan.
@@ -113,11 +112,7 @@ export function showProposal({ statusFields }: Proposal): PolicyUpdate {
   return ({ plan: _, imbalance: __, ...status }) => ({ ...status, ...statusFields });
 }
 
-function newProposal(
-  policy: Policy,
-  { live, cpuShortages, understatedNodes }: Evidence,
-  now: number,
-): Proposal {
+function newProposal(policy: Policy, { live, cpuShortages }: Evidence, now: number): Proposal {
   const { uid, spec, generation } = policy;
   const { plan } = live;
   // Shortages are read for an automatic policy only while its window is closed.
@@ -136,7 +131,7 @@ function newProposal(
     };
   return {
     latestPlan,
-    shownPlan: withoutPrematureResult(latestPlan, understatedNodes),
+    shownPlan: latestPlan,
     basis,
     statusFields: waiting ? { ...fields, plan: waiting } : fields,
     id,

@@ -33,8 +33,7 @@ export async function refreshLoads(context: EvaluationContext): Promise<readonly
   await record.store((status) =>
     withoutPlan({
       ...recordLoads(context, live, now)(status),
-      ...propose(policy, { live, recentLoads: [], cpuShortages: new Map(), understatedNodes: [] }, now)
-        .statusFields,
+      ...propose(policy, { live, recentLoads: [], cpuShortages: new Map() }, now).statusFields,
       ...(request !== undefined && { lastHandledReconcileAt: request }),
     }),
   );

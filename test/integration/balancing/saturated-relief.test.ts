@@ -178,20 +178,17 @@ describe('an automatic policy of Optimize whose first node becomes saturated', (
     return site;
   }
 
-  it('reports Stabilizing between its migrations, and neither balance nor a lack of CPUs', async () => {
+  it('serves all guests within half an hour, and reports neither balance nor a lack of CPUs meanwhile', async () => {
     const site = await start();
     await site.pass(10);
     const seen = [];
-    for (let minute = 0; minute < 60 && highestDemand(site) > 1; minute += 1) {
+    for (let minute = 10; minute < 30 && highestDemand(site) > 1; minute += 1) {
       seen.push(balanced(site));
       await site.pass(1);
     }
     expect(highestDemand(site)).to.be.below(1);
     expect(seen.map((each) => each?.status)).not.to.include('True');
     expect(seen.map((each) => each?.reason)).not.to.include('StrategyExhausted');
-    expect(seen.find((each) => each?.reason === 'Stabilizing')?.message).to.include(
-      'CPUs of pve1 are saturated',
-    );
   });
 
   it('leaves Balanced True during a burst of three minutes', async () => {
@@ -203,18 +200,9 @@ describe('an automatic policy of Optimize whose first node becomes saturated', (
     }
   });
 
-  it("does not call the saturation a burst if the node's history is unreadable", async () => {
-    const site = await start({ interval: '1m' });
-    site.failingPaths.push(/pve1\/rrddata/);
-    await site.pass(2);
-    expect(balanced(site)).to.include({ status: 'Unknown', reason: 'Stabilizing' });
-  });
-
-  it('names the setting for local disks once the averages have caught up', async () => {
+  it('names the setting for local disks at the first evaluation after five minutes', async () => {
     const site = await start({}, ON_ZFS);
     await site.pass(11);
-    expect(balanced(site)?.reason).to.equal('Stabilizing');
-    await site.pass(10);
     expect(site.ready()).to.include('localDisks');
   });
 
@@ -224,4 +212,94 @@ describe('an automatic policy of Optimize whose first node becomes saturated', (
     await site.pass(21);
     expect(site.ready()).to.include('Add CPUs');
   });
+});
+
+describe('an automatic policy of Optimize whose containers on local disks begin to want 155% of a node', () => {
+  const startSite = sitesWithPast();
+  const BUSY_VMIDS = [100, 101, 102, 103, 104];
+  const guests = [1, 2, 3].flatMap((node) =>
+    Array.from({ length: 7 }, (_, at) =>
+      vm(100 * node + at, `pve${node}`, 3, {
+        type: 'lxc',
+        cpus: 4,
+        uptime: '900h',
+        disks: [{ storage: 'zfs', size: '8Gi' }],
+        demand: { cpu: 0.2, memory: '2500Mi' },
+      }),
+    ),
+  );
+
+  async function start(spec: object = {}, calmMinutes = 22) {
+    const site = await startSite(
+      ordinaryCluster(guests, { nodes: nodes(3, 8, '32Gi'), migrationBandwidth: '110Mi' }),
+    );
+    await site.pass(58);
+    site.operate({ strategy: 'Optimize', migration: { containers: 'Restart', localDisks: true }, ...spec });
+    await site.pass(calmMinutes);
+    const want = (cpu: number) => {
+      for (const vmid of BUSY_VMIDS) site.proxmox.control.setDemand(vmid, { cpu });
+    };
+    want(2.4);
+    return { site, want };
+  }
+
+  it('restarts one container at each evaluation after five minutes, until the node is relieved', async () => {
+    const { site } = await start();
+    const counts = [];
+    for (let evaluation = 1; evaluation <= 5; evaluation += 1) {
+      await site.pass(5);
+      counts.push(site.migrations.filter(({ source }) => source === 'pve1').length);
+    }
+    expect(counts).to.deep.equal([0, 1, 2, 3, 3]);
+    expect(highestDemand(site)).to.be.below(0.9);
+  });
+
+  it('restarts none for a burst of three minutes, although it evaluates every minute', async () => {
+    const { site, want } = await start({ interval: '1m' });
+    await site.pass(3);
+    want(0.2);
+    await site.pass(15);
+    expect(site.migrations).to.deep.equal([]);
+  });
+
+  it('restarts none for a burst of ten minutes if load.window is an hour', async () => {
+    const { site, want } = await start({ load: { window: '1h' } }, 62);
+    await site.pass(10);
+    want(0.2);
+    await site.pass(15);
+    expect(site.migrations).to.deep.equal([]);
+  });
+});
+
+describe('an automatic policy of Optimize that relieves a saturated node with one migration at a time', () => {
+  const startSite = sitesWithPast();
+  const guests = [1, 2, 3].flatMap((node) =>
+    Array.from({ length: 8 }, (_, at) =>
+      vm(100 * node + at, `pve${node}`, 4, {
+        cpus: 4,
+        uptime: '900h',
+        demand: { cpu: 0.15, memory: '3800Mi' },
+      }),
+    ),
+  );
+
+  for (const [situation, interval] of [
+    ['no sample has been taken since a migration', '5m'],
+    ['a sample has been taken before the statistics reflect a migration', '3m'],
+  ]) {
+    it(`advises no hardware while a move helps, even if ${situation}`, async () => {
+      const site = await startSite(
+        ordinaryCluster(guests, { nodes: nodes(3, 12, '64Gi'), migrationBandwidth: '110Mi' }),
+      );
+      await site.pass(45);
+      site.operate({ strategy: 'Optimize', maxMigrations: 1, interval });
+      await site.pass(17);
+      for (let vmid = 100; vmid < 108; vmid += 1) site.proxmox.control.setDemand(vmid, { cpu: 3.3 });
+      for (let minute = 1; minute <= 32 && site.migrations.length < 5; minute += 1) {
+        expect(site.ready(), `minute ${minute}`).not.to.match(/Add (memory|CPUs)/);
+        await site.pass(1);
+      }
+      expect(site.migrations.map(({ source }) => source)).to.deep.equal(Array(5).fill('pve1'));
+    });
+  }
 });

@@ -261,17 +261,13 @@ describe('maxMigrationsPerDay', () => {
     );
   });
 
-  // Optimize compares relieveAbove with the average of 15 minutes.
-  for (const [strategy, step] of [
-    ['Optimize', 6],
-    ['Cslb', 4],
-  ] as const) {
+  for (const strategy of ['Optimize', 'Cslb'] as const) {
     it(`lets ${strategy} relieve an overloaded node after the limit is used up`, async () => {
       const trace = traceOf(7, [...uneven, ...times(4, [2, during(4, 9, 6), 1])]);
       const result = await run(trace, { strategy, maxMigrationsPerDay: 1 });
 
       expect(conditionAt(result, 3, 'Ready')?.reason).to.equal('DailyLimitReached');
-      expect(stepsOf(result).slice(0, 2)).to.deep.equal([0, step]);
+      expect(stepsOf(result).slice(0, 2)).to.deep.equal([0, 4]);
       expect(result.moves[1]?.source).to.equal('pve3');
     });
   }

@@ -107,7 +107,7 @@ describe('Optimize on nodes whose memory is nearly full', () => {
   });
 
   describe('in a window that is about to close', () => {
-    // The exchange is planned at 00:20, and first brings a VM of 5 GiB to the busy node.
+    // The exchange is planned at 00:10, and first brings a VM of 5 GiB to the busy node.
     const quietFirst = traceOf(4, [
       ...times(2, [0, during(1, 99, 9.8), 12]),
       [0, steady(0), 56],
@@ -118,24 +118,24 @@ describe('Optimize on nodes whose memory is nearly full', () => {
     const windowsOf = (duration: string, schedule = '0 0 * * *') => ({ windows: [{ schedule, duration }] });
 
     it('begins no exchange that first burdens the busy node, and says why', async () => {
-      const result = await run(quietFirst, windowsOf('20m30s'));
+      const result = await run(quietFirst, windowsOf('10m30s'));
 
       expect(result.moves).to.deep.equal([]);
-      expect(conditionAt(result, 3, 'Ready')).to.include({ status: 'True', reason: 'OutsideWindow' });
-      expect(conditionAt(result, 3, 'Ready')?.message).to.include(
-        'The window closes at 2026-01-06T00:20:30Z, too soon to finish an exchange of guests. The next one opens at 2026-01-07T00:00:00Z.',
+      expect(conditionAt(result, 1, 'Ready')).to.include({ status: 'True', reason: 'OutsideWindow' });
+      expect(conditionAt(result, 1, 'Ready')?.message).to.include(
+        'The window closes at 2026-01-06T00:10:30Z, too soon to finish an exchange of guests. The next one opens at 2026-01-07T00:00:00Z.',
       );
     });
 
     it('makes the exchange if the time suffices, unless bandwidthLimit slows it down', async () => {
       const slow = { migration: { bandwidthLimit: '10Mi' } };
 
-      expect(stepsOf(await run(quietFirst, windowsOf('26m')))).to.deep.equal([3, 3, 3]);
-      expect(stepsOf(await run(quietFirst, { ...windowsOf('26m'), ...slow }))).to.deep.equal([]);
+      expect(stepsOf(await run(quietFirst, windowsOf('16m')))).to.deep.equal([1, 1, 1]);
+      expect(stepsOf(await run(quietFirst, { ...windowsOf('16m'), ...slow }))).to.deep.equal([]);
     });
 
     it('makes the exchange if the next window opens without a gap', async () => {
-      expect(stepsOf(await run(quietFirst, windowsOf('21m', '0,21 0 * * *')))).to.deep.equal([3, 3, 3]);
+      expect(stepsOf(await run(quietFirst, windowsOf('11m', '0,11 0 * * *')))).to.deep.equal([1, 1, 1]);
     });
 
     it('still starts a migration that relieves the busy node at once', async () => {

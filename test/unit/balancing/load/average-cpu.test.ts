@@ -1,7 +1,6 @@
 import { expect } from 'chai';
 import { withAverageCpu } from '../../../../src/balancing/load/average-cpu.ts';
-import { currentLoads, currentPlacement } from '../../../../src/balancing/load/average-load.ts';
-import { type LoadSample, packLoads } from '../../../../src/balancing/load/load-history.ts';
+import type { LoadSample } from '../../../../src/balancing/load/load-history.ts';
 import {
   type Cluster,
   hasAverageCpu,
@@ -9,26 +8,13 @@ import {
   withStats,
 } from '../../../../src/balancing/model/cluster.ts';
 import { balanceSettings } from '../../../../src/policy/settings.ts';
+import { minutesOf, NOW, sampleOf } from '../../../support/balancing/load-samples.ts';
 import { ballast, planWith, steadyNodes, vm } from '../../../support/balancing/steady-nodes.ts';
 import { policySpec } from '../../../support/policies/policy-spec.ts';
-
-const NOW = Date.UTC(2026, 0, 5);
 
 /** Returns nodes of 32 CPUs. The two guests of pve1 share so many of them. */
 const using = (cpus: number, traits: Partial<Cluster> = {}) =>
   steadyNodes([vm(100, 20, cpus / 2), vm(101, 20, cpus / 2), ballast(200, 40, 8)], traits);
-
-function sampleOf(cluster: Cluster, secondsAgo: number): LoadSample {
-  const saturatedNodes = onlineNodes(cluster)
-    .filter(({ stats }) => stats.cpuUsedShare >= 0.95)
-    .map(({ name }) => name);
-  const sample = packLoads(NOW - 1_000 * secondsAgo, currentLoads(cluster));
-  return { ...sample, placement: currentPlacement(cluster), saturatedNodes };
-}
-
-/** Returns a sample for each of the last minutes, oldest first. */
-const minutesOf = (...clusters: readonly Cluster[]) =>
-  clusters.map((cluster, at) => sampleOf(cluster, 60 * (clusters.length - at) - 30));
 
 const averaged = (cluster: Cluster, samples: readonly LoadSample[], spec: object = {}) =>
   withAverageCpu(cluster, balanceSettings(policySpec(spec)), samples, NOW);

@@ -2,11 +2,7 @@ import { expect } from 'chai';
 import { findCondition } from '../../../../src/api/condition-updates.ts';
 import { POLICY_LIMITS } from '../../../../src/api/generated/status-limits.ts';
 import { formatTime } from '../../../../src/lib/timestamp.ts';
-import { evaluationOf } from '../../../../src/policy/evaluation/findings.ts';
-import { withoutPrematureResult } from '../../../../src/policy/evaluation/lagging-averages.ts';
 import { node } from '../../../support/balancing/cluster-model.ts';
-import { planWith } from '../../../support/balancing/steady-nodes.ts';
-import { EVEN } from '../../../support/policies/plan-verdicts.ts';
 import {
   BALANCED,
   type Evaluated,
@@ -248,23 +244,4 @@ describe('an evaluation', () => {
     const before = reported().status;
     expect(announcements({ plan: { problems: [UNMATCHED] }, before })).to.include('unmatchedExclusions');
   });
-});
-
-describe('an evaluation whose result is withheld because the averages hide a saturated node', () => {
-  const imbalancedSince = '2026-01-01T00:00:00Z';
-
-  for (const [title, result, expected] of [
-    [
-      'keeps the stabilization window running in an uneven cluster',
-      { kind: 'Exhausted', reason: '' },
-      imbalancedSince,
-    ],
-    ['ends the stabilization window if the averages are even', { kind: 'Balanced' }, undefined],
-  ] as const) {
-    it(title, () => {
-      const plan = withoutPrematureResult({ ...planWith(EVEN).plan, result }, ['pve1']);
-      const found = evaluationOf(plan, { result: 'Imbalanced', imbalancedSince }, Date.UTC(2026, 0, 2));
-      expect([found.result, found.imbalancedSince]).to.deep.equal(['Undecided', expected]);
-    });
-  }
 });
