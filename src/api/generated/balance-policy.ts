@@ -101,7 +101,7 @@ export interface BalancePolicySpec {
    */
   readonly load?: {
     /**
-     * The period over which Optimize averages load, CPU bursts included, from 0s (current load) to 1h. If unset, Optimize averages over 15m and ignores CPU bursts.
+     * The period over which Optimize averages load, CPU bursts included, from 0s (current load) to 1h. If unset, Optimize averages over 15m, and a CPU burst can move guests once it has lasted for about five minutes.
      */
     readonly window?: string;
     /**

@@ -268,7 +268,8 @@ spec:
                       # No `default`: it belongs to one strategy.
                       description: >-
                         The period over which Optimize averages load, CPU bursts included, from 0s (current
-                        load) to 1h. If unset, Optimize averages over 15m and ignores CPU bursts.
+                        load) to 1h. If unset, Optimize averages over 15m, and a CPU burst can move guests
+                        once it has lasted for about five minutes.
                       type: string
                       maxLength: 20
                       x-kubernetes-validations:
