@@ -29,6 +29,11 @@ export function serviceId({ type, vmid }: { readonly type: 'qemu' | 'lxc'; reado
   return `${type === 'qemu' ? 'vm' : 'ct'}:${vmid}`;
 }
 
+/** Whether HA brings a guest back that it has moved for a node's reboot. It leaves one without failback where it is. */
+export function isReturnedByHa({ ha }: { readonly ha?: HaService | undefined }): boolean {
+  return ha?.failback === true;
+}
+
 /**
  * The states in which HA is not acting on a guest. `undefined` stands for a guest that HA does not manage.
  */

@@ -1,5 +1,6 @@
-import type { Cluster } from '../../balancing/model/cluster.ts';
+import type { Cluster, Guest } from '../../balancing/model/cluster.ts';
 import { vmidAndName } from '../../balancing/model/guest-name.ts';
+import { isReturnedByHa } from '../../balancing/model/high-availability.ts';
 import { relocate } from '../../balancing/prediction/predicted-cluster.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
 import type { HaEvacuation } from '../drain/ha-evacuation.ts';
@@ -30,15 +31,16 @@ export function controlPlaneNotes(turn: PredictedTurn, { forecasts }: HaEvacuati
   return turns.map(describeSharedHosts).find(({ length }) => length > 0) ?? [];
 }
 
-/** HA brings back the guests that it has moved for a shutdown. */
+/** Adds the moves that HA makes for the shutdown, and those that it makes afterwards. */
 function withHaMoves(turn: PredictedTurn, targets: PredictedTurn['targets']): PredictedTurn {
-  const homes = [...targets.keys()].map((vmid) => [vmid, turn.node] as const);
+  const moved = turn.drained.guests.filter(({ vmid }) => targets.has(vmid));
+  const homesOf = (guests: readonly Guest[]) => guests.map(({ vmid }) => [vmid, turn.node] as const);
   return {
     ...turn,
     targets: new Map([...turn.targets, ...targets]),
     drained: relocate(turn.drained, targets),
-    homes: new Map([...turn.homes, ...homes]),
-    returns: new Map([...turn.returns, ...homes]),
+    homes: new Map([...turn.homes, ...homesOf(moved)]),
+    returns: new Map([...turn.returns, ...homesOf(moved.filter(isReturnedByHa))]),
   };
 }
 

@@ -13,6 +13,7 @@ import { knownBytes, localDisks } from '../../balancing/constraints/volumes.ts';
 import { type Cluster, examined, type Guest, withExaminations } from '../../balancing/model/cluster.ts';
 import { afterBackupJobs } from '../../balancing/model/guest-activity.ts';
 import { vmidAndName } from '../../balancing/model/guest-name.ts';
+import { isReturnedByHa } from '../../balancing/model/high-availability.ts';
 import { type PlannedMigration, targetsOf } from '../../balancing/model/plan.ts';
 import type { Reading } from '../../balancing/outage/outage.ts';
 import { predictAfterRun } from '../../balancing/prediction/predicted-cluster.ts';
@@ -376,8 +377,9 @@ function tiesAtRiskByHa(guest: Guest, { cluster, settings }: LivePlan): readonly
   const ties = cluster.nodes
     .filter(({ name }) => name !== guest.node)
     .flatMap(({ name }) => tiesAgainst(guest, name, { cluster, settings }));
+  const duration = isReturnedByHa(guest) ? ' until it brings it back' : ', and will not bring it back';
   return unique(ties.map(({ detail }) => detail)).map(
-    (harm) => `HA may break a tie of ${vmidAndName(guest)} until it brings it back: ${harm}.`,
+    (harm) => `HA may break a tie of ${vmidAndName(guest)}${duration}: ${harm}.`,
   );
 }
 

@@ -1,5 +1,6 @@
 import type { Cluster, Guest } from '../../balancing/model/cluster.ts';
 import { vmidAndName } from '../../balancing/model/guest-name.ts';
+import { isReturnedByHa } from '../../balancing/model/high-availability.ts';
 import { byVmid } from '../../balancing/model/order.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
@@ -13,7 +14,7 @@ import { absentGuests, type Homes } from '../state/guest-homes.ts';
  *
  * @param back The maintenance's own plan for the return, if it has one.
  * @param after The predicted cluster after the return.
- * @param leftToHa The guests that HA moves away, and brings back by itself.
+ * @param leftToHa The guests that HA moves away.
  */
 export function returnNotes(
   back: LivePlan | undefined,
@@ -21,9 +22,10 @@ export function returnNotes(
   after: Cluster,
   leftToHa: readonly Guest[],
 ): readonly string[] {
-  if (!back) return secondOutages(leftToHa);
+  const returnedByHa = leftToHa.filter(isReturnedByHa);
+  if (!back) return secondOutages(returnedByHa);
   const moved = movesOf(back).map(({ guest }) => guest);
-  return [...secondOutages([...moved, ...leftToHa]), ...stayingGuests(back, returning, after)];
+  return [...secondOutages([...moved, ...returnedByHa]), ...stayingGuests(back, returning, after)];
 }
 
 function secondOutages(returning: readonly Guest[]): readonly string[] {

@@ -24,6 +24,14 @@ import {
 import { maintainedSites } from '../../support/maintenance/maintained-site.ts';
 import { container, HA, nodes, vm } from '../../support/maintenance/ordinary-clusters.ts';
 
+/** HA balances its guests itself, so a maintenance moves none. The threshold is so high that HA moves none either. */
+const HA_BALANCES = {
+  options: {
+    ...MIGRATE.options,
+    crs: { ha: 'static', 'ha-auto-rebalance': 1, 'ha-auto-rebalance-threshold': 100 },
+  },
+} as const;
+
 describe('a reboot in which HA moves the guests', () => {
   const large = [100, 101].map((vmid) => using(vm, vmid, 'pve3', 8, HA));
   const fewOnPve1 = [
@@ -216,6 +224,15 @@ describe('a reboot in which HA moves the guests', () => {
     expect(text).not.to.include('Longest downtime');
   });
 
+  it('announces no second restart for a container without failback, which HA does not bring back', async () => {
+    const withoutFailback = container(100, 'pve1', 2, { ha: { state: 'started', failback: false } });
+    const lab = await openLab([withoutFailback, vm(101, 'pve1', 2)], RANKED, HA_BALANCES);
+    const { code, text } = await lab.cslb('reboot pve1');
+    await lab.pass(10 * 60_000);
+    expect([code, lab.displaced()], text).to.deep.equal([0, [100, 101]]);
+    expect(text).to.include('100 ct-100 (by HA)').and.not.include('second time');
+  });
+
   it('reports the longest downtime if HA has moved only VMs', async () => {
     const lab = await openLab([vm(100, 'pve1', 2, HA), vm(101, 'pve1', 2)], RANKED, MIGRATE);
     const { text } = await lab.cslb('reboot pve1');
@@ -231,8 +248,13 @@ describe('guests with a home node in a NodeMaintenance', function () {
   const REBOOT = { action: 'Reboot', nodes: ['pve1'], onlyIf: 'Always' };
   const member = (vmid: number, node: string) => vm(vmid, node, 4, { ...HA, tags: [CONTROL_PLANE_TAG] });
 
-  async function previewNotes(guests: readonly GuestDocument[], nodeCount: number, rules: HomeRules) {
-    const changes = { nodes: nodes(nodeCount, 8, '32Gi'), ...withHomes(guests, rules), ...MIGRATE };
+  async function previewNotes(
+    guests: readonly GuestDocument[],
+    nodeCount: number,
+    rules: HomeRules,
+    options: object = MIGRATE,
+  ) {
+    const changes = { nodes: nodes(nodeCount, 8, '32Gi'), ...withHomes(guests, rules), ...options };
     const site = await openSite(guests, changes);
     site.maintain(REBOOT);
     await site.until(() => site.maintenance().preview !== undefined);
@@ -245,6 +267,13 @@ describe('guests with a home node in a NodeMaintenance', function () {
     expect(await previewNotes(plane(3), 3, RANKED))
       .to.include('While pve1 reboots, pve2 holds the majority of a Kubernetes control plane (2 of 3 VMs')
       .and.include('101 vm-101 returns after the reboot.'));
+
+  it('are not said to return if they have no failback', async () => {
+    const guests = plane(3).map((each) => ({ ...each, ha: { state: 'started', failback: false } as const }));
+    expect(await previewNotes(guests, 3, RANKED, HA_BALANCES))
+      .to.include('That will probably outlast the reboot.')
+      .and.not.include('returns after the reboot');
+  });
 
   it('are named in the preview if HA gives half of a control plane to one host', async () =>
     expect(await previewNotes(plane(4), 4, RANKED)).to.match(
