@@ -211,7 +211,7 @@ export const TARGET_REASONS = reasonTable({
     'LeftToHa',
     'Rules',
     ({ rule, movesBack }: { rule: string; movesBack?: boolean }, target) =>
-      `its HA rule '${rule}' ${movesBack ? 'prefers another node, so HA would move it back from' : 'does not allow'} ${target}`,
+      `its HA rule '${rule}' ${movesBack ? 'would make HA move it back from' : 'does not allow'} ${target}`,
   ),
   HaResourceAffinity: reason(
     'Lasting',

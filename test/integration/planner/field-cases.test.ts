@@ -74,7 +74,7 @@ const CASES: readonly FieldCase[] = [
       expect(report.migrations).to.deep.equal([]);
       const pair = report.skipped.filter(({ vmid }) => vmid === 105 || vmid === 106);
       expect(pair.map(({ reason }) => reason)).to.deep.equal(
-        Array(2).fill("its HA rule 'home' prefers another node, so HA would move it back from pve2"),
+        Array(2).fill("its HA rule 'home' would make HA move it back from pve2"),
       );
     },
   },
