@@ -3,6 +3,11 @@ export function shutdownPolicyCommand(policy: 'migrate' | 'conditional'): string
   return `\`pvesh set /cluster/options --ha shutdown_policy=${policy}\``;
 }
 
+/** Returns the command that begins or ends HA's maintenance mode for a node, as it stands in a message. */
+export function maintenanceModeCommand(change: 'enable' | 'disable', node: string): string {
+  return `\`ha-manager crm-command node-maintenance ${change} ${node}\``;
+}
+
 /** What removes a blocker of a maintenance, as a sentence. Previews list their blockers in this order. */
 export const REMEDIES = {
   ReadAgain: 'What happens there is unknown until it can be read.',
@@ -10,7 +15,8 @@ export const REMEDIES = {
   FixCluster: 'Fix the cluster first.',
   LetHaMigrate: `Let HA move them during the reboot: ${shutdownPolicyCommand('migrate')}.`,
   LetHaFreeze: `Let HA stop them for the reboot: ${shutdownPolicyCommand('conditional')}.`,
-  UseHaMaintenance: "Move the node's other guests away, and then put it into HA's maintenance mode.",
+  UseHaMaintenance:
+    "First move the node's stopped guests and its guests without HA away. The next preview then has the command that lets HA move the others.",
   FreeCapacity:
     'Shut guests down. If only `relieveAbove` is in the way, accept fuller nodes with `placement.overfill: Allow` in a BalancePolicy, which may be a DryRun.',
   ActOnGuests: 'Remove the cause, or move these guests yourself.',

@@ -1,4 +1,4 @@
-title: A node that a user has put into HA's maintenance mode, as the message says, is rebooted and stays in it
+title: A node that a user has put into HA's maintenance mode is rebooted and stays in it
 proxmox:
   judge: {}
   nodes: {pve2: {newKernel: 6.17.9-1-pve}}
@@ -8,7 +8,7 @@ policies: {}
 credentials: {token: maintainer}
 maintenances: {kernel: {}}
 steps:
-  - wait: {within: 10m, maintenance: kernel, conditions: {Ready: False HaTakesBack}, message: ha-manager crm-command node-maintenance enable pve2}
+  - wait: {within: 10m, maintenance: kernel, conditions: {Ready: False HaTakesBack}, message: pvesh set /cluster/options --ha shutdown_policy=migrate}
   - pve: {maintenance: {node: pve2, on: true}}
   - wait: {within: 1h, maintenance: kernel, conditions: {Complete: True Complete}}
 expect:

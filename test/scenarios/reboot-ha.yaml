@@ -8,7 +8,7 @@ policies: {}
 credentials: {token: maintainer}
 maintenances: {kernel: {}}
 steps:
-  - wait: {within: 10m, maintenance: kernel, conditions: {Ready: False HaTakesBack}, message: ha-manager crm-command node-maintenance enable pve2}
+  - wait: {within: 10m, maintenance: kernel, conditions: {Ready: False HaTakesBack}, message: pvesh set /cluster/options --ha shutdown_policy=migrate}
   - pve: {options: {ha: {shutdown_policy: migrate}}}
   - wait: {within: 1h, maintenance: kernel, conditions: {Complete: True Complete}}
 expect:

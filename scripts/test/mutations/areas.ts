@@ -147,6 +147,15 @@ export const AREAS: Readonly<Record<string, MutationScope>> = {
       'test/unit/maintenance/drain/{long-copies,plan-around-ha,plan-guests,room-shortage,shutdown-consent}.test.ts',
     ],
   },
+  'home-advice': {
+    sources: [
+      'src/maintenance/drain/homebound-guests.ts',
+      'src/maintenance/drain/ways-from-home.ts',
+      'src/maintenance/preview/summarize-preview.ts#waysOf',
+      'src/maintenance/state/home-advice.ts',
+    ],
+    tests: ['test/unit/maintenance/drain/home-advice.test.ts'],
+  },
   'target-limits': {
     sources: [
       'src/balancing/constraints/target-limits.ts',

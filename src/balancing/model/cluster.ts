@@ -84,6 +84,11 @@ export interface UnavailableNode extends NodeBase {
 
 export type ClusterNode = OnlineNode | UnavailableNode;
 
+/** Whether an admin has put the node into HA's maintenance mode. That mode lasts until an admin ends it. */
+export function isInRequestedMaintenance(node: ClusterNode | undefined): boolean {
+  return node?.availability === 'Maintenance' && node.byRequest === true;
+}
+
 export interface NodeStats {
   /**
    * The clock speed (`cpuinfo.mhz`), or 0 if unknown. It fluctuates on nodes with frequency scaling

@@ -1,11 +1,10 @@
 import { withPermissions } from '../../balancing/model/permissions.ts';
 import { predictAfterRun } from '../../balancing/prediction/predicted-cluster.ts';
 import { unique } from '../../lib/collections.ts';
-import { present } from '../../lib/text/listing.ts';
 import type { HomeWays } from '../state/home-advice.ts';
 import type { LeavingGuest } from '../state/next-step.ts';
 import type { HaForecast } from './ha-evacuation.ts';
-import { type DrainQuestion, guestsOn } from './leaving-guests.ts';
+import type { DrainQuestion } from './leaving-guests.ts';
 import type { PlannedGuests } from './plan-guests.ts';
 import { assessRoom } from './room-shortage.ts';
 import { findWaysFromHome } from './ways-from-home.ts';
@@ -24,17 +23,9 @@ export function withWaysFromHome(question: DrainQuestion, planned: PlannedGuests
     );
   if (!leaving.some(isStuckAtHome)) return leaving;
   const ways = findWaysFromHome(question, planned);
-  // Only HA guests can leave a node in maintenance mode. The remedy for a drain says to move the others first.
-  const hasOnlyHaGuests = guestsOn(question, planned.cluster).every(({ ha }) => ha !== undefined);
-  const mode =
-    ways.canUseMode &&
-    (!ways.reboots || hasOnlyHaGuests) &&
-    `HA's maintenance mode moves it: \`ha-manager crm-command node-maintenance enable ${question.node}\``;
-  return leaving.map((guest) => {
-    const { why } = guest;
-    if (!why || !isStuckAtHome(guest)) return guest;
-    return { ...guest, why: { ...why, message: present([why.message, mode]).join('; '), ways } };
-  });
+  return leaving.map((guest) =>
+    guest.why && isStuckAtHome(guest) ? { ...guest, why: { ...guest.why, ways } } : guest,
+  );
 }
 
 /** Returns the ways out if guests go down that could stay up without failback. */

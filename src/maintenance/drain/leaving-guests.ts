@@ -1,9 +1,9 @@
 import type { NodeMaintenanceSpec } from '../../api/generated/node-maintenance.ts';
 import { ACTIONS } from '../../api/maintenance-actions.ts';
-import { needsPerson, type Remedy } from '../../api/remedies.ts';
+import { maintenanceModeCommand, needsPerson, type Remedy } from '../../api/remedies.ts';
 import { withHiddenMemoryMoved } from '../../balancing/load/hidden-memory.ts';
 import { accountMemory } from '../../balancing/load/memory-account.ts';
-import type { Cluster, Guest } from '../../balancing/model/cluster.ts';
+import { type Cluster, type Guest, isInRequestedMaintenance } from '../../balancing/model/cluster.ts';
 import { hasTaskLock, isStoppedAtRest, unlockCommand } from '../../balancing/model/guest-activity.ts';
 import { type Plan, targetsOf } from '../../balancing/model/plan.ts';
 import { predictAfterRun } from '../../balancing/prediction/predicted-cluster.ts';
@@ -143,8 +143,8 @@ function stayReasonOf(guest: Guest, stay: Stay, question: DrainQuestion, cluster
 /** HA's maintenance mode lasts until a user ends it, and only HA guests leave the node meanwhile. */
 function maintenanceModeAdvice({ ha, node }: Guest, { nodes }: Cluster): string | undefined {
   const host = nodes.find(({ name }) => name === node);
-  if (ha !== undefined || host?.availability !== 'Maintenance' || !host.byRequest) return undefined;
-  return `end that with \`ha-manager crm-command node-maintenance disable ${node}\``;
+  if (ha !== undefined || !isInRequestedMaintenance(host)) return undefined;
+  return `end that with ${maintenanceModeCommand('disable', node)}`;
 }
 
 /** Returns the commands that let a guest migrate again, if its problem will not clear by itself. */

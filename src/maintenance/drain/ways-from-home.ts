@@ -1,7 +1,7 @@
 import { rebootsNodes } from '../../api/maintenance-actions.ts';
 import { mobilityWith, permissionsToMove, withoutHaRefusals } from '../../balancing/constraints/mobility.ts';
 import { findUnstatedCache, suspectCache } from '../../balancing/diagnostics/unstated-cache.ts';
-import { type Cluster, type Guest, isUp } from '../../balancing/model/cluster.ts';
+import { type Cluster, examined, type Guest, isUp } from '../../balancing/model/cluster.ts';
 import { byVmid } from '../../balancing/model/order.ts';
 import { ALL_PERMISSIONS } from '../../balancing/model/permissions.ts';
 import type { ClusterIndex } from '../../balancing/rules/cluster-index.ts';
@@ -16,8 +16,9 @@ import { assessRoom } from './room-shortage.ts';
 import { horizonOf } from './shutdown-consent.ts';
 
 /**
- * Finds the ways in which guests that only HA can move could leave their node. It tries each way on the
- * cluster's model, and leaves out the ways that the model shows to fail. This module does no I/O.
+ * Finds the ways in which guests that only HA can move could leave their node. It estimates each way from the present
+ * loads, without planning again. So it can miss a way that works, and a way that it names can still be blocked at a
+ * later node. This module does no I/O.
  */
 
 export function findWaysFromHome(question: DrainQuestion, planned: PlannedGuests): HomeWays {
@@ -37,9 +38,10 @@ export function findWaysFromHome(question: DrainQuestion, planned: PlannedGuests
       mobilityWith(ALL_PERMISSIONS, guest, after, horizonOf(spec)).nature === 'LeftToHa',
   );
   // A shutdown policy holds for every node. The maintenance mode moves all HA guests of this node, stuck or not.
-  const homebound = running.filter((guest) => guest.node !== node && isHomebound(guest, before));
-  const ofNode = running.filter((guest) => guest.node === node);
-  const fitsUnder = (limit: TargetLimit, further: readonly Guest[]) =>
+  const further = reboots
+    ? running.filter((guest) => guest.node !== node && isHomebound(guest, before))
+    : running;
+  const fitsUnder = (limit: TargetLimit) =>
     canEvacuate(left, after, limit) && canEvacuate(further, before, limit);
   // HA cannot leave a guest behind, and a node does not go down until the last one has left.
   const mayAllLeave =
@@ -49,13 +51,14 @@ export function findWaysFromHome(question: DrainQuestion, planned: PlannedGuests
   const failingBack = selected.filter((guest) => failsBack(guest, before)).sort(byVmid);
   const shortage = assessRoom(question, withoutFailback(planned.cluster, failingBack), []);
   return {
+    node,
     program: survey.program,
     reboots,
     haOnReboot,
     returnsGuests: spec.afterwards === 'Return',
-    canHaMove: reboots && !isLeftToHa && mayAllLeave && fitsUnder(memoryLimit, homebound),
-    canUseMode: !isLeftToHa && mayAllLeave && fitsUnder(memoryLimit, ofNode),
-    helpsOverfill: isLeftToHa && memoryLimit !== undefined && fitsUnder(undefined, homebound),
+    canHaMove: !isLeftToHa && mayAllLeave && fitsUnder(memoryLimit),
+    hasOnlyStartedHaGuests: guestsOn(question, before.cluster).every(({ ha }) => ha?.state === 'started'),
+    helpsOverfill: isLeftToHa && memoryLimit !== undefined && fitsUnder(undefined),
     mayCountCache:
       suspectCache(before.cluster, settings) !== undefined ||
       findUnstatedCache(before.cluster, settings).length > 0,
@@ -90,14 +93,14 @@ function isHomebound(guest: Guest, index: ClusterIndex): boolean {
 
 /** Whether only the guest's failback keeps it off some other node. If HA balances its guests itself, we move none. */
 function failsBack(guest: Guest, index: ClusterIndex): boolean {
-  return (
-    guest.ha?.failback === true &&
-    !index.ha.nativeRebalancing &&
-    index.nodes.some(({ name }) => {
-      const rule = name === guest.node ? undefined : haNodeBlock(guest, name, index);
-      return rule !== undefined && isAllowedOn(rule, name);
-    })
-  );
+  const rule = index.rulesOf(guest.vmid).find((each) => each.kind === 'NodeAffinity');
+  if (!rule || !guest.ha?.failback || index.ha.nativeRebalancing) return false;
+  // HA would not move a stopped guest back, but Proxmox refuses its migration all the same.
+  const isRefused = (name: string) =>
+    examined(guest)?.refusals.some(({ node, isOnlyByHa }) => node === name && isOnlyByHa);
+  return index.nodes
+    .filter(({ name }) => name !== guest.node && isAllowedOn(rule, name))
+    .some(({ name }) => haNodeBlock(guest, name, index) !== undefined || isRefused(name));
 }
 
 function withoutFailback(cluster: Cluster, guests: readonly Guest[]): Cluster {

@@ -1,5 +1,5 @@
 import { MAINTENANCE_LIMITS } from '../../api/generated/status-limits.ts';
-import { REMEDIES, type Remedy, shutdownPolicyCommand } from '../../api/remedies.ts';
+import { maintenanceModeCommand, REMEDIES, type Remedy, shutdownPolicyCommand } from '../../api/remedies.ts';
 import type { Guest } from '../../balancing/model/cluster.ts';
 import { serviceId } from '../../balancing/model/high-availability.ts';
 import { unique } from '../../lib/collections.ts';
@@ -14,14 +14,18 @@ import { advise, type MaintenanceProgram } from './advice.ts';
 
 /** Which ways would let such guests leave. */
 export interface HomeWays {
+  readonly node: string;
   readonly program: MaintenanceProgram;
   readonly reboots: boolean;
   readonly haOnReboot: HaOnReboot;
   readonly returnsGuests: boolean;
-  /** Whether HA could move the guests during a reboot, under a `shutdown_policy=migrate` that is not set yet. */
+  /**
+   * Whether HA could move the guests: for a reboot under a `shutdown_policy=migrate` that is not set yet, and for a
+   * drain in HA's maintenance mode. That mode is no way for a reboot, because the next node would wait until it ends.
+   */
   readonly canHaMove: boolean;
-  /** Whether HA's maintenance mode could move all HA guests of the node. */
-  readonly canUseMode: boolean;
+  /** Whether HA's maintenance mode would leave no guest on the node. No other guest can leave a node in that mode. */
+  readonly hasOnlyStartedHaGuests: boolean;
   /** Whether HA's targets have enough free memory, so that only the memory limit is in the way. */
   readonly helpsOverfill: boolean;
   /** Whether a ZFS cache may make the targets look too full, because no size is stated, or one that seems too small. */
@@ -55,20 +59,19 @@ export function adviseOnHomes(
     needsHaShutdown: all.some(({ needsHaShutdown }) => needsHaShutdown),
   };
   const { program, reboots, haOnReboot, canHaMove, helpsOverfill, mayCountCache, failingBack } = ways;
-  // The general advice for a drain is HA's maintenance mode.
-  if (!reboots && all.every(({ canUseMode }) => canUseMode)) return undefined;
   const remedy = remedyOf(ways);
+  const haWay = canHaMove ? describeHaWay(ways) : undefined;
   const sentences = [
     // Any size above the cache's present one would include Ceph's memory, and so let HA overfill a node.
     mayCountCache &&
       !canHaMove &&
       "If memory is short, first check load.zfsCache of a policy, because Proxmox VE 8 reports the ZFS cache as used memory. Set it to the smallest `size` in the nodes' /proc/spl/kstat/zfs/arcstats, in Gi or Mi, or to 1Mi without ZFS; a larger value can hide Ceph's memory.",
-    canHaMove && `${REMEDIES.LetHaMigrate} That holds for every shutdown, until you set the policy back.`,
+    haWay,
     !canHaMove &&
       remedy !== 'FreeCapacity' &&
       'Letting HA move them may not work: as things stand, its targets cannot take all HA guests.',
     failingBack.length > 0
-      ? describeFailbackWay(ways, occasion)
+      ? describeFailbackWay(ways, occasion, haWay === undefined ? 'Turn' : 'Or turn')
       : !canHaMove && "Make room on HA's targets, or shut guests down.",
     helpsOverfill &&
       'Or accept fuller nodes with `placement.overfill: Allow` in a BalancePolicy, which may be a DryRun.',
@@ -86,11 +89,20 @@ function remedyOf({ reboots, haOnReboot }: HomeWays): Remedy {
   return haOnReboot === 'Migrate' ? 'FreeCapacity' : 'LetHaMigrate';
 }
 
-function describeFailbackWay(ways: HomeWays, occasion: Occasion): string {
-  const { program, reboots, haOnReboot, returnsGuests, canHaMove, needsShutdown, needsHaShutdown } = ways;
-  const { change, undo } = failbackSteps(ways.failingBack);
+/** Says how to let HA move the guests. Undefined if other guests would have to leave first, which the failback way spares. */
+function describeHaWay({ node, reboots, hasOnlyStartedHaGuests, failingBack }: HomeWays): string | undefined {
+  if (reboots)
+    return `${REMEDIES.LetHaMigrate} That holds for every shutdown, until you restore shutdown_policy.`;
+  if (hasOnlyStartedHaGuests)
+    return `Let HA's maintenance mode move them: ${maintenanceModeCommand('enable', node)}. Once you have ended the drain, end that mode too: ${maintenanceModeCommand('disable', node)}.`;
+  return failingBack.length > 0 ? undefined : REMEDIES.UseHaMaintenance;
+}
+
+function describeFailbackWay(ways: HomeWays, occasion: Occasion, verb: 'Turn' | 'Or turn'): string {
+  const { program, reboots, haOnReboot, returnsGuests, needsShutdown, needsHaShutdown } = ways;
+  const { change, undo } = failbackSteps(ways);
   return present([
-    `${canHaMove ? 'Or turn' : 'Turn'} their failback off, so that the maintenance chooses their targets: ${change}`,
+    `${verb} their failback off, so that the maintenance chooses their targets: ${change}`,
     reboots &&
       !returnsGuests &&
       advise(program, occasion === 'Preview' ? 'ReturnGuests' : 'ReturnGuestsLater'),
@@ -100,13 +112,13 @@ function describeFailbackWay(ways: HomeWays, occasion: Occasion): string {
     reboots &&
       needsHaShutdown &&
       haOnReboot !== 'Freeze' &&
-      `So also run ${shutdownPolicyCommand('conditional')}, and set that policy back afterwards.`,
+      `So also run ${shutdownPolicyCommand('conditional')}, and restore shutdown_policy afterwards.`,
   ]).join(' ');
 }
 
 /** Names the way in which guests that a preview shuts down could stay up. The note must not be cut before its undo. */
-export function adviseAgainstShutdown({ failingBack }: HomeWays): string {
-  const { change, undo } = failbackSteps(failingBack);
+export function adviseAgainstShutdown(ways: HomeWays): string {
+  const { change, undo } = failbackSteps(ways);
   const way = "Fewer guests go down if you turn HA's failback off first";
   const whole = `${way}: ${change} ${undo}`;
   return whole.length <= MAINTENANCE_LIMITS['preview.notes[].message']
@@ -115,7 +127,10 @@ export function adviseAgainstShutdown({ failingBack }: HomeWays): string {
 }
 
 /** A guest in a group of Proxmox VE 8 has no failback of its own, so its group is changed instead. */
-function failbackSteps(guests: readonly Guest[]): { readonly change: string; readonly undo: string } {
+function failbackSteps({ failingBack: guests, reboots }: HomeWays): {
+  readonly change: string;
+  readonly undo: string;
+} {
   const ids = guests.filter(({ ha }) => ha?.group === undefined).map(serviceId);
   const groups = unique(guests.flatMap(({ ha }) => ha?.group ?? [])).map((name) =>
     shellQuote(withoutBackticks(name)),
@@ -135,6 +150,6 @@ function failbackSteps(guests: readonly Guest[]): { readonly change: string; rea
       changes.some(({ names }) => names.length > MAX_LISTED) &&
         'The next preview has such a command for the remaining guests.',
     ]).join(' '),
-    undo: `After the maintenance, undo that command by repeating it with ${changes.map(({ undo }) => undo).join(' and ')}.`,
+    undo: `${reboots ? 'After the maintenance' : 'Once you have ended the drain'}, undo that command by repeating it with ${changes.map(({ undo }) => undo).join(' and ')}.`,
   };
 }

@@ -1,10 +1,15 @@
 import type { NodeMaintenanceSpec } from '../../api/generated/node-maintenance.ts';
 import { rebootsNodes } from '../../api/maintenance-actions.ts';
 import type { Reason } from '../../api/reasons.ts';
-import { REMEDIES } from '../../api/remedies.ts';
+import { maintenanceModeCommand, REMEDIES } from '../../api/remedies.ts';
 import { type Explanation, untilEvent, type Wait, withOthers } from '../../api/wait.ts';
 import { TARGET_UPTIME_SECONDS } from '../../balancing/constraints/target-block.ts';
-import type { Cluster, Guest } from '../../balancing/model/cluster.ts';
+import {
+  type Cluster,
+  type ClusterNode,
+  type Guest,
+  isInRequestedMaintenance,
+} from '../../balancing/model/cluster.ts';
 import { vmidAndName } from '../../balancing/model/guest-name.ts';
 import { HA_IDLE_STATES } from '../../balancing/model/high-availability.ts';
 import { compareNames } from '../../balancing/model/order.ts';
@@ -244,6 +249,12 @@ export function describeStayingTemplates({ node, cluster, spec }: NodeInCluster)
   return `Templates stay on ${node}: ${abbreviateList(names)}. Migrate them yourself to clone them while it is off, or to keep their local disks if you reinstall it.`;
 }
 
+/** Says how to end HA's maintenance mode, which outlasts our maintenance. Undefined if the node is not in that mode. */
+export function describeMaintenanceMode(node: ClusterNode | undefined): string | undefined {
+  if (!node || !isInRequestedMaintenance(node)) return undefined;
+  return `No guest returns to ${node.name} while it is in HA's maintenance mode. To end that mode: ${maintenanceModeCommand('disable', node.name)}.`;
+}
+
 /** Returns the unavailable nodes. The node to reboot is left out if it is only in HA maintenance mode. */
 function unavailableNodes({ node, cluster, spec: { nodesThatMayBeOff = [] } }: NodeInCluster) {
   return cluster.nodes
@@ -322,6 +333,7 @@ function notesOf(preconditions: RebootPreconditions, outage: OutageAssessment): 
     wouldStart.length > 0 &&
       `The reboot of ${node} starts guests that are stopped now: ${nameGuests(wouldStart)}.`,
     describeStayingTemplates(preconditions),
+    describeMaintenanceMode(cluster.nodes.find(({ name }) => name === node)),
     off.length > 0 && `May be off: ${abbreviateList(off.map(({ name }) => name))}.`,
     ...outage.notes.map(describeFinding),
     first &&

@@ -1,4 +1,4 @@
-import type { Guest, UnreadableGuest } from '../../balancing/model/cluster.ts';
+import { type Guest, isInRequestedMaintenance, type UnreadableGuest } from '../../balancing/model/cluster.ts';
 import { isStoppedAtRest } from '../../balancing/model/guest-activity.ts';
 import { ascending, unique } from '../../lib/collections.ts';
 import { OperatorError } from '../../lib/errors.ts';
@@ -116,9 +116,7 @@ async function readStorageUsers(reader: BoundReader, { node, inventory }: Fitnes
 async function readRecoveredGuests(reader: BoundReader, { node, inventory, haOnReboot }: FitnessQuestion) {
   const { guests, nodes, storages } = inventory.cluster;
   // A node in HA's maintenance mode ignores the shutdown policy, and is not fenced.
-  const isInMaintenance = nodes.some(
-    (each) => each.name === node && each.availability === 'Maintenance' && each.byRequest,
-  );
+  const isInMaintenance = isInRequestedMaintenance(nodes.find(({ name }) => name === node));
   const stopped = guests.filter(
     (guest) => guest.node === node && guest.status === 'stopped' && guest.ha && guest.ha.state !== 'error',
   );

@@ -12,12 +12,71 @@ import {
 } from '../../support/maintenance/ha-sites.ts';
 import { HA, ordinaryCluster, vm } from '../../support/maintenance/ordinary-clusters.ts';
 
+const START_MODE = 'ha-manager crm-command node-maintenance enable pve1';
+const END_MODE = 'ha-manager crm-command node-maintenance disable pve1';
+
+async function pasteFirstCommand(lab: Awaited<ReturnType<typeof openHaLab>>, words: string): Promise<void> {
+  const { code, text } = await lab.cslb(words);
+  expect(code, text).to.equal(BLOCKED);
+  commandsIn(text).slice(0, 1).forEach(lab.paste);
+}
+
+describe('the first command of a blocked preview', () => {
+  it('lets a rolling reboot finish if every guest is under HA', async () => {
+    const lab = await openLab(threeEach(2), { nodesOf: homeOnly });
+    await pasteFirstCommand(lab, 'reboot');
+    const { code, text } = await lab.cslb('reboot');
+    expect(code, text).to.equal(0);
+    expect(lab.nodesInMaintenanceMode()).to.deep.equal([]);
+  });
+
+  for (const [title, other] of [
+    ['a guest without HA', vm(150, 'pve1', 2)],
+    ['a stopped HA guest', vm(150, 'pve1', 2, { status: 'stopped', ha: { state: 'stopped' } })],
+  ] as const)
+    it(`lets a drain finish if the node also has ${title}`, async () => {
+      const lab = await openLab([...threeEach(2), other], { nodesOf: homeOnly });
+      await pasteFirstCommand(lab, 'drain pve1');
+      const { code, text } = await lab.cslb('drain pve1');
+      expect(code, text).to.equal(0);
+      expect(lab.cluster.guests.get(150)?.node).not.to.equal('pve1');
+    });
+});
+
+describe("the end of a drain whose node is in HA's maintenance mode", () => {
+  it('names the command that ends the mode, and does not say that every guest is back', async () => {
+    const lab = await openLab(threeEach(2), RANKED);
+    await pasteFirstCommand(lab, 'drain pve1');
+    const { code, text } = await lab.withStateFile(async (cslb) => {
+      const drain = await cslb('drain pve1');
+      expect([drain.code, commandsIn(drain.text)[0]]).to.deep.equal([0, END_MODE]);
+      return await cslb('drain pve1 --end --return');
+    });
+    expect([code, commandsIn(text)]).to.deep.equal([0, [END_MODE]]);
+    expect(text).not.to.include('Every guest is back');
+    lab.paste(END_MODE);
+    for (let round = 0; round < 30; round += 1) await lab.pass(20_000);
+    expect(lab.displaced()).to.deep.equal([]);
+  });
+
+  it('says that every guest is back if only another node is in that mode', async () => {
+    const lab = await openLab([using(vm, 100, 'pve1', 2), using(vm, 200, 'pve2', 2, HA)], RANKED);
+    const { text } = await lab.withStateFile(async (cslb) => {
+      expect((await cslb('drain pve1')).code).to.equal(0);
+      const other = lab.cluster.guests.get(100)?.node === 'pve2' ? 'pve3' : 'pve2';
+      lab.paste(START_MODE.replace('pve1', other));
+      return await cslb('drain pve1 --end --return');
+    });
+    expect(text).to.include('Every guest is back').and.not.include('node-maintenance');
+  });
+});
+
 describe('the advice for guests with a home node', () => {
   it('says that HA would move them back, and names both ways if both work', async () => {
     const lab = await openLab(threeEach(3), RANKED);
     const { code, text } = await lab.cslb('reboot pve1');
     expect(code).to.equal(BLOCKED);
-    expect(text).to.include("'home-pve1' prefers another node, so HA would move it back from pve2");
+    expect(text).to.include("its HA rule 'home-pve1' would make HA move it back from pve2");
     expect(text).not.to.include('does not allow');
     expect(commandsIn(text)).to.include.members([
       SET_MIGRATE,
@@ -50,7 +109,7 @@ describe('the advice for guests with a home node', () => {
       expect(lab.displaced()).to.deep.equal([]);
 
       lab.paste(command.replace(undo[0], undo[1]));
-      expect((await lab.cslb('drain pve1')).text).to.include('HA would move it back');
+      expect((await lab.cslb('drain pve1')).text).to.include('would make HA move it back');
     });
 
   it('does not offer HA for one node if HA could not empty another node of the maintenance', async () => {
@@ -82,8 +141,8 @@ describe('the advice for guests with a home node', () => {
     const lab = await openHaLab(
       ordinaryCluster([], { nodes: NODES, ...withHomes([home], RANKED), guests: [home, ...others] }),
     );
-    expect((await lab.cslb('reboot pve1')).text)
-      .to.include(SET_MIGRATE)
+    expect((await lab.cslb('drain pve1')).text)
+      .to.include('--failback 0')
       .and.not.include('node-maintenance');
   });
 
@@ -142,13 +201,15 @@ describe('the advice for guests with a home node', () => {
   });
 
   it("names HA's maintenance mode for a drain only if HA would not overfill a node", async () => {
-    const mode = 'ha-manager crm-command node-maintenance enable pve1';
     const roomy = await openLab(threeEach(3), RANKED);
-    expect(commandsIn((await roomy.cslb('drain pve1')).text)).to.deep.equal([mode]);
+    expect(commandsIn((await roomy.cslb('drain pve1')).text).slice(0, 2)).to.deep.equal([
+      START_MODE,
+      END_MODE,
+    ]);
 
     const full = await openLab(threeEach(4.75), RANKED);
     const commands = commandsIn((await full.cslb('drain pve1')).text);
-    expect(commands).not.to.include(mode);
+    expect(commands).not.to.include(START_MODE);
     commands.forEach(full.paste);
     expect((await full.cslb('drain pve1')).code).to.equal(0);
     expect(full.peakMemory()).to.be.below(0.92);
@@ -157,7 +218,7 @@ describe('the advice for guests with a home node', () => {
   for (const version of ['8.4', '9.2'] as const)
     it(`lets a drain finish on ${version} once HA's manager is in the advised maintenance mode`, async () => {
       const lab = await openLab(threeEach(3), { ...RANKED, version });
-      commandsIn((await lab.cslb('drain pve1')).text).forEach(lab.paste);
+      await pasteFirstCommand(lab, 'drain pve1');
       for (let round = 0; round < 30; round += 1) await lab.pass(20_000);
       expect(lab.cluster.ha.master).to.equal('pve1');
       const { code, text } = await lab.cslb('drain pve1');

@@ -21,10 +21,12 @@ const MEMORY_LIMIT = 0.92;
 const NODE_GIB = 32;
 const HOST_GIB = 2;
 
-/** Draws three nodes that use 35 to 75% of their memory. Most guests are under HA, with their node as a home. */
-function drawLab(seed: number) {
+type Lab = Awaited<ReturnType<typeof openHaLab>>;
+
+/** Draws three nodes that use from 40% to about this share of their memory. Most guests are under HA, with their node as a home. */
+function drawLab(seed: number, mostUsedShare: number) {
   const { pick, between } = createDice(createRandom(seed));
-  const usedShare = between(0.4, 0.7);
+  const usedShare = between(0.4, mostUsedShare);
   const haShare = pick([0.6, 1]);
   const guests = [1, 2, 3].flatMap((host) => {
     const sizes = Array.from({ length: pick([3, 4, 5]) }, () => between(1, 3));
@@ -53,30 +55,57 @@ function drawLab(seed: number) {
   return { scenario, words: pick(['reboot pve1', 'reboot pve2', 'reboot']) };
 }
 
-/** Returns the commands of the first way that the advice names. A way that needs several commands has them in a row. */
-function firstWay(text: string): readonly string[] {
-  const [advice = ''] = /→ (?:Let HA move|Letting HA|Turn their).*?(?= Or |$)/.exec(text) ?? [];
-  return commandsIn(advice);
+/** Returns the first command of a whole output, and the second one if the text says to run both. */
+function firstCommands(text: string): readonly string[] {
+  return [...commandsIn(text).slice(0, 1), ...commandsIn(/So also run `[^`]+`/.exec(text)?.[0] ?? '')];
+}
+
+function expectUnharmed(lab: Lab, output: string): void {
+  expect(lab.peakMemory(), output).to.be.at.most(MEMORY_LIMIT);
+  expect(lab.cluster.violations).to.deep.equal([]);
+  expect([...lab.cluster.guests.values()].filter(({ status }) => status !== 'running')).to.deep.equal([]);
+  expect(lab.nodesInMaintenanceMode(), output).to.deep.equal([]);
 }
 
 describe('a reboot of a drawn lab whose HA guests have a home node', () => {
   for (const [seed, tag] of SEEDS)
-    it(`completes within the memory limit after at most one piece of advice (seed ${seed})${tag}`, async () => {
-      const { scenario, words } = drawLab(seed);
+    it(`completes within the memory limit after the first printed command (seed ${seed})${tag}`, async () => {
+      const { scenario, words } = drawLab(seed, 0.7);
       const lab = await openHaLab(scenario);
       let run = await lab.cslb(words);
       if (run.code !== 0) {
         expect(run.code, run.stdout).to.equal(3);
         expect(lab.migrations(), 'the migrations of a blocked reboot').to.deep.equal([]);
-        firstWay(run.text).forEach(lab.paste);
+        firstCommands(run.text).forEach(lab.paste);
         run = await lab.cslb(`${words} --return`);
       }
 
       expect(run.code, run.stdout).to.equal(0);
-      expect(lab.peakMemory(), run.stdout).to.be.at.most(MEMORY_LIMIT);
-      expect(lab.cluster.violations).to.deep.equal([]);
-      expect([...lab.cluster.guests.values()].filter(({ status }) => status !== 'running')).to.deep.equal([]);
+      expectUnharmed(lab, run.stdout);
       if (lab.migrations().length > 0)
         expect(fullestInPreview(run.text), run.stdout).to.be.closeTo(lab.peakMemory(), 0.1);
+    });
+});
+
+describe('a drain of a drawn lab whose HA guests have a home node', () => {
+  for (const [seed, tag] of SEEDS)
+    it(`empties the node after the first printed command, and the printed undo refills it (seed ${seed})${tag}`, async () => {
+      // A drain shuts no guest down, so the other two nodes need room for all guests.
+      const lab = await openHaLab(drawLab(seed, 0.5).scenario);
+      const blocked = await lab.cslb('drain pve1');
+      expect(blocked.code, blocked.stdout).to.equal(3);
+      firstCommands(blocked.text).forEach(lab.paste);
+      const [run, end] = await lab.withStateFile(async (cslb) => {
+        const drain = await cslb('drain pve1');
+        expect(drain.code, blocked.stdout + drain.stdout).to.equal(0);
+        expect([...lab.cluster.guests.values()].filter(({ node }) => node === 'pve1')).to.deep.equal([]);
+        return [drain, await cslb('drain pve1 --end --return')] as const;
+      });
+
+      expect(end.text.includes('Every guest is back'), end.stdout).to.equal(lab.displaced().length === 0);
+      commandsIn(end.text).forEach(lab.paste);
+      for (let round = 0; round < 30; round += 1) await lab.pass(20_000);
+      expect(lab.displaced(), end.stdout).to.deep.equal([]);
+      expectUnharmed(lab, blocked.stdout + run.stdout + end.stdout);
     });
 });

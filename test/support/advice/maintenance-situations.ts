@@ -157,10 +157,7 @@ export const haRule = reboot(
       rules: [{ name: 'home', type: 'node-affinity', resources: ['vm:301'], nodes: ['pve3:2', 'pve2:1'] }],
     },
   }),
-  {
-    "in HA's maintenance mode": (user) => user.runsOnNode('node-maintenance enable'),
-    'with the printed shutdown policy': (user) => user.runsOnNode('shutdown_policy'),
-  },
+  { 'with the printed shutdown policy': (user) => user.runsOnNode('shutdown_policy=') },
   { withinMinutes: 4 },
 );
 

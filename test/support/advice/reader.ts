@@ -11,10 +11,6 @@ const NODE_COMMANDS: readonly (readonly [RegExp, (control: Control, ...values: s
   [/^(?:qm|pct) start (\d+)$/, (control, vmid) => control.actAsUser(Number(vmid), 'start')],
   [/^(?:qm|pct) unlock (\d+)$/, (control, vmid) => control.unlockGuest(Number(vmid))],
   [
-    /^ha-manager crm-command node-maintenance enable (\w+)$/,
-    (control, node) => control.setMaintenance(node, true),
-  ],
-  [
     /^ha-manager set \w+:(\d+) --state disabled$/,
     (control, vmid) => control.setHaState(Number(vmid), 'stopped'),
   ],

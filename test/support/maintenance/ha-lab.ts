@@ -97,9 +97,19 @@ export async function openHaLab(scenario: ScenarioDocument) {
     peakMemory = Math.max(peakMemory, ...trueNodes(cluster).map(({ memory }) => memory));
   }
 
-  /** Runs `cslb` under a policy with this spec, and answers its question with yes. */
-  async function cslb(words: string, spec: object = {}) {
+  /** Runs several commands that share their state file. */
+  async function withStateFile<T>(
+    use: (cslb: (words: string, spec?: object) => ReturnType<typeof run>) => Promise<T>,
+  ) {
     const home = mkdtempSync(join(tmpdir(), 'cslb-ha-'));
+    try {
+      return await use((words, spec = {}) => run(home, words, spec));
+    } finally {
+      rmSync(home, { recursive: true });
+    }
+  }
+
+  async function run(home: string, words: string, spec: object) {
     const policy = join(home, 'policy.json');
     const manifest = { apiVersion: API_VERSION, kind: 'BalancePolicy', metadata: { name: 'lab' } };
     writeFileSync(policy, JSON.stringify({ ...manifest, spec: { clusterRef: { name: 'lab' }, ...spec } }));
@@ -116,30 +126,30 @@ export async function openHaLab(scenario: ScenarioDocument) {
     });
     const endpoints = proxmox.urls.flatMap((url) => ['--proxmox-node', url]);
     const instant = commandClock(clock, async () => undefined);
-    try {
-      const code = await runCommandLine(
-        [...words.split(' '), '--policy', policy, ...endpoints],
-        {
-          ...io,
-          openProxmox: (connection) =>
-            createProxmoxClient({ ...connection, clock: instant }, () => proxmox.transport),
-        },
-        COMMANDS,
-      );
-      return { code, text: io.written.stdout.replaceAll(/\s+/g, ' '), stdout: io.written.stdout };
-    } finally {
-      rmSync(home, { recursive: true });
-    }
+    const code = await runCommandLine(
+      [...words.split(' '), '--policy', policy, ...endpoints],
+      {
+        ...io,
+        openProxmox: (connection) =>
+          createProxmoxClient({ ...connection, clock: instant }, () => proxmox.transport),
+      },
+      COMMANDS,
+    );
+    return { code, text: io.written.stdout.replaceAll(/\s+/g, ' '), stdout: io.written.stdout };
   }
 
   await pass(20 * 60_000);
   return {
     cluster,
-    cslb,
+    /** Runs `cslb` under a policy with this spec and with a new state file, and answers its question with yes. */
+    cslb: (words: string, spec?: object) => withStateFile((cslb) => cslb(words, spec)),
+    withStateFile,
     pass,
     paste: (command: string) => paste(proxmox, command),
     /** The highest share of its memory that a node has truly used so far. */
     peakMemory: () => peakMemory,
+    nodesInMaintenanceMode: () =>
+      [...cluster.nodes.values()].filter(({ maintenanceMode }) => maintenanceMode).map(({ name }) => name),
     migrations: () => cluster.tasks.all().flatMap(({ migration }) => migration ?? []),
     /** The guests that do not run on the node where they began. */
     displaced: () =>

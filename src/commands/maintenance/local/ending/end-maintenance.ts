@@ -17,6 +17,7 @@ import { readGuestsLeftDown } from '../../../../maintenance/reboot/interrupted-g
 import { absentGuests, homesOf, withoutHomesOf } from '../../../../maintenance/state/guest-homes.ts';
 import { whyHarmed } from '../../../../maintenance/state/harm.ts';
 import { inState } from '../../../../maintenance/state/node-entries.ts';
+import { describeMaintenanceMode } from '../../../../maintenance/state/obstacles.ts';
 import {
   describeGuestsDown,
   describeGuestsDownByNode,
@@ -187,13 +188,17 @@ async function settleGuests(
   const { cluster } = await proxmox.readInventory(signal);
   const away = describeAway(engine, cluster);
   const harm = describeUnwell(engine, cluster);
-  say(...harm);
+  // The record does not know the guests that HA has moved for its maintenance mode.
+  const modes = present(
+    cluster.nodes.filter(({ name }) => matchesAnyGlob(ended.spec.nodes, name)).map(describeMaintenanceMode),
+  );
+  say(...harm, ...modes);
   if (away.length > 0) {
     await forgetReturnedGuests(engine, cluster);
     say(...withWayHome(run, ended, away));
     return returns || harm.length > 0;
   }
-  if (returns) say('Every guest is back on its node.');
+  if (returns && modes.length === 0) say('Every guest is back on its node.');
   if (!record.status.migrations?.length && harm.length === 0) await state.storeEndedMaintenance(undefined);
   return harm.length > 0;
 }

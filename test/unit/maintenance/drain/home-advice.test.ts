@@ -1,0 +1,355 @@
+import { expect } from 'chai';
+import type { Guest } from '../../../../src/balancing/model/cluster.ts';
+import type { NodeAffinity } from '../../../../src/balancing/model/high-availability.ts';
+import type { NodeTurn } from '../../../../src/maintenance/preview/preview-maintenance.ts';
+import { summarizePreview } from '../../../../src/maintenance/preview/summarize-preview.ts';
+import { adviseAgainstShutdown } from '../../../../src/maintenance/state/home-advice.ts';
+import { stuckGuests } from '../../../../src/maintenance/state/next-step.ts';
+import { haService, NO_HA } from '../../../support/balancing/cluster-model.ts';
+import { type DrainTraits, decidedDrain } from '../../../support/maintenance/decided-drain.ts';
+import { container, liveVm, MOVES, SHUTDOWN, withRoom } from '../../../support/maintenance/tight-cluster.ts';
+
+/** The words by which a test recognises each part of the advice. */
+const PARTS = {
+  migrate: 'shutdown_policy=migrate`',
+  mode: 'node-maintenance enable pve1`',
+  endMode: 'node-maintenance disable pve1`',
+  othersFirst: "First move the node's",
+  haMayFail: 'Letting HA move them may not work',
+  failback: 'their failback off',
+  return: /--return|afterwards: Return/,
+  lackRoom: 'may still lack room',
+  conditional: 'shutdown_policy=conditional`',
+  makeRoom: "Make room on HA's targets",
+  overfill: 'placement.overfill: Allow',
+  downtime: 'accept their downtime',
+};
+
+const DRAIN: Lab = { spec: { action: 'Drain' } };
+const MIGRATE: Lab = { haOnReboot: 'Migrate' };
+const FAILOVER: Lab = { haOnReboot: 'Failover' };
+const ALL_NODES = { nodes: ['*'] };
+
+interface Lab extends DrainTraits {
+  /** The GiB that pve2 and pve3 have left below the memory limit. Each has 10 more until it is full. */
+  readonly room?: readonly number[];
+  readonly guests?: readonly Guest[];
+  readonly rules?: readonly NodeAffinity[];
+  readonly nativeRebalancing?: boolean;
+}
+
+const haVm = (vmid: number, size: number, traits: Partial<Guest> = {}) =>
+  liveVm(vmid, size, { ha: haService(), ...traits });
+const withDevice = (vmid: number, traits: Partial<Guest> = {}) =>
+  liveVm(vmid, 1, traits, { devices: ['hostpci0'] });
+const STOPPED = { status: 'stopped', ha: haService({ state: 'stopped' }) } as const;
+
+/** Returns a rule that prefers these nodes in this order. */
+function home(vmids: readonly number[], names = ['pve1', 'pve2'], strict = false): NodeAffinity {
+  const nodes = names.map((name, at) => ({ name, priority: names.length - at }));
+  return { kind: 'NodeAffinity', name: `home-${names[0]}`, vmids, nodes, strict, affinity: 'Positive' };
+}
+
+/** Decides the turn of pve1. By default it has only VM 100 of 10 GiB, which HA would move to pve2. */
+function decide({
+  room = [30, 30],
+  guests = [haVm(100, 10)],
+  rules = [home([100])],
+  nativeRebalancing = false,
+  ...traits
+}: Lab) {
+  return decidedDrain(withRoom(room, guests, { ha: { ...NO_HA, rules, nativeRebalancing } }), traits);
+}
+
+async function turnOf(lab: Lab, guests: NodeTurn['guests'] = []): Promise<NodeTurn> {
+  const stuck = (await decide(lab)).guests.filter(({ why }) => why);
+  const nothing = { migrations: [], proposed: [], targets: [], obstacles: [], brokenTies: [], notes: [] };
+  return { ...nothing, node: 'pve1', guests, stuck, returnsHome: true };
+}
+
+const adviceFor = async (lab: Lab) => summarizePreview([await turnOf(lab)]).advice;
+
+/** Returns the parts that a message has, in the order of `PARTS`. */
+function partsOf(advice: { readonly message: string } | undefined): string {
+  const message = advice?.message ?? '';
+  return Object.entries(PARTS)
+    .filter(([, words]) => (typeof words === 'string' ? message.includes(words) : words.test(message)))
+    .map(([part]) => part)
+    .join(' ');
+}
+
+describe("a preview's advice for a guest with a home node", () => {
+  const TIGHT = { room: [5, 30] };
+  const second = haVm(200, 10, { node: 'pve2' });
+  const SECOND_HOME = { room: [30, 5], rules: [home([100]), home([200], ['pve2', 'pve3'])] };
+  const CASES: readonly (readonly [string, Lab, string])[] = [
+    ['a reboot with room', {}, 'migrate failback return downtime'],
+    ['a reboot that returns its guests', { spec: { afterwards: 'Return' } }, 'migrate failback downtime'],
+    ['a reboot under a policy that fails guests over', FAILOVER, 'migrate failback return'],
+    ["a reboot if HA's target is too full", TIGHT, 'haMayFail failback return downtime'],
+    ['a reboot if HA balances its guests itself', { nativeRebalancing: true }, 'migrate downtime'],
+    [
+      'a reboot if HA balances its guests itself, and its target is too full',
+      { ...TIGHT, nativeRebalancing: true },
+      'haMayFail makeRoom downtime',
+    ],
+    [
+      'a reboot if a strict rule allows one other node',
+      { rules: [home([100], ['pve1', 'pve3'], true)] },
+      'migrate failback return downtime',
+    ],
+    [
+      'a reboot if a guest without HA cannot move',
+      { guests: [haVm(100, 10), withDevice(101)] },
+      'migrate failback return downtime',
+    ],
+    [
+      'a reboot that shuts down a guest without HA',
+      { guests: [haVm(100, 10), withDevice(101)], spec: SHUTDOWN },
+      'migrate failback return downtime',
+    ],
+    [
+      'a reboot if an HA guest cannot move',
+      { guests: [haVm(100, 10), withDevice(101, { ha: haService() })] },
+      'haMayFail failback return downtime',
+    ],
+    [
+      "a reboot whose container would take HA's room once it may restart",
+      {
+        room: [12, 30],
+        guests: [haVm(100, 10), container(101, 5, { ha: haService() })],
+        rules: [home([100, 101])],
+      },
+      'haMayFail failback return downtime',
+    ],
+    [
+      "a reboot with a stopped guest that would not fit on HA's target",
+      {
+        room: [12, 30],
+        guests: [haVm(100, 10), haVm(101, 30, STOPPED)],
+        rules: [home([100, 101], ['pve1', 'pve2'], true)],
+      },
+      'migrate failback return downtime',
+    ],
+    [
+      "a reboot if HA would overfill a later node's target",
+      { ...SECOND_HOME, guests: [haVm(100, 10), second], spec: ALL_NODES },
+      'haMayFail failback return downtime',
+    ],
+    [
+      'a reboot if HA would overfill the target of a node that does not reboot',
+      { ...SECOND_HOME, guests: [haVm(100, 10), second] },
+      'migrate failback return downtime',
+    ],
+    [
+      "a reboot if the maintenance itself moves a later node's guest",
+      { room: [30, 5], guests: [haVm(100, 10), haVm(200, 40, { node: 'pve2' })], spec: ALL_NODES },
+      'migrate failback return downtime',
+    ],
+    [
+      'a reboot under migrate that only the limit blocks',
+      { ...MIGRATE, ...TIGHT },
+      'failback return overfill',
+    ],
+    [
+      "a reboot under migrate if HA's target lacks free memory",
+      { ...MIGRATE, ...TIGHT, guests: [haVm(100, 20)] },
+      'failback return',
+    ],
+    [
+      'a reboot under migrate that lacks room without failback too',
+      { ...MIGRATE, room: [5, 5] },
+      'failback return lackRoom conditional overfill',
+    ],
+    [
+      'a reboot that lacks room without failback too, and may shut HA guests down',
+      { room: [5, 5] },
+      'haMayFail failback return lackRoom downtime',
+    ],
+    [
+      'a reboot under migrate if HA balances its guests itself',
+      { ...MIGRATE, room: [5, 5], nativeRebalancing: true },
+      'makeRoom overfill',
+    ],
+    ['a drain of a node with only HA guests', DRAIN, 'mode endMode failback'],
+    ['a drain under migrate', { ...DRAIN, ...MIGRATE }, 'mode endMode failback'],
+    ["a drain if HA's target is too full", { ...DRAIN, ...TIGHT }, 'haMayFail failback'],
+    [
+      'a drain that lacks room without failback too',
+      { ...DRAIN, ...FAILOVER, room: [5, 5] },
+      'haMayFail failback lackRoom',
+    ],
+    ['a drain with a guest without HA', { ...DRAIN, guests: [haVm(100, 10), liveVm(101, 1)] }, 'failback'],
+    [
+      'a drain with a stopped HA guest',
+      { ...DRAIN, guests: [haVm(100, 10), haVm(101, 1, STOPPED)] },
+      'failback',
+    ],
+    [
+      'a drain with a guest without HA, if HA balances its guests itself',
+      { ...DRAIN, guests: [haVm(100, 10), liveVm(101, 1)], nativeRebalancing: true },
+      'othersFirst',
+    ],
+  ];
+  for (const [title, lab, parts] of CASES)
+    it(`for ${title} is: ${parts}`, async () => expect(partsOf(await adviceFor(lab))).to.equal(parts));
+
+  for (const [remedy, lab] of [
+    ['LetHaMigrate', {}],
+    ['FreeCapacity', { ...MIGRATE, ...TIGHT }],
+    ['UseHaMaintenance', DRAIN],
+  ] as const)
+    it(`replaces the general advice for ${remedy}`, async () => {
+      const { advice, blockers } = summarizePreview([await turnOf(lab)]);
+      expect([advice?.remedy, ...blockers.map((each) => each.remedy)]).to.deep.equal([remedy, remedy]);
+    });
+
+  it('is absent if only a guest without HA lacks room', async () => {
+    const lab = { ...MIGRATE, room: [12, 5], guests: [haVm(100, 10), liveVm(101, 30)] };
+    const { advice, blockers } = summarizePreview([await turnOf(lab)]);
+    expect([advice, blockers.map(({ remedy }) => remedy)]).to.deep.equal([undefined, ['FreeCapacity']]);
+  });
+
+  it("is absent if a guest without HA lacks room, and HA's guest only waits for a migration", async () => {
+    const lab = { ...MIGRATE, room: [12, 5], guests: [haVm(100, 10, { lock: 'migrate' }), liveVm(101, 30)] };
+    expect(await adviceFor(lab)).to.equal(undefined);
+  });
+
+  it('begins the failback way with "Or" only after another way', async () => {
+    expect((await adviceFor({}))?.message).to.include('Or turn their failback off');
+    expect((await adviceFor(TIGHT))?.message).to.include('. Turn their failback off');
+  });
+
+  it('puts the undo after the end of a drain, because HA would refill the node before', async () => {
+    expect((await adviceFor(DRAIN))?.message).to.include('Once you have ended the drain, undo');
+    expect((await adviceFor({}))?.message).to.include('After the maintenance, undo');
+  });
+});
+
+describe("a preview's advice for several nodes", () => {
+  const shutdown = { vmid: 200, name: 'vm-200', node: 'pve2', outcome: 'Shutdown' } as const;
+  const partsWith = async (later: NodeTurn) => partsOf(summarizePreview([await turnOf({}), later]).advice);
+  const FREE = { guests: [liveVm(101, 1)] };
+
+  it('offers shutdown_policy=migrate if a later node shuts down a guest without HA', async () =>
+    expect(await partsWith(await turnOf(FREE, [shutdown]))).to.include('migrate'));
+
+  it('offers shutdown_policy=migrate if HA moves a guest of a later node', async () =>
+    expect(await partsWith(await turnOf(FREE, [{ ...shutdown, outcome: 'Live', via: 'HA' }]))).to.include(
+      'migrate',
+    ));
+
+  it('does not offer shutdown_policy=migrate if a later node shuts down an HA guest', async () =>
+    expect(await partsWith(await turnOf(FREE, [{ ...shutdown, via: 'HA' }]))).not.to.include('migrate'));
+
+  it('does not offer shutdown_policy=migrate if a later node has an HA guest that cannot move', async () =>
+    expect(await partsWith(await turnOf({ guests: [withDevice(101, { ha: haService() })] }))).not.to.include(
+      'migrate',
+    ));
+
+  it('names only what works for every node', async () =>
+    expect(await partsWith(await turnOf({ room: [5, 5] }))).to.equal(
+      'haMayFail failback return lackRoom downtime',
+    ));
+});
+
+describe("a stall's advice for a guest with a home node", () => {
+  it('names fields of the manifest, where a preview names flags', async () => {
+    const advice = stuckGuests('pve1', (await decide({})).guests, 'kubectl cslb');
+    expect(JSON.stringify(advice))
+      .to.include('Set `afterwards: Return` in the maintenance.')
+      .and.include('Or accept their downtime. Set `haGuestsThatCannotMove: Shutdown`')
+      .and.not.match(/--return|--shut-down/);
+    expect((await adviceFor({}))?.message).to.match(/--return.*--shut-down-ha-guests/);
+  });
+});
+
+describe('the command that turns failback off', () => {
+  async function commandFor(guests: readonly Guest[], lab: Lab = {}) {
+    const rules = [home(guests.filter(({ node }) => node === 'pve1').map(({ vmid }) => vmid))];
+    const advice = await adviceFor({ guests, rules, ...lab });
+    return /targets: (.*?)(?: Then reboot| Once you)/.exec(advice?.message ?? '')?.[1];
+  }
+  const SET_100 = '`ha-manager set vm:100 --failback 0`.';
+  const many = (count: number) => Array.from({ length: count }, (_, at) => haVm(100 + at, 0.1));
+
+  it('names one guest without a loop', async () =>
+    expect(await commandFor([haVm(100, 1)])).to.equal(SET_100));
+
+  it("changes a guest's group instead, if it has one", async () =>
+    expect(await commandFor([haVm(100, 1), haVm(101, 1, { ha: haService({ group: 'home' }) })])).to.equal(
+      '`ha-manager set vm:100 --failback 0; ha-manager groupset home --nofailback 1`.',
+    ));
+
+  it('leaves out a guest that has no failback', async () => {
+    const guests = [haVm(100, 1), haVm(101, 1, { ha: haService({ failback: false }) })];
+    expect(await commandFor(guests, { rules: [home([100, 101], ['pve1', 'pve2'], true)] })).to.equal(SET_100);
+  });
+
+  it('leaves out a guest that has no rule', async () =>
+    expect(await commandFor([haVm(100, 1), haVm(101, 1)], { rules: [home([100])] })).to.equal(SET_100));
+
+  it('includes a stopped guest only for a drain', async () => {
+    const guests = [haVm(100, 1), haVm(101, 1, STOPPED)];
+    const rules = [home([100, 101], ['pve1', 'pve2', 'pve3'])];
+    expect(await commandFor(guests, { rules })).to.equal(SET_100);
+    expect(await commandFor(guests, { rules, ...DRAIN })).to.include('for id in vm:100 vm:101;');
+  });
+
+  it('includes a stopped guest that HA would not move back, only if Proxmox refuses it for HA', async () => {
+    const commandWith = (refusal: object) => {
+      const refusals = [{ node: 'pve2', reason: 'as refused', ...refusal }];
+      const stopped = liveVm(101, 1, STOPPED, { refusals });
+      return commandFor([haVm(100, 1), stopped], { ...DRAIN, rules: [home([100, 101], ['pve1'])] });
+    };
+    expect(await commandWith({ isOnlyByHa: true })).to.include('vm:101');
+    expect(await commandWith({})).to.equal(SET_100);
+  });
+
+  it('says that more guests remain only if it has more than 40', async () => {
+    expect(await commandFor(many(40)))
+      .to.include('vm:139;')
+      .and.not.include('remaining guests');
+    expect(await commandFor(many(41)))
+      .to.include('vm:139;')
+      .and.include('remaining guests');
+  });
+});
+
+describe('the note about guests that go down because of failback', () => {
+  const HA_SHUTDOWN = { haGuestsThatCannotMove: 'Shutdown' } as const;
+  async function noteFor(lab: Lab) {
+    const { waysAroundShutdown, shutDown } = await decide(lab);
+    expect(shutDown, 'the guests that go down').not.to.deep.equal([]);
+    return waysAroundShutdown && adviseAgainstShutdown(waysAroundShutdown);
+  }
+
+  it('has the command and its undo if HA would take a guest back', async () =>
+    expect(await noteFor({ spec: HA_SHUTDOWN })).to.match(
+      /`ha-manager set vm:100 --failback 0`.*--failback 1/,
+    ));
+
+  it('points to the guide if the command does not fit', async () => {
+    const guests = Array.from({ length: 30 }, (_, at) => haVm(100 + at, 0.1));
+    const rules = [home(guests.map(({ vmid }) => vmid))];
+    expect(await noteFor({ guests, rules, spec: HA_SHUTDOWN }))
+      .to.include('maintenance.md#')
+      .and.not.include('`');
+  });
+
+  it("appears if HA's guest takes the only room of a container", async () => {
+    const guests = [haVm(100, 10), container(101, 15)];
+    const lab = { ...MIGRATE, room: [16, 11], guests, spec: { guestsThatCannotMove: 'Shutdown' } } as const;
+    expect(await noteFor(lab)).to.include('vm:100');
+  });
+
+  for (const [title, lab] of [
+    ['the guest lacks room without failback too', { room: [5, 5], spec: HA_SHUTDOWN }],
+    ['failback is no way out', { nativeRebalancing: true, spec: HA_SHUTDOWN }],
+    [
+      'only a device keeps the guest',
+      { ...MIGRATE, guests: [haVm(100, 10), withDevice(101)], spec: { ...MOVES, ...SHUTDOWN } },
+    ],
+  ] as const)
+    it(`is absent if ${title}`, async () => expect(await noteFor(lab)).to.equal(undefined));
+});
