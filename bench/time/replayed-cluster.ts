@@ -120,6 +120,7 @@ export function createReplayedCluster({ start, factorsOf, lifetimes, reboots = [
       node,
       load: { ...load, busyCpus: Math.min(load.busyCpus, ceilings.get(vmid) ?? UNCUT) },
       settling: false,
+      uptimeSeconds: Number.POSITIVE_INFINITY,
     }));
     const nodes = demand.nodes.map(({ node, load: { busyCpus, memoryBytes } }) => {
       const { cpuThreads: cpus, memoryTotalBytes } = node.stats;

@@ -3,7 +3,14 @@ import { formatDuration } from '../../lib/duration.ts';
 import { type Cluster, type Guest, hasHugepages, type Load, onlineNodes } from '../model/cluster.ts';
 import { isOpen } from '../model/exclusions.ts';
 import type { BalanceSettings } from '../model/plan.ts';
-import { currentLoad, currentNodeLoad, heldLoad, retainedMemoryBytes, sumOfLoads } from './load.ts';
+import {
+  currentLoad,
+  currentNodeLoad,
+  heldLoad,
+  retainedMemoryBytes,
+  sumOfLoads,
+  uncachedNodeLoad,
+} from './load.ts';
 import {
   averageLoads,
   type LoadKey,
@@ -74,10 +81,12 @@ export function withAverageLoads(
     // A guest without history counts with its current load.
     const loadOf = (guest: Guest) => rounded(guestAverage(guest) ?? currentHeldLoad(guest));
     const pastLoad = (guest: Guest) => earlierOf(guest.vmid, name, loadOf(guest)) ?? loadOf(guest);
+    // The samples leave the cache out, so that `accountMemory` subtracts the same size that an average includes.
+    const cache = { busyCpus: 0, memoryBytes: node.stats.zfsCacheBytes ?? 0 };
     return {
       ...node,
-      average: rounded(sumOfLoads([own, ...here.map(loadOf)])),
-      earlier: rounded(sumOfLoads([earlierOf(name, name, own) ?? own, ...here.map(pastLoad)])),
+      average: rounded(sumOfLoads([own, cache, ...here.map(loadOf)])),
+      earlier: rounded(sumOfLoads([earlierOf(name, name, own) ?? own, cache, ...here.map(pastLoad)])),
     };
   });
   const known = now - (history[0]?.time ?? now);
@@ -131,7 +140,7 @@ function rounded({ busyCpus, memoryBytes }: Load): Load {
 
 export function currentLoads(cluster: Cluster): Loads {
   return splitLoads(
-    new Map(onlineNodes(cluster).map((node) => [node.name, currentNodeLoad(node)])),
+    new Map(onlineNodes(cluster).map((node) => [node.name, uncachedNodeLoad(node)])),
     cluster.guests.filter(isActive).map((guest) => ({ ...guest, load: currentHeldLoad(guest) })),
   );
 }

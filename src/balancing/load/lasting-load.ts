@@ -1,7 +1,7 @@
 import { type Cluster, type Load, onlineNodes } from '../model/cluster.ts';
 import type { BalanceSettings } from '../model/plan.ts';
 import type { RelievedNode } from '../model/plan-basis.ts';
-import { currentNodeLoad, sumOfLoads } from './load.ts';
+import { sumOfLoads, uncachedNodeLoad } from './load.ts';
 import { averageLoads, type LoadSample } from './load-history.ts';
 import { accountMemory } from './memory-account.ts';
 
@@ -27,10 +27,12 @@ export function hasBeenQuiet(
     onlineNodes(each).find((online) => online.name === name),
   );
   if (!node || !accounted) return false;
-  const { cpuThreads, memoryUsedBytes, memoryTotalBytes } = node.stats;
-  const cacheBytes = memoryUsedBytes - accounted.stats.memoryUsedBytes;
-  return [currentNodeLoad(node), ...pastLoads(name, cluster, samples)].every(({ busyCpus, memoryBytes }) => {
-    const share = resource === 'cpu' ? busyCpus / cpuThreads : (memoryBytes - cacheBytes) / memoryTotalBytes;
+  const { cpuThreads, memoryTotalBytes } = node.stats;
+  const present = uncachedNodeLoad(node);
+  const correctionBytes = accounted.stats.memoryUsedBytes - present.memoryBytes;
+  return [present, ...pastLoads(name, cluster, samples)].every(({ busyCpus, memoryBytes }) => {
+    const share =
+      resource === 'cpu' ? busyCpus / cpuThreads : (memoryBytes + correctionBytes) / memoryTotalBytes;
     return share < settings.relieveAbove[resource] - QUIET_MARGIN[resource];
   });
 }

@@ -3,7 +3,8 @@ import type { Load } from '../model/cluster.ts';
 
 /**
  * The VMID of a guest, or the name of a node. The load stored under a node's name is the node's overhead: its
- * total load minus the load of its guests. A guest's memory is what its node would get back without it.
+ * total load minus the load of its guests, and minus the ZFS cache that it reports. A guest's memory is what its
+ * node would get back without it.
  */
 export type LoadKey = number | string;
 

@@ -34,6 +34,12 @@ export function currentNodeLoad({ stats }: OnlineNode): Load {
   return { busyCpus: stats.cpuUsedShare * stats.cpuThreads, memoryBytes: stats.memoryUsedBytes };
 }
 
+/** Returns a node's present load without the ZFS cache that it reports, as a load sample has it. */
+export function uncachedNodeLoad(node: OnlineNode): Load {
+  const { memoryUsedBytes, zfsCacheBytes = 0 } = node.stats;
+  return { ...currentNodeLoad(node), memoryBytes: memoryUsedBytes - zfsCacheBytes };
+}
+
 /** Returns the node's load for balancing, as it will be after the running migrations. */
 export function comparedNodeLoad(node: OnlineNode): Load {
   const load = node.average ?? currentNodeLoad(node);

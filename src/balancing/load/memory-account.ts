@@ -37,8 +37,9 @@ export function accountMemory(
  */
 function withoutCache(node: OnlineNode, guests: readonly Guest[], statedBytes = 0): OnlineNode {
   const { stats, average, earlier } = node;
-  const minCacheBytes = MIN_ARC_FRACTION * stats.memoryTotalBytes;
-  const releasedBytes = (stats.zfsCacheBytes ?? statedBytes) - minCacheBytes;
+  const { zfsCacheBytes: cacheBytes = statedBytes, zfsCacheGrowthBytes: growthBytes = 0 } = stats;
+  const minCacheBytes = Math.min(MIN_ARC_FRACTION * stats.memoryTotalBytes, cacheBytes - growthBytes);
+  const releasedBytes = cacheBytes - minCacheBytes;
   if (releasedBytes <= 0) return node;
   const inUse = (usedBytes: number, guestsBytes: number) =>
     Math.max(usedBytes - releasedBytes, Math.min(usedBytes, guestsBytes + MIN_HOST_BYTES + minCacheBytes));
@@ -49,14 +50,13 @@ function withoutCache(node: OnlineNode, guests: readonly Guest[], statedBytes = 
   });
   const memoryUsedBytes = inUse(stats.memoryUsedBytes, sumBy(guests, freedMemoryBytes));
   const mostUsedBytes = inUse(stats.memoryUsedBytes, sumBy(guests, memoryDemandBytes) - stats.ksmSharedBytes);
-  const isStated = stats.zfsCacheBytes === undefined;
+  const memoryDoubtfulBytes =
+    stats.zfsCacheBytes === undefined
+      ? Math.max(0, mostUsedBytes - memoryUsedBytes)
+      : Math.min(growthBytes, stats.memoryUsedBytes - memoryUsedBytes);
   return {
     ...node,
-    stats: {
-      ...stats,
-      memoryUsedBytes,
-      ...(isStated && { memoryDoubtfulBytes: Math.max(0, mostUsedBytes - memoryUsedBytes) }),
-    },
+    stats: { ...stats, memoryUsedBytes, memoryDoubtfulBytes },
     ...(average && { average: averageInUse(average) }),
     ...(earlier && { earlier: averageInUse(earlier) }),
   };

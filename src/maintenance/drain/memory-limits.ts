@@ -1,3 +1,4 @@
+import { memoryShare } from '../../balancing/constraints/headroom.ts';
 import { memoryChanges } from '../../balancing/load/load.ts';
 import { accountMemory, nonGuestBytes, nonGuestGrowthBytes } from '../../balancing/load/memory-account.ts';
 import type { PlannedMigration } from '../../balancing/model/plan.ts';
@@ -52,7 +53,8 @@ export function memoryLimitForHa(
   if (!placement.waitsForCapacity) return undefined;
   return (name) => {
     const node = present.node(name);
-    if (!hasTurnBegun || node?.availability !== 'Online') return relieveAbove.memory;
+    if (node?.availability !== 'Online') return relieveAbove.memory;
+    if (!hasTurnBegun) return relieveAbove.memory - memoryShare(node.stats.zfsCacheGrowthBytes ?? 0, node);
     const growthShare = nonGuestGrowthBytes(node, present.cluster) / node.stats.memoryTotalBytes;
     return relieveAbove.memory + MEMORY_WAVER + growthShare;
   };

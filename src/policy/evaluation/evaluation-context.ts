@@ -61,7 +61,7 @@ export interface PolicyScratch extends MigrationScratch, AdviceCache, SpreadCach
   awaitedBackup?: DueBackup | undefined;
   /** Set if the last plan is empty because of the backup jobs. */
   backupHold?: BackupHold | undefined;
-  /** Whether the warning about an exhausted strategy is put off, because guests may move after a backup job. */
+  /** Whether the warning about an exhausted strategy is put off, because guests may move after a backup job, or once a ZFS cache is measured. */
   isExhaustionUnannounced?: boolean;
   /** The ID of the last plan that this process has started, or has reported as interrupted. */
   knownRun?: string | undefined;

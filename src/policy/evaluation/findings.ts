@@ -2,10 +2,12 @@ import { isDeepStrictEqual } from 'node:util';
 import { withConditions } from '../../api/condition-updates.ts';
 import type { BalancePolicyStatus, PlanStatus } from '../../api/generated/balance-policy.ts';
 import { POLICY_LIMITS } from '../../api/generated/status-limits.ts';
+import { onlineNodes } from '../../balancing/model/cluster.ts';
 import { describeEstimate, describeRemainingWork, wholeJob } from '../../balancing/model/forecast.ts';
 import { isHeldByBackup } from '../../balancing/model/guest-activity.ts';
 import { PERMISSIONS } from '../../balancing/model/permissions.ts';
 import type { Plan } from '../../balancing/model/plan.ts';
+import { GIB } from '../../lib/bytes.ts';
 import { present } from '../../lib/text/listing.ts';
 import { shorten } from '../../lib/text/shortened-text.ts';
 import { formatTime } from '../../lib/timestamp.ts';
@@ -217,7 +219,7 @@ function announceNewPlan({ announce, runner }: EvaluationContext, { proposal, be
   if (isKeptByEarlierRun || !isSamePlan(migrations, before.plan)) announce.planned(shownPlan, id);
 }
 
-/** Reports that the cluster has become balanced, or the strategy exhausted. That warning waits for the end of a backup. */
+/** Reports that the cluster has become balanced, or the strategy exhausted. That warning waits while its cause may pass. */
 function announceNewResult(
   { record, announce, scratch }: EvaluationContext,
   { live, proposal, before }: Findings,
@@ -228,7 +230,7 @@ function announceNewResult(
   if (isNew && isBalanced) announce.balanced(summarize(proposal.shownPlan));
   const wasPostponed = scratch.isExhaustionUnannounced === true;
   const owesWarning = result === 'Exhausted' && (isNew || wasPostponed);
-  const isPostponed = owesWarning && mayBeHeldByBackup(live);
+  const isPostponed = owesWarning && (mayBeHeldByBackup(live) || mayBeHeldByCache(live));
   scratch.isExhaustionUnannounced = isPostponed;
   if (owesWarning && !isPostponed) announce.exhausted(summarize(proposal.shownPlan));
 }
@@ -243,6 +245,11 @@ function announceNewRuleConflict({ record, announce }: EvaluationContext, { befo
 function mayBeHeldByBackup({ cluster, plan }: Findings['live']): boolean {
   const targets = new Set(plan.nodes.filter(({ role }) => role === 'Target').map(({ name }) => name));
   return cluster.guests.some((guest) => isHeldByBackup(guest) && !targets.has(guest.node));
+}
+
+/** Whether a plan may lack room only until a grown ZFS cache is measured. */
+function mayBeHeldByCache({ cluster }: Findings['live']): boolean {
+  return onlineNodes(cluster).some(({ stats }) => (stats.zfsCacheGrowthBytes ?? 0) > GIB);
 }
 
 /** Reports the end of a relief that was kept for a window, unless the same spec keeps another one in its place. */

@@ -25,26 +25,26 @@ import { isMigrateTask } from '../responses/upid.ts';
 import { succeeded } from '../tasks/tasks.ts';
 import { createCpuRecorder } from './cpu-recorder.ts';
 import { createHistoryRestorer } from './guest-history.ts';
+import { type HostUse, presentCache, ROW_AGE_SECONDS, withHostReading } from './host-use.ts';
 import {
   type NodeHistories,
   type NodeHistory,
   type NodeMinute,
+  newestWithCache,
   readNodeMinutes,
   summarizeHistory,
-  uncachedBytes,
 } from './node-history.ts';
 import { createRoomStore } from './room-store.ts';
 
-/**
- * How often each node's statistics history is read. The interval is long because a read costs one call per
- * node, and the ZFS cache size that it supplies changes slowly.
- */
+/** How often each node's statistics history is read. The interval is long because a read costs one call per node. */
 const HISTORY_INTERVAL_MS = 600_000;
 /**
  * The minimum time between load samples. Each cluster probe offers a sample, and probes can run in quick
  * succession.
  */
 const MIN_SAMPLE_INTERVAL_MS = 30_000;
+/** For how long the host's own use of a node that is offline is remembered. It then applies again after a reboot. */
+const OFFLINE_HOST_MS = 3_600_000;
 const MAX_SAMPLES = 60;
 /** What one node's checksum adds to a sample. */
 const CHECKSUM_BYTES = 32;
@@ -57,6 +57,9 @@ interface LoadReading {
   readonly cpuShares: ReadonlyMap<string, number>;
 }
 
+/** The rows of the nodes' histories, by node name. */
+type NodeMinutes = ReadonlyMap<string, readonly NodeMinute[]>;
+
 export type LoadStore = ReturnType<typeof createLoadStore>;
 
 /**
@@ -67,8 +70,7 @@ export type LoadStore = ReturnType<typeof createLoadStore>;
 export function createLoadStore(reader: ProxmoxReader, openAccount?: OpenAccount, takesSamples = true) {
   const readTimes = new Map<string, number>();
   const nodeHistories = new Map<string, NodeHistory>();
-  /** The last three readings of what each node uses besides its guests and its ZFS cache, oldest first. */
-  const hostReadings = new Map<string, readonly number[]>();
+  const hosts = new Map<string, { readonly host: HostUse | undefined; readonly seenTime: number }>();
   const stored: { readonly sample: LoadSample; readonly reservation: Reservation }[] = [];
   let nodeByVmid = new Map<number, string>();
   const samples = (): readonly LoadSample[] => stored.map(({ sample }) => sample);
@@ -99,18 +101,24 @@ export function createLoadStore(reader: ProxmoxReader, openAccount?: OpenAccount
     if (stored.length > MAX_SAMPLES) stored.shift()?.reservation.close();
   }
 
-  /**
-   * Records what a node uses besides its guests and its ZFS cache, and returns the median of the last readings.
-   * A single reading is off by a guest's size if that guest has just migrated.
-   */
-  function recordHostBytes(node: string, minutes: readonly NodeMinute[], { guests }: ObservedLoads) {
-    const usedBytes = uncachedBytes(minutes);
-    if (usedBytes === undefined) return {};
-    const guestsBytes = sumBy(guests, (guest) => (guest.node === node ? guest.load.memoryBytes : 0));
-    const readings = [...(hostReadings.get(node) ?? []).slice(-2), Math.max(0, usedBytes - guestsBytes)];
-    hostReadings.set(node, readings);
-    const [hostBytes = 0] = readings.length < 3 ? readings : readings.toSorted((a, b) => a - b).slice(1);
-    return { hostBytes };
+  /** Updates what is known about each host's own memory, and returns the loads without the reported ZFS caches. */
+  function separateCaches(observed: ObservedLoads, histories: NodeMinutes, now: number): ObservedLoads {
+    const byNode = Map.groupBy(observed.guests, ({ node }) => node);
+    const nodes = [...observed.nodes].map(([name, node]) => {
+      const guests = byNode.get(name) ?? [];
+      const use = {
+        usedBytes: node.load.memoryBytes,
+        guestsBytes: sumBy(guests, ({ load }) => load.memoryBytes),
+        hasNewGuest: guests.some(({ uptimeSeconds }) => uptimeSeconds < ROW_AGE_SECONDS),
+      };
+      const host = withHostReading(hosts.get(name)?.host, newestWithCache(histories.get(name) ?? []), use);
+      hosts.set(name, { host, seenTime: now });
+      const history = { ...nodeHistories.get(name), ...(host && { host }) };
+      nodeHistories.set(name, history);
+      const memoryBytes = use.usedBytes - (presentCache(history, use).zfsCacheBytes ?? 0);
+      return [name, { ...node, load: { ...node.load, memoryBytes } }] as const;
+    });
+    return { ...observed, nodes: new Map(nodes) };
   }
 
   async function readHistories(observed: ObservedLoads, now: number, signal: AbortSignal) {
@@ -121,7 +129,7 @@ export function createLoadStore(reader: ProxmoxReader, openAccount?: OpenAccount
     for (const node of due) readTimes.set(node, now);
     const read = async (node: string) => {
       const minutes = await readNodeMinutes(bind(reader, signal), node);
-      nodeHistories.set(node, { ...summarizeHistory(minutes), ...recordHostBytes(node, minutes, observed) });
+      nodeHistories.set(node, summarizeHistory(minutes));
       histories.set(node, minutes);
     };
     // A failure here must not fail a successful probe.
@@ -157,10 +165,12 @@ export function createLoadStore(reader: ProxmoxReader, openAccount?: OpenAccount
       for (const known of [...readTimes.keys()].filter((name) => !observed.nodes.has(name))) {
         readTimes.delete(known);
         nodeHistories.delete(known);
-        hostReadings.delete(known);
       }
+      for (const [name, { seenTime }] of hosts)
+        if (!isRecent(seenTime, now, OFFLINE_HOST_MS)) hosts.delete(name);
       room.observeRunning(observed.guests.filter((guest) => !guest.isPrelaunch).map(({ vmid }) => vmid));
       const histories = await readHistories(observed, now, signal);
+      const uncached = separateCaches(observed, histories, now);
       if (!takesSamples) return;
       while ((stored.at(-1)?.sample.time ?? now) > now) stored.pop()?.reservation.close();
       const last = stored.at(-1)?.sample;
@@ -169,9 +179,9 @@ export function createLoadStore(reader: ProxmoxReader, openAccount?: OpenAccount
       if (last === undefined) {
         const since = await readSettledTime(bind(reader, signal), now);
         if (since > now) return;
-        for (const past of estimatePastLoads(observed, histories, since, now)) store(past, placement);
+        for (const past of estimatePastLoads(uncached, histories, since, now)) store(past, placement);
       }
-      const present = splitObservedLoads(observed, nodeByVmid);
+      const present = splitObservedLoads(uncached, nodeByVmid);
       const cpuShares = new Map(
         [...observed.nodes].map(([name, { load, cpus }]) => [name, ratio(load.busyCpus, cpus)]),
       );
@@ -207,7 +217,7 @@ async function readSettledTime(reader: BoundReader, now: number): Promise<number
  */
 function estimatePastLoads(
   { nodes, guests }: ObservedLoads,
-  histories: ReadonlyMap<string, readonly NodeMinute[]>,
+  histories: NodeMinutes,
   since: number,
   now: number,
 ): readonly LoadReading[] {
@@ -218,7 +228,7 @@ function estimatePastLoads(
     if (node === undefined) continue;
     // A row averages the minute before its time.
     const firstTime = Math.max(now - node.uptimeSeconds * 1_000, since + 60_000);
-    for (const { time, cpu, memused } of minutes) {
+    for (const { time, cpu, memused, arcsize = 0 } of minutes) {
       const milliseconds = time * 1_000;
       if (cpu === undefined || memused === undefined) continue;
       if (milliseconds < firstTime || milliseconds >= now) continue;
@@ -228,8 +238,8 @@ function estimatePastLoads(
       }));
       cpuShares.set(name, cpu);
       const cpuRatio = ratio(cpu * node.cpus, node.load.busyCpus);
-      const memoryRatio = ratio(memused, node.load.memoryBytes);
-      const overhead = { busyCpus: cpu * node.cpus, memoryBytes: memused };
+      const memoryRatio = ratio(memused - arcsize, node.load.memoryBytes);
+      const overhead = { busyCpus: cpu * node.cpus, memoryBytes: memused - arcsize };
       for (const { vmid, load } of byNode.get(name) ?? []) {
         const pastValue = { busyCpus: load.busyCpus * cpuRatio, memoryBytes: load.memoryBytes * memoryRatio };
         loads.set(vmid, pastValue);
@@ -247,6 +257,7 @@ function ratio(part: number, whole: number): number {
 }
 
 interface ObservedGuest extends GuestWithLoad {
+  readonly uptimeSeconds: number;
   /** Whether the VM has a process that has not run yet, as in the backup of a stopped VM. */
   readonly isPrelaunch?: boolean;
 }
@@ -274,6 +285,7 @@ export function observeLoads(resources: readonly ResourceEntry[], memories?: VmM
         vmid,
         node,
         load,
+        uptimeSeconds: uptime,
         settling: uptime < SETTLE_SECONDS,
         isEstimated,
         ...(status === 'prelaunch' && { isPrelaunch: true }),

@@ -15,6 +15,7 @@ import { withIoWait } from '../inventory/node-availability.ts';
 import { apiPath, type BoundReader, bind, ifReadable, type ProxmoxReader } from '../responses/reader.ts';
 import { BYTES, CPU_FRACTION, type Infer, integer, list, number, object } from '../responses/schema.ts';
 import { createTargetCache } from '../tasks/task-log.ts';
+import { type HostUse, presentCache, ROW_AGE_SECONDS, withHostReading } from './host-use.ts';
 
 /** One minute of a node's statistics. A row without data has only `time`, in seconds since the epoch. */
 export type NodeMinute = Infer<typeof nodeMinutes>[number];
@@ -45,8 +46,7 @@ export type NodeHistory = Pick<NodeStats, 'zfsCacheBytes'> &
   Pick<OnlineNode, 'pressures'> & {
     /** The average I/O wait over the last ten minutes. It is available on every PVE version. */
     readonly ioWaitFraction?: number;
-    /** What the node uses besides its guests and its ZFS cache. Only a `LoadStore` knows it. */
-    readonly hostBytes?: number;
+    readonly host?: HostUse | undefined;
   };
 
 /** Node histories by node name. */
@@ -79,7 +79,7 @@ const MAX_MINUTES = 60;
 const IO_WAIT_MINUTES = 10;
 
 export function summarizeHistory(minutes: readonly NodeMinute[]): NodeHistory {
-  const zfsCacheBytes = minutes.findLast(({ arcsize }) => arcsize !== undefined)?.arcsize;
+  const zfsCacheBytes = newestWithCache(minutes)?.arcsize;
   const pressures = minutes.flatMap(({ time, pressurecpusome: cpu, pressurememorysome: memory }) =>
     cpu === undefined || memory === undefined
       ? []
@@ -100,29 +100,25 @@ export function withNodeHistories(cluster: Cluster, histories: NodeHistories): C
     const history = histories.get(node.name);
     if (node.availability !== 'Online' || history === undefined) return node;
     const { pressures, ioWaitFraction } = history;
-    const zfsCacheBytes = presentCacheBytes(history, node, byNode.get(node.name) ?? []);
+    const use = memoryUseOf(node, byNode.get(node.name) ?? []);
     const stats = ioWaitFraction === undefined ? node.stats : withIoWait(node.stats, ioWaitFraction);
     return {
       ...node,
-      stats: { ...stats, ...(zfsCacheBytes !== undefined && { zfsCacheBytes }) },
+      stats: { ...stats, ...presentCache(history, use) },
       ...(pressures && { pressures }),
     };
   });
   return { ...cluster, nodes };
 }
 
-/**
- * Returns the present size of a node's ZFS cache. The history may be minutes old, and the cache shrinks as guests
- * arrive or grow. It cannot exceed what the host and the guests leave of the used memory.
- */
-function presentCacheBytes(
-  { zfsCacheBytes, hostBytes }: NodeHistory,
-  { stats }: OnlineNode,
-  guests: readonly Guest[],
-): number | undefined {
-  if (zfsCacheBytes === undefined || hostBytes === undefined) return zfsCacheBytes;
-  const leftBytes = stats.memoryUsedBytes - hostBytes - sumBy(guests, reportedMemoryBytes);
-  return Math.max(0, Math.min(zfsCacheBytes, leftBytes));
+function memoryUseOf({ stats }: OnlineNode, guests: readonly Guest[]) {
+  return {
+    usedBytes: stats.memoryUsedBytes,
+    guestsBytes: sumBy(guests, reportedMemoryBytes),
+    hasNewGuest: guests.some(
+      ({ status, uptimeSeconds }) => status !== 'stopped' && uptimeSeconds < ROW_AGE_SECONDS,
+    ),
+  };
 }
 
 /** Returns a guest's memory as `observeLoads` counts it. Hugepages are then part of the host's own memory. */
@@ -134,21 +130,24 @@ export function reportedMemoryBytes({
   return memoryHostBytes > 0 ? memoryHostBytes - memoryRetainedBytes : memoryBytes;
 }
 
-/** Returns the newest usage of a node without its ZFS cache, if the node reports the cache. */
-export function uncachedBytes(minutes: readonly NodeMinute[]): number | undefined {
-  const { memused, arcsize } = minutes.findLast((minute) => minute.arcsize !== undefined) ?? {};
-  return memused === undefined || arcsize === undefined ? undefined : memused - arcsize;
+export function newestWithCache(minutes: readonly NodeMinute[]): NodeMinute | undefined {
+  return minutes.findLast(({ arcsize }) => arcsize !== undefined);
 }
 
 /** Reads an inventory for a one-off plan. It includes node history, which costs one more call per node. */
 export async function readInventoryOnce(reader: ProxmoxReader, signal = NEVER_ABORTED): Promise<Inventory> {
-  const reads = new Map<string, Promise<NodeHistory>>();
-  const historyOf = (node: string) =>
-    getOrCreate(reads, node, () => readNodeMinutes(bind(reader, signal), node).then(summarizeHistory));
-  const hostMemory = createHostMemory(async (node) => (await historyOf(node)).zfsCacheBytes);
+  const reads = new Map<string, Promise<readonly NodeMinute[]>>();
+  const minutesOf = (node: string) =>
+    getOrCreate(reads, node, () => readNodeMinutes(bind(reader, signal), node));
+  const hostMemory = createHostMemory(async (node) => newestWithCache(await minutesOf(node))?.arcsize);
   const inventory = await readInventory(reader, signal, createTargetCache(), hostMemory, DAY_MS);
   const histories = await Promise.all(
-    onlineNodes(inventory.cluster).map(async ({ name }) => [name, await historyOf(name)] as const),
+    onlineNodes(inventory.cluster).map(async (node) => {
+      const minutes = await minutesOf(node.name);
+      const guests = inventory.cluster.guests.filter((guest) => guest.node === node.name);
+      const host = withHostReading(undefined, newestWithCache(minutes), memoryUseOf(node, guests));
+      return [node.name, { ...summarizeHistory(minutes), host }] as const;
+    }),
   );
   return { ...inventory, cluster: withNodeHistories(inventory.cluster, new Map(histories)) };
 }

@@ -29,9 +29,9 @@ export function createRoomStore() {
     /** Records a sample of the loads. `histories` has the nodes that are online. */
     observe(loads: Loads, histories: NodeHistories): void {
       for (const name of hosts.keys()) if (!histories.has(name)) hosts.delete(name);
-      for (const [name, { zfsCacheBytes = 0 }] of histories) {
+      for (const name of histories.keys()) {
         const own = loads.get(name);
-        if (own) hosts.set(name, withReading(hosts.get(name), own.memoryBytes - zfsCacheBytes));
+        if (own) hosts.set(name, withReading(hosts.get(name), own.memoryBytes));
       }
     },
     /** @param vmids The guests whose history is read. The default is every container and every stopped guest. */

@@ -72,6 +72,12 @@ async function startSite({ judge: _, ...scenario }: ScenarioDocument, startTime 
       return () =>
         findCondition(api.all<StoredMaintenance>('NodeMaintenance')[0]?.status?.conditions, 'Ready')?.message;
     },
+    /** Changes fields of the policy's spec, while the operator goes on running. */
+    edit(fields: object): void {
+      const { metadata, spec } = policy();
+      const generation = (metadata.generation ?? 0) + 1;
+      api.put({ ...policy(), metadata: { ...metadata, generation }, ...{ spec: { ...spec, ...fields } } });
+    },
     annotate(annotations: Record<string, string>): void {
       api.put({ ...policy(), metadata: { ...policy().metadata, annotations } });
     },

@@ -60,8 +60,9 @@ function task(type: string, endTime: number, status = 'OK') {
 }
 
 describe('the load store', () => {
-  it('starts with the history of the nodes, each guest having its current part of it', async () => {
-    const loads = createLoadStore(fakeReader(answers()));
+  it('starts with the history of the nodes, each guest having its current part of what is no ZFS cache', async () => {
+    const given = answers({ '/nodes/pve1/rrddata': history(0.25, gib(58), gib(4)) });
+    const loads = createLoadStore(fakeReader(given));
     await loads.observe(observeLoads(RESOURCES), START + 1_000, signal);
     const past = loads.samples().slice(0, -1);
 
@@ -69,7 +70,7 @@ describe('the load store', () => {
     expect(past).to.have.length(30);
     expect(loadOf(past, 101)).to.deep.equal([1.5, 15]);
     expect(loadOf(past, 102)).to.deep.equal([0.5, 30]);
-    expect(loadOf(past, 'pve1')).to.deep.equal([0.5, 15]);
+    expect(loadOf(past, 'pve1')).to.deep.equal([0.5, 9]);
     expect(loadOf(past, 'pve2')).to.deep.equal([1, 8]);
     expect(loadOf(loads.samples().slice(-1), 101)).to.deep.equal([3, 10]);
   });
