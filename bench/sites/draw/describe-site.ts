@@ -1,6 +1,6 @@
 import { present } from '../../../src/lib/text/listing.ts';
 import { MINUTE_MS } from '../../../test/support/soak/sites/calendar.ts';
-import { BACKUP_TIME, type DrawnSite, type SiteHa, type Work } from './site.ts';
+import { BACKUP_TIME, type DrawnSite, type SiteCache, type SiteHa, type Work } from './site.ts';
 
 /** Lists a site's traits in one line. */
 export function describeSite(site: DrawnSite): string {
@@ -16,6 +16,7 @@ export function describeSite(site: DrawnSite): string {
     site.shortage !== 'none' && `short of ${site.shortage}`,
     site.saturation !== undefined && `saturated (${site.saturation})`,
     site.ha && describeHa(site.ha),
+    site.cache && describeCache(site.cache),
     site.load,
     `noise ${Math.round(100 * site.cpuNoise)}%`,
     `load average x${site.loadPerBusyCpu}`,
@@ -33,6 +34,10 @@ export function describeSite(site: DrawnSite): string {
     startedGuests !== undefined && `${startedGuests} just started`,
     failingMigration !== undefined && `a migration fails ${failingMigration}`,
   ]).join(', ');
+}
+
+function describeCache({ version, isCapped, isStated }: SiteCache): string {
+  return `${isCapped ? 'capped' : 'uncapped'} ZFS cache on ${version}${isStated ? ' (stated)' : ''}`;
 }
 
 function describeHa({

@@ -5,7 +5,7 @@ import { container, ordinaryCluster, vm } from '../../../test/support/maintenanc
 import { isProtected, withHa } from './draw-ha.ts';
 import { drawCpuSteps, HOST_CPUS, type Range } from './draw-load.ts';
 import { diceFor } from './lots.ts';
-import { BACKUP_SCHEDULES, type DrawnSite, LINK_MIB, nodeNames } from './site.ts';
+import { BACKUP_SCHEDULES, type DrawnSite, LINK_MIB, largestCache, nodeNames } from './site.ts';
 
 /** The share of their memory that the first, the middle and the last nodes use. A maintenance needs room for a node's guests. */
 const MEMORY_USE: Readonly<Record<DrawnSite['shortage'], readonly [Range, Range, Range]>> = {
@@ -48,6 +48,7 @@ export function drawCluster(site: DrawnSite): ScenarioDocument {
   const guests = names.flatMap((name, position) => drawGuests(site, name, position));
   const cluster = ordinaryCluster(guests, {
     seed: site.seed,
+    ...(site.cache && { cluster: { name: 'lab', version: site.cache.version } }),
     replication: guests.flatMap((guest) => replicationOf(guest, site)),
     nodes: names.map((name, position) => ({
       name,
@@ -59,6 +60,7 @@ export function drawCluster(site: DrawnSite): ScenarioDocument {
       tasksInIoWait: position === 0 && site.saturation === 'I/O wait' ? cpus : 0,
       uptime: UPTIME,
       newKernel: '7.0.9-1-pve',
+      ...(site.cache && { zfsCache: largestCache(site.cache, site.hardware), zfsCacheAtStart: '256Mi' }),
     })),
     migrationBandwidth: `${LINK_MIB[linkGbit]}Mi`,
     backupJobs: schedule === undefined ? [] : [{ id: site.backups, schedule }],

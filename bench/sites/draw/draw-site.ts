@@ -6,6 +6,7 @@ import {
   type Hardware,
   isMaintenance,
   nodeNames,
+  type SiteCache,
   type SiteHa,
   type SiteSaturation,
   type Work,
@@ -17,6 +18,8 @@ const SATURATED_SEEDS = { first: 1_001, last: 2_000 };
 const EVEN_SEEDS = { first: 2_001, last: 3_000 };
 /** The seeds in this range draw a cluster with Proxmox HA. */
 const HA_SEEDS = { first: 3_001, last: 4_000 };
+/** The seeds in this range draw nodes whose ZFS cache grows. */
+const CACHE_SEEDS = { first: 4_001, last: 5_000 };
 /** The seeds in this range draw a reboot in which the nodes have little room for the guests that HA moves. */
 const TIGHT_HA_SEEDS = { first: 5_001, last: 6_000 };
 
@@ -26,6 +29,7 @@ export const SITE_SEEDS: readonly number[] = [
   ...Array.from({ length: 30 }, (_, position) => position + SATURATED_SEEDS.first),
   ...Array.from({ length: 20 }, (_, position) => position + EVEN_SEEDS.first),
   ...Array.from({ length: 20 }, (_, position) => position + HA_SEEDS.first),
+  ...Array.from({ length: 10 }, (_, position) => position + CACHE_SEEDS.first),
   ...Array.from({ length: 10 }, (_, position) => position + TIGHT_HA_SEEDS.first),
 ];
 
@@ -73,6 +77,29 @@ const TIGHT_HA_SITUATION: HaSituation = {
   isTight: true,
 };
 
+/** The work of a site with a ZFS cache, and what its first node is short of. */
+interface CacheSituation extends SiteCache, Pick<DrawnSite, 'strategy' | 'shortage'> {
+  readonly kind: Work['kind'];
+}
+
+const ON_9 = { version: '9.2', isStated: false } as const;
+const STATED_ON_8 = { version: '8.4', isStated: true } as const;
+const UNSTATED_ON_8 = { version: '8.4', isStated: false } as const;
+
+/** A seed's last digit chooses the situation. */
+const CACHE_SITUATIONS: readonly CacheSituation[] = [
+  { kind: 'Reboot', strategy: 'Cslb', shortage: 'none', isCapped: false, ...UNSTATED_ON_8 },
+  { kind: 'Automatic', strategy: 'Cslb', shortage: 'none', isCapped: false, ...ON_9 },
+  { kind: 'Automatic', strategy: 'Optimize', shortage: 'none', isCapped: false, ...ON_9 },
+  { kind: 'Automatic', strategy: 'Cslb', shortage: 'memory', isCapped: true, ...ON_9 },
+  { kind: 'Approve', strategy: 'Optimize', shortage: 'cpu', isCapped: true, ...ON_9 },
+  { kind: 'Timer', strategy: 'Cslb', shortage: 'none', isCapped: false, ...ON_9 },
+  { kind: 'Reboot', strategy: 'Cslb', shortage: 'none', isCapped: false, ...ON_9 },
+  { kind: 'Automatic', strategy: 'Optimize', shortage: 'none', isCapped: false, ...STATED_ON_8 },
+  { kind: 'Automatic', strategy: 'Cslb', shortage: 'memory', isCapped: true, ...UNSTATED_ON_8 },
+  { kind: 'Reboot', strategy: 'Cslb', shortage: 'none', isCapped: true, ...STATED_ON_8 },
+];
+
 /** One site in eight refuses a request that the product can do without. */
 const REFUSED_PATHS = ['/schedule-analyze', '/rrddata', ...Array<undefined>(14).fill(undefined)];
 
@@ -103,6 +130,7 @@ function drawKindOfSite(seed: number): NoiselessSite {
   const isAmong = ({ first, last }: typeof EVEN_SEEDS) => first <= seed && seed <= last;
   if (isAmong(EVEN_SEEDS)) return drawEvenSite(seed);
   if (isAmong(HA_SEEDS)) return drawHaSite(seed, HA_SITUATIONS[seed % HA_SITUATIONS.length] as HaSituation);
+  if (isAmong(CACHE_SEEDS)) return drawCacheSite(seed);
   if (isAmong(TIGHT_HA_SEEDS)) return drawHaSite(seed, TIGHT_HA_SITUATION);
   return isAmong(SATURATED_SEEDS) ? drawSaturatedSite(seed) : drawOrdinarySite(seed);
 }
@@ -130,6 +158,32 @@ function drawHaSite(seed: number, { kind, ...situation }: HaSituation): Noiseles
     quirks: { ...NO_QUIRKS, replicas: copiesDisks ? 'working' : undefined },
     load: lot('load', ['steady', 'wavering']),
     backups: lot('backups', ['no', 'nightly']),
+    refusedPath: undefined,
+    ...drawTimes(timing),
+  };
+}
+
+/** Draws a site whose guests are on local ZFS pools. The nightly backup and the copies of disks fill its caches. */
+function drawCacheSite(seed: number): NoiselessSite {
+  const lot = lotOf(seed);
+  const { kind, strategy, shortage, ...cache } = CACHE_SITUATIONS[
+    seed % CACHE_SITUATIONS.length
+  ] as CacheSituation;
+  const hardware = { ...drawHardware(lot), largestDiskGiB: 32 };
+  const drawn = drawWork(kind, hardware, lot);
+  // A rarer timer would miss the minutes in which the caches grow.
+  const work = drawn.kind === 'Timer' ? { ...drawn, periodMinutes: 5 } : drawn;
+  const timing = { seed, work, hardware, copiesDisks: true, windowHours: undefined, hasSecondDay: false };
+  return {
+    ...timing,
+    strategy,
+    shortage,
+    cache,
+    containerShare: lot('containers', [0, 0.3]),
+    restartsContainers: true,
+    quirks: NO_QUIRKS,
+    load: 'steady',
+    backups: 'nightly',
     refusedPath: undefined,
     ...drawTimes(timing),
   };

@@ -18,6 +18,8 @@ export interface DrawnSite {
   readonly evenCpuShare?: number;
   /** Set if Proxmox HA manages some of the guests. */
   readonly ha?: SiteHa;
+  /** Set if the nodes have a ZFS cache, which is still small when the product starts. */
+  readonly cache?: SiteCache;
   readonly quirks: Quirks;
   /** How much each guest's CPU demand wavers every ten seconds, as a fraction of it. */
   readonly cpuNoise: number;
@@ -57,6 +59,15 @@ export interface SiteHa {
   readonly shutsGuestsDown: boolean;
   /** Whether the nodes are so full that HA's guests fit on their targets only if the other guests are well placed. */
   readonly isTight?: boolean;
+}
+
+export interface SiteCache {
+  /** Only version 9.2 reports the cache's size. */
+  readonly version: '8.4' | '9.2';
+  /** Whether the installer has capped the cache. */
+  readonly isCapped: boolean;
+  /** Whether the policy states the cache's largest size in `load.zfsCache`. */
+  readonly isStated: boolean;
 }
 
 /** The irregularities that many planner rules exist for. */
@@ -121,6 +132,12 @@ export const LINK_MIB: Readonly<Record<Hardware['linkGbit'], number>> = { 1: 112
 
 export function isMaintenance(work: Work): work is MaintenanceWork {
   return work.kind === 'Drain' || work.kind === 'Reboot';
+}
+
+/** Returns the cache's largest size. The installer allows a tenth of the memory, and ZFS itself half, or on 9.2 all but 1 GiB. */
+export function largestCache({ version, isCapped }: SiteCache, { memoryGiB }: Hardware): string {
+  const uncappedGiB = version === '8.4' ? memoryGiB / 2 : memoryGiB - 1;
+  return `${Math.round(1_024 * (isCapped ? memoryGiB / 10 : uncappedGiB))}Mi`;
 }
 
 export function nodeNames({ nodeCount }: Hardware): readonly string[] {

@@ -1,9 +1,15 @@
-import type { DrawnSite, MaintenanceWork } from '../draw/site.ts';
+import { type DrawnSite, largestCache, type MaintenanceWork } from '../draw/site.ts';
 
 /** What a site's owner writes. Everything else keeps its default. */
 
 export function policyFields(site: DrawnSite) {
-  return { strategy: site.strategy, migration: migrationFields(site), windows: windowsOf(site) };
+  const { strategy, cache, hardware } = site;
+  return {
+    strategy,
+    migration: migrationFields(site),
+    windows: windowsOf(site),
+    ...(cache?.isStated && { load: { zfsCache: largestCache(cache, hardware) } }),
+  };
 }
 
 export function maintenanceFields(site: DrawnSite, { kind, nodes, returnsGuests }: MaintenanceWork) {

@@ -1,4 +1,5 @@
 import type { Cluster } from '../../../simulator/world/cluster.ts';
+import { emptyZfsCache } from '../../../simulator/world/zfs-cache.ts';
 import type { Transport } from '../../../src/proxmox/client/transport.ts';
 import { MINUTE_MS, SECOND_MS } from '../../../test/support/soak/sites/calendar.ts';
 import { startSocketlessCluster } from '../../../test/support/soak/sites/socketless-cluster.ts';
@@ -30,6 +31,8 @@ export async function openSiteWorld(site: DrawnSite) {
   }
 
   await pass(HISTORY_MS - BOOT_LEAD_MS);
+  // The hour of history would otherwise fill the caches before the product starts.
+  for (const node of cluster.nodes.values()) emptyZfsCache(node);
   rebootGuests(proxmox, site.quirks);
   await pass(BOOT_LEAD_MS);
   failMigrations(proxmox, site.quirks);

@@ -56,8 +56,8 @@ export function startScoring(cluster: Cluster): () => Score {
 
   function sample(): void {
     const loads = [...cluster.nodes.values()].map((node) => {
-      const { demandedCores, cpu, memoryUsedBytes, memoryLeftBytes } = nodeLoad(cluster, node);
-      const memory = memoryUsedBytes / node.memoryBytes;
+      const { demandedCores, cpu, memoryUsedBytes, zfsCacheBytes, memoryLeftBytes } = nodeLoad(cluster, node);
+      const memory = (memoryUsedBytes - zfsCacheBytes) / node.memoryBytes;
       const missingCpus = Math.max(0, demandedCores - node.cpus);
       return { name: node.name, cpu, memory, memoryLeftBytes, missingCpus };
     });

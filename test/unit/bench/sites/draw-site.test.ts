@@ -136,6 +136,16 @@ describe('the drawn sites of bench:sites', () => {
     }
   });
 
+  it('have a capped and an uncapped ZFS cache under each version', () => {
+    const sizes = sites
+      .filter(({ cache }) => cache !== undefined)
+      .map((site) => {
+        const [node] = createScenario(drawCluster(site)).nodes;
+        return `${site.cache?.version} ${((node?.zfsCacheBytes ?? 0) / (node?.memoryBytes ?? 1)).toFixed(1)}`;
+      });
+    expect([...new Set(sizes)]).to.have.members(['8.4 0.1', '8.4 0.5', '9.2 0.1', '9.2 1.0']);
+  });
+
   it('refuse an optional request only at a few sites', () => {
     expect(sites.filter(({ refusedPath }) => refusedPath !== undefined).length).to.be.within(2, 16);
   });
