@@ -137,14 +137,14 @@ export const AREAS: Readonly<Record<string, MutationScope>> = {
       'src/maintenance/drain/guest-fate.ts',
       'src/maintenance/drain/leaving-guests.ts#guestsOn,sortGuests,sortUnplanned',
       'src/maintenance/drain/own-guests.ts',
-      'src/maintenance/drain/pack-beside-ha.ts',
       'src/maintenance/drain/plan-guests.ts',
+      'src/maintenance/drain/room-for-ha.ts',
       'src/maintenance/drain/room-shortage.ts',
       'src/maintenance/drain/shutdown-consent.ts',
     ],
     tests: [
       'test/unit/maintenance/drain/{decide-drain,failed-targets,guest-fate,guest-remedies,least-downtime}.test.ts',
-      'test/unit/maintenance/drain/{long-copies,plan-around-ha,plan-guests,room-shortage,shutdown-consent}.test.ts',
+      'test/unit/maintenance/drain/{long-copies,plan-guests,room-for-ha,room-shortage,shutdown-consent}.test.ts',
     ],
   },
   'home-advice': {

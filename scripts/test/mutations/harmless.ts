@@ -278,8 +278,8 @@ export const HARMLESS: readonly HarmlessMutants[] = [
   {
     file: 'src/maintenance/drain/plan-guests.ts',
     mutants: [
-      'planGuests: allowsShutdown(question.spec) -> true',
-      'planGuests: shortage.staying.length === 0 -> false',
+      'decideOwnGuests: allowsShutdown(spec) -> true',
+      'decideOwnGuests: shortage.staying.length === 0 -> false',
       'withExamined: unexamined.length === 0 -> false',
     ],
     reason: 'They are shortcuts. With no guest to shut down or to examine, the rest gives the same result.',

@@ -17,7 +17,7 @@ import { indexCluster } from '../rules/cluster-index.ts';
  * constraints, but moves no other guest and ignores balance, so that many sets of guests can be tried cheaply.
  * Units and nodes are identified by their indexes in `Room.problem`.
  */
-export interface Room<Limit extends PackingLimit = RoomLimit> {
+export interface Room {
   readonly problem: Problem;
   /** All units, the largest first. */
   readonly units: readonly number[];
@@ -26,7 +26,7 @@ export interface Room<Limit extends PackingLimit = RoomLimit> {
   /** For each unit, the units that share a private network with it. They have to go to the same node. */
   readonly neighbours: readonly (readonly number[])[];
   /** The first limit is about memory. */
-  readonly limits: readonly Limit[];
+  readonly limits: readonly RoomLimit[];
 }
 
 /** What can run out on a target. */
@@ -34,19 +34,15 @@ export type Scarcity =
   | { readonly kind: 'MemoryBelowThreshold' | 'FreeMemory' }
   | { readonly kind: 'Storage'; readonly name: string };
 
-/** A resource that a packing must not exhaust. */
-export interface PackingLimit {
+/** A resource that a packing must not exhaust. All amounts are in bytes. */
+interface RoomLimit {
+  readonly scarcity: Scarcity;
   /** What each node has left. It is 0 for a node to which no unit may go. */
   readonly left: Float64Array;
   /** Returns what a target must have left before the unit arrives, given the tally of `MemoryBudget.hidden`. */
   needed(tally: Float64Array, unit: number, target: number): number;
   /** What each unit then uses. */
   readonly taken: Float64Array;
-}
-
-/** All amounts are in bytes. */
-interface RoomLimit extends PackingLimit {
-  readonly scarcity: Scarcity;
   /** How far each node is beyond the limit already. */
   readonly overdrawn: Float64Array;
 }
@@ -156,7 +152,7 @@ export function targetsIn(room: Room, packing: Packing): ReadonlyMap<number, str
 }
 
 /** Returns for each limit how much more the units take than all targets together have left. It may be negative. */
-export function excessBytes({ limits }: Room<PackingLimit>, units: readonly number[]): readonly number[] {
+export function excessBytes({ limits }: Room, units: readonly number[]): readonly number[] {
   return limits.map(
     ({ left, taken }) => sumBy(units, (unit) => at(taken, unit)) - sumBy(left, (bytes) => bytes),
   );
@@ -174,11 +170,7 @@ export function findRuleConflicts(room: Room): (unit: number) => boolean {
  * Finds targets for all the units, or returns undefined. It takes them in the given order to the fullest node with
  * room, and backtracks for a limited time.
  */
-export function pack(
-  room: Room<PackingLimit>,
-  units: readonly number[],
-  effort: Effort,
-): Packing | undefined {
+export function pack(room: Room, units: readonly number[], effort: Effort): Packing | undefined {
   effort.checks += units.length;
   if (excessBytes(room, units).some((bytes) => bytes > 0)) return undefined;
   const { problem, targets, neighbours } = room;

@@ -1,3 +1,4 @@
+import type { Load } from './cluster.ts';
 import type { ReliefScope } from './goals.ts';
 import type { Waiver } from './impasse.ts';
 import type { PlanBasis } from './plan-basis.ts';
@@ -24,9 +25,22 @@ export interface AttemptSettings {
   readonly controlPlanesMayLeave?: readonly string[];
   /** The fraction of its memory above which no step may take a target, even if memory has no weight. */
   readonly memoryCeiling?: number;
+  /** What HA will add to each node after the plan. Optimize leaves room for it, and moves guests to make that room. */
+  readonly expectedLoads?: readonly ExpectedLoad[];
   readonly waiver?: Waiver;
   /** What the plan was made for. Only the preflight check of a policy's migrations has it. */
   readonly planBasis?: PlanBasis;
+}
+
+/** The load of the guests that HA will send to a node. Its CPUs are weighted by `cpuSpeeds`. */
+export interface ExpectedLoad extends Load {
+  readonly node: string;
+  /** The memory that has to stay free for those guests, and for any single guest that HA may send instead. */
+  readonly freeBytes: number;
+}
+
+export function expectedLoadOn(node: string, { expectedLoads }: AttemptSettings): ExpectedLoad | undefined {
+  return expectedLoads?.find((load) => load.node === node);
 }
 
 export function withSpared<S extends AttemptSettings>(settings: S, vmids: readonly number[]): S {

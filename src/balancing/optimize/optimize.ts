@@ -319,20 +319,21 @@ function assess(assignment: Assignment, stuck: number, cpu: CpuAssessment | unde
   };
 }
 
-/** Returns each node's role and predicted load. `reached` is the assignment after the migrations. */
+/** Returns each node's role and predicted load, without what HA adds later. `reached` is the assignment after the migrations. */
 function nodeOutcomes(
   reached: Assignment,
   migrations: readonly Migration[],
 ): ReadonlyMap<string, NodeOutcome> {
   const sources = new Set(migrations.map(({ source }) => source));
   const targets = new Set(migrations.map(({ target }) => target));
+  const used = reached.used.map((amount, slot) => amount - (reached.problem.expected[slot] ?? 0));
   const outcomeOf = ({ stats }: OnlineNode, node: number): NodeOutcome => {
     const isOverloaded =
       stats.memoryUsedBytes >= FULL_CAPACITY * stats.memoryTotalBytes || stats.cpuUsedShare >= FULL_CAPACITY;
     const role = sources.has(node) ? 'Source' : targets.has(node) ? 'Target' : 'Neutral';
     const part = { role: isOverloaded ? 'Overloaded' : role, weight: undefined } as const;
     if (role === 'Neutral') return part;
-    return { ...part, planned: { ...plannedSharesOf(reached, node), weight: undefined } };
+    return { ...part, planned: { ...plannedSharesOf({ ...reached, used }, node), weight: undefined } };
   };
   return new Map(reached.problem.nodes.map((node, position) => [node.name, outcomeOf(node, position)]));
 }

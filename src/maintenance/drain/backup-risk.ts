@@ -67,7 +67,8 @@ function interruptionsOf(question: BackupQuestion): readonly Interruption[] {
  * a later wait would keep the running guests away from a job that is limited to their node.
  */
 function holdsUpReboot(guest: Guest, { node, spec, decision, hasTurnBegun }: BackupQuestion): boolean {
-  const stays = guest.node === node && !decision.guests.some(({ vmid }) => vmid === guest.vmid);
+  const isAmong = (all: readonly Pick<Guest, 'vmid'>[]) => all.some(({ vmid }) => vmid === guest.vmid);
+  const stays = guest.node === node && (!isAmong(decision.guests) || isAmong(decision.leftToHa));
   const isWorthWaiting = !guest.template && (guest.status !== 'stopped' || !hasTurnBegun);
   return rebootsNodes(spec.action) && stays && isWorthWaiting;
 }

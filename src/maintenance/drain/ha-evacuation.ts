@@ -6,7 +6,8 @@ import {
   hiddenMemoryBlock,
   ownTargetBlock,
 } from '../../balancing/constraints/target-block.ts';
-import { memoryDemandBytes } from '../../balancing/load/load.ts';
+import { comparedLoad, memoryDemandBytes } from '../../balancing/load/load.ts';
+import type { ExpectedLoad } from '../../balancing/model/attempt-settings.ts';
 import { describeTargetBlock, traitsOfTargetBlock } from '../../balancing/model/block.ts';
 import {
   type Guest,
@@ -17,8 +18,9 @@ import {
 } from '../../balancing/model/cluster.ts';
 import { byName } from '../../balancing/model/order.ts';
 import { NO_PLACEMENT } from '../../balancing/model/placement.ts';
+import { cpuSpeedOf } from '../../balancing/optimize/problem/resource-load.ts';
 import type { ClusterIndex } from '../../balancing/rules/cluster-index.ts';
-import { getOrCreate, sumBy } from '../../lib/collections.ts';
+import { getOrCreate, sumBy, unique } from '../../lib/collections.ts';
 import { formatPercent } from '../../lib/percent.ts';
 import type { Stay } from './guest-fate.ts';
 
@@ -30,14 +32,9 @@ import type { Stay } from './guest-fate.ts';
 
 export interface HaEvacuation {
   /** Why a guest must not be left to HA, by VMID. */
-  readonly refusals: ReadonlyMap<number, Refusal>;
+  readonly refusals: ReadonlyMap<number, Stay>;
   /** Where HA sends the guests. There are two forecasts if the nodes' versions leave open how HA counts guests. */
   readonly forecasts: readonly HaForecast[];
-}
-
-export interface Refusal extends Stay {
-  /** The node that has no room for the guest, if that is the cause. */
-  readonly fullNode?: string;
 }
 
 export interface HaForecast {
@@ -45,6 +42,8 @@ export interface HaForecast {
   readonly targets: ReadonlyMap<number, string>;
   /** The share of its memory that each target then uses, by node name. */
   readonly memoryShares: ReadonlyMap<string, number>;
+  /** What a plan has to leave to HA on each node that HA may choose. */
+  readonly loads: readonly ExpectedLoad[];
 }
 
 export const NO_EVACUATION: HaEvacuation = { refusals: new Map(), forecasts: [] };
@@ -96,7 +95,7 @@ function evacuate(question: EvacuationQuestion, counting: HaCounting, certainty:
   );
 
   const arrivals = new Map<string, Guest[]>();
-  const refusals = new Map<number, Refusal>();
+  const refusals = new Map<number, Stay>();
   for (const { guest, candidates, target } of choices) {
     if (target === undefined) {
       const phrase = "HA's rules leave it no node of the highest priority";
@@ -111,13 +110,26 @@ function evacuate(question: EvacuationQuestion, counting: HaCounting, certainty:
     if (refusal) refusals.set(guest.vmid, refusal);
     earlier.push(guest);
   }
-  return { refusals, forecast: { targets, memoryShares } };
+  const loads = unique(choices.flatMap(({ candidates }) => candidates)).map((node): ExpectedLoad => {
+    const arriving = arrivals.get(node) ?? [];
+    const possible = choices.flatMap(({ guest, candidates }) => (candidates.includes(node) ? guest : []));
+    return {
+      node,
+      busyCpus: sumBy(arriving, (guest) => comparedLoad(guest).busyCpus) * cpuSpeedOf(source, index.settings),
+      memoryBytes: sumBy(arriving, memoryDemandBytes),
+      freeBytes: Math.max(
+        ...arriving.map((_, last) => bytesToAdmit(arriving.slice(0, last + 1))),
+        ...possible.map(requiredMemoryBytes),
+      ),
+    };
+  });
+  return { refusals, forecast: { targets, memoryShares, loads } };
 }
 
 /** Says why a node that HA may choose cannot run the guest, however much room it has. */
-function whyUnfit(guest: Guest, name: string, index: ClusterIndex): Refusal | undefined {
+function whyUnfit(guest: Guest, name: string, index: ClusterIndex): Stay | undefined {
   const node = index.node(name);
-  const waits = (why: string): Refusal => ({
+  const waits = (why: string): Stay => ({
     reason: 'GuestsLeft',
     phrase: `HA may move it to ${name}, which ${why}`,
     remedies: ['Wait'],
@@ -145,22 +157,22 @@ function whyTooFull(
   finalShare: number,
   { index, memoryLimit }: EvacuationQuestion,
   certainty: Certainty,
-): Refusal | undefined {
+): Stay | undefined {
   const node = index.node(name);
   if (node?.availability !== 'Online') return undefined;
   const lack = describeLackOfMemory(arriving, node, index);
-  if (lack !== undefined) return noRoomOn(name, `HA ${certainty} move it to ${name}, ${lack}`);
+  if (lack !== undefined) return noRoom(`HA ${certainty} move it to ${name}, ${lack}`);
   if (memoryLimit === undefined || memoryShareWith(arriving, node, index) <= memoryLimit(name))
     return undefined;
   const use = `${formatPercent(finalShare)} of its memory (see relieveAbove)`;
-  return noRoomOn(name, `HA ${certainty} move it to ${name}, which would then use ${use}`);
+  return noRoom(`HA ${certainty} move it to ${name}, which would then use ${use}`);
 }
 
 /** Says why a node that HA may choose has no room even for this guest alone. */
-function whyTooLarge(guest: Guest, name: string, index: ClusterIndex): Refusal | undefined {
+function whyTooLarge(guest: Guest, name: string, index: ClusterIndex): Stay | undefined {
   const node = index.node(name);
   const lack = node?.availability === 'Online' ? describeLackOfMemory([guest], node, index) : undefined;
-  return lack === undefined ? undefined : noRoomOn(name, `HA may move it to ${name}, ${lack}`);
+  return lack === undefined ? undefined : noRoom(`HA may move it to ${name}, ${lack}`);
 }
 
 /** Returns a clause about the node, if it has no free memory for the last of the guests. */
@@ -169,15 +181,19 @@ function describeLackOfMemory(
   node: OnlineNode,
   index: ClusterIndex,
 ): string | undefined {
-  const neededBytes =
-    sumBy(arriving.slice(0, -1), memoryDemandBytes) + sumBy(arriving.slice(-1), requiredMemoryBytes);
-  if (availableMemoryBytes(node, index, NO_PLACEMENT) < neededBytes) return 'which has no room for it';
+  if (availableMemoryBytes(node, index, NO_PLACEMENT) < bytesToAdmit(arriving))
+    return 'which has no room for it';
   const block = hiddenMemoryBlock(arriving, node, index);
   return block && `but ${describeTargetBlock(block, node.name)}`;
 }
 
-function noRoomOn(fullNode: string, phrase: string): Refusal {
-  return { reason: 'NoRoom', phrase, remedies: ['FreeCapacity'], fullNode };
+/** Returns the free memory that a node needs so that the last of the guests can follow the others. */
+function bytesToAdmit(arriving: readonly Guest[]): number {
+  return sumBy(arriving.slice(0, -1), memoryDemandBytes) + sumBy(arriving.slice(-1), requiredMemoryBytes);
+}
+
+function noRoom(phrase: string): Stay {
+  return { reason: 'NoRoom', phrase, remedies: ['FreeCapacity'] };
 }
 
 function memoryShareWith(

@@ -8,14 +8,14 @@ import type { GuestExamination } from '../../balancing/model/guest-examination.t
 import type { PlacementRule } from '../../balancing/model/placement.ts';
 import { targetsOf } from '../../balancing/model/plan.ts';
 import { indexCluster } from '../../balancing/rules/cluster-index.ts';
-import { partition, unique } from '../../lib/collections.ts';
+import { partition } from '../../lib/collections.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
 import type { PlanSettings } from '../../migrations/plan/planning-input.ts';
 import type { StayReason } from '../state/next-step.ts';
 import { movesAsMany } from './failed-targets.ts';
 import { withoutDefaultLimit } from './inherited-settings.ts';
 import { type DrainQuestion, guestsOn, type NodeGuests, sortGuests } from './leaving-guests.ts';
-import { packBesideHa } from './pack-beside-ha.ts';
+import { loadsToTry, testForHa, withHaGuestsLeaving, withWaitForRoom } from './room-for-ha.ts';
 import { assessRoom, type RoomQuestion, type RoomShortage, shortageReason } from './room-shortage.ts';
 import { allowsShutdown } from './shutdown-consent.ts';
 
@@ -42,10 +42,15 @@ interface Attempt extends Omit<PlannedGuests, 'proposed'> {
   readonly staying: readonly Guest[];
 }
 
+/** For how many forecasts of HA's targets a decision is repeated. */
+const MAX_FORECASTS = 3;
+
 type Attempter = (staying: readonly Guest[]) => Promise<Attempt>;
 
 /**
- * Takes one plan if all guests fit, and usually two if not.
+ * Decides without regard to HA's guests first, because HA's choice of targets depends on the plan. If HA then lacks
+ * room, it decides again with the load that HA will add (docs/development/decisions/ha-evacuation.md). So it takes one
+ * decision if HA has room, and at most four if not.
  *
  * @param spared The guests that Kubernetes does not let go down.
  */
@@ -54,12 +59,42 @@ export async function planGuests(
   source: PlanSource,
   spared: readonly number[],
 ): Promise<PlannedGuests> {
-  const attempt: Attempter = (staying) => planAroundHa(question, source, staying);
+  const first = await decideOwnGuests(question, source, spared);
+  const isBetter = testForHa(first, question);
+  if (!isBetter) return first;
+  let forecasts = loadsToTry([], first.evacuation);
+  for (let position = 0; position < Math.min(forecasts.length, MAX_FORECASTS); position += 1) {
+    const settings = { ...question.settings, expectedLoads: forecasts[position] ?? [] };
+    const next = await decideOwnGuests({ ...question, settings }, source, spared);
+    if (isBetter(next)) return withHaGuestsLeaving(next, question);
+    forecasts = loadsToTry(forecasts, next.evacuation);
+  }
+  return withWaitForRoom(first, question);
+}
+
+/**
+ * Decides about the guests that the maintenance moves itself. It makes these attempts, each only if it is needed:
+ *
+ * 1. `whole`: all guests leave. That is the only attempt if they fit.
+ * 2. `loose`: the fewest guests stay, and the planner places the others.
+ * 3. `packed`: the same guests stay, and the others go where the packing has put them.
+ * 4. `fewer`: a bisection looks for a better set of guests that stay. It takes one attempt if there is none, and about
+ *    one more for each doubling of the sets otherwise.
+ *
+ * An attempt takes one plan, and up to three in `planSparingOtherNodes`.
+ */
+async function decideOwnGuests(
+  question: RoomQuestion,
+  source: PlanSource,
+  spared: readonly number[],
+): Promise<PlannedGuests> {
+  const { spec, settings } = question;
+  const attempt: Attempter = (staying) =>
+    planWith(question, source, leavingInPlace(settings, staying), staying);
   const whole = await attempt([]);
   const fits = hasRoomForRest(whole);
   // A busy guest is in no plan, and must still find room after the others have left.
-  const mayNeedRoomLater =
-    allowsShutdown(question.spec) && whole.leaving.some(({ why }) => why !== undefined);
+  const mayNeedRoomLater = allowsShutdown(spec) && ownLeaving(whole).some(({ why }) => why !== undefined);
   if (fits && !mayNeedRoomLater) return { ...whole, proposed: [] };
   const shortage = assessRoom(question, whole.cluster, spared);
   if (fits && (shortage.staying.length === 0 || !shortage.isAllowed)) return { ...whole, proposed: [] };
@@ -70,7 +105,7 @@ export async function planGuests(
     : await planWith(
         question,
         source,
-        packedSettings(question.settings, shortage.targets, whole.cluster),
+        packedSettings(settings, shortage.targets, whole.cluster),
         shortage.staying,
       );
   const chosen = hasRoomForRest(packed) ? packed : loose;
@@ -78,65 +113,15 @@ export async function planGuests(
   return explained(fewer ?? chosen, shortage, question);
 }
 
-/**
- * The planner does not know the guests that HA moves later. If they lack room on a node to which the plan sends guests
- * too, a second plan does without that node. If that fails, the guests are packed into the room that HA's guests leave.
- */
-async function planAroundHa(
-  question: RoomQuestion,
-  source: PlanSource,
-  staying: readonly Guest[],
-): Promise<Attempt> {
-  const settings = leavingInPlace(question.settings, staying);
-  const first = await planWith(question, source, settings, staying);
-  const fullNodes = overfilledByHa(first, settings);
-  if (!first.drain.plan.migrations.some(({ target }) => fullNodes.includes(target))) return first;
-  const exclusions = { ...settings.exclusions, nodes: unique([...settings.exclusions.nodes, ...fullNodes]) };
-  const second = await planWith(question, source, { ...settings, exclusions }, staying);
-  if (servesHaBetter(second, first, question)) return second;
-  const { evacuation, cluster } = first;
-  for (const targets of packBesideHa(movedOff(first, question), evacuation, cluster, question.settings)) {
-    const packed = await planWith(question, source, packedSettings(settings, targets, cluster), staying);
-    if (servesHaBetter(packed, first, question)) return packed;
-  }
-  return first;
+/** Returns the leaving guests without those that HA could not move. */
+function ownLeaving({ leaving, evacuation }: Attempt): Attempt['leaving'] {
+  return leaving.filter(({ vmid }) => !evacuation.refusals.has(vmid));
 }
 
-/**
- * Whether `other` moves the node's guests too, and leaves HA more room. It must not spare a guest that the preview shuts
- * down, because the guest would fill its target further than the preview has said.
- */
-function servesHaBetter(other: Attempt, first: Attempt, question: RoomQuestion): boolean {
-  const moved = targetsOf(other.drain.plan.migrations);
-  const movesAll = movedOff(first, question).every(({ vmid }) => moved.has(vmid));
-  const isRefused = ({ evacuation }: Attempt) => evacuation.refusals.size > 0;
-  const keepsPreview = !question.announced?.some((vmid) => moved.has(vmid));
-  const isBetter = isRefused(first) ? keepsPreview : overfilledByHa(other, question.settings).length === 0;
-  return movesAll && !isRefused(other) && isBetter;
-}
-
-function movedOff({ cluster, drain }: Attempt, question: RoomQuestion): readonly Guest[] {
-  const moved = targetsOf(drain.plan.migrations);
-  return guestsOn(question, cluster).filter(({ vmid }) => moved.has(vmid));
-}
-
-/** A node above `relieveAbove` counts even if it is still tolerated, because that margin is kept for wavering use. */
-function overfilledByHa(
-  { evacuation }: Attempt,
-  { placement, relieveAbove }: PlanSettings,
-): readonly string[] {
-  const shares = placement.waitsForCapacity
-    ? evacuation.forecasts.flatMap(({ memoryShares }) => [...memoryShares])
-    : [];
-  return [
-    ...[...evacuation.refusals.values()].flatMap(({ fullNode }) => fullNode ?? []),
-    ...shares.flatMap(([node, share]) => (share > relieveAbove.memory ? node : [])),
-  ];
-}
-
-/** Whether no guest lacks room, apart from those that the plan was told to leave behind. */
-function hasRoomForRest({ leaving, bound, staying }: Attempt): boolean {
-  const all = [...leaving, ...bound.map(({ guest, why }) => ({ vmid: guest.vmid, why }))];
+/** Whether no guest lacks room, apart from HA's and those that the plan was told to leave behind. */
+function hasRoomForRest(attempt: Attempt): boolean {
+  const { bound, staying } = attempt;
+  const all = [...ownLeaving(attempt), ...bound.map(({ guest, why }) => ({ vmid: guest.vmid, why }))];
   return all.every(({ vmid, why }) => !lacksRoom(why) || staying.some((guest) => guest.vmid === vmid));
 }
 

@@ -1,5 +1,6 @@
 import { settingOf } from '../../balancing/constraints/budget.ts';
 import { createLimitCheck } from '../../balancing/constraints/limit-check.ts';
+import { expectedLoadOn } from '../../balancing/model/attempt-settings.ts';
 import type { Guest } from '../../balancing/model/cluster.ts';
 import { targetsOf } from '../../balancing/model/plan.ts';
 import { indexCluster } from '../../balancing/rules/cluster-index.ts';
@@ -13,6 +14,7 @@ export function explainOtherMoves({ plan: { migrations }, cluster, settings }: L
   const targets = targetsOf(migrations);
   return ({ vmid, node, homeNode }: Guest): string => {
     if (targets.get(vmid) === homeNode) return 'back to the node that it is tied to';
+    if (expectedLoadOn(node, settings)?.memoryBytes) return 'to make room there for the guests that HA moves';
     const arriving = cluster.guests.filter((guest) => targets.get(guest.vmid) === node);
     const host = index.node(node);
     if (host?.availability === 'Online' && limitBlock(arriving, host, ['Overcommit']))

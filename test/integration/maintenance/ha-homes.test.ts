@@ -199,13 +199,14 @@ describe('a reboot in which HA moves the guests', () => {
     expect(lab.displaced()).to.deep.equal([]);
   });
 
-  it('shuts down the containers of its preview, although overfill: Allow would let one fill a node later', async () => {
+  it('shuts down one container under overfill: Allow, and fills a node as far as its preview says', async () => {
     const containers = [102, 103, 104, 105].map((vmid) => using(container, vmid, 'pve1', 5.5));
     const others = [using(vm, 100, 'pve1', 2, HA), using(vm, 200, 'pve2', 17), using(vm, 300, 'pve3', 18)];
     const lab = await openLab([...containers, ...others], RANKED, MIGRATE);
     const { code, text } = await lab.cslb('reboot pve1 --restart-containers --shut-down-guests', OVERFILL);
     expect(code, text).to.equal(0);
-    expect(text).to.include('shut down 102 ct-102, 103 ct-103');
+    expect(text).to.include('restart 103 ct-103, 104 ct-104, 105 ct-105 shut down 102 ct-102 reason');
+    expect(text).to.include('Down for the reboot: 102 ct-102.');
     expect(lab.peakMemory()).to.be.closeTo(fullestInPreview(text), 0.02);
   });
 

@@ -7,7 +7,7 @@ import type { Guest } from '../../model/cluster.ts';
 import type { BoundRule } from '../../model/placement.ts';
 import type { PlannedMigration } from '../../model/plan.ts';
 import { type Migration, reachedBy } from '../order/migration-order.ts';
-import { type Problem, resourceIndex } from '../problem/problem.ts';
+import { type Problem, resourceIndex, slotOf } from '../problem/problem.ts';
 import { at } from '../problem/typed-arrays.ts';
 import {
   type Assignment,
@@ -120,6 +120,9 @@ function describeRelief(before: Assignment, { source, purpose }: Migration): str
   const [full] = fullResources(before, source);
   if (full === undefined || purpose?.makesRoom) return undefined;
   const { name, resource, pressure } = full;
+  const { problem } = before;
+  if (at(problem.expected, slotOf(problem, source, resourceIndex(problem, resource))) > 0)
+    return `makes room on ${name} for the guests that HA moves`;
   return `relieves ${name}, which ${pressure === undefined ? 'is too full' : describePressure(resource, pressure.share)}`;
 }
 

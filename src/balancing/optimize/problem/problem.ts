@@ -6,6 +6,7 @@ import { limitsFor, type TargetLimit } from '../../constraints/target-limits.ts'
 import { expectedGrowthBytes, halfwayLimit } from '../../load/halfway-memory.ts';
 import { memoryDemandBytes, requiredFreeBytes, retainedMemoryBytes } from '../../load/load.ts';
 import { type ExcessPressure, excessPressure } from '../../load/pressure.ts';
+import { expectedLoadOn } from '../../model/attempt-settings.ts';
 import type { Cluster, Guest, OnlineNode } from '../../model/cluster.ts';
 import { isDrained, isExcludedNode } from '../../model/exclusions.ts';
 import { onlyRepairs, pursues } from '../../model/goals.ts';
@@ -69,6 +70,8 @@ export interface Problem {
   readonly capacity: Float64Array;
   /** The total usage by node and resource. */
   readonly used: Float64Array;
+  /** The part of `used` that HA has yet to add. It raises no threshold, so it can make a node too full. */
+  readonly expected: Float64Array;
   /** The usage by unit and resource that limits count with (see `demandOn`). */
   readonly demand: Float64Array;
   /**
@@ -195,7 +198,13 @@ export function buildProblem(
     countedFractions(load, isCounted).every((share) => share < settings.ignoreBelow),
   );
   const pressures = loads.map(({ name }) => nodes.map((node) => excessPressure(node, name, settings)));
-  const used = interleaved(loads.map((load) => load.used));
+  const expectedLoads = names.map((name) => expectedLoadOn(name, settings));
+  const expected = Float64Array.from(
+    expectedLoads.flatMap((load) =>
+      loads.map(({ name }) => (name === 'cpu' ? load?.busyCpus : load?.memoryBytes) ?? 0),
+    ),
+  );
+  const used = interleaved(loads.map((load) => load.used)).map((amount, slot) => amount + at(expected, slot));
   const rules = findRules(units, names, index);
   const overcommitment = measureOvercommitment(index, isStrictMode);
   return {
@@ -209,7 +218,11 @@ export function buildProblem(
     migrationCost: sumsOf(units, (guest) => migrationCostBytes(guest, index)),
     held: new Uint8Array(units.length),
     memoryBudget: {
-      free: Float64Array.from(nodes, (node) => availableMemoryBytes(node, index, settings.placement)),
+      free: Float64Array.from(
+        nodes,
+        (node, position) =>
+          availableMemoryBytes(node, index, settings.placement) - (expectedLoads[position]?.freeBytes ?? 0),
+      ),
       reserved: Float64Array.from(
         nodes,
         ({ stats }) => stats.memoryTotalBytes * settings.placement.memoryReserveFraction,
@@ -237,6 +250,7 @@ export function buildProblem(
     })),
     capacity: interleaved(loads.map(({ capacity }) => capacity)),
     used,
+    expected,
     demand: interleaved(loads.map(({ demand }) => demand)),
     rated: { used, size: interleaved(loads.map(({ size }) => size)) },
     threshold: interleaved(

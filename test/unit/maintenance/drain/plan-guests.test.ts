@@ -212,3 +212,12 @@ describe('planGuests for a container that may go down, but may not move', () => 
     expect(stuck.join()).to.include('200 Wait').and.include('got timeout');
   });
 });
+
+describe('planGuests if the planner finds less room than the packing', () => {
+  it('bisects for the fewest containers that have to go down, the largest first', async () => {
+    const guests = [container(101, 8), container(102, 6), container(103, 4), container(104, 2)];
+    const planner: typeof makePlan = (_, settings) => makePlan(withRoom([7], guests), settings);
+    const outcome = await outcomeOf(withRoom([30], guests), { spec: SHUTDOWN, planner });
+    expect(outcome).to.deep.equal({ down: [101, 102], moved: [103, 104], stuck: [] });
+  });
+});

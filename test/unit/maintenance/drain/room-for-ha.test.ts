@@ -1,9 +1,11 @@
 import { expect } from 'chai';
+import type { ExpectedLoad } from '../../../../src/balancing/model/attempt-settings.ts';
 import type { Guest } from '../../../../src/balancing/model/cluster.ts';
 import { targetsOf } from '../../../../src/balancing/model/plan.ts';
 import { makePlan } from '../../../../src/balancing/planner.ts';
 import { createRandom } from '../../../../src/lib/random.ts';
-import { haService, NO_HA } from '../../../support/balancing/cluster-model.ts';
+import { loadsToTry } from '../../../../src/maintenance/drain/room-for-ha.ts';
+import { examined, haService, NO_HA } from '../../../support/balancing/cluster-model.ts';
 import { type DrainTraits, decidedDrain } from '../../../support/maintenance/decided-drain.ts';
 import {
   container,
@@ -43,9 +45,9 @@ async function rebootWith(
 ) {
   const guests = [liveVm(100, haSize, { ha: haService(), ...haGuest }), ...others];
   const cluster = withRoom(room, guests, { ha: { ...NO_HA, rules: [{ ...HOME, nodes: homeNodes }] } });
-  let plansWithoutPve2 = 0;
+  const forecasts = new Set<unknown>();
   const planner: typeof makePlan = (planned, settings) => {
-    if (settings.exclusions.nodes.includes('pve2')) plansWithoutPve2 += 1;
+    if (settings.expectedLoads) forecasts.add(settings.expectedLoads);
     return makePlan(planned, settings);
   };
   const decision = await decidedDrain(cluster, { spec: MOVES, haOnReboot: 'Migrate', planner, ...traits });
@@ -53,14 +55,17 @@ async function rebootWith(
     targets: Object.fromEntries(targetsOf(decision.drain.plan.migrations)),
     stuck: decision.guests.flatMap(({ vmid, why }) => (why ? vmid : [])),
     down: decision.shutDown,
-    plansWithoutPve2,
+    drain: decision.drain,
+    leaving: decision.guests.map(({ vmid }) => vmid),
+    stalls: decision.guests.some(({ why }) => why?.stalled),
+    forecastsTried: forecasts.size,
   };
 }
 
 describe("planGuests if the planner's first target for VM 101 is pve2, which HA needs for VM 100", () => {
   /** pve2 has 12 GiB left below its limit, and pve3 has 6. Each case gives the sizes of VMs 100 and 101. */
   const CASES: readonly (readonly [string, number, number, DrainTraits, object])[] = [
-    ['plans once if both fit there', 4, 4, {}, { targets: { 101: 'pve2' }, plansWithoutPve2: 0 }],
+    ['plans once if both fit there', 4, 4, {}, { targets: { 101: 'pve2' }, forecastsTried: 0 }],
     ['sends VM 101 to pve3 if both would pass the limit', 10, 4, {}, { targets: { 101: 'pve3' } }],
     [
       'keeps the first plan if VM 101 fits nowhere else',
@@ -81,7 +86,7 @@ describe("planGuests if the planner's first target for VM 101 is pve2, which HA 
       10,
       4,
       OVERFILL,
-      { targets: { 101: 'pve2' }, plansWithoutPve2: 0 },
+      { targets: { 101: 'pve2' }, forecastsTried: 0 },
     ],
     [
       'sends VM 101 to pve3 under overfill: Allow if both do not fit',
@@ -114,12 +119,86 @@ describe("planGuests if the planner's first target for VM 101 is pve2, which HA 
 });
 
 describe('planGuests if HA lacks room on pve2', () => {
-  it('makes no plan without pve2 if the first plan sends no guest there', async () => {
+  const onPve2 = (size: number, traits: Partial<Guest> = {}) =>
+    liveVm(201, size, { node: 'pve2', ...traits });
+  const LOCKED = { lock: 'backup' };
+
+  it('tries the forecast once, and stalls, if no guest can leave pve2', async () => {
     expect(await rebootWith(14, [12, 20], [liveVm(101, 4)])).to.deep.include({
       targets: { 101: 'pve3' },
       stuck: [100],
-      plansWithoutPve2: 0,
+      stalls: true,
+      forecastsTried: 1,
     });
+  });
+
+  it("moves a guest off pve2, and counts HA's guest as leaving until then", async () => {
+    expect(await rebootWith(14, [12, 20], [onPve2(4)])).to.deep.include({
+      targets: { 201: 'pve3' },
+      stuck: [],
+      leaving: [100],
+    });
+  });
+
+  it("does not count HA's guest as leaving if other targets are enough", async () => {
+    expect(await rebootWith(10, [12, 6], [liveVm(101, 4)])).to.deep.include({ leaving: [101] });
+  });
+
+  it('makes that room although a guest of pve1 is busy', async () => {
+    const outcome = await rebootWith(14, [12, 20], [onPve2(4), liveVm(101, 2, LOCKED)]);
+    expect(outcome).to.deep.include({ targets: { 201: 'pve3' }, stuck: [101] });
+  });
+
+  it('keeps the first plan if VM 101 would lose its room, and only a busy guest has waited so far', async () => {
+    const outcome = await rebootWith(10, [12, 6], [liveVm(101, 7), liveVm(102, 1, LOCKED)]);
+    expect(outcome).to.deep.include({ targets: { 101: 'pve2' }, stuck: [100, 102] });
+  });
+
+  it('moves no guest off pve2 for the margin of a begun turn', async () => {
+    const guests = [liveVm(101, 7), onPve2(2)];
+    expect(await rebootWith(6, [12, 6], guests, BEGUN)).to.deep.include({
+      targets: { 101: 'pve2' },
+      stuck: [],
+    });
+  });
+
+  it('shuts no container down for the margin of a begun turn', async () => {
+    const outcome = await rebootWith(6, [12, 6], [container(101, 7)], { ...BEGUN, spec: SHUTDOWN });
+    expect(outcome).to.deep.include({ targets: { 101: 'pve2' }, down: [] });
+  });
+
+  it('tries no forecast for the margin of a begun turn if the plan sends no guest to pve2', async () => {
+    const outcome = await rebootWith(13, [12, 20], [liveVm(101, 4), onPve2(2)], BEGUN);
+    expect(outcome).to.deep.include({ targets: { 101: 'pve3' }, forecastsTried: 0 });
+  });
+
+  for (const [title, guest, stalls] of [
+    ['waits while a guest of pve2 is locked', onPve2(4, LOCKED), false],
+    ['waits while a guest of pve2 cools down', onPve2(4, { cooldownUntil: '2026-01-04T00:30:00Z' }), false],
+    ['stalls if the locked guest is on pve3', onPve2(4, { ...LOCKED, node: 'pve3' }), true],
+    [
+      'stalls if the locked guest could never move',
+      onPve2(4, { ...LOCKED, examination: examined({ devices: ['usb0'] }) }),
+      true,
+    ],
+    ['stalls if the guest of pve2 is paused', onPve2(1, { status: 'paused' }), true],
+    ['stalls if the guest of pve2 fits nowhere else', onPve2(40), true],
+  ] as const)
+    it(title, async () =>
+      expect(await rebootWith(14, [12, 20], [guest])).to.deep.include({ targets: {}, stuck: [100], stalls }),
+    );
+
+  it("still stalls for another guest of pve1 while HA's guest waits", async () => {
+    const bound = liveVm(101, 2, {}, { devices: ['usb0'] });
+    expect(await rebootWith(14, [12, 20], [onPve2(4, LOCKED), bound])).to.deep.include({ stalls: true });
+  });
+
+  it("counts HA's guest in no node's predicted memory", async () => {
+    const { plan } = (await rebootWith(14, [12, 20], [onPve2(4)])).drain;
+    expect(plan.nodes.find(({ name }) => name === 'pve2')?.planned?.memoryUsedShare).to.be.closeTo(
+      0.74,
+      0.001,
+    );
   });
 
   it('accepts a plan that makes room by moving another guest of the other nodes', async () => {
@@ -137,7 +216,11 @@ describe('planGuests if HA lacks room on pve2', () => {
       [102],
       { targets: { 103: 'pve3' }, down: [102] },
     ],
-    ['moves no container that the preview shut down', [102, 103], { targets: {}, down: [102, 103] }],
+    [
+      'spares one of two containers that the preview shut down',
+      [102, 103],
+      { targets: { 103: 'pve3' }, down: [102] },
+    ],
   ] as const)
     it(`${title}, under overfill: Allow`, async () => {
       const guests = [container(102, 17), container(103, 17)];
@@ -177,7 +260,7 @@ describe("planGuests if the node's guests need pve3 and a part of pve2, which HA
     const guests = [container(101, 5, BUSY), container(102, 5), ...IDLE_CONTAINERS];
     const { targets, stuck } = await rebootWith(17.5, [28, 20], guests, { haGuest: BUSY });
     expect(stuck).to.deep.equal([]);
-    expect(targets).to.include({ 101: 'pve3', 102: 'pve2' });
+    expect(targets).to.include({ 101: 'pve3' });
   });
 
   it('shuts no container down for a lack of CPU alone', async () => {
@@ -189,7 +272,7 @@ describe("planGuests if the node's guests need pve3 and a part of pve2, which HA
     ['is not blocked', MOVES],
     ['shuts no container down', SHUTDOWN],
   ] as const)
-    it(`${title} if the packing within the CPU limit fills a node that HA may choose too`, async () => {
+    it(`${title} if a plan within the CPU limit could fill a node that HA may choose too`, async () => {
       const guests = [container(101, 6, BUSY), container(102, 5), ...IDLE_CONTAINERS];
       const traits = { spec, haGuest: BUSY, homeNodes: [HOME.nodes[0]] };
       expect(await rebootWith(12, [22, 19], guests, traits)).to.deep.include({ stuck: [], down: [] });
@@ -213,5 +296,29 @@ describe("planGuests if the node's guests need pve3 and a part of pve2, which HA
       const outcome = await rebootWith(haSize, [room, room], guests, { spec: SHUTDOWN });
       expect(outcome, JSON.stringify({ sizes, haSize, room })).to.deep.include({ down: [], stuck: [] });
     }
+  });
+});
+
+describe('loadsToTry', () => {
+  const load = (node: string, size: number) => ({ node, busyCpus: size, memoryBytes: size, freeBytes: size });
+  const evacuationOf = (...all: readonly (readonly ExpectedLoad[])[]) => ({
+    refusals: new Map(),
+    forecasts: all.map((loads) => ({ loads, targets: new Map(), memoryShares: new Map() })),
+  });
+  const [one, other] = [
+    [load('pve2', 5), load('pve3', 1)],
+    [load('pve2', 2), load('pve3', 4)],
+  ] as const;
+
+  it('lists the larger load of two forecasts for each node, and then each forecast', () =>
+    expect(loadsToTry([], evacuationOf(one, other))).to.deep.equal([
+      [load('pve2', 5), load('pve3', 4)],
+      one,
+      other,
+    ]));
+
+  it('appends a newer forecast once, and no known one', () => {
+    expect(loadsToTry([one], evacuationOf(other))).to.deep.equal([one, other]);
+    expect(loadsToTry([one], evacuationOf(one))).to.deep.equal([one]);
   });
 });

@@ -1,0 +1,93 @@
+import { isDeepStrictEqual } from 'node:util';
+import { mobilityOf } from '../../balancing/constraints/mobility.ts';
+import type { ExpectedLoad } from '../../balancing/model/attempt-settings.ts';
+import { vmidAndName } from '../../balancing/model/guest-name.ts';
+import { indexCluster } from '../../balancing/rules/cluster-index.ts';
+import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
+import type { LeavingGuest } from '../state/next-step.ts';
+import { movesAsMany } from './failed-targets.ts';
+import type { HaEvacuation } from './ha-evacuation.ts';
+import type { DrainQuestion, NodeGuests } from './leaving-guests.ts';
+import { horizonOf } from './shutdown-consent.ts';
+
+/** Says when a drain has to make room for the guests that HA moves, and judges the result. This module does no I/O. */
+
+interface Decided extends NodeGuests {
+  readonly drain: LivePlan;
+}
+
+/** Returns the test that another decision has to pass to replace the first, or undefined if the first suits HA. */
+export function testForHa(first: Decided, question: DrainQuestion): ((next: Decided) => boolean) | undefined {
+  const { plan } = first.drain;
+  const lacksRoom = first.leaving.some((guest) => lacksRoomByHa(guest, first));
+  // A begun turn tolerates a node just above the limit. That margin is for wavering use, so other targets are
+  // worth trying, but no further migration or shutdown.
+  const full = question.settings.placement.waitsForCapacity ? filledByHa(first, question) : [];
+  if (!lacksRoom && !plan.migrations.some(({ target }) => full.includes(target))) return undefined;
+  const freesMargin = (next: Decided) =>
+    movesAsMany(next.drain.plan, plan) &&
+    movesAsMany(plan, next.drain.plan) &&
+    filledByHa(next, question).length === 0;
+  const wasStuck = (vmid: number) =>
+    !first.evacuation.refusals.has(vmid) && first.leaving.some((each) => each.vmid === vmid && each.why);
+  return (next) =>
+    next.leaving.every(({ vmid, why }) => !why || wasStuck(vmid)) && (lacksRoom || freesMargin(next));
+}
+
+function lacksRoomByHa({ vmid }: LeavingGuest, { evacuation }: Decided): boolean {
+  return evacuation.refusals.get(vmid)?.reason === 'NoRoom';
+}
+
+/** Returns the nodes that HA would fill above `relieveAbove`. */
+function filledByHa({ evacuation }: Decided, { settings }: DrainQuestion): readonly string[] {
+  return evacuation.forecasts
+    .flatMap(({ memoryShares }) => [...memoryShares])
+    .flatMap(([node, share]) => (share > settings.relieveAbove.memory ? node : []));
+}
+
+type Loads = readonly ExpectedLoad[];
+
+/** Appends the loads that are new: first those that cover all forecasts together, and then those of each forecast. */
+export function loadsToTry(known: readonly Loads[], { forecasts }: HaEvacuation): readonly Loads[] {
+  const each = forecasts.map(({ loads }) => loads);
+  const together = [...Map.groupBy(each.flat(), ({ node }) => node)].map(([node, loads]) => ({
+    node,
+    busyCpus: Math.max(...loads.map(({ busyCpus }) => busyCpus)),
+    memoryBytes: Math.max(...loads.map(({ memoryBytes }) => memoryBytes)),
+    freeBytes: Math.max(...loads.map(({ freeBytes }) => freeBytes)),
+  }));
+  return [...known, together, ...each].filter(
+    (loads, position, all) => all.findIndex((other) => isDeepStrictEqual(other, loads)) === position,
+  );
+}
+
+/** Counts HA's guests as leaving while guests of other nodes make room, or the node would be drained without that room. */
+export function withHaGuestsLeaving<D extends Decided>(decided: D, { node }: DrainQuestion): D {
+  if (decided.drain.plan.migrations.every(({ source }) => source === node)) return decided;
+  const waiting = decided.leftToHa.map(({ vmid, name }) => ({ vmid, name, why: undefined }));
+  return { ...decided, leaving: [...decided.leaving, ...waiting] };
+}
+
+/** Lets HA's guests wait instead of stalling the maintenance, while a guest that may make room for them is busy or cooling down. */
+export function withWaitForRoom<D extends Decided>(decided: D, question: DrainQuestion): D {
+  const { node: drained, settings, spec } = question;
+  // The drained node is not a target that is worth waiting for.
+  const exclusions = { ...settings.exclusions, nodes: [...settings.exclusions.nodes, drained] };
+  const index = indexCluster(decided.drain.clusterWithCooldowns, { ...settings, exclusions });
+  const full = filledByHa(decided, question);
+  const held = index.cluster.guests
+    .filter(({ node, status }) => full.includes(node) && status === 'running')
+    .filter((guest) => mobilityOf(guest, index, { kind: 'InGeneral' }).nature === 'Free')
+    .map((guest) => ({ guest, ...mobilityOf(guest, index, horizonOf(spec)) }))
+    .find(({ nature }) => nature === 'Passing');
+  if (!held) return decided;
+  const cause = `${vmidAndName(held.guest)} may make room later: ${held.reason}`;
+  const leaving = decided.leaving.map((guest): LeavingGuest => {
+    if (!lacksRoomByHa(guest, decided)) return guest;
+    return {
+      ...guest,
+      why: { reason: 'NoRoom', message: `${guest.why?.message}; ${cause}`, remedies: ['Wait'] },
+    };
+  });
+  return { ...decided, leaving };
+}

@@ -1,0 +1,156 @@
+// @extended: It reboots simulated nodes.
+import { expect } from 'chai';
+import { startBackup } from '../../../simulator/guests/backup.ts';
+import type { ScenarioDocument } from '../../../simulator/scenario/document.ts';
+import { findCondition } from '../../../src/api/condition-updates.ts';
+import { fullestInPreview, MIGRATE, withHomes } from '../../support/maintenance/ha-lab.ts';
+import { BLOCKED, NODES, openLab, RANKED, using } from '../../support/maintenance/ha-sites.ts';
+import { maintainedSites } from '../../support/maintenance/maintained-site.ts';
+import { container, HA, vm } from '../../support/maintenance/ordinary-clusters.ts';
+
+/** HA sends VM 100 to pve2, where it fits once guest 201 has moved to pve3. */
+function guestsWith(make: typeof vm) {
+  return [
+    using(vm, 100, 'pve1', 11, HA),
+    using(vm, 200, 'pve2', 14, HA),
+    using(make, 201, 'pve2', 5),
+    using(vm, 300, 'pve3', 8, HA),
+  ];
+}
+
+const GUESTS = guestsWith(vm);
+const MEMORY_LIMIT = 0.92;
+const FAILURE = { exitStatus: 'migration aborted', reason: 'broken pipe' };
+const MAKES_ROOM = 'it is on pve2, and moves to make room there for the guests that HA moves.';
+
+describe("cslb reboot if another guest has to leave HA's target", () => {
+  for (const version of ['8.4', '9.1', '9.2'] as const)
+    it(`moves that guest first on ${version}, says why, and brings it back with --return`, async () => {
+      const lab = await openLab(GUESTS, { ...RANKED, version }, MIGRATE);
+      const { code, text } = await lab.cslb('reboot pve1 --return');
+      expect(code, text).to.equal(0);
+      expect(text).to.include(`201 vm-201: ${MAKES_ROOM}`).and.not.include('will probably not return');
+      expect(lab.migrations()[0]).to.include({ vmid: 201, target: 'pve3' });
+      expect(lab.peakMemory()).to.be.below(MEMORY_LIMIT).and.closeTo(fullestInPreview(text), 0.02);
+      expect(lab.displaced()).to.deep.equal([]);
+    });
+
+  it('leaves that guest on its new node without --return', async () => {
+    const lab = await openLab(GUESTS, RANKED, MIGRATE);
+    const { code, text } = await lab.cslb('reboot pve1');
+    expect(code, text).to.equal(0);
+    expect(lab.displaced()).to.deep.equal([201]);
+  });
+
+  for (const words of ['reboot', 'reboot --return'])
+    it(`keeps the memory limit through every turn of ${words}`, async () => {
+      const lab = await openLab(GUESTS, RANKED, MIGRATE);
+      const { code, text } = await lab.cslb(words);
+      expect(code, text).to.equal(0);
+      expect(lab.peakMemory()).to.be.below(MEMORY_LIMIT).and.closeTo(fullestInPreview(text), 0.02);
+      if (words.endsWith('--return')) expect(lab.displaced()).to.deep.equal([]);
+    });
+
+  it('completes if the migration that makes room fails once', async () => {
+    const lab = await openLab(GUESTS, RANKED, MIGRATE);
+    lab.cluster.injectedFailures.set(201, FAILURE);
+    const { code, text } = await lab.cslb('reboot pve1');
+    expect(code, text).to.equal(0);
+    expect(lab.migrations().filter(({ vmid }) => vmid === 201)).to.have.lengthOf(2);
+    expect(lab.peakMemory()).to.be.below(MEMORY_LIMIT);
+  });
+
+  it('restarts a container for that only with permission, and names it', async () => {
+    const lab = await openLab(guestsWith(container), RANKED, MIGRATE);
+    expect((await lab.cslb('reboot pve1')).code).to.equal(BLOCKED);
+    expect(lab.migrations()).to.deep.equal([]);
+    const { code, text } = await lab.cslb('reboot pve1 --restart-containers');
+    expect(code, text).to.equal(0);
+    expect(text).to.include('restart 201 ct-201').and.include(`201 ct-201: ${MAKES_ROOM}`);
+  });
+
+  it('moves no other guest for cslb drain, in which HA moves nothing', async () => {
+    const lab = await openLab(GUESTS, RANKED, MIGRATE);
+    const { code, text } = await lab.cslb('drain pve1');
+    expect(code).to.equal(BLOCKED);
+    expect(text).not.to.include('vm-201');
+    expect(lab.migrations()).to.deep.equal([]);
+  });
+});
+
+describe("a NodeMaintenance for which another guest has to leave HA's target", function () {
+  this.timeout(120_000);
+  const openSite = maintainedSites();
+
+  async function startReboot(spec: object = {}, changes: Partial<ScenarioDocument> = {}) {
+    const site = await openSite(GUESTS, {
+      nodes: NODES,
+      ...withHomes(GUESTS, RANKED),
+      ...MIGRATE,
+      ...changes,
+    });
+    const ready = site.maintain({ action: 'Reboot', nodes: ['pve1'], onlyIf: 'Always', ...spec });
+    const state = () => site.maintenance().nodes?.[0]?.state;
+    /** Lets time pass until the test holds. The maintenance must never stall, overfill a node, or be drained too early. */
+    const watchUntil = (isReached: () => boolean) =>
+      site.until(() => {
+        expect(findCondition(site.maintenance().conditions, 'Stalled')?.status, ready()).not.to.equal('True');
+        expect(Math.max(...site.memory())).to.be.below(100 * MEMORY_LIMIT);
+        if (state() === 'Drained') expect(site.nodeOf(201)).to.equal('pve3');
+        return isReached();
+      });
+    const isComplete = () => site.condition('Complete')?.status === 'True';
+    return { ...site, ready, state, watchUntil, isComplete };
+  }
+
+  it('waits without a stall if that migration fails once, and names the guest', async () => {
+    const site = await startReboot();
+    site.proxmox.cluster.injectedFailures.set(201, FAILURE);
+    await site.watchUntil(() => site.ready()?.includes('201 vm-201 may make room later') === true);
+    expect(site.state()).to.equal('Draining');
+    site.restart();
+    await site.watchUntil(site.isComplete);
+    expect(site.migrations.filter(({ vmid }) => vmid === 201)).to.have.lengthOf(2);
+    expect(site.maintenance().history?.[0]?.purpose).to.equal(
+      'Makes room on pve2 for the guests that HA moves.',
+    );
+  });
+
+  it('moves that guest once, and back, if the operator restarts in every state and during that migration', async () => {
+    const site = await startReboot({ afterwards: 'Return' }, { migrationBandwidth: '50Mi' });
+    while (!site.isComplete()) {
+      const [state, count] = [site.state(), site.migrations.length];
+      await site.watchUntil(
+        () => site.isComplete() || site.state() !== state || site.migrations.length > count,
+      );
+      site.restart();
+    }
+    const targets = site.migrations.filter(({ vmid }) => vmid === 201).map(({ target }) => target);
+    expect(targets).to.deep.equal(['pve3', 'pve2']);
+    expect(site.nodeOf(100)).to.equal('pve1');
+  });
+
+  it('moves that guest only once the window opens', async () => {
+    const site = await startReboot({ windows: [{ schedule: '0 1 * * *', duration: '4h', timeZone: 'UTC' }] });
+    await site.watchUntil(() => site.migrations.length > 0);
+    expect(site.migrations[0]?.time).to.be.at.least(Date.UTC(2026, 0, 4, 1));
+    await site.watchUntil(site.isComplete);
+  });
+
+  it("moves that guest only after a backup job that HA's guest could miss", async () => {
+    const site = await startReboot({}, { backupJobs: [{ id: 'nightly', schedule: '00:30', guests: [100] }] });
+    await site.watchUntil(() => site.migrations.length > 0);
+    expect(site.migrations[0]?.time).to.be.above(Date.UTC(2026, 0, 4, 0, 30));
+    await site.watchUntil(site.isComplete);
+  });
+
+  it('waits without a stall while that guest is being backed up', async () => {
+    const site = await startReboot();
+    const { cluster } = site.proxmox;
+    const node = cluster.nodes.get('pve2') ?? expect.fail('pve2 is missing');
+    const guests = [...cluster.guestsOn('pve2')].filter(({ vmid }) => vmid === 201);
+    startBackup(cluster, { node, guests, mode: 'snapshot', durationMs: 600_000 }, '');
+    await site.watchUntil(() => site.ready()?.includes('201 vm-201 may make room later') === true);
+    await site.watchUntil(site.isComplete);
+  });
+});
