@@ -81,7 +81,7 @@ export const CONDITION_MEANINGS: Readonly<
     Balanced: {
       True: 'The imbalance is within the tolerance. With Optimize, required rules are also met, and drained nodes are empty.',
       False: 'The cluster is imbalanced, or has not been evaluated since migrations started.',
-      Unknown: 'The first evaluation is pending, or data is missing.',
+      Unknown: 'The first evaluation is pending, data is missing, or a maintenance works on a node.',
     },
     Drained: {
       True: 'All `drainNodes` exist, and no guest is on them or migrating to them. Templates do not count.',

@@ -79,7 +79,8 @@ export const REASONS = {
 
 /** The reasons that only node maintenance causes. */
 export const MAINTENANCE_REASONS = {
-  NodeMaintenance: 'Policies wait while a NodeMaintenance works on a node.',
+  NodeMaintenance:
+    'Policies wait while a maintenance works on a node, and do not judge the load. `Balanced` is Unknown.',
   Maintaining: 'A node is being drained or rebooted.',
   AtGate: 'A node waits at one of `spec.gates`. The message has the command that passes the gate.',
   BeforeReboot: 'A drained node waits at the gate before its reboot.',

@@ -41,12 +41,17 @@ function readyEvaluation({ status: { activity, evaluation } = {} }: PolicyFacts)
     : evaluation;
 }
 
+/** Whether the policy passes no verdict on the load, because a maintenance works on a node. */
+export function awaitsMaintenance({ status }: PolicyFacts): boolean {
+  return findCondition(status?.conditions, 'Balanced')?.reason === 'NodeMaintenance';
+}
+
 /** Returns whether a plan that has not started is approved, or whether the user is asked to approve it. */
 export function approvalState(policy: PolicyFacts): 'Approved' | 'Awaited' | undefined {
   const { metadata, spec, status: { plan, activity, lastHandledApproval } = {} } = policy;
   if (isSuspended(policy) || !plan?.migrationCount || plan.id === lastHandledApproval) return undefined;
   if (spec.mode === 'Approve' && metadata?.annotations?.[APPROVE] === plan.id) return 'Approved';
-  const isEarly = spec.mode === 'Approve' && activity === 'OutsideWindow';
+  const isEarly = spec.mode === 'Approve' && activity === 'OutsideWindow' && !awaitsMaintenance(policy);
   return isEarly || activity === 'AwaitingApproval' ? 'Awaited' : undefined;
 }
 

@@ -463,7 +463,7 @@ export interface BalancePolicyStatus {
    */
   readonly evaluation?: {
     /**
-     * Imbalanced means that migrations can help, Exhausted that none can, and Undecided that too little is known.
+     * Imbalanced means that migrations can help, Exhausted that none can, and Undecided that too little is known, or that a maintenance works on a node.
      */
     readonly result: 'Balanced' | 'Imbalanced' | 'Exhausted' | 'Undecided';
     /**

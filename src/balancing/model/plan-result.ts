@@ -20,9 +20,16 @@ export type PlanResult =
       readonly reason: string;
       /** Set if only the load history is too short. That is a normal wait, which ends by itself. */
       readonly awaitsLoadHistory?: true;
+      /** Set if a policy withholds the result, because a maintenance distorts the load. That is a normal wait too. */
+      readonly awaitsMaintenance?: true;
     };
 
 /** Whether a plan is undecided because too little of the cluster could be read. */
 export function lacksData(result: PlanResult): boolean {
-  return result.kind === 'Undecided' && !result.awaitsLoadHistory;
+  return result.kind === 'Undecided' && !result.awaitsLoadHistory && !result.awaitsMaintenance;
+}
+
+/** Whether a policy withholds a plan's result, because a maintenance works on a node. */
+export function isWithheld(result: PlanResult): boolean {
+  return result.kind === 'Undecided' && result.awaitsMaintenance === true;
 }

@@ -1,7 +1,8 @@
 import { continuesAfter } from '../../balancing/model/continuation.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import { isBalancing, type Policy, type PolicyUpdate } from '../policy.ts';
-import { type Findings, startsRun } from './findings.ts';
+import { startsRun } from './findings.ts';
+import type { Findings } from './verdict.ts';
 
 /** Notes whether the next plan goes on balancing within the tolerance, and for which resources. */
 export function continueBalancing(policy: Policy, findings: Findings, now: number): PolicyUpdate {

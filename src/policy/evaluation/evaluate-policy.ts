@@ -14,11 +14,12 @@ import { decideActivity } from './decide-activity.ts';
 import type { EvaluationContext } from './evaluation-context.ts';
 import { exchangeDeadlines } from './exchange-deadlines.ts';
 import { expireRecords } from './expired-records.ts';
-import { evaluationOf, type Findings, publishFindings, reportFindings, startsRun } from './findings.ts';
+import { evaluationOf, publishFindings, reportFindings, startsRun } from './findings.ts';
 import { followHalfwayGuests, halfwayLimits } from './halfway-guests.ts';
 import { propose, showProposal } from './propose.ts';
 import { recordLoads } from './refresh-loads.ts';
 import { scheduleEvaluation } from './schedule.ts';
+import type { Findings } from './verdict.ts';
 
 /**
  * Reads the cluster, makes a plan and stores the result. If the policy may execute the plan, also starts
@@ -40,11 +41,12 @@ export async function evaluatePolicy(context: EvaluationContext): Promise<Invent
   const evaluation = evaluationOf(proposal.shownPlan, before.evaluation, now);
   const imbalancedSince = Date.parse(evaluation.imbalancedSince ?? formatTime(now));
   const activity = decideActivity(context, assessment, proposal, imbalancedSince);
-  const findings = { ...assessment, proposal, evaluation, activity };
+  const maintainedNode = context.nodeInMaintenance()?.name;
+  const findings = { ...assessment, proposal, evaluation, activity, maintainedNode };
   await storeEvaluation(context, findings);
   scratch.ended.clear();
   scratch.knownApproval = proposal.approved ? proposal.id : undefined;
-  publishFindings(context, findings);
+  publishFindings(context, findings, now);
   announceMovedBack(context, policy.status.movedBack, before.movedBack);
   await runner.onProposed?.({ ...assessment.live, plan: proposal.shownPlan }, inventory);
   if (startsRun(findings)) startProposedRun(context, policy, findings);

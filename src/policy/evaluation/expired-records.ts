@@ -3,7 +3,7 @@ import { liveCounts } from '../../migrations/record/daily-migrations.ts';
 import { liveDepartures } from '../../migrations/record/departures.ts';
 import type { PolicyUpdate } from '../policy.ts';
 import type { EvaluationContext } from './evaluation-context.ts';
-import type { Findings } from './findings.ts';
+import type { Findings } from './verdict.ts';
 
 /** Drops what has expired from the record of migrations, and gives a new record its counts. */
 export function expireRecords(context: EvaluationContext, findings: Findings, now: number): PolicyUpdate {

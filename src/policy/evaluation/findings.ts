@@ -3,7 +3,7 @@ import { withConditions } from '../../api/condition-updates.ts';
 import type { BalancePolicyStatus, PlanStatus } from '../../api/generated/balance-policy.ts';
 import { POLICY_LIMITS } from '../../api/generated/status-limits.ts';
 import { onlineNodes } from '../../balancing/model/cluster.ts';
-import { describeEstimate, describeRemainingWork, wholeJob } from '../../balancing/model/forecast.ts';
+import { wholeJob } from '../../balancing/model/forecast.ts';
 import { isHeldByBackup } from '../../balancing/model/guest-activity.ts';
 import { PERMISSIONS } from '../../balancing/model/permissions.ts';
 import type { Plan } from '../../balancing/model/plan.ts';
@@ -15,9 +15,8 @@ import { displacedCondition, outlivingEntries } from '../../migrations/record/di
 import { describeFailingTargets } from '../../migrations/record/failing-targets.ts';
 import { describePossiblyHarmed } from '../../migrations/record/harm-messages.ts';
 import { abandonedGuests, describeMovedBack } from '../../migrations/record/moved-back.ts';
-import type { Policy, PolicyUpdate } from '../policy.ts';
+import type { PolicyUpdate } from '../policy.ts';
 import type { Activity } from '../status/activity.ts';
-import { describeDailyLimit } from '../status/daily-limit-notes.ts';
 import { drainedCondition } from '../status/drained-condition.ts';
 import { evaluationSummary, evaluationWarnings, planRemarks } from '../status/evaluation-texts.ts';
 import { describeExchanges } from '../status/exchange-notes.ts';
@@ -34,22 +33,12 @@ import {
   summarize,
 } from '../status/policy-conditions.ts';
 import { predatesSpec, strayApproval } from './approval.ts';
-import type { Assessment } from './assess-policy.ts';
 import type { EvaluationContext } from './evaluation-context.ts';
-import { describeWindowRelief, isBoundForWindow } from './kept-relief.ts';
 import type { Proposal } from './propose.ts';
-import { describeDip, describeHiddenRelief, isSamePlan } from './waiting-plan.ts';
+import { type Evaluation, type Findings, type Verdict, verdictOf } from './verdict.ts';
+import { isSamePlan } from './waiting-plan.ts';
 
 const MAX_FINDING_LENGTH = POLICY_LIMITS['evaluation.violations'];
-
-type Evaluation = NonNullable<BalancePolicyStatus['evaluation']>;
-
-/** What an evaluation or a refresh has found, and what the policy does about it. */
-export interface Findings extends Assessment {
-  readonly proposal: Proposal;
-  readonly evaluation: Evaluation;
-  readonly activity: Activity;
-}
 
 /** Whether the proposed plan starts now. */
 export function startsRun({ activity, proposal }: Findings): boolean {
@@ -84,25 +73,26 @@ export function reportFindings(context: EvaluationContext, findings: Findings, n
   const { spec, generation } = context.record.policy;
   const acts = startsRun(findings);
   const drained = drainedCondition({ spec, cluster, seesAllGuests, plan: proposal.shownPlan, activity });
+  const verdict = verdictOf(context, findings, now);
   const unmatchedExclusions = describeUnmatchedExclusions(live.plan, settings.terms);
   return (status) => {
-    const parts = messageParts(context, findings, status, now);
+    const parts = messageParts(context, findings, verdict, status);
     // A drain ends by deletion, which must not silence the harm that it leaves.
     const displaced = outlivingEntries(status, context.others().maintenanceUids);
     const updates = [
-      ...evaluatedConditions(proposal.shownPlan, activity, dataProblem(cluster), parts),
+      ...evaluatedConditions(verdict.plan, verdict.activity, dataProblem(cluster), parts),
       drained,
       nodeLossCondition(spec, live.plan.nodeLoss),
       displacedCondition(displaced, cluster, (status.displaced?.length ?? 0) >= POLICY_LIMITS.displaced),
     ];
     // A run replaces `Ready` at once, which would outdate the summary.
-    const summary = acts ? undefined : evaluationSummary(proposal.shownPlan, activity, parts);
-    const warnings = acts ? [] : evaluationWarnings(proposal.shownPlan, parts);
+    const summary = acts ? undefined : evaluationSummary(verdict.plan, verdict.activity, parts);
+    const warnings = acts ? [] : evaluationWarnings(verdict.plan, parts);
     const evaluation = {
-      ...findings.evaluation,
+      ...verdict.evaluation,
       ...(summary && { summary }),
       ...(!acts &&
-        proposal.migrations.length > 0 && { remarks: planRemarks(proposal.shownPlan, activity, parts) }),
+        verdict.migrations.length > 0 && { remarks: planRemarks(verdict.plan, verdict.activity, parts) }),
       ...(unmatchedExclusions && { unmatchedExclusions }),
       ...(warnings.length > 0 && { warnings }),
       ...(drained.status === 'False' && { notDrained: shorten(drained.message, MAX_FINDING_LENGTH) }),
@@ -114,10 +104,10 @@ export function reportFindings(context: EvaluationContext, findings: Findings, n
 
 /** Returns the warnings and notes that `Ready` and the summary add to the result. */
 function messageParts(
-  { record, runner, others, guestWatch }: EvaluationContext,
+  { runner, others, guestWatch }: EvaluationContext,
   findings: Findings,
+  { relief, warnings, notes }: Verdict,
   status: BalancePolicyStatus,
-  now: number,
 ) {
   const { live, activity, before, failingTargets, inventory, proposal } = findings;
   const exchanges = describeExchanges({
@@ -129,18 +119,10 @@ function messageParts(
   });
   const { possiblyHarmedGuests = [] } = guestWatch.lists();
   const nodes = live.cluster.nodes.filter(({ name }) => name !== proposal.shownPlan.impasse?.closedNode);
-  const relief = describeRelief(record.policy, findings);
   return {
     relief,
-    warnings: [
-      ...runner.warnings(),
-      ...exchanges,
-      ...present([describeHiddenRelief({ record, runner }, proposal, findings.cpuShortages)]),
-    ],
-    notes: [
-      ...describeWaitingPlan(proposal, relief),
-      ...describeDailyLimit({ spec: record.policy.spec, status, plan: live.plan, activity }, now),
-    ],
+    warnings: [...runner.warnings(), ...exchanges, ...warnings],
+    notes,
     clusterWarnings: [
       ...present([describePossiblyHarmed(possiblyHarmedGuests, { isPaused: activity.kind === 'Watching' })]),
       ...describeFailingTargets({ nodes }),
@@ -152,46 +134,18 @@ function messageParts(
   };
 }
 
-/** Says what a waiting relief is for, and for how long it lasts. */
-function describeRelief(
-  policy: Policy,
-  { live, activity, proposal, cpuShortages }: Findings,
-): string | undefined {
-  const { basis, statusFields } = proposal;
-  const { plan } = statusFields;
-  const awaitsWindow = plan !== undefined && (isBoundForWindow(plan) || activity.kind === 'OutsideWindow');
-  const inWindow = awaitsWindow ? describeWindowRelief(policy, plan, basis, cpuShortages) : undefined;
-  return inWindow ?? describeDip(basis, live);
-}
-
-/** Says what holds up the proposed plan, what it is for, and whether another will follow. */
-function describeWaitingPlan(
-  { delay, approved, isKept, shownPlan }: Proposal,
-  relief: string | undefined,
-): readonly string[] {
-  // The wait of an approved or kept plan names its delay.
-  const isDelayed = delay !== undefined && !approved && !isKept;
-  return present([
-    isDelayed && `The plan cannot start yet: ${delay.reason}.`,
-    isDelayed && delay.advice,
-    relief,
-    describeEstimate(shownPlan),
-    describeRemainingWork(shownPlan),
-  ]);
-}
-
 function storedActivity({ kind }: Activity): string {
   return kind === 'Acting' || kind === 'AwaitingEvaluation' ? 'Idle' : kind;
 }
 
 /** Publishes why each guest moves or stays, and reports what is new. Call it once the findings are stored. */
-export function publishFindings(context: EvaluationContext, findings: Findings): void {
+export function publishFindings(context: EvaluationContext, findings: Findings, now: number): void {
   const { live, proposal, before } = findings;
   context.runner.reportGuests(live, wholeJob({ ...proposal.shownPlan, migrations: proposal.migrations }));
   announceUnmatchedExclusions(context, findings);
   announceDiscardedApproval(context, findings);
   announceDiscardedRelief(context, before.plan, proposal);
-  announceNewPlan(context, findings);
+  announceNewPlan(context, findings, verdictOf(context, findings, now));
   announceNewResult(context, findings);
   announceNewRuleConflict(context, findings);
 }
@@ -210,13 +164,19 @@ function announceDiscardedApproval(
 
 /**
  * Reports a plan only the first time, because every evaluation makes it again until it is executed. Each run of a
- * command also shows the plan that an earlier run has kept for a window.
+ * command also shows the plan that an earlier run has kept for a window. A plan that was stored without a result, as
+ * during a maintenance, counts as new once there is one.
  */
-function announceNewPlan({ announce, runner }: EvaluationContext, { proposal, before }: Findings): void {
-  const { shownPlan, id, migrations } = proposal;
+function announceNewPlan(
+  { announce, runner }: EvaluationContext,
+  { proposal, before }: Findings,
+  { plan, migrations, evaluation }: Verdict,
+): void {
   if (migrations.length === 0) return;
   const isKeptByEarlierRun = runner.kind === 'Command' && before.plan?.keptUntil !== undefined;
-  if (isKeptByEarlierRun || !isSamePlan(migrations, before.plan)) announce.planned(shownPlan, id);
+  const isNewlyDecided = before.evaluation?.result === 'Undecided' && evaluation.result !== 'Undecided';
+  if (isKeptByEarlierRun || isNewlyDecided || !isSamePlan(migrations, before.plan))
+    announce.planned(plan, proposal.id);
 }
 
 /** Reports that the cluster has become balanced, or the strategy exhausted. That warning waits while its cause may pass. */

@@ -28,7 +28,8 @@ export async function refreshStatus(context: EvaluationContext, nextEvaluationTi
   runner.releaseCluster();
   const isDeferred = decided.kind === 'Acting' && proposal.migrations.length > 0;
   const activity = isDeferred ? ({ kind: 'AwaitingEvaluation', due: nextEvaluationTime } as const) : decided;
-  const findings = { ...assessment, proposal, evaluation, activity };
+  const maintainedNode = context.nodeInMaintenance()?.name;
+  const findings = { ...assessment, proposal, evaluation, activity, maintainedNode };
   const known = withDisplaced(record.status, record.policy.spec, assessment.inventory, context.others());
   const updates = [
     reportFindings(context, findings, now),
@@ -36,5 +37,5 @@ export async function refreshStatus(context: EvaluationContext, nextEvaluationTi
     recordLoads(context, live, now),
   ];
   await record.store(() => updates.reduce((status, update) => update(status), known));
-  publishFindings(context, findings);
+  publishFindings(context, findings, now);
 }

@@ -8,8 +8,8 @@ import type { Activity } from '../status/activity.ts';
 import { nextOpening } from './closed-nodes.ts';
 import { recheckTime } from './decide-activity.ts';
 import type { EvaluationContext, PolicyScratch } from './evaluation-context.ts';
-import type { Findings } from './findings.ts';
 import { GRACE_MS } from './review-plan.ts';
+import type { Findings } from './verdict.ts';
 
 const INTERVAL_JITTER = 0.1;
 /** How soon a policy plans again if an unfinished exchange has left a node too full. */

@@ -8,8 +8,11 @@ import { present } from '../../lib/text/listing.ts';
 export function undecidedWait({
   reason,
   awaitsLoadHistory,
+  awaitsMaintenance,
 }: Extract<PlanResult, { kind: 'Undecided' }>): Wait {
   const cause = `${reason}.`;
+  if (awaitsMaintenance)
+    return { reason: 'NodeMaintenance', cause, until: untilEvent('The result follows afterwards.') };
   if (awaitsLoadHistory)
     return { reason: 'Stabilizing', cause, until: untilEvent('The history fills by itself.') };
   const until = untilEvent('Nothing migrates until more is known.');

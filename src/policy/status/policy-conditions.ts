@@ -7,7 +7,7 @@ import type { Cluster } from '../../balancing/model/cluster.ts';
 import { announcedImbalance, describeForecast } from '../../balancing/model/forecast.ts';
 import type { Plan } from '../../balancing/model/plan.ts';
 import { describeLoadFindings } from '../../balancing/model/plan-findings.ts';
-import { lacksData } from '../../balancing/model/plan-result.ts';
+import { isWithheld, lacksData } from '../../balancing/model/plan-result.ts';
 import type { SettingTerms } from '../../balancing/model/setting-terms.ts';
 import { unrelievedOf } from '../../balancing/model/urgency.ts';
 import { formatPercent } from '../../lib/percent.ts';
@@ -179,9 +179,9 @@ function balancedCondition(
   problem: DataProblem | undefined,
   relief: string | undefined,
 ): ConditionUpdate {
-  if (problem) return { type: 'Balanced', status: 'Unknown', ...problem };
+  if (problem && !isWithheld(plan.result)) return { type: 'Balanced', status: 'Unknown', ...problem };
   if (plan.result.kind === 'Undecided') {
-    const reason = lacksData(plan.result) ? 'DataIncomplete' : 'Stabilizing';
+    const { reason } = undecidedWait(plan.result);
     return { type: 'Balanced', status: 'Unknown', reason, message: describeLoad(plan) };
   }
   const message = present([relief, summarize(plan)]).join(' ');
@@ -316,6 +316,7 @@ function shownImpasse(plan: Plan, omitted: readonly Finding[]): string | undefin
 /** Follows `cause` with the plan's figures. The load is first among them if it is imbalanced, and last if not. */
 function summarizeAfter(cause: string | undefined, plan: Plan, omitted: readonly Finding[]): string {
   const load = describeLoad(plan);
+  if (isWithheld(plan.result)) return load;
   const omitsUnmet = describeViolations(plan) !== undefined && omitted.includes('violations');
   const others = present([
     !omitsUnmet && describeUnmet(plan),

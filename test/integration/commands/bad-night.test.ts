@@ -57,6 +57,20 @@ describe('On a bad patch night,', function () {
     expect(migrations()).not.to.deep.equal([]);
   });
 
+  it('cslb balance prints no plan and no verdict beside cslb reboot, and exits with 0', async () => {
+    const { cslb, steps, folder } = await open(SKEWED);
+    await cslb(['reboot', 'pve3', '--yes', ...steps.flags], { stopsWhen: () => steps.takeRuns().length > 0 });
+    const balance = (flags: string) => cslb(`balance --state ${join(folder, 'timer.json')} ${flags}`.trim());
+    for (const flags of ['', '--dry-run']) {
+      const { code, text } = await balance(flags);
+      expect(code, text).to.equal(0);
+      expect(text).to.include('not judged during the maintenance of pve3').and.not.to.include('mbalance');
+    }
+    expect(await balance('--quiet')).to.include({ code: 0, stdout: '', stderr: '' });
+    const report = JSON.parse((await balance('--output json')).stdout);
+    expect(report).to.deep.include({ good: true, found: 'Undecided', plan: null, migrations: [] });
+  });
+
   it("an operator's policy migrates nothing while cslb reboot waits at a gate", async () => {
     const world = await openWithOperator(SKEWED, { suspend: true, nodes: ['pve1'], onlyIf: 'Always' });
     await world.minutes(1);

@@ -4,13 +4,9 @@ import type { Cluster } from '../../../src/balancing/model/cluster.ts';
 import type { Plan } from '../../../src/balancing/model/plan.ts';
 import { NO_OTHER_MIGRATIONS } from '../../../src/migrations/migration-context.ts';
 import type { EvaluationContext } from '../../../src/policy/evaluation/evaluation-context.ts';
-import {
-  evaluationOf,
-  type Findings,
-  publishFindings,
-  reportFindings,
-} from '../../../src/policy/evaluation/findings.ts';
+import { evaluationOf, publishFindings, reportFindings } from '../../../src/policy/evaluation/findings.ts';
 import type { Proposal } from '../../../src/policy/evaluation/propose.ts';
+import type { Findings } from '../../../src/policy/evaluation/verdict.ts';
 import type { Activity } from '../../../src/policy/status/activity.ts';
 import { ballast, planWith, steadyNodes, vm } from '../balancing/steady-nodes.ts';
 import { policySpec } from './policy-spec.ts';
@@ -28,6 +24,7 @@ export interface Evaluated {
   readonly cluster?: Partial<Cluster>;
   readonly proposal?: Partial<Record<keyof Proposal, unknown>>;
   readonly activity?: Activity;
+  readonly maintainedNode?: string;
   readonly runner?: 'Operator' | 'Command';
   readonly spec?: object;
   /** Further fields of the policy. */
@@ -58,6 +55,7 @@ export function reported(given: Evaluated = {}) {
     },
     evaluation: evaluationOf(plan, before.evaluation, NOW),
     activity,
+    maintainedNode: given.maintainedNode,
     before,
     inventory: { proxmoxTime: NOW },
     failingTargets: [],
@@ -87,6 +85,6 @@ export function reported(given: Evaluated = {}) {
     }) as unknown as EvaluationContext;
   const { plan: _, ...unplanned } = before;
   const status = reportFindings(contextWith(before), findings, NOW)(unplanned);
-  publishFindings(contextWith(status), findings);
+  publishFindings(contextWith(status), findings, NOW);
   return { status, announced, ready: findCondition(status.conditions, 'Ready')?.message };
 }

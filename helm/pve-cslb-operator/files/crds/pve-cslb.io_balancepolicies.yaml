@@ -967,7 +967,7 @@ spec:
                     result:
                       description: >-
                         Imbalanced means that migrations can help, Exhausted that none can, and Undecided that
-                        too little is known.
+                        too little is known, or that a maintenance works on a node.
                       type: string
                       enum: [Balanced, Imbalanced, Exhausted, Undecided]
                       maxLength: 16

@@ -6,6 +6,7 @@ import { NEVER_ABORTED } from '../../../lib/abort.ts';
 import { formatDuration } from '../../../lib/duration.ts';
 import { invalidInput, OperatorError } from '../../../lib/errors.ts';
 import { asSentence } from '../../../lib/text/sentence.ts';
+import { awaitsMaintenance } from '../../../presentation/readiness.ts';
 import {
   BALANCE_POLICIES,
   PVE_CLUSTERS,
@@ -68,10 +69,11 @@ export function waitForPlan(options: WaitOptions): Promise<StoredPolicy> {
  * Whether the policy has read the whole cluster, and yet cannot judge it. `Ready` is not consulted, because older
  * operators set it to False during this wait.
  */
-export function awaitsLoadHistory({ status }: StoredPolicy): boolean {
-  const conditions = status?.conditions;
+export function awaitsLoadHistory(policy: StoredPolicy): boolean {
+  const { conditions, evaluation } = policy.status ?? {};
   return (
-    status?.evaluation?.result === 'Undecided' &&
+    evaluation?.result === 'Undecided' &&
+    !awaitsMaintenance(policy) &&
     findCondition(conditions, 'DataComplete')?.status === 'True' &&
     findCondition(conditions, 'Stalled') === undefined
   );

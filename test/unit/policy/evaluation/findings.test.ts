@@ -264,3 +264,64 @@ describe('an evaluation', () => {
     expect(announcements({ plan: { problems: [UNMATCHED] }, before })).to.include('unmatchedExclusions');
   });
 });
+
+describe('an evaluation while a maintenance works on a node', () => {
+  const activity = { kind: 'NodeMaintenance', by: 'lab/kernels', node: 'pve3' } as const;
+  const during = (given: Evaluated) => reported({ activity, maintainedNode: 'pve3', ...given });
+  const balancedIn = ({ status }: ReturnType<typeof reported>) =>
+    findCondition(status.conditions, 'Balanced');
+
+  for (const [result, made] of Object.entries({ balanced: BALANCED, uneven: MOVING, exhausted: EXHAUSTED })) {
+    it(`neither reports nor announces that the cluster is ${result}`, () => {
+      const found = during({ made });
+      expect(balancedIn(found)).to.include({ status: 'Unknown', reason: 'NodeMaintenance' });
+      expect(found.ready).to.equal(
+        "NodeMaintenance 'lab/kernels' works on pve3. The policy migrates nothing until that is done. The load is not judged during the maintenance of pve3. The result follows afterwards.",
+      );
+      expect([found.status.evaluation?.result, found.announced]).to.deep.equal(['Undecided', {}]);
+    });
+  }
+
+  it('keeps the stabilization window running, and stores no advice for the views', () => {
+    const earlier = { imbalancedSince: formatTime(NOW - 60_000) };
+    const plan = {
+      advice: { fault: { kind: 'Stuck', message: 'It is stuck.' }, message: '' },
+      impasse: { cause: '' },
+    };
+    const { evaluation } = during({
+      plan: plan as Evaluated['plan'] & object,
+      before: { evaluation: earlier },
+    }).status;
+    expect(evaluation).to.include(earlier);
+    expect(evaluation).not.to.have.any.keys('strategyFault', 'helpfulPermissions', 'remarks');
+  });
+
+  it('still reports a rule conflict and unmatched exclusions, but no node that would be too full', () => {
+    const overfill = { kind: 'Overfill', subject: 'drainNodes', reason: 'fills pve2' } as const;
+    const { ready, announced } = during({ plan: { problems: [CONFLICT, UNMATCHED, overfill] } });
+    expect(announced).to.have.all.keys('ruleConflict', 'unmatchedExclusions');
+    expect(ready).to.include(CONFLICT.reason).and.not.to.include(overfill.reason);
+  });
+
+  it('is still not Ready if too little of the cluster could be read', () => {
+    const { status } = during({ plan: { result: { kind: 'Undecided', reason: 'No node responds' } } });
+    expect(findCondition(status.conditions, 'Ready')).to.include({
+      status: 'False',
+      reason: 'DataIncomplete',
+    });
+  });
+
+  it('asks for no approval while its window is closed', () => {
+    const request = { kind: 'AwaitingApproval', command: 'approve it', planId: 'new', expires: NOW } as const;
+    const closed = { kind: 'OutsideWindow', opens: NOW, request } as const;
+    expect(reported({ activity: closed }).ready).to.include('approve it');
+    expect(during({ activity: closed }).ready).not.to.match(/approv/);
+  });
+
+  it('leaves its plan to be announced by the first evaluation that has a result', () => {
+    const before = { plan: STORED, evaluation: during({}).status.evaluation };
+    const undecided = { result: { kind: 'Balanced' }, cpuSpread: 'Unknown' } as const;
+    expect(reported({ before }).announced).to.have.property('planned');
+    expect(reported({ before, plan: undecided }).announced).not.to.have.property('planned');
+  });
+});

@@ -3,7 +3,6 @@ import { basisOf } from '../../../../src/balancing/review/preflight-settings.ts'
 import { movesOf } from '../../../../src/policy/evaluation/approval.ts';
 import { continueBalancing } from '../../../../src/policy/evaluation/continuation.ts';
 import type { EvaluationContext } from '../../../../src/policy/evaluation/evaluation-context.ts';
-import type { Findings } from '../../../../src/policy/evaluation/findings.ts';
 import {
   describeWindowRelief,
   readCpuShortages,
@@ -11,6 +10,7 @@ import {
   whyWindowWasMissed,
 } from '../../../../src/policy/evaluation/kept-relief.ts';
 import { replayPlan } from '../../../../src/policy/evaluation/replay-plan.ts';
+import type { Findings } from '../../../../src/policy/evaluation/verdict.ts';
 import {
   describeDip,
   describeHiddenRelief,
