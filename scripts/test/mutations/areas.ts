@@ -54,11 +54,12 @@ export const AREAS: Readonly<Record<string, MutationScope>> = {
       'src/balancing/cslb/weighing.ts',
       'src/balancing/cslb/weight.ts',
       'src/balancing/load/average-cpu.ts',
+      'src/balancing/load/saturated-samples.ts',
     ],
     tests: [
       'test/unit/balancing/cslb/*.test.ts',
       'test/unit/balancing/constraints/{kept-room,overcommitment,target-limits,unknown-copies}.test.ts',
-      'test/unit/balancing/load/{average-cpu,minimum-gain}.test.ts',
+      'test/unit/balancing/load/{average-cpu,minimum-gain,saturated-samples}.test.ts',
       'test/unit/balancing/stages/{repeat-rounds,spare-containers}.test.ts',
     ],
   },
@@ -191,7 +192,7 @@ export const AREAS: Readonly<Record<string, MutationScope>> = {
     tests: ['test/unit/policy/windows.test.ts', 'test/unit/maintenance/drain/backup-windows.test.ts'],
   },
   findings: {
-    sources: ['src/policy/evaluation/findings.ts'],
+    sources: ['src/policy/evaluation/findings.ts', 'src/policy/evaluation/verdict.ts'],
     tests: ['test/unit/policy/evaluation/findings.test.ts'],
   },
   comparison: {
