@@ -41,7 +41,9 @@ export function howToResume(object: Suspended): string {
   if (isSuspendedByTool(object)) return 'To resume, set spec.suspend to false in Git.';
   // A user who has set `spec.suspend` may not have the plugin.
   const { name, namespace } = object.metadata;
-  return `To resume: kubectl patch ${object.kind.toLowerCase()} ${name} --namespace ${namespace} --type merge --patch '{"spec":{"suspend":false}}'`;
+  // Other projects have kinds of the same name, and kubectl could pick theirs. The short names are ours alone.
+  const resource = object.kind === 'NodeMaintenance' ? 'nmaint' : 'bpol';
+  return `To resume: kubectl patch ${resource} ${name} --namespace ${namespace} --type merge --patch '{"spec":{"suspend":false}}'`;
 }
 
 /**

@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { CONDITION_MEANINGS } from '../../../src/api/conditions.ts';
+import { GROUP } from '../../../src/api/resource.ts';
 import type { KindDefinition } from '../kind-definition.ts';
 import { type Field, fieldsOf, fieldTable, splitBookkeeping, withoutBookkeepingMark } from './field.ts';
 import { code, table } from './table.ts';
@@ -46,7 +47,7 @@ export function kindPage(
     `${schema.description} See the [notation and shared types](api.md).`,
     ...body,
     '## Columns',
-    `\`kubectl get ${shortNames[0] ?? plural}\` prints ${columnNames.join(', ')}.`,
+    `\`kubectl get ${shortNames[0] ?? `${plural}.${GROUP}`}\` prints ${columnNames.join(', ')}.`,
     ...(bookkeeping.length > 0
       ? ['## Bookkeeping', BOOKKEEPING_NOTE, ...describeFields(bookkeeping, allFields, policyFields)]
       : []),

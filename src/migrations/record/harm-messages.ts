@@ -218,7 +218,7 @@ export function acceptHarmCommand(
   guests: readonly HarmedGuest[],
 ): string {
   return annotateCommand(
-    { resource: 'pvecluster', namespace, names: [name] },
+    { resource: 'pve', namespace, names: [name] },
     { set: ACCEPT_HARM, value: newestHarmTime(guests) },
   );
 }

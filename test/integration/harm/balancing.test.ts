@@ -132,7 +132,7 @@ describe('a policy that fills an empty node', () => {
     const world = await open();
     world.control.addHarm({ effect: 'pause', after: '1m' });
     await world.untilHarmed();
-    world.accept('pvecluster soak pve-cslb.io/accept-harm=2999-01-01T00:00:00Z`');
+    world.accept('pve soak pve-cslb.io/accept-harm=2999-01-01T00:00:00Z`');
     await world.minutes(2);
     expect(world.policyStalled()).to.include({ reason: 'GuestHarmed' });
   });

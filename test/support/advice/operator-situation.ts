@@ -55,7 +55,7 @@ export type OperatorWay = (
 const KINDS: Readonly<Record<string, ResourceKind>> = {
   bpol: BALANCE_POLICIES,
   nmaint: NODE_MAINTENANCES,
-  pvecluster: PVE_CLUSTERS,
+  pve: PVE_CLUSTERS,
 };
 
 /** The conditions that have reasons of their own, but leave the advice to `Ready`. */

@@ -67,7 +67,7 @@ function withHarmViews(world: HostWorld) {
     },
     /** Does what the `kubectl annotate` command in the message does. */
     accept(message = '') {
-      const [, name = '', value = ''] = /pvecluster soak (\S+)=(\S+)`/.exec(message) ?? [];
+      const [, name = '', value = ''] = /pve soak (\S+)=(\S+)`/.exec(message) ?? [];
       const object = cluster();
       api.put({ ...object, metadata: { ...object.metadata, annotations: { [name]: value } } });
     },

@@ -140,7 +140,7 @@ export async function openKubernetes(cluster: ClusterName, options: KubernetesOp
           [`migration: {${fields.join(', ')}}`],
         );
         printSection(io, 'Or keep this policy, and change it in place:', [
-          `kubectl patch balancepolicy ${name} ${scope} --type merge --patch '${patch}'`,
+          `kubectl patch bpol ${name} ${scope} --type merge --patch '${patch}'`,
         ]);
         return printSection(io, 'Then see the new plan:', [`kubectl cslb plan ${name} ${scope}`]);
       }
@@ -153,12 +153,12 @@ export async function openKubernetes(cluster: ClusterName, options: KubernetesOp
         io,
         `Nothing migrates in mode DryRun. Next, apply your own manifest of BalancePolicy ${name}. Or keep this policy, and let its plans run once you approve them:`,
         [
-          `kubectl patch balancepolicy ${name} ${scope} --type merge --patch '{"spec":{"mode":"Approve"}}'`,
+          `kubectl patch bpol ${name} ${scope} --type merge --patch '{"spec":{"mode":"Approve"}}'`,
           `kubectl cslb status ${name} ${scope}`,
         ],
       );
     },
-    undo: `kubectl delete balancepolicy/${name} pvecluster/${name} secret/${secretName} ${scope}`,
+    undo: `kubectl delete bpol/${name} pve/${name} secret/${secretName} ${scope}`,
   };
 }
 

@@ -65,7 +65,7 @@ describe('the verdict of kubectl cslb plan', () => {
     [
       'a suspension',
       { suspend: true },
-      `To resume: kubectl patch balancepolicy lab --namespace lab --type merge --patch '{"spec":{"suspend":false}}'`,
+      `To resume: kubectl patch bpol lab --namespace lab --type merge --patch '{"spec":{"suspend":false}}'`,
     ],
     ['a closed window', { windows: [{ schedule: '0 3 1 6 *', duration: '1h' }] }, 'The next one opens at'],
     ['an exclusion that matches nothing', { exclusions: { nodes: ['pve9'] } }, 'pve9'],

@@ -122,7 +122,7 @@ describe('a node on which guests do not start', () => {
     });
     await world.run(HOUR_MS);
     expect(world.proxmox.requests).to.have.lengthOf(before);
-    expect(messageOf(world, 'Stalled', 'twin')).to.contain('pvecluster lab pve-cslb.io/accept-harm=');
+    expect(messageOf(world, 'Stalled', 'twin')).to.contain(' pve lab pve-cslb.io/accept-harm=');
   });
 });
 
