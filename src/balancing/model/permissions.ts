@@ -69,6 +69,20 @@ export function permissionsStoredAs(reasons: readonly string[]): readonly MovePe
   return ALL_PERMISSIONS.filter((each) => reasons.includes(PERMISSIONS[each].storedAs));
 }
 
+/** Returns the permissions that these settings give. Whatever may copy disks may also use their replicas. */
+export function permissionsOf({
+  containers,
+  localDisks,
+  replicatedDisks,
+}: GrantedMoves): readonly MovePermission[] {
+  const isGiven: Record<MovePermission, boolean> = {
+    RestartContainers: containers === 'Restart',
+    UseReplicas: replicatedDisks === true || localDisks,
+    CopyLocalDisks: localDisks,
+  };
+  return ALL_PERMISSIONS.filter((each) => isGiven[each]);
+}
+
 /** Every set of permissions but the empty one. A permission costs more than all the cheaper ones together. */
 export const PERMISSION_SETS: readonly (readonly MovePermission[])[] = Array.from(
   { length: 2 ** ALL_PERMISSIONS.length - 1 },

@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { NodeMaintenanceSpec, PreviewStatus } from '../../api/generated/node-maintenance.ts';
+import type { MovePermission } from '../../balancing/model/permissions.ts';
 import type { StoredMaintenance } from '../../resources/kinds.ts';
 import type { CommandIo } from '../command.ts';
 
@@ -24,11 +25,11 @@ export type NewSpec = Partial<NodeMaintenanceSpec> &
 export type Freshness = 'Fresh' | 'Likely' | 'Unknown';
 
 /** The previews from which one proposal is made. */
-interface ProposalPreviews {
+export interface ProposalPreviews {
   /** Whether a policy may pass on restarts of containers. */
   readonly mayInheritRestarts: boolean;
-  /** Whether a policy may pass on copies of disks. */
-  readonly mayInheritCopies: boolean;
+  /** The permissions that a policy is known to have. */
+  readonly policyPermissions: readonly MovePermission[];
   /** All calls share one read of the cluster. */
   previewOf(spec: NewSpec): Promise<PreviewStatus>;
 }

@@ -6,7 +6,12 @@ import {
   describeContainerDowntime,
 } from '../../balancing/constraints/copy-time.ts';
 import { vmidAndName } from '../../balancing/model/guest-name.ts';
-import { isPermission } from '../../balancing/model/permissions.ts';
+import {
+  ALL_PERMISSIONS,
+  isPermission,
+  type MovePermission,
+  PERMISSIONS,
+} from '../../balancing/model/permissions.ts';
 import { minBy, unique } from '../../lib/collections.ts';
 import { abbreviateList, countOf } from '../../lib/text/listing.ts';
 import { maxCopySeconds } from '../../maintenance/drain/shutdown-consent.ts';
@@ -42,6 +47,8 @@ interface Wish {
   readonly accepted: readonly SettingRemedy[];
   /** Whether a policy may pass `containers: Restart` on to the maintenance. */
   readonly mayInheritRestarts: boolean;
+  /** The permissions that a policy is known to have. */
+  readonly policyPermissions: readonly MovePermission[];
   /** Whether an earlier round has moved guests. Their return may need permissions that no drain needs. */
   readonly hasMovedGuests?: boolean;
 }
@@ -168,6 +175,23 @@ export function describeShorterWay(
   if (names.length === 0 || used.includes('LimitCopies') || accepted.includes('ShutDownGuests'))
     return undefined;
   return `Copying keeps ${abbreviateList(names)} down for longer than a reboot takes: --shut-down-guests avoids that, or --shut-down-ha-guests for an HA guest.`;
+}
+
+/** Names --return if a reboot leaves guests on other nodes, from where no known policy may move them. */
+export function describeStayingGuests(
+  { preview, named }: MaintenanceProposal,
+  { spec, policyPermissions }: Wish,
+): string | undefined {
+  if (!rebootsNodes(spec.action) || spec.afterwards === 'Return') return undefined;
+  // HA needs no permission for the guests that it moves.
+  const moved = preview.guests.filter(({ via }) => via !== 'HA');
+  const lacking = ALL_PERMISSIONS.filter(
+    (each) =>
+      !policyPermissions.includes(each) && moved.some((guest) => SETTINGS[each].affects(guest, named)),
+  );
+  if (lacking.length === 0) return undefined;
+  const fields = lacking.map((each) => `\`${PERMISSIONS[each].field}\``).join(' or ');
+  return `Balancing will not bring back the guests that need ${fields}, unless a policy allows that too. To move them back after each node's reboot, add --return.`;
 }
 
 /** Previews the maintenance, adds the settings that its blockers name, and repeats that until none is missing. */

@@ -21,10 +21,11 @@ import { settleMaintenance } from './earlier-work/settle-maintenance.ts';
 import { type FollowEnd, followMaintenance } from './follow-maintenance.ts';
 import { describeHooks, matchGates, requireGates } from './gates/gate-keeper.ts';
 import type { GateHooks } from './gates/gate-options.ts';
-import type { MaintenanceSession, NewSpec } from './maintenance-home.ts';
+import type { MaintenanceSession, NewSpec, ProposalPreviews } from './maintenance-home.ts';
 import {
   describeCost,
   describeShorterWay,
+  describeStayingGuests,
   describeUnusedFlags,
   hasBlockedGuests,
   type MaintenanceProposal,
@@ -146,7 +147,7 @@ async function startRound(
     noteLines([
       ...describeUnusedFlags(proposal, order.accepted),
       ...alternatives(proposal, wish),
-      ...present([describeShorterWay(proposal, wish)]),
+      ...present([describeShorterWay(proposal, wish), !isBlocked && describeStayingGuests(proposal, wish)]),
     ]),
     isBlocked ? noteLines([isWhollyRead(preview.blockers) ? BLOCKED : UNREAD]) : [],
   ]);
@@ -239,12 +240,14 @@ function busyGuestNotes({ preview, used, settings }: MaintenanceProposal): reado
 /** Names the flags that choose another way than the proposed one. */
 function alternatives(
   { used, preview }: MaintenanceProposal,
-  { accepted, mayInheritCopies }: Pick<MaintenanceOrder, 'accepted'> & { readonly mayInheritCopies: boolean },
+  {
+    accepted,
+    policyPermissions,
+  }: Pick<MaintenanceOrder, 'accepted'> & Pick<ProposalPreviews, 'policyPermissions'>,
 ): readonly string[] {
   return present([
     used.includes('ShutDownGuests') &&
-      !mayInheritCopies &&
-      ![...used, ...accepted].includes('CopyLocalDisks') &&
+      ![...used, ...accepted, ...policyPermissions].includes('CopyLocalDisks') &&
       'If only local disks keep a guest, --copy-local-disks moves it instead.',
     // An older operator gives no advice of its own.
     preview.advice === undefined &&

@@ -223,6 +223,7 @@ describe('a reboot in which HA moves the guests', () => {
     expect(text).to.include('down a second time when they return, for about as long: 100 ct-100.');
     expect(text).to.include('HA has restarted containers to move them, and their downtime was not measured.');
     expect(text).not.to.include('Longest downtime');
+    expect(text).not.to.include('Balancing will not bring back');
   });
 
   it('announces no second restart for a container without failback, which HA does not bring back', async () => {

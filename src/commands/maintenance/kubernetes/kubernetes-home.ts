@@ -4,6 +4,7 @@ import { rebootsNodes } from '../../../api/maintenance-actions.ts';
 import { GATED_NODES, STOPPED } from '../../../api/resource.ts';
 import { isDraft, isStopped } from '../../../api/suspension.ts';
 import { turnOrderAnnotation } from '../../../api/turn-order.ts';
+import { permissionsOf } from '../../../balancing/model/permissions.ts';
 import { formatTime } from '../../../lib/timestamp.ts';
 import {
   BALANCE_POLICIES,
@@ -86,7 +87,7 @@ async function readInheritance({ client, namespace }: PluginSession) {
   const policies = await listIfPermitted<StoredPolicy>(client, BALANCE_POLICIES, namespace);
   return {
     mayInheritRestarts: policies?.some(({ spec }) => spec.migration.containers === 'Restart') ?? true,
-    mayInheritCopies: policies?.some(({ spec }) => spec.migration.localDisks) ?? false,
+    policyPermissions: policies?.flatMap(({ spec }) => permissionsOf(spec.migration)) ?? [],
   };
 }
 

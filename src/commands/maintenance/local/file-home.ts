@@ -3,6 +3,7 @@ import { rebootsNodes } from '../../../api/maintenance-actions.ts';
 import { RETRY_NODES, STOPPED } from '../../../api/resource.ts';
 import { announcedOrder } from '../../../api/turn-order.ts';
 import { describeWait } from '../../../api/wait.ts';
+import { permissionsOf } from '../../../balancing/model/permissions.ts';
 import { invalidInput, isOperatorError } from '../../../lib/errors.ts';
 import { abbreviateList, present } from '../../../lib/text/listing.ts';
 import { formatTime } from '../../../lib/timestamp.ts';
@@ -122,7 +123,7 @@ function fileHome(run: LocalRun, wish: LocalWish, io: CommandIo): MaintenanceHom
       const remembering = { ...run, proxmox: withRememberedReads(run.proxmox, run.signal) };
       return {
         mayInheritRestarts: policy?.migration.containers === 'Restart',
-        mayInheritCopies: policy?.migration.localDisks === true,
+        policyPermissions: policy ? permissionsOf(policy.migration) : [],
         previewOf: (spec) => previewOf(remembering, spec, storedFor(spec)),
       };
     },
