@@ -1,3 +1,4 @@
+import { MAX_CONDITION_MESSAGE_LENGTH } from '../../api/condition-updates.ts';
 import type { MaintainedNode } from '../../api/generated/node-maintenance.ts';
 import { ACTIONS, type MaintenanceAction } from '../../api/maintenance-actions.ts';
 import type { Reason } from '../../api/reasons.ts';
@@ -7,6 +8,7 @@ import { TARGET_UPTIME_SECONDS } from '../../balancing/constraints/target-block.
 import { vmidAndName } from '../../balancing/model/guest-name.ts';
 import { descending, unique } from '../../lib/collections.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
+import { shortenMessage } from '../../lib/text/shortened-text.ts';
 import { advise, adviseRemedy, type MaintenanceProgram } from './advice.ts';
 import { hasTimedOut } from './drain-timer.ts';
 import { adviseOnHomes, type HomeWays } from './home-advice.ts';
@@ -287,6 +289,9 @@ export function whyGuestsStay(
   return stuck?.stalled ? stuck : (backupRisk ?? nextAttempt ?? stuck);
 }
 
+/** So many characters name the node and some of its guests. */
+const MIN_CAUSE_LENGTH = 80;
+
 /** Returns what keeps guests on the node, or undefined if all can leave. */
 export function stuckGuests(
   node: string,
@@ -309,10 +314,12 @@ export function stuckGuests(
     stuck.flatMap(({ why }) => why.ways ?? []),
     'Stall',
   );
-  const advice = remedies.map((remedy) =>
-    remedy === own?.remedy ? own.message : adviseRemedy(program, remedy),
-  );
-  return { reason, cause, advice: advice.join(' '), stalled };
+  const advice = remedies
+    .map((remedy) => (remedy === own?.remedy ? own.message : adviseRemedy(program, remedy)))
+    .join(' ');
+  // A condition is cut at its end, where the advice has its undo. The node's entry lists the guests too.
+  const causeLength = Math.max(MIN_CAUSE_LENGTH, MAX_CONDITION_MESSAGE_LENGTH - advice.length - 1);
+  return { reason, cause: shortenMessage(cause, causeLength), advice, stalled };
 }
 
 export function whileRebooting(node: MaintainedNode, facts: RebootingFacts, now: number): RebootStep {

@@ -1,4 +1,5 @@
 import { expect } from 'chai';
+import { describeWait } from '../../../../src/api/wait.ts';
 import type { Guest } from '../../../../src/balancing/model/cluster.ts';
 import type { NodeAffinity } from '../../../../src/balancing/model/high-availability.ts';
 import type { NodeTurn } from '../../../../src/maintenance/preview/preview-maintenance.ts';
@@ -262,6 +263,17 @@ describe("a stall's advice for a guest with a home node", () => {
       .and.not.match(/--return|--shut-down/);
     expect((await adviceFor({}))?.message).to.match(/--return.*--shut-down-ha-guests/);
   });
+
+  it('fits into a condition with 40 guests, which the cause then names only in part', async () => {
+    const guests = Array.from({ length: 40 }, (_, at) =>
+      haVm(1_000 + at, 0.1, { name: `database-replica-${at}` }),
+    );
+    const decision = await decide({ guests, rules: [home(guests.map(({ vmid }) => vmid))] });
+    const stall = stuckGuests('pve1', decision.guests, 'kubectl cslb');
+    expect(stall && describeWait(stall))
+      .to.match(/^Guests that cannot leave pve1: 1000 database-replica-0.*vm:1039; .* in the maintenance\.$/)
+      .and.have.length.at.most(1_024);
+  });
 });
 
 describe('the command that turns failback off', () => {
@@ -298,7 +310,7 @@ describe('the command that turns failback off', () => {
 
   it('includes a stopped guest that HA would not move back, only if Proxmox refuses it for HA', async () => {
     const commandWith = (refusal: object) => {
-      const refusals = [{ node: 'pve2', reason: 'as refused', ...refusal }];
+      const refusals = [{ node: 'pve2', reasons: ['as refused'], ...refusal }];
       const stopped = liveVm(101, 1, STOPPED, { refusals });
       return commandFor([haVm(100, 1), stopped], { ...DRAIN, rules: [home([100, 101], ['pve1'])] });
     };
