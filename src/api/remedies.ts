@@ -44,3 +44,8 @@ export function isWhollyRead(blockers: readonly { readonly remedy: string }[]): 
 export function needsPerson({ remedy }: { readonly remedy: string }): boolean {
   return remedy !== 'Wait';
 }
+
+/** Whether a blocker will still be there when a window opens, unless a person acts. A failed read is tried again. */
+export function outlastsWait(blocker: { readonly remedy: string }): boolean {
+  return needsPerson(blocker) && isWhollyRead([blocker]);
+}

@@ -19,7 +19,7 @@ import {
   readyWarnings,
   withSuspensionNote,
 } from './readiness.ts';
-import { isMaintaining } from './view-maintenance.ts';
+import { isBlockedAhead, isMaintaining } from './view-maintenance.ts';
 
 type Headline = Pick<ClusterView, 'indicator' | 'headline' | 'why'>;
 
@@ -58,7 +58,13 @@ export function summarizeCluster(
     ? undefined
     : summarizeMovability(facts.policy?.status?.movability, namesSettings);
   const isHidden = hidesActivity(problems);
-  const warnings = [...exclusionWarnings(facts.policy), ...(isHidden ? [] : readyWarnings(facts.policy))];
+  const warnings = [
+    ...facts.maintenances
+      .filter(isBlockedAhead)
+      .map((each) => `Maintenance ${each.metadata.name} is blocked. ${maintenanceMessage(each)}`),
+    ...exclusionWarnings(facts.policy),
+    ...(isHidden ? [] : readyWarnings(facts.policy)),
+  ];
   if (!worst) return { ...activity, ...withMovability(activity, summary, facts), problems, warnings };
   return {
     indicator: SEVERITY_INDICATORS[worst.severity],

@@ -252,7 +252,7 @@ export interface MaintenanceView {
 }
 
 export interface MaintainedNodeView {
-  /** Whether the maintenance's own message contains the node's. */
+  /** Whether the maintenance's own message or its preview says what the node's message says. */
   readonly isMessageQuoted?: boolean;
   readonly name: string;
   readonly since?: string | undefined;

@@ -19,10 +19,11 @@ import { hidesActivity, leadingMaintenance, summarizeCluster } from './cluster-h
 import { type ClusterView, isOutdated, type PlanView, type PolicyView } from './cluster-view.ts';
 import { currentNodes, offlineNames } from './current-nodes.ts';
 import { describeNextMigrations, planHeading } from './plan-heading.ts';
+import { maintenanceProblems } from './problems/condition-problems.ts';
 import { approvalState, readyRemarks } from './readiness.ts';
 import { viewStrategyAdvice } from './strategy-advice.ts';
 import { viewFailover } from './view-failover.ts';
-import { isMaintaining, viewMaintenance } from './view-maintenance.ts';
+import { isBlockedAhead, isMaintaining, viewMaintenance } from './view-maintenance.ts';
 import { viewHistory, viewPlan } from './view-migrations.ts';
 import { viewNodes } from './view-nodes.ts';
 
@@ -69,7 +70,7 @@ function headingFields(facts: StoredClusterFacts, shown: PlanAndProblems, now: n
 export function viewCluster(facts: ClusterFacts, now: number): Omit<ClusterView, 'id' | 'reportsVersion'> {
   const { name, policy, maintenances } = facts;
   const summary = summarizeCluster(facts, now);
-  // The text below the headline has this maintenance's message already.
+  // The text below the headline has this maintenance's message already, as a warning has that of a blocked one.
   const quoted = summary.why === '' ? undefined : leadingMaintenance(facts);
   const view = {
     name,
@@ -77,7 +78,9 @@ export function viewCluster(facts: ClusterFacts, now: number): Omit<ClusterView,
     plan: withOfflineNodes(viewPlan(facts), facts),
     maintenances: maintenances.map((each) => ({
       ...viewMaintenance(each),
-      ...(each === quoted && { message: '' }),
+      ...((each === quoted || isBlockedAhead(each)) && { message: '' }),
+      // The problems have the message of its Ready condition already, or the cause of that message.
+      ...(maintenanceProblems(each).length > 0 && { message: each.status?.suspension?.message ?? '' }),
     })),
     ...((policy || maintenances.length > 0) && { history: viewHistory(facts) }),
   };

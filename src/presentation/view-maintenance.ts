@@ -1,9 +1,15 @@
 import { findCondition } from '../api/condition-updates.ts';
 import { GATES, isGateAhead, waitingGate } from '../api/gates.ts';
-import type { MaintainedNode, NodeMaintenanceSpec } from '../api/generated/node-maintenance.ts';
+import type {
+  MaintainedNode,
+  NodeMaintenanceSpec,
+  PreviewStatus,
+} from '../api/generated/node-maintenance.ts';
 import { rebootsNodes } from '../api/maintenance-actions.ts';
 import { isInProgress } from '../api/node-states.ts';
+import { needsPerson, outlastsWait } from '../api/remedies.ts';
 import { isDraft, isSuspended } from '../api/suspension.ts';
+import { unique } from '../lib/collections.ts';
 import type { StoredMaintenance } from '../resources/kinds.ts';
 import {
   type Indicator,
@@ -19,6 +25,7 @@ import { viewPreview } from './view-preview.ts';
 export function viewMaintenance(maintenance: StoredMaintenance): MaintenanceView {
   const { metadata, spec, status = {} } = maintenance;
   const gate = waitingGate(maintenance);
+  const preview = currentPreview(maintenance);
   return {
     namespace: metadata.namespace,
     name: metadata.name,
@@ -31,9 +38,9 @@ export function viewMaintenance(maintenance: StoredMaintenance): MaintenanceView
       ...(node.state === 'Returning' &&
         isGateAhead(maintenance, 'AfterReboot', node.name) && { state: 'is back' }),
       ...(gate?.node === node.name && { state: `waits at ${GATES[gate.name].phrase}`, isActive: false }),
-      ...(isQuotedByReady(node, maintenance) && { isMessageQuoted: true }),
+      ...((isQuotedByReady(node, maintenance) || isBlockedIn(preview, node)) && { isMessageQuoted: true }),
     })),
-    ...previewOf(maintenance),
+    ...(preview && { preview: viewPreview(preview, remedyInReady(maintenance, preview)) }),
     ...(isRunning(maintenance) && {
       isRunning: true,
       position: describePosition(maintenance),
@@ -70,13 +77,37 @@ function isFinished(maintenance: StoredMaintenance): boolean {
 }
 
 /** Returns the preview of the nodes that have yet to start, unless it was made for an earlier spec. */
-function previewOf({ metadata, status = {} }: StoredMaintenance): Pick<MaintenanceView, 'preview'> {
+function currentPreview({ metadata, status = {} }: StoredMaintenance): PreviewStatus | undefined {
   const { preview, nodes = [] } = status;
-  if (preview === undefined || preview.observedGeneration !== metadata.generation) return {};
+  if (preview === undefined || preview.observedGeneration !== metadata.generation) return undefined;
   const waiting = preview.nodes.filter(({ name }) =>
     nodes.some((node) => node.name === name && node.state === 'Waiting'),
   );
-  return waiting.length === 0 ? {} : { preview: viewPreview({ ...preview, nodes: waiting }) };
+  return waiting.length === 0 ? undefined : { ...preview, nodes: waiting };
+}
+
+/** Whether the node waits, and the preview names guests that cannot leave it. */
+function isBlockedIn(preview: PreviewStatus | undefined, { name, state, guests }: MaintainedNode): boolean {
+  const isListed =
+    preview?.guests.some(({ node, outcome }) => node === name && outcome === 'Blocked') ?? false;
+  return state === 'Waiting' && guests !== undefined && isListed;
+}
+
+/** Returns the remedy of the preview for which the Ready condition has the advice too, if that is known. */
+function remedyInReady(maintenance: StoredMaintenance, preview: PreviewStatus): string | undefined {
+  const { reason } = readyOf(maintenance);
+  if (reason === 'HaTakesBack' && preview.advice) return preview.advice.remedy;
+  const remedies = unique(preview.blockers.filter(needsPerson).map(({ remedy }) => remedy));
+  const isStalledByGuests = maintenance.status?.nodes?.some(
+    (node) => node.reason === reason && isBlockedIn(preview, node),
+  );
+  return isStalledByGuests && !isRunning(maintenance) && remedies.length === 1 ? remedies[0] : undefined;
+}
+
+/** Whether the maintenance waits for a window in which it could not finish. Its Ready condition then says why. */
+export function isBlockedAhead(maintenance: StoredMaintenance): boolean {
+  const blockers = currentPreview(maintenance)?.blockers ?? [];
+  return readyOf(maintenance).reason === 'OutsideWindow' && blockers.some(outlastsWait);
 }
 
 /** Whether the message of the Ready condition contains the node's message. */

@@ -35,6 +35,8 @@ export interface OutcomeView {
 
 export interface RemedyView {
   readonly advice: string;
+  /** Whether the maintenance's own message gives this advice too. */
+  readonly isAdviceQuoted?: boolean;
   readonly needsPerson: boolean;
   readonly blockers: readonly string[];
 }
@@ -53,14 +55,18 @@ const VIA: Readonly<Record<NonNullable<PreviewedGuest['via']>, string>> = {
   HA: ' (by HA)',
 };
 
-export function viewPreview({
-  nodes,
-  guests,
-  blockers,
-  advice,
-  notes,
-  targets = [],
-}: Omit<PreviewStatus, 'observedGeneration' | 'time'>): PreviewView {
+/** @param quotedRemedy The remedy whose advice the maintenance's own message gives too. */
+export function viewPreview(
+  {
+    nodes,
+    guests,
+    blockers,
+    advice,
+    notes,
+    targets = [],
+  }: Omit<PreviewStatus, 'observedGeneration' | 'time'>,
+  quotedRemedy?: string,
+): PreviewView {
   const isRead = isWhollyRead(blockers);
   const turns = nodes.map(({ name, omitted }) => ({
     node: name,
@@ -84,6 +90,7 @@ export function viewPreview({
   }));
   const remedies = [...Map.groupBy(blockers, ({ remedy }) => remedy)].map(([remedy, some]) => ({
     advice: advice?.remedy === remedy ? advice.message : adviceFor(remedy),
+    ...(remedy === quotedRemedy && { isAdviceQuoted: true }),
     needsPerson: needsPerson({ remedy }),
     blockers: some.map(({ message }) => message),
   }));

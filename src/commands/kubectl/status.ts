@@ -151,10 +151,10 @@ function clustersWithoutPolicy(objects: VisibleObjects, request: PolicyCommandIn
   if (request.policyName !== undefined) return [];
   return groupByCluster(objects).flatMap((facts) => {
     if (facts.policy) return [];
-    const { problems, why } = summarizeCluster(facts, request.io.clock.now());
+    const { why } = summarizeCluster(facts, request.io.clock.now());
     const activity = facts.maintenances.length > 0 && why !== '' ? request.wrap(why) : [];
     const lines = [
-      ...problemLines(problems, request),
+      ...verdictLines(facts, request).warnings,
       ...maintenanceLines(facts, request, request.io.screenSize()),
       ...activity,
     ];

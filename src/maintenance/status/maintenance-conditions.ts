@@ -3,7 +3,7 @@ import { failedGate } from '../../api/gates.ts';
 import type { MaintainedNode, NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
 import { ACTIONS } from '../../api/maintenance-actions.ts';
 import type { Reason } from '../../api/reasons.ts';
-import { needsPerson } from '../../api/remedies.ts';
+import { needsPerson, outlastsWait, type Remedy } from '../../api/remedies.ts';
 import { describeObstacle, describeWait, type Wait } from '../../api/wait.ts';
 import { vmidAndName } from '../../balancing/model/guest-name.ts';
 import { partition } from '../../lib/collections.ts';
@@ -28,6 +28,9 @@ export const EXPECTED_REASONS: readonly Reason[] = [
   'Maintaining',
   'AtGate',
 ];
+
+/** The remedies of the blockers that name no guest. */
+const CLUSTER_REMEDIES: readonly string[] = ['GrantPrivileges', 'FixCluster'] satisfies Remedy[];
 
 /**
  * Returns a status's conditions, and its progress, such as `2/5`.
@@ -69,7 +72,11 @@ export function summarizeStatus(
   const current = wait ? { reason: wait.reason, message: describeWait(wait) } : ready;
   // This advice comes last, because it ends with a command that can be pasted.
   const resume = current.reason === 'Suspended' && terms.howToResume?.();
-  const shown = { reason: current.reason, message: present([current.message, warning, resume]).join(' ') };
+  const ahead = current.reason === 'OutsideWindow' && describeAhead(preview, nodes, terms);
+  const shown = {
+    reason: current.reason,
+    message: present([current.message, ahead, warning, resume]).join(' '),
+  };
   // The maintenance is not complete while `status.node` is set, because the operator has yet to check whether
   // more nodes need maintenance.
   const isWorking = node !== undefined || why?.reason === 'Maintaining';
@@ -151,12 +158,37 @@ function describeLater(
   nodes: readonly MaintainedNode[],
   { program }: MaintenanceTerms,
 ): string | undefined {
-  const isLater = (name: string) => nodes.some((each) => each.name === name && each.state === 'Waiting');
-  const blocked = preview?.guests.filter(({ node, outcome }) => outcome === 'Blocked' && isLater(node)) ?? [];
-  if (blocked.length === 0 || !preview?.blockers.some(needsPerson)) return undefined;
-  const named = blocked.map(({ vmid, name, node }) => `${vmidAndName({ vmid, name })} on ${node}`);
+  const guests = nameBlockedGuests(preview, nodes);
+  if (guests === undefined || !preview?.blockers.some(needsPerson)) return undefined;
+  return present([`Later nodes are blocked by ${guests}.`, advise(program, 'SeeBlockers')]).join(' ');
+}
+
+/** Warns of the blockers that the maintenance will meet in its window. Its preview may be hours old meanwhile. */
+function describeAhead(
+  preview: NodeMaintenanceStatus['preview'],
+  nodes: readonly MaintainedNode[],
+  { program }: MaintenanceTerms,
+): string | undefined {
+  const lasting = preview?.blockers.filter(outlastsWait) ?? [];
+  if (!preview || lasting.length === 0) return undefined;
+  const [ofCluster, ofGuests] = partition(lasting, ({ remedy }) => CLUSTER_REMEDIES.includes(remedy));
+  const guests = ofGuests.length > 0 && nameBlockedGuests(preview, nodes);
   return present([
-    `Later nodes are blocked by ${abbreviateList(named, 3)}.`,
+    `As of ${preview.time}, the maintenance cannot finish then.`,
+    guests && `It is blocked by ${guests}.`,
+    ofCluster[0]?.message,
     advise(program, 'SeeBlockers'),
   ]).join(' ');
+}
+
+/** Names the guests that cannot leave the nodes that have yet to start. Undefined if there are none. */
+function nameBlockedGuests(
+  preview: NodeMaintenanceStatus['preview'],
+  nodes: readonly MaintainedNode[],
+): string | undefined {
+  const isWaiting = (name: string) => nodes.some((each) => each.name === name && each.state === 'Waiting');
+  const blocked =
+    preview?.guests.filter(({ node, outcome }) => outcome === 'Blocked' && isWaiting(node)) ?? [];
+  const named = blocked.map(({ vmid, name, node }) => `${vmidAndName({ vmid, name })} on ${node}`);
+  return named.length === 0 ? undefined : abbreviateList(named, 3);
 }

@@ -118,9 +118,12 @@ function Preview({ turns, remedies }: PreviewView) {
             ))}
           </div>
         ))}
-        {remedies.map(({ advice, blockers }) => (
+        {remedies.map(({ advice, isAdviceQuoted, blockers }) => (
           <div key={advice}>
-            <Message as="dt" text={advice} />
+            <Message
+              as="dt"
+              text={isAdviceQuoted ? 'The advice at the top of this page is for these guests:' : advice}
+            />
             {blockers.map((blocker) => (
               <Message as="dd" key={blocker} text={blocker} />
             ))}

@@ -1,7 +1,9 @@
 // @extended: It is slow.
 import { expect } from 'chai';
+import { findCondition } from '../../../src/api/condition-updates.ts';
 import { DRAFT } from '../../../src/api/resource.ts';
 import { OperatorError } from '../../../src/lib/errors.ts';
+import { summarizeCluster } from '../../../src/presentation/cluster-headline.ts';
 import { viewMaintenance } from '../../../src/presentation/view-maintenance.ts';
 import { examined, volume } from '../../support/balancing/cluster-model.ts';
 import { addBoundGuest } from '../../support/policies/kubernetes-nodes.ts';
@@ -26,6 +28,52 @@ function withContainer(): PolicyWorld {
 
 const previewOf = (world: PolicyWorld) => world.maintenance().status?.preview;
 const remediesOf = (world: PolicyWorld) => previewOf(world)?.blockers.map(({ remedy }) => remedy);
+
+describe('a maintenance that waits for its window', () => {
+  const windows = [{ schedule: '0 1 1 6 *', duration: '5h', timeZone: 'UTC' }];
+  const NO_WINDOW = /^No window is open\. The next one opens at \S+\.$/;
+
+  async function readyOf(world: PolicyWorld) {
+    world.maintain({ onlyIf: 'Always', windows });
+    await world.run(10 * MINUTE);
+    const ready = findCondition(world.maintenance().status?.conditions, 'Ready');
+    expect(ready).to.include({ status: 'True', reason: 'OutsideWindow' });
+    return ready?.message;
+  }
+
+  const warningsOf = (world: PolicyWorld) =>
+    summarizeCluster({ name: 'lab', maintenances: [world.maintenance()] }, world.clock.now()).warnings;
+
+  it('names the guests that will block it in Ready, and as a warning of its cluster', async () => {
+    const world = withContainer();
+    expect(await readyOf(world)).to.match(
+      /As of \S+, the maintenance cannot finish then\. It is blocked by 900 pihole on pve3\. See status\.preview\.blockers\.$/,
+    );
+    expect(warningsOf(world).join()).to.match(/^Maintenance \S+ is blocked\..*900 pihole on pve3/);
+  });
+
+  it('names a privilege that it will lack', async () => {
+    const world = createPolicyWorld(3, 2);
+    world.proxmox.power.missingPrivileges = ['Sys.PowerMgmt on /nodes'];
+    expect(await readyOf(world))
+      .to.include('The credentials lack')
+      .and.not.include('blocked by');
+  });
+
+  it('says only when the window opens if nothing blocks it', async () => {
+    const world = createPolicyWorld(3, 2);
+    expect(await readyOf(world)).to.match(NO_WINDOW);
+    expect(warningsOf(world)).to.deep.equal([]);
+  });
+
+  it('no longer names a guest once the spec lets it move', async () => {
+    const world = withContainer();
+    await readyOf(world);
+    world.maintain({ onlyIf: 'Always', windows, migration: { containers: 'Restart' } });
+    await world.run(MINUTE);
+    expect(findCondition(world.maintenance().status?.conditions, 'Ready')?.message).to.match(NO_WINDOW);
+  });
+});
 
 describe("a maintenance's preview", () => {
   it("names the last node's blocker in the status and the web UI while the first node drains", async () => {
