@@ -164,18 +164,19 @@ function isActive({ status }: Guest): boolean {
 
 /**
  * Replaces the memory averages with current values if any node is above `relieveAbove`. Otherwise a node
- * could run out of memory while its average is still low.
+ * could run out of memory while its average is still low. A plan that makes room for HA gets current values too,
+ * because that room is judged by them.
  */
 export function withUrgentMemory(
   cluster: Cluster,
-  settings: Pick<BalanceSettings, 'relieveAbove' | 'exclusions' | 'placement'>,
+  settings: Pick<BalanceSettings, 'relieveAbove' | 'exclusions' | 'placement' | 'expectedLoads'>,
 ): Cluster {
   const { memory } = settings.relieveAbove;
   const isUrgent = onlineNodes(cluster).some(
     ({ name, stats: { memoryUsedBytes, memoryTotalBytes } }) =>
       memory < 1 && memoryUsedBytes > memory * memoryTotalBytes && isOpen(name, settings),
   );
-  if (!isUrgent) return cluster;
+  if (!isUrgent && settings.expectedLoads === undefined) return cluster;
   const withMemory = (average: Load, { memoryBytes }: Load) => ({ average: { ...average, memoryBytes } });
   const guests = cluster.guests.map((guest) =>
     guest.average ? { ...guest, ...withMemory(guest.average, currentLoad(guest)) } : guest,

@@ -35,6 +35,13 @@ describe("cslb reboot if another guest has to leave HA's target", () => {
       expect(lab.displaced()).to.deep.equal([]);
     });
 
+  it('brings that guest back even if HA takes long to return its own', async () => {
+    const lab = await openLab(GUESTS, RANKED, { ...MIGRATE, migrationBandwidth: '20Mi' });
+    const { code, text } = await lab.cslb('reboot pve1 --return');
+    expect(code, text).to.equal(0);
+    expect(lab.displaced()).to.deep.equal([]);
+  });
+
   it('leaves that guest on its new node without --return', async () => {
     const lab = await openLab(GUESTS, RANKED, MIGRATE);
     const { code, text } = await lab.cslb('reboot pve1');

@@ -5,7 +5,7 @@ import { targetsOf } from '../../../../src/balancing/model/plan.ts';
 import { makePlan } from '../../../../src/balancing/planner.ts';
 import { createRandom } from '../../../../src/lib/random.ts';
 import { loadsToTry } from '../../../../src/maintenance/drain/room-for-ha.ts';
-import { examined, haService, NO_HA } from '../../../support/balancing/cluster-model.ts';
+import { examined, gib, haService, NO_HA } from '../../../support/balancing/cluster-model.ts';
 import { type DrainTraits, decidedDrain } from '../../../support/maintenance/decided-drain.ts';
 import {
   container,
@@ -33,6 +33,8 @@ const BEGUN = { hasTurnBegun: true };
 
 interface Traits extends DrainTraits {
   readonly haGuest?: Partial<Guest>;
+  /** By how many GiB the memory use of pve2 is above its average. */
+  readonly growth?: number;
   readonly homeNodes?: readonly (typeof HOME.nodes)[number][];
 }
 
@@ -41,7 +43,7 @@ async function rebootWith(
   haSize: number,
   room: readonly number[],
   others: readonly Guest[],
-  { haGuest, homeNodes = HOME.nodes, ...traits }: Traits = {},
+  { haGuest, growth, homeNodes = HOME.nodes, ...traits }: Traits = {},
 ) {
   const guests = [liveVm(100, haSize, { ha: haService(), ...haGuest }), ...others];
   const cluster = withRoom(room, guests, { ha: { ...NO_HA, rules: [{ ...HOME, nodes: homeNodes }] } });
@@ -50,7 +52,14 @@ async function rebootWith(
     if (settings.expectedLoads) forecasts.add(settings.expectedLoads);
     return makePlan(planned, settings);
   };
-  const decision = await decidedDrain(cluster, { spec: MOVES, haOnReboot: 'Migrate', planner, ...traits });
+  const nodes = cluster.nodes.map((node) => {
+    if (growth === undefined || node.name !== 'pve2' || node.availability !== 'Online') return node;
+    return { ...node, average: { busyCpus: 0, memoryBytes: node.stats.memoryUsedBytes - gib(growth) } };
+  });
+  const decision = await decidedDrain(
+    { ...cluster, nodes },
+    { spec: MOVES, haOnReboot: 'Migrate', planner, ...traits },
+  );
   return {
     targets: Object.fromEntries(targetsOf(decision.drain.plan.migrations)),
     stuck: decision.guests.flatMap(({ vmid, why }) => (why ? vmid : [])),
@@ -142,6 +151,20 @@ describe('planGuests if HA lacks room on pve2', () => {
 
   it("does not count HA's guest as leaving if other targets are enough", async () => {
     expect(await rebootWith(10, [12, 6], [liveVm(101, 4)])).to.deep.include({ leaving: [101] });
+  });
+
+  it('makes that room if pve2 is too full only by its present memory use', async () => {
+    expect(await rebootWith(14, [12, 20], [onPve2(4)], { growth: 5 })).to.deep.include({
+      targets: { 201: 'pve3' },
+      stuck: [],
+    });
+  });
+
+  it('sends VM 101 to pve3 if pve2 has room for both only on average', async () => {
+    expect(await rebootWith(10, [12, 5], [liveVm(101, 4)], { growth: 15 })).to.deep.include({
+      targets: { 101: 'pve3' },
+      stuck: [],
+    });
   });
 
   it('makes that room although a guest of pve1 is busy', async () => {
