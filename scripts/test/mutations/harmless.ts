@@ -143,6 +143,11 @@ export const HARMLESS: readonly HarmlessMutants[] = [
     reason: NARROWS,
   },
   {
+    file: 'src/policy/evaluation/verdict.ts',
+    mutants: ["withheldVerdict: activity.kind === 'OutsideWindow' -> true"],
+    reason: NARROWS,
+  },
+  {
     file: 'src/migrations/outcome/lost-response.ts',
     mutants: ['evaluateLostResponse: ownTask -> true'],
     reason: 'It narrows a type. Without a task of our own, `matchesTarget` is undefined.',

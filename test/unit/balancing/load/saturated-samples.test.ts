@@ -51,6 +51,13 @@ describe('the CPU averages that Optimize starts again', () => {
     expect(restarted(RELIEVED, [sampleOf(SATURATED, 90), lagging])).to.include({ 100: 20 });
   });
 
+  it('leave out a stopped guest, and a sample from before the clock was set back', () => {
+    const stopped = vm(102, 4, 0, { status: 'stopped' });
+    const cluster = { ...RELIEVED, guests: [...RELIEVED.guests, stopped] };
+    const averages = restarted(cluster, [sampleOf(SATURATED, 30), sampleOf(using(8, 'pve2'), -30)]);
+    expect(averages).to.include({ 100: 20 }).and.not.to.have.property('102');
+  });
+
   it('are none if a guest has left a node that had free CPUs', () => {
     expect(restarted(using(8, 'pve2'), minutesOf(CALM, CALM))).to.deep.equal({});
   });

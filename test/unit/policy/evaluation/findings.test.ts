@@ -23,7 +23,9 @@ const KEPT = { ...STORED, keptUntil: formatTime(NOW) };
 describe('status.evaluation', () => {
   const evaluation = (given: Evaluated) => reported(given).status.evaluation;
 
-  it('has only the result if the cluster is balanced, or awaits its CPU history', () => {
+  it('has only the result if the cluster is balanced, awaits its CPU history, or is unreadable', () => {
+    const unreadable = { result: { kind: 'Undecided', reason: 'No node responds' } } as const;
+    expect(evaluation({ made: BALANCED, plan: unreadable })).to.deep.equal({ result: 'Undecided' });
     expect(evaluation({ made: BALANCED })).to.deep.equal({ result: 'Balanced' });
     expect(evaluation({ made: BALANCED, plan: { cpuSpread: 'Unknown' } })).to.deep.equal({
       result: 'Undecided',
