@@ -46,6 +46,7 @@ export function patchNightLabs() {
     running = undefined;
   });
   return async (scenario: ScenarioDocument = TIED_CLUSTER) => {
+    await running?.stop();
     const clock = createVirtualClock();
     const simulator = await startDirectSimulator({ scenario, clock });
     running = simulator;
