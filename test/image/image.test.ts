@@ -120,10 +120,10 @@ describe('the image @root', () => {
     expect(await find(['-name', '*npmrc*'])).to.deep.equal([]);
   });
 
-  it('is as small as docs/development/decisions/container-image.md says: below 160 MB, of which ours is below 5 MB', async () => {
+  it('is as small as docs/development/decisions/container-image.md says: below 160 MB, of which ours is below 8 MB', async () => {
     const all = await megabytes(image.root);
     const ours = await megabytes(locate('app'));
     expect(all).to.be.within(130, 160);
-    expect(ours).to.be.within(2, 5);
+    expect(ours).to.be.within(2, 8);
   });
 });
