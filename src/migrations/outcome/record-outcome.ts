@@ -85,7 +85,7 @@ export async function recordEnd(
   await record.storeWithRetry((status) => {
     const ended = withEnd(status, entry.id, end, historyLimit);
     // If the entry is gone, an earlier write has already stored the outcome and the cooldowns.
-    return ended === status ? status : withRestrictions(ended, entry, end, cooldownMs, clock.now());
+    return ended === status ? status : withConsequences(ended, entry, end, cooldownMs, clock.now());
   });
   scratch.entries.delete(entry.id);
   if (entry.upid !== undefined) scratch.ended.add(entry.upid);
@@ -95,7 +95,7 @@ export async function recordEnd(
 }
 
 /** Returns the status with what the end of a migration means for later plans. */
-function withRestrictions<S extends MigrationRecord>(
+function withConsequences<S extends MigrationRecord>(
   status: S,
   entry: MigrationEntry,
   end: MigrationEnd,

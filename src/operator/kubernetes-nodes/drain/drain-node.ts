@@ -11,7 +11,10 @@ import { isSkippedByOperator, skipRemediationFor } from '../model/machine.ts';
 import type { Pod } from '../model/pod.ts';
 import { ignoresCordon } from './scheduling.ts';
 
-/** The steps of draining one Kubernetes node as `kubectl drain` does. Each may throw `RequestFailure`. */
+/**
+ * The steps of draining one Kubernetes node. They follow `kubectl drain --delete-emptydir-data`, so a pod loses its
+ * `emptyDir` volumes. Each may throw `RequestFailure`.
+ */
 
 /** A Node whose VM is about to be shut down, with the API access needed to drain the Node. */
 export interface DrainTarget {

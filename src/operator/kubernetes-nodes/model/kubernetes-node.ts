@@ -14,7 +14,7 @@ export interface KubernetesNode {
   readonly providerId: string | undefined;
   readonly kernelVersion: string | undefined;
   readonly runsApiServer: boolean;
-  /** Whether the node has the etcd role label, which only k3s and RKE2 set. See `etcdMembers`. */
+  /** Whether the node has the etcd role label, which k3s, RKE and RKE2 set. See `etcdMembers`. */
   readonly hasEtcdRole: boolean;
   /**
    * The node's worker pool, which is the name of its MachineDeployment. Nodes without one share the pool ''.
