@@ -9,6 +9,10 @@ import {
   setHostMemory,
   warningsOf,
 } from '../../support/closed-loop/zfs-lab.ts';
+import { liveLabs } from '../../support/commands/live-lab.ts';
+import { policyArguments } from '../../support/commands/memory-lab.ts';
+import { runCslb } from '../../support/commands/run-cslb.ts';
+import { HA } from '../../support/maintenance/ordinary-clusters.ts';
 
 /** Lets time pass, and returns the most memory that the status has shown for a node, in percent. */
 async function mostShown(site: SiteWithPast, position: number, minutes: number): Promise<number> {
@@ -96,3 +100,40 @@ for (const strategy of ['Cslb', 'Optimize']) {
     });
   });
 }
+
+describe('a reboot on Proxmox VE 9 in which HA moves a guest', () => {
+  const startSite = sitesWithPast();
+
+  for (const [hostGib, boots] of [
+    [2, 1],
+    [23.5, 0],
+  ] as const) {
+    it(`${boots === 0 ? 'waits' : 'goes on'} if its targets' hosts use ${hostGib} GiB since the last reading`, async () => {
+      const lab = labOf([1, 4, 4], () => ({ zfsCache: '1Gi' }));
+      const site = await startSite({
+        ...lab,
+        guests: (lab.guests ?? []).map((guest) => (guest.vmid === 100 ? { ...guest, ...HA } : guest)),
+        ha: { rules: [{ name: 'home', type: 'node-affinity', resources: ['vm:100'], nodes: ['pve1'] }] },
+        options: { ha: { shutdown_policy: 'migrate' } },
+      });
+      await site.pass(20);
+      for (const name of ['pve2', 'pve3']) setHostMemory(site, name, hostGib);
+      await site.pass(0.25);
+      site.maintain({ nodes: ['pve1'], action: 'Reboot', onlyIf: 'Always' });
+      await site.pass(7);
+      expect(site.proxmox.cluster.node('pve1').boots).to.equal(boots);
+    });
+  }
+});
+
+describe('a command on Proxmox VE 9, while a backup fills a ZFS cache', () => {
+  const labs = liveLabs();
+
+  it('plans with the memory that the host and the guests use', async () => {
+    const { simulator, env, advance } = await labs.start(labOf([4, 4, 4], () => SMALL_UNCAPPED_CACHE));
+    simulator.control.backup(100, 1_200_000);
+    await advance(230_000);
+    const { stdout } = await runCslb(['plan', ...policyArguments(labs), '-o', 'json'], { env });
+    expect(JSON.parse(stdout).nodes[0].memory).to.be.within(0.5, 0.54);
+  });
+});
