@@ -37,8 +37,7 @@ function withHaPair(gib: number, others: readonly Size[], quiet = [[4], [2]]): S
   });
 }
 
-const cacheAdvice = (size: string) =>
-  new RegExp(`^[^.]*\\. If the nodes have a ZFS cache, set load.zfsCache to its size, such as ${size}`);
+const CACHE_ADVICE = /^[^.]*\. Proxmox VE 8 counts a ZFS cache as used memory, (?!.*ZFS cache)/;
 
 const CASES: Readonly<Record<string, readonly [Site, RegExp]>> = {
   'the CPU type that binds the busy node': [
@@ -75,7 +74,7 @@ const CASES: Readonly<Record<string, readonly [Site, RegExp]>> = {
     siteOf([[LOCAL_HOT, LOCAL_HOT, ...idleContainers(12)], TEN_SMALL, TEN_SMALL], {}, { spec: RESTARTS }),
     /^2 guests cannot leave pve1.*localDisks/,
   ],
-  'a ZFS cache that fills the targets': [withHiddenCache(siteOf(BESIDE_CACHE), '16Gi'), cacheAdvice('16Gi')],
+  'a ZFS cache that fills the targets': [withHiddenCache(siteOf(BESIDE_CACHE), '16Gi'), CACHE_ADVICE],
   'a ZFS cache beside a node that is out of CPU': [
     withHiddenCache(
       siteOf([
@@ -85,7 +84,7 @@ const CASES: Readonly<Record<string, readonly [Site, RegExp]>> = {
       ]),
       '16Gi',
     ),
-    cacheAdvice('16Gi'),
+    CACHE_ADVICE,
   ],
   'a ZFS cache of a tenth of the memory': [
     withHiddenCache(
@@ -96,7 +95,7 @@ const CASES: Readonly<Record<string, readonly [Site, RegExp]>> = {
       ]),
       '3277Mi',
     ),
-    cacheAdvice('[34]Gi'),
+    CACHE_ADVICE,
   ],
 };
 
@@ -236,7 +235,7 @@ describe('the first message of a stuck cluster with the default strategy', () =>
   it('names a ZFS cache, and then the restart of containers, if both are needed', async () => {
     const site = withHiddenCache(siteOf(BESIDE_CACHE, OBSTACLES.containers), '16Gi');
 
-    expect(await messageOf(site)).to.match(cacheAdvice('16Gi'));
+    expect(await messageOf(site)).to.match(CACHE_ADVICE);
     expect(await messageOf(withField(site, 'load.zfsCache', '16Gi'))).to.include('containers: Restart');
   });
 
@@ -254,7 +253,7 @@ describe('the first message of a stuck cluster with the default strategy', () =>
     );
     const message = await messageOf(site);
 
-    expect(message).to.match(cacheAdvice('4Gi')).and.not.include('Optimize');
+    expect(message).to.match(CACHE_ADVICE).and.not.include('Optimize');
     const { moves } = await balance(followRemedy(site, message).site);
     expect(moves.map(({ source }) => source)).to.include('pve1');
   });
@@ -263,7 +262,7 @@ describe('the first message of a stuck cluster with the default strategy', () =>
     const site = withHiddenCache(siteOf([[14], [10], [10]]), '16Gi');
     const message = await messageOf(site);
 
-    expect(message).to.match(cacheAdvice('16Gi'));
+    expect(message).to.match(CACHE_ADVICE);
     expect((await balance(followRemedy(site, message).site)).kind).to.equal('Accepted');
   });
 

@@ -105,7 +105,7 @@ export interface BalancePolicySpec {
      */
     readonly window?: string;
     /**
-     * The size of each node's ZFS cache (ARC), which counts as free memory, as a quantity from 1Mi to 9999Gi. Ignored on Proxmox VE 9, which reports the size.
+     * The size of each node's ZFS cache (ARC), which counts as free memory, as a quantity from 1Mi to 9999Gi. Use the largest c_max in the nodes' /proc/spl/kstat/zfs/arcstats, with Ceph the smallest size there, or 1Mi without ZFS. Ignored on Proxmox VE 9, which reports the size.
      */
     readonly zfsCache?: string;
     /**

@@ -20,7 +20,7 @@ import {
   unmatched,
   withSuggestions,
 } from './unmatched-exclusions.ts';
-import { findUnstatedCache } from './unstated-cache.ts';
+import { doubtCache } from './unstated-cache.ts';
 
 /**
  * Finds entries that match nothing, and rules and drains that cannot be satisfied. Problems with
@@ -33,7 +33,9 @@ export function findPlacementProblems(index: ClusterIndex): readonly PlacementPr
     ...findUnhonouredTags(index),
     ...findUnmatchedExclusions(cluster, settings.exclusions),
   ];
-  const nodeProblems = [...findNodeProblems(cluster, settings), ...findUnstatedCache(cluster, settings)];
+  const reason = doubtCache(cluster, settings)?.advice.join(' ');
+  const cacheProblems = reason ? [{ subject: 'zfsCache', kind: 'UnstatedCache', reason } as const] : [];
+  const nodeProblems = [...findNodeProblems(cluster, settings), ...cacheProblems];
   if (rules.length === 0 && !proxlbTags) return [...exclusionProblems, ...nodeProblems];
   const names = cluster.nodes.map(({ name }) => name);
   const context = {

@@ -1,88 +1,44 @@
-import { formatBytes } from '../../lib/bytes.ts';
-import { sumBy } from '../../lib/collections.ts';
-import { abbreviateList } from '../../lib/text/listing.ts';
+import { GIB } from '../../lib/bytes.ts';
+import { abbreviateList, present } from '../../lib/text/listing.ts';
 import { remainingMemoryShare } from '../constraints/headroom.ts';
-import { freedMemoryBytes, memoryDemandBytes } from '../load/load.ts';
-import { accountMemory, hidesCache } from '../load/memory-account.ts';
-import { type Cluster, type Guest, type OnlineNode, onlineNodes } from '../model/cluster.ts';
+import { accountMemory, hidesCache, nonGuestBytes } from '../load/memory-account.ts';
+import { type Cluster, onlineNodes } from '../model/cluster.ts';
 import { isExcludedNode } from '../model/exclusions.ts';
-import type { Impasse } from '../model/impasse.ts';
 import { byName } from '../model/order.ts';
-import type { BalanceSettings, PlacementProblem } from '../model/plan.ts';
+import type { BalanceSettings } from '../model/plan.ts';
+import { termsOf } from '../model/setting-terms.ts';
 import { indexCluster } from '../rules/cluster-index.ts';
 
-/** A node uses far more than its guests if the difference exceeds these bytes plus this fraction of its memory. */
-const USUAL_HOST_BYTES = 2 * 2 ** 30;
-const USUAL_HOST_FRACTION = 0.1;
+const USUAL_HOST_BYTES = 2 * GIB;
 /** A cache below this fraction of a node's memory releases next to nothing. */
 const SLIGHT_CACHE_FRACTION = 0.04;
-/** ZFS accepts no smaller `zfs_arc_max`. A smaller `load.zfsCache` says that the nodes have no cache. */
-const SMALLEST_CACHE_BYTES = 64 * 2 ** 20;
 
-/**
- * Reports the nodes before Proxmox VE 9 that use far more memory than their guests. The likely cause is a ZFS
- * cache, which those releases do not report, so that it counts as load.
- *
- * @param cluster The cluster as `accountMemory` returns it.
- */
-export function findUnstatedCache(
-  cluster: Cluster,
-  { zfsCacheBytes, exclusions }: Pick<BalanceSettings, 'zfsCacheBytes' | 'exclusions'>,
-): readonly PlacementProblem[] {
-  if (zfsCacheBytes !== undefined && zfsCacheBytes < SMALLEST_CACHE_BYTES) return [];
-  const surpluses = findSurpluses(cluster, exclusions)
+/** Says that nodes before Proxmox VE 9 may count a ZFS cache as load, because those releases do not report it. */
+export interface CacheDoubt {
+  /** The most that a cache could hold. It is for trials only: as advice, it could hide Ceph's memory. */
+  readonly mostCacheBytes: number;
+  /** The sentence that explains the doubt, and for a command without a policy, how to name one. */
+  readonly advice: readonly string[];
+}
+
+/** Returns the doubt if a node uses clearly more than its guests and a usual host. A stated size is believed. */
+export function doubtCache(cluster: Cluster, settings: BalanceSettings): CacheDoubt | undefined {
+  if (settings.zfsCacheBytes !== undefined) return undefined;
+  const receiving = new Set(cluster.incoming.map(({ node }) => node));
+  const doubted = onlineNodes(cluster)
     .filter(
-      ({ likelyBytes, totalBytes }) => likelyBytes > USUAL_HOST_BYTES + USUAL_HOST_FRACTION * totalBytes,
+      (node) =>
+        hidesCache(node) && !receiving.has(node.name) && !isExcludedNode(node.name, settings.exclusions),
     )
-    .map(({ name, likelyBytes }) => `${name} (${formatBytes(likelyBytes)})`);
-  if (surpluses.length === 0) return [];
-  const state = zfsCacheBytes === undefined ? 'is not set' : 'may be too small';
-  const reason = `${state}, and memory that no guest uses counts as load on ${abbreviateList(surpluses, 3)}; if that is the ZFS cache, set load.zfsCache to zfs_arc_max, in Gi or Mi`;
-  return [{ subject: 'zfsCache', kind: 'UnstatedCache', reason }];
-}
-
-/** Returns the size of a ZFS cache that would explain the nodes' memory, with the advice to state it. A stated size is believed. */
-export function suspectCache(
-  cluster: Cluster,
-  { zfsCacheBytes, exclusions }: Pick<BalanceSettings, 'zfsCacheBytes' | 'exclusions'>,
-): { readonly zfsCacheBytes: number; readonly impasse: Impasse } | undefined {
-  const surpluses = findSurpluses(cluster, exclusions).filter(
-    ({ mostBytes, totalBytes }) => mostBytes > USUAL_HOST_BYTES + SLIGHT_CACHE_FRACTION * totalBytes,
-  );
-  if (zfsCacheBytes !== undefined || surpluses.length === 0) return undefined;
-  const gib = Math.max(
-    1,
-    ...surpluses.map(({ mostBytes }) => Math.round((mostBytes - USUAL_HOST_BYTES) / 2 ** 30)),
-  );
-  const impasse = {
-    cause:
-      'The nodes may look fuller than they are, because Proxmox VE 8 reports a ZFS cache as used memory.',
-    remedy: `If the nodes have a ZFS cache, set load.zfsCache to its size, such as ${gib}Gi, and otherwise to 1Mi.`,
-  };
-  return { zfsCacheBytes: gib * 2 ** 30, impasse };
-}
-
-/** Returns the nodes that may hide a cache, with what they use beyond their guests. */
-function findSurpluses(cluster: Cluster, exclusions: BalanceSettings['exclusions']) {
-  const unaccounted = new Set([...cluster.unreadable, ...cluster.incoming].map(({ node }) => node));
-  const byNode = Map.groupBy(cluster.guests, ({ node }) => node);
-  return onlineNodes(cluster)
-    .filter(
-      (node) => hidesCache(node) && !unaccounted.has(node.name) && !isExcludedNode(node.name, exclusions),
-    )
-    .sort(byName)
-    .map((node) => surplusOf(node, byNode.get(node.name) ?? []));
-}
-
-/** Returns what the node uses beyond its guests. They likely hold halfway between their least and their most. */
-function surplusOf({ name, stats }: OnlineNode, guests: readonly Guest[]) {
-  const leastHeldBytes = sumBy(guests, freedMemoryBytes);
-  const mostHeldBytes = Math.max(leastHeldBytes, sumBy(guests, memoryDemandBytes) - stats.ksmSharedBytes);
+    .map((node) => ({ ...node, surplusBytes: (nonGuestBytes(node, cluster) ?? 0) - USUAL_HOST_BYTES }))
+    .filter(({ surplusBytes, stats }) => surplusBytes > SLIGHT_CACHE_FRACTION * stats.memoryTotalBytes)
+    .sort(byName);
+  if (doubted.length === 0) return undefined;
+  const names = doubted.map(({ name }) => name);
+  const sentence = `Proxmox VE 8 counts a ZFS cache as used memory, so ${abbreviateList(names, 3)} may look too full; set load.zfsCache in a policy to the largest \`c_max\` in /proc/spl/kstat/zfs/arcstats (with Ceph, the smallest \`size\`), in Gi or Mi, or to 1Mi without ZFS.`;
   return {
-    name,
-    totalBytes: stats.memoryTotalBytes,
-    likelyBytes: stats.memoryUsedBytes - (leastHeldBytes + mostHeldBytes) / 2,
-    mostBytes: stats.memoryUsedBytes - leastHeldBytes,
+    mostCacheBytes: GIB * Math.max(1, ...doubted.map(({ surplusBytes }) => Math.round(surplusBytes / GIB))),
+    advice: present([sentence, termsOf(settings).addPolicy]),
   };
 }
 
@@ -91,12 +47,10 @@ export function certainMemoryShares(
   cluster: Cluster,
   settings: BalanceSettings,
 ): ReadonlyMap<string, number> {
+  const doubt = doubtCache(cluster, settings);
+  const assumed = doubt ? { ...settings, zfsCacheBytes: doubt.mostCacheBytes } : settings;
   // Swap is added once, by `remainingMemoryShare`.
-  const accounted = accountMemory(
-    cluster,
-    { ...settings, ...suspectCache(cluster, settings) },
-    { countsSwap: false },
-  );
+  const accounted = accountMemory(cluster, assumed, { countsSwap: false });
   const index = indexCluster(accounted, settings);
   return new Map(onlineNodes(accounted).map((node) => [node.name, remainingMemoryShare(node, index)]));
 }

@@ -17,6 +17,8 @@ export interface Impasse {
   readonly backupHold?: BackupHold;
   /** The node whose closure the cause describes, so that no note repeats it. */
   readonly closedNode?: string;
+  /** Set if the remedy is the advice about an unstated ZFS cache, so that no warning repeats it. */
+  readonly isCacheDoubt?: true;
 }
 
 /** The blocks that a trial plan disregards, to find out whether they matter. Such a plan is never executed. */

@@ -282,6 +282,7 @@ export interface PlacementProblem {
    * - `Overload`: a drain pushes only their CPU above it, which slows guests down but does not kill them;
    * - `Unreported`: `relieveAbove` limits a metric that some nodes do not report;
    * - `UnstatedCache`: a node may have a ZFS cache that it does not report and that the policy does not state.
+   *   Its `reason` is whole sentences.
    */
   readonly kind:
     | 'Conflict'

@@ -10,8 +10,7 @@ import { type Loss, policyLosses, wholeDomains } from '../../balancing/capacity/
 import { type NewNode, withNode } from '../../balancing/capacity/model/what-if.ts';
 import { failoverReplicaNotes } from '../../balancing/constraints/replica-notes.ts';
 import { findUnmatchedExclusions } from '../../balancing/diagnostics/unmatched-exclusions.ts';
-import { findUnstatedCache } from '../../balancing/diagnostics/unstated-cache.ts';
-import { accountMemory } from '../../balancing/load/memory-account.ts';
+import { doubtCache } from '../../balancing/diagnostics/unstated-cache.ts';
 import type { Cluster } from '../../balancing/model/cluster.ts';
 import type { BalanceSettings } from '../../balancing/model/plan.ts';
 import { termsOf } from '../../balancing/model/setting-terms.ts';
@@ -19,7 +18,7 @@ import { unique } from '../../lib/collections.ts';
 import { invalidInput } from '../../lib/errors.ts';
 import { present } from '../../lib/text/listing.ts';
 import { cpuTimeLimit } from '../../plan-worker/planning-time.ts';
-import { describeSpecWarnings } from '../../policy/status/placement-messages.ts';
+
 import { examineRunning, type LoadedCluster, settingsOf } from '../connection/loaded-cluster.ts';
 
 /**
@@ -84,7 +83,7 @@ export async function explainCheck(
     loaded.assumed(),
     ...describeUnmatchedExclusions(cluster, settings),
     ...absent.slice(0, 5),
-    ...(failover.answer === 'Yes' ? [] : describeUnstatedCache(examined, settings)),
+    ...(failover.answer === 'Yes' ? [] : (doubtCache(examined, settings)?.advice ?? [])),
     describeCpuShortage(model, failover),
     !isConfigured && growth === 0 && describeBooting(model.resized),
     overcommitment && `${overcommitment} --configured-memory counts all of it.`,
@@ -120,11 +119,6 @@ function lossesOf(
   const losses = wholeDomains(cluster, placement);
   if (losses.length === 0) throw invalidInput('--domains: the policy has no placement.domains with nodes.');
   return losses;
-}
-
-function describeUnstatedCache(cluster: Cluster, settings: BalanceSettings): readonly string[] {
-  const problems = findUnstatedCache(accountMemory(cluster, settings), settings);
-  return describeSpecWarnings({ problems }, termsOf(settings));
 }
 
 export function describeUnmatchedExclusions(cluster: Cluster, settings: BalanceSettings): readonly string[] {

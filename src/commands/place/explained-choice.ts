@@ -2,6 +2,7 @@ import { describeLoss } from '../../balancing/capacity/failover-summary.ts';
 import { evaluateNodeLoss, findLostCapacity } from '../../balancing/capacity/node-loss.ts';
 import { hiddenNetworkDetails } from '../../balancing/constraints/node-ties.ts';
 import { isInUse, isLocal } from '../../balancing/constraints/volumes.ts';
+import { doubtCache } from '../../balancing/diagnostics/unstated-cache.ts';
 import { RESOURCE_NAMES } from '../../balancing/load/load-messages.ts';
 import type { Cluster, Guest } from '../../balancing/model/cluster.ts';
 import type { BalanceSettings } from '../../balancing/model/plan.ts';
@@ -47,6 +48,7 @@ export async function explainChoice(cluster: LoadedCluster, wanted: PlaceRequest
   const places = choices.flatMap(({ best }) => best?.name ?? []);
   const withNewGuests = (known: Cluster) => withGuestsOn(modelNewGuest(known, request, settings), places);
   const used = places.length === 0 ? undefined : await checkUsedCapacity(cluster, settings, withNewGuests);
+  const cacheDoubt = lacksCapacity || used ? doubtCache(inventory.cluster, settings) : undefined;
   const notes = present([
     used?.note,
     ...cluster.unseen(),
@@ -59,6 +61,7 @@ export async function explainChoice(cluster: LoadedCluster, wanted: PlaceRequest
     wanted.isClone && like && describeCloneSnapshot(like),
     overfilledNote(choices, settings),
     stoppedGuestsNote(choices),
+    ...(cacheDoubt?.advice ?? []),
     lacksCapacity && room === undefined && adviceFor(wanted),
     ...describeUnmatchedExclusions(inventory.cluster, settings),
     choices.some(({ best, stays }) => best !== undefined && !stays) &&

@@ -21,7 +21,7 @@ import { planPolicy, withEndedMigrations } from '../../policy/evaluation/plan-po
 import { sleepClosures, sleepQuestion } from '../../policy/evaluation/sleep-closures.ts';
 import { describeExemptPlan } from '../../policy/status/daily-limit-notes.ts';
 import { describeImpasse } from '../../policy/status/empty-plan.ts';
-import { describeUnmet, fieldOf } from '../../policy/status/placement-messages.ts';
+import { describeUnmet, fieldOf, problemsBesideImpasse } from '../../policy/status/placement-messages.ts';
 import { dataProblem, describePlanningTimeout } from '../../policy/status/policy-conditions.ts';
 import { summarizeMovability } from '../../presentation/movability-summary.ts';
 import type { Examinations, LoadedCluster } from '../connection/loaded-cluster.ts';
@@ -117,7 +117,8 @@ export async function previewPlan(
       )
     : neverBalanced(made.plan);
   const job = wholeJob(plan);
-  const besideStatus = plan.problems.filter(({ kind }) => kind !== 'Conflict' || lacksData(plan.result));
+  const problems = problemsBesideImpasse(plan);
+  const besideStatus = problems.filter(({ kind }) => kind !== 'Conflict' || lacksData(plan.result));
   const closed = shortened(
     closures
       .filter(({ node }) => node !== plan.impasse?.closedNode)
@@ -126,7 +127,7 @@ export async function previewPlan(
   );
   // The notes on the input must not depend on the other guests, which are read next.
   const remarks = {
-    notes: [...notesOnInput(job, cluster, plan.problems), ...closed],
+    notes: [...notesOnInput(job, cluster, problems), ...closed],
     notesBesideStatus: [
       ...notesOnInput(job, cluster, besideStatus),
       ...closed,
@@ -219,7 +220,7 @@ function doubtsAbout(
 
 function notesOnInput(
   plan: Plan,
-  { inventory, unseen, assumed, hasExamination, terms }: LoadedCluster,
+  { inventory, unseen, assumed, hasExamination }: LoadedCluster,
   listed: Plan['problems'],
 ): readonly string[] {
   const { cluster, quorate } = inventory;
@@ -243,7 +244,6 @@ function notesOnInput(
         ? "Each guest's own configuration and preconditions were not examined and are assumed to be harmless."
         : `The configuration or preconditions of ${abbreviateList(unexamined)} are assumed to be harmless.`),
     ...shortened(problems, 'more parts of the policy cannot be satisfied.'),
-    listed.some(({ kind }) => kind === 'UnstatedCache') && terms?.addPolicy,
     describeExemptPlan(plan),
     quorate &&
       plan.postponed &&
@@ -252,6 +252,7 @@ function notesOnInput(
 }
 
 function describeProblem({ kind, subject, reason }: PlacementProblem): string {
+  if (kind === 'UnstatedCache') return reason;
   return `${kind === 'Unmatched' ? 'Warning: ' : ''}In ${fieldOf(kind)}, ${subject} ${reason}.`;
 }
 

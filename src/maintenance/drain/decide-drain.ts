@@ -1,5 +1,6 @@
 import { MAINTENANCE_LIMITS } from '../../api/generated/status-limits.ts';
 import type { Wait } from '../../api/wait.ts';
+import { doubtCache } from '../../balancing/diagnostics/unstated-cache.ts';
 import type { Cluster, Guest } from '../../balancing/model/cluster.ts';
 import { vmidAndName } from '../../balancing/model/guest-name.ts';
 import { ascending, unique } from '../../lib/collections.ts';
@@ -24,7 +25,7 @@ export interface DrainSource extends PlanSource {
 }
 
 export interface DrainDecision
-  extends Pick<PreRebootFacts, 'guests' | 'shutDown' | 'notes'>,
+  extends Pick<PreRebootFacts, 'guests' | 'shutDown' | 'notes' | 'cacheAdvice'>,
     Pick<PlannedGuests, 'leftToHa' | 'evacuation' | 'proposed'> {
   /** Why each guest of `shutDown` does not move, as a phrase. */
   readonly shutDownReasons: ReadonlyMap<number, string>;
@@ -56,7 +57,11 @@ export async function decideDrain(question: RoomQuestion, source: DrainSource): 
   );
   const { bound, leftToHa, evacuation, drain, proposed, kubernetes } = planned;
   const leaving = withWaysFromHome(asked, planned);
+  const ways = waysAroundShutdown(asked, planned);
   const { cluster, plan } = drain;
+  const mayLackMemory =
+    planned.lacksMemory || ways !== undefined || leaving.some(({ why }) => why?.ways?.canHaMove === false);
+  const cacheAdvice = mayLackMemory ? doubtCache(cluster, question.settings)?.advice : undefined;
   const shutDown = kubernetes.vmids.toSorted((one, other) => one - other).slice(0, MAX_SHUT_DOWN);
   const leaves = ({ vmid }: Pick<Guest, 'vmid'>) => !shutDown.includes(vmid);
   // A bound guest that may not go down keeps its node waiting.
@@ -84,7 +89,8 @@ export async function decideDrain(question: RoomQuestion, source: DrainSource): 
       .sort(ascending(({ vmid }) => vmid)),
     shutDown,
     shutDownReasons: new Map(shutDown.map((vmid) => [vmid, reasons.get(vmid) ?? ALREADY_DRAINED])),
-    waysAroundShutdown: waysAroundShutdown(asked, planned),
+    waysAroundShutdown: ways,
+    cacheAdvice,
     proposed,
     leftToHa,
     evacuation,

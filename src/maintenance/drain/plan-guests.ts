@@ -35,6 +35,8 @@ export interface PlannedGuests extends NodeGuests {
   readonly cluster: Cluster;
   /** The guests that `guestsThatMayShutDown` would have to add, so that the others fit. */
   readonly proposed: readonly number[];
+  /** Set if the other nodes have too little memory for all guests. */
+  readonly lacksMemory?: boolean;
 }
 
 /** A plan, and the guests that it was told to leave behind. */
@@ -178,6 +180,7 @@ function explained(attempt: Attempt, shortage: RoomShortage, question: DrainQues
     leaving: [...rest, ...stuck.map(({ vmid, name }) => ({ vmid, name, why }))],
     bound: waits ? others : [...others, ...down],
     proposed,
+    lacksMemory: shortage.lacksMemory,
   };
 }
 

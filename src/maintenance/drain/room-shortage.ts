@@ -2,7 +2,6 @@ import { rebootsNodes } from '../../api/maintenance-actions.ts';
 import type { Remedy } from '../../api/remedies.ts';
 import { awaitedTarget, mobilityOf } from '../../balancing/constraints/mobility.ts';
 import { privateNetworksOf } from '../../balancing/constraints/node-ties.ts';
-import { findUnstatedCache } from '../../balancing/diagnostics/unstated-cache.ts';
 import {
   excessBytes,
   findRuleConflicts,
@@ -62,8 +61,7 @@ export interface RoomShortage {
   /** What the other nodes lack, as a phrase. */
   readonly lack: string;
   readonly lacksDiskSpace: boolean;
-  /** Whether memory is short, and a ZFS cache may count as used on a node. */
-  readonly mayCountCache: boolean;
+  readonly lacksMemory: boolean;
   /** Why a node that may bring more room takes no guests at the moment. */
   readonly awaited: string | undefined;
   consentFor(guest: Guest): Consent;
@@ -127,9 +125,7 @@ export function assessRoom(
     alternatives: alternativesIn(room, isGiven),
     lack: describeLack(scarce, condition, staying, question),
     lacksDiskSpace: lacks('Storage'),
-    mayCountCache:
-      shortfalls.some(({ scarcity }) => scarcity.kind !== 'Storage') &&
-      findUnstatedCache(index.cluster, settings).length > 0,
+    lacksMemory: shortfalls.some(({ scarcity }) => scarcity.kind !== 'Storage'),
     awaited: firstAwaited(guests, question, index),
     consentFor,
     whyTooLarge: (guest) => describeLackOfRoom(guest, mobilityOf(guest, index, horizonOf(spec))),
@@ -222,7 +218,7 @@ function describeScarcity(scarcity: Scarcity): string {
  * that `guestsThatMayShutDown` would have to add to end the shortage.
  */
 export function shortageReason(
-  { lack, lacksDiskSpace, mayCountCache, awaited, consentFor, whyTooLarge }: RoomShortage,
+  { lack, lacksDiskSpace, awaited, consentFor, whyTooLarge }: RoomShortage,
   stuck: readonly Guest[],
   { spec, survey }: DrainQuestion,
 ): { readonly why: StayReason; readonly proposed: readonly number[] } {
@@ -249,7 +245,6 @@ export function shortageReason(
         'ShutDownToFit',
         [...(spec.guestsThatMayShutDown ?? []), ...proposed].join(', '),
       ),
-    mayCountCache && 'a ZFS cache counts as used memory unless a policy states its size in load.zfsCache',
   ]).join('; ');
   const settings = unique(
     stuck.map(({ ha }): Remedy => (ha === undefined ? 'ShutDownGuests' : 'ShutDownHaGuests')),

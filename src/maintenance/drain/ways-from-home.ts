@@ -1,6 +1,5 @@
 import { rebootsNodes } from '../../api/maintenance-actions.ts';
 import { mobilityWith, permissionsToMove, withoutHaRefusals } from '../../balancing/constraints/mobility.ts';
-import { findUnstatedCache, suspectCache } from '../../balancing/diagnostics/unstated-cache.ts';
 import { type Cluster, examined, type Guest, isUp } from '../../balancing/model/cluster.ts';
 import { byVmid } from '../../balancing/model/order.ts';
 import { ALL_PERMISSIONS } from '../../balancing/model/permissions.ts';
@@ -59,9 +58,6 @@ export function findWaysFromHome(question: DrainQuestion, planned: PlannedGuests
     canHaMove: !isLeftToHa && mayAllLeave && fitsUnder(memoryLimit),
     hasOnlyStartedHaGuests: guestsOn(question, before.cluster).every(({ ha }) => ha?.state === 'started'),
     helpsOverfill: isLeftToHa && memoryLimit !== undefined && fitsUnder(undefined),
-    mayCountCache:
-      suspectCache(before.cluster, settings) !== undefined ||
-      findUnstatedCache(before.cluster, settings).length > 0,
     failingBack,
     needsShutdown: shortage.staying.length > 0,
     needsHaShutdown: shortage.staying.some(({ ha }) => ha !== undefined),

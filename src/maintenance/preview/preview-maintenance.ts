@@ -224,6 +224,7 @@ async function previewNode(
     brokenTies: broken,
     returnsHome: broken.every(({ vmid }) => returns.get(vmid) === node),
     notes: [
+      ...(decision.cacheAdvice ?? []),
       ...controlPlaneNotes(
         { node, reboots: rebootsNodes(spec.action), targets, drained, homes, returns },
         evacuation,

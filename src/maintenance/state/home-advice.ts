@@ -28,8 +28,6 @@ export interface HomeWays {
   readonly hasOnlyStartedHaGuests: boolean;
   /** Whether HA's targets have enough free memory, so that only the memory limit is in the way. */
   readonly helpsOverfill: boolean;
-  /** Whether a ZFS cache may make the targets look too full, because no size is stated, or one that seems too small. */
-  readonly mayCountCache: boolean;
   /** The guests on all of the maintenance's nodes whose failback is in the way, sorted by VMID. */
   readonly failingBack: readonly Guest[];
   /** Whether guests have to go down for room even without failback. */
@@ -58,14 +56,10 @@ export function adviseOnHomes(
     needsShutdown: all.some(({ needsShutdown }) => needsShutdown),
     needsHaShutdown: all.some(({ needsHaShutdown }) => needsHaShutdown),
   };
-  const { program, reboots, haOnReboot, canHaMove, helpsOverfill, mayCountCache, failingBack } = ways;
+  const { program, reboots, haOnReboot, canHaMove, helpsOverfill, failingBack } = ways;
   const remedy = remedyOf(ways);
   const haWay = canHaMove ? describeHaWay(ways) : undefined;
   const sentences = [
-    // Any size above the cache's present one would include Ceph's memory, and so let HA overfill a node.
-    mayCountCache &&
-      !canHaMove &&
-      "If memory is short, first check load.zfsCache of a policy, because Proxmox VE 8 reports the ZFS cache as used memory. Set it to the smallest `size` in the nodes' /proc/spl/kstat/zfs/arcstats, in Gi or Mi, or to 1Mi without ZFS; a larger value can hide Ceph's memory.",
     haWay,
     !canHaMove &&
       remedy !== 'FreeCapacity' &&

@@ -103,6 +103,8 @@ export interface PreRebootFacts {
   readonly nextAttempt?: Wait | undefined;
   /** Messages that are worth reporting but block nothing. */
   readonly notes: readonly string[];
+  /** Set if memory may be short only because a ZFS cache counts as used. */
+  readonly cacheAdvice?: readonly string[] | undefined;
   /** Whether a backup runs on the node, and does not hang. */
   readonly isBackupRunning: boolean;
   /** Set if going on now could cost a guest its backup. */
@@ -247,9 +249,9 @@ export function finalStep({ state }: MaintainedNode, wanted: NodeStep, facts: Tu
 
 /** Decides the next step of a running drain. `facts.obstacle` is ignored once a drain has started. */
 function continueDrain(node: MaintainedNode, facts: PreRebootFacts, now: number): NodeStep {
-  const { unreadable, guests } = facts;
+  const { unreadable, guests, program, cacheAdvice } = facts;
   if (unreadable === undefined && guests.length === 0) return { kind: 'Drained' };
-  const found = unreadable ?? stuckGuests(node.name, guests, facts.program) ?? facts.backupRisk;
+  const found = unreadable ?? stuckGuests(node.name, guests, program, cacheAdvice) ?? facts.backupRisk;
   const late = hasBackupDelay(facts)
     ? undefined
     : checkDrainTimeout(node, facts.drainTimeoutMs, now, unreadable ? undefined : guests.length);
@@ -283,9 +285,9 @@ export function checkDrainTimeout(
 /** Like `stuckGuests`, but names a backup job, or the next attempt after failed migrations, unless a guest needs a person. */
 export function whyGuestsStay(
   node: string,
-  { guests, program, nextAttempt, backupRisk }: PreRebootFacts,
+  { guests, program, nextAttempt, backupRisk, cacheAdvice }: PreRebootFacts,
 ): Wait | undefined {
-  const stuck = stuckGuests(node, guests, program);
+  const stuck = stuckGuests(node, guests, program, cacheAdvice);
   return stuck?.stalled ? stuck : (backupRisk ?? nextAttempt ?? stuck);
 }
 
@@ -297,6 +299,7 @@ export function stuckGuests(
   node: string,
   guests: readonly LeavingGuest[],
   program: MaintenanceProgram,
+  firstAdvice: readonly string[] = [],
 ): Wait | undefined {
   const stuck = guests.flatMap(({ vmid, name, why }) => (why ? [{ vmid, name, why }] : []));
   // The message names only a few guests, so the guests that need user action come first.
@@ -314,9 +317,10 @@ export function stuckGuests(
     stuck.flatMap(({ why }) => why.ways ?? []),
     'Stall',
   );
-  const advice = remedies
-    .map((remedy) => (remedy === own?.remedy ? own.message : adviseRemedy(program, remedy)))
-    .join(' ');
+  const ways = remedies.map((remedy) =>
+    remedy === own?.remedy ? own.message : adviseRemedy(program, remedy),
+  );
+  const advice = [...firstAdvice, ...ways].join(' ');
   // A condition is cut at its end, where the advice has its undo. The node's entry lists the guests too.
   const causeLength = Math.max(MIN_CAUSE_LENGTH, MAX_CONDITION_MESSAGE_LENGTH - advice.length - 1);
   return { reason, cause: shortenMessage(cause, causeLength), advice, stalled };

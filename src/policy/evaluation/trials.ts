@@ -4,7 +4,7 @@ import { whyNotATarget } from '../../balancing/constraints/target-block.ts';
 import { findBoundGuests } from '../../balancing/diagnostics/bound-guests.ts';
 import { describeOptimizePlan } from '../../balancing/diagnostics/optimize-advice.ts';
 import { findReliefs } from '../../balancing/diagnostics/relief.ts';
-import { suspectCache } from '../../balancing/diagnostics/unstated-cache.ts';
+import { doubtCache } from '../../balancing/diagnostics/unstated-cache.ts';
 import { isAboutTarget } from '../../balancing/model/block.ts';
 import { onlineNodes, withExaminations } from '../../balancing/model/cluster.ts';
 import type { Impasse } from '../../balancing/model/impasse.ts';
@@ -194,11 +194,12 @@ async function tryStatedCache(
   { cluster, settings }: LivePlan,
   { planning, request: { spec }, planFor }: AdviceSources,
 ): Promise<Impasse | undefined> {
-  const cache = suspectCache(cluster, settings);
+  const cache = doubtCache(cluster, settings);
   if (cache === undefined) return undefined;
-  const load = { ...spec.load, zfsCache: formatBytes(cache.zfsCacheBytes) };
+  const load = { ...spec.load, zfsCache: formatBytes(cache.mostCacheBytes) };
   const trial = await planFor({ ...spec, load }, trialPlanning(planning));
-  return trial.plan.result.kind === 'Balanced' || findReliefs(trial).length > 0 ? cache.impasse : undefined;
+  const helps = trial.plan.result.kind === 'Balanced' || findReliefs(trial).length > 0;
+  return helps ? { remedy: cache.advice.join(' '), isCacheDoubt: true } : undefined;
 }
 
 function verdictOf(optimize: LivePlan): Comparison['verdict'] {

@@ -9,7 +9,7 @@ import {
 import { findBoundGuests } from '../../balancing/diagnostics/bound-guests.ts';
 import { findReliefs } from '../../balancing/diagnostics/relief.ts';
 import { describeRemedy, remedyFor, withFurtherPermissions } from '../../balancing/diagnostics/remedy.ts';
-import { suspectCache } from '../../balancing/diagnostics/unstated-cache.ts';
+import { doubtCache } from '../../balancing/diagnostics/unstated-cache.ts';
 import { type BlockKind, isAboutPermission, isAboutTarget } from '../../balancing/model/block.ts';
 import { type Cluster, examined, onlineNodes } from '../../balancing/model/cluster.ts';
 import { exclusionOf, isOpen } from '../../balancing/model/exclusions.ts';
@@ -119,10 +119,13 @@ function couldGo(vmid: number, target: string, index: ClusterIndex): boolean {
  * @param freed The trial plans with every guest free. If given, the guests are freed too, unless that alone has helped.
  */
 export function assumeZfsCache(stuck: StuckPlan, freed?: readonly Plan[]): readonly CandidateRemedy[] {
-  const cache = suspectCache(stuck.cluster, stuck.settings);
+  const cache = doubtCache(stuck.cluster, stuck.settings);
   if (!cache || freed?.some((plan) => findReliefs({ ...stuck, plan }).length > 0)) return [];
-  const { zfsCacheBytes, impasse } = cache;
-  const changes = { zfsCacheBytes, ...(freed && { waiver: { vmids: includedGuests(stuck) } }) };
+  const impasse = { remedy: cache.advice.join(' '), isCacheDoubt: true } as const;
+  const changes = {
+    zfsCacheBytes: cache.mostCacheBytes,
+    ...(freed && { waiver: { vmids: includedGuests(stuck) } }),
+  };
   return [{ change: (each) => ({ ...each, ...changes }), explain: () => impasse, ifBalanced: impasse }];
 }
 

@@ -1,7 +1,6 @@
 import type { PlacementProblem, Plan, Violation } from '../../balancing/model/plan.ts';
 import { lacksData } from '../../balancing/model/plan-result.ts';
 import { SPEC_TERMS } from '../../balancing/model/setting-terms.ts';
-import { present } from '../../lib/text/listing.ts';
 import { shorten } from '../../lib/text/shortened-text.ts';
 
 /** Messages about a policy's placement rules and drained nodes. */
@@ -27,16 +26,13 @@ export function ruleConflictIn({ problems, result }: Plan): string | undefined {
  * - exclusions and rules that match nothing
  * - `relieveAbove` thresholds on metrics that the nodes do not report
  */
-export function describeSpecWarnings(
-  { problems }: Pick<Plan, 'problems'>,
-  terms = SPEC_TERMS,
-): readonly string[] {
+function describeSpecWarnings({ problems }: Pick<Plan, 'problems'>, terms = SPEC_TERMS): readonly string[] {
   return WARNINGS.flatMap((wanted) => {
     const found = problems.filter(({ kind }) => kind === wanted);
     const field = wanted === 'Unmatched' ? terms.exclusions : `spec.${fieldOf(wanted)}`;
-    if (found.length === 0) return [];
+    if (found.length === 0 || wanted === 'UnstatedCache') return found.map(({ reason }) => reason);
     const list = listOf(found, wanted === 'Unmatched' ? found.length : MAX_LISTED_PROBLEMS);
-    return present([`In ${field}, ${list}.`, wanted === 'UnstatedCache' && terms.addPolicy]).join(' ');
+    return `In ${field}, ${list}.`;
   });
 }
 
@@ -46,12 +42,16 @@ export function describeUnmatchedExclusions({ problems }: Plan, terms = SPEC_TER
 }
 
 /** Returns the warnings of `describeSpecWarnings`, except that of `describeUnmatchedExclusions`. */
-export function describeOtherWarnings({ problems }: Plan, terms = SPEC_TERMS): readonly string[] {
-  return describeSpecWarnings({ problems: problems.filter(({ kind }) => kind !== 'Unmatched') }, terms);
+export function describeOtherWarnings(plan: Plan, terms = SPEC_TERMS): readonly string[] {
+  return describeSpecWarnings(
+    { problems: problemsBesideImpasse(plan).filter(({ kind }) => kind !== 'Unmatched') },
+    terms,
+  );
 }
 
 /** Returns the warnings of `describeOtherWarnings` with one problem each. The problems beyond three of a kind share one. */
-export function listOtherWarnings({ problems }: Plan, terms = SPEC_TERMS): readonly string[] {
+export function listOtherWarnings(plan: Plan, terms = SPEC_TERMS): readonly string[] {
+  const problems = problemsBesideImpasse(plan);
   return WARNINGS.filter((wanted) => wanted !== 'Unmatched').flatMap((wanted) => {
     const found = problems.filter(({ kind }) => kind === wanted);
     const groups = [
@@ -60,6 +60,11 @@ export function listOtherWarnings({ problems }: Plan, terms = SPEC_TERMS): reado
     ];
     return groups.flatMap((group) => describeSpecWarnings({ problems: group }, terms));
   });
+}
+
+/** Returns the problems, except the one that the plan's impasse already explains. */
+export function problemsBesideImpasse({ problems, impasse }: Plan): Plan['problems'] {
+  return problems.filter(({ kind }) => !(kind === 'UnstatedCache' && impasse?.isCacheDoubt));
 }
 
 /** The kinds of problems that are warnings, in the order in which they are shown. */

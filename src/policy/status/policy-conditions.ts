@@ -333,7 +333,7 @@ function summarizeAfter(cause: string | undefined, plan: Plan, omitted: readonly
   ].join(' ');
 }
 
-/** Names the nodes that stay short of CPU or memory. An exhausted plan has its own cause. */
+/** Names the nodes that stay short of CPU or memory, or may do so. An exhausted plan has its own cause. */
 export function describeUnrelieved(plan: Plan): readonly string[] {
   if (plan.result.kind === 'Exhausted' || plan.migrations.length > 0) return [];
   const cpu = unrelievedOf('cpu', plan);
@@ -344,8 +344,8 @@ export function describeUnrelieved(plan: Plan): readonly string[] {
     cpu.length > 0 &&
       `The CPUs of ${abbreviateList(cpu)} are contended, but no possible migration would pay off yet.`,
     memory.length > 0 &&
-      !mayBeCache &&
-      `The memory of ${abbreviateList(memory)} is nearly full, and no migration helps enough at present. If that lasts, free memory there.`,
+      `The memory of ${abbreviateList(memory)} ${mayBeCache ? 'may be' : 'is'} nearly full, and no migration helps enough at present.`,
+    memory.length > 0 && !mayBeCache && 'If that lasts, free memory there.',
   ]);
 }
 

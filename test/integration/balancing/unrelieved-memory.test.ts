@@ -69,7 +69,7 @@ describe('a policy of Optimize on nodes that only seem to stay short of memory',
     expect(site.ready()).not.to.include('nearly full');
   });
 
-  it('asks for the size of the ZFS cache on Proxmox VE 8, and calls no node nearly full', async () => {
+  it('asks for the size of the ZFS cache on Proxmox VE 8, and says only that a node may be nearly full', async () => {
     const site = await startSite(
       ordinaryCluster(vmsOn([6, 6, 6], ON_ZFS), {
         cluster: { name: 'lab', version: '8.4' },
@@ -79,6 +79,9 @@ describe('a policy of Optimize on nodes that only seem to stay short of memory',
     await site.pass(20);
     site.operate({ strategy: 'Optimize' });
     await site.pass(1);
-    expect(site.ready()).to.include('set load.zfsCache').and.not.include('nearly full');
+    expect(site.ready())
+      .to.include('set load.zfsCache')
+      .and.include('pve1 may be nearly full')
+      .and.not.include('free memory');
   });
 });

@@ -178,7 +178,7 @@ describe('the advice of cslb', () => {
     const scenario = ordinaryCluster(guests, { cluster: { name: 'lab', version: '8.4' }, nodes: hosts });
     const cslb = await setUp(scenario, INIT_SETTINGS);
     const check = await cslb('check');
-    expect(check).to.include('set load.zfsCache to zfs_arc_max');
+    expect(check).to.include('set load.zfsCache in a policy');
     expect(await cslb('drain pve1 --dry-run')).to.include('load.zfsCache');
 
     follow(check);

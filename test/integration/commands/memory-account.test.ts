@@ -132,9 +132,7 @@ describe('the account of memory in the commands', () => {
       for (const strategy of ['Optimize', 'Cslb']) {
         it(`a plan of ${strategy} names load.zfsCache and pve1 alone, if the VMs use ${usedGib} of 4 GiB`, async () => {
           const { notes } = await plan(await labs.start(cached(usedGib)), { strategy });
-          expect(notes).to.match(
-            /counts as load on pve1 \(\S+\); if that is the ZFS cache, set load\.zfsCache/,
-          );
+          expect(notes).to.include('so pve1 may look too full; set load.zfsCache');
         });
       }
 
@@ -147,10 +145,10 @@ describe('the account of memory in the commands', () => {
       });
     }
 
-    it('a plan says that a load.zfsCache of 8Gi may be too small, and takes 1Mi to mean no cache', async () => {
+    it('a plan believes a load.zfsCache of 8Gi, and takes 1Mi to mean no cache', async () => {
       const lab = await labs.start(cached(4));
-      expect((await plan(lab, { load: { zfsCache: '8Gi' } })).notes).to.include('zfsCache may be too small');
-      expect((await plan(lab, { load: { zfsCache: '1Mi' } })).notes).not.to.include('zfsCache');
+      for (const zfsCache of ['8Gi', '1Mi'])
+        expect((await plan(lab, { load: { zfsCache } })).notes).not.to.include('zfsCache');
     });
 
     it("the message of a policy's Ready condition names load.zfsCache", async () => {
@@ -159,9 +157,7 @@ describe('the account of memory in the commands', () => {
         env,
         clock: clock(),
       });
-      expect(JSON.parse(stdout).message).to.match(
-        /In spec\.load, zfsCache is not set, .* set load\.zfsCache to/,
-      );
+      expect(JSON.parse(stdout).message).to.include('so pve1 may look too full; set load.zfsCache');
     });
 
     it('cslb plan --strict does not fail because of that advice', async () => {

@@ -97,17 +97,17 @@ describe('a reboot in which HA moves the guests', () => {
       const lab = await openWith({ zfsCache: '16Gi' });
       const blocked = await lab.cslb('reboot');
       expect(blocked.code).to.equal(BLOCKED);
-      expect(blocked.text).to.match(/first check load\.zfsCache of a policy.*failback/);
+      expect(blocked.text).to.match(/set load\.zfsCache in a policy.*failback/);
 
       const { code, text } = await lab.cslb('reboot', { load: { zfsCache: '16Gi' } });
       expect(code, text).to.equal(0);
       expect(text).to.include('No guest goes down');
     });
 
-    it('asks again if the stated size is far too small', async () => {
+    it('believes a stated size, even if the hosts use far more', async () => {
       const lab = await openWith({ zfsCache: '16Gi' });
       const { text } = await lab.cslb('reboot', { load: { zfsCache: '1100Mi' } });
-      expect(text).to.include('first check load.zfsCache');
+      expect(text).to.include('failback').and.not.include('zfsCache');
     });
 
     it("guesses no size, which would include Ceph's memory and let HA overfill a node", async () => {

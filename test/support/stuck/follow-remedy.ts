@@ -77,8 +77,8 @@ const REMEDIES: Readonly<Record<string, readonly [RegExp, Action]>> = {
   ],
   storage: [/Enable the storage on more nodes/, (site) => ({ ...site, more: {} })],
   'ZFS cache': [
-    /set load\.zfsCache to its size, such as (\w+)/,
-    (site, [size]) => withField(site, 'load.zfsCache', size),
+    /set load\.zfsCache in a policy to the largest `c_max`/,
+    (site) => withField(site, 'load.zfsCache', site.nodes[0]?.zfsCache ?? '1Mi'),
   ],
   'add memory': [/add memory to (\w+)/i, doubles('gib')],
   'add CPUs': [/add CPUs to (\w+)/i, doubles('cpus')],

@@ -7,7 +7,13 @@ import { createDice } from '../soak/dice.ts';
 
 /** A cluster and the spec of its policy, as a user can change them. */
 export interface Site {
-  readonly nodes: readonly { name: string; cpus: number; gib: number; cpuModel?: string }[];
+  readonly nodes: readonly {
+    name: string;
+    cpus: number;
+    gib: number;
+    cpuModel?: string;
+    zfsCache?: string;
+  }[];
   readonly guests: readonly GuestDocument[];
   readonly hasHaBalancer?: boolean;
   /** Further parts of the cluster, such as HA rules. */

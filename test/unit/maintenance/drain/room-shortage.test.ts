@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { type Cluster, type Guest, withStats } from '../../../../src/balancing/model/cluster.ts';
+import type { Cluster, Guest } from '../../../../src/balancing/model/cluster.ts';
 import { assessRoom, shortageReason } from '../../../../src/maintenance/drain/room-shortage.ts';
 import { haService } from '../../../support/balancing/cluster-model.ts';
 import { type DrainTraits, drainQuestion } from '../../../support/maintenance/decided-drain.ts';
@@ -143,12 +143,11 @@ describe('assessRoom with 9 GiB of room', () => {
       ));
 
   for (const [title, guest, expected] of [
-    ['suspects a ZFS cache if memory is short', liveVm(101, 30), true],
-    ['suspects no ZFS cache if only disk space is short', localVm(101, 1, 90), false],
+    ['reports a lack of memory if a guest is too large', liveVm(101, 30), true],
+    ['reports no lack of memory if only disk space is short', localVm(101, 1, 90), false],
   ] as const)
-    it(`${title} on Proxmox VE 8`, () => {
-      const cluster = withStats(withRoom([9], [guest], { guests: [guest] }), () => ({ pveVersion: '8.4.1' }));
-      expect(assess(cluster).mayCountCache).to.equal(expected);
+    it(title, () => {
+      expect(assess(withRoom([9], [guest], { guests: [guest] })).lacksMemory).to.equal(expected);
     });
 });
 
