@@ -130,7 +130,8 @@ describe('a command on Proxmox VE 9, while a backup fills a ZFS cache', () => {
   const labs = liveLabs();
 
   it('plans with the memory that the host and the guests use', async () => {
-    const { simulator, env, advance } = await labs.start(labOf([4, 4, 4], () => SMALL_UNCAPPED_CACHE));
+    const { users: _, ...lab } = labOf([4, 4, 4], () => SMALL_UNCAPPED_CACHE);
+    const { simulator, env, advance } = await labs.start(lab);
     simulator.control.backup(100, 1_200_000);
     await advance(230_000);
     const { stdout } = await runCslb(['plan', ...policyArguments(labs), '-o', 'json'], { env });

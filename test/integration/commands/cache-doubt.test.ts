@@ -119,7 +119,8 @@ describe('the doubt about a ZFS cache on Proxmox VE 8', () => {
     const labs = liveLabs();
 
     async function outputOf(words: string) {
-      const { env } = await labs.start(labOn8(3, UNCAPPED));
+      const { users: _, ...lab } = labOn8(3, UNCAPPED);
+      const { env } = await labs.start(lab);
       const { stdout, stderr } = await runCslb([...words.split(' '), ...policyArguments(labs)], { env });
       return `${stdout}${stderr}`.replaceAll(/\s+/g, ' ');
     }
@@ -128,7 +129,10 @@ describe('the doubt about a ZFS cache on Proxmox VE 8', () => {
       it(`is the same sentence in cslb ${words}`, async () => expectAdviceOnce(await outputOf(words)));
 
     it('is absent from cslb place if the guest fits', async () => {
-      expect(await outputOf('place --memory 512Mi --cpus 1')).not.to.include('zfsCache');
+      expect(await outputOf('place --memory 512Mi --cpus 1'))
+        .to.include('pve')
+        .and.not.include('cslb:')
+        .and.not.include('zfsCache');
     });
   });
 });
