@@ -9,6 +9,22 @@ const STORES_UNDEFINED = 'It narrows a type. A field that is undefined is not st
 export const HARMLESS: readonly HarmlessMutants[] = [
   ...HARMLESS_IN_CSLB,
   {
+    file: 'src/maintenance/drain/ways-from-home.ts',
+    mutants: ['findWaysFromHome: memoryLimit !== undefined -> true'],
+    reason: 'Without a limit, the forecast that follows repeats the refusal for which the advice is made.',
+  },
+  {
+    file: 'src/maintenance/drain/ways-from-home.ts',
+    mutants: ['withoutFailback: guest.ha -> true'],
+    reason: NARROWS,
+  },
+  {
+    file: 'src/maintenance/drain/ways-from-home.ts',
+    mutants: ['withoutFailback: changed.has(guest.vmid) -> true'],
+    reason:
+      "Only the node's own guests are assessed, and the failback of its other guests is not in the way.",
+  },
+  {
     file: 'src/migrations/run/continue-run.ts',
     mutants: ["awaitBurst: preflight.kind !== 'Prevented' -> false"],
     reason: NARROWS,

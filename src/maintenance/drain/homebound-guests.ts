@@ -11,7 +11,7 @@ import { findWaysFromHome } from './ways-from-home.ts';
 
 /** Decides whether a node's turn suffers from guests that HA ties to that node, and so needs advice. This module does no I/O. */
 
-/** Returns the leaving guests, and adds the ways out to those that are stuck because only HA can move them. */
+/** Returns the leaving guests, and adds the ways out to the stuck ones if any is stuck because only HA can move it. */
 export function withWaysFromHome(question: DrainQuestion, planned: PlannedGuests): readonly LeavingGuest[] {
   const { leaving, evacuation } = planned;
   const isStuckAtHome = ({ vmid, why }: LeavingGuest) =>
@@ -23,9 +23,7 @@ export function withWaysFromHome(question: DrainQuestion, planned: PlannedGuests
     );
   if (!leaving.some(isStuckAtHome)) return leaving;
   const ways = findWaysFromHome(question, planned);
-  return leaving.map((guest) =>
-    guest.why && isStuckAtHome(guest) ? { ...guest, why: { ...guest.why, ways } } : guest,
-  );
+  return leaving.map((guest) => (guest.why ? { ...guest, why: { ...guest.why, ways } } : guest));
 }
 
 /** Returns the ways out if guests go down that could stay up without failback. */

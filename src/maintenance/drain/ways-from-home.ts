@@ -37,9 +37,7 @@ export function findWaysFromHome(question: DrainQuestion, planned: PlannedGuests
       mobilityWith(ALL_PERMISSIONS, guest, after, horizonOf(spec)).nature === 'LeftToHa',
   );
   // A shutdown policy holds for every node. The maintenance mode moves all HA guests of this node, stuck or not.
-  const further = reboots
-    ? running.filter((guest) => guest.node !== node && isHomebound(guest, before))
-    : running;
+  const further = reboots ? running.filter((guest) => isHomebound(guest, before)) : running;
   const fitsUnder = (limit: TargetLimit) =>
     canEvacuate(left, after, limit) && canEvacuate(further, before, limit);
   // HA cannot leave a guest behind, and a node does not go down until the last one has left.

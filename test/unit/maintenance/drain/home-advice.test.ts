@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { describeWait } from '../../../../src/api/wait.ts';
 import type { Guest } from '../../../../src/balancing/model/cluster.ts';
-import type { NodeAffinity } from '../../../../src/balancing/model/high-availability.ts';
+import type { HaRule, NodeAffinity } from '../../../../src/balancing/model/high-availability.ts';
 import type { NodeTurn } from '../../../../src/maintenance/preview/preview-maintenance.ts';
 import { summarizePreview } from '../../../../src/maintenance/preview/summarize-preview.ts';
 import { adviseAgainstShutdown } from '../../../../src/maintenance/state/home-advice.ts';
@@ -35,14 +35,16 @@ interface Lab extends DrainTraits {
   /** The GiB that pve2 and pve3 have left below the memory limit. Each has 10 more until it is full. */
   readonly room?: readonly number[];
   readonly guests?: readonly Guest[];
-  readonly rules?: readonly NodeAffinity[];
+  readonly rules?: readonly HaRule[];
+  /** Changes to the nodes, by name. */
+  readonly nodes?: Readonly<Record<string, object>>;
   readonly nativeRebalancing?: boolean;
 }
 
 const haVm = (vmid: number, size: number, traits: Partial<Guest> = {}) =>
   liveVm(vmid, size, { ha: haService(), ...traits });
-const withDevice = (vmid: number, traits: Partial<Guest> = {}) =>
-  liveVm(vmid, 1, traits, { devices: ['hostpci0'] });
+const withDevice = (vmid: number, traits: Partial<Guest> = {}, size = 1) =>
+  liveVm(vmid, size, traits, { devices: ['hostpci0'] });
 const STOPPED = { status: 'stopped', ha: haService({ state: 'stopped' }) } as const;
 
 /** Returns a rule that prefers these nodes in this order. */
@@ -57,9 +59,14 @@ function decide({
   guests = [haVm(100, 10)],
   rules = [home([100])],
   nativeRebalancing = false,
+  nodes = {},
   ...traits
 }: Lab) {
-  return decidedDrain(withRoom(room, guests, { ha: { ...NO_HA, rules, nativeRebalancing } }), traits);
+  const cluster = withRoom(room, guests, { ha: { ...NO_HA, rules, nativeRebalancing } });
+  return decidedDrain(
+    { ...cluster, nodes: cluster.nodes.map((each) => ({ ...each, ...nodes[each.name] })) },
+    traits,
+  );
 }
 
 async function turnOf(lab: Lab, guests: NodeTurn['guests'] = []): Promise<NodeTurn> {
@@ -81,6 +88,13 @@ function partsOf(advice: { readonly message: string } | undefined): string {
 
 describe("a preview's advice for a guest with a home node", () => {
   const TIGHT = { room: [5, 30] };
+  /** HA sends VM 100 to the full pve2. If the container could restart, HA would send it there, and the VM to pve3. */
+  const SHIFTING = (size: number): Lab => ({
+    ...MIGRATE,
+    ...TIGHT,
+    guests: [haVm(100, size), container(101, 1, { ha: haService() })],
+    rules: [home([100, 101], ['pve1'])],
+  });
   const second = haVm(200, 10, { node: 'pve2' });
   const SECOND_HOME = { room: [30, 5], rules: [home([100]), home([200], ['pve2', 'pve3'])] };
   const CASES: readonly (readonly [string, Lab, string])[] = [
@@ -172,6 +186,71 @@ describe("a preview's advice for a guest with a home node", () => {
       { ...MIGRATE, room: [5, 5], nativeRebalancing: true },
       'makeRoom overfill',
     ],
+    [
+      "a reboot if a guest without HA that cannot move is larger than HA's targets",
+      { guests: [haVm(100, 10), withDevice(101, {}, 50)] },
+      'migrate failback return downtime',
+    ],
+    [
+      "a reboot if HA's target is closed for now",
+      { nodes: { pve2: { closedReason: 'is held by another maintenance' } } },
+      'migrate failback return downtime',
+    ],
+    [
+      "a reboot if a later node's guest could only avoid HA's full target on a node that is off",
+      {
+        room: [30, 5, 30],
+        nodes: { pve4: { availability: 'Offline', detail: 'the node is offline' } },
+        guests: [haVm(100, 10), haVm(200, 40, { node: 'pve2' }), withDevice(101, {}, 60)],
+        rules: [
+          home([100], ['pve1', 'pve2'], true),
+          { ...home([200], ['pve1', 'pve3']), name: 'avoid', affinity: 'Negative' },
+        ],
+        spec: { ...ALL_NODES, nodesThatMayBeOff: ['pve4'] },
+      },
+      'haMayFail failback return downtime',
+    ],
+    [
+      "a reboot under migrate if a container's move would change HA's choice",
+      SHIFTING(10),
+      'failback return overfill',
+    ],
+    [
+      'the same reboot if fuller nodes are accepted already',
+      { ...SHIFTING(20), placement: { overfill: 'Allow' } },
+      'failback return',
+    ],
+    [
+      'a reboot under migrate in which only a guest without HA lacks room without failback',
+      { ...MIGRATE, room: [5, 12], guests: [haVm(100, 10), container(101, 20)], spec: MOVES },
+      'failback return lackRoom overfill',
+    ],
+    [
+      'a drain if HA would overfill a node with a guest that has no home',
+      { ...DRAIN, ...TIGHT, guests: [haVm(100, 20), haVm(101, 1)], rules: [home([101])] },
+      'haMayFail failback',
+    ],
+    [
+      "a drain if HA balances its guests itself, and a guest without HA is larger than HA's target",
+      {
+        ...DRAIN,
+        room: [12, 30],
+        guests: [liveVm(100, 25), haVm(101, 1)],
+        rules: [home([101])],
+        nativeRebalancing: true,
+      },
+      'othersFirst',
+    ],
+    [
+      "a drain if HA balances its guests itself, and a stopped guest is larger than HA's target",
+      { ...DRAIN, guests: [haVm(100, 10), haVm(101, 45, STOPPED)], nativeRebalancing: true },
+      'othersFirst',
+    ],
+    [
+      "a reboot whose own migration takes the room on HA's target",
+      { room: [14, 5], guests: [haVm(100, 10), liveVm(101, 10)] },
+      'haMayFail failback return lackRoom downtime',
+    ],
     ['a drain of a node with only HA guests', DRAIN, 'mode endMode failback'],
     ['a drain under migrate', { ...DRAIN, ...MIGRATE }, 'mode endMode failback'],
     ["a drain if HA's target is too full", { ...DRAIN, ...TIGHT }, 'haMayFail failback'],
@@ -214,6 +293,13 @@ describe("a preview's advice for a guest with a home node", () => {
   it("is absent if a guest without HA lacks room, and HA's guest only waits for a migration", async () => {
     const lab = { ...MIGRATE, room: [12, 5], guests: [haVm(100, 10, { lock: 'migrate' }), liveVm(101, 30)] };
     expect(await adviceFor(lab)).to.equal(undefined);
+  });
+
+  it("is absent if HA's target lacks a guest's network, which failback cannot change", async () => {
+    const lacks = [{ kind: 'Network', node: 'pve2', network: 'vmbr1' }] as const;
+    const turn = await turnOf({ ...MIGRATE, guests: [liveVm(100, 1, { ha: haService() }, { lacks })] });
+    const { advice, blockers } = summarizePreview([turn]);
+    expect([advice, blockers.map(({ remedy }) => remedy)]).to.deep.equal([undefined, ['ActOnGuests']]);
   });
 
   it('begins the failback way with "Or" only after another way', async () => {
@@ -264,6 +350,18 @@ describe("a stall's advice for a guest with a home node", () => {
     expect((await adviceFor({}))?.message).to.match(/--return.*--shut-down-ha-guests/);
   });
 
+  for (const [title, other, spec, parts] of [
+    ['a guest without HA cannot move', withDevice(101), {}, 'migrate'],
+    ['a guest without HA goes down', withDevice(101), SHUTDOWN, 'migrate'],
+    ['an HA guest cannot move', withDevice(101, { ha: haService() }), {}, 'haMayFail'],
+    ['an HA guest goes down for lack of room', haVm(101, 50), { guestsThatMayShutDown: [101] }, 'haMayFail'],
+  ] as const)
+    it(`begins with ${parts} if ${title}`, async () => {
+      const { guests } = await decide({ guests: [haVm(100, 10), other], spec });
+      const stall = stuckGuests('pve1', guests, 'kubectl cslb');
+      expect(partsOf(stall && { message: describeWait(stall) }).split(' ')[0]).to.equal(parts);
+    });
+
   it('fits into a condition with 40 guests, which the cause then names only in part', async () => {
     const guests = Array.from({ length: 40 }, (_, at) =>
       haVm(1_000 + at, 0.1, { name: `database-replica-${at}` }),
@@ -301,6 +399,28 @@ describe('the command that turns failback off', () => {
   it('leaves out a guest that has no rule', async () =>
     expect(await commandFor([haVm(100, 1), haVm(101, 1)], { rules: [home([100])] })).to.equal(SET_100));
 
+  it('leaves out a guest that a strict rule keeps on its node, whatever other rules it has', async () => {
+    const apart = {
+      kind: 'ResourceAffinity',
+      name: 'apart',
+      vmids: [101, 999],
+      affinity: 'Negative',
+    } as const;
+    const rules = [apart, home([100]), home([101], ['pve1'], true)];
+    expect(await commandFor([haVm(100, 1), haVm(101, 1)], { rules })).to.equal(SET_100);
+  });
+
+  it('leaves out a guest whose rule prefers all other nodes', async () => {
+    const others = {
+      ...home([101]),
+      name: 'others',
+      nodes: ['pve2', 'pve3'].map((name) => ({ name, priority: 0 })),
+    };
+    expect(await commandFor([haVm(100, 1), haVm(101, 1)], { rules: [home([100]), others] })).to.equal(
+      SET_100,
+    );
+  });
+
   it('includes a stopped guest only for a drain', async () => {
     const guests = [haVm(100, 1), haVm(101, 1, STOPPED)];
     const rules = [home([100, 101], ['pve1', 'pve2', 'pve3'])];
@@ -309,13 +429,17 @@ describe('the command that turns failback off', () => {
   });
 
   it('includes a stopped guest that HA would not move back, only if Proxmox refuses it for HA', async () => {
-    const commandWith = (refusal: object) => {
+    const commandWith = (refusal: object, failback = true) => {
       const refusals = [{ node: 'pve2', reasons: ['as refused'], ...refusal }];
-      const stopped = liveVm(101, 1, STOPPED, { refusals });
-      return commandFor([haVm(100, 1), stopped], { ...DRAIN, rules: [home([100, 101], ['pve1'])] });
+      const ha = haService({ state: 'stopped', failback });
+      const stopped = liveVm(101, 1, { ...STOPPED, ha }, { refusals });
+      const rules = [home([100]), home([101], ['pve1', 'pve2'], true)];
+      return commandFor([haVm(100, 1), stopped], { ...DRAIN, rules });
     };
     expect(await commandWith({ isOnlyByHa: true })).to.include('vm:101');
     expect(await commandWith({})).to.equal(SET_100);
+    expect(await commandWith({ isOnlyByHa: true }, false)).to.equal(SET_100);
+    expect(await commandWith({ isOnlyByHa: true, node: 'pve3' })).to.equal(SET_100);
   });
 
   it('says that more guests remain only if it has more than 40', async () => {
@@ -355,7 +479,21 @@ describe('the note about guests that go down because of failback', () => {
     expect(await noteFor(lab)).to.include('vm:100');
   });
 
+  it('appears for a guest that HA would take back, even if a container goes down anyway', async () => {
+    const spec = { ...HA_SHUTDOWN, guestsThatCannotMove: 'Shutdown' } as const;
+    expect(await noteFor({ guests: [haVm(100, 10), container(101, 50)], spec })).to.include('vm:100');
+  });
+
+  it("is absent if HA's guest takes a container's room, but no guest goes down", async () => {
+    const lab = { ...MIGRATE, room: [16, 11], guests: [haVm(100, 10), container(101, 15)], spec: MOVES };
+    expect(await decide(lab)).to.deep.include({ shutDown: [], waysAroundShutdown: undefined });
+  });
+
   for (const [title, lab] of [
+    [
+      "a container lacks room without HA's guest too",
+      { ...MIGRATE, guests: [haVm(100, 10), container(101, 50)], spec: { guestsThatCannotMove: 'Shutdown' } },
+    ],
     ['the guest lacks room without failback too', { room: [5, 5], spec: HA_SHUTDOWN }],
     ['failback is no way out', { nativeRebalancing: true, spec: HA_SHUTDOWN }],
     [
