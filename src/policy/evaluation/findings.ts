@@ -35,7 +35,7 @@ import {
 import { predatesSpec, strayApproval } from './approval.ts';
 import type { EvaluationContext } from './evaluation-context.ts';
 import type { Proposal } from './propose.ts';
-import { type Evaluation, type Findings, type Verdict, verdictOf } from './verdict.ts';
+import { type Evaluation, type Findings, type LoadVerdict, verdictOf } from './verdict.ts';
 import { isSamePlan } from './waiting-plan.ts';
 
 const MAX_FINDING_LENGTH = POLICY_LIMITS['evaluation.violations'];
@@ -106,7 +106,7 @@ export function reportFindings(context: EvaluationContext, findings: Findings, n
 function messageParts(
   { runner, others, guestWatch }: EvaluationContext,
   findings: Findings,
-  { relief, warnings, notes }: Verdict,
+  { relief, warnings, notes }: LoadVerdict,
   status: BalancePolicyStatus,
 ) {
   const { live, activity, before, failingTargets, inventory, proposal } = findings;
@@ -170,7 +170,7 @@ function announceDiscardedApproval(
 function announceNewPlan(
   { announce, runner }: EvaluationContext,
   { proposal, before }: Findings,
-  { plan, migrations, evaluation }: Verdict,
+  { plan, migrations, evaluation }: LoadVerdict,
 ): void {
   if (migrations.length === 0) return;
   const isKeptByEarlierRun = runner.kind === 'Command' && before.plan?.keptUntil !== undefined;

@@ -24,7 +24,7 @@ export interface Findings extends Assessment {
 }
 
 /** What the conditions and the Events say about the load. No decision depends on it. */
-export interface Verdict extends Pick<Findings, 'evaluation' | 'activity'> {
+export interface LoadVerdict extends Pick<Findings, 'evaluation' | 'activity'> {
   readonly plan: Plan;
   /** The migrations that are announced. */
   readonly migrations: readonly PlannedMigration[];
@@ -47,7 +47,7 @@ const IS_ABOUT_LOAD: Readonly<Record<PlacementProblem['kind'], boolean>> = {
 };
 
 /** Returns the verdict on the load, which is withheld while a maintenance works on a node. */
-export function verdictOf(context: EvaluationContext, findings: Findings, now: number): Verdict {
+export function verdictOf(context: EvaluationContext, findings: Findings, now: number): LoadVerdict {
   const { live, activity, evaluation, proposal, cpuShortages, maintainedNode } = findings;
   if (maintainedNode !== undefined) return withheldVerdict(findings, maintainedNode);
   const { policy } = context.record;
@@ -70,7 +70,10 @@ export function verdictOf(context: EvaluationContext, findings: Findings, now: n
  * Leaves out the result, the advice and the plan, because they describe a half-drained cluster
  * (docs/development/decisions/status.md#during-a-maintenance). Missing data and broken rules are still reported.
  */
-function withheldVerdict({ proposal: { shownPlan }, evaluation, activity }: Findings, node: string): Verdict {
+function withheldVerdict(
+  { proposal: { shownPlan }, evaluation, activity }: Findings,
+  node: string,
+): LoadVerdict {
   const { strategyFault: _, helpfulPermissions: __, ...kept } = evaluation;
   const reason = `The load is not judged during the maintenance of ${node}`;
   const withheld = { kind: 'Undecided', reason, awaitsMaintenance: true } as const;
