@@ -129,7 +129,9 @@ export function createLoadStore(reader: ProxmoxReader, openAccount?: OpenAccount
     for (const node of due) readTimes.set(node, now);
     const read = async (node: string) => {
       const minutes = await readNodeMinutes(bind(reader, signal), node);
-      nodeHistories.set(node, summarizeHistory(minutes));
+      // After a failed read, the last size of the ZFS cache is closer to the truth than none.
+      const zfsCacheBytes = minutes.length === 0 ? nodeHistories.get(node)?.zfsCacheBytes : undefined;
+      nodeHistories.set(node, { ...summarizeHistory(minutes), ...(zfsCacheBytes && { zfsCacheBytes }) });
       histories.set(node, minutes);
     };
     // A failure here must not fail a successful probe.

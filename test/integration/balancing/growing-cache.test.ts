@@ -46,6 +46,13 @@ for (const strategy of ['Cslb', 'Optimize']) {
       expect(warningsOf(site)).to.deep.equal([]);
     });
 
+    it("moves no guest if a reading of a full cache's size fails", async () => {
+      const site = await settled(labOf([4, 4, 4], () => ({ zfsCache: '24Gi' })));
+      site.failingPaths.push(/pve1\/rrddata$/);
+      expect(await mostShown(site, 0, 25)).to.be.within(50, 54);
+      expect(site.migrations).to.deep.equal([]);
+    });
+
     for (const minutes of [3, 9]) {
       it(`moves no guest if the operator starts ${minutes} minutes after such a backup`, async () => {
         const site = await startSite(evenLab());
