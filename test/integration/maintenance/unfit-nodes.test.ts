@@ -220,9 +220,12 @@ describe('when HA moves the guests itself (shutdown_policy=migrate), a node', fu
   }
   const RANKED = ['pve1:3', 'pve2:2', 'pve3:1'];
   const EQUAL = ['pve1:2', 'pve2:1', 'pve3:1'];
+  /** A VM with a passed-through device cannot make room. */
+  const BOUND = { config: { hostpci0: '0000:01:00.0' } };
 
   it("does not reboot if HA's preferred target is full, although another node has room", async () => {
-    const world = await open(preferringPve1(RANKED, [vm(100, 'pve1', 40, HA), vm(200, 'pve2', 60)]), PVE1);
+    const guests = [vm(100, 'pve1', 40, HA), vm(200, 'pve2', 60, BOUND)];
+    const world = await open(preferringPve1(RANKED, guests), PVE1);
     expect(await untilReboot(world, 3)).to.equal(false);
     expect(blockersOf(world)).to.include('HA would move it to pve2, which has no room');
   });
@@ -235,7 +238,7 @@ describe('when HA moves the guests itself (shutdown_policy=migrate), a node', fu
   });
 
   it("does not reboot if HA's preferred target has room for only one of the two guests", async () => {
-    const guests = [vm(100, 'pve1', 30, HA), vm(101, 'pve1', 30, HA), vm(200, 'pve2', 40)];
+    const guests = [vm(100, 'pve1', 30, HA), vm(101, 'pve1', 30, HA), vm(200, 'pve2', 40, BOUND)];
     const world = await open(preferringPve1(RANKED, guests), PVE1);
     expect(await untilReboot(world, 3)).to.equal(false);
     expect(blockersOf(world)).to.include('101 vm-101 on pve1: HA would move it to pve2');
