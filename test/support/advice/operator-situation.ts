@@ -171,12 +171,7 @@ function kubernetesUser(message: string, world: AdviceWorld, target: Target) {
 /** Does what a printed `kubectl patch` would do. */
 function runPatch(world: AdviceWorld, line: string) {
   const [, kind, name = '', patch = ''] =
-    /^kubectl patch (balancepolicy|nodemaintenance) (\S+) --namespace proxmox --type merge --patch '(.*)'$/.exec(
-      line,
-    ) ?? expect.fail(`Unknown: ${line}`);
-  return world.patch(
-    kind === 'balancepolicy' ? BALANCE_POLICIES : NODE_MAINTENANCES,
-    name,
-    JSON.parse(patch),
-  );
+    /^kubectl patch (bpol|nmaint) (\S+) --namespace proxmox --type merge --patch '(.*)'$/.exec(line) ??
+    expect.fail(`Unknown: ${line}`);
+  return world.patch(kind === 'bpol' ? BALANCE_POLICIES : NODE_MAINTENANCES, name, JSON.parse(patch));
 }
