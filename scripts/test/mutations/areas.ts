@@ -155,7 +155,7 @@ export const AREAS: Readonly<Record<string, MutationScope>> = {
       'src/maintenance/preview/summarize-preview.ts#waysOf',
       'src/maintenance/state/home-advice.ts',
     ],
-    tests: ['test/unit/maintenance/drain/home-advice.test.ts'],
+    tests: ['test/unit/maintenance/drain/{failback-command,home-advice}.test.ts'],
   },
   'target-limits': {
     sources: [
