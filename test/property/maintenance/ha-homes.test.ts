@@ -24,7 +24,7 @@ const HOST_GIB = 2;
 type Lab = Awaited<ReturnType<typeof openHaLab>>;
 
 /** Draws three nodes that use from 40% to about this share of their memory. Most guests are under HA, with their node as a home. */
-function drawLab(seed: number, mostUsedShare: number) {
+function drawLab(seed: number, mostUsedShare: number, mayBeStrict = true) {
   const { pick, between } = createDice(createRandom(seed));
   const usedShare = between(0.4, mostUsedShare);
   const haShare = pick([0.6, 1]);
@@ -40,7 +40,7 @@ function drawLab(seed: number, mostUsedShare: number) {
     );
   });
   const nodesOf = pick([homeOnly, homeThenNext, homeThenNext]);
-  const strict = nodesOf === homeThenNext && pick([true, false, false]);
+  const strict = nodesOf === homeThenNext && pick([mayBeStrict, false, false]);
   const scenario = ordinaryCluster(guests, {
     nodes: nodes(3, 8, `${NODE_GIB}Gi`).map((node) => ({
       ...node,
@@ -90,8 +90,8 @@ describe('a reboot of a drawn lab whose HA guests have a home node', () => {
 describe('a drain of a drawn lab whose HA guests have a home node', () => {
   for (const [seed, tag] of SEEDS)
     it(`empties the node after the first printed command, and the printed undo refills it (seed ${seed})${tag}`, async () => {
-      // A drain shuts no guest down, so the other two nodes need room for all guests.
-      const lab = await openHaLab(drawLab(seed, 0.5).scenario);
+      // A drain shuts no guest down, so it needs both other nodes, and room on them for all guests.
+      const lab = await openHaLab(drawLab(seed, 0.5, false).scenario);
       const blocked = await lab.cslb('drain pve1');
       expect(blocked.code, blocked.stdout).to.equal(3);
       firstCommands(blocked.text).forEach(lab.paste);
