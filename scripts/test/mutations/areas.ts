@@ -144,7 +144,7 @@ export const AREAS: Readonly<Record<string, MutationScope>> = {
       'src/maintenance/drain/shutdown-consent.ts',
     ],
     tests: [
-      'test/unit/maintenance/drain/{decide-drain,failed-targets,guest-fate,guest-remedies,least-downtime}.test.ts',
+      'test/unit/maintenance/drain/{cache-advice,decide-drain,failed-targets,guest-fate,guest-remedies,least-downtime}.test.ts',
       'test/unit/maintenance/drain/{long-copies,plan-guests,room-for-ha,room-shortage,shutdown-consent}.test.ts',
     ],
   },
