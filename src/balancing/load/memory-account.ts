@@ -1,3 +1,4 @@
+import { GIB } from '../../lib/bytes.ts';
 import { sumBy } from '../../lib/collections.ts';
 import type { Cluster, Guest, Load, OnlineNode } from '../model/cluster.ts';
 import type { BalanceSettings } from '../model/plan.ts';
@@ -106,4 +107,10 @@ function withSwap(node: OnlineNode): OnlineNode {
 /** Whether the node may have a ZFS cache of unknown size. A node that swaps has none left. */
 export function hidesCache({ stats: { pveVersion, zfsCacheBytes, swappedBytes } }: OnlineNode): boolean {
   return Number.parseInt(pveVersion, 10) < 9 && zfsCacheBytes === undefined && swappedBytes === undefined;
+}
+
+/** Says, as a clause, that a node may have more room than it seems to. That doubt ends at the next reading of its cache. */
+export function describeUnmeasuredGrowth({ name, stats }: OnlineNode): string | undefined {
+  if ((stats.zfsCacheGrowthBytes ?? 0) <= GIB) return undefined;
+  return `the ZFS cache of ${name} may have grown, which its next reading shows within ten minutes`;
 }

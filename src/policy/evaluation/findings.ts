@@ -2,12 +2,13 @@ import { isDeepStrictEqual } from 'node:util';
 import { withConditions } from '../../api/condition-updates.ts';
 import type { BalancePolicyStatus, PlanStatus } from '../../api/generated/balance-policy.ts';
 import { POLICY_LIMITS } from '../../api/generated/status-limits.ts';
+import { describeUnmeasuredGrowth } from '../../balancing/load/memory-account.ts';
+import { restartedCpuAverages } from '../../balancing/load/saturated-samples.ts';
 import { onlineNodes } from '../../balancing/model/cluster.ts';
 import { wholeJob } from '../../balancing/model/forecast.ts';
 import { isHeldByBackup } from '../../balancing/model/guest-activity.ts';
 import { PERMISSIONS } from '../../balancing/model/permissions.ts';
 import type { Plan } from '../../balancing/model/plan.ts';
-import { GIB } from '../../lib/bytes.ts';
 import { present } from '../../lib/text/listing.ts';
 import { shorten } from '../../lib/text/shortened-text.ts';
 import { formatTime } from '../../lib/timestamp.ts';
@@ -16,6 +17,7 @@ import { describeFailingTargets } from '../../migrations/record/failing-targets.
 import { describePossiblyHarmed } from '../../migrations/record/harm-messages.ts';
 import { abandonedGuests, describeMovedBack } from '../../migrations/record/moved-back.ts';
 import type { PolicyUpdate } from '../policy.ts';
+import { balanceSettings } from '../settings.ts';
 import type { Activity } from '../status/activity.ts';
 import { drainedCondition } from '../status/drained-condition.ts';
 import { evaluationSummary, evaluationWarnings, planRemarks } from '../status/evaluation-texts.ts';
@@ -180,17 +182,17 @@ function announceNewPlan(
 }
 
 /** Reports that the cluster has become balanced, or the strategy exhausted. That warning waits while its cause may pass. */
-function announceNewResult(
-  { record, announce, scratch }: EvaluationContext,
-  { live, proposal, before }: Findings,
-): void {
+function announceNewResult(context: EvaluationContext, findings: Findings): void {
+  const { record, announce, scratch } = context;
+  const { live, proposal, before } = findings;
   const result = record.status.evaluation?.result;
   const isNew = result !== before.evaluation?.result;
   const isBalanced = result === 'Balanced' && dataProblem(live.cluster) === undefined;
   if (isNew && isBalanced) announce.balanced(summarize(proposal.shownPlan));
   const wasPostponed = scratch.isExhaustionUnannounced === true;
   const owesWarning = result === 'Exhausted' && (isNew || wasPostponed);
-  const isPostponed = owesWarning && (mayBeHeldByBackup(live) || mayBeHeldByCache(live));
+  const isPostponed =
+    owesWarning && (mayBeHeldByBackup(live) || mayBeHeldByCache(live) || mayBeBurst(context, findings));
   scratch.isExhaustionUnannounced = isPostponed;
   if (owesWarning && !isPostponed) announce.exhausted(summarize(proposal.shownPlan));
 }
@@ -209,7 +211,16 @@ function mayBeHeldByBackup({ cluster, plan }: Findings['live']): boolean {
 
 /** Whether a plan may lack room only until a grown ZFS cache is measured. */
 function mayBeHeldByCache({ cluster }: Findings['live']): boolean {
-  return onlineNodes(cluster).some(({ stats }) => (stats.zfsCacheGrowthBytes ?? 0) > GIB);
+  return onlineNodes(cluster).some((node) => describeUnmeasuredGrowth(node) !== undefined);
+}
+
+/** Whether a node's CPU average has just started again, so that it may stand for a burst that ends by itself. */
+function mayBeBurst({ record, proxmox }: EvaluationContext, { inventory }: Findings): boolean {
+  const settings = balanceSettings(record.policy.spec);
+  const window = { now: inventory.proxmoxTime, milliseconds: settings.loadWindowMs };
+  return (
+    settings.usesCpuHistory && restartedCpuAverages(inventory.cluster, proxmox.loadHistory(), window).size > 0
+  );
 }
 
 /** Reports the end of a relief that was kept for a window, unless the same spec keeps another one in its place. */

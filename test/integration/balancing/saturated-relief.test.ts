@@ -4,6 +4,7 @@ import type { GuestDocument } from '../../../simulator/scenario/guest-document.t
 import { findCondition } from '../../../src/api/condition-updates.ts';
 import { type SiteWithPast, sitesWithPast } from '../../support/closed-loop/site-with-past.ts';
 import { trueNodes } from '../../support/closed-loop/true-loads.ts';
+import { warningsOf } from '../../support/closed-loop/zfs-lab.ts';
 import { nodes, ON_ZFS, ordinaryCluster, vm } from '../../support/maintenance/ordinary-clusters.ts';
 
 /** Three nodes of 16 CPUs with nine nearly idle VMs each. Their load averages overstate a saturation. */
@@ -205,6 +206,18 @@ describe('an automatic policy of Optimize whose first node becomes saturated', (
     await site.pass(11);
     expect(site.ready()).to.include('localDisks');
   });
+
+  for (const [minutes, warnings] of [
+    [10, 0],
+    [30, 1],
+  ] as const)
+    it(`gives ${warnings} Warnings if no guest may move, and the saturation lasts ${minutes} minutes`, async () => {
+      const site = await start({}, ON_ZFS);
+      await site.pass(minutes);
+      setDemand(site, 1, 0.2);
+      await site.pass(20);
+      expect(warningsOf(site)).to.have.length(warnings);
+    });
 
   it('advises more CPUs if the other nodes are saturated too', async () => {
     const site = await start();

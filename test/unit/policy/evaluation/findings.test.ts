@@ -1,6 +1,8 @@
 import { expect } from 'chai';
 import { findCondition } from '../../../../src/api/condition-updates.ts';
 import { POLICY_LIMITS } from '../../../../src/api/generated/status-limits.ts';
+import { currentLoads, currentPlacement } from '../../../../src/balancing/load/average-load.ts';
+import { packLoads } from '../../../../src/balancing/load/load-history.ts';
 import { onlineNodes } from '../../../../src/balancing/model/cluster.ts';
 import { formatTime } from '../../../../src/lib/timestamp.ts';
 import { node } from '../../../support/balancing/cluster-model.ts';
@@ -207,6 +209,20 @@ describe('an evaluation', () => {
     expect(announcements({ ...withGrowth(2 ** 28), before: first.status, scratch })).to.deep.equal([
       'exhausted',
     ]);
+  });
+
+  it("warns of an exhausted Optimize only after a node's saturation has filled the default window", () => {
+    const saturatedFor = (minutes: number, spec: object = {}) => {
+      const samples = Array.from({ length: 15 }, (_, at) => ({
+        ...packLoads(NOW - (14 - at) * 60_000, currentLoads(EXHAUSTED.cluster)),
+        placement: currentPlacement(EXHAUSTED.cluster),
+        saturatedNodes: 15 - at <= minutes ? ['pve1'] : [],
+      }));
+      return announcements({ made: EXHAUSTED, samples, spec: { strategy: 'Optimize', ...spec } });
+    };
+    expect(saturatedFor(10)).to.deep.equal([]);
+    expect(saturatedFor(15)).to.deep.equal(['exhausted']);
+    expect(saturatedFor(10, { load: { window: '15m' } })).to.deep.equal(['exhausted']);
   });
 
   function discarded(approval: string | undefined, { mode = 'Approve', scratch = {} } = {}) {
