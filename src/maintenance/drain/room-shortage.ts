@@ -16,8 +16,9 @@ import {
 } from '../../balancing/drain/drain-room.ts';
 import { chooseStayingUnits, type Price } from '../../balancing/drain/least-downtime.ts';
 import { hiddenMemoriesOf } from '../../balancing/load/hidden-memory.ts';
-import { accountMemory } from '../../balancing/load/memory-account.ts';
-import { type Cluster, examined, type Guest } from '../../balancing/model/cluster.ts';
+import { accountMemory, describeUnmeasuredGrowth } from '../../balancing/load/memory-account.ts';
+import { type Cluster, examined, type Guest, onlineNodes } from '../../balancing/model/cluster.ts';
+import { isOpen } from '../../balancing/model/exclusions.ts';
 import { vmidAndName } from '../../balancing/model/guest-name.ts';
 import { describeHidingPlaces } from '../../balancing/model/hidden-memory.ts';
 import { ignoreTiesTerm } from '../../balancing/model/setting-terms.ts';
@@ -62,7 +63,7 @@ export interface RoomShortage {
   readonly lack: string;
   readonly lacksDiskSpace: boolean;
   readonly lacksMemory: boolean;
-  /** Why a node that may bring more room takes no guests at the moment. */
+  /** Why a node that may bring more room takes no guests, or fewer, at the moment. */
   readonly awaited: string | undefined;
   consentFor(guest: Guest): Consent;
   /** Says why the guest fits on no node even if no other guest moves, if that is so. */
@@ -178,7 +179,8 @@ function firstAwaited(
     const reason = awaitedTarget(guest, index, spec.nodesThatMayBeOff ?? []);
     if (reason !== undefined) return reason;
   }
-  return undefined;
+  const targets = onlineNodes(index).filter(({ name }) => isOpen(name, index.settings));
+  return targets.map(describeUnmeasuredGrowth).find(Boolean);
 }
 
 /** @param condition Completes "to take all guests". */

@@ -111,7 +111,10 @@ export function createLoadStore(reader: ProxmoxReader, openAccount?: OpenAccount
         guestsBytes: sumBy(guests, ({ load }) => load.memoryBytes),
         hasNewGuest: guests.some(({ uptimeSeconds }) => uptimeSeconds < ROW_AGE_SECONDS),
       };
-      const host = withHostReading(hosts.get(name)?.host, newestWithCache(histories.get(name) ?? []), use);
+      const minutes = histories.get(name);
+      // If a reading fails, growth counts as load again, or a host that truly grows would never be relieved.
+      const before = minutes?.length === 0 ? undefined : hosts.get(name)?.host;
+      const host = withHostReading(before, newestWithCache(minutes ?? []), use);
       hosts.set(name, { host, seenTime: now });
       const history = { ...nodeHistories.get(name), ...(host && { host }) };
       nodeHistories.set(name, history);
@@ -121,11 +124,13 @@ export function createLoadStore(reader: ProxmoxReader, openAccount?: OpenAccount
     return { ...observed, nodes: new Map(nodes) };
   }
 
+  function isHistoryDue(node: string, now: number): boolean {
+    return !isRecent(readTimes.get(node) ?? Number.NEGATIVE_INFINITY, now, HISTORY_INTERVAL_MS);
+  }
+
   async function readHistories(observed: ObservedLoads, now: number, signal: AbortSignal) {
     const histories = new Map<string, readonly NodeMinute[]>();
-    const due = [...observed.nodes.keys()].filter(
-      (node) => !isRecent(readTimes.get(node) ?? Number.NEGATIVE_INFINITY, now, HISTORY_INTERVAL_MS),
-    );
+    const due = [...observed.nodes.keys()].filter((node) => isHistoryDue(node, now));
     for (const node of due) readTimes.set(node, now);
     const read = async (node: string) => {
       const minutes = await readNodeMinutes(bind(reader, signal), node);
@@ -143,6 +148,7 @@ export function createLoadStore(reader: ProxmoxReader, openAccount?: OpenAccount
     get nodeHistories(): NodeHistories {
       return nodeHistories;
     },
+    isHistoryDue,
     /** Returns the samples of about the last hour, oldest first. */
     samples,
     readRoomFacts: room.read,

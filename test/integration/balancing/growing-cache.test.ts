@@ -12,6 +12,7 @@ import {
 import { liveLabs } from '../../support/commands/live-lab.ts';
 import { policyArguments } from '../../support/commands/memory-lab.ts';
 import { runCslb } from '../../support/commands/run-cslb.ts';
+import { openHaLab } from '../../support/maintenance/ha-lab.ts';
 import { HA } from '../../support/maintenance/ordinary-clusters.ts';
 
 /** Lets time pass, and returns the most memory that the status has shown for a node, in percent. */
@@ -93,6 +94,14 @@ for (const strategy of ['Cslb', 'Optimize']) {
       });
     }
 
+    it('relieves a host whose own memory grows while its cache cannot be read', async () => {
+      const site = await settled(labOf([3, 3, 3], () => ({ zfsCache: '6Gi' })));
+      site.failingPaths.push(/pve1\/rrddata$/);
+      setHostMemory(site, 'pve1', 38);
+      await site.pass(20);
+      expect(site.migrations[0]).to.include({ source: 'pve1' });
+    });
+
     it('sends no guest to a host whose own memory has grown since the last reading', async () => {
       const site = await settled(
         labOf([7, 2], () => ({ zfsCache: '1Gi' })),
@@ -133,8 +142,65 @@ describe('a reboot on Proxmox VE 9 in which HA moves a guest', () => {
   }
 });
 
+describe('a reboot on Proxmox VE 9 that begins after backups have filled the caches of its targets', () => {
+  const startSite = sitesWithPast();
+  const evenLab = labOf([4, 4, 4], () => SMALL_UNCAPPED_CACHE);
+  const VMIDS = [100, 101, 102, 103];
+  const UNDER_HA = {
+    ...evenLab,
+    guests: (evenLab.guests ?? []).map((guest) => (VMIDS.includes(guest.vmid) ? { ...guest, ...HA } : guest)),
+    ha: {
+      rules: [
+        {
+          name: 'home',
+          type: 'node-affinity',
+          resources: VMIDS.map((vmid) => `vm:${vmid}`),
+          nodes: ['pve1'],
+        },
+      ],
+    },
+    options: { ha: { shutdown_policy: 'migrate' } },
+  } as const;
+
+  for (const [title, lab, spec] of [
+    ['may shut guests down', evenLab, { guestsThatMayShutDown: VMIDS }],
+    ['may not shut guests down', evenLab, {}],
+    ['leaves its guests to HA', UNDER_HA, {}],
+  ] as const)
+    it(`waits for the next reading without a Warning, and moves only its own guests, if it ${title}`, async () => {
+      const site = await startSite(lab);
+      await site.pass(3);
+      site.operate({ mode: 'DryRun' });
+      await site.pass(11);
+      for (const name of ['pve2', 'pve3']) backUpFirstGuest(site, name, 6);
+      await site.pass(7);
+      const ready = site.addMaintenance({ nodes: ['pve1'], action: 'Reboot', onlyIf: 'Always', ...spec });
+      await site.pass(1);
+      expect(ready()).to.include('may have grown');
+      await site.pass(20);
+      expect(site.proxmox.cluster.node('pve1').boots).to.equal(1);
+      const moved = new Set(site.migrations.map(({ vmid }) => vmid));
+      expect([...moved]).to.have.members(VMIDS);
+      expect(warningsOf(site)).to.deep.equal([]);
+    });
+});
+
 describe('a command on Proxmox VE 9, while a backup fills a ZFS cache', () => {
   const labs = liveLabs();
+
+  it('reads the caches again if a rolling reboot would otherwise lack room for its second node', async () => {
+    const lab = await openHaLab(labOf([4, 4, 4], () => SMALL_UNCAPPED_CACHE));
+    const { cluster } = lab;
+    let hasBackedUp = false;
+    cluster.tasks.onStart(({ migration }) => {
+      if (migration?.target !== 'pve1' || hasBackedUp) return;
+      hasBackedUp = true;
+      for (const name of ['pve2', 'pve3']) backUpFirstGuest({ proxmox: lab }, name, 8);
+    });
+    const { code, text } = await lab.cslb('reboot pve1 pve2 --return');
+    expect([code, hasBackedUp], text).to.deep.equal([0, true]);
+    expect([lab.displaced(), cluster.violations]).to.deep.equal([[], []]);
+  });
 
   it('plans with the memory that the host and the guests use', async () => {
     const { users: _, ...lab } = labOf([4, 4, 4], () => SMALL_UNCAPPED_CACHE);

@@ -45,6 +45,13 @@ async function startSite({ judge: _, ...scenario }: ScenarioDocument, startTime 
     operators.push(startSiteOperator(api, proxmox, clock, createRandom(1)));
   }
 
+  /** Adds a NodeMaintenance beside the policy, and returns a function that reads its Ready message. */
+  function addMaintenance(spec: object): () => string | undefined {
+    const metadata = { ...policy().metadata, uid: 'maintenance' };
+    api.put({ ...manifestOf('soak', { clusterRef: policy().spec.clusterRef, ...spec }), metadata });
+    return () =>
+      findCondition(api.all<StoredMaintenance>('NodeMaintenance')[0]?.status?.conditions, 'Ready')?.message;
+  }
   return {
     clock,
     proxmox,
@@ -66,12 +73,11 @@ async function startSite({ judge: _, ...scenario }: ScenarioDocument, startTime 
     /** Creates a NodeMaintenance, and starts the operator. Returns a function that reads its `Ready` message. */
     maintain(spec: object, balancing: object = { mode: 'DryRun' }): () => string | undefined {
       putSiteObjects(api, proxmox, policySpec(balancing), clock.now());
-      const metadata = { ...policy().metadata, uid: 'maintenance' };
-      api.put({ ...manifestOf('soak', { clusterRef: policy().spec.clusterRef, ...spec }), metadata });
+      const ready = addMaintenance(spec);
       restart();
-      return () =>
-        findCondition(api.all<StoredMaintenance>('NodeMaintenance')[0]?.status?.conditions, 'Ready')?.message;
+      return ready;
     },
+    addMaintenance,
     /** Changes fields of the policy's spec, while the operator goes on running. */
     edit(fields: object): void {
       const { metadata, spec } = policy();

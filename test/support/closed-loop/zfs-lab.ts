@@ -30,7 +30,7 @@ export function labOf(
 
 /** Starts a backup of a node's first guest, which fills the node's cache by 4 GiB a minute. */
 export function backUpFirstGuest(
-  { proxmox: { cluster } }: Pick<SiteWithPast, 'proxmox'>,
+  { proxmox: { cluster } }: { readonly proxmox: Pick<SiteWithPast['proxmox'], 'cluster'> },
   name: string,
   minutes: number,
 ): void {

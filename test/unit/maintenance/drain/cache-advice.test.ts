@@ -24,3 +24,22 @@ describe("a drain's advice about the ZFS cache of Proxmox VE 8", () => {
       expect(cacheAdvice.join(' ').includes('load.zfsCache')).to.equal(isGiven);
     });
 });
+
+describe('a drain that lacks room while the growth of a ZFS cache is not yet measured', () => {
+  const grown = (name: string) => ({
+    [name]: node(name, { memoryUsedBytes: gib(80), zfsCacheBytes: gib(20), zfsCacheGrowthBytes: gib(2) }),
+  });
+  const remediesWith = async (lab: Lab) =>
+    (await decide({ guests: [liveVm(101, 50)], ...lab })).guests[0]?.why?.remedies;
+
+  it('waits if that node is a target', async () =>
+    expect(await remediesWith({ nodes: grown('pve3') })).to.deep.equal(['Wait']));
+
+  it('asks for room if that node is the drained one', async () =>
+    expect(await remediesWith({ nodes: grown('pve1') })).to.deep.equal(['FreeCapacity']));
+
+  it('asks for room if a policy keeps that node empty', async () =>
+    expect(await remediesWith({ nodes: grown('pve3'), placement: { drainNodes: ['pve3'] } })).to.deep.equal([
+      'FreeCapacity',
+    ]));
+});
