@@ -61,7 +61,10 @@ export function summarizeCluster(
   const warnings = [
     ...facts.maintenances
       .filter(isBlockedAhead)
-      .map((each) => `Maintenance ${each.metadata.name} needs you before its next window. ${maintenanceMessage(each)}`),
+      .map(
+        (each) =>
+          `Maintenance ${each.metadata.name} needs you before its next window. ${maintenanceMessage(each)}`,
+      ),
     ...exclusionWarnings(facts.policy),
     ...(isHidden ? [] : readyWarnings(facts.policy)),
   ];

@@ -49,7 +49,9 @@ describe('a maintenance that waits for its window', () => {
     expect(await readyOf(world)).to.match(
       /As of \S+, the maintenance cannot finish then\. It is blocked by 900 pihole on pve3\. See status\.preview\.blockers\.$/,
     );
-    expect(warningsOf(world).join()).to.match(/^Maintenance \S+ needs you before its next window\..*900 pihole on pve3/);
+    expect(warningsOf(world).join()).to.match(
+      /^Maintenance \S+ needs you before its next window\..*900 pihole on pve3/,
+    );
   });
 
   it('names a privilege that it will lack', async () => {
