@@ -59,6 +59,16 @@ describe("the end of a drain whose node is in HA's maintenance mode", () => {
     expect(lab.displaced()).to.deep.equal([]);
   });
 
+  it('names that command also if --end is given without the node', async () => {
+    const lab = await openLab([using(vm, 100, 'pve1', 2), using(vm, 200, 'pve2', 2, HA)], RANKED);
+    const { text } = await lab.withStateFile(async (cslb) => {
+      expect((await cslb('drain pve1')).code).to.equal(0);
+      lab.paste(START_MODE);
+      return await cslb('drain --end');
+    });
+    expect(commandsIn(text)).to.include(END_MODE);
+  });
+
   it('says that every guest is back if only another node is in that mode', async () => {
     const lab = await openLab([using(vm, 100, 'pve1', 2), using(vm, 200, 'pve2', 2, HA)], RANKED);
     const { text } = await lab.withStateFile(async (cslb) => {

@@ -83,4 +83,12 @@ describe('the CPU averages that Optimize starts again', () => {
       [300, 16, 3],
     ]);
   });
+
+  it('leave a guest marked as unread if its CPU history has not been read', () => {
+    const unread = { series: new Map(), unread: new Set([100]) };
+    expect(withRestartedInterval(unread, RELIEVED, minutesOf(SATURATED), NOW)).to.deep.equal({
+      series: new Map(),
+      unread: new Set([100]),
+    });
+  });
 });

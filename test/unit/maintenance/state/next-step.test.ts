@@ -107,6 +107,31 @@ describe('before its reboot, a node under maintenance', () => {
     }
   });
 
+  it('is marked Failed with the advice on the ZFS cache, if its drain times out for lack of memory', () => {
+    const noRoom = {
+      reason: 'NoRoom',
+      message: 'no room',
+      remedies: ['FreeCapacity'],
+      stalled: true,
+    } as const;
+    const facts: PreRebootFacts = {
+      program: 'kubectl cslb',
+      action: 'Reboot',
+      isWanted: true,
+      pause: undefined,
+      unreadable: undefined,
+      obstacle: undefined,
+      guests: [{ vmid: 100, name: 'a', why: noRoom }],
+      cacheAdvice: ['Set load.zfsCache.'],
+      notes: [],
+      isBackupRunning: false,
+      shutDown: [],
+      drainTimeoutMs: 2 * HOUR,
+    };
+    const step = nextStep(node('Draining', true), facts, NOW);
+    expect(step.kind === 'Fail' && step.why.message).to.include('Set load.zfsCache.');
+  });
+
   it('waits or is marked Failed, and is never rebooted, while its guests cannot be read', () => {
     const unread = ({ facts }: Case) => facts.unreadable !== undefined && facts.isWanted && !facts.pause;
     expect(kindsOf((each) => unread(each) && each.node.state === 'Draining')).to.deep.equal(['Fail', 'Wait']);

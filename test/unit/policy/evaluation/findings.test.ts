@@ -321,6 +321,28 @@ describe('an evaluation while a maintenance works on a node', () => {
     expect(ready).to.include(CONFLICT.reason).and.not.to.include(overfill.reason);
   });
 
+  for (const [kind, title, isReported] of [
+    ['NoGuests', 'a rule that matches no guest', true],
+    ['Unhonoured', 'a tag that is ignored', true],
+    ['Unreported', 'a threshold for a metric that no node reports', true],
+    ['Overload', 'a drain that would overload the CPUs of a node', false],
+    ['UnstatedCache', 'a ZFS cache that may count as load', false],
+  ] as const) {
+    it(`${isReported ? 'still warns' : 'does not warn'} of ${title}`, () => {
+      const given = { plan: { problems: [{ kind, subject: 'it', reason: title }] } };
+      expect(reported(given).ready).to.include(title);
+      expect(during(given).ready?.includes(title)).to.equal(isReported);
+    });
+  }
+
+  it('names the maintenance as the reason for its wait, although the load history is too short as well', () => {
+    const result = { kind: 'Undecided', reason: 'The history is short', awaitsLoadHistory: true } as const;
+    expect(balancedIn(during({ plan: { result } }))).to.include({
+      status: 'Unknown',
+      reason: 'NodeMaintenance',
+    });
+  });
+
   it('is still not Ready if too little of the cluster could be read', () => {
     const { status } = during({ plan: { result: { kind: 'Undecided', reason: 'No node responds' } } });
     expect(findCondition(status.conditions, 'Ready')).to.include({
