@@ -71,7 +71,8 @@ export async function planGuests(
     if (isBetter(next)) return withHaGuestsLeaving(next, question);
     forecasts = loadsToTry(forecasts, next.evacuation);
   }
-  return withWaitForRoom(first, question);
+  // Before its turn, the node is blocked: a wait would start the maintenance although the busy guest may not be enough.
+  return question.hasTurnBegun ? withWaitForRoom(first, question) : first;
 }
 
 /**

@@ -42,6 +42,16 @@ describe("cslb reboot if another guest has to leave HA's target", () => {
     expect(lab.displaced()).to.deep.equal([]);
   });
 
+  it('is blocked, and starts nothing, if that guest has a stale lock', async () => {
+    const guests = GUESTS.map((guest) =>
+      guest.vmid === 201 ? { ...guest, lock: 'backup' as const } : guest,
+    );
+    const lab = await openLab(guests, RANKED, MIGRATE);
+    const { code, text } = await lab.cslb('reboot --dry-run');
+    expect(code, text).to.equal(BLOCKED);
+    expect(text).to.include('--failback 0');
+  });
+
   it('leaves that guest on its new node without --return', async () => {
     const lab = await openLab(GUESTS, RANKED, MIGRATE);
     const { code, text } = await lab.cslb('reboot pve1');
@@ -151,13 +161,15 @@ describe("a NodeMaintenance for which another guest has to leave HA's target", f
     await site.watchUntil(site.isComplete);
   });
 
-  it('waits without a stall while that guest is being backed up', async () => {
+  it('names the ways out while that guest is being backed up before the turn, and goes on by itself afterwards', async () => {
     const site = await startReboot();
     const { cluster } = site.proxmox;
     const node = cluster.nodes.get('pve2') ?? expect.fail('pve2 is missing');
     const guests = [...cluster.guestsOn('pve2')].filter(({ vmid }) => vmid === 201);
     startBackup(cluster, { node, guests, mode: 'snapshot', durationMs: 600_000 }, '');
-    await site.watchUntil(() => site.ready()?.includes('201 vm-201 may make room later') === true);
-    await site.watchUntil(site.isComplete);
+    await site.until(() => site.ready()?.includes('--failback 0') === true);
+    expect(site.migrations).to.deep.equal([]);
+    await site.until(site.isComplete);
+    expect(site.migrations[0]).to.include({ vmid: 201, target: 'pve3' });
   });
 });

@@ -207,13 +207,24 @@ describe('planGuests if HA lacks room on pve2', () => {
     ['stalls if the guest of pve2 is paused', onPve2(1, { status: 'paused' }), true],
     ['stalls if the guest of pve2 fits nowhere else', onPve2(40), true],
   ] as const)
-    it(title, async () =>
-      expect(await rebootWith(14, [12, 20], [guest])).to.deep.include({ targets: {}, stuck: [100], stalls }),
-    );
+    it(`${title} in a begun turn`, async () =>
+      expect(await rebootWith(16, [12, 20], [guest], BEGUN)).to.deep.include({
+        targets: {},
+        stuck: [100],
+        stalls,
+      }));
+
+  it('stalls before the turn although a guest of pve2 is only locked, because that guest may not be enough', async () =>
+    expect(await rebootWith(16, [12, 20], [onPve2(4, LOCKED)])).to.deep.include({
+      stuck: [100],
+      stalls: true,
+    }));
 
   it("still stalls for another guest of pve1 while HA's guest waits", async () => {
     const bound = liveVm(101, 2, {}, { devices: ['usb0'] });
-    expect(await rebootWith(14, [12, 20], [onPve2(4, LOCKED), bound])).to.deep.include({ stalls: true });
+    expect(await rebootWith(16, [12, 20], [onPve2(4, LOCKED), bound], BEGUN)).to.deep.include({
+      stalls: true,
+    });
   });
 
   it("counts HA's guest in no node's predicted memory", async () => {
