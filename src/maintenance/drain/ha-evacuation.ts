@@ -7,7 +7,6 @@ import {
   ownTargetBlock,
 } from '../../balancing/constraints/target-block.ts';
 import { comparedLoad, memoryDemandBytes } from '../../balancing/load/load.ts';
-import { describeUnmeasuredGrowth } from '../../balancing/load/memory-account.ts';
 import type { ExpectedLoad } from '../../balancing/model/attempt-settings.ts';
 import { describeTargetBlock, traitsOfTargetBlock } from '../../balancing/model/block.ts';
 import {
@@ -162,19 +161,18 @@ function whyTooFull(
   const node = index.node(name);
   if (node?.availability !== 'Online') return undefined;
   const lack = describeLackOfMemory(arriving, node, index);
-  if (lack !== undefined) return noRoom(`HA ${certainty} move it to ${name}, ${lack}`, node);
+  if (lack !== undefined) return noRoom(`HA ${certainty} move it to ${name}, ${lack}`);
   if (memoryLimit === undefined || memoryShareWith(arriving, node, index) <= memoryLimit(name))
     return undefined;
   const use = `${formatPercent(finalShare)} of its memory (see relieveAbove)`;
-  return noRoom(`HA ${certainty} move it to ${name}, which would then use ${use}`, node);
+  return noRoom(`HA ${certainty} move it to ${name}, which would then use ${use}`);
 }
 
 /** Says why a node that HA may choose has no room even for this guest alone. */
 function whyTooLarge(guest: Guest, name: string, index: ClusterIndex): Stay | undefined {
   const node = index.node(name);
-  if (node?.availability !== 'Online') return undefined;
-  const lack = describeLackOfMemory([guest], node, index);
-  return lack === undefined ? undefined : noRoom(`HA may move it to ${name}, ${lack}`, node);
+  const lack = node?.availability === 'Online' ? describeLackOfMemory([guest], node, index) : undefined;
+  return lack === undefined ? undefined : noRoom(`HA may move it to ${name}, ${lack}`);
 }
 
 /** Returns a clause about the node, if it has no free memory for the last of the guests. */
@@ -194,12 +192,8 @@ function bytesToAdmit(arriving: readonly Guest[]): number {
   return sumBy(arriving.slice(0, -1), memoryDemandBytes) + sumBy(arriving.slice(-1), requiredMemoryBytes);
 }
 
-/** No guest moves to make room, and nobody has to act, while the node may only seem full. */
-function noRoom(phrase: string, node: OnlineNode): Stay {
-  const doubt = describeUnmeasuredGrowth(node);
-  return doubt === undefined
-    ? { reason: 'NoRoom', phrase, remedies: ['FreeCapacity'] }
-    : { reason: 'GuestsLeft', phrase: `${phrase}, but ${doubt}`, remedies: ['Wait'] };
+function noRoom(phrase: string): Stay {
+  return { reason: 'NoRoom', phrase, remedies: ['FreeCapacity'] };
 }
 
 function memoryShareWith(

@@ -127,7 +127,7 @@ export function assessRoom(
     lack: describeLack(scarce, condition, staying, question),
     lacksDiskSpace: lacks('Storage'),
     lacksMemory: shortfalls.some(({ scarcity }) => scarcity.kind !== 'Storage'),
-    awaited: firstAwaited(guests, question, index),
+    awaited: firstAwaited(guests, question, index) ?? awaitedReading(guests, index),
     consentFor,
     whyTooLarge: (guest) => describeLackOfRoom(guest, mobilityOf(guest, index, horizonOf(spec))),
   };
@@ -179,8 +179,20 @@ function firstAwaited(
     const reason = awaitedTarget(guest, index, spec.nodesThatMayBeOff ?? []);
     if (reason !== undefined) return reason;
   }
-  const targets = onlineNodes(index).filter(({ name }) => isOpen(name, index.settings));
-  return targets.map(describeUnmeasuredGrowth).find(Boolean);
+  return undefined;
+}
+
+/** Names a target's unmeasured growth if all guests fit once that proves to be cache. Any other shortage is lasting. */
+function awaitedReading(guests: readonly Guest[], { cluster, settings }: ClusterIndex): string | undefined {
+  const grown = onlineNodes(cluster).filter(
+    (node) => isOpen(node.name, settings) && describeUnmeasuredGrowth(node) !== undefined,
+  );
+  const [first] = grown;
+  if (!first) return undefined;
+  const measured = grown.map((node) => ({ ...node, stats: { ...node.stats, memoryDoubtfulBytes: 0 } }));
+  const nodes = cluster.nodes.map((node) => measured.find(({ name }) => name === node.name) ?? node);
+  const { staying } = chooseStayingUnits(measureRoom({ ...cluster, nodes }, settings, guests), () => [1]);
+  return staying.length === 0 ? describeUnmeasuredGrowth(first) : undefined;
 }
 
 /** @param condition Completes "to take all guests". */

@@ -146,29 +146,13 @@ describe('a reboot on Proxmox VE 9 that begins after backups have filled the cac
   const startSite = sitesWithPast();
   const evenLab = labOf([4, 4, 4], () => SMALL_UNCAPPED_CACHE);
   const VMIDS = [100, 101, 102, 103];
-  const UNDER_HA = {
-    ...evenLab,
-    guests: (evenLab.guests ?? []).map((guest) => (VMIDS.includes(guest.vmid) ? { ...guest, ...HA } : guest)),
-    ha: {
-      rules: [
-        {
-          name: 'home',
-          type: 'node-affinity',
-          resources: VMIDS.map((vmid) => `vm:${vmid}`),
-          nodes: ['pve1'],
-        },
-      ],
-    },
-    options: { ha: { shutdown_policy: 'migrate' } },
-  } as const;
 
-  for (const [title, lab, spec] of [
-    ['may shut guests down', evenLab, { guestsThatMayShutDown: VMIDS }],
-    ['may not shut guests down', evenLab, {}],
-    ['leaves its guests to HA', UNDER_HA, {}],
+  for (const [title, spec] of [
+    ['may shut guests down', { guestsThatMayShutDown: VMIDS }],
+    ['may not shut guests down', {}],
   ] as const)
     it(`waits for the next reading without a Warning, and moves only its own guests, if it ${title}`, async () => {
-      const site = await startSite(lab);
+      const site = await startSite(evenLab);
       await site.pass(3);
       site.operate({ mode: 'DryRun' });
       await site.pass(11);
@@ -200,6 +184,14 @@ describe('a command on Proxmox VE 9, while a backup fills a ZFS cache', () => {
     const { code, text } = await lab.cslb('reboot pve1 pve2 --return');
     expect([code, hasBackedUp], text).to.deep.equal([0, true]);
     expect([lab.displaced(), cluster.violations]).to.deep.equal([[], []]);
+  });
+
+  it('refuses a drain that would lack room even if all growth is cache', async () => {
+    const lab = await openHaLab(labOf([6, 6, 6], () => SMALL_UNCAPPED_CACHE));
+    for (const name of ['pve2', 'pve3']) backUpFirstGuest({ proxmox: lab }, name, 8);
+    await lab.pass(50_000);
+    const { code, text } = await lab.cslb('drain pve1 --dry-run');
+    expect(code, text).to.equal(3);
   });
 
   it('plans with the memory that the host and the guests use', async () => {
