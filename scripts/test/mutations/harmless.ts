@@ -277,11 +277,6 @@ export const HARMLESS: readonly HarmlessMutants[] = [
     reason: 'They narrow types. The node is found exactly if the gate is.',
   },
   {
-    file: 'src/proxmox/nodes/node-fitness.ts',
-    mutants: ["readRecoveredGuests: each.availability === 'Maintenance' -> true"],
-    reason: 'It narrows a type. Only a node in maintenance mode has `byRequest`.',
-  },
-  {
     file: 'src/maintenance/drain/leaving-guests.ts',
     mutants: ['sortUnplanned: unplanned.length === 0 -> false'],
     reason: 'It is a shortcut past a loop over no guests.',
