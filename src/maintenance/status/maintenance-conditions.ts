@@ -174,7 +174,7 @@ function describeAhead(
   const [ofCluster, ofGuests] = partition(lasting, ({ remedy }) => CLUSTER_REMEDIES.includes(remedy));
   const guests = ofGuests.length > 0 && nameBlockedGuests(preview, nodes);
   return present([
-    `As of ${preview.time}, the maintenance cannot finish then.`,
+    `As of ${preview.time}, the maintenance cannot finish in its next window.`,
     guests && `It is blocked by ${guests}.`,
     ofCluster[0]?.message,
     advise(program, 'SeeBlockers'),

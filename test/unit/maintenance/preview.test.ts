@@ -47,7 +47,7 @@ describe('a maintenance that waits for its window', () => {
   it('names the guests that will block it in Ready, and as a warning of its cluster', async () => {
     const world = withContainer();
     expect(await readyOf(world)).to.match(
-      /As of \S+, the maintenance cannot finish then\. It is blocked by 900 pihole on pve3\. See status\.preview\.blockers\.$/,
+      /As of \S+, the maintenance cannot finish in its next window\. It is blocked by 900 pihole on pve3\. See status\.preview\.blockers\.$/,
     );
     expect(warningsOf(world).join()).to.match(
       /^Maintenance \S+ needs you before its next window\..*900 pihole on pve3/,
