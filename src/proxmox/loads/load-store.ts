@@ -9,11 +9,12 @@ import {
   samplePlacement,
   splitLoads,
 } from '../../balancing/load/load-history.ts';
+import { describeUnmeasuredGrowth } from '../../balancing/load/memory-account.ts';
 import { type Cluster, type Load, onlineNodes } from '../../balancing/model/cluster.ts';
 import { type CpuHistory, INTERVAL_MS } from '../../balancing/model/cpu-history.ts';
 import { SATURATED_SHARE } from '../../balancing/model/thresholds.ts';
 import { isRecent } from '../../lib/clock.ts';
-import { ascending, getOrCreate, sumBy } from '../../lib/collections.ts';
+import { ascending, getOrCreate } from '../../lib/collections.ts';
 import { SETTLE_SECONDS } from '../inventory/guest-entry.ts';
 import type { VmMemories } from '../inventory/host-memory.ts';
 import { isRunning, taskList } from '../responses/cluster.ts';
@@ -25,14 +26,16 @@ import { isMigrateTask } from '../responses/upid.ts';
 import { succeeded } from '../tasks/tasks.ts';
 import { createCpuRecorder } from './cpu-recorder.ts';
 import { createHistoryRestorer } from './guest-history.ts';
-import { type HostUse, presentCache, ROW_AGE_SECONDS, withHostReading } from './host-use.ts';
+import { type HostUse, type MemoryUse, measureMemoryUse, presentCache, withHostReading } from './host-use.ts';
 import {
+  memoryUseIn,
   type NodeHistories,
   type NodeHistory,
   type NodeMinute,
   newestWithCache,
   readNodeMinutes,
   summarizeHistory,
+  withNodeHistories,
 } from './node-history.ts';
 import { createRoomStore } from './room-store.ts';
 
@@ -101,23 +104,24 @@ export function createLoadStore(reader: ProxmoxReader, openAccount?: OpenAccount
     if (stored.length > MAX_SAMPLES) stored.shift()?.reservation.close();
   }
 
-  /** Updates what is known about each host's own memory, and returns the loads without the reported ZFS caches. */
+  /** Updates what is known about a host's own memory, and returns the node's history with that knowledge. */
+  function observeHost(name: string, use: MemoryUse, histories: NodeMinutes, now: number): NodeHistory {
+    const minutes = histories.get(name);
+    // If a reading fails, growth counts as load again, or a host that truly grows would never be relieved.
+    const before = minutes?.length === 0 ? undefined : hosts.get(name)?.host;
+    const host = withHostReading(before, newestWithCache(minutes ?? []), use, now);
+    hosts.set(name, { host, seenTime: now });
+    const history = { ...nodeHistories.get(name), ...(host && { host }) };
+    nodeHistories.set(name, history);
+    return history;
+  }
+
+  /** Observes each host, and returns the loads without the reported ZFS caches. */
   function separateCaches(observed: ObservedLoads, histories: NodeMinutes, now: number): ObservedLoads {
-    const byNode = Map.groupBy(observed.guests, ({ node }) => node);
+    const useOf = measureMemoryUse(observed.guests, ({ load }) => load.memoryBytes);
     const nodes = [...observed.nodes].map(([name, node]) => {
-      const guests = byNode.get(name) ?? [];
-      const use = {
-        usedBytes: node.load.memoryBytes,
-        guestsBytes: sumBy(guests, ({ load }) => load.memoryBytes),
-        hasNewGuest: guests.some(({ uptimeSeconds }) => uptimeSeconds < ROW_AGE_SECONDS),
-      };
-      const minutes = histories.get(name);
-      // If a reading fails, growth counts as load again, or a host that truly grows would never be relieved.
-      const before = minutes?.length === 0 ? undefined : hosts.get(name)?.host;
-      const host = withHostReading(before, newestWithCache(minutes ?? []), use);
-      hosts.set(name, { host, seenTime: now });
-      const history = { ...nodeHistories.get(name), ...(host && { host }) };
-      nodeHistories.set(name, history);
+      const use = useOf(name, node.load.memoryBytes);
+      const history = observeHost(name, use, histories, now);
       const memoryBytes = use.usedBytes - (presentCache(history, use).zfsCacheBytes ?? 0);
       return [name, { ...node, load: { ...node.load, memoryBytes } }] as const;
     });
@@ -128,9 +132,9 @@ export function createLoadStore(reader: ProxmoxReader, openAccount?: OpenAccount
     return !isRecent(readTimes.get(node) ?? Number.NEGATIVE_INFINITY, now, HISTORY_INTERVAL_MS);
   }
 
-  async function readHistories(observed: ObservedLoads, now: number, signal: AbortSignal) {
+  async function readHistories(nodes: readonly string[], now: number, signal: AbortSignal) {
     const histories = new Map<string, readonly NodeMinute[]>();
-    const due = [...observed.nodes.keys()].filter((node) => isHistoryDue(node, now));
+    const due = nodes.filter((node) => isHistoryDue(node, now));
     for (const node of due) readTimes.set(node, now);
     const read = async (node: string) => {
       const minutes = await readNodeMinutes(bind(reader, signal), node);
@@ -148,7 +152,18 @@ export function createLoadStore(reader: ProxmoxReader, openAccount?: OpenAccount
     get nodeHistories(): NodeHistories {
       return nodeHistories;
     },
-    isHistoryDue,
+    /**
+     * Follows the ZFS caches for a command, which probes only at its start. A grown cache is read again when that is
+     * due, because a drain may wait for the reading. `now` is Proxmox time, in milliseconds since the epoch.
+     */
+    async followCaches(cluster: Cluster, now: number, signal: AbortSignal): Promise<void> {
+      const grown = onlineNodes(withNodeHistories(cluster, nodeHistories))
+        .filter((node) => describeUnmeasuredGrowth(node) !== undefined)
+        .map(({ name }) => name);
+      const histories = await readHistories(grown, now, signal);
+      const useOf = memoryUseIn(cluster);
+      for (const node of onlineNodes(cluster)) observeHost(node.name, useOf(node), histories, now);
+    },
     /** Returns the samples of about the last hour, oldest first. */
     samples,
     readRoomFacts: room.read,
@@ -177,7 +192,7 @@ export function createLoadStore(reader: ProxmoxReader, openAccount?: OpenAccount
       for (const [name, { seenTime }] of hosts)
         if (!isRecent(seenTime, now, OFFLINE_HOST_MS)) hosts.delete(name);
       room.observeRunning(observed.guests.filter((guest) => !guest.isPrelaunch).map(({ vmid }) => vmid));
-      const histories = await readHistories(observed, now, signal);
+      const histories = await readHistories([...observed.nodes.keys()], now, signal);
       const uncached = separateCaches(observed, histories, now);
       if (!takesSamples) return;
       while ((stored.at(-1)?.sample.time ?? now) > now) stored.pop()?.reservation.close();
@@ -266,6 +281,7 @@ function ratio(part: number, whole: number): number {
 
 interface ObservedGuest extends GuestWithLoad {
   readonly uptimeSeconds: number;
+  readonly lock?: string | undefined;
   /** Whether the VM has a process that has not run yet, as in the backup of a stopped VM. */
   readonly isPrelaunch?: boolean;
 }
@@ -296,6 +312,7 @@ export function observeLoads(resources: readonly ResourceEntry[], memories?: VmM
         uptimeSeconds: uptime,
         settling: uptime < SETTLE_SECONDS,
         isEstimated,
+        ...(entry.lock && { lock: entry.lock }),
         ...(status === 'prelaunch' && { isPrelaunch: true }),
       },
     ];

@@ -7,7 +7,7 @@ import {
 } from '../../balancing/model/cluster.ts';
 import type { CpuMinute } from '../../balancing/review/cpu-shortage.ts';
 import { NEVER_ABORTED } from '../../lib/abort.ts';
-import { getOrCreate, sum, sumBy } from '../../lib/collections.ts';
+import { getOrCreate, sum } from '../../lib/collections.ts';
 import { DAY_MS } from '../../lib/duration.ts';
 import { createHostMemory } from '../inventory/host-memory.ts';
 import { type Inventory, readInventory } from '../inventory/inventory.ts';
@@ -15,7 +15,7 @@ import { withIoWait } from '../inventory/node-availability.ts';
 import { apiPath, type BoundReader, bind, ifReadable, type ProxmoxReader } from '../responses/reader.ts';
 import { BYTES, CPU_FRACTION, type Infer, integer, list, number, object } from '../responses/schema.ts';
 import { createTargetCache } from '../tasks/task-log.ts';
-import { type HostUse, presentCache, ROW_AGE_SECONDS, withHostReading } from './host-use.ts';
+import { type HostUse, type MemoryUse, measureMemoryUse, presentCache, withHostReading } from './host-use.ts';
 
 /** One minute of a node's statistics. A row without data has only `time`, in seconds since the epoch. */
 export type NodeMinute = Infer<typeof nodeMinutes>[number];
@@ -95,30 +95,25 @@ export function summarizeHistory(minutes: readonly NodeMinute[]): NodeHistory {
 }
 
 export function withNodeHistories(cluster: Cluster, histories: NodeHistories): Cluster {
-  const byNode = Map.groupBy(cluster.guests, ({ node }) => node);
+  const useOf = memoryUseIn(cluster);
   const nodes = cluster.nodes.map((node) => {
     const history = histories.get(node.name);
     if (node.availability !== 'Online' || history === undefined) return node;
     const { pressures, ioWaitFraction } = history;
-    const use = memoryUseOf(node, byNode.get(node.name) ?? []);
     const stats = ioWaitFraction === undefined ? node.stats : withIoWait(node.stats, ioWaitFraction);
     return {
       ...node,
-      stats: { ...stats, ...presentCache(history, use) },
+      stats: { ...stats, ...presentCache(history, useOf(node)) },
       ...(pressures && { pressures }),
     };
   });
   return { ...cluster, nodes };
 }
 
-function memoryUseOf({ stats }: OnlineNode, guests: readonly Guest[]) {
-  return {
-    usedBytes: stats.memoryUsedBytes,
-    guestsBytes: sumBy(guests, reportedMemoryBytes),
-    hasNewGuest: guests.some(
-      ({ status, uptimeSeconds }) => status !== 'stopped' && uptimeSeconds < ROW_AGE_SECONDS,
-    ),
-  };
+/** Returns a function that says how a node of this cluster uses its memory. */
+export function memoryUseIn({ guests }: Cluster): (node: OnlineNode) => MemoryUse {
+  const useOf = measureMemoryUse(guests, reportedMemoryBytes);
+  return ({ name, stats }) => useOf(name, stats.memoryUsedBytes);
 }
 
 /** Returns a guest's memory as `observeLoads` counts it. Hugepages are then part of the host's own memory. */
@@ -141,11 +136,11 @@ export async function readInventoryOnce(reader: ProxmoxReader, signal = NEVER_AB
     getOrCreate(reads, node, () => readNodeMinutes(bind(reader, signal), node));
   const hostMemory = createHostMemory(async (node) => newestWithCache(await minutesOf(node))?.arcsize);
   const inventory = await readInventory(reader, signal, createTargetCache(), hostMemory, DAY_MS);
+  const useOf = memoryUseIn(inventory.cluster);
   const histories = await Promise.all(
     onlineNodes(inventory.cluster).map(async (node) => {
       const minutes = await minutesOf(node.name);
-      const guests = inventory.cluster.guests.filter((guest) => guest.node === node.name);
-      const host = withHostReading(undefined, newestWithCache(minutes), memoryUseOf(node, guests));
+      const host = withHostReading(undefined, newestWithCache(minutes), useOf(node), inventory.proxmoxTime);
       return [node.name, { ...summarizeHistory(minutes), host }] as const;
     }),
   );

@@ -13,7 +13,7 @@ import { liveLabs } from '../../support/commands/live-lab.ts';
 import { policyArguments } from '../../support/commands/memory-lab.ts';
 import { runCslb } from '../../support/commands/run-cslb.ts';
 import { openHaLab } from '../../support/maintenance/ha-lab.ts';
-import { HA } from '../../support/maintenance/ordinary-clusters.ts';
+import { HA, nodes, ordinaryCluster, vm } from '../../support/maintenance/ordinary-clusters.ts';
 
 /** Lets time pass, and returns the most memory that the status has shown for a node, in percent. */
 async function mostShown(site: SiteWithPast, position: number, minutes: number): Promise<number> {
@@ -166,6 +166,52 @@ describe('a reboot on Proxmox VE 9 that begins after backups have filled the cac
       const moved = new Set(site.migrations.map(({ vmid }) => vmid));
       expect([...moved]).to.have.members(VMIDS);
       expect(warningsOf(site)).to.deep.equal([]);
+    });
+});
+
+describe("a reboot on Proxmox VE 9 whose targets' hosts have grown beside an uncapped cache", () => {
+  const startSite = sitesWithPast();
+
+  for (const [when, minutes] of [
+    ['before', 2],
+    ['after', 10],
+  ] as const)
+    it(`keeps the memory limit if it begins ${when} the reading that shows the growth`, async () => {
+      const site = await startSite(
+        labOf([4, 4, 4], () => ({ ...SMALL_UNCAPPED_CACHE, zfsCacheAtStart: '10Gi' })),
+      );
+      await site.pass(3);
+      site.operate({ mode: 'DryRun' });
+      await site.pass(13);
+      for (const name of ['pve2', 'pve3']) setHostMemory(site, name, 17);
+      await site.pass(minutes);
+      const guestsThatMayShutDown = [100, 101, 102, 103];
+      site.addMaintenance({ nodes: ['pve1'], action: 'Reboot', onlyIf: 'Always', guestsThatMayShutDown });
+      await site.pass(25);
+      expect(site.proxmox.cluster.node('pve1').boots).to.equal(1);
+      expect(Math.max(...site.memory())).to.be.below(92);
+    });
+});
+
+describe('cslb reboot on Proxmox VE 9, while copies of local disks fill the ZFS caches', () => {
+  for (const [size, cache] of [
+    ['110Gi', { zfsCache: '8Gi', zfsCacheAtStart: '1Gi' }],
+    ['110Gi', { zfsCache: '16Gi', zfsCacheAtStart: '1Gi' }],
+    ['130Gi', { zfsCache: '16Gi' }],
+  ] as const)
+    it(`reboots all nodes and returns all guests, with disks of ${size} and caches of ${cache.zfsCache}`, async () => {
+      const hosts = nodes(3, 16, '32Gi').map((node) => ({ ...node, ...cache }));
+      const traits = { demand: { cpu: 0.1, memory: '3800Mi' }, disks: [{ storage: 'zfs', size }] };
+      const guests = hosts.flatMap(({ name }, position) =>
+        [0, 1, 2, 3].map((at) => vm(100 * (position + 1) + at, name, 4, traits)),
+      );
+      const lab = await openHaLab(
+        ordinaryCluster(guests, { cluster: { name: 'lab', version: '9.2' }, nodes: hosts }),
+      );
+      await lab.pass(4 * 60_000);
+      const { code, text } = await lab.cslb('reboot pve1 pve2 pve3 --yes --copy-local-disks --return');
+      expect(code, text).to.equal(0);
+      expect([lab.displaced(), lab.cluster.violations]).to.deep.equal([[], []]);
     });
 });
 
