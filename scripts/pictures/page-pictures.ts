@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
+import { isDeepStrictEqual } from 'node:util';
 import { KUBECTL_COMMANDS } from '../../src/commands/kubectl/kubectl-commands.ts';
 import { findBrowser } from '../../test/support/browser/browser.ts';
 import { startWebUi } from '../../test/support/browser/shown-page.ts';
@@ -17,6 +18,7 @@ export interface PagePictures {
 }
 
 const MANIFEST = new URL('../demo/maintenance.yaml', import.meta.url);
+const MAX_ATTEMPTS = 5;
 export const VIEWPORT = { width: 1180, height: 1_200 };
 
 export async function openWebUi(lab: Lab) {
@@ -47,8 +49,16 @@ export async function captureWebUi(lab: Lab, folder: URL): Promise<PagePictures>
   const { page, close } = await openWebUi(lab);
   const pathOf = (name: string) => fileURLToPath(new URL(name, folder));
 
-  const cutOut = (id: string, name: string) =>
-    page.locator(`section[aria-labelledby=${id}]`).screenshot({ path: pathOf(name) });
+  /** Repeats a screenshot if a live update has moved the section meanwhile, which cuts off one of its edges. */
+  async function cutOut(id: string, name: string): Promise<void> {
+    const section = page.locator(`section[aria-labelledby=${id}]`);
+    for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt += 1) {
+      const before = await section.boundingBox();
+      await section.screenshot({ path: pathOf(name) });
+      if (isDeepStrictEqual(before, await section.boundingBox())) return;
+    }
+    throw new Error(`The page kept moving while ${name} was taken. Run the command again.`);
+  }
 
   return {
     async whileBalancing(signal) {
