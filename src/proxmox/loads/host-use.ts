@@ -18,18 +18,28 @@ export interface MemoryUse {
   readonly guestsBytes: number;
   /** The memory of other nodes' migrating guests. A target holds that memory before Proxmox lists the guest there. */
   readonly migratingBytes: number;
+  /** The guests of all nodes that have a migration lock. */
+  readonly migratingVmids: ReadonlySet<number>;
   /** Whether a guest is so new that the newest row of the node's history may lack it. */
   readonly hasNewGuest: boolean;
+}
+
+/** The least that a host used at a reading, unless one of these guests was migrating to it. */
+interface SuspectedUse {
+  readonly bytes: number;
+  readonly migratingVmids: ReadonlySet<number>;
 }
 
 /** What is known about the memory that a host uses besides its guests and its ZFS cache. */
 export interface HostUse {
   readonly ownBytes: number;
+  readonly suspected?: SuspectedUse;
   /** The node's uses during the time that the newest row may show, oldest first. The times are on the Proxmox clock. */
-  readonly recent: readonly (MemoryUse & { readonly time: number })[];
+  readonly recent: readonly (Pick<MemoryUse, 'guestsBytes' | 'migratingBytes'> & { readonly time: number })[];
 }
 
 interface ListedGuest {
+  readonly vmid: number;
   readonly node: string;
   /** A list without stopped guests may omit the status. */
   readonly status?: string;
@@ -39,7 +49,8 @@ interface ListedGuest {
 
 /** Returns a function that says how a node uses its memory, given the whole cluster's guests. */
 export function measureMemoryUse<G extends ListedGuest>(guests: readonly G[], bytesOf: (guest: G) => number) {
-  const bytesIfMigrating = (guest: G) => (guest.lock === 'migrate' ? bytesOf(guest) : 0);
+  const migratingVmids = new Set(guests.filter(({ lock }) => lock === 'migrate').map(({ vmid }) => vmid));
+  const bytesIfMigrating = (guest: G) => (migratingVmids.has(guest.vmid) ? bytesOf(guest) : 0);
   const allMigratingBytes = sumBy(guests, bytesIfMigrating);
   const byNode = Map.groupBy(guests, ({ node }) => node);
   return (node: string, usedBytes: number): MemoryUse => {
@@ -48,6 +59,7 @@ export function measureMemoryUse<G extends ListedGuest>(guests: readonly G[], by
       usedBytes,
       guestsBytes: sumBy(residents, bytesOf),
       migratingBytes: allMigratingBytes - sumBy(residents, bytesIfMigrating),
+      migratingVmids,
       hasNewGuest: residents.some(
         ({ status, uptimeSeconds }) => status !== 'stopped' && uptimeSeconds < ROW_AGE_SECONDS,
       ),
@@ -67,7 +79,9 @@ export function withHostReading(
   use: MemoryUse,
   now: number,
 ): HostUse | undefined {
-  const uses = [...(before?.recent ?? []), { ...use, time: now }];
+  // Each time is kept once, so that the list stays short even if the Proxmox clock stands still.
+  const earlier = before?.recent.filter(({ time }) => time !== now) ?? [];
+  const uses = [...earlier, { time: now, guestsBytes: use.guestsBytes, migratingBytes: use.migratingBytes }];
   const lastOld = uses.findLastIndex(({ time }) => !isRecent(time, now, ROW_AGE_SECONDS * 1_000));
   const recent = uses.slice(Math.max(0, lastOld));
   if (memused === undefined || arcsize === undefined) return before && { ...before, recent };
@@ -76,11 +90,25 @@ export function withHostReading(
     const usedBytes = use.hasNewGuest ? use.usedBytes : lowerUsedBytes;
     return { ownBytes: Math.max(0, usedBytes - arcsize - use.guestsBytes), recent };
   }
-  const mostGuestsBytes = Math.max(...recent.map((each) => each.guestsBytes + each.migratingBytes));
-  const leastGuestsBytes = Math.min(...recent.map((each) => each.guestsBytes));
-  const atLeastBytes = lowerUsedBytes - arcsize - mostGuestsBytes;
-  const atMostBytes = memused - arcsize - leastGuestsBytes;
-  return { ownBytes: Math.max(0, atLeastBytes, Math.min(before.ownBytes, atMostBytes)), recent };
+  const { migratingVmids, hasNewGuest } = use;
+  const listedBytes = recent.map(({ guestsBytes }) => guestsBytes);
+  const possibleBytes = recent.map(({ guestsBytes, migratingBytes }) => guestsBytes + migratingBytes);
+  const suspected = { bytes: lowerUsedBytes - arcsize - Math.max(...listedBytes), migratingVmids };
+  const provenBytes = lowerUsedBytes - arcsize - Math.max(...possibleBytes);
+  const atLeastBytes = Math.max(0, provenBytes, confirmedBytes(before.suspected, suspected));
+  // After a boot, the row may show any part of the guests that were starting.
+  const atMostBytes = memused - arcsize - (hasNewGuest ? 0 : Math.min(...listedBytes));
+  return { ownBytes: Math.max(atLeastBytes, Math.min(before.ownBytes, atMostBytes)), suspected, recent };
+}
+
+/**
+ * Returns what two readings in a row have suspected during one guest's migration lock. Otherwise a stale lock or a long
+ * disk copy would hide the growth of every other host for as long as it lasts.
+ */
+function confirmedBytes(earlier: SuspectedUse | undefined, later: SuspectedUse): number {
+  if (!earlier) return 0;
+  const hasLastingLock = [...later.migratingVmids].some((vmid) => earlier.migratingVmids.has(vmid));
+  return hasLastingLock ? Math.min(earlier.bytes, later.bytes) : 0;
 }
 
 /**

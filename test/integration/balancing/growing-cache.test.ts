@@ -102,6 +102,16 @@ for (const strategy of ['Cslb', 'Optimize']) {
       expect(site.migrations[0]).to.include({ source: 'pve1' });
     });
 
+    it('shows the growth of a host while guests of another node have stale migration locks', async () => {
+      const site = await settled(
+        labOf([4, 4, 4], () => ({ zfsCache: '1Gi' })),
+        { mode: 'DryRun' },
+      );
+      for (const guest of site.proxmox.cluster.guestsOn('pve2')) guest.lock = 'migrate';
+      setHostMemory(site, 'pve1', 20);
+      expect(await mostShown(site, 0, 45)).to.be.closeTo(site.memory()[0] ?? 0, 2);
+    });
+
     it('sends no guest to a host whose own memory has grown since the last reading', async () => {
       const site = await settled(
         labOf([7, 2], () => ({ zfsCache: '1Gi' })),

@@ -13,23 +13,33 @@ interface Sighting {
   readonly guests: number;
   /** The node that lists a further guest of 8 GiB, which is migrating. */
   readonly migratingFrom?: string;
+  readonly migratingVmid?: number;
+  /** The status of a further guest on pve1, which has no uptime and no memory yet. */
+  readonly newGuest?: 'running' | 'stopped';
+  /** The used memory now, and in the history's newest row. Both are 60 by default. */
+  readonly used?: number;
+  readonly usedInRow?: number;
   /** The size of the cache in the history's newest row, if the probe reads the history. */
   readonly read?: number;
 }
 
-/** Returns the estimated cache of a node whose cache fills whatever the host and the guests leave of 60 GiB. */
+/** Returns the estimated cache of pve1 at the last sighting, in GiB. */
 function cacheAfter(sightings: readonly Sighting[]): number {
-  const usedBytes = 60 * GIB;
   let host: HostUse | undefined;
   let [zfsCacheBytes, presentBytes] = [0, 0];
-  for (const { minute, guests, migratingFrom, read } of sightings) {
+  for (const sighting of sightings) {
+    const { minute, guests, read, used = 60, usedInRow = 60 } = sighting;
+    const { migratingFrom, migratingVmid = 300, newGuest } = sighting;
     const listed = [
-      { node: 'pve1', gib: guests, uptimeSeconds: 3_600 },
-      { node: 'pve2', gib: 20, uptimeSeconds: 3_600, lock: 'backup' },
-      ...(migratingFrom ? [{ node: migratingFrom, gib: 8, uptimeSeconds: 3_600, lock: 'migrate' }] : []),
+      { vmid: 100, node: 'pve1', gib: guests, uptimeSeconds: 3_600 },
+      ...(newGuest ? [{ vmid: 101, node: 'pve1', gib: 0, uptimeSeconds: 0, status: newGuest }] : []),
+      { vmid: 200, node: 'pve2', gib: 20, uptimeSeconds: 3_600, lock: 'backup' },
+      ...(migratingFrom
+        ? [{ vmid: migratingVmid, node: migratingFrom, gib: 8, uptimeSeconds: 3_600, lock: 'migrate' }]
+        : []),
     ];
-    const use = measureMemoryUse(listed, ({ gib }) => gib * GIB)('pve1', usedBytes);
-    const row = read === undefined ? undefined : { memused: usedBytes, arcsize: read * GIB };
+    const use = measureMemoryUse(listed, ({ gib }) => gib * GIB)('pve1', used * GIB);
+    const row = read === undefined ? undefined : { memused: usedInRow * GIB, arcsize: read * GIB };
     zfsCacheBytes = row?.arcsize ?? zfsCacheBytes;
     host = withHostReading(host, row, use, minute * 60_000);
     presentBytes = presentCache({ zfsCacheBytes, host }, use).zfsCacheBytes ?? Number.NaN;
@@ -78,7 +88,61 @@ describe('the ZFS cache of a node whose host used 10 GiB at the first reading', 
       14,
       { minute: 10, guests: 22, migratingFrom: 'pve1', read: 14 },
     ],
+    [
+      'the reading is from while its guests were starting',
+      20,
+      { minute: 10, guests: 30, newGuest: 'running', usedInRow: 25, read: 3 },
+    ],
+    [
+      'the host has shrunk beside a stopped guest',
+      26,
+      { minute: 10, guests: 30, newGuest: 'stopped', read: 26 },
+    ],
+    ['the cache has shrunk since the newest row', 15, { minute: 10, guests: 30, used: 55, read: 20 }],
+    [
+      'the host has grown while a guest of another node has a stale migration lock',
+      14,
+      { minute: 10, guests: 30, migratingFrom: 'pve2', read: 14 },
+      { minute: 20, guests: 30, migratingFrom: 'pve2', read: 14 },
+    ],
+    [
+      'a migration to the node copies disks at one reading, and memory at the next',
+      12,
+      { minute: 10, guests: 30, migratingFrom: 'pve2', read: 20 },
+      { minute: 20, guests: 30, migratingFrom: 'pve2', read: 12 },
+      { minute: 21, guests: 38 },
+    ],
+    [
+      'different guests were migrating to the node at two readings in a row',
+      4,
+      { minute: 10, guests: 30, migratingFrom: 'pve2', read: 12 },
+      { minute: 20, guests: 38, migratingFrom: 'pve2', migratingVmid: 301, read: 4 },
+      { minute: 21, guests: 46 },
+    ],
   ];
   for (const [title, gib, ...later] of CASES)
     it(`has its true size if ${title}`, () => expect(cacheAfter([first, ...later])).to.equal(gib));
+});
+
+describe('the ZFS cache of a node whose guests report more memory than a reading leaves them', () => {
+  const reading = { minute: 10, guests: 45, read: 20 };
+
+  it('is at most what the guests leave, after the first reading', () =>
+    expect(cacheAfter([reading])).to.equal(15));
+
+  it('is at most what the guests leave, after a later reading', () =>
+    expect(cacheAfter([{ minute: 0, guests: 45, read: 10 }, reading])).to.equal(15));
+
+  it('is at most what the guests leave, after two readings during a migration lock', () => {
+    const readings = [0, 10, 20].map((minute) => ({ ...reading, minute, migratingFrom: 'pve2' }));
+    expect(cacheAfter(readings)).to.equal(15);
+  });
+});
+
+describe("the record of a host's memory", () => {
+  it('does not grow while the Proxmox clock stands still', () => {
+    const use = measureMemoryUse([], () => 0)('pve1', 4 * GIB);
+    const host = withHostReading(undefined, { memused: 4 * GIB, arcsize: GIB }, use, 0);
+    expect(withHostReading(host, undefined, use, 0)).to.deep.equal(host);
+  });
 });
