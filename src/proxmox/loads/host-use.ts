@@ -38,6 +38,13 @@ export interface HostUse {
   readonly recent: readonly (Pick<MemoryUse, 'guestsBytes' | 'migratingBytes'> & { readonly time: number })[];
 }
 
+/** What the readings so far say about a node's ZFS cache. */
+export interface MeasuredCache extends Pick<NodeStats, 'zfsCacheBytes'> {
+  readonly host?: HostUse | undefined;
+  /** Set if the last reading has failed, so that the size is from an earlier one. */
+  readonly hasReadFailed?: boolean;
+}
+
 interface ListedGuest {
   readonly vmid: number;
   readonly node: string;
@@ -116,16 +123,15 @@ function confirmedBytes(earlier: SuspectedUse | undefined, later: SuspectedUse):
  * the used memory.
  */
 export function presentCache(
-  {
-    zfsCacheBytes: measuredBytes,
-    host,
-  }: { readonly zfsCacheBytes?: number; readonly host?: HostUse | undefined },
+  { zfsCacheBytes: measuredBytes, host, hasReadFailed }: MeasuredCache,
   { usedBytes, guestsBytes }: MemoryUse,
 ): Pick<NodeStats, 'zfsCacheBytes' | 'zfsCacheGrowthBytes'> {
   if (measuredBytes === undefined) return {};
   if (host === undefined) return { zfsCacheBytes: measuredBytes };
   const leftBytes = Math.max(0, usedBytes - guestsBytes - host.ownBytes);
-  if (leftBytes > measuredBytes && measuredBytes >= MIN_POOL_CACHE_BYTES)
+  // After a failed reading, growth counts as load, or a host that truly grows would never be relieved.
+  const mayGrow = measuredBytes >= MIN_POOL_CACHE_BYTES && !hasReadFailed;
+  if (mayGrow && leftBytes > measuredBytes)
     return { zfsCacheBytes: leftBytes, zfsCacheGrowthBytes: leftBytes - measuredBytes };
   return { zfsCacheBytes: Math.min(measuredBytes, leftBytes) };
 }

@@ -106,10 +106,7 @@ export function createLoadStore(reader: ProxmoxReader, openAccount?: OpenAccount
 
   /** Updates what is known about a host's own memory, and returns the node's history with that knowledge. */
   function observeHost(name: string, use: MemoryUse, histories: NodeMinutes, now: number): NodeHistory {
-    const minutes = histories.get(name);
-    // If a reading fails, growth counts as load again, or a host that truly grows would never be relieved.
-    const before = minutes?.length === 0 ? undefined : hosts.get(name)?.host;
-    const host = withHostReading(before, newestWithCache(minutes ?? []), use, now);
+    const host = withHostReading(hosts.get(name)?.host, newestWithCache(histories.get(name) ?? []), use, now);
     hosts.set(name, { host, seenTime: now });
     const history = { ...nodeHistories.get(name), ...(host && { host }) };
     nodeHistories.set(name, history);
@@ -140,7 +137,10 @@ export function createLoadStore(reader: ProxmoxReader, openAccount?: OpenAccount
       const minutes = await readNodeMinutes(bind(reader, signal), node);
       // After a failed read, the last size of the ZFS cache is closer to the truth than none.
       const zfsCacheBytes = minutes.length === 0 ? nodeHistories.get(node)?.zfsCacheBytes : undefined;
-      nodeHistories.set(node, { ...summarizeHistory(minutes), ...(zfsCacheBytes && { zfsCacheBytes }) });
+      nodeHistories.set(node, {
+        ...summarizeHistory(minutes),
+        ...(zfsCacheBytes && { zfsCacheBytes, hasReadFailed: true }),
+      });
       histories.set(node, minutes);
     };
     // A failure here must not fail a successful probe.

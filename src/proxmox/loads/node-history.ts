@@ -1,10 +1,4 @@
-import {
-  type Cluster,
-  type Guest,
-  type NodeStats,
-  type OnlineNode,
-  onlineNodes,
-} from '../../balancing/model/cluster.ts';
+import { type Cluster, type Guest, type OnlineNode, onlineNodes } from '../../balancing/model/cluster.ts';
 import type { CpuMinute } from '../../balancing/review/cpu-shortage.ts';
 import { NEVER_ABORTED } from '../../lib/abort.ts';
 import { getOrCreate, sum } from '../../lib/collections.ts';
@@ -15,7 +9,13 @@ import { withIoWait } from '../inventory/node-availability.ts';
 import { apiPath, type BoundReader, bind, ifReadable, type ProxmoxReader } from '../responses/reader.ts';
 import { BYTES, CPU_FRACTION, type Infer, integer, list, number, object } from '../responses/schema.ts';
 import { createTargetCache } from '../tasks/task-log.ts';
-import { type HostUse, type MemoryUse, measureMemoryUse, presentCache, withHostReading } from './host-use.ts';
+import {
+  type MeasuredCache,
+  type MemoryUse,
+  measureMemoryUse,
+  presentCache,
+  withHostReading,
+} from './host-use.ts';
 
 /** One minute of a node's statistics. A row without data has only `time`, in seconds since the epoch. */
 export type NodeMinute = Infer<typeof nodeMinutes>[number];
@@ -42,11 +42,10 @@ const nodeMinutes = list(object({ time: integer(0, 1e11) }, STATS), { maxItems: 
  * The statistics that are only available from a node's history. Reading the history requires Sys.Audit. The
  * ZFS cache size and the pressure stall values also require PVE 9.0.
  */
-export type NodeHistory = Pick<NodeStats, 'zfsCacheBytes'> &
+export type NodeHistory = MeasuredCache &
   Pick<OnlineNode, 'pressures'> & {
     /** The average I/O wait over the last ten minutes. It is available on every PVE version. */
     readonly ioWaitFraction?: number;
-    readonly host?: HostUse | undefined;
   };
 
 /** Node histories by node name. */

@@ -203,6 +203,27 @@ describe("a reboot on Proxmox VE 9 whose targets' hosts have grown beside an unc
     });
 });
 
+describe('a rolling reboot on Proxmox VE 9 whose full ZFS caches can no longer be read', () => {
+  const startSite = sitesWithPast();
+
+  it('keeps the memory limit while arriving guests shrink the caches', async () => {
+    const lab = labOf([4, 4, 4], () => ({ zfsCache: '63Gi' }));
+    const site = await startSite(lab);
+    for (const name of ['pve1', 'pve2', 'pve3']) setHostMemory(site, name, 16);
+    await site.pass(3);
+    site.operate({ mode: 'DryRun' });
+    await site.pass(15);
+    site.failingPaths.push(/rrddata$/);
+    const guestsThatMayShutDown = lab.guests?.map(({ vmid }) => vmid);
+    site.addMaintenance({ nodes: ['*'], action: 'Reboot', onlyIf: 'Always', guestsThatMayShutDown });
+    for (let minute = 0; minute < 45; minute += 1) {
+      await site.pass(1);
+      expect(Math.max(...site.memory()), `minute ${minute}`).to.be.below(92);
+    }
+    expect([...site.proxmox.cluster.nodes.values()].map(({ boots }) => boots)).to.deep.equal([1, 1, 1]);
+  });
+});
+
 describe('cslb reboot on Proxmox VE 9, while copies of local disks fill the ZFS caches', () => {
   for (const [size, cache] of [
     ['110Gi', { zfsCache: '8Gi', zfsCacheAtStart: '1Gi' }],
@@ -218,6 +239,7 @@ describe('cslb reboot on Proxmox VE 9, while copies of local disks fill the ZFS 
       const lab = await openHaLab(
         ordinaryCluster(guests, { cluster: { name: 'lab', version: '9.2' }, nodes: hosts }),
       );
+      // With this start, readings of the caches coincide with migrations.
       await lab.pass(4 * 60_000);
       const { code, text } = await lab.cslb('reboot pve1 pve2 pve3 --yes --copy-local-disks --return');
       expect(code, text).to.equal(0);
