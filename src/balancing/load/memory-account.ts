@@ -7,6 +7,13 @@ import { MIN_HOST_BYTES } from './vm-memory.ts';
 
 /** The default minimum size of the ZFS ARC, as a fraction of the node's memory. */
 export const MIN_ARC_FRACTION = 1 / 32;
+/** A node without a pool reports a cache of a few kilobytes. */
+const MIN_POOL_CACHE_BYTES = 2 ** 20;
+
+/** Whether a reported ZFS cache belongs to a pool. */
+export function isPoolCache(zfsCacheBytes = 0): boolean {
+  return zfsCacheBytes >= MIN_POOL_CACHE_BYTES;
+}
 
 /**
  * Returns the cluster with the memory that each node truly uses. Every decision about memory starts here, and

@@ -1,6 +1,11 @@
 import { memoryShare } from '../../balancing/constraints/headroom.ts';
 import { memoryChanges } from '../../balancing/load/load.ts';
-import { accountMemory, nonGuestBytes, nonGuestGrowthBytes } from '../../balancing/load/memory-account.ts';
+import {
+  accountMemory,
+  isPoolCache,
+  nonGuestBytes,
+  nonGuestGrowthBytes,
+} from '../../balancing/load/memory-account.ts';
 import type { PlannedMigration } from '../../balancing/model/plan.ts';
 import { type ClusterIndex, indexCluster } from '../../balancing/rules/cluster-index.ts';
 import { addTo } from '../../lib/collections.ts';
@@ -82,10 +87,11 @@ function limitedArrivals({ plan, cluster, settings }: LivePlan): readonly Arriva
   return [...Map.groupBy(steps, ({ migration }) => migration.target)].flatMap(([name, arrivals]) => {
     const target = index.node(name);
     if (target?.availability !== 'Online') return [];
-    const { memoryUsedBytes, memoryTotalBytes: totalBytes } = target.stats;
+    const { memoryUsedBytes, memoryTotalBytes: totalBytes, zfsCacheBytes } = target.stats;
     const finalBytes = addedBytes.get(name) ?? 0;
     const hostBytes = nonGuestBytes(target, index.cluster);
-    const growthBytes = nonGuestGrowthBytes(target, index.cluster);
+    // Beside a pool, a host's growth counts as cache until a reading proves it, so it has been waived already.
+    const growthBytes = isPoolCache(zfsCacheBytes) ? 0 : nonGuestGrowthBytes(target, index.cluster);
     return arrivals.map(({ migration, stepBytes }) => ({
       migration,
       totalBytes,

@@ -1,3 +1,4 @@
+import { isPoolCache } from '../../balancing/load/memory-account.ts';
 import type { NodeStats } from '../../balancing/model/cluster.ts';
 import { isRecent } from '../../lib/clock.ts';
 import { sumBy } from '../../lib/collections.ts';
@@ -7,8 +8,6 @@ import { sumBy } from '../../lib/collections.ts';
  * (docs/development/decisions/memory-account.md#a-growing-zfs-cache).
  */
 
-/** A node without a pool reports a cache of a few kilobytes. */
-const MIN_POOL_CACHE_BYTES = 2 ** 20;
 /** The newest row of a node's history may show the node as it was this long ago. */
 const ROW_AGE_SECONDS = 150;
 
@@ -130,7 +129,7 @@ export function presentCache(
   if (host === undefined) return { zfsCacheBytes: measuredBytes };
   const leftBytes = Math.max(0, usedBytes - guestsBytes - host.ownBytes);
   // After a failed reading, growth counts as load, or a host that truly grows would never be relieved.
-  const mayGrow = measuredBytes >= MIN_POOL_CACHE_BYTES && !hasReadFailed;
+  const mayGrow = isPoolCache(measuredBytes) && !hasReadFailed;
   if (mayGrow && leftBytes > measuredBytes)
     return { zfsCacheBytes: leftBytes, zfsCacheGrowthBytes: leftBytes - measuredBytes };
   return { zfsCacheBytes: Math.min(measuredBytes, leftBytes) };

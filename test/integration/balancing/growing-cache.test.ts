@@ -203,6 +203,25 @@ describe("a reboot on Proxmox VE 9 whose targets' hosts have grown beside an unc
     });
 });
 
+describe("a reboot on Proxmox VE 9 that begins just after a reading has shown the growth of its targets' hosts", () => {
+  const startSite = sitesWithPast();
+
+  for (const zfsCache of ['6Gi', '63Gi'])
+    it(`waits for room instead of overfilling a target whose cache may use ${zfsCache}`, async () => {
+      const site = await startSite(labOf([4, 4, 4], () => ({ zfsCache })));
+      await site.pass(3);
+      site.operate({ mode: 'DryRun' });
+      await site.pass(12);
+      for (const name of ['pve2', 'pve3']) setHostMemory(site, name, 16);
+      await site.pass(10);
+      const ready = site.addMaintenance({ nodes: ['pve1'], action: 'Reboot', onlyIf: 'Always' });
+      await site.pass(5);
+      expect(Math.max(...site.memory())).to.be.below(92);
+      expect(ready()).to.include('lack memory');
+      expect(site.migrations).to.deep.equal([]);
+    });
+});
+
 describe('a rolling reboot on Proxmox VE 9 whose full ZFS caches can no longer be read', () => {
   const startSite = sitesWithPast();
 
