@@ -27,7 +27,10 @@ interface Arrival extends Pick<MemoryLimit, 'hostBytes'> {
   readonly totalBytes: number;
   /** The target's use right after this migration. */
   readonly share: number;
-  /** The target's use after the whole plan, without the recent growth of the host's own memory. */
+  /**
+   * The target's use after the whole plan. It leaves out the recent growth of the host's own memory, unless the target
+   * reports the cache of a ZFS pool.
+   */
   readonly finalShare: number;
   /** Whether the whole plan leaves the target fuller than it is now. */
   readonly fillsTarget: boolean;
@@ -90,7 +93,8 @@ function limitedArrivals({ plan, cluster, settings }: LivePlan): readonly Arriva
     const { memoryUsedBytes, memoryTotalBytes: totalBytes, zfsCacheBytes } = target.stats;
     const finalBytes = addedBytes.get(name) ?? 0;
     const hostBytes = nonGuestBytes(target, index.cluster);
-    // Beside a pool, a host's growth counts as cache until a reading proves it, so it has been waived already.
+    // On a node with a ZFS pool, the host's growth counts as cache until the cache's size is read again. Growth that
+    // remains after that reading is real load.
     const growthBytes = isPoolCache(zfsCacheBytes) ? 0 : nonGuestGrowthBytes(target, index.cluster);
     return arrivals.map(({ migration, stepBytes }) => ({
       migration,
