@@ -13,7 +13,7 @@ export type KubeConnection = ReturnType<typeof openConnection>;
 export function openConnection(settings: KubeConnectionSettings) {
   const { namespace, cluster } = settings;
   const { server } = cluster;
-  // Like kubectl, send no credentials to a server without TLS, such as `kubectl proxy`.
+  // A server without TLS, such as `kubectl proxy`, gets credentials only with `insecure-skip-tls-verify`. kubectl never sends it any.
   const isAnonymous = server.startsWith('http:') && !cluster.skipTLSVerify;
   const user = isAnonymous ? { name: '' } : settings.user;
   const config = new PooledKubeConfig();
