@@ -33,8 +33,8 @@ const HEALTHY_MS = 10_000;
 
 /**
  * Keeps a local cache of all objects of a kind by listing and then watching them. After an API server or
- * network error, the watch resumes from the last seen `resourceVersion`, with exponential backoff. If that
- * version is too old (410), the reflector lists again.
+ * network error, it lists again, with exponential backoff. Only after a 429 does the watch resume from the last
+ * seen `resourceVersion`, because a list would add to the server's overload.
  *
  * Handlers receive changes in order, and never receive the same version of an object twice. Intermediate
  * versions may be skipped.
@@ -108,8 +108,9 @@ export function createReflector<T extends KubernetesObject>(options: ReflectorOp
       const status = error instanceof ApiError ? error.status : undefined;
       if (status === 404) isServed = false;
       if (optional && (status === 404 || status === 403)) synced.resolve();
+      // A restored etcd counts from an earlier version, and a watch from a later one stays silent without an error.
+      if (status !== 429) version = undefined;
       if (status === 410) {
-        version = undefined;
         logger.info(fields, 'Resource version is too old, listing again');
         return false;
       }

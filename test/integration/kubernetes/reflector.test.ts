@@ -158,7 +158,7 @@ describe('the reflector, over a connection', () => {
   });
 
   it('gives up a watch that is not answered, as any other request', async () => {
-    server.script('list', list('10'));
+    server.script('list', list('10'), list('10'));
     server.script('watch', silence, stream([added('a', '11')]));
     const { changes, limits, start } = reflect();
     start();
@@ -169,7 +169,6 @@ describe('the reflector, over a connection', () => {
 
   const broken: readonly (readonly [string, Script])[] = [
     ['503', status(503)],
-    ['429', status(429)],
     ['403', status(403)],
     ['401', status(401)],
     ['a reset before the answer', reset],
@@ -181,17 +180,26 @@ describe('the reflector, over a connection', () => {
     ['a page of a proxy', text('<html>Log in</html>')],
   ];
   for (const [what, fault] of broken) {
-    it(`continues after ${what} on a watch, from where it was`, async () => {
-      server.script('list', list('10'));
+    it(`lists again after ${what} on a watch, and watches from that list's version`, async () => {
+      server.script('list', list('10'), list('8'), list('9'));
       server.script('watch', fault, fault, stream([added('a', '11')]));
       const { changes, start } = reflect();
       start();
       await eventually(() => changes.length === 1);
       expect(changes).to.deep.equal(['Added a 1']);
-      expect(versions()).to.deep.equal(['10', '10', '10']);
-      expect(server.count('list')).to.equal(1);
+      expect(versions()).to.deep.equal(['10', '8', '9']);
     });
   }
+
+  it('resumes a watch without a list after a 429', async () => {
+    server.script('list', list('10'));
+    server.script('watch', status(429), status(429), stream([added('a', '11')]));
+    const { changes, start } = reflect();
+    start();
+    await eventually(() => changes.length === 1);
+    expect(versions()).to.deep.equal(['10', '10', '10']);
+    expect(server.count('list')).to.equal(1);
+  });
 
   it('skips events of an unknown type', async () => {
     server.script('list', list('10'));
@@ -227,7 +235,7 @@ describe('the reflector, over a connection', () => {
   }
 
   it('survives a server that goes away, refuses connections and comes back', async () => {
-    server.script('list', list('10'));
+    server.script('list', list('10'), list('11', storedWidget('a', '11')));
     server.script('watch', stream([added('a', '11')]), stream([added('b', '12')]));
     const { changes, start } = reflect();
     start();

@@ -59,6 +59,8 @@ export interface FakeApiClient extends ApiClient {
   send(event: WatchEvent<KubernetesObject>): void;
   /** Discards the event history, so that a watch from an older version gets 410. */
   compact(): void;
+  /** Returns a function that restores the present objects and resource version, as from a backup of etcd. */
+  backUp(): () => void;
   /** The keys of the pods that a PodDisruptionBudget protects. */
   readonly protectedPods: Set<string>;
   /** The errors for the eviction of other pods, by key. */
@@ -79,6 +81,7 @@ interface LogEntry {
 }
 
 interface OpenWatch {
+  readonly from: number;
   readonly kind: string;
   readonly events: WatchEvent<KubernetesObject>[];
   end: { readonly error: Error | undefined } | undefined;
@@ -107,7 +110,9 @@ export function createFakeApiClient(uidPrefix = 'uid'): FakeApiClient {
   function publish(type: 'Added' | 'Modified' | 'Deleted', object: KubernetesObject): void {
     const event = { type, object };
     log.push({ version, event });
-    for (const watch of watches) if (watch.kind === object.kind) deliver(watch, event);
+    // Like the API server, a watch from a future version gets nothing until that version has passed.
+    for (const watch of watches)
+      if (watch.kind === object.kind && version > watch.from) deliver(watch, event);
   }
 
   function deliver(watch: OpenWatch, event: WatchEvent<KubernetesObject>): void {
@@ -201,7 +206,13 @@ export function createFakeApiClient(uidPrefix = 'uid'): FakeApiClient {
       const events = log
         .filter(({ version: at, event }) => at > Number(resourceVersion) && isOf(kind, event))
         .map(({ event }) => event);
-      const watch: OpenWatch = { kind: kind.kind, events, end: undefined, wake: () => undefined };
+      const watch: OpenWatch = {
+        kind: kind.kind,
+        from: Number(resourceVersion),
+        events,
+        end: undefined,
+        wake: () => undefined,
+      };
       const onAbort = () => watch.wake();
       signal.addEventListener('abort', onAbort);
       watches.add(watch);
@@ -321,6 +332,15 @@ export function createFakeApiClient(uidPrefix = 'uid'): FakeApiClient {
     compact() {
       log = [];
       compactedAt = version;
+    },
+    backUp() {
+      const backup = { objects: [...objects], log: [...log], version };
+      return () => {
+        objects.clear();
+        for (const [key, object] of backup.objects) objects.set(key, object);
+        log = [...backup.log];
+        version = backup.version;
+      };
     },
     get openWatches() {
       return watches.size;

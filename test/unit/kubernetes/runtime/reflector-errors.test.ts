@@ -71,9 +71,26 @@ describe('the reflector', () => {
       await clock.advance(0);
       expect(changes).to.deep.equal(['Added a 1']);
       expect(logger.lines.filter(({ level }) => level === 'warn')).to.have.length(5);
-      expect(count('list')).to.equal(1);
+      expect(count('list')).to.equal(status === 429 ? 1 : 6);
     });
   }
+
+  it('delivers a new object after an outage in which etcd was restored from a backup', async () => {
+    const { client, clock, reflector, start } = reflectedWidgets();
+    client.put(newWidget('kept'));
+    const restore = client.backUp();
+    await start();
+    for (let size = 2; size < 10; size += 1) client.put(newWidget('lost', size));
+    await clock.advance(60_000);
+
+    client.endWatches(apiError(undefined));
+    restore();
+    await clock.advance(5_000);
+    client.put(newWidget('new'));
+    await clock.advance(0);
+
+    expect(reflector.list().map(({ metadata }) => metadata.name)).to.deep.equal(['kept', 'new']);
+  });
 
   it('never waits longer than 36 s', async () => {
     const { client, clock, start } = reflectedWidgets({ random: () => 0.999_999 });
