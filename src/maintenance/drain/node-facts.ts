@@ -5,6 +5,7 @@ import { scheduleWarning } from '../../api/validation/schedule-warnings.ts';
 import { untilEvent, type Wait } from '../../api/wait.ts';
 import type { Guest } from '../../balancing/model/cluster.ts';
 import { isStoppedAtRest } from '../../balancing/model/guest-activity.ts';
+import type { GuestExamination } from '../../balancing/model/guest-examination.ts';
 import { descending } from '../../lib/collections.ts';
 import { isLocalError } from '../../lib/local-error.ts';
 import { matchesAnyGlob } from '../../lib/text/glob.ts';
@@ -133,7 +134,7 @@ export async function readPreRebootFacts(
     // Check again whether the node needs maintenance, because an admin may have rebooted it in the meantime.
     const isWanted = await isDue(context, node, inventory);
     if (!isWanted || facts.pause) return { ...facts, isWanted };
-    return { ...facts, ...(await evaluateNode(context, node, inventory)) };
+    return { ...facts, ...(await evaluateNode(readingGuestsOnce(context), node, inventory)) };
   } catch (error) {
     if (!isLocalError(error)) throw error;
     // A node that is kept empty is often switched off. Ignore the error if the cluster's inventory confirms
@@ -221,6 +222,19 @@ export async function readShutdown(
   return workloads
     ? await workloads.readShutdown(guests, signal)
     : shutdownWithoutKubernetes(guests.bound.map(({ vmid }) => vmid));
+}
+
+/** Returns a context for one decision, whose many plans would each read the node's guests again. */
+function readingGuestsOnce(context: MaintenanceContext): MaintenanceContext {
+  const known = new Map<string, Promise<GuestExamination>>();
+  const examineGuest: MaintenanceContext['proxmox']['examineGuest'] = (guest, signal, when = 'Always') => {
+    const key = [guest.vmid, guest.target, when].join();
+    const examination = known.get(key) ?? context.proxmox.examineGuest(guest, signal, when);
+    known.set(key, examination);
+    return examination;
+  };
+  const proxmox = { ...context.proxmox, examineGuest };
+  return { ...context, proxmox, migrations: { ...context.migrations, proxmox } };
 }
 
 async function evaluateNode(context: MaintenanceContext, entry: MaintainedNode, inventory: Inventory) {
