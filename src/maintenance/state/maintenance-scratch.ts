@@ -40,8 +40,10 @@ export interface MaintenanceScratch {
     /** The time spent waiting for each reason in earlier windows, since a node last finished. */
     readonly earlierMs: ReadonlyMap<string | undefined, number>;
   };
+  /** When the present stall began. `key` changes with its reason, the spec and each request. */
+  stall?: { readonly key: string; readonly since: number } | undefined;
   /** When `status.preview` was made, and a digest of the settings that it was made with. */
-  preview?: { readonly digest: string; readonly madeAt: number };
+  preview?: { readonly digest: string; readonly madeAt: number } | undefined;
   /** The node whose Kubernetes drain has timed out, until a node reboots. */
   timedOutNode?: string | undefined;
   /** The guests that have yet to leave the node that is being drained. The status lists only a few. */

@@ -17,7 +17,7 @@ import type { NodeFailure } from '../state/next-step.ts';
 import { whyDefective } from '../state/node-defects.ts';
 import { inState, withNode } from '../state/node-entries.ts';
 import { EXPECTED_REASONS, summarizeStatus } from './maintenance-conditions.ts';
-import { escalate } from './stalled-wait.ts';
+import { escalate, trackStall } from './stalled-wait.ts';
 
 /** The result of one reconcile step of a NodeMaintenance. */
 interface Outcome {
@@ -31,6 +31,7 @@ interface Outcome {
   readonly change?: StatusUpdate<NodeMaintenanceStatus> | undefined;
   /** The message of the Event for the node's new state. */
   readonly event?: string | undefined;
+  /** The delay until the next step. A lasting stall extends it. */
   readonly requeueMs: number;
 }
 
@@ -74,7 +75,9 @@ export async function report(
   const obstacle =
     why && !EXPECTED_REASONS.includes(why.reason) ? why : whyDefective(record.object, host.terms);
   if (obstacle && messages() !== before) announce.waiting(obstacle);
-  return unfinished ? Math.min(requeueMs, REBOOT_POLL_MS) : requeueMs;
+  // A step that has acted, or that works on a node, keeps its own pace.
+  const stallPollMs = trackStall(context, wait && node === undefined ? why : undefined);
+  return unfinished ? Math.min(requeueMs, REBOOT_POLL_MS) : Math.max(requeueMs, stallPollMs);
 }
 
 /** Like `report`, for a step that has acted, or that follows a migration or a reboot. */

@@ -3,6 +3,7 @@ import type { NodeMaintenanceStatus } from '../../api/generated/node-maintenance
 import { isRebooting } from '../../api/node-states.ts';
 import type { Reason } from '../../api/reasons.ts';
 import type { Wait } from '../../api/wait.ts';
+import { windowState } from '../../policy/windows.ts';
 import { type BaseMaintenanceContext, timeoutOf } from '../state/maintenance-context.ts';
 import { asStalled } from '../state/stall.ts';
 import { EXPECTED_REASONS } from './maintenance-conditions.ts';
@@ -52,4 +53,28 @@ export function escalate(
 function isSameAttempt({ nodes = [] }: NodeMaintenanceStatus, why: Wait | undefined): boolean {
   if (why?.reason === 'Suspended' || why?.reason === 'Drained') return false;
   return !nodes.some(isRebooting) && nodes.some(({ state }) => state !== 'Done');
+}
+
+/** A stall is checked again after this fraction of its age, and at least every `MAX_STALL_POLL_MS`. */
+const STALL_POLL_FRACTION = 0.1;
+const MAX_STALL_POLL_MS = 600_000;
+
+/**
+ * Tracks the age of a stall, and returns how long its next check may wait. That is 0 without a stall. The age starts
+ * again with a new reason, spec or request, because a person is probably at work then.
+ */
+export function trackStall(
+  { scratch, clock, record }: BaseMaintenanceContext,
+  why: Wait | undefined,
+): number {
+  const { metadata, spec, status = {} } = record.object;
+  const requests = [metadata.generation, status.lastHandledReconcileAt, status.lastHandledRetry];
+  const key = why?.stalled ? [why.reason, ...requests].join() : undefined;
+  if (scratch.stall?.key !== key) scratch.stall = key ? { key, since: clock.monotonic() } : undefined;
+  // If the node of a turn or a reboot boots meanwhile, its guests stay down until the next check.
+  if (!scratch.stall || status.reboot || status.turn?.guests?.length) return 0;
+  const window = windowState(spec.windows, clock.now());
+  const windowChange = (window.kind === 'Closed' ? window.opens : window.closes) ?? Number.POSITIVE_INFINITY;
+  const ageMs = clock.monotonic() - scratch.stall.since;
+  return Math.min(STALL_POLL_FRACTION * ageMs, MAX_STALL_POLL_MS, windowChange - clock.now());
 }

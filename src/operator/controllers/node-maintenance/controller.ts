@@ -1,5 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
+import { objectKey } from '../../../kubernetes/client/kubernetes-object.ts';
 import { isOperatorError } from '../../../lib/errors.ts';
+import { WAITING_POLL_MS } from '../../../maintenance/state/maintenance-context.ts';
 import { clusterKeyOf } from '../../../resources/kinds.ts';
 import { maintenanceSteps } from '../../coordination/held-nodes.ts';
 import { adoptOrphan } from '../../maintenance-lifecycle/follow-orphan.ts';
@@ -16,6 +18,14 @@ export function createMaintenanceController(services: Services): Controller {
   const queue = services.createQueue('nodemaintenance', caches.maintenances);
   enqueueOnDependentChange(queue, caches.maintenances, services);
   checkpoints.onChange(queue.add);
+  // A policy's new settings may end a stall that is seldom checked. The delay lets the rest of their commit arrive.
+  caches.policies.onChange((change) => {
+    const { generation } = change.object.metadata;
+    if (change.kind === 'Updated' && change.previous.metadata.generation === generation) return;
+    for (const maintenance of caches.maintenances.list())
+      if (clusterKeyOf(maintenance) === clusterKeyOf(change.object))
+        queue.addAfter(objectKey(maintenance), WAITING_POLL_MS);
+  });
   const notifyStep = createStepNotifier(services);
   const collectDraft = createDraftCollector(services, queue);
 
