@@ -20,7 +20,7 @@ import { acquireHold, releaseHold } from './hold/hold-parts.ts';
 import { holdLock, whyUnfinished } from './hold/reboot-lock.ts';
 import type { MaintenanceStep } from './maintenance-step.ts';
 import { prepareStep } from './prepare-step.ts';
-import { refreshPreview } from './preview/refresh-preview.ts';
+import { refreshPreview, renewBlockedPreview } from './preview/refresh-preview.ts';
 import { recordEarlyBoot, recordOutsideBoots } from './reboot/early-boots.ts';
 import { failedPollMs, recoveryOf } from './reboot/failed-node.ts';
 import { followReboot } from './reboot/follow-reboot.ts';
@@ -190,6 +190,7 @@ async function startNextNode(context: MaintenanceContext, inventory: Inventory):
   let first = unfinished ?? candidates.why ?? whyDefective(record.object, context.host.terms);
   for (const node of candidates.waiting) {
     const decision = await decide(context, node, inventory);
+    await renewBlockedPreview(context, candidates, node, decision);
     const { step, facts } = decision;
     if (step.kind !== 'Wait') return await takeNodeStep(context, node, decision);
     const { why } = step;

@@ -1,4 +1,5 @@
 import type { MaintainedNode, PreviewStatus } from '../../api/generated/node-maintenance.ts';
+import { handledRequest } from '../../api/request-annotation.ts';
 import { announcedOrder } from '../../api/turn-order.ts';
 import { findUnmatchedExclusions } from '../../balancing/diagnostics/unmatched-exclusions.ts';
 import type { GuestExamination } from '../../balancing/model/guest-examination.ts';
@@ -10,6 +11,7 @@ import { historyOf } from '../../migrations/plan/planning-input.ts';
 import { digestOf } from '../../policy/spec-digest.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { toReading } from '../../proxmox/responses/reader.ts';
+import type { Decision } from '../decide-step.ts';
 import { policySpecOf } from '../drain/maintenance-migrations.ts';
 import { readShutdown, surveyNode, whyPaused } from '../drain/node-facts.ts';
 import type { Candidates } from '../state/candidates.ts';
@@ -37,7 +39,14 @@ export async function refreshPreview(
   const { record, scratch, clock } = context;
   if (waiting.length === 0) return await record.store(({ preview: _, ...status }) => status);
   const { generation = 0, uid } = record.object.metadata;
-  const digest = digestOf({ uid, generation, policy: policySpecOf(context), harm: whyHarmed(context) });
+  const request = handledRequest(record.object.metadata);
+  const digest = digestOf({
+    uid,
+    generation,
+    request,
+    policy: policySpecOf(context),
+    harm: whyHarmed(context),
+  });
   if (isCurrent(context, digest, waiting)) return;
   const summary = await previewOrFailure(context, waiting, inventory, why);
   scratch.preview = { digest, madeAt: clock.monotonic() };
@@ -49,6 +58,22 @@ export async function refreshPreview(
     ...fitPreview(summary),
   };
   await record.store((status) => ({ ...status, preview }));
+}
+
+/** Renews an earlier preview with blockers if a waiting node starts, or waits for something else than before. */
+export async function renewBlockedPreview(
+  context: MaintenanceContext,
+  candidates: Candidates,
+  before: MaintainedNode,
+  { step, facts, inventory }: Decision,
+): Promise<void> {
+  const { preview } = context.record.status;
+  if (!preview?.blockers.length || preview.time === formatTime(inventory.proxmoxTime)) return;
+  const isStuck = (vmid: number) => facts.guests.some((guest) => guest.vmid === vmid && guest.why);
+  const hasFreedGuest = before.guests?.some(({ vmid, reason }) => reason !== undefined && !isStuck(vmid));
+  if ('why' in step && step.why.reason === before.reason && !hasFreedGuest) return;
+  context.scratch.preview = undefined;
+  await refreshPreview(context, candidates, inventory);
 }
 
 function isCurrent(
