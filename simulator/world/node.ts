@@ -28,8 +28,10 @@ export interface Node extends NodeSpecification {
   /** Whether the node alone has lost its quorum, or has been made a standalone host. Only its own API shows it. */
   isolation: 'inquorate' | 'separated' | undefined;
   startFaults: readonly StartFault[];
-  /** One sample a minute for the last hour, oldest first. */
+  /** One row a minute for the last hour, oldest first. A row is the mean of the minute before its time. */
   readonly history: NodeSample[];
+  /** The reports since the newest row of `history`, oldest first. */
+  reportsOfNextRow: readonly NodeSample[];
   /** How far the ZFS cache is below its largest size, even if memory is free. */
   zfsUnfilledBytes: number;
   bootTime: number;
@@ -76,7 +78,7 @@ export interface NodeStatistics {
   readonly rootUsedBytes: number;
 }
 
-/** One sample of the node's load history, which the `rrddata` endpoint serves. */
+/** One report or row of the node's load history, which the `rrddata` endpoint serves. */
 export interface NodeSample {
   readonly time: number;
   readonly loadAverage: number;
@@ -113,6 +115,7 @@ export function createNode(specification: NodeSpecification, number: number, sta
     isolation: undefined,
     startFaults: [],
     history: [],
+    reportsOfNextRow: [],
     zfsUnfilledBytes: Math.max(0, zfsCacheBytes - zfsCacheAtStartBytes),
     bootTime: start - specification.uptimeMs,
     boots: 0,

@@ -1,3 +1,4 @@
+import { sumBy } from '../../src/lib/collections.ts';
 import type { Cluster } from './cluster.ts';
 import { countersOf, type Guest, type GuestStatistics } from './guest.ts';
 import { reportedMemory } from './guest-memory.ts';
@@ -9,7 +10,7 @@ import {
   settledLoadAverage,
   updateLoadAverage,
 } from './load.ts';
-import { type Node, ROOT_USED_BYTES, uptimeSeconds } from './node.ts';
+import { type Node, type NodeSample, ROOT_USED_BYTES, uptimeSeconds } from './node.ts';
 import { fillZfsCache } from './zfs-cache.ts';
 
 const ROUND_MS = 10_000;
@@ -58,23 +59,49 @@ function reportStatistics(cluster: Cluster, node: Node, first: boolean): void {
   }
 }
 
+const MINUTE_MS = 60_000;
 const HISTORY_LENGTH = 61;
 
+/**
+ * Adds a report to the node's history. The first report of each minute completes a row, which is the mean of the
+ * reports since the previous row. The simulation's first report is a row by itself.
+ */
 function recordHistory(cluster: Cluster, node: Node, load: NodeLoad): void {
-  const { history } = node;
-  const minute = Math.floor(cluster.now() / 60_000);
-  const last = history.at(-1);
-  if (last && Math.floor(last.time / 60_000) === minute) return;
-  history.push({
-    time: cluster.now(),
-    loadAverage: node.loadAverage[0],
-    cpu: load.cpu,
-    cpuPressure: nodeCpuPressure(cluster, node),
-    memoryPressure: load.memoryPressure,
-    memoryUsedBytes: load.memoryUsedBytes,
-    zfsCacheBytes: load.zfsCacheBytes,
-  });
-  if (history.length > HISTORY_LENGTH) history.shift();
+  const now = cluster.now();
+  const rowTime = Math.floor(now / MINUTE_MS) * MINUTE_MS;
+  // Reports from before an outage belong to no row.
+  const earlier = node.reportsOfNextRow.filter(({ time }) => time >= rowTime - MINUTE_MS);
+  const reports = [
+    ...earlier,
+    {
+      time: now,
+      loadAverage: node.loadAverage[0],
+      cpu: load.cpu,
+      cpuPressure: nodeCpuPressure(cluster, node),
+      memoryPressure: load.memoryPressure,
+      memoryUsedBytes: load.memoryUsedBytes,
+      zfsCacheBytes: load.zfsCacheBytes,
+    },
+  ];
+  const previousTime = earlier.at(-1)?.time ?? node.history.at(-1)?.time;
+  const isComplete =
+    previousTime === undefined || (previousTime < rowTime && previousTime >= rowTime - MINUTE_MS);
+  node.reportsOfNextRow = isComplete ? [] : reports;
+  if (isComplete) node.history.push(meanOf(reports, rowTime));
+  if (node.history.length > HISTORY_LENGTH) node.history.shift();
+}
+
+function meanOf(reports: readonly NodeSample[], time: number): NodeSample {
+  const mean = (figure: keyof NodeSample) => sumBy(reports, (report) => report[figure]) / reports.length;
+  return {
+    time,
+    loadAverage: mean('loadAverage'),
+    cpu: mean('cpu'),
+    cpuPressure: mean('cpuPressure'),
+    memoryPressure: mean('memoryPressure'),
+    memoryUsedBytes: mean('memoryUsedBytes'),
+    zfsCacheBytes: mean('zfsCacheBytes'),
+  };
 }
 
 /** Returns the guest's live statistics, given the load of its node. */

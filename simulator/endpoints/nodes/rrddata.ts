@@ -46,19 +46,17 @@ function times(call: Call): number[] {
 }
 
 /**
- * Returns a node's load history as RRD rows. Each row shows the sample from the preceding minute. A row
- * without a sample contains only `time`. Rows between the node's boot and the start of the simulation repeat
- * the first sample.
+ * Returns a node's load history as RRD rows. A row without data contains only `time`. Rows between the node's boot and
+ * the start of the simulation repeat the first row.
  */
 function nodeRows(call: Call) {
   const node = call.cluster.nodes.get(call.parameters.text('node') ?? '');
   const swap = node && swapOf(call.cluster, node);
   const first = node?.history[0];
-  const samples = new Map(node?.history.map((sample) => [Math.floor(sample.time / 60_000), sample]));
+  const samples = new Map(node?.history.map((sample) => [sample.time, sample]));
   return times(call).map((time) => {
     const earlier = first && time * 1000 < first.time && time * 1000 >= node.bootTime ? first : undefined;
-    const minute = Math.floor(time / 60);
-    const sample = samples.get(minute - 1) ?? samples.get(minute) ?? earlier;
+    const sample = samples.get(time * 1000) ?? earlier;
     if (!node || !sample) return { time };
     const { pressurecpufull: _, ...pressures } = pressuresOf(sample.cpuPressure, sample.memoryPressure);
     return {
