@@ -1,4 +1,3 @@
-import { GIB } from '../../lib/bytes.ts';
 import { sumBy } from '../../lib/collections.ts';
 import type { Cluster, Guest, Load, OnlineNode } from '../model/cluster.ts';
 import type { BalanceSettings } from '../model/plan.ts';
@@ -7,13 +6,6 @@ import { MIN_HOST_BYTES } from './vm-memory.ts';
 
 /** The default minimum size of the ZFS ARC, as a fraction of the node's memory. */
 export const MIN_ARC_FRACTION = 1 / 32;
-/** A node without a pool reports a cache of a few kilobytes. */
-const MIN_POOL_CACHE_BYTES = 2 ** 20;
-
-/** Whether a reported ZFS cache belongs to a pool. */
-export function isPoolCache(zfsCacheBytes = 0): boolean {
-  return zfsCacheBytes >= MIN_POOL_CACHE_BYTES;
-}
 
 /**
  * Returns the cluster with the memory that each node truly uses. Every decision about memory starts here, and
@@ -45,8 +37,8 @@ export function accountMemory(
  */
 function withoutCache(node: OnlineNode, guests: readonly Guest[], statedBytes = 0): OnlineNode {
   const { stats, average, earlier } = node;
-  const { zfsCacheBytes: cacheBytes = statedBytes, zfsCacheGrowthBytes: growthBytes = 0 } = stats;
-  const minCacheBytes = Math.min(MIN_ARC_FRACTION * stats.memoryTotalBytes, cacheBytes - growthBytes);
+  const { zfsCacheBytes: cacheBytes = statedBytes } = stats;
+  const minCacheBytes = Math.min(MIN_ARC_FRACTION * stats.memoryTotalBytes, cacheBytes);
   const releasedBytes = cacheBytes - minCacheBytes;
   if (releasedBytes <= 0) return node;
   const inUse = (usedBytes: number, guestsBytes: number) =>
@@ -59,9 +51,7 @@ function withoutCache(node: OnlineNode, guests: readonly Guest[], statedBytes = 
   const memoryUsedBytes = inUse(stats.memoryUsedBytes, sumBy(guests, freedMemoryBytes));
   const mostUsedBytes = inUse(stats.memoryUsedBytes, sumBy(guests, memoryDemandBytes) - stats.ksmSharedBytes);
   const memoryDoubtfulBytes =
-    stats.zfsCacheBytes === undefined
-      ? Math.max(0, mostUsedBytes - memoryUsedBytes)
-      : Math.min(growthBytes, stats.memoryUsedBytes - memoryUsedBytes);
+    stats.zfsCacheBytes === undefined ? Math.max(0, mostUsedBytes - memoryUsedBytes) : 0;
   return {
     ...node,
     stats: { ...stats, memoryUsedBytes, memoryDoubtfulBytes },
@@ -80,9 +70,9 @@ export function nonGuestBytes(
   return Math.max(0, stats.memoryUsedBytes - sumBy(residents, freedMemoryBytes));
 }
 
-/** Returns by how much `nonGuestBytes` exceeds its average, or 0 if that is unknown. */
-export function nonGuestGrowthBytes(node: OnlineNode, cluster: Cluster): number {
-  if (node.average === undefined) return 0;
+/** Returns by how much `nonGuestBytes` exceeds its average, if that may be a ZFS cache that the node does not report, or 0. */
+export function possibleCacheGrowthBytes(node: OnlineNode, cluster: Cluster): number {
+  if (node.average === undefined || node.stats.zfsCacheBytes !== undefined) return 0;
   const residents = cluster.guests.filter((guest) => guest.node === node.name);
   const averageBytes = Math.max(0, node.average.memoryBytes - averageHeldBytes(residents));
   return Math.max(0, (nonGuestBytes(node, cluster) ?? 0) - averageBytes);
@@ -114,10 +104,4 @@ function withSwap(node: OnlineNode): OnlineNode {
 /** Whether the node may have a ZFS cache of unknown size. A node that swaps has none left. */
 export function hidesCache({ stats: { pveVersion, zfsCacheBytes, swappedBytes } }: OnlineNode): boolean {
   return Number.parseInt(pveVersion, 10) < 9 && zfsCacheBytes === undefined && swappedBytes === undefined;
-}
-
-/** Says, as a clause, that a node may have more room than it seems to. That doubt ends at the next reading of its cache. */
-export function describeUnmeasuredGrowth({ name, stats }: OnlineNode): string | undefined {
-  if ((stats.zfsCacheGrowthBytes ?? 0) <= GIB) return undefined;
-  return `the ZFS cache of ${name} may have grown, which its next reading shows within ten minutes`;
 }

@@ -121,15 +121,13 @@ export interface NodeStats {
   readonly memoryUsedBytes: number;
   /**
    * Memory that counts as ZFS cache, but that the VMs or the host may hold instead. It is no load, but no guest may
-   * count on it. Only `accountMemory` sets it, for a cache whose size is stated, or has grown since it was measured.
+   * count on it. Only `accountMemory` sets it, for a cache whose size is stated.
    */
   readonly memoryDoubtfulBytes?: number;
   /** What KSM saves. It is not part of `memoryUsedBytes`. */
   readonly ksmSharedBytes: number;
   /** The size of the ZFS ARC, which PVE counts as used memory. Undefined if the node does not report it. */
   readonly zfsCacheBytes?: number;
-  /** The part of `zfsCacheBytes` that is not yet measured. The host itself may have grown instead. */
-  readonly zfsCacheGrowthBytes?: number;
   /** The swap in use, if there is any. */
   readonly swapUsedBytes?: number;
   /** The swap in use. It is set only if the node is actively swapping, since most nodes always use a little. */

@@ -1,10 +1,8 @@
-import { memoryShare } from '../../balancing/constraints/headroom.ts';
 import { memoryChanges } from '../../balancing/load/load.ts';
 import {
   accountMemory,
-  isPoolCache,
   nonGuestBytes,
-  nonGuestGrowthBytes,
+  possibleCacheGrowthBytes,
 } from '../../balancing/load/memory-account.ts';
 import type { PlannedMigration } from '../../balancing/model/plan.ts';
 import { type ClusterIndex, indexCluster } from '../../balancing/rules/cluster-index.ts';
@@ -27,10 +25,7 @@ interface Arrival extends Pick<MemoryLimit, 'hostBytes'> {
   readonly totalBytes: number;
   /** The target's use right after this migration. */
   readonly share: number;
-  /**
-   * The target's use after the whole plan. It leaves out the recent growth of the host's own memory, unless the target
-   * reports the cache of a ZFS pool.
-   */
+  /** The target's use after the whole plan, without the recent growth of what may be an unreported ZFS cache. */
   readonly finalShare: number;
   /** Whether the whole plan leaves the target fuller than it is now. */
   readonly fillsTarget: boolean;
@@ -49,7 +44,7 @@ export function memoryLimits(live: LivePlan): ReadonlyMap<PlannedMigration, Memo
 
 /**
  * Returns the share of its memory to which HA may fill a target, or undefined with `overfill: Allow`. Once guests have
- * left their node, neither wavering use nor growth of a host's own memory may stop its reboot.
+ * left their node, neither wavering use nor the growth of an unreported ZFS cache may stop its reboot.
  *
  * @param present The cluster as it is. In a prediction, planned arrivals would look like such growth.
  */
@@ -61,9 +56,8 @@ export function memoryLimitForHa(
   if (!placement.waitsForCapacity) return undefined;
   return (name) => {
     const node = present.node(name);
-    if (node?.availability !== 'Online') return relieveAbove.memory;
-    if (!hasTurnBegun) return relieveAbove.memory - memoryShare(node.stats.zfsCacheGrowthBytes ?? 0, node);
-    const growthShare = nonGuestGrowthBytes(node, present.cluster) / node.stats.memoryTotalBytes;
+    if (!hasTurnBegun || node?.availability !== 'Online') return relieveAbove.memory;
+    const growthShare = possibleCacheGrowthBytes(node, present.cluster) / node.stats.memoryTotalBytes;
     return relieveAbove.memory + MEMORY_WAVER + growthShare;
   };
 }
@@ -90,12 +84,10 @@ function limitedArrivals({ plan, cluster, settings }: LivePlan): readonly Arriva
   return [...Map.groupBy(steps, ({ migration }) => migration.target)].flatMap(([name, arrivals]) => {
     const target = index.node(name);
     if (target?.availability !== 'Online') return [];
-    const { memoryUsedBytes, memoryTotalBytes: totalBytes, zfsCacheBytes } = target.stats;
+    const { memoryUsedBytes, memoryTotalBytes: totalBytes } = target.stats;
     const finalBytes = addedBytes.get(name) ?? 0;
     const hostBytes = nonGuestBytes(target, index.cluster);
-    // On a node with a ZFS pool, the host's growth counts as cache until the cache's size is read again. Growth that
-    // remains after that reading is real load.
-    const growthBytes = isPoolCache(zfsCacheBytes) ? 0 : nonGuestGrowthBytes(target, index.cluster);
+    const growthBytes = possibleCacheGrowthBytes(target, index.cluster);
     return arrivals.map(({ migration, stepBytes }) => ({
       migration,
       totalBytes,

@@ -16,9 +16,8 @@ import {
 } from '../../balancing/drain/drain-room.ts';
 import { chooseStayingUnits, type Price } from '../../balancing/drain/least-downtime.ts';
 import { hiddenMemoriesOf } from '../../balancing/load/hidden-memory.ts';
-import { accountMemory, describeUnmeasuredGrowth } from '../../balancing/load/memory-account.ts';
-import { type Cluster, examined, type Guest, onlineNodes } from '../../balancing/model/cluster.ts';
-import { isOpen } from '../../balancing/model/exclusions.ts';
+import { accountMemory } from '../../balancing/load/memory-account.ts';
+import { type Cluster, examined, type Guest } from '../../balancing/model/cluster.ts';
 import { vmidAndName } from '../../balancing/model/guest-name.ts';
 import { describeHidingPlaces } from '../../balancing/model/hidden-memory.ts';
 import { ignoreTiesTerm } from '../../balancing/model/setting-terms.ts';
@@ -63,7 +62,7 @@ export interface RoomShortage {
   readonly lack: string;
   readonly lacksDiskSpace: boolean;
   readonly lacksMemory: boolean;
-  /** Why a node that may bring more room takes no guests, or fewer, at the moment. */
+  /** Why a node that may bring more room takes no guests at the moment. */
   readonly awaited: string | undefined;
   consentFor(guest: Guest): Consent;
   /** Says why the guest fits on no node even if no other guest moves, if that is so. */
@@ -127,7 +126,7 @@ export function assessRoom(
     lack: describeLack(scarce, condition, staying, question),
     lacksDiskSpace: lacks('Storage'),
     lacksMemory: shortfalls.some(({ scarcity }) => scarcity.kind !== 'Storage'),
-    awaited: firstAwaited(guests, question, index) ?? awaitedReading(guests, index),
+    awaited: firstAwaited(guests, question, index),
     consentFor,
     whyTooLarge: (guest) => describeLackOfRoom(guest, mobilityOf(guest, index, horizonOf(spec))),
   };
@@ -180,19 +179,6 @@ function firstAwaited(
     if (reason !== undefined) return reason;
   }
   return undefined;
-}
-
-/** Names a target's unmeasured growth if all guests fit once that proves to be cache. Any other shortage is lasting. */
-function awaitedReading(guests: readonly Guest[], { cluster, settings }: ClusterIndex): string | undefined {
-  const grown = onlineNodes(cluster).filter(
-    (node) => isOpen(node.name, settings) && describeUnmeasuredGrowth(node) !== undefined,
-  );
-  const [first] = grown;
-  if (!first) return undefined;
-  const measured = grown.map((node) => ({ ...node, stats: { ...node.stats, memoryDoubtfulBytes: 0 } }));
-  const nodes = cluster.nodes.map((node) => measured.find(({ name }) => name === node.name) ?? node);
-  const { staying } = chooseStayingUnits(measureRoom({ ...cluster, nodes }, settings, guests), () => [1]);
-  return staying.length === 0 ? describeUnmeasuredGrowth(first) : undefined;
 }
 
 /** @param condition Completes "to take all guests". */

@@ -2,9 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { withConditions } from '../../api/condition-updates.ts';
 import type { BalancePolicyStatus, PlanStatus } from '../../api/generated/balance-policy.ts';
 import { POLICY_LIMITS } from '../../api/generated/status-limits.ts';
-import { describeUnmeasuredGrowth } from '../../balancing/load/memory-account.ts';
 import { restartedCpuAverages } from '../../balancing/load/saturated-samples.ts';
-import { onlineNodes } from '../../balancing/model/cluster.ts';
 import { wholeJob } from '../../balancing/model/forecast.ts';
 import { isHeldByBackup } from '../../balancing/model/guest-activity.ts';
 import { PERMISSIONS } from '../../balancing/model/permissions.ts';
@@ -191,8 +189,7 @@ function announceNewResult(context: EvaluationContext, findings: Findings): void
   if (isNew && isBalanced) announce.balanced(summarize(proposal.shownPlan));
   const wasPostponed = scratch.isExhaustionUnannounced === true;
   const owesWarning = result === 'Exhausted' && (isNew || wasPostponed);
-  const isPostponed =
-    owesWarning && (mayBeHeldByBackup(live) || mayBeHeldByCache(live) || mayBeBurst(context, findings));
+  const isPostponed = owesWarning && (mayBeHeldByBackup(live) || mayBeBurst(context, findings));
   scratch.isExhaustionUnannounced = isPostponed;
   if (owesWarning && !isPostponed) announce.exhausted(summarize(proposal.shownPlan));
 }
@@ -207,11 +204,6 @@ function announceNewRuleConflict({ record, announce }: EvaluationContext, { befo
 function mayBeHeldByBackup({ cluster, plan }: Findings['live']): boolean {
   const targets = new Set(plan.nodes.filter(({ role }) => role === 'Target').map(({ name }) => name));
   return cluster.guests.some((guest) => isHeldByBackup(guest) && !targets.has(guest.node));
-}
-
-/** Whether a plan may lack room only until a grown ZFS cache is measured. */
-function mayBeHeldByCache({ cluster }: Findings['live']): boolean {
-  return onlineNodes(cluster).some((node) => describeUnmeasuredGrowth(node) !== undefined);
 }
 
 /** Whether a node's CPU average has just started again, so that it may stand for a burst that ends by itself. */

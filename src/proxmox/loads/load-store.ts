@@ -9,12 +9,11 @@ import {
   samplePlacement,
   splitLoads,
 } from '../../balancing/load/load-history.ts';
-import { describeUnmeasuredGrowth } from '../../balancing/load/memory-account.ts';
 import { type Cluster, type Load, onlineNodes } from '../../balancing/model/cluster.ts';
 import { type CpuHistory, INTERVAL_MS } from '../../balancing/model/cpu-history.ts';
 import { SATURATED_SHARE } from '../../balancing/model/thresholds.ts';
 import { isRecent } from '../../lib/clock.ts';
-import { ascending, getOrCreate } from '../../lib/collections.ts';
+import { ascending, getOrCreate, sumBy } from '../../lib/collections.ts';
 import { SETTLE_SECONDS } from '../inventory/guest-entry.ts';
 import type { VmMemories } from '../inventory/host-memory.ts';
 import { isRunning, taskList } from '../responses/cluster.ts';
@@ -26,20 +25,11 @@ import { isMigrateTask } from '../responses/upid.ts';
 import { succeeded } from '../tasks/tasks.ts';
 import { createCpuRecorder } from './cpu-recorder.ts';
 import { createHistoryRestorer } from './guest-history.ts';
-import { type HostUse, type MemoryUse, measureMemoryUse, presentCache, withHostReading } from './host-use.ts';
-import {
-  memoryUseIn,
-  type NodeHistories,
-  type NodeHistory,
-  type NodeMinute,
-  newestWithCache,
-  readNodeMinutes,
-  summarizeHistory,
-  withNodeHistories,
-} from './node-history.ts';
+import { measureMemoryUse, presentCacheBytes } from './host-use.ts';
+import { type NodeHistories, type NodeMinute, observeNode, readNodeMinutes } from './node-history.ts';
 import { createRoomStore } from './room-store.ts';
 
-/** How often each node's statistics history is read. The interval is long because a read costs one call per node. */
+/** How often a probe reads each node's statistics history. The interval is long because a read costs one call per node. */
 const HISTORY_INTERVAL_MS = 600_000;
 /**
  * The minimum time between load samples. Each cluster probe offers a sample, and probes can run in quick
@@ -71,9 +61,7 @@ export type LoadStore = ReturnType<typeof createLoadStore>;
  * @param takesSamples False for a command, which plans with the current loads and needs only the node histories.
  */
 export function createLoadStore(reader: ProxmoxReader, openAccount?: OpenAccount, takesSamples = true) {
-  const readTimes = new Map<string, number>();
-  const nodeHistories = new Map<string, NodeHistory>();
-  const hosts = new Map<string, { readonly host: HostUse | undefined; readonly seenTime: number }>();
+  const nodeHistories: NodeHistories = new Map();
   const stored: { readonly sample: LoadSample; readonly reservation: Reservation }[] = [];
   let nodeByVmid = new Map<number, string>();
   const samples = (): readonly LoadSample[] => stored.map(({ sample }) => sample);
@@ -104,66 +92,41 @@ export function createLoadStore(reader: ProxmoxReader, openAccount?: OpenAccount
     if (stored.length > MAX_SAMPLES) stored.shift()?.reservation.close();
   }
 
-  /** Updates what is known about a host's own memory, and returns the node's history with that knowledge. */
-  function observeHost(name: string, use: MemoryUse, histories: NodeMinutes, now: number): NodeHistory {
-    const host = withHostReading(hosts.get(name)?.host, newestWithCache(histories.get(name) ?? []), use, now);
-    hosts.set(name, { host, seenTime: now });
-    const history = { ...nodeHistories.get(name), ...(host && { host }) };
-    nodeHistories.set(name, history);
-    return history;
+  /** Keeps only the host's own use of a node that is offline, so that its history is read again when it returns. */
+  function forgetOfflineNodes({ nodes }: ObservedLoads, now: number): void {
+    for (const [name, { host, seenTime }] of nodeHistories) {
+      if (!isRecent(seenTime, now, OFFLINE_HOST_MS)) nodeHistories.delete(name);
+      else if (!nodes.has(name)) nodeHistories.set(name, { host, seenTime });
+    }
   }
 
-  /** Observes each host, and returns the loads without the reported ZFS caches. */
+  /** Observes each node, and returns the loads without the reported ZFS caches. */
   function separateCaches(observed: ObservedLoads, histories: NodeMinutes, now: number): ObservedLoads {
     const useOf = measureMemoryUse(observed.guests, ({ load }) => load.memoryBytes);
+    // A probe reads no tasks, so a guest with a migration lock may be on its way to any node.
+    const incomingBytes = sumBy(observed.guests, ({ lock, load }) =>
+      lock === 'migrate' ? load.memoryBytes : 0,
+    );
     const nodes = [...observed.nodes].map(([name, node]) => {
-      const use = useOf(name, node.load.memoryBytes);
-      const history = observeHost(name, use, histories, now);
-      const memoryBytes = use.usedBytes - (presentCache(history, use).zfsCacheBytes ?? 0);
+      const use = useOf(name, node.load.memoryBytes, incomingBytes);
+      const history = observeNode(nodeHistories, name, use, histories.get(name), now);
+      const memoryBytes = use.usedBytes - (presentCacheBytes(history, use) ?? 0);
       return [name, { ...node, load: { ...node.load, memoryBytes } }] as const;
     });
     return { ...observed, nodes: new Map(nodes) };
   }
 
-  function isHistoryDue(node: string, now: number): boolean {
-    return !isRecent(readTimes.get(node) ?? Number.NEGATIVE_INFINITY, now, HISTORY_INTERVAL_MS);
-  }
-
   async function readHistories(nodes: readonly string[], now: number, signal: AbortSignal) {
-    const histories = new Map<string, readonly NodeMinute[]>();
-    const due = nodes.filter((node) => isHistoryDue(node, now));
-    for (const node of due) readTimes.set(node, now);
-    const read = async (node: string) => {
-      const minutes = await readNodeMinutes(bind(reader, signal), node);
-      // After a failed read, the last size of the ZFS cache is closer to the truth than none.
-      const zfsCacheBytes = minutes.length === 0 ? nodeHistories.get(node)?.zfsCacheBytes : undefined;
-      nodeHistories.set(node, {
-        ...summarizeHistory(minutes),
-        ...(zfsCacheBytes && { zfsCacheBytes, hasReadFailed: true }),
-      });
-      histories.set(node, minutes);
-    };
+    const due = nodes.filter(
+      (node) => !isRecent(nodeHistories.get(node)?.readTime ?? 0, now, HISTORY_INTERVAL_MS),
+    );
     // A failure here must not fail a successful probe.
-    await Promise.allSettled(due.map(read));
-    return histories;
+    const read = (node: string) => readNodeMinutes(bind(reader, signal), node).catch(() => []);
+    return new Map(await Promise.all(due.map(async (node) => [node, await read(node)] as const)));
   }
 
   return {
-    get nodeHistories(): NodeHistories {
-      return nodeHistories;
-    },
-    /**
-     * Follows the ZFS caches for a command, which probes only at its start. A grown cache is read again when that is
-     * due, because a drain may wait for the reading. `now` is Proxmox time, in milliseconds since the epoch.
-     */
-    async followCaches(cluster: Cluster, now: number, signal: AbortSignal): Promise<void> {
-      const grown = onlineNodes(withNodeHistories(cluster, nodeHistories))
-        .filter((node) => describeUnmeasuredGrowth(node) !== undefined)
-        .map(({ name }) => name);
-      const histories = await readHistories(grown, now, signal);
-      const useOf = memoryUseIn(cluster);
-      for (const node of onlineNodes(cluster)) observeHost(node.name, useOf(node), histories, now);
-    },
+    nodeHistories,
     /** Returns the samples of about the last hour, oldest first. */
     samples,
     readRoomFacts: room.read,
@@ -185,12 +148,7 @@ export function createLoadStore(reader: ProxmoxReader, openAccount?: OpenAccount
      * @param now Proxmox time, in milliseconds since the epoch.
      */
     async observe(observed: ObservedLoads, now: number, signal: AbortSignal): Promise<void> {
-      for (const known of [...readTimes.keys()].filter((name) => !observed.nodes.has(name))) {
-        readTimes.delete(known);
-        nodeHistories.delete(known);
-      }
-      for (const [name, { seenTime }] of hosts)
-        if (!isRecent(seenTime, now, OFFLINE_HOST_MS)) hosts.delete(name);
+      forgetOfflineNodes(observed, now);
       room.observeRunning(observed.guests.filter((guest) => !guest.isPrelaunch).map(({ vmid }) => vmid));
       const histories = await readHistories([...observed.nodes.keys()], now, signal);
       const uncached = separateCaches(observed, histories, now);
@@ -209,7 +167,7 @@ export function createLoadStore(reader: ProxmoxReader, openAccount?: OpenAccount
         [...observed.nodes].map(([name, { load, cpus }]) => [name, ratio(load.busyCpus, cpus)]),
       );
       store({ time: now, loads: present, cpuShares }, placement);
-      room.observe(present, nodeHistories);
+      room.observe(present, new Set(observed.nodes.keys()));
       if (recordsCpu) cpu.record(samples());
       nodeByVmid = new Map(observed.guests.map(({ vmid, node }) => [vmid, node]));
     },

@@ -1,7 +1,8 @@
-import { type Cluster, type Guest, type OnlineNode, onlineNodes } from '../../balancing/model/cluster.ts';
+import type { Guest, OnlineNode } from '../../balancing/model/cluster.ts';
 import type { CpuMinute } from '../../balancing/review/cpu-shortage.ts';
 import { NEVER_ABORTED } from '../../lib/abort.ts';
-import { getOrCreate, sum } from '../../lib/collections.ts';
+import { isRecent } from '../../lib/clock.ts';
+import { getOrCreate, sum, sumBy } from '../../lib/collections.ts';
 import { DAY_MS } from '../../lib/duration.ts';
 import { createHostMemory } from '../inventory/host-memory.ts';
 import { type Inventory, readInventory } from '../inventory/inventory.ts';
@@ -12,8 +13,9 @@ import { createTargetCache } from '../tasks/task-log.ts';
 import {
   type MeasuredCache,
   type MemoryUse,
+  MIN_POOL_CACHE_BYTES,
   measureMemoryUse,
-  presentCache,
+  presentCacheBytes,
   withHostReading,
 } from './host-use.ts';
 
@@ -42,14 +44,16 @@ const nodeMinutes = list(object({ time: integer(0, 1e11) }, STATS), { maxItems: 
  * The statistics that are only available from a node's history. Reading the history requires Sys.Audit. The
  * ZFS cache size and the pressure stall values also require PVE 9.0.
  */
-export type NodeHistory = MeasuredCache &
+type NodeHistory = MeasuredCache &
   Pick<OnlineNode, 'pressures'> & {
     /** The average I/O wait over the last ten minutes. It is available on every PVE version. */
     readonly ioWaitFraction?: number;
+    /** When the last reading was made or has failed, on the Proxmox clock. */
+    readonly readTime?: number;
   };
 
-/** Node histories by node name. */
-export type NodeHistories = ReadonlyMap<string, NodeHistory>;
+/** What is known about each node, by name. `seenTime` is the Proxmox time at which the node was last online. */
+export type NodeHistories = Map<string, NodeHistory & { readonly seenTime: number }>;
 
 /**
  * Reads a node's last hour, oldest row first. Returns no rows on failure. Any node can serve this request,
@@ -77,8 +81,13 @@ export async function readCpuMinutes(
 const MAX_MINUTES = 60;
 const IO_WAIT_MINUTES = 10;
 
-export function summarizeHistory(minutes: readonly NodeMinute[]): NodeHistory {
-  const zfsCacheBytes = newestWithCache(minutes)?.arcsize;
+/** A history gets a new row this often, so an earlier reading would show nothing new. */
+const ROW_INTERVAL_MS = 60_000;
+
+function summarizeHistory(minutes: readonly NodeMinute[], before: NodeHistory = {}): NodeHistory {
+  // After a failed reading, the last size of the ZFS cache is closer to the truth than none.
+  if (minutes.every(({ cpu }) => cpu === undefined))
+    return { zfsCacheBytes: before.zfsCacheBytes, hasReadFailed: true };
   const pressures = minutes.flatMap(({ time, pressurecpusome: cpu, pressurememorysome: memory }) =>
     cpu === undefined || memory === undefined
       ? []
@@ -87,32 +96,67 @@ export function summarizeHistory(minutes: readonly NodeMinute[]): NodeHistory {
   const waits = minutes.slice(-IO_WAIT_MINUTES).flatMap(({ iowait }) => iowait ?? []);
   return {
     ...(waits.length > 0 && { ioWaitFraction: sum(waits) / waits.length }),
-    ...(zfsCacheBytes !== undefined && { zfsCacheBytes }),
-    // Leave `pressures` unset if no row has data, because it is then unknown whether the node reports them.
-    ...(minutes.some(({ cpu }) => cpu !== undefined) && { pressures: pressures.slice(-MAX_MINUTES) }),
+    zfsCacheBytes: newestWithCache(minutes)?.arcsize,
+    pressures: pressures.slice(-MAX_MINUTES),
   };
 }
 
-export function withNodeHistories(cluster: Cluster, histories: NodeHistories): Cluster {
-  const useOf = memoryUseIn(cluster);
-  const nodes = cluster.nodes.map((node) => {
-    const history = histories.get(node.name);
-    if (node.availability !== 'Online' || history === undefined) return node;
+/**
+ * Records a node's use of memory, and returns what is then known about the node.
+ *
+ * @param minutes The node's history, if it has just been read.
+ * @param now Proxmox time, in milliseconds since the epoch.
+ */
+export function observeNode(
+  histories: NodeHistories,
+  name: string,
+  use: MemoryUse,
+  minutes: readonly NodeMinute[] | undefined,
+  now: number,
+): NodeHistory {
+  const before = histories.get(name);
+  const summary = minutes ? { ...summarizeHistory(minutes, before), readTime: now } : before;
+  const host = withHostReading(before?.host, newestWithCache(minutes ?? []), use, now);
+  const history = { ...summary, host, seenTime: now };
+  histories.set(name, history);
+  return history;
+}
+
+/** Whether an inventory reads a node's history. It repeats a reading only for a node that may have a ZFS pool. */
+function needsReading({ stats }: OnlineNode, history: NodeHistory | undefined, now: number): boolean {
+  const { readTime, zfsCacheBytes, hasReadFailed = false } = history ?? {};
+  if (readTime === undefined) return true;
+  if (zfsCacheBytes === undefined) return hasReadFailed && Number.parseInt(stats.pveVersion, 10) >= 9;
+  return (
+    zfsCacheBytes >= MIN_POOL_CACHE_BYTES && (hasReadFailed || !isRecent(readTime, now, ROW_INTERVAL_MS))
+  );
+}
+
+/** Returns the inventory with what its nodes' histories say, after reading those that are due. */
+export async function withNodeHistories(
+  inventory: Inventory,
+  histories: NodeHistories,
+  read: (node: string) => Promise<readonly NodeMinute[]>,
+): Promise<Inventory> {
+  const { cluster, proxmoxTime: now } = inventory;
+  const useOf = measureMemoryUse(cluster.guests, reportedMemoryBytes);
+  const nodes = cluster.nodes.map(async (node) => {
+    if (node.availability !== 'Online') return node;
+    const { name } = node;
+    const minutes = needsReading(node, histories.get(name), now) ? await read(name) : undefined;
+    const incomingBytes = sumBy(cluster.incoming, (each) => (each.node === name ? each.bytes : 0));
+    const use = useOf(name, node.stats.memoryUsedBytes, incomingBytes);
+    const history = observeNode(histories, name, use, minutes, now);
     const { pressures, ioWaitFraction } = history;
     const stats = ioWaitFraction === undefined ? node.stats : withIoWait(node.stats, ioWaitFraction);
+    const zfsCacheBytes = presentCacheBytes(history, use);
     return {
       ...node,
-      stats: { ...stats, ...presentCache(history, useOf(node)) },
+      stats: { ...stats, ...(zfsCacheBytes !== undefined && { zfsCacheBytes }) },
       ...(pressures && { pressures }),
     };
   });
-  return { ...cluster, nodes };
-}
-
-/** Returns a function that says how a node of this cluster uses its memory. */
-export function memoryUseIn({ guests }: Cluster): (node: OnlineNode) => MemoryUse {
-  const useOf = measureMemoryUse(guests, reportedMemoryBytes);
-  return ({ name, stats }) => useOf(name, stats.memoryUsedBytes);
+  return { ...inventory, cluster: { ...cluster, nodes: await Promise.all(nodes) } };
 }
 
 /** Returns a guest's memory as `observeLoads` counts it. Hugepages are then part of the host's own memory. */
@@ -124,7 +168,7 @@ export function reportedMemoryBytes({
   return memoryHostBytes > 0 ? memoryHostBytes - memoryRetainedBytes : memoryBytes;
 }
 
-export function newestWithCache(minutes: readonly NodeMinute[]): NodeMinute | undefined {
+function newestWithCache(minutes: readonly NodeMinute[]): NodeMinute | undefined {
   return minutes.findLast(({ arcsize }) => arcsize !== undefined);
 }
 
@@ -135,13 +179,5 @@ export async function readInventoryOnce(reader: ProxmoxReader, signal = NEVER_AB
     getOrCreate(reads, node, () => readNodeMinutes(bind(reader, signal), node));
   const hostMemory = createHostMemory(async (node) => newestWithCache(await minutesOf(node))?.arcsize);
   const inventory = await readInventory(reader, signal, createTargetCache(), hostMemory, DAY_MS);
-  const useOf = memoryUseIn(inventory.cluster);
-  const histories = await Promise.all(
-    onlineNodes(inventory.cluster).map(async (node) => {
-      const minutes = await minutesOf(node.name);
-      const host = withHostReading(undefined, newestWithCache(minutes), useOf(node), inventory.proxmoxTime);
-      return [node.name, { ...summarizeHistory(minutes), host }] as const;
-    }),
-  );
-  return { ...inventory, cluster: withNodeHistories(inventory.cluster, new Map(histories)) };
+  return await withNodeHistories(inventory, new Map(), minutesOf);
 }

@@ -5,7 +5,7 @@ import { sumBy } from '../../lib/collections.ts';
 import type { Inventory } from '../inventory/inventory.ts';
 import type { BoundReader } from '../responses/reader.ts';
 import { createDormancyCache } from './dormant-guests.ts';
-import { type NodeHistories, reportedMemoryBytes } from './node-history.ts';
+import { reportedMemoryBytes } from './node-history.ts';
 
 /** This many readings cover an hour at the default `probeInterval`. */
 const MAX_READINGS = 60;
@@ -26,10 +26,10 @@ export function createRoomStore() {
   return {
     /** Records that these guests run. */
     observeRunning: dormancy.forget,
-    /** Records a sample of the loads. `histories` has the nodes that are online. */
-    observe(loads: Loads, histories: NodeHistories): void {
-      for (const name of hosts.keys()) if (!histories.has(name)) hosts.delete(name);
-      for (const name of histories.keys()) {
+    /** Records a sample of the loads. */
+    observe(loads: Loads, onlineNames: ReadonlySet<string>): void {
+      for (const name of hosts.keys()) if (!onlineNames.has(name)) hosts.delete(name);
+      for (const name of onlineNames) {
         const own = loads.get(name);
         if (own) hosts.set(name, withReading(hosts.get(name), own.memoryBytes));
       }

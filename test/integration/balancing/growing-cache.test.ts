@@ -29,7 +29,7 @@ for (const strategy of ['Cslb', 'Optimize']) {
   describe(`a policy of ${strategy} on Proxmox VE 9`, () => {
     const startSite = sitesWithPast();
 
-    /** Runs the operator until just after its fifth reading of the caches. */
+    /** Runs the operator until its load history is complete. */
     async function settled(scenario: ReturnType<typeof labOf>, spec = {}) {
       const site = await startSite(scenario);
       await site.pass(20);
@@ -79,14 +79,11 @@ for (const strategy of ['Cslb', 'Optimize']) {
       expect(await mostShown(site, 0, 25)).to.be.within(50, 54);
     });
 
-    for (const [zfsCache, minutes] of [
-      ['4Ki', 5],
-      ['6Gi', 15],
-    ] as const) {
-      it(`relieves a host with a cache of ${zfsCache} within ${minutes} minutes if its own memory grows`, async () => {
+    for (const zfsCache of ['4Ki', '6Gi']) {
+      it(`relieves a host with a cache of ${zfsCache} within five minutes if its own memory grows`, async () => {
         const site = await settled(labOf([3, 3, 3], () => ({ zfsCache })));
         setHostMemory(site, 'pve1', 38);
-        await site.pass(minutes);
+        await site.pass(5);
         expect(site.migrations[0]).to.include({ source: 'pve1' });
         await site.pass(40);
         expect(site.migrations.filter(({ target }) => target === 'pve1')).to.deep.equal([]);
@@ -112,7 +109,7 @@ for (const strategy of ['Cslb', 'Optimize']) {
       expect(await mostShown(site, 0, 45)).to.be.closeTo(site.memory()[0] ?? 0, 2);
     });
 
-    it('sends no guest to a host whose own memory has grown since the last reading', async () => {
+    it('sends no guest to a host whose own memory has grown since the last evaluation', async () => {
       const site = await settled(
         labOf([7, 2], () => ({ zfsCache: '1Gi' })),
         { mode: 'DryRun' },
@@ -134,7 +131,7 @@ describe('a reboot on Proxmox VE 9 in which HA moves a guest', () => {
     [2, 1],
     [23.5, 0],
   ] as const) {
-    it(`${boots === 0 ? 'waits' : 'goes on'} if its targets' hosts use ${hostGib} GiB since the last reading`, async () => {
+    it(`${boots === 0 ? 'waits' : 'goes on'} if its targets' hosts have used ${hostGib} GiB for two minutes`, async () => {
       const lab = labOf([1, 4, 4], () => ({ zfsCache: '1Gi' }));
       const site = await startSite({
         ...lab,
@@ -144,7 +141,7 @@ describe('a reboot on Proxmox VE 9 in which HA moves a guest', () => {
       });
       await site.pass(20);
       for (const name of ['pve2', 'pve3']) setHostMemory(site, name, hostGib);
-      await site.pass(0.25);
+      await site.pass(2);
       site.maintain({ nodes: ['pve1'], action: 'Reboot', onlyIf: 'Always' });
       await site.pass(7);
       expect(site.proxmox.cluster.node('pve1').boots).to.equal(boots);
@@ -161,7 +158,7 @@ describe('a reboot on Proxmox VE 9 that begins after backups have filled the cac
     ['may shut guests down', { guestsThatMayShutDown: VMIDS }],
     ['may not shut guests down', {}],
   ] as const)
-    it(`waits for the next reading without a Warning, and moves only its own guests, if it ${title}`, async () => {
+    it(`starts at once, raises no Warning, and moves only its own guests, if it ${title}`, async () => {
       const site = await startSite(evenLab);
       await site.pass(3);
       site.operate({ mode: 'DryRun' });
@@ -170,7 +167,7 @@ describe('a reboot on Proxmox VE 9 that begins after backups have filled the cac
       await site.pass(7);
       const ready = site.addMaintenance({ nodes: ['pve1'], action: 'Reboot', onlyIf: 'Always', ...spec });
       await site.pass(1);
-      expect(ready()).to.include('may have grown');
+      expect(ready()).to.include('pve1 is being drained');
       await site.pass(20);
       expect(site.proxmox.cluster.node('pve1').boots).to.equal(1);
       const moved = new Set(site.migrations.map(({ vmid }) => vmid));
@@ -182,11 +179,8 @@ describe('a reboot on Proxmox VE 9 that begins after backups have filled the cac
 describe("a reboot on Proxmox VE 9 whose targets' hosts have grown beside an uncapped cache", () => {
   const startSite = sitesWithPast();
 
-  for (const [when, minutes] of [
-    ['before', 2],
-    ['after', 10],
-  ] as const)
-    it(`keeps the memory limit if it begins ${when} the reading that shows the growth`, async () => {
+  for (const minutes of [2, 10])
+    it(`keeps the memory limit if it begins ${minutes} minutes later`, async () => {
       const site = await startSite(
         labOf([4, 4, 4], () => ({ ...SMALL_UNCAPPED_CACHE, zfsCacheAtStart: '10Gi' })),
       );
@@ -203,23 +197,40 @@ describe("a reboot on Proxmox VE 9 whose targets' hosts have grown beside an unc
     });
 });
 
-describe("a reboot on Proxmox VE 9 that begins just after a reading has shown the growth of its targets' hosts", () => {
+describe("a reboot on Proxmox VE 9 whose targets' hosts have taken the room for its guests", () => {
   const startSite = sitesWithPast();
 
-  for (const zfsCache of ['6Gi', '63Gi'])
-    it(`waits for room instead of overfilling a target whose cache may use ${zfsCache}`, async () => {
-      const site = await startSite(labOf([4, 4, 4], () => ({ zfsCache })));
-      await site.pass(3);
-      site.operate({ mode: 'DryRun' });
-      await site.pass(12);
-      for (const name of ['pve2', 'pve3']) setHostMemory(site, name, 16);
-      await site.pass(10);
-      const ready = site.addMaintenance({ nodes: ['pve1'], action: 'Reboot', onlyIf: 'Always' });
-      await site.pass(5);
-      expect(Math.max(...site.memory())).to.be.below(92);
-      expect(ready()).to.include('lack memory');
-      expect(site.migrations).to.deep.equal([]);
-    });
+  async function afterGrowth(zfsCache: string) {
+    const site = await startSite(labOf([4, 4, 4], () => ({ zfsCache })));
+    await site.pass(3);
+    site.operate({ mode: 'DryRun' });
+    await site.pass(12);
+    for (const name of ['pve2', 'pve3']) setHostMemory(site, name, 16);
+    return site;
+  }
+
+  async function expectWaitForRoom(site: SiteWithPast) {
+    const ready = site.addMaintenance({ nodes: ['pve1'], action: 'Reboot', onlyIf: 'Always' });
+    await site.pass(6);
+    expect(site.migrations).to.deep.equal([]);
+    expect(ready()).to.include('lack memory');
+  }
+
+  for (const zfsCache of ['4Ki', '6Gi', '63Gi'])
+    for (const minutes of [4, 10])
+      it(`waits for room ${minutes} minutes later, beside a cache that may use ${zfsCache}`, async () => {
+        const site = await afterGrowth(zfsCache);
+        await site.pass(minutes);
+        await expectWaitForRoom(site);
+      });
+
+  it('waits for room although the readings of the full caches have failed until a moment ago', async () => {
+    const site = await afterGrowth('63Gi');
+    site.failingPaths.push(/rrddata$/);
+    await site.pass(13);
+    site.failingPaths.length = 0;
+    await expectWaitForRoom(site);
+  });
 });
 
 describe('a rolling reboot on Proxmox VE 9 whose full ZFS caches can no longer be read', () => {
@@ -283,7 +294,7 @@ describe('a command on Proxmox VE 9, while a backup fills a ZFS cache', () => {
     expect([lab.displaced(), cluster.violations]).to.deep.equal([[], []]);
   });
 
-  it('refuses a drain that would lack room even if all growth is cache', async () => {
+  it('refuses a drain that lacks room even without the caches', async () => {
     const lab = await openHaLab(labOf([6, 6, 6], () => SMALL_UNCAPPED_CACHE));
     for (const name of ['pve2', 'pve3']) backUpFirstGuest({ proxmox: lab }, name, 8);
     await lab.pass(50_000);
@@ -299,4 +310,25 @@ describe('a command on Proxmox VE 9, while a backup fills a ZFS cache', () => {
     const { stdout } = await runCslb(['plan', ...policyArguments(labs), '-o', 'json'], { env });
     expect(JSON.parse(stdout).nodes[0].memory).to.be.within(0.5, 0.54);
   });
+});
+
+describe('an operator whose readings of node histories keep failing', () => {
+  const startSite = sitesWithPast();
+
+  for (const [title, version, zfsCache, failsFromStart, readings] of [
+    ['no pool', '9.2', '4Ki', false, 6],
+    ['Proxmox VE 8', '8.4', '6Gi', true, 6],
+    ['a pool', '9.2', '6Gi', false, 12],
+    ['a history that it has never read', '9.2', '6Gi', true, 12],
+  ] as const)
+    it(`asks a node with ${title} about ${readings} times an hour`, async () => {
+      const site = await startSite(labOf([2, 2], () => ({ zfsCache }), version));
+      if (failsFromStart) site.failingPaths.push(/rrddata$/);
+      site.operate();
+      await site.pass(5);
+      site.failingPaths.push(/rrddata$/);
+      site.requests.length = 0;
+      await site.pass(60);
+      expect(site.requests.filter((path) => path.endsWith('pve1/rrddata')).length).to.be.closeTo(readings, 1);
+    });
 });

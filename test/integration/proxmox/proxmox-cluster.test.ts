@@ -114,6 +114,7 @@ describe('Proxmox cluster against the simulator', () => {
   describe('inventory', () => {
     it('holds the whole cluster, in at most 9 + N calls', async () => {
       const [simulator, cluster] = await start();
+      await cluster.probe(signal);
       const before = simulator.requests().length;
 
       const inventory = await cluster.readInventory(signal);
@@ -153,7 +154,7 @@ describe('Proxmox cluster against the simulator', () => {
       expect(quorate).to.equal(true);
     });
 
-    it('knows how much ZFS caches, which it reads when it probes, and seldom', async () => {
+    it("reads a node's history at most once a minute if it has a ZFS pool, and every ten minutes if not", async () => {
       const [first, ...others] = labScenario().nodes;
       if (!first) throw new Error('the lab has nodes');
       const [simulator, cluster] = await start({ nodes: [{ ...first, zfsCache: '16Gi' }, ...others] });
@@ -161,19 +162,19 @@ describe('Proxmox cluster against the simulator', () => {
         (await cluster.readInventory(signal)).cluster.nodes.map((node) =>
           node.availability === 'Online' ? (node.stats.zfsCacheBytes ?? 0) / 2 ** 30 : undefined,
         );
-      const histories = () => simulator.requests().filter(({ path }) => path.endsWith('/rrddata')).length;
+      const readings = () =>
+        ['pve1', 'pve2'].map(
+          (name) => simulator.requests().filter(({ path }) => path.endsWith(`${name}/rrddata`)).length,
+        );
 
-      expect(await caches()).to.deep.equal([0, 0, 0]);
-      expect(histories()).to.equal(0);
-      for (let minute = 0; minute < 9; minute += 1) {
+      for (let minute = 0; minute < 10; minute += 1) {
         await cluster.probe(signal);
-        expect(await caches()).to.deep.equal([16, 0, 0]);
-        expect(histories()).to.equal(3);
+        expect([await caches(), await caches()]).to.deep.equal(Array(2).fill([16, 0, 0]));
+        expect(readings()).to.deep.equal([minute + 1, 1]);
         await clock.advance(60_000);
       }
-      await clock.advance(60_000);
       await cluster.probe(signal);
-      expect(histories()).to.equal(6);
+      expect(readings()).to.deep.equal([10, 2]);
     });
 
     it('sees that quorum is lost', async () => {

@@ -24,29 +24,3 @@ describe("a drain's advice about the ZFS cache of Proxmox VE 8", () => {
       expect(cacheAdvice.join(' ').includes('load.zfsCache')).to.equal(isGiven);
     });
 });
-
-describe('a drain that lacks room while the growth of a ZFS cache is not yet measured', () => {
-  /** The guests of this target use 60 GiB, and its cache seems to have grown by 25 GiB. */
-  const grown = (name: string) => ({
-    [name]: node(name, { memoryUsedBytes: gib(86), zfsCacheBytes: gib(26), zfsCacheGrowthBytes: gib(25) }),
-  });
-  const remediesFor = async (size: number, lab: Lab) =>
-    (await decide({ room: [5, 30], guests: [liveVm(101, size)], ...lab })).guests[0]?.why?.remedies;
-
-  it('waits if its guest fits once that growth proves to be cache', async () =>
-    expect(await remediesFor(20, { nodes: grown('pve3') })).to.deep.equal(['Wait']));
-
-  it('asks for room if its guest is too large either way', async () =>
-    expect(await remediesFor(50, { nodes: grown('pve3') })).to.deep.equal(['FreeCapacity']));
-
-  it('asks for room if a policy keeps the node with that cache empty', async () =>
-    expect(
-      await remediesFor(20, { nodes: grown('pve3'), placement: { drainNodes: ['pve3'] } }),
-    ).to.deep.equal(['FreeCapacity']));
-
-  it('names the target whose cache has grown', async () => {
-    const nodes = { ...grown('pve1'), ...grown('pve3') };
-    const { guests } = await decide({ room: [5, 30], guests: [liveVm(101, 20)], nodes });
-    expect(guests[0]?.why?.message).to.include('the ZFS cache of pve3 may have grown');
-  });
-});

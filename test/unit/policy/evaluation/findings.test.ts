@@ -3,7 +3,6 @@ import { findCondition } from '../../../../src/api/condition-updates.ts';
 import { POLICY_LIMITS } from '../../../../src/api/generated/status-limits.ts';
 import { currentLoads, currentPlacement } from '../../../../src/balancing/load/average-load.ts';
 import { packLoads } from '../../../../src/balancing/load/load-history.ts';
-import { onlineNodes } from '../../../../src/balancing/model/cluster.ts';
 import { formatTime } from '../../../../src/lib/timestamp.ts';
 import { node } from '../../../support/balancing/cluster-model.ts';
 import {
@@ -191,24 +190,6 @@ describe('an evaluation', () => {
 
   it('warns of an exhausted strategy at once during a backup on a target', () => {
     expect(announcements(duringBackupOn('pve2'))).to.deep.equal(['exhausted']);
-  });
-
-  it('warns of an exhausted strategy only after the growth of a ZFS cache is measured', () => {
-    const withGrowth = (zfsCacheGrowthBytes: number): Evaluated => ({
-      made: EXHAUSTED,
-      cluster: {
-        nodes: onlineNodes(EXHAUSTED.cluster).map((each) => ({
-          ...each,
-          stats: { ...each.stats, zfsCacheGrowthBytes },
-        })),
-      },
-    });
-    const scratch = {};
-    const first = reported({ ...withGrowth(2 ** 33), scratch });
-    expect(first.announced).to.deep.equal({});
-    expect(announcements({ ...withGrowth(2 ** 28), before: first.status, scratch })).to.deep.equal([
-      'exhausted',
-    ]);
   });
 
   it("warns of an exhausted Optimize only after a node's saturation has filled the default window", () => {

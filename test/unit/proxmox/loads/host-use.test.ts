@@ -3,7 +3,7 @@ import { GIB } from '../../../../src/lib/bytes.ts';
 import {
   type HostUse,
   measureMemoryUse,
-  presentCache,
+  presentCacheBytes,
   withHostReading,
 } from '../../../../src/proxmox/loads/host-use.ts';
 
@@ -11,9 +11,8 @@ import {
 interface Sighting {
   readonly minute: number;
   readonly guests: number;
-  /** The node that lists a further guest of 8 GiB, which is migrating. */
-  readonly migratingFrom?: string;
-  readonly migratingVmid?: number;
+  /** The memory of a guest that is migrating to pve1. */
+  readonly incoming?: number;
   /** The status of a further guest on pve1, which has no uptime and no memory yet. */
   readonly newGuest?: 'running' | 'stopped';
   /** The used memory now, and in the history's newest row. Both are 60 by default. */
@@ -29,20 +28,17 @@ function cacheAfter(sightings: readonly Sighting[]): number {
   let [zfsCacheBytes, presentBytes] = [0, 0];
   for (const sighting of sightings) {
     const { minute, guests, read, used = 60, usedInRow = 60 } = sighting;
-    const { migratingFrom, migratingVmid = 300, newGuest } = sighting;
+    const { incoming = 0, newGuest } = sighting;
     const listed = [
       { vmid: 100, node: 'pve1', gib: guests, uptimeSeconds: 3_600 },
       ...(newGuest ? [{ vmid: 101, node: 'pve1', gib: 0, uptimeSeconds: 0, status: newGuest }] : []),
-      { vmid: 200, node: 'pve2', gib: 20, uptimeSeconds: 3_600, lock: 'backup' },
-      ...(migratingFrom
-        ? [{ vmid: migratingVmid, node: migratingFrom, gib: 8, uptimeSeconds: 3_600, lock: 'migrate' }]
-        : []),
+      { vmid: 200, node: 'pve2', gib: 20, uptimeSeconds: 3_600 },
     ];
-    const use = measureMemoryUse(listed, ({ gib }) => gib * GIB)('pve1', used * GIB);
+    const use = measureMemoryUse(listed, ({ gib }) => gib * GIB)('pve1', used * GIB, incoming * GIB);
     const row = read === undefined ? undefined : { memused: usedInRow * GIB, arcsize: read * GIB };
     zfsCacheBytes = row?.arcsize ?? zfsCacheBytes;
     host = withHostReading(host, row, use, minute * 60_000);
-    presentBytes = presentCache({ zfsCacheBytes, host }, use).zfsCacheBytes ?? Number.NaN;
+    presentBytes = presentCacheBytes({ zfsCacheBytes, host }, use) ?? Number.NaN;
   }
   return presentBytes / GIB;
 }
@@ -80,13 +76,14 @@ describe('the ZFS cache of a node whose host used 10 GiB at the first reading', 
     [
       'the reading includes a guest that was migrating to the node',
       12,
-      { minute: 10, guests: 30, migratingFrom: 'pve2', read: 12 },
+      { minute: 10, guests: 30, incoming: 8, read: 12 },
       { minute: 11, guests: 38 },
     ],
     [
-      'the host has grown while a guest migrates off the node',
-      14,
-      { minute: 10, guests: 22, migratingFrom: 'pve1', read: 14 },
+      'the host has grown by more than a guest that is migrating to the node, and that guest has arrived',
+      2,
+      { minute: 10, guests: 30, incoming: 8, read: 2 },
+      { minute: 11, guests: 38 },
     ],
     [
       'the reading is from while its guests were starting',
@@ -100,23 +97,17 @@ describe('the ZFS cache of a node whose host used 10 GiB at the first reading', 
     ],
     ['the cache has shrunk since the newest row', 15, { minute: 10, guests: 30, used: 55, read: 20 }],
     [
-      'the host has grown while a guest of another node has a stale migration lock',
-      14,
-      { minute: 10, guests: 30, migratingFrom: 'pve2', read: 14 },
-      { minute: 20, guests: 30, migratingFrom: 'pve2', read: 14 },
-    ],
-    [
       'a migration to the node copies disks at one reading, and memory at the next',
       12,
-      { minute: 10, guests: 30, migratingFrom: 'pve2', read: 20 },
-      { minute: 20, guests: 30, migratingFrom: 'pve2', read: 12 },
+      { minute: 10, guests: 30, incoming: 8, read: 20 },
+      { minute: 20, guests: 30, incoming: 8, read: 12 },
       { minute: 21, guests: 38 },
     ],
     [
       'different guests were migrating to the node at two readings in a row',
       4,
-      { minute: 10, guests: 30, migratingFrom: 'pve2', read: 12 },
-      { minute: 20, guests: 38, migratingFrom: 'pve2', migratingVmid: 301, read: 4 },
+      { minute: 10, guests: 30, incoming: 8, read: 12 },
+      { minute: 20, guests: 38, incoming: 8, read: 4 },
       { minute: 21, guests: 46 },
     ],
   ];
@@ -132,16 +123,11 @@ describe('the ZFS cache of a node whose guests report more memory than a reading
 
   it('is at most what the guests leave, after a later reading', () =>
     expect(cacheAfter([{ minute: 0, guests: 45, read: 10 }, reading])).to.equal(15));
-
-  it('is at most what the guests leave, after two readings during a migration lock', () => {
-    const readings = [0, 10, 20].map((minute) => ({ ...reading, minute, migratingFrom: 'pve2' }));
-    expect(cacheAfter(readings)).to.equal(15);
-  });
 });
 
 describe("the record of a host's memory", () => {
   it('does not grow while the Proxmox clock stands still', () => {
-    const use = measureMemoryUse([], () => 0)('pve1', 4 * GIB);
+    const use = measureMemoryUse([], () => 0)('pve1', 4 * GIB, 0);
     const host = withHostReading(undefined, { memused: 4 * GIB, arcsize: GIB }, use, 0);
     expect(withHostReading(host, undefined, use, 0)).to.deep.equal(host);
   });

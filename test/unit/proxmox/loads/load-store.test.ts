@@ -141,7 +141,7 @@ describe('the load store', () => {
       memory: 0.12,
     });
     expect(loads.nodeHistories.get('pve2')?.pressures).to.deep.equal([]);
-    expect(loads.nodeHistories.get('pve3')).to.deep.equal({});
+    expect(loads.nodeHistories.get('pve3')).not.to.have.property('pressures');
   });
 
   it('starts over if no history can be read', async () => {
