@@ -3,7 +3,7 @@ import { failedGate } from '../../api/gates.ts';
 import type { MaintainedNode, NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
 import { ACTIONS } from '../../api/maintenance-actions.ts';
 import type { Reason } from '../../api/reasons.ts';
-import { needsPerson, outlastsWait, type Remedy } from '../../api/remedies.ts';
+import { outlastsWait, type Remedy } from '../../api/remedies.ts';
 import { describeObstacle, describeWait, type Wait } from '../../api/wait.ts';
 import { vmidAndName } from '../../balancing/model/guest-name.ts';
 import { partition } from '../../lib/collections.ts';
@@ -64,7 +64,7 @@ export function summarizeStatus(
   const ready: { readonly reason: Reason; readonly message: string } = working
     ? {
         reason: 'Maintaining',
-        message: present([describeWork(working, spec), describeLater(preview, nodes, terms)]).join(' '),
+        message: present([describeWork(working, spec), describeAhead(preview, nodes, terms)]).join(' '),
       }
     : { reason: 'Complete', message: [message, ...off.map((each) => each.message)].join(' ') };
   const isReady = !stalled && (!why || EXPECTED_REASONS.includes(why.reason));
@@ -152,43 +152,24 @@ function describeWork(node: MaintainedNode, spec: Maintenance['spec']): string {
   }
 }
 
-/** Warns of the blockers that the maintenance will meet after the node in progress. */
-function describeLater(
-  preview: NodeMaintenanceStatus['preview'],
-  nodes: readonly MaintainedNode[],
-  { program }: MaintenanceTerms,
-): string | undefined {
-  const guests = nameBlockedGuests(preview, nodes);
-  if (guests === undefined || !preview?.blockers.some(needsPerson)) return undefined;
-  return present([`Later nodes are blocked by ${guests}.`, advise(program, 'SeeBlockers')]).join(' ');
-}
-
-/** Warns of the blockers that the maintenance will meet in its window. Its preview may be hours old meanwhile. */
+/** Warns of the blockers that the maintenance will meet in its window, or after the node in progress. Its preview may be hours old. */
 function describeAhead(
   preview: NodeMaintenanceStatus['preview'],
   nodes: readonly MaintainedNode[],
   { program }: MaintenanceTerms,
 ): string | undefined {
-  const lasting = preview?.blockers.filter(outlastsWait) ?? [];
-  if (!preview || lasting.length === 0) return undefined;
+  if (!preview) return undefined;
+  const lasting = preview.blockers.filter(outlastsWait);
   const [ofCluster, ofGuests] = partition(lasting, ({ remedy }) => CLUSTER_REMEDIES.includes(remedy));
-  const guests = ofGuests.length > 0 && nameBlockedGuests(preview, nodes);
+  const isWaiting = (name: string) => nodes.some((each) => each.name === name && each.state === 'Waiting');
+  const guests = preview.guests
+    .filter(({ node, outcome }) => ofGuests.length > 0 && outcome === 'Blocked' && isWaiting(node))
+    .map((guest) => `${vmidAndName(guest)} on ${guest.node}`);
+  if (guests.length + ofCluster.length === 0) return undefined;
   return present([
-    `As of ${preview.time}, the maintenance cannot finish in its next window.`,
-    guests && `It is blocked by ${guests}.`,
+    `As of ${preview.time}, the maintenance cannot finish without help.`,
+    guests.length > 0 && `It will be blocked by ${abbreviateList(guests, 3)}.`,
     ofCluster[0]?.message,
     advise(program, 'SeeBlockers'),
   ]).join(' ');
-}
-
-/** Names the guests that cannot leave the nodes that have yet to start. Undefined if there are none. */
-function nameBlockedGuests(
-  preview: NodeMaintenanceStatus['preview'],
-  nodes: readonly MaintainedNode[],
-): string | undefined {
-  const isWaiting = (name: string) => nodes.some((each) => each.name === name && each.state === 'Waiting');
-  const blocked =
-    preview?.guests.filter(({ node, outcome }) => outcome === 'Blocked' && isWaiting(node)) ?? [];
-  const named = blocked.map(({ vmid, name, node }) => `${vmidAndName({ vmid, name })} on ${node}`);
-  return named.length === 0 ? undefined : abbreviateList(named, 3);
 }

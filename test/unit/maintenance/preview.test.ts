@@ -47,7 +47,7 @@ describe('a maintenance that waits for its window', () => {
   it('names the guests that will block it in Ready, and as a warning of its cluster', async () => {
     const world = withContainer();
     expect(await readyOf(world)).to.match(
-      /As of \S+, the maintenance cannot finish in its next window\. It is blocked by 900 pihole on pve3\. See status\.preview\.blockers\.$/,
+      /As of \S+, the maintenance cannot finish without help\. It will be blocked by 900 pihole on pve3\. See status\.preview\.blockers\.$/,
     );
     expect(warningsOf(world).join()).to.match(
       /^Maintenance \S+ needs you before its next window\..*900 pihole on pve3/,
@@ -86,7 +86,9 @@ describe("a maintenance's preview", () => {
     expect(remediesOf(world)).to.deep.equal(['RestartContainers']);
     expect(previewOf(world)?.blockers[0]?.message).to.match(/^900 pihole on pve3: it is a container/);
     const { message, preview } = viewMaintenance(world.maintenance());
-    expect(message).to.include('Later nodes are blocked by 900 pihole on pve3');
+    expect(message).to.match(
+      / As of \S+, the maintenance cannot finish without help\. It will be blocked by 900 pihole on pve3\./,
+    );
     expect(preview?.turns.at(-1)?.outcomes.at(-1)).to.deep.include({
       label: 'cannot leave',
       guests: ['900 pihole'],
