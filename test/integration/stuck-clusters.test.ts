@@ -105,6 +105,26 @@ describe('the message of a cluster in which nothing moves', () => {
       expect(await world.pass(20 * MINUTE_MS, () => hasMigrated(world))).to.equal(true);
     }));
 
+  for (const strategy of ['Cslb', 'Optimize'] as const) {
+    for (const [node, sizes] of [
+      ['a full node', [9, 9, 9]],
+      ['the busiest node', [7, 7, 7]],
+    ] as const) {
+      it(`names the lock of the only guest that could relieve ${node} with ${strategy}, and not the others' devices`, async () => {
+        const guests = [[...sizes, [4, OBSTACLES.locks]], [[4, {}]], [[4, {}]]] as const;
+        const site = siteOf(guests, OBSTACLES.devices, { spec: { strategy } });
+
+        expect(await dryRun(site))
+          .to.include('`qm unlock 103`')
+          .and.not.include('Remove the device');
+        await evaluated(site, async (world) => {
+          await readerOf(readyMessageOf(world), world).runsOnNode('qm unlock');
+          expect(await world.pass(20 * MINUTE_MS, () => hasMigrated(world))).to.equal(true);
+        });
+      });
+    }
+  }
+
   it('advises waiting, and never unlocking, while a backup job runs on the node', () =>
     evaluated(routerSite(UNEVEN, OBSTACLES.locks), async (world) => {
       const job = { node: 'pve1', type: 'vzdump', id: '', user: 'root@pam', durationMs: 60 * MINUTE_MS };

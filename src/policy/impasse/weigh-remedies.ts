@@ -23,6 +23,8 @@ export interface TriedRemedy {
   readonly freedGuests: number;
   /** Those guests' fraction of the load of their node's guests. It is 1 if the remedy ends the impasse altogether. */
   readonly loadShare: number;
+  /** Whether it removes a lock that no task holds. */
+  readonly removesLock?: boolean;
 }
 
 /** An exchange may need the change only for its second migration. Later ones are not worth the time. */
@@ -54,7 +56,8 @@ export function weighTrial(
   if (freed === undefined) return { impasse, effort, freedGuests: stuck.cluster.guests.length, loadShare: 1 };
   const counted = freed.filter(({ node }) => busy.includes(node));
   const loadShare = isCure(trial) ? 1 : loadShareOf(counted, stuck.cluster);
-  const remedy = { impasse, effort, freedGuests: counted.length, loadShare };
+  const removesLock = counted.some(({ block }) => block === 'Locked');
+  const remedy = { impasse, effort, freedGuests: counted.length, loadShare, removesLock };
   return isSideIssue && !isDecisive(remedy) && !relievesFullNode(trial) ? undefined : remedy;
 }
 
@@ -73,16 +76,17 @@ export function isDecisive({ loadShare }: TriedRemedy): boolean {
 }
 
 /**
- * Adds a remedy, unless an easier one frees as many guests. So nobody is told to take the disk controller from one
- * large VM while a setting would let the containers beside it move.
+ * Adds a remedy, unless an easier one frees as many guests, or removes a stale lock. So nobody is told to take the
+ * disk controller from one large VM while a setting would let the containers beside it move.
  */
 export function withRemedy(
   found: readonly TriedRemedy[],
   next: TriedRemedy | undefined,
 ): readonly TriedRemedy[] {
   if (next === undefined) return found;
-  const isBetter = ({ effort, freedGuests }: TriedRemedy) =>
-    EFFORTS.indexOf(effort) < EFFORTS.indexOf(next.effort) && freedGuests >= next.freedGuests;
+  const isBetter = ({ effort, freedGuests, removesLock }: TriedRemedy) =>
+    EFFORTS.indexOf(effort) < EFFORTS.indexOf(next.effort) &&
+    (removesLock || freedGuests >= next.freedGuests);
   return found.some(isBetter) ? found : [...found, next];
 }
 
