@@ -110,6 +110,15 @@ describe("the web UI's charts, in a real browser,", () => {
     expect(await page.getByText('nuc3 reboots.').count()).to.equal(1);
   });
 
+  it("show Cslb's three columns whole at a width of 375 pixels, while a node is overloaded and another reboots", async () => {
+    await open(maintenancePage({ weight: 612, role: 'Overloaded' }), {
+      viewport: { width: 375, height: 800 },
+    });
+    const table = await boxOf(page.locator('.rows'));
+    const cpu = await boxOf(page.getByRole('columnheader', { name: 'CPU' }));
+    expect(cpu.x + cpu.width).to.be.at.most(table.x + table.width);
+  });
+
   it('give each node its failover verdict', async () => {
     await open(chartPage(3));
     expect(await verdicts()).to.deep.equal(['No', 'Unknown', 'Yes, except 2 guests']);

@@ -60,12 +60,16 @@ export function chartPage(nodeCount: number): SavedPage {
   };
 }
 
-/** Three small nodes whose policy can move no guest. A maintenance reboots the third, which has no load. */
-export function maintenancePage(): SavedPage {
+/**
+ * Three small nodes whose policy can move no guest. A maintenance reboots the third, which has no load.
+ *
+ * @param measured Further figures of the two other nodes.
+ */
+export function maintenancePage(measured: Partial<NodeEntry> = {}): SavedPage {
   const since = timeAt(1_439);
   const ready = (message: string) =>
     ({ type: 'Ready', status: 'True', reason: 'Maintaining', message, lastTransitionTime: since }) as const;
-  const online = (name: string): NodeEntry => ({ ...nodeEntry(3), name });
+  const online = (name: string): NodeEntry => ({ ...nodeEntry(3), name, ...measured });
   const policy = demoPolicy({
     lastEvaluationTime: since,
     conditions: [ready('The cluster is in maintenance.')],
