@@ -9,6 +9,7 @@ import {
 } from '../../balancing/constraints/mobility.ts';
 import { describeGuestBlock, isAboutCapacity } from '../../balancing/model/block.ts';
 import { examined, type Guest, requiredMemoryBytes } from '../../balancing/model/cluster.ts';
+import { STAY_TAG } from '../../balancing/model/exclusions.ts';
 import type { MovePermission } from '../../balancing/model/permissions.ts';
 import type { SkippedGuest } from '../../balancing/model/plan.ts';
 import { describeStorageFault, preventsStart } from '../../balancing/model/storage-fault.ts';
@@ -75,7 +76,7 @@ export function fateOf(
     case 'Capacity':
       return withoutRoom();
     case 'Excluded':
-      return { kind: 'Stays', stay: stayFor(['ActOnGuests'], mobility.reason) };
+      return { kind: 'Stays', stay: stayFor(['ActOnGuests'], describeExclusion(mobility)) };
     case 'Lasting':
       return bound(lastingStay(guest, mobility, scope));
     case 'LeftToHa': {
@@ -97,6 +98,13 @@ function shutdownIfRead({ examination }: Guest, stay: Stay): Fate {
   if (examination?.kind !== 'Unread') return { kind: 'ShutDown', stay };
   const phrase = describeGuestBlock({ kind: 'NotExamined', detail: examination.detail });
   return { kind: 'Stays', stay: stayFor(['Wait'], phrase) };
+}
+
+/** The tag helps a guest that is excluded itself, but none whose node or targets are. */
+function describeExclusion({ block, reason }: Mobility): string {
+  return block === 'Excluded'
+    ? `${reason}; with the tag ${STAY_TAG} instead, it would move only for a maintenance`
+    : reason;
 }
 
 function stayFor(remedies: readonly Remedy[], phrase: string): Stay {

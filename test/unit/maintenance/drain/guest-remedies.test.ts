@@ -129,3 +129,25 @@ describe('the phrase of fateOf', () => {
   ] as const)
     it(title, () => expect(fateIn(guest, situation).phrase).to.match(phrase));
 });
+
+describe('the reason of a guest that an exclusion keeps on its node', () => {
+  it('names the tag pve-cslb-stay if the guest is excluded', () => {
+    expect(fateIn(liveVm(101, 1, { tags: ['pve-cslb-ignore'] }), {}).phrase).to.equal(
+      'excluded by its tag pve-cslb-ignore; with the tag pve-cslb-stay instead, it would move only for a maintenance',
+    );
+  });
+
+  it('names no tag if its node is excluded', () => {
+    const guest = liveVm(101, 1);
+    const cluster = withRoom([9, 9], [guest]);
+    const { spec, settings } = drainQuestion(cluster, {});
+    const index = indexCluster(cluster, {
+      ...settings,
+      exclusions: { ...settings.exclusions, nodes: ['pve1'] },
+    });
+    const scope = { spec, index, haOnReboot: 'Freeze', degradedNodes: [] } as const;
+    expect(fateOf(guest, { block: 'NodeExcluded', reason: '' }, scope)).to.nested.include({
+      'stay.phrase': 'its node is excluded by the policy',
+    });
+  });
+});
