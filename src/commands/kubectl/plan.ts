@@ -122,7 +122,7 @@ function maintenanceLines(facts: ClusterFacts, table: TableView): readonly strin
   const view = viewPlan(facts);
   if (view?.maintenance === undefined) return [];
   return [
-    `Maintenance ${view.maintenance}: ${view.summary}. The policy waits until it is done.`,
+    `The policy waits while maintenance ${view.maintenance} is at work. Plan of that maintenance: ${view.summary}.`,
     ...migrationLines(view, table),
   ];
 }

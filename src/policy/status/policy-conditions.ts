@@ -150,8 +150,10 @@ export function readyCondition(
   const isExplained = activity.kind === 'CoolingDown' || activity.kind === 'DailyLimitReached';
   const impasse = isExplained ? undefined : shownImpasse(plan, omitted);
   const unmatched = !omitted.includes('unmatchedExclusions') && describeUnmatchedExclusions(plan, terms);
+  // The wait for a maintenance already says why the policy has no result.
+  const isResultExplained = activity.kind === 'NodeMaintenance' && isWithheld(plan.result);
   const found = [
-    summarizeAfter(impasse, plan, omitted),
+    ...(isResultExplained ? [] : [summarizeAfter(impasse, plan, omitted)]),
     ...notes,
     ...(omitted.includes('warnings') ? [] : [...clusterWarnings, ...describeOtherWarnings(plan, terms)]),
     ...(unmatched ? [`Warning: ${unmatched}`] : []),
@@ -170,7 +172,7 @@ export function readyCondition(
   // A plan may go on within the tolerance, where the reason `Imbalanced` would contradict `Balanced`.
   const isBalanced = activity.kind === 'AwaitingEvaluation' && plan.result.kind === 'Balanced';
   const reason = isBalanced ? balancedReason(plan) : wait.reason;
-  return { type: 'Ready', status, reason, message: `${describeWait(wait)} ${found}` };
+  return { type: 'Ready', status, reason, message: `${describeWait(wait)} ${found}`.trimEnd() };
 }
 
 function balancedCondition(

@@ -61,10 +61,13 @@ describe('On a bad patch night,', function () {
     const { cslb, steps, folder } = await open(SKEWED);
     await cslb(['reboot', 'pve3', '--yes', ...steps.flags], { stopsWhen: () => steps.takeRuns().length > 0 });
     const balance = (flags: string) => cslb(`balance --state ${join(folder, 'timer.json')} ${flags}`.trim());
-    for (const flags of ['', '--dry-run']) {
+    for (const [flags, why] of [
+      ['', 'works on pve3. The policy migrates nothing until that is done.'],
+      ['--dry-run', 'not judged during the maintenance of pve3'],
+    ] as const) {
       const { code, text } = await balance(flags);
       expect(code, text).to.equal(0);
-      expect(text).to.include('not judged during the maintenance of pve3').and.not.to.include('mbalance');
+      expect(text).to.include(why).and.not.to.include('mbalance');
     }
     expect(await balance('--quiet')).to.include({ code: 0, stdout: '', stderr: '' });
     const report = JSON.parse((await balance('--output json')).stdout);

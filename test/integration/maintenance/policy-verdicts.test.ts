@@ -45,7 +45,11 @@ describe('a policy beside a maintenance', function () {
         });
         expect(ready).to.include({ status: 'True', reason });
         expect(ready?.message)
-          .to.include(WITHHELD)
+          .to.include(
+            reason === 'NodeMaintenance'
+              ? 'works on pve1. The policy migrates nothing until that is done.'
+              : WITHHELD,
+          )
           .and.not.to.match(/imbalance|memory|approval/i);
         expect(site.newEvents()).to.deep.equal([]);
         return false;

@@ -82,7 +82,9 @@ describe('kubectl cslb during a maintenance', () => {
   it("shows the maintenance's plan, and no forecast for a plan that failed", async () => {
     server.put(failedPlanPolicy());
     expect(await output('plan'))
-      .to.match(/Maintenance kernel: 1 of 3 done.*qemu\/202.*2 of 2 failed.*No bridge vmbr7/)
+      .to.match(
+        /The policy waits while maintenance kernel is at work\. Plan of that maintenance: 1 of 3 done.*qemu\/202.*2 of 2 failed.*No bridge vmbr7/,
+      )
       .and.not.include('8.0%');
   });
 

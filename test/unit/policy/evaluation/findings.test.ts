@@ -275,7 +275,7 @@ describe('an evaluation while a maintenance works on a node', () => {
       const found = during({ made });
       expect(balancedIn(found)).to.include({ status: 'Unknown', reason: 'NodeMaintenance' });
       expect(found.ready).to.equal(
-        "NodeMaintenance 'lab/kernels' works on pve3. The policy migrates nothing until that is done. The load is not judged during the maintenance of pve3. The result follows afterwards.",
+        "NodeMaintenance 'lab/kernels' works on pve3. The policy migrates nothing until that is done.",
       );
       expect([found.status.evaluation?.result, found.announced]).to.deep.equal(['Undecided', {}]);
     });
