@@ -106,7 +106,8 @@ function awaitPolicies(
   if (!isRecent || guests.length + shutDown.length === 0) return undefined;
   return {
     reason: 'Maintaining',
-    cause: 'Policies of the same change may not have been applied yet.',
-    until: untilEvent('Starting in a few seconds.'),
+    cause:
+      'The maintenance is new or has changed, so it pauses in case a policy with exclusions is applied with it.',
+    until: untilEvent('It goes on by itself in a few seconds.'),
   };
 }

@@ -85,7 +85,10 @@ const ADVICE = {
     manifest: () => 'Then reboot it yourself or set the annotation pve-cslb.io/retry-nodes.',
     flags: () => 'Then reboot it again.',
   },
-  SeeBlockers: { manifest: () => 'See status.preview.blockers.', flags: undefined },
+  SeeBlockers: {
+    manifest: () => "The maintenance's preview says why, in the web UI and in the object's status.",
+    flags: undefined,
+  },
 } as const satisfies Readonly<Record<string, Phrases>>;
 
 type Topic = keyof typeof ADVICE;

@@ -47,7 +47,7 @@ describe('a maintenance that waits for its window', () => {
   it('names the guests that will block it in Ready, and as a warning of its cluster', async () => {
     const world = withContainer();
     expect(await readyOf(world)).to.match(
-      /As of \S+, the maintenance cannot finish without help\. It will be blocked by 900 pihole on pve3\. See status\.preview\.blockers\.$/,
+      /As of \S+, the maintenance cannot finish without help\. It will be blocked by 900 pihole on pve3\. The maintenance's preview says why, in the web UI and in the object's status\.$/,
     );
     expect(warningsOf(world).join()).to.match(
       /^Maintenance \S+ needs you before its next window\..*900 pihole on pve3/,
@@ -248,5 +248,16 @@ describe("a maintenance's own spec.migration", () => {
     world.maintain({ nodes: ['pve3'], action: 'Drain', migration: { concurrency: { perNode: 5 } } });
     await world.run(HOUR, () => world.proxmox.requests.length > 0);
     expect(world.maintenance().status?.migrations).to.have.length(3);
+  });
+});
+
+describe('a new maintenance', () => {
+  it('says why it pauses for some seconds, and that it goes on by itself', async () => {
+    const world = createPolicyWorld(3, 2);
+    world.maintain({ onlyIf: 'Always' });
+    await world.run(5_000);
+    expect(viewMaintenance(world.maintenance()).message).to.equal(
+      'The maintenance is new or has changed, so it pauses in case a policy with exclusions is applied with it. It goes on by itself in a few seconds.',
+    );
   });
 });
