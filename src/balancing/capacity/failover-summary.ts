@@ -71,13 +71,14 @@ function describeOutcome(verdict: LossVerdict): string {
 }
 
 /** Describes a problem and its remedy, with an optional sentence between them. */
-export function describeProblem(
-  loss: Loss,
-  { answer, message, remedy }: FailoverProblem,
-  between?: string | false,
-): string {
+export function describeProblem(loss: Loss, problem: FailoverProblem, between?: string | false): string {
+  const { answer, remedy } = problem;
   const advice = remedy && `To ${answer === 'No' ? 'fix it' : 'be sure'}, ${remedy}.`;
-  return present([`If ${describeLoss(loss)}, ${message}.`, between, advice]).join(' ');
+  return present([describeEffect(loss, problem), between, advice]).join(' ');
+}
+
+export function describeEffect(loss: Loss, { message }: FailoverProblem): string {
+  return `If ${describeLoss(loss)}, ${message}.`;
 }
 
 export function describeMigration({ guest, target }: PriorMigration): string {

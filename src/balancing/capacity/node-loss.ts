@@ -10,6 +10,7 @@ import { assessFailover, type Failover } from './failover.ts';
 import {
   describeBooting,
   describeCpuShortage,
+  describeEffect,
   summarizeFailover,
   summarizeLoss,
 } from './failover-summary.ts';
@@ -48,6 +49,7 @@ export function evaluateNodeLoss(
     survives: answer,
     cause: worst?.problems[0]?.cause ?? (unchecked > 0 ? 'Search' : undefined),
     message: present([summarizeFailover(failover), ...failoverReplicaNotes(cluster), note]).join(' '),
+    ...(worst?.problems[0] && { effect: describeEffect(worst.loss, worst.problems[0]) }),
     isCutShort,
     nodes: nodeVerdicts(failover),
   };

@@ -47,6 +47,8 @@ export interface NodeLoss {
   /** Why the check did not pass, or undefined if it did. */
   readonly cause: FailoverProblem['cause'] | undefined;
   readonly message: string;
+  /** The most severe problem without its remedy, as a sentence. Absent if no loss has a problem. */
+  readonly effect?: string;
   /** Whether the check timed out, so that more time might have changed the result. */
   readonly isCutShort: boolean;
   /** The verdict for each node that was checked in time. Offline nodes have none. */

@@ -82,7 +82,7 @@ export function reportFindings(context: EvaluationContext, findings: Findings, n
     const updates = [
       ...evaluatedConditions(verdict.plan, verdict.activity, dataProblem(cluster), parts),
       drained,
-      nodeLossCondition(spec, live.plan.nodeLoss),
+      nodeLossCondition(spec, live.plan.nodeLoss, findings.maintainedNode),
       displacedCondition(displaced, cluster, (status.displaced?.length ?? 0) >= POLICY_LIMITS.displaced),
     ];
     // A run replaces `Ready` at once, which would outdate the summary.

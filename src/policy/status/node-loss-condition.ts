@@ -25,18 +25,26 @@ const REASONS: Readonly<Record<NonNullable<NodeLoss['cause']>, Reason>> = {
   Search: 'SearchCutShort',
 };
 
-/** Returns the `SurvivesNodeLoss` condition. `loss` is undefined unless `spec.placement.failures` is set. */
+/**
+ * Returns the `SurvivesNodeLoss` condition. `loss` is undefined unless `spec.placement.failures` is set.
+ *
+ * @param maintainedNode The node that a maintenance works on. A remedy would then be for a half-drained cluster.
+ */
 export function nodeLossCondition(
   { placement: { failures } }: Policy['spec'],
   loss: NodeLoss | undefined,
+  maintainedNode?: string,
 ): ConditionUpdate {
   if (failures === undefined || loss === undefined) return ABSENT;
-  const { survives, cause, message } = loss;
+  const { survives, cause, message, effect } = loss;
   return {
     type: TYPE,
     status: STATUSES[survives],
     reason: cause ? REASONS[cause] : 'RoomForFailures',
-    message,
+    message:
+      maintainedNode && effect
+        ? `${effect} That may end with the maintenance of ${maintainedNode}.`
+        : message,
   };
 }
 

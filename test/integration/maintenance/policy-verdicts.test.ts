@@ -59,6 +59,28 @@ describe('a policy beside a maintenance', function () {
     });
   }
 
+  it('reports lost failover capacity without a remedy while a node is emptied for its reboot', async () => {
+    const site = await startSite(EVEN, { placement: { failures: 1 } });
+    const survives = () => findCondition(site.status().conditions, 'SurvivesNodeLoss');
+    expect(survives()?.status).to.equal('True');
+    site.begin({ gates: ['BeforeReboot'] });
+    await site.pass(30);
+    expect(survives()?.status).to.equal('False');
+    expect(survives()?.message)
+      .to.match(/^If pve\d is lost, .* That may end with the maintenance of pve1\.$/)
+      .and.not.include('To fix it');
+  });
+
+  it('names the remedy for lost failover capacity once a node merely stays drained', async () => {
+    const site = await startSite(EVEN, { placement: { failures: 1 } });
+    site.begin({ action: 'Drain', onlyIf: undefined });
+    await site.complete();
+    await site.pass(10);
+    expect(findCondition(site.status().conditions, 'SurvivesNodeLoss')?.message)
+      .to.include('To fix it')
+      .and.not.include('may end');
+  });
+
   it('keeps its plan during a reboot, and announces it once afterwards, although it is the same', async () => {
     const site = await startSite(UNEVEN, { mode: 'DryRun', exclusions: { nodes: ['pve1'] } });
     const planned = () => site.status().plan?.migrations.map(({ vmid, target }) => [vmid, target]);
