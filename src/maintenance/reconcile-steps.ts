@@ -190,7 +190,7 @@ async function startNextNode(context: MaintenanceContext, inventory: Inventory):
   let first = unfinished ?? candidates.why ?? whyDefective(record.object, context.host.terms);
   for (const node of candidates.waiting) {
     const decision = await decide(context, node, inventory);
-    await renewBlockedPreview(context, candidates, node, decision);
+    await renewBlockedPreview(context, candidates, node, decision, inventory);
     const { step, facts } = decision;
     if (step.kind !== 'Wait') return await takeNodeStep(context, node, decision);
     const { why } = step;

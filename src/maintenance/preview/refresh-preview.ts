@@ -11,13 +11,13 @@ import { historyOf } from '../../migrations/plan/planning-input.ts';
 import { digestOf } from '../../policy/spec-digest.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { toReading } from '../../proxmox/responses/reader.ts';
-import type { Decision } from '../decide-step.ts';
 import { policySpecOf } from '../drain/maintenance-migrations.ts';
 import { readShutdown, surveyNode, whyPaused } from '../drain/node-facts.ts';
 import type { Candidates } from '../state/candidates.ts';
 import { homesOf } from '../state/guest-homes.ts';
 import { whyHarmed } from '../state/harm.ts';
 import type { MaintenanceContext } from '../state/maintenance-context.ts';
+import type { NodeStep, PreRebootFacts } from '../state/next-step.ts';
 import { whyDefective } from '../state/node-defects.ts';
 import { previewMaintenance } from './preview-maintenance.ts';
 import { fitPreview, type PreviewSummary, summarizePreview } from './summarize-preview.ts';
@@ -65,7 +65,8 @@ export async function renewBlockedPreview(
   context: MaintenanceContext,
   candidates: Candidates,
   before: MaintainedNode,
-  { step, facts, inventory }: Decision,
+  { step, facts }: { readonly step: NodeStep; readonly facts: PreRebootFacts },
+  inventory: Inventory,
 ): Promise<void> {
   const { preview } = context.record.status;
   if (!preview?.blockers.length || preview.time === formatTime(inventory.proxmoxTime)) return;

@@ -9,6 +9,7 @@ import {
 } from '../../../src/kubernetes/client/kubernetes-object.ts';
 import type { ResourceKind } from '../../../src/kubernetes/client/resource-kind.ts';
 import { fieldsOf, isRecord } from '../../../src/lib/fields.ts';
+import { asStored } from './stored-value.ts';
 
 export type ApiCall =
   | 'get'
@@ -367,23 +368,6 @@ export function apiError(status: number | undefined) {
 /** Returns the error that the real client throws for a 403 response to an eviction. */
 export function forbiddenEviction(message: string) {
   return statusError({ method: 'POST', path: '/eviction' }, 403, JSON.stringify({ message }));
-}
-
-const inStore = new WeakSet<object>();
-
-/** Returns an object as stored: without undefined fields, and frozen because all readers share it. */
-function asStored<T>(value: T): T;
-function asStored(value: unknown): unknown {
-  if (typeof value !== 'object' || value === null || inStore.has(value)) return value;
-  const copy = Array.isArray(value) ? value.map((item) => asStored(item)) : storedFields(value);
-  inStore.add(copy);
-  return Object.freeze(copy);
-}
-
-function storedFields(object: object): object {
-  const fields: Record<string, unknown> = {};
-  for (const [name, field] of Object.entries(object)) if (field !== undefined) fields[name] = asStored(field);
-  return fields;
 }
 
 function isOf(kind: ResourceKind, event: WatchEvent<KubernetesObject>): boolean {
