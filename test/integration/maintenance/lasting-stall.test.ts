@@ -116,6 +116,30 @@ describe('a stalled NodeMaintenance', function () {
     expect(await site.minutesUntilMigration()).to.be.below(1.5);
   });
 
+  it('starts a guest again within minutes if a user reboots its drained node during an old stall', async () => {
+    const site = await startSite([
+      vm(100, 'pve1', 2),
+      vm(101, 'pve1', 2, { config: { hostpci0: '0000:41:00' } }),
+    ]);
+    const { control, cluster } = site.proxmox;
+    site.maintain({ ...reboot, guestsThatCannotMove: 'Shutdown' });
+    await site.until(() => site.migrations.length > 0);
+    control.setNodeOffline(site.migrations[0]?.target === 'pve2' ? 'pve3' : 'pve2');
+    await site.pass(240);
+    expect(site.maintenance().conditions?.map(({ type }) => type)).to.include('Stalled');
+    const checks = () =>
+      site.requests.filter((path) => path === '/pools/pve-cslb-reboot' || path === '/pools').length;
+    const before = checks();
+    await site.until(() => checks() > before);
+
+    control.reboot('pve1');
+    await site.until(() => cluster.guests.get(101)?.status === 'stopped');
+    const stopTime = site.clock.now();
+    await site.until(() => cluster.guests.get(101)?.status === 'running');
+
+    expect((site.clock.now() - stopTime) / 60_000).to.be.below(4);
+  });
+
   it('ends its stall when the window closes, and starts when the next window opens', async () => {
     // The maintenance is created at 00:20, and the windows are from 00:00 to 02:57 and from 03:00.
     const windows = [{ schedule: '0 0,3 * * *', duration: '177m' }];
