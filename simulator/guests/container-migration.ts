@@ -1,6 +1,7 @@
 import { delay, type Process } from '../world/engine/process.ts';
 import { moveGuest } from '../world/guest-changes.ts';
 import { isRunning } from '../world/tasks/task.ts';
+import { failCopy } from './failed-copy.ts';
 import { scheduleHarm, takeHarmRule } from './harm.ts';
 import {
   connect,
@@ -12,7 +13,7 @@ import {
   throwInjectedFailure,
   transferBytes,
 } from './migration.ts';
-import { formatSize } from './migration-log.ts';
+import { formatSize, noRouteTo, sshCommand } from './migration-log.ts';
 import { runStartTask, startGuest } from './start.ts';
 import { shutDown } from './stop.ts';
 import { checkStorages } from './vm-checks.ts';
@@ -52,10 +53,10 @@ export function* migrateContainer(work: MigrationContext): Process {
     checkVolumes(work, cleanup);
     replicate(work, cleanup);
     yield* transferBytes(work, bytesToCopy(cluster, guest, target.name), cleanup);
-    logCopiedVolumes(work);
     yield delay(cluster.timeline, MOVE_MS);
     throwInjectedFailure(work, 'transfer', cleanup);
-    if (!target.online || harmOnSource) throw log.phaseOneFailure('lost connection to target', cleanup);
+    if (!target.online || harmOnSource) throw failCopy(work, { kind: 'LostConnection' }, cleanup);
+    logCopiedVolumes(work);
     moveGuest(cluster, guest, target.name);
     keepLock = false;
   } catch (error) {
@@ -116,11 +117,10 @@ function logCopiedVolumes({ cluster, guest, target, log }: MigrationContext): vo
 // Starts the container on the target node. If the start fails, the container remains there, stopped.
 function* startOnTarget({ cluster, guest, target, log }: MigrationContext): Process {
   log.line('start container on target node');
-  const options = `-e none -o 'BatchMode=yes' -o 'HostKeyAlias=${target.name}'`;
-  const command = `/usr/bin/ssh ${options} root@${target.ip} pct start ${guest.vmid}`;
+  const command = sshCommand(target, `pct start ${guest.vmid}`);
   log.line(`# ${command}`);
   if (!target.online) {
-    log.line(`ssh: connect to host ${target.ip} port 22: No route to host`);
+    log.line(noRouteTo(target));
     throw log.problems(`command '${command}' failed: exit code 255`);
   }
   const start = cluster.tasks.start(

@@ -1,4 +1,5 @@
 import type { Cluster } from '../world/cluster.ts';
+import type { Node } from '../world/node.ts';
 import { type Task, TaskFailure } from '../world/tasks/task.ts';
 
 /**
@@ -59,6 +60,16 @@ export function createMigrationLog(cluster: Cluster, task: Task): MigrationLog {
   }
 
   return log;
+}
+
+/** Returns the command line with which PVE runs a command on another node. */
+export function sshCommand({ name, ip }: Node, command: string): string {
+  return `/usr/bin/ssh -e none -o 'BatchMode=yes' -o 'HostKeyAlias=${name}' root@${ip} ${command}`;
+}
+
+/** Returns what ssh prints if the node is off. */
+export function noRouteTo({ ip }: Node): string {
+  return `ssh: connect to host ${ip} port 22: No route to host`;
 }
 
 /** Formats a time like `2025-11-22 11:59:18`. Simulated nodes use UTC. */

@@ -5,7 +5,8 @@ import { setStatus } from '../world/guest-changes.ts';
 import type { Node } from '../world/node.ts';
 import { overfullStorage } from '../world/storage-use.ts';
 import { type Task, TaskFailure } from '../world/tasks/task.ts';
-import type { MigrationLog } from './migration-log.ts';
+import { failCopy } from './failed-copy.ts';
+import { type MigrationLog, noRouteTo, sshCommand } from './migration-log.ts';
 
 export interface MigrationOptions {
   readonly withLocalDisks: boolean;
@@ -66,15 +67,19 @@ export function* takeMigrationLock({ cluster, task, guest }: MigrationContext): 
 /** Simulates the SSH connection to the target, which fails if the target is offline. */
 export function* connect({ cluster, log, target }: MigrationContext): Process {
   yield delay(cluster.timeline, target.online ? CONNECT_MS : CONNECT_TIMEOUT_MS);
-  if (!target.online) throw log.aborted("Can't connect to destination address using public key");
+  if (target.online) return;
+  log.line(`# ${sshCommand(target, '/bin/true')}`);
+  log.line(noRouteTo(target));
+  throw log.aborted("Can't connect to destination address using public key");
 }
 
 /** Throws the guest's injected failure if it belongs to this phase of the migration. */
 export function throwInjectedFailure(
-  { cluster, log, guest }: MigrationContext,
+  work: MigrationContext,
   phase: 'preparation' | 'transfer' | 'end',
   cleanup: readonly string[] = [],
 ): void {
+  const { cluster, log, guest } = work;
   const injectedFailure = cluster.injectedFailures.get(guest.vmid);
   if (!injectedFailure || phaseOf(guest, injectedFailure) !== phase) return;
   cluster.injectedFailures.delete(guest.vmid);
@@ -86,7 +91,9 @@ export function throwInjectedFailure(
     throw failureAtEnd(log, guest, injectedFailure);
   }
   if (exitStatus === 'migration aborted')
-    throw phase === 'transfer' ? log.phaseOneFailure(reason, cleanup) : log.aborted(reason);
+    throw phase === 'transfer'
+      ? failCopy(work, { kind: 'WriteError', reason }, cleanup)
+      : log.aborted(reason);
   if (exitStatus === 'migration problems') throw log.liveFailure(reason);
   throw new TaskFailure(exitStatus, exitStatus === 'unexpected status');
 }
@@ -120,39 +127,40 @@ function failureAtEnd(
  * violation. This is dangerous in a real cluster: a thin pool accepts more disks than it can hold, and all
  * its guests fail when the pool runs full.
  */
-export function failWhenFull(
-  { cluster, log, guest, target }: MigrationContext,
-  cleanup: readonly string[] = [],
-): void {
+export function failWhenFull(work: MigrationContext, cleanup: readonly string[] = []): void {
+  const { cluster, log, guest, target } = work;
   const storage = overfullStorage(cluster, guest, target.name);
   if (storage === undefined) return;
   cluster.recordViolation(`guest ${guest.vmid} filled up storage ${storage} of ${target.name}`);
-  throw log.phaseOneFailure(
-    `storage migration to storage '${storage}' failed - No space left on device`,
-    cleanup,
-  );
+  const reason = 'No space left on device';
+  // QEMU itself copies the disks of a running VM.
+  if (guest.type === 'qemu' && guest.status !== 'stopped')
+    throw log.liveFailure(`block job (mirror) error: mirror-scsi0: ${reason} (io-status: ok)`);
+  throw failCopy(work, { kind: 'WriteError', reason, storage }, cleanup);
 }
 
 /** Runs the guest's replication job to the target, whatever its schedule, and fails the migration if the job fails. */
-export function replicate(
-  { cluster, log, guest, target }: MigrationContext,
-  cleanup: readonly string[] = [],
-): void {
+export function replicate(work: MigrationContext, cleanup: readonly string[] = []): void {
+  const { cluster, log, guest, target } = work;
   const job = cluster.replication
     .jobs()
     .find((each) => each.guest === guest.vmid && each.target === target.name);
   if (job === undefined) return;
   log.line('start replication job');
+  // The job is what copies the replicated volumes.
+  if (cluster.injectedFailures.get(guest.vmid)?.exitStatus === 'migration aborted')
+    throwInjectedFailure(work, 'transfer', cleanup);
   log.line(job.error === undefined ? 'end replication job' : `end replication job with error: ${job.error}`);
   if (job.error !== undefined) throw log.phaseOneFailure(job.error, cleanup);
 }
 
 /** Transfers bytes over the migration network, as fast as the links and the bandwidth limit allow. Fails if the target goes down. */
 export function* transferBytes(
-  { cluster, guest, target, options, log }: MigrationContext,
+  work: MigrationContext,
   bytes: number,
   cleanup: readonly string[] = [],
 ): Process {
+  const { cluster, guest, target, options } = work;
   if (bytes === 0) return;
   const { boots } = target;
   const limit = options.bandwidthLimit;
@@ -160,8 +168,7 @@ export function* transferBytes(
   try {
     while (!transfer.completed) {
       yield firstOf(transfer.completion, delay(cluster.timeline, CONNECT_TIMEOUT_MS));
-      if (!target.online || target.boots !== boots)
-        throw log.phaseOneFailure('lost connection to target', cleanup);
+      if (!target.online || target.boots !== boots) throw failCopy(work, { kind: 'LostConnection' }, cleanup);
     }
   } finally {
     transfer.cancel();

@@ -136,7 +136,10 @@ describe('a simulated migration of a VM with local disks', () => {
     });
     const guest = local({ size: '60Gi' });
     const cluster = world(guest, thin('41Gi'));
-    expect(outcome(cluster, { withLocalDisks: true }).end).to.deep.equal(STAYED);
+    expect(outcome(cluster, { withLocalDisks: true }).end).to.deep.equal([
+      'migration problems',
+      ...STAYED.slice(1),
+    ]);
     expect(cluster.violations).to.deep.equal(['guest 100 filled up storage local-lvm of pve2']);
     expect(outcome(world(guest, thin('40Gi')), { withLocalDisks: true }).end).to.deep.equal(MOVED);
   });
