@@ -1,4 +1,5 @@
 import { HA_IDLE_STATES } from '../../balancing/model/high-availability.ts';
+import { asSentence } from '../../lib/text/sentence.ts';
 import type { GuestReading } from '../../proxmox/guests/guest.ts';
 import { HA_PICKUP_TIMEOUT_MS, parseUpid } from '../../proxmox/responses/upid.ts';
 import type { GuestImpact } from '../../proxmox/tasks/migration-log.ts';
@@ -135,24 +136,27 @@ function evaluateTask(
     const where = INCONCLUSIVE_EXIT_STATUSES.includes(exitStatus)
       ? ` The guest is on its source (${stateOf(source)}).`
       : '';
-    return ended('Failed', `${withCause(exitStatus, errorText)}${where}`);
+    return ended('Failed', `${describeCause(exitStatus, errorText)}${where}`);
   }
   // Keep waiting while the guest is locked: a task that runs for days may have had its log pruned.
   if (source.kind === 'Present' && source.lock === 'migrate') return UNDECIDED;
   return ended('Failed', 'The guest is still on its source; the task log is gone.');
 }
 
-/** The restart comes before the cause, because a long cause is cut off. */
 function restartedForNothing(exitStatus: string, errorText: string | undefined): Ended {
-  return ended('Failed', `The container was restarted on its source: ${withCause(exitStatus, errorText)}`);
+  return ended(
+    'Failed',
+    `${describeCause(exitStatus, errorText)} The container was restarted on its source.`,
+  );
 }
 
 function isRunning(reading: GuestReading): boolean {
   return reading.kind === 'Present' && reading.status === 'running' && reading.lock === undefined;
 }
 
-function withCause(exitStatus: string, errorText: string | undefined): string {
-  return errorText && errorText !== exitStatus ? `${exitStatus}: ${errorText}.` : `${exitStatus}.`;
+/** Returns the sentence that opens a failure's message, because the history cuts a long message off. */
+function describeCause(exitStatus: string, errorText: string | undefined): string {
+  return asSentence(errorText || exitStatus);
 }
 
 function stateOf(reading: GuestReading): string {
@@ -221,10 +225,10 @@ function evaluateOnSource(
     source.lock === undefined
   )
     return restartedForNothing(exitStatus, errorText);
-  const cause = errorText === undefined || errorText === exitStatus ? '' : ` The cause: ${errorText}.`;
+  const cause = errorText === undefined || errorText === exitStatus ? '' : `${asSentence(errorText)} `;
   return ended(
     'Failed',
-    `HA's migration ended with '${exitStatus ?? 'unknown'}' and the guest is on its source.${cause}${lockOf(source)}`,
+    `${cause}HA's migration ended with '${exitStatus ?? 'unknown'}' and the guest is on its source.${lockOf(source)}`,
   );
 }
 
@@ -272,7 +276,7 @@ const HA_REJECTION_PATTERN = /^command '.*' failed: exit code \d+$/;
  */
 export function haRejection({ exitStatus, errorText }: TaskEnd): Ended | undefined {
   if (exitStatus === undefined || !HA_REJECTION_PATTERN.test(exitStatus)) return undefined;
-  return ended('Refused', withCause(exitStatus, errorText));
+  return ended('Refused', describeCause(exitStatus, errorText));
 }
 
 function ended(outcome: OutcomeName, message: string): Ended {

@@ -1,3 +1,5 @@
+import { programFailure } from './program-failure.ts';
+
 /**
  * Extracts the cause of a failure from a task's log. Proxmox repeats an error several times and ends with a
  * summary, so this module looks for the first occurrence of the error that made the task fail. If that error
@@ -21,8 +23,20 @@ export function failureCause(log: readonly string[]): string | undefined {
   if (!decisive) return undefined;
   const { index, reason } = decisive;
   const before = outputBefore(lines, index);
-  const cause = GENERIC_ERROR.test(reason) ? (before.findLast(isInformative) ?? reason) : reason;
-  return withDetail(cause, before).slice(0, MAX_CAUSE_LENGTH);
+  return withDetail(causeOf(reason, before), before).slice(0, MAX_CAUSE_LENGTH);
+}
+
+/** Matches what Proxmox puts before the error of a disk copy. It can be as long as a whole entry of the history. */
+const COPY_SUMMARY =
+  /^(?:storage migration for '\S+' to storage '\S+' failed - )?(?:failed to run insecure migration: )?(?:command '.*pves[mr] .*' failed: )?/;
+/** Matches the errors that say only that a copy's programs or ssh have failed. */
+const PROGRAMS_FAILED = /^(?:exit code|got signal) \d+$|^Can't connect to destination address/;
+
+function causeOf(reason: string, output: readonly string[]): string {
+  const error = reason.replace(COPY_SUMMARY, '');
+  if (PROGRAMS_FAILED.test(error))
+    return programFailure(output.map((text) => text.replace(/^(?:\[\S+\]|\(\w+\)) +/, ''))) ?? reason;
+  return GENERIC_ERROR.test(error) ? (output.findLast(isInformative) ?? reason) : error;
 }
 
 function parseLine(line: string): Line {
@@ -64,15 +78,20 @@ const GENERIC_ERROR =
   /^remote command failed with exit code \d+$|^command '.*' failed: exit code \d+$|check log$|aborting$/;
 /** Lines that start a new phase. Only the output of the last phase is relevant to the error. */
 const PHASE_START =
-  /^(?:# |start|found |copying |volume |shutdown |set migration |migration (?:active|status: )|Requesting HA )/;
+  /^(?:# |start|found |copying |volume '\S+' is (?:'|on )|\w+ sync '|shutdown |set migration |migration (?:active|status: )|Requesting HA )/;
 
-/** The lines between the last phase and the error. */
+/** Lines that start the cleanup after a failed copy. Proxmox logs the error only afterwards. */
+const CLEANUP_START = /^(?:send\/receive failed|delete previous replication|end replication job with error)/;
+
+/** The lines between the last phase and the error, or its cleanup. */
 function outputBefore(lines: readonly Line[], end: number): readonly string[] {
   const phase = lines.findLastIndex(
     ({ text, isError }, index) =>
       index < end && (isError || (PHASE_START.test(text) && !START_FAILED.test(text))),
   );
-  return lines.slice(phase + 1, end).map(({ text }) => text.replace(/^- /, ''));
+  const output = lines.slice(phase + 1, end).map(({ text }) => text.replace(/^- /, ''));
+  const cleanup = output.findIndex((text) => CLEANUP_START.test(text));
+  return cleanup === -1 ? output : output.slice(0, cleanup);
 }
 
 /** Matches the last log line of a failed guest start. The actual QEMU or LXC error precedes this line. */

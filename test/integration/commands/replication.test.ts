@@ -149,7 +149,7 @@ describe('the commands with a replicated container', () => {
 
       const { text } = await cslb('drain pve1 --yes --restart-containers', { stopsWhen });
 
-      expect(text).to.include(`The container was restarted on its source: migration aborted: ${CAUSE}.`);
+      expect(text).to.include(`${CAUSE}. The container was restarted on its source.`);
       expect(simulator.cluster.guests()[0]).to.include({ node: 'pve1', status: 'running' });
     });
   }

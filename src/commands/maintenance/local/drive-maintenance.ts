@@ -68,7 +68,7 @@ export function createDriver(engine: LocalEngine) {
         const hasNewHarm = !statusEquals(harmedGuests, migrations.guestWatch.lists().harmedGuests);
         if (hasNewHarm || clock.monotonic() >= dueAt) await reconcile();
       });
-      return hasSucceeded && isAtRest ? record.object : withoutEnd(record.object);
+      return withWholeMessages(hasSucceeded && isAtRest ? record.object : withoutEnd(record.object), engine);
     },
   };
 }
@@ -189,6 +189,17 @@ export function isTrue({ status }: StoredMaintenance, type: 'Complete' | 'Stalle
 /** The commands in a stall's message need the lock of the state, which this process holds. */
 const WAIT_FOR_EXIT =
   'This command ends by itself once no migration or reboot is under way: wait for that before you run cslb again.';
+
+function withWholeMessages(
+  maintenance: StoredMaintenance,
+  { failureMessages }: LocalEngine,
+): StoredMaintenance {
+  const history = maintenance.status?.history?.map((entry) => {
+    const message = failureMessages.get(entry.id);
+    return message === undefined ? entry : { ...entry, message };
+  });
+  return history ? { ...maintenance, status: { ...maintenance.status, history } } : maintenance;
+}
 
 function withoutEnd(maintenance: StoredMaintenance): StoredMaintenance {
   const { status = {} } = maintenance;

@@ -73,6 +73,10 @@ export function createLocalEngine(run: LocalRun, record: FiledRecord, stage: 'Op
   const { proxmox, identity, clock, logger, signal, leadership, holds, state, policy } = run;
   const { name, uid } = record.object.metadata;
   const migrationScratch = createMigrationScratch();
+  // The command shows the status, which says all that the Events would.
+  const announcer = createMaintenanceAnnouncer(() => undefined, logger);
+  /** The messages of the migrations that this process has seen fail, by their IDs. The history cuts long ones off. */
+  const failureMessages = new Map<string, string>();
   const base: BaseMaintenanceContext = {
     record,
     clock,
@@ -83,8 +87,13 @@ export function createLocalEngine(run: LocalRun, record: FiledRecord, stage: 'Op
     random: Math.random,
     planner: blockingPlanner,
     scratch: createMaintenanceScratch(),
-    // The command shows the status, which says all that the Events would.
-    announce: createMaintenanceAnnouncer(() => undefined, logger),
+    announce: {
+      ...announcer,
+      ended(entry, end) {
+        if (end.outcome !== 'Succeeded') failureMessages.set(entry.id, end.message);
+        announcer.ended(entry, end);
+      },
+    },
     host: {
       key: `cslb/${name}`,
       terms: {
@@ -135,6 +144,7 @@ export function createLocalEngine(run: LocalRun, record: FiledRecord, stage: 'Op
     record,
     readMarks,
     context,
+    failureMessages,
 
     /** Looks at the watched guests that are due. */
     watchGuests: () =>

@@ -189,7 +189,7 @@ describe('once its task has ended, a migration', () => {
   it("has the log's error in its message, unless the error only repeats the exit status", () => {
     const source = present();
     expect(judgeTask('migration aborted', { source, errorText: "can't reach pve2" })).to.include({
-      message: "migration aborted: can't reach pve2.",
+      message: "can't reach pve2.",
     });
     expect(judgeTask('migration aborted', { source, errorText: 'migration aborted' })).to.include({
       message: 'migration aborted.',
@@ -199,7 +199,7 @@ describe('once its task has ended, a migration', () => {
   it("has the guest's location, status and lock in its message", () => {
     expect(judgeTask('migration problems', { source: present('migrate'), errorText: 'no space' })).to.include(
       {
-        message: 'migration problems: no space. The guest is on its source (running, locked (migrate)).',
+        message: 'no space. The guest is on its source (running, locked (migrate)).',
       },
     );
   });

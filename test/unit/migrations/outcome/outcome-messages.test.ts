@@ -83,7 +83,7 @@ describe('the message of an ended migration', () => {
     [
       "HA's task logged a cause",
       ['source', byHa('qmigrate', { errorText: 'no space' })],
-      /The cause: no space\.$/,
+      /^no space\. HA's migration ended/,
     ],
   ] as const) {
     it(`matches ${expected} if ${situation}`, () => {

@@ -57,7 +57,7 @@ const CASES: readonly (readonly [string, readonly string[], string | undefined])
       'start container on source node',
       "ERROR: migration aborted (duration 00:01:12): storage migration for 'zfs:subvol-200-disk-0' to storage 'zfs' failed - out of space",
     ),
-    "storage migration for 'zfs:subvol-200-disk-0' to storage 'zfs' failed - out of space",
+    'out of space',
   ],
   [
     'an older QEMU on the target',

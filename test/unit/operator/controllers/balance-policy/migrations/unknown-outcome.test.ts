@@ -47,7 +47,7 @@ describe('a migrate request that got no response', () => {
     await world.run(8_000);
     expect(inFlight(world).map(({ state }) => state)).to.deep.equal(['Pending']);
     await world.run(8_000);
-    const message = `migration aborted: ${errorText}.`;
+    const message = `${errorText}.`;
     expect(history(world)[0]).to.deep.include({ vmid: 100, outcome: 'Failed', upid, message });
     expectConsistentRecord(world);
   });
