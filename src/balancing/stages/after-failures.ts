@@ -4,9 +4,9 @@ import type { Cluster } from '../model/cluster.ts';
 import { onlyUrgent } from '../model/goals.ts';
 import { type BalanceSettings, type Plan, targetsOf } from '../model/plan.ts';
 import { failuresAgainst, makesFailureLikely } from '../model/recent-failures.ts';
-import { unrelievedOf } from '../model/urgency.ts';
+import { movesGuestOff, unrelievedOf } from '../model/urgency.ts';
 
-/** Plans the relief of nodes after migrations have failed (docs/development/decisions/exchanges.md#after-failures). */
+/** Plans after migrations have failed (docs/development/decisions/exchanges.md#after-failures). */
 
 export type PlanFor = (settings: BalanceSettings) => Plan;
 
@@ -91,7 +91,16 @@ export function awaitsStatistics(
   );
 }
 
-/** Plans the relief of a full node with guests that have failed less often, if those can relieve it too. */
+/** Whether a plan that avoids a likely failure serves the needs of the first plan, and takes on no others. */
+export function canReplace(other: Plan, first: Plan): boolean {
+  return (
+    other.migrations.length > 0 &&
+    other.unmet.after <= first.unmet.after &&
+    other.migrations.every(({ source }) => movesGuestOff(first, source))
+  );
+}
+
+/** Plans with guests that have failed less often, if those can do the work too. A full node's relief may need further sources. */
 export function planAroundFailures(settings: BalanceSettings, planFor: PlanFor): Plan {
   const plan = planFor(settings);
   const { recentFailures } = settings;
@@ -99,7 +108,7 @@ export function planAroundFailures(settings: BalanceSettings, planFor: PlanFor):
   if (plan.migrations.length === 0) return withAvoidedExchange(plan, settings, planFor);
   const countOf = (vmid: number) => recentFailures.guests.get(vmid)?.count ?? 0;
   const worst = Math.max(...[...targetsOf(plan.migrations).keys()].map(countOf));
-  if (worst === 0 || plan.fullNodes.length === 0) return plan;
+  if (worst === 0) return plan;
   const failed = [...recentFailures.guests.keys()];
   for (const limit of unique([1, worst])) {
     const other = planFor(
@@ -108,10 +117,8 @@ export function planAroundFailures(settings: BalanceSettings, planFor: PlanFor):
         failed.filter((vmid) => countOf(vmid) >= limit),
       ),
     );
-    const relieves = other.migrations.some(({ source }) =>
-      plan.fullNodes.some(({ name }) => name === source),
-    );
-    if (relieves && other.unmet.after <= plan.unmet.after) return other;
+    const relieves = plan.fullNodes.some(({ name }) => movesGuestOff(other, name));
+    if (canReplace(other, plan) || (relieves && other.unmet.after <= plan.unmet.after)) return other;
   }
   return plan;
 }

@@ -18,7 +18,8 @@ import type { NextStage, StageInput } from './stage.ts';
  */
 export function useLastResort({ cluster, settings }: StageInput, next: NextStage): Plan {
   const planOnce: PlanFor = (attempt) => next({ settings: attempt });
-  if (settings.strategy === 'Cslb') return planCslbWithLastResort(cluster, settings, planOnce);
+  if (settings.strategy === 'Cslb')
+    return planCslbWithLastResort(cluster, settings, (attempt) => planAroundFailures(attempt, planOnce));
   const planFor: PlanFor = (attempt) => preferKnownCopies(cluster, attempt, planOnce);
   const urgent: BalanceSettings = {
     ...onlyUrgent(settings),

@@ -3,7 +3,6 @@ import { ownTargetBlock } from '../../balancing/constraints/target-block.ts';
 import type { Guest } from '../../balancing/model/cluster.ts';
 import { type Plan, targetsOf } from '../../balancing/model/plan.ts';
 import type { ClusterIndex } from '../../balancing/rules/cluster-index.ts';
-import type { MigrationRecord } from '../../migrations/record/migration-record.ts';
 
 /** Decides what broken targets mean for a drain. */
 
@@ -29,24 +28,6 @@ export function lostTarget(
       (block.kind === 'CpuIncompatible' && node.stats.cpuModel === cpuModel)
     );
   });
-}
-
-/**
- * Returns the targets to which the plan repeats a failed migration, and to which none has succeeded since. The
- * backoffs of a guest and of a target end at about the same time, and the target is then still the emptiest node.
- */
-export function repeatedTargets(
-  { migrations }: Plan,
-  { history = [], failingTargets = [] }: MigrationRecord,
-): readonly string[] {
-  const targets = targetsOf(migrations);
-  return failingTargets
-    .map(({ node }) => node)
-    .filter((node) =>
-      history.some(
-        ({ vmid, target, outcome }) => outcome === 'Failed' && target === node && targets.get(vmid) === node,
-      ),
-    );
 }
 
 /** Whether `plan` moves every guest that `other` moves. */

@@ -1,7 +1,6 @@
 import { POLICY_DEFAULTS } from '../../api/generated/balance-policy-defaults.ts';
 import type { MaintainedNode, NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
 import { untilEvent, type Wait } from '../../api/wait.ts';
-import { closeNodes } from '../../balancing/model/closed-nodes.ts';
 import type { Cluster } from '../../balancing/model/cluster.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import { bulkShutdownWait } from '../../migrations/bulk-shutdown.ts';
@@ -31,7 +30,7 @@ import type {
 } from '../state/maintenance-context.ts';
 import { withDefects } from '../state/node-defects.ts';
 import { activeNode } from '../state/node-entries.ts';
-import { movesAsMany, repeatedTargets } from './failed-targets.ts';
+import { movesAsMany } from './failed-targets.ts';
 import { whyBackingOff, withoutForgiven } from './failure-wait.ts';
 import {
   drainSettings,
@@ -125,8 +124,7 @@ function settingsDigest(context: SettingsContext): string {
 
 /**
  * Plans without starting or storing anything. A guest may migrate again immediately, even to a node that it has
- * just left. Cooldowns apply only after failed migrations, and a guest is sent to the node where it has failed
- * only if the other nodes cannot take it.
+ * just left. Cooldowns apply only after failed migrations.
  */
 export async function planFor(
   context: MaintenanceContext,
@@ -134,13 +132,7 @@ export async function planFor(
   inventory: Inventory,
 ): Promise<LivePlan> {
   const cluster = withDefects(inventory.cluster, context.record.status.nodes);
-  const first = await planWithinMemory(context, settings, { ...inventory, cluster });
-  const repeated = repeatedTargets(first.plan, context.migrations.record.status);
-  if (repeated.length === 0) return first;
-  const reason = 'has failed to receive a guest';
-  const closed = closeNodes(cluster, 'RepeatedFailure', ({ name }) => repeated.includes(name) && reason);
-  const second = await planWithinMemory(context, settings, { ...inventory, cluster: closed });
-  return movesAsMany(second.plan, first.plan) ? second : first;
+  return await planWithinMemory(context, settings, { ...inventory, cluster });
 }
 
 /** Plans again from the present loads if the averages hide that a target has filled up. */

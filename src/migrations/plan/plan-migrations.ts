@@ -27,6 +27,7 @@ import { type BackupConflict, findBackupConflict, withDueBackupsOf } from './bac
 import { type ExaminationSource, planWithCache } from './cached-plan.ts';
 import { examineIfFew, MAX_EXAMINATIONS } from './examine-guests.ts';
 import { type ExaminationBudget, unlimitedBudget } from './examined-plan.ts';
+import { planFailedTargetsLast } from './failed-targets-last.ts';
 import type { HistorySource } from './history-source.ts';
 import { markCooldowns, type PlanRequest, planningInput } from './planning-input.ts';
 import { guestsInDoubt, roomOnDemand } from './room-on-demand.ts';
@@ -141,7 +142,8 @@ async function planWithCooldowns(
   const startCooldownEnds = startCooldownEndTimes(starts, now);
   const clusterWithCooldowns = markStartCooldowns(markCooldowns(cluster, cooldownEnds), startCooldownEnds);
   const room = roomOnDemand(planning, inventory);
-  const compute = (wanted: Cluster) => room.planWithKeptRoom(markBackups(wanted), settings);
+  const compute = (wanted: Cluster) =>
+    planFailedTargetsLast(markBackups(wanted), request, (open) => room.planWithKeptRoom(open, settings));
   const unexamined = { cluster: clusterWithCooldowns, proxmoxTime, isRequested, compute, settings, budget };
   const { plan, examinations } = await makeExamined(planning, unexamined);
   const examined = withExaminations(cluster, examinations);
