@@ -20,7 +20,7 @@ import type { MigrationEnd, MigrationRecord } from './migration-record.ts';
  */
 const FAILURE_THRESHOLD = 2;
 const BACKOFF_BASE_MS = 600_000;
-const MAX_BACKOFF_MS = 21_600_000;
+const MAX_BACKOFF_MS = 43_200_000;
 /** How long a failure counts towards the threshold. */
 export const FAILURE_RETENTION_MS = 86_400_000;
 

@@ -1,5 +1,6 @@
+import type { HistoryEntry } from '../../api/generated/balance-policy.ts';
 import { exponentialBackoff } from '../../lib/backoff.ts';
-import { latestPastTime, type MigrationRecord } from './migration-record.ts';
+import { isFailure, latestPastTime, type MigrationRecord } from './migration-record.ts';
 
 /**
  * After this many consecutive failed migrations, a policy pauses all its migrations. The failures must
@@ -7,7 +8,9 @@ import { latestPastTime, type MigrationRecord } from './migration-record.ts';
  */
 export const FAILURE_THRESHOLD = 3;
 const BACKOFF_BASE_MS = 600_000;
-const MAX_BACKOFF_MS = 21_600_000;
+const MAX_BACKOFF_MS = 43_200_000;
+/** Failures that lie further apart have no common cause. A nightly window leaves a little more than a day between them. */
+const MAX_GAP_MS = 172_800_000;
 
 /**
  * Returns the backoff that is in effect because of consecutive failed migrations, or undefined if there is
@@ -19,14 +22,29 @@ const MAX_BACKOFF_MS = 21_600_000;
  */
 export function failureBackoff({ history = [], failingTargets }: MigrationRecord, proxmoxTime: number) {
   if (failingTargets?.length === 0) return undefined;
-  const attempted = history.filter(({ outcome }) => outcome !== 'NotStarted' && outcome !== 'Superseded');
-  const succeeded = attempted.findIndex(({ outcome }) => outcome === 'Succeeded');
-  const failures = succeeded < 0 ? attempted.length : succeeded;
-  const failed = attempted.slice(0, failures);
+  const failed = consecutiveFailures(history);
+  const failures = failed.length;
   if (failures < FAILURE_THRESHOLD || new Set(failed.map(({ target }) => target)).size < 2) return undefined;
   const ends = failed.map(({ endTime }) => Date.parse(endTime) || 0);
   const last = latestPastTime(ends, proxmoxTime);
   if (last === undefined) return undefined;
   const until = last + exponentialBackoff(failures - FAILURE_THRESHOLD, BACKOFF_BASE_MS, MAX_BACKOFF_MS);
   return until > proxmoxTime ? { failures, until } : undefined;
+}
+
+/**
+ * Returns the latest series of failures, newest first. A success ends it only for its own source: guests of other nodes
+ * may migrate well while none can leave a broken node.
+ */
+function consecutiveFailures(history: readonly HistoryEntry[]): readonly HistoryEntry[] {
+  const workingSources = new Set<string>();
+  const failed: HistoryEntry[] = [];
+  for (const entry of history) {
+    if (entry.outcome === 'Succeeded' && entry.source === failed[0]?.source) break;
+    if (entry.outcome === 'Succeeded') workingSources.add(entry.source);
+    if (!isFailure(entry.outcome) || workingSources.has(entry.source)) continue;
+    if (Date.parse(failed.at(-1)?.endTime ?? entry.endTime) - Date.parse(entry.endTime) > MAX_GAP_MS) break;
+    failed.push(entry);
+  }
+  return failed;
 }

@@ -25,15 +25,15 @@ function restMinutes(status: BalancePolicyStatus): number {
   const rests = (minute: number) =>
     describeFailingTargets(withFailingTargets(model, status.failingTargets ?? [], NOW + minute * MINUTE_MS))
       .length > 0;
-  return Array.from({ length: 500 }, (_, minute) => minute).find((minute) => !rests(minute)) ?? 500;
+  return Array.from({ length: 900 }, (_, minute) => minute).find((minute) => !rests(minute)) ?? 900;
 }
 
 describe('a node to which migrations fail', () => {
-  it('is avoided from the second consecutive failure, twice as long each time, up to six hours', () => {
+  it('is avoided from the second consecutive failure, twice as long each time, up to twelve hours', () => {
     expect(restMinutes(statusAfter('Failed'))).to.equal(0);
     expect(restMinutes(statusAfter('Failed', 'Refused'))).to.equal(10);
     expect(restMinutes(statusAfter('Failed', 'Unknown', 'Failed'))).to.equal(20);
-    expect(restMinutes(statusAfter(...Array<OutcomeName>(12).fill('Failed')))).to.equal(360);
+    expect(restMinutes(statusAfter(...Array<OutcomeName>(12).fill('Failed')))).to.equal(720);
   });
 
   it('stops being listed as failing after a successful migration, but not after the outcomes Superseded or NotStarted', () => {

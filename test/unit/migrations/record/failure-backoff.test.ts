@@ -27,11 +27,11 @@ function pauseMinutes(...outcomes: OutcomeName[]): number | undefined {
 }
 
 describe('the backoff of a policy whose migrations fail', () => {
-  it('starts at the third failure in a row and doubles with each further one, up to six hours', () => {
+  it('starts at the third failure in a row and doubles with each further one, up to twelve hours', () => {
     expect(pauseMinutes('Failed', 'Failed')).to.equal(undefined);
     expect(pauseMinutes('Failed', 'Refused', 'Unknown')).to.equal(10);
     expect(pauseMinutes('Failed', 'Failed', 'Failed', 'Failed')).to.equal(20);
-    expect(pauseMinutes(...Array<OutcomeName>(20).fill('Failed'))).to.equal(360);
+    expect(pauseMinutes(...Array<OutcomeName>(20).fill('Failed'))).to.equal(720);
   });
 
   it('does not start if all failures have the same target, because that target is avoided instead', () => {
@@ -44,6 +44,37 @@ describe('the backoff of a policy whose migrations fail', () => {
     expect(pauseMinutes('Succeeded', 'Failed', 'Failed', 'Failed')).to.equal(undefined);
     expect(pauseMinutes('Failed', 'Superseded', 'Failed', 'NotStarted')).to.equal(undefined);
     expect(pauseMinutes('NotStarted', 'Failed', 'Failed', 'Failed')).to.equal(10);
+  });
+
+  /** Builds a history from entries such as `pve1 Failed 2`, newest first. The number is the age in hours. */
+  function failuresIn(...entries: readonly string[]): number | undefined {
+    const parts = entries.map((entry) => entry.split(' '));
+    const ended = history(...parts.map(([, outcome]) => outcome as OutcomeName)).history.map((entry, at) => {
+      const [source = '', , hours = 0] = parts[at] ?? [];
+      const endTime = new Date(NOW - Number(hours) * 3_600_000).toISOString();
+      return { ...entry, source, endTime };
+    });
+    return failureBackoff({ history: ended }, NOW)?.failures;
+  }
+  const THREE = ['pve1 Failed', 'pve1 Failed', 'pve1 Failed'];
+
+  it('outlasts a success from another source, and counts the failures on both sides of it', () => {
+    expect(failuresIn('pve4 Succeeded', ...THREE)).to.equal(3);
+    expect(failuresIn('pve1 Failed', 'pve4 Succeeded', ...THREE)).to.equal(4);
+  });
+
+  it('does not count failures whose own source has worked since', () => {
+    expect(failuresIn('pve4 Failed', 'pve1 Succeeded', ...THREE)).to.equal(undefined);
+  });
+
+  it('does not start at the first failure of a source that has worked since the failures of another', () => {
+    expect(failuresIn('pve4 Failed', 'pve4 Succeeded', ...THREE)).to.equal(undefined);
+  });
+
+  it('counts the failures of earlier nights, but not those of last week', () => {
+    const lastWeek = THREE.map((entry) => `${entry} 168`);
+    expect(failuresIn('pve1 Failed', 'pve1 Failed 25', 'pve1 Failed 50', ...lastWeek)).to.equal(3);
+    expect(failuresIn('pve1 Failed', ...lastWeek)).to.equal(undefined);
   });
 
   it('is over once a retry has cleared the failing targets', () => {
