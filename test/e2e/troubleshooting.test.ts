@@ -2,10 +2,12 @@
 
 import { readFileSync } from 'node:fs';
 import { expect } from 'chai';
+import { guestsUsing, ON_LOCAL_DISK, PINNED, WITH_CONTAINERS } from '../support/closed-loop/failing-labs.ts';
 import { openPluginShell, type PluginShell } from '../support/commands/kubectl-plugin.ts';
 import { skewedCluster } from '../support/lab/balance-scenario.ts';
 import { type Lab, openLab } from '../support/lab/lab.ts';
 import type { LabCluster } from '../support/lab/lab-cluster.ts';
+import { ordinaryCluster } from '../support/maintenance/ordinary-clusters.ts';
 
 const ROOT = new URL('../../', import.meta.url);
 const AN_HOUR_MS = 3_660_000;
@@ -37,6 +39,19 @@ function shapeOf(output: string): string {
   );
 }
 
+async function expectOutput(lab: Lab, shell: PluginShell, answers: readonly Answer[]): Promise<void> {
+  expect(answers).to.not.be.empty;
+  for (const { command, output } of answers) {
+    // Other tests have policies on the same API server.
+    const here = command
+      .replaceAll('--namespace pve-cslb-system', `--namespace ${lab.namespace}`)
+      .replaceAll('--all-namespaces', `--namespace ${lab.namespace}`);
+    const { code, stdout, stderr } = await shell.run(here);
+    expect(code, `${command}\n${stderr}`).to.equal(0);
+    expect(shapeOf(stdout), command).to.equal(shapeOf(output.replaceAll('pve-cslb-system', lab.namespace)));
+  }
+}
+
 describe('docs/operations/troubleshooting.md explains', () => {
   let lab: Lab;
   let shell: PluginShell;
@@ -63,19 +78,7 @@ describe('docs/operations/troubleshooting.md explains', () => {
     await lab.close();
   });
 
-  async function expectAnswers(section: string): Promise<void> {
-    const answers = answersOf(section);
-    expect(answers).to.not.be.empty;
-    for (const { command, output } of answers) {
-      // Other tests have policies on the same API server.
-      const here = command
-        .replaceAll('--namespace pve-cslb-system', `--namespace ${lab.namespace}`)
-        .replaceAll('--all-namespaces', `--namespace ${lab.namespace}`);
-      const { code, stdout, stderr } = await shell.run(here);
-      expect(code, `${command}\n${stderr}`).to.equal(0);
-      expect(shapeOf(stdout), command).to.equal(shapeOf(output.replaceAll('pve-cslb-system', lab.namespace)));
-    }
-  }
+  const expectAnswers = (section: string) => expectOutput(lab, shell, answersOf(section));
 
   it('which migrations run while the operator is down', () =>
     expectAnswers('The operator is down while migrations run'));
@@ -95,5 +98,54 @@ describe('docs/operations/troubleshooting.md explains', () => {
     it('what moved, and why', () => expectAnswers('What moved last week, and why?'));
     it('how to undo a move', () => expectAnswers('Undo a move'));
     it('how to stop everything', () => expectAnswers('Stop everything now'));
+  });
+});
+
+describe("docs/operations/troubleshooting.md, after a container's copy has failed,", () => {
+  let lab: Lab;
+  let shell: PluginShell;
+
+  before(async () => {
+    lab = await openLab('failed-copy');
+    shell = await openPluginShell(lab.controlPlane.adminKubeconfig);
+  });
+
+  after(async () => {
+    shell.close();
+    await lab.close();
+  });
+
+  it('shows the cause, and a retry that gets the cluster balanced', async () => {
+    lab.startOperator();
+    const guests = [
+      ...guestsUsing(16, { first: 100, node: 'pve1' }, ON_LOCAL_DISK),
+      ...[40, 40, 24].flatMap((size, at) =>
+        guestsUsing(size, { first: 201 + at, node: `pve${at + 1}` }, PINNED),
+      ),
+    ];
+    const events = [
+      { at: '0s', failNextMigration: { vmid: 100, exitStatus: 'migration aborted', reason: 'out of space' } },
+    ];
+    const cluster = await lab.addCluster('lab', ordinaryCluster(guests, { events }));
+    await lab.addPolicy('lab', {
+      ...WITH_CONTAINERS,
+      interval: '10s',
+      stabilization: { guestCooldown: '1h' },
+    });
+    await lab.policyWhen(
+      'lab',
+      'waits for the container',
+      ({ status }) => status?.activity === 'CoolingDown',
+    );
+
+    await expectOutput(lab, shell, answersOf('Why did a migration fail?'));
+
+    const { status } = await lab.policyWhen(
+      'lab',
+      'is balanced',
+      (policy) => policy.status?.evaluation?.result === 'Balanced',
+    );
+    expect(status?.totals).to.deep.equal({ succeeded: 1, failed: 1 });
+    expect(cluster.simulator.cluster.guests()[0]).to.include({ vmid: 100, node: 'pve3', status: 'running' });
   });
 });

@@ -1,11 +1,8 @@
-import type { HistoryEntry } from '../../api/generated/balance-policy.ts';
 import { untilTime, type Wait } from '../../api/wait.ts';
 import { isAboutTarget } from '../../balancing/model/block.ts';
 import { onlineNodes } from '../../balancing/model/cluster.ts';
-import { vmidAndName } from '../../balancing/model/guest-name.ts';
-import { descending } from '../../lib/collections.ts';
 import { present } from '../../lib/text/listing.ts';
-import { asPhrase, asSentence } from '../../lib/text/sentence.ts';
+import { asPhrase } from '../../lib/text/sentence.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import type { OtherMigrations } from '../../migrations/migration-context.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
@@ -13,7 +10,7 @@ import { historyOf } from '../../migrations/plan/planning-input.ts';
 import { cooldownEndTimes } from '../../migrations/record/cooldowns.ts';
 import { avoidedUntil } from '../../migrations/record/failing-targets.ts';
 import { failureBackoff } from '../../migrations/record/failure-backoff.ts';
-import { isFailure } from '../../migrations/record/migration-record.ts';
+import { describeFailure, lastFailure } from '../../migrations/record/last-failure.ts';
 import { advise } from '../state/advice.ts';
 import { retryPhrase } from '../state/maintenance.ts';
 import { type MaintenanceContext, timeoutOf } from '../state/maintenance-context.ts';
@@ -30,7 +27,7 @@ export function whyBackingOff(context: MaintenanceContext, proxmoxTime: number):
   const backoff = failureBackoff({ ...record.status, history }, proxmoxTime);
   const last = lastFailure(history);
   if (!backoff || !last) return undefined;
-  const cause = `The last ${backoff.failures} migrations have failed. ${describeFailure(last)}`;
+  const cause = `${backoff.failures} migrations have failed. ${describeFailure(last)}`;
   return waitForAttempt(context, cause, backoff.until);
 }
 
@@ -89,18 +86,6 @@ function waitForAttempt({ host: { terms }, record }: MaintenanceContext, cause: 
     until: untilTime(time, (at) => present([`The next attempt is at ${at}.`, timeout]).join(' ')),
     advice: advise(terms.program, 'RetryNow', retryPhrase(terms)),
   };
-}
-
-function lastFailure(history: readonly HistoryEntry[]): HistoryEntry | undefined {
-  return history
-    .filter(({ outcome }) => isFailure(outcome))
-    .toSorted(descending(({ endTime }) => Date.parse(endTime)))
-    .at(0);
-}
-
-function describeFailure({ vmid, name, target, message }: HistoryEntry): string {
-  const failure = `The migration of ${vmidAndName({ vmid, name })} to ${target} has failed.`;
-  return present([failure, message && asSentence(message)]).join(' ');
 }
 
 /**

@@ -27,7 +27,12 @@ export function startCooldownEndTimes(
   now: number,
 ): ReadonlyMap<number, number> {
   const arrivals = ended
-    .filter((entry) => entry.outcome === 'Succeeded' && wasRunning(entry))
+    // A container also restarts if its migration fails. It then has a backoff, which a retry can end.
+    .filter(
+      (entry) =>
+        (entry.outcome === 'Succeeded' || (entry.outcome === 'Failed' && entry.type === 'lxc')) &&
+        wasRunning(entry),
+    )
     .flatMap((entry) => {
       const secondsAgo = (proxmoxTime - Date.parse(entry.endTime)) / 1_000;
       return movedGuests(entry).map(({ vmid }) => ({ vmid, secondsAgo }));

@@ -20,7 +20,6 @@ import type { RunningMigration } from '../../proxmox/inventory/running-migration
 import { isEvaluationRequested, isRetryRequested } from '../policy.ts';
 import { assessEmptying, closuresFor } from './closed-nodes.ts';
 import type { EvaluationContext } from './evaluation-context.ts';
-import { withoutHalfwayBackoffs } from './halfway-guests.ts';
 import { type CpuShortages, readCpuShortages } from './kept-relief.ts';
 import { planPolicy, withEndedMigrations } from './plan-policy.ts';
 import { assessSleep } from './sleep-closures.ts';
@@ -61,7 +60,7 @@ export async function assessPolicy(context: EvaluationContext, inventory: Invent
   // If our migrations cannot be told apart from those of admins, treat all of them as another user's. This is
   // harmless for our own migrations, which are already recorded.
   const recordedUser = context.sharesUserWithAdmins ? undefined : proxmox.user;
-  const known = { spec, status: withoutHalfwayBackoffs(record.status, isRetried), inventory };
+  const known = { spec, status: isRetried ? withoutGuestBackoffs(context) : record.status, inventory };
   const { movedBack: counted = [], ...ended } = withEndedMigrations(known, recordedUser, now);
   const movedBack = countMovesBack(counted, {
     own: ended.history ?? [],
@@ -101,6 +100,18 @@ export async function assessPolicy(context: EvaluationContext, inventory: Invent
     seesAllGuests,
     untrackedMigrations: untracked,
   };
+}
+
+/**
+ * Returns the status without the backoffs that a retry ends. A command may retry on a timer, and would then restart a
+ * broken container each time. So it frees only the guests that an unfinished exchange has left on a full node.
+ */
+function withoutGuestBackoffs({ record: { status }, runner }: EvaluationContext): BalancePolicyStatus {
+  const { cooldowns, halfwayGuests = [] } = status;
+  const isFreed = (vmid: number) =>
+    runner.kind === 'Operator' || halfwayGuests.some((each) => each.vmid === vmid);
+  const kept = cooldowns?.filter(({ vmid, failures }) => failures === 0 || !isFreed(vmid));
+  return { ...status, ...(kept && { cooldowns: kept }) };
 }
 
 /** Copies the guests that maintenances have displaced, so that the policy knows them after those are deleted. */

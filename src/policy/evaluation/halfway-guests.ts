@@ -116,14 +116,3 @@ export function withoutHalfwayCooldowns(
     ...others,
   ].filter((entry) => entry.failures > 0 || !isHalfway(entry));
 }
-
-/** Ends the backoffs of the guests that fill a node, if a user has asked for a retry. */
-export function withoutHalfwayBackoffs(status: BalancePolicyStatus, isRetried: boolean): BalancePolicyStatus {
-  const { cooldowns, halfwayGuests } = status;
-  if (!isRetried || cooldowns === undefined || halfwayGuests === undefined) return status;
-  const isHalfway = ({ vmid }: CooldownEntry) => halfwayGuests.some((entry) => entry.vmid === vmid);
-  return {
-    ...status,
-    cooldowns: cooldowns.map((entry) => (isHalfway(entry) ? { ...entry, failures: 0 } : entry)),
-  };
-}

@@ -7,6 +7,7 @@ import type { Policy } from '../policy.ts';
 import type { Activity } from '../status/activity.ts';
 import { describeDailyLimit } from '../status/daily-limit-notes.ts';
 import type { Assessment } from './assess-policy.ts';
+import { describeBackoff } from './backoff-note.ts';
 import type { EvaluationContext } from './evaluation-context.ts';
 import { describeWindowRelief, isBoundForWindow } from './kept-relief.ts';
 import type { Proposal } from './propose.ts';
@@ -60,6 +61,7 @@ export function verdictOf(context: EvaluationContext, findings: Findings, now: n
     relief,
     warnings: present([describeHiddenRelief(context, proposal, cpuShortages)]),
     notes: [
+      ...describeBackoff(context, findings, activity, now),
       ...describeWaitingPlan(proposal, relief),
       ...describeDailyLimit({ spec: policy.spec, status: findings.before, plan: live.plan, activity }, now),
     ],

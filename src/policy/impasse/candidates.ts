@@ -72,7 +72,8 @@ function openClosedTargets({ cluster, settings }: StuckPlan, now: number): Candi
       if (node === undefined) return undefined;
       const cause = `Guests could leave ${source}, but ${target} ${whyNotATarget(node, settings)}.`;
       const leftMs = (TARGET_UPTIME_SECONDS - node.uptimeSeconds) * 1_000;
-      if (leftMs <= 0) return { cause, remedy: 'Guests migrate once that has ended.', closedNode: target };
+      if (leftMs <= 0)
+        return { cause, remedy: `The first plan after that may use ${target} again.`, closedNode: target };
       // Uptimes are seconds old, and a whole minute keeps the message the same from one plan to the next.
       const time = Math.ceil((now + leftMs) / MINUTE_MS) * MINUTE_MS;
       return { cause, remedy: `${target} may receive guests from ${formatTime(time)}.` };

@@ -31,13 +31,7 @@ export type Activity =
   | { readonly kind: 'DryRun' }
   | { readonly kind: 'BulkShutdown'; readonly task: BulkShutdown }
   /** The policy is backing off after failed migrations. `until` is Proxmox time. */
-  | {
-      readonly kind: 'MigrationsFailing';
-      readonly failures: number;
-      readonly until: number;
-      /** The command that ends the backoff. `cslb balance` has none. */
-      readonly retryCommand?: string | undefined;
-    }
+  | { readonly kind: 'MigrationsFailing'; readonly failures: number; readonly until: number }
   /** A guest may have been harmed, and others are still watched. `until` is Proxmox time. */
   | { readonly kind: 'Watching'; readonly until: number }
   | { readonly kind: 'CooldownsFull' }
@@ -111,9 +105,8 @@ function explain(activity: Idle, terms: SettingTerms): Explanation {
       return bulkShutdownWait(activity.task);
     case 'MigrationsFailing':
       return {
-        cause: `The last ${activity.failures} migrations failed, see ${terms.history}.`,
+        cause: `${activity.failures} migrations have failed, see ${terms.history}.`,
         until: untilTime(activity.until, (time) => `The policy pauses until ${time}.`),
-        advice: activity.retryCommand && `Once the cause is fixed, retry now: \`${activity.retryCommand}\`.`,
       };
     case 'Watching':
       return {

@@ -58,7 +58,7 @@ describe('a NodeMaintenance whose targets refuse every start', () => {
     const { status, message = '' } = world.ready() ?? {};
     expect(status, message).to.equal('False');
     expect(message)
-      .to.match(/^The last \d migrations have failed.*QEMU exited/)
+      .to.match(/^\d migrations have failed.*QEMU exited/)
       .and.include('retry-nodes');
 
     const [before, requests] = [attempts(world), world.simulator.requests().length];

@@ -36,7 +36,7 @@ const COMPARED_BLOCKS: Readonly<Record<string, number>> = {
   // test/e2e/patch-night.test.ts
   [PATCH_NIGHT]: 2,
   // test/e2e/troubleshooting.test.ts
-  'docs/operations/troubleshooting.md': 6,
+  'docs/operations/troubleshooting.md': 8,
   // The advice about the ZFS cache, below.
   [POLICY_GUIDE]: 1,
 };
