@@ -207,8 +207,9 @@ async function planWith(
 }
 
 /**
- * Plans so that the default limit on configured memory costs no restart and no long copy on other nodes. Such a guest moves
- * only if the drain needs that even without this limit (docs/development/decisions/drain-memory.md#the-default-overcommit-limit).
+ * Plans so that neither the default limit on configured memory nor the CPU load of HA's guests costs a restart or a long
+ * copy on other nodes. Such a guest moves only if the drain needs that even without both
+ * (docs/development/decisions/drain-memory.md#the-default-overcommit-limit).
  */
 async function planSparingOtherNodes(
   node: string,
@@ -219,9 +220,13 @@ async function planSparingOtherNodes(
   const quick = quicklyMovedVms(node, limited);
   const others = limited.cluster.guests.filter((guest) => guest.node !== node && !quick.has(guest));
   const moved = targetsOf(limited.plan.migrations);
-  if (!limitsMemoryToNodeSize(settings.placement) || !others.some(({ vmid }) => moved.has(vmid)))
-    return limited;
-  const unlimited = await source.plan(withoutDefaultLimit(settings));
+  const hasSoftLimits = limitsMemoryToNodeSize(settings.placement) || settings.expectedLoads !== undefined;
+  if (!hasSoftLimits || !others.some(({ vmid }) => moved.has(vmid))) return limited;
+  const expectedLoads = settings.expectedLoads?.map((load) => ({ ...load, busyCpus: 0 }));
+  const unlimited = await source.plan({
+    ...withoutDefaultLimit(settings),
+    ...(expectedLoads && { expectedLoads }),
+  });
   const needed = targetsOf(unlimited.plan.migrations);
   const spared = others.filter(({ vmid }) => !needed.has(vmid));
   const leavesMoreBehind = unlimited.plan.unmet.after > limited.plan.unmet.after;

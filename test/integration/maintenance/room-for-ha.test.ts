@@ -173,3 +173,34 @@ describe("a NodeMaintenance for which another guest has to leave HA's target", f
     expect(site.migrations[0]).to.include({ vmid: 201, target: 'pve3' });
   });
 });
+
+describe("cslb reboot if HA's busy guest would use all CPUs of its target for a few minutes", () => {
+  const busy = (cpus: number, cpu: number, gibibytes: number) => ({
+    cpus,
+    demand: { cpu, memory: `${gibibytes}Gi` },
+  });
+  const onDisk = (size: string) => ({ disks: [{ storage: 'zfs', size }] });
+
+  for (const version of ['8.4', '9.2'] as const)
+    for (const [title, make, size] of [
+      ['copies no large disk', vm, '800Gi'],
+      ['restarts no container', container, '8Gi'],
+    ] as const)
+      it(`${title} of that target on ${version}`, async () => {
+        const guests = [
+          vm(100, 'pve1', 10, { ...HA, ...busy(5, 4.5, 10) }),
+          using(vm, 101, 'pve1', 7, onDisk('16Gi')),
+          ...[200, 201, 202].map((vmid) => make(vmid, 'pve2', 4, { ...busy(2, 1.2, 4), ...onDisk(size) })),
+          using(vm, 300, 'pve3', 16),
+        ];
+        const lab = await openLab(
+          guests,
+          { ...RANKED, version },
+          { ...MIGRATE, migrationBandwidth: '110Mi' },
+        );
+        const { code, text } = await lab.cslb('reboot pve1 --return --copy-local-disks --restart-containers');
+        expect(code, text).to.equal(0);
+        expect(lab.migrations().filter(({ vmid }) => vmid >= 200)).to.deep.equal([]);
+        expect(lab.peakMemory()).to.be.below(MEMORY_LIMIT);
+      });
+});

@@ -7,6 +7,7 @@ import { createRandom } from '../../../../src/lib/random.ts';
 import { loadsToTry } from '../../../../src/maintenance/drain/room-for-ha.ts';
 import { examined, gib, haService, NO_HA } from '../../../support/balancing/cluster-model.ts';
 import { type DrainTraits, decidedDrain } from '../../../support/maintenance/decided-drain.ts';
+import { decide, haVm, home, MIGRATE } from '../../../support/maintenance/home-decisions.ts';
 import {
   container,
   liveVm,
@@ -261,6 +262,45 @@ describe('planGuests if HA lacks room on pve2', () => {
       const outcome = await rebootWith(7, [13, 10], guests, { ...OVERFILL, spec: SHUTDOWN, announced });
       expect(outcome).to.deep.include({ stuck: [], ...expected });
     });
+});
+
+describe('planGuests if HA chooses other targets for its two guests after each plan', () => {
+  it('finds room with the third forecast', async () => {
+    const guests = [
+      ...[haVm(100, 10), haVm(101, 4)],
+      ...[liveVm(110, 2), liveVm(111, 3), liveVm(112, 10)],
+      ...[liveVm(200, 7, { node: 'pve3' }), liveVm(201, 2, { node: 'pve2' })],
+    ];
+    const lab = { room: [21, 16], guests, rules: [home([100, 101], ['pve1'])], spec: MOVES };
+    const decision = await decide({ ...lab, ...MIGRATE });
+    expect(decision.guests.filter(({ why }) => why)).to.deep.equal([]);
+  });
+});
+
+describe("planGuests if HA's busy guest would use all CPUs of pve2 together with that node's guest", () => {
+  const BUSY = { cpuCount: 16, cpuUsedShare: 1 };
+  const ON_PVE2 = { ...BUSY, node: 'pve2' };
+
+  /** VM 101 would take the memory that HA's guest needs on pve2. */
+  async function targetsBeside(resident: Guest, traits: Traits = {}) {
+    const { targets, stuck } = await rebootWith(10, [12, 10], [liveVm(101, 4), resident], {
+      haGuest: BUSY,
+      ...traits,
+    });
+    expect(stuck).to.deep.equal([]);
+    return targets;
+  }
+
+  it('restarts no container of pve2', async () =>
+    expect(await targetsBeside(container(201, 2, ON_PVE2))).to.deep.equal({ 101: 'pve3' }));
+
+  it('restarts no container of pve2 without the default limit on configured memory either', async () => {
+    const placement = { overcommit: { memory: '300%' } };
+    expect(await targetsBeside(container(201, 2, ON_PVE2), { placement })).to.deep.equal({ 101: 'pve3' });
+  });
+
+  it('moves a VM of pve2 that needs no copy', async () =>
+    expect(await targetsBeside(liveVm(201, 2, ON_PVE2))).to.deep.equal({ 101: 'pve3', 201: 'pve3' }));
 });
 
 describe("planGuests if the node's guests need pve3 and a part of pve2, which HA needs too", () => {
