@@ -216,6 +216,15 @@ describe('a reboot in which HA moves the guests', () => {
     expect(text).to.include('shut down 102 ct-102').and.not.include('failback');
   });
 
+  it('names a second restart only for the one of two HA containers that has failback', async () => {
+    const withoutFailback = { ha: { ...HA.ha, failback: false } };
+    const guests = [container(100, 'pve1', 2, HA), container(101, 'pve1', 2, withoutFailback)];
+    const lab = await openLab(guests, RANKED, HA_BALANCES);
+    const { text } = await lab.cslb('reboot pve1 --dry-run');
+    expect(text).to.include('100 ct-100 (by HA), 101 ct-101 (by HA)');
+    expect(text).to.include('down a second time when they return, for about as long: 100 ct-100.');
+  });
+
   it('names both restarts of a container, and reports no downtime of milliseconds as the longest', async () => {
     const lab = await openLab([container(100, 'pve1', 2, HA), vm(101, 'pve1', 2)], RANKED, MIGRATE);
     const { code, text } = await lab.cslb('reboot pve1');
