@@ -59,6 +59,7 @@ export async function report(
       .map((type) => findCondition(record.status.conditions, type)?.message)
       .join();
   const before = messages();
+  const stallBefore = findCondition(record.status.conditions, 'Stalled')?.reason;
   await record.store((stored) => {
     const status = changed(stored);
     const { progress, conditions: updates } = summarizeStatus(
@@ -74,7 +75,9 @@ export async function report(
   // A defect stalls the maintenance even in a step that waits for nothing, such as the end of a return.
   const obstacle =
     why && !EXPECTED_REASONS.includes(why.reason) ? why : whyDefective(record.object, host.terms);
-  if (obstacle && messages() !== before) announce.waiting(obstacle);
+  // The message of a stall may have figures that change with each reading, so a stall is announced only once.
+  const isKnownStall = obstacle?.stalled === true && obstacle.reason === stallBefore;
+  if (obstacle && !isKnownStall && messages() !== before) announce.waiting(obstacle);
   // A step that has acted, or that works on a node, keeps its own pace.
   const stallPollMs = trackStall(context, wait && node === undefined ? why : undefined);
   return unfinished ? Math.min(requeueMs, REBOOT_POLL_MS) : Math.max(requeueMs, stallPollMs);

@@ -231,6 +231,20 @@ describe("a reboot on Proxmox VE 9 whose targets' hosts have taken the room for 
     site.failingPaths.length = 0;
     await expectWaitForRoom(site);
   });
+
+  it('raises one Warning although the amount that it lacks keeps changing', async () => {
+    const site = await afterGrowth('6Gi');
+    await site.pass(4);
+    const ready = site.addMaintenance({ nodes: ['pve1'], action: 'Reboot', onlyIf: 'Always' });
+    const messages = new Set<string | undefined>();
+    for (const gib of [16, 17, 18, 19]) {
+      for (const name of ['pve2', 'pve3']) setHostMemory(site, name, gib);
+      await site.pass(10);
+      messages.add(ready());
+    }
+    expect(messages.size).to.equal(4);
+    expect(warningsOf(site).filter((warning) => warning.startsWith('NoRoom'))).to.have.length(1);
+  });
 });
 
 describe('a rolling reboot on Proxmox VE 9 whose full ZFS caches can no longer be read', () => {
