@@ -23,7 +23,8 @@ export interface MemoryUse {
 
 /** What is known about the memory that a host uses besides its guests and its ZFS cache. */
 export interface HostUse {
-  readonly ownBytes: number;
+  /** Absent until a reading has shown the cache's size. */
+  readonly ownBytes?: number;
   /** The guests' memory during the time that the newest row may show, oldest first. The times are on the Proxmox clock. */
   readonly recent: readonly { readonly time: number; readonly guestsBytes: number }[];
 }
@@ -60,33 +61,38 @@ export function measureMemoryUse<G extends ListedGuest>(guests: readonly G[], by
 }
 
 /**
- * Records a node's present use. If its history has just been read, the newest row corrects the host's own memory. That
- * row may include other guests than the present ones, so it changes the figure only as far as no recent guest explains it.
+ * Records the memory that a node's guests use now.
  *
  * @param now Proxmox time, in milliseconds since the epoch.
  */
-export function withHostReading(
-  before: HostUse | undefined,
-  { memused, arcsize }: { readonly memused?: number; readonly arcsize?: number } = {},
-  use: MemoryUse,
-  now: number,
-): HostUse | undefined {
+export function withRecordedUse(host: HostUse | undefined, { guestsBytes }: MemoryUse, now: number): HostUse {
   // Each time is kept once, so that the list stays short even if the Proxmox clock stands still.
-  const earlier = before?.recent.filter(({ time }) => time !== now) ?? [];
-  const uses = [...earlier, { time: now, guestsBytes: use.guestsBytes }];
+  const earlier = host?.recent.filter(({ time }) => time !== now) ?? [];
+  const uses = [...earlier, { time: now, guestsBytes }];
   const lastOld = uses.findLastIndex(({ time }) => !isRecent(time, now, ROW_AGE_SECONDS * 1_000));
-  const recent = uses.slice(Math.max(0, lastOld));
-  if (memused === undefined || arcsize === undefined) return before && { ...before, recent };
+  return { ...host, recent: uses.slice(Math.max(0, lastOld)) };
+}
+
+/**
+ * Corrects the host's own memory by the newest row of the node's history. That row may include other guests than the
+ * present ones, so it changes the figure only as far as no recent guest explains it.
+ */
+export function withHostReading(
+  host: HostUse,
+  { memused, arcsize }: { readonly memused?: number; readonly arcsize?: number },
+  use: MemoryUse,
+): HostUse {
+  if (memused === undefined || arcsize === undefined) return host;
   const lowerUsedBytes = Math.min(use.usedBytes, memused);
-  if (!before) {
+  if (host.ownBytes === undefined) {
     const usedBytes = use.hasNewGuest ? use.usedBytes : lowerUsedBytes;
-    return { ownBytes: Math.max(0, usedBytes - arcsize - use.guestsBytes), recent };
+    return { ...host, ownBytes: Math.max(0, usedBytes - arcsize - use.guestsBytes) };
   }
-  const listedBytes = recent.map(({ guestsBytes }) => guestsBytes);
+  const listedBytes = host.recent.map(({ guestsBytes }) => guestsBytes);
   const atLeastBytes = lowerUsedBytes - arcsize - Math.max(...listedBytes) - use.incomingBytes;
   // After a boot, the row may show any part of the guests that were starting.
   const atMostBytes = memused - arcsize - (use.hasNewGuest ? 0 : Math.min(...listedBytes));
-  return { ownBytes: Math.max(0, atLeastBytes, Math.min(before.ownBytes, atMostBytes)), recent };
+  return { ...host, ownBytes: Math.max(0, atLeastBytes, Math.min(host.ownBytes, atMostBytes)) };
 }
 
 /**
@@ -97,7 +103,7 @@ export function presentCacheBytes(
   { zfsCacheBytes: measuredBytes, host, hasReadFailed }: MeasuredCache,
   { usedBytes, guestsBytes }: MemoryUse,
 ): number | undefined {
-  if (measuredBytes === undefined || host === undefined) return measuredBytes;
+  if (measuredBytes === undefined || host?.ownBytes === undefined) return measuredBytes;
   const leftBytes = Math.max(0, usedBytes - guestsBytes - host.ownBytes);
   // After a failed reading, growth counts as load, or a host that truly grows would never be relieved.
   const mayGrow = measuredBytes >= MIN_POOL_CACHE_BYTES && !hasReadFailed;

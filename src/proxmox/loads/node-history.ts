@@ -17,6 +17,7 @@ import {
   measureMemoryUse,
   presentCacheBytes,
   withHostReading,
+  withRecordedUse,
 } from './host-use.ts';
 
 /** One minute of a node's statistics. A row without data has only `time`, in seconds since the epoch. */
@@ -116,8 +117,9 @@ export function observeNode(
 ): NodeHistory {
   const before = histories.get(name);
   const summary = minutes ? { ...summarizeHistory(minutes, before), readTime: now } : before;
-  const host = withHostReading(before?.host, newestWithCache(minutes ?? []), use, now);
-  const history = { ...summary, host, seenTime: now };
+  const host = withRecordedUse(before?.host, use, now);
+  const row = minutes && newestWithCache(minutes);
+  const history = { ...summary, host: row ? withHostReading(host, row, use) : host, seenTime: now };
   histories.set(name, history);
   return history;
 }

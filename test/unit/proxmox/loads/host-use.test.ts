@@ -5,6 +5,7 @@ import {
   measureMemoryUse,
   presentCacheBytes,
   withHostReading,
+  withRecordedUse,
 } from '../../../../src/proxmox/loads/host-use.ts';
 
 /** What a probe sees of pve1. All amounts are in GiB. */
@@ -37,7 +38,8 @@ function cacheAfter(sightings: readonly Sighting[]): number {
     const use = measureMemoryUse(listed, ({ gib }) => gib * GIB)('pve1', used * GIB, incoming * GIB);
     const row = read === undefined ? undefined : { memused: usedInRow * GIB, arcsize: read * GIB };
     zfsCacheBytes = row?.arcsize ?? zfsCacheBytes;
-    host = withHostReading(host, row, use, minute * 60_000);
+    host = withRecordedUse(host, use, minute * 60_000);
+    if (row) host = withHostReading(host, row, use);
     presentBytes = presentCacheBytes({ zfsCacheBytes, host }, use) ?? Number.NaN;
   }
   return presentBytes / GIB;
@@ -128,7 +130,7 @@ describe('the ZFS cache of a node whose guests report more memory than a reading
 describe("the record of a host's memory", () => {
   it('does not grow while the Proxmox clock stands still', () => {
     const use = measureMemoryUse([], () => 0)('pve1', 4 * GIB, 0);
-    const host = withHostReading(undefined, { memused: 4 * GIB, arcsize: GIB }, use, 0);
-    expect(withHostReading(host, undefined, use, 0)).to.deep.equal(host);
+    const host = withRecordedUse(undefined, use, 0);
+    expect(withRecordedUse(host, use, 0)).to.deep.equal(host);
   });
 });
