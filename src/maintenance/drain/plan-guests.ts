@@ -15,7 +15,13 @@ import type { StayReason } from '../state/next-step.ts';
 import { movesAsMany } from './failed-targets.ts';
 import { withoutDefaultLimit } from './inherited-settings.ts';
 import { type DrainQuestion, guestsOn, type NodeGuests, sortGuests } from './leaving-guests.ts';
-import { loadsToTry, testForHa, withHaGuestsLeaving, withWaitForRoom } from './room-for-ha.ts';
+import {
+  isBetterForHa,
+  loadsToTry,
+  needsRoomForHa,
+  withHaGuestsLeaving,
+  withWaitForRoom,
+} from './room-for-ha.ts';
 import { assessRoom, type RoomQuestion, type RoomShortage, shortageReason } from './room-shortage.ts';
 import { allowsShutdown } from './shutdown-consent.ts';
 
@@ -62,13 +68,12 @@ export async function planGuests(
   spared: readonly number[],
 ): Promise<PlannedGuests> {
   const first = await decideOwnGuests(question, source, spared);
-  const isBetter = testForHa(first, question);
-  if (!isBetter) return first;
+  if (!needsRoomForHa(first, question)) return first;
   let forecasts = loadsToTry([], first.evacuation);
   for (let position = 0; position < Math.min(forecasts.length, MAX_FORECASTS); position += 1) {
     const settings = { ...question.settings, expectedLoads: forecasts[position] ?? [] };
     const next = await decideOwnGuests({ ...question, settings }, source, spared);
-    if (isBetter(next)) return withHaGuestsLeaving(next, question);
+    if (isBetterForHa(next, first, question)) return withHaGuestsLeaving(next, question);
     forecasts = loadsToTry(forecasts, next.evacuation);
   }
   // Before its turn, the node is blocked: a wait would start the maintenance although the busy guest may not be enough.

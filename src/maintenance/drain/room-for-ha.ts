@@ -16,22 +16,28 @@ interface Decided extends NodeGuests {
   readonly drain: LivePlan;
 }
 
-/** Returns the test that another decision has to pass to replace the first, or undefined if the first suits HA. */
-export function testForHa(first: Decided, question: DrainQuestion): ((next: Decided) => boolean) | undefined {
-  const { plan } = first.drain;
-  const lacksRoom = first.leaving.some((guest) => lacksRoomByHa(guest, first));
-  // A begun turn tolerates a node just above the limit. That margin is for wavering use, so other targets are
-  // worth trying, but no further migration or shutdown.
+/** Whether HA needs another decision than the first, because it lacks room or the plan fills one of its targets. */
+export function needsRoomForHa(first: Decided, question: DrainQuestion): boolean {
   const full = question.settings.placement.waitsForCapacity ? filledByHa(first, question) : [];
-  if (!lacksRoom && !plan.migrations.some(({ target }) => full.includes(target))) return undefined;
-  const freesMargin = (next: Decided) =>
-    movesAsMany(next.drain.plan, plan) &&
-    movesAsMany(plan, next.drain.plan) &&
-    filledByHa(next, question).length === 0;
+  return (
+    leavesHaWithoutRoom(first) || first.drain.plan.migrations.some(({ target }) => full.includes(target))
+  );
+}
+
+/** Whether another decision replaces a first one that `needsRoomForHa`. */
+export function isBetterForHa(next: Decided, first: Decided, question: DrainQuestion): boolean {
   const wasStuck = (vmid: number) =>
     !first.evacuation.refusals.has(vmid) && first.leaving.some((each) => each.vmid === vmid && each.why);
-  return (next) =>
-    next.leaving.every(({ vmid, why }) => !why || wasStuck(vmid)) && (lacksRoom || freesMargin(next));
+  if (next.leaving.some(({ vmid, why }) => why && !wasStuck(vmid))) return false;
+  if (leavesHaWithoutRoom(first)) return true;
+  // A begun turn tolerates a node just above the limit. That margin is for wavering use, so other targets are
+  // worth trying, but no further migration or shutdown.
+  const [before, after] = [first.drain.plan, next.drain.plan];
+  return movesAsMany(after, before) && movesAsMany(before, after) && filledByHa(next, question).length === 0;
+}
+
+function leavesHaWithoutRoom(decided: Decided): boolean {
+  return decided.leaving.some((guest) => lacksRoomByHa(guest, decided));
 }
 
 function lacksRoomByHa({ vmid }: LeavingGuest, { evacuation }: Decided): boolean {
