@@ -181,8 +181,8 @@ function bestTarget(guest: Guest, index: ClusterIndex, horizon: Horizon): Mobili
 }
 
 function isCandidate({ name, availability }: ClusterNode, index: ClusterIndex, horizon: Horizon): boolean {
-  if (horizon.kind === 'InGeneral')
-    return availability === 'Online' && !isDrained(name, index.settings.placement);
+  if (isDrained(name, index.settings.placement)) return false;
+  if (horizon.kind === 'InGeneral') return availability === 'Online';
   // Waiting cannot make a target of a node that stays off.
   return availability !== 'Offline' || !matchesAnyGlob(horizon.nodesThatMayBeOff, name);
 }

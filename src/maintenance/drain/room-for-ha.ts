@@ -76,10 +76,8 @@ export function withHaGuestsLeaving<D extends Decided>(decided: D, { node }: Dra
 
 /** Lets HA's guests wait instead of stalling the maintenance, while a guest that may make room for them is busy or cooling down. */
 export function withWaitForRoom<D extends Decided>(decided: D, question: DrainQuestion): D {
-  const { node: drained, settings, spec } = question;
-  // The drained node is not a target that is worth waiting for.
-  const exclusions = { ...settings.exclusions, nodes: [...settings.exclusions.nodes, drained] };
-  const index = indexCluster(decided.drain.clusterWithCooldowns, { ...settings, exclusions });
+  const { settings, spec } = question;
+  const index = indexCluster(decided.drain.clusterWithCooldowns, settings);
   const full = filledByHa(decided, question);
   const held = index.cluster.guests
     .filter(({ node, status }) => full.includes(node) && status === 'running')
