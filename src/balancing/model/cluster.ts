@@ -299,6 +299,8 @@ export interface Cluster {
    * nodes in the meantime.
    */
   readonly unsettledLoad?: string;
+  /** Whether a node's CPU average has just started again, so that it may stand for a burst that ends by itself. */
+  readonly hasRestartedCpuAverage?: boolean;
   /** The CPU usage of the last day. If it is absent, Optimize treats the given loads as steady. */
   readonly cpuHistory?: CpuHistory;
   /** The average loads by VMID or node name, for the relief that Cslb shares. Its own moves use the stats. */

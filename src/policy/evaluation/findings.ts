@@ -2,7 +2,6 @@ import { isDeepStrictEqual } from 'node:util';
 import { withConditions } from '../../api/condition-updates.ts';
 import type { BalancePolicyStatus, PlanStatus } from '../../api/generated/balance-policy.ts';
 import { POLICY_LIMITS } from '../../api/generated/status-limits.ts';
-import { restartedCpuAverages } from '../../balancing/load/saturated-samples.ts';
 import { wholeJob } from '../../balancing/model/forecast.ts';
 import { isHeldByBackup } from '../../balancing/model/guest-activity.ts';
 import { PERMISSIONS } from '../../balancing/model/permissions.ts';
@@ -15,7 +14,6 @@ import { describeFailingTargets } from '../../migrations/record/failing-targets.
 import { describePossiblyHarmed } from '../../migrations/record/harm-messages.ts';
 import { abandonedGuests, describeMovedBack } from '../../migrations/record/moved-back.ts';
 import type { PolicyUpdate } from '../policy.ts';
-import { balanceSettings } from '../settings.ts';
 import type { Activity } from '../status/activity.ts';
 import { drainedCondition } from '../status/drained-condition.ts';
 import { evaluationSummary, evaluationWarnings, planRemarks } from '../status/evaluation-texts.ts';
@@ -189,7 +187,8 @@ function announceNewResult(context: EvaluationContext, findings: Findings): void
   if (isNew && isBalanced) announce.balanced(summarize(proposal.shownPlan));
   const wasPostponed = scratch.isExhaustionUnannounced === true;
   const owesWarning = result === 'Exhausted' && (isNew || wasPostponed);
-  const isPostponed = owesWarning && (mayBeHeldByBackup(live) || mayBeBurst(context, findings));
+  const mayBeBurst = live.cluster.hasRestartedCpuAverage === true;
+  const isPostponed = owesWarning && (mayBeHeldByBackup(live) || mayBeBurst);
   scratch.isExhaustionUnannounced = isPostponed;
   if (owesWarning && !isPostponed) announce.exhausted(summarize(proposal.shownPlan));
 }
@@ -204,15 +203,6 @@ function announceNewRuleConflict({ record, announce }: EvaluationContext, { befo
 function mayBeHeldByBackup({ cluster, plan }: Findings['live']): boolean {
   const targets = new Set(plan.nodes.filter(({ role }) => role === 'Target').map(({ name }) => name));
   return cluster.guests.some((guest) => isHeldByBackup(guest) && !targets.has(guest.node));
-}
-
-/** Whether a node's CPU average has just started again, so that it may stand for a burst that ends by itself. */
-function mayBeBurst({ record, proxmox }: EvaluationContext, { inventory }: Findings): boolean {
-  const settings = balanceSettings(record.policy.spec);
-  const window = { now: inventory.proxmoxTime, milliseconds: settings.loadWindowMs };
-  return (
-    settings.usesCpuHistory && restartedCpuAverages(inventory.cluster, proxmox.loadHistory(), window).size > 0
-  );
 }
 
 /** Reports the end of a relief that was kept for a window, unless the same spec keeps another one in its place. */

@@ -1,6 +1,5 @@
 import { findCondition } from '../../../src/api/condition-updates.ts';
 import type { BalancePolicyStatus } from '../../../src/api/generated/balance-policy.ts';
-import type { LoadSample } from '../../../src/balancing/load/load-history.ts';
 import type { Cluster } from '../../../src/balancing/model/cluster.ts';
 import type { Plan } from '../../../src/balancing/model/plan.ts';
 import { NO_OTHER_MIGRATIONS } from '../../../src/migrations/migration-context.ts';
@@ -32,8 +31,6 @@ export interface Evaluated {
   readonly policy?: object;
   /** The previous status. */
   readonly before?: Partial<Record<keyof BalancePolicyStatus, unknown>>;
-  /** The load history, oldest first. */
-  readonly samples?: readonly LoadSample[];
   /** The lists of the guest watch. */
   readonly watch?: object;
   /** Pass one object to several evaluations of the same process. */
@@ -83,7 +80,6 @@ export function reported(given: Evaluated = {}) {
       runner: { kind, warnings: () => [], notes: () => [], reportGuests: () => undefined },
       others: () => NO_OTHER_MIGRATIONS,
       guestWatch: { lists: () => given.watch ?? {} },
-      proxmox: { loadHistory: () => given.samples ?? [] },
       announce,
       scratch,
     }) as unknown as EvaluationContext;

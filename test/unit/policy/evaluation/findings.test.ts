@@ -4,7 +4,11 @@ import { POLICY_LIMITS } from '../../../../src/api/generated/status-limits.ts';
 import { currentLoads, currentPlacement } from '../../../../src/balancing/load/average-load.ts';
 import { packLoads } from '../../../../src/balancing/load/load-history.ts';
 import { formatTime } from '../../../../src/lib/timestamp.ts';
+import { NO_HISTORY, planningInput } from '../../../../src/migrations/plan/planning-input.ts';
+import { balanceSettings } from '../../../../src/policy/settings.ts';
+import type { Inventory } from '../../../../src/proxmox/inventory/inventory.ts';
 import { node } from '../../../support/balancing/cluster-model.ts';
+import { policySpec } from '../../../support/policies/policy-spec.ts';
 import {
   BALANCED,
   type Evaluated,
@@ -199,7 +203,10 @@ describe('an evaluation', () => {
         placement: currentPlacement(EXHAUSTED.cluster),
         saturatedNodes: 15 - at <= minutes ? ['pve1'] : [],
       }));
-      return announcements({ made: EXHAUSTED, samples, spec: { strategy: 'Optimize', ...spec } });
+      const inventory = { cluster: EXHAUSTED.cluster, proxmoxTime: NOW } as Inventory;
+      const settings = balanceSettings(policySpec({ strategy: 'Optimize', ...spec }));
+      const request = { inventory, settings, history: NO_HISTORY, isRequested: false };
+      return announcements({ made: EXHAUSTED, cluster: planningInput(request, samples, NOW).cluster });
     };
     expect(saturatedFor(10)).to.deep.equal([]);
     expect(saturatedFor(15)).to.deep.equal(['exhausted']);
