@@ -26,10 +26,8 @@ export type Freshness = 'Fresh' | 'Likely' | 'Unknown';
 
 /** The previews from which one proposal is made. */
 export interface ProposalPreviews {
-  /** Whether a policy may pass on restarts of containers. */
-  readonly mayInheritRestarts: boolean;
-  /** The permissions that a policy is known to have. */
-  readonly policyPermissions: readonly MovePermission[];
+  /** The permissions that the policies have, or undefined if the policies cannot be read. */
+  readonly policyPermissions: readonly MovePermission[] | undefined;
   /** All calls share one read of the cluster. */
   previewOf(spec: NewSpec): Promise<PreviewStatus>;
 }

@@ -45,10 +45,8 @@ interface Wish {
   readonly spec: NewSpec;
   /** The settings that flags have accepted. They decide where there is a choice. */
   readonly accepted: readonly SettingRemedy[];
-  /** Whether a policy may pass `containers: Restart` on to the maintenance. */
-  readonly mayInheritRestarts: boolean;
-  /** The permissions that a policy is known to have. */
-  readonly policyPermissions: readonly MovePermission[];
+  /** The permissions that the policies have, or undefined if the policies cannot be read. */
+  readonly policyPermissions: readonly MovePermission[] | undefined;
   /** Whether an earlier round has moved guests. Their return may need permissions that no drain needs. */
   readonly hasMovedGuests?: boolean;
 }
@@ -180,7 +178,7 @@ export function describeShorterWay(
 /** Names --return if a reboot leaves guests on other nodes, from where no known policy may move them. */
 export function describeStayingGuests(
   { preview, named }: MaintenanceProposal,
-  { spec, policyPermissions }: Wish,
+  { spec, policyPermissions = [] }: Wish,
 ): string | undefined {
   if (!rebootsNodes(spec.action) || spec.afterwards === 'Return') return undefined;
   // HA needs no permission for the guests that it moves.
@@ -236,7 +234,7 @@ function optionsFor(
 
 function proposalOf(
   trial: Trial,
-  { accepted, mayInheritRestarts }: Wish,
+  { accepted, policyPermissions }: Wish,
 ): Omit<MaintenanceProposal, 'copiesInstead'> {
   const { preview, chosen, named } = trial;
   const used = ALL_SETTINGS.filter((each) => chosen.includes(each) || usedBy(trial).includes(each));
@@ -245,6 +243,8 @@ function proposalOf(
     chosen: hasBlockedGuests(preview) || !isWhollyRead(preview.blockers) ? [...chosen, ...accepted] : chosen,
     named,
   });
+  // A policy that cannot be read may pass on restarts, which need consent.
+  const mayInheritRestarts = policyPermissions?.includes('RestartContainers') ?? true;
   if (!mayInheritRestarts || [...used, ...accepted].includes('RestartContainers'))
     return { preview, used, named, settings };
   // Nobody has accepted the restart of a container that is busy now, or arrives later.

@@ -120,8 +120,8 @@ async function startRound(
   // A draft selects every named node, whatever the clocks say.
   const everyNode = reboots ? ({ onlyIf: 'Always' } as const) : {};
   const hasMovedGuests = Boolean(earlier?.status?.history?.length || earlier?.status?.away?.length);
-  const { previewOf, ...inheritance } = await home.beginPreviews();
-  const wish = { spec, accepted: order.accepted, hasMovedGuests, ...inheritance };
+  const { previewOf, policyPermissions } = await home.beginPreviews();
+  const wish = { spec, accepted: order.accepted, hasMovedGuests, policyPermissions };
   const proposal = await propose(wish, (each) => previewOf({ ...each, ...everyNode }));
   const { preview } = proposal;
   requireGates(order.hooks, preview);
@@ -242,7 +242,7 @@ function alternatives(
   { used, preview }: MaintenanceProposal,
   {
     accepted,
-    policyPermissions,
+    policyPermissions = [],
   }: Pick<MaintenanceOrder, 'accepted'> & Pick<ProposalPreviews, 'policyPermissions'>,
 ): readonly string[] {
   return present([

@@ -36,7 +36,7 @@ export function kubernetesHome(session: PluginSession): MaintenanceHome {
     async beginPreviews() {
       await deleteAbandonedDrafts(session, listed);
       io.stderr.write('Asking the operator for a preview…\n');
-      return { ...(await readInheritance(session)), previewOf: createPreviewer(session) };
+      return { policyPermissions: await readPolicyPermissions(session), previewOf: createPreviewer(session) };
     },
     // A draft would wait for the maintenance's own lock, so this is the preview that the operator keeps up to date.
     previewRest: async ({ status }, nodes) =>
@@ -79,16 +79,10 @@ export function kubernetesHome(session: PluginSession): MaintenanceHome {
   };
 }
 
-/**
- * Several PveClusters may stand for one cluster, so every policy counts. A policy that cannot be read may allow
- * restarts, which need consent, but is no reason to keep quiet about copies.
- */
-async function readInheritance({ client, namespace }: PluginSession) {
+/** Several PveClusters may stand for one cluster, so every policy counts. */
+async function readPolicyPermissions({ client, namespace }: PluginSession) {
   const policies = await listIfPermitted<StoredPolicy>(client, BALANCE_POLICIES, namespace);
-  return {
-    mayInheritRestarts: policies?.some(({ spec }) => spec.migration.containers === 'Restart') ?? true,
-    policyPermissions: policies?.flatMap(({ spec }) => permissionsOf(spec.migration)) ?? [],
-  };
+  return policies?.flatMap(({ spec }) => permissionsOf(spec.migration));
 }
 
 /** Whether running the command again should follow this maintenance, instead of doing the same work twice. */

@@ -122,7 +122,6 @@ function fileHome(run: LocalRun, wish: LocalWish, io: CommandIo): MaintenanceHom
       io.stderr.write('Working out a preview…\n');
       const remembering = { ...run, proxmox: withRememberedReads(run.proxmox, run.signal) };
       return {
-        mayInheritRestarts: policy?.migration.containers === 'Restart',
         policyPermissions: policy ? permissionsOf(policy.migration) : [],
         previewOf: (spec) => previewOf(remembering, spec, storedFor(spec)),
       };
