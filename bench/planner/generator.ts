@@ -235,7 +235,6 @@ function modelNodes(draft: Draft, start: Assignment): OnlineNode[] {
       availability: 'Online',
       uptimeSeconds: 1_000_000,
       stats: {
-        cpuMhz: 2_500,
         cpuCores: cpus,
         cpuSockets: 1,
         cpuThreads: cpus,

@@ -90,11 +90,6 @@ export function isInRequestedMaintenance(node: ClusterNode | undefined): boolean
 }
 
 export interface NodeStats {
-  /**
-   * The clock speed (`cpuinfo.mhz`), or 0 if unknown. It fluctuates on nodes with frequency scaling
-   * (docs/development/proxmox-api.md §4.5).
-   */
-  readonly cpuMhz: number;
   /** The physical cores of all sockets (`cpuinfo.cores`). PVE always reports 1 on ARM. */
   readonly cpuCores: number;
   readonly cpuSockets: number;

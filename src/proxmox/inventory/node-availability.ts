@@ -183,7 +183,6 @@ function statsOf(status: NodeStatus, cpuUsedShare: number): NodeStats {
   const cpuFlags = (cpuinfo.flags ?? '').split(/\s+/).filter((flag) => flag !== '');
   const cpuVendor = vendorOf(cpuinfo, cpuFlags);
   const stats: NodeStats = {
-    cpuMhz: Number(cpuinfo.mhz ?? 0),
     cpuCores: cpuinfo.cores,
     cpuSockets: cpuinfo.sockets,
     cpuThreads: cpuinfo.cpus,

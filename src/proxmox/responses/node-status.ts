@@ -25,8 +25,8 @@ const nodeStatus = object(
     loadavg: list(DECIMAL, { minItems: 3, maxItems: 3 }),
     cpuinfo: object(
       { cpus: integer(1, 8192), cores: COUNT, sockets: COUNT },
-      // `flags` is a space-separated list. `mhz` is 0 or missing if PVE does not know the clock speed.
-      { model: text(), vendor: text({ maxLength: 128 }), flags: text(), mhz: anyOf(DECIMAL, NULL) },
+      // `flags` is a space-separated list.
+      { model: text(), vendor: text({ maxLength: 128 }), flags: text() },
     ),
     memory: object({ total: schema<number>({ ...BYTES, exclusiveMinimum: 0 }), used: BYTES, free: BYTES }),
   },

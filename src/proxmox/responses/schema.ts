@@ -157,5 +157,5 @@ export const CPU_FRACTION = number(0, 1000);
 export const FLAG = oneOf(0, 1, true, false);
 export const NULL = schema<null>({ type: 'null' });
 export const DIGITS = text({ pattern: '^\\d+(\\.\\d+)?$', maxLength: 12 });
-/** PVE sends some numbers as strings (`cpuinfo.mhz`, `loadavg`, a container's CPU limit). */
+/** PVE sends some numbers as strings (`loadavg`, a container's CPU limit). */
 export const DECIMAL = anyOf(DIGITS, number(0, 1e12));

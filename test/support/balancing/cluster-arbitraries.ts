@@ -50,7 +50,6 @@ const POOLS = ['prod', 'test'] as const;
 function nodeFigures({ number }: StatsArbitraries): fc.Arbitrary<NodeStats> {
   const load = number(mostly(decimal(15), decimal(80)));
   return fc.record({
-    cpuMhz: number(fc.constantFrom(0, 2_000, 3_392.312)),
     cpuCores: mostly(fc.constantFrom(16, 32), fc.constantFrom(0, 1)),
     cpuSockets: mostly(fc.constantFrom(1, 2), fc.constant(0)),
     cpuThreads: mostly(fc.constantFrom(32, 64), fc.constant(0)),

@@ -34,7 +34,6 @@ export function node(name: string, traits: NodeTraits = {}): OnlineNode {
     availability: 'Online',
     uptimeSeconds,
     stats: {
-      cpuMhz: 2_000,
       cpuCores: 16,
       cpuSockets: 1,
       cpuThreads: 32,

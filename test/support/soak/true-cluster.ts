@@ -44,9 +44,8 @@ export function trueCluster(
 }
 
 function nodeOf(made: NodeDocument, view: NodeView | undefined): ClusterNode {
-  const { name, cores, sockets, mhz } = made;
-  if (cores === undefined || sockets === undefined || mhz === undefined)
-    throw new Error(`${name} lacks a CPU`);
+  const { name, cores, sockets } = made;
+  if (cores === undefined || sockets === undefined) throw new Error(`${name} lacks a CPU`);
   if (!view?.online) return { name, availability: 'Offline', uptimeSeconds: 0, detail: 'it is off' };
   const { uptimeSeconds } = view;
   if (view.haState !== 'online') {
@@ -58,7 +57,6 @@ function nodeOf(made: NodeDocument, view: NodeView | undefined): ClusterNode {
     availability: 'Online',
     uptimeSeconds,
     stats: {
-      cpuMhz: mhz,
       cpuCores: cores,
       cpuSockets: sockets,
       cpuThreads: view.cpus,

@@ -115,15 +115,6 @@ describe('Cslb, judging by real use', () => {
     expect(planFor(nodes, SIZES, { relieveAbove: { memory: '80%' } }).result.kind).to.equal('Balanced');
   });
 
-  it('plans the same at any clock speeds', () => {
-    const at = (...clocks: number[]) =>
-      planFor(
-        ONE_FULL.map((each, position) => ({ ...each, cpuMhz: clocks[position] ?? 0 })),
-        [vm(101, 8, 4), vm(102, 1, 16)],
-      );
-    expect(at(4_000, 800, 800)).to.deep.equal(at(800, 4_000, 2_600));
-  });
-
   it('moves small guests that reach minimumGain together, but not a single one', () => {
     const small = Array.from({ length: 10 }, (_, at) => vm(100 + at, 0, 0.1));
     expect(movesOf(planFor(TWO, small))).to.deep.equal(['100 pve2']);

@@ -46,10 +46,6 @@ describe('the weight of a node', () => {
     expect(weigh([{ memoryUsedGib: 50, ksmSharedBytes: gib(25) }])[0]?.weight).to.equal(280);
   });
 
-  it('of an unknown clock is that of any other clock', () => {
-    expect(weigh([{ cpuMhz: 0, load: 8 }])).to.deep.equal(weigh([{ cpuMhz: 2_000, load: 8 }]));
-  });
-
   it('takes logical CPUs if cores could not be counted (ARM)', () => {
     const arm = { cpuCores: 1, cpuSockets: 4, cpuThreads: 80, load: 40 };
     expect(weigh([arm])).to.deep.equal([{ weight: 140, overloaded: false }]);

@@ -105,12 +105,12 @@ describe('inventory', () => {
 
     it('whose status is malformed: unknown, and the detail names the field', async () => {
       const responses = clusterResponses();
-      responses['/nodes/pve2/status'].cpuinfo.mhz = 'fast';
+      responses['/nodes/pve2/status'].cpuinfo.cpus = 'many';
 
       const found = node(await inventoryOf(responses), 'pve2');
 
       expect(found).to.deep.include({ availability: 'Unknown', statsProblem: 'Unread' });
-      expect(found).to.have.property('detail').that.contains('cpuinfo.mhz');
+      expect(found).to.have.property('detail').that.contains('cpuinfo.cpus');
     });
 
     it('whose statistics lag more than 30 s: stale', async () => {

@@ -31,7 +31,6 @@ describe('inventory', () => {
         uptimeSeconds: 1814523,
         availability: 'Online',
         stats: {
-          cpuMhz: 3598.412,
           cpuCores: 8,
           cpuSockets: 1,
           cpuThreads: 16,
