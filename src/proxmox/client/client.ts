@@ -323,7 +323,10 @@ export type WriteResult<T extends object = object> =
 
 export type SentWriteResult<T extends object = object> =
   | ({ readonly kind: 'Accepted' } & T)
-  /** Proxmox itself rejected the request (400, 401, 403, 500, 501), so it has no effect. */
+  /**
+   * Proxmox itself rejected the request (400, 401, 403, 500, 501). In rare cases a task runs despite a 500, because
+   * Proxmox releases the task before it writes the task list, which can fail.
+   */
   | { readonly kind: 'Refused'; readonly message: string }
   /** No response came from Proxmox, so the request may or may not take effect. */
   | { readonly kind: 'Unknown'; readonly message: string };
