@@ -59,15 +59,15 @@ function judge(tasks: readonly TaskView[], upids: readonly string[], wipes: read
 }
 
 describe('the invariants of the soak', () => {
-  it('hold for moves that are recorded once each and far enough apart', () => {
+  it('hold if each migration is recorded once, and a guest migrates again only after its cooldown', () => {
     expect(judge([task(100, 0, 5), task(100, 70, 75)], ['100-0', '100-70'])).to.deep.equal([]);
   });
 
-  it('are broken by a second move within the cooldown', () => {
+  it("are broken by a guest's second migration within its cooldown", () => {
     expect(judge([task(100, 0, 5), task(100, 30, 35)], ['100-0', '100-30'])).to.have.length(1);
   });
 
-  it('are broken by a second move of one that HA moved along with another', () => {
+  it('are broken by the migration of a guest that HA has just moved together with another guest', () => {
     const record = {
       tasks: [task(100, 0, 5), task(101, 30, 35)],
       history: historyOf('100-0', '101-30'),
@@ -80,28 +80,28 @@ describe('the invariants of the soak', () => {
     expect(broken).to.contain('guest 101 was moved again within its cooldown');
   });
 
-  it('let a guest go on that has only made room', () => {
+  it('allow a second migration within the cooldown if the first only made room', () => {
     const [tasks, history] = [[task(100, 0, 5), task(100, 6, 9)], historyOf('100-0', '100-6')];
     const record = { tasks, history, wipes: [], cooldownMs: COOLDOWN_MS, movedWith: ALONE };
     expect(invariantViolations({ ...record, onward: NONE })).to.have.length(1);
     expect(invariantViolations({ ...record, onward: new Set(['100-6']) })).to.deep.equal([]);
   });
 
-  it('are broken by two moves at the same time', () => {
+  it('are broken by two overlapping migrations of one guest', () => {
     expect(judge([task(100, 0, 5), task(100, 3, 8)], ['100-0', '100-3'])).to.have.length(1);
   });
 
-  it('are broken by a move in no history, and by one that is there twice', () => {
+  it('are broken by a migration that the history lacks, or lists twice', () => {
     expect(judge([task(100, 0, 5)], [])).to.have.length(1);
     expect(judge([task(100, 0, 5)], ['100-0', '100-0'])).to.have.length(1);
   });
 
-  it('allow a move to be lost with the status that was wiped meanwhile, and at no other time', () => {
+  it('allow the history to lack a migration only if the status was wiped while it ran', () => {
     expect(judge([task(100, 0, 5)], [], [3 * MINUTE_MS])).to.deep.equal([]);
     expect(judge([task(100, 0, 5)], [], [300 * MINUTE_MS])).to.have.length(1);
   });
 
-  it('are broken by a record that does not say which task it is of', () => {
+  it('are broken by a history entry without a UPID', () => {
     const history = new Map([...historyOf('100-0')].map(([id, { upid: _, ...entry }]) => [id, entry]));
     const record = {
       tasks: [task(100, 0, 5)],

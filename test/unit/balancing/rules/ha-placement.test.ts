@@ -72,73 +72,107 @@ const CASES: readonly (readonly [
   (Partial<HaService> | 'NotManaged')?,
   Partial<Cluster>?,
 ])[] = [
-  ['no rule', ALL, []],
-  ['a rule for others', ALL, [nodeRule({ pve1: 0 }, { vmids: [102], strict: true })]],
-  ['a strict node rule', ['pve1', 'pve2'], [nodeRule({ pve1: 0, pve2: 0 }, strict)]],
+  ['are all nodes without a rule', ALL, []],
   [
-    'a strict node rule without failback',
+    'are all nodes if only another guest has a rule',
+    ALL,
+    [nodeRule({ pve1: 0 }, { vmids: [102], strict: true })],
+  ],
+  ['are the nodes of a strict rule', ['pve1', 'pve2'], [nodeRule({ pve1: 0, pve2: 0 }, strict)]],
+  [
+    'are the nodes of a strict rule, even without failback',
     ['pve1', 'pve2'],
     [nodeRule({ pve1: 0, pve2: 0 }, strict)],
     noFailback,
   ],
-  ['a loose node rule, which failback enforces', ['pve1', 'pve2'], [nodeRule({ pve1: 0, pve2: 0 })]],
-  ['a loose node rule without failback', ALL, [nodeRule({ pve1: 0, pve2: 0 })], noFailback],
-  ['only the best class, with failback', ['pve2'], [nodeRule({ pve1: 1, pve2: 2, pve3: 1 }, strict)]],
-  ['any class, without failback', ['pve1', 'pve2'], [nodeRule({ pve1: 1, pve2: 2 }, strict)], noFailback],
-  ['the best class that has a node online', ['pve3'], [nodeRule({ pve3: 1, pve5: 2, pve6: 3, gone: 4 })]],
-  ['none, while a better node may be online', [], [nodeRule({ pve3: 1, pve4: 2 })]],
-  ['all, when no listed node is online', ALL, [nodeRule({ pve5: 1 })]],
-  ['all, when no strictly listed node is online', ALL, [nodeRule({ pve5: 1 }, strict)]],
   [
-    'any, while it is kept off the only node that it is to be on',
+    'are the nodes of a loose rule if the guest has failback',
+    ['pve1', 'pve2'],
+    [nodeRule({ pve1: 0, pve2: 0 })],
+  ],
+  ['are all nodes under a loose rule without failback', ALL, [nodeRule({ pve1: 0, pve2: 0 })], noFailback],
+  [
+    'are the nodes with the highest priority if the guest has failback',
+    ['pve2'],
+    [nodeRule({ pve1: 1, pve2: 2, pve3: 1 }, strict)],
+  ],
+  [
+    'are the nodes of any priority without failback',
+    ['pve1', 'pve2'],
+    [nodeRule({ pve1: 1, pve2: 2 }, strict)],
+    noFailback,
+  ],
+  [
+    'are the nodes with the highest priority among those that are online',
+    ['pve3'],
+    [nodeRule({ pve3: 1, pve5: 2, pve6: 3, gone: 4 })],
+  ],
+  ['are none while a node with a higher priority may be online', [], [nodeRule({ pve3: 1, pve4: 2 })]],
+  ['are all nodes if no node of a loose rule is online', ALL, [nodeRule({ pve5: 1 })]],
+  ['are all nodes if no node of a strict rule is online', ALL, [nodeRule({ pve5: 1 }, strict)]],
+  [
+    'are all other nodes if an anti-affinity rule keeps the guest off the only node of its rule',
     ['pve1', 'pve3'],
     [nodeRule({ pve2: 0 }, strict), apart(101, 102)],
   ],
   [
-    'the best class alone, while one node of it is free',
+    'keep the highest priority while anti-affinity leaves one node with that priority',
     ['pve3'],
     [nodeRule({ pve2: 2, pve3: 2, pve1: 1 }), apart(101, 102)],
   ],
   [
-    'a negative strict rule',
+    'exclude the nodes of a strict negative rule',
     ['pve1', 'pve2'],
     [nodeRule({ pve3: 0 }, { ...strict, ...negative })],
     noFailback,
   ],
-  ['a negative loose rule', ['pve1', 'pve2'], [nodeRule({ pve3: 0 }, negative)]],
-  ['a negative loose rule without failback', ALL, [nodeRule({ pve3: 0 }, negative)], noFailback],
-  ['every rule at once', ['pve2'], [nodeRule({ pve1: 0, pve2: 0 }, strict), nodeRule({ pve1: 0 }, negative)]],
-  ['not where a guest is that it is kept apart from', ['pve1', 'pve3'], [apart(101, 102)]],
-  ['not where any of several are', ['pve1'], [apart(103, 102, 101)]],
-  ['where guests are that others are kept apart from', ALL, [apart(102, 103)]],
   [
-    'not where such a guest is on its way to',
+    'exclude the nodes of a loose negative rule if the guest has failback',
+    ['pve1', 'pve2'],
+    [nodeRule({ pve3: 0 }, negative)],
+  ],
+  [
+    'are all nodes under a loose negative rule without failback',
+    ALL,
+    [nodeRule({ pve3: 0 }, negative)],
+    noFailback,
+  ],
+  [
+    'satisfy all node rules together',
+    ['pve2'],
+    [nodeRule({ pve1: 0, pve2: 0 }, strict), nodeRule({ pve1: 0 }, negative)],
+  ],
+  ['exclude the node of an anti-affinity partner', ['pve1', 'pve3'], [apart(101, 102)]],
+  ['exclude the nodes of all anti-affinity partners', ['pve1'], [apart(103, 102, 101)]],
+  ['are all nodes if an anti-affinity rule lists only other guests', ALL, [apart(102, 103)]],
+  [
+    'exclude the node to which an anti-affinity partner is migrating',
     ['pve3'],
     [apart(101, 102)],
     {},
     { incoming: [{ node: 'pve1', vmid: 102, bytes: 1 }] },
   ],
   [
-    'not where an unreadable one is',
+    'exclude the node of an unreadable anti-affinity partner',
     ['pve2', 'pve3'],
     [apart(101, 104)],
     {},
     { unreadable: [{ vmid: 104, node: 'pve1', detail: '' }] },
   ],
   [
-    'not where HA has one that cannot be seen',
+    'exclude the node of an anti-affinity partner that only HA lists',
     ['pve1', 'pve2'],
     [apart(101, 104)],
     {},
     { ha: { ...NO_HA, services: [{ vmid: 104, node: 'pve3' }] } },
   ],
   [
-    'only where the others of its group are',
+    'are the node of its affinity group',
     ['pve2'],
     [{ kind: 'ResourceAffinity', name: 'together', vmids: [101, 102], affinity: 'Positive' }],
   ],
   [
-    'only where the node affinity of its group allows',
+    'obey the node rule of another guest in its affinity group',
     ['pve2'],
     [
       { kind: 'ResourceAffinity', name: 'together', vmids: [101, 102], affinity: 'Positive' },
@@ -146,7 +180,7 @@ const CASES: readonly (readonly [
     ],
   ],
   [
-    'not where a guest is that its group is kept apart from',
+    'exclude the node of a guest that must stay apart from its affinity group',
     [],
     [
       { kind: 'ResourceAffinity', name: 'together', vmids: [101, 102], affinity: 'Positive' },
@@ -156,19 +190,19 @@ const CASES: readonly (readonly [
     { unreadable: [{ vmid: 104, node: 'pve2', detail: '' }] },
   ],
   [
-    'rules do not bind guests that HA does not manage',
+    'are all nodes if HA does not manage the guest',
     ALL,
     [nodeRule({ pve1: 0 }, strict), apart(101, 102)],
     'NotManaged',
   ],
 ];
 
-describe('HA lets a guest go to', () => {
+describe('the targets that HA allows a guest', () => {
   for (const [what, expected, rules, service, traits] of CASES) {
     it(what, () => expect(allowedTargets(rules, service, traits)).to.deep.equal(expected));
   }
 
-  it('and names the first rule in the way, whatever their order', () => {
+  it('are refused with the name of the same rule, whatever the order of the rules', () => {
     const rules = [apart(101, 102), nodeRule({ pve1: 0 }, { ...strict, name: 'a-rule' })];
     for (const order of [rules, rules.toReversed()]) {
       const model = cluster({
@@ -183,7 +217,7 @@ describe('HA lets a guest go to', () => {
   });
 });
 
-describe('HA moves others to the node that a guest leaves', () => {
+describe('the anti-affinity partner of a guest that leaves its node', () => {
   /** Guest 101 is on pve1, 102 on pve2, and HA keeps them apart. */
   function followers(rules: readonly HaRule[], service: Partial<HaService> = {}): readonly number[] {
     const leaving = guest(101, 'pve1', { ha: haService() });
@@ -197,10 +231,11 @@ describe('HA moves others to the node that a guest leaves', () => {
   }
   const wanted = nodeRule({ pve1: 0 }, { vmids: [102] });
 
-  it('if one is wanted there and was kept off', () => expect(followers([wanted])).to.deep.equal([102]));
-  it('not if none is wanted there', () => expect(followers([])).to.deep.equal([]));
-  it('not without failback', () => expect(followers([wanted], noFailback)).to.deep.equal([]));
-  it('without failback if a strict rule forbids its node', () =>
+  it('follows to that node if its own rule prefers that node', () =>
+    expect(followers([wanted])).to.deep.equal([102]));
+  it('stays if no rule prefers that node', () => expect(followers([])).to.deep.equal([]));
+  it('stays if it has no failback', () => expect(followers([wanted], noFailback)).to.deep.equal([]));
+  it('follows even without failback if a strict rule forbids its present node', () =>
     expect(followers([{ ...wanted, ...strict }], noFailback)).to.deep.equal([102]));
-  it('not if it does not run', () => expect(followers([wanted], { state: 'stopped' })).to.deep.equal([]));
+  it('stays if it is stopped', () => expect(followers([wanted], { state: 'stopped' })).to.deep.equal([]));
 });

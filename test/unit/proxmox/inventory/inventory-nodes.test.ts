@@ -14,8 +14,8 @@ import {
 const signal = new AbortController().signal;
 
 describe('inventory', () => {
-  describe('nodes that do not take part', () => {
-    it('offline: neither its status is read nor are its guests taken as running', async () => {
+  describe("a node's availability", () => {
+    it('is Offline without a read of its status, and its guests do not count as running', async () => {
       const responses = clusterResponses();
       responses['/cluster/status'] = fixtureData('degraded-9.1/GET_cluster_status_offline');
       nodeEntry(responses, 'pve3').status = 'offline';
@@ -30,7 +30,7 @@ describe('inventory', () => {
       expect(guest(inventory, 104)).to.deep.include({ node: 'pve3', status: 'unknown' });
     });
 
-    it('offline for long: guests without any statistics do not disturb', async () => {
+    it('is Offline after a long outage, although its guests have no statistics', async () => {
       const responses = clusterResponses();
       responses['/cluster/status'] = fixtureData('degraded-9.1/GET_cluster_status_offline');
       responses['/cluster/resources'] = [
@@ -74,7 +74,7 @@ describe('inventory', () => {
       ],
     ];
     for (const [mark, put] of marks) {
-      it(`in maintenance by ${mark}`, async () => {
+      it(`is Maintenance if ${mark} says so`, async () => {
         const responses = clusterResponses();
         put(responses);
 
@@ -85,14 +85,14 @@ describe('inventory', () => {
       });
     }
 
-    it('doubted by HA: unknown', async () => {
+    it('is Unknown while HA fences the node', async () => {
       const responses = clusterResponses();
       nodeEntry(responses, 'pve2').hastate = 'fence';
 
       expect(node(await inventoryOf(responses), 'pve2')).to.deep.include({ availability: 'Unknown' });
     });
 
-    it('whose status cannot be read: unknown, the others are not affected', async () => {
+    it('is Unknown if its status cannot be read, while the other nodes stay Online', async () => {
       const responses = clusterResponses();
       delete responses['/nodes/pve2/status'];
 
@@ -103,7 +103,7 @@ describe('inventory', () => {
       expect(node(inventory, 'pve3')?.availability).to.equal('Online');
     });
 
-    it('whose status is malformed: unknown, and the detail names the field', async () => {
+    it('is Unknown if its status is malformed, and the detail names the field', async () => {
       const responses = clusterResponses();
       responses['/nodes/pve2/status'].cpuinfo.cpus = 'many';
 
@@ -113,7 +113,7 @@ describe('inventory', () => {
       expect(found).to.have.property('detail').that.contains('cpuinfo.cpus');
     });
 
-    it('whose statistics lag more than 30 s: stale', async () => {
+    it('is Unknown with stale statistics if they lag by more than 30 s', async () => {
       const responses = clusterResponses();
       nodeEntry(responses, 'pve2').uptime -= 31;
       nodeEntry(responses, 'pve1').uptime -= 30;
@@ -125,7 +125,7 @@ describe('inventory', () => {
       expect(node(inventory, 'pve1')?.availability).to.equal('Online');
     });
 
-    it('whose statistics are from before its last start: stale, however long it was up then', async () => {
+    it('is Unknown with stale statistics if they are from before its last start', async () => {
       const responses = clusterResponses();
       responses['/nodes/pve2/status'].uptime = 45;
       nodeEntry(responses, 'pve1').uptime += 30;
@@ -137,7 +137,7 @@ describe('inventory', () => {
       expect(node(inventory, 'pve1')?.availability).to.equal('Online');
     });
 
-    it('a slow status call is no lag', async () => {
+    it('is Online if only the response with its status was slow', async () => {
       const responses = clusterResponses();
       responses['/nodes/pve2/status'].uptime += 40;
       const snapshot = createSnapshotReader({ responses });
@@ -151,7 +151,7 @@ describe('inventory', () => {
       expect(node(await readInventory(reader, signal), 'pve2')?.availability).to.equal('Online');
     });
 
-    it('without statistics: stale, for a time that is not known', async () => {
+    it('is Unknown if the node has no statistics, and the detail names pvestatd', async () => {
       const responses = clusterResponses();
       const entry = nodeEntry(responses, 'pve2');
       entry.status = 'unknown';
@@ -165,7 +165,7 @@ describe('inventory', () => {
       });
     });
 
-    it('without statistics, if a node with an older version may have been asked: says so', async () => {
+    it('names an endpoint with an older version as a possible cause of missing statistics', async () => {
       const responses = clusterResponses();
       for (const name of ['pve2', 'pve3']) nodeEntry(responses, name).status = 'unknown';
       responses['/nodes/pve1/status'].pveversion = 'pve-manager/8.4.1/2a5fa54a8503f96d';
@@ -178,7 +178,7 @@ describe('inventory', () => {
         .and.not.includes('pvestatd');
     });
 
-    it('listed twice, or in the membership only: unknown', async () => {
+    it('is Unknown if the node is listed twice, or only as a member of the cluster', async () => {
       const responses = clusterResponses();
       responses['/cluster/resources'].push({ ...nodeEntry(responses, 'pve2') });
       responses['/cluster/status'].push({ type: 'node', name: 'pve4', online: 1 });
@@ -189,7 +189,7 @@ describe('inventory', () => {
       expect(node(inventory, 'pve4')?.availability).to.equal('Unknown');
     });
 
-    it('may be called like a property every object has', async () => {
+    it('is Online for a node that is named "constructor", like a property of every object', async () => {
       const responses = clusterResponses();
       responses['/cluster/status'].push({ type: 'node', name: 'constructor', online: 1 });
       responses['/cluster/resources'].push({ ...nodeEntry(responses, 'pve2'), node: 'constructor' });
@@ -209,7 +209,7 @@ describe('inventory', () => {
       [undefined, ''],
     ];
     for (const [pveversion, expected] of versions) {
-      it(`${pveversion}: '${expected}'`, async () => {
+      it(`is '${expected}' if the node reports ${pveversion}`, async () => {
         const responses = clusterResponses();
         responses['/nodes/pve1/status'].pveversion = pveversion;
         const found = node(await inventoryOf(responses), 'pve1');
