@@ -92,6 +92,6 @@ describe('a blocked reboot of all nodes', () => {
         kinds,
       );
       for (const text of [page, status])
-        expect(count(text, 'It is blocked by 200 ct-200 on pve2.'), text).to.equal(1);
+        expect(count(text, 'It will be blocked by 200 ct-200 on pve2.'), text).to.equal(1);
     });
 });

@@ -61,7 +61,8 @@ const MAX_STALL_POLL_MS = 600_000;
 
 /**
  * Tracks the age of a stall, and returns how long its next check may wait. That is 0 without a stall. The age starts
- * again with a new reason, spec or request, because a person is probably at work then.
+ * again with a new reason, spec or request, because a person is probably at work then. A node that goes down or comes
+ * back triggers a check by itself.
  */
 export function trackStall(
   { scratch, clock, record }: BaseMaintenanceContext,
@@ -71,8 +72,7 @@ export function trackStall(
   const requests = [metadata.generation, status.lastHandledReconcileAt, status.lastHandledRetry];
   const key = why?.stalled ? [why.reason, ...requests].join() : undefined;
   if (scratch.stall?.key !== key) scratch.stall = key ? { key, since: clock.monotonic() } : undefined;
-  // If the node of a turn or a reboot boots meanwhile, its guests stay down until the next check.
-  if (!scratch.stall || status.reboot || status.turn?.guests?.length) return 0;
+  if (!scratch.stall) return 0;
   const window = windowState(spec.windows, clock.now());
   const windowChange = (window.kind === 'Closed' ? window.opens : window.closes) ?? Number.POSITIVE_INFINITY;
   const ageMs = clock.monotonic() - scratch.stall.since;

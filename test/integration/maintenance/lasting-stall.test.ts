@@ -6,7 +6,7 @@ import type { StoredMaintenance } from '../../../src/resources/kinds.ts';
 import { commandsIn, homeOnly, paste, withHomes } from '../../support/maintenance/ha-lab.ts';
 import { NODES, using } from '../../support/maintenance/ha-sites.ts';
 import { maintainedSites } from '../../support/maintenance/maintained-site.ts';
-import { container, HA, vm } from '../../support/maintenance/ordinary-clusters.ts';
+import { container, HA, nodes, vm } from '../../support/maintenance/ordinary-clusters.ts';
 import { policySpec } from '../../support/policies/policy-spec.ts';
 
 const REBOOT = { nodes: ['*'], action: 'Reboot', onlyIf: 'Always' };
@@ -117,20 +117,19 @@ describe('a stalled NodeMaintenance', function () {
   });
 
   it('starts a guest again within minutes if a user reboots its drained node during an old stall', async () => {
-    const site = await startSite([
-      vm(100, 'pve1', 2),
-      vm(101, 'pve1', 2, { config: { hostpci0: '0000:41:00' } }),
-    ]);
+    const guests = [vm(100, 'pve1', 2), vm(101, 'pve1', 2, { config: { hostpci0: '0000:41:00' } })];
+    // Five nodes keep their quorum while two are down.
+    const site = await startSite(guests, { nodes: nodes(5, 8, '32Gi') });
     const { control, cluster } = site.proxmox;
     site.maintain({ ...reboot, guestsThatCannotMove: 'Shutdown' });
     await site.until(() => site.migrations.length > 0);
     control.setNodeOffline(site.migrations[0]?.target === 'pve2' ? 'pve3' : 'pve2');
     await site.pass(240);
     expect(site.maintenance().conditions?.map(({ type }) => type)).to.include('Stalled');
-    const checks = () =>
-      site.requests.filter((path) => path === '/pools/pve-cslb-reboot' || path === '/pools').length;
+    const checks = () => site.requests.filter((path) => path === '/nodes/pve1/qemu/101/migrate').length;
     const before = checks();
     await site.until(() => checks() > before);
+    await site.pass(0.1);
 
     control.reboot('pve1');
     await site.until(() => cluster.guests.get(101)?.status === 'stopped');
