@@ -5,7 +5,14 @@ import { targetsOf } from '../../../../src/balancing/model/plan.ts';
 import { makePlan } from '../../../../src/balancing/planner.ts';
 import { createRandom } from '../../../../src/lib/random.ts';
 import { loadsToTry } from '../../../../src/maintenance/drain/room-for-ha.ts';
-import { examined, gib, haService, NO_HA } from '../../../support/balancing/cluster-model.ts';
+import {
+  examined,
+  gib,
+  haService,
+  NO_HA,
+  type NodeTraits,
+  node,
+} from '../../../support/balancing/cluster-model.ts';
 import { type DrainTraits, decidedDrain } from '../../../support/maintenance/decided-drain.ts';
 import { decide, haVm, home, MIGRATE } from '../../../support/maintenance/home-decisions.ts';
 import {
@@ -53,9 +60,9 @@ async function rebootWith(
     if (settings.expectedLoads) forecasts.add(settings.expectedLoads);
     return makePlan(planned, settings);
   };
-  const nodes = cluster.nodes.map((node) => {
-    if (growth === undefined || node.name !== 'pve2' || node.availability !== 'Online') return node;
-    return { ...node, average: { busyCpus: 0, memoryBytes: node.stats.memoryUsedBytes - gib(growth) } };
+  const nodes = cluster.nodes.map((each) => {
+    if (growth === undefined || each.name !== 'pve2' || each.availability !== 'Online') return each;
+    return { ...each, average: { busyCpus: 0, memoryBytes: each.stats.memoryUsedBytes - gib(growth) } };
   });
   const decision = await decidedDrain(
     { ...cluster, nodes },
@@ -395,4 +402,24 @@ describe('loadsToTry', () => {
     expect(loadsToTry([one], evacuationOf(other))).to.deep.equal([one, other]);
     expect(loadsToTry([one], evacuationOf(one))).to.deep.equal([one]);
   });
+});
+
+describe("planGuests in a begun turn, if the host of HA's target has grown by 5 GiB and taken the room", () => {
+  async function stuckWith(stats: NodeTraits) {
+    const pve2 = node('pve2', { memoryUsedBytes: gib(85), ...stats });
+    const average = { busyCpus: 0, memoryBytes: gib(80) };
+    const { guests } = await decide({
+      ...MIGRATE,
+      ...BEGUN,
+      room: [10, 30],
+      nodes: { pve2: { ...pve2, average } },
+    });
+    return guests.flatMap(({ vmid, why }) => (why ? vmid : []));
+  }
+
+  it('goes on if that growth may be a ZFS cache that the node does not report', async () =>
+    expect(await stuckWith({})).to.deep.equal([]));
+
+  it('waits for room if the node reports its cache', async () =>
+    expect(await stuckWith({ zfsCacheBytes: 0 })).to.deep.equal([100]));
 });

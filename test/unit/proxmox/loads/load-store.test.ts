@@ -144,6 +144,29 @@ describe('the load store', () => {
     expect(loads.nodeHistories.get('pve3')).not.to.have.property('pressures');
   });
 
+  it("does not take a guest that may be migrating to a node for that host's own memory", async () => {
+    const given = answers({ '/nodes/pve2/rrddata': history(0.1, gib(40), gib(32)) });
+    const loads = createLoadStore(fakeReader(given));
+    const observe = (minutes: number, moving: ResourceEntry) =>
+      loads.observe(observeLoads([node('pve2', 0, 40), moving]), START + minutes * MINUTE, signal);
+    await observe(0, guest(101, 'pve1', 0, 10));
+    given['/nodes/pve2/rrddata'] = history(0.1, gib(40), gib(22));
+    await observe(10, { ...guest(101, 'pve1', 0, 10), lock: 'migrate' });
+    for (const minutes of [11, 12]) await observe(minutes, guest(101, 'pve2', 0, 10));
+
+    expect(loadOf(loads.samples().slice(-1), 'pve2')).to.deep.equal([0, 8]);
+  });
+
+  it("reads a node's history again as soon as it is back online", async () => {
+    const reader = fakeReader(answers());
+    const loads = createLoadStore(reader);
+    for (const [minutes, resources] of [RESOURCES, RESOURCES.slice(1), RESOURCES].entries())
+      await loads.observe(observeLoads(resources), START + minutes * MINUTE, signal);
+
+    const paths = reader.calls.map(({ path }) => path).filter((path) => path.endsWith('rrddata'));
+    expect(paths).to.deep.equal(['/nodes/pve1/rrddata', '/nodes/pve2/rrddata', '/nodes/pve1/rrddata']);
+  });
+
   it('starts over if no history can be read', async () => {
     const loads = createLoadStore(fakeReader({}));
     await loads.observe(observeLoads(RESOURCES), START, signal);
