@@ -22,7 +22,7 @@ type WindowSettings = Pick<BalanceSettings, 'pressureWindowMs'>;
 
 /**
  * Returns the average pressure over the window, or undefined if the node has too few samples. The window ends
- * at the newest sample, which may be ten minutes old because of the operator's polling interval.
+ * at the newest sample, which may be up to ten minutes old because of the operator's polling interval.
  */
 export function averagePressure(
   { pressures = [] }: OnlineNode,
