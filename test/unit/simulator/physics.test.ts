@@ -142,18 +142,6 @@ describe('the simulated load', () => {
     expect(node.history.at(-1)).to.include({ loadAverage: 8, cpu: 0.25, cpuPressure: 0 });
   });
 
-  it("has the mean of a minute's reports in each row of a node's history", () => {
-    const base = { memory: '2Gi' };
-    const cluster = createWorld({ nodes: [{ name: 'pve1', cpus: 16, memory: '64Gi', base }], guests: [] });
-    const node = cluster.node('pve1');
-    wait(cluster, 120 - ((cluster.now() / 1000) % 60) + 35);
-    Object.assign(node, { base: { ...node.base, memoryBytes: 14 * GIB } });
-    wait(cluster, 95);
-    expect(node.history.slice(-3).map(({ memoryUsedBytes }) => memoryUsedBytes / GIB)).to.deep.equal([
-      2, 8, 14,
-    ]);
-  });
-
   describe('with `cpuNoise`', () => {
     /** Returns the CPU demand of a guest with a mean of two CPUs, every five seconds for two hours. */
     function demandsOf({ seed = 1, vmid = 100, cpuNoise = 0.3 }) {

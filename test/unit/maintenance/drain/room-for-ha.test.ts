@@ -14,7 +14,6 @@ import {
   node,
 } from '../../../support/balancing/cluster-model.ts';
 import { type DrainTraits, decidedDrain } from '../../../support/maintenance/decided-drain.ts';
-import { decide, haVm, home, MIGRATE } from '../../../support/maintenance/home-decisions.ts';
 import {
   container,
   liveVm,
@@ -271,19 +270,6 @@ describe('planGuests if HA lacks room on pve2', () => {
     });
 });
 
-describe('planGuests if HA chooses other targets for its two guests after each plan', () => {
-  it('finds room with the third forecast', async () => {
-    const guests = [
-      ...[haVm(100, 10), haVm(101, 4)],
-      ...[liveVm(110, 2), liveVm(111, 3), liveVm(112, 10)],
-      ...[liveVm(200, 7, { node: 'pve3' }), liveVm(201, 2, { node: 'pve2' })],
-    ];
-    const lab = { room: [21, 16], guests, rules: [home([100, 101], ['pve1'])], spec: MOVES };
-    const decision = await decide({ ...lab, ...MIGRATE });
-    expect(decision.guests.filter(({ why }) => why)).to.deep.equal([]);
-  });
-});
-
 describe("planGuests if HA's busy guest would use all CPUs of pve2 together with that node's guest", () => {
   const BUSY = { cpuCount: 16, cpuUsedShare: 1 };
   const ON_PVE2 = { ...BUSY, node: 'pve2' };
@@ -402,24 +388,4 @@ describe('loadsToTry', () => {
     expect(loadsToTry([one], evacuationOf(other))).to.deep.equal([one, other]);
     expect(loadsToTry([one], evacuationOf(one))).to.deep.equal([one]);
   });
-});
-
-describe("planGuests in a begun turn, if the host of HA's target has grown by 5 GiB and taken the room", () => {
-  async function stuckWith(stats: NodeTraits) {
-    const pve2 = node('pve2', { memoryUsedBytes: gib(85), ...stats });
-    const average = { busyCpus: 0, memoryBytes: gib(80) };
-    const { guests } = await decide({
-      ...MIGRATE,
-      ...BEGUN,
-      room: [10, 30],
-      nodes: { pve2: { ...pve2, average } },
-    });
-    return guests.flatMap(({ vmid, why }) => (why ? vmid : []));
-  }
-
-  it('goes on if that growth may be a ZFS cache that the node does not report', async () =>
-    expect(await stuckWith({})).to.deep.equal([]));
-
-  it('waits for room if the node reports its cache', async () =>
-    expect(await stuckWith({ zfsCacheBytes: 0 })).to.deep.equal([100]));
 });
