@@ -145,7 +145,7 @@ export const AREAS: Readonly<Record<string, MutationScope>> = {
     ],
     tests: [
       'test/unit/maintenance/drain/{cache-advice,decide-drain,failed-targets,guest-fate,guest-remedies,least-downtime}.test.ts',
-      'test/unit/maintenance/drain/{long-copies,plan-guests,room-for-ha,room-shortage,shutdown-consent}.test.ts',
+      'test/unit/maintenance/drain/{ha-targets,long-copies,plan-guests,room-for-ha,room-shortage,shutdown-consent}.test.ts',
     ],
   },
   'home-advice': {

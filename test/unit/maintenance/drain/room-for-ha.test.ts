@@ -5,14 +5,7 @@ import { targetsOf } from '../../../../src/balancing/model/plan.ts';
 import { makePlan } from '../../../../src/balancing/planner.ts';
 import { createRandom } from '../../../../src/lib/random.ts';
 import { loadsToTry } from '../../../../src/maintenance/drain/room-for-ha.ts';
-import {
-  examined,
-  gib,
-  haService,
-  NO_HA,
-  type NodeTraits,
-  node,
-} from '../../../support/balancing/cluster-model.ts';
+import { examined, gib, haService, NO_HA } from '../../../support/balancing/cluster-model.ts';
 import { type DrainTraits, decidedDrain } from '../../../support/maintenance/decided-drain.ts';
 import {
   container,
@@ -59,9 +52,9 @@ async function rebootWith(
     if (settings.expectedLoads) forecasts.add(settings.expectedLoads);
     return makePlan(planned, settings);
   };
-  const nodes = cluster.nodes.map((each) => {
-    if (growth === undefined || each.name !== 'pve2' || each.availability !== 'Online') return each;
-    return { ...each, average: { busyCpus: 0, memoryBytes: each.stats.memoryUsedBytes - gib(growth) } };
+  const nodes = cluster.nodes.map((node) => {
+    if (growth === undefined || node.name !== 'pve2' || node.availability !== 'Online') return node;
+    return { ...node, average: { busyCpus: 0, memoryBytes: node.stats.memoryUsedBytes - gib(growth) } };
   });
   const decision = await decidedDrain(
     { ...cluster, nodes },
@@ -268,32 +261,6 @@ describe('planGuests if HA lacks room on pve2', () => {
       const outcome = await rebootWith(7, [13, 10], guests, { ...OVERFILL, spec: SHUTDOWN, announced });
       expect(outcome).to.deep.include({ stuck: [], ...expected });
     });
-});
-
-describe("planGuests if HA's busy guest would use all CPUs of pve2 together with that node's guest", () => {
-  const BUSY = { cpuCount: 16, cpuUsedShare: 1 };
-  const ON_PVE2 = { ...BUSY, node: 'pve2' };
-
-  /** VM 101 would take the memory that HA's guest needs on pve2. */
-  async function targetsBeside(resident: Guest, traits: Traits = {}) {
-    const { targets, stuck } = await rebootWith(10, [12, 10], [liveVm(101, 4), resident], {
-      haGuest: BUSY,
-      ...traits,
-    });
-    expect(stuck).to.deep.equal([]);
-    return targets;
-  }
-
-  it('restarts no container of pve2', async () =>
-    expect(await targetsBeside(container(201, 2, ON_PVE2))).to.deep.equal({ 101: 'pve3' }));
-
-  it('restarts no container of pve2 without the default limit on configured memory either', async () => {
-    const placement = { overcommit: { memory: '300%' } };
-    expect(await targetsBeside(container(201, 2, ON_PVE2), { placement })).to.deep.equal({ 101: 'pve3' });
-  });
-
-  it('moves a VM of pve2 that needs no copy', async () =>
-    expect(await targetsBeside(liveVm(201, 2, ON_PVE2))).to.deep.equal({ 101: 'pve3', 201: 'pve3' }));
 });
 
 describe("planGuests if the node's guests need pve3 and a part of pve2, which HA needs too", () => {
