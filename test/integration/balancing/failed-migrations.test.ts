@@ -3,6 +3,7 @@
 import { expect } from 'chai';
 import type { GuestDocument } from '../../../simulator/scenario/guest-document.ts';
 import { REQUESTED_AT, RETRY_NODES } from '../../../src/api/resource.ts';
+import type { StoredPolicy } from '../../../src/resources/kinds.ts';
 import {
   type Attempt,
   drawFailingLab,
@@ -70,7 +71,7 @@ describe('the operator, while migrations fail,', function () {
 
       const message = `${CAUSE}. The container was restarted on its source.`;
       expect(site.status().history?.[0]).to.include({ outcome: 'Failed', message });
-      const events = site.api.all<{ reason: string; note: string }>('Event');
+      const events = site.api.all<StoredPolicy & { reason: string; note: string }>('Event');
       expect(events.find(({ reason }) => reason === 'MigrationFailed')?.note).to.include(message);
     });
   }
@@ -176,8 +177,8 @@ describe('the operator, while migrations fail,', function () {
   }
 
   it('names no failure once other guests have balanced the cluster', async () => {
-    const guests = ['pve1', 'pve2', 'pve3'].flatMap((node, at) =>
-      guestsUsing(4, { first: 100 * (at + 1), count: [10, 7, 6][at], node }),
+    const guests = [10, 7, 6].flatMap((count, at) =>
+      guestsUsing(4, { first: 100 * (at + 1), count, node: `pve${at + 1}` }),
     );
     const site = await operate(guests, () => site.failed.length === 0);
     await site.pass(45);
@@ -187,19 +188,27 @@ describe('the operator, while migrations fail,', function () {
       .and.not.match(/has failed|retry-nodes/);
   });
 
-  for (const seed of []) {
-    const { fault, spec, scenario, fails } = drawFailingLab(seed);
-    const isCurable = fault !== 'the source';
+  /** The seeds, each with the failures of a day in 0f96398c, which repeated what had failed. */
+  const DRAWN_LABS = [
+    [3, 18],
+    [12, 12],
+    [26, 11],
+    [29, 7],
+    [30, 10],
+  ] as const;
 
-    it(`fails at most 12 times in a day of drawn lab ${seed}, whose fault is ${fault}`, async () => {
+  for (const [seed, earlierFailures] of DRAWN_LABS) {
+    const { fault, spec, scenario, fails } = drawFailingLab(seed);
+
+    it(`fails less than ${earlierFailures} times in a day of drawn lab ${seed}, whose fault is ${fault}`, async () => {
       const site = await openSite(scenario);
       await site.pass(10);
       const start = site.clock.now();
       const failed = failMigrations(site.proxmox.cluster, (attempt) => fails(attempt, attempt.time - start));
       site.operate(spec);
       await site.pass(24 * 60);
-      expect(failed.length).to.be.within(1, 12);
-      expect(isRelieved(site)()).to.equal(isCurable);
+      expect(failed.length).to.be.within(1, earlierFailures - 1);
+      expect(isRelieved(site)()).to.equal(fault !== 'the source');
     });
   }
 });
