@@ -137,6 +137,13 @@ describe('the manual', () => {
       .and.include(newest);
   });
 
+  for (const page of ['README.md', 'helm/pve-cslb-operator/templates/NOTES.txt']) {
+    it(`connects all three nodes in ${page}, so that one of them may reboot`, () => {
+      const lists = read(page).match(/endpoints[:=].*/g) ?? expect.fail('no endpoints');
+      for (const list of lists) expect(new Set(list.match(/pve\d\.example/g)), list).to.have.length(3);
+    });
+  }
+
   it('keeps the upgrade notes to one screen', () => {
     expect(read('docs/operations/upgrading.md').split('\n')).to.have.length.below(40);
   });
