@@ -26,7 +26,7 @@ export interface AttemptSettings {
   /** The fraction of its memory above which no step may take a target, even if memory has no weight. */
   readonly memoryCeiling?: number;
   /** What HA will add to each node after the plan. Optimize leaves room for it, and moves guests to make that room. */
-  readonly expectedLoads?: readonly ExpectedLoad[];
+  readonly expectedLoads?: readonly ExpectedLoad[] | undefined;
   readonly waiver?: Waiver;
   /** What the plan was made for. Only the preflight check of a policy's migrations has it. */
   readonly planBasis?: PlanBasis;

@@ -228,10 +228,7 @@ async function planSparingOtherNodes(
   const hasSoftLimits = limitsMemoryToNodeSize(settings.placement) || settings.expectedLoads !== undefined;
   if (!hasSoftLimits || !others.some(({ vmid }) => moved.has(vmid))) return limited;
   const expectedLoads = settings.expectedLoads?.map((load) => ({ ...load, busyCpus: 0 }));
-  const unlimited = await source.plan({
-    ...withoutDefaultLimit(settings),
-    ...(expectedLoads && { expectedLoads }),
-  });
+  const unlimited = await source.plan({ ...withoutDefaultLimit(settings), expectedLoads });
   const needed = targetsOf(unlimited.plan.migrations);
   const spared = others.filter(({ vmid }) => !needed.has(vmid));
   const leavesMoreBehind = unlimited.plan.unmet.after > limited.plan.unmet.after;
