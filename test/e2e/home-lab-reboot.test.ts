@@ -2,7 +2,12 @@
 
 import { expect } from 'chai';
 import { parse } from 'yaml';
-import { type CommandWorld, openQuickCommandWorld } from '../support/maintenance/command-world.ts';
+import { apiError, createFakeApiClient } from '../support/kubernetes/fake-api-client.ts';
+import {
+  type CommandWorld,
+  openCommandWorld,
+  openQuickCommandWorld,
+} from '../support/maintenance/command-world.ts';
 import {
   container,
   HA,
@@ -11,6 +16,7 @@ import {
   ordinaryCluster,
   vm,
 } from '../support/maintenance/ordinary-clusters.ts';
+import { inMemory } from '../support/scenarios/api-place.ts';
 
 const nic = (bridge: string, at: number) => `virtio=BC:24:11:00:00:0${at},bridge=${bridge}`;
 
@@ -99,6 +105,15 @@ describe('a maintenance with kubectl cslb in a home lab', function () {
     world = await openQuickCommandWorld(ordinaryCluster(guests), { migration: { containers: 'Restart' } });
     expect((await exported('reboot pve1')).migration).to.deep.equal({ containers: 'Never' });
     expect(await exported('reboot pve1 --restart-containers')).to.not.have.property('migration');
+  });
+
+  it('forbids container restarts if the user may not list the policies, which may allow them', async () => {
+    const api = createFakeApiClient();
+    const guests = [vm(100, 'pve1', 4), container(101, 'pve2', 1)];
+    world = await openCommandWorld(ordinaryCluster(guests), {}, (namespace) => inMemory(namespace, api));
+    expect(await exported('reboot pve1')).to.not.have.property('migration');
+    api.failKind('list', 'BalancePolicy', apiError(403));
+    expect((await exported('reboot pve1')).migration).to.deep.equal({ containers: 'Never' });
   });
 
   it('warns in the preview that a guest which a backup has locked may be shut down too', async () => {

@@ -36,8 +36,8 @@ export async function onRealServer(prefix: string): Promise<ApiPlace> {
 }
 
 /** Opens an API server in memory. It serves `kubectl cslb`, but not kubectl, and knows no field managers. */
-export async function inMemory(namespace: string): Promise<ApiPlace> {
-  const api = withAdmission(createFakeApiClient());
+export async function inMemory(namespace: string, fake = createFakeApiClient()): Promise<ApiPlace> {
+  const api = withAdmission(fake);
   return { ...(await serveApiClient(api)), client: decoding(api), namespace };
 }
 
