@@ -91,12 +91,16 @@ export function awaitsStatistics(
   );
 }
 
-/** Whether a plan that avoids a likely failure serves the needs of the first plan, and takes on no others. */
+/**
+ * Whether a plan that avoids a likely failure serves the needs of the first plan, and takes on no others. Only a drain or
+ * a rule may move guests off further nodes, to make room on a target that works.
+ */
 export function canReplace(other: Plan, first: Plan): boolean {
   return (
     other.migrations.length > 0 &&
     other.unmet.after <= first.unmet.after &&
-    other.migrations.every(({ source }) => movesGuestOff(first, source))
+    (first.unmet.after < first.unmet.before ||
+      other.migrations.every(({ source }) => movesGuestOff(first, source)))
   );
 }
 

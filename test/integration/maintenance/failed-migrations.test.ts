@@ -1,8 +1,21 @@
 // @extended: It is slow.
 import { expect } from 'chai';
+import {
+  failMigrations,
+  guestsUsing,
+  ON_LOCAL_DISK,
+  WITH_CONTAINERS,
+} from '../../support/closed-loop/failing-labs.ts';
+import { sitesWithPast } from '../../support/closed-loop/site-with-past.ts';
 import { liveLabs } from '../../support/commands/live-lab.ts';
 import { type HostWorld, hostWorlds, MINUTE_MS } from '../../support/maintenance/host-world.ts';
-import { container, ON_ZFS, ordinaryCluster, vm } from '../../support/maintenance/ordinary-clusters.ts';
+import {
+  container,
+  nodes,
+  ON_ZFS,
+  ordinaryCluster,
+  vm,
+} from '../../support/maintenance/ordinary-clusters.ts';
 import { standaloneCommand } from '../../support/maintenance/standalone-command.ts';
 import { startDirectSimulator } from '../../support/simulator/direct-reads.ts';
 import { createVirtualClock } from '../../support/virtual-time/virtual-clock.ts';
@@ -88,5 +101,25 @@ describe('a NodeMaintenance whose targets refuse every start', () => {
     await world.pass(15_000, () => world.status().migrations?.length === 1);
     expect(world.status().migrations).to.not.be.empty;
     expect(world.ready()?.status).to.equal('True');
+  });
+});
+
+describe('a drain whose only target with room is broken', () => {
+  const openSite = sitesWithPast();
+
+  it('makes room on another node after one failure', async () => {
+    const guests = [
+      ...guestsUsing(22, { first: 100, node: 'pve1' }, ON_LOCAL_DISK),
+      ...guestsUsing(7, { first: 200, count: 2, node: 'pve2' }),
+      ...guestsUsing(7.6, { first: 300, count: 5, node: 'pve3' }),
+      ...guestsUsing(7.6, { first: 400, count: 5, node: 'pve4' }),
+    ];
+    const site = await openSite(ordinaryCluster(guests, { nodes: nodes(4, 16, '64Gi') }));
+    const failed = failMigrations(site.proxmox.cluster, ({ target }) => target === 'pve2');
+    await site.pass(10);
+    site.maintain({ nodes: ['pve1'], action: 'Drain', ...WITH_CONTAINERS });
+    await site.pass(25);
+    expect([...site.proxmox.cluster.guestsOn('pve1')]).to.deep.equal([]);
+    expect(failed).to.have.length(1);
   });
 });
