@@ -4,7 +4,7 @@ import { isFailure, latestPastTime, type MigrationRecord } from './migration-rec
 
 /**
  * After this many consecutive failed migrations, a policy pauses all its migrations. The failures must
- * involve at least two target nodes, which suggests a cluster-wide cause.
+ * involve at least two guests and two target nodes, which suggests a cluster-wide cause.
  */
 export const FAILURE_THRESHOLD = 3;
 const BACKOFF_BASE_MS = 600_000;
@@ -16,7 +16,7 @@ const MAX_GAP_MS = 172_800_000;
  * Returns the backoff that is in effect because of consecutive failed migrations, or undefined if there is
  * none. When the backoff ends, one more plan is tried, and another failure doubles the delay. If all failures
  * involve the same target node, there is no backoff and plans avoid that node (`failing-targets.ts`).
- * A retry ends the backoff, because it leaves no target that counts as failing.
+ * A single guest has its own backoff. A retry ends the backoff, because it leaves no target that counts as failing.
  *
  * @returns The number of failures, and when the backoff ends, in epoch milliseconds on the Proxmox clock.
  */
@@ -24,7 +24,10 @@ export function failureBackoff({ history = [], failingTargets }: MigrationRecord
   if (failingTargets?.length === 0) return undefined;
   const failed = consecutiveFailures(history);
   const failures = failed.length;
-  if (failures < FAILURE_THRESHOLD || new Set(failed.map(({ target }) => target)).size < 2) return undefined;
+  const isWidespread = (['vmid', 'target'] as const).every((key) =>
+    failed.some((each) => each[key] !== failed[0]?.[key]),
+  );
+  if (failures < FAILURE_THRESHOLD || !isWidespread) return undefined;
   const ends = failed.map(({ endTime }) => Date.parse(endTime) || 0);
   const last = latestPastTime(ends, proxmoxTime);
   if (last === undefined) return undefined;

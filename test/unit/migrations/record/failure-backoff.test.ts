@@ -10,7 +10,7 @@ function history(...outcomes: OutcomeName[]): { readonly history: readonly Histo
   return {
     history: outcomes.map((outcome, index) => ({
       id: String(index),
-      vmid: 100,
+      vmid: 100 + index,
       type: 'qemu',
       name: 'web',
       source: 'pve1',
@@ -38,6 +38,12 @@ describe('the backoff of a policy whose migrations fail', () => {
     const failed = history('Failed', 'Failed', 'Failed', 'Failed').history;
     const ofOneTarget = { history: failed.map((entry) => ({ ...entry, target: 'pve2' })) };
     expect(failureBackoff(ofOneTarget, NOW)).to.equal(undefined);
+  });
+
+  it('does not start if all failures have the same guest, because that guest has its own backoff', () => {
+    const failed = history('Failed', 'Failed', 'Failed', 'Failed').history;
+    const ofOneGuest = { history: failed.map((entry) => ({ ...entry, vmid: 100 })) };
+    expect(failureBackoff(ofOneGuest, NOW)).to.equal(undefined);
   });
 
   it('ends with a success, and ignores the outcomes Superseded and NotStarted', () => {
