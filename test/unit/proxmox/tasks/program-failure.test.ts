@@ -11,6 +11,7 @@ const NO_CONNECTION = "Can't connect to destination address using public key";
 
 const FULL = "dd: error writing '/data/vm-100-disk-0': No space left on device";
 const RESET = 'Read from remote host 198.51.100.2: Connection reset by peer';
+const LOST_RECEIVER = "dd: error writing 'standard output': Connection reset by peer";
 const PROGRESS = ['198+117 records in', '16777216 bytes (17 MB, 16 MiB) copied, 0.18 s, 89.5 MB/s'];
 const BANNER = ['This system is not for public use.', 'WARNING: You cannot expect privacy here.'];
 const failed = (program: string, end = 'exit code 1') => `command '${program} -x /data' failed: ${end}`;
@@ -52,6 +53,20 @@ const CASES: Readonly<Record<string, readonly [readonly string[], string, readon
     "warning: cannot send 'rpool/subvol-100-disk-0@__migration__': Input/output error",
     [failed('zfs'), 'cannot receive new filesystem stream: incomplete stream', failed('zfs')],
   ],
+  'a full thin pool whose new volume cannot be removed': [
+    [],
+    FULL,
+    ["lvremove 'pve/vm-100-disk-0' error: Logical volume in use.", failed('dd')],
+  ],
+  'a ZFS sender that complains about its lost receiver': [
+    [],
+    "base snapshot 'rpool/vm-100-disk-0@a' doesn't exist",
+    [
+      "warning: cannot send 'rpool/vm-100-disk-0@b': signal received",
+      "cannot send 'rpool/vm-100-disk-0': I/O error",
+      failed('zfs'),
+    ],
+  ],
   'a leftover volume on the target': [[], "volume 'rpool/vm-100-disk-0' already exists", [SENDER_STOPPED]],
   'a leftover file after a complete transfer': [
     PROGRESS,
@@ -65,16 +80,21 @@ const CASES: Readonly<Record<string, readonly [readonly string[], string, readon
     [SENDER_STOPPED],
   ],
   'a broken connection': [
-    ['perl: warning: Setting locale failed.', ...PROGRESS],
+    ['tput: No value for $TERM and no -T specified', ...PROGRESS],
     RESET,
     ['client_loop: send disconnect: Broken pipe', SENDER_STOPPED],
+  ],
+  'a receiver that has gone without a word': [
+    ['perl: warning: Setting locale failed.'],
+    LOST_RECEIVER,
+    [failed('dd')],
   ],
   'the second disk': [
     [
       'tar: ./run/x: file changed as we read it',
       "volume 'data:vm-100-disk-1' is 'data:vm-100-disk-1' on the target",
     ],
-    RESET,
+    LOST_RECEIVER,
     [SENDER_STOPPED],
   ],
   'a replication': [
@@ -83,7 +103,7 @@ const CASES: Readonly<Record<string, readonly [readonly string[], string, readon
       'unable to freeze guest fs - timeout',
       "incremental sync 'data:vm-100-disk-0' (a => b)",
     ],
-    RESET,
+    LOST_RECEIVER,
     [failed('zfs', 'got signal 13'), `end replication job with error: ${PIPELINE}`],
     PIPELINE,
   ],
@@ -110,7 +130,7 @@ describe('the cause of a failed copy, replication or SSH connection', () => {
   }
 
   it("is the receiver's complaint in an insecure migration, which logs the sender's broken connection first", () => {
-    const sender = ["dd: error writing 'standard output': Connection reset by peer", failed('dd')];
+    const sender = [LOST_RECEIVER, failed('dd')];
     const receiver = [FULL, failed('dd')].map((line) => `[pve2] ${line}`);
     expect(failureCause(abortedLog([...sender, ...receiver], `${INSECURE}exit code 1`))).to.equal(FULL);
   });
