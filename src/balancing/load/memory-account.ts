@@ -51,7 +51,9 @@ function withoutCache(node: OnlineNode, guests: readonly Guest[], statedBytes = 
   const memoryUsedBytes = inUse(stats.memoryUsedBytes, sumBy(guests, freedMemoryBytes));
   const mostUsedBytes = inUse(stats.memoryUsedBytes, sumBy(guests, memoryDemandBytes) - stats.ksmSharedBytes);
   const memoryDoubtfulBytes =
-    stats.zfsCacheBytes === undefined ? Math.max(0, mostUsedBytes - memoryUsedBytes) : 0;
+    stats.zfsCacheBytes === undefined
+      ? Math.max(0, mostUsedBytes - memoryUsedBytes)
+      : Math.min(stats.memoryDoubtfulBytes ?? 0, stats.memoryUsedBytes - memoryUsedBytes);
   return {
     ...node,
     stats: { ...stats, memoryUsedBytes, memoryDoubtfulBytes },

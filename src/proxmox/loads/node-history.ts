@@ -11,6 +11,7 @@ import { apiPath, type BoundReader, bind, ifReadable, type ProxmoxReader } from 
 import { BYTES, CPU_FRACTION, type Infer, integer, list, number, object } from '../responses/schema.ts';
 import { createTargetCache } from '../tasks/task-log.ts';
 import {
+  doubtfulCacheBytes,
   type MeasuredCache,
   type MemoryUse,
   MIN_POOL_CACHE_BYTES,
@@ -81,13 +82,15 @@ export async function readCpuMinutes(
 
 const MAX_MINUTES = 60;
 const IO_WAIT_MINUTES = 10;
+/** A reading has failed if so many of the newest rows are empty, as when rrdcached has stopped. */
+const CURRENT_ROWS = 4;
 
 /** A history gets a new row this often, so an earlier reading would show nothing new. */
 const ROW_INTERVAL_MS = 60_000;
 
 function summarizeHistory(minutes: readonly NodeMinute[], before: NodeHistory = {}): NodeHistory {
   // After a failed reading, the last size of the ZFS cache is closer to the truth than none.
-  if (minutes.every(({ cpu }) => cpu === undefined))
+  if (minutes.slice(-CURRENT_ROWS).every(({ cpu }) => cpu === undefined))
     return { zfsCacheBytes: before.zfsCacheBytes, hasReadFailed: true };
   const pressures = minutes.flatMap(({ time, pressurecpusome: cpu, pressurememorysome: memory }) =>
     cpu === undefined || memory === undefined
@@ -152,9 +155,13 @@ export async function withNodeHistories(
     const { pressures, ioWaitFraction } = history;
     const stats = ioWaitFraction === undefined ? node.stats : withIoWait(node.stats, ioWaitFraction);
     const zfsCacheBytes = presentCacheBytes(history, use);
+    const cache = zfsCacheBytes !== undefined && {
+      zfsCacheBytes,
+      memoryDoubtfulBytes: doubtfulCacheBytes(history, zfsCacheBytes, now),
+    };
     return {
       ...node,
-      stats: { ...stats, ...(zfsCacheBytes !== undefined && { zfsCacheBytes }) },
+      stats: { ...stats, ...cache },
       ...(pressures && { pressures }),
     };
   });
