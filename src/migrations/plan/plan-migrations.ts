@@ -142,8 +142,8 @@ async function planWithCooldowns(
   const startCooldownEnds = startCooldownEndTimes(starts, now);
   const clusterWithCooldowns = markStartCooldowns(markCooldowns(cluster, cooldownEnds), startCooldownEnds);
   const room = roomOnDemand(planning, inventory);
-  const compute = (wanted: Cluster) =>
-    planFailedTargetsLast(markBackups(wanted), request, (open) => room.planWithKeptRoom(open, settings));
+  const compute = (wanted: Cluster, using = settings) =>
+    planFailedTargetsLast(markBackups(wanted), request, (open) => room.planWithKeptRoom(open, using));
   const unexamined = { cluster: clusterWithCooldowns, proxmoxTime, isRequested, compute, settings, budget };
   const { plan, examinations } = await makeExamined(planning, unexamined);
   const examined = withExaminations(cluster, examinations);
@@ -152,7 +152,7 @@ async function planWithCooldowns(
   const hasCooldowns = cluster.guests.some(({ vmid }) => cooldownEndOf(vmid) > 0);
   const coolingUntil =
     (plan.result.kind === 'Exhausted' || plan.cpuSearch === 'Fruitless') && hasCooldowns
-      ? earliestCooldownEnd(await compute(examined), cooldownEndOf)
+      ? earliestCooldownEnd(await compute(examined, afterRestarts(examined, settings)), cooldownEndOf)
       : undefined;
   const allowed = inventory.quorate ? plan : withoutMigrations(plan);
   const awaited = guestsInDoubt(request.waitingMigrations ?? [], examined, settings);
@@ -164,6 +164,15 @@ async function planWithCooldowns(
     clusterWithCooldowns: await room.withRead(withDueBackupsOf(marked, clusterWithCooldowns)),
     coolingUntil,
   };
+}
+
+/** Disregards that a failed migration has just restarted a container. Its statistics settle long before its backoff ends. */
+function afterRestarts({ guests }: Cluster, settings: BalanceSettings): BalanceSettings {
+  const restarted = guests.filter(
+    ({ vmid, settling }) => settling && settings.recentFailures?.guests.has(vmid),
+  );
+  if (restarted.length === 0) return settings;
+  return { ...settings, waiver: { endsWaitsOf: new Set(restarted.map(({ vmid }) => vmid)) } };
 }
 
 /** Reads the facts that only some settings need. */

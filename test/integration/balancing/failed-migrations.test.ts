@@ -176,6 +176,12 @@ describe('the operator, while migrations fail,', function () {
     });
   }
 
+  it("blames no other guest just after a container's restart", async () => {
+    const site = await operate([...loneContainer(), ...TWO_TARGETS], () => true);
+    await site.pass(8);
+    expect(site.ready()).to.include(RETRY).and.not.include('devices');
+  });
+
   it('names no failure once other guests have balanced the cluster', async () => {
     const guests = [10, 7, 6].flatMap((count, at) =>
       guestsUsing(4, { first: 100 * (at + 1), count, node: `pve${at + 1}` }),
