@@ -70,7 +70,9 @@ export function trackStall(
 ): number {
   const { metadata, spec, status = {} } = record.object;
   const requests = [metadata.generation, status.lastHandledReconcileAt, status.lastHandledRetry];
-  const key = why?.stalled ? [why.reason, ...requests].join() : undefined;
+  // A probe can miss a short boot by hand, after which the guests of the node's turn have to be started.
+  const isIdle = why?.stalled === true && !status.turn?.guests?.length;
+  const key = isIdle ? [why.reason, ...requests].join() : undefined;
   if (scratch.stall?.key !== key) scratch.stall = key ? { key, since: clock.monotonic() } : undefined;
   if (!scratch.stall) return 0;
   const window = windowState(spec.windows, clock.now());

@@ -198,3 +198,34 @@ describe('the status of a NodeMaintenance whose blockers are cured', function ()
     expect(blockedIn(site.maintenance())).to.have.members([101, 201]);
   });
 });
+
+describe('a NodeMaintenance that has long been stalled in the turn of a drained node', () => {
+  // The probe runs once a minute, so it misses some of these boots.
+  for (const seconds of [0, 15, 30, 45])
+    it(`starts a guest again at once if a user reboots the node ${seconds} seconds after a check`, async () => {
+      const guests = [vm(100, 'pve1', 2), vm(101, 'pve1', 2, { config: { hostpci0: '0000:01:00' } })];
+      const site = await startSite(guests, {
+        nodes: nodes(3, 8, '32Gi').map((node) => ({ ...node, bootTime: '40s' })),
+      });
+      const { control, cluster } = site.proxmox;
+      site.maintain({
+        ...REBOOT,
+        nodes: ['pve1'],
+        guestsThatCannotMove: 'Shutdown',
+        timeouts: { drain: '10m' },
+      });
+      await site.until(() => site.migrations.length > 0);
+      control.halfInstallKernel('pve1', '7.0.9-1-pve');
+      await site.pass(120);
+      expect(site.maintenance().conditions?.map(({ type }) => type)).to.include('Stalled');
+
+      const before = site.requests.length;
+      await site.until(() => site.requests.slice(before).some((path) => path.includes('/apt/')));
+      await site.pass(seconds / 60);
+      control.installKernel('pve1', '7.0.9-1-pve');
+      control.reboot('pve1');
+      await site.until(() => cluster.guests.get(101)?.status === 'stopped');
+      await site.pass(3);
+      expect(cluster.guests.get(101)?.status).to.equal('running');
+    });
+});
