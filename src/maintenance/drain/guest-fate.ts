@@ -103,7 +103,7 @@ function shutdownIfRead({ examination }: Guest, stay: Stay): Fate {
 /** The tag helps a guest that is excluded itself, but none whose node or targets are. */
 function describeExclusion({ block, reason }: Mobility): string {
   return block === 'Excluded'
-    ? `${reason}; with the tag ${STAY_TAG} instead, it would move only for a maintenance`
+    ? `${reason}; with the tag ${STAY_TAG} instead, only a maintenance may move it or shut it down`
     : reason;
 }
 

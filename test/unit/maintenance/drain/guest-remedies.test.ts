@@ -133,7 +133,7 @@ describe('the phrase of fateOf', () => {
 describe('the reason of a guest that an exclusion keeps on its node', () => {
   it('names the tag pve-cslb-stay if the guest is excluded', () => {
     expect(fateIn(liveVm(101, 1, { tags: ['pve-cslb-ignore'] }), {}).phrase).to.equal(
-      'excluded by its tag pve-cslb-ignore; with the tag pve-cslb-stay instead, it would move only for a maintenance',
+      'excluded by its tag pve-cslb-ignore; with the tag pve-cslb-stay instead, only a maintenance may move it or shut it down',
     );
   });
 
