@@ -120,7 +120,7 @@ export async function holdLock(
       const cause = asSentence(
         `The pool ${REBOOT_POOL} could not be written as the cluster's lock: ${response.message}`,
       );
-      const until = untilEvent('The maintenance tries again every minute.');
+      const until = untilEvent('The maintenance keeps trying.');
       return { kind: 'Failed', why: { reason: 'ClusterHeld', cause, until } };
     }
   }
