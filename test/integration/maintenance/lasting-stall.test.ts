@@ -116,6 +116,28 @@ describe('a stalled NodeMaintenance', function () {
     expect(await site.minutesUntilMigration()).to.be.below(1.5);
   });
 
+  it('notices a removed device within a minute if it has stalled for two hours in the middle of a drain', async () => {
+    const site = await startSite([100, 101, 102, 103].map((vmid) => vm(vmid, 'pve1', 2)));
+    const { control } = site.proxmox;
+    site.maintain({ ...reboot, timeouts: { drain: '6h' } });
+    await site.until(() => site.migrations.length > 0);
+    const [last = 0] = [103, 102, 101].filter((vmid) => site.migrations.every((each) => each.vmid !== vmid));
+    control.configureGuest(last, { hostpci0: '0000:41:00' });
+    await site.pass(120);
+    expect(site.maintenance().conditions?.map(({ type }) => type)).to.include('Stalled');
+    expect(site.maintenance().nodes?.[0]?.state).to.equal('Draining');
+    const checks = () => site.requests.filter((path) => path.endsWith(`/${last}/migrate`)).length;
+    const before = checks();
+    await site.until(() => checks() > before);
+    await site.pass(0.1);
+
+    control.configureGuest(last, { hostpci0: undefined });
+    const repairTime = site.clock.now();
+    await site.until(() => site.migrations.some(({ vmid }) => vmid === last));
+
+    expect((site.clock.now() - repairTime) / 60_000).to.be.below(1);
+  });
+
   it('starts a guest again within minutes if a user reboots its drained node during an old stall', async () => {
     const guests = [vm(100, 'pve1', 2), vm(101, 'pve1', 2, { config: { hostpci0: '0000:41:00' } })];
     // Five nodes keep their quorum while two are down.
