@@ -157,7 +157,8 @@ describe('the operator, while migrations fail,', function () {
       expect(site.ready())
         .to.match(/The migration of 100 vm-100 to pve\d has failed/)
         .and.include(CAUSE)
-        .and.include(RETRY);
+        .and.include(RETRY)
+        .and.not.include('migrate it yourself');
 
       isRepaired = true;
       site.annotate({ [REQUESTED_AT]: 'first' });

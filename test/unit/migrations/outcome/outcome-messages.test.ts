@@ -78,7 +78,7 @@ describe('the message of an ended migration', () => {
     [
       "HA's task logged only its status",
       ['source', byHa('qmigrate', { errorText: ABORTED.exitStatus })],
-      /on its source\.$/,
+      /^HA's migration ended with 'migration aborted' and the guest is on its source\.$/,
     ],
     [
       "HA's task logged a cause",
