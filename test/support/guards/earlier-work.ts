@@ -55,9 +55,11 @@ export function inFlight(proxmox: FakeProxmoxCluster, traits: Partial<MigrationE
   };
 }
 
-/** Returns the history of three failures in a row, to two targets. */
+/** Returns the history of three failures in a row, of three guests and to two targets. */
 export function failures(proxmox: FakeProxmoxCluster): readonly HistoryEntry[] {
-  return ['pve2', 'pve6', 'pve2'].map((target, at) => ended(proxmox, 60 + at, { target, outcome: 'Failed' }));
+  return ['pve2', 'pve6', 'pve2'].map((target, at) =>
+    ended(proxmox, 60 + at, { vmid: 900 + at, target, outcome: 'Failed' }),
+  );
 }
 
 export function cooldown(proxmox: FakeProxmoxCluster, vmid: number, failures = 0) {

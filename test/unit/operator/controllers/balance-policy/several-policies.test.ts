@@ -243,9 +243,9 @@ describe('a guest with an open entry', () => {
   });
 });
 
-function failedAt(id: string) {
+function failedAt(id: string, at: number) {
   const target = id === 'a' ? 'pve3' : 'pve4';
-  const guest = { vmid: 100, type: 'qemu', name: 'vm-100', source: 'pve1', target } as const;
+  const guest = { vmid: 100 + at, type: 'qemu', name: 'vm', source: 'pve1', target } as const;
   // The time is half a minute ahead of the cluster's, because node clocks may differ.
   return { id, ...guest, outcome: 'Failed', endTime: '2026-01-01T07:00:30Z' };
 }
