@@ -116,7 +116,7 @@ export interface NodeStats {
   readonly memoryUsedBytes: number;
   /**
    * Memory that counts as ZFS cache, but that the VMs or the host may hold instead. It is no load, but no guest may
-   * count on it. The cache's size is then stated, or has grown since a process's first reading.
+   * count on it. The cache's size is then stated, or a one-off reading has found it grown.
    */
   readonly memoryDoubtfulBytes?: number;
   /** What KSM saves. It is not part of `memoryUsedBytes`. */

@@ -109,16 +109,3 @@ export function presentCacheBytes(
   const mayGrow = measuredBytes >= MIN_POOL_CACHE_BYTES && !hasReadFailed;
   return mayGrow ? leftBytes : Math.min(measuredBytes, leftBytes);
 }
-
-/**
- * Returns the part of the present cache that may be guests' memory instead. A process that has just started does not know
- * how much the guests used at the time of the newest row, so their growth since then looks like that of the cache.
- */
-export function doubtfulCacheBytes(
-  { zfsCacheBytes = 0, host }: MeasuredCache,
-  presentBytes: number,
-  now: number,
-): number {
-  const isNew = isRecent(host?.recent[0]?.time ?? now, now, ROW_AGE_SECONDS * 1_000);
-  return isNew ? Math.max(0, presentBytes - zfsCacheBytes) : 0;
-}

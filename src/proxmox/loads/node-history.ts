@@ -1,4 +1,4 @@
-import type { Guest, OnlineNode } from '../../balancing/model/cluster.ts';
+import type { ClusterNode, Guest, OnlineNode } from '../../balancing/model/cluster.ts';
 import type { CpuMinute } from '../../balancing/review/cpu-shortage.ts';
 import { NEVER_ABORTED } from '../../lib/abort.ts';
 import { isRecent } from '../../lib/clock.ts';
@@ -11,7 +11,6 @@ import { apiPath, type BoundReader, bind, ifReadable, type ProxmoxReader } from 
 import { BYTES, CPU_FRACTION, type Infer, integer, list, number, object } from '../responses/schema.ts';
 import { createTargetCache } from '../tasks/task-log.ts';
 import {
-  doubtfulCacheBytes,
   type MeasuredCache,
   type MemoryUse,
   MIN_POOL_CACHE_BYTES,
@@ -155,13 +154,9 @@ export async function withNodeHistories(
     const { pressures, ioWaitFraction } = history;
     const stats = ioWaitFraction === undefined ? node.stats : withIoWait(node.stats, ioWaitFraction);
     const zfsCacheBytes = presentCacheBytes(history, use);
-    const cache = zfsCacheBytes !== undefined && {
-      zfsCacheBytes,
-      memoryDoubtfulBytes: doubtfulCacheBytes(history, zfsCacheBytes, now),
-    };
     return {
       ...node,
-      stats: { ...stats, ...cache },
+      stats: { ...stats, ...(zfsCacheBytes !== undefined && { zfsCacheBytes }) },
       ...(pressures && { pressures }),
     };
   });
@@ -188,5 +183,15 @@ export async function readInventoryOnce(reader: ProxmoxReader, signal = NEVER_AB
     getOrCreate(reads, node, () => readNodeMinutes(bind(reader, signal), node));
   const hostMemory = createHostMemory(async (node) => newestWithCache(await minutesOf(node))?.arcsize);
   const inventory = await readInventory(reader, signal, createTargetCache(), hostMemory, DAY_MS);
-  return await withNodeHistories(inventory, new Map(), minutesOf);
+  const histories: NodeHistories = new Map();
+  const { cluster } = await withNodeHistories(inventory, histories, minutesOf);
+  const nodes = cluster.nodes.map((node) => withDoubtedGrowth(node, histories.get(node.name)?.zfsCacheBytes));
+  return { ...inventory, cluster: { ...cluster, nodes } };
+}
+
+/** Lets no guest count on what a cache seems to have gained since the newest row. A single reading cannot tell that from guests' growth. */
+function withDoubtedGrowth(node: ClusterNode, measuredBytes: number | undefined): ClusterNode {
+  if (node.availability !== 'Online' || measuredBytes === undefined) return node;
+  const memoryDoubtfulBytes = Math.max(0, (node.stats.zfsCacheBytes ?? 0) - measuredBytes);
+  return { ...node, stats: { ...node.stats, memoryDoubtfulBytes } };
 }
