@@ -38,7 +38,7 @@ describe('an unsuccessful migration', () => {
     expect(outcomesOf(status)).to.deep.equal(['201 Succeeded', '101 Failed']);
     expect(status?.totals).to.deep.equal({ succeeded: 1, failed: 1 });
     const [, failure] = status?.history ?? [];
-    expect(failure?.message).to.include('migration aborted').and.to.include('no space left on the moon');
+    expect(failure?.message).to.equal('no space left on the moon.');
     expect(failure?.upid).to.equal(cluster.migrations()[0]?.upid);
 
     await lab.requestRun('failed');
