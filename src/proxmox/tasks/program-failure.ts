@@ -4,7 +4,7 @@
  */
 
 /** The line that Proxmox logs after the output of a program that has failed. */
-const PROGRAM_FAILED = /^command '([^\s']+).*' failed: (.+)$/;
+const PROGRAM_FAILED = /^command '([^\s']+) .*' failed: (.+)$/;
 /** A program gets this signal if it writes to another one that has ended. */
 const SIGPIPE = 'got signal 13';
 /** What a sender says if its receiver or the connection has gone. */
