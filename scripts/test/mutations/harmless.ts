@@ -9,6 +9,11 @@ const STORES_UNDEFINED = 'It narrows a type. A field that is undefined is not st
 export const HARMLESS: readonly HarmlessMutants[] = [
   ...HARMLESS_IN_CSLB,
   {
+    file: 'src/policy/evaluation/assess-policy.ts',
+    mutants: ['withoutGuestBackoffs: kept -> true'],
+    reason: STORES_UNDEFINED,
+  },
+  {
     file: 'src/maintenance/drain/ways-from-home.ts',
     mutants: ['findWaysFromHome: memoryLimit !== undefined -> true'],
     reason: 'Without a limit, the forecast that follows repeats the refusal for which the advice is made.',

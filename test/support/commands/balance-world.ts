@@ -47,6 +47,8 @@ export interface BalanceWorld {
 interface RunOptions extends Partial<Pick<BalanceRun, 'wait' | 'checkPolicy' | 'leadership'>> {
   /** The run is killed instead of waiting beyond this time. */
   readonly killedAfterMs?: number;
+  /** Whether the command has `--retry-nodes`. */
+  readonly retriesNodes?: boolean;
   /** Answers the question of the mode Approve, as a user at a terminal would. */
   readonly approves?: (plan: PlanStatus) => boolean;
 }
@@ -89,7 +91,7 @@ export function createBalanceWorld({ flags, policy, emptyNodes }: BalanceWorldOp
   };
 
   async function run(process: { dead: boolean }, options: RunOptions): Promise<BalanceResult> {
-    const { killedAfterMs = Number.POSITIVE_INFINITY, approves, ...wiring } = options;
+    const { killedAfterMs = Number.POSITIVE_INFINITY, approves, retriesNodes = false, ...wiring } = options;
     const killedAt = clock.monotonic() + killedAfterMs;
     async function sleep(milliseconds: number): Promise<void> {
       await clock.advance(Math.min(milliseconds, killedAt - clock.monotonic()));
@@ -100,6 +102,7 @@ export function createBalanceWorld({ flags, policy, emptyNodes }: BalanceWorldOp
       store: calls.mortal(store, ['read', 'write'], () => process),
       spec: approves ? { ...spec, mode: 'Approve' } : spec,
       identity: proxmox.identity,
+      retriesNodes,
     });
     const output = {
       info: { write: () => undefined },

@@ -77,7 +77,7 @@ export function byOperator(spec: object = {}): OperatorBalancer {
 }
 
 /** Each `run` is one `cslb balance --policy`, which is killed if it takes longer. */
-export function byCommand(spec: object = {}): Balancer {
+export function byCommand(spec: object = {}, { retriesNodes = false } = {}): Balancer {
   const world = createBalanceWorld({ policy: policySpec(spec), emptyNodes: NODE_COUNT });
   const { proxmox } = world;
   addGuests(proxmox);
@@ -86,7 +86,7 @@ export function byCommand(spec: object = {}): Balancer {
     status: () => world.status ?? {},
     remember: world.remember,
     async run(seconds) {
-      await world.run({ killedAfterMs: seconds * 1_000 });
+      await world.run({ killedAfterMs: seconds * 1_000, retriesNodes });
       expect(world.violations).to.deep.equal([]);
       return requestsOf(proxmox);
     },
