@@ -132,19 +132,12 @@ export async function planFor(
   inventory: Inventory,
 ): Promise<LivePlan> {
   const cluster = withDefects(inventory.cluster, context.record.status.nodes);
-  return await planWithinMemory(context, settings, { ...inventory, cluster });
-}
-
-/** Plans again from the present loads if the averages hide that a target has filled up. */
-async function planWithinMemory(
-  context: MaintenanceContext,
-  settings: PlanSettings,
-  inventory: Inventory,
-): Promise<LivePlan> {
-  const averaged = await planWithHistory(context, settings, inventory);
+  const withClosedNodes = { ...inventory, cluster };
+  const averaged = await planWithHistory(context, settings, withClosedNodes);
   const excess = presentExcess(averaged);
   if (excess === 0) return averaged;
-  const current = await planWithHistory(context, { ...settings, loadWindowMs: 0 }, inventory);
+  // The averages hide that a target has filled up, so the present loads get a plan too.
+  const current = await planWithHistory(context, { ...settings, loadWindowMs: 0 }, withClosedNodes);
   return excess > MEMORY_WAVER || movesAsMany(current.plan, averaged.plan) ? current : averaged;
 }
 
