@@ -7,7 +7,7 @@ import { controlPlaneOf } from '../../balancing/constraints/control-planes.ts';
 import { visibleTaskBlock } from '../../balancing/constraints/guest-block.ts';
 import { needsMemoryRelief } from '../../balancing/constraints/headroom.ts';
 import { accountMemory } from '../../balancing/load/memory-account.ts';
-import type { Guest } from '../../balancing/model/cluster.ts';
+import type { Cluster, Guest } from '../../balancing/model/cluster.ts';
 import { describeDueBackup, isHeldByBackup } from '../../balancing/model/guest-activity.ts';
 import { guestLabel, vmidAndName } from '../../balancing/model/guest-name.ts';
 import { byVmid } from '../../balancing/model/order.ts';
@@ -15,6 +15,7 @@ import { SPEC_TERMS } from '../../balancing/model/setting-terms.ts';
 import { indexCluster } from '../../balancing/rules/cluster-index.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
 import { asSentence } from '../../lib/text/sentence.ts';
+import { confirmVerdict, type Verdict } from '../../migrations/lasting-verdict.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { SKIP_BACKUP_WAIT } from '../state/advice.ts';
@@ -62,6 +63,8 @@ const RETURN_POLL_MS = 5_000;
 const LOCK_POLL_MS = 300_000;
 /** How long a return waits for the Nodes of a control plane. That outlasts their boot, whereas a cordon may last for days. */
 const CONTROL_PLANE_WAIT_MS = 900_000;
+/** How long every reading must say that no further guest can return. That outlasts a restart of a node's services. */
+const GIVE_UP_MS = 120_000;
 const HUNG_BACKUP = 'its backup has run for more than a day (if that task hangs, stop it in Proxmox)';
 
 /** Notes where the guests that are about to move belong, which of them are displaced, and which return to the node. */
@@ -110,7 +113,7 @@ export async function reportDisplacedGuests(
 }
 
 /**
- * Migrates guests home in a node's turn. The node is done once no more guests can return.
+ * Migrates guests home in a node's turn. The node is done once no more guests have been able to return for a while.
  *
  * @param cause `Request` means that a user has asked for the return of all guests, even if they are hard to migrate.
  */
@@ -124,6 +127,9 @@ export async function returnGuests(
   const { cluster } = inventory;
   const { name } = node;
   const now = clock.now();
+  const { scratch } = context.migrations;
+  const earlierVerdict = scratch.verdict;
+  scratch.verdict = undefined;
   const homes = homesOf(record.status);
   const returning = cause === 'Request' ? homes : guestsDueToReturn(record.object);
   const absent = absentGuests(returning, cluster);
@@ -179,19 +185,46 @@ export async function returnGuests(
     return await report(context, { node: name, why, requeueMs });
   }
   const reasons = reasonsToStay(cluster.guests, away, back);
-  const busy = [...away.filter(isBusyForNow), ...cluster.unreadable.filter(isAbsent)].sort(byVmid);
+  const isAwaited = (guest: Guest) =>
+    isBusyForNow(guest) || hasUnreadNode(cluster, [guest.node, homes.get(guest.vmid)]);
+  const busy = [...away.filter(isAwaited), ...cluster.unreadable.filter(isAbsent)].sort(byVmid);
   const wayOut = startTime === undefined ? afterBackup(away) : untilDeadline(startTime + timeoutMs);
   const memberDeadline = (startTime ?? now) + Math.min(timeoutMs, CONTROL_PLANE_WAIT_MS);
   const members = now < memberDeadline ? away.filter(awaitsControlPlane).sort(byVmid) : [];
   const why = whyBusy(busy, reasons, wayOut) ?? whyBusy(members, reasons, untilDeadline(memberDeadline));
   if (why) return await report(context, { node: name, why, requeueMs: WAITING_POLL_MS });
   const obstacleTo = explainReturnObstacles(back.cluster, back.settings);
-  return await finish(
-    (guest) =>
-      whyJustFailed(context, guest.vmid) ??
-      reasons.get(guest.vmid) ??
-      (guest.isStopped && !movesStopped ? 'it is stopped' : obstacleTo(guest)),
-  );
+  const reasonOf = (guest: AbsentGuest) =>
+    whyJustFailed(context, guest.vmid) ??
+    reasons.get(guest.vmid) ??
+    (guest.isStopped && !movesStopped ? 'it is stopped' : obstacleTo(guest));
+  const staying = describeAbsent(absent, reasonOf, () => 'cannot return now');
+  return await finishOnceLasting(context, name, staying, earlierVerdict, () => finish(reasonOf));
+}
+
+/**
+ * Finishes the return if no guest is away, or if the verdict that they cannot return has lasted. Otherwise reports the wait.
+ *
+ * @param cause Names the guests that are away, with their reasons.
+ */
+async function finishOnceLasting(
+  context: MaintenanceContext,
+  node: string,
+  cause: string | undefined,
+  earlier: Verdict | undefined,
+  finish: () => Promise<number>,
+): Promise<number> {
+  const { clock, migrations } = context;
+  const verdict = confirmVerdict(earlier, GIVE_UP_MS, clock);
+  if (cause === undefined || verdict.hasLasted) return await finish();
+  migrations.scratch.verdict = verdict;
+  const why: Wait = { reason: 'Maintaining', cause, ...untilDeadline(verdict.dueTime) };
+  return await report(context, { node, why, requeueMs: pollDelayUntil(verdict.dueTime, clock.now()) });
+}
+
+/** Whether the load of one of these nodes is not known. */
+function hasUnreadNode({ nodes }: Cluster, names: readonly (string | undefined)[]): boolean {
+  return nodes.some(({ name, availability }) => availability === 'Unknown' && names.includes(name));
 }
 
 /** Returns why the return ends now, wherever its guests are, as a phrase. */

@@ -25,6 +25,7 @@ export function startRun(
   plan: Omit<Run, 'identity' | 'remaining' | 'ended'>,
 ): void {
   scratch.dropReason = undefined;
+  scratch.verdict = undefined;
   scratch.run = { ...plan, identity, remaining: plan.planned, ended: [] };
 }
 
@@ -33,6 +34,7 @@ export function dropRun(context: DropContext, reason: string): void {
   const count = context.scratch.run?.remaining.length ?? 0;
   if (count > 0) reportDropped(context, count, reason);
   context.scratch.run = undefined;
+  context.scratch.verdict = undefined;
 }
 
 export function reportDropped(
