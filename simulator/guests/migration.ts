@@ -5,6 +5,7 @@ import { setStatus } from '../world/guest-changes.ts';
 import type { Node } from '../world/node.ts';
 import { overfullStorage } from '../world/storage-use.ts';
 import { type Task, TaskFailure } from '../world/tasks/task.ts';
+import { mirrorJobId } from './disk-mirror.ts';
 import { failCopy } from './failed-copy.ts';
 import { type MigrationLog, noRouteTo, sshCommand } from './migration-log.ts';
 
@@ -135,7 +136,9 @@ export function failWhenFull(work: MigrationContext, cleanup: readonly string[] 
   const reason = 'No space left on device';
   // QEMU itself copies the disks of a running VM.
   if (guest.type === 'qemu' && guest.status !== 'stopped')
-    throw log.liveFailure(`block job (mirror) error: mirror-scsi0: ${reason} (io-status: ok)`);
+    throw log.liveFailure(
+      `block job (mirror) error: ${mirrorJobId(guest, 'scsi0')}: ${reason} (io-status: ok)`,
+    );
   throw failCopy(work, { kind: 'WriteError', reason, storage }, cleanup);
 }
 

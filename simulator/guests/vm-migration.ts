@@ -5,6 +5,7 @@ import { moveGuest } from '../world/guest-changes.ts';
 import { runsMachine } from '../world/machine.ts';
 import { cpuFlagsOf, type Node, nextPid } from '../world/node.ts';
 import { TaskFailure } from '../world/tasks/task.ts';
+import { mirrorDisks } from './disk-mirror.ts';
 import { harmNewProcess, scheduleHarm, takeHarmRule } from './harm.ts';
 import {
   connect,
@@ -76,6 +77,7 @@ function* moveLive(work: MigrationContext, diskBytes: number): Process {
   const { cluster, task, guest, target, options, log } = work;
   log.line(`starting VM ${guest.vmid} on remote node '${target.name}'`);
   const supportsOptions = !options.withConntrackState || target.profile.features.has('conntrackState');
+  const processStartTime = cluster.now();
   if (supportsOptions && target.online) startOnTarget(work);
   yield delay(cluster.timeline, START_REMOTE_MS);
   const failure = supportsOptions ? failureOnTarget(cluster, guest, target) : UNKNOWN_OPTION;
@@ -93,31 +95,37 @@ function* moveLive(work: MigrationContext, diskBytes: number): Process {
     totalBytes: memoryBytes,
     arrivedBytes: () => Math.max(0, transfer.doneBytes() - diskBytes),
   });
+  function* poll(): Process {
+    yield firstOf(transfer.completion, delay(cluster.timeline, PROGRESS_MS));
+    throwInjectedFailure(work, 'transfer');
+    failIfTargetOffline(work);
+    failIfQemuIsGone(work);
+  }
   try {
     log.line('start remote tunnel');
     yield delay(cluster.timeline, START_TUNNEL_MS);
-    log.line(`migration downtime limit: ${initialLimitMs(guest)} ms`);
-    log.line(`starting online/live migration on unix:/run/qemu-server/${guest.vmid}.migrate`);
     // From here on, an interrupted task is killed before it can clean up.
     task.slowToStop = true;
     failIfHarmedOnSource(work);
     if (transfer.completed) throwInjectedFailure(work, 'transfer');
+    yield* mirrorDisks(work, transfer, poll);
+    log.line(`starting online/live migration on unix:/run/qemu-server/${guest.vmid}.migrate`);
+    log.line(`migration downtime limit: ${initialLimitMs(guest)} ms`);
     while (!transfer.completed) {
-      yield firstOf(transfer.completion, delay(cluster.timeline, PROGRESS_MS));
-      throwInjectedFailure(work, 'transfer');
-      failIfTargetOffline(work);
-      failIfQemuIsGone(work);
-      log.line(progressLine(transfer.doneBytes(), memoryBytes + diskBytes, transfer.rate));
+      yield* poll();
+      log.line(progressLine(transfer.doneBytes() - diskBytes, memoryBytes, transfer.rate));
     }
-    yield* converge(work, memoryBytes + diskBytes, transfer.rate);
+    yield* converge(work, memoryBytes, transfer.rate);
     failIfQemuIsGone(work);
     log.line('migration status: completed');
     if (options.withConntrackState) log.line('migrated 12 conntrack state entries');
     task.slowToStop = false;
     moveGuest(cluster, guest, target.name);
-    // The VM now runs in the process that was started on the target.
-    guest.startTime = cluster.now();
+    // The VM now runs in the process that was started on the target, so its uptime includes the copy.
+    guest.startTime = processStartTime;
     guest.pid = nextPid(target);
+    // Until the target reports, the cluster lists the state of the process that the VM has left (§4.3).
+    guest.statistics &&= { ...guest.statistics, status: 'postmigrate' };
   } finally {
     transfer.cancel();
     cluster.arrivals.delete(guest.vmid);

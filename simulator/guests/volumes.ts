@@ -32,12 +32,16 @@ export function volumeError(guest: Guest, disk: DiskSpecification): string | und
   return base === undefined ? undefined : `clone of '${base}'`;
 }
 
-/** Returns the disk bytes that a migration must copy, excluding disks already replicated to `target`. */
-export function bytesToCopy(cluster: Cluster, guest: Guest, target: string): number {
+/** Returns the disks that a migration must copy, excluding disks already replicated to `target`. */
+export function disksToCopy(cluster: Cluster, guest: Guest, target: string): readonly DiskSpecification[] {
   const replicated = cluster.replication.targetsOf(guest.vmid).includes(target);
-  return localDisks(cluster, guest)
-    .filter((disk) => disk.kind !== 'cdrom' && !(replicated && disk.replicate))
-    .reduce((sum, disk) => sum + disk.sizeBytes, 0);
+  return localDisks(cluster, guest).filter(
+    (disk) => disk.kind !== 'cdrom' && !(replicated && disk.replicate),
+  );
+}
+
+export function bytesToCopy(cluster: Cluster, guest: Guest, target: string): number {
+  return disksToCopy(cluster, guest, target).reduce((sum, disk) => sum + disk.sizeBytes, 0);
 }
 
 /**

@@ -82,7 +82,7 @@ export interface GuestStatistics {
    * been sampled twice.
    */
   readonly startTime: number;
-  readonly status: Guest['status'];
+  readonly status: Guest['status'] | 'postmigrate';
   readonly uptimeSeconds: number;
   /** CPU usage, as a fraction of the guest's own CPUs. */
   readonly cpu: number;

@@ -7,7 +7,7 @@ import { createWorld, labScenario } from '../../support/simulator/scenarios.ts';
 import { guestOf, migrate, textOf, wait } from '../../support/simulator/world.ts';
 
 describe('a simulated live migration', () => {
-  it('locks the VM, takes as long as its memory needs, moves it and resets its uptime', () => {
+  it('locks the VM, takes as long as its memory needs, and counts its uptime from the start of the copy', () => {
     const cluster = createWorld({ migrationBandwidth: '128Mi' });
     const guest = guestOf(cluster, 100);
     const task = migrate(cluster, 100, 'pve2');
@@ -18,7 +18,7 @@ describe('a simulated live migration', () => {
     expect(guest.node).to.equal('pve1');
     wait(cluster, 6);
     expect([guest.lock, guest.node, isRunning(task)]).to.deep.equal(['migrate', 'pve2', true]);
-    expect(cluster.now() - guest.startTime).to.be.at.most(5_000);
+    expect(cluster.now() - guest.startTime).to.equal(52_000);
     wait(cluster, 5);
     expect([guest.lock, task.exitStatus]).to.deep.equal([undefined, 'OK']);
     expect(textOf(task)).to.match(/starting migration of VM 100 to node 'pve2' \(192\.0\.2\.12\)/);
@@ -40,6 +40,44 @@ describe('a simulated live migration', () => {
     expect(seen.filter((cpu) => cpu === 0)).to.have.length.within(9, 11);
     expect(seen.at(-1)).to.equal(0.5);
   });
+
+  it('lists the VM as postmigrate from the handover until the target reports', () => {
+    const cluster = createWorld();
+    const guest = guestOf(cluster, 100);
+    migrate(cluster, 100, 'pve2');
+    const seen = new Set<string>();
+    for (let second = 0; second < 60; second += 1) {
+      wait(cluster, 1);
+      seen.add(`${guest.statistics?.status} on ${guest.node}`);
+    }
+    expect([...seen]).to.deep.equal(['running on pve1', 'postmigrate on pve2', 'running on pve2']);
+  });
+
+  for (const [machine, job] of [
+    ['pc-q35-10.0', 'mirror'],
+    ['pc-q35-9.2', 'drive'],
+  ] as const) {
+    it(`logs each disk of a VM of machine type ${machine} as a job ${job}-SLOT, and then only the memory as VM-state`, () => {
+      const disks = ['10Gi', '1Gi'].map((size) => ({ storage: 'local', size }));
+      const cluster = createWorld({
+        migrationBandwidth: '128Mi',
+        guests: [
+          { vmid: 100, type: 'qemu', node: 'pve1', cpus: 2, memory: '4Gi', config: { machine }, disks },
+        ],
+        storages: [{ name: 'local', type: 'dir', content: 'images', size: '1Ti' }],
+      });
+      const task = migrate(cluster, 100, 'pve2', { withLocalDisks: true });
+      wait(cluster, 300);
+      expect(task.log).to.include.members([
+        `${job}-scsi0: transferred 5.1 GiB of 10.0 GiB (51.25%) in 40s`,
+        `${job}-scsi0: transferred 10.0 GiB of 10.0 GiB (100.00%) in 1m 20s, ready`,
+        `${job}-scsi1: transferred 1.0 GiB of 1.0 GiB (100.00%) in 10s, ready`,
+      ]);
+      const firstOfMemory = task.log.findIndex((line) => line.includes('VM-state'));
+      expect(firstOfMemory).to.be.above(task.log.findLastIndex((line) => line.endsWith(', ready')));
+      expect(task.log[firstOfMemory]).to.match(/ of [0-4]\.\d GiB VM-state/);
+    });
+  }
 
   it('fills the memory of the target as it goes', () => {
     const cluster = createWorld({ migrationBandwidth: '128Mi' });
