@@ -123,3 +123,45 @@ describe('a drain whose only target with room is broken', () => {
     expect(failed).to.have.length(1);
   });
 });
+
+describe("a drain three hours after two of a policy's migrations have failed to reach the idle pve2", function () {
+  this.timeout(120_000);
+  const openSite = sitesWithPast();
+  const guestsOn = (node: number, length: number, cpu: number) =>
+    Array.from({ length }, (_, at) =>
+      vm(100 * node + at, `pve${node}`, 4, { cpus: 4, demand: { cpu, memory: '3Gi' } }),
+    );
+  const guests = [...guestsOn(1, 5, 2.4), ...guestsOn(2, 1, 0.1), ...guestsOn(3, 3, 2.4)];
+
+  async function drain({ isRepaired }: { readonly isRepaired: boolean }) {
+    const site = await openSite(ordinaryCluster(guests, { nodes: nodes(3, 16, '32Gi') }));
+    const { cluster } = site.proxmox;
+    const failed = failMigrations(
+      cluster,
+      ({ target }) => target === 'pve2' && (!isRepaired || site.migrations.length <= 2),
+    );
+    await site.pass(10);
+    site.operate();
+    for (let second = 0; second < 1_800 && site.status().totals?.failed !== 2; second += 1)
+      await site.pass(1 / 60);
+    site.edit({ mode: 'DryRun' });
+    await site.pass(180);
+    expect(failed).to.have.length(2);
+    site.addMaintenance({ nodes: ['pve1'], action: 'Drain' });
+    await site.pass(30);
+    return {
+      failed,
+      guestCounts: ['pve1', 'pve2', 'pve3'].map((node) => [...cluster.guestsOn(node)].length),
+    };
+  }
+
+  it('uses pve2 instead of overloading pve3 if the fault has passed', async () => {
+    expect((await drain({ isRepaired: true })).guestCounts).to.deep.equal([0, 5, 4]);
+  });
+
+  it('ends after at most two further failures if pve2 is still broken', async () => {
+    const { failed, guestCounts } = await drain({ isRepaired: false });
+    expect(guestCounts).to.deep.equal([0, 1, 8]);
+    expect(failed.length).to.be.at.most(4);
+  });
+});

@@ -1,15 +1,17 @@
 import { expect } from 'chai';
 import type { HistoryEntry } from '../../../../src/api/generated/balance-policy.ts';
+import type { Cluster } from '../../../../src/balancing/model/cluster.ts';
 import { makePlan } from '../../../../src/balancing/planner.ts';
 import { formatTime } from '../../../../src/lib/timestamp.ts';
+import { NO_OTHER_MIGRATIONS } from '../../../../src/migrations/migration-context.ts';
 import { planFailedTargetsLast } from '../../../../src/migrations/plan/failed-targets-last.ts';
-import { NO_HISTORY } from '../../../../src/migrations/plan/planning-input.ts';
+import { historyOf, type MigrationHistory } from '../../../../src/migrations/plan/planning-input.ts';
 import { cluster, gib, guest, node } from '../../../support/balancing/cluster-model.ts';
 import { optimize } from '../../../support/balancing/placement-settings.ts';
 import { inventoryAt } from '../../../support/policies/watch-entries.ts';
 
 const INVENTORY = inventoryAt(0, {});
-const DRAIN = optimize({ placement: { drainNodes: ['pve1'] } });
+const DRAIN = optimize({ placement: { drainNodes: ['pve1'] }, relieveAbove: { cpu: 0.9, memory: 0.9 } });
 const CLUSTER = cluster({
   nodes: [
     node('pve1', { memoryUsedGib: 10 }),
@@ -42,8 +44,14 @@ function ended(
 async function targetsAfter(migrations: readonly HistoryEntry[]): Promise<readonly string[]> {
   const failed = migrations.filter(({ target }) => target === 'pve3');
   const failingTargets = [{ node: 'pve3', failures: failed.length, since: failed[0]?.endTime ?? '' }];
-  const history = { ...NO_HISTORY, ended: migrations, failingTargets };
-  const plan = await planFailedTargetsLast(CLUSTER, { history, inventory: INVENTORY }, async (open) =>
+  return await targetsOfDrain(
+    CLUSTER,
+    historyOf({ history: migrations, failingTargets }, NO_OTHER_MIGRATIONS),
+  );
+}
+
+async function targetsOfDrain(model: Cluster, history: MigrationHistory): Promise<readonly string[]> {
+  const plan = await planFailedTargetsLast(model, { history, inventory: INVENTORY }, async (open) =>
     makePlan(open, DRAIN),
   );
   return plan.migrations.map(({ target }) => target);
@@ -64,6 +72,70 @@ describe('the target of VM 100, for which pve3 has more room than pve2,', () => 
   ] as const) {
     it(`is ${target} if ${situation}`, async () => {
       expect(await targetsAfter(migrations)).to.deep.equal([target]);
+    });
+  }
+});
+
+const failingTarget = (node: string, failures: number) => ({ node, failures, since: timeBefore(3) });
+
+describe('a drain whose two targets have both failed repeatedly', () => {
+  it('avoids only the target with more failures', async () => {
+    const model = cluster({
+      nodes: [node('pve1', { memoryUsedGib: 20 }), node('pve2'), node('pve3')],
+      guests: [100, 101].map((vmid) =>
+        guest(vmid, 'pve1', { memoryBytes: gib(10), memoryMaxBytes: gib(10) }),
+      ),
+    });
+    const targetsWith = (...failingTargets: ReturnType<typeof failingTarget>[]) =>
+      targetsOfDrain(model, historyOf({ failingTargets }, NO_OTHER_MIGRATIONS));
+    expect(await targetsWith()).to.have.members(['pve2', 'pve3']);
+    expect(await targetsWith(failingTarget('pve2', 3), failingTarget('pve3', 2))).to.deep.equal([
+      'pve3',
+      'pve3',
+    ]);
+  });
+});
+
+describe('the target of VM 100, after two failures to reach pve3,', () => {
+  const failingTargets = [failingTarget('pve3', 2)];
+  const HISTORIES = {
+    'the drain': historyOf({ failingTargets }, NO_OTHER_MIGRATIONS),
+    'another owner': historyOf({}, { ...NO_OTHER_MIGRATIONS, failingTargets }),
+  };
+  const ROOMY = { memoryUsedGib: 10 };
+  const BUSY = { memoryUsedGib: 10, cpuUsedShare: 0.85 };
+  const FULL = { memoryUsedGib: 83 };
+  for (const [owner, situation, pve2, pve3, target] of [
+    ['another owner', 'pve2 has room for it', { memoryUsedGib: 30 }, ROOMY, 'pve2'],
+    ['another owner', 'it would overload the CPUs of pve2', BUSY, ROOMY, 'pve3'],
+    ['another owner', 'it would overfill the memory of pve2', FULL, ROOMY, 'pve3'],
+    [
+      'another owner',
+      'it would overload the CPUs of either node',
+      { ...BUSY, cpuUsedShare: 0.87 },
+      BUSY,
+      'pve2',
+    ],
+    ['another owner', 'it would overfill either node', { memoryUsedGib: 84 }, FULL, 'pve2'],
+    [
+      'another owner',
+      'it would overfill pve2, but only overload the CPUs of pve3',
+      { ...BUSY, ...FULL },
+      BUSY,
+      'pve3',
+    ],
+    ['the drain', 'it overloads the CPUs of pve2', BUSY, ROOMY, 'pve2'],
+  ] as const) {
+    it(`is ${target} if ${owner} had those failures, and ${situation}`, async () => {
+      const model = cluster({
+        nodes: [
+          node('pve1', { memoryUsedGib: 10, cpuUsedShare: 0.125 }),
+          node('pve2', pve2),
+          node('pve3', pve3),
+        ],
+        guests: [guest(100, 'pve1', { memoryBytes: gib(10), memoryMaxBytes: gib(10), cpuUsedShare: 1 })],
+      });
+      expect(await targetsOfDrain(model, HISTORIES[owner])).to.deep.equal([target]);
     });
   }
 });
