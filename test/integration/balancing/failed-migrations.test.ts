@@ -122,6 +122,21 @@ describe('the operator, while migrations fail,', function () {
     }
   }
 
+  it('returns to a target that has failed for 90 minutes, if only one VM can move and the emptier target stays broken', async () => {
+    const guests = [
+      ...guestsUsing(10, { first: 100, node: 'pve1' }),
+      ...guestsUsing(9.8, { first: 101, count: 5, node: 'pve1' }, PINNED),
+      ...guestsUsing(7, { first: 200, count: 2, node: 'pve2' }, PINNED),
+      ...guestsUsing(7, { first: 300, count: 3, node: 'pve3' }, PINNED),
+    ];
+    let isPve3Repaired = false;
+    const site = await operate(guests, ({ target }) => target === 'pve2' || !isPve3Repaired);
+    await site.pass(90);
+    isPve3Repaired = true;
+    await passUntil(site, isRelieved(site), 120);
+    expect(site.migrations.map(({ target }) => target)).to.deep.equal(['pve2', 'pve3', 'pve2', 'pve3']);
+  });
+
   it('tries the only guest and the only target again, and so finds a repair by itself', async () => {
     let isRepaired = false;
     const site = await operate([...loneContainer(), ...ONE_TARGET], () => !isRepaired);

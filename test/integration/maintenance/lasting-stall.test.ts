@@ -209,6 +209,15 @@ describe('the status of a NodeMaintenance whose blockers are cured', function ()
     expect(blockedIn(site.maintenance())).to.have.members([101, 201]);
   });
 
+  it('drops a VM whose device was removed from the preview at the next check, although the stall goes on', async () => {
+    const withDevice = (vmid: number) => vm(vmid, 'pve1', 2, { config: { hostpci0: '0000:41:00' } });
+    const site = await stalled([withDevice(101), withDevice(102)], { ...REBOOT, nodes: ['pve1'] }, 2);
+    expect(blockedIn(site.maintenance())).to.have.members([101, 102]);
+    site.proxmox.control.configureGuest(101, { hostpci0: undefined });
+    await site.pass(1.5);
+    expect(blockedIn(site.maintenance())).to.deep.equal([102]);
+  });
+
   it('drops a stopped container from the preview after a request, although its window is closed', async () => {
     const site = await stalled(CONTAINERS, twoNodes, 2);
     site.change({ windows: [{ schedule: '0 12 * * *', duration: '3h' }] });

@@ -137,17 +137,19 @@ describe('the reason of a guest that an exclusion keeps on its node', () => {
     );
   });
 
-  it('names no tag if its node is excluded', () => {
-    const guest = liveVm(101, 1);
-    const cluster = withRoom([9, 9], [guest]);
-    const { spec, settings } = drainQuestion(cluster, {});
-    const index = indexCluster(cluster, {
-      ...settings,
-      exclusions: { ...settings.exclusions, nodes: ['pve1'] },
+  for (const [subject, nodes, phrase] of [
+    ['its node is', ['pve1'], 'its node is excluded by the policy'],
+    ['only its targets are', ['pve2', 'pve3'], 'no other node may take it'],
+  ] as const) {
+    it(`names no tag if ${subject} excluded`, () => {
+      const guest = liveVm(101, 1);
+      const cluster = withRoom([9, 9], [guest]);
+      const { spec, settings } = drainQuestion(cluster, {});
+      const index = indexCluster(cluster, { ...settings, exclusions: { ...settings.exclusions, nodes } });
+      const scope = { spec, index, haOnReboot: 'Freeze', degradedNodes: [] } as const;
+      expect(fateOf(guest, { block: 'NodeExcluded', reason: '' }, scope)).to.nested.include({
+        'stay.phrase': phrase,
+      });
     });
-    const scope = { spec, index, haOnReboot: 'Freeze', degradedNodes: [] } as const;
-    expect(fateOf(guest, { block: 'NodeExcluded', reason: '' }, scope)).to.nested.include({
-      'stay.phrase': 'its node is excluded by the policy',
-    });
-  });
+  }
 });

@@ -69,6 +69,7 @@ describe('the message of an ended migration', () => {
     ['its task ended with OK', ['target', byTask({ exitStatus: 'OK' })], /^Migrated\.$/],
     ['its task had warnings', ['target', byTask({ exitStatus: 'WARNINGS: 1' })], /with warnings/],
     ['its task logged no error', ['source', byTask()], /^migration aborted\.$/],
+    ['its cause ends with a period', ['source', byTask({ errorText: 'no space.' })], /^no space\.$/],
     ['its task failed after the guest had arrived', ['target', byTask()], /\(running\)/],
     ['HA has started the guest', ['target', arrived], /started on pve2\.$/],
     ['HA has left the guest locked', ['target', arrived, { lock: 'migrate' }], /left locked/],

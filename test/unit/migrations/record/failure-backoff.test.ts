@@ -40,6 +40,12 @@ describe('the backoff of a policy whose migrations fail', () => {
     expect(failureBackoff(ofOneTarget, NOW)).to.equal(undefined);
   });
 
+  it('lasts if only the oldest of four failures has another target', () => {
+    const failed = history('Failed', 'Failed', 'Failed', 'Failed').history;
+    const mixed = failed.map((entry, at) => ({ ...entry, target: at < 3 ? 'pve2' : 'pve3' }));
+    expect(failureBackoff({ history: mixed }, NOW)).to.include({ failures: 4 });
+  });
+
   it('does not start if all failures have the same guest, because that guest has its own backoff', () => {
     const failed = history('Failed', 'Failed', 'Failed', 'Failed').history;
     const ofOneGuest = { history: failed.map((entry) => ({ ...entry, vmid: 100 })) };

@@ -48,6 +48,12 @@ describe("an inventory's ZFS cache", () => {
       expect(await cacheAt(61, rowsWith(6))).to.equal(6);
     });
 
+  it('is read again by the next inventory if the first reading on version 9 has failed', async () => {
+    const cacheAt = inventories();
+    expect(await cacheAt(0, [])).to.be.NaN;
+    expect(await cacheAt(1, rowsWith(20))).to.equal(20);
+  });
+
   for (const [target, cache] of [
     ['pve1', 12],
     ['pve2', 4],
