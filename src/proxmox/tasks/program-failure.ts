@@ -19,27 +19,37 @@ const COMPLAINT =
   /^[a-z]\w*: |(?:^|\s)(?:[Ee]rror|[Ff]ailed|[Cc]annot|[Cc]an't|[Cc]ould not|[Uu]nable to)(?:[\s:]|\.?$)|: Permission denied/;
 /** Proxmox's own errors begin in lower case, unlike the sentences of a login banner, which have such words too. */
 const PROXMOX_COMPLAINT = /^(?:not? |unsupported |[a-z].* (?:not |doesn't |is disabled|already exists$))/;
+/** Perl ends an error of its own with the place, and LVM ends one with `not found`. */
+const COMPLAINT_END = / at \S+ line \d+\.$| not found$/;
 /** Warnings, such as those about a locale, and the last words of tar and zfs, which only follow from a complaint. */
 const NO_CAUSE =
   /^WARN|^\w+: warning: |^tar: (?:Exiting|Error is not rec)|^cannot (?:open|send) .*: (?:dataset does not exist|I\/O error)$|: backup failed$/;
+/** What LVM and Proxmox's cleanup say about a volume group or an image that an earlier error has left missing. */
+const CONSEQUENCE = /^Cannot process volume group |^disk image '.*' does not exist$/;
 
 /** Returns the last complaint of the first program that failed by itself, or undefined if no line is clearly the cause. */
 export function programFailure(output: readonly string[]): string | undefined {
   let complaint: string | undefined;
   let brokenConnection: string | undefined;
+  let hasLostReceiver = false;
   for (const line of output) {
     if (SSH_DISCONNECTED.test(line)) return line;
     const [, program, end] = PROGRAM_FAILED.exec(line) ?? [];
     if (end === undefined) {
-      if (BROKEN_CONNECTION.test(line)) brokenConnection ??= line;
-      else if (isComplaint(line) && !NO_SPACE.test(complaint ?? '')) complaint = line;
+      if (BROKEN_CONNECTION.test(line)) {
+        brokenConnection ??= line;
+        hasLostReceiver = true;
+      } else if (isComplaint(line) && !NO_SPACE.test(complaint ?? '')) complaint = line;
     } else if (complaint !== undefined) return complaint;
-    else if (end.startsWith('exit code ') && brokenConnection === undefined) return undefined;
-    else if (!end.startsWith('exit code ') && end !== SIGPIPE) return `${program} failed: ${end}`;
+    // A sender that has lost its receiver may end in any way, even with an abort.
+    else if (hasLostReceiver || end === SIGPIPE) hasLostReceiver = false;
+    else if (!end.startsWith('exit code ')) return `${program} failed: ${end}`;
+    else if (brokenConnection === undefined) return undefined;
   }
   return complaint ?? brokenConnection;
 }
 
 function isComplaint(line: string): boolean {
-  return (COMPLAINT.test(line) || PROXMOX_COMPLAINT.test(line)) && !NO_CAUSE.test(line);
+  if (NO_CAUSE.test(line) || CONSEQUENCE.test(line)) return false;
+  return COMPLAINT.test(line) || PROXMOX_COMPLAINT.test(line) || COMPLAINT_END.test(line);
 }

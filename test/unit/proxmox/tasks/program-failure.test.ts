@@ -135,6 +135,17 @@ describe('the cause of a failed copy, replication or SSH connection', () => {
     expect(failureCause(abortedLog([...sender, ...receiver], `${INSECURE}exit code 1`))).to.equal(FULL);
   });
 
+  for (const [title, receiver, cause] of [
+    ['complaint', [FULL, failed('dd')], FULL],
+    ['signal', [failed('dd', 'got signal 9')], 'dd failed: got signal 9'],
+  ] as const) {
+    it(`is the receiver's ${title} in an insecure migration whose sender aborts after its broken connection`, () => {
+      const sender = ['internal error: Connection reset by peer', failed('zfs', 'got signal 6')];
+      const output = [...sender, ...receiver.map((line) => `[pve2] ${line}`)];
+      expect(failureCause(abortedLog(output, `${INSECURE}exit code 1`))).to.equal(cause);
+    });
+  }
+
   it("is the target's complaint if it cannot prepare a replication", () => {
     const cause = "storage 'data' is not available on node 'pve2'";
     const error = `command '${SSH} -- pvesr prepare-local-job 100-0' failed: exit code 255`;
@@ -163,6 +174,10 @@ describe('the cause of a failed copy, replication or SSH connection', () => {
     'only progress and a banner': [...BANNER, ...PROGRESS, SENDER_STOPPED],
     'a volume that is imported under another name': [
       "file '/data/vm-100-disk-0' already exists - importing with a different name",
+      SENDER_STOPPED,
+    ],
+    "only a cleanup's warning about the missing image": [
+      "disk image '/data/vm-100-disk-0' does not exist",
       SENDER_STOPPED,
     ],
     'a first failure without a complaint': [
