@@ -76,7 +76,7 @@ export const CONDITION_MEANINGS: Readonly<
       True: 'The spec has changed, or a failed reconcile will be retried.',
     },
     Stalled: {
-      True: 'A person must act. The operator retries on changes and every one to ten minutes, or at each evaluation for a `RuleConflict`.',
+      True: 'A person must act. The operator retries every minute and on changes, or at each evaluation for a `RuleConflict`.',
     },
     Balanced: {
       True: 'The imbalance is within the tolerance. With Optimize, required rules are also met, and drained nodes are empty.',
