@@ -151,8 +151,8 @@ async function awaitMigrations(
   if (late) {
     dropRun(context.migrations, late.message);
     const vmids = migrations.map(({ vmid }) => vmid);
-    const message = `${late.message} Migrations in flight: ${abbreviateList(vmids)}.`;
-    return await failNode(context, node, { ...late, message });
+    const inFlight = vmids.length > 0 ? ` Migrations in flight: ${abbreviateList(vmids)}.` : '';
+    return await failNode(context, node, { ...late, message: late.message + inFlight });
   }
   // After a restart, the last count stands until the next plan.
   const { leaving: guests, drainNotes } = context.scratch;

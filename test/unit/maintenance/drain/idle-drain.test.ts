@@ -1,7 +1,12 @@
 import { expect } from 'chai';
 import { findCondition } from '../../../../src/api/condition-updates.ts';
 import { RETRY_NODES } from '../../../../src/api/resource.ts';
-import { guestsOn, isComplete, stateOf } from '../../../support/policies/maintenance-assertions.ts';
+import {
+  guestsOn,
+  isComplete,
+  maintainedNode,
+  stateOf,
+} from '../../../support/policies/maintenance-assertions.ts';
 import { createPolicyWorld, type PolicyWorld } from '../../../support/policies/policy-world.ts';
 
 const MINUTE = 60_000;
@@ -48,6 +53,17 @@ describe('a maintenance that migrates nothing', () => {
     const awaitsProof = () =>
       /^True: pve1 is being drained.* has to run on pve\d for 90 s/.test(readyOf(world));
     expect(await world.run(10 * MINUTE, awaitsProof)).to.equal(true);
+  });
+
+  it('names no migrations in flight if its drain times out between two migrations', async () => {
+    const world = createPolicyWorld(3, 4);
+    for (const vmid of guestsOn(world, 'pve1')) world.proxmox.course(vmid, { milliseconds: 9 * MINUTE });
+    const migration = { concurrency: { total: 2, perNode: 2 } };
+    world.maintain({ ...DRAIN, migration, timeouts: { drain: '10m' } });
+    expect(await world.run(15 * MINUTE, () => stateOf(world, 'pve1') === 'Failed')).to.equal(true);
+    expect(maintainedNode(world, 'pve1')?.message)
+      .to.include('pve1 was not drained in time.')
+      .and.not.include('in flight');
   });
 
   it('names a locked guest that delays a return, and says how long it is awaited', async () => {
