@@ -5,6 +5,7 @@ import { objectKey } from '../../kubernetes/client/kubernetes-object.ts';
 import { descending } from '../../lib/collections.ts';
 import { invalidInput } from '../../lib/errors.ts';
 import { abbreviateList, listAlternatives, present } from '../../lib/text/listing.ts';
+import { asSentence } from '../../lib/text/sentence.ts';
 import { describeProgress } from '../../migrations/record/downtime.ts';
 import { acceptHarmCommand, describeHarm } from '../../migrations/record/harm-messages.ts';
 import { belongsToPlan } from '../../migrations/record/migration-record.ts';
@@ -262,7 +263,7 @@ function describePast(
   now: number,
 ): string {
   const error = outcome === 'Succeeded' || message === undefined ? '' : `: ${message}`;
-  const because = reason === undefined ? '' : `. Reason: ${reason}`;
   const ended = relativeTime(endTime, now, 'ends', 'ended');
-  return `from ${source} to ${target}, ${ended} (${outcome})${error}${because}`;
+  const result = `from ${source} to ${target}, ${ended} (${outcome})${error}`;
+  return reason === undefined ? result : `${asSentence(result)} Reason: ${reason}`;
 }

@@ -159,6 +159,16 @@ describe('kubectl cslb', () => {
       );
     });
 
+    it("puts one period between a failure's message and the migration's reason", async () => {
+      for (const message of ['No space left on device.', 'No space left on device']) {
+        const history = [endedEntry(121, { outcome: 'Failed', message, reason: 'pve1 is busy.' })];
+        server.put({ ...inNamespace('proxmox'), status: { ...STATUS, history } });
+        expect((await run('why', '121')).stdout.replaceAll('\n', ' ')).to.include(
+          'on device. Reason: pve1 is busy.',
+        );
+      }
+    });
+
     it('no longer says that the plan migrates a guest that has been migrated', async () => {
       const id = `${STATUS.plan?.id}-104-1`;
       const history = [endedEntry(104, { id, endTime: '2026-01-07T23:59:00Z' })];
