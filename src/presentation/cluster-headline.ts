@@ -53,10 +53,11 @@ export function summarizeCluster(
   const described = describeActivity(facts, messageOf);
   const activity = { ...described, why: withLeaseCaveat(described.why, facts) };
   const [worst] = problems;
+  const { movability, plan } = facts.policy?.status ?? {};
   // A maintenance has settings of its own, so it may move the guests that the policy cannot.
   const summary = isMaintaining(facts)
     ? undefined
-    : summarizeMovability(facts.policy?.status?.movability, namesSettings);
+    : summarizeMovability(movability, namesSettings, plan?.blocked);
   const isHidden = hidesActivity(problems);
   const warnings = [
     ...facts.maintenances

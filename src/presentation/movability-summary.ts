@@ -1,3 +1,4 @@
+import type { BlockedEntry } from '../api/generated/balance-policy.ts';
 import type { Movability } from '../balancing/diagnostics/movability.ts';
 import { PERMISSIONS, permissionsStoredAs } from '../balancing/model/permissions.ts';
 import type { StayGroup } from '../balancing/model/reason-row.ts';
@@ -46,10 +47,12 @@ export interface MovabilitySummary {
  * stores no `movability`.
  *
  * @param namesSettings If false, the guests that only need a setting are counted, but not described.
+ * @param blocked Why guests stay at the moment, if the reader sees that too.
  */
 export function summarizeMovability(
   movability: Movability | undefined,
   namesSettings = true,
+  blocked: readonly BlockedEntry[] = [],
 ): MovabilitySummary | undefined {
   if (movability === undefined || movability.guests === 0) return undefined;
   const { guests, movable, others } = movability;
@@ -61,9 +64,11 @@ export function summarizeMovability(
   const described = others.filter(
     ({ reasons }) => namesSettings || permissionsStoredAs(reasons).length === 0,
   );
+  const lacksTarget = movable > 0 && blocked.some(({ reason }) => reason === 'TargetUnavailable');
+  const ability = lacksTarget ? 'can move once a target accepts them' : 'can move';
   return {
     isFew,
-    count: `${describeCount(movable, unknown, isFew)} of ${countOf(guests, 'running guest')} can move.`,
+    count: `${describeCount(movable, unknown, isFew)} of ${countOf(guests, 'running guest')} ${ability}.`,
     others: describeGroups(described),
     settings: describeGroups(described.filter(({ reasons }) => permissionsStoredAs(reasons).length > 0)),
   };

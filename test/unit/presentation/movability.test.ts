@@ -83,6 +83,23 @@ describe('what can move, according to the operator', () => {
     );
   });
 
+  it('names the missing target as a condition while failed migrations have closed the only target', async () => {
+    const world = await worldWith(0, ({ proxmox }) => {
+      for (const guest of proxmox.guests.values()) {
+        Object.assign(guest, { node: 'pve1' });
+        proxmox.course(guest.vmid, { exitStatus: 'migration aborted' });
+      }
+    });
+    expect(viewOf(world).movability).to.equal('10 of 10 running guests can move.');
+    world.apply('lab', { spec: { mode: 'Automatic', exclusions: { nodes: ['pve3'] } } });
+    const lacksTarget = () =>
+      (viewOf(world).blocked ?? []).some(({ reason }) => reason === 'TargetUnavailable');
+    expect(await world.run(180 * MINUTE, lacksTarget)).to.equal(true);
+    const sentence = '10 of 10 running guests can move once a target accepts them.';
+    expect(viewOf(world).movability).to.equal(sentence);
+    expect(await outputOf(world, 'status --verbose')).to.include(sentence);
+  });
+
   it("is not claimed from a stale status, or from an older operator's", async () => {
     const world = await worldWith(8);
     const { movability: _, ...status } = world.policy().status ?? {};
