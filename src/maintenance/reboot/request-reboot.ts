@@ -2,8 +2,9 @@ import type { MaintainedNode, RebootIntent } from '../../api/generated/node-main
 import { untilEvent, untilTime, type Wait } from '../../api/wait.ts';
 import type { Cluster, Guest } from '../../balancing/model/cluster.ts';
 import { isOperatorError } from '../../lib/errors.ts';
-import { ifNodeResponds } from '../../lib/local-error.ts';
+import { ifNodeResponds, isLocalOrForbidden } from '../../lib/local-error.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
+import { asSentence } from '../../lib/text/sentence.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import { sendOnce } from '../../migrations/send-once.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
@@ -104,7 +105,8 @@ export async function requestReboot(
     notes,
     deadline: turn.deadline,
   });
-  return why && { why, requeueMs: why.reason === 'ClusterHeld' ? WAITING_POLL_MS : REBOOT_POLL_MS };
+  const mayLast = why?.reason === 'ClusterHeld' || why?.reason === 'NodeUnavailable';
+  return why && { why, requeueMs: mayLast ? WAITING_POLL_MS : REBOOT_POLL_MS };
 }
 
 /**
@@ -249,7 +251,8 @@ async function send(
  * - the boot activates no network change that has not been named;
  * - no watched guest is harmed, in doubt, or too new on the node that booted last;
  * - only the guests in `status.reboot.guests` are shut down;
- * - the Kubernetes nodes among those guests are still cordoned and empty.
+ * - the Kubernetes nodes among those guests are still cordoned and empty;
+ * - the node itself lists no other running guest.
  */
 async function preflight(
   context: MaintenanceContext,
@@ -281,7 +284,41 @@ async function preflight(
   if (!facts.shutDown.every((vmid) => shutDown.includes(vmid))) return changed;
   if (facts.networkNotes?.some((note) => !request.networkNotes.includes(note))) return changed;
   const unproven = await whyNotProven(context, node.name, inventory);
-  return unproven ?? (await acquireHold(context, facts))?.why;
+  const moved = movedByHa(node.name, facts.shutDown, inventory.cluster).map(({ vmid }) => vmid);
+  return (
+    unproven ??
+    (await acquireHold(context, facts))?.why ??
+    (await whyNotEmpty(context, node.name, [...facts.shutDown, ...moved]))
+  );
+}
+
+/**
+ * Asks the node which guests run, because the cluster's statistics miss a guest that has just started without a task.
+ *
+ * @param expected The VMIDs of the running guests that the decision to reboot has allowed for.
+ */
+async function whyNotEmpty(
+  { proxmox, signal }: MaintenanceContext,
+  node: string,
+  expected: readonly number[],
+): Promise<Wait | undefined> {
+  try {
+    const others = (await proxmox.readRunningGuests(node, signal)).filter((vmid) => !expected.includes(vmid));
+    if (others.length === 0) return undefined;
+    return {
+      reason: 'Maintaining',
+      cause: `${node} runs guests that the cluster's statistics do not show yet: ${abbreviateList(others)}.`,
+      until: untilEvent('Its drain goes on once they do.'),
+    };
+  } catch (error) {
+    if (!isLocalOrForbidden(error)) throw error;
+    return {
+      reason: 'NodeUnavailable',
+      cause: asSentence(`${node} does not reboot, because its guests could not be listed: ${error.message}`),
+      until: untilEvent('That is tried again every minute.'),
+      advice: `If it lasts, run \`qm list\` and \`pct list\` on ${node}, and repair what they report.`,
+    };
+  }
 }
 
 /** Returns the guests that HA evacuates while their node shuts down. */

@@ -126,6 +126,8 @@ function guestOf(entry: GuestResource, context: GuestContext): Guest | Unreadabl
     return unreadable(entry, 'the cluster lists its VMID more than once');
   }
   const isFresh = (entry.uptime ?? 0) < SETTLE_SECONDS || context.justMigrated.has(vmid);
+  // A container's migration starts it again without a task of its own, also on the source after a failure.
+  const mayHaveStarted = context.justStarted.has(vmid) || context.justMigrated.has(vmid);
   const hasArrived =
     entry.status === 'running' &&
     isUptimeSinceMigration(
@@ -161,8 +163,7 @@ function guestOf(entry: GuestResource, context: GuestContext): Guest | Unreadabl
     ...statsOf(entry),
     ...(hasArrived &&
       (entry.type === 'qemu' ? { arrivedLive: true as const } : { arrivedByRestart: true as const })),
-    settling:
-      entry.status === 'running' ? isFresh : entry.status === 'stopped' && context.justStarted.has(vmid),
+    settling: entry.status === 'running' ? isFresh : entry.status === 'stopped' && mayHaveStarted,
     examination: undefined,
     ...(isStartedForBackup(entry, context) && { status: 'stopped', uptimeSeconds: 0, settling: !entry.lock }),
   };

@@ -17,6 +17,7 @@ export const PROXMOX_CALLS = [
   'readKernels',
   'readShutdownImpact',
   'readInterfaces',
+  'readRunningGuests',
   'readPower',
   'readInterruptedGuests',
   'rebootNode',
