@@ -57,7 +57,7 @@ export function withAverageLoads(
   const placement = currentPlacement(cluster);
   const present = packLoads(now, currentLoads(cluster));
   const wholeAverageOf = averager([...samplesUntil(now), { ...present, placement }], placement);
-  function averageOf(key: LoadKey, node: string, latest?: Load): Load | undefined {
+  function averageOf(key: LoadKey, node: string, latest: Pick<Load, 'memoryBytes'>): Load | undefined {
     const whole = wholeAverageOf(key, node, latest);
     return whole && { ...whole, busyCpus: restartedCpus?.get(key) ?? whole.busyCpus };
   }
@@ -75,9 +75,11 @@ export function withAverageLoads(
   const byNode = Map.groupBy(cluster.guests.filter(isActive), ({ node }) => node);
   const nodes = cluster.nodes.map((node) => {
     const { name } = node;
-    const own = averageOf(name, name);
-    if (node.availability !== 'Online' || own === undefined) return node;
+    if (node.availability !== 'Online') return node;
     const here = byNode.get(name) ?? [];
+    const ownBytes = uncachedNodeLoad(node).memoryBytes - sumOfLoads(here.map(currentHeldLoad)).memoryBytes;
+    const own = averageOf(name, name, { memoryBytes: ownBytes });
+    if (own === undefined) return node;
     // A guest without history counts with its current load.
     const loadOf = (guest: Guest) => rounded(guestAverage(guest) ?? currentHeldLoad(guest));
     const pastLoad = (guest: Guest) => earlierOf(guest.vmid, name, loadOf(guest)) ?? loadOf(guest);
@@ -101,7 +103,7 @@ export function withAverageLoads(
  * The memory of a node's overhead is averaged only since the node's guests last changed. A VM on its way to the node
  * is part of the overhead, and would count twice after it has arrived. If any guest's memory is an estimate, the same
  * holds for the guests, because the overhead offsets the estimates' errors. If no sample since then has the key, the
- * memory is that of `latest`, or else of the oldest sample, which is the most likely to be from before the migration.
+ * memory is that of `latest`.
  */
 function averager(samples: readonly LoadSample[], present: SampledPlacement) {
   const hasEstimates = present.hasEstimates || samples.some(({ placement }) => placement?.hasEstimates);
@@ -115,15 +117,11 @@ function averager(samples: readonly LoadSample[], present: SampledPlacement) {
         placement !== undefined &&
         (placement.checksums.get(node) !== present.checksums.get(node) || !keys.includes(node)),
     );
-  const oldest = averageLoads(samples.slice(0, 1));
-  return (key: LoadKey, node: string, latest?: Load): Load | undefined => {
+  return (key: LoadKey, node: string, latest: Pick<Load, 'memoryBytes'>): Load | undefined => {
     const whole = averagesFrom(0).get(key);
     if (whole === undefined || !(key === node || hasEstimates)) return whole;
     const start = getOrCreate(starts, node, () => lastChangeOn(node) + 1);
-    return {
-      ...whole,
-      memoryBytes: (averagesFrom(start).get(key) ?? latest ?? oldest.get(key) ?? whole).memoryBytes,
-    };
+    return { ...whole, memoryBytes: (averagesFrom(start).get(key) ?? latest).memoryBytes };
   };
 }
 

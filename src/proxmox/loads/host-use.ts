@@ -84,11 +84,14 @@ export function withHostReading(
 ): HostUse {
   if (memused === undefined || arcsize === undefined) return host;
   const lowerUsedBytes = Math.min(use.usedBytes, memused);
+  const listedBytes = host.recent.map(({ guestsBytes }) => guestsBytes);
   if (host.ownBytes === undefined) {
-    const usedBytes = use.hasNewGuest ? use.usedBytes : lowerUsedBytes;
+    // The part of an arriving guest that has been copied so far would pass for the host's own memory.
+    if (use.incomingBytes > 0) return host;
+    const mayLackGuest = use.hasNewGuest || Math.min(...listedBytes) < use.guestsBytes;
+    const usedBytes = mayLackGuest ? use.usedBytes : lowerUsedBytes;
     return { ...host, ownBytes: Math.max(0, usedBytes - arcsize - use.guestsBytes) };
   }
-  const listedBytes = host.recent.map(({ guestsBytes }) => guestsBytes);
   const atLeastBytes = lowerUsedBytes - arcsize - Math.max(...listedBytes) - use.incomingBytes;
   // After a boot, the row may show any part of the guests that were starting.
   const atMostBytes = memused - arcsize - (use.hasNewGuest ? 0 : Math.min(...listedBytes));
