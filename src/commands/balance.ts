@@ -266,7 +266,7 @@ async function balanceOnce(
         progress.reportInFlight(record.status.migrations ?? []);
         screen?.update(waiting);
       },
-      onBackupWait: (message) => progressOutput.write(`${printable(message)}\n`),
+      onWait: (message) => progressOutput.write(`${printable(message)}\n`),
       onHeldByBackup(hold) {
         needsAttention = hold === 'Unread' || isRare;
       },

@@ -88,6 +88,11 @@ export function isOperatorError(error: unknown, ...codes: readonly ErrorCode[]):
   return error instanceof OperatorError && (codes.length === 0 || codes.includes(error.code));
 }
 
+/** Whether the error may pass without anybody's help. */
+export function isTransient(error: unknown): boolean {
+  return isOperatorError(error) && (error.action === 'Retry' || error.action === 'Wait');
+}
+
 /** The message of an error, or of whatever else was thrown. */
 export function messageOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error);

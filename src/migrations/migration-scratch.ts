@@ -77,10 +77,10 @@ export interface Run {
   readonly halfwayLimits?: ReadonlyMap<PlannedMigration, number>;
   /** The migrations of a maintenance, each with the limit of its target. */
   readonly memoryLimits?: ReadonlyMap<PlannedMigration, MemoryLimit>;
-  /** Whether the run waits out a burst on a target, because a new plan would need another approval or window. */
-  readonly awaitsBursts?: boolean;
-  /** Since when a busy target has held up the run, in monotonic time. */
-  readonly busySince?: number | undefined;
+  /** Whether the run waits for an obstacle to pass, because a new plan would need another approval or window. */
+  readonly awaitsObstacles?: boolean;
+  /** The obstacle that the run waits for, and until when. */
+  readonly obstacle?: Explanation | undefined;
   /** All migrations of the plan. */
   readonly planned: readonly PlannedMigration[];
   /** The migrations that have not been requested yet, in plan order. */

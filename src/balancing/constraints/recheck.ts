@@ -17,8 +17,10 @@ import { replicaFault } from './unknown-copies.ts';
 import { copiedBytes } from './volumes.ts';
 
 /** What keeps a planned migration from starting. `reason` is a phrase. */
-export type StepObstacle = { readonly reason: string } & (
-  | { readonly kind: 'Lasting' }
+export type StepObstacle = {
+  readonly reason: string;
+} /** Nothing shows that the obstacle will end. `isFinal` means that it cannot, because the plan's guest or target is gone. */ & (
+  | { readonly kind: 'Lasting'; readonly isFinal?: true }
   /** A visible task holds a guest, or is about to, so the obstacle ends by itself. */
   | { readonly kind: 'Task' }
   /** A lock without a visible task, or an unreadable node, holds a guest on the node `heldOn`. That may never end. */
@@ -29,6 +31,14 @@ export type StepObstacle = { readonly reason: string } & (
 
 export function lasting(reason: string): StepObstacle {
   return { kind: 'Lasting', reason };
+}
+
+function final(reason: string): StepObstacle {
+  return { kind: 'Lasting', reason, isFinal: true };
+}
+
+export function isFinal(obstacle: StepObstacle): boolean {
+  return obstacle.kind === 'Lasting' && obstacle.isFinal === true;
 }
 
 export function unreadNodeAdvice(node: string): string {
@@ -60,17 +70,20 @@ export function whyNoLongerPossible(
 /** Like `whyNoLongerPossible`, but also says whether the obstacle will pass. The index must have its memory accounted. */
 export function findObstacle(migration: PlannedMigration, index: ClusterIndex): StepObstacle | undefined {
   const guest = index.guest(migration.vmid);
-  if (!guest) return lasting('the guest is gone, or the operator cannot read it');
+  if (!guest) {
+    const isListed = index.cluster.unreadable.some(({ vmid }) => vmid === migration.vmid);
+    return isListed ? lasting('the guest cannot be read') : final('the guest is gone');
+  }
   if (!isSameGuest(guest, migration))
-    return lasting(`VMID ${guest.vmid} is now another guest (${guest.type} '${guest.name}')`);
-  if (guest.node !== migration.source) return lasting(`the guest is now on ${guest.node}`);
+    return final(`VMID ${guest.vmid} is now another guest (${guest.type} '${guest.name}')`);
+  if (guest.node !== migration.source) return final(`the guest is now on ${guest.node}`);
   const companions = companionsOf(guest, index);
   const moved = [guest, ...companions];
   const own = guestBlock(guest, index);
   if (own && !moved.some(taskBlock)) return lasting(describeGuestBlock(own));
   if (own) return holdOf(moved, describeGuestBlock(own));
   const target = index.node(migration.target);
-  if (!target) return lasting(`${migration.target} is no longer in the cluster`);
+  if (!target) return final(`${migration.target} is no longer in the cluster`);
   if (!isSameGroup(companions, migration)) return lasting('Proxmox HA would now move other guests along');
   const block = targetBlock(guest, target, index, companions) ?? controlPlaneBlock(moved, target.name, index);
   if (block || target.availability !== 'Online')

@@ -6,7 +6,7 @@ import type { BackupHold } from '../../balancing/model/impasse.ts';
 import type { Plan, PlannedMigration } from '../../balancing/model/plan.ts';
 import type { HasTerms } from '../../balancing/model/setting-terms.ts';
 import { exponentialBackoff } from '../../lib/backoff.ts';
-import { isOperatorError, messageOf, OperatorError } from '../../lib/errors.ts';
+import { isTransient, messageOf, OperatorError } from '../../lib/errors.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import { type LockedNode, readLockedNode } from '../../maintenance/hold/locked-node.ts';
 import { nodesHeldByCommands, withoutHeldNodes } from '../../maintenance/state/held-nodes.ts';
@@ -20,7 +20,7 @@ import { withHarmfulNodes } from '../../migrations/record/node-trust.ts';
 import { unprovenGuests } from '../../migrations/record/watch-record.ts';
 import { isMigratingAgain } from '../../migrations/record/watched-migrations.ts';
 import { continueRun } from '../../migrations/run/continue-run.ts';
-import { dropRun, isBusy } from '../../migrations/run/run.ts';
+import { awaitError, dropRun, isBusy } from '../../migrations/run/run.ts';
 import { whyAwaited } from '../../migrations/watch/awaited-guests.ts';
 import { type WatchAnnouncer, type WatchContext, watchGuests } from '../../migrations/watch/watch-guests.ts';
 import { createBlockingPlanner, type Planner } from '../../plan-worker/planner.ts';
@@ -73,8 +73,8 @@ export interface BalanceRun
   readonly onProgress: (waiting: readonly PlannedMigration[]) => void;
   /** Called while the run waits for the cluster's statistics to reflect the last migrations. */
   readonly onSettling: () => void;
-  /** Called before the run waits for a backup job, with a message that names it. */
-  readonly onBackupWait?: (message: string) => void;
+  /** Called before the run waits for a backup job or an obstacle, with a message that names it. */
+  readonly onWait?: (message: string) => void;
   /** Called if a backup job is why the run migrates nothing. */
   readonly onHeldByBackup?: (hold: BackupHold) => void;
   /** Called while the run waits for guests, with a message that names them. */
@@ -95,7 +95,7 @@ const FREQUENT_BACKUP_MS = 3_600_000;
 /**
  * Follows the migrations that earlier runs left in flight, evaluates the cluster once, and executes the plan.
  * It plans nothing while a guest is listed as harmed, or once it has found one that may be. Returns early if a migration
- * is overdue. Transient errors are retried while migrations are in flight, and all other errors are thrown.
+ * is overdue. Transient errors are retried while migrations are in flight or an approved plan waits. All other errors are thrown.
  */
 export async function runBalance(run: BalanceRun): Promise<void> {
   const context = standaloneContext(run);
@@ -112,15 +112,21 @@ export async function runBalance(run: BalanceRun): Promise<void> {
       if (idleSince !== undefined && (await isFinished(context, run, { isHarmed, idleSince }))) return;
       failures = 0;
     } catch (error) {
-      if (signal.aborted) dropRun(context, 'the run was stopped');
-      if (signal.aborted || failures >= MAX_FAILURES || !isWorthRetrying(error, run, idleSince)) throw error;
-      dropRun(context, messageOf(error));
+      tolerate(context, error, failures < MAX_FAILURES && isWorthRetrying(error, run, idleSince));
       if (failures === 0) run.onRetry(messageOf(error));
       delayMs = exponentialBackoff(failures, RETRY_DELAY_MS.first, RETRY_DELAY_MS.longest);
       failures += 1;
     }
     await clock.sleep(delayMs, signal);
   }
+}
+
+/** Throws the error, unless the plan waits for it or `mayRetry` is set. A plan that does not wait is dropped. */
+function tolerate(context: EvaluationContext, error: unknown, mayRetry: boolean): void {
+  if (context.signal.aborted) dropRun(context, 'the run was stopped');
+  if (awaitError(context, error)) return;
+  if (context.signal.aborted || !mayRetry) throw error;
+  dropRun(context, messageOf(error));
 }
 
 /** Looks at the watched guests and the migrations in flight, and starts the plan once the cluster is quiet. */
@@ -130,6 +136,7 @@ async function advanceRun(
   watching: WatchContext,
 ): Promise<{ readonly isHarmed: boolean }> {
   const { record } = run;
+  const wasObstructed = context.scratch.run?.obstacle !== undefined;
   await watchGuests(watching);
   const hasFoundHarm = record.watch.describeNewPossibleHarm() !== undefined;
   if (hasFoundHarm) dropRun(context, 'a guest may have been harmed');
@@ -139,7 +146,9 @@ async function advanceRun(
     if ((await statisticsDelayMs(context)) > 0) run.onSettling();
     else await continueRun(context, await evaluate(context, run));
   }
-  run.onProgress(context.scratch.run?.remaining ?? []);
+  const { obstacle, remaining = [] } = context.scratch.run ?? {};
+  if (obstacle && !wasObstructed) run.onWait?.(describeWait(obstacle));
+  run.onProgress(remaining);
   return { isHarmed };
 }
 
@@ -169,7 +178,7 @@ function isWorthRetrying(
   const isWorking =
     (record.status.migrations?.length ?? 0) > 0 ||
     (idleSince !== undefined && wait && clock.monotonic() - idleSince <= MAX_AWAIT_MS);
-  return isWorking && isOperatorError(error) && (error.action === 'Retry' || error.action === 'Wait');
+  return isWorking && isTransient(error);
 }
 
 function watchContextOf(context: EvaluationContext, { record, announceWatch }: BalanceRun): WatchContext {
@@ -219,7 +228,7 @@ async function evaluate(context: EvaluationContext, run: BalanceRun) {
  */
 async function awaitFrequentBackup(
   { scratch: { awaitedBackup: backup, run: started }, record: { status, policy } }: EvaluationContext,
-  { clock, signal, onBackupWait }: BalanceRun,
+  { clock, signal, onWait }: BalanceRun,
   proxmoxTime: number,
 ): Promise<boolean> {
   if (backup === undefined || started || status.plan?.migrationCount || policy.spec.mode === 'DryRun')
@@ -227,7 +236,7 @@ async function awaitFrequentBackup(
   const delayMs = backup.endTime - proxmoxTime;
   if (delayMs > MAX_BACKUP_WAIT_MS || backup.nextStartTime - backup.startTime > FREQUENT_BACKUP_MS)
     return false;
-  onBackupWait?.(`Waiting until ${formatTime(backup.endTime)}, because ${describeDueBackup(backup)}.`);
+  onWait?.(`Waiting until ${formatTime(backup.endTime)}, because ${describeDueBackup(backup)}.`);
   await clock.sleep(Math.max(0, delayMs), signal);
   return true;
 }

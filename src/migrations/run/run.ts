@@ -1,5 +1,9 @@
 import { createHash } from 'node:crypto';
+import { type Until, untilTime } from '../../api/wait.ts';
+import { BUSY_MS } from '../../balancing/load/lasting-load.ts';
 import type { PlannedMigration } from '../../balancing/model/plan.ts';
+import { isOperatorError, isTransient } from '../../lib/errors.ts';
+import { confirmVerdict } from '../lasting-verdict.ts';
 import type { MigrationContext } from '../migration-context.ts';
 import type { MigrationScratch, Run } from '../migration-scratch.ts';
 import { summarizeHarm } from '../record/harm-messages.ts';
@@ -12,6 +16,10 @@ import { whyStuckHalfway } from './unfinished-exchange.ts';
  * NodeMaintenance plans again after an operator restart.
  */
 
+/** How long an approved or kept plan waits for an obstacle. That outlasts a burst, a dip and a restart of a service. */
+export const GRACE_MS = BUSY_MS;
+
+type WaitContext = Pick<MigrationContext, 'scratch' | 'clock'>;
 type DropContext = Pick<MigrationContext, 'scratch' | 'announce'>;
 
 /** Whether any migration is in flight or waiting to start. */
@@ -27,6 +35,24 @@ export function startRun(
   scratch.dropReason = undefined;
   scratch.verdict = undefined;
   scratch.run = { ...plan, identity, remaining: plan.planned, ended: [] };
+}
+
+/**
+ * Notes that the run has met an obstacle that may pass, and returns until when it waits. Returns undefined if the
+ * caller has to drop what the obstacle holds up. All obstacles share one timer, which starts again once the run goes on.
+ */
+export function awaitObstacle({ scratch, clock }: WaitContext): Until | undefined {
+  if (!scratch.run?.awaitsObstacles || scratch.run.remaining.length === 0) return undefined;
+  scratch.verdict = confirmVerdict(scratch.verdict, GRACE_MS, clock);
+  const { hasLasted, dueTime } = scratch.verdict;
+  return hasLasted
+    ? undefined
+    : untilTime(dueTime, (time) => `The plan waits until ${time}, and then drops what cannot start.`);
+}
+
+/** Like `awaitObstacle`, for an error. Proxmox also rejects valid credentials while pve-cluster restarts. */
+export function awaitError(context: WaitContext, error: unknown): Until | undefined {
+  return isTransient(error) || isOperatorError(error, 'Unauthorized') ? awaitObstacle(context) : undefined;
 }
 
 /** Ends the run and reports the migrations that were not started. */

@@ -92,7 +92,7 @@ function startProposedRun(context: EvaluationContext, { spec }: Policy, { propos
     planId,
     planned: migrations,
     settings: preflightSettings(live, basis),
-    awaitsBursts: proposal.approved || proposal.isKept,
+    awaitsObstacles: proposal.approved || proposal.isKept,
     specDigest: specDigest(spec),
     countsTowardsDailyLimit: statusFields.plan?.countsTowardsDailyLimit,
     halfwayLimits: halfwayLimits(live, migrations, basis),

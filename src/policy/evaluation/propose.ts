@@ -60,6 +60,8 @@ export interface Proposal {
 export interface PlanDelay extends Pick<Objection, 'reason' | 'advice'> {
   /** Since when its cause has held up the plan, on the operator's clock. */
   readonly since: number;
+  /** When the plan is replaced if that cause lasts. It is infinite while the grace period is paused. */
+  readonly deadline: number;
 }
 
 /** A new plan, with the history by which a waiting plan is judged. */
@@ -94,7 +96,10 @@ export function propose(policy: Policy, evidence: Evidence, now: number, isAnswe
   if (isAnswerAwaited || now - since >= graceMs)
     return { ...newProposal(policy, evidence, now), whyReplaced: reason };
   const delayed = { ...pending, plan: { ...plan, delay } };
-  return { ...pendingProposal(policy, evidence, delayed, now), delay: { reason, advice, since } };
+  return {
+    ...pendingProposal(policy, evidence, delayed, now),
+    delay: { reason, advice, since, deadline: since + graceMs },
+  };
 }
 
 /**

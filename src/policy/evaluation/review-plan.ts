@@ -1,5 +1,5 @@
 import type { PlanStatus } from '../../api/generated/balance-policy.ts';
-import type { StepObstacle } from '../../balancing/constraints/recheck.ts';
+import { isFinal, type StepObstacle } from '../../balancing/constraints/recheck.ts';
 import { BUSY_MS, hasBeenQuiet, QUIET_MS } from '../../balancing/load/lasting-load.ts';
 import type { LoadSample } from '../../balancing/load/load-history.ts';
 import { accountMemory } from '../../balancing/load/memory-account.ts';
@@ -19,6 +19,7 @@ import { basisOf, preflightSettings, shortNodes } from '../../balancing/review/p
 import { indexCluster } from '../../balancing/rules/cluster-index.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
+import { GRACE_MS } from '../../migrations/run/run.ts';
 import { movesOf } from './approval.ts';
 import {
   type CpuShortages,
@@ -58,8 +59,6 @@ export interface Objection extends Pick<StoredDelay, 'cause'> {
   readonly graceMs: number;
 }
 
-/** The grace period, which outlasts a burst or a dip. */
-export const GRACE_MS = BUSY_MS;
 /** The grace period of a plan whose guest is held while another guest could move instead. */
 const HELD_GRACE_MS = 3_600_000;
 /** The grace period is paused. */
@@ -88,11 +87,16 @@ function changed(reason: string, graceMs: number): Objection {
 
 /** Does the plan hold up something more urgent? */
 function whyItHoldsUpRelief(review: Review): Objection | undefined {
-  const { stored, live } = review;
+  const { stored, live, isCommitted, isWindowClosed } = review;
+  // A spike must not cost an approval or a window. But a relief of memory that can start at once does not wait.
+  const canRelieveNow = stored.keptUntil !== undefined && !isWindowClosed;
   const full = nodesOutOfMemory(live.plan);
   const [relief] = migrationsOffFullNodes(live.plan);
   if (relief && !stored.migrations.some(({ source }) => full.includes(source)))
-    return changed(`${relief.source} is out of memory, and is relieved first`, 0);
+    return changed(
+      `${relief.source} is out of memory, and is relieved first`,
+      isCommitted && !canRelieveNow ? GRACE_MS : 0,
+    );
   const busy = neglectedNode(review);
   return busy === undefined ? undefined : changed(`${busy} is short of CPU, and another plan relieves it`, 0);
 }
@@ -173,7 +177,7 @@ function objectionTo(found: StepObstacle, review: Review): Objection | undefined
     case 'Lasting':
       // The planner has the last word on its own fresh plan. Otherwise that plan would replace itself for ever.
       if (isPlannedAgain && replayLatest(live)?.kind === 'Lasting') return undefined;
-      return changed(reason, isCommitted && isWindowClosed ? GRACE_MS : 0);
+      return changed(reason, isCommitted && (isWindowClosed || !isFinal(found)) ? GRACE_MS : 0);
     case 'Busy':
       if (!isPlannedAgain) return changed(reason, GRACE_MS);
       // The planner has just checked the target itself, but Optimize's averages lag behind one that has become busy.

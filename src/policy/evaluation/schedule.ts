@@ -2,13 +2,13 @@ import { awaitsStatistics } from '../../balancing/stages/after-failures.ts';
 import { withJitter } from '../../lib/backoff.ts';
 import { formatTimeAfter } from '../../lib/timestamp.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
+import { GRACE_MS } from '../../migrations/run/run.ts';
 import { isApproved, isEvaluationRequested, type Policy, type PolicyUpdate } from '../policy.ts';
 import { specDuration } from '../settings.ts';
 import type { Activity } from '../status/activity.ts';
 import { nextOpening } from './closed-nodes.ts';
 import { recheckTime } from './decide-activity.ts';
 import type { EvaluationContext, PolicyScratch } from './evaluation-context.ts';
-import { GRACE_MS } from './review-plan.ts';
 import type { Findings } from './verdict.ts';
 
 const INTERVAL_JITTER = 0.1;
@@ -55,9 +55,9 @@ export function evaluationDelayMs(
 
 export function scheduleEvaluation(context: EvaluationContext, found: Findings, now: number): PolicyUpdate {
   const { delay } = found.proposal;
-  const mayBeBurst = delay !== undefined && now - delay.since < GRACE_MS;
+  const isInGrace = delay !== undefined && now - delay.since < GRACE_MS;
   const time = Math.min(
-    mayBeBurst ? recheckTime(delay, now) : Number.POSITIVE_INFINITY,
+    isInGrace ? recheckTime(delay, now) : Number.POSITIVE_INFINITY,
     nextEvaluation(context.record.policy, now, context.random),
     nextReliefAttempt(found.live, found.activity, now),
     nextOpening(found.live.plan, found.closures, found.inventory.proxmoxTime, now),

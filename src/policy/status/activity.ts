@@ -45,7 +45,7 @@ export type Activity =
       /** The approved plan, and a phrase for what it has to be when the window opens. */
       readonly approved?: { readonly planId: string; readonly condition: string } | undefined;
     }
-  /** `delay` is set if an approved or kept plan waits for the end of a burst or a lock. */
+  /** `delay` is set if an approved or kept plan waits for an obstacle to pass. */
   | {
       readonly kind: 'Stabilizing';
       readonly until: number;
@@ -53,6 +53,7 @@ export type Activity =
         readonly reason: string;
         readonly advice?: string | undefined;
         readonly isApproved: boolean;
+        readonly deadline: number;
       };
     }
   | ApprovalRequest
@@ -142,12 +143,16 @@ function explain(activity: Idle, terms: SettingTerms): Explanation {
     }
     case 'Stabilizing':
       if (activity.delay !== undefined) {
-        const { reason, advice, isApproved } = activity.delay;
+        const { reason, advice, isApproved, deadline } = activity.delay;
         const state = isApproved ? 'approved' : 'planned';
+        const limit = Number.isFinite(deadline) ? ` until ${formatTime(deadline)}` : '';
         return {
           cause: `The ${isApproved ? 'approved plan' : 'relief'} cannot start yet: ${reason}.`,
           advice,
-          until: untilTime(activity.until, (time) => `It stays ${state}, and is checked again at ${time}.`),
+          until: untilTime(
+            activity.until,
+            (time) => `It stays ${state}${limit}, and is checked again at ${time}.`,
+          ),
         };
       }
       return {

@@ -226,12 +226,13 @@ function balancedReason({ cpuSpread }: Plan): Reason {
  */
 export function migratingConditions(
   inFlight: readonly MigrationEntry[],
-  run: Pick<Run, 'remaining' | 'wait'> | undefined,
+  run: Pick<Run, 'remaining' | 'wait' | 'obstacle'> | undefined,
   conflict?: string,
 ): readonly ConditionUpdate[] {
   const count = run?.remaining.length ?? 0;
   const pending = count > 0 ? `, ${count} to come` : '';
-  const waiting = count > 0 && run?.wait ? ` ${describeWait(run.wait)}` : '';
+  const wait = run?.obstacle ?? run?.wait;
+  const waiting = count > 0 && wait ? ` ${describeWait(wait)}` : '';
   const warnings = inFlight
     .filter(({ notConverging }) => notConverging)
     .map((entry) => ` ${entry.type}/${entry.vmid} is ${describeNotConverging(entry)}.`)

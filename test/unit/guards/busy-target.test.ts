@@ -34,9 +34,7 @@ describe('a run whose targets become busy during its first migration', () => {
     for (let started = 1; started < migrations.length; started += 1) {
       load.isBusy = true;
       expect(await run(280)).to.have.length(started);
-      expect(findCondition(status().conditions, 'Ready')?.message).to.include(
-        'dropped if that lasts for 5 minutes',
-      );
+      expect(findCondition(status().conditions, 'Ready')?.message).to.include('The plan waits until ');
       load.isBusy = false;
       expect(await run(12)).to.have.length(started + 1);
     }

@@ -312,7 +312,7 @@ describe('a relief of CPU that the operator plans', () => {
     );
     await run(2_000);
 
-    expect(readyOf(balancer)).to.include('It is dropped if that lasts for 5 minutes');
+    expect(readyOf(balancer)).to.include('The plan waits until ');
   });
 
   it('is dropped if the spec changes', async () => {

@@ -1,12 +1,14 @@
 import { type ConditionUpdate, failedConditions } from '../../../api/condition-updates.ts';
 import { outcomeOfError, withWayOut } from '../../../api/error-outcomes.ts';
-import type { Wait } from '../../../api/wait.ts';
+import type { Until, Wait } from '../../../api/wait.ts';
 import type { ReconcileResult } from '../../../kubernetes/runtime/controller.ts';
 import { isOperatorError, messageOf, OperatorError } from '../../../lib/errors.ts';
+import { asSentence } from '../../../lib/text/sentence.ts';
 import { BUSY_CLUSTER_POLL_MS } from '../../../migrations/run/continue-run.ts';
-import { dropRun } from '../../../migrations/run/run.ts';
+import { awaitError, dropRun } from '../../../migrations/run/run.ts';
 import { withoutPlan } from '../../../policy/evaluation/refresh-loads.ts';
 import type { Policy } from '../../../policy/policy.ts';
+import { specDigest } from '../../../policy/spec-digest.ts';
 import { withDrained } from '../../../policy/status/drained-condition.ts';
 import { describeHarmStall } from '../../../policy/status/harm-stall.ts';
 import { withUnknownNodeLoss } from '../../../policy/status/node-loss-condition.ts';
@@ -16,6 +18,7 @@ import {
   POLICY_CONDITION_TYPES,
   settlingConditions,
 } from '../../../policy/status/policy-conditions.ts';
+import { runStopReason } from '../../../policy/stop-reason.ts';
 import { windowState } from '../../../policy/windows.ts';
 import { peerKey } from '../../coordination/peers.ts';
 import { storeFailure } from '../shared/run-reconcile.ts';
@@ -100,25 +103,40 @@ export async function reportHarm(context: PolicyContext, harm: Wait): Promise<Re
 export async function reportFailure(reconcile: PolicyReconcile, error: unknown): Promise<ReconcileResult> {
   const { record, clusterLocks } = reconcile;
   const failure = outcomeOfError(error);
-  // `LeadershipUncertain` is transient: either the Lease is renewed soon, or the process exits. After any
-  // other error, drop the current plan, because it may be stale by the time the error clears.
-  const isTransient = isOperatorError(error, 'LeadershipUncertain');
-  if (!isTransient) {
+  const until = awaitOutage(reconcile, error);
+  // After `LeadershipUncertain`, either the Lease is renewed soon, or the process exits. Any other error costs
+  // a plan that does not wait for it, because that plan may be stale by the time the error clears.
+  const keepsRun = until !== undefined || isOperatorError(error, 'LeadershipUncertain');
+  if (!keepsRun) {
     dropRun(reconcile, messageOf(error));
     clusterLocks.release(peerKey(record.object));
   }
-  const conditions = failedConditions(withWayOut(failure), POLICY_CONDITION_TYPES);
+  const { message } = withWayOut(failure);
+  const shown = { ...failure, message: until ? `${asSentence(message)} ${until.text}` : message };
+  const conditions = failedConditions(shown, POLICY_CONDITION_TYPES);
   return await storeFailure(reconcile, error, {
     logMessage: 'Could not evaluate policy',
     conditions: withUnknownResults(conditions, record.policy),
-    change: ({ nextEvaluationTime: _, activity: __, evaluation, ...status }) => ({
+    change: ({ nextEvaluationTime: _, activity, evaluation, ...status }) => ({
       ...(isOperatorError(error, 'GuestHarmed') ? withoutPlan(status) : status),
       observedGeneration: record.policy.generation,
+      ...(until && activity && { activity }),
       ...(failure.stalled && { activity: 'Stalled' }),
-      ...(isTransient && evaluation && { evaluation }),
+      ...(keepsRun && evaluation && { evaluation }),
     }),
-    withinMs: record.status.migrations?.length ? POLL_AFTER_FAILURE_MS : undefined,
+    withinMs: until || record.status.migrations?.length ? POLL_AFTER_FAILURE_MS : undefined,
   });
+}
+
+/** Returns until when the run outlasts an outage. A user or a closing window ends it meanwhile, as at any other time. */
+function awaitOutage(reconcile: PolicyReconcile, error: unknown): Until | undefined {
+  const { record, scratch, clock } = reconcile;
+  const { run } = scratch;
+  if (!run?.awaitsObstacles) return undefined;
+  const current = { specDigest: specDigest(record.object.spec) };
+  const reason = runStopReason(record.object, run, current, clock.now());
+  if (reason !== undefined) dropRun(reconcile, reason);
+  return awaitError(reconcile, error);
 }
 
 /** Extends the conditions of a policy that has no current evaluation to those that its spec enables. */

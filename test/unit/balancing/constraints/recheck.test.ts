@@ -47,7 +47,13 @@ const CASES: readonly (readonly [
   SettingsTraits?,
 ])[] = [
   ['nothing has changed', undefined, {}],
-  ['the guest is gone', 'the guest is gone, or the operator cannot read it', {}, { guests: [] }],
+  ['the guest is gone', 'the guest is gone', {}, { guests: [] }],
+  [
+    'the guest has no statistics',
+    'the guest cannot be read',
+    {},
+    { guests: [], unreadable: [{ vmid: 101, node: 'pve1', detail: 'no statistics' }] },
+  ],
   ['it has another name', "VMID 101 is now another guest (qemu 'new')", { name: 'new' }],
   ['it is a container now', "VMID 101 is now another guest (lxc 'vm-101')", { type: 'lxc' }],
   ['it has moved', 'the guest is now on pve3', { node: 'pve3' }],

@@ -159,7 +159,7 @@ describe('the review of whether a waiting plan can run', () => {
         { ...APPROVED, isWindowClosed: false, isEarlyInWindow: true },
         /^Unexplained 60/,
       ],
-      ['gives up late in its window', { ...APPROVED, isWindowClosed: false }, /^Change 0/],
+      ['gives up after five minutes late in its window', { ...APPROVED, isWindowClosed: false }, /^Change 5/],
       ['gives up without an approval', { isWindowClosed: true }, /^Change 0/],
     ] as const) {
       it(when, () => {

@@ -22,12 +22,29 @@ import {
 } from '../../../support/policies/waiting-plans.ts';
 
 describe('the review of whether a waiting plan holds up a relief', () => {
-  it('replaces even an approved plan at once if another node runs out of memory', () => {
-    const after = steadyNodes([...vmsOn(1, 8, 10), ...vmsOn(2, 8, 12), ...vmsOn(3, 8, 1)]);
-    expect(verdict(UNEVEN, after, APPROVED)).to.equal(
-      'Change 0: pve2 is out of memory, and is relieved first',
-    );
-  });
+  for (const [plan, circumstances, minutes] of [
+    ['an unapproved plan', {}, 0],
+    ['an approved plan', { ...APPROVED, isWindowClosed: false }, 5],
+    ['a kept plan whose window is closed', { ...KEPT, isWindowClosed: true }, 5],
+    ['a kept plan whose window is open', { ...KEPT, isWindowClosed: false }, 0],
+  ] as const) {
+    it(`replaces ${plan} after ${minutes} minutes if another node runs out of memory`, () => {
+      const after = steadyNodes([...vmsOn(1, 8, 10), ...vmsOn(2, 8, 12), ...vmsOn(3, 8, 1)]);
+      expect(verdict(UNEVEN, after, circumstances)).to.equal(
+        `Change ${minutes}: pve2 is out of memory, and is relieved first`,
+      );
+    });
+  }
+
+  for (const [change, after, minutes] of [
+    ['is stopped', withGuest(UNEVEN, 100, { status: 'stopped' }), 5],
+    ['is replaced', withGuest(UNEVEN, 100, { name: 'another' }), 0],
+  ] as const) {
+    it(`replaces an approved plan after ${minutes} minutes in an open window if its only guest ${change}`, () => {
+      const circumstances = { ...APPROVED, isWindowClosed: false, spec: { maxMigrations: 1 } };
+      expect(verdict(UNEVEN, after, circumstances)).to.match(new RegExp(`^Change ${minutes}: qemu/100`));
+    });
+  }
 
   it('keeps a plan that takes a guest from the full node', () => {
     expect(verdict(FULL, FULL)).to.equal('waits on');

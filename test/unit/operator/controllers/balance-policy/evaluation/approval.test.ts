@@ -300,7 +300,7 @@ describe('a policy with the mode Approve', () => {
     const plan = planOf(world);
     for (const vmid of WHOLE_JOB) Object.assign(world.proxmox.guests.get(vmid) ?? {}, { status: 'stopped' });
     approve(world, plan);
-    await world.run(MINUTE);
+    await world.run(6 * MINUTE);
     expect(JSON.stringify(world.events)).to.match(
       new RegExp(`approval of plan ${plan} is discarded: qemu/100[^"]*stopped`),
     );

@@ -124,9 +124,11 @@ describe('planned migrations that depend on each other', () => {
     });
   });
 
-  it('are dropped at once if they lack room and no earlier migration could make any', async () => {
+  it('are dropped after five minutes if they lack room, and hold up no independent migration meanwhile', async () => {
     const world = await begin(['402 pve3 pve1', '100 pve1 pve4'], PAIR);
     await world.run(MINUTE, () => tasksOf(world).length > 0);
+    expect([tasksOf(world), dropped(world)]).to.deep.equal([['100 pve1 pve4'], []]);
+    await world.run(10 * MINUTE, () => dropped(world).length > 0);
     expect(dropped(world)).to.have.lengthOf(1);
     expect(dropped(world)[0]).to.match(/402.*pve1 has no room/);
     expect(tasksOf(world)).to.deep.equal(['100 pve1 pve4']);
@@ -151,7 +153,7 @@ describe('planned migrations that depend on each other', () => {
     world.proxmox.startForeign(100, 'pve6', { milliseconds: 2 * MINUTE });
     await world.run(6 * MINUTE, () => tasksOf(world).length === 2);
     expect(tasksOf(world)).to.deep.equal(['100 pve1 pve6', '401 pve1 pve4']);
-    await world.run(5 * MINUTE, () => dropped(world).length > 0);
+    await world.run(10 * MINUTE, () => dropped(world).length > 0);
     expect(dropped(world)[0]).to.match(/402.*pve4 has no room/);
   });
 });
@@ -225,8 +227,8 @@ describe('a stopped guest in a planned drain', () => {
       // The guest starts after the inventory is read, but before the guest itself is.
       if (call === 'readGuest') Object.assign(world.proxmox.guests.get(402) ?? {}, { status: 'running' });
     };
-    await world.run(MINUTE, () => dropped(world).length > 0);
-    expect(dropped(world)[0]).to.match(/the guest is running/);
+    await world.run(MINUTE, () => tasksOf(world).length > 0);
+    expect(JSON.stringify(world.policy().status?.conditions)).to.match(/the guest is running/);
     expect(world.proxmox.requests).to.deep.equal([]);
   });
 
