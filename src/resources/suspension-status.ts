@@ -1,4 +1,6 @@
+import { annotateCommand } from '../api/annotate-command.ts';
 import type { BalancePolicyStatus } from '../api/generated/balance-policy.ts';
+import { STOPPED } from '../api/resource.ts';
 import { isDraft, isStopped, stopTime } from '../api/suspension.ts';
 import { formatTime } from '../lib/timestamp.ts';
 import { isSuspendedByTool } from './deployment-tools.ts';
@@ -35,15 +37,25 @@ export function pluginCommand(subcommand: string, { kind, metadata }: Suspended)
   return `kubectl cslb ${subcommand} ${selection} --namespace ${metadata.namespace}`;
 }
 
+/** Names the object for plain kubectl. Other projects have kinds of the same name, but the short names are ours alone. */
+function selectionOf({ kind, metadata: { name, namespace } }: Suspended) {
+  return { resource: kind === 'NodeMaintenance' ? 'nmaint' : 'bpol', namespace, names: [name] };
+}
+
+/** Returns the command that stops the object without the plugin. No GitOps tool undoes it. */
+export function stopCommand(object: Suspended): string {
+  return annotateCommand(selectionOf(object), { set: STOPPED, value: '"$(date -u +%FT%TZ)"' });
+}
+
 export function howToResume(object: Suspended): string {
   if (isDraft(object)) return 'It is the draft of a preview, and never starts.';
-  if (isStopped(object)) return `To resume: ${pluginCommand('resume', object)}`;
+  // It is the plugin that sets both the annotation and the field. Whoever has set only one may not have the plugin.
+  if (isStopped(object) && object.spec.suspend) return `To resume: ${pluginCommand('resume', object)}`;
+  const selection = selectionOf(object);
+  if (isStopped(object)) return `To resume: ${annotateCommand(selection, { remove: STOPPED })}`;
   if (isSuspendedByTool(object)) return 'To resume, set spec.suspend to false in Git.';
-  // A user who has set `spec.suspend` may not have the plugin.
   const { name, namespace } = object.metadata;
-  // Other projects have kinds of the same name, and kubectl could pick theirs. The short names are ours alone.
-  const resource = object.kind === 'NodeMaintenance' ? 'nmaint' : 'bpol';
-  return `To resume: kubectl patch ${resource} ${name} --namespace ${namespace} --type merge --patch '{"spec":{"suspend":false}}'`;
+  return `To resume: kubectl patch ${selection.resource} ${name} --namespace ${namespace} --type merge --patch '{"spec":{"suspend":false}}'`;
 }
 
 /**

@@ -7,7 +7,7 @@ import type { HoldWait } from '../../maintenance/state/kubernetes-shutdown.ts';
 import { timeoutOf } from '../../maintenance/state/maintenance-context.ts';
 import { nodeIn } from '../../maintenance/state/node-entries.ts';
 import { clusterKeyOf } from '../../resources/kinds.ts';
-import { pluginCommand } from '../../resources/suspension-status.ts';
+import { stopCommand } from '../../resources/suspension-status.ts';
 import { orFailure, RequestFailure } from '../kubernetes-nodes/access/api-server.ts';
 import {
   cordonNode,
@@ -82,7 +82,7 @@ async function drainAll(
     if (!node.isCordoned)
       announce.cordoned(
         describeNode(node),
-        node.drainMark?.by === by ? pluginCommand('suspend', record.object) : undefined,
+        node.drainMark?.by === by ? stopCommand(record.object) : undefined,
       );
     cordoned.push({ ...target, mark, pods: await authority.listPods(node.name, signal) });
   }

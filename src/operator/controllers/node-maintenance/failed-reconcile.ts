@@ -12,7 +12,7 @@ import { REBOOT_POLL_MS, timeoutOf } from '../../../maintenance/state/maintenanc
 import { activeNode, rebootingNode } from '../../../maintenance/state/node-entries.ts';
 import { howToStart } from '../../../maintenance/status/maintenance-conditions.ts';
 import { dropRun } from '../../../migrations/run/run.ts';
-import { pluginCommand } from '../../../resources/suspension-status.ts';
+import { stopCommand } from '../../../resources/suspension-status.ts';
 import { peerKey } from '../../coordination/peers.ts';
 import { clusterOfReboot } from '../../maintenance-lifecycle/clean-up.ts';
 import type { ObjectContext } from '../../maintenance-lifecycle/maintenance-services.ts';
@@ -50,7 +50,7 @@ export async function storeFailedReconcile(context: ObjectContext, error: unknow
     isOverdue &&
     !rebooting &&
     !shouldRelease &&
-    `To release the lock and any cordons meanwhile: \`${pluginCommand('suspend', record.object)}\`.`;
+    `To release the lock and any cordons meanwhile: \`${stopCommand(record.object)}\`.`;
   const failure = withWayOut(outcomeOfError(error));
   const stalled = failure.stalled || needsUser;
   const advice = present([

@@ -60,12 +60,12 @@ describe('the lock and the cordons of a maintenance', () => {
     });
   }
 
-  it('can be released with `kubectl cslb suspend`, which the condition Stalled suggests if reconciles keep failing', async () => {
+  it('can be released with plain kubectl, as the condition Stalled suggests if reconciles keep failing', async () => {
     const world = await holdEverything();
     breakInventory(world);
     await world.run(HOUR);
     expect(conditionMessage(world, 'Stalled')).to.include(
-      '`kubectl cslb suspend --maintenance kernel --namespace lab`',
+      '`kubectl annotate --overwrite --field-manager cslb -n lab nmaint kernel pve-cslb.io/stopped="$(date -u +%FT%TZ)"`',
     );
   });
 

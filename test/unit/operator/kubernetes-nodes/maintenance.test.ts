@@ -163,7 +163,7 @@ describe('a maintenance that shuts down a Kubernetes Node', () => {
     const warning = world.events.find(({ type }) => type === 'Warning');
     expect(warning?.message)
       .to.include('worker-1 was uncordoned during its drain')
-      .and.include('kubectl cslb suspend');
+      .and.include('nmaint kernel pve-cslb.io/stopped=');
   });
 
   it("waits until the volumes of evicted pods are detached, but not for a DaemonSet's volumes", async () => {

@@ -1,0 +1,20 @@
+import { expect } from 'chai';
+import { STOPPED } from '../../../src/api/resource.ts';
+import type { StoredPolicy } from '../../../src/resources/kinds.ts';
+import { howToResume } from '../../../src/resources/suspension-status.ts';
+
+describe('the way to resume a stopped policy', () => {
+  const metadata = { namespace: 'proxmox', name: 'lab', annotations: { [STOPPED]: 'true' } };
+  const stopped = (suspend: boolean) =>
+    ({ kind: 'BalancePolicy', metadata, spec: { suspend } }) as unknown as StoredPolicy;
+
+  it('needs no plugin if only the annotation stops the policy', () => {
+    expect(howToResume(stopped(false))).to.equal(
+      'To resume: kubectl annotate -n proxmox bpol lab pve-cslb.io/stopped-',
+    );
+  });
+
+  it('is the command of the plugin if that has set spec.suspend too', () => {
+    expect(howToResume(stopped(true))).to.equal('To resume: kubectl cslb resume lab --namespace proxmox');
+  });
+});
