@@ -1,4 +1,5 @@
 import { present } from '../lib/text/listing.ts';
+import { RETRY_NODES } from './resource.ts';
 
 /** Objects of one kind. */
 interface AnnotatedObjects {
@@ -28,4 +29,12 @@ export function annotateCommand(
     ...names,
     'set' in change ? `${change.set}=${change.value}` : `${change.remove}-`,
   ]).join(' ');
+}
+
+/** Returns the command with which a user has a policy or a maintenance try its failed nodes and guests again. */
+export function retryCommand(
+  resource: 'bpol' | 'nmaint',
+  { namespace, name }: { readonly namespace: string; readonly name: string },
+): string {
+  return annotateCommand({ resource, namespace, names: [name] }, { set: RETRY_NODES, value: '"$(date)"' });
 }

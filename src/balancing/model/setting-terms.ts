@@ -24,8 +24,6 @@ export interface SettingTerms {
   readonly kindSeparator: string;
   /** Where exclusions are configured. Messages use the phrase as in "In spec.exclusions, ...". */
   readonly exclusions: string;
-  /** Where the outcomes of earlier migrations are listed. */
-  readonly history: string;
   /** Where the guests in cooldown are listed. */
   readonly cooldowns: string;
   /** A sentence that says how to use a policy, for advice that needs one. Undefined if the user has a policy. */
@@ -43,7 +41,6 @@ export const SPEC_TERMS: SettingTerms = {
   ignoreTie: 'migration.ignoreTies: [KIND]',
   kindSeparator: ', ',
   exclusions: 'spec.exclusions',
-  history: 'status.history',
   cooldowns: 'status.cooldowns',
 };
 

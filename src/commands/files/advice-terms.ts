@@ -85,7 +85,6 @@ export function balanceTerms(sources: SettingSources): SettingTerms {
     honourProxlbTags: termsFor(sources, 'proxlb-tags').honourProxlbTags,
     enableMigrations: howToEndDryRun(sources),
     exclusions: 'the exclusions',
-    history: '`history` in the file of --state',
     cooldowns: '`cooldowns` in the file of --state',
     avoidBackupJob:
       'This run migrates nothing because of the backup job: schedule it at another time, unless later runs follow.',
@@ -96,11 +95,11 @@ export function balanceTerms(sources: SettingSources): SettingTerms {
 /** Returns how the commands that only read name settings. They have flags for the strategy and ProxLB's tags only. */
 export function readingTerms(sources: SettingSources): SettingTerms {
   const { avoidBackupJob: _, ...terms } = balanceTerms(sources);
-  const { exclusions, history, cooldowns } = SPEC_TERMS;
+  const { exclusions, cooldowns } = SPEC_TERMS;
   if (sources.file !== undefined || sources.hasPolicy) {
     const trial = TERMS.Flag.chooseOptimize;
     const chooseOptimize = `${trial}; to keep it, ${terms.chooseOptimize}`;
-    return { ...terms, chooseOptimize, ...(sources.hasPolicy && { exclusions }), history, cooldowns };
+    return { ...terms, chooseOptimize, ...(sources.hasPolicy && { exclusions }), cooldowns };
   }
   const { chooseOptimize, honourProxlbTags } = terms;
   if (sources.environment === undefined) return { ...SPEC_TERMS, chooseOptimize, honourProxlbTags };
@@ -111,7 +110,6 @@ export function readingTerms(sources: SettingSources): SettingTerms {
     restartContainers,
     ignoreTie,
     kindSeparator,
-    history,
     cooldowns,
     containersNever: `the environment does not allow (${restartContainers})`,
     addPolicy: 'To use a policy, name its file in CSLB_POLICY.',

@@ -1,3 +1,4 @@
+import { retryCommand } from '../../api/annotate-command.ts';
 import { meaningOf } from '../../api/block-reasons.ts';
 import { findCondition } from '../../api/condition-updates.ts';
 import type { BalancePolicyStatus, HistoryEntry, PlanStatus } from '../../api/generated/balance-policy.ts';
@@ -7,6 +8,7 @@ import { invalidInput } from '../../lib/errors.ts';
 import { abbreviateList, listAlternatives, present } from '../../lib/text/listing.ts';
 import { asSentence } from '../../lib/text/sentence.ts';
 import { describeProgress } from '../../migrations/record/downtime.ts';
+import { avoidedUntil } from '../../migrations/record/failing-targets.ts';
 import { acceptHarmCommand, describeHarm } from '../../migrations/record/harm-messages.ts';
 import { belongsToPlan } from '../../migrations/record/migration-record.ts';
 import { openHarm } from '../../migrations/record/watch-record.ts';
@@ -25,9 +27,10 @@ import { relativeTime } from '../../presentation/relative-time.ts';
 import { type JobEntry, storedJob } from '../../presentation/stored-job.ts';
 import { type StrategyAdviceView, viewStrategyAdvice } from '../../presentation/strategy-advice.ts';
 import { clusterHistory, lastEvaluationOf, statusesOf } from '../../presentation/view-migrations.ts';
-import { clusterKeyOf, PVE_CLUSTERS, type StoredCluster } from '../../resources/kinds.ts';
+import { clusterKeyOf, PVE_CLUSTERS, type StoredCluster, type StoredPolicy } from '../../resources/kinds.ts';
 import { printable } from '../terminal/table.ts';
 import { findVmid, guestsOf, hasGuestReports } from './shared/find-guest.ts';
+import { inContext } from './shared/kubernetes-options.ts';
 import { listIfPermitted } from './shared/objects.ts';
 import { describeDisagreements, withOtherPolicies } from './shared/other-policies.ts';
 import { outputPerPolicy, policyCommand } from './shared/policy-command.ts';
@@ -72,6 +75,7 @@ export const why = policyCommand({
       const found = [
         ...harmFacts(vmid, cluster),
         ...(facts.get(policy) ?? []),
+        ...backoffFacts(vmid, policy, now, inContext(request, retryCommand('bpol', policy.metadata))),
         ...describeDisagreements(vmid, policy, all).map(
           (message): GuestFact => ({ kind: 'ExclusionNotShared', message }),
         ),
@@ -100,6 +104,22 @@ function harmFacts(vmid: number, cluster: StoredCluster | undefined): readonly G
   const guests = openHarm(cluster?.status ?? {}).toSorted(descending((guest) => Number(guest.vmid === vmid)));
   if (!cluster || guests.length === 0) return [];
   return [{ kind: 'Harmed', message: describeHarm(guests, acceptHarmCommand(cluster.metadata, guests)) }];
+}
+
+/** Returns the way out if the guest, a target or the whole policy waits after failed migrations. */
+function backoffFacts(
+  vmid: number,
+  { status = {} }: StoredPolicy,
+  now: number,
+  retry: string,
+): readonly GuestFact[] {
+  const { activity, cooldowns = [], failingTargets = [] } = status;
+  const isWaiting =
+    activity === 'MigrationsFailing' ||
+    cooldowns.some((each) => each.vmid === vmid && each.failures > 0 && Date.parse(each.until) > now) ||
+    failingTargets.some(({ node }) => avoidedUntil(failingTargets, node, now) !== undefined);
+  const message = 'Once the cause of the failed migrations is fixed, end their backoff with:';
+  return isWaiting ? [{ kind: 'Backoff', message, change: retry }] : [];
 }
 
 /**

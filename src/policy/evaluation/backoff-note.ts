@@ -1,6 +1,7 @@
+import { lacksData } from '../../balancing/model/plan-result.ts';
 import { present } from '../../lib/text/listing.ts';
 import { cooldownEndTimes } from '../../migrations/record/cooldowns.ts';
-import { avoidedUntil } from '../../migrations/record/failing-targets.ts';
+import { avoidedUntil, describeFailingTargets } from '../../migrations/record/failing-targets.ts';
 import { describeFailure, lastFailure } from '../../migrations/record/last-failure.ts';
 import type { MigrationRecord } from '../../migrations/record/migration-record.ts';
 import type { Activity } from '../status/activity.ts';
@@ -8,47 +9,71 @@ import type { Assessment } from './assess-policy.ts';
 import { retryPhraseOf } from './closed-nodes.ts';
 import type { EvaluationContext } from './evaluation-context.ts';
 
-/** Names the last failure and the way to go on at once, if a backoff holds up the policy's work. */
+/**
+ * Names the last failure and the way to go on at once, if a backoff holds up the policy's work. `coveredNodes` are
+ * the targets in a backoff, which need no warning beside that way out.
+ */
 export function describeBackoff(
   { runner, others }: EvaluationContext,
   assessment: Assessment,
   activity: Activity,
   now: number,
-): readonly string[] {
-  const { before, failingTargets } = assessment;
+): { readonly failure?: string; readonly wayOut?: string; readonly coveredNodes?: readonly string[] } {
+  const { before, failingTargets, live } = assessment;
+  if (activity.kind === 'Suspended' || lacksData(live.plan.result)) return {};
   const isPaused = activity.kind === 'MigrationsFailing';
   const own = heldByBackoffs({ ...before, failingTargets }, assessment, now);
   const foreign = heldByBackoffs(others(), assessment, now);
   const last = lastFailure(isPaused ? (before.history ?? []) : [...own.history, ...foreign.history]);
   // A command's retry ends no guest's backoff, and no retry ends that of another policy or maintenance.
-  const isEndedByRetry = isPaused || own.hasTargets || (own.hasGuests && runner.kind === 'Operator');
-  return present([
-    last && describeFailure(last),
+  const isEndedByRetry =
+    isPaused || own.hasTargets || (runner.kind === 'Operator' && (own.hasGuests || own.avoidsExchange));
+  const advice = present([
     isEndedByRetry && `Once the cause is fixed, run ${retryPhraseOf(runner)}.`,
     own.hasGuests &&
       runner.kind === 'Command' &&
       'A guest that has failed waits until its backoff ends, but you can migrate it yourself once it is repaired.',
   ]);
+  const failure = last && { failure: describeFailure(last) };
+  if (advice.length === 0) return { ...failure };
+  const hasDeadline = isPaused || activity.kind === 'CoolingDown';
+  const nodes = hasDeadline ? [] : live.cluster.nodes.filter(({ name }) => own.closed.includes(name));
+  const wayOut = [...describeFailingTargets({ nodes }), ...advice].join(' ');
+  return { ...failure, wayOut, coveredNodes: own.closed };
 }
 
-/** Returns whether the plan is empty for want of guests or targets that are in a backoff, and their migrations. */
+/** Returns whether the plan is empty for want of guests or targets that have failed, and their migrations. */
 function heldByBackoffs(
   { cooldowns = [], failingTargets = [], history = [] }: MigrationRecord,
   { live: { plan, coolingUntil }, inventory }: Assessment,
   now: number,
 ) {
+  const closed = failingTargets
+    .map(({ node }) => node)
+    .filter((node) => avoidedUntil(failingTargets, node, inventory.proxmoxTime) !== undefined);
+  const failed = cooldowns.filter(({ failures }) => failures > 0);
+  const resting = [...cooldownEndTimes(failed, now).keys()];
   const isExhausted = plan.result.kind === 'Exhausted';
   const isUnrelieved =
     !isExhausted && plan.migrations.length === 0 && (plan.relief ?? plan).unrelievedNodes?.length;
   const lacksGuests = coolingUntil !== undefined || isUnrelieved;
-  const targets = (lacksGuests || isExhausted ? failingTargets : [])
-    .map(({ node }) => node)
-    .filter((node) => avoidedUntil(failingTargets, node, inventory.proxmoxTime) !== undefined);
-  const failed = lacksGuests || targets.length > 0 ? cooldowns.filter(({ failures }) => failures > 0) : [];
-  const guests = cooldownEndTimes(failed, now);
+  // No trial plan frees a resting guest and opens its target together, so the impasse may name neither.
+  const lacksTargets = isExhausted && (resting.length > 0 || closed.includes(plan.impasse?.closedNode ?? ''));
+  const targets = lacksGuests || lacksTargets ? closed : [];
+  const guests = lacksGuests || targets.length > 0 ? resting : [];
+  const { avoidedMigration: avoided } = plan;
+  const holding = history.filter(
+    ({ vmid, target }) =>
+      guests.includes(vmid) ||
+      targets.includes(target) ||
+      vmid === avoided?.vmid ||
+      target === avoided?.target,
+  );
   return {
-    hasGuests: guests.size > 0,
+    closed,
+    hasGuests: guests.length > 0,
     hasTargets: targets.length > 0,
-    history: history.filter(({ vmid, target }) => guests.has(vmid) || targets.includes(target)),
+    avoidsExchange: avoided !== undefined && lastFailure(holding) !== undefined,
+    history: holding,
   };
 }

@@ -104,7 +104,7 @@ export function reportFindings(context: EvaluationContext, findings: Findings, n
 function messageParts(
   { runner, others, guestWatch }: EvaluationContext,
   findings: Findings,
-  { relief, warnings, notes }: LoadVerdict,
+  { relief, backoff = {}, warnings, notes }: LoadVerdict,
   status: BalancePolicyStatus,
 ) {
   const { live, activity, before, failingTargets, inventory, proposal } = findings;
@@ -113,12 +113,14 @@ function messageParts(
     status: { ...status, failingTargets },
     others: others(),
     proxmoxTime: inventory.proxmoxTime,
-    retryCommand: runner.retryCommand,
   });
   const { possiblyHarmedGuests = [] } = guestWatch.lists();
-  const nodes = live.cluster.nodes.filter(({ name }) => name !== proposal.shownPlan.impasse?.closedNode);
+  const { failure, wayOut, coveredNodes = [proposal.shownPlan.impasse?.closedNode] } = backoff;
+  const nodes = live.cluster.nodes.filter(({ name }) => !coveredNodes.includes(name));
   return {
     relief,
+    failure,
+    wayOut,
     warnings: [...runner.warnings(), ...exchanges, ...warnings],
     notes,
     clusterWarnings: [

@@ -31,6 +31,7 @@ export interface LoadVerdict extends Pick<Findings, 'evaluation' | 'activity'> {
   readonly migrations: readonly PlannedMigration[];
   /** What a waiting relief is for. */
   readonly relief?: string | undefined;
+  readonly backoff?: ReturnType<typeof describeBackoff>;
   readonly warnings: readonly string[];
   readonly notes: readonly string[];
 }
@@ -59,9 +60,9 @@ export function verdictOf(context: EvaluationContext, findings: Findings, now: n
     evaluation,
     activity,
     relief,
+    backoff: describeBackoff(context, findings, activity, now),
     warnings: present([describeHiddenRelief(context, proposal, cpuShortages)]),
     notes: [
-      ...describeBackoff(context, findings, activity, now),
       ...describeWaitingPlan(proposal, relief),
       ...describeDailyLimit({ spec: policy.spec, status: findings.before, plan: live.plan, activity }, now),
     ],

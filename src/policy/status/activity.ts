@@ -106,8 +106,8 @@ function explain(activity: Idle, terms: SettingTerms): Explanation {
       return bulkShutdownWait(activity.task);
     case 'MigrationsFailing':
       return {
-        cause: `${activity.failures} migrations have failed, see ${terms.history}.`,
-        until: untilTime(activity.until, (time) => `The policy pauses until ${time}.`),
+        cause: `${activity.failures} migrations have failed,`,
+        until: untilTime(activity.until, (time) => `so the policy pauses until ${time}.`),
       };
     case 'Watching':
       return {

@@ -41,7 +41,7 @@ export function evaluationSummary(
   )
     return undefined;
   const { message } = readyCondition(plan, activity, parts, SHOWN_SEPARATELY);
-  return shorten(message, MAX_CONDITION_MESSAGE_LENGTH);
+  return shorten(present([parts.failure, message]).join(' '), MAX_CONDITION_MESSAGE_LENGTH);
 }
 
 /** Returns `status.evaluation.warnings`, which the summary and the remarks leave out. */
@@ -56,7 +56,9 @@ export function evaluationWarnings(plan: Plan, parts: ReadyMessageParts): readon
 export function planRemarks(plan: Plan, activity: Activity, parts: ReadyMessageParts): string {
   const shortage = describeShortage(plan);
   const remarks = present([
+    parts.failure,
     ...waitRemarks(activity, parts.terms),
+    parts.wayOut,
     shortage && `${shortage}.`,
     describeViolations(plan) === undefined && describeUnmet(plan),
     ...describeUnrelieved(plan),

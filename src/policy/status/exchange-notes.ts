@@ -16,15 +16,10 @@ interface Situation {
   readonly status: BalancePolicyStatus;
   readonly others: OtherMigrations;
   readonly proxmoxTime: number;
-  /** `cslb balance` has none. */
-  readonly retryCommand: string | undefined;
 }
 
 export function describeExchanges(situation: Situation): readonly string[] {
-  return present([
-    describeUnfinished(situation),
-    describeAvoided(situation.live.plan, situation.retryCommand),
-  ]);
+  return present([describeUnfinished(situation), describeAvoided(situation.live.plan)]);
 }
 
 function describeUnfinished(situation: Situation): string | undefined {
@@ -47,7 +42,6 @@ function describeUnfinished(situation: Situation): string | undefined {
       next.timeMs,
       (time) => `After failed migrations, guest ${next.vmid} may not return to ${next.origin} until ${time}.`,
     ),
-    advice: next.endsByRetry ? adviseRetry(situation.retryCommand) : undefined,
   });
 }
 
@@ -56,26 +50,19 @@ function delayedReturn(vmid: number, { live, status, others, proxmoxTime }: Situ
   const origin = lastDeparture(status, vmid)?.node;
   if (origin === undefined) return undefined;
   const { cooldownUntil } = live.clusterWithCooldowns.guests.find((guest) => guest.vmid === vmid) ?? {};
-  const byOthers = avoidedUntil(others.failingTargets, origin, proxmoxTime);
   const ends = [
     cooldownUntil === undefined ? undefined : Date.parse(cooldownUntil),
-    avoidedUntil(status.failingTargets ?? [], origin, proxmoxTime),
-    byOthers,
+    avoidedUntil([...(status.failingTargets ?? []), ...others.failingTargets], origin, proxmoxTime),
   ].filter((end) => end !== undefined);
   if (ends.length === 0) return undefined;
-  return { vmid, origin, timeMs: Math.max(...ends), endsByRetry: byOthers === undefined };
+  return { vmid, origin, timeMs: Math.max(...ends) };
 }
 
-function describeAvoided(plan: Plan, retryCommand: string | undefined): string | undefined {
+function describeAvoided(plan: Plan): string | undefined {
   if (plan.avoidedMigration === undefined) return undefined;
   const { vmid, target, untilMs } = plan.avoidedMigration;
   return describeWait({
     cause: `The exchange that would relieve the CPU of ${abbreviateList(unrelievedOf('cpu', plan))} ends with moving guest ${vmid} to ${target}. Such migrations have failed repeatedly, and another failure would leave a node too full,`,
     until: untilTime(untilMs, (time) => `so it does not begin until ${time}.`),
-    advice: adviseRetry(retryCommand),
   });
-}
-
-function adviseRetry(command: string | undefined): string | undefined {
-  return command && `Once the cause is fixed, retry now: \`${command}\`.`;
 }

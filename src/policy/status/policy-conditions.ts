@@ -58,7 +58,11 @@ type ReadyCondition = Exclude<ConditionUpdate, { readonly status: 'Absent' }>;
 
 /** The parts of the `Ready` message other than the plan summary. */
 export interface ReadyMessageParts {
-  /** Warnings that contain commands. They come first, so that they are never truncated. */
+  /** The failed migration whose backoff holds up the work, with its cause. It opens the message. */
+  readonly failure?: string | undefined;
+  /** How to end that backoff. It replaces the plan's summary and remedy, which `Balanced` has too. */
+  readonly wayOut?: string | undefined;
+  /** Warnings that contain commands. They come next, so that they are never truncated. */
   readonly warnings?: readonly string[];
   /** Notes on why the plan waits or is short. */
   readonly notes?: readonly string[];
@@ -80,8 +84,9 @@ export function evaluatedConditions(
   const conflict = ruleConflictIn(plan);
   const found = readyCondition(plan, activity, parts, ['ruleConflict', ...(parts.printedSeparately ?? [])]);
   const ready = conflict === undefined ? found : conflicting(conflict, found);
+  const message = present([parts.failure, ...(parts.warnings ?? []), ready.message]).join(' ');
   return [
-    { ...ready, message: withAdvice([...(parts.warnings ?? []), ready.message].join(' '), activity) },
+    { ...ready, message: withAdvice(message, activity) },
     { type: 'Reconciling', status: 'Absent' },
     conflict === undefined
       ? { type: 'Stalled', status: 'Absent' }
@@ -141,7 +146,7 @@ function conflictWait(conflict: string): Wait {
 export function readyCondition(
   plan: Plan,
   activity: Activity,
-  { notes = [], clusterWarnings = [], terms }: ReadyMessageParts,
+  { wayOut, notes = [], clusterWarnings = [], terms }: ReadyMessageParts,
   omitted: readonly Finding[],
 ): ReadyCondition {
   if (lacksData(plan.result))
@@ -152,8 +157,12 @@ export function readyCondition(
   const unmatched = !omitted.includes('unmatchedExclusions') && describeUnmatchedExclusions(plan, terms);
   // The wait for a maintenance already says why the policy has no result.
   const isResultExplained = activity.kind === 'NodeMaintenance' && isWithheld(plan.result);
+  const shortage = describeShortage(plan);
+  const summary = wayOut
+    ? [wayOut, shortage && `${shortage}.`, shownUnmet(plan, omitted)]
+    : [!isResultExplained && summarizeAfter(impasse, plan, omitted)];
   const found = [
-    ...(isResultExplained ? [] : [summarizeAfter(impasse, plan, omitted)]),
+    ...present(summary),
     ...notes,
     ...(omitted.includes('warnings') ? [] : [...clusterWarnings, ...describeOtherWarnings(plan, terms)]),
     ...(unmatched ? [`Warning: ${unmatched}`] : []),
@@ -316,13 +325,16 @@ function shownImpasse(plan: Plan, omitted: readonly Finding[]): string | undefin
     : describeImpasse(plan);
 }
 
+function shownUnmet(plan: Plan, omitted: readonly Finding[]): string | undefined {
+  return describeViolations(plan) && omitted.includes('violations') ? undefined : describeUnmet(plan);
+}
+
 /** Follows `cause` with the plan's figures. The load is first among them if it is imbalanced, and last if not. */
 function summarizeAfter(cause: string | undefined, plan: Plan, omitted: readonly Finding[]): string {
   const load = describeLoad(plan);
   if (isWithheld(plan.result)) return load;
-  const omitsUnmet = describeViolations(plan) !== undefined && omitted.includes('violations');
   const others = present([
-    !omitsUnmet && describeUnmet(plan),
+    shownUnmet(plan, omitted),
     !plan.impasse && !(plan.advice?.fault && omitted.includes('strategyFault')) && plan.advice?.message,
   ]);
   const isLoadFine =

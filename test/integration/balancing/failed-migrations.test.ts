@@ -17,7 +17,8 @@ import { type SiteWithPast, sitesWithPast } from '../../support/closed-loop/site
 import { HA, ordinaryCluster } from '../../support/maintenance/ordinary-clusters.ts';
 
 const CAUSE = 'cannot receive new filesystem stream: out of space';
-const RETRY = '`kubectl cslb run soak -n lab --retry-nodes`';
+const RETRY =
+  '`kubectl annotate --overwrite --field-manager cslb -n lab bpol soak pve-cslb.io/retry-nodes="$(date)"`';
 const STRATEGIES = ['Cslb', 'Optimize'];
 
 /** Both nodes have room, and pve3 is the emptier one. */

@@ -13,7 +13,8 @@ import { container, nodes } from '../../support/maintenance/ordinary-clusters.ts
 const GIB = 2 ** 30;
 const FAILED = 'migration aborted';
 const UNDONE = ['100 to pve2: OK', `102 to pve1: ${FAILED}`, '100 to pve1: OK'];
-const RETRY = 'Once the cause is fixed, retry now: `kubectl cslb run soak -n lab --retry-nodes`.';
+const RETRY =
+  'Once the cause is fixed, run `kubectl annotate --overwrite --field-manager cslb -n lab bpol soak pve-cslb.io/retry-nodes="$(date)"`.';
 /** With this interval, whatever happens within minutes has not waited for the next evaluation. */
 const SLOW = { interval: '30m' };
 const ONE_PARTNER = { ...SLOW, exclusions: { vmids: [103] } };
@@ -74,9 +75,10 @@ describe('a node that an exchange has overfilled', () => {
       const world = await stuck();
       expect(message(world))
         .to.match(
-          /^An exchange of guests has stopped halfway, and has left the memory of pve2 too full \(see relieveAbove\)\. After failed migrations, guest 100 may not return to pve1 until 2026-01-05T00:1\d:\d\dZ\./,
+          /^The migration of 100 vm-100 to pve1 has failed\. simulated failure\. An exchange of guests has stopped halfway, and has left the memory of pve2 too full \(see relieveAbove\)\. After failed migrations, guest 100 may not return to pve1 until 2026-01-05T00:1\d:\d\dZ\./,
         )
         .and.include(RETRY);
+      expect(message(world)?.match(/retry-nodes/g)).to.have.length(1);
 
       retry(world);
 
@@ -166,7 +168,9 @@ describe('an exchange whose second migration has failed before', () => {
     await world.pass(70 * MINUTE_MS);
     expect(moves(world)).to.have.length(6);
     expect(message(world))
-      .to.match(/^The exchange that would relieve the CPU of pve1 ends with moving guest 10\d to pve1\./)
+      .to.match(
+        /^The migration of 10\d vm-10\d to pve1 has failed\. simulated failure\. The exchange that would relieve the CPU of pve1 ends with moving guest 10\d to pve1\./,
+      )
       .and.include('so it does not begin until 2026-01-06T00:')
       .and.include(RETRY);
 

@@ -85,7 +85,9 @@ describe('a policy that fills a node which harms its arrivals', () => {
         await world.minutes(12);
         expect(world.policyReady()?.message)
           .to.contain('pve3 receives no guests')
-          .and.contain('`kubectl cslb run lab -n lab --retry-nodes`');
+          .and.contain(
+            '`kubectl annotate --overwrite --field-manager cslb -n lab bpol lab pve-cslb.io/retry-nodes="$(date)"`',
+          );
         expect(
           world
             .migrations()

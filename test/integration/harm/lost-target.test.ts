@@ -90,7 +90,7 @@ describe('when the target of a running migration', () => {
     await world.pass(20 * MINUTE_MS);
     expect(world.condition('Ready')?.message)
       .to.contain('it went down during a migration')
-      .and.contain('--retry-nodes');
+      .and.contain('pve-cslb.io/retry-nodes=');
     world.edit({ annotations: { 'pve-cslb.io/retry-nodes': 'now' } });
     const hasReceived = () =>
       world.migrations().some((each) => each.target === target && each.exitStatus === 'OK');

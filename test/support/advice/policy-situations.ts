@@ -238,7 +238,7 @@ export const failingMigrations = operatorSituation(
     policy: {},
     passes: true,
   },
-  { ...AT_THE_TIME, 'at once after the printed retry': (user) => user.runs('--retry-nodes') },
+  { ...AT_THE_TIME, 'at once after the printed retry': (user) => user.runs('retry-nodes') },
 );
 
 export const overdueMigration = operatorSituation(

@@ -58,7 +58,7 @@ export function reported(given: Evaluated = {}) {
     maintainedNode: given.maintainedNode,
     before,
     inventory: { proxmoxTime: NOW, cluster: made.cluster },
-    failingTargets: [],
+    failingTargets: before.failingTargets ?? [],
     cpuShortages: new Map(),
     seesAllGuests: true,
   } as unknown as Findings;
@@ -77,7 +77,13 @@ export function reported(given: Evaluated = {}) {
   const contextWith = (status: BalancePolicyStatus) =>
     ({
       record: { policy: { ...policy, status }, status },
-      runner: { kind, warnings: () => [], notes: () => [], reportGuests: () => undefined },
+      runner: {
+        kind,
+        retryCommand: 'retry',
+        warnings: () => [],
+        notes: () => [],
+        reportGuests: () => undefined,
+      },
       others: () => NO_OTHER_MIGRATIONS,
       guestWatch: { lists: () => given.watch ?? {} },
       announce,

@@ -24,7 +24,7 @@ for (const [name, create] of BALANCERS) {
         .to.include(
           `pve4 receives no guests until ${status().emptiedNodes?.[0]?.until} or its next boot, because jane@pve`,
         )
-        .and.include('--retry-nodes')
+        .and.include('retry-nodes')
         .and.include('Relief waits for that, although pve1 uses 95.0% of its memory');
     });
   });

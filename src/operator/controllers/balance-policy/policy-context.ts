@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { annotateCommand } from '../../../api/annotate-command.ts';
+import { annotateCommand, retryCommand } from '../../../api/annotate-command.ts';
 import { APPROVE } from '../../../api/resource.ts';
 import { type LockedNode, readLockedNode } from '../../../maintenance/hold/locked-node.ts';
 import { nodesHeldByCommands, withoutHeldNodes } from '../../../maintenance/state/held-nodes.ts';
@@ -53,7 +53,7 @@ export function createPolicyContext(
   let commandNode: LockedNode | undefined;
   const activeNode = () => activeMaintenanceNode(peers().maintenances) ?? commandNode;
   const guestWatch = services.guestWatches.of(clusterKey, cluster);
-  const retryCommand = `kubectl cslb run ${name} -n ${namespace} --retry-nodes`;
+  const retry = retryCommand('bpol', { namespace, name });
   return {
     ...reconcile,
     ...cluster,
@@ -68,7 +68,7 @@ export function createPolicyContext(
     sharesUserWithAdmins: false,
     async readInventory(signal, until) {
       const read = await proxmox.readInventory(signal, until, unrecordedPeriodMs(record.policy, clock.now()));
-      const inventory = withHarmfulNodes(read, guestWatch.lists(), `\`${retryCommand}\``);
+      const inventory = withHarmfulNodes(read, guestWatch.lists(), `\`${retry}\``);
       const known = withKubernetesNodes(inventory.cluster, kubernetesNodes.get(clusterKey));
       const byCommands = nodesHeldByCommands(inventory);
       commandNode = byCommands.length > 0 ? await readLockedNode(proxmox, inventory, signal) : undefined;
@@ -108,7 +108,7 @@ export function createPolicyContext(
       notes: describeControlPlanesTogether,
       approveCommand: (planId) =>
         annotateCommand({ resource: 'bpol', namespace, names: [name] }, { set: APPROVE, value: planId }),
-      retryCommand,
+      retryCommand: retry,
       howToResume: () => howToResume(record.object),
       reportGuests: (live, plan) => reports.write(record.object, { ...live, plan }, scratch.reports),
     },

@@ -151,6 +151,27 @@ describe('kubectl cslb', () => {
       });
     }
 
+    const failingTarget = (since: string) => ({ failingTargets: [{ node: 'pve2', failures: 2, since }] });
+    const cooldown = (vmid: number, until: string, failures: number) => ({
+      cooldowns: [{ vmid, until, failures }],
+    });
+    for (const [situation, status, isNamed] of [
+      ['the guest is in its backoff', cooldown(104, '2026-01-08T01:00:00Z', 1), true],
+      ['the policy pauses', { activity: 'MigrationsFailing' }, true],
+      ['a target is in its backoff', failingTarget('2026-01-07T23:55:00Z'), true],
+      ["a target's backoff has ended", failingTarget('2026-01-07T23:45:00Z'), false],
+      ["the guest's backoff has ended", cooldown(104, '2026-01-07T23:00:00Z', 1), false],
+      ['the guest rests after a success', cooldown(104, '2026-01-08T01:00:00Z', 0), false],
+      ['only another guest is in its backoff', cooldown(120, '2026-01-08T01:00:00Z', 1), false],
+    ] as const) {
+      it(`names ${isNamed ? 'the' : 'no'} retry for plain kubectl if ${situation}`, async () => {
+        server.put({ ...inNamespace('proxmox'), status: { ...STATUS, ...status } });
+        const retry =
+          /\n {2}kubectl annotate .* -n proxmox bpol lab pve-cslb.io\/retry-nodes="\$\(date\)" --kubeconfig /;
+        expect(retry.test((await run('why', '104')).stdout)).to.equal(isNamed);
+      });
+    }
+
     it('reports that a migration does not converge', async () => {
       const migrations = [{ ...runningEntry(130), notConverging: true, allowedDowntime: '12.8s' }];
       server.put({ ...inNamespace('proxmox'), status: { ...STATUS, migrations } });

@@ -217,7 +217,9 @@ describe('a policy with stabilization', () => {
     await world.run(HOUR, () => conditionOf(world, 'Ready') === 'False MigrationsFailing');
     const requests = world.proxmox.requests.length;
     expect(requests).to.be.at.least(3);
-    expect(messageOf(world, 'Ready')).to.match(/^\d+ migrations have failed/);
+    expect(messageOf(world, 'Ready')).to.match(
+      /^The migration of .* \d+ migrations have failed, so the policy pauses/,
+    );
 
     await world.run(8 * MINUTE);
     expect(world.proxmox.requests).to.have.lengthOf(requests);

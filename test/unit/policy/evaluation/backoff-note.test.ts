@@ -1,0 +1,103 @@
+import { expect } from 'chai';
+import { formatTime } from '../../../../src/lib/timestamp.ts';
+import { node } from '../../../support/balancing/cluster-model.ts';
+import { type Evaluated, EXHAUSTED, NOW, reported } from '../../../support/policies/reported-findings.ts';
+
+const FAILURE = 'The migration of 100 web to pve2 has failed. No space left on device.';
+const CLOSED = 'pve2 receives no guests until later.';
+const RETRY = 'Once the cause is fixed, run `retry`.';
+const PAUSE = '3 migrations have failed, so the policy pauses until 2026-01-04T00:10:00Z.';
+
+const endTime = formatTime(NOW);
+const until = NOW + 600_000;
+const before = {
+  history: [
+    {
+      vmid: 100,
+      name: 'web',
+      target: 'pve2',
+      outcome: 'Failed',
+      message: 'No space left on device',
+      endTime,
+    },
+  ],
+  failingTargets: [{ node: 'pve2', failures: 2, since: endTime }],
+};
+const RESTING = { ...before, cooldowns: [{ vmid: 100, until: formatTime(until), failures: 1 }] };
+const PAUSED = { kind: 'MigrationsFailing', failures: 3, until } as const;
+const OTHER_IMPASSE = { impasse: { cause: 'Guest 101 has a device.', remedy: 'Remove it.' } };
+
+/** Reports an exhausted plan that lacks only pve2, which is in its backoff. */
+const afterFailures = (given: Evaluated = {}) =>
+  reported({
+    made: EXHAUSTED,
+    plan: { impasse: { cause: 'Guests could leave pve1.', remedy: 'Wait.', closedNode: 'pve2' } },
+    cluster: { nodes: [node('pve1'), { ...node('pve2'), closedReason: 'receives no guests until later' }] },
+    activity: { kind: 'Acting' },
+    before,
+    ...given,
+  });
+
+describe('Ready after failed migrations', () => {
+  it('has the failure, the end of the wait and the retry if only a target is in its backoff', () => {
+    expect(afterFailures().ready).to.equal(`${FAILURE} ${CLOSED} ${RETRY}`);
+  });
+
+  it("has neither a target's deadline nor another remedy while the policy pauses", () => {
+    const { ready } = afterFailures({ activity: PAUSED, plan: OTHER_IMPASSE });
+    expect(ready).to.equal(`${FAILURE} ${PAUSE} ${RETRY}`);
+  });
+
+  it("has no target's deadline beside that of the guests", () => {
+    const { ready } = afterFailures({ activity: { kind: 'CoolingDown', until }, before: RESTING });
+    expect(ready)
+      .to.include(`The first may migrate at ${formatTime(until)}. ${RETRY}`)
+      .and.not.include(CLOSED);
+  });
+
+  it('still names a full node and an unfinished drain', () => {
+    const fullNodes = [{ name: 'pve1', resource: 'memory', usedShare: 0.96, relieveAbove: 0.92 }] as const;
+    const unmet = { ...EXHAUSTED.plan.unmet, before: 1, after: 1 };
+    const { ready } = afterFailures({ activity: PAUSED, plan: { fullNodes, unmet } });
+    expect(ready).to.equal(
+      `${FAILURE} ${PAUSE} ${RETRY} pve1 uses 96.0% of its memory (relieveAbove is 92.0%). Guests that break required rules or are on drained nodes: 1 now, 1 after the plan.`,
+    );
+  });
+
+  it('names the retry if a guest and its only target are both in a backoff', () => {
+    expect(afterFailures({ plan: OTHER_IMPASSE, before: RESTING }).ready).to.equal(
+      `${FAILURE} ${CLOSED} ${RETRY}`,
+    );
+  });
+
+  for (const [situation, given, opening] of [
+    ['no guest could go to the closed target', { plan: OTHER_IMPASSE }, 'Guest 101 has a device. Remove it.'],
+    ['the policy is suspended', { activity: { kind: 'Suspended' } }, 'The policy is suspended'],
+    [
+      'the cluster is unreadable',
+      { activity: PAUSED, plan: { result: { kind: 'Undecided', reason: 'No node responds' } } },
+      'No node responds',
+    ],
+  ] as const) {
+    it(`opens with its own cause, and names no retry, if ${situation}`, () => {
+      expect(afterFailures(given).ready)
+        .to.match(new RegExp(`^${opening}`))
+        .and.not.include(RETRY);
+    });
+  }
+});
+
+describe('the texts for the views, after failed migrations,', () => {
+  it('have the failure and the retry in the summary, and not among the warnings', () => {
+    const nodes = [{ ...node('pve1'), closedReason: 'is asleep' }];
+    expect(afterFailures({ activity: PAUSED, cluster: { nodes } }).status.evaluation).to.deep.include({
+      summary: `${FAILURE} ${PAUSE} ${RETRY}`,
+      warnings: ['pve1 is asleep.'],
+    });
+  });
+
+  it('have the failure and the retry in the remarks on a plan that waits', () => {
+    const { evaluation } = reported({ activity: PAUSED, before }).status;
+    expect(evaluation?.remarks).to.equal(`${FAILURE} ${PAUSE} ${RETRY}`);
+  });
+});
