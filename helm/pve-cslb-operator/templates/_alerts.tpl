@@ -162,7 +162,7 @@ last value holds until the next pod reports one. With `status=""`, they give the
     severity: warning
   annotations:
     summary: Migrations to a node keep failing.
-    description: The last {{ "{{ $value }}" }} migrations of the BalancePolicy {{ "{{ $labels.namespace }}/{{ $labels.policy }}" }} to {{ "{{ $labels.node }}" }} have failed. The command kubectl cslb history shows their errors. After a repair, kubectl cslb run --retry-nodes ends this alert.
+    description: The last {{ "{{ $value }}" }} migrations of the BalancePolicy {{ "{{ $labels.namespace }}/{{ $labels.policy }}" }} to {{ "{{ $labels.node }}" }} have failed. Its status.history has their errors. After a repair, a new value of its annotation pve-cslb.io/retry-nodes ends this alert.
 - alert: PveCslbMigrationOverdue
   expr: sum by (namespace, policy) (pve_cslb_migrations_in_flight{state="Overdue"}) > 0
   for: 5m
