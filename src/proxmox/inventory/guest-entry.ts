@@ -75,11 +75,20 @@ function readGuestEntry(entry: ResourceEntry, context: GuestContext): Guest | Un
   // Mark the guests of an offline node as unknown, because PVE keeps reporting their last state for minutes.
   if (node.availability === 'Offline') return guestOf({ ...entry, status: 'unknown' }, context);
   if (entry.status === 'unknown') return unreadable(entry, 'its node has no statistics of it');
-  if (entry.status === 'running') {
+  const status = isHandedOver(entry, context) ? 'running' : entry.status;
+  if (status === 'running') {
     const missing = missingStat(entry);
     if (missing) return unreadable(entry, `it is running, but its \`${missing}\` is missing or 0`);
   }
-  return guestOf(entry, context);
+  return guestOf({ ...entry, status }, context);
+}
+
+/**
+ * Whether a VM's listed status is that of the process which a live migration has left behind. The VM runs on its
+ * target, which has not reported it yet (docs/development/proxmox-api.md §4.3).
+ */
+function isHandedOver({ vmid, status }: GuestResource, { activeTasks, justMigrated }: GuestContext): boolean {
+  return status === 'postmigrate' && (justMigrated.has(vmid) || isMigrateTask(activeTasks.get(vmid) ?? ''));
 }
 
 /**

@@ -118,6 +118,28 @@ describe('inventory', () => {
       expect(await isSettlingAfter(['qmstop', 2], ['qmstart', 10])).to.equal(false);
     });
 
+    for (const [title, secondsAgo, expected] of [
+      ['is still running', undefined, { status: 'running' }],
+      ['has just ended', 5, { status: 'running', settling: true, arrivedLive: true }],
+      ['ended a minute ago', 60, { status: 'postmigrate', settling: false }],
+    ] as const) {
+      it(`show a VM that is listed as postmigrate as ${expected.status}, if its migration ${title}`, async () => {
+        const responses = clusterResponses();
+        guestEntry(responses, 102).status = 'postmigrate';
+        const task = {
+          upid,
+          node: 'pve1',
+          type: 'qmigrate',
+          id: '102',
+          user: 'root@pam',
+          starttime: 0x6921a596,
+        };
+        const end = secondsAgo && { endtime: PROXMOX_TIME / 1_000 - secondsAgo, status: 'OK' };
+        responses['/cluster/tasks'] = [{ ...task, ...end }];
+        expect(guest(await inventoryOf(responses), 102)).to.include(expected);
+      });
+    }
+
     it('show that a node shuts down, so that it gets no guests', async () => {
       const responses = clusterResponses();
       const nodeOf = async () =>
