@@ -126,6 +126,7 @@ async function completeRun(context: EvaluationContext) {
       kind: 'Clear',
       before,
       withLocalDisks: false,
+      copiedDiskBytes: 0,
       hasHeartbeat: false,
       warnings: [],
     });

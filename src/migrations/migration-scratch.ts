@@ -46,6 +46,10 @@ export interface EntryScratch {
   neverSent?: boolean;
   /** The Proxmox user that sent the request, remembered in case the credentials change mid-migration. */
   requestedAs?: string;
+  /** The configured size of the local disks that the migration copies, as its preflight check found it. */
+  copiedDiskBytes?: number;
+  /** The total of each job that was seen to mirror a disk, by its ID. The end of a log names only the latest jobs. */
+  readonly diskJobBytes: Map<string, number>;
   /** Since when the guest has been unlocked, or gone from the source node. Reset whenever a lock is seen. */
   quietSince?: number | undefined;
   /** For a migration run by HA, maps each VMID to the time when the guest was first seen on the target. */
@@ -114,7 +118,11 @@ export function createMigrationScratch(): MigrationScratch {
 
 /** Returns the state of the migration with this entry ID, and creates it on first use. */
 export function entryScratch({ entries }: MigrationScratch, id: string): EntryScratch {
-  return getOrCreate(entries, id, () => ({ arrivals: new Map(), unclearSince: new Map() }));
+  return getOrCreate(entries, id, () => ({
+    arrivals: new Map(),
+    unclearSince: new Map(),
+    diskJobBytes: new Map(),
+  }));
 }
 
 export interface MemoryLimit {

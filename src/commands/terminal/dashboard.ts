@@ -209,7 +209,7 @@ function stateOf(entry: MigrationView | HistoryEntry, barWidth: number, style: S
   if (state === 'Waiting') return style('dim', state);
   if (notConverging) return style('red', describeNotConverging(entry));
   const fraction = Number.parseInt(progress ?? '', 10) / 100;
-  if (state !== 'Running' || Number.isNaN(fraction)) return style('yellow', state);
+  if (state === 'Overdue' || Number.isNaN(fraction)) return style('yellow', state);
   const text = `${progress}`.padStart(4);
   return barWidth === 0 ? text : `${style('yellow', bar(fraction, barWidth))} ${text}`;
 }

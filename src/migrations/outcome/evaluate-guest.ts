@@ -2,7 +2,7 @@ import { HA_IDLE_STATES } from '../../balancing/model/high-availability.ts';
 import { asSentence } from '../../lib/text/sentence.ts';
 import type { GuestReading } from '../../proxmox/guests/guest.ts';
 import { HA_PICKUP_TIMEOUT_MS, parseUpid } from '../../proxmox/responses/upid.ts';
-import type { GuestImpact } from '../../proxmox/tasks/migration-log.ts';
+import type { CopyReading, GuestImpact } from '../../proxmox/tasks/migration-log.ts';
 import { INCONCLUSIVE_EXIT_STATUSES, type MigrateTask, succeeded } from '../../proxmox/tasks/tasks.ts';
 import type { MigrationEnd, OutcomeName } from '../record/migration-record.ts';
 import type { Arrival } from './arrival.ts';
@@ -71,8 +71,8 @@ export interface HaRequest extends TaskEnd {
    * that has not happened yet.
    */
   readonly sinceArrivalMs: number | undefined;
-  /** The guest's downtime and convergence data, from the newest task's log. */
-  readonly impact?: GuestImpact;
+  /** The guest's downtime, convergence and progress, from the newest task's log. */
+  readonly impact?: GuestImpact & CopyReading;
 }
 
 type GuestLocation = 'Source' | 'Target' | 'Neither';

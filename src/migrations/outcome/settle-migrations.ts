@@ -9,6 +9,7 @@ import { entryScratch } from '../migration-scratch.ts';
 import { movedGuests, onSource } from '../record/companions.ts';
 import { formatDowntime, worstImpact } from '../record/downtime.ts';
 import { withTask } from '../record/migration-record.ts';
+import { trackProgress } from './copy-progress.ts';
 import {
   evaluateGuest,
   type GuestFindings,
@@ -186,7 +187,7 @@ async function pollTask(context: MigrationContext, entry: MigrationEntry, upid: 
     const progress = {
       state: 'Running' as const,
       startTime: entry.startTime ?? formatTime(reading.startTime),
-      ...roundedProgress(reading.progressPercent),
+      ...trackProgress(entry, reading, entryScratch(context.scratch, entry.id)),
     };
     return { verdict: { kind: 'Undecided' }, progress, impacts: [reading], proxmoxTime };
   }
@@ -197,11 +198,6 @@ async function pollTask(context: MigrationContext, entry: MigrationEntry, upid: 
   }
   const rejection = haRejection(end);
   return rejection ? { verdict: rejection, proxmoxTime } : await pollHaMigration(context, entry, proxmoxTime);
-}
-
-/** Rounds progress down to 10 % steps, so that a long migration costs ten writes instead of one per poll. */
-function roundedProgress(percent: number | undefined): Pick<MigrationEntry, 'progress'> {
-  return percent === undefined ? {} : { progress: `${Math.floor(Math.min(100, percent) / 10) * 10}%` };
 }
 
 async function evaluateRequest(
@@ -240,5 +236,7 @@ async function pollHaMigration(
     scratch.apartSince = verdict.isApart ? (scratch.apartSince ?? time) : undefined;
   }
   const impacts = guests.flatMap(({ request }) => (request.by === 'HA' ? (request.impact ?? []) : []));
-  return { verdict, impacts, guests, progress: { state: 'Queued' }, proxmoxTime };
+  // The guests of a group have a task each, so no task's progress is that of the migration.
+  const copy = guests.length === 1 && impacts[0] && trackProgress(entry, impacts[0], scratch);
+  return { verdict, impacts, guests, progress: { state: 'Queued', ...copy }, proxmoxTime };
 }

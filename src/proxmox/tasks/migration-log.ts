@@ -22,8 +22,19 @@ export interface GuestImpact {
   readonly allowedDowntimeMs?: number;
 }
 
+/** What the last lines of a running migration's log say about its copies. */
+export interface CopyReading {
+  /** The progress of the memory's copy, which follows the disks. */
+  readonly progressPercent?: number | undefined;
+  /** Each line about a job that mirrors a disk, oldest first. */
+  readonly diskJobs?: ReturnType<typeof diskJobsOf>;
+}
+
+const AMOUNTS = /transferred (\d+(?:\.\d+)?) ([KMGTP]i)?B of (\d+(?:\.\d+)?) ([KMGTP]i)?B/;
 /** Matches `migration active, transferred 1.1 GiB of 16.0 GiB VM-state, 1.1 GiB/s`. */
-const TRANSFERRED = /transferred (\d+(?:\.\d+)?) ([KMGTP]i)?B of (\d+(?:\.\d+)?) ([KMGTP]i)?B VM-state/;
+const TRANSFERRED = new RegExp(`${AMOUNTS.source} VM-state`);
+/** Matches `mirror-scsi0: transferred 16.0 MiB of 60.0 MiB (26.67%) in 1s`. Older machine types say `drive-scsi0`. */
+const DISK_JOB = /^((?:mirror|drive)-\w+): transferred /;
 const INITIAL_LIMIT = /migration downtime limit: (\d{1,9}(?:\.\d{1,20})?) ms/;
 const RAISED_LIMIT = /auto-increased downtime to continue migration: (\d{1,9}(?:\.\d{1,20})?) ms/;
 const PAUSE = /\/s - downtime (\d{1,9}) ms/;
@@ -35,12 +46,21 @@ const FINISHED = /migration finished successfully \(duration (\d{2,3}):(\d\d):(\
  */
 const MAX_PASSES = { whileOutpaced: 1.1, otherwise: 3 } as const;
 
-/** Returns a live migration's progress, from 0 to 100. Undefined for containers, which log no progress. */
+/** Returns the progress of a VM's memory copy, from 0 to 100. Undefined until it begins, and for containers. */
 export function progressOf(lines: readonly string[]): number | undefined {
   const transfer = lastTransfer(lines);
   if (transfer === undefined) return undefined;
   const isCopied = lines.some((line) => line.includes('migration status: completed'));
   return Math.min(isCopied ? 100 : 99, Math.floor(100 * transfer.passes));
+}
+
+/** Returns what each line about a disk's mirror job says. A job's total may differ from its disk's size. */
+export function diskJobsOf(lines: readonly string[]) {
+  return lines.flatMap((line) => {
+    const [, id] = DISK_JOB.exec(line) ?? [];
+    const amounts = amountsOf(line);
+    return id !== undefined && amounts ? [{ id, ...amounts }] : [];
+  });
 }
 
 /** Whether a migration had shut its container down before it failed, and then started the container on its source. */
@@ -77,18 +97,21 @@ function downtimeOf(lines: readonly string[]): Downtime | undefined {
 }
 
 function lastTransfer(lines: readonly string[]) {
-  const match = lastMatch(lines, TRANSFERRED);
+  const line = lines.findLast((each) => TRANSFERRED.test(each)) ?? '';
+  const amounts = amountsOf(line);
+  const isOutpaced = line.includes('VM dirties lots of memory');
+  return amounts && { passes: amounts.sentBytes / amounts.totalBytes, isOutpaced };
+}
+
+function amountsOf(line: string) {
+  const match = AMOUNTS.exec(line);
   if (!match) return undefined;
   const sentBytes = parseBytes(`${match[1]}${match[2] ?? ''}`);
   const totalBytes = parseBytes(`${match[3]}${match[4] ?? ''}`);
-  if (sentBytes === undefined || !totalBytes) return undefined;
-  return { passes: sentBytes / totalBytes, isOutpaced: match.input.includes('VM dirties lots of memory') };
+  return sentBytes === undefined || !totalBytes ? undefined : { sentBytes, totalBytes };
 }
 
 function lastNumbers(lines: readonly string[], pattern: RegExp): readonly number[] {
-  return lastMatch(lines, pattern)?.slice(1).map(Number) ?? [];
-}
-
-function lastMatch(lines: readonly string[], pattern: RegExp): RegExpExecArray | null {
-  return pattern.exec(lines.findLast((line) => pattern.test(line)) ?? '');
+  const match = pattern.exec(lines.findLast((line) => pattern.test(line)) ?? '');
+  return match?.slice(1).map(Number) ?? [];
 }

@@ -6,7 +6,14 @@ import { apiPath, type BoundReader, ifReadable, type Query } from '../responses/
 import { object, oneOf, TIME, text } from '../responses/schema.ts';
 import { isMigrateTask, parseUpid, type Upid } from '../responses/upid.ts';
 import { failureCause } from './failure-cause.ts';
-import { type Downtime, type GuestImpact, impactOf, progressOf, restartsOnSource } from './migration-log.ts';
+import {
+  type Downtime,
+  diskJobsOf,
+  type GuestImpact,
+  impactOf,
+  progressOf,
+  restartsOnSource,
+} from './migration-log.ts';
 import { relocationDowntime } from './relocation-downtime.ts';
 import { readLogTail, targetInLog, timeIfPruned } from './task-log.ts';
 
@@ -58,6 +65,7 @@ export async function readTask(reader: BoundReader, upid: string) {
         kind: 'Running',
         startTime,
         progressPercent: progressOf(lines),
+        diskJobs: diskJobsOf(lines),
         ...impactOf(lines),
         proxmoxTime,
       } as const;

@@ -102,7 +102,13 @@ export function createOwner(traits: Partial<MigrationContext> = {}) {
     /** Requests a migration without a preflight check, and returns its entry unless it has already ended. */
     async request(migration: PlannedMigration, tieWarnings: readonly string[] = []) {
       const before = { tasks: [], proxmoxTime: proxmox.now() };
-      const found = { before, withLocalDisks: false, hasHeartbeat: false, warnings: tieWarnings };
+      const found = {
+        before,
+        withLocalDisks: false,
+        copiedDiskBytes: 0,
+        hasHeartbeat: false,
+        warnings: tieWarnings,
+      };
       await requestMigration(context, 'plan', migration, { kind: 'Clear', ...found });
       return stored.status.migrations?.find(({ vmid }) => vmid === migration.vmid);
     },

@@ -11,7 +11,7 @@ import { parseVolumeValue, whyNotCopyable } from '../../../src/proxmox/guests/vo
 import { vmidOfSid } from '../../../src/proxmox/inventory/ha-rules.ts';
 import { parseUpid } from '../../../src/proxmox/responses/upid.ts';
 import { failureCause } from '../../../src/proxmox/tasks/failure-cause.ts';
-import { impactOf, progressOf } from '../../../src/proxmox/tasks/migration-log.ts';
+import { diskJobsOf, impactOf, progressOf } from '../../../src/proxmox/tasks/migration-log.ts';
 import { targetInLog } from '../../../src/proxmox/tasks/task-log.ts';
 import { parseSecretCredentials } from '../../../src/resources/secret-data.ts';
 
@@ -55,6 +55,7 @@ const READERS: Readonly<Record<string, (text: string) => unknown>> = {
   'a line of a task log': (text) => [
     failureCause([text]),
     progressOf([text]),
+    diskJobsOf([text, `mirror-scsi0: transferred ${text}`]),
     impactOf([text]),
     targetInLog([text], 'pve1'),
   ],

@@ -146,6 +146,13 @@ describe('the dashboard of a policy', () => {
     expect(text[2]).to.match(/^qemu\/103 .*Failed +1m35s$/);
   });
 
+  it('shows the progress of a migration that HA runs, and the state of an overdue one instead', () => {
+    const lineOf = (state: 'Queued' | 'Overdue') =>
+      screenOf({ nodes: NODES, migrations: [runningEntry(101, { state, progress: '50%' })] }).at(-1);
+    expect(lineOf('Queued')).to.match(/█{8} +50%/);
+    expect(lineOf('Overdue')).to.include('Overdue').and.not.include('50%');
+  });
+
   it('fills the bar of a node that is overloaded, whose weight is not known', () => {
     const [, line = ''] = screenOf({ nodes: [{ name: 'pve1', guests: 3, role: 'Overloaded' }] });
     expect(line).to.match(/^pve1 {2}Overloaded {2}█+ {2,}- /);

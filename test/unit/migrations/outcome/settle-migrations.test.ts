@@ -5,6 +5,7 @@ import { createOwner, type Owner, planned } from '../../../support/migrations/mi
 
 const MOVE = planned('101 pve1 pve2');
 const GROUP = planned('101 pve1 pve2 102');
+const TIB = 2 ** 40;
 const ENDLESS = { milliseconds: 3_000_000 };
 
 /** Adds these fields to each reading of a task. */
@@ -23,6 +24,41 @@ describe('a poll of a migration', () => {
     }
     expect(known.stored.status.migrations?.[0]).to.include({ progress: '50%' });
     expect(unknown.stored.status.migrations?.[0]).to.not.have.property('progress');
+  });
+
+  it("keeps the progress if a disk's job grows, and shows 100% only once the memory is copied", async () => {
+    const owner = createOwner();
+    owner.proxmox.course(101, ENDLESS);
+    await owner.request(MOVE);
+    const job = (sent: number, total: number) => ({
+      progressPercent: undefined,
+      diskJobs: [{ id: 'mirror-scsi0', sentBytes: sent * TIB, totalBytes: total * TIB }],
+    });
+    const shown: (string | undefined)[] = [];
+    for (const reading of [
+      job(6.5, 10),
+      job(7, 20),
+      job(20, 20),
+      { progressPercent: 99 },
+      { progressPercent: 100 },
+    ]) {
+      showTasks(owner, reading);
+      await owner.poll(1);
+      shown.push(owner.stored.status.migrations?.[0]?.progress);
+    }
+    expect(shown).to.deep.equal(['60%', '60%', '90%', '90%', '100%']);
+  });
+
+  it('stores no progress for guests that HA moves together', async () => {
+    const { proxmox, stored, request, poll } = createOwner();
+    proxmox.together = [101, 102];
+    for (const vmid of proxmox.together) {
+      changeGuest(proxmox, vmid, { haManaged: true });
+      proxmox.course(vmid, ENDLESS);
+    }
+    await request(GROUP);
+    await poll(60, 30);
+    expect(stored.status.migrations?.[0]).to.include({ state: 'Queued' }).and.not.have.property('progress');
   });
 
   for (const haManaged of [false, true]) {

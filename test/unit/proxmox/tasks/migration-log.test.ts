@@ -1,5 +1,10 @@
 import { expect } from 'chai';
-import { type GuestImpact, impactOf, progressOf } from '../../../../src/proxmox/tasks/migration-log.ts';
+import {
+  diskJobsOf,
+  type GuestImpact,
+  impactOf,
+  progressOf,
+} from '../../../../src/proxmox/tasks/migration-log.ts';
 
 const sent = (gib: number) => `migration active, transferred ${gib} GiB of 32.0 GiB VM-state, 34.5 MiB/s`;
 const outpaced = (gib: number) => `${sent(gib)}, VM dirties lots of memory: 90.0 MiB/s`;
@@ -48,6 +53,18 @@ describe('the log of a migration', () => {
       expect(impactOf(lines.map((line) => `2026-01-01 12:00:00 ${line}`))).to.deep.equal(impact);
     });
   }
+
+  it("has each disk's job in both spellings, and counts neither a job as memory nor memory as a job", () => {
+    const jobs = [
+      'drive-efidisk0: transferred 528.0 KiB of 528.0 KiB (100.00%) in 0s, ready',
+      'mirror-virtio0: transferred 0.0 B of 64.0 MiB (0.00%) in 0s',
+    ];
+    expect(diskJobsOf([...jobs, 'mirror-virtio0: Completing block job...', sent(1)])).to.deep.equal([
+      { id: 'drive-efidisk0', sentBytes: 528 * 1024, totalBytes: 528 * 1024 },
+      { id: 'mirror-virtio0', sentBytes: 0, totalBytes: 64 * 1024 ** 2 },
+    ]);
+    expect(progressOf(jobs)).to.equal(undefined);
+  });
 
   it('shows 100 % only once the memory is copied', () => {
     expect(progressOf([sent(33)])).to.equal(99);

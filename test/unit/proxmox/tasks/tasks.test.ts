@@ -25,6 +25,7 @@ describe('a Proxmox task', () => {
       kind: 'Running',
       startTime: 1763812758_000,
       progressPercent: 6,
+      diskJobs: [],
       proxmoxTime: PROXMOX_TIME,
     });
   });
