@@ -69,7 +69,8 @@ describe('a simulated cluster', () => {
     await clock.advance(20_000);
     expect(await pveGet(simulator, `${task}/status`)).to.include({ status: 'stopped', exitstatus: 'OK' });
     const current = await pveGet(simulator, '/nodes/pve2/qemu/100/status/current');
-    expect(current.uptime).to.be.at.most(10);
+    // The process on the target started a second after the request.
+    expect(current.uptime).to.equal(34);
     expect(current).not.to.have.property('lock');
     const log = JSON.parse((await pveRequest(simulator, `${task}/log?limit=0`)).body);
     expect(log.total).to.equal(log.data.length);
