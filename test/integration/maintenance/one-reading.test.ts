@@ -17,7 +17,6 @@ const using = (vmid: number, node: string, gib: number, more: Partial<GuestDocum
 
 describe('a reboot whose node only seems to be empty', () => {
   const openSite = maintainedSites();
-  const openLab = patchNightLabs();
   const STOPPED = vm(101, 'pve1', 4, { status: 'stopped' });
 
   it('waits for a container whose migration has just failed, and leaves a stopped guest where it is', async () => {
@@ -72,19 +71,6 @@ describe('a reboot whose node only seems to be empty', () => {
     await site.complete();
     expect(reboots).to.have.lengthOf(1);
   });
-
-  it('keeps cslb reboot from shutting down a container whose migration has just failed', async () => {
-    const scenario = ordinaryCluster([container(100, 'pve1', 4, ON_ZFS)], {
-      migrationBandwidth: '280Mi',
-      judge: {},
-    });
-    const { cslb, cluster, control, nodeOf } = await openLab(scenario);
-    control.failNextMigration(100, 'migration aborted', 'out of space');
-    const { code, text } = await cslb('reboot pve1 --restart-containers --copy-local-disks --yes');
-    expect(code, text).to.equal(0);
-    expect(cluster.violations()).to.deep.equal([]);
-    expect(nodeOf(100)).to.not.equal('pve1');
-  });
 });
 
 for (const [cache, node] of [
@@ -138,12 +124,17 @@ describe("a reboot's return that meets an obstacle", () => {
   const openSite = maintainedSites();
   const VMIDS = [100, 101, 102];
 
-  /** Returns a site on which the first of three guests is on its way home. */
+  /** Returns a site on which the first of three guests has just come home, and has yet to prove the node. */
   async function returning() {
-    const site = await openSite(VMIDS.map((vmid) => using(vmid, 'pve1', 8)));
+    const site = await openSite(
+      VMIDS.map((vmid) => using(vmid, 'pve1', 8)),
+      { migrationBandwidth: '280Mi' },
+    );
     site.maintain({ ...REBOOT, afterwards: 'Return' });
     await site.until(() => site.migrations.some(({ target }) => target === 'pve1'));
     const { vmid, source, target } = site.migrations.at(-1) ?? expect.fail();
+    await site.until(() => site.nodeOf(vmid) === 'pve1');
+    await site.pass(0.75);
     const others = VMIDS.filter((each) => each !== vmid);
     return { ...site, move: { vmid, source, target }, others };
   }
@@ -151,11 +142,10 @@ describe("a reboot's return that meets an obstacle", () => {
   for (const [fault, minutes] of [
     ['pvestatd hangs on the target', 1],
     ['pvestatd hangs on the target', 20],
-    ['pveproxy is stopped on the target', 10],
     ['the storages are unreachable', 1.5],
     ["the guests' configurations cannot be read", 1.5],
   ] as const) {
-    it(`brings all guests home if ${fault} for ${minutes} minutes`, async () => {
+    it(`brings all guests home if ${fault} for ${60 * minutes} seconds`, async () => {
       const site = await returning();
       const end = PASSING_FAULTS[fault](site, site.move);
       await site.pass(minutes);

@@ -4,8 +4,10 @@ import { dirname, join } from 'node:path';
 import { expect } from 'chai';
 import { silentLogger } from '../../../src/lib/logger.ts';
 import type { ProxmoxClient, WriteOutcome } from '../../../src/proxmox/client/client.ts';
+import { readRunningGuests } from '../../../src/proxmox/nodes/reboot.ts';
 import { createLocalShell } from '../../../src/proxmox/pvesh/node-shell.ts';
 import { createPveshClient } from '../../../src/proxmox/pvesh/pvesh-client.ts';
+import { bind } from '../../../src/proxmox/responses/reader.ts';
 import { waitFor } from '../../support/processes/wait-for.ts';
 import { instantClock, operatorError } from '../../support/proxmox-api/proxmox-client.ts';
 import { nodeLab } from '../../support/proxmox-node/node-lab.ts';
@@ -56,6 +58,18 @@ describe('the client through pvesh', function () {
 
     expect(outcome.kind).to.equal('Done');
     expect(messageOf(outcome)).to.equal(JSON.stringify({ data: task?.upid }));
+  });
+
+  it('lists the guests that run on another node, without the lag of the statistics', async () => {
+    const { cluster, control } = on.lab.simulator;
+    const read = () => readRunningGuests(bind(client(), new AbortController().signal), 'pve2');
+    const vmids = cluster.guests().flatMap(({ vmid, node }) => (node === 'pve2' ? vmid : []));
+    const [first = expect.fail('pve2 has no guest')] = vmids;
+    for (const vmid of vmids) control.setGuestStatus(vmid, 'stopped');
+    expect(await read()).to.deep.equal([]);
+
+    control.setGuestStatus(first, 'running');
+    expect(await read()).to.deep.equal([first]);
   });
 
   it("reads a node's unapplied network changes on that node, although pvesh does not print them", async () => {

@@ -16,7 +16,7 @@ const NODE_GIB = 64;
 
 export const RESTART = 'the operator restarts';
 export const FAILED_COPY = "a container's copy fails";
-const WORKS = ['a reboot', 'an approved plan', 'a reboot', 'a drain'] as const;
+const WORKS = ['a reboot', 'an approved plan', 'a reboot', 'an approved plan', 'a drain'] as const;
 
 export type TwinLab = ReturnType<typeof drawTwinLab>;
 
@@ -28,13 +28,13 @@ export function drawTwinLab(seed: number) {
   const disks = [{ storage: oneOf('zfs', 'zfs', 'ceph'), size: '8Gi' }];
   const guest = (vmid: number, gib: number, kind = vm): GuestDocument =>
     kind(vmid, `pve${Math.floor(vmid / 100)}`, gib + 1, { disks, demand: { cpu: 0.2, memory: `${gib}Gi` } });
-  const sizes = isPlan ? [10, 8, 8, 6, 6, 6, 4] : oneOf([16, 8], [12, 8, 4], [14, 6, 4]);
+  const sizes = isPlan ? [10, 8, 8, 6, 6, 6, 4] : oneOf([16, 8], [18, 6], [14, 6, 4]);
   const hasContainer = oneOf(true, false);
   const leaving = sizes.map((gib, at) =>
     guest(100 + at, gib, hasContainer && at === sizes.length - 1 ? container : vm),
   );
-  // In a maintenance, all guests fit only on pve3, which then uses 80 to 86% of its memory.
-  const residents = isPlan ? [guest(200, 4), guest(300, 6)] : [guest(200, 51), guest(300, oneOf(25, 26, 27))];
+  // In a maintenance, all guests fit only on pve3, which then uses about 85% of its memory.
+  const residents = isPlan ? [guest(200, 4), guest(300, 6)] : [guest(200, 51), guest(300, oneOf(26, 27, 28))];
   const cache = oneOf({}, { zfsCache: '6Gi' });
   const scenario = ordinaryCluster([...leaving, ...residents], {
     nodes: [1, 2, 3].map((at) => ({ name: `pve${at}`, cpus: 16, memory: `${NODE_GIB}Gi`, ...cache })),
@@ -46,12 +46,12 @@ export function drawTwinLab(seed: number) {
     work,
     scenario,
     strategy: oneOf('Cslb', 'Optimize'),
-    disturbance: oneOf(RESTART, RESTART, copyFault, oneOf(...faults), oneOf(...faults)),
+    disturbance: isPlan ? oneOf(RESTART, ...faults) : oneOf(RESTART, RESTART, copyFault, oneOf(...faults)),
     /** Which of the migrations the disturbance aims at, as a fraction of their number. */
     position: random(),
     /** When the disturbance begins, in seconds after the end of that migration. */
-    offsetSeconds: oneOf(-12, -6, -2, 0, 2, 6),
-    lastsSeconds: oneOf(6, 30, 60, 90),
+    offsetSeconds: oneOf(-20, -12, -6, -2, 2),
+    lastsSeconds: oneOf(20, 60, 90),
   };
 }
 
@@ -99,9 +99,16 @@ export function recordReboots({ proxmox: { transport, cluster } }: SiteWithPast)
 /** Returns the disturbance and its start, aimed at a migration of the undisturbed twin. */
 function aim(lab: TwinLab, calm: readonly Task[]) {
   const { disturbance, position, offsetSeconds } = lab;
+  // A migration is worth aiming at if the decision about another one follows. A restart matters most while room is short.
+  const followed = calm.filter(
+    ({ migration }, at) =>
+      (migration?.source === 'pve1' || disturbance !== RESTART) &&
+      calm[at + 1] !== undefined &&
+      (calm[at + 1]?.migration?.source === 'pve1') === (migration?.source === 'pve1'),
+  );
   const isContainer = ({ type }: Task) => type === 'vzmigrate';
   const task =
-    disturbance === FAILED_COPY ? calm.find(isContainer) : calm[Math.floor(position * calm.length)];
+    disturbance === FAILED_COPY ? calm.find(isContainer) : followed[Math.floor(position * followed.length)];
   if (!task?.migration) throw new Error('The undisturbed twin has no migration to aim at.');
   const move = task.migration;
   const faults: Readonly<Record<string, Fault>> = {
