@@ -108,7 +108,7 @@ function readRelease(name: string): Release {
   };
 }
 
-const NEWEST_RELEASE = '0f96398';
+const NEWEST_RELEASE = '542ded4';
 
 /** Returns the tag for a release's slow tests. `npm test` runs only those of the newest release. */
 export function releaseTag(name: string): string {
