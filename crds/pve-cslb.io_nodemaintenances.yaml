@@ -59,7 +59,7 @@ spec:
         openAPIV3Schema:
           description: >-
             A NodeMaintenance drains and reboots the nodes of a Proxmox VE cluster one at a time, or drains
-            one node and keeps it empty.
+            one node and keeps it empty until you ask for its guests to return.
           type: object
           required: [spec]
           properties:
@@ -79,20 +79,22 @@ spec:
               required: [clusterRef, nodes, action]
               x-kubernetes-validations:
                 - rule: >-
-                    self.action != 'Drain' || size(self.nodes) == 1 && !self.nodes[0].contains('*') && !self.nodes[0].contains('?')
+                    self.action == 'Reboot' || size(self.nodes) == 1 && !self.nodes[0].contains('*') && !self.nodes[0].contains('?')
                   message: >-
-                    must name one node with the action Drain, such as nodes: [pve3]; create one
+                    must name one node with the action Drain or Return, such as nodes: [pve3]; create one
                     NodeMaintenance for each node
-                - rule: self.action != 'Drain' || !has(self.onlyIf)
+                - rule: self.action != 'Return' || self.nodes == oldSelf.nodes
+                  message: cannot be changed in `nodes` with the action Return; for another node create another NodeMaintenance
+                - rule: self.action == 'Reboot' || !has(self.onlyIf)
                   message: "must have `onlyIf` only with the action Reboot, such as {action: Reboot, onlyIf: Always}"
-                - rule: self.action != 'Drain' || !has(self.afterwards)
+                - rule: self.action == 'Reboot' || !has(self.afterwards)
                   message: "must have `afterwards` only with the action Reboot, such as {action: Reboot, afterwards: Return}"
-                - rule: self.action != 'Drain' || !has(self.stoppedGuestsWithOnboot)
+                - rule: self.action == 'Reboot' || !has(self.stoppedGuestsWithOnboot)
                   message: >-
                     must have `stoppedGuestsWithOnboot` only with the action Reboot, such as {action: Reboot, stoppedGuestsWithOnboot: Wait}
-                - rule: self.action != 'Drain' || !has(self.gates)
+                - rule: self.action == 'Reboot' || !has(self.gates)
                   message: "must have `gates` only with the action Reboot, such as {action: Reboot, gates: [BeforeReboot]}"
-                - rule: self.action != 'Drain' || !has(self.maxUptime)
+                - rule: self.action == 'Reboot' || !has(self.maxUptime)
                   message: "must have `maxUptime` only with the action Reboot, such as {action: Reboot, maxUptime: 60d}"
                 - rule: "!has(self.onlyIf) || self.onlyIf != 'EachWindow' || has(self.windows) && size(self.windows) > 0"
                   message: "must have windows with `onlyIf: EachWindow`, such as windows: [{schedule: '0 1 1 * *', duration: 5h}]"
@@ -100,13 +102,13 @@ spec:
                   message: >-
                     must have `bootedBefore` and `onlyIf: BootedBefore` together, such as
                     {onlyIf: BootedBefore, bootedBefore: '2026-12-01T00:00:00Z'}
-                - rule: self.action != 'Drain' || !has(self.guestsThatCannotMove)
+                - rule: self.action == 'Reboot' || !has(self.guestsThatCannotMove)
                   message: >-
                     must have `guestsThatCannotMove` only with the action Reboot, such as {action: Reboot, guestsThatCannotMove: Shutdown}
-                - rule: self.action != 'Drain' || !has(self.guestsThatMayShutDown)
+                - rule: self.action == 'Reboot' || !has(self.guestsThatMayShutDown)
                   message: >-
                     must have `guestsThatMayShutDown` only with the action Reboot, such as {action: Reboot, guestsThatMayShutDown: [104]}
-                - rule: self.action != 'Drain' || !has(self.haGuestsThatCannotMove)
+                - rule: self.action == 'Reboot' || !has(self.haGuestsThatCannotMove)
                   message: >-
                     must have `haGuestsThatCannotMove` only with the action Reboot, such as {action: Reboot, haGuestsThatCannotMove: Shutdown}
                 - rule: >-
@@ -147,13 +149,14 @@ spec:
                 action:
                   description: >-
                     Reboot drains and reboots each node. Drain keeps one node empty until this object is
-                    deleted. Immutable.
+                    deleted. Return ends that drain, and moves its guests back. The only change allowed is from
+                    Drain to Return.
                   type: string
-                  enum: [Reboot, Drain]
+                  enum: [Reboot, Drain, Return]
                   maxLength: 16
                   x-kubernetes-validations:
-                    - rule: self == oldSelf
-                      message: cannot be changed; delete this NodeMaintenance and create another
+                    - rule: self == oldSelf || oldSelf == 'Drain' && self == 'Return'
+                      message: cannot be changed, except from Drain to Return; delete this NodeMaintenance and create another
                 onlyIf:
                   # No `default`: it means nothing with the action Drain.
                   description: >-
@@ -577,12 +580,12 @@ spec:
                         enum: [Waiting, Draining, Drained, Rebooting, Settling, Returning, Done, Failed]
                         maxLength: 16
                       since:
-                        description: When the node entered this state, or passed a gate in it. A return adds its wait for backup jobs.
+                        description: When the node entered this state, or passed a gate in it. A return adds its wait for backup jobs and harmed guests.
                         type: string
                         format: date-time
                         maxLength: 20
                       reason:
-                        description: A machine-readable reason for waiting or failing.
+                        description: A machine-readable reason for waiting or failing. With Done, why a return is still to come.
                         type: string
                         maxLength: 64
                       message:
@@ -590,17 +593,17 @@ spec:
                         type: string
                         maxLength: 512
                       guestsLeft:
-                        description: How many guests still have to leave. Absent if none or unknown.
+                        description: How many guests still have to leave, or could not return with the action Return. Absent if none or unknown.
                         type: integer
                         minimum: 1
                         maximum: 1000000
                       guests:
-                        description: The first guests that have to leave, sorted by VMID.
+                        description: The first of these guests, sorted by VMID.
                         type: array
                         maxItems: 8
                         x-kubernetes-list-type: atomic
                         items:
-                          description: A guest that has to leave.
+                          description: A guest that has to move.
                           type: object
                           required: [vmid, name]
                           properties:
@@ -614,7 +617,7 @@ spec:
                               type: string
                               maxLength: 32
                             reason:
-                              description: Why the guest cannot leave. Absent if it can.
+                              description: Why the guest cannot move. Absent if it can.
                               type: string
                               maxLength: 160
                       drainTime:

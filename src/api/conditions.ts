@@ -117,7 +117,7 @@ export const CONDITION_MEANINGS: Readonly<
       True: 'A person must act, as the message explains.',
     },
     Complete: {
-      True: 'Every node is rebooted or, with Drain, empty.',
+      True: 'Every node is rebooted or, with Drain, empty. With Return, the message names the guests that stay away.',
       False: 'Some nodes remain, or need another reboot.',
       Unknown: 'The nodes have not been read.',
     },

@@ -8,7 +8,7 @@ interface ActionTraits {
    * What happens to a node after it is drained. `Reboot` requires the Proxmox privilege to reboot nodes, and
    * enables the check of the guests' `onboot` setting.
    */
-  readonly afterDrain: 'Reboot' | 'KeepEmpty';
+  readonly afterDrain: 'Reboot' | 'KeepEmpty' | 'ReturnGuests';
   /** The state in which a node counts as done. */
   readonly finalState: MaintainedNode['state'];
   /** The reason of the `Complete` condition once every node is done. */
@@ -37,11 +37,23 @@ export const ACTIONS: Readonly<Record<MaintenanceAction, ActionTraits>> = {
     movesStoppedGuests: true,
     keepsNodeWhilePaused: true,
   },
+  Return: {
+    afterDrain: 'ReturnGuests',
+    finalState: 'Done',
+    completeReason: 'Complete',
+    movesStoppedGuests: true,
+    keepsNodeWhilePaused: true,
+  },
 };
 
 /** Whether this version supports the action. After a rollback, the CRD may still allow newer actions. */
 export function isKnownAction(action: string): boolean {
   return Object.hasOwn(ACTIONS, action);
+}
+
+/** Whether the action ends a drain, and brings its guests home. */
+export function endsDrain(action: MaintenanceAction): boolean {
+  return isKnownAction(action) && ACTIONS[action].afterDrain === 'ReturnGuests';
 }
 
 export function rebootsNodes(action: MaintenanceAction): boolean {

@@ -81,7 +81,8 @@ export const REASONS = {
 export const MAINTENANCE_REASONS = {
   NodeMaintenance:
     'Policies wait while a maintenance works on a node, and do not judge the load. `Balanced` is Unknown.',
-  Maintaining: 'A node is being drained or rebooted.',
+  Maintaining: 'A node is being drained or rebooted, or its guests return.',
+  AwaitingNode: 'Guests return once their node is available, and has been up for five minutes.',
   AtGate: 'A node waits at one of `spec.gates`. The message has the command that passes the gate.',
   BeforeReboot: 'A drained node waits at the gate before its reboot.',
   AfterReboot: 'A node is back, and waits at the gate after its reboot.',
@@ -89,7 +90,7 @@ export const MAINTENANCE_REASONS = {
   Complete: 'Every node is done.',
   ControlPlaneJoined: 'A reboot has put a control-plane VM beside another one, and the VM has not returned.',
   TieBroken: 'A drain has moved guests despite their ties.',
-  NodesLeft: 'Some nodes still need a reboot.',
+  NodesLeft: 'Some nodes still need a reboot, a drain or the return of their guests.',
   NoRoom: 'The other nodes lack the capacity for a drain.',
   HaTakesBack: 'HA would move guests back to the node, and would not evacuate them for the reboot.',
   QuorumAtRisk: 'Without the node, the cluster would lose its quorum, or the votes could not be read.',

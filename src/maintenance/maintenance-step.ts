@@ -1,5 +1,6 @@
 import { type GateName, isGateAhead, isPassing, waitingGate } from '../api/gates.ts';
 import type { GateStatus, MaintainedNode } from '../api/generated/node-maintenance.ts';
+import { endsDrain } from '../api/maintenance-actions.ts';
 import { isBeforeReboot, isRebooting } from '../api/node-states.ts';
 import type { Wait } from '../api/wait.ts';
 import { matchesAnyGlob } from '../lib/text/glob.ts';
@@ -67,6 +68,9 @@ export type MaintenanceStep =
       readonly node: MaintainedNode;
       readonly inventory: Inventory;
     }
+  /** The action is `Return`, and the node is still in a state of its drain. */
+  | { readonly kind: 'EndDrain'; readonly node: MaintainedNode }
+  | { readonly kind: 'FollowReturnAction'; readonly inventory: Inventory }
   | { readonly kind: 'ReturnGuests'; readonly node: MaintainedNode; readonly inventory: Inventory };
 
 export function nextMaintenanceStep(
@@ -76,6 +80,8 @@ export function nextMaintenanceStep(
   const { spec, status = {} } = maintenance;
   const node = activeNode(status);
   if (node && isRebooting(node)) return { kind: 'FollowReboot', node };
+  const drained = nodeOfEndedDrain(maintenance);
+  if (drained) return { kind: 'EndDrain', node: drained };
   if (migrations === 'Unchecked') return { kind: 'FollowMigrations', node };
   if (migrations === 'InFlight') return { kind: 'AwaitMigrations', node };
 
@@ -87,14 +93,16 @@ export function nextMaintenanceStep(
     hasFailedReboot || matchesAnyGlob(spec.nodes, each.name)
       ? { kind: 'AwaitRecovery', why: release?.failure }
       : { kind: 'RemoveNode', node: each };
-  if (notReady) return failed ? awaitRecovery(failed) : { kind: 'Abort', error: notReady };
+  const abort = (error: Error): MaintenanceStep =>
+    failed ? awaitRecovery(failed) : { kind: 'Abort', error };
+  if (notReady) return abort(notReady);
   if (!inventory) return { kind: 'ReadCluster' };
   if (!release && !needsHold(maintenance)) return { kind: 'ReleaseHold', inventory };
   if (release?.failure && !hasFailedReboot) return { kind: 'AwaitRelease', why: release.failure };
-  if (!inventory.quorate) return failed ? awaitRecovery(failed) : { kind: 'Abort', error: notQuorate() };
+  if (!inventory.quorate) return abort(notQuorate());
 
   const started = node ?? failed;
-  if (!started) return stepBetweenNodes(turn, inventory);
+  if (!started || endsDrain(spec.action)) return stepWithoutTurn(maintenance, turn, inventory);
   const isMember = ({ name }: MaintainedNode) => inventory.cluster.nodes.some((each) => each.name === name);
   if (isAllowedOffline(spec, started.name, inventory) && !awaitsGuests(status, started))
     return { kind: 'SkipOffline', node: started };
@@ -104,11 +112,20 @@ export function nextMaintenanceStep(
   return awaitBoot(maintenance, turn) ?? stepOfActiveNode(maintenance, started, inventory);
 }
 
-/** Starts no further node while one is shutting down. */
-function stepBetweenNodes(turn: TurnFinding | undefined, inventory: Inventory): MaintenanceStep {
-  return turn?.kind === 'ShuttingDown'
-    ? { ...turn, kind: 'AwaitBoot' }
-    : { kind: 'StartNextNode', inventory };
+function nodeOfEndedDrain({ spec, status = {} }: Maintenance): MaintainedNode | undefined {
+  return endsDrain(spec.action)
+    ? (status.nodes?.find(isBeforeReboot) ?? nodeIn(status, 'Failed'))
+    : undefined;
+}
+
+/** Starts no further node, and returns no guest, while a node is shutting down. */
+function stepWithoutTurn(
+  { spec }: Maintenance,
+  turn: TurnFinding | undefined,
+  inventory: Inventory,
+): MaintenanceStep {
+  if (turn?.kind === 'ShuttingDown') return { ...turn, kind: 'AwaitBoot' };
+  return { kind: endsDrain(spec.action) ? 'FollowReturnAction' : 'StartNextNode', inventory };
 }
 
 /** Keeps the turn of a node from going on, and above all from ending, while its guests are going down. */

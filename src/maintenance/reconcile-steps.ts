@@ -11,7 +11,9 @@ import { type Decision, decide } from './decide-step.ts';
 import { lastingColocations } from './drain/displaced-guests.ts';
 import { startMigrations } from './drain/maintenance-migrations.ts';
 import { whyPaused } from './drain/node-facts.ts';
+import { endDrain, followReturnAction } from './drain/requested-return.ts';
 import { returnGuests, withLeavingGuests } from './drain/return-guests.ts';
+import { resumeReturn } from './drain/return-waits.ts';
 import { whyIdle, whyNotEvicted } from './drain/stuck-drain.ts';
 import { followGate, reachGate } from './gates/follow-gate.ts';
 import { hasPassExpired, withoutGate } from './gates/gate-outcome.ts';
@@ -33,6 +35,7 @@ import { withoutAway } from './state/guest-homes.ts';
 import { whyHarmed } from './state/harm.ts';
 import { withoutLastRound } from './state/last-round.ts';
 import {
+  IDLE_POLL_MS,
   IMMEDIATE_REQUEUE_MS,
   type MaintenanceContext,
   pollDelayUntil,
@@ -42,15 +45,13 @@ import {
 } from './state/maintenance-context.ts';
 import { checkDrainTimeout, hasBackupDelay, waitOfEntry } from './state/next-step.ts';
 import { whyDefective, withoutDefectCheck } from './state/node-defects.ts';
-import { entryOf, guestsOf, inState, withNode } from './state/node-entries.ts';
+import { entryOf, guestsOf, inState, interruptedReturn, withNode } from './state/node-entries.ts';
 import { advance, failNode, report, reportWork } from './status/report.ts';
 
 /** How often the operator checks in-flight migrations (docs/development/proxmox-api.md §7.7). */
 const MIGRATING_POLL_MS = 2_000;
 /** How often the operator checks whether policies have ended their migrations. */
 const CLAIM_POLL_MS = 5_000;
-/** How often an idle maintenance checks for new kernels. */
-const IDLE_POLL_MS = 600_000;
 /** How often a maintenance reads the cluster while a guest is harmed. The end of the harm triggers a reconcile. */
 const HARMED_POLL_MS = 1_800_000;
 
@@ -103,6 +104,10 @@ async function takeStep(context: MaintenanceContext, step: MaintenanceStep): Pro
       return await reachGate(context, step.name, step.node, step.inventory);
     case 'FollowGate':
       return await followGate(context, step.gate, step.node, step.inventory);
+    case 'EndDrain':
+      return await endDrain(context, step.node);
+    case 'FollowReturnAction':
+      return await followReturnAction(context, step.inventory);
     case 'ReturnGuests':
       // Renew the lock, but migrate the guests back even if that fails, because this phase has a timeout.
       await holdLock(context, step.node.name, step.inventory);
@@ -176,18 +181,21 @@ async function startNextNode(context: MaintenanceContext, inventory: Inventory):
     if (node.state === 'Waiting' && entryOf(candidates, node.name)?.state === 'Done')
       await recordEarlyBoot(context, node, inventory);
   const colocated = lastingColocations(record.object, inventory.cluster);
-  const isOver = candidates.waiting.length === 0 && candidates.why === undefined;
-  await record.store((status) => ({
-    // A passed gate counts only for the turn that has ended.
-    ...withoutGate(
-      withoutLastRound({ ...record.object, status }, candidates.waiting, clock.now(), colocated),
-    ),
-    nodes: isOver ? candidates.nodes.map(withoutDefectCheck) : candidates.nodes,
-  }));
+  const interrupted = interruptedReturn(record.object.spec, candidates);
+  const isOver = candidates.waiting.length === 0 && candidates.why === undefined && !interrupted;
+  await record.store((stored) => {
+    // A passed gate counts only for its turn, which an interrupted return continues.
+    const status = interrupted ? stored : withoutGate(stored);
+    return {
+      ...withoutLastRound({ ...record.object, status }, candidates.waiting, clock.now(), colocated),
+      nodes: isOver ? candidates.nodes.map(withoutDefectCheck) : candidates.nodes,
+    };
+  });
   await recordOutsideBoots(context, inventory);
   await refreshPreview(context, candidates, inventory);
   const unfinished = await whyUnfinished(context, inventory);
   let first = unfinished ?? candidates.why ?? whyDefective(record.object, context.host.terms);
+  if (interrupted && !first) return await resumeReturn(context, interrupted, inventory);
   for (const node of candidates.waiting) {
     const decision = await decide(context, node, inventory);
     await renewBlockedPreview(context, candidates, node, decision, inventory);

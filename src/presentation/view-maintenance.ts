@@ -5,7 +5,7 @@ import type {
   NodeMaintenanceSpec,
   PreviewStatus,
 } from '../api/generated/node-maintenance.ts';
-import { rebootsNodes } from '../api/maintenance-actions.ts';
+import { ACTIONS, endsDrain, isKnownAction, rebootsNodes } from '../api/maintenance-actions.ts';
 import { isInProgress } from '../api/node-states.ts';
 import { needsPerson, outlastsWait } from '../api/remedies.ts';
 import { isDraft, isSuspended } from '../api/suspension.ts';
@@ -22,6 +22,12 @@ import { maintenanceProblems } from './problems/condition-problems.ts';
 import { maintenanceMessage, readyOf } from './readiness.ts';
 import { viewPreview } from './view-preview.ts';
 
+const PURPOSES = {
+  Reboot: 'reboots nodes',
+  KeepEmpty: 'keeps a node empty',
+  ReturnGuests: 'brings guests back',
+} as const;
+
 export function viewMaintenance(maintenance: StoredMaintenance): MaintenanceView {
   const { metadata, spec, status = {} } = maintenance;
   const gate = waitingGate(maintenance);
@@ -29,7 +35,7 @@ export function viewMaintenance(maintenance: StoredMaintenance): MaintenanceView
   return {
     namespace: metadata.namespace,
     name: metadata.name,
-    purpose: rebootsNodes(spec.action) ? 'reboots nodes' : 'keeps a node empty',
+    purpose: isKnownAction(spec.action) ? PURPOSES[ACTIONS[spec.action].afterDrain] : 'has an unknown action',
     suspended: isSuspended(maintenance),
     indicator: indicatorOf(maintenance),
     message: maintenanceMessage(maintenance),
@@ -67,13 +73,14 @@ export function isMaintaining({
   return maintenances.some(isRunning);
 }
 
-/** Whether it is a draft, or its round of reboots is over. A maintenance for new kernels starts again, and a drain keeps its node. */
+/** Whether it is a draft, or its return or its round of reboots is over. A maintenance for new kernels starts again, and a drain keeps its node. */
 function isFinished(maintenance: StoredMaintenance): boolean {
   const { spec, status } = maintenance;
   const isOneRound = rebootsNodes(spec.action) && (spec.onlyIf ?? 'KernelOutdated') !== 'KernelOutdated';
-  return (
-    isDraft(maintenance) || (isOneRound && findCondition(status?.conditions, 'Complete')?.status === 'True')
-  );
+  const isComplete = findCondition(status?.conditions, 'Complete')?.status === 'True';
+  // A return that has left guests away stays in view, with their commands.
+  const areAllBack = endsDrain(spec.action) && !status?.nodes?.some(({ guestsLeft }) => guestsLeft);
+  return isDraft(maintenance) || (isComplete && (isOneRound || areAllBack));
 }
 
 /** Returns the preview of the nodes that have yet to start, unless it was made for an earlier spec. */
@@ -115,7 +122,7 @@ function isQuotedByReady(node: MaintainedNode, maintenance: StoredMaintenance): 
   const { reason } = readyOf(maintenance);
   const { nodes = [], node: active } = maintenance.status ?? {};
   if (reason === 'NodeFailed') return node === nodes.find(({ state }) => state === 'Failed');
-  if (node.name !== active) return false;
+  if (node.name !== active) return endsDrain(maintenance.spec.action);
   return reason === 'Maintaining'
     ? node.state === 'Draining' || node.state === 'Settling'
     : reason === node.reason;
@@ -148,6 +155,10 @@ const STATES: Readonly<Record<MaintainedNode['state'], { readonly label: string;
 function viewNode(node: MaintainedNode, spec: NodeMaintenanceSpec): MaintainedNodeView {
   const { name, state, since, message, guestsLeft, doneTime } = node;
   const view = { name, message, isFailed: state === 'Failed', isActive: false };
+  if (endsDrain(spec.action) && state === 'Done')
+    return { ...view, state: 'is back in service', done: 1, stages: 1, since };
+  if (endsDrain(spec.action))
+    return { ...view, state: STATES[state].label, done: 0, stages: 1, isActive: isInProgress(node), since };
   if (state === 'Done' && doneTime === undefined)
     return { ...view, state: 'needs no reboot', done: 0, stages: 0 };
   const stages = stageCount(spec);

@@ -154,6 +154,7 @@ describe('a GitOps health check', () => {
       { onlyIf: 'Always', suspend: true },
       ['Current', 'Suspended', 'Current'],
     ],
+    ['has no guests to return', 'True Complete', { action: 'Return', nodes: ['pve1'] }, IN_ORDER],
     ['lacks a privilege', 'False Forbidden', { onlyIf: 'Always' }, STALLED],
     [
       'waits',

@@ -89,7 +89,7 @@ last value holds until the next pod reports one. With `status=""`, they give the
   labels:
     severity: critical
   annotations:
-    summary: The reboot of nodes has stopped.
+    summary: A reboot, a drain or the return of its guests has stopped.
     description: The NodeMaintenance {{ "{{ $labels.namespace }}/{{ $labels.maintenance }}" }} cannot go on, and a node may be down. Its condition Stalled says which and what to do. If it was deleted, the operator's checkpoints ConfigMap does.
 - alert: PveCslbGuestsDisplaced
   expr: >-

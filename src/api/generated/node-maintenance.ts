@@ -9,7 +9,7 @@ import type {
 } from './balance-policy.ts';
 
 /**
- * A NodeMaintenance drains and reboots the nodes of a Proxmox VE cluster one at a time, or drains one node and keeps it empty.
+ * A NodeMaintenance drains and reboots the nodes of a Proxmox VE cluster one at a time, or drains one node and keeps it empty until you ask for its guests to return.
  */
 export interface NodeMaintenance {
   /**
@@ -43,9 +43,9 @@ export interface NodeMaintenanceSpec {
    */
   readonly nodes: readonly string[];
   /**
-   * Reboot drains and reboots each node. Drain keeps one node empty until this object is deleted. Immutable.
+   * Reboot drains and reboots each node. Drain keeps one node empty until this object is deleted. Return ends that drain, and moves its guests back. The only change allowed is from Drain to Return.
    */
-  readonly action: 'Reboot' | 'Drain';
+  readonly action: 'Reboot' | 'Drain' | 'Return';
   /**
    * Which nodes reboot. KernelOutdated (the default): nodes with a newer kernel installed. BootedBefore: nodes that last booted before `bootedBefore`. EachWindow: every node once per window. Always: every node once, and again if this object is recreated without its status.
    */
@@ -416,11 +416,11 @@ export interface MaintainedNode {
    */
   readonly state: 'Waiting' | 'Draining' | 'Drained' | 'Rebooting' | 'Settling' | 'Returning' | 'Done' | 'Failed';
   /**
-   * When the node entered this state, or passed a gate in it. A return adds its wait for backup jobs.
+   * When the node entered this state, or passed a gate in it. A return adds its wait for backup jobs and harmed guests.
    */
   readonly since: string;
   /**
-   * A machine-readable reason for waiting or failing.
+   * A machine-readable reason for waiting or failing. With Done, why a return is still to come.
    */
   readonly reason?: string;
   /**
@@ -428,11 +428,11 @@ export interface MaintainedNode {
    */
   readonly message?: string;
   /**
-   * How many guests still have to leave. Absent if none or unknown.
+   * How many guests still have to leave, or could not return with the action Return. Absent if none or unknown.
    */
   readonly guestsLeft?: number;
   /**
-   * The first guests that have to leave, sorted by VMID.
+   * The first of these guests, sorted by VMID.
    */
   readonly guests?: readonly GuestLeft[];
   /**
@@ -494,7 +494,7 @@ export interface MaintainedNode {
   readonly isDegraded?: boolean;
 }
 /**
- * A guest that has to leave.
+ * A guest that has to move.
  */
 export interface GuestLeft {
   /**
@@ -506,7 +506,7 @@ export interface GuestLeft {
    */
   readonly name: string;
   /**
-   * Why the guest cannot leave. Absent if it can.
+   * Why the guest cannot move. Absent if it can.
    */
   readonly reason?: string;
 }

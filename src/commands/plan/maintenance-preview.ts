@@ -1,6 +1,6 @@
 import type { BalancePolicy } from '../../api/generated/balance-policy.ts';
 import type { NodeMaintenance, NodeMaintenanceSpec } from '../../api/generated/node-maintenance.ts';
-import { rebootsNodes } from '../../api/maintenance-actions.ts';
+import { endsDrain, rebootsNodes } from '../../api/maintenance-actions.ts';
 import { isSuspended } from '../../api/suspension.ts';
 import { describeWait } from '../../api/wait.ts';
 import type { PlannedMigration } from '../../balancing/model/plan.ts';
@@ -52,7 +52,8 @@ interface LeftOutMaintenance {
     | 'ClusterNotFound'
     | 'NodeNotFound'
     | 'TooManyNodes'
-    | 'Suspended';
+    | 'Suspended'
+    | 'Return';
   /** Whole sentences. */
   readonly message: string;
 }
@@ -100,6 +101,11 @@ async function previewManifest(
     return leftOut('NodeNotFound', missing ? describeWait(missing) : '');
   const tooMany = whyTooMany(selected, 'manifest');
   if (tooMany !== undefined) return leftOut('TooManyNodes', describeWait(tooMany));
+  if (endsDrain(spec.action))
+    return leftOut(
+      'Return',
+      `It ends the drain of ${node}, and moves back the guests that its status records.`,
+    );
   if (isSuspended(object)) {
     const held = rebootsNodes(spec.action)
       ? ''

@@ -29,7 +29,7 @@ export function describeMaintenance(preview: MaintenancePreview): string {
 }
 
 export function cannotFinish(preview: MaintenancePreview): boolean {
-  if (preview.kind === 'LeftOut') return preview.reason !== 'OtherCluster' && preview.reason !== 'Suspended';
+  if (preview.kind === 'LeftOut') return !['OtherCluster', 'Suspended', 'Return'].includes(preview.reason);
   return (
     preview.summary.blockers.some(needsPerson) || (preview.kind === 'Drain' && preview.staying.length > 0)
   );

@@ -9,25 +9,24 @@ import { needsMemoryRelief } from '../../balancing/constraints/headroom.ts';
 import { accountMemory } from '../../balancing/load/memory-account.ts';
 import type { Cluster, Guest } from '../../balancing/model/cluster.ts';
 import { describeDueBackup, isHeldByBackup } from '../../balancing/model/guest-activity.ts';
-import { guestLabel, vmidAndName } from '../../balancing/model/guest-name.ts';
+import { vmidAndName } from '../../balancing/model/guest-name.ts';
 import { byVmid } from '../../balancing/model/order.ts';
 import { SPEC_TERMS } from '../../balancing/model/setting-terms.ts';
 import { indexCluster } from '../../balancing/rules/cluster-index.ts';
-import { abbreviateList, present } from '../../lib/text/listing.ts';
+import { abbreviateList } from '../../lib/text/listing.ts';
 import { asSentence } from '../../lib/text/sentence.ts';
 import { confirmVerdict, type Verdict } from '../../migrations/lasting-verdict.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { SKIP_BACKUP_WAIT } from '../state/advice.ts';
 import { colocatedVms } from '../state/colocated-vms.ts';
-import { hasTimedOut, timerStart, withDrainTime } from '../state/drain-timer.ts';
+import { hasTimedOut, type ReturnPause, timerStart, withReturnTime } from '../state/drain-timer.ts';
 import {
   type AbsentGuest,
   absentGuests,
   guestsDueToReturn,
   type Homes,
   homesOf,
-  homesOfAbsent,
   returningFirst,
   returningGuests,
   withDeparture,
@@ -42,9 +41,9 @@ import {
   timeoutOf,
   WAITING_POLL_MS,
 } from '../state/maintenance-context.ts';
-import { inState, withNode } from '../state/node-entries.ts';
+import { withNode } from '../state/node-entries.ts';
 import { describeColocatedVms } from '../status/guests-left-behind.ts';
-import { advance, report } from '../status/report.ts';
+import { report } from '../status/report.ts';
 import {
   assessDisplacedGuests,
   lastingColocations,
@@ -53,10 +52,12 @@ import {
   withPlannedGuests,
 } from './displaced-guests.ts';
 import { whyJustFailed } from './failure-wait.ts';
+import { describeAbsent, finishTurn, type ReturnCause } from './finish-return.ts';
 import { returnSettings, stoppedReturnSettings, withTermsOf } from './inherited-settings.ts';
 import { planFor, policySpecOf, startMigrations, whyNotStarted } from './maintenance-migrations.ts';
 import { type NodeReading, whyPaused } from './node-facts.ts';
 import { explainReturnObstacles } from './return-obstacle.ts';
+import { interruptReturn, whyInterrupted } from './return-waits.ts';
 
 const RETURN_POLL_MS = 5_000;
 /** How often the lock is renewed while a guest is harmed. The end of the harm triggers a reconcile. */
@@ -114,14 +115,12 @@ export async function reportDisplacedGuests(
 
 /**
  * Migrates guests home in a node's turn. The node is done once no more guests have been able to return for a while.
- *
- * @param cause `Request` means that a user has asked for the return of all guests, even if they are hard to migrate.
  */
 export async function returnGuests(
   context: MaintenanceContext,
   node: MaintainedNode,
   inventory: Inventory,
-  cause: 'Reboot' | 'Request' = 'Reboot',
+  cause: ReturnCause = 'Reboot',
 ): Promise<number> {
   const { record, clock, host } = context;
   const { cluster } = inventory;
@@ -133,22 +132,10 @@ export async function returnGuests(
   const homes = homesOf(record.status);
   const returning = cause === 'Request' ? homes : guestsDueToReturn(record.object);
   const absent = absentGuests(returning, cluster);
-  const finish = (reasonOf: (guest: AbsentGuest) => string) => {
-    const staying = describeAbsent(absent, reasonOf, (guest) => `stays on ${guest.node || 'another node'}`);
-    // After a reboot, the entry outlasts later moves of these guests, so it tells only what has happened in this turn.
-    const note =
-      cause === 'Reboot' ? describeAbsent(absent, reasonOf, () => 'could not return in this turn') : staying;
-    const stopped = cause === 'Reboot' && describeReturnedStopped(record.status, returning, cluster.guests);
-    const entry = inState(node, 'Done', clock.now(), { notes: present([node.message, note, stopped]) });
-    const event =
-      staying === undefined ? `All guests have returned to ${name}.` : `${name} is done, but ${staying}`;
-    return advance(context, entry, event, (status) =>
-      withHomes(withoutAway(status), homesOfAbsent(homes, cluster), host.maxHomes),
-    );
-  };
-  const harm = whyHarmed(context);
-  if (harm && !isSuspended(record.object))
-    return await report(context, { node: name, why: harm, requeueMs: LOCK_POLL_MS });
+  const finish = (reasonOf: (guest: AbsentGuest) => string) =>
+    finishTurn(context, { node, cause, returning, cluster }, reasonOf);
+  const pausedMs = await pauseForPerson(context, node, absent, cause);
+  if (pausedMs !== undefined) return pausedMs;
   const timeoutMs = timeoutOf(record.object.spec, 'drain');
   const ended = whyReturnEnds(record.object, node, now);
   if (ended !== undefined) return await finish(() => ended);
@@ -171,7 +158,7 @@ export async function returnGuests(
   const isAbsent = ({ vmid }: Pick<Guest, 'vmid'>) => absent.some((each) => each.vmid === vmid);
   const away = next.cluster.guests.filter(isAbsent);
   const isStoppedByBackup = !hasMigrations && away.some(isHeldByBackup);
-  const startTime = await updateTimer(context, node, !isStoppedByBackup);
+  const startTime = await updateTimer(context, node, isStoppedByBackup && 'NodeBusy');
   const waitsBeyondTimeout = isStoppedByBackup && now - Date.parse(node.since) > timeoutMs;
   const full = waitsBeyondTimeout ? nodeAwaitingRelief(context, inventory, back) : undefined;
   if (full !== undefined)
@@ -200,6 +187,22 @@ export async function returnGuests(
     (guest.isStopped && !movesStopped ? 'it is stopped' : obstacleTo(guest));
   const staying = describeAbsent(absent, reasonOf, () => 'cannot return now');
   return await finishOnceLasting(context, name, staying, earlierVerdict, () => finish(reasonOf));
+}
+
+/** Pauses the return for a harmed guest, a suspension or a defect. Returns the requeue delay if it has. */
+async function pauseForPerson(
+  context: MaintenanceContext,
+  node: MaintainedNode,
+  absent: readonly AbsentGuest[],
+  cause: ReturnCause,
+): Promise<number | undefined> {
+  const harm = whyHarmed(context);
+  if (harm && !isSuspended(context.record.object)) {
+    await updateTimer(context, node, 'GuestHarmed');
+    return await report(context, { node: node.name, why: harm, requeueMs: LOCK_POLL_MS });
+  }
+  const interruption = cause === 'Reboot' ? whyInterrupted(context, absent) : undefined;
+  return interruption && (await interruptReturn(context, node, interruption));
 }
 
 /**
@@ -234,8 +237,9 @@ function whyReturnEnds(maintenance: Maintenance, node: MaintainedNode, now: numb
   const pause = whyPaused(maintenance, now);
   if (pause === undefined) return undefined;
   if (pause.reason === 'Suspended') return 'the maintenance was suspended';
-  const isTimerStopped = timerStart(node) === undefined;
-  return isTimerStopped ? 'the window closed during the wait for a backup job' : 'the window closed';
+  return node.reason === 'NodeBusy'
+    ? 'the window closed during the wait for a backup job'
+    : 'the window closed';
 }
 
 /** Returns why guests cannot return now, by VMID. A later entry is more exact, and replaces an earlier entry. */
@@ -281,13 +285,13 @@ function isInHungBackup({ backup, lock, activeTask }: Guest): boolean {
 async function updateTimer(
   { record, scratch, clock }: MaintenanceContext,
   node: MaintainedNode,
-  canMove: boolean,
+  pause: ReturnPause | false,
 ): Promise<number | undefined> {
   const now = clock.now();
   const before = timerStart(node);
   if (before !== undefined) scratch.usedReturnMs = now - before;
-  const timed = withDrainTime(node, canMove, now - (scratch.usedReturnMs ?? 0));
-  if (timerStart(timed) !== before) await record.store((status) => withNode(status, timed));
+  const timed = withReturnTime(node, pause, now - (scratch.usedReturnMs ?? 0));
+  if (timed.reason !== node.reason) await record.store((status) => withNode(status, timed));
   return timerStart(timed);
 }
 
@@ -334,19 +338,6 @@ function whyBusy(
   };
 }
 
-/** Names the guests that were running when a reboot's drain moved them, and that have come home stopped. */
-function describeReturnedStopped(
-  { history = [] }: NodeMaintenanceStatus,
-  homes: Homes,
-  guests: readonly Guest[],
-): string | undefined {
-  const stopped = guests.filter(({ vmid, node, status }) => {
-    const last = history.find((entry) => entry.vmid === vmid);
-    return status === 'stopped' && homes.get(vmid) === node && last?.target === node;
-  });
-  return stopped.length === 0 ? undefined : `Back, but stopped: ${abbreviateList(stopped.map(vmidAndName))}.`;
-}
-
 /** Returns the first plan that brings stopped guests home. Each plan is for one pair of nodes. */
 async function planStopped(
   context: MaintenanceContext,
@@ -362,17 +353,4 @@ async function planStopped(
       if (live.plan.migrations.length > 0 || live.awaitedBackup) return live;
     }
   return undefined;
-}
-
-/** @param factOf Returns the phrase that follows a guest's name. */
-function describeAbsent(
-  absent: readonly AbsentGuest[],
-  reasonOf: (guest: AbsentGuest) => string,
-  factOf: (guest: AbsentGuest) => string,
-): string | undefined {
-  const listed = [...Map.groupBy(absent, reasonOf)].map(([reason, guests]) => {
-    const names = guests.map((guest) => `${guestLabel(guest)} ${factOf(guest)}`);
-    return `${abbreviateList(names)}: ${reason}`;
-  });
-  return listed.length === 0 ? undefined : `${abbreviateList(listed, 2, '; ')}.`;
 }

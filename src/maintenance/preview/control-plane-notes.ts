@@ -66,7 +66,7 @@ function describeEnd(
 ): string {
   const named = (some: readonly ControlPlaneVm[]) => abbreviateList(some.map(vmidAndName), 3);
   const due = vms.filter(({ vmid }) => colocated.has(vmid));
-  if (!reboots) return due.length === 0 ? '' : `After the drain, move ${named(due)} back yourself.`;
+  if (!reboots) return due.length === 0 ? '' : `To bring ${named(due)} back, end the drain with --return.`;
   const returning = vms.filter(({ vmid }) => returns.has(vmid));
   if (returning.length === 0) return due.length === 0 ? '' : 'That will probably outlast the reboot.';
   return `${named(returning)} ${returning.length === 1 ? 'returns' : 'return'} after the reboot.`;

@@ -1,6 +1,6 @@
 import { isGateAhead } from '../../api/gates.ts';
 import type { MaintainedNode } from '../../api/generated/node-maintenance.ts';
-import { rebootsNodes } from '../../api/maintenance-actions.ts';
+import { endsDrain, rebootsNodes } from '../../api/maintenance-actions.ts';
 import { ifNodeResponds } from '../../lib/local-error.ts';
 import { matchesAnyGlob } from '../../lib/text/glob.ts';
 import { present } from '../../lib/text/listing.ts';
@@ -195,7 +195,8 @@ async function resumeDrain(
   // A lock that still recorded the reboot would have it followed again.
   await holdLock(context, name, inventory);
   const entry: MaintainedNode = { name, state: 'Draining', since: formatTime(clock.now()) };
-  return await advance(context, entry, `The drain of ${name} goes on.`, ({ reboot, ...status }) =>
+  const work = endsDrain(record.object.spec.action) ? 'return to' : 'drain of';
+  return await advance(context, entry, `The ${work} ${name} goes on.`, ({ reboot, ...status }) =>
     reboot ? withTurn(status, { ...turnBefore(reboot), time }) : status,
   );
 }

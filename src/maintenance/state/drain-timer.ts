@@ -3,13 +3,15 @@ import { formatTime } from '../../lib/timestamp.ts';
 
 /**
  * The timer of `timeouts.drain`, which limits a drain and a return alike, and stands still while guests wait for a
- * backup job. A drain counts from `drainTime`. A return counts from `since`, unless its entry has the reason `NodeBusy`,
- * because `drainTime` still has to say how long the node's turn took. Times use the operator's clock.
+ * backup job or a harmed guest. A drain counts from `drainTime`. A return counts from `since`, unless its entry has a `ReturnPause`
+ * as its reason, because `drainTime` still has to say how long the node's turn took. Times use the operator's clock.
  */
+
+export type ReturnPause = 'NodeBusy' | 'GuestHarmed';
 
 /** Returns the time from which the timer counts, or undefined while it stands still. */
 export function timerStart({ state, reason, since, drainTime }: MaintainedNode): number | undefined {
-  if (state === 'Returning') return reason === 'NodeBusy' ? undefined : Date.parse(since);
+  if (state === 'Returning') return reason === undefined ? Date.parse(since) : undefined;
   return drainTime === undefined ? undefined : Date.parse(drainTime);
 }
 
@@ -17,13 +19,20 @@ export function hasTimedOut(node: MaintainedNode, timeoutMs: number, now: number
   return now - (timerStart(node) ?? now) > timeoutMs;
 }
 
-/** Stops the timer while guests cannot move. Otherwise keeps it running, or starts it at `startTime`. */
+/** Stops a return's timer during a pause. Otherwise keeps it running, or starts it at `startTime`. */
+export function withReturnTime(
+  node: MaintainedNode,
+  pause: ReturnPause | false,
+  startTime: number,
+): MaintainedNode {
+  const { reason, ...running } = node;
+  if (pause) return { ...node, reason: pause };
+  return reason === undefined ? node : { ...running, since: formatTime(startTime) };
+}
+
+/** Stops a drain's timer while guests cannot move. Otherwise keeps it running, or starts it at `startTime`. */
 export function withDrainTime(node: MaintainedNode, canMove: boolean, startTime: number): MaintainedNode {
   if (canMove && timerStart(node) !== undefined) return node;
-  if (node.state === 'Returning') {
-    const { reason: _, ...running } = node;
-    return canMove ? { ...running, since: formatTime(startTime) } : { ...node, reason: 'NodeBusy' };
-  }
   const { drainTime: _, ...stopped } = node;
   return canMove ? { ...node, drainTime: formatTime(startTime) } : stopped;
 }

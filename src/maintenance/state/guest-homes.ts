@@ -1,6 +1,6 @@
 import type { NodeMaintenanceSpec, NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
 import { MAINTENANCE_LIMITS } from '../../api/generated/status-limits.ts';
-import { rebootsNodes } from '../../api/maintenance-actions.ts';
+import { endsDrain, rebootsNodes } from '../../api/maintenance-actions.ts';
 import type { Cluster } from '../../balancing/model/cluster.ts';
 import { targetsOf } from '../../balancing/model/plan.ts';
 import { ascending, unique } from '../../lib/collections.ts';
@@ -110,7 +110,7 @@ export function withColocatedVms(
 }
 
 /**
- * Returns the guests that migrate home after a node's reboot: all with `afterwards: Return`, and otherwise those that
+ * Returns the guests that migrate home: all with the action `Return` or `afterwards: Return`, and after another reboot those that
  * are tied to the node or were promised a return, as a control-plane VM beside another one is.
  */
 export function returningGuests(
@@ -122,8 +122,8 @@ export function returningGuests(
     readonly away?: readonly number[];
   },
 ): Homes {
-  if (!rebootsNodes(spec.action)) return new Map();
   const { homes, displaced, away = [] } = known;
+  if (!rebootsNodes(spec.action)) return endsDrain(spec.action) ? homes : new Map();
   return new Map([
     ...[...homes].filter(([vmid]) => spec.afterwards === 'Return' || away.includes(vmid)),
     ...displaced.filter(({ home }) => home === node).map(({ vmid, home }) => [vmid, home] as const),

@@ -1,5 +1,5 @@
 import { GATES, isGateAhead } from '../../api/gates.ts';
-import { ACTIONS, isKnownAction } from '../../api/maintenance-actions.ts';
+import { ACTIONS, endsDrain, isKnownAction } from '../../api/maintenance-actions.ts';
 import { traitsOfState } from '../../api/node-states.ts';
 import { isSuspended } from '../../api/suspension.ts';
 import type { Cluster } from '../../balancing/model/cluster.ts';
@@ -23,6 +23,8 @@ export function nodesHeldBy(maintenance: Maintenance): readonly string[] {
     isSuspended(maintenance) && isKnownAction(action) && !ACTIONS[action].keepsNodeWhilePaused;
   return (maintenance.status?.nodes ?? [])
     .filter((node) => {
+      // The node's room is kept for its own guests.
+      if (endsDrain(action)) return node.state !== 'Done';
       // A node is fit for guests only once the user's hook after its reboot has succeeded.
       if (node.state === GATES.AfterReboot.state && isGateAhead(maintenance, 'AfterReboot', node.name))
         return true;

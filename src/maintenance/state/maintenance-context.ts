@@ -122,6 +122,8 @@ export function timeoutOf({ timeouts }: NodeMaintenanceSpec, phase: 'drain' | 'r
 export const IMMEDIATE_REQUEUE_MS = 1_000;
 export const REBOOT_POLL_MS = 10_000;
 export const WAITING_POLL_MS = 60_000;
+/** How often an idle maintenance reads the cluster, for example to find new kernels. */
+export const IDLE_POLL_MS = 600_000;
 
 /** Returns when a waiting maintenance looks again: in a minute, or at `time` if its wait ends before that. */
 export function pollDelayUntil(time: number | undefined, now: number): number {

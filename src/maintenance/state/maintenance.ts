@@ -30,6 +30,8 @@ export interface MaintenanceTerms {
   readonly settings?: Pick<SettingTerms, 'ignoreTie' | 'kindSeparator'> | undefined;
   /** Returns a sentence that says how to resume the suspended maintenance. A command that is stopped says that itself. */
   howToResume?(): string;
+  /** Returns a sentence that says how to bring back the guests of a drain. A command says that itself. */
+  howToReturn?(): string;
   /** Returns the command that passes the gate with this ID. Absent if the program itself runs the user's hooks. */
   passCommand?(id: string): string;
 }

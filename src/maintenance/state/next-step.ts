@@ -180,6 +180,7 @@ export function nextStep(node: MaintainedNode, facts: PreRebootFacts, now: numbe
   if (unreadable) return { kind: 'Wait', why: unreadable };
   switch (ACTIONS[action].afterDrain) {
     case 'KeepEmpty':
+    case 'ReturnGuests':
       return { kind: 'Wait', why: whyKeptEmpty(node.name, facts) };
     case 'Reboot': {
       const why = obstacle ?? facts.backupRisk;

@@ -1,11 +1,15 @@
-import type { MaintainedNode, NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
+import type {
+  MaintainedNode,
+  NodeMaintenanceSpec,
+  NodeMaintenanceStatus,
+} from '../../api/generated/node-maintenance.ts';
 import { MAINTENANCE_LIMITS } from '../../api/generated/status-limits.ts';
 import { isActiveNode, isRebooting } from '../../api/node-states.ts';
 import { describeWait, type Wait } from '../../api/wait.ts';
 import { compareNames } from '../../balancing/model/order.ts';
 import { shorten, shortenMessage } from '../../lib/text/shortened-text.ts';
 import { formatTime } from '../../lib/timestamp.ts';
-import type { LeavingGuest, NodeFailure } from './next-step.ts';
+import type { NodeFailure } from './next-step.ts';
 
 /** Reads and updates the entries of a maintenance's `status.nodes`. */
 
@@ -72,6 +76,16 @@ export function isSkippedAsOffline({ state, reason, message }: MaintainedNode): 
   return state === 'Waiting' && reason === undefined && message !== undefined;
 }
 
+/** Returns the rebooted node whose guests have yet to return. Its entry is Done, and has the interruption as its `reason`. */
+export function interruptedReturn(
+  { afterwards }: NodeMaintenanceSpec,
+  { nodes = [] }: Pick<NodeMaintenanceStatus, 'nodes'>,
+): MaintainedNode | undefined {
+  return nodes.find(
+    ({ state, reason }) => afterwards === 'Return' && state === 'Done' && reason !== undefined,
+  );
+}
+
 /** Returns the status with the node's entry added or replaced. */
 export function withNode(status: NodeMaintenanceStatus, node: MaintainedNode): NodeMaintenanceStatus {
   const others = (status.nodes ?? []).filter(({ name }) => name !== node.name);
@@ -84,8 +98,12 @@ export function withNode(status: NodeMaintenanceStatus, node: MaintainedNode): N
 interface Findings {
   /** What the node waits for, or why it has failed. */
   readonly why?: Wait | NodeFailure | undefined;
-  /** The guests that have to leave the node. */
-  readonly guests?: readonly LeavingGuest[];
+  /** The guests that have to leave the node, or that could not return to it. */
+  readonly guests?: readonly {
+    readonly vmid: number;
+    readonly name: string;
+    readonly why: { readonly message: string } | undefined;
+  }[];
   /** The messages to store if there is no `why`. */
   readonly notes?: readonly string[];
 }

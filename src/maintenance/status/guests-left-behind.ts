@@ -117,7 +117,7 @@ function describeUnreadGuests(homes: readonly (readonly [number, string])[]): st
 }
 
 /** Returns a command that works on any node. */
-function returnCommand({ node, type, vmid, status }: Guest, home: string): string {
+export function returnCommand({ node, type, vmid, status }: Guest, home: string): string {
   const whileRunning = type === 'lxc' ? ' --restart 1' : ' --online 1 --with-local-disks 1';
   return `pvesh create /nodes/${node}/${type}/${vmid}/migrate --target ${home}${status === 'stopped' ? '' : whileRunning}`;
 }

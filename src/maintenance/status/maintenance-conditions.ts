@@ -16,7 +16,7 @@ import { advise } from '../state/advice.ts';
 import { type Maintenance, type MaintenanceTerms, retryPhrase } from '../state/maintenance.ts';
 import { timeoutOf } from '../state/maintenance-context.ts';
 import { describeKernels, whyDefective } from '../state/node-defects.ts';
-import { isSkippedAsOffline, nodeIn } from '../state/node-entries.ts';
+import { interruptedReturn, isSkippedAsOffline, nodeIn } from '../state/node-entries.ts';
 import { gateCondition } from './gate-condition.ts';
 import { describeUnreturnedGuests } from './unreturned-guests.ts';
 
@@ -26,6 +26,7 @@ export const EXPECTED_REASONS: readonly Reason[] = [
   'OutsideWindow',
   'Drained',
   'Maintaining',
+  'AwaitingNode',
   'AtGate',
 ];
 
@@ -39,7 +40,11 @@ const CLUSTER_REMEDIES: readonly string[] = ['GrantPrivileges', 'FixCluster'] sa
  * @param warning A message to append to `Ready` and `Stalled`, whatever their reason.
  */
 export function summarizeStatus(
-  { spec, terms }: Pick<Maintenance, 'spec'> & { readonly terms: MaintenanceTerms },
+  {
+    spec,
+    terms,
+    result,
+  }: Pick<Maintenance, 'spec'> & { readonly terms: MaintenanceTerms; readonly result?: string | undefined },
   status: NodeMaintenanceStatus,
   why: Wait | undefined,
   warning: string | undefined,
@@ -55,12 +60,15 @@ export function summarizeStatus(
     whyDefective({ spec, status }, terms) ??
     (why?.stalled ? why : undefined);
   const working = nodes.find(({ name }) => name === node);
-  const done = nodes.filter(({ state }) => state === finalState).length;
-  const message = present([
-    `${done} of ${nodes.length} nodes are done.`,
-    describeMissedGates(nodes),
-    describeUnreturnedGuests({ spec, status }),
-  ]).join(' ');
+  const interrupted = interruptedReturn(spec, status);
+  const done = nodes.filter((each) => each.state === finalState && each !== interrupted).length;
+  const message =
+    result ??
+    present([
+      `${done} of ${nodes.length} nodes are done.`,
+      describeMissedGates(nodes),
+      describeUnreturnedGuests({ spec, status }),
+    ]).join(' ');
   const ready: { readonly reason: Reason; readonly message: string } = working
     ? {
         reason: 'Maintaining',
@@ -71,11 +79,12 @@ export function summarizeStatus(
   const wait = stalled ?? why;
   const current = wait ? { reason: wait.reason, message: describeWait(wait) } : ready;
   // This advice comes last, because it ends with a command that can be pasted.
+  const wayBack = current.reason === 'Drained' && terms.howToReturn?.();
   const resume = current.reason === 'Suspended' && terms.howToResume?.();
   const ahead = current.reason === 'OutsideWindow' && describeAhead(preview, nodes, terms);
   const shown = {
     reason: current.reason,
-    message: present([current.message, ahead, warning, resume]).join(' '),
+    message: present([current.message, ahead, warning, resume, wayBack]).join(' '),
   };
   // The maintenance is not complete while `status.node` is set, because the operator has yet to check whether
   // more nodes need maintenance.

@@ -31,6 +31,8 @@ interface Outcome {
   readonly change?: StatusUpdate<NodeMaintenanceStatus> | undefined;
   /** The message of the Event for the node's new state. */
   readonly event?: string | undefined;
+  /** What a finished return has achieved. `Ready` and `Complete` say it in place of the count of nodes. */
+  readonly result?: string;
   /** The delay until the next step. A lasting stall extends it. */
   readonly requeueMs: number;
 }
@@ -38,7 +40,7 @@ interface Outcome {
 /** Stores a step's result with its conditions, and records its Events. Returns the requeue delay. */
 export async function report(
   context: MaintenanceContext,
-  { node, why: wait, entry, change = (status) => status, event, requeueMs }: Outcome,
+  { node, why: wait, entry, change = (status) => status, event, result, requeueMs }: Outcome,
 ): Promise<number> {
   const { record, clock, host, announce } = context;
   const { spec, metadata } = record.object;
@@ -63,7 +65,7 @@ export async function report(
   await record.store((stored) => {
     const status = changed(stored);
     const { progress, conditions: updates } = summarizeStatus(
-      { spec: record.object.spec, terms: host.terms },
+      { spec: record.object.spec, terms: host.terms, result },
       status,
       why,
       warning,

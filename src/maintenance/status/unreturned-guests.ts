@@ -1,16 +1,20 @@
-import type { NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
+import { MAX_CONDITION_MESSAGE_LENGTH } from '../../api/condition-updates.ts';
+import type { MaintainedNode, NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
 import type { Cluster } from '../../balancing/model/cluster.ts';
 import { vmidAndName } from '../../balancing/model/guest-name.ts';
 import { ascending } from '../../lib/collections.ts';
-import { abbreviateList } from '../../lib/text/listing.ts';
+import { abbreviateList, present } from '../../lib/text/listing.ts';
 import { movedGuests } from '../../migrations/record/companions.ts';
-import { guestsDueToReturn, type Homes, withoutHomesOf } from '../state/guest-homes.ts';
+import { type AbsentGuest, guestsDueToReturn, type Homes, withoutHomesOf } from '../state/guest-homes.ts';
 import { isRoundOver } from '../state/last-round.ts';
 import type { Maintenance } from '../state/maintenance.ts';
+import { interruptedReturn } from '../state/node-entries.ts';
+import { returnCommand } from './guests-left-behind.ts';
 
 /** Follows the guests that are still away after the last node's turn. This module does no I/O. */
 
 const MAX_NAMED_GUESTS = 8;
+const MAX_LISTED_VMIDS = 50;
 
 type StoredFacts = Pick<Maintenance, 'spec'> & { readonly status: NodeMaintenanceStatus };
 
@@ -35,5 +39,37 @@ export function describeUnreturnedGuests(maintenance: StoredFacts): string | und
     return `${vmidAndName(guest)}${place ? ` on ${place.node}` : ''} (from ${home})`;
   });
   if (named.length === 0) return undefined;
-  return `Guests that have not returned: ${abbreviateList(named, MAX_NAMED_GUESTS)}. To have them back, migrate them yourself.`;
+  const outlook = interruptedReturn(maintenance.spec, maintenance.status)
+    ? 'They return once the maintenance goes on.'
+    : 'To have them back, migrate them yourself.';
+  return `Guests that have not returned: ${abbreviateList(named, MAX_NAMED_GUESTS)}. ${outlook}`;
+}
+
+/**
+ * Names the guests that stay away after the action `Return`, with their reasons and commands. The guests for which a
+ * condition has no room get only their VMIDs.
+ */
+export function describeStayingAway(
+  absent: readonly AbsentGuest[],
+  entry: MaintainedNode,
+  cluster: Cluster,
+): string {
+  const reasonOf = ({ vmid }: AbsentGuest) => entry.guests?.find((each) => each.vmid === vmid)?.reason;
+  const moveOf = ({ vmid, home }: AbsentGuest) => {
+    const guest = cluster.guests.find((each) => each.vmid === vmid);
+    return guest ? `\`${returnCommand(guest, home)}\`` : `migrate ${vmid} to ${home}`;
+  };
+  for (let count = Math.min(absent.length, MAX_NAMED_GUESTS); ; count -= 1) {
+    const groups = [...Map.groupBy(absent.slice(0, count), reasonOf)].map(([reason, guests]) => {
+      const fact = present([`${guests.map(vmidAndName).join(', ')} did not return`, reason]).join(': ');
+      return `${fact}. To move back: ${guests.map(moveOf).join(', ')}.`;
+    });
+    const others = abbreviateList(
+      absent.slice(count).map(({ vmid }) => vmid),
+      MAX_LISTED_VMIDS,
+    );
+    const rest = others && `Also away: ${others}. Their commands follow here once the guests above are back.`;
+    const message = present([...groups, rest]).join(' ');
+    if (message.length <= MAX_CONDITION_MESSAGE_LENGTH || count <= 1) return message;
+  }
 }

@@ -25,7 +25,7 @@ import { isKubernetesDrainLate } from './kubernetes-drain.ts';
 import type { ConnectedObjectContext, MaintenanceServices, ObjectContext } from './maintenance-services.ts';
 import { readKubernetesShutdown } from './read-shutdown.ts';
 import { howToUncordon, releaseCordons } from './release-cordons.ts';
-import { passCommand, retryCommand } from './retry-command.ts';
+import { howToReturn, passCommand, retryCommand } from './retry-command.ts';
 
 /** Returns the context of an object. Its record restores what a user removed, and checkpoints each write. */
 export function objectContext(
@@ -106,6 +106,7 @@ function hostOf(
       program: 'kubectl cslb',
       retryCommand: retryCommand(metadata),
       howToResume: () => howToResume(record.object),
+      howToReturn: () => howToReturn(record.object),
       passCommand: (id) => passCommand(metadata, id),
     },
     connectionId: () => clusters.directory.get(clusterKeyOf(record.object))?.uid,

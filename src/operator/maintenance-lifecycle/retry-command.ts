@@ -1,5 +1,6 @@
 import { annotateCommand } from '../../api/annotate-command.ts';
 import { PASS_GATE, RETRY_NODES } from '../../api/resource.ts';
+import { isManagedByTool } from '../../resources/deployment-tools.ts';
 import type { StoredMaintenance } from '../../resources/kinds.ts';
 
 /** Returns the command with which a user has a maintenance try its failed and defective nodes again. */
@@ -8,6 +9,13 @@ export function retryCommand({ namespace, name }: StoredMaintenance['metadata'])
     { resource: 'nmaint', namespace, names: [name] },
     { set: RETRY_NODES, value: '"$(date)"' },
   );
+}
+
+/** Returns a sentence that says how to end a drain and bring its guests back, without the plugin. */
+export function howToReturn(maintenance: StoredMaintenance): string {
+  if (isManagedByTool(maintenance)) return 'To bring the guests back, set spec.action to Return in Git.';
+  const { name, namespace } = maintenance.metadata;
+  return `To bring the guests back: kubectl patch nmaint ${name} --namespace ${namespace} --type merge --patch '{"spec":{"action":"Return"}}'`;
 }
 
 /** Returns the command that passes a gate. */

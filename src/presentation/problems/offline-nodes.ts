@@ -44,9 +44,9 @@ function rebootedSince(time: string | undefined, facts: ClusterFacts): readonly 
   return maintainedNames(facts, ({ doneTime = '' }) => Date.parse(doneTime) > Date.parse(time ?? ''));
 }
 
-/** Whether a maintenance is rebooting the node, or has drained it so that it can be switched off. */
+/** Whether a maintenance is rebooting the node, or has drained it so that it can be switched off, and no guest has returned. */
 function mayBeOff(node: MaintainedNode, { spec }: StoredMaintenance): boolean {
-  if (!rebootsNodes(spec.action)) return node.state === 'Drained';
+  if (!rebootsNodes(spec.action)) return node.state === 'Drained' || node.reason === 'AwaitingNode';
   return isActiveNode(node) && !isBeforeReboot(node);
 }
 

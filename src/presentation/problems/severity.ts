@@ -79,6 +79,7 @@ const SEVERITIES: Readonly<Record<Reason, Severity | 'None'>> = {
   ClusterHeld: 'None',
   NodeMaintenance: 'None',
   Maintaining: 'None',
+  AwaitingNode: 'None',
   AtGate: 'None',
   BeforeReboot: 'None',
   AfterReboot: 'None',

@@ -159,6 +159,7 @@ describe('cslb plan for a pull request', function () {
 
     for (const [situation, maintenance, leftOut] of [
       ['a suspended drain', drain({ suspend: true }), 'Suspended'],
+      ['a return', drain({ action: 'Return' }), 'Return'],
       ['a drain in an unknown cluster', drain({ clusterRef: { name: 'other' } }), 'ClusterNotFound'],
       ['a drain in another namespace', drain({}, { namespace: 'theirs' }), 'OtherCluster'],
       ['a drain of an unknown node', drain({ nodes: ['pve9'] }), 'NodeNotFound'],
@@ -171,6 +172,11 @@ describe('cslb plan for a pull request', function () {
         expect(migrations).to.deep.equal((await report([policy()])).migrations);
       });
     }
+
+    it('accepts a return with --strict', async () => {
+      const { plan } = await start();
+      expect((await plan([drain({ action: 'Return' })], '--strict')).code).to.equal(0);
+    });
 
     it('refuses a reboot of more nodes than the operator accepts, and fails with --strict', async () => {
       const nodes = Array.from({ length: 65 }, (_, index) => ({

@@ -6,7 +6,8 @@ import { patchNightLabs } from '../../support/maintenance/patch-night-lab.ts';
 
 const GUESTS = [vm(200, 'pve2', 8), vm(300, 'pve3', 2)];
 const TEMPLATE = vm(9000, 'pve3', 2, { ...ON_ZFS, template: true, status: 'stopped' });
-const EMPTY = 'No guest is left on pve3. It stays empty until the maintenance is ended.';
+const EMPTY =
+  /^No guest is left on pve3\. It stays empty until the maintenance is ended\. To bring the guests back: kubectl patch [^.]*$/;
 const TEMPLATES_STAY = 'Templates stay on pve3: 9000 vm-9000.';
 const QUORUM_WARNING = /Not available: pve2 \(.*\)\. Do not power pve3 off .* quorum\./;
 
@@ -34,13 +35,13 @@ describe('a complete drain', function () {
     expect(site.ready()).to.match(QUORUM_WARNING);
     site.proxmox.control.setNodeOnline('pve2');
     await site.pass(3);
-    expect(site.ready()).to.equal(EMPTY);
+    expect(site.ready()).to.match(EMPTY);
   });
 
   it('does not warn if only its own node is off', async () => {
     const site = await drained();
     await site.lose('pve3');
-    expect(site.ready()).to.equal(EMPTY);
+    expect(site.ready()).to.match(EMPTY);
   });
 
   it('warns of a node that may be off if the majority depends on the drained node', async () => {
@@ -52,7 +53,7 @@ describe('a complete drain', function () {
   it('does not warn of a node that may be off if a majority remains', async () => {
     const site = await drained({ spec: { nodesThatMayBeOff: ['pve2'] }, nodeCount: 5 });
     await site.lose('pve2');
-    expect(site.ready()).to.equal(EMPTY);
+    expect(site.ready()).to.match(EMPTY);
   });
 
   it('names a missing node among five without a claim about the quorum, and gives no advice once its own node is off', async () => {

@@ -200,7 +200,7 @@ describe('a control plane in the output of kubectl cslb', function () {
     const { text } = await world.run('drain pve1 --yes');
     expect(text)
       .to.include(MAJORITY)
-      .and.include('After the drain, move 101 cp-101 back yourself.')
+      .and.include('To bring 101 cp-101 back, end the drain with --return.')
       .and.include('reason=GuestsLeftBehind')
       .and.not.include('returns after');
   });

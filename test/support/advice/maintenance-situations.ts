@@ -1,3 +1,4 @@
+import { findCondition } from '../../../src/api/condition-updates.ts';
 import { NODE_MAINTENANCES } from '../../../src/resources/kinds.ts';
 import { OPERATOR_TOKEN } from '../lab/balance-scenario.ts';
 import { MINUTE_MS } from '../maintenance/host-world.ts';
@@ -185,6 +186,26 @@ export const offlineNode = reboot(
       user.sets('spec.nodesThatMayBeOff', [user.reads(OFFLINE_NODE)]),
   },
   AFTER_A_BOOT,
+);
+
+export const returnToOfflineNode = operatorSituation(
+  'a return to a node that is off',
+  {
+    proxmox: outdated(),
+    maintenance: { action: 'Drain', nodes: ['pve3'] },
+    withinMinutes: 15,
+    async provoke(world, { setNodeOffline }) {
+      const conditions = () => world.read(NODE_MAINTENANCES, 'kernel')?.status?.conditions;
+      await world.pass(30 * MINUTE_MS, () => findCondition(conditions(), 'Complete')?.status === 'True');
+      setNodeOffline('pve3');
+      await world.pass(MINUTE_MS);
+      await world.patch(NODE_MAINTENANCES, 'kernel', { spec: { action: 'Return' } });
+    },
+  },
+  {
+    'once that node is up': (user, _, { setNodeOnline }) =>
+      setNodeOnline(user.reads(/^(\w+) is not available.* once it has been up/)),
+  },
 );
 
 export const busyHa = reboot(

@@ -86,6 +86,7 @@ export const ADVICE_BY_REASON: Readonly<Record<Reason, Row>> = {
   HaTakesBack: [maintenance.haRule],
   QuorumAtRisk: [maintenance.lastVote],
   NodeUnavailable: [maintenance.offlineNode, cslb.offlineNode],
+  AwaitingNode: [maintenance.returnToOfflineNode],
   HaBusy: [maintenance.busyHa],
   CephUnhealthy: [maintenance.cephWarning, maintenance.cephError, cslb.cephWarning],
   NodeBusy: [maintenance.backup],

@@ -10,8 +10,6 @@ import { formatTime } from '../../../src/lib/timestamp.ts';
 import { statusProblems } from '../crds/crd-status.ts';
 import { type FakeApiClient, merged } from './fake-api-client.ts';
 
-const IMMUTABLE_FIELDS = ['clusterRef', 'action'];
-
 /**
  * Makes the API server in memory treat objects like a real one. It checks a spec and a status against the CRD, fills in the
  * defaults, counts generations, and keeps an object while that has a finalizer.
@@ -30,8 +28,12 @@ export function withAdmission(api: FakeApiClient, clock: Clock = systemClock): A
       const fields = admittedFields(merged(present, patch));
       const before = fieldsOf(fieldsOf(present).spec);
       const after = fieldsOf(fieldsOf(fields).spec ?? before);
-      if (IMMUTABLE_FIELDS.some((field) => !isDeepStrictEqual(before[field], after[field])))
-        throw new TypeError(`${IMMUTABLE_FIELDS.join(' and ')} cannot be changed`);
+      const immutable = [
+        'clusterRef',
+        after.action === 'Return' && before.action !== 'Reboot' ? 'nodes' : 'action',
+      ];
+      if (immutable.some((field) => !isDeepStrictEqual(before[field], after[field])))
+        throw new TypeError(`${immutable.join(' and ')} cannot be changed`);
       const generation = (present.metadata.generation ?? 0) + Number(!isDeepStrictEqual(before, after));
       return api.patch(kind, name, merged(patch, { ...fields, metadata: { generation } }), signal);
     },

@@ -3,6 +3,7 @@ import { systemUuid } from '../../../simulator/endpoints/guests/guest-config.ts'
 import type { ScenarioDocument } from '../../../simulator/scenario/document.ts';
 import type { GuestDocument } from '../../../simulator/scenario/guest-document.ts';
 import { findCondition } from '../../../src/api/condition-updates.ts';
+import type { ConditionType } from '../../../src/api/conditions.ts';
 import { type KubernetesObject, objectKey } from '../../../src/kubernetes/client/kubernetes-object.ts';
 import type { StoredMaintenance } from '../../../src/resources/kinds.ts';
 import { CONTROL_PLANE_TAG } from '../closed-loop/balanced-cluster.ts';
@@ -26,8 +27,7 @@ export function maintainedSites() {
     for (const { vmid, tags } of guests) if (tags?.includes(CONTROL_PLANE_TAG)) setReady(vmid, true);
     await site.pass(20);
     const maintenance = () => site.api.all<StoredMaintenance>('NodeMaintenance')[0]?.status ?? {};
-    const condition = (type: 'Ready' | 'Complete' | 'GuestsDisplaced') =>
-      findCondition(maintenance().conditions, type);
+    const condition = (type: ConditionType) => findCondition(maintenance().conditions, type);
     /** Lets time pass until the test holds, and fails after an hour. */
     async function until(isReached: () => boolean): Promise<void> {
       for (let step = 0; !isReached(); step += 1) {
@@ -40,8 +40,26 @@ export function maintainedSites() {
     function remove(kind: 'NodeMaintenance' | 'BalancePolicy'): void {
       for (const object of site.api.all(kind)) site.api.remove(kind, objectKey(object));
     }
+    /** Changes fields of the maintenance's spec, and replaces its annotations. */
+    function change(fields: object, annotations: Record<string, string> = {}): void {
+      for (const object of site.api.all<StoredMaintenance>('NodeMaintenance').slice(0, 1)) {
+        const metadata = {
+          ...object.metadata,
+          annotations,
+          generation: (object.metadata.generation ?? 0) + 1,
+        };
+        site.api.put({ ...object, metadata, ...{ spec: { ...object.spec, ...fields } } });
+      }
+    }
     return {
       ...site,
+      change,
+      /** Lets a long time pass cheaply, and then starts the operator again. */
+      async passWithoutOperator(minutes: number): Promise<void> {
+        site.operators.at(-1)?.kill();
+        await site.pass(minutes);
+        site.restart();
+      },
       maintenance,
       condition,
       until,

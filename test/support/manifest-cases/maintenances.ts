@@ -75,18 +75,34 @@ export const MAINTENANCES: readonly ManifestCase[] = [
     refusedWith:
       "spec must have `bootedBefore` and `onlyIf: BootedBefore` together, such as {onlyIf: BootedBefore, bootedBefore: '2026-12-01T00:00:00Z'}",
   })),
+  {
+    title: 'a maintenance that returns the guests of a drain',
+    manifest: maintenance('nodes: [pve3], action: Return'),
+  },
+  {
+    title: 'a return for two nodes',
+    manifest: maintenance('nodes: [pve3, pve4], action: Return'),
+    refusedWith:
+      'spec must name one node with the action Drain or Return, such as nodes: [pve3]; create one NodeMaintenance for each node',
+  },
+  {
+    title: 'a return with gates',
+    manifest: maintenance('nodes: [pve3], action: Return, gates: [BeforeReboot]'),
+    refusedWith:
+      'spec must have `gates` only with the action Reboot, such as {action: Reboot, gates: [BeforeReboot]}',
+  },
   { title: 'a maintenance that drains a node', manifest: maintenance('nodes: [pve3], action: Drain') },
   {
     title: 'a maintenance that drains several nodes',
     manifest: maintenance('nodes: [pve3, pve4], action: Drain'),
     refusedWith:
-      'spec must name one node with the action Drain, such as nodes: [pve3]; create one NodeMaintenance for each node',
+      'spec must name one node with the action Drain or Return, such as nodes: [pve3]; create one NodeMaintenance for each node',
   },
   {
     title: 'a maintenance that drains a pattern',
     manifest: maintenance('nodes: ["pve*"], action: Drain'),
     refusedWith:
-      'spec must name one node with the action Drain, such as nodes: [pve3]; create one NodeMaintenance for each node',
+      'spec must name one node with the action Drain or Return, such as nodes: [pve3]; create one NodeMaintenance for each node',
   },
   {
     title: 'a maintenance that drains a node only sometimes',

@@ -195,6 +195,18 @@ describe('a node that has changed since the policy read it', () => {
     expect(plan?.migrations[0]?.error).to.equal('It is skipped while pve2 is offline.');
   });
 
+  it('is no problem while a return awaits it, unless it has guests', () => {
+    const problemsWith = (reason: string) => {
+      const waiting = demoMaintenance({
+        nodes: [{ name: 'pve2', state: 'Waiting', since: minutesAgo(3), reason }],
+      });
+      const maintenances = [{ ...waiting, spec: { ...waiting.spec, action: 'Return' as const } }];
+      return view({ cluster: probed(1, 'pve2'), maintenances }).problems.map(({ title }) => title);
+    };
+    expect(problemsWith('AwaitingNode')).to.not.include('pve2 is offline');
+    expect(problemsWith('NodeUnavailable')).to.include('pve2 is offline');
+  });
+
   it('is named in a cluster without a policy', () => {
     expect(view({ cluster: probed(1, 'pve2') }).headline).to.equal('lab: pve2 is offline.');
   });

@@ -5,7 +5,7 @@ import { REBOOT } from '../../../api/resource.ts';
 import { parseKey } from '../../../kubernetes/client/kubernetes-object.ts';
 import type { ReconcileContext, ReconcileResult } from '../../../kubernetes/runtime/controller.ts';
 import { isOperatorError, OperatorError } from '../../../lib/errors.ts';
-import { trackSpecChange } from '../../../maintenance/decide-step.ts';
+import { trackSpecChange } from '../../../maintenance/hold/claim-cluster.ts';
 import { hasOpenReboot, latestCopy, needsHold } from '../../../maintenance/hold/hold.ts';
 import { retryIfRequested } from '../../../maintenance/reboot/failed-node.ts';
 import { takeMaintenanceSteps } from '../../../maintenance/reconcile-steps.ts';

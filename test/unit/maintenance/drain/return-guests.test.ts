@@ -104,26 +104,32 @@ describe("guests that were migrated away for a node's reboot", () => {
     expect(guestsOn(world, 'pve1')).to.deep.equal([900]);
   });
 
-  for (const [what, reason] of [
-    ['is suspended', 'the maintenance was suspended'],
-    ['times out', 'the return took longer than timeouts.drain'],
-  ] as const) {
-    it(`are named in the node's message and Event if the return ${what}`, async () => {
-      const world = createPolicyWorld(3, 1);
-      const spec = { nodes: ['pve1'], onlyIf: 'Always', afterwards: 'Return' };
-      world.maintain(spec);
-      await world.run(HOUR, () => stateOf(world, 'pve1') === 'Settling');
-      Object.assign(world.proxmox.guests.get(100) ?? {}, { lock: 'backup' });
-      await world.run(HOUR, () => stateOf(world, 'pve1') === 'Returning');
-      if (what === 'is suspended') world.maintain({ ...spec, suspend: true });
-      expect(await world.run(3 * HOUR, () => stateOf(world, 'pve1') === 'Done')).to.equal(true);
-      const staying = `(100) stays on ${world.proxmox.guests.get(100)?.node}: ${reason}.`;
-      expect(world.maintenance().status?.nodes?.[0]?.message).to.include(
-        `(100) could not return in this turn: ${reason}.`,
-      );
-      expect(world.events.findLast((event) => event.reason === 'NodeDone')?.message).to.include(staying);
-    });
-  }
+  it("are named in the node's message and Event if the return times out", async () => {
+    const world = createPolicyWorld(3, 1);
+    const reason = 'the return took longer than timeouts.drain';
+    world.maintain({ nodes: ['pve1'], onlyIf: 'Always', afterwards: 'Return' });
+    await world.run(HOUR, () => stateOf(world, 'pve1') === 'Settling');
+    Object.assign(world.proxmox.guests.get(100) ?? {}, { lock: 'backup' });
+    expect(await world.run(4 * HOUR, () => stateOf(world, 'pve1') === 'Done')).to.equal(true);
+    const staying = `(100) stays on ${world.proxmox.guests.get(100)?.node}: ${reason}.`;
+    expect(world.maintenance().status?.nodes?.[0]?.message).to.include(
+      `(100) could not return in this turn: ${reason}.`,
+    );
+    expect(world.events.findLast((event) => event.reason === 'NodeDone')?.message).to.include(staying);
+  });
+
+  it('return after a suspension, during which the maintenance is not complete @core', async () => {
+    const world = createPolicyWorld(3, 1);
+    const spec = { nodes: ['pve1'], onlyIf: 'Always', afterwards: 'Return' };
+    world.maintain(spec);
+    await world.run(HOUR, () => stateOf(world, 'pve1') === 'Settling');
+    world.maintain({ ...spec, suspend: true });
+    expect(await world.run(3 * HOUR, () => isComplete(world))).to.equal(false);
+    expect(guestsOn(world, 'pve1')).to.deep.equal([]);
+    world.maintain(spec);
+    expect(await world.run(HOUR, () => isComplete(world))).to.equal(true);
+    expect(guestsOn(world, 'pve1')).to.deep.equal([100]);
+  });
 
   it('are named in the condition GuestsDisplaced while they cannot return to the node that they are tied to', async () => {
     const world = createPolicyWorld(3, 1);
@@ -140,6 +146,21 @@ describe("guests that were migrated away for a node's reboot", () => {
     expect(world.events.filter(({ reason }) => reason === 'TieBroken')).to.have.length(1);
     Object.assign(world.proxmox.guests.get(100) ?? {}, { node: 'pve1' });
     expect(await world.run(HOUR, () => displaced() === undefined)).to.equal(true);
+    expectNoHarm(world);
+  });
+});
+
+describe('guests that a drain has moved', () => {
+  it('return once its action is Return, and not before @core', async () => {
+    const world = createPolicyWorld(3, 2);
+    const home = guestsOn(world, 'pve1');
+    world.maintain({ nodes: ['pve1'], action: 'Drain' });
+    await world.run(2 * HOUR);
+    expect([isComplete(world), guestsOn(world, 'pve1')]).to.deep.equal([true, []]);
+    world.maintain({ nodes: ['pve1'], action: 'Return' });
+    await world.run(MINUTE, () => !isComplete(world));
+    expect(await world.run(HOUR, () => isComplete(world))).to.equal(true);
+    expect(guestsOn(world, 'pve1')).to.deep.equal(home);
     expectNoHarm(world);
   });
 });

@@ -1,16 +1,16 @@
 import { findCondition } from '../../../../api/condition-updates.ts';
 import type { MaintainedNode, NodeMaintenanceStatus } from '../../../../api/generated/node-maintenance.ts';
 import { describeWait } from '../../../../api/wait.ts';
-import { TARGET_UPTIME_SECONDS } from '../../../../balancing/constraints/target-block.ts';
+import { onlineNodes } from '../../../../balancing/model/cluster.ts';
 import { vmidAndName } from '../../../../balancing/model/guest-name.ts';
 import { byVmid } from '../../../../balancing/model/order.ts';
 import type { PlannedMigration } from '../../../../balancing/model/plan.ts';
-import { unique } from '../../../../lib/collections.ts';
+import { partition, unique } from '../../../../lib/collections.ts';
 import { abbreviateList } from '../../../../lib/text/listing.ts';
 import { formatTime } from '../../../../lib/timestamp.ts';
 import { retryFailedGuests } from '../../../../maintenance/drain/failure-wait.ts';
-import { returnGuests } from '../../../../maintenance/drain/return-guests.ts';
-import { timerStart } from '../../../../maintenance/state/drain-timer.ts';
+import { returnOnRequest } from '../../../../maintenance/drain/requested-return.ts';
+import { awaitHomes } from '../../../../maintenance/drain/return-waits.ts';
 import { absentGuests, homesOf } from '../../../../maintenance/state/guest-homes.ts';
 import { whyHarmed, whyNotFinished } from '../../../../maintenance/state/harm.ts';
 import {
@@ -29,24 +29,17 @@ import type { LocalEngine } from '../local-engine.ts';
 
 type Say = (message: string) => void;
 
-/**
- * Returns once no more guests can return, and those that have returned have run for a while. A guest that returns
- * may make room for another, so it goes on for as long as it gets any guest home.
- */
+/** Returns once no more guests can return, and those that have returned have run for a while. */
 export async function returnHome(engine: LocalEngine, say: Say): Promise<void> {
   const { record, context } = engine;
-  const readAbsent = async () =>
-    absentGuests(homesOf(record.status), (await readQuorateInventory(context.migrations)).cluster);
   await retryFailedGuests(context);
-  let absent = await readAbsent();
-  for (let before = Number.POSITIVE_INFINITY; absent.length < before; absent = await readAbsent()) {
-    before = absent.length;
-    const available: string[] = [];
-    for (const home of unique(absent.map((guest) => guest.home)))
-      if (await awaitHome(engine, home, say)) available.push(home);
-    const [first] = available;
-    if (first !== undefined) await returnAll(engine, first, say);
-  }
+  const { cluster } = await readQuorateInventory(context.migrations);
+  const [[first], unavailable] = partition(
+    unique(absentGuests(homesOf(record.status), cluster).map(({ home }) => home)),
+    (home) => onlineNodes(cluster).some(({ name }) => name === home),
+  );
+  for (const home of unavailable) say(`${home} is not available, so no guest returns to it.`);
+  if (first !== undefined) await returnAll(engine, first, say);
   await repeatUntil(engine, async () => {
     const why = await whyNotFinished(context);
     if (why && !why.stalled) say(describeWait(why));
@@ -54,49 +47,33 @@ export async function returnHome(engine: LocalEngine, say: Say): Promise<void> {
   });
 }
 
-/** Waits for a node that has just booted. Returns whether the node can take guests. */
-async function awaitHome(engine: LocalEngine, home: string, say: Say): Promise<boolean> {
-  let isOnline = false;
-  await repeatUntil(engine, async () => {
-    const { cluster } = await readQuorateInventory(engine.context.migrations);
-    const node = cluster.nodes.find(({ name }) => name === home);
-    isOnline = node?.availability === 'Online';
-    const hasJustBooted = isOnline && (node?.uptimeSeconds ?? 0) < TARGET_UPTIME_SECONDS;
-    if (hasJustBooted) say(`Waiting until ${home} has been up for 5 minutes.`);
-    if (!isOnline) say(`${home} is not available, so no guest returns to it.`);
-    return !hasJustBooted;
-  });
-  return isOnline;
-}
-
-/** Takes the step with which a reboot returns guests. It needs the turn of one home, but plans for all homes together. */
+/** Takes the operator's step, but holds no lock. It needs the turn of one home, and plans for all homes together. */
 async function returnAll(engine: LocalEngine, home: string, say: Say): Promise<void> {
   const { record, context } = engine;
   const since = formatTime(context.clock.now());
-  const { message: _, reason: __, ...known }: Partial<MaintainedNode> = entryOf(record.status, home) ?? {};
-  const returning: MaintainedNode = { ...known, name: home, state: 'Returning', since };
-  await record.store((status) => withNode(status, returning));
-  const entry = () => entryOf(record.status, home) ?? returning;
-  // The return's own timer stands still for a backup job, until that wait stalls.
-  const isTimerStopped = () =>
-    timerStart(entry()) === undefined && !findCondition(record.status.conditions, 'Stalled');
+  const waiting: MaintainedNode = { ...entryOf(record.status, home), name: home, state: 'Waiting', since };
+  await record.store((status) => withNode(status, waiting));
+  const entry = () => entryOf(record.status, home) ?? waiting;
+  // The step has its own timer, which stands still during a wait. So the command gives up only if that wait stalls.
+  const isNotStalled = () => !findCondition(record.status.conditions, 'Stalled');
   let shown: string | undefined;
   let dueAt = Number.NEGATIVE_INFINITY;
   async function step(): Promise<boolean> {
     if (context.clock.monotonic() < dueAt) return false;
     const inventory = await readQuorateInventory(context.migrations);
-    const requeueMs = await returnGuests(context, entry(), inventory, 'Request');
+    const requeueMs = await returnOnRequest(context, entry(), inventory, awaitHomes(context, inventory));
     dueAt = context.clock.monotonic() + requeueMs;
     for (const sentence of describeMoves(context.migrations.scratch.run?.planned ?? [])) say(sentence);
-    const wait = entryOf(record.status, home)?.state === 'Returning' ? waitMessage(record.status) : undefined;
-    if (wait !== undefined && wait !== shown) say(`Waiting: ${wait}`);
-    shown = wait;
-    return entryOf(record.status, home)?.state === 'Done';
+    const { state, message } = entry();
+    const wait = state === 'Returning' ? waitMessage(record.status) : state === 'Waiting' && message;
+    if (wait && wait !== shown) say(`Waiting: ${wait}`);
+    shown = wait || undefined;
+    return state === 'Done';
   }
-  await repeatUntil(engine, step, isTimerStopped);
-  const { message } = entryOf(record.status, home) ?? {};
-  if (message !== undefined) say(message);
-  await record.store((status) => withNode(status, inState(returning, 'Done', context.clock.now())));
+  await repeatUntil(engine, step, isNotStalled);
+  const { state, message } = entry();
+  if (state === 'Done' && message !== undefined) say(message);
+  await record.store((status) => withNode(status, inState(waiting, 'Done', context.clock.now())));
 }
 
 function describeMoves(migrations: readonly PlannedMigration[]): readonly string[] {

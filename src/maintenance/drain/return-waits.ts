@@ -1,0 +1,118 @@
+import type { MaintainedNode } from '../../api/generated/node-maintenance.ts';
+import { isSuspended } from '../../api/suspension.ts';
+import { untilEvent, type Wait } from '../../api/wait.ts';
+import { TARGET_UPTIME_SECONDS } from '../../balancing/constraints/target-block.ts';
+import { type Cluster, onlineNodes } from '../../balancing/model/cluster.ts';
+import { formatTime } from '../../lib/timestamp.ts';
+import type { Inventory } from '../../proxmox/inventory/inventory.ts';
+import { awaitPolicies, claimCluster } from '../hold/claim-cluster.ts';
+import { holdLock, readForeignLock } from '../hold/reboot-lock.ts';
+import { type AbsentGuest, absentGuests, homesOf, withoutAway } from '../state/guest-homes.ts';
+import { whyHarmed } from '../state/harm.ts';
+import { type MaintenanceContext, REBOOT_POLL_MS, WAITING_POLL_MS } from '../state/maintenance-context.ts';
+import { mayBeDegraded } from '../state/node-defects.ts';
+import { entryOf } from '../state/node-entries.ts';
+import { describeMaintenanceMode } from '../state/obstacles.ts';
+import { advance, report } from '../status/report.ts';
+import { whyPaused } from './node-facts.ts';
+
+/** Decides when a return may begin or go on. `returnGuests` gives up at these obstacles, so they are awaited first. */
+
+/** What a return waits for. `node` is set only while policies have to stand back. */
+export interface ReturnWait {
+  readonly why: Wait;
+  readonly node?: string;
+  readonly requeueMs: number;
+}
+
+const ONCE_UP = untilEvent('Its guests return once it has been up for five minutes.');
+
+/** Returns the wait for a harmed guest, a pause, or a home that has just booted. */
+export function awaitHomes(context: MaintenanceContext, { cluster }: Inventory): ReturnWait | undefined {
+  const { record, clock } = context;
+  const homes = absentGuests(homesOf(record.status), cluster).map(({ home }) => home);
+  const booted = onlineNodes(cluster).find(
+    ({ name, uptimeSeconds }) => homes.includes(name) && uptimeSeconds < TARGET_UPTIME_SECONDS,
+  );
+  const why: Wait | undefined =
+    whyHarmed(context) ??
+    whyPaused(record.object, clock.now()) ??
+    (booted && { reason: 'AwaitingNode', cause: `${booted.name} has just booted.`, until: ONCE_UP });
+  return why && { why, requeueMs: why.reason === 'AwaitingNode' ? REBOOT_POLL_MS : WAITING_POLL_MS };
+}
+
+/** Like `awaitHomes`, but also waits for the node itself and for other owners. If nothing is left, it holds the lock. */
+export async function claimReturn(
+  context: MaintenanceContext,
+  node: string,
+  inventory: Inventory,
+): Promise<ReturnWait | undefined> {
+  const wait = awaitHomes(context, inventory);
+  if (wait) return wait;
+  const obstacle =
+    whyUnavailable(node, inventory.cluster) ??
+    whyHeld(context, inventory) ??
+    (await readForeignLock(context, inventory))?.why;
+  if (obstacle) return { why: obstacle, requeueMs: WAITING_POLL_MS };
+  const claim = awaitPolicies(context, true) ?? claimCluster(context);
+  if (claim) return { why: claim, node, requeueMs: REBOOT_POLL_MS };
+  const lock = await holdLock(context, node, inventory);
+  return 'why' in lock ? { why: lock.why, requeueMs: WAITING_POLL_MS } : undefined;
+}
+
+function whyUnavailable(name: string, { nodes }: Cluster): Wait | undefined {
+  const node = nodes.find((each) => each.name === name);
+  const reason = 'AwaitingNode';
+  if (node?.availability === 'Online') {
+    const until = untilEvent('Its guests return after that.');
+    return node.closedReason ? { reason, cause: `${name} ${node.closedReason}.`, until } : undefined;
+  }
+  const cause = `${name} is not available: ${node?.detail ?? 'it is not in the cluster'}.`;
+  return { reason, cause, until: ONCE_UP, advice: describeMaintenanceMode(node) };
+}
+
+/** Waits for another maintenance that has a guest's home out of service. Without a lock, nothing else shows that. */
+function whyHeld({ peers, record }: MaintenanceContext, inventory: Inventory): Wait | undefined {
+  const absent = absentGuests(homesOf(record.status), inventory.cluster);
+  const held = peers.heldNodes(inventory).find(({ name }) => absent.some(({ home }) => home === name));
+  if (!held) return undefined;
+  const until = untilEvent(`The guests return once ${held.name} is back in service.`);
+  return { reason: 'ClusterHeld', cause: `${held.holder} has ${held.name}.`, until, advice: held.howToEnd };
+}
+
+type Interruption = 'Suspended' | 'NodeDegraded';
+
+/** Returns why a reboot's return has to stop until a person resumes the maintenance, or retries a defective home. */
+export function whyInterrupted(
+  { record: { object, status } }: MaintenanceContext,
+  absent: readonly AbsentGuest[],
+): Interruption | undefined {
+  if (object.spec.afterwards !== 'Return' || absent.length === 0) return undefined;
+  if (isSuspended(object)) return 'Suspended';
+  const isDefective = ({ home }: AbsentGuest) =>
+    entryOf(status, home)?.defect && !mayBeDegraded(object.spec, home);
+  return absent.some(isDefective) ? 'NodeDegraded' : undefined;
+}
+
+/** Ends the node's turn, so that the lock is released and policies go on, and notes that its return is still to come. */
+export function interruptReturn(
+  context: MaintenanceContext,
+  node: MaintainedNode,
+  reason: Interruption,
+): Promise<number> {
+  const entry: MaintainedNode = { ...node, state: 'Done', since: formatTime(context.clock.now()), reason };
+  const event = `${node.name} is rebooted. Its guests return once the maintenance goes on.`;
+  return advance(context, entry, event, withoutAway);
+}
+
+/** Continues an interrupted return once nothing is in its way. */
+export async function resumeReturn(
+  context: MaintenanceContext,
+  { reason: _, ...node }: MaintainedNode,
+  inventory: Inventory,
+): Promise<number> {
+  const wait = await claimReturn(context, node.name, inventory);
+  if (wait) return await report(context, wait);
+  const entry: MaintainedNode = { ...node, state: 'Returning', since: formatTime(context.clock.now()) };
+  return await advance(context, entry, `The return to ${node.name} goes on.`);
+}
