@@ -218,9 +218,7 @@ describe('kubectl cslb drain and reboot', function () {
       expect(again.code).to.equal(0);
       expect(again.text)
         .to.match(/101 ct-101 has moved to pve\d/)
-        .and.include(
-          `To end the drain, so that guests may return: kubectl delete nmaint drain-lab-pve1 -n ${world.namespace}`,
-        );
+        .and.include(`To end the drain: kubectl delete nmaint drain-lab-pve1 -n ${world.namespace}`);
       expect(await world.maintenances()).to.have.length(1);
       expect(
         world

@@ -51,10 +51,16 @@ describe('the output in the guides to maintenance', function () {
     return output;
   }
 
-  it('is what kubectl cslb prints for a reboot and then a drain', async () => {
+  it('is what kubectl cslb prints for a reboot, and then for a drain and its return', async () => {
     await open(ROOMY);
     expectShown(await expectTranscript('kubectl cslb reboot pve3'), blocksOf(MAINTENANCE, 'text')[0]);
     await expectTranscript('kubectl cslb drain pve2');
+    const { control } = world.simulator();
+    control.setNodeOffline('pve2');
+    await world.pass(120_000);
+    control.setNodeOnline('pve2');
+    await world.pass(120_000);
+    await expectTranscript('kubectl cslb drain --end --return');
   });
 
   it('is the preview of a reboot whose guests do not fit on the other nodes', async () => {

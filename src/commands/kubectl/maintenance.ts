@@ -1,7 +1,8 @@
 import type { MaintenanceAction } from '../../api/maintenance-actions.ts';
-import { invalidInput } from '../../lib/errors.ts';
+import { invalidInput, usageError } from '../../lib/errors.ts';
 import { PVE_CLUSTERS } from '../../resources/kinds.ts';
 import type { Command, CommandIo, ExitCode } from '../command.ts';
+import { endDrain } from '../maintenance/kubernetes/end-drain.ts';
 import { kubernetesHome } from '../maintenance/kubernetes/kubernetes-home.ts';
 import {
   runWish,
@@ -16,12 +17,17 @@ import { findNamespace, listObjects } from './shared/objects.ts';
 const { 'all-namespaces': _, ...ACCESS_OPTIONS } = KUBERNETES_OPTIONS;
 
 const PLUGIN_OPTIONS = {
-  'no-wait': { help: 'exit once the maintenance is created' },
+  'no-wait': { help: 'exit once the maintenance is created or changed' },
   cluster: { value: 'NAME', help: 'the PveCluster; default: the only one' },
   ...ACCESS_OPTIONS,
 } as const;
 
-const DRAIN_OPTIONS = { ...SHARED_DRAIN_OPTIONS, ...PLUGIN_OPTIONS } as const;
+const DRAIN_OPTIONS = {
+  ...SHARED_DRAIN_OPTIONS,
+  end: { help: 'end the drain for good; name the node if several are drained' },
+  return: { help: 'with --end: move guests back, once the node has been up for five minutes' },
+  ...PLUGIN_OPTIONS,
+} as const;
 const REBOOT_OPTIONS = { ...SHARED_REBOOT_OPTIONS, ...PLUGIN_OPTIONS } as const;
 
 const ABOUT = [
@@ -33,16 +39,26 @@ const ABOUT = [
 
 export const drain: Command = {
   help: {
-    usage: ['kubectl cslb drain NODE [OPTIONS]'],
+    usage: ['kubectl cslb drain NODE [OPTIONS]', 'kubectl cslb drain [NODE] --end [--return]'],
     body: [
       'Moves all guests off a node, and keeps it empty until you end the drain.',
       ...ABOUT,
       { title: 'Options', options: DRAIN_OPTIONS },
     ],
-    examples: ['kubectl cslb drain pve3', 'kubectl cslb drain pve3 --yes --restart-containers'],
+    examples: [
+      'kubectl cslb drain pve3',
+      'kubectl cslb drain pve3 --yes --restart-containers',
+      'kubectl cslb drain --end --return',
+    ],
   },
   options: DRAIN_OPTIONS,
-  run: (args, io) => maintain('Drain', parseOptions(args, DRAIN_OPTIONS, { allowPositionals: true }), io),
+  async run(args, io) {
+    const parsed = parseOptions(args, DRAIN_OPTIONS, { allowPositionals: true });
+    if (parsed.values.end) return await end(parsed, io);
+    if (parsed.values.return)
+      throw usageError('guests return only when a drain ends: run `kubectl cslb drain --end --return` then.');
+    return await maintain('Drain', parsed, io);
+  },
 };
 
 export const reboot: Command = {
@@ -80,6 +96,24 @@ async function maintain(
       wish,
       cluster,
     );
+  });
+}
+
+async function end(
+  {
+    values,
+    positionals,
+  }: { readonly values: OptionValues<typeof DRAIN_OPTIONS>; readonly positionals: readonly string[] },
+  io: CommandIo,
+): Promise<ExitCode> {
+  const other = (['dry-run', 'export'] as const).find((name) => values[name]);
+  if (other) throw usageError(`--end and --${other} exclude each other: give only one of them.`);
+  const [node, ...more] = positionals;
+  if (more.length > 0) throw usageError('drain takes one node, such as: kubectl cslb drain pve3 --end');
+  const wish = { node, cluster: values.cluster, returns: values.return === true, waits: !values['no-wait'] };
+  return await withKubernetes(values, io, async (kubernetes) => {
+    const namespace = values.namespace ?? (await findNamespace(kubernetes));
+    return await endDrain({ ...kubernetes, namespace, stop: io.stopSignal() }, wish);
   });
 }
 

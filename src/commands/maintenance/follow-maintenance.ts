@@ -1,7 +1,7 @@
 import { findCondition } from '../../api/condition-updates.ts';
 import { waitingGate } from '../../api/gates.ts';
 import type { GateStatus } from '../../api/generated/node-maintenance.ts';
-import { rebootsNodes } from '../../api/maintenance-actions.ts';
+import { endsDrain, rebootsNodes } from '../../api/maintenance-actions.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import { MAX_PAUSE_MS } from '../../maintenance/gates/gate-outcome.ts';
 import { entryOf, nodeIn } from '../../maintenance/state/node-entries.ts';
@@ -61,7 +61,7 @@ export async function followMaintenance(
       if (object === undefined) return { kind: 'Deleted' };
       if (object !== 'Unreachable' && !(await keeper.retries(object))) {
         isReboot = rebootsNodes(object.spec.action);
-        display.update(object);
+        if (!hasStatusOfDrain(object)) display.update(object);
         const end = endWithHooks(object, keeper.failure(), attended);
         if (end) return end;
         attended = waitingGate(object) ?? attended;
@@ -75,6 +75,11 @@ export async function followMaintenance(
   } finally {
     display.end();
   }
+}
+
+/** Whether the operator has yet to see that a drain's action is `Return`. */
+function hasStatusOfDrain({ spec, status = {} }: StoredMaintenance): boolean {
+  return endsDrain(spec.action) && nodeIn(status, 'Drained') !== undefined;
 }
 
 /** Like `endOf`, but a hook that has failed at the `attended` gate explains the end. */

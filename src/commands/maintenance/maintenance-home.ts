@@ -64,7 +64,8 @@ export interface MaintenanceHome {
   read(name: string): Promise<StoredMaintenance | 'Unreachable' | undefined>;
   /** Sends requests such as `pve-cslb.io/retry-nodes`, by setting the maintenance's annotations. */
   request(name: string, annotations: Readonly<Record<string, string>>): Promise<void>;
-  wordingFor(name: string): HomeWording;
+  /** @param spec Needed only for `returnCommand`. */
+  wordingFor(name: string, spec?: NewSpec): HomeWording;
 }
 
 /** What the commands say about a maintenance, where that depends on its home. All but the commands are sentences. */

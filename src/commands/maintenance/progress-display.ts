@@ -133,7 +133,8 @@ function waitOf(maintenance: StoredMaintenance): string | undefined {
   const { message, suspended } = viewMaintenance(maintenance);
   const ready = findCondition(conditions, 'Ready');
   if (findCondition(conditions, 'Stalled')?.status === 'True') return undefined;
-  if (ready?.status === 'False' || suspended) return `Waiting: ${message}`;
+  if (ready?.status === 'False' || ready?.reason === 'AwaitingNode' || suspended)
+    return `Waiting: ${message}`;
   // With no node left, the maintenance waits only for its last guests.
   return node === undefined && ready?.reason === 'Maintaining' ? message : undefined;
 }

@@ -293,21 +293,22 @@ function finish(
   const { io, home } = session;
   const reboots = rebootsNodes(spec.action);
   const say = (...sentences: readonly string[]) => write(io.stdout, [noteLines(sentences)]);
-  const wording = home.wordingFor(name);
+  const wording = home.wordingFor(name, spec);
   const { endCommand, returnCommand } = wording;
-  const howToReturn = returnCommand === undefined ? [] : ['To also move guests back:', `  ${returnCommand}`];
-  const howToEnd = (lead: string) => write(io.stdout, [[lead, `  ${endCommand}`, ...howToReturn]]);
+  // Once the operator's drain is deleted, it can no longer return its guests, so the two commands are alternatives.
+  const lead =
+    wording.leftoversCommand === undefined
+      ? 'To also move guests back:'
+      : 'Or, to end it and move the guests back:';
+  const howToReturn = returnCommand === undefined ? [] : [lead, `  ${returnCommand}`];
+  const howToEnd = (title: string) => write(io.stdout, [[title, `  ${endCommand}`, ...howToReturn]]);
   const howToList = () => {
     if (wording.leftoversCommand !== undefined)
       write(io.stdout, [
         ['To list the guests that the deletion leaves down or away:', `  ${wording.leftoversCommand}`],
       ]);
   };
-  const ending = reboots
-    ? 'To end it, which waits if a node is rebooting:'
-    : returnCommand === undefined
-      ? 'To end the drain, so that guests may return:'
-      : 'To end the drain:';
+  const ending = reboots ? 'To end it, which waits if a node is rebooting:' : 'To end the drain:';
   switch (end.kind) {
     case 'Complete':
       say(describeCompletion(spec, end.unpatched));
@@ -362,6 +363,6 @@ function describeCompletion({ action, nodes }: NewSpec, unpatched: readonly stri
 }
 
 /** Prints paragraphs, after a blank line. */
-function write(sink: TextSink, texts: readonly (readonly string[])[]): void {
+export function write(sink: TextSink, texts: readonly (readonly string[])[]): void {
   sink.write(`\n${paragraphs(texts)}`);
 }

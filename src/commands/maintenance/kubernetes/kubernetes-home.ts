@@ -1,10 +1,11 @@
 import { findCondition } from '../../../api/condition-updates.ts';
 import { gatedFields } from '../../../api/draft.ts';
-import { rebootsNodes } from '../../../api/maintenance-actions.ts';
+import { endsDrain, rebootsNodes } from '../../../api/maintenance-actions.ts';
 import { GATED_NODES, STOPPED } from '../../../api/resource.ts';
 import { isDraft, isStopped } from '../../../api/suspension.ts';
 import { turnOrderAnnotation } from '../../../api/turn-order.ts';
 import { permissionsOf } from '../../../balancing/model/permissions.ts';
+import { NEVER_ABORTED } from '../../../lib/abort.ts';
 import { formatTime } from '../../../lib/timestamp.ts';
 import {
   BALANCE_POLICIES,
@@ -46,10 +47,14 @@ export function kubernetesHome(session: PluginSession): MaintenanceHome {
       },
     manifestOf: (name, spec) => manifestOf(session, { name }, spec),
     describeOwnDowntime: (preview) => describeOwnDowntime(preview, identifyMachine(io)),
-    create(name, spec, order) {
+    async create(name, spec, order) {
+      // A return that has left guests away keeps the name of its node's next drain.
+      const earlier = listed.find((each) => each.metadata.name === name && endsDrain(each.spec.action));
+      if (earlier && isComplete(earlier))
+        await client.delete(NODE_MAINTENANCES, earlier.metadata, NEVER_ABORTED);
       const gated = spec.gates && gatedFields(spec.nodes);
       const annotations = { ...gated?.metadata.annotations, ...turnOrderAnnotation(order) };
-      return createMaintenance(session, { name, annotations }, { ...spec, ...gated?.spec });
+      await createMaintenance(session, { name, annotations }, { ...spec, ...gated?.spec });
     },
     async renew(earlier, _, spec, order) {
       await renewMaintenance(session, earlier, spec, order);
@@ -63,7 +68,7 @@ export function kubernetesHome(session: PluginSession): MaintenanceHome {
     resume: (maintenance) => awaitFreshStatus(session, maintenance),
     read: (name) => readMaintenance(session, name),
     request: (name, annotations) => annotate(client, NODE_MAINTENANCES, { namespace, name }, annotations),
-    wordingFor: (name) => ({
+    wordingFor: (name, spec) => ({
       created: `Created the NodeMaintenance ${name}.`,
       renewed: `Started a new round of the NodeMaintenance ${name}.`,
       resumed: `The NodeMaintenance ${name} already does this, and keeps its settings.`,
@@ -74,6 +79,7 @@ export function kubernetesHome(session: PluginSession): MaintenanceHome {
         session,
         `kubectl get events -n ${namespace} --field-selector reason=GuestsLeftBehind`,
       ),
+      ...(spec && !rebootsNodes(spec.action) && { returnCommand: returnCommand(session, spec) }),
       keepsCompleteReboot: true,
     }),
   };
@@ -87,10 +93,19 @@ async function readPolicyPermissions({ client, namespace }: PluginSession) {
 
 /** Whether running the command again should follow this maintenance, instead of doing the same work twice. */
 function isUnderWay(maintenance: StoredMaintenance, wanted: NewSpec): boolean {
-  const { spec, status, metadata } = maintenance;
+  const { spec, metadata } = maintenance;
   const isSame = spec.clusterRef.name === wanted.clusterRef.name && isSameWork(spec, wanted);
   if (!isSame || isDraft(maintenance) || metadata.deletionTimestamp !== undefined) return false;
   if (!rebootsNodes(spec.action)) return true;
   const isOneRound = spec.onlyIf === 'BootedBefore' && spec.windows.length === 0;
-  return isOneRound && findCondition(status?.conditions, 'Complete')?.status !== 'True';
+  return isOneRound && !isComplete(maintenance);
+}
+
+function isComplete({ status }: StoredMaintenance): boolean {
+  return findCondition(status?.conditions, 'Complete')?.status === 'True';
+}
+
+/** Returns the command that ends a drain and brings its guests back. */
+function returnCommand(session: PluginSession, { nodes }: NewSpec): string {
+  return inContext(session, `kubectl cslb drain ${nodes.join(' ')} --end --return -n ${session.namespace}`);
 }
