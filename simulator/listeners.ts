@@ -6,8 +6,8 @@ import type { Node } from './world/node.ts';
  */
 export interface Listeners {
   /**
-   * Opens all ports and returns the port numbers, keyed by node name. The nodes get consecutive ports
-   * starting at `port`. If `port` is 0, the operating system picks free ports.
+   * Opens all ports and returns the port numbers, keyed by node name. The nodes of one address get consecutive ports
+   * starting at `port`. If `port` is 0, the operating system picks free ports. If one fails, none stays open.
    */
   open(port: number): Promise<ReadonlyMap<string, number>>;
   set(node: string, wanted: boolean): void;
@@ -19,19 +19,19 @@ export interface Listeners {
 
 interface Listener {
   readonly server: ApiServer;
+  readonly host: string;
   port: number;
   wanted: boolean;
   powered: boolean;
 }
 
 export function createListeners(
-  servers: readonly { readonly node: Node; readonly server: ApiServer }[],
-  host: string,
+  servers: readonly { readonly node: Node; readonly server: ApiServer; readonly host: string }[],
 ): Listeners {
   const listeners = new Map(
-    servers.map(({ node, server }): [string, Listener] => [
+    servers.map(({ node, server, host }): [string, Listener] => [
       node.name,
-      { server, port: 0, wanted: true, powered: true },
+      { server, host, port: 0, wanted: true, powered: true },
     ]),
   );
   let pending: Promise<unknown> = Promise.resolve();
@@ -41,26 +41,32 @@ export function createListeners(
     if (!listener) throw new Error(`node ${node} has no port of its own; use listen: perNode`);
     Object.assign(listener, changes);
     pending = pending.then(async () => {
-      if (listener.wanted && listener.powered) await listener.server.listen(listener.port, host);
+      if (listener.wanted && listener.powered) await listener.server.listen(listener.port, listener.host);
       else await listener.server.close();
     });
   }
 
+  async function close(): Promise<void> {
+    await pending;
+    for (const { server } of listeners.values()) await server.close();
+  }
+
   return {
     async open(port) {
-      let next = port;
-      for (const listener of listeners.values()) {
-        listener.port = await listener.server.listen(next, host);
-        if (next !== 0) next += 1;
+      try {
+        for (const sharing of Map.groupBy(listeners.values(), ({ host }) => host).values()) {
+          for (const [index, listener] of sharing.entries())
+            listener.port = await listener.server.listen(port === 0 ? 0 : port + index, listener.host);
+        }
+      } catch (error) {
+        await close();
+        throw error;
       }
       return new Map([...listeners].map(([node, listener]) => [node, listener.port]));
     },
     set: (node, wanted) => change(node, { wanted }),
     powered: (node, powered) => change(node, { powered }),
     settled: () => pending.then(() => undefined),
-    async close() {
-      await pending;
-      for (const { server } of listeners.values()) await server.close();
-    },
+    close,
   };
 }

@@ -29,9 +29,11 @@ export interface SimulatorOptions {
   readonly clock?: Clock;
   /** The address to listen on. Defaults to 127.0.0.1. */
   readonly host?: string;
+  /** The addresses of the nodes that do not listen on `host`, by name. A node's certificate has its `ip`. */
+  readonly nodeHosts?: Readonly<Record<string, string>>;
   /**
-   * The first node's port. With `listen: perNode`, the other nodes get the following ports. By default, any
-   * free ports are used.
+   * The first node's port. With `listen: perNode`, the other nodes of an address get the following ports.
+   * By default, any free ports are used.
    */
   readonly port?: number;
   /**
@@ -91,8 +93,10 @@ export async function startSimulator(options: SimulatorOptions): Promise<Simulat
   const nodes = [...cluster.nodes.values()];
   const context = { accounts, tickets, ...contextOf(cluster, identity, userConfig) };
   const listening = scenario.listen === 'perNode' ? nodes : nodes.slice(0, 1);
+  const hostOf = (node: string) => options.nodeHosts?.[node] ?? host;
   const servers = listening.map((node) => ({
     node,
+    host: hostOf(node.name),
     server: createApiServer({
       context: { ...context, localNode: node },
       certificate: identity.custom?.[node.name] ?? certificateOf(identity, node.name),
@@ -104,7 +108,7 @@ export async function startSimulator(options: SimulatorOptions): Promise<Simulat
       unauthorizedDelayMs: options.unauthorizedDelayMs ?? 3000,
     }),
   }));
-  const listeners = createListeners(servers, host);
+  const listeners = createListeners(servers);
   const control = createControl({
     cluster,
     accounts,
@@ -118,13 +122,13 @@ export async function startSimulator(options: SimulatorOptions): Promise<Simulat
   }
   const ports = await listeners.open(options.port ?? 0);
   if (scenario.listen === 'perNode') cluster.onPower((node) => listeners.powered(node.name, node.online));
-  const urls = Object.fromEntries([...ports].map(([node, port]) => [node, urlOf(host, port)]));
+  const urls = Object.fromEntries([...ports].map(([node, port]) => [node, urlOf(hostOf(node), port)]));
   const first = nodes[0]?.name ?? '';
   const port = ports.get(first) ?? 0;
 
   return {
-    url: urlOf(host, port),
-    host,
+    url: urlOf(hostOf(first), port),
+    host: hostOf(first),
     port,
     urls,
     caCertificate: identity.authority.certificate,

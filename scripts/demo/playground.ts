@@ -20,8 +20,14 @@ import { readScenario, tokenOf } from './simulated-cluster.ts';
 const SCENARIO = readScenario('playground.yaml');
 /** `init` expects every node that it discovers on this port. */
 const PROXMOX_PORT = 8006;
-/** The addresses to try. Linux has them all, so several playgrounds can run at once. macOS has only the last. */
-const ADDRESSES = ['127.80.6.1', '127.80.6.2', '127.80.6.3', '127.80.6.4', '127.0.0.1'];
+/**
+ * The ways to give each node an address, in the order to try. Linux has all these addresses, so several playgrounds can
+ * run at once. macOS has only the last, on which the nodes get consecutive ports.
+ */
+const ADDRESSINGS: readonly ((nodeIndex: number) => string)[] = [
+  ...[6, 7, 8, 9].map((subnet) => (nodeIndex: number) => `127.80.${subnet}.${nodeIndex + 1}`),
+  () => '127.0.0.1',
+];
 
 /**
  * Serves an empty Kubernetes cluster and a simulated Proxmox VE cluster, on which the user installs and connects the
@@ -52,10 +58,12 @@ export async function runPlayground(step: Step, output: TextSink, signal: AbortS
 
 async function startProxmox(): Promise<Simulator> {
   const failures: unknown[] = [];
-  for (const host of ADDRESSES) {
-    const scenario = { ...SCENARIO, nodes: SCENARIO.nodes.map((node) => ({ ...node, ip: host })) };
+  for (const addressOf of ADDRESSINGS) {
+    const nodes = SCENARIO.nodes.map((node, index) => ({ ...node, ip: addressOf(index) }));
+    const nodeHosts = Object.fromEntries(nodes.map(({ name, ip }) => [name, ip]));
     try {
-      return await startSimulator({ scenario, host, port: PROXMOX_PORT });
+      const scenario = { ...SCENARIO, nodes, listen: 'perNode' } as const;
+      return await startSimulator({ scenario, nodeHosts, port: PROXMOX_PORT });
     } catch (error) {
       failures.push(error);
     }
@@ -74,8 +82,8 @@ async function linkPrograms(directory: string): Promise<void> {
   for (const [name, target] of Object.entries(programs)) await symlink(target, join(directory, name));
 }
 
-/** Returns the README's Secret and PveCluster, with the simulator's address, token and CA. */
-function connectionManifests({ url, caCertificate }: Simulator): string {
+/** Returns the README's Secret and PveCluster, with the simulator's addresses, token and CA. */
+function connectionManifests({ urls, caCertificate }: Simulator): string {
   const { id: tokenId, secret: tokenSecret } = tokenOf(SCENARIO);
   const namespace = 'pve-cslb-system';
   const secret = {
@@ -89,7 +97,7 @@ function connectionManifests({ url, caCertificate }: Simulator): string {
     apiVersion: API_VERSION,
     kind: 'PveCluster',
     metadata: { name: 'lab', namespace },
-    spec: { endpoints: [url], credentialsSecretRef: { name: secret.metadata.name } },
+    spec: { endpoints: Object.values(urls), credentialsSecretRef: { name: secret.metadata.name } },
   };
   return `${stringify(secret)}---\n${stringify(cluster)}`;
 }

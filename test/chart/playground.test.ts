@@ -56,6 +56,13 @@ describe('a reader in the playground', function () {
     return JSON.parse(readFileSync(fileOf('stored.json'), 'utf8'));
   }
 
+  async function expectEndpointPerNode(): Promise<void> {
+    const listed = await playground.type(
+      `kubectl get pve/lab ${SCOPE} --output 'jsonpath={.spec.endpoints}'`,
+    );
+    expect(new Set(listed.match(/https:[^"]+/g)).size).to.equal(3);
+  }
+
   /** Does what a block asks of the reader. */
   async function follow({ label, text }: Block, type = playground.type): Promise<void> {
     const [, file] = /^# (\S+\.yaml)\n/.exec(text) ?? [];
@@ -144,6 +151,9 @@ describe('a reader in the playground', function () {
       );
     });
 
+    it('reaches each node at its own endpoint, so that a reboot interrupts no connection', () =>
+      expectEndpointPerNode());
+
     it('previews a reboot that can finish once no guest is excluded', async () => {
       editPolicy('-  exclusions: {vmids: [100], names: [db-*]}');
       await follow({
@@ -168,6 +178,7 @@ describe('a reader in the playground', function () {
 
     it('gets from an empty cluster to a balanced one by editing one file, and to the same policy from the chart', async () => {
       await followPage(TUTORIAL);
+      await expectEndpointPerNode();
       await takeOver('ClusterToo');
       expect((await storedPolicy()).spec).to.include({ mode: 'Automatic', maxMigrations: 5, suspend: false });
     });
