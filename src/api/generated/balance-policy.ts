@@ -1252,7 +1252,7 @@ export interface MigrationEntry {
    */
   readonly startTime?: string;
   /**
-   * The transferred fraction, such as `63%`. Absent with `notConverging`.
+   * The copied share of disks and memory, such as `60%`. Absent with `notConverging`.
    */
   readonly progress?: string;
   /**

@@ -1405,7 +1405,7 @@ spec:
                         format: date-time
                         maxLength: 20
                       progress:
-                        description: The transferred fraction, such as `63%`. Absent with `notConverging`.
+                        description: The copied share of disks and memory, such as `60%`. Absent with `notConverging`.
                         type: string
                         maxLength: 16
                       notConverging:
