@@ -38,6 +38,13 @@ describe('a simulated cluster with a port for every node', () => {
     );
   });
 
+  it("leaves no port open if a later node's port is taken", async () => {
+    const port = await freePort();
+    await running.start({}, { port: port + 1 });
+    expect(await failureOf(running.start({ listen: 'perNode' }, { port }))).to.equal('EADDRINUSE');
+    expect((await running.start({}, { port })).port).to.equal(port);
+  });
+
   it('refuses connections to a node that is off, and accepts them once it is on', async () => {
     const simulator = await start();
     simulator.control.setNodeOffline('pve1');
