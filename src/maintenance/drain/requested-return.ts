@@ -43,8 +43,8 @@ export async function followReturnAction(context: MaintenanceContext, inventory:
 }
 
 /**
- * Takes one step towards all homes, in the turn of one node. The timer starts anew after each wait, and after a timeout
- * if guests have come home meanwhile, because no later turn would bring the others.
+ * Takes one step towards all homes, in the turn of one node. The timer starts anew after each wait, and after an
+ * undeserved timeout, because no later turn would bring the other guests.
  */
 export async function returnOnRequest(
   context: MaintenanceContext,
@@ -53,7 +53,7 @@ export async function returnOnRequest(
   wait: ReturnWait | undefined,
 ): Promise<number> {
   const { record, clock, migrations, announce } = context;
-  const { name, state, since } = node;
+  const { name, state } = node;
   const now = clock.now();
   if (wait) {
     migrations.scratch.verdict = undefined;
@@ -63,15 +63,25 @@ export async function returnOnRequest(
       wait.why.reason === 'AwaitingNode' && hasGuests ? { ...wait.why, reason: 'NodeUnavailable' } : wait.why;
     return await report(context, { ...wait, entry: inState(node, 'Waiting', now, { why }) });
   }
-  const hasProgressed = record.status.history?.some(
-    ({ outcome, endTime }) => outcome === 'Succeeded' && Date.parse(endTime) > Date.parse(since),
-  );
-  const isExtended = hasProgressed && hasTimedOut(node, timeoutOf(record.object.spec, 'drain'), now);
+  const isExtended = deservesMoreTime(context, node);
+  context.scratch.returnSteppedAt = clock.monotonic();
   if (state === 'Returning' && !isExtended) return await returnGuests(context, node, inventory, 'Request');
   const entry = { ...inState(node, 'Returning', now), since: formatTime(now) };
   await record.store((status) => withNode(status, entry));
   if (state !== 'Returning') announce.reached(name, 'Returning', `Guests return to ${name}.`);
   return await returnGuests(context, entry, inventory, 'Request');
+}
+
+/** Whether the return has timed out although guests have come home, or because an outage has kept it from working. */
+function deservesMoreTime({ record, scratch, clock }: MaintenanceContext, node: MaintainedNode): boolean {
+  const hasProgressed = (record.status.history ?? []).some(
+    ({ outcome, endTime }) => outcome === 'Succeeded' && Date.parse(endTime) > Date.parse(node.since),
+  );
+  const hasStoodStill =
+    clock.monotonic() - (scratch.returnSteppedAt ?? Number.NEGATIVE_INFINITY) > IDLE_POLL_MS;
+  return (
+    (hasProgressed || hasStoodStill) && hasTimedOut(node, timeoutOf(record.object.spec, 'drain'), clock.now())
+  );
 }
 
 /** Says which guests are away now. A user or a policy may have moved some since the return has ended. */

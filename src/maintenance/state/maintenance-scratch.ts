@@ -52,6 +52,8 @@ export interface MaintenanceScratch {
   drainNotes?: readonly string[];
   /** How much of `timeouts.drain` the return had used when it began to wait for a backup job. */
   usedReturnMs?: number;
+  /** When a requested return last took a step. */
+  returnSteppedAt?: number;
   /** Whether none of the latest plan's migrations could be requested. */
   hasStartedNothing?: boolean;
   /** The failures that were known at the last retry. `ids` are those of the maintenance's own history. */

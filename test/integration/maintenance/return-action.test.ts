@@ -299,6 +299,27 @@ describe('a drain whose action is changed to Return', function () {
     expect(await site.result()).to.equal(ALL_BACK);
   });
 
+  it('goes on after the operator has been down for longer than timeouts.drain', async () => {
+    const site = await drained({}, [vm(300, 'pve3', 8)]);
+    site.control.lockGuest(300, 'snapshot');
+    site.change(RETURN);
+    await site.until(() => site.state() === 'Returning');
+    await site.pass(1);
+    site.control.unlockGuest(300);
+    await site.passWithoutOperator(DAY_MINUTES);
+    expect(await site.result()).to.equal(ALL_BACK);
+  });
+
+  it('gives up on a guest that stays locked for timeouts.drain', async () => {
+    const site = await drained({ timeouts: { drain: '20m', reboot: '20m' } });
+    site.control.lockGuest(300, 'snapshot');
+    site.change(RETURN);
+    expect(await site.result()).to.include(
+      '300 vm-300 did not return: the return took longer than timeouts.drain.',
+    );
+    expect(site.away()).to.deep.equal([300]);
+  });
+
   it('waits while another maintenance holds the lock', async () => {
     const site = await drained();
     site.proxmox.cluster.pools.set('pve-cslb-reboot', {

@@ -27,7 +27,7 @@ const POLICY_GUIDE = 'docs/guides/policy.md';
  */
 const COMPARED_BLOCKS: Readonly<Record<string, number>> = {
   // test/e2e/maintenance-guides.test.ts
-  'docs/guides/maintenance.md': 4,
+  'docs/guides/maintenance.md': 5,
   'docs/guides/scheduled-reboots.md': 1,
   // The same file, and test/integration/harm/own-doing.test.ts
   'docs/guides/harmed-guests.md': 2,
