@@ -22,8 +22,10 @@ export function describeBackoff(
   const { before, failingTargets, live } = assessment;
   if (activity.kind === 'Suspended' || lacksData(live.plan.result)) return {};
   const isPaused = activity.kind === 'MigrationsFailing';
-  const own = heldByBackoffs({ ...before, failingTargets }, assessment, now);
-  const foreign = heldByBackoffs(others(), assessment, now);
+  // A backoff that ends before the next window holds up nothing.
+  const delayMs = activity.kind === 'OutsideWindow' ? activity.opens - now : 0;
+  const own = heldByBackoffs({ ...before, failingTargets }, assessment, now, delayMs);
+  const foreign = heldByBackoffs(others(), assessment, now, delayMs);
   const last = lastFailure(isPaused ? (before.history ?? []) : [...own.history, ...foreign.history]);
   // A command's retry ends no guest's backoff, and no retry ends that of another policy or maintenance.
   const isEndedByRetry =
@@ -47,12 +49,13 @@ function heldByBackoffs(
   { cooldowns = [], failingTargets = [], history = [] }: MigrationRecord,
   { live: { plan, coolingUntil }, inventory }: Assessment,
   now: number,
+  delayMs: number,
 ) {
   const closed = failingTargets
     .map(({ node }) => node)
-    .filter((node) => avoidedUntil(failingTargets, node, inventory.proxmoxTime) !== undefined);
+    .filter((node) => avoidedUntil(failingTargets, node, inventory.proxmoxTime + delayMs) !== undefined);
   const failed = cooldowns.filter(({ failures }) => failures > 0);
-  const resting = [...cooldownEndTimes(failed, now).keys()];
+  const resting = [...cooldownEndTimes(failed, now + delayMs).keys()];
   const isExhausted = plan.result.kind === 'Exhausted';
   const isUnrelieved =
     !isExhausted && plan.migrations.length === 0 && (plan.relief ?? plan).unrelievedNodes?.length;

@@ -70,8 +70,18 @@ describe('Ready after failed migrations', () => {
     );
   });
 
+  it('names the retry if the backoff lasts into the next window', () => {
+    const { ready } = afterFailures({ activity: { kind: 'OutsideWindow', opens: until - 1 } });
+    expect(ready).to.include(`${FAILURE} No window is open.`).and.include(RETRY);
+  });
+
   for (const [situation, given, opening] of [
     ['no guest could go to the closed target', { plan: OTHER_IMPASSE }, 'Guest 101 has a device. Remove it.'],
+    [
+      'the backoffs end before the next window',
+      { activity: { kind: 'OutsideWindow', opens: until + 1 }, before: RESTING },
+      'No window is open',
+    ],
     ['the policy is suspended', { activity: { kind: 'Suspended' } }, 'The policy is suspended'],
     [
       'the cluster is unreadable',
