@@ -1,3 +1,4 @@
+import { retryCommand } from '../../api/annotate-command.ts';
 import { previewsNewRound } from '../../api/draft.ts';
 import type { NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
 import { REBOOT } from '../../api/resource.ts';
@@ -22,10 +23,10 @@ import { migrationsOf, peerKey, peersOf } from '../coordination/peers.ts';
 import { withKubernetesNodes } from '../kubernetes-nodes/discovery/guest-roles.ts';
 import { checkpointOf, isStalledDeletion } from './checkpoint.ts';
 import { isKubernetesDrainLate } from './kubernetes-drain.ts';
+import { howToReturn, passCommand } from './maintenance-commands.ts';
 import type { ConnectedObjectContext, MaintenanceServices, ObjectContext } from './maintenance-services.ts';
 import { readKubernetesShutdown } from './read-shutdown.ts';
 import { howToUncordon, releaseCordons } from './release-cordons.ts';
-import { howToReturn, passCommand, retryCommand } from './retry-command.ts';
 
 /** Returns the context of an object. Its record restores what a user removed, and checkpoints each write. */
 export function objectContext(
@@ -104,7 +105,7 @@ function hostOf(
     maxHomes: MAX_HOMES_IN_OBJECT,
     terms: {
       program: 'kubectl cslb',
-      retryCommand: retryCommand(metadata),
+      retryCommand: retryCommand('nmaint', metadata),
       howToResume: () => howToResume(record.object),
       howToReturn: () => howToReturn(record.object),
       passCommand: (id) => passCommand(metadata, id),

@@ -1,3 +1,4 @@
+import { retryCommand } from '../../api/annotate-command.ts';
 import { findCondition } from '../../api/condition-updates.ts';
 import { describeWait, type Explanation, type Wait } from '../../api/wait.ts';
 import { objectKey } from '../../kubernetes/client/kubernetes-object.ts';
@@ -19,7 +20,6 @@ import {
 import { DRAIN_MARK, isObjectName, type KubernetesNode } from '../kubernetes-nodes/model/kubernetes-node.ts';
 import { SKIP_REMEDIATION, skipRemediationFor } from '../kubernetes-nodes/model/machine.ts';
 import { stalledFirst, toWaitReason } from './drain-waits.ts';
-import { retryCommand } from './retry-command.ts';
 
 /**
  * The maximum length of the message about nodes that are not released. The rest of a condition's message is
@@ -152,7 +152,8 @@ function unreachableCordons(
     ({ cluster, name }) => !reachable.includes(cluster) && isObjectName(name),
   );
   if (lost.length === 0) return [];
-  const confirm = metadata.deletionTimestamp === undefined && `Then confirm: \`${retryCommand(metadata)}\`.`;
+  const confirm =
+    metadata.deletionTimestamp === undefined && `Then confirm: \`${retryCommand('nmaint', metadata)}\`.`;
   // The record does not name Machines, so the message can only say how to recognize them.
   const machines = `Also remove the annotation ${SKIP_REMEDIATION}=${skipRemediationFor(objectKey({ metadata }))} from any Machine there.`;
   const commands = describeWithin(MAX_RELEASE_MESSAGE_LENGTH - machines.length, lost, (some) =>

@@ -1,15 +1,7 @@
 import { annotateCommand } from '../../api/annotate-command.ts';
-import { PASS_GATE, RETRY_NODES } from '../../api/resource.ts';
+import { PASS_GATE } from '../../api/resource.ts';
 import { isManagedByTool } from '../../resources/deployment-tools.ts';
 import type { StoredMaintenance } from '../../resources/kinds.ts';
-
-/** Returns the command with which a user has a maintenance try its failed and defective nodes again. */
-export function retryCommand({ namespace, name }: StoredMaintenance['metadata']): string {
-  return annotateCommand(
-    { resource: 'nmaint', namespace, names: [name] },
-    { set: RETRY_NODES, value: '"$(date)"' },
-  );
-}
 
 /** Returns a sentence that says how to end a drain and bring its guests back, without the plugin. */
 export function howToReturn(maintenance: StoredMaintenance): string {
