@@ -17,6 +17,7 @@ export const AREAS: Readonly<Record<string, MutationScope>> = {
       'src/policy/evaluation/decide-activity.ts',
       'src/policy/stop-reason.ts',
       'src/migrations/follow-migrations.ts',
+      'src/migrations/lasting-verdict.ts',
       'src/migrations/quorum.ts',
       'src/migrations/run/run.ts',
       'src/migrations/run/continue-run.ts',
@@ -35,7 +36,7 @@ export const AREAS: Readonly<Record<string, MutationScope>> = {
     ],
     tests: [
       'test/unit/guards/{bulk-shutdown,emptied-node,later-evaluations,maintenance-limits,pauses,planning-limits}.test.ts',
-      'test/unit/guards/{busy-target,kept-relief,preflight,reported-state,running-plan,stored-status,waiting-relief}.test.ts',
+      'test/unit/guards/{busy-target,kept-relief,obstacles,preflight,reported-state,running-plan,stored-status,waiting-relief}.test.ts',
       'test/unit/operator/controllers/balance-policy/**/*.test.ts',
       'test/unit/migrations/{outcome,record,run}/*.test.ts',
       'test/unit/policy/evaluation/*.test.ts',
@@ -146,6 +147,16 @@ export const AREAS: Readonly<Record<string, MutationScope>> = {
     tests: [
       'test/unit/maintenance/drain/{cache-advice,decide-drain,failed-targets,guest-fate,guest-remedies,least-downtime}.test.ts',
       'test/unit/maintenance/drain/{ha-targets,long-copies,plan-guests,room-for-ha,room-shortage,shutdown-consent}.test.ts',
+    ],
+  },
+  'last-check': {
+    sources: [
+      'src/maintenance/reboot/request-reboot.ts#preflight,whyNotEmpty,movedByHa',
+      'src/proxmox/nodes/reboot.ts#readRunningGuests',
+    ],
+    tests: [
+      'test/unit/maintenance/reboot/{describe-reboot,last-check}.test.ts',
+      'test/unit/proxmox/nodes/reboot.test.ts',
     ],
   },
   'home-advice': {

@@ -30,16 +30,6 @@ export const HARMLESS: readonly HarmlessMutants[] = [
       "Only the node's own guests are assessed, and the failback of its other guests is not in the way.",
   },
   {
-    file: 'src/migrations/run/continue-run.ts',
-    mutants: ["awaitBurst: preflight.kind !== 'Prevented' -> false"],
-    reason: NARROWS,
-  },
-  {
-    file: 'src/migrations/run/continue-run.ts',
-    mutants: ["awaitBurst: preflight.kind === 'Clear' -> true"],
-    reason: 'A migration that is dropped for another cause would restart the timer too. The wait still ends.',
-  },
-  {
     file: 'src/policy/evaluation/approval.ts',
     mutants: ['useUpPlan: status.plan === undefined -> false'],
     reason: NARROWS,

@@ -114,6 +114,8 @@ describe('inventory', () => {
 
       expect(await isSettlingAfter(['qmstart', 5])).to.equal(true);
       expect(await isSettlingAfter(['vzdump', 5])).to.equal(true);
+      expect(await isSettlingAfter(['vzmigrate', 5])).to.equal(true);
+      expect(await isSettlingAfter(['vzmigrate', 60])).to.equal(false);
       expect(await isSettlingAfter(['qmstart', 60])).to.equal(false);
       expect(await isSettlingAfter(['qmstop', 2], ['qmstart', 10])).to.equal(false);
     });

@@ -134,3 +134,15 @@ describe("the record of a host's memory", () => {
     expect(withRecordedUse(host, use, 0)).to.deep.equal(host);
   });
 });
+
+describe('the ZFS cache of a node whose host uses 10 GiB, for a process that starts while a guest arrives', () => {
+  const arriving = { minute: 0, guests: 30, incoming: 8, used: 58, usedInRow: 56, read: 12 };
+
+  it('keeps its size once the guest has arrived', () => {
+    expect(cacheAfter([arriving, { minute: 1, guests: 38 }])).to.equal(12);
+  });
+
+  it('keeps its size at a reading whose row lacks a part of that guest', () => {
+    expect(cacheAfter([arriving, { minute: 1, guests: 38, usedInRow: 56, read: 12 }])).to.equal(12);
+  });
+});

@@ -1,7 +1,22 @@
 import { expect } from 'chai';
-import { readInterfaces } from '../../../../src/proxmox/nodes/reboot.ts';
+import { readInterfaces, readRunningGuests } from '../../../../src/proxmox/nodes/reboot.ts';
 import { bind } from '../../../../src/proxmox/responses/reader.ts';
 import { fakeReader } from '../../../support/proxmox-api/fake-reader.ts';
+
+describe('readRunningGuests', () => {
+  it('lists the VMs and containers that are not stopped, also if a VMID is text', async () => {
+    const reader = fakeReader({
+      '/nodes/pve1/qemu': [
+        { vmid: 100, status: 'running' },
+        { vmid: 101, status: 'stopped' },
+      ],
+      '/nodes/pve1/lxc': [{ vmid: '200', status: 'running' }],
+    });
+    expect(await readRunningGuests(bind(reader, new AbortController().signal), 'pve1')).to.deep.equal([
+      100, 200,
+    ]);
+  });
+});
 
 describe('readInterfaces', () => {
   it('distinguishes existing interfaces from merely configured ones', async () => {
