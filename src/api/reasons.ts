@@ -26,7 +26,7 @@ export const REASONS = {
   OutsideWindow: 'Nothing starts because no window is open, or it closes too soon for an exchange of guests.',
   AwaitingApproval: 'A plan is waiting for approval.',
   Stabilizing:
-    'The imbalance has not lasted for `stabilization.window` or, if sudden, for a third of `load.window`. Or the load history is still too short to compare nodes or to recognize a CPU burst, and `Balanced` is Unknown. Or an approved plan waits for the end of a burst or a lock.',
+    'The imbalance has not lasted for `stabilization.window` or, if sudden, for a third of `load.window`. Or the load history is still too short to compare nodes or to recognize a CPU burst, and `Balanced` is Unknown. Or an approved plan waits for an obstacle to pass.',
   DailyLimitReached:
     '`spec.maxMigrationsPerDay` is used up. Guests still migrate for rules, drains and overloaded nodes.',
   CoolingDown: 'The guests that could help are in cooldown.',

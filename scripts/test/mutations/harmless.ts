@@ -67,7 +67,7 @@ export const HARMLESS: readonly HarmlessMutants[] = [
   },
   {
     file: 'src/operator/controllers/balance-policy/reporting.ts',
-    mutants: ['reportFailure: evaluation -> true'],
+    mutants: ['reportFailure: evaluation -> true', 'reportFailure: activity -> true'],
     reason: STORES_UNDEFINED,
   },
   {

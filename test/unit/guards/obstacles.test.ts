@@ -38,16 +38,15 @@ function loseCluster(world: PolicyWorld): void {
 
 const loseQuorum: Change = (proxmox, isOn) => Object.assign(proxmox, { quorate: !isOn });
 
+const loseStatistics: Change = ({ unknownNodes }, isOn) => {
+  for (const node of ['pve1', 'pve4', 'pve5', 'pve6']) unknownNodes[isOn ? 'add' : 'delete'](node);
+};
+
 /** The obstacles that may pass, each with a part of the message that names it. */
 const TRANSIENT: Readonly<Record<string, readonly [Change, string]>> = {
   'a lost quorum': [loseQuorum, 'no quorum'],
   'a lock': [(proxmox, isOn) => changeGuest(proxmox, 201, { lock: isOn ? 'snapshot' : undefined }), 'locked'],
-  'missing statistics': [
-    ({ unknownNodes }, isOn) => {
-      for (const node of ['pve1', 'pve4', 'pve5', 'pve6']) unknownNodes[isOn ? 'add' : 'delete'](node);
-    },
-    'The load is known for only 2 of 6',
-  ],
+  'missing statistics': [loseStatistics, 'The load is known for only 2 of 6'],
 };
 
 /** Changes a guest when its preflight check begins, so that the inventory does not show the change. */
@@ -67,6 +66,41 @@ const FINAL: Readonly<Record<string, Change>> = {
   'has left its node since the inventory': unlisted({ node: 'pve6' }),
   'has been replaced since the inventory': unlisted({ name: 'other' }),
 };
+
+describe('a plan that meets an obstacle when it is approved', () => {
+  async function approvedAfter(change: Change) {
+    const balancer = byOperator({ mode: 'Approve', maxMigrations: 1 });
+    await balancer.run(1);
+    const id = balancer.status().plan?.id ?? '';
+    change(balancer.proxmox, true);
+    balancer.world.apply('lab', { annotations: { [APPROVE]: id } });
+    await balancer.run(10);
+    return balancer;
+  }
+
+  it('is replaced at once if its only guest is deleted', async () => {
+    const { world } = await approvedAfter((proxmox) => proxmox.removeGuest(101));
+    expect(world.events.map(({ reason }) => reason)).to.include('ApprovalDiscarded');
+  });
+
+  it('keeps its approval while statistics are missing for more than five minutes', async () => {
+    const { proxmox, run } = await approvedAfter(loseStatistics);
+    expect(await run(420)).to.deep.equal([]);
+    loseStatistics(proxmox, false);
+    expect(await run(340)).to.deep.equal([FIRST]);
+  });
+});
+
+describe("an automatic policy's plan", () => {
+  it('is dropped at once by an outage, and the policy no longer reports that it migrates', async () => {
+    const { world, run, status } = byOperator({ migration: { concurrency: { total: 1 } } });
+    expect(await run(1)).to.deep.equal([FIRST]);
+    loseCluster(world);
+    await run(10);
+    expect(world.events.map(({ reason }) => reason)).to.include('MigrationsDropped');
+    expect(status()).to.not.have.property('activity');
+  });
+});
 
 describe('an approved plan with an obstacle to its second migration', () => {
   for (const [obstacle, [change, cause]] of Object.entries(TRANSIENT)) {

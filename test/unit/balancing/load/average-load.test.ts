@@ -85,6 +85,17 @@ describe('average loads', () => {
     expect(sharesOf(withAverageLoads(there, [LONG_AGO, ...onTheWay], WINDOW))[1]).to.include({ memory: 20 });
   });
 
+  it('count a VM once after it has arrived, even if the oldest sample is from its migration', () => {
+    const there = loaded(NODES, [vm(101, 'pve2', 10, 8, { settling: true }), vm(102, 'pve2', 10, 0)]);
+    const placement = samplePlacement([
+      { vmid: 101, node: 'pve1' },
+      { vmid: 102, node: 'pve2' },
+    ]);
+    const onTheWay = { ...sample(1, { 101: [8, 10], 102: [0, 10], pve1: [0, 0], pve2: [0, 9] }), placement };
+
+    expect(sharesOf(withAverageLoads(there, [LONG_AGO, onTheWay], WINDOW))[1]).to.include({ memory: 20 });
+  });
+
   it('forget what was before the window, and are the current ones with a window of 0', () => {
     const model = loaded(NODES, [vm(101, 'pve1', 10, 8), vm(102, 'pve2', 10, 0)]);
     const history = [sample(16, { 101: [0, 10], 102: [0, 10] })];

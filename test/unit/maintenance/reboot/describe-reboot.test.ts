@@ -12,4 +12,15 @@ describe('the Event of a reboot', () => {
       'pve2 reboots, and shuts down guests that cannot leave: 102; it relies on HA to move guests away first: 101.',
     );
   });
+
+  it('leaves only those HA guests to HA that run and are not shut down', () => {
+    const others = [
+      guest(100, 'pve1'),
+      guest(101, 'pve1', { ha: haService(), status: 'stopped' }),
+      guest(102, 'pve1', { ha: haService() }),
+    ];
+    expect(describeReboot('pve1', [102], cluster({ nodes: [node('pve1')], guests: others }))).to.equal(
+      'pve1 reboots, and shuts down guests that cannot leave: 102.',
+    );
+  });
 });

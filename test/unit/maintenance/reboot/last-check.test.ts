@@ -35,6 +35,10 @@ const lockAnswer =
     proxmox.power.lockAnswer = answer;
   };
 
+const changeNetwork: Change = ({ proxmox }) => {
+  proxmox.readFitness = async () => ({ ...FIT_NODE, networkChanges: { interfaces: ['vmbr0'] } });
+};
+
 /** What postpones a reboot, with the reason and a part of the message of `Ready`. */
 const POSTPONED: Readonly<Record<string, readonly [Change, string, string]>> = {
   'the node lists a running guest that the inventory lacks': [
@@ -89,14 +93,7 @@ const POSTPONED: Readonly<Record<string, readonly [Change, string, string]>> = {
     'True Maintaining',
     'checked again',
   ],
-  'a network change is pending': [
-    ({ proxmox }) =>
-      Object.assign(proxmox, {
-        readFitness: async () => ({ ...FIT_NODE, networkChanges: { interfaces: ['vmbr0'] } }),
-      }),
-    'True Maintaining',
-    'checked again',
-  ],
+  'a network change is pending': [changeNetwork, 'True Maintaining', 'checked again'],
 };
 
 describe('the last check before a reboot', () => {
@@ -111,6 +108,13 @@ describe('the last check before a reboot', () => {
 
   it('sends the request if only the guests run that may be shut down', async () => {
     const world = await checkAfter(() => undefined);
+    expect(world.proxmox.power.requests).to.deep.equal(['pve1']);
+  });
+
+  it('sends the request if a pending network change was known before', async () => {
+    const world = boundWorld();
+    changeNetwork(world);
+    await checkAfter(() => undefined, world);
     expect(world.proxmox.power.requests).to.deep.equal(['pve1']);
   });
 

@@ -100,6 +100,14 @@ describe('planned migrations that depend on each other', () => {
     expectConsistentRecord(world);
   });
 
+  it('do not wait five minutes for the room that a failed migration was to make', async () => {
+    const world = await begin(SWAP.slice(0, 2), PAIR);
+    world.proxmox.course(401, { exitStatus: 'migration aborted' });
+    await world.run(10 * MINUTE, () => outcomes(world).length === 1);
+    await world.run(1.5 * MINUTE);
+    expect(dropped(world).join()).to.match(/402.*pve1 has no room/);
+  });
+
   describe('in a swap of guests between two full nodes', () => {
     const EXCHANGE = ['401 pve3 pve4', '402 pve4 pve3'];
     const FULL = {
