@@ -4,7 +4,7 @@ import type { Clock } from '../lib/clock.ts';
  * A finding that ends work for good, such as an approved plan or a return. One reading may be wrong, so the finding
  * counts only once it has lasted (docs/development/decisions/status.md#lasting-verdicts).
  */
-export interface Verdict {
+export interface LastingVerdict {
   /** When the verdict has lasted long enough, on the monotonic clock. */
   readonly dueAt: number;
   /** The same moment on the wall clock, for messages. */
@@ -17,7 +17,11 @@ export interface Verdict {
  *
  * @param earlier The verdict of the reading before, if that supported it too.
  */
-export function confirmVerdict(earlier: Verdict | undefined, lastingMs: number, clock: Clock): Verdict {
+export function confirmVerdict(
+  earlier: LastingVerdict | undefined,
+  lastingMs: number,
+  clock: Clock,
+): LastingVerdict {
   const { dueAt, dueTime } = earlier ?? {
     dueAt: clock.monotonic() + lastingMs,
     dueTime: clock.now() + lastingMs,

@@ -3,7 +3,7 @@ import type { Explanation } from '../api/wait.ts';
 import type { GuestExamination } from '../balancing/model/guest-examination.ts';
 import type { BalanceSettings, PlannedMigration } from '../balancing/model/plan.ts';
 import { getOrCreate } from '../lib/collections.ts';
-import type { Verdict } from './lasting-verdict.ts';
+import type { LastingVerdict } from './lasting-verdict.ts';
 import type { GuestMove } from './record/companions.ts';
 
 /**
@@ -16,7 +16,7 @@ export interface MigrationScratch {
   dropReason?: string | undefined;
   run: Run | undefined;
   /** Set while the readings say that the run, or a maintenance's return, cannot go on. */
-  verdict?: Verdict | undefined;
+  verdict?: LastingVerdict | undefined;
   /** The in-flight entries last seen in the status, kept in case a user removes the status. */
   inFlight: readonly MigrationEntry[];
   /** The state of each in-flight migration, by entry ID. Read it with `entryScratch`. */

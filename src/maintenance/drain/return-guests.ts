@@ -15,7 +15,7 @@ import { SPEC_TERMS } from '../../balancing/model/setting-terms.ts';
 import { indexCluster } from '../../balancing/rules/cluster-index.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
 import { asSentence } from '../../lib/text/sentence.ts';
-import { confirmVerdict, type Verdict } from '../../migrations/lasting-verdict.ts';
+import { confirmVerdict, type LastingVerdict } from '../../migrations/lasting-verdict.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { SKIP_BACKUP_WAIT } from '../state/advice.ts';
@@ -214,7 +214,7 @@ async function finishOnceLasting(
   context: MaintenanceContext,
   node: string,
   cause: string | undefined,
-  earlier: Verdict | undefined,
+  earlier: LastingVerdict | undefined,
   finish: () => Promise<number>,
 ): Promise<number> {
   const { clock, migrations } = context;

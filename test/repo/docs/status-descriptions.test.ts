@@ -55,13 +55,18 @@ describe('the reference and the operator agree that', () => {
     expect(rowOf('balancepolicy', '`status.cooldowns`')).to.include('for a day after `until`');
   });
 
-  it('a short outage of Proxmox drops the rest of an approved plan', async () => {
+  it('a lasting outage of Proxmox drops the rest of an approved plan', async () => {
     const world = await migratingWorld();
-    world.proxmox.fail('readTask', 'Unreachable');
+    const { uid, generation } = world.readyCluster();
+    world.setCluster({ kind: 'NotReady', uid, generation, reason: 'Unreachable', message: 'It is away.' });
+    await world.run(4 * MINUTE_MS);
+    expect(world.events.map(({ reason }) => reason)).to.not.include('MigrationsDropped');
+    await world.run(2 * MINUTE_MS);
+    world.setCluster('Ready');
     await world.run(10 * MINUTE_MS);
     expect(world.proxmox.requests).to.have.length(1);
     expect(world.events.map(({ reason }) => reason)).to.include('MigrationsDropped');
     expect(conditionOf(world, 'Ready')).to.equal('True AwaitingApproval');
-    expect(rowOf('status', '`MigrationsDropped`')).to.include('an outage of Proxmox');
+    expect(rowOf('status', '`MigrationsDropped`')).to.include('lasting obstacle');
   });
 });
