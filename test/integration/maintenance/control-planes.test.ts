@@ -81,7 +81,8 @@ describe('a control plane in a NodeMaintenance', function () {
     await site.until(() => String(ready()).includes('cannot return yet'));
     const deadline = Date.parse(/awaited until (\S+),/.exec(String(ready()))?.[1] ?? '');
     expect((deadline - site.clock.now()) / 60_000).to.be.within(13, 15);
-    await site.pass(17);
+    // The return gives up two minutes after that wait.
+    await site.pass(19);
     expect(site.condition('Complete')?.status).to.equal('True');
     expect(site.warnings('ControlPlaneJoined').join()).to.include(spreadCommand(site.nodeOf(101)));
   });

@@ -15,7 +15,7 @@ const MAX_WORK_MS = 4 * 3_600_000;
 const NODE_GIB = 64;
 
 export const RESTART = 'the operator restarts';
-export const FAILED_COPY = "a container's copy fails";
+const FAILED_COPY = "a container's copy fails";
 const WORKS = ['a reboot', 'an approved plan', 'a reboot', 'an approved plan', 'a drain'] as const;
 
 export type TwinLab = ReturnType<typeof drawTwinLab>;
