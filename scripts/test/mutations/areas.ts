@@ -159,6 +159,29 @@ export const AREAS: Readonly<Record<string, MutationScope>> = {
       'test/unit/proxmox/nodes/reboot.test.ts',
     ],
   },
+  'failed-migrations': {
+    sources: [
+      'src/migrations/record/cooldowns.ts',
+      'src/migrations/record/failing-targets.ts',
+      'src/migrations/record/failure-backoff.ts',
+      'src/migrations/record/recent-failures.ts',
+      'src/migrations/plan/failed-targets-last.ts',
+      'src/balancing/model/recent-failures.ts',
+      'src/balancing/stages/after-failures.ts',
+      'src/policy/evaluation/backoff-note.ts',
+      'src/policy/status/exchange-notes.ts',
+      'src/maintenance/drain/failure-wait.ts',
+    ],
+    tests: [
+      'test/unit/migrations/record/{cooldowns,failing-targets,failure-backoff,recent-failures}.test.ts',
+      'test/unit/migrations/plan/failed-targets-last.test.ts',
+      'test/unit/policy/evaluation/{backoff-note,schedule}.test.ts',
+      'test/unit/policy/status/exchange-notes.test.ts',
+      'test/unit/balancing/stages/after-failures.test.ts',
+      'test/unit/maintenance/drain/failure-wait.test.ts',
+      'test/unit/guards/{later-evaluations,maintenance-limits,pauses,stored-status}.test.ts',
+    ],
+  },
   'home-advice': {
     sources: [
       'src/maintenance/drain/homebound-guests.ts',

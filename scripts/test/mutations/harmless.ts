@@ -1,5 +1,6 @@
 import type { HarmlessMutants } from './compare-survivors.ts';
 import { HARMLESS_IN_CSLB } from './harmless-cslb.ts';
+import { HARMLESS_AFTER_FAILURES } from './harmless-failures.ts';
 
 const COMPARES_UNDEFINED = 'It narrows a type. The comparison that follows is false for a missing value.';
 const NARROWS = 'It narrows a type. The other case cannot occur here, or lacks the field that is compared.';
@@ -8,6 +9,7 @@ const STORES_UNDEFINED = 'It narrows a type. A field that is undefined is not st
 /** The mutants that change no decision. */
 export const HARMLESS: readonly HarmlessMutants[] = [
   ...HARMLESS_IN_CSLB,
+  ...HARMLESS_AFTER_FAILURES,
   {
     file: 'src/policy/evaluation/assess-policy.ts',
     mutants: ['withoutGuestBackoffs: kept -> true'],

@@ -22,6 +22,8 @@ export interface Evaluated {
   readonly made?: typeof MOVING;
   readonly plan?: Partial<Plan>;
   readonly cluster?: Partial<Cluster>;
+  /** When the first guest that could help may migrate, if all of them are in a cooldown. */
+  readonly coolingUntil?: number;
   readonly proposal?: Partial<Record<keyof Proposal, unknown>>;
   readonly activity?: Activity;
   readonly maintainedNode?: string;
@@ -43,7 +45,7 @@ export function reported(given: Evaluated = {}) {
   const before = (given.before ?? {}) as BalancePolicyStatus;
   const plan = { ...made.plan, ...given.plan };
   const findings = {
-    live: { ...made, plan, cluster: { ...made.cluster, ...given.cluster } },
+    live: { ...made, plan, coolingUntil: given.coolingUntil, cluster: { ...made.cluster, ...given.cluster } },
     proposal: {
       id: 'new',
       shownPlan: plan,

@@ -1,6 +1,7 @@
 import { expect } from 'chai';
 import type { HistoryEntry } from '../../../../src/api/generated/balance-policy.ts';
 import type { Cluster } from '../../../../src/balancing/model/cluster.ts';
+import type { Plan } from '../../../../src/balancing/model/plan.ts';
 import { makePlan } from '../../../../src/balancing/planner.ts';
 import { formatTime } from '../../../../src/lib/timestamp.ts';
 import { NO_OTHER_MIGRATIONS } from '../../../../src/migrations/migration-context.ts';
@@ -138,4 +139,50 @@ describe('the target of VM 100, after two failures to reach pve3,', () => {
       expect(await targetsOfDrain(model, HISTORIES[owner])).to.deep.equal([target]);
     });
   }
+});
+
+describe("a drain's first plan, which sends VM 100 to pve3,", () => {
+  async function plansMade(record: Parameters<typeof historyOf>[0], model = CLUSTER) {
+    const plans: Plan[] = [];
+    const request = { history: historyOf(record, NO_OTHER_MIGRATIONS), inventory: INVENTORY };
+    const chosen = await planFailedTargetsLast(model, request, async (open) => {
+      plans.push(makePlan(open, DRAIN));
+      return plans.at(-1) as Plan;
+    });
+    return { count: plans.length, targets: chosen.migrations.map(({ target }) => target) };
+  }
+
+  it('is the only one if just another target has failed repeatedly', async () => {
+    expect(await plansMade({ failingTargets: [failingTarget('pve2', 2)] })).to.deep.equal({
+      count: 1,
+      targets: ['pve3'],
+    });
+  });
+
+  it('stays if VM 100 has reached pve3 before, and only another guest has failed once', async () => {
+    const history = [ended(101, 'pve3', 'Failed', 1), ended(100, 'pve3', 'Succeeded', 2)];
+    const { targets } = await plansMade({ history, failingTargets: [failingTarget('pve3', 1)] });
+    expect(targets).to.deep.equal(['pve3']);
+  });
+
+  it('is the only one if its guests have failed only on a target whose failures are forgotten', async () => {
+    const guests = [100, 101].map((vmid) =>
+      guest(vmid, 'pve1', { memoryBytes: gib(10), memoryMaxBytes: gib(10) }),
+    );
+    const model = cluster({
+      nodes: [node('pve1', { memoryUsedGib: 20 }), node('pve2'), node('pve3')],
+      guests,
+    });
+    const history = [100, 101].map((vmid) => ended(vmid, 'pve2', 'Failed', 30));
+    expect((await plansMade({ history, failingTargets: [failingTarget('pve3', 1)] }, model)).count).to.equal(
+      1,
+    );
+  });
+
+  it('stays if pve3 has failed repeatedly, but no other node has room', async () => {
+    const model = { ...CLUSTER, nodes: CLUSTER.nodes.filter(({ name }) => name !== 'pve2') };
+    expect((await plansMade({ failingTargets: [failingTarget('pve3', 2)] }, model)).targets).to.deep.equal([
+      'pve3',
+    ]);
+  });
 });

@@ -1,11 +1,13 @@
 import { expect } from 'chai';
 import type { BalancePolicyStatus } from '../../../../src/api/generated/balance-policy.ts';
+import { formatTime } from '../../../../src/lib/timestamp.ts';
 import {
   cooldownEndTimes,
   liveCooldowns,
   MAX_COOLDOWNS,
   normalizeCooldowns,
   withCooldown,
+  withForeignMoves,
 } from '../../../../src/migrations/record/cooldowns.ts';
 import type { OutcomeName } from '../../../../src/migrations/record/migration-record.ts';
 
@@ -108,5 +110,31 @@ describe('cooldowns', () => {
     const nonsense = { cooldowns: [{ ...GUEST, until: 'tomorrow', failures: 0 }] };
     expect(cooldownEndTimes(nonsense.cooldowns, NOW).get(GUEST.vmid)).to.equal(undefined);
     expect(liveCooldowns(nonsense, NOW)).to.deep.equal([]);
+  });
+});
+
+describe('the cooldowns of several guests', () => {
+  const inMinutes = (minutes: number) => formatTime(NOW + minutes * 60_000);
+  const HOUR_MS = 3_600_000;
+
+  it("count no other guest's failures for a guest that fails", () => {
+    const cooldowns = [{ vmid: 101, until: inMinutes(5), failures: 3 }];
+    const after = withCooldown({ cooldowns }, { vmid: 100, type: 'qemu' }, 'Failed', 0, NOW);
+    expect(after.cooldowns[0]).to.include({ vmid: 100, failures: 1 });
+  });
+
+  it("gain one entry for the latest of a guest's recent foreign moves, unless it cools down already", () => {
+    const active = { vmid: 100, until: inMinutes(5), failures: 0 };
+    const cooldowns = [active, { vmid: 101, until: inMinutes(-5), failures: 1 }];
+    const moved = (vmid: number, minutesAgo: number) => ({
+      vmid,
+      source: 'pve1',
+      millisecondsAgo: minutesAgo * 60_000,
+    });
+    const moves = [moved(100, 1), moved(101, 20), moved(101, 10), moved(102, 61)];
+    expect(withForeignMoves({ cooldowns }, moves, HOUR_MS, NOW).cooldowns).to.deep.equal([
+      { vmid: 101, until: inMinutes(50), failures: 0 },
+      active,
+    ]);
   });
 });

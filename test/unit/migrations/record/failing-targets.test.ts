@@ -1,6 +1,8 @@
 import { expect } from 'chai';
 import type { BalancePolicyStatus } from '../../../../src/api/generated/balance-policy.ts';
+import { formatTime } from '../../../../src/lib/timestamp.ts';
 import {
+  avoidedUntil,
   describeFailingTargets,
   stillFailing,
   withFailingTargets,
@@ -46,5 +48,23 @@ describe('a node to which migrations fail', () => {
     const { failingTargets = [] } = statusAfter('Failed', 'Failed');
     expect(stillFailing(failingTargets, NOW + 23 * 60 * MINUTE_MS)).to.have.lengthOf(1);
     expect(stillFailing(failingTargets, NOW + 25 * 60 * MINUTE_MS)).to.deep.equal([]);
+  });
+});
+
+describe('the failing targets after a migration to pve2, while pve3 is failing,', () => {
+  const since = formatTime(NOW);
+  const failingTargets = [{ node: 'pve3', since, failures: 2 }];
+  const targetsAfter = (outcome: OutcomeName) =>
+    withTargetOutcome({ failingTargets }, 'pve2', { outcome, endTime: NOW, message: '' }).failingTargets;
+
+  for (const outcome of ['NotStarted', 'Superseded', 'Succeeded'] as const) {
+    it(`are unchanged by the outcome ${outcome}`, () => {
+      expect(targetsAfter(outcome)).to.deep.equal(failingTargets);
+    });
+  }
+
+  it('count the failures of each node apart, and close only the node with two', () => {
+    expect(targetsAfter('Failed')).to.deep.equal([{ node: 'pve2', since, failures: 1 }, ...failingTargets]);
+    expect(avoidedUntil(targetsAfter('Failed'), 'pve2', NOW)).to.equal(undefined);
   });
 });

@@ -1,7 +1,13 @@
 import { expect } from 'chai';
 import { formatTime } from '../../../../src/lib/timestamp.ts';
 import { node } from '../../../support/balancing/cluster-model.ts';
-import { type Evaluated, EXHAUSTED, NOW, reported } from '../../../support/policies/reported-findings.ts';
+import {
+  type Evaluated,
+  EXHAUSTED,
+  MOVING,
+  NOW,
+  reported,
+} from '../../../support/policies/reported-findings.ts';
 
 const FAILURE = 'The migration of 100 web to pve2 has failed. No space left on device.';
 const CLOSED = 'pve2 receives no guests until later.';
@@ -95,6 +101,67 @@ describe('Ready after failed migrations', () => {
         .and.not.include(RETRY);
     });
   }
+});
+
+describe('the backoffs that hold up a plan', () => {
+  const YOURSELF = 'you can migrate it yourself';
+  const GUEST_ONLY = { ...RESTING, failingTargets: [] };
+  const IMBALANCED = { result: { kind: 'Imbalanced' }, migrations: [] } as const;
+  const unrelievedNodes = [{ name: 'pve1', resource: 'cpu' }] as never;
+  const UNRELIEVED = { ...IMBALANCED, unrelievedNodes };
+  const avoiding = (vmid: number, target: string) => ({
+    plan: { ...OTHER_IMPASSE, avoidedMigration: { vmid, target, untilMs: until } },
+    before: { history: before.history },
+  });
+  const COOLING = { plan: OTHER_IMPASSE, coolingUntil: until, before: GUEST_ONLY };
+  const CASES: readonly (readonly [string, Evaluated, readonly string[]])[] = [
+    ['the failed guest is the one that could help', COOLING, [FAILURE, RETRY]],
+    ['a command waits for the failed guest', { ...COOLING, runner: 'Command' }, [FAILURE, YOURSELF]],
+    ['a command waits only for a target', { runner: 'Command' }, [FAILURE, CLOSED, '--retry-nodes']],
+    [
+      'the guest that could help cools down after a success',
+      {
+        ...COOLING,
+        before: { ...GUEST_ONLY, cooldowns: [{ vmid: 100, until: formatTime(until), failures: 0 }] },
+      },
+      [],
+    ],
+    [
+      'the guests that could help cool down, and a target is closed',
+      { ...COOLING, before },
+      [FAILURE, CLOSED, RETRY],
+    ],
+    ['a guest has failed, but could not help anyway', { plan: OTHER_IMPASSE, before: GUEST_ONLY }, []],
+    ['a full node gets no relief', { plan: UNRELIEVED, before: GUEST_ONLY }, [FAILURE, RETRY]],
+    ['an empty plan leaves no node full', { plan: IMBALANCED, before: RESTING }, []],
+    ['other guests move', { made: MOVING, plan: { unrelievedNodes }, before: GUEST_ONLY }, []],
+    [
+      'an exhausted plan names another cause for a full node',
+      { plan: { ...OTHER_IMPASSE, unrelievedNodes }, before: GUEST_ONLY },
+      [],
+    ],
+    ['an exchange is avoided for the failed guest', avoiding(100, 'pve3'), [FAILURE, RETRY]],
+    ['an exchange is avoided for the failed target', avoiding(101, 'pve2'), [FAILURE, RETRY]],
+    ["an exchange is avoided for another owner's failure", avoiding(101, 'pve3'), []],
+    [
+      'the closed target is needed, and only a guest with another target has failed',
+      { before: { ...RESTING, history: [{ ...before.history[0], target: 'pve3' }] } },
+      ['to pve3 has failed', CLOSED, RETRY],
+    ],
+  ];
+  for (const [situation, given, parts] of CASES) {
+    it(`${parts.length === 0 ? 'are not named' : 'are named with their way out'} if ${situation}`, () => {
+      const { ready = '' } = afterFailures(given);
+      const ways = [FAILURE, RETRY, YOURSELF, '--retry-nodes'];
+      for (const part of parts) expect(ready).to.include(part);
+      for (const way of ways.filter((each) => !parts.includes(each))) expect(ready).to.not.include(way);
+    });
+  }
+
+  it('do not take the warning about a sleeping node into the way out', () => {
+    const nodes = [{ ...node('pve1'), closedReason: 'is asleep' }];
+    expect(afterFailures({ cluster: { nodes } }).status.evaluation?.summary).to.equal(`${FAILURE} ${RETRY}`);
+  });
 });
 
 describe('the texts for the views, after failed migrations,', () => {

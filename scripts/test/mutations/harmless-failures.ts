@@ -1,0 +1,44 @@
+import type { HarmlessMutants } from './compare-survivors.ts';
+
+/** The mutants in the handling of failed migrations that change no decision. */
+export const HARMLESS_AFTER_FAILURES: readonly HarmlessMutants[] = [
+  {
+    file: 'src/migrations/record/cooldowns.ts',
+    mutants: ['normalizeCooldowns: type -> true'],
+    reason: 'It narrows a type. A field that is undefined is not stored.',
+  },
+  {
+    file: 'src/migrations/record/failure-backoff.ts',
+    mutants: ['failureBackoff: last === undefined -> false'],
+    reason: 'It narrows a type. The end would be NaN, for which the comparison that follows is false.',
+  },
+  {
+    file: 'src/migrations/record/recent-failures.ts',
+    mutants: [
+      'failedArrivals: !ended.some(({ outcome }) => isFailure(outcome)) -> false',
+      'failedArrivals: isFailure(outcome) -> true',
+    ],
+    reason: 'The first line saves work. Without a failure, no target passes the test of its last failure.',
+  },
+  {
+    file: 'src/migrations/plan/failed-targets-last.ts',
+    mutants: ['planFailedTargetsLast: reason -> true'],
+    reason: 'It is the text of the closure, which closes the node whatever it says.',
+  },
+  {
+    file: 'src/balancing/stages/after-failures.ts',
+    mutants: ['planHalfwayRelief: first -> true'],
+    reason: 'It narrows a type. The first step risks no failed target, so it has made that plan by then.',
+  },
+  {
+    file: 'src/policy/evaluation/backoff-note.ts',
+    mutants: ['heldByBackoffs: avoided !== undefined -> true'],
+    reason:
+      'Without an avoided migration, a failure is listed only for a held guest or target, which advises the retry anyway.',
+  },
+  {
+    file: 'src/maintenance/drain/failure-wait.ts',
+    mutants: ['whyBackingOff: !last -> false'],
+    reason: 'It narrows a type. A backoff needs three failures, so it has a last one.',
+  },
+];
