@@ -16,10 +16,11 @@ import { limitsThatHold, type MovePurpose, purposeOf, type TargetLimit } from '.
 import { replicaFault } from './unknown-copies.ts';
 import { copiedBytes } from './volumes.ts';
 
-/** What keeps a planned migration from starting. `reason` is a phrase. */
-export type StepObstacle = {
-  readonly reason: string;
-} /** Nothing shows that the obstacle will end. `isFinal` means that it cannot, because the plan's guest or target is gone. */ & (
+/**
+ * What keeps a planned migration from starting. `reason` is a phrase. Nothing shows that a `Lasting` obstacle will end,
+ * and with `isFinal`, no wait of minutes can outlast it.
+ */
+export type StepObstacle = { readonly reason: string } & (
   | { readonly kind: 'Lasting'; readonly isFinal?: true }
   /** A visible task holds a guest, or is about to, so the obstacle ends by itself. */
   | { readonly kind: 'Task' }
@@ -33,6 +34,7 @@ export function lasting(reason: string): StepObstacle {
   return { kind: 'Lasting', reason };
 }
 
+/** Returns the obstacle for a guest or a target that is gone, and for a target that is closed. */
 function final(reason: string): StepObstacle {
   return { kind: 'Lasting', reason, isFinal: true };
 }
@@ -86,8 +88,8 @@ export function findObstacle(migration: PlannedMigration, index: ClusterIndex): 
   if (!target) return final(`${migration.target} is no longer in the cluster`);
   if (!isSameGroup(companions, migration)) return lasting('Proxmox HA would now move other guests along');
   const block = targetBlock(guest, target, index, companions) ?? controlPlaneBlock(moved, target.name, index);
-  if (block || target.availability !== 'Online')
-    return block && lasting(describeTargetBlock(block, target.name));
+  if (block) return (target.closedReason ? final : lasting)(describeTargetBlock(block, target.name));
+  if (target.availability !== 'Online') return undefined;
   // The host's own load does not count, because a guest that has just left looks like it.
   const saturations = [...saturatedNodes(index)].filter(
     ([name, found]) => name === target.name && found.guest,

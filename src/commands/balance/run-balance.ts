@@ -7,6 +7,7 @@ import type { Plan, PlannedMigration } from '../../balancing/model/plan.ts';
 import type { HasTerms } from '../../balancing/model/setting-terms.ts';
 import { exponentialBackoff } from '../../lib/backoff.ts';
 import { isTransient, messageOf, OperatorError } from '../../lib/errors.ts';
+import { asSentence } from '../../lib/text/sentence.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import { type LockedNode, readLockedNode } from '../../maintenance/hold/locked-node.ts';
 import { nodesHeldByCommands, withoutHeldNodes } from '../../maintenance/state/held-nodes.ts';
@@ -112,8 +113,12 @@ export async function runBalance(run: BalanceRun): Promise<void> {
       if (idleSince !== undefined && (await isFinished(context, run, { isHarmed, idleSince }))) return;
       failures = 0;
     } catch (error) {
-      tolerate(context, error, failures < MAX_FAILURES && isWorthRetrying(error, run, idleSince));
-      if (failures === 0) run.onRetry(messageOf(error));
+      const message = tolerate(
+        context,
+        error,
+        failures < MAX_FAILURES && isWorthRetrying(error, run, idleSince),
+      );
+      if (failures === 0) run.onRetry(message);
       delayMs = exponentialBackoff(failures, RETRY_DELAY_MS.first, RETRY_DELAY_MS.longest);
       failures += 1;
     }
@@ -121,12 +126,17 @@ export async function runBalance(run: BalanceRun): Promise<void> {
   }
 }
 
-/** Throws the error, unless the plan waits for it or `mayRetry` is set. A plan that does not wait is dropped. */
-function tolerate(context: EvaluationContext, error: unknown, mayRetry: boolean): void {
+/**
+ * Throws the error, unless the plan waits for it or `mayRetry` is set. A plan that does not wait is dropped. Returns
+ * the message for the user.
+ */
+function tolerate(context: EvaluationContext, error: unknown, mayRetry: boolean): string {
   if (context.signal.aborted) dropRun(context, 'the run was stopped');
-  if (awaitError(context, error)) return;
+  const until = awaitError(context, error);
+  if (until) return describeWait({ cause: asSentence(messageOf(error)), until });
   if (context.signal.aborted || !mayRetry) throw error;
   dropRun(context, messageOf(error));
+  return messageOf(error);
 }
 
 /** Looks at the watched guests and the migrations in flight, and starts the plan once the cluster is quiet. */

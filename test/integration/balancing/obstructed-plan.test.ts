@@ -108,6 +108,19 @@ describe('an approved plan that meets an obstacle', () => {
     });
   }
 
+  it('sends no guest to a node whose drain was created during an outage', async () => {
+    const site = await running();
+    const end = FAULTS['the cluster has no quorum'](site);
+    await site.pass(1);
+    const earlier = site.migrations.length;
+    site.addMaintenance({ action: 'Drain', nodes: ['pve3'] });
+    await site.pass(1);
+    end();
+    await site.pass(8);
+    expect(site.migrations.slice(earlier).map(({ target }) => target)).to.not.include('pve3');
+    expect(site.dropped().join()).to.include('is about to begin');
+  });
+
   it('outlasts an outage of four minutes, and another one later in its run', async () => {
     const site = await running();
     for (const count of [2, 3]) {
@@ -173,7 +186,7 @@ describe('an approved plan of cslb balance that meets an obstacle', () => {
   const openLab = patchNightLabs();
 
   for (const [name, message] of [
-    ['a lost quorum', 'Retrying.'],
+    ['a lost quorum', 'shows more. The plan waits until'],
     ['a lock', 'locked (snapshot). The plan waits until'],
   ] as const) {
     it(`makes all migrations after ${name} of two minutes, and says why it waits`, async () => {

@@ -2,7 +2,8 @@ import { expect } from 'chai';
 import { findCondition } from '../../../src/api/condition-updates.ts';
 import { APPROVE, STOPPED } from '../../../src/api/resource.ts';
 import { byOperator } from '../../support/guards/balancers.ts';
-import { BOTH, changeGuest, FIRST, showGuest } from '../../support/guards/small-cluster.ts';
+import { BOTH, changeGuest, FIRST, showGuest, showNode } from '../../support/guards/small-cluster.ts';
+import { createMaintenanceObjects } from '../../support/policies/maintenance-objects.ts';
 import type { PolicyWorld } from '../../support/policies/policy-world.ts';
 import type { FakeProxmoxCluster } from '../../support/proxmox-cluster/fake-proxmox-cluster.ts';
 
@@ -158,6 +159,33 @@ describe('an approved plan with an obstacle to its second migration', () => {
     world.apply('lab', { annotations: { [STOPPED]: 'now' } });
     await run(10);
     expect(dropped().join()).to.include('a user has stopped it');
+  });
+
+  for (const [maintenance, spec, status, count] of [
+    ['a new maintenance', {}, {}, 1],
+    ['a suspended one', { suspend: true }, {}, 0],
+    ['one that has listed its nodes', {}, { nodes: [] }, 0],
+    ['one of another cluster', { clusterRef: { name: 'other' } }, {}, 0],
+  ] as const) {
+    it(`is ${count === 0 ? 'kept' : 'dropped'} during an outage beside ${maintenance}`, async () => {
+      const { world, run, dropped } = await afterFirstRequest();
+      loseCluster(world);
+      createMaintenanceObjects(world.api, world.clock, () => undefined).maintain({
+        action: 'Drain',
+        nodes: ['pve6'],
+        ...spec,
+      });
+      world.api.put({ ...world.maintenance(), ...{ status } });
+      await run(30);
+      expect(dropped()).to.have.lengthOf(count);
+    });
+  }
+
+  it('is dropped at once if its target is closed, as after failed migrations', async () => {
+    const { proxmox, run, dropped } = await afterFirstRequest();
+    showNode(proxmox, 'pve3', {}, { closedReason: 'receives no guests until later' });
+    await run(30);
+    expect(dropped().join()).to.include('pve3 receives no guests');
   });
 
   it('gives each outage five minutes of its own, during a long first migration', async () => {

@@ -1,6 +1,8 @@
 import { type ConditionUpdate, failedConditions } from '../../../api/condition-updates.ts';
 import { outcomeOfError, withWayOut } from '../../../api/error-outcomes.ts';
+import { isSuspended } from '../../../api/suspension.ts';
 import type { Until, Wait } from '../../../api/wait.ts';
+import { objectKey } from '../../../kubernetes/client/kubernetes-object.ts';
 import type { ReconcileResult } from '../../../kubernetes/runtime/controller.ts';
 import { isOperatorError, messageOf, OperatorError } from '../../../lib/errors.ts';
 import { asSentence } from '../../../lib/text/sentence.ts';
@@ -20,6 +22,7 @@ import {
 } from '../../../policy/status/policy-conditions.ts';
 import { runStopReason } from '../../../policy/stop-reason.ts';
 import { windowState } from '../../../policy/windows.ts';
+import { clusterKeyOf } from '../../../resources/kinds.ts';
 import { peerKey } from '../../coordination/peers.ts';
 import { storeFailure } from '../shared/run-reconcile.ts';
 import type { PolicyContext, PolicyReconcile } from './policy-context.ts';
@@ -134,9 +137,20 @@ function awaitOutage(reconcile: PolicyReconcile, error: unknown): Until | undefi
   const { run } = scratch;
   if (!run?.awaitsObstacles) return undefined;
   const current = { specDigest: specDigest(record.object.spec) };
-  const reason = runStopReason(record.object, run, current, clock.now());
+  const reason = runStopReason(record.object, run, current, clock.now()) ?? whyGivingWay(reconcile);
   if (reason !== undefined) dropRun(reconcile, reason);
   return awaitError(reconcile, error);
+}
+
+/** A maintenance that is created during an outage cannot name its nodes yet, so the run might send a guest to one of them. */
+function whyGivingWay({ record, clusters }: PolicyReconcile): string | undefined {
+  const waiting = clusters
+    .maintenances()
+    .find(
+      (each) =>
+        clusterKeyOf(each) === clusterKeyOf(record.object) && !each.status?.nodes && !isSuspended(each),
+    );
+  return waiting && `NodeMaintenance '${objectKey(waiting)}' is about to begin`;
 }
 
 /** Extends the conditions of a policy that has no current evaluation to those that its spec enables. */
