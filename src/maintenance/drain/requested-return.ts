@@ -43,8 +43,8 @@ export async function followReturnAction(context: MaintenanceContext, inventory:
 }
 
 /**
- * Takes one step towards all homes, in the turn of one node. The timer starts anew after each wait, and after an
- * undeserved timeout, because no later turn would bring the other guests.
+ * Takes one step towards all homes, in the turn of one node. The timer starts anew after each wait, arrival and
+ * outage, because no later turn would bring the other guests.
  */
 export async function returnOnRequest(
   context: MaintenanceContext,
@@ -72,7 +72,7 @@ export async function returnOnRequest(
   return await returnGuests(context, entry, inventory, 'Request');
 }
 
-/** Whether the return has timed out although guests have come home, or because an outage has kept it from working. */
+/** Whether a guest has come home since the timer's start, or the return has timed out because an outage kept it from working. */
 function deservesMoreTime({ record, scratch, clock }: MaintenanceContext, node: MaintainedNode): boolean {
   const hasProgressed = (record.status.history ?? []).some(
     ({ outcome, endTime }) => outcome === 'Succeeded' && Date.parse(endTime) > Date.parse(node.since),
@@ -80,7 +80,7 @@ function deservesMoreTime({ record, scratch, clock }: MaintenanceContext, node: 
   const hasStoodStill =
     clock.monotonic() - (scratch.returnSteppedAt ?? Number.NEGATIVE_INFINITY) > IDLE_POLL_MS;
   return (
-    (hasProgressed || hasStoodStill) && hasTimedOut(node, timeoutOf(record.object.spec, 'drain'), clock.now())
+    hasProgressed || (hasStoodStill && hasTimedOut(node, timeoutOf(record.object.spec, 'drain'), clock.now()))
   );
 }
 

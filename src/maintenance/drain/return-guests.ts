@@ -202,7 +202,7 @@ async function pauseForPerson(
     return await report(context, { node: node.name, why: harm, requeueMs: LOCK_POLL_MS });
   }
   const interruption = cause === 'Reboot' ? whyInterrupted(context, absent) : undefined;
-  return interruption && (await interruptReturn(context, node, interruption));
+  return interruption === undefined ? undefined : await interruptReturn(context, node, interruption);
 }
 
 /**

@@ -1,4 +1,5 @@
 import type { MaintainedNode } from '../../api/generated/node-maintenance.ts';
+import { endsDrain } from '../../api/maintenance-actions.ts';
 import { isSuspended } from '../../api/suspension.ts';
 import { untilEvent, type Wait } from '../../api/wait.ts';
 import { TARGET_UPTIME_SECONDS } from '../../balancing/constraints/target-block.ts';
@@ -7,6 +8,7 @@ import { formatTime } from '../../lib/timestamp.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { awaitPolicies, claimCluster } from '../hold/claim-cluster.ts';
 import { holdLock, readForeignLock } from '../hold/reboot-lock.ts';
+import { advise } from '../state/advice.ts';
 import { type AbsentGuest, absentGuests, homesOf, withoutAway } from '../state/guest-homes.ts';
 import { whyHarmed } from '../state/harm.ts';
 import { type MaintenanceContext, REBOOT_POLL_MS, WAITING_POLL_MS } from '../state/maintenance-context.ts';
@@ -50,7 +52,7 @@ export async function claimReturn(
   const wait = awaitHomes(context, inventory);
   if (wait) return wait;
   const obstacle =
-    whyUnavailable(node, inventory.cluster) ??
+    whyUnavailable(context, node, inventory.cluster) ??
     whyHeld(context, inventory) ??
     (await readForeignLock(context, inventory))?.why;
   if (obstacle) return { why: obstacle, requeueMs: WAITING_POLL_MS };
@@ -60,15 +62,22 @@ export async function claimReturn(
   return 'why' in lock ? { why: lock.why, requeueMs: WAITING_POLL_MS } : undefined;
 }
 
-function whyUnavailable(name: string, { nodes }: Cluster): Wait | undefined {
+/** After a drain, the node's outage is planned and never stalls. In a reboot it is a fault, which holds up the other nodes. */
+function whyUnavailable(
+  { record, host }: MaintenanceContext,
+  name: string,
+  { nodes }: Cluster,
+): Wait | undefined {
   const node = nodes.find((each) => each.name === name);
-  const reason = 'AwaitingNode';
+  const isPlanned = endsDrain(record.object.spec.action);
+  const reason = isPlanned ? 'AwaitingNode' : 'NodeUnavailable';
   if (node?.availability === 'Online') {
     const until = untilEvent('Its guests return after that.');
     return node.closedReason ? { reason, cause: `${name} ${node.closedReason}.`, until } : undefined;
   }
   const cause = `${name} is not available: ${node?.detail ?? 'it is not in the cluster'}.`;
-  return { reason, cause, until: ONCE_UP, advice: describeMaintenanceMode(node) };
+  const repair = isPlanned ? undefined : advise(host.terms.program, 'BringNodeBack');
+  return { reason, cause, until: ONCE_UP, advice: describeMaintenanceMode(node) ?? repair };
 }
 
 /** Waits for another maintenance that has a guest's home out of service. Without a lock, nothing else shows that. */

@@ -3,7 +3,7 @@ import { rebootsNodes } from '../../api/maintenance-actions.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import { type Homes, MAX_AWAY_MS, withHomes, withoutAway } from './guest-homes.ts';
 import type { Maintenance } from './maintenance.ts';
-import { isSkippedAsOffline } from './node-entries.ts';
+import { interruptedReturn, isSkippedAsOffline } from './node-entries.ts';
 
 /**
  * Forgets the guests of earlier turns if nodes need a reboot again after all were done, or if the maintenance has stood
@@ -20,7 +20,7 @@ export function withoutLastRound(
 ): NodeMaintenanceStatus {
   if (waiting.length === 0 || !rebootsNodes(spec.action)) return status;
   const { lastEvaluationTime = '' } = status;
-  const wasOver = isRoundOver(status);
+  const wasOver = isRoundOver(status) && !interruptedReturn(spec, status);
   const times = [lastEvaluationTime, ...waiting.map(({ since }) => since)];
   const hasStoodStill = times.every((time) => now - Date.parse(time) > MAX_AWAY_MS);
   if (!wasOver && !hasStoodStill) return status;

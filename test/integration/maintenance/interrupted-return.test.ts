@@ -64,6 +64,40 @@ describe("the return of a reboot's last node", function () {
     await site.expectReturn();
   });
 
+  it('stalls if its node has died meanwhile, and goes on once that is back', async () => {
+    const site = await settling({ timeouts: { drain: '30m' } });
+    site.change({ suspend: true });
+    await site.pass(10);
+    site.control.setNodeOffline('pve3');
+    site.change({ suspend: false });
+    await site.pass(40);
+    expect(site.condition('Stalled')).to.include({ status: 'True', reason: 'NodeUnavailable' });
+    expect(site.condition('Stalled')?.message).to.include('nodesThatMayBeOff');
+    site.control.setNodeOnline('pve3');
+    await site.pass(15);
+    site.change({}, { [RETRY_NODES]: 'now' });
+    await site.expectReturn();
+  });
+
+  for (const due of [['pve3'], ['pve1', 'pve3']]) {
+    it(`is not lost if a newer kernel arrives on ${due.join(' and ')} during the suspension`, async () => {
+      const site = await openSite(GUESTS);
+      const { control } = site.proxmox;
+      control.installKernel('pve3', '7.9.1-1-pve');
+      site.maintain({ ...REBOOT, nodes: ['*'], onlyIf: 'KernelOutdated' });
+      await site.until(() => site.maintenance().nodes?.at(-1)?.state === 'Settling');
+      site.change({ suspend: true });
+      await site.pass(5);
+      for (const node of due) control.installKernel(node, '7.9.2-1-pve');
+      await site.pass(20);
+      site.change({ suspend: false });
+      await site.pass(30);
+      await site.complete();
+      expect([100, 300, 301, 302].map(site.nodeOf)).to.deep.equal(['pve1', 'pve3', 'pve3', 'pve3']);
+      expect(site.maintenance().nodes?.at(-1)?.kernelAfter).to.equal('7.9.2-1-pve');
+    });
+  }
+
   it('waits for a node that its user has rebooted just before the resumption', async () => {
     const site = await settling();
     site.change({ suspend: true });
