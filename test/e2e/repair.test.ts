@@ -130,6 +130,26 @@ describe('the repair of a node, with a real API server,', function () {
     expect(await world.maintenances()).to.have.length(1);
   });
 
+  it('does not replace a return from Git, or an open one, by a new drain of the same name', async () => {
+    const own = MANIFEST.replace('fan', NAME).replace('Drain', 'Return');
+    await applyAs('kustomize-controller', own);
+    await world.pass(MINUTE_MS);
+    const fromGit = await world.run(DRAIN);
+    expect([fromGit.code, fromGit.stderr.includes('remove it there first')], fromGit.stderr).to.deep.equal([
+      2,
+      true,
+    ]);
+    await kubectl(['delete', 'nmaint', NAME, '--wait=false']);
+    await world.pass(MINUTE_MS);
+
+    await world.run(DRAIN);
+    await patch(NAME, { action: 'Return', suspend: true });
+    await world.pass(MINUTE_MS);
+    const { code, stderr } = await world.run(DRAIN);
+    expect([code, stderr.includes(`kubectl delete nmaint ${NAME}`)], stderr).to.deep.equal([2, true]);
+    expect((await world.maintenances())[0]?.spec.action).to.equal('Return');
+  });
+
   it('needs the node if several are drained, and only deletes the drain without --return', async () => {
     expect((await world.run('drain --end')).text).to.include('There is no drain');
     expect((await world.run('drain pve3 --return')).stderr).to.include(

@@ -6,7 +6,9 @@ import { isDraft, isStopped } from '../../../api/suspension.ts';
 import { turnOrderAnnotation } from '../../../api/turn-order.ts';
 import { permissionsOf } from '../../../balancing/model/permissions.ts';
 import { NEVER_ABORTED } from '../../../lib/abort.ts';
+import { invalidInput } from '../../../lib/errors.ts';
 import { formatTime } from '../../../lib/timestamp.ts';
+import { isManagedByTool } from '../../../resources/deployment-tools.ts';
 import {
   BALANCE_POLICIES,
   NODE_MAINTENANCES,
@@ -48,10 +50,8 @@ export function kubernetesHome(session: PluginSession): MaintenanceHome {
     manifestOf: (name, spec) => manifestOf(session, { name }, spec),
     describeOwnDowntime: (preview) => describeOwnDowntime(preview, identifyMachine(io)),
     async create(name, spec, order) {
-      // A return that has left guests away keeps the name of its node's next drain.
       const earlier = listed.find((each) => each.metadata.name === name && endsDrain(each.spec.action));
-      if (earlier && isComplete(earlier))
-        await client.delete(NODE_MAINTENANCES, earlier.metadata, NEVER_ABORTED);
+      if (earlier) await deleteReturn(session, earlier);
       const gated = spec.gates && gatedFields(spec.nodes);
       const annotations = { ...gated?.metadata.annotations, ...turnOrderAnnotation(order) };
       await createMaintenance(session, { name, annotations }, { ...spec, ...gated?.spec });
@@ -83,6 +83,18 @@ export function kubernetesHome(session: PluginSession): MaintenanceHome {
       keepsCompleteReboot: true,
     }),
   };
+}
+
+/** Frees the name of a node's next drain. The next sync would turn that drain into a return that comes from Git. */
+async function deleteReturn(session: PluginSession, earlier: StoredMaintenance): Promise<void> {
+  const { name } = earlier.metadata;
+  const refusal = `nothing was started, because the NodeMaintenance ${name}`;
+  if (isManagedByTool(earlier)) throw invalidInput(`${refusal} comes from Git: remove it there first.`);
+  if (!isComplete(earlier)) {
+    const { endCommand } = kubernetesHome(session).wordingFor(name);
+    throw invalidInput(`${refusal} still brings guests back: wait for it, or run \`${endCommand}\`.`);
+  }
+  await session.client.delete(NODE_MAINTENANCES, earlier.metadata, NEVER_ABORTED);
 }
 
 /** Several PveClusters may stand for one cluster, so every policy counts. */
