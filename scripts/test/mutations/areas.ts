@@ -159,6 +159,17 @@ export const AREAS: Readonly<Record<string, MutationScope>> = {
       'test/unit/proxmox/nodes/reboot.test.ts',
     ],
   },
+  returns: {
+    sources: [
+      'src/maintenance/drain/return-guests.ts#returnGuests,pauseForPerson,finishOnceLasting,hasUnreadNode,whyReturnEnds,reasonsToStay,isBusyForNow,awaitsControlPlane,isInHungBackup,updateTimer,nodeAwaitingRelief,afterBackup,whyBusy,planStopped',
+      'src/maintenance/drain/finish-return.ts',
+      'src/maintenance/drain/requested-return.ts',
+      'src/maintenance/drain/return-waits.ts',
+      'src/maintenance/state/drain-timer.ts#timerStart,hasTimedOut,withReturnTime',
+      'src/maintenance/state/node-entries.ts#interruptedReturn',
+    ],
+    tests: ['test/unit/maintenance/drain/{return-guests,return-steps}.test.ts'],
+  },
   'failed-migrations': {
     sources: [
       'src/migrations/record/cooldowns.ts',

@@ -1,7 +1,9 @@
 import type { BalancePolicySpec } from '../../../src/api/generated/balance-policy.ts';
 import type { NodeMaintenanceStatus } from '../../../src/api/generated/node-maintenance.ts';
 import { defaultPolicy } from '../../../src/commands/files/policy-file.ts';
+import { endLocally } from '../../../src/commands/maintenance/local/ending/end-maintenance.ts';
 import { maintainLocally } from '../../../src/commands/maintenance/local/file-home.ts';
+import type { LocalRun } from '../../../src/commands/maintenance/local/local-engine.ts';
 import { type MaintenanceValues, wishOf } from '../../../src/commands/maintenance/maintenance-options.ts';
 import { createRunRecord, type StateFile } from '../../../src/commands/state/run-record.ts';
 import { NEVER_ABORTED } from '../../../src/lib/abort.ts';
@@ -70,34 +72,34 @@ export function killableReboot(policy?: BalancePolicySpec, leadership = SOLE_LEA
     },
   };
 
+  async function localRun(process: { dead: boolean }): Promise<LocalRun> {
+    const { identity } = proxmox;
+    const file = calls.mortal(store, ['read', 'write'], () => process);
+    return {
+      proxmox: calls.mortal<ProxmoxCluster>(proxmox, PROXMOX_CALLS, () => process),
+      holds: calls.mortal(holds, ['add', 'remove'], () => process),
+      state: await createRunRecord({ store: file, spec: POLICY, identity, isDryRun: false }),
+      stateName: store.name,
+      identity,
+      policy,
+      clock: io.clock,
+      logger: silentLogger,
+      signal: NEVER_ABORTED,
+      leadership,
+      announceWatch: {
+        harmed: () => undefined,
+        possiblyHarmed: () => undefined,
+        recovered: () => undefined,
+        restarted: () => undefined,
+      },
+      commandFor: (words) => words.join(' '),
+    };
+  }
+
   async function runAs(process: { dead: boolean }, flags: MaintenanceValues) {
     const values = { yes: true, 'shut-down-guests': true, ...flags };
     const wish = wishOf('Reboot', { values, positionals: NODES }, 'cslb', io);
-    const { identity } = proxmox;
-    const file = calls.mortal(store, ['read', 'write'], () => process);
-    return await maintainLocally(
-      {
-        proxmox: calls.mortal<ProxmoxCluster>(proxmox, PROXMOX_CALLS, () => process),
-        holds: calls.mortal(holds, ['add', 'remove'], () => process),
-        state: await createRunRecord({ store: file, spec: POLICY, identity, isDryRun: false }),
-        stateName: store.name,
-        identity,
-        policy,
-        clock: io.clock,
-        logger: silentLogger,
-        signal: NEVER_ABORTED,
-        leadership,
-        announceWatch: {
-          harmed: () => undefined,
-          possiblyHarmed: () => undefined,
-          recovered: () => undefined,
-          restarted: () => undefined,
-        },
-        commandFor: (words) => words.join(' '),
-      },
-      { ...wish, retries: false },
-      io,
-    );
+    return await maintainLocally(await localRun(process), { ...wish, retries: false }, io);
   }
 
   return {
@@ -105,6 +107,11 @@ export function killableReboot(policy?: BalancePolicySpec, leadership = SOLE_LEA
     output: () => io.written.stdout,
     /** The status in the state file. */
     status: (): NodeMaintenanceStatus => JSON.parse(stored ?? '{}').maintenance?.status ?? {},
+    /** Runs `cslb reboot --end --return`. */
+    async endWithReturn(): Promise<number> {
+      endsAt = clock.monotonic() + MAX_RUN_MS;
+      return await endLocally(await localRun({ dead: false }), { nodes: [], returns: true }, io);
+    },
     /** Runs the command, and kills it after its `killedAt`-th call. Returns its exit code unless it was killed. */
     async run(flags: MaintenanceValues, killedAt?: number): Promise<number | undefined> {
       if (killedAt !== undefined) calls.crashAt({ at: killedAt, when: 'After' });

@@ -229,7 +229,7 @@ describe('cslb validate', () => {
 
   it('lists the allowed values of an immutable field', async () => {
     const { stderr } = await run(['-'], maintenanceManifest({ action: 'reboot' }));
-    expect(stderr).to.include("spec.action must be 'Reboot' or 'Drain'; it is 'reboot'.");
+    expect(stderr).to.include("spec.action must be 'Reboot', 'Drain' or 'Return'; it is 'reboot'.");
   });
 
   it('identifies a nameless object by its position', async () => {
