@@ -54,10 +54,12 @@ describe("a reboot's return", () => {
     });
   }
 
-  it('does not call a container stopped whose status only lags behind its return', async () => {
-    const site = returnWorld('Reboot', { spec: { migration: { containers: 'Restart' } } });
-    site.proxmox.removeGuest(100);
-    site.proxmox.addGuest(100, 'pve2', { type: 'lxc' });
+  it('does not call a guest stopped whose status only lags behind its return', async () => {
+    const site = returnWorld('Reboot');
+    await site.world.run(600_000, () => site.atHome().length > 0);
+    site.shown.set(100, { status: 'stopped' });
+    await site.pass(0.1);
+    site.shown.clear();
     await site.finishTurn();
     expect(site.atHome()).to.deep.equal([100]);
     expect(site.entry()).to.not.have.property('message');
@@ -593,8 +595,9 @@ describe('the action Return', () => {
     const site = returnWorld('Return', { status: { homes: [{ node: 'pve1', guests: [100, 101] }] } });
     site.proxmox.addGuest(101, 'pve3');
     site.proxmox.aheadMs = 0;
+    site.proxmox.course(101, { milliseconds: 600_000 });
     site.shown.set(100, { lock: 'snapshot' });
-    expect(await site.complete()).to.be.within(20.5, 25);
+    expect(await site.complete()).to.be.within(30, 34);
     expect(site.events().match(/Guests return to pve1\./g)).to.have.lengthOf(1);
   });
 

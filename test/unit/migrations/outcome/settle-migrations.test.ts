@@ -49,6 +49,16 @@ describe('a poll of a migration', () => {
     expect(shown).to.deep.equal(['60%', '60%', '90%', '90%', '100%']);
   });
 
+  it('stores the progress of a single guest that HA moves', async () => {
+    const owner = createOwner();
+    changeGuest(owner.proxmox, 101, { haManaged: true });
+    owner.proxmox.course(101, ENDLESS);
+    showTasks(owner, { progressPercent: 42 });
+    await owner.request(MOVE);
+    await owner.poll(60, 30);
+    expect(owner.stored.status.migrations?.[0]).to.include({ state: 'Queued', progress: '40%' });
+  });
+
   it('stores no progress for guests that HA moves together', async () => {
     const { proxmox, stored, request, poll } = createOwner();
     proxmox.together = [101, 102];

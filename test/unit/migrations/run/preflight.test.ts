@@ -4,9 +4,9 @@ import type { PlannedMigration } from '../../../../src/balancing/model/plan.ts';
 import { OperatorError } from '../../../../src/lib/errors.ts';
 import type { Run } from '../../../../src/migrations/migration-scratch.ts';
 import { plannedStatus, runPreflight } from '../../../../src/migrations/run/preflight.ts';
-import { gib } from '../../../support/balancing/cluster-model.ts';
+import { examined, gib, volume } from '../../../support/balancing/cluster-model.ts';
 import { optimize } from '../../../support/balancing/placement-settings.ts';
-import { changeGuest, showNode, using } from '../../../support/guards/small-cluster.ts';
+import { changeGuest, showGuest, showNode, using } from '../../../support/guards/small-cluster.ts';
 import { backupEvery, scheduleOf } from '../../../support/migrations/backup-schedules.ts';
 import { createOwner, type Owner, planned } from '../../../support/migrations/migration-owner.ts';
 
@@ -202,4 +202,15 @@ describe('the preflight check of a migration before a backup job', () => {
       expect(await verdictOf(owner, MOVE, { settings })).to.match(verdict);
     });
   }
+});
+
+describe("the bytes that a migration's progress counts on", () => {
+  it("are those of the guest's own local disks, and not those of another guest whose disks are known", async () => {
+    const owner = createOwner();
+    owner.proxmox.withLocalDisks.add(101);
+    const volumes = [volume({ storage: 'local-lvm', local: true, bytes: gib(500) })];
+    showGuest(owner.proxmox, 102, { examination: examined({ volumes }) });
+    const result = await check(owner, MOVE, { settings: { ...optimize(), localDisks: true } });
+    expect(result).to.include({ kind: 'Clear', copiedDiskBytes: volume({}).bytes });
+  });
 });
