@@ -20,6 +20,7 @@ export function withoutLastRound(
 ): NodeMaintenanceStatus {
   if (waiting.length === 0 || !rebootsNodes(spec.action)) return status;
   const { lastEvaluationTime = '' } = status;
+  // The guests of an interrupted return come home in the next turn.
   const wasOver = isRoundOver(status) && !interruptedReturn(spec, status);
   const times = [lastEvaluationTime, ...waiting.map(({ since }) => since)];
   const hasStoodStill = times.every((time) => now - Date.parse(time) > MAX_AWAY_MS);

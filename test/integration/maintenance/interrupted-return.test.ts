@@ -79,6 +79,22 @@ describe("the return of a reboot's last node", function () {
     await site.expectReturn();
   });
 
+  it('lets a node that has reset itself reboot again for a newer kernel, before its guests return', async () => {
+    const site = await openSite(GUESTS);
+    const { control } = site.proxmox;
+    control.installKernel('pve3', '7.9.1-1-pve');
+    site.maintain({ ...REBOOT, onlyIf: 'KernelOutdated' });
+    await site.until(() => site.maintenance().nodes?.[0]?.state === 'Settling');
+    await site.pass(1);
+    control.panic('pve3');
+    await site.pass(15);
+    control.installKernel('pve3', '7.9.2-1-pve');
+    await site.until(() => site.maintenance().nodes?.[0]?.kernelAfter === '7.9.2-1-pve');
+    expect(site.migrations.map(({ target }) => target)).to.not.include('pve3');
+    await site.complete();
+    expect([300, 301, 302].map(site.nodeOf)).to.deep.equal(['pve3', 'pve3', 'pve3']);
+  });
+
   for (const due of [['pve3'], ['pve1', 'pve3']]) {
     it(`is not lost if a newer kernel arrives on ${due.join(' and ')} during the suspension`, async () => {
       const site = await openSite(GUESTS);
