@@ -118,7 +118,7 @@ describe('an approved plan that meets an obstacle', () => {
     end();
     await site.pass(8);
     expect(site.migrations.slice(earlier).map(({ target }) => target)).to.not.include('pve3');
-    expect(site.dropped().join()).to.include('is about to begin');
+    expect(site.dropped().join()).to.include('is new, and may need');
   });
 
   it('outlasts an outage of four minutes, and another one later in its run', async () => {

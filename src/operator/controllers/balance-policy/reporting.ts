@@ -150,7 +150,7 @@ function whyGivingWay({ record, clusters }: PolicyReconcile): string | undefined
       (each) =>
         clusterKeyOf(each) === clusterKeyOf(record.object) && !each.status?.nodes && !isSuspended(each),
     );
-  return waiting && `NodeMaintenance '${objectKey(waiting)}' is about to begin`;
+  return waiting && `NodeMaintenance '${objectKey(waiting)}' is new, and may need the plan's nodes`;
 }
 
 /** Extends the conditions of a policy that has no current evaluation to those that its spec enables. */
