@@ -198,7 +198,7 @@ describe('a node that is out of CPU while all nodes are full', () => {
     await world.pass(MINUTE_MS);
 
     world.edit({ annotations: { 'pve-cslb.io/approve': id } });
-    await world.pass(4 * MINUTE_MS);
+    await world.pass(7 * MINUTE_MS);
 
     expect(migrationCount).to.equal(2);
     expect(JSON.stringify(world.api.all('Event'))).to.include(`The approval of plan ${id} is discarded`);

@@ -267,6 +267,8 @@ for (const strategy of ['Cslb', 'Optimize']) {
       control.setDemand(200, { memory: 23 * 2 ** 30 });
       await world.pass(MINUTE_MS);
       await approve();
+      expect(isOffered(), 'the plan waits for the obstacle').to.equal(true);
+      await world.pass(5 * MINUTE_MS);
       expect(world.migrations()).to.deep.equal([]);
       expect(isOffered()).to.equal(false);
       expect(discarded()[0]).to.match(/qemu\/101.*pve2/);
