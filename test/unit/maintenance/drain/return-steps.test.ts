@@ -56,8 +56,8 @@ describe("a reboot's return", () => {
 
   it('does not call a guest stopped whose status only lags behind its return', async () => {
     const site = returnWorld('Reboot');
-    await site.world.run(600_000, () => site.atHome().length > 0);
-    site.shown.set(100, { status: 'stopped' });
+    site.proxmox.onStart = () => void site.shown.set(100, { status: 'stopped' });
+    await site.world.run(600_000, () => site.world.maintenance().status?.history?.length === 1);
     await site.pass(0.1);
     site.shown.clear();
     await site.finishTurn();
