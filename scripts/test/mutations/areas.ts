@@ -168,7 +168,7 @@ export const AREAS: Readonly<Record<string, MutationScope>> = {
       'src/maintenance/state/drain-timer.ts#timerStart,hasTimedOut,withReturnTime',
       'src/maintenance/state/node-entries.ts#interruptedReturn',
     ],
-    tests: ['test/unit/maintenance/drain/{return-guests,return-steps}.test.ts'],
+    tests: ['test/unit/maintenance/drain/{requested-return,return-guests,return-steps,return-timer}.test.ts'],
   },
   'failed-migrations': {
     sources: [

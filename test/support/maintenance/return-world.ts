@@ -1,7 +1,8 @@
 import { expect } from 'chai';
 import { findCondition } from '../../../src/api/condition-updates.ts';
-import type { Guest } from '../../../src/balancing/model/cluster.ts';
+import type { Cluster, Guest } from '../../../src/balancing/model/cluster.ts';
 import { formatTime } from '../../../src/lib/timestamp.ts';
+import { absentNode } from '../balancing/cluster-model.ts';
 import { storeWatch } from '../guards/balancers.ts';
 import { harmedGuest } from '../guards/earlier-work.ts';
 import { changeGuest } from '../guards/small-cluster.ts';
@@ -88,3 +89,19 @@ export function returnWorld(action: 'Reboot' | 'Return', { spec, status, entry }
 }
 
 export type ReturnWorld = ReturnType<typeof returnWorld>;
+
+export type Change = (site: ReturnWorld) => void;
+
+/** Shows a node as offline, and lists it last. */
+export const withOffline = (name: string) => (cluster: Cluster) => ({
+  ...cluster,
+  nodes: [...cluster.nodes.filter((node) => node.name !== name), absentNode(name, 'Offline')],
+});
+
+export const HARD_TO_MIGRATE = { vmid: 100, until: formatTime(Date.UTC(2026, 0, 2)) };
+
+/** The options with which guest 100 returns only because it was promised to. */
+export const TIED = {
+  spec: { afterwards: undefined },
+  status: { homes: [], away: [100], awayFrom: 'pve1' },
+};

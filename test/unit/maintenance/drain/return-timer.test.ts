@@ -1,0 +1,188 @@
+import { expect } from 'chai';
+import { formatTime } from '../../../../src/lib/timestamp.ts';
+import { timerStart, withReturnTime } from '../../../../src/maintenance/state/drain-timer.ts';
+import { interruptedReturn } from '../../../../src/maintenance/state/node-entries.ts';
+import { showOtherPolicy } from '../../../support/guards/balancers.ts';
+import { changeGuest, showNode } from '../../../support/guards/small-cluster.ts';
+import { returnWorld, TIED, withOffline } from '../../../support/maintenance/return-world.ts';
+import { showCluster } from '../../../support/proxmox-cluster/other-responses.ts';
+
+const IN_BACKUP = { backup: 'Running', lock: 'backup' } as const;
+/** The worlds start at midnight. This window is long enough for a drain and a reboot, and closes at 00:10. */
+const WINDOW = { windows: [{ schedule: '0 23 * * *', duration: '70m' }] };
+
+describe("the timer of a reboot's return", () => {
+  it('stands still during a backup job, and the message says what ends that wait', async () => {
+    const site = returnWorld('Reboot');
+    site.shown.set(100, IN_BACKUP);
+    await site.pass(30);
+    expect(site.ready())
+      .to.include('after the backup job. If the job hangs')
+      .and.include('100 vm-100: locked (backup)');
+    site.shown.clear();
+    await site.finishTurn();
+    expect(site.atHome()).to.deep.equal([100]);
+  });
+
+  it('stands still for a job that is due for a stopped guest, and names it', async () => {
+    const site = returnWorld('Reboot');
+    changeGuest(site.proxmox, 100, { status: 'stopped' });
+    const startTimes = [1, 1_441].map((minutes) => site.proxmox.now() + minutes * 60_000);
+    const job = { id: 'nightly', startTimes, knownUntil: Number.POSITIVE_INFINITY, includes: () => true };
+    site.proxmox.readBackupSchedule = async () => ({
+      jobs: [job],
+      lastBackupMs: new Map(),
+      proxmoxTime: site.proxmox.now(),
+    });
+    await site.pass(1);
+    expect(site.ready()).to.include("backup job 'nightly' is due").and.not.include('If the job hangs');
+  });
+
+  it('runs while other guests return beside a backup job', async () => {
+    const site = returnWorld('Reboot', { status: { homes: [{ node: 'pve1', guests: [100, 101] }] } });
+    site.proxmox.addGuest(101, 'pve3');
+    site.shown.set(100, IN_BACKUP);
+    await site.world.run(60_000, () => site.proxmox.requests.length > 0);
+    expect(site.entry()).to.include({ state: 'Returning' }).and.not.have.property('reason');
+  });
+
+  it("is not a drain's, and changes no entry while it runs", () => {
+    const [since, drainTime] = [formatTime(60_000), formatTime(0)];
+    expect(timerStart({ name: 'pve1', state: 'Draining', since, drainTime })).to.equal(0);
+    expect(timerStart({ name: 'pve1', state: 'Draining', since })).to.equal(undefined);
+    const running = { name: 'pve1', state: 'Returning', since } as const;
+    expect(withReturnTime(running, false, 0)).to.deep.equal(running);
+  });
+
+  it('counts the time before a backup job', async () => {
+    const site = returnWorld('Reboot');
+    for (const [traits, minutes] of [
+      [{ lock: 'snapshot' }, 12],
+      [IN_BACKUP, 10],
+      [{ lock: 'snapshot' }, 0],
+    ] as const) {
+      site.shown.set(100, traits);
+      await site.pass(minutes);
+    }
+    expect(await site.finishTurn()).to.be.within(7, 11);
+  });
+
+  it('stands still while another guest is harmed, even if a policy waits to relieve a node', async () => {
+    const site = returnWorld('Reboot');
+    showOtherPolicy(
+      site.world,
+      { activity: 'NodeMaintenance', plan: { migrations: [{ source: 'pve3' }] } as never },
+      {},
+    );
+    showNode(site.proxmox, 'pve3', { memoryUsedBytes: 97 * 2 ** 30 });
+    const repair = site.harm();
+    await site.pass(30);
+    expect([site.atHome(), site.entry()?.reason]).to.deep.equal([[], 'GuestHarmed']);
+    repair();
+    await site.finishTurn();
+    expect(site.atHome()).to.deep.equal([100]);
+  });
+
+  for (const [source, usedGib, state] of [
+    ['pve3', 97, 'Done'],
+    ['pve3', 50, 'Returning'],
+  ] as const) {
+    it(`${state === 'Done' ? 'ends' : 'goes on with'} a long wait for a backup if a policy waits to relieve a node that uses ${usedGib}% of its memory`, async () => {
+      const site = returnWorld('Reboot');
+      showOtherPolicy(
+        site.world,
+        { activity: 'NodeMaintenance', plan: { migrations: [{ source }] } as never },
+        {},
+      );
+      showNode(site.proxmox, source, { memoryUsedBytes: usedGib * 2 ** 30 });
+      site.shown.set(100, IN_BACKUP);
+      await site.pass(15);
+      expect(site.entry()?.state).to.equal('Returning');
+      await site.pass(10);
+      expect(site.entry()?.state).to.equal(state);
+    });
+  }
+
+  for (const [traits, reason] of [
+    [{ lock: 'snapshot' }, 'the window closed.'],
+    [IN_BACKUP, 'the window closed during the wait for a backup job.'],
+  ] as const) {
+    it(`ends with the window, and says '${reason}'`, async () => {
+      const site = returnWorld('Reboot', { spec: WINDOW });
+      site.shown.set(100, traits);
+      expect(await site.finishTurn()).to.be.below(12);
+      expect(site.entry()?.message).to.include(reason);
+    });
+  }
+});
+
+describe("an interruption of a reboot's return", () => {
+  it('ends the turn at a suspension, even beside a harmed guest, and the return goes on after the resumption', async () => {
+    const site = returnWorld('Reboot', { spec: { suspend: true } });
+    const repair = site.harm();
+    await site.pass(1);
+    expect(site.entry()).to.include({ state: 'Done', reason: 'Suspended' });
+    repair();
+    await site.pass(30);
+    expect(site.atHome()).to.deep.equal([]);
+    site.edit({ suspend: false });
+    await site.complete();
+    expect(site.atHome()).to.deep.equal([100]);
+  });
+
+  it('is pending only for a node that is done, and only with `afterwards: Return`', () => {
+    const pending = (afterwards: string | undefined, state: string) =>
+      interruptedReturn({ afterwards } as never, {
+        nodes: [{ name: 'pve1', state, reason: 'Suspended' } as never],
+      })?.name;
+    expect([
+      pending('Return', 'Done'),
+      pending('Return', 'Waiting'),
+      pending(undefined, 'Done'),
+    ]).to.deep.equal(['pve1', undefined, undefined]);
+  });
+
+  it('is followed by a wait with advice, which may stall, if the node is offline at the resumption', async () => {
+    const site = returnWorld('Reboot', { entry: { state: 'Done', reason: 'Suspended' } });
+    showCluster(site.proxmox, withOffline('pve1'));
+    await site.pass(1);
+    expect(site.ready()).to.match(/^NodeUnavailable: pve1 is not available.*Bring it back/);
+  });
+
+  it('is not resumed once an older operator has completed the reboot', async () => {
+    const complete = {
+      type: 'Complete',
+      status: 'True',
+      reason: 'Complete',
+      message: '',
+      lastTransitionTime: formatTime(0),
+    };
+    const site = returnWorld('Reboot', {
+      entry: { state: 'Done', reason: 'Suspended' },
+      status: { conditions: [complete] },
+    });
+    await site.pass(15);
+    expect([site.atHome(), site.entry()?.reason]).to.deep.equal([[], undefined]);
+  });
+
+  it('ends the return of a tied guest for good at a suspension', async () => {
+    const site = returnWorld('Reboot', { ...TIED, spec: { ...TIED.spec, suspend: true } });
+    await site.complete();
+    expect(site.entry()?.message).to.include('the maintenance was suspended');
+  });
+
+  for (const [accepted, reason] of [
+    [[], 'NodeDegraded'],
+    [['pve1'], undefined],
+  ] as const) {
+    it(`${reason ? 'comes' : 'does not come'} with a defect of the home that is ${reason ? 'not ' : ''}accepted`, async () => {
+      const spec = accepted.length > 0 ? { nodesThatMayBeDegraded: accepted } : {};
+      const site = returnWorld('Reboot', {
+        spec,
+        entry: { defect: { kind: 'Reset', time: formatTime(Date.UTC(2026, 0, 1)) } },
+      });
+      await site.pass(5);
+      expect(site.entry()?.reason).to.equal(reason);
+    });
+  }
+});
