@@ -22,13 +22,19 @@ const MIGRATION_OPTIONS = {
 } as const;
 
 const COMMON_OPTIONS = {
-  yes: { short: 'y', help: 'do not ask; downtime, disk copies and broken ties still need their own flags' },
   'dry-run': { help: 'stop after the preview' },
   export: { help: 'print the manifest for Git, instead of creating it' },
 } as const;
 
 /** The options of `drain` that mean the same with and without Kubernetes. */
-export const SHARED_DRAIN_OPTIONS = { ...MIGRATION_OPTIONS, ...COMMON_OPTIONS } as const;
+export const SHARED_DRAIN_OPTIONS = {
+  ...MIGRATION_OPTIONS,
+  yes: {
+    short: 'y',
+    help: 'do not ask; downtime still needs its own flag, and so do disk copies and harmful ties that the policy does not allow',
+  },
+  ...COMMON_OPTIONS,
+} as const;
 
 /** The options of `reboot` that mean the same with and without Kubernetes. */
 export const SHARED_REBOOT_OPTIONS = {
@@ -43,6 +49,10 @@ export const SHARED_REBOOT_OPTIONS = {
   },
   return: { help: 'move guests back to their node after its reboot' },
   ...GATE_OPTIONS,
+  yes: {
+    short: 'y',
+    help: 'do not ask; downtime still needs its own flag, also for a guest that goes down because its disks may not be copied. Tied guests move without a flag, except for CpuVendor and OlderRelease',
+  },
   ...COMMON_OPTIONS,
 } as const;
 

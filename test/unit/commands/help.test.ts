@@ -96,6 +96,19 @@ describe('the help of cslb and kubectl cslb', () => {
     expect(words.filter((word) => /^\W*(docs|examples|helm|simulator|crds)\//.test(word))).to.deep.equal([]);
   });
 
+  for (const program of PROGRAMS) {
+    it(`says which ties --yes breaks in a reboot, but not in a drain, for ${program[0].name}`, async () => {
+      const textOf = async (command: string) =>
+        (await helpOf(program, [command, '--help'])).replace(/\s+/g, ' ');
+      const reboot = await textOf('reboot');
+      const drain = await textOf('drain');
+      expect(reboot).to.include('Tied guests move without a flag, except for CpuVendor and OlderRelease');
+      expect(reboot).to.include('a guest that goes down because its disks may not be copied');
+      expect(drain).to.include('so do disk copies and harmful ties that the policy does not allow');
+      expect(drain).not.to.include('without a flag');
+    });
+  }
+
   it('describes a command after `help COMMAND`, as kubectl does', async () => {
     expect(await helpOf(PROGRAMS[1], ['help', 'why'])).to.match(/^Usage: kubectl cslb why /);
   });
