@@ -2,7 +2,7 @@ import type { ConditionUpdate } from '../../api/condition-updates.ts';
 import { failedGate } from '../../api/gates.ts';
 import type { MaintainedNode, NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
 import { ACTIONS } from '../../api/maintenance-actions.ts';
-import { entryState } from '../../api/node-states.ts';
+import { entryState, isRebooting } from '../../api/node-states.ts';
 import type { Reason } from '../../api/reasons.ts';
 import { outlastsWait, type Remedy } from '../../api/remedies.ts';
 import { describeObstacle, describeWait, type Wait } from '../../api/wait.ts';
@@ -35,6 +35,12 @@ export const EXPECTED_REASONS: readonly Reason[] = [
 /** The remedies of the blockers that name no guest. */
 const CLUSTER_REMEDIES: readonly string[] = ['GrantPrivileges', 'FixCluster'] satisfies Remedy[];
 
+interface SummarizedMaintenance extends Pick<Maintenance, 'spec'> {
+  readonly terms: MaintenanceTerms;
+  readonly result?: string | undefined;
+  readonly isSuspended?: boolean;
+}
+
 /**
  * Returns a status's conditions, and the fields that `kubectl get` shows.
  *
@@ -42,11 +48,7 @@ const CLUSTER_REMEDIES: readonly string[] = ['GrantPrivileges', 'FixCluster'] sa
  * @param warning A message to append to `Ready` and `Stalled`, whatever their reason.
  */
 export function summarizeStatus(
-  {
-    spec,
-    terms,
-    result,
-  }: Pick<Maintenance, 'spec'> & { readonly terms: MaintenanceTerms; readonly result?: string | undefined },
+  { spec, terms, result, isSuspended }: SummarizedMaintenance,
   status: NodeMaintenanceStatus,
   why: Wait | undefined,
   warning: string | undefined,
@@ -86,9 +88,10 @@ export function summarizeStatus(
   const wayBack = current.reason === 'Drained' && terms.howToReturn?.();
   const resume = current.reason === 'Suspended' && terms.howToResume?.();
   const ahead = current.reason === 'OutsideWindow' && describeAhead(preview, nodes, terms);
+  const halt = isSuspended && current.reason !== 'Suspended' && describeHalt(working, status);
   const shown = {
     reason: current.reason,
-    message: present([current.message, ahead, warning, resume, wayBack]).join(' '),
+    message: present([halt, current.message, ahead, warning, resume, wayBack]).join(' '),
   };
   // The maintenance is not complete while `status.node` is set, because the operator has yet to check whether
   // more nodes need maintenance.
@@ -104,6 +107,17 @@ export function summarizeStatus(
     gateCondition({ spec, status }),
   ];
   return { ...tableCells({ node, nodes, done, isComplete }), conditions };
+}
+
+/** Says that a stopped or suspended maintenance only finishes what it has requested, if anything is unfinished. */
+function describeHalt(
+  working: MaintainedNode | undefined,
+  { migrations = [] }: NodeMaintenanceStatus,
+): string | undefined {
+  if (working && isRebooting(working))
+    return 'The work is stopped, and only this reboot is followed to its end.';
+  if (migrations.length === 0) return undefined;
+  return 'The work is stopped, and only the migrations in flight are followed to their end.';
 }
 
 function describeMissedGates(nodes: readonly MaintainedNode[]): string | undefined {

@@ -4,6 +4,7 @@ import { rebootsNodes } from '../../api/maintenance-actions.ts';
 import { isRebooting } from '../../api/node-states.ts';
 import { handledRequest } from '../../api/request-annotation.ts';
 import type { StatusUpdate } from '../../api/status-store.ts';
+import { isSuspended } from '../../api/suspension.ts';
 import type { Wait } from '../../api/wait.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
 import { WITHOUT_LOCK } from '../hold/reboot-lock.ts';
@@ -66,7 +67,7 @@ export async function report(
   await record.store((stored) => {
     const status = changed(stored);
     const { conditions: updates, ...cells } = summarizeStatus(
-      { spec: record.object.spec, terms: host.terms, result },
+      { spec: record.object.spec, terms: host.terms, result, isSuspended: isSuspended(record.object) },
       status,
       why,
       warning,

@@ -31,6 +31,7 @@ import { drainName, isSameWork, type MaintenanceBackend, type NewSpec } from '..
 import { describeOwnDowntime, identifyMachine } from '../own-guest.ts';
 import { createPreviewer, deleteAbandonedDrafts } from './draft-preview.ts';
 import { awaitFreshStatus } from './fresh-status.ts';
+import { previewRest } from './preview-rest.ts';
 import { renewMaintenance } from './renew-maintenance.ts';
 import { createMaintenance, manifestOf, type PluginSession, readMaintenance } from './session.ts';
 
@@ -56,12 +57,7 @@ export function kubernetesBackend(session: PluginSession): MaintenanceBackend {
         previewOf: createPreviewer(session),
       };
     },
-    // A draft would wait for the maintenance's own lock, so this is the preview that the operator keeps up to date.
-    previewRest: async ({ status }, nodes) =>
-      status?.preview && {
-        ...status.preview,
-        nodes: status.preview.nodes.filter(({ name }) => nodes.includes(name)),
-      },
+    previewRest: (maintenance, nodes) => previewRest(session, maintenance, nodes),
     manifestOf: (name, spec) => manifestOf(session, { name }, spec),
     describeOwnDowntime: (preview) => describeOwnDowntime(preview, identifyMachine(io)),
     async create(name, spec, order) {
