@@ -70,7 +70,6 @@ data:
           local os = require("os")
           obj.metadata.annotations = obj.metadata.annotations or {}
           obj.metadata.annotations["pve-cslb.io/stopped"] = os.date("!%Y-%m-%dT%XZ")
-          obj.metadata.annotations["kubectl.pve-cslb.io/stopped-by"] = "stop"
           return obj
       - name: resume
         action.lua: |
@@ -79,7 +78,6 @@ data:
           local suspension = (obj.status or {}).suspension or {}
           local stoppedBy = annotations["kubectl.pve-cslb.io/stopped-by"] or suspension.stoppedBy
           local hasStop = annotations["pve-cslb.io/stopped"] ~= nil or suspension.inheritedFrom ~= nil
-          local isUnmarked = annotations["pve-cslb.io/stopped"] ~= nil and stoppedBy == nil
           -- End only the stop if `kubectl cslb suspend` has suspended the object too.
           if hasStop and stoppedBy == "suspend,stop" then
             annotations["kubectl.pve-cslb.io/stopped-by"] = "suspend"
@@ -89,15 +87,6 @@ data:
           annotations["kubectl.pve-cslb.io/stopped-by"] = nil
           if suspension.inheritedFrom ~= nil then
             annotations["pve-cslb.io/resumed"] = "true"
-          end
-          -- An unmarked stop may have set spec.suspend too. Nobody owns the field then.
-          for _, entry in ipairs(obj.metadata.managedFields or {}) do
-            if ((entry.fieldsV1 or {})["f:spec"] or {})["f:suspend"] ~= nil then
-              return obj
-            end
-          end
-          if isUnmarked then
-            obj.spec.suspend = false
           end
           return obj
       - name: approve

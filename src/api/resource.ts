@@ -29,11 +29,14 @@ export const ACCEPT_HARM = `${GROUP}/accept-harm`;
  */
 export const STOPPED = `${GROUP}/stopped`;
 /**
- * The commands of `kubectl cslb` that have set `STOPPED`, so that the end of a stop keeps a suspension. It starts no
+ * Set by `kubectl cslb suspend` on a tool's object, so that the end of a stop keeps that suspension. It starts no
  * work, so its prefix keeps it out of the chart's admission policies, which might otherwise refuse a stop.
  */
 export const STOPPED_BY = `kubectl.${GROUP}/stopped-by`;
-/** Ends the stop that an object has inherited from a deleted one. The operator cannot set `STOPPED` on a policy. */
+/**
+ * Ends the stop that an object has inherited from a deleted one, because the operator cannot set `STOPPED` on a policy.
+ * On a PveCluster, it lists the UIDs of the deleted objects whose stops have ended.
+ */
 export const RESUMED = `${GROUP}/resumed`;
 /**
  * A maintenance with this annotation is only previewed, and no resume starts it. `kubectl cslb` creates such a

@@ -9,13 +9,18 @@ export interface Suspendable {
     | undefined;
 }
 
-/** The values of the annotation `STOPPED_BY`. With `stop,spec`, the stop has set `spec.suspend` too. */
-const STOPPED_BY_VALUES = ['stop', 'stop,spec', 'suspend', 'suspend,stop'] as const;
+/** The values of the annotation `STOPPED_BY`: a suspension alone, and a suspension during a stop. */
+const STOPPED_BY_VALUES = ['suspend', 'suspend,stop'] as const;
 export type StoppedBy = (typeof STOPPED_BY_VALUES)[number];
 
 /** Whether a stop or a suspension outside the spec holds the object, even one that it has inherited. */
 export function isStopped(object: Omit<Suspendable, 'spec'>): boolean {
-  return hasStopAnnotation(object) || hasInheritedStop(object) || includesSuspension(stoppedBy(object));
+  return hasStopAnnotation(object) || hasInheritedStop(object) || stoppedBy(object) !== undefined;
+}
+
+/** Whether an emergency stop holds the object, and not only a suspension that has the form of a stop. */
+export function hasEmergencyStop(object: Omit<Suspendable, 'spec'>): boolean {
+  return isStopped(object) && stoppedBy(object) !== 'suspend';
 }
 
 /** Any value of the annotation counts, so a typo still stops. */
@@ -27,17 +32,18 @@ export function hasInheritedStop({ metadata, status }: Omit<Suspendable, 'spec'>
   return status?.suspension?.inheritedFrom !== undefined && metadata?.annotations?.[RESUMED] === undefined;
 }
 
-/** Returns the commands that hold the object, if they have left their mark on it or on its deleted predecessor. */
+/** Returns the mark that `kubectl cslb suspend` has left on the object or on its deleted predecessor, if any. */
 export function stoppedBy(object: Omit<Suspendable, 'spec'>): StoppedBy | undefined {
   const mark = STOPPED_BY_VALUES.find((value) => value === object.metadata?.annotations?.[STOPPED_BY]);
   if (mark && hasStopAnnotation(object)) return mark;
   // Plain kubectl ends a stop by removing its annotation, which must not end a suspension too.
-  if (includesSuspension(mark)) return 'suspend';
+  if (mark) return 'suspend';
   return hasInheritedStop(object) ? object.status?.suspension?.stoppedBy : undefined;
 }
 
-export function includesSuspension(by: StoppedBy | undefined): by is 'suspend' | 'suspend,stop' {
-  return by === 'suspend' || by === 'suspend,stop';
+/** Returns the UIDs of the deleted objects whose stops `resume --all` has ended on this PveCluster. */
+export function resumedUids({ metadata }: Pick<Suspendable, 'metadata'>): readonly string[] {
+  return metadata?.annotations?.[RESUMED]?.split(',') ?? [];
 }
 
 export function isDraft({ metadata }: Pick<Suspendable, 'metadata'>): boolean {

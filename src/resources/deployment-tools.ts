@@ -8,13 +8,6 @@ import { type Fields, fieldsOf, listOf } from '../lib/fields.ts';
 export interface ToolOwnership {
   /** The top-level fields of the spec that deployment tools own. Absent if they own none. */
   readonly fieldsOfTools?: readonly string[];
-  /**
-   * Set if `suspend: true` has no owner, and the object's tool writes only what differs. If Git says `suspend: true`
-   * too, the tool then has nothing to write, and the object does not show it.
-   */
-  readonly masksSuspendInGit?: true;
-  /** Set if a tool or a person owns `suspend: true`. `kubectl cslb` gives up that field after each write. */
-  readonly isSuspendOwned?: true;
 }
 
 type Deployed = ToolOwnership & { readonly metadata: Pick<ObjectMeta, 'labels' | 'annotations'> };
@@ -26,27 +19,14 @@ const TOOL_MARK =
   /^((kustomize|helm)\.toolkit\.fluxcd\.io\/|argocd\.argoproj\.io\/|meta\.helm\.sh\/|app\.kubernetes\.io\/managed-by$)/;
 
 /** Reads the ownership from an object as the API server sent it. kubectl counts as a person, not a tool. */
-export function toolOwnership({ metadata, spec }: Fields): ToolOwnership {
+export function toolOwnership({ metadata }: Fields): ToolOwnership {
   const entries = listOf(fieldsOf(metadata).managedFields).map(fieldsOf);
   const fields = entries.filter(isTool).flatMap(specFieldsOf);
-  const isSuspended = fieldsOf(spec).suspend === true;
-  const isOwned = entries.flatMap(specFieldsOf).includes('suspend');
-  const isMasking = isSuspended && !isOwned && fields.length > 0 && entries.some(writesOnlyDifferences);
-  return {
-    ...(fields.length > 0 && { fieldsOfTools: unique(fields) }),
-    ...(isMasking && { masksSuspendInGit: true }),
-    ...(isSuspended && isOwned && { isSuspendOwned: true }),
-  };
+  return fields.length > 0 ? { fieldsOfTools: unique(fields) } : {};
 }
 
 function isTool({ manager, operation }: Fields): boolean {
   return operation === 'Apply' ? !String(manager).startsWith('kubectl') : TOOL_MANAGER.test(String(manager));
-}
-
-/** Helm with server-side apply sends every changed manifest, and so becomes an owner of equal fields too. */
-function writesOnlyDifferences({ manager, operation }: Fields): boolean {
-  const isHelmApply = operation === 'Apply' && String(manager).startsWith('helm');
-  return TOOL_MANAGER.test(String(manager)) && !isHelmApply;
 }
 
 /** Returns the top-level fields of the spec that an entry of `managedFields` owns. */

@@ -4,14 +4,13 @@ import { RESUMED, STOPPED } from '../api/resource.ts';
 import {
   hasInheritedStop,
   hasStopAnnotation,
-  includesSuspension,
   isDraft,
   isStopped,
   stoppedBy,
   stopTime,
 } from '../api/suspension.ts';
 import { formatTime } from '../lib/timestamp.ts';
-import { isManagedByTool, isSuspendedByTool } from './deployment-tools.ts';
+import { isSuspendedByTool } from './deployment-tools.ts';
 import type { StoredMaintenance, StoredPolicy } from './kinds.ts';
 
 /** `status.suspension`, which is the same for policies and maintenances. */
@@ -42,9 +41,9 @@ export function suspensionOf(
   const since =
     stoppedAt === undefined && before?.cause === cause ? before.since : formatTime(stoppedAt ?? now);
   const by = stoppedBy(current);
-  const origin = { cause, ...(includesSuspension(by) && { stoppedBy: by }) };
+  const origin = { cause, ...(by && { stoppedBy: by }) };
   // A new stop replaces an inherited stop, but no inherited suspension.
-  const isReplaced = hasStopAnnotation(object) && !includesSuspension(by);
+  const isReplaced = hasStopAnnotation(object) && by === undefined;
   const inheritedFrom = hasInheritedStop(current) && !isReplaced && before?.inheritedFrom;
   const state = `${decisionOf(origin)} since ${since}`;
   const message = `${state}${inheritedFrom ? ', before it was created again' : ''}. ${howToResume(current)}`;
@@ -87,9 +86,7 @@ export function stopCommand(object: Suspended): string {
 export function howToResume(object: Suspended): string {
   if (isDraft(object)) return 'It is the draft of a preview, and never starts.';
   const selection = selectionOf(object);
-  // A stop of the plugin may consist of more than the annotation. Whoever has set only that may not have the plugin.
-  if (isSuspendOfStop(object) || stoppedBy(object) === 'suspend')
-    return `To resume: ${pluginCommand('resume', object)}`;
+  if (stoppedBy(object) === 'suspend') return `To resume: ${pluginCommand('resume', object)}`;
   if (stoppedBy(object) === 'suspend,stop')
     return `It is suspended too. To end only the stop: ${pluginCommand('resume --stop-only', object)}`;
   if (isStopped(object)) {
@@ -100,28 +97,4 @@ export function howToResume(object: Suspended): string {
   if (isSuspendedByTool(object)) return 'To resume, set spec.suspend to false in Git.';
   const { name, namespace } = object.metadata;
   return `To resume: kubectl patch ${selection.resource} ${name} --namespace ${namespace} --type merge --patch '{"spec":{"suspend":false}}'`;
-}
-
-/**
- * Whether `spec.suspend` is part of the object's stop, and no suspension of its own. A stop without the mark
- * `STOPPED_BY` may have set both on a tool's object, and has then left the field without an owner.
- */
-export function isSuspendOfStop(object: Suspended): boolean {
-  const isUnmarkedStop = hasStopAnnotation(object) && stoppedBy(object) === undefined;
-  const includesSpec = stoppedBy(object) === 'stop,spec' || (isUnmarkedStop && isManagedByTool(object));
-  return includesSpec && object.spec.suspend && !object.isSuspendOwned;
-}
-
-/**
- * Whether a stop no longer needs `spec.suspend`, because the operator obeys the annotation. The field should then be
- * cleared, so that a commit of `suspend: true` reaches the object (docs/development/decisions/emergency-stop.md).
- */
-export function mayClearSuspend(object: Suspended): boolean {
-  const isConfirmed = isSuspendOfStop(object) && object.status?.suspension?.cause === 'Stop';
-  return isConfirmed && object.masksSuspendInGit === true && !isDraft(object);
-}
-
-/** Returns the patch that clears `spec.suspend`. It fails if the object has changed since it was read. */
-export function clearSuspendPatch({ metadata: { resourceVersion } }: Suspended): object {
-  return { metadata: { resourceVersion }, spec: { suspend: false } };
 }

@@ -284,13 +284,14 @@ describe('approval as a separate permission, on a real API server,', () => {
     expect(names).to.not.match(/\/(old|made)/);
   });
 
-  it('lets the operator, but no editor, clear spec.suspend of a stopped maintenance', async () => {
+  it('lets neither the operator nor an editor clear spec.suspend of a stopped maintenance', async () => {
     const metadata = { name: 'held', namespace: NAMESPACE, annotations: { 'pve-cslb.io/stopped': 'now' } };
     await lab.controlPlane.api.create(nodeMaintenance(metadata, { suspend: true }));
     const clear = ['patch', 'nmaint/held', '--type=merge', '--patch={"spec":{"suspend":false}}'];
     expect((await as('editor', ...clear)).stderr).to.match(/needs the verb `approve`/);
     const operator = { namespace: SYSTEM, name: 'pve-cslb-operator' };
-    expectDone(await lab.kubectlAs(operator, [`--namespace=${NAMESPACE}`, ...clear]));
+    const { stderr } = await lab.kubectlAs(operator, [`--namespace=${NAMESPACE}`, ...clear]);
+    expect(stderr).to.match(/needs the verb `approve`/);
   });
 
   it('allows all other edits, including those that restrict the policy', async () => {

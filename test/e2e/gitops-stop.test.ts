@@ -1,8 +1,7 @@
 // @extended: It repeats with a real API server what quicker tests check.
 
 import { expect } from 'chai';
-import { NEVER_ABORTED } from '../../src/lib/abort.ts';
-import { BALANCE_POLICIES, type StoredMaintenance } from '../../src/resources/kinds.ts';
+import type { StoredMaintenance } from '../../src/resources/kinds.ts';
 import { openPluginShell, type PluginShell } from '../support/commands/kubectl-plugin.ts';
 import { skewedCluster } from '../support/lab/balance-scenario.ts';
 import { type Lab, openLab } from '../support/lab/lab.ts';
@@ -14,13 +13,7 @@ import {
   stateOf,
 } from '../support/lab/lab-objects.ts';
 import { waitFor } from '../support/processes/wait-for.ts';
-import { onRealServer } from '../support/scenarios/api-place.ts';
-import {
-  type AppliedObject,
-  ARGO_CD,
-  createGitOpsManager,
-  FLUX,
-} from '../support/third-party/gitops-manager.ts';
+import { ARGO_CD, createGitOpsManager, FLUX } from '../support/third-party/gitops-manager.ts';
 
 // The interval is so long that only a change can cause an evaluation.
 describe('a person who works on a policy that Flux syncs', () => {
@@ -94,29 +87,6 @@ describe('a person who works on a policy that Flux syncs', () => {
       });
     }
 
-    /** Stores an unmarked stop that has set spec.suspend too, as the first release does without a confirmation. */
-    async function storeUnfinishedStop(name: string): Promise<void> {
-      const annotations = { 'pve-cslb.io/stopped': '2026-01-08T03:00:00Z' };
-      const patch = JSON.stringify({ metadata: { annotations }, spec: { suspend: true } });
-      await lab.kubectl(['patch', `nmaint/${name}`, '--type=merge', '--field-manager=cslb', '-p', patch]);
-      const shown = await lab.kubectl(['get', `nmaint/${name}`, '-o', 'json', '--show-managed-fields']);
-      const { managedFields = [] }: AppliedObject['metadata'] = JSON.parse(shown).metadata;
-      const index = managedFields.findIndex(({ manager }) => manager === 'cslb');
-      const disown = [{ op: 'remove', path: `/metadata/managedFields/${index}/fieldsV1/f:spec` }];
-      await lab.kubectl(['patch', `nmaint/${name}`, '--type=json', '-p', JSON.stringify(disown)]);
-    }
-
-    it('cannot resume what Flux has suspended during a stop that the operator had to finish', async () => {
-      const flux = createGitOpsManager(lab, FLUX);
-      await flux.apply(manifest('old'));
-      await seen('old');
-      await storeUnfinishedStop('old');
-      const finished = await maintenanceThat('old', 'has lost spec.suspend', ({ spec }) => !spec.suspend);
-      expect(finished.status?.suspension).to.include({ cause: 'Stop' });
-      await flux.apply(manifest('old', { suspend: true }));
-      expect(await kubectl('cslb resume --all')).to.include({ code: 1 });
-    });
-
     it('keeps the spec.suspend that a person has set before a stop, also after its end', async () => {
       await createGitOpsManager(lab, ARGO_CD).apply(manifest('own'));
       await seen('own');
@@ -135,19 +105,5 @@ describe('a person who works on a policy that Flux syncs', () => {
     expect(await wait(300)).to.include({ code: 0 });
     await sync('wait', { mode: 'DryRun' });
     expect(await wait(1)).to.include({ code: 1 });
-  });
-});
-
-describe('a stop that no operator confirms', () => {
-  it('warns that it has set spec.suspend, and takes that field for no earlier suspension', async () => {
-    const { client, namespace, kubeconfig, close } = await onRealServer('unconfirmed');
-    const shell = await openPluginShell(kubeconfig);
-    await client.create(BALANCE_POLICIES, balancePolicy({ name: 'lab', namespace }, {}), NEVER_ABORTED);
-    const { stdout } = await shell.run(`kubectl cslb stop --all --namespace ${namespace}`);
-    shell.close();
-    await close();
-    expect(stdout.replaceAll('\n', ' '))
-      .to.include(`the stop includes spec.suspend for ${namespace}/lab`)
-      .and.not.include('earlier suspension');
   });
 });

@@ -10,12 +10,6 @@
 - apiGroups: [pve-cslb.io]
   resources: [nodemaintenances]
   verbs: [delete, patch]
-{{- if .Values.rbac.requireApproveVerb }}
-# For clearing spec.suspend of a stopped NodeMaintenance, so that a commit of suspend: true reaches it.
-- apiGroups: [pve-cslb.io]
-  resources: [nodemaintenances]
-  verbs: [approve]
-{{- end }}
 # Why each guest stays. The operator reads only their metadata.
 - apiGroups: [pve-cslb.io]
   resources: [guestreports]

@@ -1,4 +1,4 @@
-import { STOPPED, STOPPED_BY } from '../../../src/api/resource.ts';
+import { STOPPED } from '../../../src/api/resource.ts';
 import type { ScenarioScript } from '../../../test/support/scenarios/document.ts';
 
 /** Makes a migration take minutes, so that it is still in flight when the state is recorded. */
@@ -11,8 +11,8 @@ const BUSY_GUEST = { cpus: 8, memory: '3Gi', demand: { cpu: 6, memory: '2300Mi' 
 /** With these further guests on pve1, Cslb needs more than one round. */
 const SEVERAL_ROUNDS = { guests: { 104: {}, 105: {} } };
 
-/** The annotations that `kubectl cslb stop` sets. */
-const STOP = { [STOPPED]: '2026-01-05T12:00:00Z', [STOPPED_BY]: 'stop' };
+/** The annotation that `kubectl cslb stop` sets. */
+const STOP = { [STOPPED]: '2026-01-05T12:00:00Z' };
 
 /** The stored states from which users may upgrade. */
 export const SITUATIONS: Readonly<Record<string, ScenarioScript>> = {

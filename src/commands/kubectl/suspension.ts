@@ -1,5 +1,5 @@
 import { isComplete } from '../../api/condition-updates.ts';
-import { isDraft, isSuspended } from '../../api/suspension.ts';
+import { hasEmergencyStop, isDraft, isSuspended } from '../../api/suspension.ts';
 import { invalidInput, isOperatorError, usageError } from '../../lib/errors.ts';
 import { isFinished } from '../../presentation/view-maintenance.ts';
 import { BALANCE_POLICIES, NODE_MAINTENANCES, type StoredPolicy } from '../../resources/kinds.ts';
@@ -14,7 +14,6 @@ import {
 import { selectedClusters, selectedPolicy } from './shared/selection.ts';
 import {
   awaitConfirmation,
-  clearSuspend,
   setSuspend,
   suspensionOutcome,
   whyNotAsRequested,
@@ -28,7 +27,7 @@ import {
   suspensionReport,
   withLevel,
 } from './suspension/suspension-output.ts';
-import { hasEmergencyStop, type Pausable } from './suspension/suspension-patch.ts';
+import type { Pausable } from './suspension/suspension-patch.ts';
 
 const OPTIONS = {
   maintenance: { value: 'NAME', help: 'act on this NodeMaintenance instead of a policy' },
@@ -49,7 +48,6 @@ export const suspend = policyCommand({
     const { found, list } = await select(request);
     const patched = await setSuspend(request, found, 'Suspend');
     const [object = patched] = await awaitConfirmation([patched], list, request.io.clock);
-    await clearSuspend(request, [object], list);
     const error = whyNotAsRequested(object, 'Suspend');
     if (error) {
       const lines = withLevel('error', [`${titleOf(object)} is NOT suspended: ${error}`]);
@@ -76,21 +74,25 @@ export const resume = policyCommand({
   about: [
     'Resumes a suspended or stopped policy or maintenance. The operator makes a new plan immediately. An ' +
       'object that a tool such as Flux, Argo CD or Helm suspends stays suspended.',
-    'With --all, it ends a stop, and keeps every suspension that is no part of it. Without a stop, --all ' +
-      'resumes everything that is suspended, even by `kubectl apply`. On a terminal, it asks first if that includes a maintenance.',
+    'With --all, it ends a stop, also for objects that were deleted meanwhile, and keeps every suspension.',
     'Exit code: 1 if a change has failed, or Git keeps anything suspended.',
   ],
   options: {
     ...OPTIONS,
-    all: { help: 'resume all policies and maintenances, in all namespaces unless --namespace is given' },
+    all: {
+      help: 'end the stop of all policies and maintenances, in all namespaces unless --namespace is given',
+    },
     'stop-only': { help: 'end only the stop of `stop --all`, and keep any other suspension' },
   },
   examples: ['resume', 'resume --maintenance kernel', 'resume --all'],
   spansNamespaces: ({ all }) => all === true,
   async execute(request) {
-    const change = request.values['stop-only'] ? 'EndStop' : 'Resume';
-    if (request.values.all) return resumeAll(request, change);
-    return resumeOne(request, (await select(request)).found, change);
+    if (request.values.all) return resumeAll(request);
+    return resumeOne(
+      request,
+      (await select(request)).found,
+      request.values['stop-only'] ? 'EndStop' : 'Resume',
+    );
   },
 });
 
@@ -141,16 +143,16 @@ async function resumeOne(
     : [`${titleOf(object)} is no longer suspended.`];
   const result = error ? withLevel('error', [`${titleOf(object)} is NOT resumed: ${error}`]) : success;
   return {
-    ...outputFor(object, [...result, ...resumeInGitLines([found], request.wrap)]),
+    ...outputFor(object, [...result, ...resumeInGitLines([found])]),
     exitCode: error ? 1 : 0,
   };
 }
 
-async function resumeAll(request: Request, change: 'EndStop' | 'Resume'): Promise<CommandOutput> {
+async function resumeAll(request: Request): Promise<CommandOutput> {
   if (request.policyName !== undefined || request.values.maintenance !== undefined) {
     throw usageError('give either --all or a name, not both.');
   }
-  const output = await setSuspendOnAll(request, change);
+  const output = await setSuspendOnAll(request, 'EndStop');
   return output.lines.length === 0 ? { ...output, lines: ['Nothing is suspended.'] } : output;
 }
 

@@ -1,9 +1,10 @@
 import type { PveClusterStatus } from '../../api/generated/pve-cluster.ts';
 import { CLUSTER_LIMITS } from '../../api/generated/status-limits.ts';
-import { isStopped } from '../../api/suspension.ts';
+import { hasEmergencyStop, isDraft, isStopped, resumedUids } from '../../api/suspension.ts';
 import { type NamespacedName, objectKey } from '../../kubernetes/client/kubernetes-object.ts';
 import type { ObjectChange } from '../../kubernetes/runtime/reflector.ts';
 import { persistStatusChange, statusEquals } from '../../kubernetes/runtime/status-writer.ts';
+import { DAY_MS } from '../../lib/duration.ts';
 import { isManagedByTool } from '../../resources/deployment-tools.ts';
 import {
   FIELD_MANAGER,
@@ -22,10 +23,12 @@ import { type Suspension, suspensionOf } from '../../resources/suspension-status
 export type StopKeeper = ReturnType<typeof createStopKeeper>;
 
 type Stoppable = StoredPolicy | StoredMaintenance;
+type Named = { readonly kind: string; readonly metadata: NamespacedName };
 type Stop = NonNullable<PveClusterStatus['stops']>[number];
 
 interface StoppableCache {
   get(key: string): Stoppable | undefined;
+  list(): readonly Stoppable[];
   onChange(handler: (change: ObjectChange<Stoppable>) => void): void;
 }
 
@@ -40,12 +43,18 @@ interface Caches {
 
 /** Bounds the memory that the stops of deleted objects take. Older ones are still found in `status.stops`. */
 const MAX_KNOWN_STOPS = 1_000;
+/** A tool creates an object again within this time. A later object of the same name is new work. */
+const RECREATION_MS = DAY_MS;
 
 export function createStopKeeper({ client, clock, random }: RecordServices, caches: Caches) {
   /** What this process has seen, which outranks the cached PveClusters and outlasts their deletion. */
   const known = new Map<string, Stop | 'Ended'>();
-  const keyOf = (object: { readonly kind: string; readonly metadata: NamespacedName }) =>
-    `${object.kind}/${objectKey(object)}`;
+  /** When this process first missed the object of a known stop, on the monotonic clock. */
+  const missingSince = new WeakMap<Stop, number>();
+  const keyOf = (object: Named) => `${object.kind}/${objectKey(object)}`;
+  const keyIn = (namespace: string, { kind, name }: Stop) => keyOf({ kind, metadata: { namespace, name } });
+  const isDeleted = (namespace: string, { kind, name }: Stop) =>
+    !(kind === 'BalancePolicy' ? caches.policies : caches.maintenances).get(`${namespace}/${name}`);
 
   /** The new object may refer to another PveCluster than the deleted one. */
   const clustersBeside = ({ metadata }: Stoppable) =>
@@ -54,7 +63,8 @@ export function createStopKeeper({ client, clock, random }: RecordServices, cach
   function lastStop(object: Stoppable): Stop | undefined {
     const stored = () => clustersBeside(object).flatMap(({ status }) => status?.stops ?? []);
     const stop = known.get(keyOf(object)) ?? stored().find((each) => isFor(each, object));
-    return stop === 'Ended' ? undefined : stop;
+    if (stop === undefined || stop === 'Ended') return undefined;
+    return afterResume(stop, clustersBeside(object));
   }
 
   function remember(object: Stoppable, stop: Stop | undefined): void {
@@ -75,13 +85,24 @@ export function createStopKeeper({ client, clock, random }: RecordServices, cach
       remember(object, stopOf(object, suspensionOf(object, clock.now())));
   }
 
-  /** An earlier process may have stored the stops that a deleted PveCluster takes along. */
-  function rememberStored({ kind, object: { metadata, status } }: ObjectChange<StoredCluster>): void {
-    if (kind !== 'Deleted') return;
+  /** An earlier process may have stored stops, which a deleted PveCluster would take along. */
+  function rememberStored({ metadata, status }: StoredCluster): void {
     for (const stop of status?.stops ?? []) {
-      const key = keyOf({ kind: stop.kind, metadata: { namespace: metadata.namespace, name: stop.name } });
+      const key = keyIn(metadata.namespace, stop);
       if (!known.has(key)) setKnown(key, stop);
     }
+  }
+
+  /** Whether the namespace has objects, and no stop holds any of them, not even one that it has yet to inherit. */
+  function isAtWork(namespace: string): boolean {
+    const objects = [...caches.policies.list(), ...caches.maintenances.list()].filter(
+      (object) => object.metadata.namespace === namespace && !isDraft(object),
+    );
+    const isHeld = (object: Stoppable) => {
+      const stop = lastStop(object);
+      return hasEmergencyStop(object) || (stop !== undefined && stop.stoppedBy !== 'suspend');
+    };
+    return objects.length > 0 && !objects.some(isHeld);
   }
 
   /** Replaces the object's entry. In a full list, the oldest stop of a deleted object gives way. */
@@ -91,8 +112,7 @@ export function createStopKeeper({ client, clock, random }: RecordServices, cach
     if (index >= 0) return stop ? stops.with(index, stop) : stops.toSpliced(index, 1);
     if (!stop) return stops;
     if (stops.length < CLUSTER_LIMITS.stops) return [...stops, stop];
-    const cacheOf = ({ kind }: Stop) => (kind === 'BalancePolicy' ? caches.policies : caches.maintenances);
-    const deleted = stops.findIndex((each) => !cacheOf(each).get(`${metadata.namespace}/${each.name}`));
+    const deleted = stops.findIndex((each) => isDeleted(metadata.namespace, each));
     return deleted < 0 ? stops : [...stops.toSpliced(deleted, 1), stop];
   }
 
@@ -119,11 +139,31 @@ export function createStopKeeper({ client, clock, random }: RecordServices, cach
     });
   }
 
-  caches.clusters.onChange(rememberStored);
+  caches.clusters.onChange(({ kind, object }) => kind === 'Deleted' && rememberStored(object));
   caches.policies.onChange(rememberDeleted);
   caches.maintenances.onChange(rememberDeleted);
 
   return {
+    /**
+     * Ends the stops of deleted objects that `resume --all` has named, or that have outlasted the stop of their
+     * namespace. Returns the stops that the PveCluster still has to store.
+     */
+    expireStops(cluster: StoredCluster): Stop[] {
+      const { namespace } = cluster.metadata;
+      rememberStored(cluster);
+      for (const [key, stop] of known) {
+        if (stop === 'Ended' || key !== keyIn(namespace, stop) || !isDeleted(namespace, stop)) continue;
+        const since = missingSince.get(stop) ?? clock.monotonic();
+        const isOutlived = clock.monotonic() - since >= RECREATION_MS && isAtWork(namespace);
+        const rest = isOutlived ? undefined : afterResume(stop, [cluster]);
+        if (rest) missingSince.set(rest, since);
+        known.set(key, rest ?? 'Ended');
+      }
+      return (cluster.status?.stops ?? []).flatMap((stop) => {
+        const rest = isDeleted(namespace, stop) ? known.get(keyIn(namespace, stop)) : undefined;
+        return rest === 'Ended' ? [] : (rest ?? stop);
+      });
+    },
     /** Returns the object's suspension, including a stop that it inherits now, once the PveCluster has that stop. */
     async keep(object: Stoppable, signal: AbortSignal): Promise<Suspension | undefined> {
       const canReturn = isManagedByTool(object);
@@ -140,6 +180,12 @@ export function createStopKeeper({ client, clock, random }: RecordServices, cach
       return suspension;
     },
   };
+}
+
+/** Returns what `resume --all` has left of a deleted object's stop. It keeps a suspension. */
+function afterResume(stop: Stop, clusters: readonly StoredCluster[]): Stop | undefined {
+  if (!clusters.flatMap(resumedUids).includes(stop.uid)) return stop;
+  return stop.stoppedBy && { ...stop, stoppedBy: 'suspend' };
 }
 
 function isFor({ kind, name }: Stop, object: Stoppable): boolean {

@@ -81,19 +81,18 @@ describe('a stop and its end', () => {
     });
   }
 
-  it('start a suspended reboot after a second resume --all only if the user agrees on the terminal', async () => {
-    const world = await open();
-    await world.create(REBOOT_WORK, { suspend: true });
-    await world.type('stop --all');
-    const first = await world.run('resume --all', { typed: [] });
-    expect(first.code, first.stderr).to.equal(0);
-
-    const second = await world.run('resume --all', { typed: ['n'] });
-    expect(second.stderr).to.include('No stop is in force').and.include(`${world.namespace}/work`);
-    expect(await world.startsWork()).to.equal(false);
-    await world.run('resume --all', { typed: ['y'] });
-    expect(await world.startsWork()).to.equal(true);
-  });
+  for (const [how, park] of Object.entries(PARKINGS)) {
+    it(`keep a reboot suspended by ${how}, if only the policy was stopped, and resume --all is repeated`, async () => {
+      const world = await open();
+      await park(world, REBOOT_WORK);
+      const stop = { metadata: { annotations: { 'pve-cslb.io/stopped': '2026-01-05T12:00:00Z' } } };
+      await world.patch(POLICY_WORK.kind, 'lab', stop);
+      for (const _ of ['first', 'second']) {
+        expect(await world.type('resume --all')).to.include('kubectl cslb resume --maintenance work');
+        expect(await world.startsWork()).to.equal(false);
+      }
+    });
+  }
 
   it('keep a reboot suspended that a user has created during the stop', async () => {
     const world = await open();

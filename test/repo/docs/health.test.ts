@@ -141,9 +141,8 @@ describe('the documented Argo CD action resume', () => {
   const resume = (metadata: object, suspend: boolean, status = {}) =>
     runArgoCdAction('resume', { metadata, spec: { suspend }, status });
 
-  it('keeps a spec.suspend that was set before the stop', async () => {
-    const managedFields = [{ manager: 'kubectl-patch', fieldsV1: { 'f:spec': { 'f:suspend': {} } } }];
-    for (const metadata of [{ annotations: stoppedBy('stop') }, { annotations: STOPPED, managedFields }]) {
+  it('keeps a spec.suspend, also if an earlier build has set it with the stop', async () => {
+    for (const metadata of [{ annotations: STOPPED }, { annotations: stoppedBy('stop,spec') }]) {
       const resumed = await resume(metadata, true);
       expect(resumed.spec.suspend).to.equal(true);
       expect(JSON.stringify(resumed)).to.not.include('pve-cslb.io/stopped');
@@ -166,10 +165,6 @@ describe('the documented Argo CD action resume', () => {
     const actions = await argoCdActions({ kind: 'NodeMaintenance', metadata, status: {} });
     expect(actions.resume).to.deep.equal({ disabled: false });
     expect(JSON.stringify(await resume(metadata, false))).to.not.include('stopped-by');
-  });
-
-  it('clears the spec.suspend of an unmarked stop', async () => {
-    expect((await resume({ annotations: STOPPED }, true)).spec.suspend).to.equal(false);
   });
 
   it('is offered for an inherited stop, and ends it', async () => {

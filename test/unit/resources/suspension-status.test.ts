@@ -5,10 +5,10 @@ import { howToResume } from '../../../src/resources/suspension-status.ts';
 
 describe('the way to resume a stopped policy', () => {
   const metadata = { namespace: 'proxmox', name: 'lab', annotations: { [STOPPED]: 'true' } };
-  const stopped = (suspend: boolean, labels = {}) =>
+  const stopped = (suspend: boolean) =>
     ({
       kind: 'BalancePolicy',
-      metadata: { ...metadata, labels },
+      metadata: metadata,
       spec: { suspend },
     }) as unknown as StoredPolicy;
 
@@ -21,12 +21,6 @@ describe('the way to resume a stopped policy', () => {
   it('says that a suspended policy stays suspended without the annotation', () => {
     expect(howToResume(stopped(true))).to.equal(
       'It is suspended too. To end only the stop: kubectl annotate -n proxmox bpol lab pve-cslb.io/stopped-',
-    );
-  });
-
-  it("is the command of the plugin if the stop has set spec.suspend on a tool's policy too", () => {
-    expect(howToResume(stopped(true, { 'app.kubernetes.io/managed-by': 'Helm' }))).to.equal(
-      'To resume: kubectl cslb resume lab --namespace proxmox',
     );
   });
 });

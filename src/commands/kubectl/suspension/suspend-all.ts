@@ -1,28 +1,26 @@
-import { hasInheritedStop, isDraft, isStopped, isSuspended, stoppedBy } from '../../../api/suspension.ts';
+import { hasEmergencyStop, isDraft, isSuspended } from '../../../api/suspension.ts';
 import { ApiError } from '../../../kubernetes/client/api-error.ts';
-import { objectKey } from '../../../kubernetes/client/kubernetes-object.ts';
+import { type KubernetesObject, objectKey } from '../../../kubernetes/client/kubernetes-object.ts';
 import type { ResourceKind } from '../../../kubernetes/client/resource-kind.ts';
 import { exponentialBackoff } from '../../../lib/backoff.ts';
 import { indexBy } from '../../../lib/collections.ts';
 import { invalidInput, isOperatorError, messageOf, type OperatorError } from '../../../lib/errors.ts';
 import { abbreviateList } from '../../../lib/text/listing.ts';
 import { createConcurrencyLimit } from '../../../proxmox/client/concurrency-limit.ts';
-import { BALANCE_POLICIES, NODE_MAINTENANCES } from '../../../resources/kinds.ts';
+import {
+  BALANCE_POLICIES,
+  NODE_MAINTENANCES,
+  PVE_CLUSTERS,
+  type StoredCluster,
+} from '../../../resources/kinds.ts';
 import type { CommandIo } from '../../command.ts';
-import { confirm } from '../../init/progress.ts';
 import { printable } from '../../terminal/table.ts';
 import { explainAuthError } from '../shared/auth-errors.ts';
 import { inContext } from '../shared/kubernetes-options.ts';
 import { listObjects } from '../shared/objects.ts';
 import { type CommandOutput, type PolicyCommandInput, titleOf } from '../shared/policy-command.ts';
-import {
-  awaitConfirmation,
-  clearSuspend,
-  mayIgnoreStop,
-  setSuspend,
-  suspensionOutcome,
-  whyNotAsRequested,
-} from './set-suspend.ts';
+import { endDeletedStops } from './deleted-stops.ts';
+import { awaitConfirmation, setSuspend, suspensionOutcome, whyNotAsRequested } from './set-suspend.ts';
 import {
   confirmationLines,
   continuingLines,
@@ -31,7 +29,7 @@ import {
   suspensionReport,
   withLevel,
 } from './suspension-output.ts';
-import { type Change, hasEmergencyStop, hasOwnSuspension, type Pausable } from './suspension-patch.ts';
+import { hasOwnSuspension, type Pausable } from './suspension-patch.ts';
 
 /**
  * The maximum number of concurrent requests. Requests are sent one at a time unless they take longer than
@@ -44,6 +42,9 @@ const BACKOFF_MS = { base: 1_000, cap: 15_000 } as const;
 /** If more objects than this were suspended, one `resume --all` is printed instead of a command for each. */
 const MAX_COMMANDS = 10;
 
+/** The changes that `--all` makes. It never ends a suspension. */
+type StopChange = 'Stop' | 'EndStop';
+
 /** Retries an idempotent request while the API server is unavailable. */
 type Retry = <T>(request: () => Promise<T>) => Promise<T>;
 
@@ -53,31 +54,31 @@ type Retry = <T>(request: () => Promise<T>) => Promise<T>;
  */
 export async function setSuspendOnAll(
   request: PolicyCommandInput,
-  wish: Exclude<Change, 'StopInSpec' | 'Suspend'>,
+  change: StopChange,
 ): Promise<CommandOutput> {
   const { io, wrap } = request;
-  const suspend = wish === 'Stop';
+  const suspend = change === 'Stop';
   const retry = createRetry(io);
-  const lists = [
-    findAll(request, BALANCE_POLICIES, retry),
-    findAll(request, NODE_MAINTENANCES, retry),
-  ] as const;
-  const findBoth = async () => (await Promise.all(lists)).flatMap(({ found }) => found);
-  // A stop waits for no other list. A resumption has to know first whether a stop is in force.
-  const stopped = wish === 'Resume' ? (await findBoth()).filter(hasEmergencyStop) : [];
-  if (wish === 'Resume' && stopped.length === 0) await confirmStart(request, (await lists[1]).found);
-  const changeOf = (object: Pausable) => (wish === 'Resume' ? resumptionOf(object, stopped) : wish);
-  const changeKind = async (list: Promise<Found>) =>
-    changeAll(request, await list, { isStop: suspend, changeOf }, retry);
-  const [policies, maintenances] = await Promise.all([changeKind(lists[0]), changeKind(lists[1])]);
+  const changeKind = async (kind: ResourceKind) =>
+    changeAll(request, await findAll(request, kind, retry), change, retry);
+  const [policies, maintenances] = await Promise.all([
+    changeKind(BALANCE_POLICIES),
+    changeKind(NODE_MAINTENANCES),
+  ]);
   if (policies.error && maintenances.error) throw policies.error;
   const errors = [policies, maintenances].flatMap(({ error }) => error ?? []);
-  const found = await findBoth();
-  if (found.length + errors.length === 0)
+  const found = [...policies.found, ...maintenances.found];
+  // An object that could not be listed would pass for a deleted one.
+  const isPartial = policies.isPartial || maintenances.isPartial;
+  const deleted = suspend || errors.length > 0 ? [] : await resumeDeleted(request, found, retry, isPartial);
+  if (found.length + errors.length + deleted.length === 0)
     throw invalidInput('there is no BalancePolicy and no NodeMaintenance.');
   const results = [...policies.results, ...maintenances.results];
   const objects = results.map(({ object }) => object);
-  const failed = results.filter(({ error }) => error !== undefined);
+  const failed = [
+    ...results.map(({ object, error }) => ({ title: titleOf(object), error })),
+    ...deleted,
+  ].filter(({ error }) => error !== undefined);
   const changed = results.flatMap(({ object, error }) => (error === undefined ? [object] : []));
   const state = suspend ? 'suspended' : 'resumed';
   const describe = (object: Pausable) =>
@@ -95,16 +96,17 @@ export async function setSuspendOnAll(
   return {
     lines: [
       ...changed.flatMap(describe),
-      ...failed.flatMap(({ object, error }) => alarm(`${titleOf(object)} is NOT ${state}: ${error}`)),
+      ...deleted.flatMap(({ title, error }) => (error === undefined ? `${title} is no longer stopped.` : [])),
+      ...failed.flatMap(({ title, error }) => alarm(`${title} is NOT ${state}: ${error}`)),
       ...errors.flatMap((error) => alarm(`NOT everything is ${state}: ${error.message}`)),
-      ...(policies.isPartial || maintenances.isPartial ? withLevel('warning', wrap(partial)) : []),
+      ...(isPartial ? withLevel('warning', wrap(partial)) : []),
       ...(suspend
         ? [
             ...confirmationLines(changed, wrap),
             ...continuingLines(objects, wrap),
             ...resumeAdvice(changed, request),
           ]
-        : resumeInGitLines(found.filter(isResumable), wrap)),
+        : resumeInGitLines(found.filter(isResumable))),
     ],
     reports: policies.results.map(report),
     maintenances: maintenances.results.map(report),
@@ -114,30 +116,17 @@ export async function setSuspendOnAll(
   };
 }
 
-/**
- * Asks on a terminal before suspended maintenances start. The user may want to end a stop that has ended already.
- * @throws OperatorError `Usage` unless the user agrees
- */
-async function confirmStart(
-  { io, wrap }: PolicyCommandInput,
-  maintenances: readonly Pausable[],
-): Promise<void> {
-  const names = abbreviateList(maintenances.filter(isResumable).map(objectKey));
-  if (names === '' || !io.canPrompt) return;
-  io.stderr.write(
-    `${wrap(`No stop is in force, so this ends every suspension, and starts ${names}.`).join('\n')}\n`,
-  );
-  await confirm(io, 'Resume everything?', 'Cancelled; nothing was changed.');
-}
-
-/**
- * Decides what `resume --all` ends: the stop if there is one, and otherwise every suspension. A stop without the mark
- * `STOPPED_BY` may have set only `spec.suspend` on an object, and has then left that field without an owner.
- */
-function resumptionOf(object: Pausable, stopped: readonly Pausable[]): 'EndStop' | 'Resume' {
-  if (stopped.length === 0) return 'Resume';
-  const isUnmarked = stopped.every((each) => stoppedBy(each) === undefined && !hasInheritedStop(each));
-  return isUnmarked && !isStopped(object) && !object.isSuspendOwned ? 'Resume' : 'EndStop';
+/** Ends the stops of deleted objects. A user who may not list the PveClusters ends only those of live objects. */
+async function resumeDeleted(
+  request: PolicyCommandInput,
+  liveObjects: readonly Pausable[],
+  retry: Retry,
+  isPartial: boolean,
+) {
+  const { found, error } = await findAll<StoredCluster>(request, PVE_CLUSTERS, retry, isPartial);
+  if (error && error.code !== 'Forbidden')
+    return [{ title: 'What was deleted during the stop', error: error.message }];
+  return (await Promise.all(found.map((cluster) => endDeletedStops(request, cluster, liveObjects)))).flat();
 }
 
 function resumeAdvice(suspended: readonly Pausable[], request: PolicyCommandInput): readonly string[] {
@@ -158,14 +147,14 @@ function resumeAdvice(suspended: readonly Pausable[], request: PolicyCommandInpu
   ];
 }
 
-interface Found {
-  readonly found: readonly Pausable[];
+interface Found<T> {
+  readonly found: readonly T[];
   /** Whether other namespaces may have more objects. */
   readonly isPartial: boolean;
   /** Why the objects could not be listed. */
   readonly error?: OperatorError;
   /** Reads the objects again. */
-  list(): Promise<readonly Pausable[]>;
+  list(): Promise<readonly T[]>;
 }
 
 /** An object after the command, and why it is not as requested. */
@@ -174,14 +163,14 @@ interface Result {
   readonly error?: string | undefined;
 }
 
-async function findAll(
+async function findAll<T extends KubernetesObject = Pausable>(
   request: PolicyCommandInput,
   kind: ResourceKind,
   retry: Retry,
   isPartial = false,
-): Promise<Found> {
+): Promise<Found<T>> {
   const { client, namespace, values } = request;
-  const list = () => listObjects<Pausable>(client, kind, isPartial ? namespace : values.namespace);
+  const list = () => listObjects<T>(client, kind, isPartial ? namespace : values.namespace);
   try {
     return { found: await retry(list), isPartial, list };
   } catch (error) {
@@ -195,34 +184,30 @@ async function findAll(
 
 async function changeAll(
   request: PolicyCommandInput,
-  listed: Found,
-  { isStop, changeOf }: { readonly isStop: boolean; changeOf(object: Pausable): Change },
+  listed: Found<Pausable>,
+  change: StopChange,
   retry: Retry,
 ) {
+  const isStop = change === 'Stop';
   const limited = createConcurrencyLimit(MAX_REQUESTS, SLOW_REQUEST_MS);
-  async function patch(object: Pausable, change: Change): Promise<Result & { readonly change: Change }> {
-    if (change === 'EndStop' && !hasEmergencyStop(object)) return { object, change };
+  async function patch(object: Pausable): Promise<Result> {
+    if (!isStop && !hasEmergencyStop(object)) return { object };
     try {
-      return { object: await retry(() => limited(() => setSuspend(request, object, change))), change };
+      return { object: await retry(() => limited(() => setSuspend(request, object, change))) };
     } catch (error) {
-      return { object, change, error: messageOf(explainAuthError(error)) };
+      return { object, error: messageOf(explainAuthError(error)) };
     }
   }
   // An object that is already suspended is stopped too, because another client may be resuming it.
   const selected = listed.found.filter((object) => (isStop ? !isDraft(object) : isResumable(object)));
-  const patched = await Promise.all(selected.map((object) => patch(object, changeOf(object))));
+  const patched = await Promise.all(selected.map(patch));
   const accepted = patched.flatMap(({ object, error }) => (error === undefined ? [object] : []));
   const latest = isStop ? await awaitConfirmation(accepted, listed.list, request.io.clock) : accepted;
-  if (isStop) await clearSuspend(request, latest, listed.list);
   const byKey = indexBy(latest, objectKey);
-  async function conclude(result: Result & { readonly change: Change }): Promise<Result> {
+  const results = patched.map((result): Result => {
     const object = byKey.get(objectKey(result.object));
-    if (!object) return result;
-    if (isStop && (await limited(() => mayIgnoreStop(request, object))))
-      return await patch(object, 'StopInSpec');
-    return { object, error: whyNotAsRequested(object, result.change) };
-  }
-  const results = await Promise.all(patched.map(conclude));
+    return object ? { object, error: whyNotAsRequested(object, change) } : result;
+  });
   return { ...listed, results };
 }
 

@@ -5,7 +5,6 @@ import { describeProgress } from '../../../migrations/record/downtime.ts';
 import type { ActionLine } from '../../../presentation/ui-data.ts';
 import { isManagedByTool, isSuspendedByTool, manifestEdit } from '../../../resources/deployment-tools.ts';
 import type { StoredMaintenance } from '../../../resources/kinds.ts';
-import { isSuspendOfStop } from '../../../resources/suspension-status.ts';
 import { GUEST, MIGRATION, NAME } from '../../terminal/guest-columns.ts';
 import { type ItemColumn, printable, tableOf } from '../../terminal/table.ts';
 import { type OutputLine, type PolicyCommandInput, reportOf, titleOf } from '../shared/policy-command.ts';
@@ -29,15 +28,10 @@ export function confirmationLines(suspended: readonly Pausable[], wrap: Wrap): r
     objects.length === 0 ? [] : wrap(sentence(abbreviateList(objects.map(objectKey))));
   const warning = (names: string) =>
     `The operator has NOT confirmed this for ${names}. Check that it runs and is up to date, and repeat this command.`;
-  const fallback = (names: string) =>
-    `In case the operator has another version, the stop includes spec.suspend for ${names}. A sync may undo that.`;
   return [
     ...say(confirmed, (names) => `The operator has confirmed that it starts nothing more for ${names}.`),
     ...say(safeFromTools, (names) => `No sync or rollback resumes ${names}, so commit nothing.`),
-    ...withLevel('warning', [
-      ...say(unconfirmed, warning),
-      ...say(unconfirmed.filter(isSuspendOfStop), fallback),
-    ]),
+    ...withLevel('warning', say(unconfirmed, warning)),
   ];
 }
 
@@ -50,26 +44,16 @@ export function keptSuspensionLines(
   return [...wrap(text), `  ${commandFor('resume', object)}`];
 }
 
-/**
- * Advises a commit for objects whose manifest says `suspend: true`, and warns where that is unknown.
- *
- * @param resumed The objects as they were before the command changed them.
- */
-export function resumeInGitLines(resumed: readonly Pausable[], wrap: Wrap): readonly OutputLine[] {
-  const entries = gitEntries(resumed.filter(isSuspendedByTool));
-  const masked = resumed.filter(({ masksSuspendInGit }) => masksSuspendInGit).map(objectKey);
-  const doubt = `It is not known whether Git has suspended ${abbreviateList(masked)} meanwhile. If it has, sync now, or work continues until the next sync.`;
-  return withLevel('warning', [...entries, ...(masked.length > 0 ? wrap(doubt) : [])]);
-}
-
-function gitEntries(objects: readonly Pausable[]): readonly string[] {
+/** Advises a commit for the objects whose manifest says `suspend: true`. */
+export function resumeInGitLines(resumed: readonly Pausable[]): readonly OutputLine[] {
+  const objects = resumed.filter(isSuspendedByTool);
   if (objects.length === 0) return [];
-  return [
+  return withLevel('warning', [
     'Git says `suspend: true`. To resume, write this into Git:',
     ...objects.map((object) =>
       printable(`  ${objectKey(object)}: ${manifestEdit(object.metadata, 'suspend: false')}`),
     ),
-  ];
+  ]);
 }
 
 /** Lists the migrations and reboots that a suspension does not end. */

@@ -9,16 +9,14 @@ import { trackSpecChange } from '../../../maintenance/hold/claim-cluster.ts';
 import { hasOpenReboot, latestCopy, needsHold } from '../../../maintenance/hold/hold.ts';
 import { retryIfRequested } from '../../../maintenance/reboot/failed-node.ts';
 import { takeMaintenanceSteps } from '../../../maintenance/reconcile-steps.ts';
-import { IMMEDIATE_REQUEUE_MS } from '../../../maintenance/state/maintenance-context.ts';
 import { rebootingNode } from '../../../maintenance/state/node-entries.ts';
 import { clusterKeyOf, NODE_MAINTENANCES, type StoredMaintenance } from '../../../resources/kinds.ts';
-import { clearSuspendPatch, mayClearSuspend } from '../../../resources/suspension-status.ts';
 import { findCluster, hasUnprobedClusters, REQUEUE_UNTIL_PROBED } from '../../coordination/find-cluster.ts';
 import { clusterOfReboot } from '../../maintenance-lifecycle/clean-up.ts';
 import { finishDeletion, forget } from '../../maintenance-lifecycle/delete-maintenance.ts';
 import { followOrphan } from '../../maintenance-lifecycle/follow-orphan.ts';
 import type { MaintenanceObjectScratch } from '../../maintenance-lifecycle/maintenance-scratches.ts';
-import type { MaintenanceServices, ObjectContext } from '../../maintenance-lifecycle/maintenance-services.ts';
+import type { MaintenanceServices } from '../../maintenance-lifecycle/maintenance-services.ts';
 import { connectedContext, objectContext } from '../../maintenance-lifecycle/object-context.ts';
 import { confirmSuspension, runReconcile } from '../shared/run-reconcile.ts';
 import { storeFailedReconcile } from './failed-reconcile.ts';
@@ -61,7 +59,6 @@ export async function reconcileMaintenance(
     initialConditions: initialConditions('The maintenance has not been reconciled yet.', ['Complete']),
     async reconcile(ended) {
       await confirmSuspension(record, options.stopKeeper, context.signal);
-      if (await clearSuspend(shared)) return { kind: 'RequeueAfter', milliseconds: IMMEDIATE_REQUEUE_MS };
       trackSpecChange(shared);
       rejectUnknownAction(record.object);
       const isClusterGone = options.clusters.cluster(clusterKeyOf(object)) === undefined;
@@ -89,23 +86,6 @@ export async function reconcileMaintenance(
     },
     fail: (error) => storeFailedReconcile(shared, error),
   });
-}
-
-/**
- * Clears a `spec.suspend` that a stop has left behind. Returns whether the spec has
- * changed. A rejection is no failure, because the maintenance stays stopped either way.
- */
-async function clearSuspend({ record, client, logger, signal }: ObjectContext): Promise<boolean> {
-  const { object } = record;
-  if (!mayClearSuspend(object)) return false;
-  try {
-    await client.patch(NODE_MAINTENANCES, object.metadata, clearSuspendPatch(object), signal);
-    return true;
-  } catch (error) {
-    if (!isOperatorError(error, 'ApiServerRefused')) throw error;
-    logger.debug({ detail: error.message }, 'Could not clear spec.suspend of a stopped maintenance');
-    return false;
-  }
 }
 
 /** Reads the object. Returns the error instead if the operator's permissions are gone, as with its namespace. */

@@ -106,7 +106,7 @@ async function publishResult(
   key: string,
   record: ClusterRecord,
   result: ProbeResult,
-  { clusters, clock, random, events, kubernetesNodes }: Services,
+  { clusters, clock, random, events, kubernetesNodes, stopKeeper }: Services,
   logger: Logger,
 ): Promise<ReconcileResult> {
   const before = record.object;
@@ -120,9 +120,11 @@ async function publishResult(
       activeEndpoint: __,
       lastHandledReconcileAt: ___,
       kubernetes: ____,
+      stops: _____,
       tokenExpirationTime,
       ...known
     } = previous;
+    const stops = stopKeeper.expireStops({ ...before, status: stored });
     const { identity = known.identity } = result.statusFields;
     // The watched guests and the history of another physical cluster have nothing to do with this one's.
     const isSame = (known.identity ?? identity) === identity;
@@ -133,6 +135,7 @@ async function publishResult(
       observedGeneration: generation,
       ...(request !== undefined && { lastHandledReconcileAt: request }),
       ...(kubernetes && { kubernetes }),
+      ...(stops.length > 0 && { stops }),
       ...result.statusFields,
       conditions: withConditions(stored.conditions, result.conditions, generation, clock.now()),
     };

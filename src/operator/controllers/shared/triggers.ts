@@ -16,7 +16,6 @@ import type { ObjectChange } from '../../../kubernetes/runtime/reflector.ts';
 import type { WorkQueue } from '../../../kubernetes/runtime/work-queue.ts';
 import type { StoredCluster, StoredMaintenance, StoredPolicy } from '../../../resources/kinds.ts';
 import { clusterKeyOf } from '../../../resources/kinds.ts';
-import { mayClearSuspend } from '../../../resources/suspension-status.ts';
 import type { DependentCache, Services } from './services.ts';
 
 /** The annotations that the operator reacts to. */
@@ -34,7 +33,7 @@ export const ANNOTATIONS = [
   FAIL_GATE,
 ];
 
-/** Whether a watch event triggers a reconcile. Status updates are ignored, unless they remove the status or confirm a stop. */
+/** Whether a watch event triggers a reconcile. Status updates are ignored, unless they remove the status. */
 function isTrigger(change: ObjectChange<StoredCluster | StoredPolicy | StoredMaintenance>): boolean {
   if (change.kind !== 'Updated') return true;
   const { object, previous } = change;
@@ -42,10 +41,6 @@ function isTrigger(change: ObjectChange<StoredCluster | StoredPolicy | StoredMai
     ANNOTATIONS.some(
       (name) => object.metadata.annotations?.[name] !== previous.metadata.annotations?.[name],
     ) ||
-    (object.kind === 'NodeMaintenance' &&
-      previous.kind === object.kind &&
-      mayClearSuspend(object) &&
-      !mayClearSuspend(previous)) ||
     object.metadata.generation !== previous.metadata.generation ||
     object.metadata.deletionTimestamp !== previous.metadata.deletionTimestamp ||
     (object.status?.conditions === undefined && previous.status?.conditions !== undefined)

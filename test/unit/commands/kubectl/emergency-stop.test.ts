@@ -170,12 +170,6 @@ describe('a stop with kubectl cslb', () => {
   describe('of a policy that Flux applies', () => {
     const SYNCED = ownedBy('kustomize-controller', 'Apply');
 
-    it('clears the spec.suspend of an unmarked stop once the operator confirms the annotation', async () => {
-      put({ ...SYNCED, annotations: STOP }, readyAt(0), true);
-      expect(await run('stop --all', obeys)).to.include({ code: 0 });
-      expect(marks()).to.deep.equal([false, SINCE]);
-    });
-
     it('keeps a spec.suspend without an owner that was set before the stop', async () => {
       put(SYNCED, readyAt(0), true);
       await run('stop --all', obeys);
@@ -201,33 +195,47 @@ describe('a stop with kubectl cslb', () => {
       expect(text).to.include('is NOT resumed: Git suspends it.');
     });
 
-    it('keeps a suspend: true from kubectl apply, which resume --all ends only without a stop', async () => {
+    it('keeps a suspend: true from kubectl apply, also after a second resume --all', async () => {
       for (const owner of [
         ownedBy('kubectl-client-side-apply', 'Update', 'suspend'),
         ownedBy('kubectl', 'Apply', 'suspend'),
       ]) {
         put({ ...FLUX, ...owner, annotations: STOP }, {}, true);
         expect([(await run('resume --all')).code, ...marks()]).to.deep.equal([0, true, undefined]);
-        expect([(await run('resume --all')).code, ...marks()]).to.deep.equal([0, false, undefined]);
+        expect([(await run('resume --all')).code, ...marks()]).to.deep.equal([0, true, undefined]);
       }
-      expect((await run('resume --help')).text).to.include('kubectl apply');
-    });
-
-    it('is ended with a warning if its spec.suspend may have hidden a commit', async () => {
-      put({ ...SYNCED, annotations: STOP }, {}, true);
-      const { code, text } = await run('resume');
-      expect([code, ...marks()]).to.deep.equal([0, false, undefined]);
-      expect(text).to.include('It is not known whether Git has suspended proxmox/lab');
     });
   });
 
-  it("is ended by one resume --all if it has left no mark, but spec.suspend on a plain and on Helm's object", async () => {
-    put({ ...ownedBy('helm-controller', 'Apply'), annotations: STOP }, {}, true);
-    const maintenance = demoMaintenance({});
-    server.put({ ...maintenance, spec: { ...maintenance.spec, suspend: true } });
-    expect(await run('resume --all')).to.include({ code: 0 });
-    expect(marks()).to.deep.equal([false, undefined]);
-    expect(server.readMaintenance('proxmox/kernel')?.spec.suspend).to.equal(false);
+  for (const mark of ['stop', 'stop,spec']) {
+    it(`is ended if an earlier build has marked it with ${mark}, but its spec.suspend holds until a resume by name`, async () => {
+      put({ annotations: { ...STOP, 'kubectl.pve-cslb.io/stopped-by': mark } }, {}, true);
+      expect((await run('resume --all')).text).to.include('kubectl cslb resume lab');
+      expect([stored().spec.suspend, stored().metadata.annotations]).to.deep.equal([true, {}]);
+      await run('resume lab');
+      expect(marks()).to.deep.equal([false, undefined]);
+    });
+  }
+
+  describe('of a deleted maintenance', () => {
+    beforeEach(() => {
+      const cluster = demoCluster(VERSION);
+      const stop = { kind: 'NodeMaintenance', name: 'kernel', uid: 'deleted', since: SINCE } as const;
+      server.put({ ...cluster, status: { ...cluster.status, stops: [stop] } });
+      put({ annotations: STOP });
+    });
+
+    it('makes resume --all exit with 1 if the user may not change the PveCluster', async () => {
+      server.forbid(/^PATCH pveclusters/);
+      const { code, text } = await run('resume --all');
+      expect([code, ...marks()]).to.deep.equal([1, false, undefined]);
+      expect(text).to.include('The deleted NodeMaintenance proxmox/kernel is NOT resumed');
+    });
+
+    it('is left alone by resume --all if the maintenances cannot be listed', async () => {
+      server.forbid(/^GET nodemaintenances/);
+      expect((await run('resume --all')).text).to.not.include('deleted');
+    });
   });
 
   describe('beside a draft that a dry run has left', () => {

@@ -5,12 +5,6 @@ import { type PolicyServer, startPolicyServer } from '../../../support/kubernete
 import { demoPolicy } from '../../../support/policies/demo-policy.ts';
 import { demoCluster } from '../../../support/policies/stored-cluster.ts';
 
-const FROM_FLUX = {
-  managedFields: [
-    { manager: 'kustomize-controller', operation: 'Apply', fieldsV1: { 'f:spec': { 'f:mode': {} } } },
-  ],
-};
-
 describe('kubectl cslb beside an operator of another version', () => {
   let server: PolicyServer;
   beforeEach(async () => {
@@ -52,45 +46,11 @@ describe('kubectl cslb beside an operator of another version', () => {
     expect((await run('status')).text).to.not.include('version');
   });
 
-  for (const [owner, metadata] of [
-    ['a person', {}],
-    ['Flux', FROM_FLUX],
-  ] as const) {
-    it(`adds spec.suspend to an unconfirmed stop, says so, and ends both with the stop: a policy of ${owner}`, async () => {
-      server.put({ ...stored(), metadata: { ...stored().metadata, ...metadata } });
-      const { code, text } = await run('stop --all');
-      expect([code, stored().spec.suspend]).to.deep.equal([0, true]);
-      expect(text).to.include('has NOT confirmed').and.include('includes spec.suspend for proxmox/lab');
-
-      await run('stop --all');
-      await run('resume --all');
-      expect([stored().spec.suspend, stored().metadata.annotations]).to.deep.equal([false, {}]);
-    });
-  }
-
-  it('adds spec.suspend to an unconfirmed stop if the version cannot be read', async () => {
-    server.put(demoCluster(VERSION));
-    server.forbid(/^GET pveclusters/);
-    expect([(await run('stop --all')).code, stored().spec.suspend]).to.deep.equal([0, true]);
-  });
-
-  it('sets only the annotation if that operator has confirmed the stop', async () => {
-    server.put(demoPolicy({ suspension: { cause: 'Stop', since: '2026-01-08T03:00:00Z', message: '' } }));
+  it('sets only the annotation in a stop that this operator does not confirm, and warns', async () => {
     const { code, text } = await run('stop --all');
     expect([code, stored().spec.suspend]).to.deep.equal([0, false]);
-    expect(text).to.include('has confirmed').and.not.include('spec.suspend');
-  });
-
-  it("clears the stop's spec.suspend on a policy of Flux once a repeated stop is confirmed", async () => {
-    server.put({ ...stored(), metadata: { ...stored().metadata, ...FROM_FLUX } });
-    await run('stop --all');
-    server.put({
-      ...stored(),
-      status: { suspension: { cause: 'Stop', since: '2026-01-08T03:00:00Z', message: '' } },
-    });
-    await run('stop --all');
-    expect(stored().spec.suspend).to.equal(false);
-    expect(stored().metadata.annotations).to.have.property('pve-cslb.io/stopped');
+    expect(stored().metadata.annotations).to.have.all.keys('pve-cslb.io/stopped');
+    expect(text).to.include('has NOT confirmed');
   });
 
   for (const lines of [

@@ -1,0 +1,107 @@
+// @extended: It runs a whole operator for each case.
+import { expect } from 'chai';
+import { NEVER_ABORTED } from '../../../src/lib/abort.ts';
+import {
+  FROM_GIT,
+  POLICY_WORK,
+  REBOOT_WORK,
+  type StopWorld,
+  stopWorlds,
+} from '../../support/maintenance/stop-world.ts';
+
+const OVER_A_DAY_MINUTES = 25 * 60;
+
+describe('a new reboot with the name of one that was pruned during a stop', function () {
+  this.timeout(120_000);
+  const open = stopWorlds();
+
+  async function pruned(...commands: readonly string[]): Promise<StopWorld> {
+    const world = await open();
+    await world.create(REBOOT_WORK, { windows: [{ schedule: '0 1 1 7 *', duration: '5h' }] }, FROM_GIT);
+    await world.passMinutes(0.5);
+    for (const words of commands) await world.type(words);
+    await world.remove(REBOOT_WORK);
+    await world.passMinutes(0.5);
+    return world;
+  }
+
+  async function runsAfterCommit(world: StopWorld): Promise<boolean> {
+    await world.create(REBOOT_WORK, {}, FROM_GIT);
+    return await world.startsWork();
+  }
+
+  function restart(world: StopWorld): void {
+    world.killOperator();
+    world.startOperator();
+  }
+
+  const removePolicy = ({ client, namespace }: StopWorld) =>
+    client.delete(POLICY_WORK.kind, { namespace, name: 'lab' }, NEVER_ABORTED);
+
+  it('runs right after resume --all, which names the deleted object once @core', async () => {
+    const world = await pruned('stop --all');
+    expect(await world.type('resume --all')).to.include(
+      `The deleted NodeMaintenance ${world.namespace}/work is no longer stopped.`,
+    );
+    expect(await world.type('resume --all')).to.equal('Nothing is suspended.\n');
+    expect(await runsAfterCommit(world)).to.equal(true);
+  });
+
+  it('runs after a resume --all that has found no other object and no operator', async () => {
+    const world = await pruned('stop --all');
+    await removePolicy(world);
+    world.killOperator();
+    await world.type('resume --all');
+    await world.create(REBOOT_WORK, {}, FROM_GIT);
+    world.startOperator();
+    expect(await world.startsWork()).to.equal(true);
+  });
+
+  it('inherits a later stop, although resume --all has ended the first one', async () => {
+    const world = await pruned('stop --all');
+    await world.type('resume --all');
+    await world.createStopped(REBOOT_WORK, FROM_GIT);
+    await world.remove(REBOOT_WORK);
+    expect(await runsAfterCommit(world)).to.equal(false);
+  });
+
+  it('inherits the stop if only the policy was resumed a moment ago', async () => {
+    const world = await pruned('stop --all');
+    await world.type('resume lab');
+    await world.passMinutes(5);
+    expect(await runsAfterCommit(world)).to.equal(false);
+  });
+
+  it('inherits a suspension that resume --all has kept, but not the stop', async () => {
+    const world = await pruned('suspend --maintenance work', 'stop --all');
+    await world.type('resume --all');
+    expect(await runsAfterCommit(world)).to.equal(false);
+    expect((await world.read(REBOOT_WORK)).status?.suspension).to.include({ stoppedBy: 'suspend' });
+  });
+
+  for (const [how, command, end] of [
+    ['the policy was resumed by its name', 'stop --all', ['resume lab']],
+    ['it was only suspended', 'suspend --maintenance work', []],
+  ] as const) {
+    it(`runs a day later, even just after a restart, if ${how}`, async () => {
+      const world = await pruned(command);
+      for (const words of end) await world.type(words);
+      await world.passMinutes(OVER_A_DAY_MINUTES);
+      restart(world);
+      expect(await runsAfterCommit(world)).to.equal(true);
+    });
+  }
+
+  it('inherits the stop a day later if the policy is still stopped', async () => {
+    const world = await pruned('stop --all');
+    await world.passMinutes(OVER_A_DAY_MINUTES);
+    expect(await runsAfterCommit(world)).to.equal(false);
+  });
+
+  it('inherits the stop a day later if every other object was pruned too', async () => {
+    const world = await pruned('stop --all');
+    await removePolicy(world);
+    await world.passMinutes(OVER_A_DAY_MINUTES);
+    expect(await runsAfterCommit(world)).to.equal(false);
+  });
+});
