@@ -119,6 +119,46 @@ describe('kubectl cslb, which connects through kubectl,', () => {
     expect(server.requests[0]?.path).to.match(/^\/k8s\/lab\/apis\//);
   });
 
+  /** Puts a kubectl on the PATH that fails with this message if its arguments match the pattern. */
+  async function breakKubectl(pattern: string, message: string): Promise<void> {
+    const kubectl = (await shell.run('command -v kubectl')).stdout.trim();
+    const script = `case "$*" in ${pattern}) echo '${message}' >&2; exit 1; esac; exec '${kubectl}' "$@"`;
+    writeFileSync(join(folder, 'kubectl'), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
+    shell.environment.PATH = `${folder}:${shell.environment.PATH}`;
+  }
+
+  for (const path of ['', '/k8s/lab']) {
+    it(`reaches the server's path '${path}/' with a kubectl before 1.23, such as Debian 12's`, async () => {
+      configure(userWith(`${PRINT_TOKEN} secret`), server.url + path);
+      await breakKubectl('*--append-server-path*', 'Error: unknown flag: --append-server-path');
+      expect((await shell.run('kubectl cslb stop --all')).stderr).to.satisfy(hasFoundNothing);
+      const roots = server.requests.map((request) => request.path.replace(/\/(apis|version)\b.*/, ''));
+      expect([...new Set(roots)]).to.deep.equal([path]);
+    });
+  }
+
+  it("quotes kubectl, and blames no login, if kubectl's proxy cannot start", async () => {
+    configure({ token: 'secret' });
+    await breakKubectl('proxy*', 'error: proxies are forbidden');
+    const { code, stderr } = await shell.run('kubectl cslb stop --all');
+    expect(stderr).to.match(/`kubectl proxy`.* cannot start: error: proxies are forbidden/i);
+    expect([code, stderr.includes('log in')]).to.deep.equal([2, false]);
+  });
+
+  for (const [problem, name] of [
+    ['is gone', 'gone'],
+    ['is too long for a socket', 'x'.repeat(110)],
+  ] as const) {
+    it(`names the temporary directory, and blames no login, if that directory ${problem}`, async () => {
+      configure({ token: 'secret' });
+      shell.environment.TMPDIR = join(temporary, name);
+      if (name !== 'gone') mkdirSync(shell.environment.TMPDIR);
+      const { code, stderr } = await shell.run('kubectl cslb stop --all');
+      expect(stderr).to.include('cannot start').and.include(`${shell.environment.TMPDIR} (TMPDIR)`);
+      expect([code, stderr.includes('log in')]).to.deep.equal([2, false]);
+    });
+  }
+
   const oidc = { 'client-id': 'kubectl', 'idp-issuer-url': 'https://127.0.0.1:1' };
   const failedLogins: Readonly<Record<string, readonly [user: object, cause: RegExp]>> = {
     'a credential plugin fails': [userWith('echo Expired. >&2; exit 7'), /^Expired\.\n.*exit code 7/],

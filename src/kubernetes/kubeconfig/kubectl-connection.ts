@@ -9,6 +9,7 @@ import type { KubeConnection } from './kube-connection.ts';
 import { kubeconfigOf, resolveContext } from './kubeconfig.ts';
 import { type KubectlProcess, startProxy } from './kubectl-proxy.ts';
 import { type KubeConfigSource, loadKubeConfig } from './load-kubeconfig.ts';
+import type { PreparedRequest } from './pooled-kube-config.ts';
 
 /** `kubectl proxy` accepts only this host name. */
 const PROXY_URL = 'http://localhost';
@@ -39,6 +40,8 @@ export async function connectThroughKubectl(
   const origin = source.kubeconfig ?? (io.env.KUBECONFIG || '~/.kube/config');
   const { context, cluster, user, namespace } = resolveContext(config, source.context, origin);
   const mayPrompt = Boolean(user.exec) && (isatty(0) || isatty(2));
+  // The proxy ignores the path of the server's URL. Its flag for that is missing before kubectl 1.23.
+  const url = PROXY_URL + cluster.server.replace(/^(\w+:\/\/)?[^/]*/, '');
   let proxy: ReturnType<typeof startProxy> | undefined;
   let login: Promise<void> | undefined;
   return {
@@ -50,9 +53,10 @@ export async function connectThroughKubectl(
         proxy = startProxy([...fileFlags, `--context=${context}`], mayPrompt, io);
       await proxy.ready;
       const failure = user.exec ? PLUGIN_FAILURE : PROVIDER_FAILURE;
-      if (user.exec || user.authProvider) login ??= logIn(proxy.dispatcher, failure, cluster.server, io);
+      if (user.exec || user.authProvider)
+        login ??= logIn({ url, dispatcher: proxy.dispatcher }, failure, cluster.server, io);
       await login;
-      return { url: PROXY_URL, headers: {}, dispatcher: proxy.dispatcher };
+      return { url, headers: {}, dispatcher: proxy.dispatcher };
     },
     checkResponse,
     close: async () => proxy?.close(),
@@ -78,14 +82,19 @@ async function viewKubeconfig(flags: readonly string[], { env }: KubectlProcess)
  * Makes kubectl log in, which it does only for a request.
  * @param failure Matches the error of a failed login. Other errors are left to the next request.
  */
-async function logIn(dispatcher: Dispatcher, failure: RegExp, server: string, io: LoginIo): Promise<void> {
+async function logIn(
+  { url, dispatcher }: Pick<PreparedRequest, 'url' | 'dispatcher'>,
+  failure: RegExp,
+  server: string,
+  io: LoginIo,
+): Promise<void> {
   const ended = new AbortController();
   io.clock.deadline(LOGIN_NOTICE_MS, ended.signal).then(
     () => io.stderr.write(`cslb: Waiting for your login, or for ${server} to respond.\n`),
     () => undefined,
   );
   try {
-    const response = await request(`${PROXY_URL}/version`, { dispatcher, headersTimeout: LOGIN_TIMEOUT_MS });
+    const response = await request(`${url}/version`, { dispatcher, headersTimeout: LOGIN_TIMEOUT_MS });
     await checkResponse(response);
     await response.body.dump();
   } catch (error) {

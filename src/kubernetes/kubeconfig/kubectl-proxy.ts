@@ -5,6 +5,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Agent } from 'undici';
 import type { Environment } from '../../lib/environment.ts';
+import { invalidInput, messageOf } from '../../lib/errors.ts';
+import { asSentence } from '../../lib/text/sentence.ts';
 
 /** kubectl's environment, and the stream that shows what a credential plugin says. */
 export interface KubectlProcess {
@@ -13,7 +15,7 @@ export interface KubectlProcess {
 }
 
 /** kubectl ignores Ctrl-C and a closing terminal, because a command's cleanup still sends requests. */
-const PROXY = `trap '' INT HUP; exec kubectl proxy --append-server-path "$@"`;
+const PROXY = `trap '' INT HUP; exec kubectl proxy "$@"`;
 
 /**
  * Reads a process ID, and waits until its input closes, which also happens if our process is killed. It then ends
@@ -28,12 +30,32 @@ read -r proxy; read -r _; end $proxy; rm -rf "$1"`;
  */
 const LOG_ENTRY = /^[EWI]?[\d/]+ [\d:.]+ +(?:\d+ proxy_server\.go:|http(?:util)?: ).*/ms;
 
+/** kubectl's errors about the file of a token or of a client certificate, which it reads before it listens. */
+const CREDENTIAL_FAILURE = /^error: open |unable to read client-/m;
+
+/** Returns the error for a proxy that has not started. Only missing credentials are a failure of the login. */
+function startFailure(cause: string): Error {
+  if (CREDENTIAL_FAILURE.test(cause)) return new Error(cause);
+  const advice = `Check kubectl, and that the temporary directory ${tmpdir()} (TMPDIR) is writable and has a short path.`;
+  return invalidInput(
+    `\`kubectl proxy\`, through which this command connects, cannot start: ${asSentence(cause)} ${advice}`,
+  );
+}
+
+function createSocketDirectory(): string {
+  try {
+    return mkdtempSync(join(tmpdir(), 'cslb-'));
+  } catch (error) {
+    throw startFailure(messageOf(error));
+  }
+}
+
 /**
  * Starts `kubectl proxy` on a Unix socket in a private directory.
  * @param needsTerminal Keeps kubectl in our session. Otherwise, no signal to our process group reaches kubectl.
  */
 export function startProxy(flags: readonly string[], needsTerminal: boolean, io: KubectlProcess) {
-  const directory = mkdtempSync(join(tmpdir(), 'cslb-'));
+  const directory = createSocketDirectory();
   const socketPath = join(directory, 'api');
   const janitor = spawn('/bin/sh', ['-c', JANITOR, 'sh', directory], { env: io.env, detached: true });
   const kubectl = spawn('/bin/sh', ['-c', PROXY, 'sh', `--unix-socket=${socketPath}`, ...flags], {
@@ -55,7 +77,9 @@ export function startProxy(flags: readonly string[], needsTerminal: boolean, io:
     /** Resolves once kubectl says that it listens. Rejects with kubectl's message if kubectl exits first. */
     ready: new Promise<unknown>((resolve, reject) => {
       kubectl.stdout.on('data', resolve);
-      kubectl.on('error', reject).on('close', () => reject(new Error(startupOutput.trim())));
+      kubectl
+        .on('error', reject)
+        .on('close', () => reject(startFailure(startupOutput.trim() || 'it has ended without a message')));
     }),
     /** Whether kubectl has ended without `close`, for example because the system was short of memory. */
     hasDied: () => (kubectl.exitCode ?? kubectl.signalCode) !== null && !dispatcher.destroyed,

@@ -6,7 +6,7 @@ import type { ResourceKind } from '../../../kubernetes/client/resource-kind.ts';
 import type { KubeConnection } from '../../../kubernetes/kubeconfig/kube-connection.ts';
 import { connectThroughKubectl } from '../../../kubernetes/kubeconfig/kubectl-connection.ts';
 import { systemClock } from '../../../lib/clock.ts';
-import { messageOf, OperatorError } from '../../../lib/errors.ts';
+import { isOperatorError, messageOf, OperatorError } from '../../../lib/errors.ts';
 import { shellQuote } from '../../../lib/text/shell-quote.ts';
 import type { CommandIo } from '../../command.ts';
 import type { OptionValues } from '../../option-table.ts';
@@ -117,6 +117,7 @@ async function logIn({ prepare, server }: KubeConnection): Promise<void> {
   try {
     await prepare();
   } catch (error) {
+    if (isOperatorError(error, 'InvalidInput')) throw error;
     throw new OperatorError('Forbidden', `you cannot log in to ${server}: ${messageOf(error)}.`, {
       cause: error,
     });
