@@ -35,8 +35,11 @@ export function currentNodes(facts: ClusterFacts): readonly CurrentNode[] {
 /** Returns the offline nodes if a probe has named them since the policy last read the cluster. */
 export function offlineAtNewerProbe({ policy, cluster }: ClusterFacts): readonly string[] | undefined {
   const { nodes, lastProbeTime = '', conditions } = cluster?.status ?? {};
-  // A failed probe leaves the old nodes in place.
-  if (!nodes || findCondition(conditions, 'Ready')?.status !== 'True') return undefined;
+  // A failed probe leaves the old nodes in place. One that has found no quorum has not failed.
+  const hasRead =
+    findCondition(conditions, 'Ready')?.status === 'True' ||
+    findCondition(conditions, 'Quorate')?.status === 'False';
+  if (!nodes || !hasRead) return undefined;
   const readTime = policy?.status?.lastEvaluationTime;
   if (readTime !== undefined && !(Date.parse(lastProbeTime) > Date.parse(readTime))) return undefined;
   return nodes.offline ?? [];

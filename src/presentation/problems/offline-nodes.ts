@@ -1,11 +1,6 @@
-import { findCondition } from '../../api/condition-updates.ts';
-import type { MaintainedNode } from '../../api/generated/node-maintenance.ts';
-import { rebootsNodes } from '../../api/maintenance-actions.ts';
-import { isActiveNode, isBeforeReboot } from '../../api/node-states.ts';
 import { guestLabel } from '../../balancing/model/guest-name.ts';
-import { matchesAnyGlob } from '../../lib/text/glob.ts';
 import { abbreviateList, countOf } from '../../lib/text/listing.ts';
-import type { StoredMaintenance } from '../../resources/kinds.ts';
+import { isDrainedByPolicy, mayBeOff } from '../../resources/planned-outage.ts';
 import type { ClusterFacts } from '../cluster-facts.ts';
 import type { ProblemView } from '../cluster-view.ts';
 import { maintainedNames, offlineAtNewerProbe, offlineNames } from '../current-nodes.ts';
@@ -20,7 +15,7 @@ const ADVICE = 'Run `pvecm status` on another node.';
 export function offlineNodeProblems(facts: ClusterFacts): readonly ProblemView[] {
   const offline = namedOffline(facts);
   const maintained = maintainedNames(facts, mayBeOff);
-  const down = offline.filter((name) => !maintained.includes(name) && !isDrained(name, facts));
+  const down = offline.filter((name) => !maintained.includes(name) && !isDrainedByPolicy(name, facts.policy));
   const named = down.length === 0 ? [] : [describeNodes(down, facts)];
   const { total = 0, online = 0 } = facts.cluster?.status?.nodes ?? {};
   const count = total - online;
@@ -42,19 +37,6 @@ function namedOffline(facts: ClusterFacts): readonly string[] {
 /** Returns the nodes that came back from a maintenance's reboot after the given time. */
 function rebootedSince(time: string | undefined, facts: ClusterFacts): readonly string[] {
   return maintainedNames(facts, ({ doneTime = '' }) => Date.parse(doneTime) > Date.parse(time ?? ''));
-}
-
-/** Whether a maintenance is rebooting the node, or has drained it so that it can be switched off, and no guest has returned. */
-function mayBeOff(node: MaintainedNode, { spec }: StoredMaintenance): boolean {
-  if (!rebootsNodes(spec.action)) return node.state === 'Drained' || node.reason === 'AwaitingNode';
-  return isActiveNode(node) && !isBeforeReboot(node);
-}
-
-function isDrained(node: string, { policy }: ClusterFacts): boolean {
-  return (
-    matchesAnyGlob(policy?.spec.placement.drainNodes ?? [], node) &&
-    findCondition(policy?.status?.conditions, 'Drained')?.status === 'True'
-  );
 }
 
 function describeNodes(names: readonly string[], { reports = [] }: ClusterFacts): ProblemView {

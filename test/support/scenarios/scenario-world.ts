@@ -45,6 +45,7 @@ export interface StoredState {
 export type ScenarioWorld = Awaited<ReturnType<typeof openScenarioWorld>>;
 
 export interface EventView extends KubernetesObject {
+  readonly type: string;
   readonly reason: string;
   readonly note: string;
 }

@@ -3,6 +3,7 @@ import { outcomeOfError } from '../../../api/error-outcomes.ts';
 import { objectKey } from '../../../kubernetes/client/kubernetes-object.ts';
 import { isOperatorError } from '../../../lib/errors.ts';
 import { manualUrl } from '../../../lib/manual.ts';
+import { abbreviateList } from '../../../lib/text/listing.ts';
 import { formatTime } from '../../../lib/timestamp.ts';
 import { notQuorate } from '../../../migrations/quorum.ts';
 import type { ClusterIdentity } from '../../../proxmox/access/identity.ts';
@@ -39,7 +40,14 @@ export function clusterProblemOf(probe: ClusterProbe, older: string | undefined)
       message: `PveCluster '${older}' is older and points to the same physical cluster, so the operator uses that one. Create your policies again with that spec.clusterRef, and delete this PveCluster. Or delete the older PveCluster.`,
     };
   }
-  return probe.quorate ? undefined : { reason: 'NotQuorate', message: `${notQuorate().message}.` };
+  return probe.quorate
+    ? undefined
+    : { reason: 'NotQuorate', message: `${notQuorate().message}.${nameOfflineNodes(probe)}` };
+}
+
+/** Returns a sentence with a leading space, or an empty text if every node is online. */
+function nameOfflineNodes({ offlineNodes }: ClusterProbe): string {
+  return offlineNodes.length === 0 ? '' : ` Offline: ${abbreviateList(offlineNodes)}.`;
 }
 
 /** Risks that do not prevent the cluster from being used. */
@@ -58,7 +66,7 @@ export function probedConditions(
   warnings: Warnings,
 ): readonly ConditionUpdate[] {
   const { total, online } = probe.nodes;
-  const summary = `Proxmox VE ${probe.version}, ${online} of ${total} nodes online.`;
+  const summary = `Proxmox VE ${probe.version}, ${online} of ${total} nodes online.${nameOfflineNodes(probe)}`;
   // A lost quorum does not set `Stalled`, because it can return by itself. The other problems need a user.
   const isStalled = problem !== undefined && problem.reason !== 'NotQuorate';
   return [

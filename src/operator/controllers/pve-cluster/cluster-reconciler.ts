@@ -10,7 +10,7 @@ import { requestAnnotation } from '../../../api/request-annotation.ts';
 import { REQUESTED_AT } from '../../../api/resource.ts';
 import { VERSION } from '../../../api/version.ts';
 import { parseKey } from '../../../kubernetes/client/kubernetes-object.ts';
-import type { EventRecorder } from '../../../kubernetes/events/event-recorder.ts';
+import type { EventRecorder, ObjectEvent } from '../../../kubernetes/events/event-recorder.ts';
 import type { ReconcileContext, ReconcileResult } from '../../../kubernetes/runtime/controller.ts';
 import { statusEquals } from '../../../kubernetes/runtime/status-writer.ts';
 import { withJitter } from '../../../lib/backoff.ts';
@@ -38,6 +38,7 @@ import {
   olderDuplicate,
   probedConditions,
 } from './cluster-conditions.ts';
+import { findNodeEvents } from './node-events.ts';
 
 /** The result of a successful or failed probe. */
 interface ProbeResult {
@@ -47,6 +48,7 @@ interface ProbeResult {
   readonly statusFields: PveClusterStatus;
   /** Whether a user must fix the credentials, their privileges or the certificates. */
   readonly needsCorrection: boolean;
+  readonly nodeEvents?: readonly ObjectEvent[];
   readonly failure?: { readonly error: unknown };
 }
 
@@ -142,6 +144,7 @@ async function publishResult(
     // Skip the status write if only `lastProbeTime` would change.
     return statusEquals(updated, previous) ? stored : { ...updated, lastProbeTime: formatTime(clock.now()) };
   });
+  for (const event of result.nodeEvents ?? []) events.record(record.object, event);
   announce(before, record.object, events, logger, result.failure);
   const interval = parseDuration(before.spec.probeInterval) ?? 60_000;
   const { lastTransitionTime = '' } = findCondition(record.status.conditions, 'Ready') ?? {};
@@ -203,6 +206,12 @@ async function probe(
       ...(tokenExpiresAt !== undefined && { tokenExpirationTime: formatTime(tokenExpiresAt) }),
     },
     needsCorrection: problem?.reason === 'Forbidden',
+    nodeEvents: await findNodeEvents(
+      cluster,
+      { ...probe, offlineNodes: offline },
+      { proxmox, caches: services.caches },
+      signal,
+    ),
   };
 }
 
