@@ -98,8 +98,8 @@ export function tellGuestStory(
     ...(fate ? [{ kind: fate.kind, message: asSentence(`Guest ${vmid} ${fate.phrase}`) }] : []),
     ...migrating,
     ...planned,
-    // A cooldown has more detail than the report's reason.
-    ...(resting.length > 0 ? resting : reason),
+    // A cooldown has more detail than the report's reason, but a tie outlasts it.
+    ...(resting.length > 0 && report?.reason !== 'TiedToNode' ? resting : reason),
     ...(report || isOutdated ? [] : blockedFacts(vmid, sources)),
   ];
   const isKnown = facts.length > 0 || isDone || hasMoved;

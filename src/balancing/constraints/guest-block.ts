@@ -66,7 +66,9 @@ function ownBlock(guest: Guest, index: ClusterIndex): GuestBlock | undefined {
       return exclusionBlock(guest, index) ?? setUpBlock(guest, index, ifOutlastsWaits);
   }
   if (!mayMove) return { kind: 'NotRunning', status };
-  return exclusionBlock(guest, index) ?? taskBlock(guest) ?? passingBlock(guest) ?? setUpBlock(guest, index);
+  return (
+    exclusionBlock(guest, index) ?? taskBlock(guest) ?? passingBlock(guest, index) ?? setUpBlock(guest, index)
+  );
 }
 
 function exclusionBlock(guest: Guest, { cluster, settings }: ClusterIndex): GuestBlock | undefined {
@@ -88,10 +90,16 @@ export function visibleTaskBlock({ activeTask, backup, dueBackup: due }: Guest):
   return backup === 'Running' ? IN_BACKUP_JOB : undefined;
 }
 
-function passingBlock({ kubernetesNode, cooldownUntil }: Guest): GuestBlock | undefined {
+function passingBlock(guest: Guest, index: ClusterIndex): GuestBlock | undefined {
+  const { kubernetesNode, cooldownUntil } = guest;
   if (kubernetesNode?.unfit !== undefined)
     return { kind: 'KubernetesNode', name: kubernetesNode.name, why: kubernetesNode.unfit };
-  return cooldownUntil === undefined ? undefined : { kind: 'CoolingDown', until: cooldownUntil };
+  if (cooldownUntil === undefined) return undefined;
+  // The end of a cooldown would read as a promise that a tied guest moves then.
+  const tie = decisiveTieBlock(guest, index);
+  return tie && traitsOfGuestBlock(tie).nature === 'Lasting'
+    ? undefined
+    : { kind: 'CoolingDown', until: cooldownUntil };
 }
 
 /**

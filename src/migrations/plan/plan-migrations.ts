@@ -153,9 +153,17 @@ async function planWithCooldowns(
   const cooldownEndOf = (vmid: number) =>
     Math.max(cooldownEnds.get(vmid) ?? 0, startCooldownEnds.get(vmid) ?? 0);
   const hasCooldowns = cluster.guests.some(({ vmid }) => cooldownEndOf(vmid) > 0);
+  /** Waiting does not help a guest that is bound to its node, so the plan rests on examined guests. */
+  async function planAfterCooldowns(): Promise<Plan> {
+    const rested = afterRestarts(examined, settings);
+    const later = await compute(examined, rested);
+    if (later.migrations.every(({ vmid }) => examinations.has(vmid))) return later;
+    const options = { ...unexamined, cluster: examined, settings: rested };
+    return (await makeExamined(planning, { ...options, compute: (wanted) => compute(wanted, rested) })).plan;
+  }
   const coolingUntil =
     (plan.result.kind === 'Exhausted' || plan.cpuSearch === 'Fruitless') && hasCooldowns
-      ? earliestCooldownEnd(await compute(examined, afterRestarts(examined, settings)), cooldownEndOf)
+      ? earliestCooldownEnd(await planAfterCooldowns(), cooldownEndOf)
       : undefined;
   const allowed = inventory.quorate ? plan : withoutMigrations(plan);
   const awaited = guestsInDoubt(request.waitingMigrations ?? [], examined, settings);
