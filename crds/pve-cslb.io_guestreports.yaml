@@ -156,6 +156,10 @@ spec:
                     description: Details, such as `locked (backup)`.
                     type: string
                     maxLength: 512
+                  advice:
+                    description: If another tool manages the guest, what a migration risks and how to allow it.
+                    type: string
+                    maxLength: 512
                   unexamined:
                     description: >-
                       True until the guest's configuration has been read. Until then, `obstacles` may be

@@ -17,6 +17,8 @@ export type Explanation = WayOut & {
   readonly cause: string;
   /** Further facts, which follow the way out. */
   readonly details?: string | undefined;
+  /** Set if the cause is the role NoAccess, which no further privilege overrides. */
+  readonly isDenied?: true;
 };
 
 /** A wait ends by itself, or says what a person can do, or both. Only a wait with advice may stall. */

@@ -1,7 +1,7 @@
 import { meaningOf } from '../api/block-reasons.ts';
 import type { ExplainedGuest, ExplainedGuests } from '../balancing/diagnostics/explained-guests.ts';
 import { compareNames } from '../balancing/model/order.ts';
-import { abbreviateList } from '../lib/text/listing.ts';
+import { abbreviateList, present } from '../lib/text/listing.ts';
 import { readReports } from '../resources/report-contents.ts';
 import { coverAllVmids, type ReportFacts } from '../resources/report-coverage.ts';
 import type { StrategyAdviceView } from './strategy-advice.ts';
@@ -22,7 +22,7 @@ export function reportedGuests(reports: readonly ReportFacts[]): ReportedGuests 
 
 /** A human-readable explanation of why a guest stays on its node. */
 export interface GuestExplanation {
-  /** The reason, in one or two sentences. */
+  /** The reason and any advice, in sentences. */
   readonly why: string;
   /** The rules that apply to the guest, such as `rule 'db'` or `HA rule 'apart'`. */
   readonly rules: readonly string[];
@@ -59,7 +59,7 @@ export function explainGuest(
   const unlessSaid = (detail: string) => (detail === guest.detail ? 'the same reason' : detail);
   const isUncertain = guest.unexamined === true && open.length > 0;
   return {
-    why: describeReason(guest, strategyAdvice),
+    why: present([describeReason(guest, strategyAdvice), guest.advice]).join(' '),
     rules: [...rules.map((name) => `rule '${name}'`), ...haRules.map((name) => `HA rule '${name}'`)],
     possible: isUncertain ? [] : open,
     possibleLead: introduceTargets(guest),

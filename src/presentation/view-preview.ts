@@ -3,6 +3,7 @@ import { adviceFor, isWhollyRead, needsPerson } from '../api/remedies.ts';
 import { describeContainerDowntime } from '../balancing/constraints/copy-time.ts';
 import { vmidAndName } from '../balancing/model/guest-name.ts';
 import { ignoreTiesTerm } from '../balancing/model/setting-terms.ts';
+import { describeToolRisks } from '../balancing/model/tool-ties.ts';
 import { formatBytes } from '../lib/bytes.ts';
 import { describeAlike } from '../lib/text/listing.ts';
 import { asSentence } from '../lib/text/sentence.ts';
@@ -93,7 +94,10 @@ export function viewPreview(
   }));
   const adviceOf = (remedy: string) => {
     if (remedy === 'IgnoreTies')
-      return `To accept that risk, set \`${ignoreTiesTerm({}, ...ignoredTies, ...blockingTies)}\` in the maintenance.`;
+      return [
+        ...describeToolRisks(blockingTies),
+        `To accept that risk, set \`${ignoreTiesTerm({ ignoredTies }, ...blockingTies)}\` in the maintenance.`,
+      ].join(' ');
     return advice?.remedy === remedy ? advice.message : adviceFor(remedy);
   };
   const remedies = [...Map.groupBy(blockers, ({ remedy }) => remedy)].map(([remedy, some]) => ({

@@ -357,12 +357,19 @@ export interface MigrationSettings {
    */
   readonly replicatedDisks?: boolean;
   /**
-   * Node ties to ignore. BackupJob: no job backs the guest up on the target. Snippet: the target may lack its `hookscript` or `cicustom` file. LocalNetwork: it uses a portless bridge, a simple zone or an unseen VNet. HostResource: it uses other host files or settings. OlderRelease: the target runs an older major release of Proxmox VE. CpuVendor: a running VM would move to a CPU of another vendor. OtherTool: its tags or notes name a tool, such as Terraform, that expects it on its node.
+   * Node ties to ignore. BackupJob: no job backs the guest up on the target. Snippet: the target may lack its `hookscript` or `cicustom` file. LocalNetwork: it uses a portless bridge, a simple zone or an unseen VNet. HostResource: it uses other host files or settings. OlderRelease: the target runs an older major release of Proxmox VE. CpuVendor: a running VM would move to a CPU of another vendor. OtherTool: it is a VM of Terraform or a similar tool, which must first be told to accept any node. NodeBoundTool: its tool looks for it only on its node.
    *
    * Items: A kind of tie.
    */
   readonly ignoreTies?: readonly (
-    'BackupJob' | 'Snippet' | 'LocalNetwork' | 'HostResource' | 'OlderRelease' | 'CpuVendor' | 'OtherTool'
+    | 'BackupJob'
+    | 'Snippet'
+    | 'LocalNetwork'
+    | 'HostResource'
+    | 'OlderRelease'
+    | 'CpuVendor'
+    | 'OtherTool'
+    | 'NodeBoundTool'
   )[];
   /**
    * The bytes per second for each migration, as a quantity from 1Mi to 9999Gi. Proxmox's own limits still apply. HA ignores this limit. Defaults to no limit.
@@ -620,7 +627,7 @@ export interface BalancePolicyStatus {
    */
   readonly migrations?: readonly MigrationEntry[];
   /**
-   * Finished migrations, newest first, up to `spec.historyLimit` and 48 `companions` in total. The oldest are dropped if the status exceeds 592 KiB.
+   * Finished migrations, newest first, up to `spec.historyLimit` and 48 `companions` in total. The oldest are dropped if the status exceeds 596 KiB.
    */
   readonly history?: readonly HistoryEntry[];
   /**
@@ -643,7 +650,14 @@ export interface BalancePolicyStatus {
      * Items: A kind of tie.
      */
     readonly ties: readonly (
-      'BackupJob' | 'Snippet' | 'LocalNetwork' | 'HostResource' | 'OlderRelease' | 'CpuVendor' | 'OtherTool'
+      | 'BackupJob'
+      | 'Snippet'
+      | 'LocalNetwork'
+      | 'HostResource'
+      | 'OlderRelease'
+      | 'CpuVendor'
+      | 'OtherTool'
+      | 'NodeBoundTool'
     )[];
     /**
      * Operator's bookkeeping. The UID of the NodeMaintenance, which may be deleted.

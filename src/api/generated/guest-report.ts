@@ -108,6 +108,10 @@ export interface ReportedGuest {
    */
   readonly detail?: string;
   /**
+   * If another tool manages the guest, what a migration risks and how to allow it.
+   */
+  readonly advice?: string;
+  /**
    * True until the guest's configuration has been read. Until then, `obstacles` may be incomplete.
    */
   readonly unexamined?: boolean;

@@ -111,7 +111,14 @@ export interface NodeMaintenanceSpec {
      * Items: A kind of tie.
      */
     readonly ignoreTies?: readonly (
-      'BackupJob' | 'Snippet' | 'LocalNetwork' | 'HostResource' | 'OlderRelease' | 'CpuVendor' | 'OtherTool'
+      | 'BackupJob'
+      | 'Snippet'
+      | 'LocalNetwork'
+      | 'HostResource'
+      | 'OlderRelease'
+      | 'CpuVendor'
+      | 'OtherTool'
+      | 'NodeBoundTool'
     )[];
     /**
      * As in a BalancePolicy.
@@ -338,7 +345,14 @@ export interface NodeMaintenanceStatus {
      * Items: A kind of tie.
      */
     readonly ties: readonly (
-      'BackupJob' | 'Snippet' | 'LocalNetwork' | 'HostResource' | 'OlderRelease' | 'CpuVendor' | 'OtherTool'
+      | 'BackupJob'
+      | 'Snippet'
+      | 'LocalNetwork'
+      | 'HostResource'
+      | 'OlderRelease'
+      | 'CpuVendor'
+      | 'OtherTool'
+      | 'NodeBoundTool'
     )[];
   }[];
   /**
@@ -609,7 +623,14 @@ export interface PreviewStatus {
    * Items: A kind of tie.
    */
   readonly ignoredTies?: readonly (
-    'BackupJob' | 'Snippet' | 'LocalNetwork' | 'HostResource' | 'OlderRelease' | 'CpuVendor' | 'OtherTool'
+    | 'BackupJob'
+    | 'Snippet'
+    | 'LocalNetwork'
+    | 'HostResource'
+    | 'OlderRelease'
+    | 'CpuVendor'
+    | 'OtherTool'
+    | 'NodeBoundTool'
   )[];
   /**
    * The further kinds that `spec.migration.ignoreTies` has to list so that the blocked guests can migrate.
@@ -617,7 +638,14 @@ export interface PreviewStatus {
    * Items: A kind of tie.
    */
   readonly blockingTies?: readonly (
-    'BackupJob' | 'Snippet' | 'LocalNetwork' | 'HostResource' | 'OlderRelease' | 'CpuVendor' | 'OtherTool'
+    | 'BackupJob'
+    | 'Snippet'
+    | 'LocalNetwork'
+    | 'HostResource'
+    | 'OlderRelease'
+    | 'CpuVendor'
+    | 'OtherTool'
+    | 'NodeBoundTool'
   )[];
   /**
    * The ways out that would work on this cluster, if guests that only HA can move are in the way.

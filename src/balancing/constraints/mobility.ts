@@ -18,6 +18,7 @@ import {
   withPermissions,
 } from '../model/permissions.ts';
 import type { BlockTraits } from '../model/reason-row.ts';
+import { isToolTie } from '../model/tool-ties.ts';
 import type { ClusterIndex } from '../rules/cluster-index.ts';
 import { isAllowedOn } from '../rules/ha-placement.ts';
 import { companionsOf, examinationBlock, guestBlock, lastingBlock } from './guest-block.ts';
@@ -143,7 +144,7 @@ function groupOfTies(guest: Guest, { settings }: ClusterIndex): BlockTraits['gro
   if (ties.length === 0) return guest.homeNode === undefined ? 'Platform' : 'Ties';
   const known = ties.filter(({ harm }) => harm !== 'Unread');
   if (known.length === 0) return 'Unexamined';
-  if (known.some(({ kind }) => kind === 'OtherTool')) return 'OtherTool';
+  if (known.some(({ kind }) => isToolTie(kind))) return 'OtherTool';
   return known.every(({ kind }) => kind === 'BackupJob') ? 'Backups' : 'Ties';
 }
 

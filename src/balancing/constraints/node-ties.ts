@@ -6,7 +6,8 @@ import type { NodeTie, TieKind } from '../model/guest-examination.ts';
 import { guestLabel } from '../model/guest-name.ts';
 import { areWaitsWaived } from '../model/impasse.ts';
 import { type BalanceSettings, type Plan, type PlannedMigration, targetsOf } from '../model/plan.ts';
-import { ignoreTiesTerm } from '../model/setting-terms.ts';
+import { ignoreTiesTerm, type TieTerms } from '../model/setting-terms.ts';
+import { isToolTie } from '../model/tool-ties.ts';
 import type { ClusterIndex } from '../rules/cluster-index.ts';
 import { forbidsNode, vouchesForNode } from '../rules/rule-types.ts';
 import { withNotes } from './migration-notes.ts';
@@ -34,16 +35,32 @@ export function tieBlock(guest: Guest, target: string, index: ClusterIndex): Tie
     const detail = `it may only return to ${guest.homeNode}, to which it is tied${isAstray ? '' : ', with the other guests of its private network'}`;
     return { kind: 'TiedToNode', detail, setting: ignoreTiesTerm(settings, ...(guest.homeTies ?? [])) };
   }
-  const tie = request === undefined ? ties[0] : unbreakableTie(guest, ties, request);
+  const holding = request === undefined ? ties : unbreakableTies(guest, ties, request);
+  const [tie] = holding;
   if (tie === undefined) return undefined;
   const isUnread = tie.harm === 'Unread' && (tie.kind === 'LocalNetwork' || request !== undefined);
   return {
-    kind: 'TiedToNode',
-    detail: tie.detail,
-    setting: ignoreTiesTerm(settings, tie.kind),
+    ...blockOfTies(holding, settings),
     ...(tie.isUncertain && { isUncertain: true }),
     ...(isUnread && { isUnread: true }),
   };
+}
+
+/** Names the first tie of each kind, and the one setting that lifts them all. */
+export function blockOfTies(ties: readonly NodeTie[], settings: TieTerms): TieBlock {
+  const kinds = unique(ties.map(({ kind }) => kind));
+  return {
+    kind: 'TiedToNode',
+    detail: kinds.map((kind) => ties.find((tie) => tie.kind === kind)?.detail).join(', and '),
+    setting: ignoreTiesTerm(settings, ...kinds),
+    ...(kinds.some(isToolTie) && { isOfTool: true }),
+  };
+}
+
+/** Returns the kinds of the ties by which other tools hold these guests. */
+export function toolTiesOf(guests: readonly Guest[], { ignoredTies }: TieTerms): readonly TieKind[] {
+  const kinds = guests.flatMap((guest) => examined(guest)?.ties ?? []).map(({ kind }) => kind);
+  return unique(kinds).filter((kind) => isToolTie(kind) && !ignoredTies?.includes(kind));
 }
 
 /**
@@ -60,6 +77,7 @@ const BREAKABLE_BY: Readonly<Record<TieKind, readonly MoveRequest[]>> = {
   // These harm only a guest that stays away.
   BackupJob: ['RoundTrip'],
   OtherTool: ['RoundTrip'],
+  NodeBoundTool: ['RoundTrip'],
   // The migration itself does the harm.
   OlderRelease: [],
   CpuVendor: [],
@@ -75,19 +93,20 @@ export function harmsWhileAway(kind: TieKind): boolean {
   return needsConsent(kind) && BREAKABLE_BY[kind].includes('RoundTrip');
 }
 
-/** Returns a tie that holds although a drain or a Pin rule asks for the move. A known tie comes first. */
-function unbreakableTie(
+/** Returns the ties that hold although a drain or a Pin rule asks for the move. Known ties hide unread ones. */
+function unbreakableTies(
   { status }: Guest,
   ties: readonly NodeTie[],
   request: MoveRequest,
-): NodeTie | undefined {
+): readonly NodeTie[] {
   const holding = ties.filter(
     ({ kind, harm }) =>
       !BREAKABLE_BY[kind].includes(request) ||
       (harm === 'Outage' && status !== 'stopped') ||
       (harm === 'Unread' && kind === 'LocalNetwork'),
   );
-  return holding.find(({ harm }) => harm !== 'Unread') ?? holding[0];
+  const known = holding.filter(({ harm }) => harm !== 'Unread');
+  return known.length > 0 ? known : holding;
 }
 
 /**

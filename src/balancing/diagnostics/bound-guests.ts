@@ -1,8 +1,6 @@
-import { present } from '../../lib/text/listing.ts';
 import { permissionsToMove } from '../constraints/mobility.ts';
-import { tiesAgainst } from '../constraints/node-ties.ts';
 import { localDisks } from '../constraints/volumes.ts';
-import { type Cluster, examined, type Guest, onlineNodes } from '../model/cluster.ts';
+import { type Cluster, examined, type Guest } from '../model/cluster.ts';
 import { TIE_KINDS } from '../model/guest-examination.ts';
 import { describeLeftoverDisks } from '../model/leftover-disks.ts';
 import { byVmid } from '../model/order.ts';
@@ -13,7 +11,7 @@ import {
   permissionTerm,
 } from '../model/permissions.ts';
 import type { BalanceSettings } from '../model/plan.ts';
-import { ignoreTiesTerm, termsOf } from '../model/setting-terms.ts';
+import { termsOf } from '../model/setting-terms.ts';
 import { type ClusterIndex, indexCluster } from '../rules/cluster-index.ts';
 import { classifyGuests, type MovabilityOptions } from './movability.ts';
 
@@ -63,7 +61,7 @@ function describeNeed(permission: MovePermission, guest: Guest, index: ClusterIn
   return describeLeftoverDisks(localDisks(examination, index)) ?? neededBecause;
 }
 
-/** Says what binds a guest that no permission frees. A tie names its setting, so all else that is needed follows. */
+/** Says what binds a guest that no permission frees. The permissions that a tied guest needs besides follow its tie. */
 function describeBond(guest: Guest, index: ClusterIndex): string {
   const ask = (ignoredTies: BalanceSettings['ignoredTies'] = []) =>
     permissionsToMove(
@@ -76,15 +74,8 @@ function describeBond(guest: Guest, index: ClusterIndex): string {
   if (mobility.block !== 'TiedToNode') return mobility.reason;
   const untied = ask(TIE_KINDS);
   if (untied.needed === undefined) return untied.mobility.reason;
-  const ties = onlineNodes(index)
-    .filter(({ name }) => name !== guest.node)
-    .flatMap(({ name }) => tiesAgainst(guest, name, index));
-  const kinds = TIE_KINDS.filter((kind) => ties.some((tie) => tie.kind === kind));
-  const further = present([
-    kinds.length > 1 && ignoreTiesTerm(settings, ...kinds),
-    ...untied.needed.map((each) => permissionTerm(each, termsOf(settings))),
-  ]);
+  const further = untied.needed.map((each) => permissionTerm(each, termsOf(settings)));
   return further.length === 0
     ? mobility.reason
-    : `${mobility.reason}, but only with ${further.join(' and ')}`;
+    : `${mobility.reason}; it also needs ${further.join(' and ')}`;
 }

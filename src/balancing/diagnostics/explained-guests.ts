@@ -1,7 +1,7 @@
 import { formatBytes } from '../../lib/bytes.ts';
 import { getOrCreate, indexBy } from '../../lib/collections.ts';
 import { companionsOf, examinationBlock, lackingPermissions } from '../constraints/guest-block.ts';
-import { tieBlockEverywhere } from '../constraints/node-ties.ts';
+import { tieBlockEverywhere, toolTiesOf } from '../constraints/node-ties.ts';
 import { persistentTargetBlock, whyNotATarget } from '../constraints/target-block.ts';
 import { targetProfile } from '../constraints/target-profile.ts';
 import {
@@ -22,6 +22,7 @@ import {
 import { byName, byVmid, groupPairs } from '../model/order.ts';
 import { PERMISSIONS } from '../model/permissions.ts';
 import { type BalanceSettings, type Plan, type SkippedGuest, targetsOf } from '../model/plan.ts';
+import { adviseOnTools } from '../model/tool-ties.ts';
 import { type ClusterIndex, indexCluster } from '../rules/cluster-index.ts';
 import { dependsOnOtherGuests } from '../rules/rule-types.ts';
 
@@ -66,6 +67,8 @@ export interface ExplainedGuest {
   readonly reason: string;
   /** A phrase with the details of the reason. */
   readonly detail?: string;
+  /** If another tool manages the guest, what a migration risks and how to allow it, in sentences. */
+  readonly advice?: string;
   /** Set if the guest's configuration has not been read, so that `obstacles` may be incomplete. */
   readonly unexamined?: boolean;
   /** The node to which the plan migrates the guest. */
@@ -152,6 +155,9 @@ export function* explainOneByOne(
     }
     const { vmid, type, name, node, tags, ha, template, kubernetesNode } = guest;
     const skip = skips.get(vmid);
+    const block = skip ? completeSkip(skip, guest, index) : skipFromExamination(guest, index);
+    const advice =
+      block?.block === 'TiedToNode' && adviseOnTools(toolTiesOf([guest], index.settings), index.settings);
     yield {
       vmid,
       type,
@@ -160,12 +166,8 @@ export function* explainOneByOne(
       tags,
       ...(guest.memoryMaxBytes > 0 && { memory: formatBytes(guest.memoryMaxBytes) }),
       ...(kubernetesNode && { kubernetesNode: kubernetesNode.name }),
-      ...reasonOf(
-        guest,
-        targets.get(vmid),
-        skip ? completeSkip(skip, guest, index) : skipFromExamination(guest, index),
-        postponed.has(vmid),
-      ),
+      ...reasonOf(guest, targets.get(vmid), block, postponed.has(vmid)),
+      ...(advice && !targets.has(vmid) && { advice }),
       ...(!template && examined(guest) === undefined && { unexamined: true }),
       rules: index.requiredRulesOf(vmid).map((rule) => rule.name),
       haRules: ha ? [...new Set(index.rulesOf(vmid).map((rule) => rule.name))] : [],
@@ -174,12 +176,15 @@ export function* explainOneByOne(
   }
 }
 
+type Skip = Pick<SkippedGuest, 'block' | 'reason'>;
+
 /**
- * Adds what a container's configuration says to the plan's reason, which ends at the forbidden restart. If no setting
- * frees the container, for example because of a bind mount, the restart is not mentioned.
+ * Adds what a guest's configuration says to the plan's reason, which ends at a cooldown or a forbidden restart. Neither
+ * is mentioned if the guest would stay anyway, for example because of a bind mount.
  */
-function completeSkip(skip: SkippedGuest, guest: Guest, index: ClusterIndex): SkippedGuest {
+function completeSkip(skip: Skip, guest: Guest, index: ClusterIndex): Skip {
   const examination = examined(guest);
+  if (skip.block === 'CoolingDown') return skipFromExamination(guest, index) ?? skip;
   if (skip.block !== 'ContainerNeedsRestart' || examination === undefined) return skip;
   const block = examinationBlock(examination, guest, index);
   if (block === undefined) return skip;
@@ -198,7 +203,7 @@ function skipFromExamination(guest: Guest, index: ClusterIndex) {
 function reasonOf(
   { status }: Guest,
   target: string | undefined,
-  skip: Pick<SkippedGuest, 'block' | 'reason'> | undefined,
+  skip: Skip | undefined,
   isPostponed: boolean,
 ): Pick<ExplainedGuest, 'reason' | 'detail' | 'target'> {
   if (target !== undefined) return { reason: 'Planned', target };

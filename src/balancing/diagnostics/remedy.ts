@@ -1,5 +1,6 @@
 import { countOf, present } from '../../lib/text/listing.ts';
 import { lackingPermissions } from '../constraints/guest-block.ts';
+import { toolTiesOf } from '../constraints/node-ties.ts';
 import type { Impasse } from '../model/impasse.ts';
 import {
   ALL_PERMISSIONS,
@@ -8,8 +9,9 @@ import {
   PERMISSIONS,
   permissionTerm,
 } from '../model/permissions.ts';
-import type { BalanceSettings } from '../model/plan.ts';
+import type { BalanceSettings, SkippedGuest } from '../model/plan.ts';
 import { type SettingTerms, termsOf } from '../model/setting-terms.ts';
+import { adviseOnTools } from '../model/tool-ties.ts';
 import { type ClusterIndex, indexCluster } from '../rules/cluster-index.ts';
 import type { BoundGuest } from './bound-guests.ts';
 
@@ -49,20 +51,21 @@ export function describeRemedy(
   ]).join(' ');
 }
 
-/** Adds the permissions that a guest needs once the impasse's own remedy has freed it. */
-export function withFurtherPermissions(
+/** Adds the settings that a guest needs once the impasse's own remedy has ended its block. */
+export function withFurtherSettings(
   impasse: Impasse,
-  vmid: number,
+  { vmid, block }: Pick<SkippedGuest, 'vmid' | 'block'>,
   { cluster, settings }: Pick<ClusterIndex, 'cluster' | 'settings'>,
 ): Impasse {
   const index = indexCluster(cluster, settings);
   const guest = index.guest(vmid);
-  const permissions = guest ? lackingPermissions(guest, index) : [];
-  if (permissions.length === 0) return impasse;
+  if (guest === undefined) return impasse;
+  const permissions = lackingPermissions(guest, index);
   const terms = termsOf(settings);
   const sentences = present([
     impasse.remedy,
-    `Then set ${listSettings(permissions, terms)}.`,
+    block !== 'TiedToNode' && adviseOnTools(toolTiesOf([guest], settings), settings),
+    permissions.length > 0 && `Then set ${listSettings(permissions, terms)}.`,
     needsNewPolicy(permissions, terms) && terms.addPolicy,
   ]);
   return { ...impasse, remedy: sentences.join(' ') };

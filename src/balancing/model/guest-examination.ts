@@ -92,6 +92,7 @@ export const TIE_KINDS = [
   'OlderRelease',
   'CpuVendor',
   'OtherTool',
+  'NodeBoundTool',
 ] as const;
 
 export type TieKind = (typeof TIE_KINDS)[number];
@@ -120,6 +121,8 @@ export interface NodeTie {
   readonly detail: string;
   /** Set if the guest's network is neither a bridge nor a VNet that the Proxmox user can see. */
   readonly isUnseen?: true;
+  /** What ends the tie, in sentences, if the usual remedy of its kind does not. */
+  readonly remedy?: string;
   /** The guest's bridge or VNet, if it reaches only the guests on the same node. */
   readonly privateNetwork?: string;
   /** The target nodes on which the dependency would not, or might not, be met. */

@@ -20,8 +20,8 @@ import { describeStorageFault } from './storage-fault.ts';
 const TIED_TO_NODE = reason(
   'Lasting',
   'Ties',
-  ({ detail, setting }: { detail: string; setting: string; isUncertain?: boolean; isUnread?: true }) =>
-    `${detail} (${setting} allows the move)`,
+  (tie: { detail: string; setting: string; isOfTool?: true; isUncertain?: boolean; isUnread?: true }) =>
+    tie.isOfTool ? tie.detail : `${tie.detail} (${tie.setting} allows the move)`,
   ({ isUnread }) => isUnread && { nature: 'Passing', group: 'Ties' },
 );
 

@@ -53,8 +53,16 @@ export function termsOf({ terms = SPEC_TERMS }: HasTerms): SettingTerms {
   return terms;
 }
 
-/** Names the setting that lets a guest migrate despite ties of these kinds. */
-export function ignoreTiesTerm(settings: HasTerms, ...kinds: readonly string[]): string {
+export interface TieTerms extends HasTerms {
+  readonly ignoredTies?: readonly string[] | undefined;
+}
+
+/**
+ * Names the setting that lets a guest migrate despite ties of these kinds. It also lists the kinds that are ignored
+ * already, because a user pastes it over the present list.
+ */
+export function ignoreTiesTerm(settings: TieTerms, ...kinds: readonly string[]): string {
   const { ignoreTie, kindSeparator } = termsOf(settings);
-  return ignoreTie.replaceAll('KIND', kinds.join(kindSeparator));
+  const listed = new Set([...(settings.ignoredTies ?? []), ...kinds]);
+  return ignoreTie.replaceAll('KIND', [...listed].join(kindSeparator));
 }

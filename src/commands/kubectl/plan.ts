@@ -49,13 +49,16 @@ export const currentPlan = policyCommand({
 async function describeTies(policy: StoredPolicy, request: PolicyCommandInput): Promise<readonly string[]> {
   if (!hasTiedGuests(policy)) return [];
   const tied = (await guestsOf(request, policy)).guests.filter(({ reason }) => reason === 'TiedToNode');
-  return [...Map.groupBy(tied, ({ detail }) => detail)]
+  const causes = [...Map.groupBy(tied, ({ detail }) => detail)]
     .sort(descending(([, guests]) => guests.length))
     .slice(0, MAX_TIES)
     .flatMap(([detail, guests]) => {
       const names = guests.map(({ vmid, name = '' }) => vmidAndName({ vmid, name }));
       return detail === undefined ? [] : asSentence(describeAlike(names, detail, 3));
     });
+  // The verdict on an exhausted plan has its own advice.
+  const isAdvised = policy.status?.evaluation?.result === 'Exhausted';
+  return present([...causes, !isAdvised && tied.find(({ advice }) => advice)?.advice]);
 }
 
 /** Whether the policy's plan counts guests that a tie keeps on their node. */

@@ -1,4 +1,5 @@
 import { describeWait } from '../../api/wait.ts';
+import { toolTiesOf } from '../../balancing/constraints/node-ties.ts';
 import { type BoundGuest, findBoundGuests } from '../../balancing/diagnostics/bound-guests.ts';
 import { type ExplainedGuests, explainGuests } from '../../balancing/diagnostics/explained-guests.ts';
 import { assessMovability, type Movability } from '../../balancing/diagnostics/movability.ts';
@@ -8,6 +9,7 @@ import { describeEstimate, describeRemainingWork, wholeJob } from '../../balanci
 import type { PlacementProblem, Plan } from '../../balancing/model/plan.ts';
 import { describeLoadFindings } from '../../balancing/model/plan-findings.ts';
 import { lacksData } from '../../balancing/model/plan-result.ts';
+import { adviseOnTools } from '../../balancing/model/tool-ties.ts';
 import { sumBy } from '../../lib/collections.ts';
 import { abbreviateList, countOf, present } from '../../lib/text/listing.ts';
 import { bulkShutdownWait } from '../../migrations/bulk-shutdown.ts';
@@ -45,6 +47,8 @@ export interface PlanPreview {
   readonly guests: ExplainedGuests;
   readonly movability: Movability;
   readonly boundGuests: readonly BoundGuest[];
+  /** How to let the guests move that another tool manages, if there are any. An impasse has its own advice. */
+  readonly toolAdvice: string | undefined;
   readonly remedy: PermissionRemedy | undefined;
   /** The cause and the remedy of an exhausted plan. */
   readonly impasse: string | undefined;
@@ -142,6 +146,7 @@ export async function previewPlan(
   const options = { hasVmPreconditions: cluster.unseen().length === 0 };
   const movability = assessMovability(known, settings, options);
   const boundGuests = findBoundGuests(known, settings, options);
+  const running = known.guests.filter(({ status }) => status === 'running');
   return {
     cluster,
     plan,
@@ -151,6 +156,7 @@ export async function previewPlan(
     movability,
     boundGuests,
     remedy: remedyFor(boundGuests, settings),
+    toolAdvice: adviseOnTools(toolTiesOf(running, settings), settings),
     ...remarks,
     notes: [
       ...remarks.notes,

@@ -20,13 +20,15 @@ const MAX_NAMED_GUESTS = 3;
 type Staying = Pick<SkippedGuest, 'vmid' | 'name' | 'reason'>;
 
 /** Says how many guests can move, and names the others with their reasons. It stands out if few can move. */
-export function boundLines({ movability, boundGuests }: PlanPreview, view: TableView): readonly string[] {
+export function boundLines(preview: PlanPreview, view: TableView): readonly string[] {
+  const { movability, boundGuests, toolAdvice, impasse } = preview;
   const summary = summarizeMovability(movability);
   if (summary === undefined) return [];
   const lines = wrapText(headingOf(summary, movability, boundGuests.length));
   return [
     ...(summary.isFew ? lines.map((line) => view.style('yellow', line)) : lines),
     ...groupLines(boundGuests, view),
+    ...(toolAdvice && !impasse ? wrapText(toolAdvice) : []),
   ];
 }
 

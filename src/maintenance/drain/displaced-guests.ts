@@ -80,6 +80,7 @@ export function assessDisplacedGuests(
     entries: displaced.filter((entry) => away.includes(entry) || isLeaving(entry)),
     condition: displacedCondition(staying, cluster, displaced.length >= MAINTENANCE_LIMITS.displaced, {
       terms,
+      ignoredTies: spec.migration?.ignoreTies ?? ignoredTies,
     }),
   };
 }

@@ -7,13 +7,13 @@ import {
   mobilityWith,
   permissionsToMove,
 } from '../../balancing/constraints/mobility.ts';
+import { blockOfTies } from '../../balancing/constraints/node-ties.ts';
 import { describeGuestBlock, isAboutCapacity } from '../../balancing/model/block.ts';
 import { examined, type Guest, requiredMemoryBytes } from '../../balancing/model/cluster.ts';
 import { isBoundByLists, STAY_TAG } from '../../balancing/model/exclusions.ts';
 import type { NodeTie, TieKind } from '../../balancing/model/guest-examination.ts';
 import type { MovePermission } from '../../balancing/model/permissions.ts';
 import type { SkippedGuest } from '../../balancing/model/plan.ts';
-import { ignoreTiesTerm } from '../../balancing/model/setting-terms.ts';
 import { describeStorageFault, preventsStart } from '../../balancing/model/storage-fault.ts';
 import { formatBytes } from '../../lib/bytes.ts';
 import { present } from '../../lib/text/listing.ts';
@@ -38,6 +38,8 @@ export interface Stay {
   readonly permissions?: readonly MovePermission[] | undefined;
   /** The whole list for `migration.ignoreTies` with which the guest would migrate. */
   readonly ignoreTies?: readonly TieKind[] | undefined;
+  /** The kinds in that list that hold the guest now. */
+  readonly ties?: readonly TieKind[] | undefined;
 }
 
 export interface FateScope extends ConsentScope {
@@ -169,10 +171,10 @@ function tiedStay(guest: Guest, ties: readonly NodeTie[], scope: FateScope): Sta
   const untied = { ...scope, index: { ...scope.index, settings } };
   const mobility = mobilityOf(guest, untied.index, horizonOf(scope.spec));
   const rest = mobility.nature === 'Lasting' ? lastingStay(guest, mobility, untied) : undefined;
-  const risk = `${ties.map(({ detail }) => detail).join(', and ')} (${ignoreTiesTerm(settings, ...kinds)} allows the move)`;
+  const risk = describeGuestBlock(blockOfTies(ties, settings));
   const remedies = cheapShutdown(guest, scope) ?? ['IgnoreTies' as const, ...(rest?.remedies ?? [])];
   const stay = stayFor(remedies, present([risk, rest?.phrase]).join(', and '));
-  return { ...stay, ignoreTies: settings.ignoredTies };
+  return { ...stay, ignoreTies: settings.ignoredTies, ties: kinds };
 }
 
 function shutdownRemedies({ ha }: Guest, { spec, haOnReboot }: FateScope): readonly Remedy[] {

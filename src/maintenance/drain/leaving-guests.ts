@@ -137,7 +137,7 @@ function stayReasonOf(guest: Guest, stay: Stay, question: DrainQuestion, cluster
     message: present([stay.phrase, advice]).join('; '),
     stalled: remedies.some((remedy) => needsPerson({ remedy })),
     remedies,
-    ...(stay.ignoreTies && { ignoreTies: stay.ignoreTies }),
+    ...(stay.ignoreTies && { ignoreTies: stay.ignoreTies, ties: stay.ties }),
   };
 }
 

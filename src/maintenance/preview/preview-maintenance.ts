@@ -6,15 +6,17 @@ import type {
 import { rebootsNodes } from '../../api/maintenance-actions.ts';
 import type { Wait } from '../../api/wait.ts';
 import { diskCopyOf, isCopyTimeKnown } from '../../balancing/constraints/copy-time.ts';
-import { needsConsent, tiesAgainst } from '../../balancing/constraints/node-ties.ts';
+import { needsConsent, tiesAgainst, toolTiesOf } from '../../balancing/constraints/node-ties.ts';
 import { migrationReplicaNotes } from '../../balancing/constraints/replica-notes.ts';
 import { replicaFault } from '../../balancing/constraints/unknown-copies.ts';
 import { knownBytes, localDisks } from '../../balancing/constraints/volumes.ts';
 import { type Cluster, examined, type Guest, withExaminations } from '../../balancing/model/cluster.ts';
 import { afterBackupJobs } from '../../balancing/model/guest-activity.ts';
+import type { NodeTie } from '../../balancing/model/guest-examination.ts';
 import { vmidAndName } from '../../balancing/model/guest-name.ts';
 import { isReturnedByHa } from '../../balancing/model/high-availability.ts';
 import { type PlannedMigration, targetsOf } from '../../balancing/model/plan.ts';
+import { describeToolRisks } from '../../balancing/model/tool-ties.ts';
 import type { Reading } from '../../balancing/outage/outage.ts';
 import { predictAfterRun } from '../../balancing/prediction/predicted-cluster.ts';
 import { type ClusterIndex, indexCluster } from '../../balancing/rules/cluster-index.ts';
@@ -83,7 +85,7 @@ export interface NodeTurn {
   /** Why the node could not be read, if so. Nothing else is known of its turn then. */
   readonly unreadDetail?: string;
   /** The ties that its migrations break, each with a phrase for the harm. */
-  readonly brokenTies: readonly { readonly vmid: number; readonly name: string; readonly harm: string }[];
+  readonly brokenTies: readonly (Pick<Guest, 'vmid' | 'name'> & Pick<NodeTie, 'kind' | 'detail'>)[];
   /** The kinds of ties that the turn's settings ignore. */
   readonly ignoredTies?: PlanSettings['ignoredTies'];
   /** Whether all guests with a broken tie return after the reboot. */
@@ -232,6 +234,7 @@ async function previewNode(
         { node, reboots: rebootsNodes(spec.action), targets, drained, homes, returns },
         evacuation,
       ),
+      ...describeToolRisks([...broken.map(({ kind }) => kind), ...toolTiesOf(leftToHa, drain.settings)]),
       ...replicaNotes(drain, leftToHa),
       ...decision.notes,
       ...(decision.waysAroundShutdown ? [adviseAgainstShutdown(decision.waysAroundShutdown)] : []),
@@ -385,6 +388,11 @@ function brokenTies(drain: LivePlan, { migration }: NodeMaintenanceSpec): NodeTu
   return movesOf(drain, ignoredTies)
     .sort(ascending(({ guest }) => guest.vmid))
     .flatMap(({ guest: { vmid, name }, ties }) =>
-      unique(ties.map(({ detail }) => detail)).map((harm) => ({ vmid, name, harm })),
+      [...indexBy(ties, ({ detail }) => detail).values()].map(({ kind, detail }) => ({
+        vmid,
+        name,
+        kind,
+        detail,
+      })),
     );
 }

@@ -33,7 +33,7 @@ export function summarizePreview(turns: readonly NodeTurn[], general: readonly W
   ];
   const order: readonly string[] = Object.keys(REMEDIES);
   const notes = turns.flatMap(({ node, brokenTies, returnsHome, notes: own }, at) => {
-    const ties = [...Map.groupBy(brokenTies, ({ harm }) => harm)].map(
+    const ties = [...Map.groupBy(brokenTies, ({ detail }) => detail)].map(
       ([harm, guests]) =>
         `A tie breaks for ${namesOf(guests, 10)}: ${harm}.${returnsHome ? ' They return after the reboot.' : ''}`,
     );
@@ -69,8 +69,8 @@ function waysOf(turns: readonly NodeTurn[]): readonly HomeWays[] {
   return ways.map((each) => ({ ...each, canHaMove: each.canHaMove && !stopsHaGuests }));
 }
 
-function remedyOf({ reason, stalled }: Wait): Remedy {
-  if (reason === 'Forbidden') return 'GrantPrivileges';
+function remedyOf({ reason, stalled, isDenied }: Wait): Remedy {
+  if (reason === 'Forbidden' && !isDenied) return 'GrantPrivileges';
   return stalled ? 'FixCluster' : 'Wait';
 }
 

@@ -2,6 +2,8 @@ import { isDisposableDraft } from '../../api/draft.ts';
 import { REMEDIES, type Remedy } from '../../api/remedies.ts';
 import type { TieKind } from '../../balancing/model/guest-examination.ts';
 import { ignoreTiesTerm } from '../../balancing/model/setting-terms.ts';
+import { describeToolRisks } from '../../balancing/model/tool-ties.ts';
+import { unique } from '../../lib/collections.ts';
 
 /** The program with which the user manages a maintenance. `cslb` has no manifest, and makes the spec from flags. */
 export type MaintenanceProgram = 'kubectl cslb' | 'cslb';
@@ -129,11 +131,23 @@ export function ignoreTieFlags(kinds: readonly TieKind[]): string {
   return kinds.map((kind) => `--ignore-tie ${kind}`).join(' ');
 }
 
-/** Says how to let guests migrate despite their ties. `kinds` is the whole list that the maintenance needs. */
-export function adviseOnTies(program: MaintenanceProgram, kinds: readonly TieKind[]): string {
-  return hasManifest(program)
+/**
+ * Says in sentences how to let guests migrate despite their ties. Returns none if no tie holds a guest.
+ *
+ * @param isOnlyWay False if the guests can shut down instead.
+ */
+export function askForConsent(
+  program: MaintenanceProgram,
+  reasons: readonly Partial<Record<'ignoreTies' | 'ties', readonly TieKind[] | undefined>>[],
+  isOnlyWay: boolean,
+): readonly string[] {
+  const kinds = unique(reasons.flatMap(({ ignoreTies = [] }) => ignoreTies));
+  if (kinds.length === 0) return [];
+  const lead = isOnlyWay ? 'To accept the risk of these ties,' : 'Or let tied guests migrate at a risk:';
+  const action = hasManifest(program)
     ? `set \`${ignoreTiesTerm({}, ...kinds)}\` in the maintenance`
     : `end the maintenance, and start it again with ${ignoreTieFlags(kinds)}`;
+  return [...describeToolRisks(reasons.flatMap(({ ties = [] }) => ties)), `${lead} ${action}.`];
 }
 
 function namesSetting(remedy: Remedy): remedy is Remedy & Topic {

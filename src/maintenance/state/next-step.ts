@@ -10,7 +10,7 @@ import { vmidAndName } from '../../balancing/model/guest-name.ts';
 import { descending, unique } from '../../lib/collections.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
 import { shortenMessage } from '../../lib/text/shortened-text.ts';
-import { advise, adviseOnTies, adviseRemedy, type MaintenanceProgram } from './advice.ts';
+import { advise, adviseRemedy, askForConsent, type MaintenanceProgram } from './advice.ts';
 import { hasTimedOut } from './drain-timer.ts';
 import { adviseOnHomes, type HomeWays } from './home-advice.ts';
 
@@ -76,6 +76,8 @@ export interface StayReason {
    * unless they include `IgnoreTies`.
    */
   readonly ignoreTies?: readonly TieKind[] | undefined;
+  /** The kinds in that list that hold the guest now. */
+  readonly ties?: readonly TieKind[] | undefined;
   /** Set if the guest is stuck because only HA can move it. */
   readonly ways?: HomeWays;
 }
@@ -317,11 +319,8 @@ export function stuckGuests(
   const ways = remedies
     .filter((remedy) => remedy !== 'IgnoreTies')
     .map((remedy) => (remedy === own?.remedy ? own.message : adviseRemedy(program, remedy)));
-  const ties = unique(stuck.flatMap(({ why }) => why.ignoreTies ?? []));
-  const lead = remedies.includes('IgnoreTies')
-    ? 'To accept the risk of these ties,'
-    : 'Or let tied guests migrate at a risk:';
-  const consent = ties.length === 0 ? [] : [`${lead} ${adviseOnTies(program, ties)}.`];
+  const reasons = stuck.map(({ why }) => why);
+  const consent = askForConsent(program, reasons, remedies.includes('IgnoreTies'));
   const advice = [...firstAdvice, ...ways, ...consent].join(' ');
   // A condition is cut at its end, where the advice has its undo. The node's entry lists the guests too.
   const causeLength = Math.max(MIN_CAUSE_LENGTH, MAX_CONDITION_MESSAGE_LENGTH - advice.length - 1);

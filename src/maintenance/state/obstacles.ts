@@ -212,6 +212,7 @@ function deniedGuests(facts: RebootPreconditions): Found {
     cause: `Guests that the credentials may not see could go down with ${facts.node}:`,
     advice: `${howToSeeAllGuests(facts)}. To keep a guest from being balanced, exclude it instead.`,
     stalled: true,
+    isDenied: true,
   };
 }
 

@@ -4,7 +4,7 @@ import { isPlatformTie, platformTies } from '../../balancing/constraints/platfor
 import { type Cluster, onlineNodes } from '../../balancing/model/cluster.ts';
 import type { NodeTie } from '../../balancing/model/guest-examination.ts';
 import type { BalanceSettings } from '../../balancing/model/plan.ts';
-import { type HasTerms, ignoreTiesTerm } from '../../balancing/model/setting-terms.ts';
+import { ignoreTiesTerm, type TieTerms } from '../../balancing/model/setting-terms.ts';
 import { unique } from '../../lib/collections.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
 import type { Displacement } from './migration-record.ts';
@@ -81,7 +81,8 @@ const HARMS: Readonly<Record<NodeTie['kind'], string>> = {
   HostResource: 'may lack a host resource, or share its pinned CPUs',
   OlderRelease: 'may fail on an older release',
   CpuVendor: 'may crash on another CPU vendor',
-  OtherTool: 'may be destroyed or lost by the tool that manages it',
+  OtherTool: 'may be destroyed by the tool that manages it',
+  NodeBoundTool: 'may be lost or created again by a tool that looks only on its node',
 };
 
 /** Returns what a guest risks if ties of these kinds break, as a phrase that follows its name. */
@@ -94,7 +95,7 @@ export function displacedCondition(
   staying: readonly Displacement[],
   cluster: Cluster,
   isFull: boolean,
-  settings: HasTerms = {},
+  settings: TieTerms = {},
 ): ConditionUpdate {
   if (staying.length === 0) return { type: 'GuestsDisplaced', status: 'Absent' };
   const overflow = isFull
@@ -128,7 +129,7 @@ export function describeDisplaced(
 }
 
 /** The advice comes first, because a long message loses its end. */
-function describe(staying: readonly Displacement[], { guests }: Cluster, settings: HasTerms): string {
+function describe(staying: readonly Displacement[], { guests }: Cluster, settings: TieTerms): string {
   const kinds = unique(staying.flatMap(({ ties }) => ties));
   return `Migrate these guests home, or accept the harm with \`${ignoreTiesTerm(settings, ...kinds)}\`: ${describeDisplaced(staying, guests)}.`;
 }

@@ -80,7 +80,12 @@ export function reportFindings(context: EvaluationContext, findings: Findings, n
       ...evaluatedConditions(verdict.plan, verdict.activity, dataProblem(cluster), parts),
       drained,
       nodeLossCondition(spec, live.plan.nodeLoss, findings.maintainedNode),
-      displacedCondition(displaced, cluster, (status.displaced?.length ?? 0) >= POLICY_LIMITS.displaced),
+      displacedCondition(
+        displaced,
+        cluster,
+        (status.displaced?.length ?? 0) >= POLICY_LIMITS.displaced,
+        settings,
+      ),
     ];
     // A run replaces `Ready` at once, which would outdate the summary.
     const summary = acts ? undefined : evaluationSummary(verdict.plan, verdict.activity, parts);

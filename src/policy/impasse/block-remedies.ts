@@ -67,8 +67,6 @@ export const BLOCK_REMEDIES: Readonly<Record<BlockKind, string>> = {
 export const BIND_MOUNT_REMEDY =
   'If every node has the same files at that path, add `shared=1` to the mount point. Otherwise, move them to shared storage.';
 
-export const UNSEEN_VNET_REMEDY = 'Grant SDN.Audit on /sdn/zones to the token and its user.';
-
 /** What ends each kind of tie. The table in docs/guides/node-ties.md is checked against this. */
 export const TIE_REMEDIES: Readonly<Record<NodeTie['kind'], string>> = {
   BackupJob: `Set the backup job's node to "All", and give it a storage that all nodes have.`,
@@ -77,5 +75,6 @@ export const TIE_REMEDIES: Readonly<Record<NodeTie['kind'], string>> = {
   HostResource: 'Configure all nodes alike, and ignore the tie.',
   OlderRelease: 'Finish the upgrade.',
   CpuVendor: "Try your VMs' CPU type across the vendors, and ignore the tie.",
-  OtherTool: 'Let the tool accept any node if it can, and then ignore the tie.',
+  OtherTool: 'Let the tool accept any node, and then ignore the tie.',
+  NodeBoundTool: 'Leave the guest in place, or accept the risk and ignore the tie.',
 };

@@ -1,6 +1,7 @@
 import { BUDGET_SETTINGS, exceeds, withoutBudgets } from '../../balancing/constraints/budget.ts';
-import { guestBlock } from '../../balancing/constraints/guest-block.ts';
+import { guestBlock, lastingBlock } from '../../balancing/constraints/guest-block.ts';
 import { measureKeptRoom } from '../../balancing/constraints/kept-room.ts';
+import { toolTiesOf } from '../../balancing/constraints/node-ties.ts';
 import {
   ownTargetBlock,
   TARGET_UPTIME_SECONDS,
@@ -8,14 +9,14 @@ import {
 } from '../../balancing/constraints/target-block.ts';
 import { findBoundGuests } from '../../balancing/diagnostics/bound-guests.ts';
 import { findReliefs } from '../../balancing/diagnostics/relief.ts';
-import { describeRemedy, remedyFor, withFurtherPermissions } from '../../balancing/diagnostics/remedy.ts';
+import { describeRemedy, remedyFor, withFurtherSettings } from '../../balancing/diagnostics/remedy.ts';
 import { doubtCache } from '../../balancing/diagnostics/unstated-cache.ts';
 import { type BlockKind, isAboutPermission, isAboutTarget } from '../../balancing/model/block.ts';
 import { type Cluster, examined, onlineNodes } from '../../balancing/model/cluster.ts';
 import { exclusionOf, isOpen } from '../../balancing/model/exclusions.ts';
 import { guestLabel } from '../../balancing/model/guest-name.ts';
 import type { Waiver } from '../../balancing/model/impasse.ts';
-import { type MovePermission, withPermissions } from '../../balancing/model/permissions.ts';
+import { ALL_PERMISSIONS, type MovePermission, withPermissions } from '../../balancing/model/permissions.ts';
 import type { BalanceSettings, Plan, PlannedMigration } from '../../balancing/model/plan.ts';
 import { describeKeptRoom } from '../../balancing/model/room-facts.ts';
 import { termsOf } from '../../balancing/model/setting-terms.ts';
@@ -308,16 +309,31 @@ export function includedGuests({ cluster, settings }: StuckPlan): ReadonlySet<nu
   return new Set(included.map(({ vmid }) => vmid));
 }
 
-/** Returns the sets of guests to free: first each node's heaviest group with one reason, and then all guests. */
+/**
+ * Returns the sets of guests to free: first those that only a tie holds, because a setting ends a tie, then each node's
+ * heaviest group with one reason, and then all guests.
+ */
 function guestsToFree(stuck: StuckPlan): readonly ReadonlySet<number>[] {
   const all = includedGuests(stuck);
+  const permitted = indexCluster(stuck.cluster, withPermissions(stuck.settings, ALL_PERMISSIONS));
+  const tied = stuck.cluster.guests.filter((guest) => lastingBlock(guest, permitted)?.kind === 'TiedToNode');
+  // No setting of their tool protects the others, so they come second.
+  const preparable = tied.filter((guest) => !toolTiesOf([guest], stuck.settings).includes('NodeBoundTool'));
   const groups = groupStaying(
     stuck.plan.skipped.filter(({ vmid, block }) => all.has(vmid) && !IDLE_REASONS.includes(block)),
   );
   const heaviest = [...Map.groupBy(groups, ([{ node }]) => node).values()].map(
     (onNode) => maxBy(onNode, (group) => loadShareOf(group, stuck.cluster)) ?? [],
   );
-  return heaviest.length === groups.length ? [all] : [new Set(heaviest.flat().map(({ vmid }) => vmid)), all];
+  const parts = [
+    preparable,
+    preparable.length < tied.length ? tied : [],
+    heaviest.length < groups.length ? heaviest.flat() : [],
+  ];
+  return [
+    ...parts.filter(({ length }) => length > 0).map((part) => new Set(part.map(({ vmid }) => vmid))),
+    all,
+  ];
 }
 
 /** Lifts the policy's limits and the nodes' closures, besides what the waiver says. */
@@ -358,8 +374,9 @@ function freeGuests(
         };
         return { ...found, isSideIssue };
       }
-      const impasse = withFurtherPermissions(explainObstacle(obstacle, stuck), migration.vmid, stuck);
-      return { ...impasse, freed: obstacle, effort: 'Guests', isSideIssue };
+      const impasse = withFurtherSettings(explainObstacle(obstacle, stuck), obstacle[0], stuck);
+      const effort = obstacle[0].block === 'TiedToNode' ? 'Setting' : 'Guests';
+      return { ...impasse, freed: obstacle, effort, isSideIssue };
     },
   };
 }

@@ -17,6 +17,7 @@ import {
 import { type Cluster, type Guest, type OnlineNode, onlineNodes } from '../../balancing/model/cluster.ts';
 import { isOpen, optOutOf } from '../../balancing/model/exclusions.ts';
 import { isHeldByBackup } from '../../balancing/model/guest-activity.ts';
+import type { NodeTie } from '../../balancing/model/guest-examination.ts';
 import { guestLabel } from '../../balancing/model/guest-name.ts';
 import { serviceId } from '../../balancing/model/high-availability.ts';
 import type { Impasse } from '../../balancing/model/impasse.ts';
@@ -29,10 +30,11 @@ import type {
   SkippedGuest,
 } from '../../balancing/model/plan.ts';
 import { termsOf } from '../../balancing/model/setting-terms.ts';
+import { adviseOnTools, isToolTie } from '../../balancing/model/tool-ties.ts';
 import { type ClusterIndex, indexCluster } from '../../balancing/rules/cluster-index.ts';
 import { descending, sumBy, unique } from '../../lib/collections.ts';
-import { countOf } from '../../lib/text/listing.ts';
-import { BIND_MOUNT_REMEDY, BLOCK_REMEDIES, TIE_REMEDIES, UNSEEN_VNET_REMEDY } from './block-remedies.ts';
+import { countOf, present } from '../../lib/text/listing.ts';
+import { BIND_MOUNT_REMEDY, BLOCK_REMEDIES, TIE_REMEDIES } from './block-remedies.ts';
 import type { StuckPlan } from './candidate.ts';
 
 /** The guests of one node that stay for the same kind of reason. A message names the first. */
@@ -149,6 +151,15 @@ function countStaying(group: StayingGroup, { plan, cluster, settings }: StuckPla
   return new Set([...group, ...held, ...bound].map(({ vmid }) => vmid)).size;
 }
 
+/** Says what ends a guest's ties, and each kind once. */
+function adviseOnTies(ties: readonly NodeTie[], settings: BalanceSettings): string {
+  const remedies = ties
+    .filter(({ kind }) => !isToolTie(kind))
+    .map(({ kind, remedy }) => remedy ?? TIE_REMEDIES[kind]);
+  const kinds = ties.map(({ kind }) => kind);
+  return present([...unique(remedies), adviseOnTools(kinds, settings)]).join(' ');
+}
+
 /** Names an obstacle, and takes its remedy from the table of reasons. */
 export function explainObstacle(obstacle: StayingGroup, scope: StuckPlan): Impasse {
   const [{ block, vmid, node }, second] = obstacle;
@@ -162,10 +173,7 @@ export function explainObstacle(obstacle: StayingGroup, scope: StuckPlan): Impas
         remedy: 'If that lasts, run `pvesh get /cluster/backup` on a node to see why.',
         backupHold: 'Unread',
       };
-    const remedies = unique(
-      ties.map(({ kind, isUnseen }) => (isUnseen ? UNSEEN_VNET_REMEDY : TIE_REMEDIES[kind])),
-    );
-    if (remedies.length > 0) return { cause, remedy: remedies.join(' ') };
+    if (ties.length > 0) return { cause, remedy: adviseOnTies(ties, scope.settings) };
   }
   if (block === 'Excluded' && guest && optOutOf(guest, scope.settings, scope.cluster) === 'HaFlag')
     return {

@@ -4,7 +4,7 @@ import type { replicationStates } from '../guests/replication-state.ts';
 import { DEFAULT_MOUNT_POINT } from '../guests/shared-mounts.ts';
 import { type Dependency, hasDependency } from '../guests/ties/guest-options.ts';
 import type { storageContent } from '../guests/ties/snippets.ts';
-import { reduceToMark } from '../guests/ties/tool-marks.ts';
+import { isProviderAgent, reduceToMark } from '../guests/ties/tool-marks.ts';
 import { nameOfVolume, pathsIn, sourceOf, volumeNamesIn } from '../guests/volume-value.ts';
 import type { containerPrecondition, LocalDisk, VmPrecondition } from '../responses/guest-responses.ts';
 import type { Infer } from '../responses/schema.ts';
@@ -143,6 +143,7 @@ const guestConfig = record(
     ...numeric('cores', 'onboot', 'smp', 'sockets'),
     tags: text((value) => reduceToMark('tags', value)),
     description: text((value) => reduceToMark('description', value)),
+    agent: text((value) => (isProviderAgent(value) ? value : undefined)),
     hookscript: snippets,
     cicustom: snippets,
     args: qemuArguments,

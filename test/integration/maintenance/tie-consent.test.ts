@@ -35,6 +35,10 @@ function nodesWith(traits: object, count = 1) {
 const TIED = {
   BackupJob: [ordinaryCluster([vm(100, 'pve1', 4)], NIGHTLY), 'backups would stop'],
   OtherTool: [ordinaryCluster([vm(100, 'pve1', 4, TERRAFORM)]), 'Terraform may destroy it'],
+  NodeBoundTool: [
+    ordinaryCluster([vm(100, 'pve1', 4, { tags: ['machine-request.workers'] })]),
+    'loses it after a move',
+  ],
   CpuVendor: [ordinaryCluster([vm(100, 'pve1', 4)], nodesWith(AMD)), 'may crash or freeze'],
   OlderRelease: [
     ordinaryCluster([vm(100, 'pve1', 4, { config: { machine: 'pc-i440fx-8.1' } })], {
@@ -106,7 +110,7 @@ describe('consent to a maintenance:', function () {
     });
   }
 
-  for (const kind of ['BackupJob', 'OtherTool'] as const) {
+  for (const kind of ['BackupJob', 'OtherTool', 'NodeBoundTool'] as const) {
     it(`cslb reboot --yes breaks the tie ${kind}, and brings the guest home`, async () => {
       const { cslb, nodeOf, migrations } = await open(TIED[kind][0]);
       const { code, text } = await cslb('reboot pve1 --yes');
@@ -207,14 +211,14 @@ describe('consent to a maintenance:', function () {
     const inherited = { ignoreTies: ['Snippet'] };
     const { ready = '' } = await maintain(SEVERAL, DRAIN, inherited);
     const ignoreTies = parse(/set `migration.ignoreTies: (.*?)`/.exec(ready)?.[1] ?? '');
-    expect(ignoreTies).to.have.members(['Snippet', 'BackupJob', 'OtherTool', 'CpuVendor']);
+    expect(ignoreTies).to.have.members(['Snippet', 'BackupJob', 'NodeBoundTool', 'CpuVendor']);
     expect(ready).to.include('Set `migration.containers: Restart`');
     const migration = { ignoreTies, containers: 'Restart' };
     expect((await maintain(SEVERAL, { ...DRAIN, migration }, inherited)).moves).to.have.length(2);
   });
 
   it('kubectl cslb drain names every missing flag at once, except for the kinds that the policy ignores', async () => {
-    const world = await openQuickCommandWorld(SEVERAL, { migration: { ignoreTies: ['OtherTool'] } });
+    const world = await openQuickCommandWorld(SEVERAL, { migration: { ignoreTies: ['NodeBoundTool'] } });
     try {
       const flags = /: add (--.*)\./.exec((await world.run('drain pve1 --yes')).stderr)?.[1];
       expect(flags).to.equal('--restart-containers --ignore-tie BackupJob --ignore-tie CpuVendor');

@@ -12,7 +12,6 @@ const PAGE = 'docs/guides/other-tools.md';
 
 /** A guest as each tool creates it, in the order of the page's policies. */
 const GUESTS = Object.entries({
-  Terraform: { type: 'lxc', tags: ['terraform-fixed'] },
   'Cluster API': { pool: 'autoscaled' },
   'a CI controller': { pool: 'ci-runners' },
   Veeam: { name: 'veeam-worker-pve1' },

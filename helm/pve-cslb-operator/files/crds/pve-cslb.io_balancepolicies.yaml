@@ -478,16 +478,16 @@ spec:
                         target may lack its `hookscript` or `cicustom` file. LocalNetwork: it uses a portless
                         bridge, a simple zone or an unseen VNet. HostResource: it uses other host files or settings.
                         OlderRelease: the target runs an older major release of Proxmox VE. CpuVendor: a running
-                        VM would move to a CPU of another vendor. OtherTool: its tags or notes name a tool, such as
-                        Terraform, that expects it on its node.
+                        VM would move to a CPU of another vendor. OtherTool: it is a VM of Terraform or a similar tool,
+                        which must first be told to accept any node. NodeBoundTool: its tool looks for it only on its node.
                       type: array
-                      maxItems: 7
+                      maxItems: 8
                       x-kubernetes-list-type: atomic
                       items:
                         description: A kind of tie.
                         type: string
-                        enum: [BackupJob, Snippet, LocalNetwork, HostResource, OlderRelease, CpuVendor, OtherTool]
-                        maxLength: 12
+                        enum: [BackupJob, Snippet, LocalNetwork, HostResource, OlderRelease, CpuVendor, OtherTool, NodeBoundTool]
+                        maxLength: 13
                     bandwidthLimit:
                       description: >-
                         The bytes per second for each migration, as a quantity from 1Mi to 9999Gi. Proxmox's own limits
@@ -1892,7 +1892,7 @@ spec:
                 history:
                   description: >-
                     Finished migrations, newest first, up to `spec.historyLimit` and 48 `companions` in total.
-                    The oldest are dropped if the status exceeds 592 KiB.
+                    The oldest are dropped if the status exceeds 596 KiB.
                   type: array
                   maxItems: 200
                   x-kubernetes-list-type: atomic
@@ -2028,8 +2028,8 @@ spec:
                         items:
                           description: A kind of tie.
                           type: string
-                          enum: [BackupJob, Snippet, LocalNetwork, HostResource, OlderRelease, CpuVendor, OtherTool]
-                          maxLength: 12
+                          enum: [BackupJob, Snippet, LocalNetwork, HostResource, OlderRelease, CpuVendor, OtherTool, NodeBoundTool]
+                          maxLength: 13
                       maintenanceUid:
                         description: >-
                           Operator's bookkeeping. The UID of the NodeMaintenance, which may be deleted.

@@ -263,13 +263,13 @@ spec:
                     ignoreTies:
                       description: As in a BalancePolicy.
                       type: array
-                      maxItems: 7
+                      maxItems: 8
                       x-kubernetes-list-type: atomic
                       items:
                         description: A kind of tie.
                         type: string
-                        enum: [BackupJob, Snippet, LocalNetwork, HostResource, OlderRelease, CpuVendor, OtherTool]
-                        maxLength: 12
+                        enum: [BackupJob, Snippet, LocalNetwork, HostResource, OlderRelease, CpuVendor, OtherTool, NodeBoundTool]
+                        maxLength: 13
                     bandwidthLimit:
                       description: As in a BalancePolicy.
                       type: string
@@ -867,23 +867,23 @@ spec:
                     ignoredTies:
                       description: The kinds of ties that the maintenance ignores, by its own list or by an inherited one.
                       type: array
-                      maxItems: 7
+                      maxItems: 8
                       x-kubernetes-list-type: atomic
                       items:
                         description: A kind of tie.
                         type: string
-                        enum: [BackupJob, Snippet, LocalNetwork, HostResource, OlderRelease, CpuVendor, OtherTool]
-                        maxLength: 12
+                        enum: [BackupJob, Snippet, LocalNetwork, HostResource, OlderRelease, CpuVendor, OtherTool, NodeBoundTool]
+                        maxLength: 13
                     blockingTies:
                       description: The further kinds that `spec.migration.ignoreTies` has to list so that the blocked guests can migrate.
                       type: array
-                      maxItems: 7
+                      maxItems: 8
                       x-kubernetes-list-type: atomic
                       items:
                         description: A kind of tie.
                         type: string
-                        enum: [BackupJob, Snippet, LocalNetwork, HostResource, OlderRelease, CpuVendor, OtherTool]
-                        maxLength: 12
+                        enum: [BackupJob, Snippet, LocalNetwork, HostResource, OlderRelease, CpuVendor, OtherTool, NodeBoundTool]
+                        maxLength: 13
                     advice:
                       description: >-
                         The ways out that would work on this cluster, if guests that only HA can move are in the way.
@@ -1063,8 +1063,8 @@ spec:
                         items:
                           description: A kind of tie.
                           type: string
-                          enum: [BackupJob, Snippet, LocalNetwork, HostResource, OlderRelease, CpuVendor, OtherTool]
-                          maxLength: 12
+                          enum: [BackupJob, Snippet, LocalNetwork, HostResource, OlderRelease, CpuVendor, OtherTool, NodeBoundTool]
+                          maxLength: 13
                 places:
                   description: >-
                     Operator's bookkeeping. Where the guests of `history` and `homes` were when the cluster was last read.

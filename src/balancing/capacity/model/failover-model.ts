@@ -7,6 +7,7 @@ import { isOpen } from '../../model/exclusions.ts';
 import type { HaSchedulerName } from '../../model/high-availability.ts';
 import { sortCluster } from '../../model/order.ts';
 import type { BalanceSettings } from '../../model/plan.ts';
+import { isToolTie } from '../../model/tool-ties.ts';
 import { hasCapacity } from '../../optimize/problem/problem.ts';
 import { indexCluster } from '../../rules/cluster-index.ts';
 import { type HaCounting, type HaNode, toHaNode } from './ha-scheduler.ts';
@@ -103,7 +104,7 @@ function withoutCeiling(guest: Guest): Guest {
  * from making room.
  */
 function withoutHarmlessTies(guest: Guest): Guest {
-  return withoutTies(guest, ({ kind, harm }) => harm === 'Slowdown' || kind === 'OtherTool');
+  return withoutTies(guest, ({ kind, harm }) => harm === 'Slowdown' || isToolTie(kind));
 }
 
 const TEMPORARY_BLOCKS = [

@@ -1,5 +1,6 @@
 import type { NetworkDefect, NetworkLack } from '../../../balancing/model/network-defect.ts';
 import { minBy } from '../../../lib/collections.ts';
+import { capitalize } from '../../../lib/text/sentence.ts';
 import type { Finding } from '../ties/tie-context.ts';
 import type { Bridge, BridgeReading } from './bridge.ts';
 import type { NetworkCard } from './network-card.ts';
@@ -259,9 +260,17 @@ function possibleLoss(why: string): Finding {
   return { harm: 'Possible', detail: `it may lose its network, because ${why}` };
 }
 
+/** Proxmox hides a VNet from a user without SDN.Audit, so only the name tells such a VNet from a missing bridge. */
 function unseen(network: string): Finding {
-  const detail = `it is unknown whether its network ${network} works on another node, because seeing a VNet needs SDN.Audit on /sdn/zones`;
-  return { harm: 'Possible', detail, isUnseen: true };
+  const repair = `create the bridge ${network}, or correct the guest's network card.`;
+  const mayBeVnet = /^(?!vmbr\d+$)[a-z][a-z\d]{1,7}$/i.test(network);
+  const detail = mayBeVnet
+    ? `it is unknown whether its network ${network} works on another node, because it is missing, or a VNet that only SDN.Audit on /sdn/zones shows`
+    : `its bridge ${network} is missing on its own node`;
+  const remedy = mayBeVnet
+    ? `Grant SDN.Audit on /sdn/zones to the token and its user if ${network} is a VNet. Otherwise, ${repair}`
+    : capitalize(repair);
+  return { harm: 'Possible', detail, isUnseen: true, remedy };
 }
 
 function unreadable(network: string): Finding {

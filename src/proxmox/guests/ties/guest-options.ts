@@ -78,11 +78,12 @@ export const NODE_DEPENDENCIES: Readonly<Record<GuestType | 'rawLxc' | 'cluster'
     // These options appear only in snapshots and in hibernated VMs, which are locked anyway.
     ['None', 'runningcpu runningmachine running-nets-host-mtu snaptime'],
     ['None', 'cipassword citype ciupgrade ciuser ipconfig[n] nameserver searchdomain sshkeys'],
-    ['None', 'acpi agent audio0 bios boot bootdisk hotplug keyboard kvm localtime ostype scsihw smbios1'],
+    ['None', 'acpi audio0 bios boot bootdisk hotplug keyboard kvm localtime ostype scsihw smbios1'],
     ['None', 'spice_enhancements startdate tablet tdf vmgenid watchdog'],
     ['None', 'allow-ksm balloon cpulimit cpuunits keephugepages migrate_downtime migrate_speed shares'],
     ['None', 'autostart digest freeze lock meta name onboot protection reboot startup template'],
-    ['OtherTool', 'description tags'],
+    ['OtherTool', 'agent description tags'],
+    ['NodeBoundTool', 'description tags'],
   ],
   lxc: [
     ['Device', 'dev[n]', except(new RegExp(`(?:^|,)(?:path=)?${COMMON_PATH}(?:,|$)`))],
@@ -96,7 +97,7 @@ export const NODE_DEPENDENCIES: Readonly<Record<GuestType | 'rawLxc' | 'cluster'
     ['None', 'cores cpulimit cpuunits swap'],
     ['None', 'cmode console debug features hostname nameserver ostype searchdomain'],
     ['None', 'digest lock onboot protection snaptime startup template timezone tty unprivileged'],
-    ['OtherTool', 'description tags'],
+    ['NodeBoundTool', 'description tags'],
   ],
   // The API schema does not list raw LXC keys. Keys that are not listed here act only inside the container.
   rawLxc: [

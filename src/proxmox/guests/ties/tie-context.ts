@@ -32,7 +32,7 @@ export interface TieContext {
 }
 
 /** The problem that a check found on one target. */
-export type Finding = Pick<NodeTie, 'detail' | 'harm' | 'isUnseen'>;
+export type Finding = Pick<NodeTie, 'detail' | 'harm' | 'isUnseen' | 'remedy'>;
 
 /** Checks each target node. Returns one tie per distinct finding, with all the nodes that it affects. */
 export function tiesByTarget(

@@ -1,5 +1,5 @@
 import type { GuestType } from '../../../balancing/model/cluster.ts';
-import type { NodeTie } from '../../../balancing/model/guest-examination.ts';
+import type { NodeTie, TieKind } from '../../../balancing/model/guest-examination.ts';
 import type { GuestConfig } from '../../responses/guest-responses.ts';
 
 /**
@@ -16,8 +16,8 @@ interface Tool {
   readonly name: string;
   /** A mark's `text` must match its `pattern`, because a snapshot stores that text in place of the option. */
   readonly marks: Partial<Record<MarkedOption, { readonly text: string; readonly pattern: RegExp }>>;
-  /** What the tool does to a guest that has moved, as a phrase that follows its name. */
-  risk(type: GuestType): string;
+  /** Whether the tool has a setting with which it follows a VM to another node. */
+  readonly canFollowVms?: true;
 }
 
 /** What precedes a name in `no-terraform` or "not managed by Terraform". */
@@ -29,10 +29,7 @@ function terraform(name: string): Tool {
   return {
     name,
     marks: { tags: { text: name.toLowerCase(), pattern }, description: { text: name, pattern } },
-    risk: (type) =>
-      type === 'lxc'
-        ? "may create it again after a move, because only Telmate's provider can follow a container, with `target_nodes`"
-        : "may destroy it after a move, unless its resource has `lifecycle { ignore_changes = [node_name] }`, or Telmate's `target_nodes`",
+    canFollowVms: true,
   };
 }
 
@@ -41,20 +38,19 @@ const TOOLS: readonly Tool[] = [
   {
     name: 'Omni',
     marks: { tags: { text: 'machine-request.*', pattern: /(?:^|[;,\s])machine-request\.[^;,\s]/i } },
-    risk: () => 'cannot delete it after a move, and has no setting for that',
   },
   {
     name: 'kubemox',
     marks: { tags: { text: 'kubemox', pattern: /(?:^|[;,\s])kubemox(?:$|[;,\s])/i } },
-    risk: () => 'creates it again after a move, and has no setting for that',
   },
   {
     name: 'Karpenter',
     marks: { description: { text: 'Karpenter managed instance', pattern: /^Karpenter managed instance\b/m } },
-    risk: () => 'cannot change it after a move, and has no setting for that',
   },
   terraform('Terraform'),
   terraform('OpenTofu'),
+  terraform('Tofu'),
+  terraform('Pulumi'),
 ];
 
 /** Returns the first tool whose mark is in the option's value. */
@@ -69,12 +65,27 @@ export function reduceToMark(option: MarkedOption, value: string): string | unde
   return findMark(option, value)?.text;
 }
 
-/** Returns the tie of a guest whose tags or notes have a tool's mark. */
+/**
+ * Whether a VM's option `agent` is written as by the provider bpg/proxmox, which spells out all three properties in this
+ * order. Proxmox stores the text as it is sent, and its web UI always leaves out the key `enabled`.
+ */
+export function isProviderAgent(value: unknown): boolean {
+  return /^enabled=[01],fstrim_cloned_disks=[01],type=(?:virtio|isa)$/.test(String(value));
+}
+
+const PROVIDER_AGENT =
+  "its option agent is written as by Terraform's provider bpg/proxmox, which may have created it or its template";
+
+/** Returns the tie of a guest that has a tool's mark. */
 export function toolTies(type: GuestType, config: GuestConfig, nodes: readonly string[]): readonly NodeTie[] {
+  const tie = (kind: TieKind, detail: string) => [{ kind, harm: 'Later', detail, nodes } as const];
   const marks = [findMark('tags', config.tags), findMark('description', config.description)];
   const [mark] = TOOLS.flatMap((tool) => marks.find((each) => each?.tool === tool) ?? []);
-  if (mark === undefined) return [];
+  if (mark === undefined) return isProviderAgent(config.agent) ? tie('OtherTool', PROVIDER_AGENT) : [];
   const { tool, option, text } = mark;
-  const detail = `its ${MARKED_OPTIONS[option]} contain "${text}", and ${tool.name} ${tool.risk(type)}`;
-  return [{ kind: 'OtherTool', harm: 'Later', detail, nodes }];
+  const evidence = `its ${MARKED_OPTIONS[option]} contain "${text}", and ${tool.name}`;
+  if (type === 'lxc') return tie('NodeBoundTool', `${evidence} looks for a container only on its node`);
+  return tool.canFollowVms
+    ? tie('OtherTool', `${evidence} expects it on its node`)
+    : tie('NodeBoundTool', `${evidence} looks for it only on its node`);
 }

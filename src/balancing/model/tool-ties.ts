@@ -1,0 +1,39 @@
+import { present } from '../../lib/text/listing.ts';
+import type { TieKind } from './guest-examination.ts';
+import { ignoreTiesTerm, type TieTerms } from './setting-terms.ts';
+
+/**
+ * Explains the ties of guests that another tool manages. A guest's own reason names only the tool's mark, so that an
+ * output about many guests states the risk and the advice once.
+ */
+
+const RISKS = {
+  OtherTool:
+    "If a VM moves, Terraform may destroy it, unless its resource has `lifecycle { ignore_changes = [node_name] }` (Telmate's provider: `target_nodes`; Pulumi: `ignoreChanges`).",
+  NodeBoundTool: 'A tool that looks for a guest only on its node loses it after a move, or creates it again.',
+} as const satisfies Partial<Record<TieKind, string>>;
+
+export function isToolTie(kind: TieKind): kind is keyof typeof RISKS {
+  return kind in RISKS;
+}
+
+/** Returns a sentence for each of these kinds that concerns a tool. */
+export function describeToolRisks(kinds: readonly TieKind[]): readonly string[] {
+  return [...new Set(kinds)].filter(isToolTie).map((kind) => RISKS[kind]);
+}
+
+/**
+ * Says what the tools' guests risk, and which setting lets them move. If that is safe for some guests, the setting frees
+ * only those. Returns undefined if no kind concerns a tool.
+ */
+export function adviseOnTools(kinds: readonly TieKind[], settings: TieTerms): string | undefined {
+  const setting = (kind: TieKind) => `\`${ignoreTiesTerm(settings, kind)}\``;
+  const boundRisk = kinds.includes('NodeBoundTool') && RISKS.NodeBoundTool;
+  if (kinds.includes('OtherTool'))
+    return present([
+      RISKS.OtherTool,
+      `Add that, and then let the VMs move with ${setting('OtherTool')}.`,
+      boundRisk,
+    ]).join(' ');
+  return boundRisk ? `${boundRisk} To accept that risk, use ${setting('NodeBoundTool')}.` : undefined;
+}
