@@ -31,6 +31,17 @@ describe('backup jobs of single nodes', () => {
     expect(site.ready()).to.include("it would get fewer backups, because job 'nightly' is limited to pve1");
   });
 
+  it('let guests move if each node saves them from Sunday to Thursday', async () => {
+    const backupJobs = staggered('23:30', '00:30').map((job) => ({
+      ...job,
+      schedule: `sun..thu ${job.schedule}`,
+    }));
+    const site = await sites(vmsOn([7, 1, 1]), { minutesBefore: 600, backupJobs });
+    site.operate();
+    await site.pass(5);
+    expect(site.migrations).not.to.be.empty;
+  });
+
   it("hold balancing from a target's earlier job until the guests' own job has ended", async () => {
     const night = { minutesBefore: 25, savingMinutes: 1, backupJobs: staggered('23:30', '00:00') };
     const site = await sites(vmsOn([7, 1, 1]), night);
