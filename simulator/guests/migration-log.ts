@@ -1,5 +1,6 @@
 import type { Cluster } from '../world/cluster.ts';
 import type { Node } from '../world/node.ts';
+import { clockOf } from '../world/node.ts';
 import { type Task, TaskFailure } from '../world/tasks/task.ts';
 
 /**
@@ -25,7 +26,9 @@ export function createMigrationLog(cluster: Cluster, task: Task): MigrationLog {
     // Each line of an error is marked as one.
     const [first, ...rest] = text.split('\n');
     const lines = [first, ...rest.map((each) => (text.startsWith('ERROR: ') ? `ERROR: ${each}` : each))];
-    task.log.push(...lines.map((each) => `${timestamp(cluster.now())} ${each}`));
+    task.log.push(
+      ...lines.map((each) => `${timestamp(clockOf(cluster.node(task.node), cluster.now()))} ${each}`),
+    );
   }
   const duration = () => formatDuration(cluster.now() - task.startedAt);
   const log: MigrationLog = {

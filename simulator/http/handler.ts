@@ -1,10 +1,10 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
-
 import type { Clock } from '../../src/lib/clock.ts';
 import { messageOf } from '../../src/lib/errors.ts';
 import type { Logger } from '../../src/lib/logger.ts';
 import { ApiError } from '../endpoints/common/api-error.ts';
+import { clockOf } from '../world/node.ts';
 import { ANONYMOUS, authenticate } from './authentication.ts';
 import { type DispatchContext, dispatch } from './dispatch.ts';
 import type { FaultEffect, Faults } from './faults.ts';
@@ -55,7 +55,7 @@ export function createHandler(options: HandlerOptions, stopped: AbortSignal) {
         record.status = reply.status;
         settle();
         const close = reply.status >= 400 || count >= REQUESTS_PER_CONNECTION || asksToClose(request);
-        send(request, response, reply, { now: clock.now(), close });
+        send(request, response, reply, { now: clockOf(context.localNode, clock.now()), close });
       }
     } catch (error) {
       if (!stopped.aborted) logger.error({ error: messageOf(error), path: record.path }, 'Request failed');

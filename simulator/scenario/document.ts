@@ -62,6 +62,8 @@ const NODE = record(
     cores: value({ type: 'integer', minimum: 1, maximum: 8192 }),
     sockets: or(value({ type: 'integer', minimum: 1, maximum: 64 }), 1),
     mhz: or(value({ type: 'number', minimum: 0, maximum: 100_000 }), 2600),
+    /** How far the node's clock is ahead of the true time. It is negative for a clock that is behind. */
+    clockOffsetSeconds: or(value({ type: 'integer', minimum: -86_400, maximum: 86_400 }), 0),
     cpuModel: or(TEXT, 'Simulated CPU'),
     cpuFlags: or(ANY_TEXT, 'fpu vme de pse tsc msr pae vmx ept aes avx2'),
     architecture: or(value({ enum: ['x86_64', 'aarch64'] }), 'x86_64'),

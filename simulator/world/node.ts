@@ -95,6 +95,11 @@ export const ROOT_DISK_BYTES = 100 * 1024 ** 3;
 export const ROOT_USED_BYTES = 11 * 1024 ** 3;
 export const SWAP_BYTES = 8 * 1024 ** 3;
 
+/** Returns what the node's clock shows at a true time. Both are in milliseconds since the epoch. */
+export function clockOf({ clockOffsetSeconds }: Pick<Node, 'clockOffsetSeconds'>, time: number): number {
+  return time + clockOffsetSeconds * 1_000;
+}
+
 export function createNode(specification: NodeSpecification, number: number, start: number): Node {
   const { profile, newKernel, zfsCacheBytes, zfsCacheAtStartBytes = zfsCacheBytes } = specification;
   return {

@@ -1,6 +1,7 @@
 import { delay, type Process, runProcess } from './engine/process.ts';
 import type { Timeline } from './engine/timeline.ts';
 import type { Node } from './node.ts';
+import { clockOf } from './node.ts';
 import { type GuestMove, isRunning, type Task, TaskFailure } from './tasks/task.ts';
 import { formatUpid } from './tasks/upid.ts';
 
@@ -96,7 +97,7 @@ function createTask({ node, type, id, user, migration }: TaskRequest, now: numbe
     node: node.name,
     pid: node.lastPid,
     pstart: Math.floor((now - node.bootTime) / 10),
-    startTime: Math.floor(now / 1000),
+    startTime: Math.floor(clockOf(node, now) / 1000),
     type,
     id,
     user,

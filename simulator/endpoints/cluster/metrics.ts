@@ -1,5 +1,5 @@
 import type { Guest } from '../../world/guest.ts';
-import { type Node, ROOT_DISK_BYTES, SWAP_BYTES } from '../../world/node.ts';
+import { clockOf, type Node, ROOT_DISK_BYTES, SWAP_BYTES } from '../../world/node.ts';
 import { diskBytes, usedDiskBytes } from '../common/guest-entry.ts';
 import { FLAG, TEXT } from '../common/parameters.ts';
 import { AUDIT, type Call, get, type Route } from '../common/route.ts';
@@ -40,7 +40,7 @@ function exportMetrics(call: Call) {
 }
 
 function timeOf(node: Node): number {
-  return Math.floor((node.statistics?.time ?? 0) / 1000);
+  return Math.floor(clockOf(node, node.statistics?.time ?? 0) / 1000);
 }
 
 function nodeMetrics(node: Node): Metric[] {

@@ -16,7 +16,7 @@ export function qemuDetails(call: Call, guest: Guest, statistics: GuestStatistic
     diskwrite,
     blockstat: { scsi0: blockStatistics(diskread, diskwrite) },
     nics: { [`tap${guest.vmid}i0`]: { netin, netout } },
-    ...(hasBalloonDevice(guest) && balloonDetails(guest, statistics, call.cluster.now())),
+    ...(hasBalloonDevice(guest) && balloonDetails(guest, statistics, call)),
     'proxmox-support': {
       'backup-max-workers': true,
       'pbs-dirty-bitmap': true,
@@ -29,13 +29,13 @@ export function qemuDetails(call: Call, guest: Guest, statistics: GuestStatistic
   };
 }
 
-function balloonDetails(guest: Guest, statistics: GuestStatistics, now: number) {
+function balloonDetails(guest: Guest, statistics: GuestStatistics, { cluster, node }: Call) {
   const memoryBytes = balloonSizeBytes(guest);
-  const report = lastBalloonReport(guest, now);
+  const report = lastBalloonReport(guest, cluster.now());
   const info = {
     actual: memoryBytes,
     max_mem: guest.memoryBytes,
-    ...(report && { last_update: report.timeSeconds }),
+    ...(report && { last_update: report.timeSeconds + node.clockOffsetSeconds }),
   };
   if (!report?.hasFigures) return { balloon: memoryBytes, ballooninfo: info };
   const freeBytes = memoryBytes - statistics.memoryBytes;

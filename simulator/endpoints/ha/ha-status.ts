@@ -2,6 +2,7 @@ import { type HaGuest, haGuests, usesHa } from '../../ha/service.ts';
 import type { Cluster } from '../../world/cluster.ts';
 import { serviceId } from '../../world/guest.ts';
 import type { Node } from '../../world/node.ts';
+import { clockOf } from '../../world/node.ts';
 import { digestOf } from '../common/digest.ts';
 import { AUDIT, type Call, get, type Route } from '../common/route.ts';
 import { settingsOf } from './ha-resources.ts';
@@ -10,7 +11,9 @@ import { settingsOf } from './ha-resources.ts';
 const REPORT_AGE_SECONDS = 3;
 
 function reportTime(cluster: Cluster, node: Node): number {
-  return Math.floor((node.online ? cluster.now() : node.offlineSince) / 1000) - REPORT_AGE_SECONDS;
+  return (
+    Math.floor(clockOf(node, node.online ? cluster.now() : node.offlineSince) / 1000) - REPORT_AGE_SECONDS
+  );
 }
 
 function masterOf(cluster: Cluster): Node | undefined {

@@ -1,3 +1,4 @@
+import { clockOf } from '../../world/node.ts';
 import { isRunning, type Task, tokenOf, userOf } from '../../world/tasks/task.ts';
 import { parseUpid } from '../../world/tasks/upid.ts';
 import { parameterError, permissionError } from '../common/api-error.ts';
@@ -31,7 +32,7 @@ function clusterTasks(call: Call) {
       ...userAndToken(task),
       ...(isRunning(task)
         ? { pid: task.pid, ...(call.cluster.now() - task.startedAt >= UNSAVED_MS && { saved: '0' }) }
-        : { endtime: seconds(task.endedAt), status: task.exitStatus, saved: '1' }),
+        : { endtime: endTimeOf(call, task), status: task.exitStatus, saved: '1' }),
     })),
   );
 }
@@ -68,7 +69,7 @@ function nodeTasks(call: Call): Paged {
     ...identity(task),
     ...(isRunning(task)
       ? { user: task.user, status: 'RUNNING', saved: '0' }
-      : { ...userAndToken(task), endtime: seconds(task.endedAt), status: task.exitStatus }),
+      : { ...userAndToken(task), endtime: endTimeOf(call, task), status: task.exitStatus }),
   }));
   return paged(entries, parameters.number('start') ?? 0, parameters.number('limit') ?? 50);
 }
@@ -141,8 +142,8 @@ function userAndToken(task: Task) {
   return { user: userOf(task.user), tokenid: tokenOf(task.user) };
 }
 
-function seconds(time: number | undefined): number {
-  return Math.floor((time ?? 0) / 1000);
+function endTimeOf({ cluster }: Call, { node, endedAt = 0 }: Task): number {
+  return Math.floor(clockOf(cluster.node(node), endedAt) / 1000);
 }
 
 const PAGE = { start: COUNT, limit: COUNT };

@@ -1,14 +1,15 @@
 import { parseCalendarEvent } from '../../scenario/calendar-event.ts';
+import { clockOf } from '../../world/node.ts';
 import { parameterError } from '../common/api-error.ts';
 import { visibleGuests } from '../common/guest-entry.ts';
 import { AUDIT, type Call, get, type Route } from '../common/route.ts';
 
 /** GET /cluster/backup: the scheduled jobs. The simulator does not run them. As in PVE, a disabled job has a `next-run` too. */
-function jobs({ cluster }: Call) {
+function jobs({ cluster, localNode }: Call) {
   return cluster.scenario.backupJobs.map(({ enabled, guests, exclude, legacy, ...job }) => ({
     ...job,
     type: 'vzdump',
-    'next-run': legacy ? undefined : startsOf(job.schedule, cluster.now(), 1)[0],
+    'next-run': legacy ? undefined : startsOf(job.schedule, clockOf(localNode, cluster.now()), 1)[0],
     enabled: enabled ? 1 : 0,
     vmid: guests?.join(','),
     all: guests === undefined && job.pool === undefined ? 1 : undefined,
@@ -17,8 +18,8 @@ function jobs({ cluster }: Call) {
 }
 
 /** GET /cluster/jobs/schedule-analyze */
-function analyzeSchedule({ cluster, parameters }: Call) {
-  const after = 1_000 * (parameters.number('starttime') ?? cluster.now() / 1_000);
+function analyzeSchedule({ cluster, localNode, parameters }: Call) {
+  const after = 1_000 * (parameters.number('starttime') ?? clockOf(localNode, cluster.now()) / 1_000);
   const starts = startsOf(parameters.text('schedule') ?? '', after, parameters.number('iterations') ?? 10);
   return starts.map((timestamp) => ({ timestamp, utc: new Date(timestamp * 1_000).toUTCString() }));
 }
@@ -27,11 +28,10 @@ function analyzeSchedule({ cluster, parameters }: Call) {
 function startsOf(schedule: string, after: number, count: number): readonly number[] {
   const next = parseCalendarEvent(schedule);
   if (!next) throw parameterError({ schedule: 'invalid format - unable to parse calendar event' });
-  let time = after;
-  return Array.from({ length: count }, () => {
-    time = next(time);
-    return time / 1_000;
-  });
+  const starts: number[] = [];
+  for (let time = next(after); starts.length < count && Number.isFinite(time); time = next(time))
+    starts.push(time / 1_000);
+  return starts;
 }
 
 /**

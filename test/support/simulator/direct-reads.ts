@@ -69,7 +69,9 @@ export const createDirectTransport: typeof createHttpsTransport = (options, clea
     const reply = await orAborted(read({ path, headers, query: parameters }), signal);
     if (!reply) return undefined;
     const { status, reason, contentType, body = '' } = reply;
-    const date = Math.floor(known.simulator.clock.now() / 1_000) * 1_000;
+    const { clock, scenario, urls } = known.simulator;
+    const offsetSeconds = scenario.nodes.find(({ name }) => urls[name] === endpoint)?.clockOffsetSeconds ?? 0;
+    const date = (Math.floor(clock.now() / 1_000) + offsetSeconds) * 1_000;
     return { ...known.response, method, path, status, reason: clean(reason), contentType, date, body };
   }
 

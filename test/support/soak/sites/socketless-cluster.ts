@@ -13,6 +13,7 @@ import { failure, success } from '../../../../simulator/http/response.ts';
 import type { ScenarioDocument } from '../../../../simulator/scenario/document.ts';
 import { createScenario } from '../../../../simulator/scenario/read-document.ts';
 import { startCluster } from '../../../../simulator/start-cluster.ts';
+import { clockOf } from '../../../../simulator/world/node.ts';
 import type { Clock } from '../../../../src/lib/clock.ts';
 import { createRandom } from '../../../../src/lib/random.ts';
 import { classifyConnectionError } from '../../../../src/proxmox/client/connection-failure.ts';
@@ -92,7 +93,8 @@ export async function startSocketlessCluster(document: ScenarioDocument, clock: 
       const { reply, delayMs } = execute(context, request);
       if (delayMs > 0) await clock.sleep(delayMs, signal);
       const { status, reason, contentType, body = '' } = reply;
-      const head = { server: 'pve-api-daemon/3.0', date: Math.floor(clock.now() / 1_000) * 1_000 };
+      const date = Math.floor(clockOf(context.localNode, clock.now()) / 1_000) * 1_000;
+      const head = { server: 'pve-api-daemon/3.0', date };
       const response = { endpoint, method, path, status, reason, contentType, body, certificate, ...head };
       return { kind: 'Answered', response };
     },
