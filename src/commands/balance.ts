@@ -116,7 +116,7 @@ export const balance: Command = {
           args,
           isDryRun,
           retriesNodes,
-          previewedMode: isDryRun ? modeOfRealRun(policy?.spec) : undefined,
+          statedMode: isDryRun ? modeOfRealRun(policy?.spec) : undefined,
         });
         if (acceptedUntil !== undefined)
           return await acceptHarm(record, Date.parse(acceptedUntil), cluster.probe.proxmoxTime, io);

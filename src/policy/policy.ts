@@ -12,8 +12,11 @@ export interface Policy {
   readonly spec: BalancePolicySpec;
   readonly status: BalancePolicyStatus;
   readonly requests: PolicyRequests;
-  /** Set for a command's dry run, which shows the plan of a run in this mode. */
-  readonly previewedMode?: 'Automatic' | 'Approve' | undefined;
+  /**
+   * The mode of a command's policy file. It differs from `spec.mode` in a dry run, and if the command asks although the
+   * policy is automatic. Such runs share the stored plan with the runs in the stated mode.
+   */
+  readonly statedMode?: 'Automatic' | 'Approve' | undefined;
 }
 
 /** A user's latest requests. A request is pending until the status records its value as handled. */

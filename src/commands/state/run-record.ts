@@ -20,7 +20,7 @@ export interface StateFile {
   write(text: string): Promise<void>;
 }
 
-interface RunRecordOptions extends Pick<Policy, 'previewedMode'> {
+interface RunRecordOptions extends Pick<Policy, 'statedMode'> {
   readonly store: StateFile;
   readonly spec: BalancePolicySpec;
   /** The identity of the Proxmox cluster, as in a PveCluster's `status.identity`. */
@@ -64,7 +64,7 @@ export async function createRunRecord({
   args = [],
   isDryRun = spec.mode === 'DryRun',
   retriesNodes = false,
-  previewedMode,
+  statedMode,
 }: RunRecordOptions): Promise<RunRecord> {
   const before = parseStateFile(await store.read(), store.name);
   const { migrations = [] } = before?.status ?? {};
@@ -86,7 +86,7 @@ export async function createRunRecord({
     ...(inFlight && !isDryRun && { migrations: inFlight }),
   };
   const requests = retriesNodes ? { retry: `run ${runs}` } : {};
-  let policy: Policy = { uid, generation: runs, spec, status, requests, previewedMode };
+  let policy: Policy = { uid, generation: runs, spec, status, requests, statedMode };
 
   let lists = known?.watch ?? {};
   let filed: Partial<Pick<RunRecord, 'maintenance' | 'endedMaintenance'>> = {

@@ -56,9 +56,13 @@ export function pendingPlan(policy: Policy, now: number): PendingPlan | undefine
 }
 
 /** Whether the spec has changed since a stored plan was made. */
-export function predatesSpec(plan: PlanStatus, { spec, generation, previewedMode }: Policy): boolean {
-  const digest = specDigest({ ...spec, mode: previewedMode ?? spec.mode });
-  return generationOf(plan) !== generation && plan.specDigest !== digest;
+export function predatesSpec(plan: PlanStatus, policy: Policy): boolean {
+  return generationOf(plan) !== policy.generation && plan.specDigest !== statedDigest(policy);
+}
+
+/** Returns the digest of the spec that a stored plan carries. */
+export function statedDigest({ spec, statedMode }: Policy): string {
+  return specDigest({ ...spec, mode: statedMode ?? spec.mode });
 }
 
 /**

@@ -50,7 +50,7 @@ export async function assessPolicy(context: EvaluationContext, inventory: Invent
   const { proxmoxTime, runningMigrations } = inventory;
   const now = context.clock.now();
   const { policy } = record;
-  const { spec, previewedMode } = policy;
+  const { spec, statedMode } = policy;
   const others = context.others();
   const untracked = untrackedMigrations(others.entries, runningMigrations, proxmox.user, scratch.ended);
   // Only the condition `Drained` needs this, so a failed read stops no migration.
@@ -84,7 +84,7 @@ export async function assessPolicy(context: EvaluationContext, inventory: Invent
   const before = mergeHardToMigrate(completed, others.hardToMigrate, now);
   const status = { ...before, failingTargets };
   const isRequested = isEvaluationRequested(policy);
-  const request = { inventory, spec, previewedMode, status, others, closures, isRequested, isRetried };
+  const request = { inventory, spec, statedMode, status, others, closures, isRequested, isRetried };
   const made = await planPolicy(planning, request, scratch);
   // The dry run of a command previews one run, which is one round.
   const previewsJob = spec.mode === 'DryRun' && context.runner.kind === 'Operator';

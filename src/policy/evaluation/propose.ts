@@ -1,4 +1,4 @@
-import type { BalancePolicySpec, PlanStatus } from '../../api/generated/balance-policy.ts';
+import type { PlanStatus } from '../../api/generated/balance-policy.ts';
 import type { Plan, PlannedMigration } from '../../balancing/model/plan.ts';
 import type { PlanBasis } from '../../balancing/model/plan-basis.ts';
 import { withPresentPredictions } from '../../balancing/prediction/present-predictions.ts';
@@ -9,7 +9,6 @@ import { MAX_PLANNED_COMPANIONS, withinCompanionLimit } from '../../migrations/r
 import { planId } from '../../migrations/run/run.ts';
 import { isApproved, type Policy, type PolicyUpdate } from '../policy.ts';
 import { specDuration } from '../settings.ts';
-import { specDigest } from '../spec-digest.ts';
 import {
   MAX_STORED_MIGRATIONS,
   nodeEntries,
@@ -19,7 +18,7 @@ import {
   withPredictedImbalance,
 } from '../status/plan-status.ts';
 import { endOfNextWindow, isEarlyInWindow, planWaits, windowState } from '../windows.ts';
-import { isCommitted, movesOf, type PendingPlan, pendingPlan } from './approval.ts';
+import { isCommitted, movesOf, type PendingPlan, pendingPlan, statedDigest } from './approval.ts';
 import type { Assessment } from './assess-policy.ts';
 import { deservesKeeping, whyWindowWasMissed } from './kept-relief.ts';
 import { delayAfter, type Objection, reviewPlan } from './review-plan.ts';
@@ -133,7 +132,7 @@ function newProposal(policy: Policy, { live, cpuShortages }: Evidence, now: numb
   const basis = withClosedNodes(withBusyGuests(basisOf({ ...live, plan: latestPlan }), live), live);
   const waiting = isReadBack &&
     fields.plan && {
-      ...withSpecDigest(withBasis(fields.plan, basis), spec),
+      ...withSpecDigest(withBasis(fields.plan, basis), policy),
       ...(keptUntil && { keptUntil: formatTime(keptUntil) }),
     };
   return {
@@ -170,7 +169,7 @@ function pendingProposal(
   const basis = presentBasis(plan, evidence.live, evidence.cpuShortages);
   const prediction = withPredictionsFor(plan, { ...evidence.live, plan: latestPlan });
   // A relief is stored with its present basis, so that it outlasts the next dip.
-  const stored = withSpecDigest(basis.relieves.length > 0 ? withBasis(plan, basis) : plan, policy.spec);
+  const stored = withSpecDigest(basis.relieves.length > 0 ? withBasis(plan, basis) : plan, policy);
   const shownPlan = withStoredMigrations(prediction, plan, basis);
   return {
     latestPlan,
@@ -194,6 +193,6 @@ function pendingProposal(
  * Adds a digest of the spec to the plan. The plan then stays valid if `metadata.generation`
  * changes but the spec still means the same.
  */
-function withSpecDigest(plan: PlanStatus, spec: BalancePolicySpec): PlanStatus {
-  return { ...plan, specDigest: specDigest(spec) };
+function withSpecDigest(plan: PlanStatus, policy: Policy): PlanStatus {
+  return { ...plan, specDigest: statedDigest(policy) };
 }
