@@ -7,7 +7,7 @@ import { setImmediate, setTimeout as sleep } from 'node:timers/promises';
 import { pveCslbArguments } from './commands/balance/pve-cslb-arguments.ts';
 import type { ExitCode, ProcessIo } from './commands/command.ts';
 import { COMPLETE_COMMAND, runCommandLine } from './commands/command-line.ts';
-import { COMMANDS } from './commands/commands.ts';
+import { COMMANDS, PVE_CSLB_COMMANDS } from './commands/commands.ts';
 import { KUBECTL_COMMANDS, KUBECTL_CSLB } from './commands/kubectl/kubectl-commands.ts';
 import { tuneV8ForCommand } from './commands/v8-flags.ts';
 import { systemClock } from './lib/clock.ts';
@@ -101,8 +101,9 @@ function run(name: string): Promise<ExitCode> {
   if (name === 'kubectl_complete-cslb')
     return runCommandLine([COMPLETE_COMMAND, ...args], io, KUBECTL_COMMANDS, KUBECTL_CSLB);
   // As `pve-cslb`, the program accepts the options of the tool that it replaces.
-  const given = name === 'pve-cslb' ? pveCslbArguments(args, process.env, existsSync) : args;
-  return runCommandLine(given, io, COMMANDS);
+  if (name === 'pve-cslb')
+    return runCommandLine(pveCslbArguments(args, process.env, existsSync), io, PVE_CSLB_COMMANDS);
+  return runCommandLine(args, io, COMMANDS);
 }
 
 /**

@@ -1,7 +1,7 @@
-import type { BalancePolicySpec, PlanStatus } from '../api/generated/balance-policy.ts';
+import type { PlanStatus } from '../api/generated/balance-policy.ts';
 import type { SettingTerms } from '../balancing/model/setting-terms.ts';
 import { orAborted } from '../lib/abort.ts';
-import { invalidInput, messageOf } from '../lib/errors.ts';
+import { messageOf } from '../lib/errors.ts';
 import { abbreviateList, countOf } from '../lib/text/listing.ts';
 import { notQuorate } from '../migrations/quorum.ts';
 import { newestHarmTime } from '../migrations/record/harm-messages.ts';
@@ -11,6 +11,7 @@ import { createProxmoxCluster } from '../proxmox/proxmox-cluster.ts';
 import {
   BALANCE_OPTIONS,
   type BalanceOptions,
+  type BalanceProgram,
   RUN_OPTIONS,
   readBalanceOptions,
 } from './balance/balance-options.ts';
@@ -21,11 +22,13 @@ import { balancePolicy } from './balance/balance-spec.ts';
 import { warnOfOverrides } from './balance/overridden-settings.ts';
 import { isRareRun } from './balance/previous-run.ts';
 import { type BalanceRun, runBalance } from './balance/run-balance.ts';
+import { asksFirst, requireCluster, unattendedError } from './balance/run-consent.ts';
 import type { Command, CommandIo, ExitCode, TextSink } from './command.ts';
 import { CONNECTION_OPTIONS } from './connection/connection-options.ts';
 import { type LiveCluster, withLiveCluster } from './connection/live-cluster.ts';
 import { balanceTerms } from './files/advice-terms.ts';
 import { loadPolicyFile } from './files/policy-file.ts';
+import { withSetUpCluster } from './files/set-up.ts';
 import { mergeOptions, outputFormat } from './option-table.ts';
 import { writeReport } from './plan/plan-report.ts';
 import type { RunLock } from './state/cluster-lock.ts';
@@ -52,11 +55,13 @@ export const balance: Command = {
       'Balances a Proxmox VE cluster once: reads it, plans migrations, and executes them. It needs no ' +
         'Kubernetes. A run that was killed leaves nothing behind: the next one follows its ' +
         'migrations to their end before it plans. Only one run at a time works on a cluster.',
+      'After `cslb init`, it needs no options: it shows the plan, and asks before it migrates.',
       'Without a policy it decides like pve-cslb, but keeps memory free on each target, also for its ' +
         'stopped and growing guests, and relieves a full node first.',
       { title: 'The run', options: RUN_OPTIONS },
       { title: 'What is balanced, and how', options: BALANCE_OPTIONS },
-      { title: 'The cluster; default: root@pam on localhost', options: CONNECTION_OPTIONS },
+      { title: 'The cluster; default: the one that `cslb init` has set up', options: CONNECTION_OPTIONS },
+      'If options name only a part of a login, the rest is root@pam on localhost. That is also the default of pve-cslb.',
       'Balancing and cluster options can also be set in the file (max_migrations for --max-migrations) ' +
         'and in the environment (CSLB_MAX_MIGRATIONS). The command line overrides the environment, which ' +
         'overrides the file. If any source asks for a dry run, nothing is migrated.',
@@ -64,73 +69,81 @@ export const balance: Command = {
         'any other error.',
     ],
     examples: [
+      'cslb balance',
       "cslb balance --dry-run --proxmox-node pve1.example --token-id 'cslb@pve!operator' --ca-file pve-root-ca.pem",
       'cslb balance --dry-run --proxmox-backend local',
       'pve-cslb -c /etc/cslb.yaml',
     ],
   },
   options: { ...RUN_OPTIONS, ...BALANCE_OPTIONS, ...CONNECTION_OPTIONS },
-  async run(args, io) {
-    const options = await readBalanceOptions(args, io);
-    outputFormat(options.run.output, ['text', 'json']);
-    const { policy: file, 'shared-state': mountPoint } = mergeOptions(BALANCE_OPTIONS, ...options.sources);
-    const location = stateLocation(options.run.state, mountPoint);
-    const source = file === undefined ? undefined : await loadPolicyFile(file, io);
-    const policy = source?.object;
-    const checkPolicy =
-      source && location.kind === 'Shared' ? detectPolicyChange(source.file, source.text) : undefined;
-    const given = balancePolicy(options, policy?.spec).spec;
-    if (!options.run.quiet)
-      warnOfOverrides(source, given, { ...options.places, configFile: options.configFile }, io);
-    const terms = balanceTerms({
-      ...options.places,
-      hasPolicy: policy !== undefined,
-      isPolicyDryRun: policy?.spec.mode === 'DryRun',
-    });
-    const { 'accept-harm': acceptedUntil } = options.run;
-    const isDryRun = given.mode === 'DryRun' && acceptedUntil === undefined;
-    const needsApproval = policy?.spec.mode === 'Approve' && !isDryRun && acceptedUntil === undefined;
-    if (needsApproval && !io.canPrompt)
-      throw invalidInput(
-        `${file}: mode Approve needs a terminal or the operator, so nothing was migrated. Run this command on a terminal, add --dry-run, or set \`mode: Automatic\`.`,
-      );
-    const spec = needsApproval ? { ...given, mode: 'Approve' as const } : given;
-    // A dry run of the timer takes the lock too, so that only one node reads the cluster and logs a plan.
-    const sharedLock =
-      location.kind === 'Shared' && !(options.isPreview && isDryRun)
-        ? await takeSharedLock(location.mountPoint)
-        : NO_LOCK;
-    const skip = () => reportLocked(location, options, isDryRun, io);
-    if (sharedLock === undefined) return skip();
-    const balanceNow = async (cluster: LiveCluster): Promise<ExitCode> => {
-      const { identity, quorate } = cluster.probe;
-      if (location.kind === 'Shared' && !quorate) throw notQuorate();
-      const state = await openRunState(location, { identity, isDryRun }, sharedLock, io.env);
-      if (state === undefined) return skip();
-      try {
-        const retriesNodes = options.run['retry-nodes'] === true;
-        const record = await createRunRecord({
-          store: state.store,
-          spec,
-          identity,
-          args,
-          isDryRun,
-          retriesNodes,
-          statedMode: isDryRun ? modeOfRealRun(policy?.spec) : undefined,
-        });
-        if (acceptedUntil !== undefined)
-          return await acceptHarm(record, Date.parse(acceptedUntil), cluster.probe.proxmoxTime, io);
-        return await balanceOnce(cluster, options, { record, checkPolicy, terms }, state.lock, io);
-      } finally {
-        await state.lock.release();
-      }
-    };
-    return await withLiveCluster(options.connection, io, balanceNow, {
-      purpose: isDryRun ? 'Look' : 'Migrate',
-      isQuiet: options.run.quiet === true,
-    }).finally(sharedLock.release);
-  },
+  run: (args, io) => balanceAs('cslb', args, io),
 };
+
+/** `cslb balance` under the name of the tool that it replaces. */
+export const pveCslb: Command = { ...balance, run: (args, io) => balanceAs('pve-cslb', args, io) };
+
+async function balanceAs(program: BalanceProgram, args: readonly string[], io: CommandIo): Promise<ExitCode> {
+  const options = await readBalanceOptions(args, io, program);
+  outputFormat(options.run.output, ['text', 'json']);
+  const { policy: file, 'shared-state': mountPoint } = mergeOptions(BALANCE_OPTIONS, ...options.sources);
+  const location = stateLocation(options.run.state, mountPoint);
+  const source = file === undefined ? undefined : await loadPolicyFile(file, io);
+  const policy = source?.object;
+  const checkPolicy =
+    source && location.kind === 'Shared' ? detectPolicyChange(source.file, source.text) : undefined;
+  const given = balancePolicy(options, policy?.spec).spec;
+  if (!options.run.quiet)
+    warnOfOverrides(source, given, { ...options.places, configFile: options.configFile }, io);
+  requireCluster(options, program, io);
+  const terms = balanceTerms({
+    ...options.places,
+    hasPolicy: policy !== undefined,
+    isPolicyDryRun: policy?.spec.mode === 'DryRun',
+  });
+  const { 'accept-harm': acceptedUntil } = options.run;
+  const isDryRun = given.mode === 'DryRun' && acceptedUntil === undefined;
+  const needsApproval = asksFirst(options, source) && !isDryRun && acceptedUntil === undefined;
+  if (needsApproval && !io.canPrompt) throw unattendedError(options, source);
+  const spec = needsApproval ? { ...given, mode: 'Approve' as const } : given;
+  // A dry run of the timer takes the lock too, so that only one node reads the cluster and logs a plan.
+  const sharedLock =
+    location.kind === 'Shared' && !(options.isPreview && isDryRun)
+      ? await takeSharedLock(location.mountPoint)
+      : NO_LOCK;
+  const skip = () => reportLocked(location, options, isDryRun, io);
+  if (sharedLock === undefined) return skip();
+  const balanceNow = async (cluster: LiveCluster): Promise<ExitCode> => {
+    const { identity, quorate } = cluster.probe;
+    if (location.kind === 'Shared' && !quorate) throw notQuorate();
+    const state = await openRunState(location, { identity, isDryRun }, sharedLock, io.env);
+    if (state === undefined) return skip();
+    try {
+      const retriesNodes = options.run['retry-nodes'] === true;
+      const record = await createRunRecord({
+        store: state.store,
+        spec,
+        identity,
+        args: options.repeatedArgs,
+        isDryRun,
+        retriesNodes,
+        statedMode: policy?.spec.mode === 'DryRun' ? undefined : (policy?.spec.mode ?? 'Automatic'),
+      });
+      if (acceptedUntil !== undefined)
+        return await acceptHarm(record, Date.parse(acceptedUntil), cluster.probe.proxmoxTime, io);
+      return await balanceOnce(cluster, options, { record, checkPolicy, terms }, state.lock, io);
+    } finally {
+      await state.lock.release();
+    }
+  };
+  const isQuiet = options.run.quiet === true;
+  const live = { purpose: isDryRun ? 'Look' : 'Migrate', isQuiet } as const;
+  // The user has to know which cluster a question is about, even with `--quiet`.
+  const namesSetUp = options.origin === 'Found' && (needsApproval || !isQuiet);
+  const finished = namesSetUp
+    ? withSetUpCluster(options, io, balanceNow, live)
+    : withLiveCluster(options.connection, io, balanceNow, live);
+  return await finished.finally(sharedLock.release);
+}
 
 /** Accepts the guests that were found harmed until a time. Exits with 1 if later harm still stops the runs. */
 async function acceptHarm(
@@ -310,11 +323,6 @@ function reportResult(
     (result.isGood ? resultOutput : io.stderr).write(`${lines.join('\n')}\n`);
   }
   return result.isGood ? 0 : 1;
-}
-
-/** Returns the mode in which the command would run without a dry run. Returns undefined if the policy itself is one. */
-function modeOfRealRun(policy: BalancePolicySpec | undefined) {
-  return policy?.mode === 'DryRun' ? undefined : (policy?.mode ?? 'Automatic');
 }
 
 /** Asks for the approval of the plan that was just printed. Anything but a yes is a no, also the end of input. */

@@ -55,3 +55,8 @@ export const COMMANDS: readonly CommandEntry[] = commandEntries({
     load: async () => (await import('./validate.ts')).validate,
   },
 });
+
+/** The only command of `pve-cslb`. */
+export const PVE_CSLB_COMMANDS: readonly CommandEntry[] = commandEntries({
+  balance: { summary: 'balances a cluster once', load: async () => (await import('./balance.ts')).pveCslb },
+});

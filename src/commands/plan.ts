@@ -18,6 +18,7 @@ import { type OptionValues, outputFormat, parseOptions } from './option-table.ts
 import { type Comparison, comparePlans } from './plan/compare-outcomes.ts';
 import { previewMaintenances } from './plan/maintenance-preview.ts';
 import { maintenanceNotes } from './plan/maintenance-text.ts';
+import { describeNextStep } from './plan/next-step.ts';
 import { countMigrations, type PlanPreview, previewPlan, warningsOf } from './plan/plan-preview.ts';
 import { writeReport } from './plan/plan-report.ts';
 import { previewMarkdown, previewReport, previewTable } from './plan/preview-output.ts';
@@ -73,14 +74,18 @@ export const plan: Command = {
     ],
   },
   options: { ...OPTIONS, ...CONNECTION_OPTIONS },
-  run: async (args, io) => (await showPlan(args, io)).code,
+  async run(args, io) {
+    const { code, nextStep } = await showPlan(args, io);
+    io.stdout.write(nextStep);
+    return code;
+  },
 };
 
-/** Does what `cslb plan` does, and also returns what it has found. */
+/** Prints the plan. Returns what it has found, and the text that names the next command. */
 export async function showPlan(
   args: readonly string[],
   io: CommandIo,
-): Promise<{ readonly code: ExitCode; readonly preview: PlanPreview }> {
+): Promise<{ readonly code: ExitCode; readonly preview: PlanPreview; readonly nextStep: string }> {
   const { values } = parseOptions(args, { ...OPTIONS, ...CONNECTION_OPTIONS });
   const output = outputFormat(values.output, OUTPUT_FORMATS);
   const { input, earlier, options } = await readRequest(values, io);
@@ -103,8 +108,9 @@ export async function showPlan(
     : [];
   for (const line of noteLines(warnings.map((warning) => `--strict: ${warning}`)))
     io.stderr.write(`${line}\n`);
-  if (warnings.length > 0) return { code: 4, preview };
-  return { code: values['exit-code'] && countMigrations(preview) > 0 ? 3 : 0, preview };
+  if (warnings.length > 0) return { code: 4, preview, nextStep: '' };
+  const nextStep = output === 'table' ? describeNextStep(preview, source.configFile, values, io.env) : '';
+  return { code: values['exit-code'] && countMigrations(preview) > 0 ? 3 : 0, preview, nextStep };
 }
 
 /** Names the maintenances whose `clusterRef` matches nothing, unless their preview already says so. */

@@ -1,5 +1,5 @@
 // @extended
-import { readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { V1Deployment, V1ObjectMeta, V1ReplicaSet } from '@kubernetes/client-node';
@@ -84,19 +84,14 @@ describe('the first hour, in a terminal of 80 columns with the default settings'
 
   it('leads from `cslb init` through every command to a migration, without Kubernetes', async () => {
     const cluster = await start({ scenario: HOME_LAB, speed: 5 });
-    const first = await type(`cslb init ${cluster.host}`, /2 of 8 running guests can move/);
-    await type('cslb plan', /Using cluster lab .*pve1 → pve\d/);
+    await type(`cslb init ${cluster.host}`, /2 of 8 running guests can move/);
+    await type('cslb plan', /Using cluster lab .*pve1 → pve\d.* cslb balance $/);
     await type('cslb check', /Using cluster lab .*6 stay down/);
     await type('cslb place --memory 2Gi --cpus 1', /pve3/);
     await type('cslb snapshot "$HOME/lab.json"', /Using cluster lab/);
     await type('cslb ui', /http:\/\/127\.0\.0\.1/);
-    const balance = /^ +(cslb balance .*)$/m.exec(first)?.[1] ?? expect.fail(first);
-    await type(balance, /pve1 → pve\d.*remove dry_run from the configuration file/);
     expect(cluster.writes().filter(({ path }) => path.endsWith('/migrate'))).to.deep.equal([]);
-
-    const file = join(shell.environment.HOME ?? '', '.config/cslb/config.yaml');
-    writeFileSync(file, readFileSync(file, 'utf8').replace(/^dry_run.*\n/m, ''));
-    await type(balance, /migrations? succeeded/);
+    await type('cslb balance', /Start \d migrations?\? .* migrations? succeeded/);
   });
 
   it('says why the operator has no ready pod, before it contacts Proxmox', async () => {

@@ -1,4 +1,3 @@
-import { existsSync } from 'node:fs';
 import { TIE_KINDS } from '../../balancing/model/guest-examination.ts';
 import type { Environment } from '../../lib/environment.ts';
 import { invalidInput } from '../../lib/errors.ts';
@@ -10,8 +9,9 @@ import {
   CONNECTION_OPTIONS,
   type ConnectionSettings,
   connectionSettings,
+  namesCluster,
 } from '../connection/connection-options.ts';
-import { configFileOf, defaultConfigFiles } from '../files/config-directory.ts';
+import { configFileOf, findConfigFile } from '../files/config-directory.ts';
 import { nameOf } from '../files/manifest-file.ts';
 import { PROXLB_OPTION } from '../files/policy-file.ts';
 import {
@@ -135,7 +135,7 @@ export const RUN_OPTIONS = {
   'config-file': {
     value: 'FILE',
     short: 'c',
-    help: 'YAML with any of the options below, as in pve-cslb; also CSLB_CONFIG_FILE',
+    help: 'YAML with any of the options below, as in pve-cslb; also CSLB_CONFIG_FILE. If you name no file and no login, `cslb balance` uses the file of `cslb init`, and asks before it migrates',
   },
   wait: {
     excludes: ['no-wait'],
@@ -254,24 +254,54 @@ export async function readConfigFile(
   return settings;
 }
 
+/** The name under which the command runs. `pve-cslb` keeps the defaults of the tool that it replaces. */
+export type BalanceProgram = 'cslb' | 'pve-cslb';
+
+/** How a run knows its cluster: the user has named a file or a login, a set-up was found, or neither. */
+type ClusterOrigin = 'Named' | 'Found' | 'Missing';
+
+/**
+ * Returns the configuration file of a run. A command that names any part of a login gets no file that it has not named,
+ * because a cron job with only a password or a token means localhost.
+ */
+export function chooseBalanceFile(
+  commandLine: ConnectionSettings & Pick<OptionValues<typeof RUN_OPTIONS>, 'config-file'>,
+  env: Environment,
+  program: BalanceProgram,
+): { readonly configFile: string | undefined; readonly origin: ClusterOrigin } {
+  const namedFile = commandLine['config-file'] ?? configFileOf(env);
+  if (namedFile !== undefined || namesLogin(commandLine, env))
+    return { configFile: namedFile, origin: 'Named' };
+  const configFile = program === 'cslb' ? findConfigFile(env) : undefined;
+  return { configFile, origin: configFile === undefined ? 'Missing' : 'Found' };
+}
+
 /**
  * Reads the options from the configuration file, the environment and the command line.
  * @throws OperatorError `Usage` or `InvalidInput`
  */
-export async function readBalanceOptions(args: readonly string[], io: CommandIo) {
+export async function readBalanceOptions(
+  args: readonly string[],
+  io: CommandIo,
+  program: BalanceProgram = 'cslb',
+) {
   const { values } = parseOptions(args, { ...RUN_OPTIONS, ...SETTINGS });
   const run = mergeOptions(RUN_OPTIONS, values);
   const environment = readVariables(io).values();
-  const configFile = run['config-file'] ?? configFileOf(io.env);
+  const { configFile, origin } = chooseBalanceFile(values, io.env, program);
   const needsFile = !namesLogin(values, io.env);
   const use = { needsFile, hasOwnPolicy: values.policy !== undefined, isQuiet: run.quiet === true };
   const file = configFile === undefined ? {} : await readConfigFile(configFile, io, use);
-  if (configFile === undefined && needsFile) mentionUnreadFile(io);
   const sources: readonly BalanceValues[] = [file, environment, values];
+  // The printed command is `cslb balance`, and has no secret. Without a host, it might find another cluster's set-up.
+  const impliesLocalhost = configFile === undefined && !namesCluster(values, io.env);
   return {
     connection: connectionSettings(values, io, DEFAULT_CONNECTION, file),
     run,
     configFile,
+    origin,
+    /** The arguments with which a printed command reaches the same cluster. */
+    repeatedArgs: impliesLocalhost ? [...args, '--proxmox-node', 'localhost'] : args,
     /** Whether `--dry-run` is on the command line, where a person rather than a timer has put it. */
     isPreview: values['dry-run'] === true,
     /** The balancing options of the file, the environment and the command line. Later sources win. */
@@ -294,17 +324,4 @@ const OPTIONS_THAT_NAME_A_LOGIN = [
 export function namesLogin(commandLine: ConnectionSettings, env: Environment): boolean {
   const given = mergeOptions(CONNECTION_OPTIONS, optionsInEnvironment(CONNECTION_OPTIONS, env), commandLine);
   return OPTIONS_THAT_NAME_A_LOGIN.some((name) => given[name] !== undefined);
-}
-
-/**
- * Points to an existing set-up before the command asks for root's password. The command never reads that file by
- * itself, because an existing cron job could then start to migrate.
- */
-function mentionUnreadFile({ env, stderr, canPrompt }: CommandIo): void {
-  const file = defaultConfigFiles(env).find(existsSync);
-  if (file === undefined) return;
-  stderr.write(
-    'cslb: This does not read your set-up, and connects to localhost as root@pam.\n' +
-      `To use your set-up, ${canPrompt ? 'press Ctrl-C and ' : ''}add --config-file ${shellQuote(file)}\n`,
-  );
 }

@@ -41,7 +41,7 @@ export function balancePolicy(
     ...PVE_CSLB_DEFAULTS,
     ...base,
     clusterRef: { name: 'cslb' },
-    mode: isDryRun ? 'DryRun' : 'Automatic',
+    mode: isDryRun ? 'DryRun' : (policy?.mode ?? 'Automatic'),
     interval: INTERVAL,
     ...(chosen && { strategy: chosen }),
     ...(tolerance === undefined ? {} : { tolerance: `${Math.round(Number(tolerance) * 10_000) / 100}%` }),

@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { isAbsolute, join } from 'node:path';
 import type { Environment } from '../../lib/environment.ts';
 import { variableText } from '../option-table.ts';
@@ -23,10 +24,10 @@ export function configFileOf(env: Environment): string | undefined {
 }
 
 /**
- * Returns where `cslb init` and the Debian package put their configuration files, in order of precedence. A
- * process without a home directory, such as a service, has to name its file.
+ * Returns the configuration file of `cslb init`, or else that of the Debian package, if either exists. A process
+ * without a home directory, such as a service, has to name its file.
  */
-export function defaultConfigFiles(env: Environment): readonly string[] {
+export function findConfigFile(env: Environment): string | undefined {
   const own = userFile(env, CONFIG_FILE_NAME);
-  return own === undefined ? [] : [own, PACKAGE_CONFIG_FILE];
+  return own === undefined ? undefined : [own, PACKAGE_CONFIG_FILE].find(existsSync);
 }

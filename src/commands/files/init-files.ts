@@ -15,15 +15,24 @@ const POLICY_HEADER =
   '# The policy of cslb init. Settings in the configuration file, such as strategy, override it.\n';
 const POLICY_NAME = /(^|\.)policy(-\d+)?\.yaml$/;
 
+const MODE_LINES = `  # Approve: cslb balance asks before it migrates. A scheduled run needs Automatic. DryRun only shows the plan.
+  mode: Approve`;
+/** Policies with these lines are stored beside a configuration file that init wrote with `dry_run`. */
+const STORED_MODE_LINES = `  # Nothing migrates while the configuration file has dry_run. Approve asks before each plan.
+  mode: Automatic`;
+
 export function firstPolicyText(strategy: string): string {
+  return policyText(strategy, MODE_LINES);
+}
+
+function policyText(strategy: string, modeLines: string): string {
   return `${POLICY_HEADER}apiVersion: ${API_VERSION}
 kind: BalancePolicy
 metadata: {name: cslb}
 spec:
   clusterRef: {name: cslb}
   strategy: ${strategy}
-  # Nothing migrates while the configuration file has dry_run. Approve asks before each plan.
-  mode: Automatic
+${modeLines}
 `;
 }
 
@@ -53,7 +62,10 @@ export async function policyContent(file: string): Promise<PolicyContent> {
   const text = await textIfReadable(file);
   if (text === undefined) return 'Unreadable';
   if (!text.startsWith(POLICY_HEADER.trimEnd())) return 'Other';
-  return ['Cslb', 'Optimize'].map(firstPolicyText).includes(text) ? 'Untouched' : 'Edited';
+  const writtenTexts = ['Cslb', 'Optimize'].flatMap((strategy) =>
+    [MODE_LINES, STORED_MODE_LINES].map((modeLines) => policyText(strategy, modeLines)),
+  );
+  return writtenTexts.includes(text) ? 'Untouched' : 'Edited';
 }
 
 function textIfReadable(file: string): Promise<string | undefined> {

@@ -1,8 +1,10 @@
-import { existsSync } from 'node:fs';
 import type { BalancePolicy } from '../../api/generated/balance-policy.ts';
+import type { Environment } from '../../lib/environment.ts';
+import { commandLine } from '../../proxmox/pvesh/node-shell.ts';
 import {
   BALANCE_OPTIONS,
   type BalanceValues,
+  chooseBalanceFile,
   DEFAULT_CONNECTION,
   namesLogin,
   readConfigFile,
@@ -22,7 +24,7 @@ import { type LiveCluster, type LiveOptions, withLiveCluster } from '../connecti
 import { mergeOptions, type OptionValues, optionsInEnvironment } from '../option-table.ts';
 import { fitTerminal } from '../terminal/fit-terminal.ts';
 import type { SettingSources } from './advice-terms.ts';
-import { configFileOf, defaultConfigFiles } from './config-directory.ts';
+import { configFileOf, findConfigFile } from './config-directory.ts';
 import { nameOf } from './manifest-file.ts';
 import { defaultPolicy, loadPolicyFile } from './policy-file.ts';
 
@@ -94,15 +96,34 @@ export function warnOfIgnored(names: readonly string[], rest: string, { stderr }
   if (names.length > 0) stderr.write(`cslb: warning: this command ignores ${names.join(', ')} ${rest}.\n`);
 }
 
+function chooseSetUpFile(options: SetUpOptions, env: Environment): string | undefined {
+  const isSelected = selectsCluster(options, env);
+  return options['config-file'] ?? (isSelected ? undefined : (configFileOf(env) ?? findConfigFile(env)));
+}
+
+function selectsCluster(options: SetUpOptions, env: Environment): boolean {
+  return options.snapshot !== undefined || namesCluster(options, env);
+}
+
+/** Returns a command that uses this configuration file. It names the file unless the command would choose it anyway. */
+export function commandWithFile(
+  name: 'plan' | 'balance',
+  configFile: string,
+  env: Environment,
+  flags: readonly string[] = [],
+): string {
+  const chosenFile =
+    name === 'plan' ? chooseSetUpFile({}, env) : chooseBalanceFile({}, env, 'cslb').configFile;
+  const fileFlags = chosenFile === configFile ? [] : ['--config-file', configFile];
+  return commandLine('cslb', name, ...fileFlags, ...flags);
+}
+
 async function readConnection(
   options: SetUpOptions,
   io: CommandIo,
   hasOwnPolicy: boolean,
 ): Promise<Pick<SetUp, 'connection' | 'configFile' | 'fileSettings'>> {
-  const hasCluster = options.snapshot !== undefined || namesCluster(options, io.env);
-  const configFile =
-    options['config-file'] ??
-    (hasCluster ? undefined : (configFileOf(io.env) ?? defaultConfigFiles(io.env).find(existsSync)));
+  const configFile = chooseSetUpFile(options, io.env);
   if (configFile === undefined) {
     if (configFileOf(io.env) !== undefined)
       warnOfIgnored(
@@ -112,7 +133,7 @@ async function readConnection(
       );
     return { configFile, fileSettings: undefined, connection: connectionSettings(options, io) };
   }
-  const needsFile = !hasCluster && !namesLogin(options, io.env);
+  const needsFile = !selectsCluster(options, io.env) && !namesLogin(options, io.env);
   const file = await readConfigFile(configFile, io, { needsFile, hasOwnPolicy });
   const tokenId = options['token-id'] ?? optionsInEnvironment(CONNECTION_OPTIONS, io.env)['token-id'];
   const connection = connectionSettings(options, io, DEFAULT_CONNECTION, withoutOtherSecret(file, tokenId));
@@ -125,7 +146,12 @@ async function withConfiguredPolicy(setUp: SetUp, { strategy }: SetUpOptions, io
   const sources = [file ?? {}, environment];
   const { policy } = mergeOptions(BALANCE_OPTIONS, ...sources);
   const base = policy === undefined ? undefined : await loadPolicyFile(policy, io);
-  const configuredSources = { hasPolicy: base !== undefined, file, environment };
+  const configuredSources = {
+    hasPolicy: base !== undefined,
+    isPolicyDryRun: base?.object.spec.mode === 'DryRun',
+    file,
+    environment,
+  };
   // A file without a policy has pve-cslb's defaults, so that `cslb plan` shows what `cslb balance` does with it.
   const defaults = file === undefined ? defaultPolicy() : undefined;
   const configuredPolicy = balancePolicy({ sources }, (base?.object ?? defaults)?.spec);
@@ -142,7 +168,7 @@ function withoutOtherSecret(settings: ConnectionSettings, tokenId: string | unde
 
 /** Like `withLiveCluster`, but also says which cluster a configuration file has selected. */
 export async function withSetUpCluster<T>(
-  { connection, configFile }: SetUp,
+  { connection, configFile }: Pick<SetUp, 'connection' | 'configFile'>,
   io: CommandIo,
   use: (cluster: LiveCluster) => Promise<T>,
   options?: LiveOptions,

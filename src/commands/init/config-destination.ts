@@ -11,8 +11,8 @@ import { policyOfConfig } from '../balance/config-file.ts';
 import { VARIABLE_PREFIX } from '../balance/misspelled-variables.ts';
 import type { CommandIo } from '../command.ts';
 import { firstPolicyText, freePolicyPath } from '../files/init-files.ts';
-import { isTrueText } from '../option-table.ts';
-import { isBlockedByBoundGuests, type PlanPreview } from '../plan/plan-preview.ts';
+import { commandWithFile } from '../files/set-up.ts';
+import type { PlanPreview } from '../plan/plan-preview.ts';
 import { showPlan } from '../plan.ts';
 import type { ClusterAccess, ClusterName, Destination } from './destination.ts';
 import {
@@ -25,12 +25,8 @@ import {
 import { printSection } from './progress.ts';
 import { type ChosenStrategy, warnOfKeptStrategy } from './strategy.ts';
 
-const initialSettings = (strategy: ChosenStrategy) => `
-# A setting in this file overrides the policy. Remove this one to let the policy choose the strategy.
-strategy: ${strategy ?? POLICY_DEFAULTS.strategy}
-# While dry_run is true, cslb balance only shows its plan. Remove it to let that command migrate guests.
-# It does not affect cslb drain or cslb reboot, which ask before they act.
-dry_run: true
+const SETTINGS_NOTE = `
+# This file says how to reach the cluster. The mode, the strategy and all other settings belong in the policy.
 `;
 
 /** Opens a configuration file for `cslb balance`, which gets a policy if it is new. Saving preserves the user's other settings and comments. */
@@ -42,9 +38,7 @@ export async function openConfigFile(
 ): Promise<Destination> {
   await rejectPackageConfig(file);
   const existing = await readOwnFile(file, cluster, '--config-file');
-  const document =
-    existing?.document ?? parseDocument(fileHeader(cluster.identity) + initialSettings(strategy));
-  warnOfKeptStrategy(io, file, textOf(document.get('strategy')) ?? POLICY_DEFAULTS.strategy, strategy);
+  const document = existing?.document ?? parseDocument(fileHeader(cluster.identity) + SETTINGS_NOTE);
   const stored = existing && (await accessIn(existing.document, file));
   const set = (key: string, value: unknown) =>
     value === undefined ? document.delete(key) : document.set(key, value);
@@ -58,7 +52,7 @@ export async function openConfigFile(
     name: file,
     stored,
     wasSingleNode: existing?.wasSingleNode ?? false,
-    otherChanges: () => (newPolicy ? [`write a policy to ${newPolicy}`] : []),
+    otherChanges: () => (newPolicy ? [`write a policy to ${newPolicy}, in mode Approve`] : []),
     async save({ endpoints, tokenId, tokenSecret, ca }) {
       if (newPolicy) await writePrivateFile(newPolicy, policyText);
       set('proxmox_node', endpoints);
@@ -74,15 +68,13 @@ export async function openConfigFile(
       await write();
     },
     async finish(access) {
-      if (isBlockedByBoundGuests(await showFirstPlan(file, access, io))) {
-        const heading = `Nothing was migrated. Once you have let guests move${policy ? ` in ${policy}` : ''}, see the new plan:`;
-        return printSection(io, heading, [commandLine('cslb', 'plan', '--config-file', file)]);
-      }
-      const isDryRun = isTrueText(String(document.get('dry_run')));
-      const next = isDryRun ? 'Next, remove `dry_run` from the file and run:' : 'To migrate guests, run:';
-      printSection(io, `Nothing was migrated. ${next}`, [
-        commandLine('cslb', 'balance', '--config-file', file),
-      ]);
+      const { plan } = await showFirstPlan(file, access, io);
+      const owner = document.has('strategy') ? file : (policy ?? file);
+      warnOfKeptStrategy(io, owner, plan.strategy, strategy);
+    },
+    printNextStep() {
+      const heading = `Nothing was migrated. Your settings are in ${policy ?? file}. Next, review the plan:`;
+      printSection(io, heading, [commandWithFile('plan', file, io.env)]);
     },
     undo: `${commandLine('rm', '-f', ...ownFiles)} ${shellQuote(file)}.ca-*.pem`,
   };

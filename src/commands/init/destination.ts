@@ -46,8 +46,10 @@ export interface Destination {
   save(access: ClusterAccess): Promise<void>;
   /** Stores when the token expires, if its reader cannot cheaply ask Proxmox. Undefined means never. */
   saveExpiry?(expiresAt: number | undefined): Promise<void>;
-  /** Completes the set-up, and prints the result and the next step. */
+  /** Completes the set-up, and prints the result. */
   finish(access: ClusterAccess): Promise<void>;
+  /** Names the next command as the last line of the output, unless `finish` has named it. */
+  printNextStep?(): void;
   /** The shell command that removes what was stored. */
   readonly undo: string;
 }

@@ -21,12 +21,12 @@ export const INIT_OPTIONS = {
   },
   'dry-run': { help: 'print the `pveum` commands instead; connects to nothing' },
   maintenance: {
-    help: 'also grant the privileges to reboot nodes, take the reboot lock and start guests again',
+    help: 'also grant the privileges for drains and reboots: to mark a drained node, reboot nodes, take the reboot lock and start guests again',
   },
   strategy: {
     value: 'NAME',
     ...oneOf(...STRATEGIES),
-    help: 'the strategy of a new policy or file: Cslb (the default), or Optimize to repair placement rules or drain nodes',
+    help: 'the strategy of a new policy: Cslb (the default), or Optimize to repair placement rules or drain nodes',
   },
   endpoint: { value: 'HOST', many: true, help: 'store these endpoints instead of the discovered ones' },
   account: {

@@ -63,6 +63,7 @@ export async function runInit(options: InitOptions, io: CommandIo, open: OpenDes
       printSection(io, 'To undo the set-up:', present([destination.undo, undo?.token]));
       if (undo) printSection(io, `Then, only if \`${undo.listTokens}\` shows no other token:`, undo.account);
     }
+    destination.printNextStep?.();
   } finally {
     await session.client.close();
   }

@@ -16,7 +16,11 @@ import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
 import { ensureControlPlane } from '../../../scripts/tools/control-plane.mjs';
 import { policyOf, vectorNamed } from '../../support/balancing/cslb-vectors.ts';
+import { ADMIN_PASSWORD, initClusters } from '../../support/commands/init-cluster.ts';
 import { liveLabs } from '../../support/commands/live-lab.ts';
+import { runInTerminal } from '../../support/commands/pseudo-terminal.ts';
+import { TWO_MOVES } from '../../support/commands/two-moves.ts';
+import { blocksOf } from '../../support/documentation/documented-blocks.ts';
 import { nodeDirectory, OLDER_NODES } from '../../support/processes/other-node.ts';
 import { runCommand } from '../../support/processes/run-command.ts';
 
@@ -170,6 +174,49 @@ for (const { version, name, install } of CASES) {
     it('also runs under the name of the tool that it replaces', async () => {
       expect(await run('pve-cslb', ['--help'], searchPath)).to.match(/^Usage: cslb balance/);
     });
+
+    it('falls back to localhost only under the name pve-cslb', async () => {
+      // Without a password, neither command connects.
+      const errorOf = async (command: string, ...args: readonly string[]) =>
+        (await runCommand(command, args, { PATH: searchPath })).stderr;
+      expect(await errorOf('cslb', 'balance')).to.include('balance needs a cluster');
+      expect(await errorOf('pve-cslb')).to.include('Password of root@pam is missing');
+    });
+
+    if (version === process.versions.node)
+      describe('on a terminal', () => {
+        const start = initClusters();
+
+        it("moves both guests with the home-lab guide's first commands, and no edit", async function () {
+          this.timeout('10m');
+          const cluster = await start({ scenario: TWO_MOVES, speed: 10 });
+          const path = `${searchPath}:/usr/bin:/bin`;
+          const env = { PATH: path, HOME: labs.folder, PVE_NODE: cluster.host, SHELL: '/bin/sh' };
+          const replies = { '[y/N] ': 'y', 'root@pam: ': ADMIN_PASSWORD };
+          const [block = ''] = blocksOf('docs/guides/home-lab.md', 'sh');
+          const typed = block.trim().split('\n');
+          const setUp = join(labs.folder, '.config/cslb');
+          const readSetUp = () => readdirSync(setUp).map((file) => readFileSync(join(setUp, file), 'utf8'));
+          const steps = [];
+          for (const command of typed) {
+            const { code, screen } = await runInTerminal(`env -C "$HOME" ${command}`, env, replies).ended;
+            expect(code, screen).to.equal(0);
+            const migrations = cluster.writes().filter((write) => write.path.endsWith('/migrate')).length;
+            steps.push({ screen, migrations, files: readSetUp() });
+          }
+
+          expect(typed).to.deep.equal(['cslb init "$PVE_NODE"', 'cslb plan', 'cslb balance']);
+          expect(steps.map(({ screen }) => screen.trimEnd().split('\n').at(-1)?.trim())).to.deep.equal([
+            'cslb plan',
+            'cslb balance',
+            '2 of 2 migrations succeeded.',
+          ]);
+          expect(steps.map(({ migrations }) => migrations)).to.deep.equal([0, 0, 2]);
+          expect(steps.at(-1)?.screen).to.include('Start 2 migrations? [y/N] y');
+          expect(steps.at(-1)?.files).to.deep.equal(steps[0]?.files);
+          expect(cluster.simulator.cluster.guests().filter(({ node }) => node === 'pve1')).to.have.length(4);
+        });
+      });
 
     it('is a plugin that kubectl finds', async () => {
       const kubectl = join(await ensureControlPlane(process.env), 'kubectl');

@@ -34,7 +34,7 @@ describe('cslb init after an earlier run', () => {
   it('prints all undo commands after an interruption, with the shared account apart', async () => {
     cluster.simulator.control.loseNextResponse({ method: 'POST', path: /token/ });
     await init('--yes');
-    expect((await init('--yes')).trimEnd().split('\n').slice(-6)).to.deep.equal([
+    expect((await init('--yes')).trimEnd().split('\n').slice(-9, -3)).to.deep.equal([
       `  pveum user token remove cslb@pve ${cluster.tokens()[0]?.id}`,
       '',
       'Then, only if `pveum user token list cslb@pve` shows no other token:',

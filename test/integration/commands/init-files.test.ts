@@ -1,5 +1,5 @@
 import { hash } from 'node:crypto';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { ADMIN_PASSWORD, type InitCluster, initClusters } from '../../support/commands/init-cluster.ts';
@@ -63,6 +63,32 @@ describe("the files of a release's init", () => {
     expect(again.stderr).to.include('everything is already set up');
     expect(files.map((file) => readFileSync(pathOf(file), 'utf8'))).to.deep.equal(texts);
     expect(cluster.tokens()).to.have.length(1);
+  });
+
+  it('remain a dry run for a bare cslb balance, and cslb plan says how to end that @extended', async () => {
+    const cluster = await start();
+    await runCslb(initArguments(cluster), options());
+    for (const file of ['config.yaml', 'policy.yaml']) restore(file, cluster);
+    const user = { env: { HOME: labs.folder }, typed: ['y'] };
+
+    expect((await runCslb(['plan'], user)).stdout).to.match(
+      /To migrate guests, remove dry_run from the configuration file, and run:\n {2}cslb balance\n$/,
+    );
+    expect((await runCslb(['balance'], user)).stdout).to.include('This is a dry run');
+    expect(cluster.writes().filter(({ path }) => path.endsWith('/migrate'))).to.deep.equal([]);
+  });
+
+  it("give way to a user's policy, and warn only if init's policy was edited @extended", async () => {
+    const cluster = await start();
+    await runCslb(initArguments(cluster), options());
+    const own = labs.save('own.yaml', readFileSync(pathOf('policy.yaml'), 'utf8'));
+    for (const file of ['config.yaml', 'policy.yaml']) restore(file, cluster);
+    appendFileSync(pathOf('config.yaml'), `policy: ${own}\n`);
+    const warnings = async () => (await runCslb(['plan'], { env: { HOME: labs.folder } })).stderr;
+
+    expect(await warnings()).to.not.include('have no effect');
+    appendFileSync(pathOf('policy.yaml'), '  tolerance: 30%\n');
+    expect(await warnings()).to.include('have no effect');
   });
 
   it('let a second init --export keep the Secret and its token @extended', async () => {

@@ -24,6 +24,7 @@ describe('the policy of cslb init', () => {
   const initPolicy = () => join(labs.folder, 'policy.yaml');
   const edit = (file: string, pattern: RegExp, text: string) =>
     writeFileSync(file, readFileSync(file, 'utf8').replace(pattern, text));
+  const addAboveInit = (line: string) => edit(configFile(), /^policy:/m, `${line}\npolicy:`);
 
   async function startLab() {
     const lab = await labs.start({ ...withWindowsVm(), users: [{ name: 'root@pam', password: 'sesame' }] });
@@ -50,9 +51,9 @@ describe('the policy of cslb init', () => {
   it("keeps a stopped VM's room for a user who follows the next steps", async () => {
     const { init, run, simulator, advance } = await startLab();
     expect(await init())
-      .to.include(`cslb balance --config-file ${configFile()}`)
+      .to.include(`cslb plan --config-file ${configFile()}`)
       .and.include(`rm -f ${configFile()} ${join(labs.folder, 'policy.yaml')}`);
-    writeFileSync(configFile(), readFileSync(configFile(), 'utf8').replace(/^dry_run.*/m, ''));
+    edit(initPolicy(), /mode: Approve/, 'mode: Automatic');
     simulator.control.setGuestStatus(100, 'stopped');
     await advance(600_000);
 
@@ -86,11 +87,11 @@ describe('the policy of cslb init', () => {
     expect(await init()).to.include('tolerance 77%');
   });
 
-  it("lets a user's dry run count whose line replaces dry_run, above the line of init", async () => {
+  it("lets a user's dry run count whose line is above the line of init", async () => {
     const { init, run, simulator } = await startLab();
     await init();
     const own = labs.save('own.yaml', OWN_POLICY.replace('tolerance: 77%', 'tolerance: 1%, mode: DryRun'));
-    edit(configFile(), /^dry_run.*/m, `policy: ${own}`);
+    addAboveInit(`policy: ${own}`);
     simulator.control.setGuestStatus(100, 'stopped');
 
     expect(await run('balance', '--no-wait'))
@@ -107,7 +108,7 @@ describe('the policy of cslb init', () => {
     const copy = join(labs.folder, 'git', 'policy.yaml');
     mkdirSync(join(labs.folder, 'git'));
     writeFileSync(copy, `${readFileSync(initPolicy(), 'utf8')}  tolerance: 77%\n`);
-    edit(configFile(), /^strategy/m, 'policy: ~/git/policy.yaml\nstrategy');
+    addAboveInit('policy: ~/git/policy.yaml');
 
     expect(await run('plan'))
       .to.include('tolerance 77%')
@@ -118,7 +119,7 @@ describe('the policy of cslb init', () => {
     const { init, run } = await startLab();
     await init();
     rmSync(initPolicy());
-    edit(configFile(), /^dry_run.*/m, `policy: ${labs.save('own.yaml', OWN_POLICY)}`);
+    addAboveInit(`policy: ${labs.save('own.yaml', OWN_POLICY)}`);
     const copy = join(labs.folder, 'etc', 'cslb.yaml');
     mkdirSync(join(labs.folder, 'etc'));
     copyFileSync(configFile(), copy);
@@ -166,8 +167,8 @@ describe('the policy of cslb init', () => {
     await init();
     const first = labs.save('first.yaml', OWN_POLICY.replace('77%', '66%'));
     const second = labs.save('second.yaml', OWN_POLICY);
-    edit(configFile(), /^dry_run.*/m, `policy: ${first}`);
-    appendFileSync(configFile(), `policy: ${second}\n`);
+    addAboveInit(`policy: ${first}`);
+    appendFileSync(configFile(), `policy: ${second}\ndry_run: true\n`);
 
     for (const command of [['balance'], ['plan'], ['check'], ['reboot', '--dry-run']]) {
       const { code, stderr } = await attempt(command);
@@ -200,16 +201,18 @@ describe('the policy of cslb init', () => {
   it('leaves a run with --quiet silent when the configuration file overrides its strategy', async () => {
     const { init, run } = await startLab();
     await init();
-    edit(configFile(), /strategy: Cslb/, 'strategy: Optimize');
+    addAboveInit('strategy: Optimize\ndry_run: true');
     expect(await run('balance', '--quiet')).to.equal('');
   });
 
-  it('has a strategy that the configuration file overrides only with a warning', async () => {
+  it('has a strategy that counts, and that a line in the configuration file overrides only with a warning', async () => {
     const { init, run } = await startLab();
     expect(await init()).to.not.include('overrides');
     edit(initPolicy(), /strategy: Cslb/, 'strategy: Optimize');
+    expect(await run('plan')).to.include('Planned with Optimize');
+    addAboveInit('strategy: Cslb');
 
-    for (const command of [['plan'], ['balance']])
+    for (const command of [['plan'], ['balance', '--dry-run']])
       expect(await run(...command)).to.include(
         `cslb: warning: \`strategy: Cslb\` in ${configFile()} overrides \`strategy: Optimize\` in ${initPolicy()}: remove one of the two.\n`,
       );

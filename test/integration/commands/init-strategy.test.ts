@@ -37,12 +37,32 @@ describe('cslb init --strategy', () => {
     }
   });
 
-  it('warns that an existing file keeps another strategy', async () => {
+  it('warns that an existing policy keeps another strategy', async () => {
     const cluster = await start();
     await init(cluster);
     const { stdout, stderr } = await init(cluster, '--strategy', 'Optimize');
-    expect(stderr.replaceAll(/\s+/g, ' ')).to.include('keeps its strategy Cslb: set `strategy: Optimize`');
+    expect(stderr.replaceAll(/\s+/g, ' ')).to.include(
+      'policy.yaml keeps its strategy Cslb: set `strategy: Optimize`',
+    );
     expect(stdout).to.include('Planned with Cslb');
+  });
+
+  it("compares the option with the policy's strategy, and not with the default", async () => {
+    const cluster = await start();
+    await init(cluster, '--strategy', 'Optimize');
+    expect((await init(cluster, '--strategy', 'Optimize')).stderr).to.not.include('keeps its strategy');
+    expect((await init(cluster, '--strategy', 'Cslb')).stderr.replaceAll(/\s+/g, ' ')).to.include(
+      'policy.yaml keeps its strategy Optimize',
+    );
+  });
+
+  it('names the configuration file in that warning if the strategy stands there', async () => {
+    const cluster = await start();
+    await init(cluster);
+    appendFileSync(join(files.folder, '.config/cslb/config.yaml'), 'strategy: Optimize\n');
+    expect((await init(cluster, '--strategy', 'Cslb')).stderr.replaceAll(/\s+/g, ' ')).to.include(
+      'config.yaml keeps its strategy Optimize',
+    );
   });
 
   it('is repeated in the last command of a dry run', async () => {

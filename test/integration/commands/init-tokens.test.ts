@@ -1,6 +1,6 @@
 // @extended: It runs many variants on the simulator.
 
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import type { OptionsDocument } from '../../../simulator/scenario/values.ts';
@@ -100,21 +100,6 @@ describe('cslb init and tokens that expire', () => {
       expect((await plan()).code).to.equal(0);
     });
   }
-
-  it('does not ask to remove a `dry_run` that the file has lost since the first token', async () => {
-    const cluster = await start();
-    expect((await init(cluster)).stderr).to.include('remove `dry_run`');
-    writeFileSync(join(files.folder, '.config/cslb/config.yaml'), config().replace(/^dry_run.*\n/m, ''));
-    expect((await init(cluster, '--replace-token')).stderr)
-      .to.include('To migrate guests, run')
-      .and.not.include('dry_run');
-  });
-
-  it('asks again to remove a `dry_run` that the file still has', async () => {
-    const cluster = await start();
-    await init(cluster);
-    expect((await init(cluster)).stderr).to.include('remove `dry_run`');
-  });
 
   it('keeps the stored expiry of a token if it cannot be read again', async () => {
     const cluster = await start();

@@ -77,12 +77,13 @@ describe('cslb init', () => {
     expect(config()).to.deep.include({
       proxmox_node: cluster.endpoints,
       token_secret: token?.secret,
-      strategy: 'Cslb',
-      dry_run: true,
     });
-    expect(readFileSync(configFile(), 'utf8')).to.match(
-      /^# .* cslb balance only shows its plan.*\n# .*\ndry_run: true$/m,
-    );
+    expect(config()).to.have.keys('policy', 'proxmox_node', 'token_id', 'token_secret', 'ca_file');
+    expect(parse(readFileSync(config().policy, 'utf8')).spec).to.include({
+      strategy: 'Cslb',
+      mode: 'Approve',
+    });
+    expect(run.stderr).to.match(/\n {2}cslb plan\n$/);
     for (const secret of [ADMIN_PASSWORD, TOTP_CODE, config().token_secret, 'PVE:'])
       expect(run.stdout + run.stderr).to.not.include(secret);
     for (const name of readdirSync(dirname(configFile()))) {
@@ -130,7 +131,7 @@ describe('cslb init', () => {
     const cluster = await start();
     await unattended(cluster, ['--account', 'robot']);
     const before = config();
-    appendFileSync(configFile(), 'max_migrations: 1 # mine\n');
+    appendFileSync(configFile(), 'max_migrations: 1 # mine\ndry_run: true\n');
     cluster.simulator.control.revokeToken(before.token_id);
     rmSync(before.ca_file);
     expectPlan(await unattended(cluster));

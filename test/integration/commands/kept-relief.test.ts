@@ -1,7 +1,9 @@
 // @extended
 
+import { mkdirSync } from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import os from 'node:os';
+import { join } from 'node:path';
 import { expect } from 'chai';
 import { runCommandLine } from '../../../src/commands/command-line.ts';
 import { COMMANDS } from '../../../src/commands/commands.ts';
@@ -11,6 +13,7 @@ import { openAdviceWorld } from '../../support/advice/advice-world.ts';
 import { siteOf, smallVms } from '../../support/closed-loop/waiting-site.ts';
 import { recordedIo } from '../../support/commands/command-io.ts';
 import { liveLabs } from '../../support/commands/live-lab.ts';
+import { runCslb } from '../../support/commands/run-cslb.ts';
 import { proxmoxDocument } from '../../support/scenarios/proxmox-document.ts';
 
 const MINUTE_MS = 60_000;
@@ -71,6 +74,31 @@ describe('cslb balance with a node that has been out of CPU for an hour', () => 
       .with.members(planned);
     expect(await balance('--dry-run')).to.deep.include({ planned: [] });
     expect(await printedPlan()).to.not.include('relief');
+  });
+
+  it("shares a timer's kept relief with a command that has found the set-up, which asks before it runs it", async () => {
+    const { lab, balance } = await afterAnHour(
+      (opens) =>
+        `mode: Automatic, windows: [{schedule: '${opens.getUTCMinutes()} ${opens.getUTCHours()} * * *', duration: 1h}]`,
+    );
+    const { XDG_STATE_HOME = '', ...login } = lab.env;
+    const settings = Object.entries({ ...login, CSLB_POLICY: join(labs.folder, 'policy.yaml') });
+    mkdirSync(join(labs.folder, 'cslb'));
+    labs.save(
+      'cslb/config.yaml',
+      settings.map(([name, value]) => `${name.replace('CSLB_', '').toLowerCase()}: ${value}\n`).join(''),
+    );
+    const env = { XDG_STATE_HOME, XDG_CONFIG_HOME: labs.folder };
+    const decline = () => runCslb(['balance'], { env, clock: lab.clock(), typed: ['n'] });
+    const { planned } = await balance();
+    for (const { vmid } of guests) lab.simulator.control.setDemand(vmid, { cpu: 0.2 });
+    await lab.advance(20 * MINUTE_MS);
+    expect((await decline()).stdout).to.include('relieves the CPU of pve1 in the window');
+    await lab.advance(15 * MINUTE_MS);
+
+    expect((await decline()).stderr).to.include(`Start ${planned.length} migrations?`);
+    expect(lab.simulator.requests().filter(({ method }) => method === 'POST')).to.deep.equal([]);
+    expect((await balance()).moved).to.have.members(planned);
   });
 
   it('is previewed by cslb plan for a user without a home directory', async () => {

@@ -34,7 +34,7 @@ describe('the commands after cslb init', () => {
   it("plan as `balance` does with the file's strategy and exclusions, also from a snapshot", async () => {
     const [{ vmid }] = (await planOf(['plan'])).migrations;
     appendFileSync(configFile(), `exclude_vmids: [${vmid}]\n`);
-    const { plan } = await planOf(['balance', '--config-file', configFile()]);
+    const { plan } = await planOf(['balance', '--dry-run']);
     const snapshot = files.save('lab.json', (await run(['snapshot'])).stdout);
     const moves = ({ migrations }: { migrations: { vmid: number; target: string }[] }) =>
       migrations.map((each) => `${each.vmid} ${each.target}`);
@@ -49,7 +49,7 @@ describe('the commands after cslb init', () => {
   });
 
   it('take another file from --config-file or CSLB_CONFIG_FILE', async () => {
-    const other = files.save('other.yaml', readFileSync(configFile(), 'utf8').replace('Cslb', 'Optimize'));
+    const other = files.save('other.yaml', `${readFileSync(configFile(), 'utf8')}strategy: Optimize\n`);
     expect((await planOf(['plan', '-c', other])).strategy).to.equal('Optimize');
     expect((await planOf(['plan'], { CSLB_CONFIG_FILE: other })).strategy).to.equal('Optimize');
   });
@@ -88,25 +88,57 @@ describe('the commands after cslb init', () => {
       .and.include(`Using the connection from ${configFile()}.`);
   });
 
-  it("point a `balance` without a cluster or a user to the file, before it asks for root's password", async () => {
-    const { stderr } = await runCslb(['balance', '--insecure'], { env: { HOME: files.folder }, typed: [''] });
-    expect(stderr).to.include(`press Ctrl-C and add --config-file ${configFile()}\nPassword of root@pam: `);
-  });
-
   it("refuse a file that has lost its settings, instead of asking for root's password", async () => {
     writeFileSync(configFile(), '');
-    for (const args of [['plan'], ['reboot', '--dry-run'], ['balance', '--config-file', configFile()]]) {
+    for (const args of [
+      ['plan'],
+      ['reboot', '--dry-run'],
+      ['balance'],
+      ['balance', '--config-file', configFile()],
+    ]) {
       const { code, stderr } = await run(args);
       expect(code, args[0]).to.equal(2);
       expect(stderr, args[0]).to.include(`${configFile()} has no settings`);
     }
   });
 
-  it('leave a bare `balance` unconnected, but say how it would use the file', async () => {
-    const before = cluster.simulator.requests().length;
-    const { code, stderr } = await run(['balance']);
-    expect(code).to.equal(2);
-    expect(stderr).to.include(`add --config-file ${configFile()}`);
-    expect(cluster.simulator.requests()).to.have.length(before);
+  it('end a plan with the `balance` that uses the same file and strategy', async () => {
+    const other = files.save('other.yaml', readFileSync(configFile(), 'utf8'));
+    const lastLine = async (args: readonly string[], env?: Readonly<Record<string, string>>) =>
+      (await run(['plan', ...args], env)).stdout.trimEnd().split('\n').at(-1);
+
+    expect(await lastLine([])).to.equal('  cslb balance');
+    expect(await lastLine(['--strategy', 'Optimize'])).to.equal('  cslb balance --strategy Optimize');
+    expect(await lastLine(['-c', other])).to.equal(`  cslb balance --config-file ${other}`);
+    expect(await lastLine([], { CSLB_CONFIG_FILE: other })).to.equal('  cslb balance');
+    // With this variable, a bare `cslb balance` would log in to localhost, and would not ask.
+    expect(await lastLine([], { CSLB_PROXMOX_PASS: ADMIN_PASSWORD })).to.equal(
+      `  cslb balance --config-file ${configFile()}`,
+    );
+  });
+
+  it('name no `balance` after a plan that it would not run', async () => {
+    const snapshot = files.save('lab.json', (await run(['snapshot'])).stdout);
+    const policy = join(files.folder, '.config/cslb/policy.yaml');
+    const { env } = await files.start();
+    const plans = [
+      await run(['plan', '--snapshot', snapshot, '-c', configFile()]),
+      await run(['plan', '--policy', policy]),
+      await run(['plan', '--proxmox-node', cluster.host, '-c', configFile()]),
+      await run(['plan'], env),
+    ];
+    const text = readFileSync(policy, 'utf8');
+    for (const setting of ['suspend: true', 'exclusions: {types: [qemu, lxc]}']) {
+      writeFileSync(policy, `${text}  ${setting}\n`);
+      plans.push(await run(['plan']));
+    }
+    for (const { code, stdout, stderr } of plans) {
+      expect(code, stderr).to.equal(0);
+      expect(stdout).to.not.include('cslb balance');
+    }
+  });
+
+  it('say in a review comment that the plan waits for an approval', async () => {
+    expect((await run(['plan', '--output', 'markdown'])).stdout).to.match(/approv/i);
   });
 });

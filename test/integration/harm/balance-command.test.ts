@@ -1,5 +1,8 @@
 // @extended: It is slow.
 import { expect } from 'chai';
+import { runCommandLine } from '../../../src/commands/command-line.ts';
+import { COMMANDS } from '../../../src/commands/commands.ts';
+import { recordedIo } from '../../support/commands/command-io.ts';
 import { type LiveLab, liveLabs } from '../../support/commands/live-lab.ts';
 import { runCslb } from '../../support/commands/run-cslb.ts';
 import { startTunnelProxy } from '../../support/processes/tunnel-proxy.ts';
@@ -100,6 +103,23 @@ describe('when a migrated guest is paused, cslb balance', () => {
     expect((await run(lab)).code).to.equal(0);
     const targets = lab.simulator.cluster.tasks().map(({ target }) => target);
     expect(targets.filter((target) => target === 'pve3')).to.have.lengthOf(1);
+  });
+
+  it('names localhost in that command if the run has implied it, so that the command finds no other cluster', async () => {
+    const lab = await pausedAfter('10s');
+    const { CSLB_PROXMOX_NODE: _, ...login } = lab.env;
+    const env = { ...login, CSLB_PROXMOX_PORT: String(lab.simulator.port) };
+    const io = recordedIo({ env, clock: lab.clock() });
+    const { openProxmox: open = expect.fail('The test has no client.') } = io;
+    const endpoints = [lab.simulator.url];
+    await runCommandLine(
+      ARGS,
+      { ...io, openProxmox: (options) => open({ ...options, endpoints }) },
+      COMMANDS,
+    );
+    expect(io.written.stderr).to.include(
+      '`cslb balance --tolerance 0.3 --proxmox-node localhost --accept-harm ',
+    );
   });
 
   it('prints no password of --proxmox-proxy, neither in its JSON nor on stderr', async () => {

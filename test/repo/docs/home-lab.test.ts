@@ -9,6 +9,7 @@ import { COMMANDS } from '../../../src/commands/commands.ts';
 import { recordedIo } from '../../support/commands/command-io.ts';
 import { liveLabs } from '../../support/commands/live-lab.ts';
 import { runCslb } from '../../support/commands/run-cslb.ts';
+import { TWO_MOVES } from '../../support/commands/two-moves.ts';
 import {
   blocksOf,
   commandsOf,
@@ -43,7 +44,7 @@ describe(PAGE, function () {
     const typedCommands = new Set<string>();
     async function type(command: string, more: readonly string[] = [], code = 0): Promise<string> {
       typedCommands.add(command);
-      const words = command.replace('~', labs.folder).replace('pve1.example', simulator.url).split(' ');
+      const words = command.replace('~', labs.folder).replace('"$PVE_NODE"', simulator.url).split(' ');
       const run = await runCslb([...words.slice(1), ...more], {
         env: { HOME: labs.folder },
         clock,
@@ -52,29 +53,31 @@ describe(PAGE, function () {
       expect(run.code, `${command}\n${run.stdout}${run.stderr}`).to.equal(code);
       return `${run.stdout} ${run.stderr}`;
     }
-    const [stuck, plan, progress = '', rebootPreview, drainPreview, drained] = blocksOf(PAGE, 'text');
+    const [stuck, plan, rebootPreview, drainPreview, drained] = blocksOf(PAGE, 'text');
     const [policy = ''] = blocksOf(PAGE, 'yaml');
-    const configFile = join(labs.folder, '.config/cslb/config.yaml');
     const policyFile = join(labs.folder, '.config/cslb/policy.yaml');
 
-    const connected = await type('cslb init pve1.example --maintenance', [
+    const login = [
       ...['--yes', '--endpoint', simulator.url],
       ...['--password-file', labs.save('password', 'sesame')],
       ...['--ca-file', labs.save('ca.pem', simulator.caCertificate)],
-    ]);
-    expect(connected)
+    ];
+    expect(await type('cslb init "$PVE_NODE"', login))
       .to.include('To let 4 guests move, set `migration.localDisks: true`')
-      .and.include(`cslb plan --config-file ${configFile}`)
+      .and.include(policyFile)
+      .and.match(/\n {2}cslb plan\n$/)
       .and.not.match(/cslb balance|containers: restart|no room/);
     expectShown(await type('cslb plan'), stuck);
+    expect(await type('cslb balance'))
+      .to.include('migration.localDisks: true')
+      .and.not.include('[y/N]');
 
     appendFileSync(policyFile, policy);
     expectShown(await type('cslb plan'), plan);
-
-    writeFileSync(configFile, readFileSync(configFile, 'utf8').replace(/^dry_run.*/m, ''));
-    const balanced = await type('cslb balance --config-file ~/.config/cslb/config.yaml');
-    // Some of the lines go to stderr, so their order is not compared.
-    for (const line of progress.split('\n')) expectShown(balanced, line);
+    expect(await type('cslb balance'))
+      .to.include('Start 1 migration? [y/N]')
+      .and.include('1 of 1 migration succeeded.');
+    await type('cslb init "$PVE_NODE" --maintenance', login);
     await advance(60_000);
 
     expectShown(await type('cslb reboot --dry-run'), rebootPreview);
@@ -90,6 +93,24 @@ describe(PAGE, function () {
     await type('cslb drain --end --return');
 
     expect([...typedCommands, ...PRACTICE_COMMANDS]).to.have.members(SHOWN_COMMANDS);
+  });
+
+  it('balances without a terminal and without output with its line for cron', async () => {
+    const lab = await labs.start({ ...TWO_MOVES, users: [{ name: 'root@pam', password: 'sesame' }] });
+    const { url, cluster } = lab.simulator;
+    const env = { HOME: labs.folder };
+    const login = ['--endpoint', url, '--ca-file', lab.env.CSLB_CA_FILE ?? ''];
+    await runCslb(['init', url, ...login], { env, typed: ['sesame', 'y'] });
+    const policyFile = join(labs.folder, '.config/cslb/policy.yaml');
+    writeFileSync(policyFile, readFileSync(policyFile, 'utf8').replace('mode: Approve', 'mode: Automatic'));
+    const [, line = ''] = /^\*\/15 \* \* \* \* cslb (.*)$/m.exec(blocksOf(PAGE, 'crontab').join()) ?? [];
+
+    for (const _ of ['first round', 'second round']) {
+      await lab.advance(900_000);
+      const run = await runCslb(line.split(' '), { env, clock: lab.clock() });
+      expect(run).to.deep.equal({ code: 0, stdout: '', stderr: '' });
+    }
+    expect(cluster.guests().filter(({ node }) => node === 'pve1')).to.have.length(4);
   });
 
   it('connects to the simulator with the two commands for practising', async () => {

@@ -32,7 +32,7 @@ const COMPARED_BLOCKS: Readonly<Record<string, number>> = {
   // The same file, and test/integration/harm/own-doing.test.ts
   'docs/guides/harmed-guests.md': 2,
   // test/repo/docs/home-lab.test.ts
-  'docs/guides/home-lab.md': 6,
+  'docs/guides/home-lab.md': 5,
   // test/e2e/patch-night.test.ts
   [PATCH_NIGHT]: 2,
   // test/e2e/troubleshooting.test.ts

@@ -109,6 +109,11 @@ describe('the help of cslb and kubectl cslb', () => {
     });
   }
 
+  it('says that init --maintenance is also for drains', async () => {
+    for (const program of PROGRAMS)
+      expect(await helpOf(program, ['init', '--help'])).to.match(/--maintenance +also grant [^-]*drains/);
+  });
+
   it('describes a command after `help COMMAND`, as kubectl does', async () => {
     expect(await helpOf(PROGRAMS[1], ['help', 'why'])).to.match(/^Usage: kubectl cslb why /);
   });

@@ -1,0 +1,54 @@
+import { invalidInput, usageError } from '../../lib/errors.ts';
+import { present } from '../../lib/text/listing.ts';
+import { shellQuote } from '../../lib/text/shell-quote.ts';
+import type { CommandIo } from '../command.ts';
+import { findConfigFile } from '../files/config-directory.ts';
+import type { PolicyFile } from '../files/policy-file.ts';
+import type { BalanceOptions, BalanceProgram } from './balance-options.ts';
+
+/**
+ * Keeps a run from migrating guests that nobody has asked it to migrate
+ * (docs/development/decisions/balance-without-kubernetes.md#finding-the-set-up).
+ */
+
+/**
+ * Stops `cslb balance` if it has no cluster. `pve-cslb` goes on with localhost, and points to a set-up that it ignores.
+ * @throws OperatorError `Usage`
+ */
+export function requireCluster({ origin }: BalanceOptions, program: BalanceProgram, io: CommandIo): void {
+  if (origin !== 'Missing') return;
+  if (program === 'cslb')
+    throw usageError(
+      'balance needs a cluster: run `cslb init HOST` once, or give --config-file FILE or --proxmox-node HOST.',
+    );
+  const file = findConfigFile(io.env);
+  if (file === undefined) return;
+  io.stderr.write(
+    'cslb: This does not read your set-up, and connects to localhost as root@pam.\n' +
+      `To use your set-up, ${io.canPrompt ? 'press Ctrl-C and ' : ''}add --config-file ${shellQuote(file)}\n`,
+  );
+}
+
+/** Whether a run asks before it migrates. A set-up that was found asks, even if its policy is automatic. */
+export function asksFirst({ origin }: BalanceOptions, policy: PolicyFile | undefined): boolean {
+  return origin === 'Found' || policy?.object.spec.mode === 'Approve';
+}
+
+/** Returns the error for a run that has to ask, and has no terminal. It names every change that the run needs. */
+export function unattendedError(
+  { origin, configFile }: BalanceOptions,
+  policy: PolicyFile | undefined,
+): Error {
+  const foundFile = origin === 'Found' ? configFile : undefined;
+  const asksByPolicy = policy?.object.spec.mode === 'Approve';
+  const cause = asksByPolicy
+    ? `${policy.file}: mode Approve needs a terminal or the operator`
+    : `${foundFile}: a set-up that you have not named needs a terminal`;
+  const changes = present([
+    asksByPolicy && 'set `mode: Automatic`',
+    foundFile !== undefined && `pass \`--config-file ${shellQuote(foundFile)}\``,
+  ]);
+  return invalidInput(
+    `${cause}, so nothing was migrated. Run this command on a terminal, add --dry-run, or ${changes.join(' and ')}.`,
+  );
+}
