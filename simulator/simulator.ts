@@ -62,7 +62,10 @@ export interface Simulator {
   readonly control: Control;
   readonly userConfig: UserConfig;
   /** By URL, a way to read from each node that spares a client in this process the cost of HTTPS. */
-  readonly directReaders: ReadonlyMap<string, ApiServer['read']>;
+  readonly directReaders: ReadonlyMap<
+    string,
+    Pick<ApiServer, 'read'> & { readonly clockOffsetSeconds: number }
+  >;
   /** Returns the most recent requests, oldest first. */
   requests(): readonly RequestRecord[];
   /**
@@ -137,7 +140,12 @@ export async function startSimulator(options: SimulatorOptions): Promise<Simulat
     cluster: createClusterView(cluster, settle),
     control,
     userConfig,
-    directReaders: new Map(servers.map(({ node, server }) => [urls[node.name] ?? '', server.read])),
+    directReaders: new Map(
+      servers.map(({ node, server }) => [
+        urls[node.name] ?? '',
+        { read: server.read, clockOffsetSeconds: node.clockOffsetSeconds },
+      ]),
+    ),
     requests: () => requests.all(),
     setReachable(reachable, node) {
       for (const name of node === undefined ? ports.keys() : [node]) listeners.set(name, reachable);

@@ -60,18 +60,16 @@ export const createDirectTransport: typeof createHttpsTransport = (options, clea
   ): Promise<HttpResponse | undefined> {
     const { endpoint, method, path, headers, query = {} } = request;
     const known = trusted.get(endpoint);
-    const read = known?.simulator.directReaders.get(endpoint);
-    if (!known || !read || method !== 'GET') return undefined;
+    const node = known?.simulator.directReaders.get(endpoint);
+    if (!known || !node || method !== 'GET') return undefined;
     signal.throwIfAborted();
     const parameters = new URLSearchParams(
       Object.entries(query).map(([name, value]): [string, string] => [name, String(value)]),
     );
-    const reply = await orAborted(read({ path, headers, query: parameters }), signal);
+    const reply = await orAborted(node.read({ path, headers, query: parameters }), signal);
     if (!reply) return undefined;
     const { status, reason, contentType, body = '' } = reply;
-    const { clock, scenario, urls } = known.simulator;
-    const offsetSeconds = scenario.nodes.find(({ name }) => urls[name] === endpoint)?.clockOffsetSeconds ?? 0;
-    const date = (Math.floor(clock.now() / 1_000) + offsetSeconds) * 1_000;
+    const date = (Math.floor(known.simulator.clock.now() / 1_000) + node.clockOffsetSeconds) * 1_000;
     return { ...known.response, method, path, status, reason: clean(reason), contentType, date, body };
   }
 

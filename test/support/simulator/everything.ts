@@ -168,7 +168,7 @@ export async function getAllEndpoints(
 
 async function readDirectly(simulator: Simulator, path: string, query: string, { id, secret }: Token) {
   const headers = { authorization: `PVEAPIToken=${id}=${secret}` };
-  const reply = await simulator.directReaders.get(simulator.url)?.({
+  const reply = await simulator.directReaders.get(simulator.url)?.read({
     path,
     headers,
     query: new URLSearchParams(query),
