@@ -2,13 +2,7 @@ import type { BlockReason } from '../api/block-reasons.ts';
 import type { BudgetSetting } from '../balancing/constraints/budget.ts';
 import { parseBytes } from '../lib/bytes.ts';
 import { type ExplainedGuest, type ExplainedGuests, explainGuest } from './guest-reasons.ts';
-import {
-  type GuestFact,
-  type GuestSources,
-  type GuestStory,
-  presentNode,
-  tellGuestStory,
-} from './guest-story.ts';
+import { type GuestFact, type GuestSources, presentNode, tellGuestStory } from './guest-story.ts';
 
 /**
  * Whether a guest can leave its node. `Held` means that the guest is blocked only temporarily, or only from
@@ -17,7 +11,6 @@ import {
 export type ShownMobility = 'Blocked' | 'Held' | 'Unknown' | 'Planned' | 'Movable' | 'Stopped';
 
 export interface NodeGuest extends ExplainedGuest {
-  readonly story: GuestStory;
   readonly mobility: ShownMobility;
   /** The configured memory, or 0 if the report does not have it. */
   readonly bytes: number;
@@ -73,7 +66,6 @@ export function guestsOfNode(node: string, sources: GuestSources, now: number): 
       const isReportShown = story.explanation !== undefined || kind === 'Planned';
       return {
         ...(isReportShown ? guest : lasting),
-        story,
         mobility: story.explanation ? mobilityOf(guest, sources.nodes) : OVERRULED_MOBILITIES[kind],
         bytes: parseBytes(guest.memory ?? '') ?? 0,
       };

@@ -55,9 +55,10 @@ export interface ActionResult {
   readonly lines: readonly ActionLine[];
   /**
    * - `Unconfirmed`: a suspension is stored, but the operator has not confirmed that it holds.
+   * - `StillSuspended`: a stop has ended, but the object keeps its own suspension.
    * - `Failed`: the action, or a part of it, did not happen.
    */
-  readonly outcome: 'Done' | 'Unconfirmed' | 'Failed';
+  readonly outcome: 'Done' | 'Unconfirmed' | 'StillSuspended' | 'Failed';
 }
 
 export function failedAction(text: string): ActionResult {

@@ -1,10 +1,12 @@
 import { stringify } from 'yaml';
+import { endsDrain } from '../api/maintenance-actions.ts';
 import { isSuspended } from '../api/suspension.ts';
 import { parseDuration } from '../lib/duration.ts';
 import { formatTime } from '../lib/timestamp.ts';
 import { planAwaitingApproval } from '../policy/evaluation/approval.ts';
 import { startCondition } from '../policy/evaluation/kept-relief.ts';
 import { earliestOpenTime, nextGap, windowProblem } from '../policy/windows.ts';
+import type { StoredMaintenance } from '../resources/kinds.ts';
 import { BALANCE_POLICIES, type StoredPolicy } from '../resources/kinds.ts';
 import { policyOf } from '../resources/stored-policy.ts';
 import { viewLoadSeries } from './charts/view-load-series.ts';
@@ -18,6 +20,7 @@ import {
 import { hidesActivity, leadingMaintenance, summarizeCluster } from './cluster-headline.ts';
 import {
   type ClusterView,
+  type GuestFate,
   type GuestWork,
   isOutdated,
   type PlanView,
@@ -125,8 +128,17 @@ function viewGuestWork({ policy, maintenances }: ClusterFacts, now: number): Gue
     ],
     planned: storedJob(plan).migrations,
     cooldowns: cooldowns.filter(({ until }) => Date.parse(until) > now),
-    fates: maintenances.flatMap(guestFates),
+    fates: maintenances.flatMap((each) => [...failureFates(each, now), ...guestFates(each)]),
   };
+}
+
+/** Names the failure that delays a guest's drain. The maintenance itself lists only its consequence, such as a cooldown. */
+function failureFates({ metadata, spec, status = {} }: StoredMaintenance, now: number): readonly GuestFate[] {
+  return (status.cooldowns ?? []).flatMap(({ vmid, until, failures }) => {
+    if (endsDrain(spec.action) || failures === 0 || Date.parse(until) <= now) return [];
+    const phrase = `has failed to migrate for the maintenance ${metadata.name}, which leaves it alone until ${until}`;
+    return { kind: 'Blocked', vmids: [vmid], phrase, overrulesPolicy: true };
+  });
 }
 
 /** Marks the waiting migrations that need an offline node. A plan that runs or awaits approval keeps them. */

@@ -53,6 +53,7 @@ export function App({ source }: { readonly source: Source }) {
       </header>
       <main class={isStale ? 'stale' : ''}>
         {outage && <StaleBanner {...outage} />}
+        {!cluster && notices}
         {cluster ? (
           <ClusterPage
             key={cluster.id}
@@ -60,12 +61,12 @@ export function App({ source }: { readonly source: Source }) {
             source={source}
             isStale={isStale}
             actions={actions}
+            notices={notices}
           />
         ) : (
           <Overview clusters={clusters} />
         )}
       </main>
-      {notices}
     </>
   );
 }

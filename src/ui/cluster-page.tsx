@@ -1,3 +1,4 @@
+import type { ComponentChildren } from 'preact';
 import type { ClusterView } from '../presentation/cluster-view.ts';
 import type { StrategyAdviceView } from '../presentation/strategy-advice.ts';
 import { LoadHistory } from './charts/load-history.tsx';
@@ -18,11 +19,12 @@ interface ClusterPageProps {
   readonly cluster: ClusterView;
   readonly source: Source;
   readonly actions: Actions | undefined;
+  readonly notices: ComponentChildren;
   readonly isStale: boolean;
 }
 
 /** Shows one cluster: first its state, then what happens next, then the details. */
-export function ClusterPage({ cluster, source, actions, isStale }: ClusterPageProps) {
+export function ClusterPage({ cluster, source, actions, notices, isStale }: ClusterPageProps) {
   const { indicator, headline, problems, why, next, failover, notes, policy, plan, history, maintenances } =
     cluster;
   const { nextMigrations, planHeading, warnings } = cluster;
@@ -74,6 +76,7 @@ export function ClusterPage({ cluster, source, actions, isStale }: ClusterPagePr
             ))}
         </div>
       )}
+      {notices}
       {cluster.nodes.length > 0 && (
         <Nodes cluster={isStale ? { ...cluster, plan: undefined } : cluster} source={source} />
       )}

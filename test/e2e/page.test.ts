@@ -12,6 +12,7 @@ import { COMMANDS } from '../../src/commands/commands.ts';
 import { KUBECTL_COMMANDS } from '../../src/commands/kubectl/kubectl-commands.ts';
 import { pageAssets } from '../../src/commands/ui/assets.ts';
 import { savedDocument } from '../../src/commands/ui/document.ts';
+import { systemClock } from '../../src/lib/clock.ts';
 import { viewClusters } from '../../src/presentation/view-cluster.ts';
 import { BALANCE_POLICIES, type StoredCluster } from '../../src/resources/kinds.ts';
 import { accessibilityViolations, startBrowser } from '../support/browser/browser.ts';
@@ -24,6 +25,8 @@ import { type Lab, openLab } from '../support/lab/lab.ts';
 import { addUsers, type TestUser } from '../support/lab/users.ts';
 import { createPolicyWorld } from '../support/policies/policy-world.ts';
 import { waitFor } from '../support/processes/wait-for.ts';
+
+const PROBE_INTERVAL_MS = 5_000;
 
 describe('the web UI, in a real browser,', () => {
   let browser: Browser;
@@ -296,6 +299,41 @@ describe('the web UI, in a real browser,', () => {
       await page.getByText('Stale data').waitFor({ state: 'hidden', timeout: 120_000 });
       await lab.patch(BALANCE_POLICIES, 'lab', { metadata: { annotations: { [STOPPED]: null } } });
       await headline(page, /^lab(?!.*suspended)/);
+    });
+
+    it('calls its data stale after an outage of the API server until new data has arrived', async () => {
+      // The watches back off for longer than a probe, as after a long outage, until the test ends their wait.
+      const backoff = Promise.withResolvers<void>();
+      let probeCount = 0;
+      const sleep: typeof systemClock.sleep = async (milliseconds, signal) => {
+        if (milliseconds === PROBE_INTERVAL_MS) probeCount += 1;
+        else if (milliseconds > 600) await backoff.promise;
+        await systemClock.sleep(Math.min(milliseconds, 100), signal);
+      };
+      const args = ['ui', '--namespace', lab.namespace];
+      const ui = await startWebUi(
+        KUBECTL_COMMANDS,
+        args,
+        { KUBECONFIG: people.viewer },
+        { ...systemClock, sleep },
+      );
+      shown.push(ui);
+      const { page } = await open(ui.address);
+      await headline(page, /^lab(?!.*suspended)/);
+      await lab.killApiServer();
+      await page.getByText('Stale data').waitFor({ timeout: 120_000 });
+      await lab.restartApiServer();
+      await lab.patch(BALANCE_POLICIES, 'lab', { spec: { suspend: true } });
+      const probesAtRestart = probeCount;
+      await waitFor(
+        'further probes have ended',
+        () => probeCount,
+        (count) => count > probesAtRestart + 3,
+      );
+      expect(await page.getByRole('alert').allInnerTexts()).to.match(/Stale data.*not sent current data/);
+      backoff.resolve();
+      await page.getByText('Stale data').waitFor({ state: 'hidden', timeout: 120_000 });
+      expect(await page.locator('h1').innerText()).to.include('suspended');
     });
 
     it('gives an unauthorized user a one-sentence error', async () => {

@@ -115,6 +115,60 @@ describe('the web UI in a real browser, beside the operator,', function () {
     expect(await button(`VMID ${moved}`).count()).to.equal(0);
   });
 
+  it('fills the bar of a drain as its guests leave', async () => {
+    const site = await openSite();
+    site.addMaintenance(DRAIN);
+    await site.untilStarted(1);
+    const { show } = await open(site);
+    const fill = () =>
+      page.evaluate<string>("getComputedStyle(document.querySelector('.bars i')).backgroundImage");
+    expect(await fill()).to.match(/\) 0%/);
+    await site.untilStarted(3);
+    await show('2 of 3 done');
+    expect(await fill()).to.match(/\) 66\.\d+%/);
+  });
+
+  it("tells of a guest's failed migration, and not that it has just migrated", async () => {
+    const site = await openSite([vm(200, 'pve2', 4)]);
+    site.proxmox.control.failNextMigration(200, 'migration aborted', 'No bridge vmbr7');
+    site.addMaintenance(DRAIN);
+    await site.until(() => site.maintenance().nodes?.[0]?.guests?.[0]?.reason !== undefined);
+    await open(site);
+    expect(await search(200))
+      .to.match(/has failed to migrate.*\(Failed\): No bridge vmbr7/s)
+      .and.not.include('just migrated');
+  });
+
+  it("advances the age of a finished drain's migration, in the search and in the node's panel", async () => {
+    const site = await openSite([vm(200, 'pve2', 4)]);
+    site.addMaintenance(DRAIN);
+    await site.finish();
+    await open(site);
+    await search(200);
+    await button(new RegExp(`^${site.migrations[0]?.target}`))
+      .first()
+      .click();
+    await button(/VMID 200/).click();
+    await page.clock.setSystemTime(site.clock.now() + 2 * 3_600_000);
+    for (const panel of ['section[aria-labelledby=why]', '.node-details'])
+      await page
+        .locator(panel)
+        .getByText(/ended 2h\w* ago/)
+        .waitFor();
+  });
+
+  it('names both offline nodes once the second one has taken the quorum along', async () => {
+    const site = await openSite();
+    for (const node of ['pve2', 'pve3']) {
+      site.proxmox.control.setNodeOffline(node);
+      await site.pass(5);
+    }
+    await open(site);
+    expect(await mainText())
+      .to.include('no quorum')
+      .and.include('2 nodes are offline (pve2, pve3)');
+  });
+
   it('offers no action for a finished return that has left a guest away, and does not warn that it may start again', async () => {
     const site = await openSite();
     site.addMaintenance(DRAIN);

@@ -223,6 +223,7 @@ describe('the web UI in a real browser, when things go wrong,', () => {
     await Promise.all([confirm(), confirm(stored)]);
     await sees('Stop everything: done');
     await press('Resume maintenance kernel');
+    await sees('Resume maintenance kernel: still suspended');
     await sees('keeps its own suspension');
     expect([stored()?.spec.suspend, stored()?.metadata.annotations]).to.deep.equal([true, {}]);
     await press('Resume maintenance kernel');
@@ -258,6 +259,49 @@ describe('the web UI in a real browser, when things go wrong,', () => {
     await confirm();
     await sees('Stop everything: done');
     expect(isPolicySuspended()).to.equal(true);
+  });
+
+  it('keeps the mark of stale data in view while the user scrolls', async () => {
+    await open(policyWith({ plan: planFor(101) }), drainingMaintenance(), reportWith([DB]));
+    server.overload(/./, Number.POSITIVE_INFINITY, 'nothing');
+    await sees('Stale data since');
+    expect(await page.evaluate('scrollTo(0, document.body.scrollHeight), scrollY')).to.be.above(200);
+    expect((await page.getByRole('alert').boundingBox())?.y).to.be.within(0, 20);
+  });
+
+  it('says on its terminal that nothing was stopped while a stop retries, and then the result', async () => {
+    await open(policyWith());
+    server.overload(/./, Number.POSITIVE_INFINITY, 'nothing');
+    await press('Stop everything');
+    await sees('Not confirmed yet, trying again');
+    await page.reload();
+    expect(ui.output()).to.include('Nothing was stopped yet').and.not.include('is suspended');
+    server.forbid(/^PATCH/);
+    server.recover();
+    await waitFor('the result', ui.output, (text) =>
+      text.includes('has failed, so NOT everything is stopped'),
+    );
+  });
+
+  it('puts the notices of an approval and of a resumption above the nodes and the plan, and calls no plan done', async () => {
+    await open(awaitingApproval(101));
+    // One call measures everything, because an update may move the page between two calls.
+    const coveredParts = () =>
+      page.evaluate(`[...document.querySelectorAll('main section, .buttons')].filter((part) => {
+        const [box, notice] = [part, document.querySelector('.notice')].map((each) => each.getBoundingClientRect());
+        return box.top < notice.bottom && box.bottom > notice.top;
+      }).map((part) => part.innerText)`);
+    await press('Approve the plan');
+    await sees('Approved plan');
+    expect(await page.locator('.notice b').innerText()).to.equal('Approved the plan of lab');
+    expect(await coveredParts()).to.deep.equal([]);
+    await press('Stop everything');
+    await confirm();
+    await sees('Stop everything: done');
+    await press('Resume balancing');
+    await sees('Resume policy lab: done');
+    await sees('is no longer suspended');
+    expect(await coveredParts()).to.deep.equal([]);
   });
 
   it("follows a guest's report, and offers no target on a dead node", async () => {

@@ -39,7 +39,9 @@ export const ui: Command = {
       try {
         const background = { clock: io.clock, logger: loggerFor(io), signal: lifetime.signal };
         const feed = await createKubernetesFeed(client, namespace, values, background);
-        await serveUi({ ...feed, act: (action) => act(action, client, values, io) }, { ...values, port }, io);
+        const perform = (action: UiAction) =>
+          withTerminalTrace(action, io, () => act(action, client, values, io));
+        await serveUi({ ...feed, act: perform }, { ...values, port }, io);
       } finally {
         lifetime.abort();
       }
@@ -47,6 +49,21 @@ export const ui: Command = {
     return 0;
   },
 };
+
+/** Prints the start and the result of a stop, which may retry for minutes, because a reload loses the page's notice. */
+async function withTerminalTrace(
+  { kind }: UiAction,
+  { stdout }: CommandIo,
+  perform: () => Promise<ActionResult>,
+) {
+  if (kind !== 'StopEverything') return await perform();
+  stdout.write('"Stop everything" was pressed. Nothing was stopped yet, and the result follows here.\n');
+  const result = await perform().catch((error: unknown) => failedAction(printable(messageOf(error))));
+  const alarm =
+    result.outcome === 'Failed' ? '"Stop everything" has failed, so NOT everything is stopped.\n' : '';
+  stdout.write(alarm + result.lines.map(({ text }) => `${text}\n`).join(''));
+  return result;
+}
 
 /** A screen size so large that commands do not wrap their output. The browser wraps the text instead. */
 const UNWRAPPED = { columns: 1_000, rows: 1_000 } as const;

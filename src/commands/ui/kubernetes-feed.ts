@@ -7,6 +7,7 @@ import type { Clock } from '../../lib/clock.ts';
 import { messageOf, OperatorError } from '../../lib/errors.ts';
 import { type Logger, logIfUnexpected } from '../../lib/logger.ts';
 import { manualUrl } from '../../lib/manual.ts';
+import { formatTime } from '../../lib/timestamp.ts';
 import { groupByCluster, type VisibleObjects } from '../../presentation/cluster-facts.ts';
 import { permissionKey } from '../../presentation/ui-data.ts';
 import { viewClusters } from '../../presentation/view-cluster.ts';
@@ -109,16 +110,24 @@ export async function createKubernetesFeed(
   }
 
   async function keepProbing(): Promise<void> {
-    for (let respondedAt = clock.now(); ; ) {
+    let respondedAt = clock.now();
+    const reportOutage = (message: string) =>
+      publish({ outage: { since: formatTime(respondedAt), message } });
+    for (;;) {
       await clock.sleep(PROBE_INTERVAL_MS, signal);
       try {
+        // A watch waits up to 30 seconds after a failure, so a response does not show that the objects are current.
+        const isOutdated = caches.isOutdated();
         await probe();
-        respondedAt = clock.now();
-        publish({ outage: null });
+        if (isOutdated) reportOutage('The Kubernetes API server has not sent current data yet.');
+        else {
+          respondedAt = clock.now();
+          publish({ outage: null });
+        }
       } catch (error) {
         if (signal.aborted) return;
         logIfUnexpected(logger, error);
-        publish({ outage: { since: new Date(respondedAt).toISOString(), message: describeOutage(error) } });
+        reportOutage(describeOutage(error));
       }
     }
   }
@@ -163,11 +172,7 @@ async function cacheObjects(
     const optional = kind !== BALANCE_POLICIES;
     const reflector = createReflector<T>({ client, kind, ...scope, clock, logger, optional });
     reflector.start(signal);
-    return {
-      ...reflector,
-      kind: kind.kind,
-      isForbidden: () => !reflector.hasSynced(),
-    };
+    return { ...reflector, kind: kind.kind };
   };
   const policies = startCache<StoredPolicy>(BALANCE_POLICIES);
   const clusters = startCache<StoredCluster>(PVE_CLUSTERS);
@@ -187,10 +192,11 @@ async function cacheObjects(
       clusters: clusters.list(),
       maintenances: maintenances.list(),
       reports: reports.list(),
-      unreadableKinds: [clusters, maintenances].filter((each) => each.isForbidden()).map(({ kind }) => kind),
+      unreadableKinds: [clusters, maintenances].filter((each) => !each.hasSynced()).map(({ kind }) => kind),
       statusChanges,
     }),
-    canReadReports: () => !reports.isForbidden(),
+    canReadReports: reports.hasSynced,
+    isOutdated: () => all.some((reflector) => reflector.isOutdated()),
     onChange(listener: () => void): void {
       for (const reflector of all) reflector.onChange(listener);
     },

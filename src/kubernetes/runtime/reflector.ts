@@ -151,6 +151,9 @@ export function createReflector<T extends KubernetesObject>(options: ReflectorOp
     /** Whether a complete list was delivered since the start. Stays true through outages. */
     hasSynced: () => hasSynced,
 
+    /** Whether a failure has left the cache behind, and no new list has replaced its objects yet. */
+    isOutdated: () => hasSynced && version === undefined,
+
     /** False while the API server returns 404, which means that the kind is not installed. */
     isServed: () => isServed,
 

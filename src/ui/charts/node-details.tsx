@@ -79,6 +79,7 @@ function Guests({
   const [sized, others] = partition(guests, ({ bytes, mobility }) => bytes > 0 && mobility !== 'Stopped');
   const area = { x: 0, y: 0, width: LAYOUT_WIDTH_PX, height: Math.min(420, 50 * Math.sqrt(sized.length)) };
   const guest = guests.find(({ vmid }) => vmid === selected);
+  const report = guest && reports.guests.find(({ vmid }) => vmid === selected);
   const tile = (each: NodeGuest) => <Tile guest={each} isSelected={each === guest} select={setSelected} />;
   return (
     <>
@@ -122,7 +123,7 @@ function Guests({
           );
         })}
       </ul>
-      {guest && <Story {...guest.story} />}
+      {report && <Story guest={report} sources={{ ...cluster, ...reports }} />}
     </>
   );
 }

@@ -1,4 +1,4 @@
-import { useEffect, useState } from 'preact/hooks';
+import { useEffect, useRef, useState } from 'preact/hooks';
 import {
   type ActionLine,
   type ActionResult,
@@ -45,6 +45,7 @@ const OUTCOME_LABELS: Readonly<Record<Notice['outcome'], string>> = {
   Pending: 'pending',
   Done: 'done',
   Unconfirmed: 'not confirmed',
+  StillSuspended: 'still suspended',
   Failed: 'failed',
   Unknown: 'outcome unknown',
 };
@@ -120,8 +121,10 @@ function denialOf(action: UiAction, permissions: NonNullable<UiState['denials']>
 const SLOW_ACTION_MS = 2_000;
 
 function NoticeBox({ action, outcome, lines, endedAt, close }: Notice & { readonly close: () => void }) {
+  const box = useRef<HTMLDivElement>(null);
   const [isSlow, setSlow] = useState(false);
   useEffect(() => {
+    box.current?.scrollIntoView({ block: 'nearest' });
     setSlow(false);
     if (outcome !== 'Pending') return undefined;
     const timer = setTimeout(() => setSlow(true), SLOW_ACTION_MS);
@@ -131,9 +134,14 @@ function NoticeBox({ action, outcome, lines, endedAt, close }: Notice & { readon
   const delay = isStop
     ? 'Not confirmed yet, trying again for up to five minutes.'
     : 'Waiting for a response.';
+  // An approval is stored at once, but its migrations are not done.
+  const heading =
+    action.kind === 'Approve' && outcome === 'Done'
+      ? `Approved the plan of ${action.name}`
+      : `${LABELS[action.kind]}${isStop ? '' : ` ${action.name}`}: ${OUTCOME_LABELS[outcome]}`;
   return (
-    <div class="notice" data-state={OUTCOME_LABELS[outcome]}>
-      <b>{`${LABELS[action.kind]}${isStop ? '' : ` ${action.name}`}: ${OUTCOME_LABELS[outcome]}`}</b>
+    <div class="notice" data-state={OUTCOME_LABELS[outcome]} ref={box}>
+      <b>{heading}</b>
       {endedAt !== undefined && ` at ${shortTime(endedAt)}`}
       {outcome === 'Pending' ? (
         isSlow && <p>{delay}</p>

@@ -2,8 +2,9 @@ import { useMemo, useState } from 'preact/hooks';
 import { abbreviateList, countOf, listAlternatives } from '../../lib/text/listing.ts';
 import type { ClusterView } from '../../presentation/cluster-view.ts';
 import { type ExplainedGuest, type GuestExplanation, meaningOf } from '../../presentation/guest-reasons.ts';
-import { type GuestStory, presentNode, tellGuestStory } from '../../presentation/guest-story.ts';
+import { type GuestSources, presentNode, tellGuestStory } from '../../presentation/guest-story.ts';
 import { Message, QuotedCode } from '../components/quoted-code.tsx';
+import { useNow } from '../components/times.tsx';
 import { VirtualList } from '../components/virtual-list.tsx';
 import type { Source } from '../data/source.ts';
 import { useGuests } from '../data/use-guests.ts';
@@ -68,7 +69,7 @@ export function GuestSearch({ source, blocked = [], ...cluster }: GuestSearchPro
           )}
         </VirtualList>
       )}
-      {guest && <Story {...tellGuestStory(guest, sources, Date.now())} />}
+      {guest && <Story guest={guest} sources={sources} />}
       {guest && chosen !== undefined && matching.length > 1 && (
         <button type="button" class="more" onClick={() => setChosen(undefined)}>
           Back to {matching.length.toLocaleString('en')} guests
@@ -87,7 +88,14 @@ function searchTextOf({ vmid, name = '', tags, kubernetesNode = '' }: ExplainedG
 }
 
 /** Shows what happens to a guest, where it could go, and its last migration. */
-export function Story({ title, facts, explanation, past, strategyAdvice }: GuestStory) {
+export function Story({
+  guest,
+  sources,
+}: {
+  readonly guest: ExplainedGuest;
+  readonly sources: GuestSources;
+}) {
+  const { title, facts, explanation, past, strategyAdvice } = tellGuestStory(guest, sources, useNow());
   return (
     <div class="answer" role="status">
       <p class="said">

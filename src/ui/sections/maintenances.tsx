@@ -1,6 +1,7 @@
 import { ascending, descending } from '../../lib/collections.ts';
 import type { MaintainedNodeView, MaintenanceView } from '../../presentation/cluster-view.ts';
 import type { PreviewView } from '../../presentation/view-preview.ts';
+import { percent } from '../charts/parts.tsx';
 import { FirstItems } from '../components/first-items.tsx';
 import { Message } from '../components/quoted-code.tsx';
 import { StatusIcon } from '../components/status-icon.tsx';
@@ -42,7 +43,12 @@ function Maintenance(maintenance: MaintenanceView) {
       </p>
       <FirstItems items={urgentFirst(nodes)} most={MAX_NODES}>
         {(node) => (
-          <Node key={node.name} {...node} message={node.isMessageQuoted ? undefined : node.message} />
+          <Node
+            key={node.name}
+            {...node}
+            plan={maintenance.plan}
+            message={node.isMessageQuoted ? undefined : node.message}
+          />
         )}
       </FirstItems>
       {down.length > 0 && (
@@ -67,12 +73,16 @@ function rankOf({ isFailed, isActive, done, stages }: MaintainedNodeView): numbe
   return isActive || done > 0 ? 1 : 2;
 }
 
-function Node({ name, state, done, stages, isActive, isFailed, since, message }: MaintainedNodeView) {
+function Node(node: MaintainedNodeView & Pick<MaintenanceView, 'plan'>) {
+  const { name, state, done, stages, isActive, isFailed, since, message, plan } = node;
   const pendingClass = (index: number) => (index === done && isActive ? 'current' : '');
+  // The current stage fills as guests move. Only the first stage starts empty, because a boot has no measure.
+  const movedCount = plan?.migrations.filter((each) => each.state === 'Succeeded').length ?? 0;
+  const share = plan ? movedCount / plan.count : Math.min(done, 1);
   return (
     <li>
       <b>{name}</b>
-      <span class="bars" aria-hidden="true">
+      <span class="bars" aria-hidden="true" style={{ '--share': percent(share) }}>
         {Array.from({ length: stages }, (_, index) => (
           <i key={`${index}`} class={index < done ? 'done' : pendingClass(index)} />
         ))}

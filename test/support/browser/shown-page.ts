@@ -7,6 +7,8 @@ import { waitFor } from '../processes/wait-for.ts';
 /** A command that serves the web UI until it is closed. */
 export interface RunningWebUi {
   readonly address: string;
+  /** Returns what the command has printed on its terminal. */
+  output(): string;
   /** Interrupts the command as Ctrl-C does, and returns its exit code. */
   close(): Promise<number>;
 }
@@ -30,6 +32,7 @@ export async function startWebUi(
   if (address === undefined) throw new Error(said);
   return {
     address,
+    output,
     close() {
       stop.abort();
       return ended;
