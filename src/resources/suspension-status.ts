@@ -78,7 +78,7 @@ function selectionOf({ kind, metadata: { name, namespace } }: Suspended) {
   return { resource: kind === 'NodeMaintenance' ? 'nmaint' : 'bpol', namespace, names: [name] };
 }
 
-/** Returns the command that stops the object without the plugin. No GitOps tool undoes it. */
+/** Returns the command that stops the object without the plugin. An ordinary sync does not undo it. */
 export function stopCommand(object: Suspended): string {
   return annotateCommand(selectionOf(object), { set: STOPPED, value: '"$(date -u +%FT%TZ)"' });
 }

@@ -35,9 +35,9 @@ export const ANNOTATIONS: Readonly<Record<string, string>> = {
   [STOPPED]:
     '[Stops](../guides/gitops.md#emergency-stop) a BalancePolicy or NodeMaintenance, whatever `suspend` says, until it is removed. The value should be the time, such as `2026-01-08T03:00:00Z`.',
   [STOPPED_BY]:
-    'Set and removed by `kubectl cslb`, so that the end of a stop keeps a suspension. With `suspend` or `suspend,stop`, it suspends the object by itself.',
+    'Suspends an object that a GitOps tool manages, so that the end of a stop keeps that suspension. `kubectl cslb` sets it to `suspend`, or to `suspend,stop` during a stop.',
   [RESUMED]:
-    'Any value ends the stop that an object has [inherited](../guides/gitops.md#emergency-stop) from a deleted one. Keep it out of Git.',
+    'Any value ends the stop that an object has [inherited](../guides/gitops.md#emergency-stop) from a deleted one. On a PveCluster, `kubectl cslb resume --all` lists the UIDs of the deleted objects whose stops it has ended. Keep it out of Git.',
 };
 
 export const SECRET_RULES = `The [Secret](../guides/connection.md) has the type \`${SECRET_TYPE}\`, and holds either a token or a password.

@@ -39,7 +39,7 @@ export const suspend = policyCommand({
   name: 'suspend',
   about: [
     'Suspends a policy or a maintenance, so that it starts no more migrations or reboots. Those in ' +
-      'flight finish. This holds until you resume it, whatever Flux, Argo CD or Helm apply. It waits ' +
+      'flight finish. Flux, Argo CD and Helm undo this only by a forced replacement. It waits ' +
       'ten seconds for the operator to confirm.',
   ],
   options: OPTIONS,
@@ -113,8 +113,8 @@ export const stop = policyCommand({
   words: [],
   about: [
     'Stops every policy and every NodeMaintenance that you may change, in all namespaces or the ' +
-      'one that --namespace names, and lists the migrations and reboots that still run. The stop holds ' +
-      'until you resume it, whatever Flux, Argo CD or Helm apply. It waits ten seconds for the operator ' +
+      'one that --namespace names, and lists the migrations and reboots that still run. Flux, Argo CD ' +
+      'and Helm undo the stop only by a forced replacement. It waits ten seconds for the operator ' +
       'to confirm. If the API server does not respond, it retries for five minutes.',
     'Exit code: 1 when something could not be suspended.',
   ],
@@ -144,6 +144,7 @@ async function resumeOne(
   const result = error ? withLevel('error', [`${titleOf(object)} is NOT resumed: ${error}`]) : success;
   return {
     ...outputFor(object, [...result, ...resumeInGitLines([found])]),
+    outcome: isSuspended(object) ? 'StillSuspended' : 'Done',
     exitCode: error ? 1 : 0,
   };
 }

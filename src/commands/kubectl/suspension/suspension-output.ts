@@ -30,7 +30,10 @@ export function confirmationLines(suspended: readonly Pausable[], wrap: Wrap): r
     `The operator has NOT confirmed this for ${names}. Check that it runs and is up to date, and repeat this command.`;
   return [
     ...say(confirmed, (names) => `The operator has confirmed that it starts nothing more for ${names}.`),
-    ...say(safeFromTools, (names) => `No sync or rollback resumes ${names}, so commit nothing.`),
+    ...say(
+      safeFromTools,
+      (names) => `No sync or rollback resumes ${names} unless it forces a replacement, so commit nothing.`,
+    ),
     ...withLevel('warning', say(unconfirmed, warning)),
   ];
 }
