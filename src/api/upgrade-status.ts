@@ -16,17 +16,18 @@ export function upgradeStatus(status: unknown): unknown {
 }
 
 const STORED_ADVICE = /: repair the cause, then run `[^`]*(` there)?/;
+const PRESENT_STATE = /The guest is |: repair the cause, then run `/;
 
-/** Removes the advice from the history's messages, because the guest may have recovered since. */
+/** Removes the advice and the present tense from the history's messages, because the guest may have recovered since. */
 function withPastHistory(status: Fields): Fields {
   const history = listOf(status.history);
-  const hasAdvice = (entry: unknown) => STORED_ADVICE.test(String(fieldsOf(entry).message));
+  const isPresent = (entry: unknown) => PRESENT_STATE.test(String(fieldsOf(entry).message));
   const asPast = (entry: Fields) => ({
     ...entry,
     message: String(entry.message).replace(STORED_ADVICE, '').replace('The guest is ', 'The guest was '),
   });
-  if (!history.some(hasAdvice)) return status;
-  return { ...status, history: history.map((entry) => (hasAdvice(entry) ? asPast(fieldsOf(entry)) : entry)) };
+  if (!history.some(isPresent)) return status;
+  return { ...status, history: history.map((entry) => (isPresent(entry) ? asPast(fieldsOf(entry)) : entry)) };
 }
 
 /** Guests that are `away` without `awayFrom` have left the node whose turn it is. */

@@ -90,11 +90,11 @@ function waitForAttempt({ host: { terms }, record }: MaintenanceContext, cause: 
 
 /**
  * Notes the failures that a retry cannot delete, so that they no longer delay this maintenance: its own history,
- * and the cooldowns and failing targets of policies and other maintenances.
+ * and the failing targets of policies and other maintenances.
  */
 export function forgiveFailures({ record, scratch, peers }: MaintenanceContext): void {
-  const { cooldowns, failingTargets } = peers.migrations();
-  scratch.retried = { ids: (record.status.history ?? []).map(({ id }) => id), cooldowns, failingTargets };
+  const { failingTargets } = peers.migrations();
+  scratch.retried = { ids: (record.status.history ?? []).map(({ id }) => id), failingTargets };
 }
 
 /**
@@ -102,11 +102,7 @@ export function forgiveFailures({ record, scratch, peers }: MaintenanceContext):
  * container that does not start there stays down.
  */
 export async function retryFailedGuests({ record, scratch }: MaintenanceContext): Promise<void> {
-  scratch.retried = {
-    ids: (record.status.history ?? []).map(({ id }) => id),
-    cooldowns: [],
-    failingTargets: [],
-  };
+  scratch.retried = { ids: (record.status.history ?? []).map(({ id }) => id), failingTargets: [] };
   await record.store(({ cooldowns: _, ...status }) => status);
 }
 
@@ -115,9 +111,6 @@ export function withoutForgiven(others: OtherMigrations, { retried }: Maintenanc
   if (!retried) return others;
   return {
     ...others,
-    cooldowns: others.cooldowns.filter(
-      ({ vmid, until }) => !retried.cooldowns.some((each) => each.vmid === vmid && each.until === until),
-    ),
     failingTargets: others.failingTargets.filter(
       ({ node, since }) => !retried.failingTargets.some((each) => each.node === node && each.since === since),
     ),

@@ -71,7 +71,7 @@ export interface MaintenanceScratch {
   /** Whether none of the latest plan's migrations could be requested. */
   hasStartedNothing?: boolean;
   /** The failures that were known at the last retry. `ids` are those of the maintenance's own history. */
-  retried?: Pick<MigrationRestrictions, 'cooldowns' | 'failingTargets'> & { readonly ids: readonly string[] };
+  retried?: Pick<MigrationRestrictions, 'failingTargets'> & { readonly ids: readonly string[] };
   /** The recent migrations off the node that is being drained. */
   departures: readonly { readonly vmid: number; readonly at: number }[];
   /** The names that the bridges of the drained node may have, until a node boots. */

@@ -106,10 +106,10 @@ const NEVER_ARRIVED: Readonly<Record<GuestLocation, Verdict>> = {
     'NotStarted',
     'Proxmox VE has no task for it and the guest is unlocked on its source: the request never arrived.',
   ),
-  Target: ended('Succeeded', 'The guest is on the target; its task log is gone.'),
+  Target: ended('Succeeded', 'The guest was on the target; its task log was gone.'),
   Neither: ended(
     'Unknown',
-    'The guest is neither on the source nor on the target, and no task log explains why.',
+    'The guest was neither on the source nor on the target, and no task log explained why.',
   ),
 };
 
@@ -127,20 +127,20 @@ function evaluateTask(
   if (location === 'Target')
     return ended(
       'Succeeded',
-      `The guest is on the target (${stateOf(target)}), though the task ended with '${how}': check its log.`,
+      `The guest was on the target (${stateOf(target)}), though the task ended with '${how}': check its log.`,
     );
   if (location === 'Neither')
-    return ended('Unknown', `The task ended with '${how}' and the guest is on neither node: look for it.`);
+    return ended('Unknown', `The task ended with '${how}' and the guest was on neither node: look for it.`);
   if (exitStatus !== undefined) {
     if (restartedOnSource && isRunning(source)) return restartedForNothing(exitStatus, errorText);
     const where = INCONCLUSIVE_EXIT_STATUSES.includes(exitStatus)
-      ? ` The guest is on its source (${stateOf(source)}).`
+      ? ` The guest was on its source (${stateOf(source)}).`
       : '';
     return ended('Failed', `${describeCause(exitStatus, errorText)}${where}`);
   }
   // Keep waiting while the guest is locked: a task that runs for days may have had its log pruned.
   if (source.kind === 'Present' && source.lock === 'migrate') return UNDECIDED;
-  return ended('Failed', 'The guest is still on its source; the task log is gone.');
+  return ended('Failed', 'The guest was still on its source; the task log was gone.');
 }
 
 function restartedForNothing(exitStatus: string, errorText: string | undefined): Ended {

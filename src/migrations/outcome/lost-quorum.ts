@@ -25,7 +25,7 @@ export function endAfterLostQuorum(
   const locked = onSource.find(({ lock }) => lock !== undefined);
   const excused = { ...end, ...(isPassing && { metPassingQuorumLoss: true as const }) };
   if (locked) {
-    const message = `The quorum was lost during the migration. The guest is on its source (${locked.status}, locked).`;
+    const message = `The quorum was lost during the migration. The guest was on its source (${locked.status}, locked).`;
     return { ...excused, message };
   }
   const wasShutDown = entry.type === 'lxc' && wasRunning(entry) && guests.length > 0;

@@ -30,6 +30,11 @@ export function isFailingRepeatedly({ failures }: Pick<FailingTarget, 'failures'
   return failures >= FAILURE_THRESHOLD;
 }
 
+/** Returns the entry with only those of its latest failures that cause the shortest backoff. */
+export function withFirstBackoff(target: FailingTarget): FailingTarget {
+  return { ...target, failures: Math.min(target.failures, FAILURE_THRESHOLD) };
+}
+
 /** Returns the status with the target's failure entry updated for a migration's outcome. */
 export function withTargetOutcome<S extends MigrationRecord>(
   status: S,

@@ -24,7 +24,7 @@ describe('the upgrade of a stored status', () => {
       nodes,
       away: [100],
       awayFrom: 'pve1',
-      history: [{ message: 'The guest is locked.' }],
+      history: [{ message: 'The guest was locked.' }],
       evaluation: { strategyFault: { kind: 'Stuck' } },
     };
     for (const value of [current, undefined, 'text', { history: [null], away: 1, nodes: [null] }])

@@ -191,9 +191,9 @@ const CASES: Readonly<Record<string, readonly [Drain, readonly string[]]>> = {
     { given: (proxmox, world) => showOtherPolicy(world, { history: [ended(proxmox, 5)] }, POLICY) },
     [],
   ],
-  'finds that the migration of a guest has just failed': [
+  "finds that a policy's migration of a guest has just failed": [
     { given: (proxmox, world) => showOtherPolicy(world, { cooldowns: [cooldown(proxmox, 301, 1)] }, POLICY) },
-    [],
+    [A, B],
   ],
   'finds a guest in its cooldown after balancing': [
     { given: (proxmox, world) => showOtherPolicy(world, { cooldowns: [cooldown(proxmox, 301)] }, POLICY) },

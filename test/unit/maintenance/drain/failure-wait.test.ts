@@ -137,17 +137,14 @@ describe('the reason why guest 100 has just failed to return', () => {
 });
 
 describe("other owners' failures after a retry", () => {
-  it('count only if they are of another guest or target, or newer', () => {
-    const retried = { ids: [], cooldowns: [cooling(100, 5)], failingTargets: [closed('pve2')] };
-    const cooldowns = [cooling(101, 5), cooling(100, 20)];
+  it('count only if they are of another target, or newer', () => {
+    const retried = { ids: [], failingTargets: [closed('pve2')] };
     const failingTargets = [closed('pve3'), { ...closed('pve2'), since: inMinutes(1) }];
     const others = {
       ...NO_OTHER_MIGRATIONS,
-      cooldowns: [...retried.cooldowns, ...cooldowns],
       failingTargets: [...retried.failingTargets, ...failingTargets],
     };
     expect(withoutForgiven(others, { ...createMaintenanceScratch(), retried })).to.deep.include({
-      cooldowns,
       failingTargets,
     });
   });

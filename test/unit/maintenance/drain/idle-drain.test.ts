@@ -31,14 +31,13 @@ describe('a maintenance that migrates nothing', () => {
     expect(await world.run(10 * MINUTE, () => isComplete(world))).to.equal(true);
   });
 
-  it("names a policy's failed migration that delays its drain, until a retry ends that delay", async () => {
+  it('names its failed migration that delays its drain, until a retry ends that delay', async () => {
     const world = createPolicyWorld(3, 1);
     const [vmid = 0] = guestsOn(world, 'pve1');
     world.proxmox.course(vmid, { exitStatus: 'migration aborted' });
-    world.apply('lab', { spec: { strategy: 'Optimize', placement: { drainNodes: ['pve1'] } } });
-    await world.run(5 * MINUTE, () => world.policy().status?.history !== undefined);
-    world.proxmox.course(vmid, {});
     world.maintain(DRAIN);
+    await world.run(5 * MINUTE, () => world.maintenance().status?.history !== undefined);
+    world.proxmox.course(vmid, {});
     await world.run(MINUTE);
     expect(readyOf(world)).to.match(
       /^False: The migration of .* has failed.* next attempt is at .* To retry now/,
