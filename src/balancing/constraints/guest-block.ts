@@ -2,7 +2,7 @@ import { formatBytes } from '../../lib/bytes.ts';
 import { type GuestBlock, traitsOfGuestBlock } from '../model/block.ts';
 import { examined, type Guest, onlineNodes } from '../model/cluster.ts';
 import { exclusionOf, isDrained, isExcludedNode } from '../model/exclusions.ts';
-import type { GuestExamination, GuestVolume } from '../model/guest-examination.ts';
+import type { ExaminedGuest, GuestExamination, GuestVolume } from '../model/guest-examination.ts';
 import { type HaService, serviceId } from '../model/high-availability.ts';
 import { areWaitsWaived, isWaived } from '../model/impasse.ts';
 import type { MovePermission } from '../model/permissions.ts';
@@ -176,16 +176,24 @@ export function examinationBlock(
 ): GuestBlock | undefined {
   if (examination.kind === 'Refused') return { kind: 'RefusedByProxmox', detail: examination.detail };
   if (examination.kind === 'Unread') return { kind: 'NotExamined', detail: examination.detail };
+  const [bond] = bondsOf(examination, guest, index);
+  return bond ?? copyBlock(localDisks(examination, index), guest, index.settings);
+}
+
+/** Yields each device and volume of a guest that keeps it on its node, whatever the settings allow. */
+export function* bondsOf(
+  examination: ExaminedGuest,
+  guest: Guest,
+  index: ClusterIndex,
+): Generator<GuestBlock> {
   const { devices, volumes, storageFaults } = examination;
-  if (devices.length > 0) return { kind: 'Passthrough', devices };
-  if (storageFaults) return { kind: 'StorageDisabled', faults: storageFaults, type: guest.type };
-  const local = volumes.filter((volume) => isLocal(volume, index));
-  const image = local.find(({ kind }) => kind === 'Image' || kind === 'NodePath');
-  if (image) return { kind: 'LocalImage', volume: image };
-  const disks = localDisks(examination, index);
-  const fixed = disks.find((disk) => disk.fixed !== undefined);
-  if (fixed) return { kind: 'FixedDisk', volume: fixed };
-  return copyBlock(disks, guest, index.settings);
+  if (devices.length > 0) yield { kind: 'Passthrough', devices };
+  if (storageFaults) yield { kind: 'StorageDisabled', faults: storageFaults, type: guest.type };
+  for (const volume of volumes)
+    if ((volume.kind === 'Image' || volume.kind === 'NodePath') && isLocal(volume, index))
+      yield { kind: 'LocalImage', volume };
+  for (const volume of localDisks(examination, index))
+    if (volume.fixed !== undefined) yield { kind: 'FixedDisk', volume };
 }
 
 function copyBlock(disks: readonly GuestVolume[], { replicationTargets }: Guest, settings: BalanceSettings) {

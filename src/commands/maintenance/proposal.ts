@@ -117,8 +117,14 @@ function hasShutdown({ chosen }: Selection): boolean {
  */
 async function findFewestSettings(first: Trial, wish: Wish, previewOf: Previewer): Promise<Trial> {
   const { chosen, named, preview } = first;
+  // A guest that a user has to change first is in no plan, although a blocker has asked for its permissions.
+  const isAwaited = (setting: SettingRemedy) =>
+    isPermission(setting) &&
+    !wish.accepted.includes(setting) &&
+    !rebootsNodes(wish.spec.action) &&
+    preview.blockers.some(needsPerson);
   const needed: Selection = {
-    chosen: chosen.filter((setting) => usedBy(first).includes(setting)),
+    chosen: chosen.filter((setting) => usedBy(first).includes(setting) || isAwaited(setting)),
     named: named.filter((vmid) =>
       preview.guests.some((guest) => SETTINGS.ShutDownToFit.affects(guest, [vmid])),
     ),

@@ -1,6 +1,7 @@
 import { rebootsNodes } from '../../api/maintenance-actions.ts';
 import type { Reason } from '../../api/reasons.ts';
 import type { Remedy } from '../../api/remedies.ts';
+import { bondsOf, lackingPermissions } from '../../balancing/constraints/guest-block.ts';
 import {
   type Mobility,
   mobilityOf,
@@ -12,11 +13,14 @@ import { describeGuestBlock, isAboutCapacity } from '../../balancing/model/block
 import { examined, type Guest, requiredMemoryBytes } from '../../balancing/model/cluster.ts';
 import { isBoundByLists, STAY_TAG } from '../../balancing/model/exclusions.ts';
 import type { NodeTie, TieKind } from '../../balancing/model/guest-examination.ts';
-import type { MovePermission } from '../../balancing/model/permissions.ts';
+import { type MovePermission, PERMISSIONS } from '../../balancing/model/permissions.ts';
 import type { SkippedGuest } from '../../balancing/model/plan.ts';
 import { describeStorageFault, preventsStart } from '../../balancing/model/storage-fault.ts';
 import { formatBytes } from '../../lib/bytes.ts';
+import { unique } from '../../lib/collections.ts';
 import { present } from '../../lib/text/listing.ts';
+import { asPhrase } from '../../lib/text/sentence.ts';
+import { adviseOnBlock } from '../../policy/impasse/block-remedies.ts';
 import { lostTarget } from './failed-targets.ts';
 import { type ConsentScope, consentToMakeRoom, horizonOf, mayShutDown } from './shutdown-consent.ts';
 import { ignoring, tiesToBreak } from './tie-consent.ts';
@@ -149,16 +153,27 @@ function lastingStay(guest: Guest, { reason }: Mobility, scope: FateScope): Stay
   const { index, spec } = scope;
   const { needed, mobility } = permissionsToMove(guest, index, horizonOf(scope.spec));
   if (needed === undefined || needed.length === 0)
-    return stayFor(
-      rebootsNodes(spec.action) ? shutdownRemedies(guest, scope) : ['ActOnGuests'],
-      mobility.reason,
-    );
+    return rebootsNodes(spec.action)
+      ? stayFor(shutdownRemedies(guest, scope), mobility.reason)
+      : stayUntilChanged(guest, mobility, scope);
   const shutdown = needed.includes('CopyLocalDisks') ? cheapShutdown(guest, scope) : undefined;
   const diskReason = () => mobilityWith(['RestartContainers'], guest, index, horizonOf(scope.spec)).reason;
   if (shutdown) return { ...stayFor(shutdown, diskReason()), permissions: needed };
   // A guest is listed under each of its remedies, so its phrase has to explain both.
   const phrase = needed.length > 1 ? `${reason}, and ${diskReason()}` : reason;
   return { ...stayFor(needed, phrase), permissions: needed };
+}
+
+/** Names every step for a guest that no permission alone frees: the changes that a user has to make, and the permissions. */
+function stayUntilChanged(guest: Guest, mobility: Mobility, { index }: FateScope): Stay {
+  const examination = examined(guest);
+  const bonds = [...(examination ? bondsOf(examination, guest, index) : [])];
+  const blocks = [...bonds.map((bond) => ({ block: bond.kind, reason: describeGuestBlock(bond) })), mobility];
+  const permissions = lackingPermissions(guest, index);
+  const needs = permissions.map((each) => `it needs ${PERMISSIONS[each].field}`);
+  const causes = unique([...blocks.map(({ reason }) => reason), ...needs]).join(', and ');
+  const advice = unique(blocks.flatMap(({ block }) => (block ? adviseOnBlock(block, guest) : []))).join(' ');
+  return stayFor(['ActOnGuests', ...permissions], present([causes, advice && asPhrase(advice)]).join('. '));
 }
 
 /**

@@ -1,5 +1,6 @@
+import { rebootsNodes } from '../../api/maintenance-actions.ts';
 import { permissionsToMove } from '../../balancing/constraints/mobility.ts';
-import { needsConsent, tiesAgainst } from '../../balancing/constraints/node-ties.ts';
+import { needsConsent, tieBlockEverywhere, tiesAgainst } from '../../balancing/constraints/node-ties.ts';
 import { type Guest, onlineNodes } from '../../balancing/model/cluster.ts';
 import type { NodeTie, TieKind } from '../../balancing/model/guest-examination.ts';
 import type { BalanceSettings } from '../../balancing/model/plan.ts';
@@ -43,10 +44,17 @@ export function fewestTies(
   return needed;
 }
 
-/** Returns the ties that the guest has to break in order to leave, even with every permission. */
+/**
+ * Returns the ties that the guest has to break in order to leave, even with every permission. A drain also asks for
+ * them while something else binds the guest, whereas a reboot shuts such a guest down.
+ */
 export function tiesToBreak(guest: Guest, { index, spec }: ConsentScope): readonly NodeTie[] {
-  return fewestTies([guest], index, (kinds) => {
-    const untied = { ...index, settings: ignoring(index.settings, kinds) };
-    return permissionsToMove(guest, untied, horizonOf(spec)).needed !== undefined;
-  });
+  const untied = (kinds: readonly TieKind[]) => ({ ...index, settings: ignoring(index.settings, kinds) });
+  const freeingTies = fewestTies(
+    [guest],
+    index,
+    (kinds) => permissionsToMove(guest, untied(kinds), horizonOf(spec)).needed !== undefined,
+  );
+  if (freeingTies.length > 0 || rebootsNodes(spec.action)) return freeingTies;
+  return fewestTies([guest], index, (kinds) => tieBlockEverywhere(guest, untied(kinds)) === undefined);
 }

@@ -1,4 +1,5 @@
 import type { BlockKind } from '../../balancing/model/block.ts';
+import type { Guest } from '../../balancing/model/cluster.ts';
 import type { NodeTie } from '../../balancing/model/guest-examination.ts';
 
 /** What ends each reason why a guest stays. The table in docs/reference/status.md is checked against this. */
@@ -64,8 +65,13 @@ export const BLOCK_REMEDIES: Readonly<Record<BlockKind, string>> = {
   NoGain: 'Raise the tolerance, if no other guest helps either.',
 };
 
-export const BIND_MOUNT_REMEDY =
+const BIND_MOUNT_REMEDY =
   'If every node has the same files at that path, add `shared=1` to the mount point. Otherwise, move them to shared storage.';
+
+/** Says what ends the reason why a guest stays, for a policy and for a drain alike. */
+export function adviseOnBlock(block: BlockKind, guest: Pick<Guest, 'type'> | undefined): string {
+  return block === 'LocalImage' && guest?.type === 'lxc' ? BIND_MOUNT_REMEDY : BLOCK_REMEDIES[block];
+}
 
 /** What ends each kind of tie. The table in docs/guides/node-ties.md is checked against this. */
 export const TIE_REMEDIES: Readonly<Record<NodeTie['kind'], string>> = {

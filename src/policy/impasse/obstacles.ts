@@ -34,7 +34,7 @@ import { adviseOnTools, isToolTie } from '../../balancing/model/tool-ties.ts';
 import { type ClusterIndex, indexCluster } from '../../balancing/rules/cluster-index.ts';
 import { descending, sumBy, unique } from '../../lib/collections.ts';
 import { countOf, present } from '../../lib/text/listing.ts';
-import { BIND_MOUNT_REMEDY, BLOCK_REMEDIES, TIE_REMEDIES } from './block-remedies.ts';
+import { adviseOnBlock, BLOCK_REMEDIES, TIE_REMEDIES } from './block-remedies.ts';
 import type { StuckPlan } from './candidate.ts';
 
 /** The guests of one node that stay for the same kind of reason. A message names the first. */
@@ -180,12 +180,11 @@ export function explainObstacle(obstacle: StayingGroup, scope: StuckPlan): Impas
       cause,
       remedy: `If that guest may move for balance, run \`ha-manager set ${serviceId(guest)} --auto-rebalance 1\` on a node.`,
     };
-  if (block === 'LocalImage' && guest?.type === 'lxc') return { cause, remedy: BIND_MOUNT_REMEDY };
   if (block === 'BusyWithTask' && guest && isHeldByBackup(guest)) {
     const remedy = termsOf(scope.settings).avoidBackupJob ?? BLOCK_REMEDIES[block];
     return { cause, remedy, backupHold: 'Job' };
   }
-  if (block !== 'Locked') return { cause, remedy: BLOCK_REMEDIES[block] };
+  if (block !== 'Locked') return { cause, remedy: adviseOnBlock(block, guest) };
   const where = `on ${node}${second ? ', and likewise for the other guests' : ''}`;
   // `pct mount` sets this lock without a task, and `pct unlock` would leave the volumes mounted.
   if (guest?.lock === 'mounted')
