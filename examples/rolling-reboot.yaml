@@ -14,5 +14,5 @@ spec:
   timeouts: {drain: 2h, reboot: 20m}
   guestsThatCannotMove: Wait # or Shutdown
   stoppedGuestsWithOnboot: Wait # the boot would start them
-  afterwards: Return # guests move back
+  afterwards: Return # or Stay
   suspend: false

@@ -59,3 +59,8 @@ export function endsDrain(action: MaintenanceAction): boolean {
 export function rebootsNodes(action: MaintenanceAction): boolean {
   return isKnownAction(action) && ACTIONS[action].afterDrain === 'Reboot';
 }
+
+/** Whether a reboot brings back every guest that it moves. The CRD has no default, so that stored objects stay unchanged. */
+export function returnsAllGuests(spec: Pick<NodeMaintenanceSpec, 'action' | 'afterwards'>): boolean {
+  return rebootsNodes(spec.action) && spec.afterwards !== 'Stay';
+}

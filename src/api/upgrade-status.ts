@@ -9,7 +9,12 @@ import { isActiveNode } from './node-states.ts';
  */
 
 /** Each step gets a status of any kind that has not been validated, and leaves a current one as it is. */
-const STEPS: readonly ((status: Fields) => Fields)[] = [withPastHistory, withAwayFrom, withoutRetiredFault];
+const STEPS: readonly ((status: Fields) => Fields)[] = [
+  withPastHistory,
+  withAwayFrom,
+  withoutGivenUpReturn,
+  withoutRetiredFault,
+];
 
 export function upgradeStatus(status: unknown): unknown {
   return isRecord(status) ? STEPS.reduce((upgraded, step) => step(upgraded), status) : status;
@@ -38,6 +43,18 @@ function withAwayFrom(status: Fields): Fields {
     .map(fieldsOf)
     .find((node) => isActiveNode(node as Pick<MaintainedNode, 'state'>));
   return active ? { ...status, awayFrom: active.name } : status;
+}
+
+/** A reboot that is complete has no interrupted return, even if a node's entry still has the reason of one. */
+function withoutGivenUpReturn(status: Fields): Fields {
+  const nodes = listOf(status.nodes).map(fieldsOf);
+  const isComplete = listOf(status.conditions)
+    .map(fieldsOf)
+    .some((condition) => condition.type === 'Complete' && condition.status === 'True');
+  const isInterrupted = ({ state, reason }: Fields) => state === 'Done' && reason !== undefined;
+  if (!isComplete || !nodes.some(isInterrupted)) return status;
+  const withoutReason = ({ reason: _, ...node }: Fields) => node;
+  return { ...status, nodes: nodes.map((node) => (isInterrupted(node) ? withoutReason(node) : node)) };
 }
 
 /** No evaluation finds the fault `MovesBack` any more. */

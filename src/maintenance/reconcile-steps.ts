@@ -31,6 +31,7 @@ import { beginTurn, withoutTurn } from './reboot/turn-record.ts';
 import { dropPendingMoves } from './return/give-up-timer.ts';
 import { followReturnAction, revertReturn, startReturn } from './return/requested-return.ts';
 import { returnGuests } from './return/return-guests.ts';
+import { whyRunWaits } from './return/return-progress.ts';
 import { resumeReturn } from './return/return-waits.ts';
 import { findCandidates } from './state/candidates.ts';
 import { withDrainTime } from './state/drain-timer.ts';
@@ -152,7 +153,8 @@ async function awaitMigrations(
   node: MaintainedNode | undefined,
 ): Promise<number> {
   const requeueMs = migrationPollMs(context.record.status.migrations, context.clock.now());
-  if (node?.state === 'Returning') return await reportWork(context, { node: node.name, requeueMs });
+  if (node?.state === 'Returning')
+    return await report(context, { node: node.name, why: whyRunWaits(context), requeueMs });
   if (node?.state !== 'Draining') {
     const until = untilEvent('The maintenance goes on once they have ended.');
     const why: Wait = { reason: 'Migrating', cause: 'Migrations are in flight.', until };
@@ -192,13 +194,14 @@ async function startNextNode(context: MaintenanceContext, inventory: Inventory):
     if (node.state === 'Waiting' && entryOf(candidates, node.name)?.state === 'Done')
       await recordEarlyBoot(context, node, inventory);
   const colocated = lastingColocations(record.object, inventory.cluster);
-  const interrupted = interruptedReturn(record.object.spec, candidates);
+  const interrupted = interruptedReturn(candidates);
   const isOver = candidates.waiting.length === 0 && candidates.why === undefined && !interrupted;
   await record.store((stored) => {
     // A passed gate counts only for its turn, which an interrupted return continues.
     const status = interrupted ? stored : withoutGate(stored);
+    const reading = { cluster: inventory.cluster, now: clock.now() };
     return {
-      ...withoutLastRound({ ...record.object, status }, candidates.waiting, clock.now(), colocated),
+      ...withoutLastRound({ ...record.object, status }, candidates.waiting, reading, colocated),
       nodes: isOver ? candidates.nodes.map(withoutDefectCheck) : candidates.nodes,
     };
   });
@@ -206,7 +209,11 @@ async function startNextNode(context: MaintenanceContext, inventory: Inventory):
   await refreshPreview(context, candidates, inventory);
   const unfinished = await whyUnfinished(context, inventory);
   let first = unfinished ?? candidates.why ?? whyDefective(record.object, context.host.terms);
-  if (interrupted && !first) return await resumeReturn(context, interrupted, inventory);
+  if (interrupted && !first) {
+    const pause = whyPaused(record.object, clock.now());
+    if (pause) return await report(context, { why: pause, requeueMs: requeueDelayFor(context, pause) });
+    return await resumeReturn(context, interrupted, inventory);
+  }
   for (const node of candidates.waiting) {
     const decision = await decide(context, node, inventory);
     await renewBlockedPreview(context, candidates, node, decision, inventory);

@@ -4,7 +4,8 @@ import { isBeforeReboot, isInMaintenance } from '../api/node-states.ts';
 import { isDraft, isSuspended } from '../api/suspension.ts';
 import { asPhrase } from '../lib/text/sentence.ts';
 import { guestsDueToReturn, type Homes } from '../maintenance/state/guest-homes.ts';
-import { activeNode, interruptedReturn } from '../maintenance/state/node-entries.ts';
+import { areAllNodesDone } from '../maintenance/state/last-round.ts';
+import { activeNode } from '../maintenance/state/node-entries.ts';
 import type { StoredMaintenance } from '../resources/kinds.ts';
 import type { GuestFate } from './cluster-view.ts';
 import { shutDownVmids } from './maintenance-progress.ts';
@@ -18,13 +19,12 @@ export function guestFates(maintenance: StoredMaintenance): readonly GuestFate[]
   if (endsDrain(spec.action)) return nodes.flatMap((node) => requestedReturns(maintenance, node));
   const vmids = shutDownVmids(maintenance);
   const phrase = `is shut down for the reboot of ${status.reboot?.node} by the maintenance ${metadata.name}`;
-  const turn = activeNode(status) ?? interruptedReturn(spec, status);
   return [
     ...(vmids.length > 0 ? [{ kind: 'ShutDown', vmids, phrase, overrulesPolicy: true } as const] : []),
     ...nodes
       .filter((node) => awaitsDrain(node, maintenance))
       .flatMap((node) => departures(maintenance, node)),
-    ...(turn ? returns(maintenance, turn) : []),
+    ...(areAllNodesDone(status) ? [] : returns(maintenance, activeNode(status))),
   ];
 }
 
@@ -73,8 +73,8 @@ function departures(maintenance: StoredMaintenance, node: MaintainedNode): reado
   return isInMaintenance(node) ? [...listed, { ...place, kind: 'Maintenance', phrase }] : listed;
 }
 
-function returns(maintenance: StoredMaintenance, turn: MaintainedNode): readonly GuestFate[] {
-  const isImminent = turn.state === 'Returning' && !isSuspended(maintenance);
+function returns(maintenance: StoredMaintenance, turn: MaintainedNode | undefined): readonly GuestFate[] {
+  const isImminent = turn?.state === 'Returning' && !isSuspended(maintenance);
   const verb = isImminent ? 'is about to return' : 'is waiting to return';
   return byHome(guestsDueToReturn(maintenance)).map(({ to, vmids }) => ({
     kind: 'Returning',

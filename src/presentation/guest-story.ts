@@ -90,7 +90,9 @@ export function tellGuestStory(
   const isOverruled = fate?.overrulesPolicy === true;
   const planned = isDone || hasMoved || isOverruled ? [] : plannedFacts(vmid, work);
   const isOutdated = isDone || hasMoved || isOverruled || migrating.length + planned.length > 0;
-  const explanation = report && !isOutdated ? explainGuest(report, nodes, advice, maxNamed) : undefined;
+  // The policy's view of a guest that waits to return would say that the guest stays.
+  const isExplained = !isOutdated && fate?.kind !== 'Returning';
+  const explanation = report && isExplained ? explainGuest(report, nodes, advice, maxNamed) : undefined;
   // A maintenance ignores the cooldown after a successful migration.
   const resting = restingFacts(vmid, work, isOverruled || migrating.length > 0);
   const reason = report && explanation ? [{ kind: kindOf(report), message: explanation.why }] : [];

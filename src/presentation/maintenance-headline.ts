@@ -3,6 +3,7 @@ import { endsDrain, rebootsNodes } from '../api/maintenance-actions.ts';
 import { entryState, isInMaintenance } from '../api/node-states.ts';
 import { isSuspended } from '../api/suspension.ts';
 import { abbreviateList } from '../lib/text/listing.ts';
+import { areAllNodesDone } from '../maintenance/state/last-round.ts';
 import type { StoredMaintenance } from '../resources/kinds.ts';
 import type { ClusterFacts } from './cluster-facts.ts';
 import type { ClusterView } from './cluster-view.ts';
@@ -31,12 +32,11 @@ function describeMaintenance(maintenance: StoredMaintenance, facts: ClusterFacts
   if (isDrain && drained) return describeDrainedNode(drained, maintenance, facts);
   const started = nodes.filter(isInMaintenance);
   const names = (started.length > 0 ? started : nodes).map(({ name }) => name);
+  const isChecking = areAllNodesDone(status ?? {}) && readyOf(maintenance).reason === 'Maintaining';
   const listed = abbreviateList(names.length > 0 ? names : spec.nodes, MAX_NAMED_NODES);
   const work = isDrain ? 'drain of' : endsDrain(spec.action) ? 'return to' : 'reboot of';
-  return {
-    indicator: 'Paused',
-    headline: `The ${work} ${listed} in ${facts.name} ${describeWait(maintenance)}.`,
-  };
+  const state = isChecking ? 'is done, and its last guests are being checked' : describeWait(maintenance);
+  return { indicator: 'Paused', headline: `The ${work} ${listed} in ${facts.name} ${state}.` };
 }
 
 function describeWait(maintenance: StoredMaintenance): string {

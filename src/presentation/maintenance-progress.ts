@@ -1,6 +1,7 @@
+import { isComplete } from '../api/condition-updates.ts';
 import type { HistoryEntry } from '../api/generated/balance-policy.ts';
 import type { MaintainedNode, NodeMaintenanceStatus } from '../api/generated/node-maintenance.ts';
-import { rebootsNodes } from '../api/maintenance-actions.ts';
+import { endsDrain, rebootsNodes } from '../api/maintenance-actions.ts';
 import { isInMaintenance, traitsOfState } from '../api/node-states.ts';
 import { vmidAndName } from '../balancing/model/guest-name.ts';
 import { maxBy } from '../lib/collections.ts';
@@ -78,7 +79,8 @@ export function summarizeMaintenance(
     spec.gates !== undefined && describeMissingSteps(status),
     rebootsNodes(spec.action) && describeGuestsAtStake(status),
     ...describeDowntime(rebooted, history, status.haRestartTime),
-    ...describePlaces(history, status.places),
+    // The condition `Complete` of a drain's return says where its guests are.
+    ...(endsDrain(spec.action) && isComplete(status) ? [] : describePlaces(history, status.places)),
   ]);
 }
 

@@ -1,16 +1,23 @@
-import { isComplete } from '../api/condition-updates.ts';
+import { findCondition, isComplete } from '../api/condition-updates.ts';
 import { GATES, isGateAhead, waitingGate } from '../api/gates.ts';
 import type {
   MaintainedNode,
   NodeMaintenanceSpec,
   PreviewStatus,
 } from '../api/generated/node-maintenance.ts';
-import { ACTIONS, endsDrain, isKnownAction, rebootsNodes } from '../api/maintenance-actions.ts';
-import { isInMaintenance, isInProgress } from '../api/node-states.ts';
+import {
+  ACTIONS,
+  endsDrain,
+  isKnownAction,
+  rebootsNodes,
+  returnsAllGuests,
+} from '../api/maintenance-actions.ts';
+import { entryState, isInMaintenance, isInProgress } from '../api/node-states.ts';
 import { needsPerson, outlastsWait } from '../api/remedies.ts';
 import { isDraft, isSuspended } from '../api/suspension.ts';
 import { unique } from '../lib/collections.ts';
 import { countOf } from '../lib/text/listing.ts';
+import { areAllNodesDone } from '../maintenance/state/last-round.ts';
 import { EXPECTED_REASONS } from '../maintenance/status/maintenance-conditions.ts';
 import type { StoredMaintenance } from '../resources/kinds.ts';
 import {
@@ -49,7 +56,7 @@ export function viewMaintenance(maintenance: StoredMaintenance): MaintenanceView
       ...(gate?.node === node.name && { state: `waits at ${GATES[gate.name].phrase}`, isActive: false }),
       ...((isQuotedByReady(node, maintenance) || isBlockedIn(preview, node)) && { isMessageQuoted: true }),
     })),
-    ...(preview && { preview: viewPreview(preview, remedyInReady(maintenance, preview)) }),
+    ...(preview && { preview: viewPreview(preview, spec, remedyInReady(maintenance, preview)) }),
     ...(isRunning(maintenance) && {
       isRunning: true,
       position: describePosition(maintenance),
@@ -80,10 +87,11 @@ export function isMaintaining({
 
 /** Whether it is under way, waits, or keeps a node empty. */
 export function isOpen(maintenance: StoredMaintenance): boolean {
-  return (
-    !isDraft(maintenance) &&
-    (!isComplete(maintenance.status) || (maintenance.status?.nodes ?? []).some(isInMaintenance))
-  );
+  const { status = {} } = maintenance;
+  // While the cluster cannot be read, only the nodes' entries say whether work is left.
+  const isUnknown = findCondition(status.conditions, 'Complete')?.status === 'Unknown';
+  const isOver = isUnknown ? areAllNodesDone(status) : isComplete(status);
+  return !isDraft(maintenance) && (!isOver || (status.nodes ?? []).some(isInMaintenance));
 }
 
 /** Whether it is a draft, or its return or its round of reboots is over. A maintenance for new kernels starts again, and a drain keeps its node. */
@@ -187,10 +195,12 @@ function viewNode(node: MaintainedNode, spec: NodeMaintenanceSpec): MaintainedNo
   if (state === 'Done' && doneTime === undefined)
     return { ...view, state: 'needs no reboot', done: 0, stages: 0 };
   const stages = stageCount(spec);
-  const { done } = STATES[state];
+  const isInterrupted = entryState(node) === 'Interrupted';
+  const { done } = STATES[isInterrupted ? 'Returning' : state];
   // Guests that the reboot shuts down still run on a node that no guest has to leave.
-  const label =
+  const stage =
     state === 'Drained' && rebootsNodes(spec.action) ? 'is ready for its reboot' : STATES[state].label;
+  const label = isInterrupted ? `${stage}, and its guests have yet to return` : stage;
   const kernels = describeKernelChange(node);
   return {
     ...view,
@@ -203,7 +213,7 @@ function viewNode(node: MaintainedNode, spec: NodeMaintenanceSpec): MaintainedNo
   };
 }
 
-function stageCount({ action, afterwards }: NodeMaintenanceSpec): number {
-  if (!rebootsNodes(action)) return 1;
-  return afterwards === 'Return' ? 4 : 3;
+function stageCount(spec: NodeMaintenanceSpec): number {
+  if (!rebootsNodes(spec.action)) return 1;
+  return returnsAllGuests(spec) ? 4 : 3;
 }

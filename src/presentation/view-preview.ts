@@ -1,4 +1,9 @@
-import type { PreviewedGuest, PreviewStatus } from '../api/generated/node-maintenance.ts';
+import type {
+  NodeMaintenanceSpec,
+  PreviewedGuest,
+  PreviewStatus,
+} from '../api/generated/node-maintenance.ts';
+import { returnsAllGuests } from '../api/maintenance-actions.ts';
 import { adviceFor, isWhollyRead, needsPerson } from '../api/remedies.ts';
 import { describeContainerDowntime } from '../balancing/constraints/copy-time.ts';
 import { vmidAndName } from '../balancing/model/guest-name.ts';
@@ -69,6 +74,7 @@ export function viewPreview(
     ignoredTies = [],
     blockingTies = [],
   }: Omit<PreviewStatus, 'observedGeneration' | 'time'>,
+  spec: Pick<NodeMaintenanceSpec, 'action' | 'afterwards'>,
   quotedRemedy?: string,
 ): PreviewView {
   const isRead = isWhollyRead(blockers);
@@ -80,7 +86,7 @@ export function viewPreview(
         ...words,
         guests: guests
           .filter((guest) => guest.node === name && guest.outcome === outcome)
-          .map((guest) => vmidAndName(guest) + describeWay(guest)),
+          .map((guest) => vmidAndName(guest) + describeWay(guest, returnsAllGuests(spec))),
       }))
       .filter((outcome) => outcome.guests.length > 0),
     causes: causesOf(guests.filter(({ node }) => node === name)),
@@ -110,12 +116,15 @@ export function viewPreview(
 }
 
 /** Says how a guest moves, as a suffix for its name. */
-function describeWay({ via, outcome, copiedBytes, copySeconds }: PreviewedGuest): string {
+function describeWay({ via, outcome, copiedBytes, copySeconds }: PreviewedGuest, returns: boolean): string {
   if (copiedBytes === undefined) return via ? VIA[via] : '';
-  if (copySeconds === undefined)
-    return ` (copies ${formatBytes(copiedBytes)} or more${outcome === 'Restart' ? ', down for an unknown time' : ''})`;
-  const downtime = outcome === 'Restart' ? `, down for ${describeContainerDowntime(copySeconds)}` : '';
-  return ` (copies ${formatBytes(copiedBytes)}${downtime})`;
+  // A first replication leaves a replica behind, so the way home copies little.
+  const isTwice = returns && via === 'Copy';
+  const amount = `${formatBytes(copiedBytes)}${copySeconds === undefined ? ' or more' : ''}${isTwice ? ' twice' : ''}`;
+  if (outcome !== 'Restart') return ` (copies ${amount})`;
+  if (copySeconds === undefined) return ` (copies ${amount}, down for an unknown time)`;
+  const downtime = describeContainerDowntime(copySeconds, isTwice ? 2 : 1);
+  return ` (copies ${amount}, down for ${downtime}${isTwice ? ' in all' : ''})`;
 }
 
 function causesOf(guests: readonly PreviewedGuest[]): readonly string[] {

@@ -157,6 +157,20 @@ for (const release of readReleases()) {
       expect(left.map(({ state }) => state)).to.deep.equal(['Draining']);
       expect(world.reboots()).to.deep.equal(left.map(({ name }) => name));
       expect(guests.filter(({ node }) => left.some(({ name }) => name === node))).to.deep.equal([]);
+
+      await world.pass(90 * MINUTE, () =>
+        world.simulator.cluster.guests().some(({ node }) => node === 'pve3'),
+      );
+      await world.pass(20 * MINUTE);
+      expect(stateOf(await world.maintenance(), 'Complete')).to.equal('True Complete');
+    });
+
+    given('rebooted', 'keeps a reboot complete that has left guests away, and moves nothing', async () => {
+      expect((await world.maintenance()).status?.homes).to.not.be.empty;
+      await world.pass(30 * MINUTE);
+
+      expect(stateOf(await world.maintenance(), 'Complete')).to.equal('True Complete');
+      expect([world.tasks(), world.reboots()]).to.deep.equal([[], []]);
     });
 
     given(

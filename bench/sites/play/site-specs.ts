@@ -20,7 +20,7 @@ export function maintenanceFields(site: DrawnSite, { kind, nodes, returnsGuests 
     windows: windowsOf(site),
     ...(kind === 'Reboot' && { guestsThatCannotMove: 'Shutdown' }),
     ...(site.ha?.shutsGuestsDown && { haGuestsThatCannotMove: 'Shutdown' }),
-    ...(returnsGuests && { afterwards: 'Return' }),
+    ...(kind === 'Reboot' && !returnsGuests && { afterwards: 'Stay' }),
   };
 }
 
@@ -36,7 +36,7 @@ export function maintenanceArguments(
     ...(site.copiesDisks ? ['--copy-local-disks'] : []),
     ...(kind === 'Reboot' ? ['--shut-down-guests'] : []),
     ...(site.ha?.shutsGuestsDown ? ['--shut-down-ha-guests'] : []),
-    ...(returnsGuests ? ['--return'] : []),
+    ...(kind === 'Reboot' && !returnsGuests ? ['--no-return'] : []),
   ];
 }
 

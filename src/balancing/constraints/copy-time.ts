@@ -80,9 +80,9 @@ export function longestMigrationMs(guests: readonly Guest[], index: ClusterIndex
   return MAX_OVERHEAD_MS + (1_000 * bytes) / migrationSpeed(index);
 }
 
-/** Says how long a container is down whose disks take this long to copy, such as `about 26m`. */
-export function describeContainerDowntime(copySeconds: number): string {
-  const minutes = Math.max(1, Math.round((copySeconds + STOP_AND_START_SECONDS) / 60));
+/** Says how long a container is down in all, if its disks take this long to copy at each move, such as `about 26m`. */
+export function describeContainerDowntime(copySeconds: number, moves = 1): string {
+  const minutes = Math.max(1, Math.round((moves * (copySeconds + STOP_AND_START_SECONDS)) / 60));
   return `about ${formatDuration(minutes * 60_000)}`;
 }
 

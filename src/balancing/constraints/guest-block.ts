@@ -135,9 +135,10 @@ function longCopyBlock(guest: Guest, index: ClusterIndex): GuestBlock | undefine
   const copy = diskCopyOf([guest], index);
   if (copy === undefined || copy.seconds <= limit.maxSeconds) return undefined;
   if (companionsOf(guest, index).length + privateNetworksOf(guest, ignoredTies).length > 0) return undefined;
-  const downtime =
-    describeContainerDowntime(copy.seconds) + (hasUnsizedCopy(guest, index) ? ' or longer' : '');
-  const longCopy = { size: formatBytes(copy.bytes), downtime };
+  const { isRoundTrip } = limit;
+  const time = describeContainerDowntime(copy.seconds, isRoundTrip ? 2 : 1);
+  const downtime = time + (hasUnsizedCopy(guest, index) ? ' or longer' : '');
+  const longCopy = { size: formatBytes(copy.bytes), downtime, isRoundTrip };
   return { kind: 'LocalDisk', volumes: localDisks(examination, index), longCopy };
 }
 

@@ -110,7 +110,10 @@ interface CarriedSettings {
 
 /** Keeps a running container on its node if its disks take too long to copy, so that a reboot shuts it down instead. */
 interface ContainerCopyLimit {
+  /** How long one copy may take. */
   readonly maxSeconds: number;
+  /** Whether a container that moves also returns, and so is copied twice. */
+  readonly isRoundTrip: boolean;
   /** Whether the limit applies to the containers that HA manages, and to the others. */
   readonly appliesTo: { readonly ha: boolean; readonly others: boolean };
   readonly exemptVmids: readonly number[];

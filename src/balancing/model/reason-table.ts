@@ -174,10 +174,10 @@ export const GUEST_REASONS = reasonTable({
     }: {
       volumes: readonly GuestVolume[];
       isReplicated?: true;
-      longCopy?: { size: string; downtime: string };
+      longCopy?: { size: string; downtime: string; isRoundTrip: boolean };
     }) => {
       if (longCopy)
-        return `copying its ${longCopy.size} of disks would keep it down for ${longCopy.downtime}`;
+        return `copying its ${longCopy.size} of disks${longCopy.isRoundTrip ? ' twice' : ''} would keep it down for ${longCopy.downtime}`;
       const leftovers = describeLeftoverDisks(volumes);
       if (leftovers)
         return `${leftovers}, and local disks migrate only with migration.${isReplicated ? 'replicatedDisks' : 'localDisks'}: true`;

@@ -63,7 +63,7 @@ const DRAIN_OPTIONS = {
 } as const;
 const REBOOT_OPTIONS = {
   ...SHARED_REBOOT_OPTIONS,
-  return: { help: `${SHARED_REBOOT_OPTIONS.return.help}, or with --end, now` },
+  return: { help: `${SHARED_REBOOT_OPTIONS.return.help}; with --end: move them back now` },
   ...OWN_OPTIONS,
 } as const;
 
@@ -184,7 +184,7 @@ async function maintain(
         });
         // Probe the cluster first, because planning needs the ZFS cache sizes that the probe reads.
         await proxmox.probe(signal);
-        // `cslb balance` reads a configuration file only if it is named.
+        // The printed `cslb balance` commands name the file, because they may also name a login.
         const args = argumentsOf({ ...values, 'config-file': setUp.configFile });
         const warn = (message: string) => io.stderr.write(`${printable(message)}\n`);
         const run: LocalRun = {
@@ -243,7 +243,9 @@ function rejectConflicts(action: MaintenanceAction, values: Values): void {
     throw usageError(
       '--no-wait needs an operator that goes on with the work: run this command in tmux or with nohup, or use `kubectl cslb`.',
     );
-  const other = (['dry-run', 'export', 'retry', 'ignore-tie'] as const).find((name) => values[name]);
+  const other = (['dry-run', 'export', 'retry', 'ignore-tie', 'no-return'] as const).find(
+    (name) => values[name],
+  );
   if (values.end && other)
     throw usageError(`--end and --${other} exclude each other: give only one of them.`);
 }

@@ -1,3 +1,4 @@
+import { returnsAllGuests } from '../../api/maintenance-actions.ts';
 import type { TieKind } from '../../balancing/model/guest-examination.ts';
 import { orAborted } from '../../lib/abort.ts';
 import { usageError } from '../../lib/errors.ts';
@@ -19,6 +20,26 @@ export interface GivenConsent {
   readonly asks: boolean;
 }
 
+/** Returns what the proposal costs and no flag accepts, and the flags that would. */
+export function missingConsent(
+  proposal: ProposalWithTies,
+  { accepted, acceptedTies }: GivenConsent,
+  spec: NewSpec,
+) {
+  const settings = proposal.used
+    .filter(
+      (setting) =>
+        SETTINGS[setting].needsConsent || (setting === 'CopyLocalDisks' && copyNeedsConsent(proposal, spec)),
+    )
+    .filter((setting) => !accepted.includes(setting));
+  const ties = proposal.addedTies.filter((kind) => !acceptedTies.includes(kind));
+  const flags = present([
+    ...settings.map((setting) => `--${SETTINGS[setting].flag}`),
+    ties.length > 0 && ignoreTieFlags(ties),
+  ]);
+  return { settings, ties, flags };
+}
+
 /**
  * Asks the user, unless `--yes` and the flags accept all that the proposal costs.
  *
@@ -27,29 +48,22 @@ export interface GivenConsent {
 export async function obtainConsent(
   { io, stop }: MaintenanceSession,
   proposal: ProposalWithTies,
-  { accepted, acceptedTies, asks }: GivenConsent,
+  given: GivenConsent,
   spec: NewSpec,
 ): Promise<void> {
   const { used, addedTies, copiesInstead } = proposal;
-  const missing = used
-    .filter(
-      (setting) =>
-        SETTINGS[setting].needsConsent || (setting === 'CopyLocalDisks' && copyNeedsConsent(proposal, spec)),
-    )
-    .filter((setting) => !accepted.includes(setting));
-  const missingTies = addedTies.filter((kind) => !acceptedTies.includes(kind));
-  const flags = present([
-    ...missing.map((setting) => `--${SETTINGS[setting].flag}`),
-    missingTies.length > 0 && ignoreTieFlags(missingTies),
-  ]);
-  if (asks) {
+  const { settings: missing, ties: missingTies, flags } = missingConsent(proposal, given, spec);
+  if (given.asks) {
     const costs = present([
       used.some((setting) => SETTINGS[setting].needsConsent) && 'this downtime',
       addedTies.length > 0 && 'the risk of these ties',
     ]);
     const question = costs.length > 0 ? `Accept ${costs.join(' and ')}, and start?` : 'Start?';
     const unattended = `nothing was started: without a terminal, add ${['--yes', ...flags].join(' ')}.`;
-    await orAborted(confirm(io, question, unattended), stop);
+    await orAborted(
+      confirm(io, present([describeRoundTrip(proposal, spec), question]).join('\n'), unattended),
+      stop,
+    );
   } else if (flags.length > 0) {
     const refused = present([
       'no downtime',
@@ -62,6 +76,15 @@ export async function obtainConsent(
     );
   }
   stop.throwIfAborted();
+}
+
+/** Says what it costs that the guests return. Undefined if they do not, or if that costs only live migrations. */
+function describeRoundTrip({ used }: ProposalWithTies, spec: NewSpec): string | undefined {
+  const costs = present([
+    used.includes('RestartContainers') && 'containers are down twice',
+    used.includes('CopyLocalDisks') && 'local disks are copied twice',
+  ]);
+  return returnsAllGuests(spec) && costs.length > 0 ? `Guests return, so ${costs.join(' and ')}.` : undefined;
 }
 
 /** Only a policy can allow copies without the flag, and only those that keep no container down for long. */

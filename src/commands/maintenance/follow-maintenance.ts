@@ -33,6 +33,9 @@ export type FollowEnd =
   | { readonly kind: 'Stalled'; readonly message: string };
 
 const POLL_MS = 2_000;
+const SILENT_WAIT_MS = 10_000;
+const AWAITS_OPERATOR =
+  'Waiting for the operator to begin the return. If that lasts, check it with `kubectl cslb status`.';
 
 /** Shows a maintenance's progress, and runs the user's hooks at its gates, until it is complete or stalled. */
 export async function followMaintenance(
@@ -45,7 +48,8 @@ export async function followMaintenance(
   const display = createProgressDisplay(io);
   let isUnreachable = false;
   let handledGate: GateStatus | undefined;
-  let lastLook = io.clock.now();
+  const startTime = io.clock.now();
+  let lastLook = startTime;
   let isReboot = false;
   try {
     for (;;) {
@@ -64,7 +68,7 @@ export async function followMaintenance(
       if (object === undefined) return { kind: 'Deleted' };
       if (object !== 'Unreachable' && !(await hookRunner.retries(object))) {
         isReboot = rebootsNodes(object.spec.action);
-        if (!hasStatusOfDrain(object)) display.update(object);
+        showProgress(display, object, io.clock.now() - startTime);
         const end = endWithHooks(object, hookRunner.failure(), handledGate);
         if (end) return end;
         handledGate = waitingGate(object) ?? handledGate;
@@ -80,9 +84,16 @@ export async function followMaintenance(
   }
 }
 
-/** Whether the operator has yet to see that a drain's action is `Return`. */
-function hasStatusOfDrain({ spec, status = {} }: StoredMaintenance): boolean {
-  return endsDrain(spec.action) && nodeIn(status, 'Drained') !== undefined;
+/** Shows nothing of a drain's status while the operator has yet to see that its action is `Return`. */
+function showProgress(
+  display: ReturnType<typeof createProgressDisplay>,
+  maintenance: StoredMaintenance,
+  followedMs: number,
+): void {
+  const { spec, status = {} } = maintenance;
+  const hasStatusOfDrain = endsDrain(spec.action) && nodeIn(status, 'Drained') !== undefined;
+  if (!hasStatusOfDrain) display.update(maintenance);
+  else if (followedMs > SILENT_WAIT_MS) display.once('operator', AWAITS_OPERATOR);
 }
 
 /** Like `endOf`, but a hook that has failed at `handledGate` explains the end. */

@@ -47,7 +47,8 @@ export const SHARED_REBOOT_OPTIONS = {
     many: true,
     help: 'accept that this storage goes down with the node that serves it',
   },
-  return: { help: 'move guests back to their node after its reboot' },
+  return: { help: 'move guests back to their node after its reboot, which is the default' },
+  'no-return': { help: 'leave guests on their new nodes, unless they are tied to their old one' },
   ...GATE_OPTIONS,
   yes: {
     short: 'y',
@@ -77,6 +78,8 @@ export function wishOf(
 ): MaintenanceWish {
   if (!rebootsNodes(action) && (positionals.length !== 1 || !positionals.every(isLiteralGlob)))
     throw usageError(`drain takes one node, such as: ${program} drain pve3`);
+  if (values.return && values['no-return'])
+    throw usageError('--return and --no-return exclude each other: give only one of them.');
   const storagesThatMayBeOff = values['storage-may-be-off'];
   const hooks = gateHooksOf(values, io);
   const spec = {
@@ -84,6 +87,7 @@ export function wishOf(
     action,
     ...(storagesThatMayBeOff && { storagesThatMayBeOff }),
     ...(values.return && ({ afterwards: 'Return' } as const)),
+    ...(values['no-return'] && ({ afterwards: 'Stay' } as const)),
     ...(hooks.size > 0 && { gates: [...hooks.keys()] }),
   };
   return {

@@ -1,5 +1,6 @@
 import { findCondition } from '../../api/condition-updates.ts';
 import type { HistoryEntry } from '../../api/generated/balance-policy.ts';
+import { endsDrain } from '../../api/maintenance-actions.ts';
 import { vmidAndName } from '../../balancing/model/guest-name.ts';
 import { getOrCreate } from '../../lib/collections.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
@@ -90,6 +91,7 @@ export function createProgressDisplay(io: CommandIo) {
 
   return {
     line,
+    once,
     /** Leaves the terminal to a hook of the user's while that runs. */
     standBack: <T>(hook: () => Promise<T>) => (screen ? screen.standBack(hook) : hook()),
     update(maintenance: StoredMaintenance): void {
@@ -128,14 +130,18 @@ export function createProgressDisplay(io: CommandIo) {
 
 /** Returns what the maintenance waits for, unless it is stalled, which ends the command. */
 function waitOf(maintenance: StoredMaintenance): string | undefined {
-  const { conditions, node } = maintenance.status ?? {};
+  const { status = {} } = maintenance;
+  const { conditions, node } = status;
   const { message, suspended } = viewMaintenance(maintenance);
   const ready = findCondition(conditions, 'Ready');
   if (findCondition(conditions, 'Stalled')?.status === 'True') return undefined;
   if (ready?.status === 'False' || ready?.reason === 'AwaitingNode' || suspended)
     return `Waiting: ${message}`;
-  // With no node left, the maintenance waits only for its last guests.
-  return node === undefined && ready?.reason === 'Maintaining' ? message : undefined;
+  // No node's entry says what a return does, or that the maintenance waits for its last guests.
+  const { state } = entryOf(status, node) ?? {};
+  const isReturn = state === 'Returning' || (endsDrain(maintenance.spec.action) && state === 'Waiting');
+  const isInReadyOnly = node === undefined || isReturn;
+  return isInReadyOnly && ready?.reason === 'Maintaining' ? message : undefined;
 }
 
 /** Returns the line below the picture. */

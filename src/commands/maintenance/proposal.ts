@@ -1,17 +1,12 @@
 import type { PreviewedGuest, PreviewStatus } from '../../api/generated/node-maintenance.ts';
-import { rebootsNodes } from '../../api/maintenance-actions.ts';
+import { rebootsNodes, returnsAllGuests } from '../../api/maintenance-actions.ts';
 import { isWhollyRead, needsPerson } from '../../api/remedies.ts';
 import {
   ASSUMED_BYTES_PER_SECOND,
   describeContainerDowntime,
 } from '../../balancing/constraints/copy-time.ts';
 import { vmidAndName } from '../../balancing/model/guest-name.ts';
-import {
-  ALL_PERMISSIONS,
-  isPermission,
-  type MovePermission,
-  PERMISSIONS,
-} from '../../balancing/model/permissions.ts';
+import { isPermission, type MovePermission } from '../../balancing/model/permissions.ts';
 import { minBy, unique } from '../../lib/collections.ts';
 import { abbreviateList, countOf } from '../../lib/text/listing.ts';
 import { maxCopySeconds } from '../../maintenance/drain/shutdown-consent.ts';
@@ -188,23 +183,6 @@ export function describeShorterWay(
   return `Copying keeps ${abbreviateList(names)} down for longer than a reboot takes: --shut-down-guests avoids that, or --shut-down-ha-guests for an HA guest.`;
 }
 
-/** Names --return if a reboot leaves guests on other nodes, from where no known policy may move them. */
-export function describeStayingGuests(
-  { preview, named }: MaintenanceProposal,
-  { spec, policyPermissions = [] }: Wish,
-): string | undefined {
-  if (!rebootsNodes(spec.action) || spec.afterwards === 'Return') return undefined;
-  // HA needs no permission for the guests that it moves.
-  const moved = preview.guests.filter(({ via }) => via !== 'HA');
-  const lacking = ALL_PERMISSIONS.filter(
-    (each) =>
-      !policyPermissions.includes(each) && moved.some((guest) => SETTINGS[each].affects(guest, named)),
-  );
-  if (lacking.length === 0) return undefined;
-  const fields = lacking.map((each) => `\`${PERMISSIONS[each].field}\``).join(' or ');
-  return `Balancing will not bring back the guests that need ${fields}, unless a policy allows that too. To move them back after each node's reboot, add --return.`;
-}
-
 /** Previews the maintenance, adds the settings that its blockers name, and repeats that until none is missing. */
 async function addMissing({ chosen, named }: Selection, wish: Wish, previewOf: Previewer): Promise<Trial> {
   const preview = await previewOf({ ...wish.spec, ...settingsOf({ chosen, named }) });
@@ -295,26 +273,32 @@ function settingsOf({ chosen, named }: Selection): RemedySettings {
 export function describeCost(
   setting: SettingRemedy,
   { preview: { guests, nodes }, named }: MaintenanceProposal,
+  spec: NewSpec,
 ): string {
-  const { affects, noun } = SETTINGS[setting];
-  const cost = (setting === 'RestartContainers' && describeLongestRestart(guests)) || SETTINGS[setting].cost;
+  const { affects, noun, cost: oneWayCost, roundTripCost = oneWayCost } = SETTINGS[setting];
+  const isRoundTrip = returnsAllGuests(spec);
+  const cost =
+    (setting === 'RestartContainers' && describeLongestRestart(guests, isRoundTrip)) ||
+    (isRoundTrip ? roundTripCost : oneWayCost);
   const { size } = new Set(guests.filter((guest) => affects(guest, named)).map(({ vmid }) => vmid));
   if (size === 0) return cost;
   return `${nodes.some(({ omitted }) => omitted) ? 'at least ' : ''}${countOf(size, noun)}: ${cost}`;
 }
 
 /** Returns undefined if no running container has its disks copied. */
-function describeLongestRestart(guests: readonly PreviewedGuest[]): string | undefined {
+function describeLongestRestart(guests: readonly PreviewedGuest[], isRoundTrip: boolean): string | undefined {
   const copied = guests.filter(
     ({ outcome, via, copiedBytes }) => outcome === 'Restart' && (via === 'Copy' || copiedBytes !== undefined),
   );
   if (copied.length === 0) return undefined;
-  return `down for a stop, any copy of disks and a start at every move; the longest takes ${describeLongestCopy(copied)}`;
+  return isRoundTrip
+    ? `down twice for a stop, any copy of disks and a start; both ways, the longest takes ${describeLongestCopy(copied, 2)}`
+    : `down for a stop, any copy of disks and a start at every move; the longest takes ${describeLongestCopy(copied, 1)}`;
 }
 
-function describeLongestCopy(copied: readonly PreviewedGuest[]): string {
+function describeLongestCopy(copied: readonly PreviewedGuest[], moves: number): string {
   const seconds = Math.max(...copied.map(knownCopySeconds));
-  const time = describeContainerDowntime(seconds);
+  const time = describeContainerDowntime(seconds, moves);
   if (copied.every(({ copySeconds }) => copySeconds !== undefined))
     return `${time} at 1 Gbit/s or your bandwidth limit`;
   if (seconds === 0) return 'an unknown time';

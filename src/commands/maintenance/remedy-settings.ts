@@ -34,6 +34,8 @@ interface SettingTraits {
   readonly needsConsent: boolean;
   readonly noun: string;
   readonly cost: string;
+  /** The cost if guests return after their node's reboot, where that differs. */
+  readonly roundTripCost?: string;
   /** What follows for the guests if the setting is not used, as a phrase. */
   readonly ifUnused: string;
   affects(guest: PreviewedGuest, named: readonly number[]): boolean;
@@ -49,6 +51,7 @@ export const SETTINGS: Readonly<Record<SettingRemedy, SettingTraits>> = {
     needsConsent: true,
     noun: 'container',
     cost: 'down for a stop and a start at every move, often under a minute',
+    roundTripCost: 'down twice for a stop and a start, often under two minutes in all',
     ifUnused: 'no running container moves',
     affects: ({ outcome }) => outcome === 'Restart',
   },
@@ -66,6 +69,8 @@ export const SETTINGS: Readonly<Record<SettingRemedy, SettingTraits>> = {
     needsConsent: false,
     noun: 'guest',
     cost: 'the copy can take hours; VMs keep running, but containers are down meanwhile',
+    roundTripCost:
+      'disks are copied twice, which can take hours; VMs keep running, but containers are down meanwhile',
     ifUnused: 'no disk is copied',
     affects: ({ via }) => via === 'Copy',
   },

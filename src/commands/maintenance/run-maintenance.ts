@@ -12,7 +12,7 @@ import type { ExitCode, TextSink } from '../command.ts';
 import { previewLines } from '../terminal/preview-lines.ts';
 import { type Style, styleFor } from '../terminal/style.ts';
 import { noteLines, paragraphs, wrapText } from '../terminal/table.ts';
-import { type GivenConsent, obtainConsent } from './consent.ts';
+import { type GivenConsent, missingConsent, obtainConsent } from './consent.ts';
 import { describePause, describeRound, findLongPause, type LongPause } from './earlier-work/long-pause.ts';
 import { previewContinuation } from './earlier-work/preview-continuation.ts';
 import { settleMaintenance } from './earlier-work/settle-maintenance.ts';
@@ -29,7 +29,6 @@ import {
 import {
   describeCost,
   describeShorterWay,
-  describeStayingGuests,
   describeUnusedFlags,
   hasBlockedGuests,
   type MaintenanceProposal,
@@ -145,8 +144,8 @@ async function startRound(
     : `This node of ${spec.clusterRef.name} is to be drained:`;
   write(sink, [
     noteLines([subject]),
-    previewLines(viewPreview(preview), style),
-    settingLines(proposal, style),
+    previewLines(viewPreview(preview, spec), style),
+    settingLines(proposal, spec, style),
     noteLines(describeHooks(order.hooks)),
     noteLines(present([mayShutGuestsDown(proposal) && wording.beforeShutdown])),
     noteLines(present([goal !== 'Export' && backend.describeOwnDowntime?.(preview)])),
@@ -154,13 +153,9 @@ async function startRound(
     noteLines([
       ...describeUnusedFlags(proposal, order.accepted),
       ...alternatives(proposal, wish),
-      ...present([
-        describeOptionalTies(proposal),
-        describeShorterWay(proposal, wish),
-        !isBlocked && describeStayingGuests(proposal, wish),
-      ]),
+      ...present([describeOptionalTies(proposal), describeShorterWay(proposal, wish)]),
     ]),
-    isBlocked ? noteLines([isWhollyRead(preview.blockers) ? BLOCKED : UNREAD]) : [],
+    isBlocked ? noteLines(describeRefusal(proposal, order)) : [],
   ]);
   const once = reboots ? oneRound(preview.time) : {};
   const complete = { ...spec, ...once, ...proposal.settings };
@@ -179,6 +174,13 @@ async function startRound(
     order,
     goal === 'Follow' ? await followMaintenance(session, name, order.hooks) : STARTED,
   );
+}
+
+/** Says why nothing was started, and which flags `--yes` will need once the blockers are gone. */
+function describeRefusal(proposal: ProposalWithTies, order: MaintenanceOrder): readonly string[] {
+  if (!isWhollyRead(proposal.preview.blockers)) return [UNREAD];
+  const flags = order.asks ? [] : missingConsent(proposal, order, order.spec).flags;
+  return present([BLOCKED, flags.length > 0 && `Then also add ${flags.join(' ')}.`]);
 }
 
 /** Follows a maintenance that an earlier command created. */
@@ -214,12 +216,12 @@ function oneRound(previewTime: string): Pick<NewSpec, 'onlyIf' | 'bootedBefore'>
   };
 }
 
-function settingLines(proposal: ProposalWithTies, style: Style): readonly string[] {
+function settingLines(proposal: ProposalWithTies, spec: NewSpec, style: Style): readonly string[] {
   const { used, named, preview } = proposal;
   const settings = [
     ...used.map((setting) => ({
       field: SETTINGS[setting].field(named),
-      cost: describeCost(setting, proposal),
+      cost: describeCost(setting, proposal, spec),
     })),
     ...[describeAddedTies(proposal) ?? []].flat(),
   ];

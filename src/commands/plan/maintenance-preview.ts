@@ -25,7 +25,7 @@ export type MaintenancePreview = DrainPreview | RebootPreview | LeftOutMaintenan
 
 interface ShownMaintenance {
   readonly name: string;
-  readonly hasWindows: boolean;
+  readonly spec: NodeMaintenanceSpec;
   readonly summary: PreviewSummary;
 }
 
@@ -114,7 +114,7 @@ async function previewManifest(
   }
   const due = selected.filter((each) => !isAllowedOffline(spec, each, cluster.inventory));
   const turns = await turnsOf(spec, due, scope);
-  const shown = { name, hasWindows: spec.windows.length > 0, summary: summarizePreview(turns) };
+  const shown = { name, spec, summary: summarizePreview(turns) };
   if (rebootsNodes(spec.action)) {
     const { permissions } = await cluster.rebootFacts();
     const missingPrivileges = permissions ? missingPowerPrivileges(permissions, mayStartGuests(spec)) : [];

@@ -10,7 +10,7 @@ import { drainsIn, type MaintenancePreview } from './maintenance-preview.ts';
 export function describeMaintenance(preview: MaintenancePreview): string {
   const subject = `NodeMaintenance '${preview.name}'`;
   if (preview.kind === 'LeftOut') return `${subject} is left out. ${preview.message}`;
-  const { summary, hasWindows } = preview;
+  const { summary, spec } = preview;
   const work =
     preview.kind === 'Drain'
       ? `drains ${preview.node} with ${countOf(preview.migrations.length, 'migration')}`
@@ -22,7 +22,7 @@ export function describeMaintenance(preview: MaintenancePreview): string {
     size > 0 ? `${countOf(size, 'guest')} cannot leave.` : summary.blockers.find(needsPerson)?.message;
   const lacking = preview.kind === 'Reboot' ? preview.missingPrivileges : [];
   return present([
-    `${subject} ${work}${hasWindows ? ' in its windows' : ''}.`,
+    `${subject} ${work}${spec.windows.length > 0 ? ' in its windows' : ''}.`,
     cannotFinish(preview) && `It cannot finish: ${cause}`,
     lacking.length > 0 && `Its token needs ${lacking.join(' and ')}, which these credentials lack.`,
   ]).join(' ');
@@ -58,7 +58,7 @@ export function maintenanceLines(
     .flatMap((each) => [
       '',
       ...noteLines([`NodeMaintenance '${each.name}':`]),
-      ...previewLines(viewPreview(each.summary), view.style),
+      ...previewLines(viewPreview(each.summary, each.spec), view.style),
       ...(each.kind === 'Drain' && each.migrations.length > 0
         ? ['', ...plannedLines(each.migrations, view)]
         : []),

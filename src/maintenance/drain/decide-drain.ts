@@ -4,7 +4,7 @@ import { doubtCache } from '../../balancing/diagnostics/unstated-cache.ts';
 import type { Cluster, Guest } from '../../balancing/model/cluster.ts';
 import { vmidAndName } from '../../balancing/model/guest-name.ts';
 import { ascending, unique } from '../../lib/collections.ts';
-import { abbreviateList } from '../../lib/text/listing.ts';
+import { abbreviateList, present } from '../../lib/text/listing.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
 import { adviseRemedy } from '../state/advice.ts';
 import type { HomeWays } from '../state/home-advice.ts';
@@ -17,6 +17,7 @@ import { describeOwnGuests, ownContainers, withOwnReason, withoutOwnShutdown } f
 import { leavingInPlace, type PlannedGuests, type PlanSource, planGuests } from './plan-guests.ts';
 import type { RoomQuestion } from './room-shortage.ts';
 import { withCopyLimit } from './shutdown-consent.ts';
+import { whyNoWayHome } from './way-home.ts';
 
 /** Where a decision gets its facts from: the cluster as it is, or as a preview predicts it. */
 export interface DrainSource extends PlanSource {
@@ -49,12 +50,12 @@ const ALREADY_DRAINED = 'its Kubernetes node is already drained for the shutdown
 export async function decideDrain(question: RoomQuestion, source: DrainSource): Promise<DrainDecision> {
   const { node, spec, survey } = question;
   const { ownGuests = [] } = survey;
-  const asked = { ...question, settings: leavingInPlace(question.settings, ownContainers(ownGuests)) };
-  const planned = await planWithKubernetes(
-    asked,
-    source,
-    ownGuests.map(({ vmid }) => vmid),
-  );
+  const ownVmids = ownGuests.map(({ vmid }) => vmid);
+  const roundTrip = { ...question, settings: leavingInPlace(question.settings, ownContainers(ownGuests)) };
+  const roundTripPlan = await planWithKubernetes(roundTrip, source, ownVmids);
+  const noWayHome = whyNoWayHome(node, roundTripPlan);
+  const asked = noWayHome === undefined ? roundTrip : withOneWayTies(roundTrip);
+  const planned = noWayHome === undefined ? roundTripPlan : await planWithKubernetes(asked, source, ownVmids);
   const { bound, leftToHa, evacuation, drain, proposed, kubernetes } = planned;
   const leaving = withWaysFromHome(asked, planned);
   const ways = waysAroundShutdown(asked, planned);
@@ -97,8 +98,19 @@ export async function decideDrain(question: RoomQuestion, source: DrainSource): 
     drain: { ...drain, plan: { ...plan, migrations: plan.migrations.filter(leaves) } },
     evictPods: kubernetes.evictPods,
     obstacles: obstacles.concat(kubernetes.obstacle ?? []),
-    notes: [...describeOwnGuests(ownGuests, node, cluster), ...kubernetes.notes, ...notes],
+    notes: [
+      ...present([noWayHome && `Tied guests need consent to leave ${node}, because ${noWayHome}.`]),
+      ...describeOwnGuests(ownGuests, node, cluster),
+      ...kubernetes.notes,
+      ...notes,
+    ],
   };
+}
+
+/** Returns the question for a node whose tied guests leave only as they would for a drain. */
+function withOneWayTies({ settings, ...question }: RoomQuestion): RoomQuestion {
+  const placement = { ...settings.placement, returnsTiedGuests: false };
+  return { ...question, settings: { ...settings, placement } };
 }
 
 /** Names the settings with which the Kubernetes nodes among these guests would migrate instead of going down. */

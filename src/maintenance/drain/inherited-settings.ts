@@ -15,6 +15,7 @@ import { keepsTogether } from '../../balancing/rules/rule-types.ts';
 import { unique } from '../../lib/collections.ts';
 import { matchesAnyGlob } from '../../lib/text/glob.ts';
 import type { PlanSettings } from '../../migrations/plan/planning-input.ts';
+import type { Displacement } from '../../migrations/record/migration-record.ts';
 import { balanceSettings, DEFAULT_WEIGHTS } from '../../policy/settings.ts';
 import { type Homes, homesOfAbsent } from '../state/guest-homes.ts';
 import type { MaintenanceTerms } from '../state/maintenance.ts';
@@ -107,7 +108,8 @@ export function drainSettings(
     'Preferences',
   ]);
   const leavesStoppedGuests = !ACTIONS[action].movesStoppedGuests;
-  const returnsTiedGuests = rebootsNodes(action);
+  // No guest returns to a node that a policy keeps empty.
+  const returnsTiedGuests = rebootsNodes(action) && !matchesAnyGlob(spec.placement.drainNodes, node);
   return { ...settings, placement: { ...settings.placement, leavesStoppedGuests, returnsTiedGuests } };
 }
 
@@ -129,11 +131,12 @@ function movingOnly(spec: PolicySpec, vmids: ReadonlySet<number>, { guests }: Cl
  * home has held its guests before.
  *
  * @param homes All known homes. An absent guest may follow a returning one, to which a rule binds it.
+ * @param displaced The tied guests, which need only free memory at home.
  */
 export function returnSettings(
   inherited: PolicySpec,
   returning: Homes,
-  homes: Homes,
+  { homes, displaced }: { readonly homes: Homes; readonly displaced: readonly Displacement[] },
   cluster: Cluster,
 ): PlanSettings {
   const { nodes } = cluster;
@@ -146,7 +149,7 @@ export function returnSettings(
     'Rules',
     'Preferences',
   ]);
-  const pinned = withReturnPins(withoutDefaultLimit(settings), homesOfAbsent(returning, cluster));
+  const pinned = withReturnPins(withoutDefaultLimit(settings), homesOfAbsent(returning, cluster), displaced);
   return withoutOptOut(
     { ...pinned, placement: { ...pinned.placement, movesProxlbGroups: true } },
     'StayTag',
@@ -163,18 +166,31 @@ function drawnByPreferences(spec: PolicySpec, cluster: Cluster): readonly number
     .filter((vmid) => !bound.has(vmid) && partnersOf(vmid).length === 0);
 }
 
-/** Adds a preferred rule for each home, which draws its guests there. */
-function withReturnPins(settings: PlanSettings, homes: Homes): PlanSettings {
-  const pins = [...Map.groupBy(homes, ([, home]) => home)].map(
-    ([home, guests], at): PlacementRule => ({
-      name: at === 0 ? 'return-after-reboot' : `return-after-reboot (${at + 1})`,
-      type: 'Pin',
-      guests: { vmids: guests.map(([vmid]) => vmid), tags: [], pools: [] },
-      nodes: [home],
-      enforcement: 'Preferred',
-      isReturn: true,
-    }),
-  );
+/** Adds the rules that draw guests to their homes. A tied guest's rule is required, so that no limit of its home stops it. */
+function withReturnPins(
+  settings: PlanSettings,
+  homes: Homes,
+  displaced: readonly Displacement[] = [],
+): PlanSettings {
+  const tiedVmids = new Set(displaced.map(({ vmid }) => vmid));
+  const pins = [...Map.groupBy(homes.keys(), (vmid) => homes.get(vmid) ?? '')]
+    .flatMap(([home, vmids]) =>
+      [...Map.groupBy(vmids, (vmid) => tiedVmids.has(vmid))].map(([isTied, guests]) => ({
+        home,
+        isTied,
+        guests,
+      })),
+    )
+    .map(
+      ({ home, isTied, guests }, at): PlacementRule => ({
+        name: at === 0 ? 'return-after-reboot' : `return-after-reboot (${at + 1})`,
+        type: 'Pin',
+        guests: { vmids: guests, tags: [], pools: [] },
+        nodes: [home],
+        enforcement: isTied ? 'Required' : 'Preferred',
+        isReturn: true,
+      }),
+    );
   return { ...settings, placement: { ...settings.placement, rules: [...settings.placement.rules, ...pins] } };
 }
 

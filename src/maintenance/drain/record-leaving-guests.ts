@@ -25,7 +25,7 @@ export function withLeavingGuests(
   const displaced = drain ? withPlannedGuests(known, drain, tiesIgnoredForGood(context)) : known;
   const status = withHomes(withDisplacedGuests(withoutAway(stored), displaced), homes, host.maxHomes);
   const promised = isResumed ? earlier : [];
-  const away = [...returningGuests(spec, node, { homes, displaced, away: promised })]
+  const away = [...returningGuests(spec, { homes, displaced, away: promised })]
     .flatMap(([vmid, home]) => (home === node || promised.includes(vmid) ? [vmid] : []))
     .slice(0, MAINTENANCE_LIMITS.away);
   return away.length === 0 ? status : { ...status, away, awayFrom: node };

@@ -1,5 +1,5 @@
 import type { NodeMaintenanceSpec } from '../../api/generated/node-maintenance.ts';
-import { rebootsNodes } from '../../api/maintenance-actions.ts';
+import { rebootsNodes, returnsAllGuests } from '../../api/maintenance-actions.ts';
 import { type Horizon, mobilityOf } from '../../balancing/constraints/mobility.ts';
 import type { Guest } from '../../balancing/model/cluster.ts';
 import { ALL_PERMISSIONS, withoutPermissions } from '../../balancing/model/permissions.ts';
@@ -46,12 +46,11 @@ export function mayShutDown({ vmid, ha }: Guest, spec: NodeMaintenanceSpec, haOn
 }
 
 /** Returns how long one copy of a container's disks may take. A container that returns is copied twice. */
-export function maxCopySeconds({
-  maxContainerCopyTime = '',
-  afterwards,
-}: Partial<Pick<NodeMaintenanceSpec, 'maxContainerCopyTime' | 'afterwards'>>): number | undefined {
-  const milliseconds = parseDuration(maxContainerCopyTime);
-  return milliseconds === undefined ? undefined : milliseconds / 1_000 / (afterwards === 'Return' ? 2 : 1);
+export function maxCopySeconds(
+  spec: Pick<NodeMaintenanceSpec, 'action' | 'afterwards' | 'maxContainerCopyTime'>,
+): number | undefined {
+  const milliseconds = parseDuration(spec.maxContainerCopyTime ?? '');
+  return milliseconds === undefined ? undefined : milliseconds / 1_000 / (returnsAllGuests(spec) ? 2 : 1);
 }
 
 /** Applies `maxContainerCopyTime` to the containers that may go down with their node. The others still move. */
@@ -66,7 +65,8 @@ export function withCopyLimit(
     ha: spec.haGuestsThatCannotMove === 'Shutdown' && haOnReboot === 'Freeze',
     others: spec.guestsThatCannotMove === 'Shutdown',
   };
-  return { ...settings, containerCopyLimit: { maxSeconds, appliesTo, exemptVmids } };
+  const isRoundTrip = returnsAllGuests(spec);
+  return { ...settings, containerCopyLimit: { maxSeconds, isRoundTrip, appliesTo, exemptVmids } };
 }
 
 export function consentToMakeRoom(guest: Guest, scope: ConsentScope): Consent {

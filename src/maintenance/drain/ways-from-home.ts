@@ -52,7 +52,6 @@ export function findWaysFromHome(question: DrainQuestion, planned: PlannedGuests
     program: survey.program,
     reboots,
     haOnReboot,
-    returnsGuests: spec.afterwards === 'Return',
     canHaMove: !isLeftToHa && mayAllLeave && fitsUnder(memoryLimit),
     hasOnlyStartedHaGuests: guestsOn(question, before.cluster).every(({ ha }) => ha?.state === 'started'),
     helpsOverfill: isLeftToHa && memoryLimit !== undefined && fitsUnder(undefined),

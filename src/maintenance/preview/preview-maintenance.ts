@@ -196,9 +196,10 @@ async function previewNode(
   const displaced = withPlannedGuests(before.displaced, drain);
   const homes = withDeparture(before.homes, spec, { node, leaving, drain });
   const colocated = colocatedVms(homes, drained, node);
-  const returning = returningGuests(spec, node, { homes, displaced, away: [...colocated.keys()] });
-  const back = await previewReturn(returning, colocated, drained, (guests, known) =>
-    planIn(known, returnSettings(policy, guests, homes, known), displaced),
+  const returning = returningGuests(spec, { homes, displaced, away: [...colocated.keys()] });
+  const urgent = returningFirst(returning, displaced, colocated);
+  const back = await previewReturn(returning, urgent, drained, (guests, known) =>
+    planIn(known, returnSettings(policy, guests, { homes, displaced }, known), displaced),
   );
   const returns = targetsOf(back?.plan.migrations ?? []);
   const returned = predictAfterRun(drained, returns);
@@ -249,12 +250,11 @@ async function previewNode(
 /** Returns all migrations after a node's reboot as one plan, or undefined if no guest is to return. */
 async function previewReturn(
   returning: Homes,
-  colocated: Homes,
+  urgent: Homes | undefined,
   drained: Cluster,
   plan: (guests: Homes, cluster: Cluster) => Promise<LivePlan>,
 ): Promise<LivePlan | undefined> {
   if (returning.size === 0) return undefined;
-  const urgent = returningFirst(returning, colocated);
   if (!urgent) return await plan(returning, drained);
   const { plan: first, cluster } = await plan(urgent, drained);
   const rest = await plan(returning, predictAfterRun(cluster, targetsOf(first.migrations)));

@@ -1,7 +1,9 @@
+import { copiedDisks } from '../../balancing/constraints/volumes.ts';
 import type { Cluster, Guest } from '../../balancing/model/cluster.ts';
 import { vmidAndName } from '../../balancing/model/guest-name.ts';
 import { isReturnedByHa } from '../../balancing/model/high-availability.ts';
 import { byVmid } from '../../balancing/model/order.ts';
+import { indexCluster } from '../../balancing/rules/cluster-index.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
 import { movesOf } from '../drain/displaced-guests.ts';
@@ -25,7 +27,21 @@ export function returnNotes(
   const returnedByHa = leftToHa.filter(isReturnedByHa);
   if (!back) return secondOutages(returnedByHa);
   const moved = movesOf(back).map(({ guest }) => guest);
-  return [...secondOutages([...moved, ...returnedByHa]), ...stayingGuests(back, returning, after)];
+  return [
+    ...secondOutages([...moved, ...returnedByHa]),
+    ...secondCopies(moved, back),
+    ...stayingGuests(back, returning, after),
+  ];
+}
+
+function secondCopies(returning: readonly Guest[], { cluster, settings }: LivePlan): readonly string[] {
+  const index = indexCluster(cluster, settings);
+  const names = returning
+    .filter((guest) => copiedDisks(guest, index).length > 0)
+    .sort(byVmid)
+    .map(vmidAndName);
+  if (names.length === 0) return [];
+  return [`Local disks are copied a second time when their guests return: ${abbreviateList(names)}.`];
 }
 
 function secondOutages(returning: readonly Guest[]): readonly string[] {

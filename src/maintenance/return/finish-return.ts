@@ -45,15 +45,13 @@ export async function finishAfterGracePeriod(
 
 /** Returns a function that says why a guest cannot return, as a phrase. */
 function explainAbsence(context: MaintenanceContext, { inventory }: ReturnState, plans: ReturnPlans) {
-  const { running, movesStopped } = plans;
+  const { running } = plans;
   const reasons = reasonsToStay(inventory.cluster.guests, plans);
   const obstacleTo = explainReturnObstacles(running.cluster, running.settings, {
     isResultStored: endsDrain(context.record.object.spec.action),
   });
   return (guest: AbsentGuest): string =>
-    whyJustFailed(context, guest.vmid) ??
-    reasons.get(guest.vmid) ??
-    (guest.isStopped && !movesStopped ? 'it is stopped' : obstacleTo(guest));
+    whyJustFailed(context, guest.vmid) ?? reasons.get(guest.vmid) ?? obstacleTo(guest);
 }
 
 /** Marks the node as done, and keeps the homes of the guests that stay away. */
@@ -75,7 +73,8 @@ export function finishReturn(
     staying === undefined
       ? `All guests have returned to ${node.name}.`
       : `${node.name} is done, but ${staying}`;
-  return advance(context, entry, event, (status) =>
+  // A warning from the node's boot, such as an old kernel, belongs to the turn's last Event too.
+  return advance(context, entry, present([event, node.message]).join(' '), (status) =>
     withHomes(withoutAway(status), homesOfAbsent(homesOf(status), cluster), host.maxHomes),
   );
 }

@@ -14,38 +14,36 @@ export interface ReturnPlans {
   readonly running: LivePlan;
   /** The plan to start. Stopped guests follow once no running guest can return. */
   readonly next: LivePlan;
-  readonly movesStopped: boolean;
   /** The absent guests as `next` has read them. */
   readonly away: readonly Guest[];
 }
 
 /** Plans the next migrations of a return, without starting them. */
 export async function planReturn(context: MaintenanceContext, state: ReturnState): Promise<ReturnPlans> {
-  const { cause, absent, inventory } = state;
+  const { absent, inventory } = state;
   const running = await planRunning(context, state);
-  // Unless a user has asked for a return, a guest that is tied to its home stays away while it is stopped.
-  const movesStopped = cause === 'Request' || context.record.object.spec.afterwards === 'Return';
-  const areStoppedNext = movesStopped && running.plan.migrations.length === 0;
+  const areStoppedNext = running.plan.migrations.length === 0;
   const stopped = areStoppedNext ? await planStopped(context, absent, inventory) : undefined;
   const next = stopped ?? running;
   const away = next.cluster.guests.filter((guest) => isAbsent(state, guest));
-  return { running, next, movesStopped, away };
+  return { running, next, away };
 }
 
-/** Plans for the running guests. Control-plane VMs that share a node go first. */
+/** Plans for the running guests. Tied guests, and control-plane VMs that share a node, go first. */
 async function planRunning(
   context: MaintenanceContext,
   { node, cause, inventory, homes, returning }: ReturnState,
 ): Promise<LivePlan> {
   const { cluster } = inventory;
+  const { displaced = [] } = context.record.status;
   const planGuests = (guests: Homes) => {
     const settings = withTermsOf(
       context.host.terms.settings,
-      returnSettings(policySpecOf(context), guests, homes, cluster),
+      returnSettings(policySpecOf(context), guests, { homes, displaced }, cluster),
     );
     return planFor(context, { ...settings, movesHardGuests: cause === 'Request' }, inventory);
   };
-  const urgent = returningFirst(returning, colocatedVms(homes, cluster, node.name));
+  const urgent = returningFirst(returning, displaced, colocatedVms(homes, cluster, node.name));
   const first = urgent && (await planGuests(urgent));
   return first?.plan.migrations.length ? first : await planGuests(returning);
 }

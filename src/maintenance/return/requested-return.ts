@@ -5,10 +5,9 @@ import type { Cluster } from '../../balancing/model/cluster.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { retryFailedGuests } from '../drain/failure-wait.ts';
-import { hasTimedOut } from '../state/drain-timer.ts';
 import { absentGuests, homesOf, homesOfAbsent, withHomes } from '../state/guest-homes.ts';
 import { retryPhrase } from '../state/maintenance.ts';
-import { IDLE_POLL_MS, type MaintenanceContext, timeoutOf } from '../state/maintenance-context.ts';
+import { IDLE_POLL_MS, type MaintenanceContext } from '../state/maintenance-context.ts';
 import { entryOf, inState, withNode } from '../state/node-entries.ts';
 import { advance, report, reportWork } from '../status/report.ts';
 import { describeStayingAway } from '../status/unreturned-guests.ts';
@@ -84,10 +83,7 @@ function moveNothing(context: MaintenanceContext, node: MaintainedNode, cluster:
   }));
 }
 
-/**
- * Takes one step towards all homes, with one active node. The timer starts anew after each wait, arrival and
- * outage, because no later turn would bring the other guests.
- */
+/** Takes one step towards all homes, with one active node. The timer starts anew after each wait. */
 export async function returnOnRequest(
   context: MaintenanceContext,
   node: MaintainedNode,
@@ -105,25 +101,11 @@ export async function returnOnRequest(
       wait.why.reason === 'AwaitingNode' && hasGuests ? { ...wait.why, reason: 'NodeUnavailable' } : wait.why;
     return await report(context, { ...wait, entry: inState(node, 'Waiting', now, { why }) });
   }
-  const isExtended = restartsTimer(context, node);
-  context.scratch.returnSteppedAt = clock.monotonic();
-  if (state === 'Returning' && !isExtended) return await returnGuests(context, node, inventory, 'Request');
-  const entry = { ...inState(node, 'Returning', now), since: formatTime(now) };
+  if (state === 'Returning') return await returnGuests(context, node, inventory, 'Request');
+  const entry = inState(node, 'Returning', now);
   await record.store((status) => withNode(status, entry));
-  if (state !== 'Returning') announce.reached(name, 'Returning', `Guests return to ${name}.`);
+  announce.reached(name, 'Returning', `Guests return to ${name}.`);
   return await returnGuests(context, entry, inventory, 'Request');
-}
-
-/** Whether a guest has come home since the timer's start, or the return has timed out because an outage kept it from working. */
-function restartsTimer({ record, scratch, clock }: MaintenanceContext, node: MaintainedNode): boolean {
-  const hasProgressed = (record.status.history ?? []).some(
-    ({ outcome, endTime }) => outcome === 'Succeeded' && Date.parse(endTime) > Date.parse(node.since),
-  );
-  const hasStoodStill =
-    clock.monotonic() - (scratch.returnSteppedAt ?? Number.NEGATIVE_INFINITY) > IDLE_POLL_MS;
-  return (
-    hasProgressed || (hasStoodStill && hasTimedOut(node, timeoutOf(record.object.spec, 'drain'), clock.now()))
-  );
 }
 
 /** Says which guests are away now. A user or a policy may have moved some since the return has ended. */

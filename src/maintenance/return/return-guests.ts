@@ -4,14 +4,14 @@ import { needsMemoryRelief } from '../../balancing/constraints/headroom.ts';
 import { accountMemory } from '../../balancing/load/memory-account.ts';
 import { isHeldByBackup } from '../../balancing/model/guest-activity.ts';
 import { indexCluster } from '../../balancing/rules/cluster-index.ts';
+import { formatTime } from '../../lib/timestamp.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { startMigrations, whyNotStarted } from '../drain/maintenance-migrations.ts';
-import { whyPaused } from '../drain/node-facts.ts';
 import { hasTimedOut, type ReturnPause, timerStart, withReturnTime } from '../state/drain-timer.ts';
 import { whyHarmed } from '../state/harm.ts';
-import type { Maintenance } from '../state/maintenance.ts';
 import {
+  IDLE_POLL_MS,
   type MaintenanceContext,
   pollDelayUntil,
   timeoutOf,
@@ -23,6 +23,7 @@ import { whyGuestsAwaited } from './busy-guests.ts';
 import { finishAfterGracePeriod, finishReturn } from './finish-return.ts';
 import { takeGiveUpTimer } from './give-up-timer.ts';
 import { planReturn, type ReturnPlans } from './plan-return.ts';
+import { waitForStatistics, whyRunWaits } from './return-progress.ts';
 import { type ReturnCause, type ReturnState, returnStateOf } from './return-state.ts';
 import { interruptReturn, whyInterrupted } from './return-waits.ts';
 
@@ -33,17 +34,18 @@ const LOCK_POLL_MS = 300_000;
 /** Migrates guests home for the active node. The node is done once no more guests have been able to return for a while. */
 export async function returnGuests(
   context: MaintenanceContext,
-  node: MaintainedNode,
+  stored: MaintainedNode,
   inventory: Inventory,
   cause: ReturnCause = 'Reboot',
 ): Promise<number> {
+  const node = await renewTimer(context, stored);
   const state = returnStateOf(context, node, inventory, cause);
   // Only `finishAfterGracePeriod` continues this timer, so progress, a wait and an error all reset it.
   const giveUpTimer = takeGiveUpTimer(context);
-  const pausedMs = await pauseForPerson(context, state);
+  const pausedMs = await pauseReturn(context, state);
   if (pausedMs !== undefined) return pausedMs;
-  const ended = whyReturnEnds(context.record.object, node, state.now);
-  if (ended !== undefined) return await finishReturn(context, state, () => ended);
+  if (hasTimedOut(node, timeoutOf(context.record.object.spec, 'drain'), state.now))
+    return await finishReturn(context, state, () => 'the return took longer than timeouts.drain');
   const plans = await planReturn(context, state);
   const requeueMs = await migrateOrWait(context, state, plans);
   return requeueMs ?? (await finishAfterGracePeriod(context, state, plans, giveUpTimer));
@@ -68,38 +70,43 @@ async function migrateOrWait(
   }
   const isPlanCurrent = await startMigrations(context, inventory, plans.next);
   if (hasMigrations || !isPlanCurrent) {
-    const why = isPlanCurrent ? whyNotStarted(context, inventory) : undefined;
-    const requeueMs = why ? pollDelayUntil(why.until?.time, now) : RETURN_POLL_MS;
+    const obstacle = isPlanCurrent ? whyNotStarted(context, inventory) : undefined;
+    const requeueMs = obstacle ? pollDelayUntil(obstacle.until?.time, now) : RETURN_POLL_MS;
+    const why = isPlanCurrent ? (obstacle ?? whyRunWaits(context)) : waitForStatistics(state);
     return await report(context, { node: node.name, why, requeueMs });
   }
   const why = whyGuestsAwaited(state, plans, startTime, timeoutMs);
   return why && (await report(context, { node: node.name, why, requeueMs: WAITING_POLL_MS }));
 }
 
-/** Pauses the return for a harmed guest, a suspension or a defect. Returns the requeue delay if it has. */
-async function pauseForPerson(
-  context: MaintenanceContext,
-  { node, absent, cause }: ReturnState,
-): Promise<number | undefined> {
+/** Pauses the return for a harmed guest or an interruption. Returns the requeue delay if it has. */
+async function pauseReturn(context: MaintenanceContext, state: ReturnState): Promise<number | undefined> {
+  const { node, cause } = state;
   const harm = whyHarmed(context);
   if (harm && !isSuspended(context.record.object)) {
     await updateTimer(context, node, 'GuestHarmed');
     return await report(context, { node: node.name, why: harm, requeueMs: LOCK_POLL_MS });
   }
-  const interruption = cause === 'Reboot' ? whyInterrupted(context, absent) : undefined;
+  const interruption = cause === 'Reboot' ? whyInterrupted(context, state) : undefined;
   return interruption === undefined ? undefined : await interruptReturn(context, node, interruption);
 }
 
-/** Returns why the return ends now, wherever its guests are, as a phrase. */
-function whyReturnEnds(maintenance: Maintenance, node: MaintainedNode, now: number): string | undefined {
-  if (hasTimedOut(node, timeoutOf(maintenance.spec, 'drain'), now))
-    return 'the return took longer than timeouts.drain';
-  const pause = whyPaused(maintenance, now);
-  if (pause === undefined) return undefined;
-  if (pause.reason === 'Suspended') return 'the maintenance was suspended';
-  return node.reason === 'NodeBusy'
-    ? 'the window closed during the wait for a backup job'
-    : 'the window closed';
+/** Starts the timer anew if a guest has come home, or if it has run out because an outage kept the return from working. */
+async function renewTimer(
+  { record, scratch, clock }: MaintenanceContext,
+  node: MaintainedNode,
+): Promise<MaintainedNode> {
+  const lastStep = scratch.returnStep;
+  const arrivalId = record.status.history?.find(({ outcome }) => outcome === 'Succeeded')?.id;
+  scratch.returnStep = { arrivalId, steppedAt: clock.monotonic() };
+  const hasProgressed = lastStep !== undefined && lastStep.arrivalId !== arrivalId;
+  const idleMs = clock.monotonic() - (lastStep?.steppedAt ?? Number.NEGATIVE_INFINITY);
+  const hasMissedTimeout =
+    idleMs > IDLE_POLL_MS && hasTimedOut(node, timeoutOf(record.object.spec, 'drain'), clock.now());
+  if (!hasProgressed && !hasMissedTimeout) return node;
+  const renewedNode = { ...node, since: formatTime(clock.now()) };
+  await record.store((status) => withNode(status, renewedNode));
+  return renewedNode;
 }
 
 /**

@@ -1,6 +1,6 @@
 import type { MaintainedNode } from '../../api/generated/node-maintenance.ts';
 import { endsDrain } from '../../api/maintenance-actions.ts';
-import { isSuspended } from '../../api/suspension.ts';
+import type { Reason } from '../../api/reasons.ts';
 import { untilEvent, type Wait } from '../../api/wait.ts';
 import { TARGET_UPTIME_SECONDS } from '../../balancing/constraints/target-block.ts';
 import { type Cluster, onlineNodes } from '../../balancing/model/cluster.ts';
@@ -10,13 +10,15 @@ import { whyPaused } from '../drain/node-facts.ts';
 import { claimCluster, whyPoliciesPending } from '../hold/claim-cluster.ts';
 import { holdLock, readForeignLock } from '../hold/reboot-lock.ts';
 import { advise } from '../state/advice.ts';
-import { type AbsentGuest, absentGuests, homesOf, withoutAway } from '../state/guest-homes.ts';
+import { isOffline } from '../state/candidates.ts';
+import { type AbsentGuest, absentGuests, homesOf } from '../state/guest-homes.ts';
 import { whyHarmed } from '../state/harm.ts';
 import { type MaintenanceContext, REBOOT_POLL_MS, WAITING_POLL_MS } from '../state/maintenance-context.ts';
 import { mayBeDegraded } from '../state/node-defects.ts';
 import { entryOf } from '../state/node-entries.ts';
 import { describeMaintenanceMode } from '../state/obstacles.ts';
 import { advance, report } from '../status/report.ts';
+import type { ReturnState } from './return-state.ts';
 
 /** Decides when a return may begin or go on. `returnGuests` gives up at these obstacles, so they are awaited first. */
 
@@ -103,15 +105,15 @@ function whyHeld({ peers, record }: MaintenanceContext, inventory: Inventory): W
   return { reason: 'ClusterHeld', cause: `${held.holder} has ${held.name}.`, until, advice: held.howToEnd };
 }
 
-type Interruption = 'Suspended' | 'NodeDegraded';
-
-/** Returns why a reboot's return has to stop until a person resumes the maintenance, or retries a defective home. */
+/** Returns why a reboot's return has to stop for now: the maintenance is paused, or a home is defective or has gone off. */
 export function whyInterrupted(
   { record: { object, status } }: MaintenanceContext,
-  absent: readonly AbsentGuest[],
-): Interruption | undefined {
-  if (object.spec.afterwards !== 'Return' || absent.length === 0) return undefined;
-  if (isSuspended(object)) return 'Suspended';
+  { node, absent, inventory, now }: ReturnState,
+): Reason | undefined {
+  if (absent.length === 0) return undefined;
+  const pause = whyPaused(object, now);
+  if (pause) return pause.reason;
+  if (isOffline(node.name, inventory)) return 'NodeUnavailable';
   const isDefective = ({ home }: AbsentGuest) =>
     entryOf(status, home)?.defect && !mayBeDegraded(object.spec, home);
   return absent.some(isDefective) ? 'NodeDegraded' : undefined;
@@ -121,11 +123,11 @@ export function whyInterrupted(
 export function interruptReturn(
   context: MaintenanceContext,
   node: MaintainedNode,
-  reason: Interruption,
+  reason: Reason,
 ): Promise<number> {
   const entry: MaintainedNode = { ...node, state: 'Done', since: formatTime(context.clock.now()), reason };
   const event = `${node.name} is rebooted. Its guests return once the maintenance goes on.`;
-  return advance(context, entry, event, withoutAway);
+  return advance(context, entry, event);
 }
 
 /** Continues an interrupted return once nothing is in its way. */

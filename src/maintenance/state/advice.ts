@@ -45,11 +45,6 @@ const ADVICE = {
       'Or leave HA as it is, and accept their downtime with --shut-down-ha-guests (`haGuestsThatCannotMove: Shutdown` in a manifest).',
     flags: () => 'Or leave HA as it is, and accept their downtime with --shut-down-ha-guests.',
   },
-  ReturnGuests: {
-    manifest: () => 'Then reboot with --return (`afterwards: Return` in a manifest).',
-    flags: () => 'Then reboot with --return.',
-  },
-  ReturnGuestsLater: { manifest: () => 'Set `afterwards: Return` in the maintenance.', flags: undefined },
   AcceptStorageOff: {
     manifest: (name) =>
       `name ${name} in spec.storagesThatMayBeOff (--storage-may-be-off ${name} when \`kubectl cslb\` starts it)`,

@@ -4,7 +4,7 @@ import type {
   NodeMaintenanceStatus,
 } from '../../api/generated/node-maintenance.ts';
 import { MAINTENANCE_LIMITS } from '../../api/generated/status-limits.ts';
-import { endsDrain, rebootsNodes } from '../../api/maintenance-actions.ts';
+import { endsDrain, rebootsNodes, returnsAllGuests } from '../../api/maintenance-actions.ts';
 import type { Cluster } from '../../balancing/model/cluster.ts';
 import { targetsOf } from '../../balancing/model/plan.ts';
 import { ascending, unique } from '../../lib/collections.ts';
@@ -24,7 +24,7 @@ export type Homes = ReadonlyMap<number, string>;
 
 /** How many homes the CRD accepts in a status. */
 export const MAX_HOMES_IN_OBJECT = 512;
-/** How long the homes are remembered while no guest migrates. After that, the guests are not migrated back. */
+/** How long a maintenance may stand still before it leaves the guests where users and policies have put them. */
 export const MAX_AWAY_MS = 2 * 86_400_000;
 
 /** Returns every known home. A stored status may have only `away`, and a broken tie beats the first node. */
@@ -108,10 +108,10 @@ export function withDeparture(
   const added = [
     ...moving.map((guest) => [guest.vmid, guest.node] as const),
     // A guest also returns if a user has to move it off the node.
-    ...(spec.afterwards === 'Return' ? leaving.map(({ vmid }) => [vmid, node] as const) : []),
+    ...(returnsAllGuests(spec) ? leaving.map(({ vmid }) => [vmid, node] as const) : []),
   ];
   const all = new Map([...homes, ...added.filter(([vmid]) => !homes.has(vmid))]);
-  if (!drain || !rebootsNodes(spec.action) || spec.afterwards === 'Return') return all;
+  if (!drain || !rebootsNodes(spec.action) || returnsAllGuests(spec)) return all;
   // A control-plane VM that an earlier turn has left apart belongs where it is, because its first home may be taken.
   const colocated = colocatedVms(homes, drain.cluster);
   for (const vm of controlPlanesIn(drain.cluster).flat())
@@ -133,39 +133,43 @@ export function withColocatedVms(
 }
 
 /**
- * Returns the guests that migrate home: all with the action `Return` or `afterwards: Return`, and after another reboot those that
- * are tied to the node or were promised a return, as a control-plane VM beside another one is.
+ * Returns the guests that migrate home. With `afterwards: Stay`, these are only the tied guests, and those that were
+ * promised a return, as a control-plane VM beside another one is.
  */
 export function returningGuests(
   spec: NodeMaintenanceSpec,
-  node: string | undefined,
   known: {
     readonly homes: Homes;
     readonly displaced: readonly Displacement[];
-    readonly away?: readonly number[];
+    readonly away: readonly number[];
   },
 ): Homes {
-  const { homes, displaced, away = [] } = known;
+  const { homes, displaced, away } = known;
   if (!rebootsNodes(spec.action)) return endsDrain(spec.action) ? homes : new Map();
   return new Map([
-    ...[...homes].filter(([vmid]) => spec.afterwards === 'Return' || away.includes(vmid)),
-    ...displaced.filter(({ home }) => home === node).map(({ vmid, home }) => [vmid, home] as const),
+    ...[...homes].filter(([vmid]) => returnsAllGuests(spec) || away.includes(vmid)),
+    ...displaced.map(({ vmid, home }) => [vmid, home] as const),
   ]);
 }
 
-/** Like `returningGuests`, for the node whose turn it is. */
+/** Like `returningGuests`, for a stored maintenance. */
 export function guestsDueToReturn({ spec, status = {} }: Pick<Maintenance, 'spec' | 'status'>): Homes {
   const { displaced = [], away = [] } = status;
-  return returningGuests(spec, activeNode(status)?.name, { homes: homesOf(status), displaced, away });
+  return returningGuests(spec, { homes: homesOf(status), displaced, away });
 }
 
 /**
- * Returns the guests that get a plan of their own before the others return, if there are any. These are the control-plane
- * VMs that are beside another one, because a full node may not get all of its guests back.
+ * Returns the guests that get a plan of their own before the others return, if there are any. These are the tied guests and
+ * the control-plane VMs that are beside another one, because a full node may not get all of its guests back.
  */
-export function returningFirst(returning: Homes, colocated: Homes): Homes | undefined {
-  const first = new Map([...returning].filter(([vmid]) => colocated.has(vmid)));
-  return first.size > 0 && first.size < returning.size ? first : undefined;
+export function returningFirst(
+  returning: Homes,
+  displaced: readonly Displacement[],
+  colocated: Homes,
+): Homes | undefined {
+  const urgentVmids = new Set([...displaced.map(({ vmid }) => vmid), ...colocated.keys()]);
+  const urgentHomes = new Map([...returning].filter(([vmid]) => urgentVmids.has(vmid)));
+  return urgentHomes.size > 0 && urgentHomes.size < returning.size ? urgentHomes : undefined;
 }
 
 /** A guest that is not on its home node. A guest that could not be read has only some of the facts. */

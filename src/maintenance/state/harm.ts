@@ -4,6 +4,7 @@ import { isStartedByReboot } from '../../migrations/record/watch-cause.ts';
 import { openHarm, suspectedNode, unprovenGuests } from '../../migrations/record/watch-record.ts';
 import { guestsBeforeReboot, whyAwaited } from '../../migrations/watch/awaited-guests.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
+import { homesOf } from './guest-homes.ts';
 import type { MaintenanceContext } from './maintenance-context.ts';
 import { describeKernels } from './node-defects.ts';
 
@@ -39,7 +40,12 @@ export async function whyNotFinished(context: HarmContext): Promise<Wait | undef
     isStartedByReboot(guest)
       ? nodes.some(({ name }) => name === guest.target)
       : history.some(({ id }) => id === guest.migration);
-  return await awaiting(context, unprovenGuests(migrations.guestWatch.lists()).filter(isOwn));
+  const wait = await awaiting(context, unprovenGuests(migrations.guestWatch.lists()).filter(isOwn));
+  // A return forgets the homes of the guests that are back.
+  const areAllHome = history.length > 0 && homesOf(record.status).size === 0;
+  return wait?.reason === 'Maintaining' && areAllHome
+    ? { ...wait, cause: `All guests are home. ${wait.cause}` }
+    : wait;
 }
 
 async function awaiting(context: HarmContext, guests: readonly WatchedGuest[]): Promise<Wait | undefined> {

@@ -18,7 +18,6 @@ export interface HomeWays {
   readonly program: MaintenanceProgram;
   readonly reboots: boolean;
   readonly haOnReboot: HaOnReboot;
-  readonly returnsGuests: boolean;
   /**
    * Whether HA could move the guests: for a reboot under a `shutdown_policy=migrate` that is not set yet, and for a
    * drain in HA's maintenance mode. That mode is no way for a reboot, because the next node would wait until it ends.
@@ -65,7 +64,7 @@ export function adviseOnHomes(
       remedy !== 'FreeCapacity' &&
       'Letting HA move them may not work: as things stand, its targets cannot take all HA guests.',
     failingBack.length > 0
-      ? describeFailbackWay(ways, occasion, haWay === undefined ? 'Turn' : 'Or turn')
+      ? describeFailbackWay(ways, haWay === undefined ? 'Turn' : 'Or turn')
       : !canHaMove && "Make room on HA's targets, or shut guests down.",
     helpsOverfill &&
       'Or accept fuller nodes with `placement.overfill: Allow` in a BalancePolicy, which may be a DryRun.',
@@ -92,14 +91,11 @@ function describeHaWay({ node, reboots, hasOnlyStartedHaGuests, failingBack }: H
   return failingBack.length > 0 ? undefined : REMEDIES.UseHaMaintenance;
 }
 
-function describeFailbackWay(ways: HomeWays, occasion: Occasion, verb: 'Turn' | 'Or turn'): string {
-  const { program, reboots, haOnReboot, returnsGuests, needsShutdown, needsHaShutdown } = ways;
+function describeFailbackWay(ways: HomeWays, verb: 'Turn' | 'Or turn'): string {
+  const { reboots, haOnReboot, needsShutdown, needsHaShutdown } = ways;
   const { change, undo } = failbackSteps(ways);
   return present([
     `${verb} their failback off, so that the maintenance chooses their targets: ${change}`,
-    reboots &&
-      !returnsGuests &&
-      advise(program, occasion === 'Preview' ? 'ReturnGuests' : 'ReturnGuestsLater'),
     undo,
     needsShutdown &&
       'Some guests may still lack room then, and the next preview says which would have to go down.',

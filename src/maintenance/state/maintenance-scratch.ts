@@ -66,8 +66,8 @@ export interface MaintenanceScratch {
   usedReturnMs?: number;
   /** Set while a return finds that no further guest can return (`return/give-up-timer.ts`). `uid` is the maintenance's. */
   giveUpTimer?: { readonly uid: string; readonly period: GracePeriod } | undefined;
-  /** When a requested return last took a step. */
-  returnSteppedAt?: number;
+  /** When a return last took a step, and the ID of the newest successful migration at that time. */
+  returnStep?: { readonly steppedAt: number; readonly arrivalId: string | undefined };
   /** Whether none of the latest plan's migrations could be requested. */
   hasStartedNothing?: boolean;
   /** The failures that were known at the last retry. `ids` are those of the maintenance's own history. */

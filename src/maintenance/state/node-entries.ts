@@ -1,8 +1,4 @@
-import type {
-  MaintainedNode,
-  NodeMaintenanceSpec,
-  NodeMaintenanceStatus,
-} from '../../api/generated/node-maintenance.ts';
+import type { MaintainedNode, NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
 import { MAINTENANCE_LIMITS } from '../../api/generated/status-limits.ts';
 import { entryState, isActiveNode, isRebooting } from '../../api/node-states.ts';
 import { describeWait, type Wait } from '../../api/wait.ts';
@@ -69,11 +65,10 @@ export function awaitsGuests(
 }
 
 /** Returns the rebooted node whose guests have yet to return. */
-export function interruptedReturn(
-  { afterwards }: NodeMaintenanceSpec,
-  { nodes = [] }: Pick<NodeMaintenanceStatus, 'nodes'>,
-): MaintainedNode | undefined {
-  return afterwards === 'Return' ? nodes.find((node) => entryState(node) === 'Interrupted') : undefined;
+export function interruptedReturn({
+  nodes = [],
+}: Pick<NodeMaintenanceStatus, 'nodes'>): MaintainedNode | undefined {
+  return nodes.find((node) => entryState(node) === 'Interrupted');
 }
 
 /** Returns the status with the node's entry added or replaced. */

@@ -12,6 +12,7 @@ import { matchesAnyGlob } from '../../lib/text/glob.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
 import { asSentence } from '../../lib/text/sentence.ts';
 import { formatTime } from '../../lib/timestamp.ts';
+import { movedGuests } from '../../migrations/record/companions.ts';
 import { startCommand } from '../hold/foreign-lock.ts';
 import { advise } from '../state/advice.ts';
 import { type Maintenance, type MaintenanceTerms, retryPhrase } from '../state/maintenance.ts';
@@ -66,7 +67,7 @@ export function summarizeStatus(
     whyDefective({ spec, status }, terms) ??
     (why?.stalled ? why : undefined);
   const working = nodes.find(({ name }) => name === node);
-  const interrupted = interruptedReturn(spec, status);
+  const interrupted = interruptedReturn(status);
   const done = nodes.filter((each) => each.state === finalState && each !== interrupted).length;
   const message =
     result ??
@@ -78,7 +79,9 @@ export function summarizeStatus(
   const ready: { readonly reason: Reason; readonly message: string } = working
     ? {
         reason: 'Maintaining',
-        message: present([describeWork(working, spec), describeAhead(preview, nodes, terms)]).join(' '),
+        message: present([describeWork(working, spec, status), describeAhead(preview, nodes, terms)]).join(
+          ' ',
+        ),
       }
     : { reason: 'Complete', message: [message, ...off.map((each) => each.message)].join(' ') };
   const isReady = !stalled && (!why || EXPECTED_REASONS.includes(why.reason));
@@ -153,7 +156,11 @@ export function howToStart(reboot: NodeMaintenanceStatus['reboot']): string | un
   return `To start the guests of ${reboot.node} by hand: ${startCommand(reboot.node, reboot.guests)}.`;
 }
 
-function describeWork(node: MaintainedNode, spec: Maintenance['spec']): string {
+function describeWork(
+  node: MaintainedNode,
+  spec: Maintenance['spec'],
+  status: NodeMaintenanceStatus,
+): string {
   const { name, state, guestsLeft = 0, message = '', rebootTime } = node;
   switch (state) {
     case 'Draining':
@@ -167,7 +174,7 @@ function describeWork(node: MaintainedNode, spec: Maintenance['spec']): string {
     case 'Settling':
       return `${name} has booted. ${message}`.trimEnd();
     case 'Returning':
-      return `${name} is back, and its guests return to it.`;
+      return present([`${name} is back, and its guests return to it.`, describeMigrating(status)]).join(' ');
     case 'Done':
       return `${name} is done.`;
     case 'Drained':
@@ -177,6 +184,12 @@ function describeWork(node: MaintainedNode, spec: Maintenance['spec']): string {
     case 'Waiting':
       return `${name} is next.`;
   }
+}
+
+/** Names the guests whose migrations are in flight. Undefined if there are none. */
+export function describeMigrating({ migrations = [] }: NodeMaintenanceStatus): string | undefined {
+  const names = migrations.flatMap(movedGuests).map(vmidAndName);
+  return names.length === 0 ? undefined : `Migrating now: ${abbreviateList(names)}.`;
 }
 
 /** Warns of the blockers that the maintenance will meet in its window, or after the node in progress. Its preview may be hours old. */

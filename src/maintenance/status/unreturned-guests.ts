@@ -39,7 +39,7 @@ export function describeUnreturnedGuests(maintenance: StoredFacts): string | und
     return `${vmidAndName(guest)}${place ? ` on ${place.node}` : ''} (from ${home})`;
   });
   if (named.length === 0) return undefined;
-  const outlook = interruptedReturn(maintenance.spec, maintenance.status)
+  const outlook = interruptedReturn(maintenance.status)
     ? 'They return once the maintenance goes on.'
     : 'To have them back, migrate them yourself.';
   return `Guests that have not returned: ${abbreviateList(named, MAX_NAMED_GUESTS)}. ${outlook}`;

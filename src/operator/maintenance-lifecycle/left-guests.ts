@@ -75,7 +75,7 @@ async function readAbsentGuests(
   const { record, peers, proxmox, workloads, signal } = connected;
   const cluster = workloads?.identify(inventory.cluster) ?? inventory.cluster;
   const ignoredTies = tiesIgnoredForGood(connected);
-  // A reboot has `afterwards` to bring guests back, so those that stay do so by the user's choice.
+  // A reboot brings its guests back unless the user has chosen `afterwards: Stay`.
   if (rebootsNodes(record.object.spec.action)) return { cluster, ignoredTies, stranded: new Map() };
   const homes = homesOf(record.status);
   const known = strandedGuests(homes, cluster, peers.policies);

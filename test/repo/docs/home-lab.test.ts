@@ -86,7 +86,7 @@ describe(PAGE, function () {
     await type('cslb reboot --end');
 
     expectShown(await type('cslb drain pve3 --dry-run', [], 3), drainPreview);
-    simulator.control.setGuestStatus(202, 'stopped');
+    simulator.control.setGuestStatus(104, 'stopped');
     await advance(60_000);
     expectShown(await type('cslb drain pve3'), drained);
     expect(simulator.cluster.guests().filter(({ node }) => node === 'pve3')).to.deep.equal([]);

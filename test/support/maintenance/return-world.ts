@@ -27,8 +27,7 @@ export function returnWorld(action: 'Reboot' | 'Return', { spec, status, entry }
   const world = createPolicyWorld(3, 0);
   const { proxmox, clock } = world;
   proxmox.addGuest(100, 'pve2');
-  const reboot = action === 'Reboot' && { afterwards: 'Return' };
-  const whole = { nodes: ['pve1'], action, timeouts: { drain: '20m' }, ...reboot, ...spec };
+  const whole = { nodes: ['pve1'], action, timeouts: { drain: '20m' }, ...spec };
   world.maintain(whole);
   const since = formatTime(clock.now());
   const state = action === 'Reboot' ? { state: 'Returning', rebootTime: since } : { state: 'Drained' };
@@ -102,6 +101,6 @@ export const HARD_TO_MIGRATE = { vmid: 100, until: formatTime(Date.UTC(2026, 0, 
 
 /** The options with which guest 100 returns only because it was promised to. */
 export const TIED = {
-  spec: { afterwards: undefined },
+  spec: { afterwards: 'Stay' },
   status: { homes: [], away: [100], awayFrom: 'pve1' },
 };

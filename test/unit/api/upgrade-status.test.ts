@@ -19,6 +19,22 @@ describe('the upgrade of a stored status', () => {
     expect(status).to.deep.equal({ evaluation: { result: 'Exhausted' } });
   });
 
+  it("puts a guest's state after a failed migration into the past tense", () => {
+    const history = [{ message: 'No space. The guest is on its source (postmigrate, locked).' }];
+    expect(upgradeStatus({ history })).to.deep.equal({
+      history: [{ message: 'No space. The guest was on its source (postmigrate, locked).' }],
+    });
+  });
+
+  it('drops the interruption of a return only if the reboot is complete', () => {
+    const stored = (status: string) => ({
+      nodes: [{ name: 'pve1', state: 'Done', reason: 'Suspended' }],
+      conditions: [{ type: 'Complete', status }],
+    });
+    expect(upgradeStatus(stored('True'))).to.deep.include({ nodes: [{ name: 'pve1', state: 'Done' }] });
+    expect(upgradeStatus(stored('False'))).to.deep.equal(stored('False'));
+  });
+
   it('returns a current status, and anything that is no status, as it is', () => {
     const current = {
       nodes,

@@ -22,7 +22,6 @@ function listHarm(world: PolicyWorld): void {
 const CHANGES: Readonly<Record<string, readonly [(world: PolicyWorld) => void, readonly string[]]>> = {
   'nothing changes': [() => undefined, [BACK_A, BACK_B]],
   'it is suspended': [(world) => world.maintain({ ...DRAIN, ...REBOOT, suspend: true }), []],
-  'timeouts.drain has passed': [(world) => world.leapWall(24 * 3_600_000), []],
   'a guest is listed as harmed': [listHarm, []],
   'the policy keeps the node empty': [policyWith({ placement: { drainNodes: ['pve3'] } }), []],
   'the policy excludes one of them': [policyWith({ exclusions: { vmids: [301] } }), [BACK_B]],

@@ -323,7 +323,7 @@ describe('a maintenance that RBAC forbids the operator to read', () => {
 });
 
 describe('the checkpoint of a maintenance', () => {
-  it('lists the guest to start before the reboot is requested, and is written at most eight times for one node', async () => {
+  it('lists the guest to start before the reboot is requested, and is written at most ten times for one node', async () => {
     const world = boundWorld();
     let atReboot = '';
     world.proxmox.onCall = (call) => {
@@ -332,7 +332,7 @@ describe('the checkpoint of a maintenance', () => {
     world.maintain(PVE1);
     await expectCleanedUp(world);
     expect(atReboot).to.include('"guests":[900]');
-    expect(world.ownApi.calls.filter(({ call }) => call === 'patch').length).to.be.at.most(8);
+    expect(world.ownApi.calls.filter(({ call }) => call === 'patch').length).to.be.at.most(10);
   });
 
   it('causes one warning, and does not block the reboot, if the operator may not write the ConfigMap', async () => {

@@ -36,7 +36,9 @@ describe('a node that stays off', () => {
     world.maintain(ALLOWED);
     expect(await world.run(6 * HOUR, () => isComplete(world))).to.equal(true);
     expect(maintenanceCondition(world, 'Ready')).to.equal('True Complete');
-    expect(told(world)).to.match(/^1 of 1 nodes are done\. pve3 is off, .* `pvecm delnode pve3`\.$/);
+    expect(told(world)).to.match(
+      /^1 of 1 nodes are done\. Guests that have not returned: .*\(from pve3\).* pve3 is off, .* `pvecm delnode pve3`\.$/,
+    );
     expect(rebooted(world)).to.have.lengthOf(others.length + 2);
     power.broken.delete('pve3');
     expect(await world.run(6 * HOUR, () => stateOf(world, 'pve3') === 'Done')).to.equal(true);

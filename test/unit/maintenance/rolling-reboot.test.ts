@@ -37,6 +37,7 @@ describe('a rolling reboot', () => {
       'NodeDrained',
       'NodeRebooting',
       'NodeSettling',
+      'NodeReturning',
       'NodeDone',
     ]);
     expectNoHarm(world);
@@ -169,7 +170,9 @@ describe('a rolling reboot', () => {
     });
     expect(await world.run(2 * HOUR, () => arrivals() > 0)).to.equal(true);
     world.remove();
-    expect(await world.run(24 * HOUR, () => isComplete(world))).to.equal(true);
+    expect(await world.run(24 * HOUR, () => rebooted(world).length > 0)).to.equal(true);
+    // The window is too short for the return, which ends in the next one.
+    expect(await world.run(25 * HOUR, () => isComplete(world))).to.equal(true);
     expect(rebooted(world)).to.deep.equal(['pve1']);
     expectNoHarm(world);
   });

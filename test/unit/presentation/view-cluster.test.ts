@@ -132,7 +132,7 @@ describe('what the web UI reports about a cluster', () => {
     const steps = found.maintenances[0]?.nodes.map(({ name, state, done }) => `${name} ${state}: ${done}`);
     expect(steps).to.deep.equal([
       'pve0 needs no reboot: 0',
-      'pve1 was rebooted: 3',
+      'pve1 was rebooted: 4',
       'pve2 is rebooting: 1',
       'pve3 is waiting: 0',
     ]);

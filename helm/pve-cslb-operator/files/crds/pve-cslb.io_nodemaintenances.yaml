@@ -222,7 +222,7 @@ spec:
                     A running container goes down with its node instead of moving, if copying its local disks would
                     take longer than this and `guestsThatCannotMove` or `haGuestsThatCannotMove` allows the shutdown.
                     The estimate assumes 100 MiB/s, or a lower `migration.bandwidthLimit` or datacenter `bwlimit`.
-                    With `afterwards: Return`, both copies count. By default, there is no limit.
+                    Both copies count, except with `afterwards: Stay`. By default, there is no limit.
                   type: string
                   maxLength: 20
                   x-kubernetes-validations:
@@ -317,8 +317,9 @@ spec:
                 afterwards:
                   # No `default`: it means nothing with the action Drain.
                   description: >-
-                    Stay (the default) moves back only the guests whose ties were broken, and Return all moved
-                    guests. They return before the next node starts, if rules and capacity allow.
+                    Return (the default) moves every guest back, so a container restarts twice and a local disk is copied
+                    twice. Stay moves back only tied guests and control-plane VMs. Guests return before the next node
+                    starts, if rules and capacity allow.
                   type: string
                   enum: [Stay, Return]
                   maxLength: 16

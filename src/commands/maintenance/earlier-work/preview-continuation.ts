@@ -20,6 +20,6 @@ export async function previewContinuation(
       `Without --dry-run, this command continues the maintenance ${metadata.name} with that maintenance's settings, and does not ask again.`,
       ...(rebootsNodes(spec.action) ? describeRound(maintenance) : []),
     ]),
-    preview ? previewLines(viewPreview(preview), styleFor(io)) : [],
+    preview ? previewLines(viewPreview(preview, spec), styleFor(io)) : [],
   ];
 }

@@ -53,7 +53,7 @@ describe('the tags of ProxLB', () => {
     const { placement, goals } = returnSettings(
       spec,
       homes,
-      homes,
+      { homes, displaced: [] },
       cluster({ nodes: [], guests: [guest(1, 'b'), guest(2, 'b')] }),
     );
     expect(plan(Array(2).fill('b plb_affinity_shop'), { placement, goals }).places).to.deep.equal(['a', 'a']);

@@ -19,7 +19,7 @@ describe('the command that turns failback off', () => {
   async function commandFor(guests: readonly Guest[], lab: Lab = {}) {
     const rules = [home(guests.filter(({ node }) => node === 'pve1').map(({ vmid }) => vmid))];
     const advice = await adviceFor({ guests, rules, ...lab });
-    return /targets: (.*?)(?: Then reboot| Once you)/.exec(advice?.message ?? '')?.[1];
+    return /targets: (.*?)(?: After the maintenance| Once you)/.exec(advice?.message ?? '')?.[1];
   }
   const SET_100 = '`ha-manager set vm:100 --failback 0`.';
   const many = (count: number) => Array.from({ length: count }, (_, at) => haVm(100 + at, 0.1));

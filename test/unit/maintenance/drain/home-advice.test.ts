@@ -26,7 +26,6 @@ const PARTS = {
   othersFirst: "First move the node's",
   haMayFail: 'Letting HA move them may not work',
   failback: 'their failback off',
-  return: /--return|afterwards: Return/,
   lackRoom: 'may still lack room',
   conditional: 'shutdown_policy=conditional`',
   makeRoom: "Make room on HA's targets",
@@ -58,10 +57,9 @@ describe("a preview's advice for a guest with a home node", () => {
   const second = haVm(200, 10, { node: 'pve2' });
   const SECOND_HOME = { room: [30, 5], rules: [home([100]), home([200], ['pve2', 'pve3'])] };
   const CASES: readonly (readonly [string, Lab, string])[] = [
-    ['a reboot with room', {}, 'migrate failback return downtime'],
-    ['a reboot that returns its guests', { spec: { afterwards: 'Return' } }, 'migrate failback downtime'],
-    ['a reboot under a policy that fails guests over', FAILOVER, 'migrate failback return'],
-    ["a reboot if HA's target is too full", TIGHT, 'haMayFail failback return downtime'],
+    ['a reboot with room', {}, 'migrate failback downtime'],
+    ['a reboot under a policy that fails guests over', FAILOVER, 'migrate failback'],
+    ["a reboot if HA's target is too full", TIGHT, 'haMayFail failback downtime'],
     ['a reboot if HA balances its guests itself', { nativeRebalancing: true }, 'migrate downtime'],
     [
       'a reboot if HA balances its guests itself, and its target is too full',
@@ -71,22 +69,22 @@ describe("a preview's advice for a guest with a home node", () => {
     [
       'a reboot if a strict rule allows one other node',
       { rules: [home([100], ['pve1', 'pve3'], true)] },
-      'migrate failback return downtime',
+      'migrate failback downtime',
     ],
     [
       'a reboot if a guest without HA cannot move',
       { guests: [haVm(100, 10), withDevice(101)] },
-      'migrate failback return downtime',
+      'migrate failback downtime',
     ],
     [
       'a reboot that shuts down a guest without HA',
       { guests: [haVm(100, 10), withDevice(101)], spec: SHUTDOWN },
-      'migrate failback return downtime',
+      'migrate failback downtime',
     ],
     [
       'a reboot if an HA guest cannot move',
       { guests: [haVm(100, 10), withDevice(101, { ha: haService() })] },
-      'haMayFail failback return downtime',
+      'haMayFail failback downtime',
     ],
     [
       "a reboot whose container would take HA's room once it may restart",
@@ -95,7 +93,7 @@ describe("a preview's advice for a guest with a home node", () => {
         guests: [haVm(100, 10), container(101, 5, { ha: haService() })],
         rules: [home([100, 101])],
       },
-      'haMayFail failback return downtime',
+      'haMayFail failback downtime',
     ],
     [
       "a reboot with a stopped guest that would not fit on HA's target",
@@ -104,42 +102,38 @@ describe("a preview's advice for a guest with a home node", () => {
         guests: [haVm(100, 10), haVm(101, 30, STOPPED)],
         rules: [home([100, 101], ['pve1', 'pve2'], true)],
       },
-      'migrate failback return downtime',
+      'migrate failback downtime',
     ],
     [
       "a reboot if HA would overfill a later node's target",
       { ...SECOND_HOME, guests: [haVm(100, 10), second], spec: ALL_NODES },
-      'haMayFail failback return downtime',
+      'haMayFail failback downtime',
     ],
     [
       'a reboot if HA would overfill the target of a node that does not reboot',
       { ...SECOND_HOME, guests: [haVm(100, 10), second] },
-      'migrate failback return downtime',
+      'migrate failback downtime',
     ],
     [
       "a reboot if the maintenance itself moves a later node's guest",
       { room: [30, 5], guests: [haVm(100, 10), haVm(200, 40, { node: 'pve2' })], spec: ALL_NODES },
-      'migrate failback return downtime',
+      'migrate failback downtime',
     ],
-    [
-      'a reboot under migrate that only the limit blocks',
-      { ...MIGRATE, ...TIGHT },
-      'failback return overfill',
-    ],
+    ['a reboot under migrate that only the limit blocks', { ...MIGRATE, ...TIGHT }, 'failback overfill'],
     [
       "a reboot under migrate if HA's target lacks free memory",
       { ...MIGRATE, ...TIGHT, guests: [haVm(100, 20)] },
-      'failback return',
+      'failback',
     ],
     [
       'a reboot under migrate that lacks room without failback too',
       { ...MIGRATE, room: [5, 5] },
-      'failback return lackRoom conditional overfill',
+      'failback lackRoom conditional overfill',
     ],
     [
       'a reboot that lacks room without failback too, and may shut HA guests down',
       { room: [5, 5] },
-      'haMayFail failback return lackRoom downtime',
+      'haMayFail failback lackRoom downtime',
     ],
     [
       'a reboot under migrate if HA balances its guests itself',
@@ -149,12 +143,12 @@ describe("a preview's advice for a guest with a home node", () => {
     [
       "a reboot if a guest without HA that cannot move is larger than HA's targets",
       { guests: [haVm(100, 10), withDevice(101, {}, 50)] },
-      'migrate failback return downtime',
+      'migrate failback downtime',
     ],
     [
       "a reboot if HA's target is closed for now",
       { nodes: { pve2: { closedReason: 'is held by another maintenance' } } },
-      'migrate failback return downtime',
+      'migrate failback downtime',
     ],
     [
       "a reboot if a later node's guest could only avoid HA's full target on a node that is off",
@@ -168,22 +162,22 @@ describe("a preview's advice for a guest with a home node", () => {
         ],
         spec: { ...ALL_NODES, nodesThatMayBeOff: ['pve4'] },
       },
-      'haMayFail failback return downtime',
+      'haMayFail failback downtime',
     ],
     [
       "a reboot under migrate if a container's move would change HA's choice",
       SHIFTING(10),
-      'failback return overfill',
+      'failback overfill',
     ],
     [
       'the same reboot if fuller nodes are accepted already',
       { ...SHIFTING(20), placement: { overfill: 'Allow' } },
-      'failback return',
+      'failback',
     ],
     [
       'a reboot under migrate in which only a guest without HA lacks room without failback',
       { ...MIGRATE, room: [5, 12], guests: [haVm(100, 10), container(101, 20)], spec: MOVES },
-      'failback return lackRoom overfill',
+      'failback lackRoom overfill',
     ],
     [
       'a drain if HA would overfill a node with a guest that has no home',
@@ -209,7 +203,7 @@ describe("a preview's advice for a guest with a home node", () => {
     [
       "a reboot whose own migration takes the room on HA's target",
       { room: [14, 5], guests: [haVm(100, 10), liveVm(101, 10)] },
-      'haMayFail failback return lackRoom downtime',
+      'haMayFail failback lackRoom downtime',
     ],
     ['a drain of a node with only HA guests', DRAIN, 'mode endMode failback'],
     ['a drain under migrate', { ...DRAIN, ...MIGRATE }, 'mode endMode failback'],
@@ -295,19 +289,16 @@ describe("a preview's advice for several nodes", () => {
     ));
 
   it('names only what works for every node', async () =>
-    expect(await partsWith(await turnOf({ room: [5, 5] }))).to.equal(
-      'haMayFail failback return lackRoom downtime',
-    ));
+    expect(await partsWith(await turnOf({ room: [5, 5] }))).to.equal('haMayFail failback lackRoom downtime'));
 });
 
 describe("a stall's advice for a guest with a home node", () => {
   it('names fields of the manifest, where a preview names flags', async () => {
     const advice = stuckGuests('pve1', (await decide({})).guests, 'kubectl cslb');
     expect(JSON.stringify(advice))
-      .to.include('Set `afterwards: Return` in the maintenance.')
-      .and.include('Or accept their downtime. Set `haGuestsThatCannotMove: Shutdown`')
-      .and.not.match(/--return|--shut-down/);
-    expect((await adviceFor({}))?.message).to.match(/--return.*--shut-down-ha-guests/);
+      .to.include('Or accept their downtime. Set `haGuestsThatCannotMove: Shutdown`')
+      .and.not.match(/--shut-down/);
+    expect((await adviceFor({}))?.message).to.match(/--shut-down-ha-guests/);
   });
 
   for (const [title, other, spec, parts] of [

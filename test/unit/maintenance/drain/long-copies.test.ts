@@ -32,11 +32,7 @@ describe('a reboot with maxContainerCopyTime', () => {
   const shutDown: readonly (readonly [string, Guest, DrainTraits])[] = [
     ['a container whose copy takes longer', container(150), { spec: LIMITED }],
     ['such a container under HA, if HA guests may go down', container(150, { ha }), { spec: WITH_HA }],
-    [
-      'a container whose two copies take longer',
-      container(12),
-      { spec: { ...LIMITED, afterwards: 'Return' } },
-    ],
+    ['a container whose two copies take longer', container(12), { spec: LIMITED }],
     [
       'a small container that bandwidthLimit slows down',
       container(4),
@@ -47,12 +43,19 @@ describe('a reboot with maxContainerCopyTime', () => {
     it(`shuts down ${title}`, async () => {
       const decision = await decide(guest, traits);
       expect(decision.shutDown).to.deep.equal([202]);
-      expect(decision.shutDownReasons.get(202)).to.match(/^copying its \d+Gi of disks would keep it down/);
+      expect(decision.shutDownReasons.get(202)).to.match(
+        /^copying its \d+Gi of disks twice would keep it down/,
+      );
       expect(decision.drain.plan.migrations).to.deep.equal([]);
     });
 
   const moved: readonly (readonly [string, Guest, DrainTraits])[] = [
-    ['a container whose copy is short enough', container(12), { spec: LIMITED }],
+    ['a container whose two copies are short enough', container(8), { spec: LIMITED }],
+    [
+      'a container that stays away, and whose one copy is short enough',
+      container(12),
+      { spec: { ...LIMITED, afterwards: 'Stay' } },
+    ],
     ['a large VM, which keeps running', container(150, { type: 'qemu' }), { spec: LIMITED }],
     [
       'a large container that may not go down',

@@ -216,7 +216,10 @@ describe('a maintenance with a slow task', () => {
     expect(stateOf(world, 'pve1')).to.equal('Failed');
     expect(maintainedNode(world, 'pve1')?.message).to.contain('Migrations in flight: 103.');
     await world.run(2 * HOUR);
-    expect(world.maintenance().status?.migrations ?? []).to.deep.equal([]);
+    expect(world.maintenance().status?.history?.find(({ vmid }) => vmid === 103)).to.include({
+      source: 'pve1',
+      outcome: 'Succeeded',
+    });
   });
 
   it('shows the number of guests left on the node while the migrations run', async () => {

@@ -137,7 +137,7 @@ describe("guests that were migrated away for a node's reboot", () => {
     world.proxmox.backedUpOn.set(100, 'pve1');
     world.maintain({ nodes: ['pve1'], onlyIf: 'Always' });
     await world.run(2 * HOUR, () => rebooted(world).length === 1);
-    world.proxmox.addGuest(900, 'pve1', { memoryBytes: 94 * 2 ** 30 });
+    world.proxmox.addGuest(900, 'pve1', { memoryBytes: 99.5 * 2 ** 30 });
     world.proxmox.withLocalDisks.add(900);
     expect(await world.run(3 * HOUR, () => isComplete(world))).to.equal(true);
     world.restart();

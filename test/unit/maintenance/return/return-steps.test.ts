@@ -110,12 +110,6 @@ describe("a reboot's return", () => {
     ['its backup hangs with a lock', show({ backup: 'Hung', lock: 'backup' }), 'more than a day', 2],
     ['its backup hangs with a task', show({ backup: 'Hung', activeTask: 'vzdump' }), 'more than a day', 2],
     [
-      'its home is offline',
-      ({ proxmox }) => showCluster(proxmox, withOffline('pve1')),
-      'pve1 is not available',
-      2,
-    ],
-    [
       'it is a worker that is not Ready',
       show(member({ isControlPlane: false, unfit: 'is not Ready' })),
       'is not Ready',
@@ -191,30 +185,30 @@ describe("a reboot's return", () => {
     expect(site.proxmox.calls.filter((call) => call === 'readInventory')).to.have.length.below(5);
   });
 
-  it('leaves a stopped guest away that only a tie would bring home', async () => {
+  it('brings a tied guest home that is stopped', async () => {
     const site = returnWorld('Reboot', TIED);
     changeGuest(site.proxmox, 100, { status: 'stopped' });
     await site.finishTurn();
-    expect(site.entry()?.message).to.include('it is stopped');
+    expect(site.atHome()).to.deep.equal([100]);
   });
 
-  it('does not blame its status if a stopped guest cannot return', async () => {
+  it('is interrupted, and not given up, while its home is offline', async () => {
     const site = returnWorld('Reboot');
-    changeGuest(site.proxmox, 100, { status: 'stopped' });
     showCluster(site.proxmox, withOffline('pve1'));
-    await site.finishTurn();
-    expect(site.entry()?.message).to.include('pve1 is not available');
+    await site.pass(10);
+    expect(site.entry()).to.include({ state: 'Done', reason: 'NodeUnavailable' });
+    expect(site.ready()).to.match(/^NodeUnavailable: pve1 is not available.*Bring it back/);
   });
 
-  it('does not blame a stop if a running guest with a tie cannot return', async () => {
-    const site = returnWorld('Reboot', TIED);
-    showNode(site.proxmox, 'pve1', { memoryUsedBytes: 99 * 2 ** 30 });
+  it("names a home that is offline as the reason why an earlier turn's guest stays", async () => {
+    const site = returnWorld('Reboot', { status: { homes: [{ node: 'pve3', guests: [100] }] } });
+    showCluster(site.proxmox, withOffline('pve3'));
     await site.finishTurn();
-    expect(site.entry()?.message).to.include('could not return').and.not.include('it is stopped');
+    expect(site.entry()?.message).to.include('pve3 is not available');
   });
 
-  it('brings home no guest without a tie, unless `afterwards` asks for it', async () => {
-    const site = returnWorld('Reboot', { spec: { afterwards: undefined } });
+  it('brings home no guest without a tie with `afterwards: Stay`', async () => {
+    const site = returnWorld('Reboot', { spec: { afterwards: 'Stay' } });
     await site.finishTurn();
     expect(site.atHome()).to.deep.equal([]);
   });

@@ -116,20 +116,41 @@ describe("the timer of a reboot's return", () => {
     });
   }
 
-  for (const [traits, reason] of [
-    [{ lock: 'snapshot' }, 'the window closed.'],
-    [IN_BACKUP, 'the window closed during the wait for a backup job.'],
-  ] as const) {
-    it(`ends with the window, and says '${reason}'`, async () => {
-      const site = returnWorld('Reboot', { spec: WINDOW });
-      site.shown.set(100, traits);
-      expect(await site.finishTurn()).to.be.below(12);
-      expect(site.entry()?.message).to.include(reason);
-    });
-  }
+  it('starts anew when a guest has come home', async () => {
+    const site = returnWorld('Reboot', { status: { homes: [{ node: 'pve1', guests: [100, 101] }] } });
+    site.proxmox.addGuest(101, 'pve3');
+    site.proxmox.course(101, { milliseconds: 15 * 60_000 });
+    site.shown.set(100, { lock: 'snapshot' });
+    expect(await site.finishTurn()).to.be.within(35, 38);
+  });
+
+  it('starts anew after the operator was down for longer than timeouts.drain', async () => {
+    const site = returnWorld('Reboot', { entry: { since: formatTime(0) } });
+    await site.finishTurn();
+    expect(site.atHome()).to.deep.equal([100]);
+  });
 });
 
 describe("an interruption of a reboot's return", () => {
+  for (const [obstacle, traits] of [
+    ['a lock', { lock: 'snapshot' }],
+    ['a backup job', IN_BACKUP],
+  ] as const) {
+    it(`comes with the end of the window during ${obstacle}, and lasts until the next window`, async () => {
+      const site = returnWorld('Reboot', { spec: WINDOW });
+      site.shown.set(100, traits);
+      expect(await site.finishTurn()).to.be.below(12);
+      expect(site.entry()?.reason).to.equal('OutsideWindow');
+      site.shown.clear();
+      const reads = site.proxmox.calls.filter((call) => call === 'readInventory').length;
+      await site.pass(22 * 60 + 30);
+      expect(site.atHome()).to.deep.equal([]);
+      expect(site.proxmox.calls.filter((call) => call === 'readInventory')).to.have.length.below(reads + 200);
+      await site.complete();
+      expect(site.atHome()).to.deep.equal([100]);
+    });
+  }
+
   it('ends the turn at a suspension, even beside a harmed guest, and the return goes on after the resumption', async () => {
     const site = returnWorld('Reboot', { spec: { suspend: true } });
     const repair = site.harm();
@@ -143,16 +164,10 @@ describe("an interruption of a reboot's return", () => {
     expect(site.atHome()).to.deep.equal([100]);
   });
 
-  it('is pending only for a node that is done, and only with `afterwards: Return`', () => {
-    const pending = (afterwards: string | undefined, state: string) =>
-      interruptedReturn({ afterwards } as never, {
-        nodes: [{ name: 'pve1', state, reason: 'Suspended' } as never],
-      })?.name;
-    expect([
-      pending('Return', 'Done'),
-      pending('Return', 'Waiting'),
-      pending(undefined, 'Done'),
-    ]).to.deep.equal(['pve1', undefined, undefined]);
+  it('is pending only for a node that is done', () => {
+    const pending = (state: string) =>
+      interruptedReturn({ nodes: [{ name: 'pve1', state, reason: 'Suspended' } as never] })?.name;
+    expect([pending('Done'), pending('Waiting')]).to.deep.equal(['pve1', undefined]);
   });
 
   it('is followed by a wait with advice, which may stall, if the node is offline at the resumption', async () => {
@@ -162,10 +177,13 @@ describe("an interruption of a reboot's return", () => {
     expect(site.ready()).to.match(/^NodeUnavailable: pve1 is not available.*Bring it back/);
   });
 
-  it('ends the return of a tied guest for good at a suspension', async () => {
+  it('keeps the return of a tied guest pending with `afterwards: Stay`', async () => {
     const site = returnWorld('Reboot', { ...TIED, spec: { ...TIED.spec, suspend: true } });
+    await site.pass(5);
+    expect(site.result()).to.include('They return once the maintenance goes on.');
+    site.edit({ suspend: false });
     await site.complete();
-    expect(site.entry()?.message).to.include('the maintenance was suspended');
+    expect(site.atHome()).to.deep.equal([100]);
   });
 
   for (const [accepted, reason] of [

@@ -1,5 +1,5 @@
 import { isGateAhead } from '../../../../api/gates.ts';
-import { rebootsNodes } from '../../../../api/maintenance-actions.ts';
+import { rebootsNodes, returnsAllGuests } from '../../../../api/maintenance-actions.ts';
 import { isInMaintenance } from '../../../../api/node-states.ts';
 import { describeWait } from '../../../../api/wait.ts';
 import type { Cluster } from '../../../../balancing/model/cluster.ts';
@@ -86,7 +86,7 @@ export async function closeCompleteReboot(
   io: CommandIo,
 ): Promise<void> {
   const { state, clock, proxmox, signal } = run;
-  if (complete.spec.afterwards !== 'Return' && !complete.status?.displaced)
+  if (!returnsAllGuests(complete.spec) && !complete.status?.displaced)
     return await state.storeMaintenance(undefined);
   const record = createFiledRecord(atRest(complete, clock.now()), state.storeEndedMaintenance, clock);
   const away = describeAway(createLocalEngine(run, record), (await proxmox.readInventory(signal)).cluster);

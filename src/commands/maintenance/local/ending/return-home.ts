@@ -1,5 +1,5 @@
 import { findCondition } from '../../../../api/condition-updates.ts';
-import type { MaintainedNode, NodeMaintenanceStatus } from '../../../../api/generated/node-maintenance.ts';
+import type { MaintainedNode } from '../../../../api/generated/node-maintenance.ts';
 import { describeWait } from '../../../../api/wait.ts';
 import { onlineNodes } from '../../../../balancing/model/cluster.ts';
 import { vmidAndName } from '../../../../balancing/model/guest-name.ts';
@@ -10,23 +10,28 @@ import { abbreviateList } from '../../../../lib/text/listing.ts';
 import { formatTime } from '../../../../lib/timestamp.ts';
 import { retryFailedGuests } from '../../../../maintenance/drain/failure-wait.ts';
 import { returnOnRequest } from '../../../../maintenance/return/requested-return.ts';
+import { whyRunWaits } from '../../../../maintenance/return/return-progress.ts';
 import { whyHomesNotReady } from '../../../../maintenance/return/return-waits.ts';
 import { absentGuests, homesOf } from '../../../../maintenance/state/guest-homes.ts';
 import { whyHarmed, whyNotFinished } from '../../../../maintenance/state/harm.ts';
 import {
+  type MaintenanceContext,
   REBOOT_POLL_MS,
   timeoutOf,
   WAITING_POLL_MS,
 } from '../../../../maintenance/state/maintenance-context.ts';
 import { entryOf, inState, withNode } from '../../../../maintenance/state/node-entries.ts';
+import { describeMigrating } from '../../../../maintenance/status/maintenance-conditions.ts';
 import { followMigrations } from '../../../../migrations/follow-migrations.ts';
 import { readQuorateInventory } from '../../../../migrations/quorum.ts';
 import { movedGuests } from '../../../../migrations/record/companions.ts';
+import { isBusy } from '../../../../migrations/run/run.ts';
 import { createRetryOrThrow } from '../drive-maintenance.ts';
 import type { LocalEngine } from '../local-engine.ts';
 
 /** Moves the guests of an ended maintenance back to their nodes. */
 
+/** Prints a message, unless it has been printed before. */
 type Say = (message: string) => void;
 
 /** Returns once no more guests can return, and those that have returned have run for a while. */
@@ -40,7 +45,7 @@ export async function returnHome(engine: LocalEngine, say: Say): Promise<void> {
   );
   for (const home of unavailable) say(`${home} is not available, so no guest returns to it.`);
   if (first !== undefined) await returnAll(engine, first, say);
-  await repeatUntil(engine, async () => {
+  await repeatUntil(engine, say, async () => {
     const why = await whyNotFinished(context);
     if (why && !why.stalled) say(describeWait(why));
     return why === undefined;
@@ -56,7 +61,6 @@ async function returnAll(engine: LocalEngine, home: string, say: Say): Promise<v
   const entry = () => entryOf(record.status, home) ?? waiting;
   // The step has its own timer, which stands still during a wait. So the command gives up only if that wait stalls.
   const isNotStalled = () => !findCondition(record.status.conditions, 'Stalled');
-  let shown: string | undefined;
   let dueAt = Number.NEGATIVE_INFINITY;
   async function step(): Promise<boolean> {
     if (context.clock.monotonic() < dueAt) return false;
@@ -70,12 +74,14 @@ async function returnAll(engine: LocalEngine, home: string, say: Say): Promise<v
     dueAt = context.clock.monotonic() + requeueMs;
     for (const sentence of describeMoves(context.migrations.scratch.run?.planned ?? [])) say(sentence);
     const { state, message } = entry();
-    const wait = state === 'Returning' ? waitMessage(record.status) : state === 'Waiting' && message;
-    if (wait && wait !== shown) say(`Waiting: ${wait}`);
-    shown = wait || undefined;
+    const ready = findCondition(record.status.conditions, 'Ready');
+    // The caller reports a stall, and `repeatUntil` the migrations in flight.
+    const isWaiting = isNotStalled() && !isBusy(context.migrations);
+    const wait = state === 'Returning' ? isWaiting && ready?.message : state === 'Waiting' && message;
+    if (wait) say(`Waiting: ${wait}`);
     return state === 'Done';
   }
-  await repeatUntil(engine, step, isNotStalled);
+  await repeatUntil(engine, say, step, isNotStalled);
   const { state, message } = entry();
   if (state === 'Done' && message !== undefined) say(message);
   await record.store((status) => withNode(status, inState(waiting, 'Done', context.clock.now())));
@@ -88,10 +94,10 @@ function describeMoves(migrations: readonly PlannedMigration[]): readonly string
   });
 }
 
-/** Returns what the maintenance waits for. The caller reports a stall. */
-function waitMessage({ conditions }: NodeMaintenanceStatus): string | undefined {
-  const ready = findCondition(conditions, 'Ready');
-  return ready?.status === 'False' && !findCondition(conditions, 'Stalled') ? ready.message : undefined;
+/** Says what the plan that is being executed does or waits for. */
+function describeRun(context: MaintenanceContext): string | undefined {
+  const wait = whyRunWaits(context);
+  return wait ? `Waiting: ${describeWait(wait)}` : describeMigrating(context.record.status);
 }
 
 /**
@@ -102,6 +108,7 @@ function waitMessage({ conditions }: NodeMaintenanceStatus): string | undefined 
  */
 async function repeatUntil(
   engine: LocalEngine,
+  say: Say,
   step: () => Promise<boolean>,
   restartsTimeout = () => false,
 ): Promise<void> {
@@ -112,7 +119,7 @@ async function repeatUntil(
   const timeoutMs = timeoutOf(record.object.spec, 'drain') + 2 * WAITING_POLL_MS;
   let endsAt = clock.monotonic() + timeoutMs;
   for (let isOver = false; ; await clock.sleep(REBOOT_POLL_MS, signal)) {
-    await retryOrThrow(async () => {
+    const hasSucceeded = await retryOrThrow(async () => {
       await engine.watchGuests();
       await followMigrations(migrations);
       const { migrations: inFlight = [] } = record.status;
@@ -121,6 +128,10 @@ async function repeatUntil(
       else if (migrations.scratch.run === undefined) isOver = await step();
     });
     if (isOver) return;
+    const progress = hasSucceeded
+      ? describeRun(context)
+      : findCondition(record.status.conditions, 'Ready')?.message;
+    if (progress !== undefined) say(progress);
     if (restartsTimeout()) endsAt = clock.monotonic() + timeoutMs;
   }
 }

@@ -1,0 +1,36 @@
+import { untilEvent, type Wait } from '../../api/wait.ts';
+import { countOf } from '../../lib/text/listing.ts';
+import { formatTime } from '../../lib/timestamp.ts';
+import { PROOF_MS } from '../../migrations/record/watch-record.ts';
+import type { MaintenanceContext } from '../state/maintenance-context.ts';
+import type { ReturnState } from './return-state.ts';
+
+/** Says what a return that is under way waits for, for `Ready` and for the commands. This module does no I/O. */
+
+/** Returns why the plan's next migration does not start, unless a migration of the return is in flight. */
+export function whyRunWaits({ record, migrations }: MaintenanceContext): Wait | undefined {
+  const { run } = migrations.scratch;
+  if (!run || record.status.migrations?.length) return undefined;
+  const firstGuest = migrations.guestWatch
+    .lists()
+    .watchedGuests?.find(({ vmid }) => run.awaitedGuests?.includes(vmid));
+  const outlook = firstGuest && `That should be at ${formatTime(Date.parse(firstGuest.since) + PROOF_MS)}.`;
+  const explanation = run.wait ??
+    run.obstacle ?? {
+      cause: 'Other migrations are in flight.',
+      until: untilEvent('The return goes on once they have ended.'),
+    };
+  return { ...explanation, reason: 'Maintaining', details: outlook };
+}
+
+/** Returns the wait for statistics that show the last migration, without which nothing is decided. */
+export function waitForStatistics({ absent }: ReturnState): Wait {
+  return {
+    reason: 'Maintaining',
+    cause:
+      absent.length === 0
+        ? 'All guests are home.'
+        : `The return has ${countOf(absent.length, 'guest')} left.`,
+    until: untilEvent("The maintenance goes on once the cluster's statistics show the last migration."),
+  };
+}
