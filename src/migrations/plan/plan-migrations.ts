@@ -154,20 +154,19 @@ async function planWithCooldowns(
     Math.max(cooldownEnds.get(vmid) ?? 0, startCooldownEnds.get(vmid) ?? 0);
   const hasCooldowns = cluster.guests.some(({ vmid }) => cooldownEndOf(vmid) > 0);
   /** Waiting does not help a guest that is bound to its node, so the plan rests on examined guests. */
-  async function planAfterCooldowns(): Promise<Plan> {
+  async function planAfterCooldowns(): ReturnType<typeof makeExamined> {
     const rested = afterRestarts(examined, settings);
-    const later = await compute(examined, rested);
-    if (later.migrations.every(({ vmid }) => examinations.has(vmid))) return later;
+    const trial = await compute(examined, rested);
+    if (trial.migrations.every(({ vmid }) => examinations.has(vmid))) return { plan: trial, examinations };
     const options = { ...unexamined, cluster: examined, settings: rested };
-    return (await makeExamined(planning, { ...options, compute: (wanted) => compute(wanted, rested) })).plan;
+    return await makeExamined(planning, { ...options, compute: (wanted) => compute(wanted, rested) });
   }
-  const coolingUntil =
-    (plan.result.kind === 'Exhausted' || plan.cpuSearch === 'Fruitless') && hasCooldowns
-      ? earliestCooldownEnd(await planAfterCooldowns(), cooldownEndOf)
-      : undefined;
+  const isStuck = plan.result.kind === 'Exhausted' || plan.cpuSearch === 'Fruitless';
+  const later = isStuck && hasCooldowns ? await planAfterCooldowns() : undefined;
+  const coolingUntil = later && earliestCooldownEnd(later.plan, cooldownEndOf);
   const allowed = inventory.quorate ? plan : withoutMigrations(plan);
   const awaited = guestsInDoubt(request.waitingMigrations ?? [], examined, settings);
-  const marked = markBackups(examined);
+  const marked = markBackups(later ? withExaminations(examined, later.examinations) : examined);
   return {
     plan: allowed,
     settings,

@@ -1,14 +1,19 @@
 // @extended: It runs the whole operator and its commands on the simulator.
 
 import { expect } from 'chai';
+import { parse } from 'yaml';
 import type { GuestDocument } from '../../../simulator/scenario/guest-document.ts';
+import { explainGuest, reportedGuests } from '../../../src/presentation/guest-reasons.ts';
+import type { StoredReport } from '../../../src/resources/kinds.ts';
 import { sitesWithPast } from '../../support/closed-loop/site-with-past.ts';
 import { ADMIN_PASSWORD, initClusters } from '../../support/commands/init-cluster.ts';
 import { liveLabs } from '../../support/commands/live-lab.ts';
 import { runCslb } from '../../support/commands/run-cslb.ts';
+import { openQuickCommandWorld } from '../../support/maintenance/command-world.ts';
 import {
   HA,
   MAINTENANCE_PRIVILEGES,
+  ON_ZFS,
   ordinaryCluster,
   vm,
 } from '../../support/maintenance/ordinary-clusters.ts';
@@ -17,10 +22,17 @@ import { policySpec } from '../../support/policies/policy-spec.ts';
 type Traits = Partial<GuestDocument>;
 
 const TERRAFORM = { tags: ['terraform'] };
+const AGENT = 'enabled=0,fstrim_cloned_disks=0,type=virtio';
+const FROM_PROVIDER = { config: { agent: AGENT } };
+const OMNI = { tags: ['machine-request.workers'] };
 const TOOL_LINE = 'lifecycle { ignore_changes = [node_name] }';
 const POLICY_LINE = 'migration.ignoreTies: [OtherTool]';
 
 const notes = (description: string): Traits => ({ config: { description } });
+const count = (text: string, part: string) => text.split(part).length - 1;
+/** Returns the fields of `migration` that a message quotes. */
+const settingsIn = (message = '') =>
+  parse([...message.matchAll(/`migration\.(.+?)`/g)].map(([, field]) => field).join('\n'));
 const oneLine = (text: string) => text.replaceAll(/\s+/g, ' ');
 
 /** Returns seven VMs for pve1, of which the first `count` have the traits, and one VM for each other node. */
@@ -101,6 +113,10 @@ describe('guests that another tool manages', function () {
 
   const MARKS: readonly (readonly [Traits, string])[] = [
     [{ tags: ['web', 'OpenTofu'] }, 'its tags contain "opentofu"'],
+    [FROM_PROVIDER, "its option agent is written as by Terraform's provider bpg/proxmox"],
+    [{ config: { agent: 'enabled=1,fstrim_cloned_disks=1,type=isa' } }, 'created it or its template'],
+    [{ tags: ['tofu', 'ubuntu'] }, 'its tags contain "tofu"'],
+    [notes('Managed by Pulumi'), 'its notes contain "Pulumi"'],
     [{ tags: ['managed-by-terraform'] }, 'its tags contain "terraform"'],
     [notes('Password: hunter2\nManaged by Terraform.'), 'its notes contain "Terraform"'],
     [
@@ -130,6 +146,10 @@ describe('guests that another tool manages', function () {
     notes('Karpenter discovery service'),
     notes('Created by Ansible. See the kubemox and machine-request.workers pages.'),
     notes('Created by Rancher'),
+    notes('Not managed by Pulumi. Serves tofurkey recipes.'),
+    ...['1', '1,fstrim_cloned_disks=1,type=virtio', 'enabled=1', 'enabled=1,fstrim_cloned_disks=1'].map(
+      (agent) => ({ config: { agent } }),
+    ),
     { tags: ['no-terraform', 'kubemox-test', 'machine-requests', 'cluster-api-provider-proxmox', 'ansible'] },
   ]) {
     it(`do not include a guest with ${JSON.stringify(traits)}`, async () => {
@@ -143,6 +163,119 @@ describe('guests that another tool manages', function () {
     const unmarked = await checkOf({});
     expect(unmarked).to.include('yes');
     expect(await checkOf(TERRAFORM)).to.equal(unmarked);
+    expect(await checkOf(OMNI)).to.equal(unmarked);
+  });
+
+  for (const [what, traits] of Object.entries({
+    "Omni's VMs": OMNI,
+    "kubemox's VMs": { tags: ['kubemox'] },
+    "Karpenter's clones of the provider's template": {
+      config: { agent: AGENT, description: 'Karpenter managed instance' },
+    },
+    "Terraform's containers": { ...TERRAFORM, type: 'lxc' },
+  } as const)) {
+    it(`stay with ignoreTies: [OtherTool] if they are ${what}, and move with the list that Ready names`, async () => {
+      const migration = { containers: 'Restart', ignoreTies: ['OtherTool'] } as const;
+      const site = await balance(crowded(traits), { migration });
+      expect(site.migrations).to.deep.equal([]);
+      expect(site.ready())
+        .to.include('`migration.ignoreTies: [OtherTool, NodeBoundTool]`')
+        .and.not.include(TOOL_LINE);
+      site.edit({ migration: { ...policySpec({ migration }).migration, ...settingsIn(site.ready()) } });
+      await site.pass(5);
+      expect(site.migrations).not.to.deep.equal([]);
+    });
+  }
+
+  it("are balanced after the one change that Ready names, if all are the provider's and one has a GPU", async () => {
+    const guests = crowded({}).map((guest) => ({ ...guest, ...FROM_PROVIDER, ...ON_ZFS }));
+    const withGpu = vm(110, 'pve1', 8, { config: { agent: AGENT, hostpci0: '0000:01:00' } });
+    const site = await balance([...guests.slice(1), withGpu]);
+    expect(site.ready()).not.to.include('device');
+    site.edit({ migration: { ...policySpec({}).migration, ...settingsIn(site.ready()) } });
+    await site.pass(90);
+    expect(site.ready()).to.include('within the tolerance');
+  });
+
+  it('are named before the device of a larger VM, because a setting frees them', async () => {
+    const small = [101, 102, 103].map((vmid) => vm(vmid, 'pve1', 8, TERRAFORM));
+    const withGpu = vm(100, 'pve1', 28, { config: { hostpci0: '0000:01:00' } });
+    const site = await balance([withGpu, ...small, vm(200, 'pve2', 2), vm(300, 'pve3', 2)]);
+    expect(site.ready()).to.include(POLICY_LINE).and.not.include('device');
+  });
+
+  it('are named together with a device that has to go too', async () => {
+    const site = await balance(crowded({ ...TERRAFORM, config: { hostpci0: '0000:01:00' } }));
+    expect(site.ready()).to.include('Remove the device').and.include(POLICY_LINE);
+  });
+
+  const MIXED = crowded(FROM_PROVIDER).map((guest, at) => ({
+    ...guest,
+    ...[TERRAFORM, notes('Managed by Tofu')][at],
+  }));
+
+  for (const [situation, guests] of Object.entries({
+    'none can move': MIXED,
+    'others balance the cluster': [...MIXED.slice(0, 3), ...crowded({}).slice(3)],
+  })) {
+    it(`have their risk and their setting explained once by cslb plan if ${situation}`, async () => {
+      const output = await (await commandsFor(guests))('plan');
+      for (const part of ['may destroy', `\`${TOOL_LINE}\``, 'ignoreTies'])
+        expect(count(oneLine(output), part), part).to.equal(1);
+      expect(output).to.include(`\`${TOOL_LINE}\``).and.include(`\`${POLICY_LINE}\``);
+    });
+  }
+
+  it('have their risk explained once by the stall and the previews of a maintenance', async () => {
+    const world = await openQuickCommandWorld(ordinaryCluster(MIXED));
+    try {
+      for (const words of ['drain pve1 --dry-run', 'reboot pve1 pve2 --dry-run'])
+        expect(count((await world.run(words)).text, TOOL_LINE), words).to.equal(1);
+    } finally {
+      await world.close();
+    }
+    const site = await openSite(ordinaryCluster(MIXED));
+    const ready = site.maintain({ action: 'Drain', nodes: ['pve1'] });
+    await site.pass(5);
+    expect([TOOL_LINE, 'ignoreTies'].map((part) => count(ready() ?? '', part))).to.deep.equal([1, 1]);
+  });
+
+  it('have a report that keeps the advice apart from the mark', async () => {
+    const site = await balance(MIXED);
+    const { guests, nodes } = reportedGuests(site.api.all<StoredReport>('GuestReport'));
+    const [first = expect.fail('No guest is reported')] = guests;
+    expect(first.detail).to.include('its tags contain "terraform"').and.not.include(TOOL_LINE);
+    expect(explainGuest(first, nodes).why).to.include(TOOL_LINE).and.include(POLICY_LINE);
+  });
+
+  it('are not promised a move after the cooldown of their start', async () => {
+    const cslb = await commandsFor(crowded({ ...FROM_PROVIDER, uptime: '5m' }));
+    expect(oneLine(await cslb('plan')))
+      .to.include(POLICY_LINE)
+      .and.not.include('cooldown');
+  });
+
+  it('are reported as tied during the cooldown after a migration by hand', async () => {
+    const site = await balance([...crowded(TERRAFORM), vm(110, 'pve2', 1, TERRAFORM)]);
+    site.proxmox.control.bulkMigrate('pve2', [110], 'pve1');
+    await site.pass(10);
+    site.restart();
+    await site.pass(10);
+    const { guests } = reportedGuests(site.api.all<StoredReport>('GuestReport'));
+    expect(guests.find(({ vmid }) => vmid === 110)).to.include({ node: 'pve1', reason: 'TiedToNode' });
+    expect(site.status().plan?.blocked?.map(({ reason }) => reason)).to.deep.equal(['TiedToNode']);
+  });
+
+  it('get one list of ties to ignore if a backup job holds them too', async () => {
+    const { nodes, storages = [] } = ordinaryCluster([]);
+    const backupJobs = [{ id: 'nightly', node: 'pve1' }];
+    const guests = crowded({ config: { affinity: '0-1' } }, 2);
+    const { env } = await labs.start({ nodes, storages, guests, backupJobs });
+    const output = oneLine((await runCslb(['plan'], { env })).stdout);
+    expect(output).to.match(
+      /ignoreTies: \[(BackupJob, HostResource|HostResource, BackupJob)\] allows the move/,
+    );
+    expect(output).not.to.include('but only with');
   });
 });
 
@@ -164,6 +297,15 @@ describe('guests on a VNet', function () {
     await site.pass(30);
     expect(site.migrations).to.deep.equal([]);
     expect(site.ready()).to.include('Grant SDN.Audit on /sdn/zones').and.not.include('uplink');
+  });
+
+  it('are not confused with guests whose bridge no node has, for which no privilege helps', async () => {
+    const guests = crowded({ config: { net0: 'virtio=BC:24:11:00:00:01,bridge=vmbr9' } });
+    const site = await openSite(ordinaryCluster(guests, {}, [...MAINTENANCE_PRIVILEGES, 'SDN.Audit']));
+    await site.pass(10);
+    site.operate();
+    await site.pass(5);
+    expect(site.ready()).to.include('Create the bridge vmbr9').and.not.include('SDN.Audit');
   });
 
   it('stay if the token cannot see the VNet, while guests on a bridge move', async () => {

@@ -146,6 +146,11 @@ describe('a command under the role NoAccess', () => {
     expect(text).to.include('/pool/lab/secret').and.not.include('No guest goes down');
   });
 
+  it('does not advise more privileges in the preview of a reboot', async () => {
+    const { text } = await (await hidden()).cslb(['reboot', 'pve2', '--dry-run']);
+    expect(text).to.include('remove their role NoAccess').and.not.include('Grant');
+  });
+
   for (const isHidden of [true, false]) {
     it(`${isHidden ? 'warns' : 'does not warn'} on the plan's page that a drained node may have guests, if ${isHidden ? 'one' : 'none'} is hidden`, async () => {
       const access = accessWith(isHidden ? { user: noAccess('/vms/201') } : {});

@@ -11,6 +11,12 @@ describe("another tool's mark in an anonymised snapshot", () => {
     [{ tags: 'billing;terraform' }, { tags: 'terraform' }],
     [{ tags: 'managed_by_OpenTofu' }, { tags: 'opentofu' }],
     [{ tags: 'billing;machine-request.acme-workers' }, { tags: 'machine-request.*' }],
+    [{ tags: 'billing;tofu' }, { tags: 'tofu' }],
+    [{ description: 'Managed by Pulumi' }, { description: 'Pulumi' }],
+    [
+      { agent: 'enabled=1,fstrim_cloned_disks=0,type=virtio' },
+      { agent: 'enabled=1,fstrim_cloned_disks=0,type=virtio' },
+    ],
     [{ tags: 'kubemox;billing' }, { tags: 'kubemox' }],
     [{ description: 'Password: hunter2\nManaged by Terraform.\n' }, { description: 'Terraform' }],
     [{ description: 'Do not edit outside of Terraform' }, { description: 'Terraform' }],
@@ -27,7 +33,7 @@ describe("another tool's mark in an anonymised snapshot", () => {
     });
   }
 
-  it('drops tags and notes without a mark', () => {
-    expect(storedOf({ tags: 'billing', description: 'Password: hunter2' })).to.deep.equal({});
+  it('drops tags, notes and an agent option without a mark', () => {
+    expect(storedOf({ tags: 'billing', description: 'Password: hunter2', agent: '1' })).to.deep.equal({});
   });
 });
