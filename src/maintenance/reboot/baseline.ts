@@ -4,7 +4,7 @@ import { lackingFlags } from '../../balancing/constraints/cpu-compatibility.ts';
 import { type Cluster, onlineNodes } from '../../balancing/model/cluster.ts';
 import { descending } from '../../lib/collections.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
-import { hasFreshHeartbeat } from '../../migrations/watch/look-at-guest.ts';
+import { sendsHeartbeats } from '../../migrations/watch/look-at-guest.ts';
 import { toReading } from '../../proxmox/responses/reader.ts';
 import type { MaintenanceContext } from '../state/maintenance-context.ts';
 
@@ -66,7 +66,7 @@ async function readHeartbeats(
   const found = await Promise.all(
     vms.map(async (vm) => {
       const reading = await proxmox.readGuest(vm, signal);
-      return reading.kind === 'Present' && hasFreshHeartbeat(reading) ? [vm.vmid] : [];
+      return reading.kind === 'Present' && sendsHeartbeats(reading) ? [vm.vmid] : [];
     }),
   );
   return found.flat();

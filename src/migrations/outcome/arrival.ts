@@ -23,7 +23,7 @@ export const STARTUP_TIMEOUT_MS = 600_000;
 /**
  * Reads whether a migrated guest has come up on the target node.
  *
- * @param since When the migration started, on the Proxmox clock. Older tasks on the target are ignored.
+ * @param since The earliest time at which the migration can have started, on the target's clock. Older tasks on the target are ignored.
  * @param unclearSince Maps each VMID to the monotonic time at which the guest's state was first `Unclear`.
  *   The caller keeps this map between polls.
  */

@@ -1,4 +1,5 @@
 import type { MigrationEntry } from '../../api/generated/balance-policy.ts';
+import { MAX_NODE_CLOCK_SKEW_MS } from '../../proxmox/clock-skew.ts';
 import { tasksNewerThan } from '../../proxmox/responses/upid.ts';
 import type { TrackingContext } from '../migration-context.ts';
 import { entryScratch } from '../migration-scratch.ts';
@@ -31,7 +32,7 @@ export async function readGuestFindings(
   if (target.kind === 'Absent' || !isExpectedUp) return { vmid, source, target, request };
   const { unclearSince } = entryScratch(scratch, entry.id);
   const arrival = await readArrival(context, onTarget, target, {
-    since: migrationStartTime(entry),
+    since: migrationStartTime(entry) - MAX_NODE_CLOCK_SKEW_MS,
     unclearSince,
   });
   // After `--no-wait` or a restart of the operator, the watch weighs a guest that may have powered itself off.
@@ -78,7 +79,8 @@ async function readHaRequest(
   const arrivedTime = entryScratch(scratch, entry.id).arrivals.get(guest.vmid);
   return {
     by: 'HA',
-    sinceRequestMs: time - migrationStartTime(entry),
+    // The source dates the task, and its clock may be behind.
+    sinceRequestMs: time - Math.max(migrationStartTime(entry), Date.parse(entry.intentTime)),
     targetNode: entry.target,
     wasStopped: !wasRunning(entry),
     newerTasks,

@@ -1,6 +1,26 @@
 import type { WatchedGuest } from '../../api/generated/pve-cluster.ts';
+import { MAX_NODE_CLOCK_SKEW_MS } from '../../proxmox/clock-skew.ts';
 
 /** Whether a watched or harmed guest is listed because a node's reboot has started it, and not for a migration. */
 export function isStartedByReboot({ migration }: Pick<WatchedGuest, 'migration'>): boolean {
   return migration === undefined;
+}
+
+/** Whether the guest is watched for a migration that has left it on its source. The watch after a repair spans no migration. */
+export function hasNeverArrived({ node, source, disturbed, startTime, since }: WatchedGuest): boolean {
+  return node === source && !disturbed && startTime !== since;
+}
+
+/** Whether the watch spans the guest's arrival or boot on its node, which has left a start task there. */
+export function spansStart(guest: WatchedGuest): boolean {
+  return guest.startTime !== guest.since && !hasNeverArrived(guest);
+}
+
+/**
+ * Returns the time from which the guest's tasks on its node count. A migration is dated by the node that the guest has
+ * left, whose clock may be ahead. The `startTime` of a reboot has that margin already.
+ */
+export function tasksCountFrom(guest: WatchedGuest): number {
+  const hasMigrated = spansStart(guest) && !(isStartedByReboot(guest) && guest.node === guest.target);
+  return Date.parse(guest.startTime) - (hasMigrated ? MAX_NODE_CLOCK_SKEW_MS : 0);
 }

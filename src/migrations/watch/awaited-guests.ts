@@ -14,10 +14,10 @@ import { movedBytes, movedGuests } from '../record/companions.ts';
 import { allInFlight } from '../record/in-flight.ts';
 import { wasRunning } from '../record/migration-record.ts';
 import { isUndisturbedArrival, trustIn } from '../record/node-trust.ts';
-import { isStartedByReboot } from '../record/watch-cause.ts';
+import { hasNeverArrived, isStartedByReboot } from '../record/watch-cause.ts';
 import { PROOF_MS, unprovenGuests, WATCH_MS, type WatchRecord } from '../record/watch-record.ts';
 import { isMigratingAgain } from '../record/watched-migrations.ts';
-import { hasNeverArrived, readTargetLoss } from './lost-target.ts';
+import { readTargetLoss } from './lost-target.ts';
 
 /** Decides which watched guests a migration or a reboot has to wait for. */
 

@@ -1,5 +1,6 @@
 import { isRecent } from '../../lib/clock.ts';
 import { ifNodeResponds } from '../../lib/local-error.ts';
+import { MAX_NODE_CLOCK_SKEW_MS } from '../../proxmox/clock-skew.ts';
 import type { RestartCause } from '../../proxmox/guests/down-cause.ts';
 import { isMigrateTask } from '../../proxmox/responses/upid.ts';
 import type { Sighting } from '../guest-watch.ts';
@@ -7,7 +8,7 @@ import { awaitsHa, STARTUP_TIMEOUT_MS } from '../outcome/arrival.ts';
 import { harmOf, type PresentGuest, readGuestState } from '../outcome/guest-state.ts';
 import type { GuestHarm } from '../record/harm-messages.ts';
 import { isUndisturbedArrival } from '../record/node-trust.ts';
-import { isStartedByReboot } from '../record/watch-cause.ts';
+import { isStartedByReboot, spansStart, tasksCountFrom } from '../record/watch-cause.ts';
 import { isHarmed, type ListedGuest } from '../record/watch-record.ts';
 import { CONFIRM_MS, type GuestFinding, type Look, type LookContext } from './guest-finding.ts';
 import { hasFailedOnTarget, locateGuest, readNodeFate } from './locate-guest.ts';
@@ -15,20 +16,28 @@ import { withLostTarget } from './lost-target.ts';
 
 /** Takes one look at a watched or harmed guest. All times are on the Proxmox clock. */
 
-/** Proxmox asks for a heartbeat every two seconds. The rest allows for the difference between the nodes' clocks. */
+/** Proxmox asks for a heartbeat every two seconds. If the nodes' clocks differ by more, only a second reading shows it. */
 const MAX_HEARTBEAT_AGE_MS = 30_000;
 /** How long a VM may boot before its silence looks like harm. Windows may install updates first. */
 const MAX_BOOT_MS = 480_000;
-/** A guest's arrival is a start task on the target, whose clock may be ahead of the source's. */
+/** A guest's arrival is a start task on the target, which may begin a little after the migration's end. */
 const ARRIVAL_MARGIN_MS = 15_000;
 /** A VM may still report for this long after the task that resets it has started. */
 const RESET_MARGIN_MS = 15_000;
 /** Uptimes and the time of a response have whole seconds, and a response may be slow. */
 const SAME_PROCESS_MS = 4_000;
 
+/** Whether a VM's balloon driver has reported lately by any node's clock, so that a later silence is suspect. */
+export function sendsHeartbeats(reading: PresentGuest): boolean {
+  return hasFreshHeartbeat(reading, MAX_HEARTBEAT_AGE_MS + MAX_NODE_CLOCK_SKEW_MS);
+}
+
 /** Whether a single reading shows that the VM's balloon driver reports. */
-export function hasFreshHeartbeat({ heartbeatTime, proxmoxTime }: PresentGuest): boolean {
-  return heartbeatTime !== undefined && isRecent(heartbeatTime, proxmoxTime, MAX_HEARTBEAT_AGE_MS);
+function hasFreshHeartbeat(
+  { heartbeatTime, proxmoxTime }: PresentGuest,
+  maxAgeMs = MAX_HEARTBEAT_AGE_MS,
+): boolean {
+  return heartbeatTime !== undefined && isRecent(heartbeatTime, proxmoxTime, maxAgeMs);
 }
 
 /** Reads a guest, wherever it is. Throws if the guest or its tasks cannot be read. */
@@ -88,7 +97,7 @@ async function judge(
   reading: PresentGuest,
   last: Sighting | undefined,
 ): Promise<GuestFinding> {
-  const state = await readGuestState(context, guest, reading, Date.parse(guest.startTime));
+  const state = await readGuestState(context, guest, reading, tasksCountFrom(guest));
   switch (state.kind) {
     case 'Intended':
       return { kind: awaitsHaOnSource(guest, reading) ? 'Busy' : 'Released' };
@@ -144,16 +153,20 @@ function isSameProcess(reading: PresentGuest, last: Sighting | undefined): boole
 async function readRestart(
   context: LookContext,
   guest: ListedGuest,
-  { haManaged }: PresentGuest,
+  reading: PresentGuest,
 ): Promise<RestartCause> {
-  const since = Date.parse(guest.startTime);
   // A guest that has stayed on its source was never meant to start there.
-  const arrival = guest.node === guest.target ? Date.parse(guest.since) : since;
+  const arrival = guest.node === guest.target ? Date.parse(guest.since) : Date.parse(guest.startTime);
   // The watch of an HA guest begins well after its start, and HA restarts it within seconds.
-  const watchedSince = haManaged ? arrival : arrival + ARRIVAL_MARGIN_MS;
+  const watchedSince = reading.haManaged ? arrival : arrival + ARRIVAL_MARGIN_MS;
   const handoverTime = (await readLiveArrival(context, guest)) ?? arrival;
   const upSince = Math.min(watchedSince, handoverTime + ARRIVAL_MARGIN_MS);
-  return await context.proxmox.readRestartCause(guest, { since, upSince }, context.signal);
+  // The node's clock may be ahead. Its first start task is no restart if the watch spans a start, because a crash then
+  // leaves a second one, or if the guest's process is older than the watch.
+  const isOldProcess = (processStartOf(reading) ?? Number.POSITIVE_INFINITY) <= upSince;
+  const skewMs = isOldProcess || (spansStart(guest) && !isHarmed(guest)) ? MAX_NODE_CLOCK_SKEW_MS : 0;
+  const period = { since: tasksCountFrom(guest), upSince: upSince + skewMs };
+  return await context.proxmox.readRestartCause(guest, period, context.signal);
 }
 
 /** Returns when a newly watched VM arrived. Its watch begins much later if the target or the operator was down. */
@@ -178,7 +191,7 @@ async function hasReportedSinceStart(
 ): Promise<boolean> {
   const heartbeatTime = reading.heartbeatTime ?? last?.heartbeatTime;
   if (heartbeatTime === undefined) return false;
-  const startTime = await proxmox.readLastStartTime(guest, Date.parse(guest.startTime), signal);
+  const startTime = await proxmox.readLastStartTime(guest, tasksCountFrom(guest), signal);
   return startTime !== undefined && heartbeatTime > startTime + RESET_MARGIN_MS;
 }
 

@@ -1,6 +1,7 @@
 import type { WatchedGuest } from '../../api/generated/pve-cluster.ts';
 import type { Sighting } from '../guest-watch.ts';
 import { ONLY_TARGET_HARMED } from '../record/harm-messages.ts';
+import { hasNeverArrived } from '../record/watch-cause.ts';
 import { CONFIRM_MS, type GuestFinding, type Look, type LookContext } from './guest-finding.ts';
 import { readTargetFate } from './locate-guest.ts';
 
@@ -21,11 +22,6 @@ const LOSS_CONFIRM_MS: Readonly<Record<TargetLoss, number>> = {
   // Silence holds up new work, but proves nothing.
   Silent: Number.POSITIVE_INFINITY,
 };
-
-/** Whether the guest is watched for a migration that has left it on its source. The watch after a repair spans no migration. */
-export function hasNeverArrived({ node, source, disturbed, startTime, since }: WatchedGuest): boolean {
-  return node === source && !disturbed && startTime !== since;
-}
 
 /** Returns undefined if nothing suggests that the guest's failed migration has taken its target down. */
 export async function readTargetLoss(

@@ -1,6 +1,7 @@
 import type { Guest } from '../../balancing/model/cluster.ts';
 import { isRecent } from '../../lib/clock.ts';
 import { ascending, unique } from '../../lib/collections.ts';
+import { MAX_NODE_CLOCK_SKEW_MS } from '../clock-skew.ts';
 import { taskList } from '../responses/cluster.ts';
 import { type BoundReader, ifReadable, unlessError } from '../responses/reader.ts';
 import { integer, list, object } from '../responses/schema.ts';
@@ -11,6 +12,8 @@ import { type BackupJob, backupJobs, isEnabled, selectorOf } from './ties/backup
 
 /** The scheduler looks for due jobs once a minute, so a job's task may appear this long after its time. */
 export const MAX_START_DELAY_MS = 90_000;
+/** How long a start counts as yet to come. Each node starts the job by its own clock, which may be behind. */
+const PENDING_MS = MAX_START_DELAY_MS + MAX_NODE_CLOCK_SKEW_MS;
 /** The most starts that Proxmox computes at once. They cover more than `MAX_AGE_MS` and an hour for any schedule. */
 const MAX_STARTS = 100;
 const MAX_AGE_MS = 1_800_000;
@@ -46,7 +49,7 @@ export interface BackupSchedule {
 export function scheduleAt(schedule: BackupSchedule, time: number): BackupSchedule {
   const jobs = schedule.jobs.map((job) => ({
     ...job,
-    startTimes: job.startTimes.filter((start) => start + MAX_START_DELAY_MS > time),
+    startTimes: job.startTimes.filter((start) => start + PENDING_MS > time),
   }));
   return { ...schedule, jobs, proxmoxTime: Math.max(time, schedule.proxmoxTime) };
 }
@@ -66,7 +69,7 @@ export function createBackupSchedule() {
   async function analyze(schedule: string, now: number, reader: BoundReader) {
     const known = analyses.get(schedule);
     if (known && isRecent(known.time, now, MAX_AGE_MS)) return known;
-    const starttime = Math.max(0, Math.floor((now - MAX_START_DELAY_MS) / 1_000));
+    const starttime = Math.max(0, Math.floor((now - PENDING_MS) / 1_000));
     const read = reader.read(scheduledStarts, '/cluster/jobs/schedule-analyze', {
       schedule,
       starttime,
@@ -99,7 +102,7 @@ export function createBackupSchedule() {
       const last = lastJobs.find((each) => each.id === id);
       const passed = last?.startTimes.filter((time) => time <= proxmoxTime) ?? [];
       const lastStartTime =
-        passed.findLast((time) => time + MAX_START_DELAY_MS <= proxmoxTime) ?? last?.lastStartTime;
+        passed.findLast((time) => time + PENDING_MS <= proxmoxTime) ?? last?.lastStartTime;
       const lacksStarts = starts.length === 0 && nextRun !== undefined && lastStartTime !== undefined;
       // Without computed starts, the next pause counts as no longer than the last, or a frequent job is awaited for ever.
       const pauseEnd = lacksStarts ? 2 * (1_000 * nextRun) - lastStartTime : Number.POSITIVE_INFINITY;
@@ -109,7 +112,7 @@ export function createBackupSchedule() {
         ...(node !== undefined && { node }),
         ...(storage !== undefined && { storage }),
         startTimes: unique([...passed, ...starts, ...(nextRun === undefined ? [] : [1_000 * nextRun])])
-          .filter((time) => time + MAX_START_DELAY_MS > proxmoxTime)
+          .filter((time) => time + PENDING_MS > proxmoxTime)
           .sort(ascending((time) => time)),
         knownUntil: starts[MAX_STARTS - 1] ?? pauseEnd,
         lastStartTime,

@@ -1,7 +1,7 @@
 import type { Cluster, ClusterNode, Guest, UnreadableGuest } from '../../balancing/model/cluster.ts';
 import { isUptimeSinceMigration } from '../../balancing/model/guest-activity.ts';
-import { isRecent } from '../../lib/clock.ts';
 import { ascending, indexBy } from '../../lib/collections.ts';
+import { MAX_NODE_CLOCK_SKEW_MS } from '../clock-skew.ts';
 import type { TaskEntry } from '../responses/cluster.ts';
 import {
   type GuestResource,
@@ -55,8 +55,7 @@ function contextOf(reads: ClusterReads, nodes: readonly ClusterNode[], running: 
     running,
     recentBackups: reads.tasks.filter(
       ({ type, endtime }) =>
-        type === 'vzdump' &&
-        (endtime === undefined || isRecent(endtime * 1_000, reads.resourcesTime, SETTLE_SECONDS * 1_000)),
+        type === 'vzdump' && (endtime === undefined || hasJustEnded(endtime, reads.resourcesTime)),
     ),
     timeSeconds: reads.resourcesTime / 1_000,
     justMigrated: justMigrated(reads.tasks, reads.resourcesTime),
@@ -178,14 +177,17 @@ function guestOf(entry: GuestResource, context: GuestContext): Guest | Unreadabl
   };
 }
 
-/**
- * Returns the guests whose migration has just ended. End times slightly in the future count too, to allow for
- * clock skew between nodes.
- */
+/** Whether the statistics may lag behind a task's end. A node whose clock is ahead dates that end in the future. */
+function hasJustEnded(endSeconds: number, proxmoxTime: number): boolean {
+  const ageMs = proxmoxTime - endSeconds * 1_000;
+  return ageMs < SETTLE_SECONDS * 1_000 && ageMs >= -MAX_NODE_CLOCK_SKEW_MS;
+}
+
+/** Returns the guests whose migration has just ended. */
 function justMigrated(tasks: readonly TaskEntry[], proxmoxTime: number): ReadonlySet<number> {
   const recent = tasks.filter(({ type, endtime }) => {
     if (endtime === undefined || !isMigrateTask(type)) return false;
-    return isRecent(endtime * 1_000, proxmoxTime, SETTLE_SECONDS * 1_000);
+    return hasJustEnded(endtime, proxmoxTime);
   });
   return new Set(recent.flatMap(({ id }) => parseVmid(id) ?? []));
 }
@@ -196,7 +198,7 @@ const STARTING_TASKS: readonly string[] = ['qmstart', 'vzstart', 'vzreboot', 'vz
 /** Returns the guests whose latest task may have started them so recently that their status does not show it. */
 function justStarted(tasks: readonly TaskEntry[], proxmoxTime: number): ReadonlySet<number> {
   const recent = tasks
-    .filter(({ endtime = 0 }) => isRecent(endtime * 1_000, proxmoxTime, SETTLE_SECONDS * 1_000))
+    .filter(({ endtime = 0 }) => hasJustEnded(endtime, proxmoxTime))
     .sort(ascending(({ endtime = 0 }) => endtime));
   const latest = [...indexBy(recent, ({ id }) => id).values()];
   return new Set(

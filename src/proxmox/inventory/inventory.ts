@@ -3,6 +3,7 @@ import { type Cluster, type ClusterNode, onlineNodes } from '../../balancing/mod
 import { NEVER_ABORTED } from '../../lib/abort.ts';
 import { indexBy, sum, unique } from '../../lib/collections.ts';
 import { OperatorError } from '../../lib/errors.ts';
+import { MAX_NODE_CLOCK_SKEW_MS } from '../clock-skew.ts';
 import { type ClusterStatus, MAX_NODES, type TaskEntry } from '../responses/cluster.ts';
 import { isGuest } from '../responses/cluster-resources.ts';
 import { listedBootTime } from '../responses/node-status.ts';
@@ -185,7 +186,11 @@ function isShuttingDown(
   return tasks.filter(isShutdownTask).some(({ node, endtime = 0 }) => {
     const endTime = endtime * 1_000;
     const isRecent = endTime > bootTime && resourcesTime - endTime < MAX_SHUTDOWN_MS;
-    return node === name && isRecent;
+    // A node whose clock is ahead dates its shutdown after its boot. Its start of the guests is on the same clock.
+    const hasBooted = () =>
+      endTime - bootTime <= MAX_NODE_CLOCK_SKEW_MS &&
+      tasks.some((task) => task.node === name && task.type === 'startall' && task.starttime > endtime);
+    return node === name && isRecent && !hasBooted();
   });
 }
 

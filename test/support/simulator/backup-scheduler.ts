@@ -1,6 +1,7 @@
 import { startBackup } from '../../../simulator/guests/backup.ts';
 import { parseCalendarEvent } from '../../../simulator/scenario/calendar-event.ts';
 import type { Cluster } from '../../../simulator/world/cluster.ts';
+import { clockOf, type Node } from '../../../simulator/world/node.ts';
 
 /** Proxmox's scheduler notices a job some time within its minute. */
 const START_DELAY_MS = 40_000;
@@ -19,18 +20,20 @@ export function runBackupsOn(
 ): () => readonly string[] {
   const next = parseCalendarEvent(schedule);
   if (next === undefined) throw new Error(`${schedule} is no schedule`);
-  const awaitRun = () =>
-    cluster.timeline.after(next(cluster.now()) + START_DELAY_MS - cluster.now(), () => {
-      const nodes = [...cluster.nodes.values()].filter(({ name }) => (onlyNode ?? name) === name);
-      for (const node of nodes.filter(({ online }) => online))
+  // Each node starts the job by its own clock.
+  const awaitRun = (node: Node) => {
+    const now = clockOf(node, cluster.now());
+    cluster.timeline.after(next(now) + START_DELAY_MS - now, () => {
+      if (node.online)
         startBackup(
           cluster,
           { node, guests: [...cluster.guestsOn(node.name)], mode: 'snapshot', durationMs },
           '',
         );
-      awaitRun();
+      awaitRun(node);
     });
-  awaitRun();
+  };
+  for (const node of cluster.nodes.values()) if ((onlyNode ?? node.name) === node.name) awaitRun(node);
   return () =>
     cluster.tasks.all().flatMap(({ log }) => log.filter((line) => line.startsWith('ERROR: Backup')));
 }

@@ -4,7 +4,7 @@ import type { ListedGuest } from '../../../../src/migrations/record/watch-record
 import { lookAtGuest } from '../../../../src/migrations/watch/look-at-guest.ts';
 import { guest } from '../../../support/balancing/cluster-model.ts';
 import { type Answers, lookContext, UNREACHABLE } from '../../../support/policies/look-context.ts';
-import { harmed, msAt, watched } from '../../../support/policies/watch-entries.ts';
+import { harmed, msAt, timeAt, watched } from '../../../support/policies/watch-entries.ts';
 
 const WELL = { kind: 'Well', hasHeartbeat: false, wasRestarted: false };
 const STARTED = { ...WELL, wasRestarted: true };
@@ -124,20 +124,58 @@ describe('lookAtGuest for a running guest', () => {
     suspect('Restarted', 0, { harm: { state: 'Restarted', locked: false, detail } });
   const CRASHED = crashed();
   const RECOVERED = { ...CRASHED, isHaManaged: true };
-  const EARLY: Answers = { handedOverAt: -25, startedAt: -9 };
-  const START: Answers = { startedAt: 16, reading: { uptimeSeconds: 44 } };
-  const BY_HA: Answers = { startedAt: 1, reading: HA };
+  const EARLY: Answers = { handedOverAt: -25, startedAt: 111 };
+  const START: Answers = { arrivedAt: -10, startedAt: 16, reading: { uptimeSeconds: 44 } };
+  const BY_HA: Answers = { arrivedAt: -10, startedAt: 1, reading: HA };
+  const REPAIRED = watched({ startTime: timeAt(0), disturbed: true });
+  const AHEAD = (uptimeSeconds: number): Answers => ({ startedAt: 100, reading: { uptimeSeconds } });
   itFinds([
-    ['takes a start within 15 s for the arrival', watched(), { startedAt: 15 }, WELL],
-    ['takes a later start for a crash', watched(), START, CRASHED],
+    [
+      'takes a first start within 135 s for the arrival, because clocks differ',
+      watched(),
+      { startedAt: 135 },
+      WELL,
+    ],
+    ['takes a later first start for a crash', watched(), { startedAt: 136 }, CRASHED],
+    [
+      "takes an HA guest's first start after 121 s for a crash",
+      watched(),
+      { startedAt: 121, reading: HA },
+      RECOVERED,
+    ],
+    ['takes a second start for a crash', watched(), START, CRASHED],
+    [
+      'counts an arrival that a slow clock dates before the migration',
+      watched(),
+      { ...START, arrivedAt: -150 },
+      CRASHED,
+    ],
+    [
+      'ignores a start before the margin of a reboot',
+      watched({ migration: undefined }),
+      { ...START, arrivedAt: -31 },
+      WELL,
+    ],
+    [
+      "takes a repaired guest's late start task for the repair if its process is older",
+      REPAIRED,
+      AHEAD(45),
+      WELL,
+    ],
+    [
+      "takes a repaired guest's late start task for a crash if its process is new",
+      REPAIRED,
+      AHEAD(44),
+      CRASHED,
+    ],
     ["takes HA's start after a second for a crash", watched(), BY_HA, RECOVERED],
     ['takes no start on the source for the arrival', watched({ node: 'pve1' }), { startedAt: 1 }, CRASHED],
-    ['takes a start 16 s after the handover for a crash', watched(), EARLY, CRASHED],
+    ['takes a first start 136 s after the handover for a crash', watched(), EARLY, CRASHED],
     ['ignores the handover of a container', watched({ type: 'lxc' }), EARLY, WELL],
     ['ignores the handover of a VM without a source', watched({ source: undefined }), EARLY, WELL],
     ['ignores the handover of a proven VM', watched({ proven: true }), EARLY, WELL],
     ['ignores the handover of a disturbed VM', watched({ disturbed: true }), EARLY, WELL],
-    ['ignores the handover of a harmed VM', harmed(), EARLY, WELL],
+    ['ignores the handover of a harmed VM', harmed(), { ...EARLY, startedAt: -9, reading: HA }, WELL],
     [
       'keeps the error of a failed start',
       harmed({ state: 'Restarted', detail: 'no bridge' }),

@@ -141,9 +141,9 @@ describe('inventory', () => {
         ended(100, 'qmigrate', 24),
         ended(101, 'qmigrate', 25),
         ended(102, 'vzdump', 1),
-        ended(200, 'vzmigrate', 0),
-        // This task's end time comes from a node with a different clock.
-        ended(201, 'qmigrate', -25),
+        ended(200, 'vzmigrate', -120),
+        // This task's end time is further ahead than any node's clock may be.
+        ended(201, 'qmigrate', -121),
       ];
 
       const inventory = await inventoryOf(responses);
