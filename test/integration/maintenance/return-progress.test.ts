@@ -1,5 +1,6 @@
 // @extended: It runs whole returns.
 import { expect } from 'chai';
+import { tellGuestStory } from '../../../src/presentation/guest-story.ts';
 import { guestsOfNode } from '../../../src/presentation/node-guests.ts';
 import { openQuickCommandWorld } from '../../support/maintenance/command-world.ts';
 import { DRAIN, sitesToDrain } from '../../support/maintenance/drain-of-three.ts';
@@ -104,8 +105,9 @@ describe('a return that is under way', function () {
     site.change(RETURN);
     await site.pass(15);
     const guests = guestsOfNode(site.nodeOf(202) ?? '', site.guestSources(), site.clock.now());
-    const { mobility, story } = guests.find(({ vmid }) => vmid === 202) ?? expect.fail('202 has no tile.');
-    expect(mobility).to.equal('Planned');
+    const tile = guests.find(({ vmid }) => vmid === 202) ?? expect.fail('202 has no tile.');
+    const story = tellGuestStory(tile, site.guestSources(), site.clock.now());
+    expect(tile.mobility).to.equal('Planned');
     expect(story.facts.map(({ message }) => message)).to.deep.equal([
       'Guest 202 is waiting to return to pve2 for the maintenance soak.',
     ]);

@@ -40,7 +40,7 @@ const ALL_NODES = { nodes: ['*'] };
 function partsOf(advice: { readonly message: string } | undefined): string {
   const message = advice?.message ?? '';
   return Object.entries(PARTS)
-    .filter(([, words]) => (typeof words === 'string' ? message.includes(words) : words.test(message)))
+    .filter(([, words]) => message.includes(words))
     .map(([part]) => part)
     .join(' ');
 }
