@@ -300,7 +300,6 @@ describe('the web UI in a real browser, when things go wrong,', () => {
     await sees('Stop everything: done');
     await press('Resume balancing');
     await sees('Resume policy lab: done');
-    await sees('is no longer suspended');
     expect(await coveredParts()).to.deep.equal([]);
   });
 

@@ -136,7 +136,7 @@ export async function readPreRebootFacts(
   }
 }
 
-function hasGuests(name: string, { cluster }: Inventory): boolean {
+export function hasGuests(name: string, { cluster }: Inventory): boolean {
   const guests = cluster.guests.filter(({ template }) => !template);
   return [...guests, ...cluster.unreadable, ...cluster.incoming].some(({ node }) => node === name);
 }

@@ -1,7 +1,6 @@
 import { ascending, descending } from '../../lib/collections.ts';
 import type { MaintainedNodeView, MaintenanceView } from '../../presentation/cluster-view.ts';
 import type { PreviewView } from '../../presentation/view-preview.ts';
-import { percent } from '../charts/parts.tsx';
 import { FirstItems } from '../components/first-items.tsx';
 import { Message } from '../components/quoted-code.tsx';
 import { StatusIcon } from '../components/status-icon.tsx';
@@ -82,7 +81,7 @@ function Node(node: MaintainedNodeView & Pick<MaintenanceView, 'plan'>) {
   return (
     <li>
       <b>{name}</b>
-      <span class="bars" aria-hidden="true" style={{ '--share': percent(share) }}>
+      <span class="bars" aria-hidden="true" style={{ '--share': `${100 * share}%` }}>
         {Array.from({ length: stages }, (_, index) => (
           <i key={`${index}`} class={index < done ? 'done' : pendingClass(index)} />
         ))}

@@ -1,6 +1,8 @@
 // @extended: It runs a whole operator for each case.
 import { expect } from 'chai';
 import { findCondition } from '../../../src/api/condition-updates.ts';
+import { ordinaryCluster, vm } from '../../support/maintenance/ordinary-clusters.ts';
+import { patchNightLabs } from '../../support/maintenance/patch-night-lab.ts';
 import { REBOOT_WORK, type StopWorld, stopWorlds } from '../../support/maintenance/stop-world.ts';
 
 describe('a maintenance on a bad day', () => {
@@ -41,5 +43,20 @@ describe('a maintenance on a bad day', () => {
     const text = await world.type('drain pve2 --dry-run');
     expect(text).to.include('pve2 is drained, and is off.');
     expect(text).to.not.match(/migrate live|fills memory/);
+  });
+});
+
+describe('the dry run of cslb drain', () => {
+  const open = patchNightLabs();
+
+  it('says that a drained node is off, and does not call it blocked', async () => {
+    const { cslb, control, clock } = await open(ordinaryCluster([vm(100, 'pve1', 4), vm(300, 'pve3', 4)]));
+    await cslb('drain pve3 --yes');
+    expect((await cslb('drain pve3 --dry-run')).text).to.not.include('is off');
+    control.setNodeOffline('pve3');
+    await clock.advance(180_000);
+    expect((await cslb('drain pve3 --dry-run')).text)
+      .to.include('pve3 is drained, and is off.')
+      .and.not.include('Blocked');
   });
 });

@@ -8,9 +8,11 @@ import { permissionsOf } from '../../../balancing/model/permissions.ts';
 import { invalidInput, isOperatorError } from '../../../lib/errors.ts';
 import { abbreviateList, present } from '../../../lib/text/listing.ts';
 import { formatTime } from '../../../lib/timestamp.ts';
+import { hasGuests } from '../../../maintenance/drain/node-facts.ts';
 import { needsCleanup } from '../../../maintenance/hold/hold.ts';
 import { refreshPreview } from '../../../maintenance/preview/refresh-preview.ts';
-import { findCandidates } from '../../../maintenance/state/candidates.ts';
+import { findCandidates, isOffline } from '../../../maintenance/state/candidates.ts';
+import { nodeIn } from '../../../maintenance/state/node-entries.ts';
 import { notQuorate } from '../../../migrations/quorum.ts';
 import { shutDownGuests } from '../../../presentation/maintenance-progress.ts';
 import { withRememberedReads } from '../../../proxmox/proxmox-cluster.ts';
@@ -205,6 +207,13 @@ async function previewOf(
   const inventory = await context.migrations.readInventory(signal);
   if (!inventory.quorate) throw notQuorate();
   if (policy) rejectMisspelledExclusions(inventory.cluster, policy.exclusions);
+  const node = nodeIn(earlier?.status ?? {}, 'Drained')?.name;
+  // A node that is off cannot be surveyed, but the inventory shows that it is still empty.
+  if (node && !rebootsNodes(spec.action) && isOffline(node, inventory) && !hasGuests(node, inventory)) {
+    const notes = [{ node, message: `${node} is drained, and is off.` }];
+    const time = formatTime(inventory.proxmoxTime);
+    return { observedGeneration: 0, time, nodes: [{ name: node }], guests: [], blockers: [], notes };
+  }
   const candidates = await findCandidates(context, inventory);
   await refreshPreview(context, candidates, inventory);
   const { preview } = record.status;

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { readPower, wasShutDown } from '../../../../src/proxmox/nodes/shutdowns.ts';
+import { isShutDown, readPower, wasShutDown } from '../../../../src/proxmox/nodes/shutdowns.ts';
 import { listedBootTime } from '../../../../src/proxmox/responses/node-status.ts';
 import { bind } from '../../../../src/proxmox/responses/reader.ts';
 
@@ -14,7 +14,7 @@ const STATUS = {
 };
 
 /** Answers for pve3, on which the user has stopped all guests five minutes ago. */
-function readerAfterBulkStop(user: string) {
+function readerAfterBulkStop(user: string, ...laterTasks: readonly object[]) {
   const starttime = NOW - 300;
   const upid = `UPID:pve3:0000AAAA:00000001:${starttime.toString(16).toUpperCase()}:stopall::${user}:`;
   const task = {
@@ -29,7 +29,7 @@ function readerAfterBulkStop(user: string) {
   };
   const get = async (path: string) => ({
     proxmoxTime: NOW * 1_000,
-    data: path.endsWith('/status') ? STATUS : [task],
+    data: path.endsWith('/status') ? STATUS : [task, ...laterTasks.map((later) => ({ ...task, ...later }))],
   });
   return bind({ get }, new AbortController().signal);
 }
@@ -50,6 +50,17 @@ describe("a node's boots and shutdowns", () => {
     expect((await readPower(reader, 'pve3', 0)).shutdowns).to.deep.equal([]);
     expect(await wasShutDown(reader, 'pve3', 0)).to.equal(false);
   });
+
+  for (const [sequel, task, isOrderly] of [
+    ["a guest's shutdown", { type: 'qmshutdown', starttime: NOW - 290 }, true],
+    ['a boot', { type: 'startall', starttime: NOW - 290 }, false],
+    ['a backup an hour later', { type: 'vzdump', starttime: NOW + 3_600 }, false],
+    ["another node's boot", { type: 'startall', starttime: NOW, node: 'pve2' }, true],
+  ] as const) {
+    it(`${isOrderly ? 'explain' : 'do not explain'} an outage by a shutdown that ${sequel} has followed`, async () => {
+      expect(await isShutDown(readerAfterBulkStop('root@pam', task), 'pve3')).to.equal(isOrderly);
+    });
+  }
 
   it('show no boot for a node whose statistics have no uptime', () => {
     expect(listedBootTime(0, 500_000)).to.equal(undefined);
