@@ -51,20 +51,20 @@ export function describeRemedy(
   ]).join(' ');
 }
 
-/** Adds the settings that a guest needs once the impasse's own remedy has ended its block. */
+/** Adds the settings that guests need once the impasse's own remedy has ended their block. */
 export function withFurtherSettings(
   impasse: Impasse,
-  { vmid, block }: Pick<SkippedGuest, 'vmid' | 'block'>,
+  staying: readonly Pick<SkippedGuest, 'vmid' | 'block'>[],
   { cluster, settings }: Pick<ClusterIndex, 'cluster' | 'settings'>,
 ): Impasse {
   const index = indexCluster(cluster, settings);
-  const guest = index.guest(vmid);
-  if (guest === undefined) return impasse;
-  const permissions = lackingPermissions(guest, index);
+  const guests = staying.flatMap(({ vmid }) => index.guest(vmid) ?? []);
+  const lacking = guests.flatMap((guest) => lackingPermissions(guest, index));
+  const permissions = ALL_PERMISSIONS.filter((each) => lacking.includes(each));
   const terms = termsOf(settings);
   const sentences = present([
     impasse.remedy,
-    block !== 'TiedToNode' && adviseOnTools(toolTiesOf([guest], settings), settings),
+    staying[0]?.block !== 'TiedToNode' && adviseOnTools(toolTiesOf(guests, settings), settings),
     permissions.length > 0 && `Then set ${listSettings(permissions, terms)}.`,
     needsNewPolicy(permissions, terms) && terms.addPolicy,
   ]);

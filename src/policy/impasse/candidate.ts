@@ -20,6 +20,8 @@ export interface ExplainedImpasse extends Impasse {
   readonly effort?: RemedyEffort;
   /** Set if a minor remedy is worth naming only if it relieves a full node. */
   readonly isSideIssue?: boolean;
+  /** Set if the remedy is worth naming only if it balances the cluster. */
+  readonly mustCure?: boolean;
 }
 
 /** A change that might give an exhausted plan a migration. */

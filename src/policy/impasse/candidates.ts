@@ -1,7 +1,6 @@
 import { BUDGET_SETTINGS, exceeds, withoutBudgets } from '../../balancing/constraints/budget.ts';
-import { guestBlock, lastingBlock } from '../../balancing/constraints/guest-block.ts';
+import { guestBlock } from '../../balancing/constraints/guest-block.ts';
 import { measureKeptRoom } from '../../balancing/constraints/kept-room.ts';
-import { toolTiesOf } from '../../balancing/constraints/node-ties.ts';
 import {
   ownTargetBlock,
   TARGET_UPTIME_SECONDS,
@@ -16,7 +15,7 @@ import { type Cluster, examined, onlineNodes } from '../../balancing/model/clust
 import { exclusionOf, isOpen } from '../../balancing/model/exclusions.ts';
 import { guestLabel } from '../../balancing/model/guest-name.ts';
 import type { Waiver } from '../../balancing/model/impasse.ts';
-import { ALL_PERMISSIONS, type MovePermission, withPermissions } from '../../balancing/model/permissions.ts';
+import { type MovePermission, withPermissions } from '../../balancing/model/permissions.ts';
 import type { BalanceSettings, Plan, PlannedMigration } from '../../balancing/model/plan.ts';
 import { describeKeptRoom } from '../../balancing/model/room-facts.ts';
 import { termsOf } from '../../balancing/model/setting-terms.ts';
@@ -36,6 +35,7 @@ import {
   loadShareOf,
   type StayingGroup,
 } from './obstacles.ts';
+import { type FreedGuests, tiedGuestSets } from './tied-guests.ts';
 
 /** Returns the candidates that apply, the cheapest for the user first. */
 export function listCandidates(
@@ -54,7 +54,7 @@ export function listCandidates(
     ...grantFewerPermissions(stuck, bound),
     permission,
     lowerMinimumGain(stuck),
-    ...guestsToFree(stuck).map((vmids) => freeGuests(vmids, stuck, permission)),
+    ...guestsToFree(stuck).map((freed) => freeGuests(freed, stuck, permission)),
   ].flatMap((each) => each ?? []);
 }
 
@@ -313,26 +313,18 @@ export function includedGuests({ cluster, settings }: StuckPlan): ReadonlySet<nu
  * Returns the sets of guests to free: first those that only a tie holds, because a setting ends a tie, then each node's
  * heaviest group with one reason, and then all guests.
  */
-function guestsToFree(stuck: StuckPlan): readonly ReadonlySet<number>[] {
+function guestsToFree(stuck: StuckPlan): readonly FreedGuests[] {
   const all = includedGuests(stuck);
-  const permitted = indexCluster(stuck.cluster, withPermissions(stuck.settings, ALL_PERMISSIONS));
-  const tied = stuck.cluster.guests.filter((guest) => lastingBlock(guest, permitted)?.kind === 'TiedToNode');
-  // No setting of their tool protects the others, so they come second.
-  const preparable = tied.filter((guest) => !toolTiesOf([guest], stuck.settings).includes('NodeBoundTool'));
   const groups = groupStaying(
     stuck.plan.skipped.filter(({ vmid, block }) => all.has(vmid) && !IDLE_REASONS.includes(block)),
   );
   const heaviest = [...Map.groupBy(groups, ([{ node }]) => node).values()].map(
     (onNode) => maxBy(onNode, (group) => loadShareOf(group, stuck.cluster)) ?? [],
   );
-  const parts = [
-    preparable,
-    preparable.length < tied.length ? tied : [],
-    heaviest.length < groups.length ? heaviest.flat() : [],
-  ];
   return [
-    ...parts.filter(({ length }) => length > 0).map((part) => new Set(part.map(({ vmid }) => vmid))),
-    all,
+    ...tiedGuestSets(stuck),
+    ...(heaviest.length < groups.length ? [{ guests: heaviest.flat() }] : []),
+    { guests: stuck.cluster.guests.filter(({ vmid }) => all.has(vmid)) },
   ];
 }
 
@@ -346,11 +338,12 @@ export function withoutObstacles(settings: BalanceSettings, waiver: Waiver): Bal
 
 /** Frees guests of whatever keeps them, and lifts the policy's limits. The cause is what keeps the guest that then moves. */
 function freeGuests(
-  vmids: ReadonlySet<number>,
+  { guests, mustCure = false }: FreedGuests,
   stuck: StuckPlan,
   permission: CandidateRemedy | undefined,
 ): CandidateRemedy {
   const { plan, cluster, settings } = stuck;
+  const vmids = new Set(guests.map(({ vmid }) => vmid));
   return {
     change: (each) => withoutObstacles(each, { vmids }),
     explain(migration) {
@@ -374,9 +367,14 @@ function freeGuests(
         };
         return { ...found, isSideIssue };
       }
-      const impasse = withFurtherSettings(explainObstacle(obstacle, stuck), obstacle[0], stuck);
-      const effort = obstacle[0].block === 'TiedToNode' ? 'Setting' : 'Guests';
-      return { ...impasse, freed: obstacle, effort, isSideIssue };
+      // One setting frees all tied guests, whereas a change of a guest frees only that guest.
+      const isTied = obstacle[0].block === 'TiedToNode';
+      const impasse = withFurtherSettings(
+        explainObstacle(obstacle, stuck),
+        isTied ? obstacle : [obstacle[0]],
+        stuck,
+      );
+      return { ...impasse, freed: obstacle, effort: isTied ? 'Setting' : 'Guests', isSideIssue, mustCure };
     },
   };
 }

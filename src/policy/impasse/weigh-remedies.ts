@@ -51,7 +51,8 @@ export function weighTrial(
     .map(explain)
     .find(Boolean);
   if (found === undefined) return undefined;
-  const { freed, effort = 'Setting', isSideIssue, ...explained } = found;
+  const { freed, effort = 'Setting', isSideIssue, mustCure, ...explained } = found;
+  if (mustCure && !isCure(trial)) return undefined;
   const impasse = needsOptimize ? withOptimize(explained, stuck) : explained;
   if (freed === undefined) return { impasse, effort, freedGuests: stuck.cluster.guests.length, loadShare: 1 };
   const counted = freed.filter(({ node }) => busy.includes(node));

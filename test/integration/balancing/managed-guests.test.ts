@@ -191,11 +191,24 @@ describe('guests that another tool manages', function () {
     const guests = crowded({}).map((guest) => ({ ...guest, ...FROM_PROVIDER, ...ON_ZFS }));
     const withGpu = vm(110, 'pve1', 8, { config: { agent: AGENT, hostpci0: '0000:01:00' } });
     const site = await balance([...guests.slice(1), withGpu]);
-    expect(site.ready()).not.to.include('device');
+    expect(site.ready()).to.include(POLICY_LINE).and.not.include('device');
     site.edit({ migration: { ...policySpec({}).migration, ...settingsIn(site.ready()) } });
     await site.pass(90);
     expect(site.ready()).to.include('within the tolerance');
   });
+
+  for (const [sharedCount, settings] of [
+    [1, { ignoreTies: ['OtherTool'], localDisks: true }],
+    [5, { ignoreTies: ['OtherTool'] }],
+  ] as const) {
+    it(`get the advice ${JSON.stringify(settings)} if ${sharedCount} of seven VMs have no local disk`, async () => {
+      const guests = crowded(FROM_PROVIDER).map((guest, at) => ({
+        ...guest,
+        ...(at >= sharedCount && ON_ZFS),
+      }));
+      expect(settingsIn((await balance(guests)).ready())).to.deep.equal(settings);
+    });
+  }
 
   it('are named before the device of a larger VM, because a setting frees them', async () => {
     const small = [101, 102, 103].map((vmid) => vm(vmid, 'pve1', 8, TERRAFORM));

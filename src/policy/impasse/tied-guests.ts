@@ -1,0 +1,30 @@
+import { lackingPermissions, lastingBlock } from '../../balancing/constraints/guest-block.ts';
+import { toolTiesOf } from '../../balancing/constraints/node-ties.ts';
+import type { Guest } from '../../balancing/model/cluster.ts';
+import { ALL_PERMISSIONS, withPermissions } from '../../balancing/model/permissions.ts';
+import { indexCluster } from '../../balancing/rules/cluster-index.ts';
+import type { StuckPlan } from './candidate.ts';
+
+/** Guests that a trial plan frees together. */
+export interface FreedGuests {
+  readonly guests: readonly Pick<Guest, 'vmid'>[];
+  /** Whether the remedy counts only if it balances the cluster. Otherwise the user would have to change more later. */
+  readonly mustCure?: boolean;
+}
+
+/**
+ * Returns growing sets of the guests that only ties and permissions hold, the cheapest first: those that need no
+ * permission, then those whose tool, if any, can follow them, and then all.
+ */
+export function tiedGuestSets({ cluster, settings }: StuckPlan): readonly FreedGuests[] {
+  const index = indexCluster(cluster, settings);
+  const permitted = { ...index, settings: withPermissions(settings, ALL_PERMISSIONS) };
+  const tied = cluster.guests.filter((guest) => lastingBlock(guest, permitted)?.kind === 'TiedToNode');
+  const preparable = tied.filter((guest) => !toolTiesOf([guest], settings).includes('NodeBoundTool'));
+  const unhindered = preparable.filter((guest) => lackingPermissions(guest, index).length === 0);
+  return [
+    { guests: unhindered.length < preparable.length ? unhindered : [], mustCure: true },
+    { guests: preparable },
+    { guests: preparable.length < tied.length ? tied : [] },
+  ].filter(({ guests }) => guests.length > 0);
+}
