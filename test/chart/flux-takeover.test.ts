@@ -111,7 +111,7 @@ describe('a policy that has moved from kubectl into Git', () => {
 
     it('is suspended again by Flux if resume has lifted the suspension that kubectl had set', async () => {
       await installRelease(lab, EXAMPLE, valuesOf(firstCommit));
-      await type('kubectl cslb resume --all');
+      await type('kubectl cslb resume');
       expect(await storedSpec(lab)).to.include({ suspend: false });
       await correctDrift(lab, EXAMPLE);
       await expectEqualTo(firstCommit);
