@@ -1,7 +1,8 @@
 import { rebootsNodes } from '../../api/maintenance-actions.ts';
+import { bondsOf } from '../../balancing/constraints/guest-block.ts';
 import { permissionsToMove } from '../../balancing/constraints/mobility.ts';
 import { needsConsent, tieBlockEverywhere, tiesAgainst } from '../../balancing/constraints/node-ties.ts';
-import { type Guest, onlineNodes } from '../../balancing/model/cluster.ts';
+import { examined, type Guest, onlineNodes } from '../../balancing/model/cluster.ts';
 import type { NodeTie, TieKind } from '../../balancing/model/guest-examination.ts';
 import type { BalanceSettings } from '../../balancing/model/plan.ts';
 import type { ClusterIndex } from '../../balancing/rules/cluster-index.ts';
@@ -46,7 +47,7 @@ export function fewestTies(
 
 /**
  * Returns the ties that the guest has to break in order to leave, even with every permission. A drain also asks for
- * them while something else binds the guest, whereas a reboot shuts such a guest down.
+ * them while a device or a volume binds the guest, whereas a reboot shuts such a guest down.
  */
 export function tiesToBreak(guest: Guest, { index, spec }: ConsentScope): readonly NodeTie[] {
   const untied = (kinds: readonly TieKind[]) => ({ ...index, settings: ignoring(index.settings, kinds) });
@@ -55,6 +56,8 @@ export function tiesToBreak(guest: Guest, { index, spec }: ConsentScope): readon
     index,
     (kinds) => permissionsToMove(guest, untied(kinds), horizonOf(spec)).needed !== undefined,
   );
-  if (freeingTies.length > 0 || rebootsNodes(spec.action)) return freeingTies;
+  const examination = examined(guest);
+  const [bond] = examination && !rebootsNodes(spec.action) ? bondsOf(examination, guest, index) : [];
+  if (bond === undefined) return freeingTies;
   return fewestTies([guest], index, (kinds) => tieBlockEverywhere(guest, untied(kinds)) === undefined);
 }

@@ -11,7 +11,7 @@ import { claimCluster, whyPoliciesPending } from '../hold/claim-cluster.ts';
 import { holdLock, readForeignLock } from '../hold/reboot-lock.ts';
 import { advise } from '../state/advice.ts';
 import { isOffline } from '../state/candidates.ts';
-import { type AbsentGuest, absentGuests, homesOf } from '../state/guest-homes.ts';
+import { type AbsentGuest, absentGuests, homesOf, withoutAway } from '../state/guest-homes.ts';
 import { whyHarmed } from '../state/harm.ts';
 import { type MaintenanceContext, REBOOT_POLL_MS, WAITING_POLL_MS } from '../state/maintenance-context.ts';
 import { mayBeDegraded } from '../state/node-defects.ts';
@@ -127,7 +127,7 @@ export function interruptReturn(
 ): Promise<number> {
   const entry: MaintainedNode = { ...node, state: 'Done', since: formatTime(context.clock.now()), reason };
   const event = `${node.name} is rebooted. Its guests return once the maintenance goes on.`;
-  return advance(context, entry, event);
+  return advance(context, entry, event, withoutAway);
 }
 
 /** Continues an interrupted return once nothing is in its way. */

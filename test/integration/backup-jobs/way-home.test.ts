@@ -37,12 +37,11 @@ describe('the return after a reboot', () => {
     expect(site.condition('Complete')?.status).to.equal('True');
   });
 
-  it('ends with the window, and names the backup job as the cause', async () => {
+  it('is interrupted by the end of the window, and is not complete meanwhile', async () => {
     const site = await awaitJob({ windows: [{ schedule: '0 0 * * *', duration: '55m' }] });
     await site.pass(5);
-    expect(site.maintenance().nodes?.[0]?.message).to.include(
-      'the window closed during the wait for a backup job',
-    );
+    expect(site.condition('Ready')?.reason).to.equal('OutsideWindow');
+    expect(site.condition('Complete')?.message).to.include('They return once the maintenance goes on.');
   });
 
   for (const [situation, policy, state] of [

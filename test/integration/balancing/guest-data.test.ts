@@ -164,7 +164,7 @@ describe('a guest whose local volume another guest uses', () => {
     });
     await site.pass(20);
 
-    expect(moved(site), ready()).to.deep.equal([102]);
+    expect(moved(site), ready()).to.deep.equal([102, 102]);
     expect(site.proxmox.cluster.node('pve1').boots).to.equal(1);
     expect([100, 101].map((vmid) => site.proxmox.cluster.guests.get(vmid)?.status)).to.deep.equal([
       'running',

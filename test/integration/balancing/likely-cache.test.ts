@@ -71,9 +71,11 @@ describe('a node of Proxmox VE 8 that uses much memory beside its guests', () =>
     it(`is not filled beyond relieveAbove by ${name} if a service only looks like a cache`, async () => {
       const site = await start([2, 9, 8], { base: { memory: '14Gi' } });
       drain(site);
-      await site.pass(15);
-      expect(site.migrations).to.have.length(9);
-      expect(site.memory()[0]).to.be.at.most(92);
+      for (let minutes = 0; minutes < 15; minutes += 1) {
+        await site.pass(1);
+        expect(site.memory()[0]).to.be.at.most(92);
+      }
+      expect(site.migrations.filter(({ source }) => source === 'pve2')).to.have.length(9);
     });
   }
 

@@ -94,10 +94,10 @@ describe('a guest that has opted out of balancing', () => {
       ).to.have.length(2);
     });
 
-    it(`with ${name} returns to the node of its backup job after a reboot without --return`, async () => {
+    it(`with ${name} returns to the node of its backup job after a reboot with --no-return`, async () => {
       const backupJobs = [{ id: 'own', node: 'pve1', storage: 'local', exclude: [101] }];
       const { run, nodeOf } = await open(site([[4, 4], [4], [4]], traits, 2, { backupJobs }));
-      await run('reboot pve1 --yes');
+      await run('reboot pve1 --yes --no-return');
       expect(nodeOf(100)).to.equal('pve1');
       expect(nodeOf(101)).not.to.equal('pve1');
     });

@@ -67,7 +67,7 @@ describe('cslb reboot', function () {
       const { cslb } = await open(GUESTS);
       const { text } = await cslb(`reboot pve2 --dry-run --policy ${policyWith()}`);
       expect(text).to.include(
-        '202 files (copies 150Gi, down for about 26m), 203 dns (copies 4Gi, down for about 1m)',
+        '202 files (copies 150Gi twice, down for about 52m in all), 203 dns (copies 4Gi twice, down for about 2m in all)',
       );
       expect(text).to.include(
         'Copying keeps 202 files down for longer than a reboot takes: --shut-down-guests',
@@ -85,7 +85,7 @@ describe('cslb reboot', function () {
       });
       const { cslb } = await open([
         container(202, 'pve2', 4, withUnused('150Gi', 'files')),
-        container(203, 'pve2', 1, withUnused('12Gi', 'dns')),
+        container(203, 'pve2', 1, withUnused('8Gi', 'dns')),
       ]);
       const copying = await cslb('drain pve2 --dry-run');
       expect(copying.text).to.include('202 files (copies 150Gi or more, down for an unknown time)');
@@ -94,9 +94,9 @@ describe('cslb reboot', function () {
       );
       const { text } = await cslb(`reboot pve2 --dry-run ${ALL_FLAGS}`);
       expect(text).to.include(
-        '202 files: copying its 150Gi of disks would keep it down for about 26m or longer.',
+        '202 files: copying its 150Gi of disks twice would keep it down for about 52m or longer.',
       );
-      expect(text).to.include('203 dns (copies 12Gi or more, down for an unknown time)');
+      expect(text).to.include('203 dns (copies 8Gi or more twice, down for an unknown time)');
     });
 
     const WITH_UNUSED = container(204, 'pve2', 1, {
@@ -117,7 +117,7 @@ describe('cslb reboot', function () {
     it("counts the datacenter's bandwidth limit for the known part of a copy", async () => {
       const { cslb } = await open([WITH_UNUSED], { options: { bwlimit: 'migration=20480' } });
       const { text } = await cslb(`reboot pve2 --dry-run ${ALL_FLAGS}`);
-      expect(text).to.include('copying its 8Gi of disks would keep it down for about 7m or longer.');
+      expect(text).to.include('copying its 8Gi of disks twice would keep it down for about 14m or longer.');
     });
 
     it('does not claim to count the bandwidth limit in the cost of a copy of unknown length', async () => {
@@ -132,13 +132,13 @@ describe('cslb reboot', function () {
         `reboot pve2 --yes --restart-containers --shut-down-guests --policy ${policyWith()}`,
       );
       expect(code, text).to.equal(0);
-      expect(text).to.include('202 files: copying its 150Gi of disks would keep it down for about 26m.');
+      expect(text).to.include(
+        '202 files: copying its 150Gi of disks twice would keep it down for about 52m.',
+      );
       expect(text).not.to.include('is not used');
-      const places = cluster.guests().map(({ vmid, node, status }) => [vmid, node === 'pve2', status]);
-      expect(places).to.deep.equal([
-        [202, true, 'running'],
-        [203, false, 'running'],
-      ]);
+      const movedVmids = cluster.tasks().flatMap(({ type, vmid }) => (type === 'vzmigrate' ? vmid : []));
+      expect(movedVmids).to.deep.equal([203, 203]);
+      expect(cluster.guests().map(({ status }) => status)).to.deep.equal(['running', 'running']);
     });
 
     it('is matched by `cslb plan`, which shows the same size and downtime for a planned migration', async () => {

@@ -125,7 +125,9 @@ describe('cslb reboot --return', function () {
       [1, 2].map((at) => container(10 * node + 100 + at, `pve${node}`, 2)),
     );
     const { cslb, cluster, control, clock, reboots } = await open(outdatedCluster(guests));
-    await cslb(['reboot', 'pve1', 'pve2', ...CONSENT], { stopsWhen: () => reboots().length === 2 });
+    await cslb(['reboot', 'pve1', 'pve2', '--no-return', ...CONSENT], {
+      stopsWhen: () => reboots().length === 2,
+    });
     await clock.advance(600_000);
     const failing = new Set([111, 112, 121]);
     for (const vmid of failing) control.failNextMigration(vmid, 'migration aborted');

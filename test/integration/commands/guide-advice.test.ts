@@ -56,12 +56,11 @@ describe('a reader who follows a guide', () => {
   });
 
   for (const returns of [true, false])
-    it(`finds a ProxLB group ${returns ? 'at home after a reboot with' : 'away after a reboot without'} --return`, async () => {
-      const flag = quote('coming-from-proxlb', /returns only if .*? the command has `(.*?)`/);
+    it(`finds a ProxLB group ${returns ? 'at home after a reboot' : 'away after a reboot with --no-return'}`, async () => {
       const { run, places } = await start(
         [100, 101].map((vmid) => vm(vmid, 'pve1', 4, { tags: ['plb_affinity_web'] })),
       );
-      const { code, text } = await run(`reboot pve1 --yes${returns ? ` ${flag}` : ''}`, {
+      const { code, text } = await run(`reboot pve1 --yes${returns ? '' : ' --no-return'}`, {
         placement: { proxlbTags: true },
       });
       expect(code, text).to.equal(0);

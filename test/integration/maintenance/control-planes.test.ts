@@ -9,7 +9,8 @@ import { nodes, ordinaryCluster, vm } from '../../support/maintenance/ordinary-c
 const member = (vmid: number, node: string, more: Partial<GuestDocument> = {}) =>
   vm(vmid, node, 8, { name: `cp-${vmid}`, tags: [CONTROL_PLANE_TAG], ...more });
 const PLANE = [1, 2, 3].map((at) => member(100 + at, `pve${at}`));
-const REBOOT = { action: 'Reboot', nodes: ['pve1'], onlyIf: 'Always' };
+/** With `Stay`, a VM returns only because it belongs to a control plane. */
+const REBOOT = { action: 'Reboot', nodes: ['pve1'], onlyIf: 'Always', afterwards: 'Stay' };
 const MAJORITY = 'holds the majority of a Kubernetes control plane (2 of 3 VMs: 101 cp-101, 10';
 const spreadCommand = (node: string | undefined) =>
   `\`pvesh create /nodes/${node}/qemu/101/migrate --target pve1 --online 1 --with-local-disks 1\``;
@@ -126,7 +127,7 @@ describe('a control plane in a NodeMaintenance', function () {
     expect(site.condition('GuestsDisplaced')).to.equal(undefined);
   });
 
-  it('has a warning if the window closes before the return', async () => {
+  it('has a warning if the window closes before the return, and gets its VM back in the next window', async () => {
     const site = await openSite(PLANE);
     const windows = [{ schedule: '20 0 * * *', duration: '30m' }];
     site.maintain({ ...REBOOT, windows, timeouts: { drain: '15m', reboot: '15m' } });
@@ -134,8 +135,11 @@ describe('a control plane in a NodeMaintenance', function () {
     site.operators.at(-1)?.kill();
     await site.pass(30);
     site.restart();
-    await site.complete();
+    await site.pass(10);
     expect(site.warnings('ControlPlaneJoined').join()).to.include(spreadCommand(site.nodeOf(101)));
+    await site.passWithoutOperator(23 * 60);
+    await site.complete();
+    expect(site.nodeOf(101)).to.equal('pve1');
   });
 
   it('gets its VM back in the next window, although that opens a week after an interrupted drain', async () => {

@@ -38,9 +38,10 @@ describe('a maintenance whose target fills up after the first migration', functi
     it(`uses the other node if a user starts a VM, with the action ${spec.action}`, async () => {
       const site = await begin(spec);
       site.control.actAsUser(250, 'start');
-      await site.complete();
+      await site.until(() => ['Drained', 'Rebooting'].includes(site.maintenance().nodes?.[0]?.state ?? ''));
       expect(site.fullest()).to.be.at.most(92);
       expect(site.migrations).to.have.lengthOf(6);
+      await site.complete();
     });
   }
 

@@ -92,7 +92,7 @@ describe('the advice for guests with a home node', () => {
       SET_MIGRATE,
       'for id in vm:101 vm:102 vm:103; do ha-manager set $id --failback 0; done',
     ]);
-    expect(text).to.match(/Then reboot with --return\. After the maintenance, undo .* with --failback 1/);
+    expect(text).to.match(/done`\. After the maintenance, undo .* with --failback 1/);
   });
 
   it('says that a strict rule does not allow a node that it does not list', async () => {

@@ -146,7 +146,12 @@ describe('a reboot in which HA moves the guests', () => {
     const lab = await openLab([...leaving, ...others], RANKED, MIGRATE);
     const { code, text } = await lab.cslb('reboot pve1');
     expect(code, text).to.equal(0);
-    expect([...lab.cluster.guestsOn('pve3')]).to.have.lengthOf(5);
+    expect(
+      lab
+        .migrations()
+        .filter(({ target }) => target === 'pve3')
+        .map(({ vmid }) => vmid),
+    ).to.have.members([102, 103, 104, 105]);
     expect(lab.peakMemory()).to.be.below(0.92);
   });
 
@@ -232,7 +237,6 @@ describe('a reboot in which HA moves the guests', () => {
     expect(text).to.include('down a second time when they return, for about as long: 100 ct-100.');
     expect(text).to.include('HA has restarted containers to move them, and their downtime was not measured.');
     expect(text).not.to.include('Longest downtime');
-    expect(text).not.to.include('Balancing will not bring back');
   });
 
   it('announces no second restart for a container without failback, which HA does not bring back', async () => {
@@ -240,7 +244,7 @@ describe('a reboot in which HA moves the guests', () => {
     const lab = await openLab([withoutFailback, vm(101, 'pve1', 2)], RANKED, HA_BALANCES);
     const { code, text } = await lab.cslb('reboot pve1');
     await lab.pass(10 * 60_000);
-    expect([code, lab.displaced()], text).to.deep.equal([0, [100, 101]]);
+    expect([code, lab.displaced()], text).to.deep.equal([0, [100]]);
     expect(text).to.include('100 ct-100 (by HA)').and.not.include('second time');
   });
 

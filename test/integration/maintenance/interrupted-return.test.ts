@@ -134,11 +134,11 @@ describe("the return of a reboot's last node", function () {
     await site.expectReturn();
   });
 
-  it('is given up if the user removes `afterwards` meanwhile', async () => {
+  it('is given up if the user sets `afterwards: Stay` meanwhile', async () => {
     const site = await settling();
     site.change({ suspend: true });
     await site.pass(10);
-    site.change({ suspend: false, afterwards: undefined });
+    site.change({ suspend: false, afterwards: 'Stay' });
     await site.complete();
     expect(site.away()).to.deep.equal([300, 301]);
   });

@@ -105,7 +105,7 @@ describe('a maintenance', () => {
       expect(condition('Stalled')?.status, condition('Stalled')?.message).not.to.equal('True');
       control.clearFaults();
       await complete();
-      expect(guestsOn('pve1')).to.deep.equal([]);
+      expect(posts('/pve1/qemu/100/migrate')).to.have.lengthOf(1);
     });
   }
 
@@ -146,7 +146,7 @@ describe('a maintenance', () => {
       expect(posts('/migrate')).to.deep.equal([]);
       world.maintain({ clusterRef: { name: 'soak' }, ...REBOOT, migration: { ignoreTies: [kind] } });
       await complete();
-      expect(guestsOn('pve1')).to.deep.equal([]);
+      expect(posts('/pve1/qemu/100/migrate')).to.have.lengthOf(1);
     });
   }
 

@@ -51,11 +51,12 @@ describe('on three nodes that are too full to empty, a maintenance', function ()
   it("previews one shutdown with its cause, and the targets' resulting memory usage", async () => {
     const { rows } = await planOf(REBOOT);
     expect(Object.entries(rows)).to.deep.equal([
-      ['migrate live', '106 metrics (copies 32Gi)'],
-      ['restart', '208 dns (copies 32Gi, down for about 6m)'],
+      ['migrate live', '106 metrics (copies 32Gi twice)'],
+      ['restart', '208 dns (copies 32Gi twice, down for about 12m in all)'],
       ['shut down', '206 db'],
       ['reason', `206 db: ${LACK_OF_MEMORY}.`],
       ['fills memory', 'pve2 to 86.3%, pve1 to 85.6%'],
+      ['note', 'Local disks are copied a second time when their guests return: 106 metrics, 208 dns.'],
     ]);
   });
 

@@ -49,7 +49,7 @@ describe('a reboot whose node only seems to be empty', () => {
       site.maintain(REBOOT);
       await site.complete();
       expect(reboots).to.deep.equal([{ node: 'pve1', running: [] }]);
-      expect(site.nodeOf(101)).to.not.equal('pve1');
+      expect(site.migrations[0]).to.include({ vmid: 101, source: 'pve1' });
     });
   }
 
@@ -114,7 +114,11 @@ for (const [cache, node] of [
 
         const { code, text } = await cslb(words);
         expect(code, text).to.equal(0);
-        expect([nodeOf(100), nodeOf(101)], text).to.deep.equal(['pve3', 'pve3']);
+        const departures = cluster.tasks().filter(({ source }) => source === 'pve1');
+        expect(
+          departures.map(({ vmid, target }) => `${vmid} ${target}`),
+          text,
+        ).to.deep.equal(['100 pve3', '101 pve3']);
       });
     }
   });

@@ -70,7 +70,7 @@ describe('while two nodes reboot and a container is shut down, the progress disp
     for (const node of ['pve1', 'pve2'])
       expect(text).to.contain(`Kernel of ${node}: 7.0.2-6-pve → ${NEW_KERNEL}.`);
     expect(text).to.match(/Longest downtime: \d+m\d*s?, for guests that the reboot of pve2 shut down\./);
-    expect(text).to.match(/Now on pve\d: 100 vm-100 \(from pve1\)\./);
+    expect(text).to.contain('Every guest that was migrated is back on its node.');
   });
 
   it('shows a single view on a terminal, with "node N of 2", each node\'s step and the guests that are down', async () => {
@@ -84,7 +84,7 @@ describe('while two nodes reboot and a container is shut down, the progress disp
     expect(screen).to.match(
       /^\S+ Guests that go down with pve2: .*\n(?: {9}.*\n)*Maintenance kernel: node \d of 2\n {2}Down now: 200 router\.\n/,
     );
-    expect(screen).to.match(/pve2 +●◐○ +is rebooting/);
+    expect(screen).to.match(/pve2 +●◐○○ +is rebooting/);
     expect(screen.match(/Maintenance kernel/g)).to.have.lengthOf(1);
   });
 

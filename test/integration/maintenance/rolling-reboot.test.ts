@@ -16,7 +16,7 @@ describe('a maintenance on a simulated cluster', () => {
     [15, '@extended'],
     [60, '@search'],
   ] as const) {
-    it(`reboots five nodes in turn with none of ${count} guests stopped and at most 1.3 migrations per guest, although the operator is killed after each reboot request ${tier}`, async () => {
+    it(`reboots five nodes in turn with none of ${count} guests stopped and two migrations per guest, although the operator is killed after each reboot request ${tier}`, async () => {
       const { guests = [], ...scenario } = rebootCluster();
       world = await openRebootWorld({
         ...scenario,
@@ -35,7 +35,7 @@ describe('a maintenance on a simulated cluster', () => {
       );
       expect(cluster.guests().filter(({ status }) => status === 'running')).to.have.lengthOf(count);
       const migrations = cluster.tasks().filter(({ type }) => type === 'qmigrate');
-      expect(migrations.length / count).to.be.at.most(1.3);
+      expect(migrations.length / count).to.equal(2);
       expect(world.operators.faults()).to.deep.equal([]);
     }).timeout(1_800_000);
   }

@@ -52,20 +52,20 @@ describe("cslb reboot if another guest has to leave HA's target", () => {
     expect(text).to.include('--failback 0');
   });
 
-  it('leaves that guest on its new node without --return', async () => {
+  it('leaves that guest on its new node with --no-return', async () => {
     const lab = await openLab(GUESTS, RANKED, MIGRATE);
-    const { code, text } = await lab.cslb('reboot pve1');
+    const { code, text } = await lab.cslb('reboot pve1 --no-return');
     expect(code, text).to.equal(0);
     expect(lab.displaced()).to.deep.equal([201]);
   });
 
-  for (const words of ['reboot', 'reboot --return'])
+  for (const words of ['reboot', 'reboot --no-return'])
     it(`keeps the memory limit through every turn of ${words}`, async () => {
       const lab = await openLab(GUESTS, RANKED, MIGRATE);
       const { code, text } = await lab.cslb(words);
       expect(code, text).to.equal(0);
       expect(lab.peakMemory()).to.be.below(MEMORY_LIMIT).and.closeTo(fullestInPreview(text), 0.02);
-      if (words.endsWith('--return')) expect(lab.displaced()).to.deep.equal([]);
+      if (words === 'reboot') expect(lab.displaced()).to.deep.equal([]);
     });
 
   it('completes if the migration that makes room fails once', async () => {
@@ -73,7 +73,9 @@ describe("cslb reboot if another guest has to leave HA's target", () => {
     lab.cluster.injectedFailures.set(201, FAILURE);
     const { code, text } = await lab.cslb('reboot pve1');
     expect(code, text).to.equal(0);
-    expect(lab.migrations().filter(({ vmid }) => vmid === 201)).to.have.lengthOf(2);
+    expect(lab.migrations().filter(({ vmid, source }) => vmid === 201 && source === 'pve2')).to.have.lengthOf(
+      2,
+    );
     expect(lab.peakMemory()).to.be.below(MEMORY_LIMIT);
   });
 
@@ -127,8 +129,10 @@ describe("a NodeMaintenance for which another guest has to leave HA's target", f
     expect(site.state()).to.equal('Draining');
     site.restart();
     await site.watchUntil(site.isComplete);
-    expect(site.migrations.filter(({ vmid }) => vmid === 201)).to.have.lengthOf(2);
-    expect(site.maintenance().history?.[0]?.purpose).to.equal(
+    expect(site.migrations.filter(({ vmid, source }) => vmid === 201 && source === 'pve2')).to.have.lengthOf(
+      2,
+    );
+    expect(site.maintenance().history?.find(({ source }) => source === 'pve2')?.purpose).to.equal(
       'Makes room on pve2 for the guests that HA moves.',
     );
   });

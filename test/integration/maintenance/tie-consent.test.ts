@@ -129,11 +129,11 @@ describe('consent to a maintenance:', function () {
     });
 
     it(`cslb reboot --ignore-tie ${kind} migrates the guest instead of shutting it down`, async () => {
-      const { cslb, nodeOf } = await open(TIED[kind][0]);
+      const { cslb, migrations } = await open(TIED[kind][0]);
       const { code, text } = await cslb(`reboot pve1 --yes --ignore-tie ${kind}`);
       expect(code, text).to.equal(0);
       expect(text).not.to.include('With --ignore-tie');
-      expect(nodeOf(100)).not.to.equal('pve1');
+      expect(migrations()).to.equal(2);
     });
   }
 
@@ -306,10 +306,10 @@ describe('consent to a maintenance:', function () {
   }
 
   for (const [flags, code] of [
-    [[], 0],
-    [['--return'], 2],
+    [['--no-return'], 0],
+    [[], 2],
   ] as const) {
-    const what = code === 2 ? 'with --return needs' : 'without --return needs no';
+    const what = code === 2 ? 'needs' : '--no-return needs no';
     it(`cslb reboot --yes ${what} --copy-local-disks for an HA container whose single copy is within the limit`, async () => {
       const guests = [
         container(101, 'pve1', 1, { disks: [{ storage: 'zfs', size: '200Gi' }] }),

@@ -35,63 +35,13 @@ describe('the preview of a reboot', function () {
   const savePolicy = (spec: object) =>
     labs.save('policy.yaml', JSON.stringify(balancePolicy({ name: 'lab', namespace: 'lab' }, spec)));
 
-  describe('without --return', () => {
-    const STAYING = /Balancing will not bring back the guests that need (.*?), unless .* add --return\./;
-    const COPY = 'reboot pve3 --copy-local-disks --restart-containers --dry-run';
-    async function lackingSettings(
-      guests: Parameters<typeof ordinaryCluster>[0],
-      command = COPY,
-      migration?: object,
-    ) {
-      const { cslb } = await openLab(
-        ordinaryCluster(
-          guests,
-          guests === replicated ? { replication: [{ guest: 302, target: 'pve1' }] } : {},
-        ),
-      );
-      const policy = migration ? ` --policy ${savePolicy({ migration })}` : '';
-      const { code, text } = await cslb(command + policy);
-      expect(code, text).to.equal(0);
-      return STAYING.exec(text)?.[1];
-    }
-    const local = [vm(300, 'pve3', 2, ON_ZFS), container(301, 'pve3', 2)];
-    const replicated = [vm(302, 'pve3', 2, ON_ZFS)];
-
-    it('says which guests balancing will not bring back, and names --return', async () =>
-      expect(await lackingSettings(local)).to.equal(
-        '`migration.containers: Restart` or `migration.localDisks: true`',
-      ));
-
-    it('names only the settings that the policy lacks', async () => {
-      expect(await lackingSettings(local, COPY, { containers: 'Restart' })).to.equal(
-        '`migration.localDisks: true`',
-      );
-      expect(await lackingSettings(local, COPY, { containers: 'Restart', localDisks: true })).to.equal(
-        undefined,
-      );
-    });
-
-    it('says the same of replicated disks, unless the policy may use or copy them', async () => {
-      const command = 'reboot pve3 --dry-run';
-      expect(await lackingSettings(replicated, command)).to.equal('`migration.replicatedDisks: true`');
-      for (const migration of [{ replicatedDisks: true }, { localDisks: true }])
-        expect(await lackingSettings(replicated, command, migration)).to.equal(undefined);
-    });
-
-    it('says nothing of that for VMs on shared storage, with --return, or for a drain', async () => {
-      expect(await lackingSettings([vm(300, 'pve3', 2)])).to.equal(undefined);
-      expect(await lackingSettings(local, `${COPY} --return`)).to.equal(undefined);
-      expect(await lackingSettings(local, COPY.replace('reboot', 'drain'))).to.equal(undefined);
-    });
-  });
-
-  it("names a container's second outage only with --return", async () => {
+  it("names a container's second outage, except with --no-return", async () => {
     const { cslb } = await openLab(ordinaryCluster([container(300, 'pve3', 2, ON_ZFS), vm(301, 'pve3', 2)]));
     const command = 'reboot pve3 --restart-containers --copy-local-disks --dry-run';
-    expect((await cslb(`${command} --return`)).text)
+    expect((await cslb(command)).text)
       .to.include('down a second time when they return, for about as long: 300 ct-300.')
       .and.not.include('not return');
-    expect((await cslb(command)).text).not.to.include('second time');
+    expect((await cslb(`${command} --no-return`)).text).not.to.include('second time');
   });
 
   it('names the VM that a full node does not get back', async () => {

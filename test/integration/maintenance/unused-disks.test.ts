@@ -73,7 +73,7 @@ describe('a guest with a disk on an old storage', function () {
       await site.pass(25);
       expect(site.holds('Complete')).to.equal(true);
       expect(site.guest()).to.include({ node: 'pve1', status: 'running' });
-      expect(site.moved()).to.deep.equal([101]);
+      expect(site.moved()).to.deep.equal([101, 101]);
     });
 
     it(`is not shut down if the storage of an attached disk is disabled (${type})`, async () => {

@@ -90,7 +90,10 @@ describe('a rolling reboot of a drawn lab with containers, local disks, HA, ties
       expect(guests.map(({ vmid }) => site.nodeOf(vmid))).to.deep.equal(guests.map(({ node }) => node));
       for (const { vmid } of guests) {
         const turns = previewedMoves.filter((guest) => guest.vmid === vmid).length;
-        const moves = site.migrations.filter((each) => each.vmid === vmid);
+        // HA's own task only hands the request on.
+        const moves = site.proxmox.cluster.tasks
+          .all()
+          .filter(({ type, migration }) => migration?.vmid === vmid && type !== 'hamigrate');
         expect(moves.length, `the migrations of ${vmid}`).to.be.within(2, 2 * turns);
       }
     });

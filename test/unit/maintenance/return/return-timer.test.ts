@@ -4,7 +4,7 @@ import { timerStart, withReturnTime } from '../../../../src/maintenance/state/dr
 import { interruptedReturn } from '../../../../src/maintenance/state/node-entries.ts';
 import { showOtherPolicy } from '../../../support/guards/balancers.ts';
 import { changeGuest, showNode } from '../../../support/guards/small-cluster.ts';
-import { returnWorld, TIED, withOffline } from '../../../support/maintenance/return-world.ts';
+import { returnWorld, withOffline } from '../../../support/maintenance/return-world.ts';
 import { showCluster } from '../../../support/proxmox-cluster/other-responses.ts';
 
 const IN_BACKUP = { backup: 'Running', lock: 'backup' } as const;
@@ -178,7 +178,11 @@ describe("an interruption of a reboot's return", () => {
   });
 
   it('keeps the return of a tied guest pending with `afterwards: Stay`', async () => {
-    const site = returnWorld('Reboot', { ...TIED, spec: { ...TIED.spec, suspend: true } });
+    const displaced = [{ vmid: 100, home: 'pve1', ties: ['BackupJob'] }];
+    const site = returnWorld('Reboot', {
+      spec: { afterwards: 'Stay', suspend: true },
+      status: { displaced },
+    });
     await site.pass(5);
     expect(site.result()).to.include('They return once the maintenance goes on.');
     site.edit({ suspend: false });
