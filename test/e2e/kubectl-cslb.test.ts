@@ -195,7 +195,7 @@ describe('kubectl cslb, with an operator running,', () => {
       const clusterRef = { name };
       await lab.create(NODE_MAINTENANCES, nodeMaintenance(lab.named(name), { clusterRef }));
     }
-    const [, printed = ''] = (await answer('editor', 'stop --all')).split('Resume each of them later:\n');
+    const [, printed = ''] = (await answer('editor', 'stop --all')).split('To end the stop later:\n');
     const commands = printed.trimEnd().split('\n');
     expect(commands).to.have.lengthOf(1);
     for (const command of commands) await paste('editor', command);

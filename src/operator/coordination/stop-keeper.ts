@@ -60,16 +60,19 @@ export function createStopKeeper({ client, clock, random }: RecordServices, cach
   const clustersBeside = ({ metadata }: Stoppable) =>
     caches.clusters.list().filter((cluster) => cluster.metadata.namespace === metadata.namespace);
 
-  function lastStop(object: Stoppable): Stop | undefined {
+  function recordedStop(object: Stoppable): Stop | undefined {
     const stored = () => clustersBeside(object).flatMap(({ status }) => status?.stops ?? []);
     const stop = known.get(keyOf(object)) ?? stored().find((each) => isFor(each, object));
-    if (stop === undefined || stop === 'Ended') return undefined;
-    return afterResume(stop, clustersBeside(object));
+    return stop === 'Ended' ? undefined : stop;
+  }
+
+  function lastStop(object: Stoppable): Stop | undefined {
+    const stop = recordedStop(object);
+    return stop && afterResume(stop, clustersBeside(object));
   }
 
   function remember(object: Stoppable, stop: Stop | undefined): void {
-    if (!stop && !lastStop(object)) return;
-    setKnown(keyOf(object), stop ?? 'Ended');
+    if (stop || recordedStop(object)) setKnown(keyOf(object), stop ?? 'Ended');
   }
 
   function setKnown(key: string, stop: Stop | 'Ended'): void {
@@ -146,23 +149,24 @@ export function createStopKeeper({ client, clock, random }: RecordServices, cach
   return {
     /**
      * Ends the stops of deleted objects that `resume --all` has named, or that have outlasted the stop of their
-     * namespace. Returns the stops that the PveCluster still has to store.
+     * namespace. Returns the stops that the PveCluster has to store. A new PveCluster takes over the remaining ones,
+     * so that `resume --all` and a later process find them.
      */
     expireStops(cluster: StoredCluster): Stop[] {
       const { namespace } = cluster.metadata;
-      rememberStored(cluster);
-      for (const [key, stop] of known) {
-        if (stop === 'Ended' || key !== keyIn(namespace, stop) || !isDeleted(namespace, stop)) continue;
+      const storedStops = cluster.status?.stops ?? [];
+      const storedEntries = storedStops.map((stop) => [keyIn(namespace, stop), stop] as const);
+      const stopsOfDeleted = [...new Map([...storedEntries, ...known])].flatMap(([key, stop]) => {
+        if (stop === 'Ended' || key !== keyIn(namespace, stop) || !isDeleted(namespace, stop)) return [];
         const since = missingSince.get(stop) ?? clock.monotonic();
         const isOutlived = clock.monotonic() - since >= RECREATION_MS && isAtWork(namespace);
         const rest = isOutlived ? undefined : afterResume(stop, [cluster]);
         if (rest) missingSince.set(rest, since);
-        known.set(key, rest ?? 'Ended');
-      }
-      return (cluster.status?.stops ?? []).flatMap((stop) => {
-        const rest = isDeleted(namespace, stop) ? known.get(keyIn(namespace, stop)) : undefined;
-        return rest === 'Ended' ? [] : (rest ?? stop);
+        setKnown(key, rest ?? 'Ended');
+        return rest ?? [];
       });
+      const stopsOfLive = storedStops.filter((stop) => !isDeleted(namespace, stop));
+      return [...stopsOfDeleted, ...stopsOfLive].slice(-CLUSTER_LIMITS.stops);
     },
     /** Returns the object's suspension, including a stop that it inherits now, once the PveCluster has that stop. */
     async keep(object: Stoppable, signal: AbortSignal): Promise<Suspension | undefined> {

@@ -44,7 +44,7 @@ describe('a stop and its end', () => {
         expect(await stored()).to.deep.equal(before);
 
         const printed = (await world.type('stop --all')).match(/(?<=^ {2}kubectl cslb )resume .*/gm) ?? [];
-        expect(printed).to.have.lengthOf(2);
+        expect(printed).to.have.lengthOf(1);
         for (const words of printed) await world.type(words);
         expect(await world.startsWork()).to.equal(false);
         expect(await stored()).to.deep.equal(before);

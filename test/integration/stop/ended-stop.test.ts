@@ -1,6 +1,7 @@
 // @extended: It runs a whole operator for each case.
 import { expect } from 'chai';
 import { NEVER_ABORTED } from '../../../src/lib/abort.ts';
+import { PVE_CLUSTERS, type StoredCluster } from '../../../src/resources/kinds.ts';
 import {
   FROM_GIT,
   POLICY_WORK,
@@ -10,6 +11,7 @@ import {
 } from '../../support/maintenance/stop-world.ts';
 
 const OVER_A_DAY_MINUTES = 25 * 60;
+const JULY = [{ schedule: '0 1 1 7 *', duration: '5h' }];
 
 describe('a new reboot with the name of one that was pruned during a stop', function () {
   this.timeout(120_000);
@@ -17,7 +19,7 @@ describe('a new reboot with the name of one that was pruned during a stop', func
 
   async function pruned(...commands: readonly string[]): Promise<StopWorld> {
     const world = await open();
-    await world.create(REBOOT_WORK, { windows: [{ schedule: '0 1 1 7 *', duration: '5h' }] }, FROM_GIT);
+    await world.create(REBOOT_WORK, { windows: JULY }, FROM_GIT);
     await world.passMinutes(0.5);
     for (const words of commands) await world.type(words);
     await world.remove(REBOOT_WORK);
@@ -38,6 +40,18 @@ describe('a new reboot with the name of one that was pruned during a stop', func
   const removePolicy = ({ client, namespace }: StopWorld) =>
     client.delete(POLICY_WORK.kind, { namespace, name: 'lab' }, NEVER_ABORTED);
 
+  async function recreateCluster({ client, namespace, passMinutes }: StopWorld): Promise<void> {
+    const metadata = { namespace, name: 'lab' };
+    const { apiVersion, kind, spec } =
+      (await client.get<StoredCluster>(PVE_CLUSTERS, namespace, 'lab', NEVER_ABORTED)) ??
+      expect.fail('The PveCluster is gone.');
+    const manifest = { apiVersion, kind, metadata, spec };
+    await client.delete(PVE_CLUSTERS, metadata, NEVER_ABORTED);
+    await passMinutes(0.5);
+    await client.create(PVE_CLUSTERS, manifest, NEVER_ABORTED);
+    await passMinutes(1);
+  }
+
   it('runs right after resume --all, which names the deleted object once @core', async () => {
     const world = await pruned('stop --all');
     expect(await world.type('resume --all')).to.include(
@@ -55,6 +69,40 @@ describe('a new reboot with the name of one that was pruned during a stop', func
     await world.create(REBOOT_WORK, {}, FROM_GIT);
     world.startOperator();
     expect(await world.startsWork()).to.equal(true);
+  });
+
+  it('runs after the command that the stop has printed', async () => {
+    const world = await pruned();
+    await world.create(REBOOT_WORK, { windows: JULY }, FROM_GIT);
+    const [, words = ''] = /^ {2}kubectl cslb (.*?) --namespace/m.exec(await world.type('stop --all')) ?? [];
+    await world.remove(REBOOT_WORK);
+    await world.type(words);
+    expect(await runsAfterCommit(world)).to.equal(true);
+  });
+
+  it('runs after resume --all if the PveCluster was created again during the stop', async () => {
+    const world = await pruned('stop --all');
+    await recreateCluster(world);
+    await world.type('resume --all');
+    expect(await runsAfterCommit(world)).to.equal(true);
+  });
+
+  it('inherits the stop after a restart if the PveCluster was created again during the stop', async () => {
+    const world = await pruned('stop --all');
+    await recreateCluster(world);
+    restart(world);
+    expect(await runsAfterCommit(world)).to.equal(false);
+  });
+
+  it('is not stopped again if a new PveCluster lacks the annotation of resume --all', async () => {
+    const world = await pruned('stop --all');
+    world.killOperator();
+    await world.create(REBOOT_WORK, { windows: JULY }, FROM_GIT);
+    await world.type('resume --all');
+    world.startOperator();
+    await world.passMinutes(1);
+    await recreateCluster(world);
+    expect((await world.read(REBOOT_WORK)).status).to.not.have.property('suspension');
   });
 
   it('inherits a later stop, although resume --all has ended the first one', async () => {

@@ -39,8 +39,6 @@ const MAX_REQUESTS = 10;
 const SLOW_REQUEST_MS = 200;
 const RETRY_TIMEOUT_MS = 300_000;
 const BACKOFF_MS = { base: 1_000, cap: 15_000 } as const;
-/** If more objects than this were suspended, one `resume --all` is printed instead of a command for each. */
-const MAX_COMMANDS = 10;
 
 /** The changes that `--all` makes. It never ends a suspension. */
 type StopChange = 'Stop' | 'EndStop';
@@ -68,8 +66,8 @@ export async function setSuspendOnAll(
   if (policies.error && maintenances.error) throw policies.error;
   const errors = [policies, maintenances].flatMap(({ error }) => error ?? []);
   const found = [...policies.found, ...maintenances.found];
-  // An object that could not be listed would pass for a deleted one.
   const isPartial = policies.isPartial || maintenances.isPartial;
+  // An object that could not be listed would pass for a deleted one.
   const deleted = suspend || errors.length > 0 ? [] : await resumeDeleted(request, found, retry, isPartial);
   if (found.length + errors.length + deleted.length === 0)
     throw invalidInput('there is no BalancePolicy and no NodeMaintenance.');
@@ -126,24 +124,20 @@ async function resumeDeleted(
   const { found, error } = await findAll<StoredCluster>(request, PVE_CLUSTERS, retry, isPartial);
   if (error && error.code !== 'Forbidden')
     return [{ title: 'What was deleted during the stop', error: error.message }];
-  return (await Promise.all(found.map((cluster) => endDeletedStops(request, cluster, liveObjects)))).flat();
+  const results = await Promise.all(found.map((cluster) => endDeletedStops(request, cluster, liveObjects)));
+  // Each PveCluster of a namespace lists the same deleted objects.
+  return [...indexBy(results.flat(), ({ title, error }) => `${title} ${error}`).values()];
 }
 
 function resumeAdvice(suspended: readonly Pausable[], request: PolicyCommandInput): readonly string[] {
   if (suspended.length === 0) return [];
   const [namespace, ...others] = new Set(suspended.map(({ metadata }) => metadata.namespace));
   const scope = others.length === 0 ? ` --namespace ${namespace}` : '';
-  const commands =
-    suspended.length > MAX_COMMANDS
-      ? [inContext(request, `kubectl cslb resume --all${scope}`)]
-      : suspended.map((object) =>
-          request.commandFor(hasOwnSuspension(object) ? 'resume --stop-only' : 'resume', object),
-        );
   const earlier = abbreviateList(suspended.filter(hasOwnSuspension).map(objectKey));
   return [
     ...(earlier ? request.wrap(`The end of this stop keeps the earlier suspension of ${earlier}.`) : []),
-    'Resume each of them later:',
-    ...commands.map((command) => `  ${command}`),
+    'To end the stop later:',
+    `  ${inContext(request, `kubectl cslb resume --all${scope}`)}`,
   ];
 }
 

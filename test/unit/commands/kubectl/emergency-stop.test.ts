@@ -221,8 +221,14 @@ describe('a stop with kubectl cslb', () => {
     beforeEach(() => {
       const cluster = demoCluster(VERSION);
       const stop = { kind: 'NodeMaintenance', name: 'kernel', uid: 'deleted', since: SINCE } as const;
-      server.put({ ...cluster, status: { ...cluster.status, stops: [stop] } });
+      const status = { ...cluster.status, stops: [stop] };
+      for (const name of ['lab', 'office'])
+        server.put({ ...cluster, metadata: { ...cluster.metadata, name }, status });
       put({ annotations: STOP });
+    });
+
+    it('is named once by resume --all, although two PveClusters list it', async () => {
+      expect((await run('resume --all')).text.match(/The deleted NodeMaintenance/g)).to.have.lengthOf(1);
     });
 
     it('makes resume --all exit with 1 if the user may not change the PveCluster', async () => {

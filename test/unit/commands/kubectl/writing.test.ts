@@ -217,7 +217,7 @@ describe('kubectl cslb, when it changes policies,', () => {
         'pve3 is being rebooted for proxmox/kernel. The operator waits for it, and then starts the guests 105, 107 again.',
       );
       expect(stdout).to.match(
-        /Resume each of them later:\n {2}kubectl cslb resume lab --namespace proxmox .*\n {2}kubectl cslb resume --maintenance kernel --namespace proxmox --kubeconfig .*\n$/,
+        /To end the stop later:\n {2}kubectl cslb resume --all --namespace proxmox --kubeconfig .*\n$/,
       );
       const report = JSON.parse((await run('stop', '--all', '-o', 'json')).stdout);
       expect(report.policies).to.have.lengthOf(1);
@@ -233,24 +233,8 @@ describe('kubectl cslb, when it changes policies,', () => {
       ]);
     });
 
-    it('says how to resume each of them', async () => {
+    it('prints the command that ends the stop, with a namespace only if all objects share it', async () => {
       put();
-      put({}, {}, { name: 'test' });
-      const maintenance = demoMaintenance({});
-      server.put(maintenance, { ...maintenance, metadata: { ...maintenance.metadata, name: 'firmware' } });
-      const { stdout } = await run('stop', '--all');
-
-      const [, commands = ''] = stdout.split('Resume each of them later:\n');
-      expect(commands.match(/(?<=^ {2}kubectl )cslb resume(?: --maintenance)? \S+/gm)).to.deep.equal([
-        'cslb resume lab',
-        'cslb resume test',
-        'cslb resume --maintenance kernel',
-        'cslb resume --maintenance firmware',
-      ]);
-    });
-
-    it('gives one command for all policies if there are many', async () => {
-      for (let index = 0; index < 11; index += 1) put({}, {}, { name: `lab-${index}` });
       expect((await run('stop', '--all')).stdout).to.match(
         /later:\n {2}kubectl cslb resume --all --namespace proxmox .*\n$/,
       );
