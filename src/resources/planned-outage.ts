@@ -1,7 +1,7 @@
 import { findCondition } from '../api/condition-updates.ts';
 import type { MaintainedNode } from '../api/generated/node-maintenance.ts';
 import { rebootsNodes } from '../api/maintenance-actions.ts';
-import { isActiveNode, isBeforeReboot } from '../api/node-states.ts';
+import { isRebooting } from '../api/node-states.ts';
 import { matchesAnyGlob } from '../lib/text/glob.ts';
 import type { StoredMaintenance, StoredPolicy } from './kinds.ts';
 
@@ -10,7 +10,7 @@ import type { StoredMaintenance, StoredPolicy } from './kinds.ts';
 /** Whether a maintenance is rebooting the node, or has drained it so that it can be switched off, and no guest has returned. */
 export function mayBeOff(node: MaintainedNode, { spec }: StoredMaintenance): boolean {
   if (!rebootsNodes(spec.action)) return node.state === 'Drained' || node.reason === 'AwaitingNode';
-  return isActiveNode(node) && !isBeforeReboot(node);
+  return isRebooting(node);
 }
 
 export function isDrainedByPolicy(

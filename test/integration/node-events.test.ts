@@ -68,4 +68,17 @@ describe('the PveCluster of a node that goes offline', () => {
     await world.passMinutes(15);
     expect(await nodeEvents(world)).to.deep.equal([PLANNED, BACK]);
   });
+
+  it('warns if a rebooted node fails while its guests return, and the status command names it', async () => {
+    const world = await open();
+    await world.create(REBOOT_WORK, { nodes: ['pve3'] });
+    const isReturning = async () => {
+      const { kind, status } = await world.read(REBOOT_WORK);
+      return kind === 'NodeMaintenance' && status?.nodes?.[0]?.state === 'Returning';
+    };
+    while (!(await isReturning())) await world.passMinutes(0.1);
+    await change(world, 'setNodeOffline');
+    expect((await nodeEvents(world)).at(-1)).to.equal(FAILED);
+    expect((await world.run('status')).stdout).to.include('pve3 is offline');
+  });
 });

@@ -54,13 +54,18 @@ describe("a node's boots and shutdowns", () => {
   for (const [sequel, task, isOrderly] of [
     ["a guest's shutdown", { type: 'qmshutdown', starttime: NOW - 290 }, true],
     ['a boot', { type: 'startall', starttime: NOW - 290 }, false],
-    ['a backup an hour later', { type: 'vzdump', starttime: NOW + 3_600 }, false],
+    ["a guest's start", { type: 'qmstart', starttime: NOW - 200 }, false],
     ["another node's boot", { type: 'startall', starttime: NOW, node: 'pve2' }, true],
   ] as const) {
     it(`${isOrderly ? 'explain' : 'do not explain'} an outage by a shutdown that ${sequel} has followed`, async () => {
       expect(await isShutDown(readerAfterBulkStop('root@pam', task), 'pve3')).to.equal(isOrderly);
     });
   }
+
+  it('explain an outage by a shutdown after an earlier boot', async () => {
+    const reader = readerAfterBulkStop('root@pam', { type: 'startall', starttime: NOW - 3_600 });
+    expect(await isShutDown(reader, 'pve3')).to.equal(true);
+  });
 
   it('show no boot for a node whose statistics have no uptime', () => {
     expect(listedBootTime(0, 500_000)).to.equal(undefined);
