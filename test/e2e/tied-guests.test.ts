@@ -74,7 +74,9 @@ describe('a guest that is tagged terraform', () => {
     try {
       await world.pass(10_000);
       for (const words of ['why 101', 'plan']) {
-        expect((await world.run(words)).text, words)
+        const { text } = await world.run(words);
+        expect(text.match(/ignore_changes/g), words).to.have.length(1);
+        expect(text, words)
           .to.include('its tags contain "terraform"')
           .and.include('lifecycle { ignore_changes = [node_name] }')
           .and.include('migration.ignoreTies: [OtherTool]');

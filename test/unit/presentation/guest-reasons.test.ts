@@ -1,6 +1,7 @@
 import { expect } from 'chai';
 import type { ExplainedGuest } from '../../../src/balancing/diagnostics/explained-guests.ts';
 import { explainGuest } from '../../../src/presentation/guest-reasons.ts';
+import { type GuestSources, tellGuestStory } from '../../../src/presentation/guest-story.ts';
 
 const GUEST: ExplainedGuest = {
   ...{ vmid: 104, type: 'qemu', name: 'db', node: 'pve1', tags: [], reason: 'NotNeeded' },
@@ -61,6 +62,19 @@ describe('the explanation of why a guest stays', () => {
     expect(why).to.include(detail);
     expect(obstacles).to.deep.equal([{ nodes: ['pve2'], why: 'the same reason (pve2)' }]);
   });
+
+  for (const [reason, kind] of [
+    ['TiedToNode', 'Blocked'],
+    ['CoolingDown', 'Resting'],
+  ] as const) {
+    it(`is ${kind} during a cooldown if its report says ${reason}`, () => {
+      const cooldowns = [{ vmid: 104, until: '01:00 UTC', failures: 0 }];
+      const guestWork = { migrations: [], planned: [], fates: [], cooldowns };
+      const sources = { guestWork, nodes: [], guests: [] } as unknown as GuestSources;
+      const { facts } = tellGuestStory({ ...GUEST, reason }, sources, 0);
+      expect(facts.map((fact) => fact.kind)).to.deep.equal([kind]);
+    });
+  }
 
   it('says once what keeps it from several nodes', () => {
     const detail = "rule 'm' of the policy keeps it together with guests that are not on this node";
