@@ -24,15 +24,13 @@ type Values = readonly number[];
 
 /** Parses a schedule such as `sun..thu 01:00`, `0/15` or `sat *-1..7 15:00`. Returns undefined if Proxmox refuses it. */
 export function parseCalendarEvent(schedule: string): CalendarEvent | undefined {
-  const local = schedule.trim().replace(/ *UTC$/, '');
-  const [, days, date, time] =
-    /^([a-z][a-z,.]*)?[ \t]*(\S*-(?:\*(?:\/\d+)?|[\d.,/]+))?[ \t]*(\S+)?$/i.exec(
-      KEYWORDS.get(local) ?? local,
-    ) ?? [];
-  if ((days ?? date ?? time) === undefined) return undefined;
+  const local = schedule.trim().replace(/UTC$/, '').trimEnd();
+  if (local === '') return undefined;
+  const [days, afterDays] = take(/^[a-z][a-z,.]*/i, KEYWORDS.get(local) ?? local);
+  const [date, time] = take(/^(?:[\d*.,/]+-)+(?:\*(?:\/\d+)?|[\d.,/]+)/, afterDays);
   const weekdays = parseWeekdays(days ?? 'mon..sun');
   const isDate = parseDate(date ?? '*-*');
-  const [hours, minutes, seconds] = parseTime(time ?? '0:0');
+  const [hours, minutes, seconds] = parseTime(time || '0:0');
   if (!weekdays || !isDate || !hours || !minutes || !seconds) return undefined;
   const times = hours.flatMap((hour) =>
     minutes.flatMap((minute) => seconds.map((second) => 1_000 * (3_600 * hour + 60 * minute + second))),
@@ -47,6 +45,12 @@ export function parseCalendarEvent(schedule: string): CalendarEvent | undefined 
     }
     return Number.POSITIVE_INFINITY;
   };
+}
+
+/** Splits a part off the start of a schedule, if it is there. The space after the part is optional. */
+function take(part: RegExp, text: string): readonly [string | undefined, string] {
+  const [found] = part.exec(text) ?? [];
+  return [found, text.slice(found?.length).trimStart()];
 }
 
 /** Expands a list of days and ranges, from 0 for Monday. A range may wrap around the end of the week. */

@@ -1,5 +1,5 @@
 import type { MigrationEntry } from '../../api/generated/balance-policy.ts';
-import { MAX_NODE_CLOCK_SKEW_MS } from '../../proxmox/clock-skew.ts';
+import { MAX_NODE_CLOCK_SKEW_MS } from '../../proxmox/responses/clock-skew.ts';
 import { tasksNewerThan } from '../../proxmox/responses/upid.ts';
 import type { TrackingContext } from '../migration-context.ts';
 import { entryScratch } from '../migration-scratch.ts';

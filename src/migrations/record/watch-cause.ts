@@ -1,5 +1,5 @@
 import type { WatchedGuest } from '../../api/generated/pve-cluster.ts';
-import { MAX_NODE_CLOCK_SKEW_MS } from '../../proxmox/clock-skew.ts';
+import { MAX_NODE_CLOCK_SKEW_MS } from '../../proxmox/responses/clock-skew.ts';
 
 /** Whether a watched or harmed guest is listed because a node's reboot has started it, and not for a migration. */
 export function isStartedByReboot({ migration }: Pick<WatchedGuest, 'migration'>): boolean {

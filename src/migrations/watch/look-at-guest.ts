@@ -1,7 +1,7 @@
 import { isRecent } from '../../lib/clock.ts';
 import { ifNodeResponds } from '../../lib/local-error.ts';
-import { MAX_NODE_CLOCK_SKEW_MS } from '../../proxmox/clock-skew.ts';
 import type { RestartCause } from '../../proxmox/guests/down-cause.ts';
+import { MAX_NODE_CLOCK_SKEW_MS } from '../../proxmox/responses/clock-skew.ts';
 import { isMigrateTask } from '../../proxmox/responses/upid.ts';
 import type { Sighting } from '../guest-watch.ts';
 import { awaitsHa, STARTUP_TIMEOUT_MS } from '../outcome/arrival.ts';

@@ -1,7 +1,7 @@
 import type { Guest } from '../../balancing/model/cluster.ts';
 import { isRecent } from '../../lib/clock.ts';
 import { ascending, unique } from '../../lib/collections.ts';
-import { MAX_NODE_CLOCK_SKEW_MS } from '../clock-skew.ts';
+import { MAX_NODE_CLOCK_SKEW_MS } from '../responses/clock-skew.ts';
 import { taskList } from '../responses/cluster.ts';
 import { type BoundReader, ifReadable, unlessError } from '../responses/reader.ts';
 import { integer, list, object } from '../responses/schema.ts';

@@ -1,7 +1,7 @@
 import type { Cluster, ClusterNode, Guest, UnreadableGuest } from '../../balancing/model/cluster.ts';
 import { isUptimeSinceMigration } from '../../balancing/model/guest-activity.ts';
 import { ascending, indexBy } from '../../lib/collections.ts';
-import { MAX_NODE_CLOCK_SKEW_MS } from '../clock-skew.ts';
+import { MAX_NODE_CLOCK_SKEW_MS } from '../responses/clock-skew.ts';
 import type { TaskEntry } from '../responses/cluster.ts';
 import {
   type GuestResource,

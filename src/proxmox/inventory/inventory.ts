@@ -3,7 +3,7 @@ import { type Cluster, type ClusterNode, onlineNodes } from '../../balancing/mod
 import { NEVER_ABORTED } from '../../lib/abort.ts';
 import { indexBy, sum, unique } from '../../lib/collections.ts';
 import { OperatorError } from '../../lib/errors.ts';
-import { MAX_NODE_CLOCK_SKEW_MS } from '../clock-skew.ts';
+import { MAX_NODE_CLOCK_SKEW_MS } from '../responses/clock-skew.ts';
 import { type ClusterStatus, MAX_NODES, type TaskEntry } from '../responses/cluster.ts';
 import { isGuest } from '../responses/cluster-resources.ts';
 import { listedBootTime } from '../responses/node-status.ts';

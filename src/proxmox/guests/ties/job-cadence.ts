@@ -32,10 +32,7 @@ const SCHEDULE = new RegExp(
 
 /** A schedule that cannot be parsed gets a cadence that only the same text makes up for. */
 export function cadenceOf(schedule: string): Cadence {
-  const text = schedule
-    .toLowerCase()
-    .trim()
-    .replace(/ *utc$/, '');
+  const text = schedule.toLowerCase().trim().replace(/utc$/, '').trim();
   const [isParsed, days = 'mon..sun', year = '*', month = '*', day = '*', time = '0:0'] =
     SCHEDULE.exec(KEYWORDS.get(text) ?? text) ?? [];
   const weekdays = weekdaysOf(days);
