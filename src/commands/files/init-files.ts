@@ -21,11 +21,7 @@ const MODE_LINES = `  # Approve: cslb balance asks before it migrates. A schedul
 const STORED_MODE_LINES = `  # Nothing migrates while the configuration file has dry_run. Approve asks before each plan.
   mode: Automatic`;
 
-export function firstPolicyText(strategy: string): string {
-  return policyText(strategy, MODE_LINES);
-}
-
-function policyText(strategy: string, modeLines: string): string {
+export function firstPolicyText(strategy: string, modeLines = MODE_LINES): string {
   return `${POLICY_HEADER}apiVersion: ${API_VERSION}
 kind: BalancePolicy
 metadata: {name: cslb}
@@ -63,7 +59,7 @@ export async function policyContent(file: string): Promise<PolicyContent> {
   if (text === undefined) return 'Unreadable';
   if (!text.startsWith(POLICY_HEADER.trimEnd())) return 'Other';
   const writtenTexts = ['Cslb', 'Optimize'].flatMap((strategy) =>
-    [MODE_LINES, STORED_MODE_LINES].map((modeLines) => policyText(strategy, modeLines)),
+    [MODE_LINES, STORED_MODE_LINES].map((modeLines) => firstPolicyText(strategy, modeLines)),
   );
   return writtenTexts.includes(text) ? 'Untouched' : 'Edited';
 }
