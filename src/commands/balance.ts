@@ -22,7 +22,7 @@ import { balancePolicy } from './balance/balance-spec.ts';
 import { warnOfOverrides } from './balance/overridden-settings.ts';
 import { isRareRun } from './balance/previous-run.ts';
 import { type BalanceRun, runBalance } from './balance/run-balance.ts';
-import { asksFirst, requireCluster, unattendedError } from './balance/run-consent.ts';
+import { asksFirst, requireCluster } from './balance/run-consent.ts';
 import type { Command, CommandIo, ExitCode, TextSink } from './command.ts';
 import { CONNECTION_OPTIONS } from './connection/connection-options.ts';
 import { type LiveCluster, withLiveCluster } from './connection/live-cluster.ts';
@@ -89,8 +89,6 @@ async function balanceAs(program: BalanceProgram, args: readonly string[], io: C
   const location = stateLocation(options.run.state, mountPoint);
   const source = file === undefined ? undefined : await loadPolicyFile(file, io);
   const policy = source?.object;
-  const checkPolicy =
-    source && location.kind === 'Shared' ? detectPolicyChange(source.file, source.text) : undefined;
   const given = balancePolicy(options, policy?.spec).spec;
   if (!options.run.quiet)
     warnOfOverrides(source, given, { ...options.places, configFile: options.configFile }, io);
@@ -102,8 +100,10 @@ async function balanceAs(program: BalanceProgram, args: readonly string[], io: C
   });
   const { 'accept-harm': acceptedUntil } = options.run;
   const isDryRun = given.mode === 'DryRun' && acceptedUntil === undefined;
-  const needsApproval = asksFirst(options, source) && !isDryRun && acceptedUntil === undefined;
-  if (needsApproval && !io.canPrompt) throw unattendedError(options, source);
+  const needsApproval = !isDryRun && acceptedUntil === undefined && asksFirst(options, source, io);
+  // Whoever reads a plan may exclude one of its guests before answering.
+  const watchesPolicy = needsApproval || location.kind === 'Shared';
+  const checkPolicy = source && watchesPolicy ? detectPolicyChange(source.file, source.text) : undefined;
   const spec = needsApproval ? { ...given, mode: 'Approve' as const } : given;
   // A dry run of the timer takes the lock too, so that only one node reads the cluster and logs a plan.
   const sharedLock =
@@ -321,6 +321,8 @@ function reportResult(
     const message = printable(result.message);
     const lines = io.isTerminal ? wrapText(message, io.screenSize().columns - 1) : [message];
     (result.isGood ? resultOutput : io.stderr).write(`${lines.join('\n')}\n`);
+    if (result.isGood && options.origin === 'Found' && record.policy.spec.mode === 'Approve')
+      progressOutput.write('\nTo check the balance again, run:\n  cslb plan\n');
   }
   return result.isGood ? 0 : 1;
 }

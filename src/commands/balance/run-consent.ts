@@ -29,18 +29,15 @@ export function requireCluster({ origin }: BalanceOptions, program: BalanceProgr
   );
 }
 
-/** Whether a run asks before it migrates. A set-up that was found asks, even if its policy is automatic. */
-export function asksFirst({ origin }: BalanceOptions, policy: PolicyFile | undefined): boolean {
-  return origin === 'Found' || policy?.object.spec.mode === 'Approve';
-}
-
-/** Returns the error for a run that has to ask, and has no terminal. It names every change that the run needs. */
-export function unattendedError(
-  { origin, configFile }: BalanceOptions,
-  policy: PolicyFile | undefined,
-): Error {
-  const foundFile = origin === 'Found' ? configFile : undefined;
+/**
+ * Whether a run asks before it migrates. A set-up that was found asks, even if its policy is automatic.
+ * @throws OperatorError `InvalidInput` if the run has to ask, and has no terminal
+ */
+export function asksFirst(options: BalanceOptions, policy: PolicyFile | undefined, io: CommandIo): boolean {
+  const foundFile = options.origin === 'Found' ? options.configFile : undefined;
   const asksByPolicy = policy?.object.spec.mode === 'Approve';
+  if (!asksByPolicy && foundFile === undefined) return false;
+  if (io.canPrompt) return true;
   const cause = asksByPolicy
     ? `${policy.file}: mode Approve needs a terminal or the operator`
     : `${foundFile}: a set-up that you have not named needs a terminal`;
@@ -48,7 +45,7 @@ export function unattendedError(
     asksByPolicy && 'set `mode: Automatic`',
     foundFile !== undefined && `pass \`--config-file ${shellQuote(foundFile)}\``,
   ]);
-  return invalidInput(
+  throw invalidInput(
     `${cause}, so nothing was migrated. Run this command on a terminal, add --dry-run, or ${changes.join(' and ')}.`,
   );
 }

@@ -209,10 +209,12 @@ for (const { version, name, install } of CASES) {
           expect(steps.map(({ screen }) => screen.trimEnd().split('\n').at(-1)?.trim())).to.deep.equal([
             'cslb plan',
             'cslb balance',
-            '2 of 2 migrations succeeded.',
+            'cslb plan',
           ]);
           expect(steps.map(({ migrations }) => migrations)).to.deep.equal([0, 0, 2]);
-          expect(steps.at(-1)?.screen).to.include('Start 2 migrations? [y/N] y');
+          expect(steps.at(-1)?.screen)
+            .to.include('Start 2 migrations? [y/N] y')
+            .and.include('2 of 2 migrations succeeded.');
           expect(steps.at(-1)?.files).to.deep.equal(steps[0]?.files);
           expect(cluster.simulator.cluster.guests().filter(({ node }) => node === 'pve1')).to.have.length(4);
         });

@@ -248,6 +248,30 @@ describe('the ways to name a cluster for cslb balance', function () {
     expect(migrations()).to.equal(0);
   });
 
+  it('migrate no guest that the user has excluded in the policy while the question waited', async () => {
+    await prepare('new');
+    const io = recordedIo({ env: { HOME: labs.folder }, clock: lab.clock() });
+    async function prompt() {
+      edit('policy.yaml', (text) => `${text}  exclusions: {types: [qemu]}\n`);
+      return 'y';
+    }
+    const code = await runCommandLine(['balance'], { ...io, canPrompt: true, prompt }, COMMANDS);
+
+    expect([migrations(), code]).to.deep.equal([0, 1]);
+    expect(io.written.stdout + io.written.stderr).to.include(`${pathOf('policy.yaml')} was changed`);
+  });
+
+  it('end with `cslb plan` after the plan of a found set-up has run, and if nothing is left to do', async () => {
+    await prepare('new');
+    expect((await type('cslb balance --dry-run', true)).stdout).to.not.include('cslb plan');
+    expect((await type('cslb balance', true)).stdout).to.match(/succeeded\.\n\n.*\n {2}cslb plan\n$/);
+    await lab.advance(900_000);
+    for (const line of ['cslb plan', 'cslb balance'])
+      expect((await type(line, true)).stdout, line).to.match(/\n {2}cslb plan\n$/);
+    expect((await type('cslb balance --quiet', true)).stdout).to.equal('');
+    expect((await type('cslb balance --config-file FILE', true)).stdout).to.not.include('cslb plan');
+  });
+
   it('point pve-cslb to a set-up that it does not read', async () => {
     expect((await type('pve-cslb', false)).stderr).to.not.include('--config-file');
     await prepare('new');
