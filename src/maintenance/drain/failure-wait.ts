@@ -76,6 +76,20 @@ export function whyJustFailed({ record, clock }: MaintenanceContext, vmid: numbe
   return present(['its migration has failed', last.message && `(${asPhrase(last.message)})`]).join(' ');
 }
 
+/** Returns the wait for a second attempt of these guests. A guest that has failed twice gets no further one. */
+export function whyAwaitingSecondAttempt(
+  context: MaintenanceContext,
+  guests: readonly { readonly vmid: number }[],
+): Wait | undefined {
+  const { cooldowns = [], history = [] } = context.record.status;
+  const failedOnce = cooldowns.filter(
+    ({ vmid, failures }) => failures === 1 && guests.some((guest) => guest.vmid === vmid),
+  );
+  const attempts = cooldownEndTimes(failedOnce, context.clock.now());
+  const last = lastFailure(history.filter(({ vmid }) => attempts.has(vmid)));
+  return last && waitForAttempt(context, describeFailure(last), Math.min(...attempts.values()));
+}
+
 function waitForAttempt({ host: { terms }, record }: MaintenanceContext, cause: string, time: number): Wait {
   const { drainTime = '' } = nodeIn(record.status, 'Draining') ?? {};
   const deadline = Date.parse(drainTime) + timeoutOf(record.object.spec, 'drain');

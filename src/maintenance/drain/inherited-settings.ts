@@ -132,18 +132,20 @@ function movingOnly(spec: PolicySpec, vmids: ReadonlySet<number>, { guests }: Cl
  *
  * @param homes All known homes. An absent guest may follow a returning one, to which a rule binds it.
  * @param displaced The tied guests, which need only free memory at home.
+ * @param newcomers The guests that may leave another guest's home to make room.
  */
 export function returnSettings(
   inherited: PolicySpec,
   returning: Homes,
   { homes, displaced }: { readonly homes: Homes; readonly displaced: readonly Displacement[] },
   cluster: Cluster,
+  newcomers: readonly number[] = [],
 ): PlanSettings {
   const { nodes } = cluster;
   const absent = homesOfAbsent(new Map([...homes, ...returning]), cluster);
   const drawn = new Set(drawnByPreferences(inherited, cluster));
   const movable = [...absent.keys()].filter((vmid) => returning.has(vmid) || !drawn.has(vmid));
-  const spec = movingOnly(inherited, new Set(movable), cluster);
+  const spec = movingOnly(inherited, new Set([...movable, ...newcomers]), cluster);
   const placement = { ...spec.placement, drainNodes: [] };
   const settings = maintenanceSettings(withoutDrainedTargets(spec, nodes), placement, [
     'Rules',

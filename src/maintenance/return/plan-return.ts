@@ -1,7 +1,13 @@
 import type { Guest } from '../../balancing/model/cluster.ts';
+import { exclusionOf } from '../../balancing/model/exclusions.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
-import { returnSettings, stoppedReturnSettings, withTermsOf } from '../drain/inherited-settings.ts';
+import {
+  type PolicySpec,
+  returnSettings,
+  stoppedReturnSettings,
+  withTermsOf,
+} from '../drain/inherited-settings.ts';
 import { planFor, policySpecOf } from '../drain/maintenance-migrations.ts';
 import { colocatedVms } from '../state/colocated-vms.ts';
 import { type AbsentGuest, type Homes, returningFirst } from '../state/guest-homes.ts';
@@ -30,22 +36,38 @@ export async function planReturn(context: MaintenanceContext, state: ReturnState
 }
 
 /** Plans for the running guests. Tied guests, and control-plane VMs that share a node, go first. */
-async function planRunning(
-  context: MaintenanceContext,
-  { node, cause, inventory, homes, returning }: ReturnState,
-): Promise<LivePlan> {
+async function planRunning(context: MaintenanceContext, state: ReturnState): Promise<LivePlan> {
+  const { node, cause, inventory, homes, returning } = state;
   const { cluster } = inventory;
   const { displaced = [] } = context.record.status;
-  const planGuests = (guests: Homes) => {
+  const planGuests = (guests: Homes, newcomers?: readonly number[]) => {
     const settings = withTermsOf(
       context.host.terms.settings,
-      returnSettings(policySpecOf(context), guests, { homes, displaced }, cluster),
+      returnSettings(policySpecOf(context), guests, { homes, displaced }, cluster, newcomers),
     );
     return planFor(context, { ...settings, movesHardGuests: cause === 'Request' }, inventory);
   };
   const urgent = returningFirst(returning, displaced, colocatedVms(homes, cluster, node.name));
   const first = urgent && (await planGuests(urgent));
-  return first?.plan.migrations.length ? first : await planGuests(returning);
+  if (first?.plan.migrations.length) return first;
+  const all = await planGuests(returning);
+  if (all.plan.migrations.length > 0) return all;
+  const newcomers = newcomersOf(state, policySpecOf(context));
+  if (newcomers.length === 0) return all;
+  const tiedHomes = new Map(state.absentTied.map(({ vmid, home }) => [vmid, home]));
+  const withRoom = await planGuests(tiedHomes, newcomers);
+  return withRoom.plan.migrations.some(({ vmid }) => tiedHomes.has(vmid)) ? withRoom : all;
+}
+
+/** Returns the movable guests on the homes of absent tied guests that do not belong there, such as a policy has brought. */
+function newcomersOf(
+  { absentTied, homes, inventory: { cluster } }: ReturnState,
+  policy: PolicySpec,
+): readonly number[] {
+  return cluster.guests
+    .filter(({ vmid, node }) => absentTied.some(({ home }) => home === node) && homes.get(vmid) !== node)
+    .filter((guest) => exclusionOf(guest, policy, cluster) === undefined)
+    .map(({ vmid }) => vmid);
 }
 
 /** Returns the first plan that brings stopped guests home. Each plan is for one pair of nodes. */

@@ -7,6 +7,7 @@ import { indexCluster } from '../../balancing/rules/cluster-index.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
+import { whyAwaitingSecondAttempt } from '../drain/failure-wait.ts';
 import { startMigrations, whyNotStarted } from '../drain/maintenance-migrations.ts';
 import { hasTimedOut, type ReturnPause, timerStart, withReturnTime } from '../state/drain-timer.ts';
 import { whyHarmed } from '../state/harm.ts';
@@ -51,7 +52,7 @@ export async function returnGuests(
   return requeueMs ?? (await finishAfterGracePeriod(context, state, plans, giveUpTimer));
 }
 
-/** Starts the planned migrations, or waits for busy guests. Returns the requeue delay, or undefined if neither is left. */
+/** Starts the planned migrations, or waits for busy and failed guests. Returns the requeue delay, or undefined if neither is left. */
 async function migrateOrWait(
   context: MaintenanceContext,
   state: ReturnState,
@@ -75,7 +76,9 @@ async function migrateOrWait(
     const why = isPlanCurrent ? (obstacle ?? whyRunWaits(context)) : waitForStatistics(state);
     return await report(context, { node: node.name, why, requeueMs });
   }
-  const why = whyGuestsAwaited(state, plans, startTime, timeoutMs);
+  const why =
+    whyGuestsAwaited(state, plans, startTime, timeoutMs) ??
+    whyAwaitingSecondAttempt(context, state.absentTied);
   return why && (await report(context, { node: node.name, why, requeueMs: WAITING_POLL_MS }));
 }
 

@@ -26,6 +26,8 @@ export interface ReturnState {
   readonly returning: Homes;
   /** The guests that are due to return, and are not at home. */
   readonly absent: readonly AbsentGuest[];
+  /** The absent guests that a reboot has moved despite their ties, on the promise of a return. */
+  readonly absentTied: readonly AbsentGuest[];
 }
 
 export function returnStateOf(
@@ -37,7 +39,9 @@ export function returnStateOf(
   const homes = homesOf(record.status);
   const returning = cause === 'Request' ? homes : guestsDueToReturn(record.object);
   const absent = absentGuests(returning, inventory.cluster);
-  return { node, cause, inventory, now: clock.now(), homes, returning, absent };
+  const displaced = cause === 'Reboot' ? (record.status.displaced ?? []) : [];
+  const absentTied = absent.filter(({ vmid }) => displaced.some((each) => each.vmid === vmid));
+  return { node, cause, inventory, now: clock.now(), homes, returning, absent, absentTied };
 }
 
 export function isAbsent({ absent }: ReturnState, { vmid }: { readonly vmid: number }): boolean {

@@ -228,6 +228,41 @@ for (const afterwards of [undefined, 'Stay']) {
       expect(site.migrations.find(({ target }) => target === 'pve1')?.vmid).to.equal(103);
     });
 
+    it('return although the first attempt has failed', async () => {
+      const site = await reach('Settling');
+      site.control.failNextMigration(100, 'migration aborted');
+      await site.until(() => site.condition('Ready')?.message.includes('The next attempt is at') === true);
+      await site.expectReturn();
+    });
+
+    it('stay away once the second attempt has failed too', async () => {
+      const site = await reach('Settling');
+      site.control.failNextMigration(100, 'migration aborted');
+      await site.until(() => site.maintenance().history?.[0]?.outcome === 'Failed');
+      site.control.failNextMigration(100, 'migration aborted');
+      await site.complete();
+      expect(
+        site.migrations.filter(({ vmid, target }) => vmid === 100 && target === 'pve1'),
+      ).to.have.lengthOf(2);
+      expect(site.condition('Complete')?.message).to.include('Guests that have not returned: 100 vm-100');
+    });
+
+    it('return to a home that was filled during a stop, and displace no guest that has to stay', async () => {
+      const newcomers = [
+        using(200, 9, { node: 'pve2', tags: ['pve-cslb-stay'] }),
+        using(300, 10, { node: 'pve3' }),
+        using(301, 2, { node: 'pve3' }),
+      ];
+      const site = await reach('Settling', {}, [using(100, 14, TERRAFORM), ...newcomers]);
+      site.stop();
+      await site.pass(10);
+      for (const { vmid } of newcomers) site.control.moveGuest(vmid, 'pve1');
+      await site.pass(10);
+      site.resume();
+      await site.complete();
+      expect(site.away()).to.deep.equal([300]);
+    });
+
     it('do not leave a home that could not take them back, until their tie is ignored', async () => {
       const site = await reach('Waiting', {}, MERGED_VMS, MERGING_NODES);
       await site.pass(10);
