@@ -40,7 +40,7 @@ describe('kubectl cslb drain and reboot', function () {
       const { code, text } = await world.run('reboot --dry-run');
       expect(code).to.equal(0);
       expect(text)
-        .to.include('migration.containers: Restart 1 container: down for')
+        .to.include('migration.containers: Restart 1 container: down twice for')
         .and.include('guestsThatCannotMove: Shutdown 1 guest: down while the node reboots')
         .and.include('shut down 102 vm-102');
     });
@@ -186,9 +186,12 @@ describe('kubectl cslb drain and reboot', function () {
       it('migrate a guest that has just returned to the node before they exit with 0', async () => {
         world = await openQuickCommandWorld(ordinaryCluster(GUESTS));
         await world.run(words);
-        world.simulator().control.moveGuest(100, 'pve1');
+        world.simulator().control.bulkMigrate('pve3', [100], 'pve1');
+        for (let second = 0; second < 120 && guestsOnPve1().length === 0; second += 1)
+          await world.pass(1_000);
         expect(guestsOnPve1()).to.have.length(1);
-        expect((await world.run(words)).code).to.equal(0);
+        const { code, text } = await world.run(words);
+        expect(code, text).to.equal(0);
         expect(guestsOnPve1()).to.deep.equal([]);
       });
 

@@ -74,13 +74,13 @@ describe('kubectl cslb reboot with a default policy', function () {
   }
 
   /** Reboots a second such cluster with `cslb reboot`, and compares it with the world's. */
-  async function expectSameWithoutKubernetes(scenario: ScenarioDocument) {
+  async function expectSameWithoutKubernetes(scenario: ScenarioDocument, words = 'reboot') {
     const clock = createVirtualClock();
     const simulator = await startDirectSimulator({ scenario, clock });
     try {
       await clock.advance(1_000);
       const cslb = standaloneCommand(simulator, labs.folder, clock.advance);
-      const { code, text } = await cslb('reboot', { typed: ['y'] });
+      const { code, text } = await cslb(words, { typed: ['y'] });
       expect(code, text).to.equal(0);
       expect(outcomeOf(simulator)).to.deep.equal(outcomeOf(world.simulator()));
     } finally {
@@ -88,14 +88,24 @@ describe('kubectl cslb reboot with a default policy', function () {
     }
   }
 
+  it('brings every guest of the full cluster k3s-on-zfs home', async () => {
+    world = await openQuickCommandWorld(ORDINARY_CLUSTERS['k3s-on-zfs']);
+    const homes = () => outcomeOf(world.simulator()).guests.map(({ vmid, node }) => [vmid, node]);
+    const before = homes();
+    await expectReboot(SETTINGS['k3s-on-zfs']);
+    expect(homes()).to.deep.equal(before);
+  });
+
   for (const [name, document] of Object.entries(ORDINARY_CLUSTERS)) {
     const settings = new Map(Object.entries(SETTINGS)).get(name);
     if (settings === undefined) continue;
     const tier = SEARCHED_CLUSTERS.includes(name) ? ' @search' : '';
     it(`reboots every node of the cluster ${name} after a single question, with the same migrations as cslb reboot${tier}`, async () => {
       world = await openQuickCommandWorld(document);
-      await expectReboot(settings);
-      await expectSameWithoutKubernetes(document);
+      // Which guest makes room on these full nodes depends on the seconds since the last one has returned.
+      const words = name === 'k3s-on-zfs' ? 'reboot --no-return' : 'reboot';
+      await expectReboot(settings, words);
+      await expectSameWithoutKubernetes(document, words);
       if (name !== 'containers-and-usb-backup') return;
       // Only pve1 has the backup storage.
       expect(

@@ -11,4 +11,4 @@ steps:
   - run: 1m
   - pve: {backup: {vmid: 103, duration: 40m}}
   - wait: {within: 24h, maintenance: kernel, conditions: {Complete: True Complete}}
-expect: {tasks: [301 pve3 pve2 OK, 102 pve1 pve4 OK, 101 pve1 pve3 OK, 103 pve1 pve3 OK], history: [301 Succeeded, 102 Succeeded, 101 Succeeded, 103 Succeeded], reboots: [pve3, pve1]}
+expect: {tasks: [301 pve3 pve2 OK, 301 pve2 pve3 OK, 101 pve1 pve4 OK, 102 pve1 pve3 OK, 103 pve1 pve2 OK, 101 pve4 pve1 OK, 102 pve3 pve1 OK, 103 pve2 pve1 OK], history: [301 Succeeded, 301 Succeeded, 101 Succeeded, 102 Succeeded, 103 Succeeded, 101 Succeeded, 102 Succeeded, 103 Succeeded], reboots: [pve3, pve1]}

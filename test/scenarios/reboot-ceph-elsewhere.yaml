@@ -10,4 +10,4 @@ steps:
   - maintenance: {kernel: {suspend: false}}
   - run: 10m
   - wait: {within: 4h, maintenance: kernel, conditions: {Complete: True Complete}}
-expect: {tasks: [301 pve3 pve2 OK], history: [301 Succeeded], reboots: [pve3]}
+expect: {tasks: [301 pve3 pve2 OK, 301 pve2 pve3 OK], history: [301 Succeeded, 301 Succeeded], reboots: [pve3]}

@@ -9,4 +9,4 @@ maintenances: {kernel: {nodes: [pve3]}}
 steps:
   - pve: {cephWarning: BLUESTORE_SLOW_OP_ALERT}
   - wait: {within: 2h, maintenance: kernel, conditions: {Complete: True Complete}, nodes: {pve3: Done}}
-expect: {tasks: [301 pve3 pve2 OK], history: [301 Succeeded], reboots: [pve3]}
+expect: {tasks: [301 pve3 pve2 OK, 301 pve2 pve3 OK], history: [301 Succeeded, 301 Succeeded], reboots: [pve3]}

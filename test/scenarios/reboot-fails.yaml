@@ -13,7 +13,7 @@ steps:
   - retry: kernel
   - wait: {within: 1h, maintenance: kernel, conditions: {Complete: True Complete}, nodes: {pve2: Done, pve4: Done}}
 expect:
-  tasks: [201 pve2 pve3 OK, 401 pve4 pve2 OK]
-  history: [201 Succeeded, 401 Succeeded]
+  tasks: [201 pve2 pve3 OK, 201 pve3 pve2 OK, 401 pve4 pve2 OK, 401 pve2 pve4 OK]
+  history: [201 Succeeded, 201 Succeeded, 401 Succeeded, 401 Succeeded]
   reboots: [pve2, pve4]
   events: [NodeFailed, NodeDone]

@@ -14,4 +14,4 @@ steps:
   - wait: {within: 30m, maintenance: kernel, conditions: {AtGate: True AfterReboot}}
   - passGate: kernel
   - wait: {within: 30m, maintenance: kernel, conditions: {Complete: True Complete}, nodes: {pve3: Done}}
-expect: {tasks: [301 pve3 pve2 OK], history: [301 Succeeded], reboots: [pve3]}
+expect: {tasks: [301 pve3 pve2 OK, 301 pve2 pve3 OK], history: [301 Succeeded, 301 Succeeded], reboots: [pve3]}

@@ -9,6 +9,6 @@ maintenances: {kernel: {}}
 steps:
   - wait: {within: 1h, maintenance: kernel, conditions: {Ready: False GuestsLeft, Complete: False NodesLeft}, message: '201', nodes: {pve2: Waiting, pve3: Done}}
 expect:
-  tasks: [301 pve3 pve2 OK]
-  history: [301 Succeeded]
+  tasks: [301 pve3 pve2 OK, 301 pve2 pve3 OK]
+  history: [301 Succeeded, 301 Succeeded]
   reboots: [pve3]

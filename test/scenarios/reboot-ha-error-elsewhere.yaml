@@ -9,4 +9,4 @@ maintenances: {kernel: {nodes: [pve3]}}
 steps:
   - run: 30m
   - wait: {within: 4h, maintenance: kernel, conditions: {Complete: True Complete}}
-expect: {tasks: [301 pve3 pve4 OK], history: [301 Succeeded], reboots: [pve3]}
+expect: {tasks: [301 pve3 pve4 OK, 301 pve4 pve3 OK], history: [301 Succeeded, 301 Succeeded], reboots: [pve3]}

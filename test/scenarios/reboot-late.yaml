@@ -7,4 +7,4 @@ credentials: {token: maintainer}
 maintenances: {kernel: {}}
 steps:
   - wait: {within: 6h, maintenance: kernel, conditions: {Complete: True Complete}}
-expect: {tasks: [201 pve2 pve3 OK, 201 pve3 pve2 OK, 301 pve3 pve2 OK], history: [201 Succeeded, 201 Succeeded, 301 Succeeded], reboots: [pve2, pve3]}
+expect: {tasks: [201 pve2 pve3 OK, 201 pve3 pve2 OK, 301 pve3 pve2 OK, 301 pve2 pve3 OK], history: [201 Succeeded, 201 Succeeded, 301 Succeeded, 301 Succeeded], reboots: [pve2, pve3]}

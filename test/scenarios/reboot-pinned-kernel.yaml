@@ -11,4 +11,4 @@ steps:
   - run: 2h
   - pve: {installKernel: {node: pve3, release: 6.17.11-1-pve}}
   - run: 2h
-expect: {tasks: [301 pve3 pve2 OK], history: [301 Succeeded], reboots: [pve3]}
+expect: {tasks: [301 pve3 pve2 OK, 301 pve2 pve3 OK], history: [301 Succeeded, 301 Succeeded], reboots: [pve3]}

@@ -27,6 +27,6 @@ steps:
   - pve: {nodeOnline: pve6}
   - wait: {within: 1h, maintenance: kernel, conditions: {Complete: True Complete}, nodes: {pve3: Done}}
 expect:
-  tasks: [301 pve3 pve4 OK]
-  history: [301 Succeeded]
+  tasks: [301 pve3 pve4 OK, 301 pve4 pve3 OK]
+  history: [301 Succeeded, 301 Succeeded]
   reboots: [pve3]

@@ -9,7 +9,7 @@ import { vmidAndName } from '../../balancing/model/guest-name.ts';
 import { targetsOf } from '../../balancing/model/plan.ts';
 import { predictAfterRun } from '../../balancing/prediction/predicted-cluster.ts';
 import { indexCluster } from '../../balancing/rules/cluster-index.ts';
-import { descending } from '../../lib/collections.ts';
+import { ascending, descending } from '../../lib/collections.ts';
 import { movesOf } from './displaced-guests.ts';
 import type { PlannedGuests } from './plan-guests.ts';
 
@@ -24,6 +24,7 @@ export function whyNoWayHome(home: string, { drain, leaving }: PlannedGuests): s
     .filter(({ ties }) => ties.some(({ kind }) => harmsWhileAway(kind)))
     .map(({ guest }) => guest)
     .filter(({ node, homeNode }) => node === home && homeNode === undefined)
+    .sort(ascending(({ vmid }) => vmid))
     // A guest that needs more free memory than it then uses fits best into the empty node.
     .sort(descending((guest) => requiredMemoryBytes(guest) - memoryDemandBytes(guest)));
   const targets = targetsOf(drain.plan.migrations);
