@@ -66,6 +66,7 @@ async function migrateOrWait(
   const waitsBeyondTimeout = isStoppedByBackup && now - Date.parse(node.since) > timeoutMs;
   const full = waitsBeyondTimeout ? nodeAwaitingRelief(context, inventory, plans.running) : undefined;
   if (full !== undefined) {
+    if (state.cause === 'Reboot') return await interruptReturn(context, node, 'NodeBusy');
     const reason = `the wait for a backup job outlasted timeouts.drain, and ${full} needs a relief of memory`;
     return await finishReturn(context, state, () => reason);
   }

@@ -1,7 +1,7 @@
 import type { MaintainedNode } from '../../api/generated/node-maintenance.ts';
 import { endsDrain } from '../../api/maintenance-actions.ts';
 import type { Reason } from '../../api/reasons.ts';
-import { untilEvent, type Wait } from '../../api/wait.ts';
+import { untilEvent, untilTime, type Wait } from '../../api/wait.ts';
 import { TARGET_UPTIME_SECONDS } from '../../balancing/constraints/target-block.ts';
 import { type Cluster, onlineNodes } from '../../balancing/model/cluster.ts';
 import { formatTime } from '../../lib/timestamp.ts';
@@ -29,6 +29,8 @@ export interface ReturnWait {
   readonly requeueMs: number;
 }
 
+/** How long policies may migrate once a return has given way to the relief of a node. */
+const RELIEF_MS = 900_000;
 const ONCE_UP = untilEvent('Its guests return once it has been up for five minutes.');
 
 /** Returns the wait for a harmed guest, a pause, or a home that has just booted. */
@@ -133,9 +135,18 @@ export function interruptReturn(
 /** Continues an interrupted return once nothing is in its way. */
 export async function resumeReturn(
   context: MaintenanceContext,
-  { reason: _, ...node }: MaintainedNode,
+  { reason, ...node }: MaintainedNode,
   inventory: Inventory,
 ): Promise<number> {
+  const reliefEnd = Date.parse(node.since) + RELIEF_MS;
+  if (reason === 'NodeBusy' && context.clock.now() < reliefEnd) {
+    const why: Wait = {
+      reason,
+      cause: 'The return has long waited for a backup job, so policies may first relieve a full node.',
+      until: untilTime(reliefEnd, (time) => `The return goes on at ${time}.`),
+    };
+    return await report(context, { why, requeueMs: WAITING_POLL_MS });
+  }
   const wait = await claimReturn(context, node.name, inventory);
   if (wait) return await report(context, wait);
   const entry: MaintainedNode = { ...node, state: 'Returning', since: formatTime(context.clock.now()) };

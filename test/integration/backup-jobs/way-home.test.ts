@@ -50,7 +50,7 @@ describe('the return after a reboot', () => {
     ['is outside its window', { windows: [{ schedule: '0 8 * * *', duration: '1h' }] }, 'Returning'],
     ['may not move its guests', { exclusions: { vmids: [300, 301, 302, 303] } }, 'Returning'],
   ] as const) {
-    it(`${state === 'Done' ? 'ends' : 'waits on'} after timeouts.drain if a node fills, and the policy ${situation}`, async () => {
+    it(`${state === 'Done' ? 'is interrupted' : 'waits on'} after timeouts.drain if a node fills, and the policy ${situation}`, async () => {
       const growing = [300, 301, 302, 303].map((vmid) => vm(vmid, 'pve3', 16, { demand: { memory: '1Gi' } }));
       const site = await sites([vm(100, 'pve1', 2), ...growing], { minutesBefore: 600 });
       const { control } = site.proxmox;
@@ -79,12 +79,13 @@ describe('the return after a reboot', () => {
     return site;
   }
 
-  it('blames the wait, and not a job that has yet to start, when it gives way to a relief', async () => {
+  it('gives way to a relief, and brings its guest home after the job', async () => {
     const site = await awaitJobBesideFullNode();
-    await site.pass(20);
-    expect(site.maintenance().nodes?.[0]?.message).to.include(
-      'the wait for a backup job outlasted timeouts.drain, and pve3 needs a relief of memory',
-    );
+    await site.pass(16);
+    expect(site.condition('Ready')?.message).to.include('so policies may first relieve a full node');
+    await site.pass(120);
+    expect(Math.max(...site.memory())).to.be.below(90);
+    expect([site.nodeOf(100), site.condition('Complete')?.status]).to.deep.equal(['pve1', 'True']);
   });
 
   it('does not give way to the relief of a policy that is being deleted', async () => {

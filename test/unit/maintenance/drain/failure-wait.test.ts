@@ -2,6 +2,7 @@ import { expect } from 'chai';
 import { formatTime } from '../../../../src/lib/timestamp.ts';
 import {
   whyAwaitingAttempt,
+  whyAwaitingSecondAttempt,
   whyBackingOff,
   whyJustFailed,
   withoutForgiven,
@@ -134,6 +135,22 @@ describe('the reason why guest 100 has just failed to return', () => {
       expect(whyJustFailed(contextOf(status), 100)).to.equal(reason);
     });
   }
+});
+
+describe('the second attempt of guests', () => {
+  const history = [failure(102, 'pve2'), failure(100, 'pve3'), failure(101, 'pve3')];
+  const waitOf = (cooldowns: readonly object[]) =>
+    whyAwaitingSecondAttempt(contextOf({ history, cooldowns }), [{ vmid: 100 }, { vmid: 101 }]);
+
+  it('is awaited until the first of their backoffs ends, whatever other guests wait for', () => {
+    const wait = waitOf([cooling(100, 8), cooling(101, 5), cooling(102, 2)]);
+    expect(wait?.until?.time).to.equal(Date.parse(inMinutes(5)));
+    expect(wait?.cause).to.include('100 web');
+  });
+
+  it('is not awaited for a guest that has failed twice', () => {
+    expect(waitOf([cooling(100, 20, 2)])).to.equal(undefined);
+  });
 });
 
 describe("other owners' failures after a retry", () => {

@@ -177,6 +177,21 @@ describe("a reboot's return", () => {
     expect(site.entry()?.message).to.include('its migration has failed');
   });
 
+  const DISPLACED = { status: { displaced: [{ vmid: 100, home: 'pve1', ties: ['BackupJob'] }] } };
+
+  for (const [action, subject, options, attempts] of [
+    ['Reboot', 'a tied guest', DISPLACED, 2],
+    ['Reboot', 'a guest without a tie', {}, 1],
+    ['Return', "a drain's tied guest", DISPLACED, 1],
+  ] as const) {
+    it(`makes ${attempts === 1 ? 'one attempt' : 'two attempts'} for ${subject} whose migrations fail`, async () => {
+      const site = returnWorld(action, options);
+      site.proxmox.course(100, { exitStatus: 'migration aborted' });
+      await site.finishTurn();
+      expect(site.world.maintenance().status?.history).to.have.lengthOf(attempts);
+    });
+  }
+
   it('says why a planned return does not start', async () => {
     const site = returnWorld('Reboot');
     site.proxmox.bulkShutdown = { action: 'Bulk Shutdown', node: 'pve3' } as never;

@@ -96,25 +96,41 @@ describe("the timer of a reboot's return", () => {
     expect(site.atHome()).to.deep.equal([100]);
   });
 
-  for (const [source, usedGib, state] of [
-    ['pve3', 97, 'Done'],
-    ['pve3', 50, 'Returning'],
-  ] as const) {
-    it(`${state === 'Done' ? 'ends' : 'goes on with'} a long wait for a backup if a policy waits to relieve a node that uses ${usedGib}% of its memory`, async () => {
-      const site = returnWorld('Reboot');
-      showOtherPolicy(
-        site.world,
-        { activity: 'NodeMaintenance', plan: { migrations: [{ source }] } as never },
-        {},
-      );
-      showNode(site.proxmox, source, { memoryUsedBytes: usedGib * 2 ** 30 });
-      site.shown.set(100, IN_BACKUP);
-      await site.pass(15);
-      expect(site.entry()?.state).to.equal('Returning');
-      await site.pass(10);
-      expect(site.entry()?.state).to.equal(state);
-    });
+  /** Lets a return wait for a backup beyond its timeout, while a policy waits to relieve pve3. */
+  async function awaitBackupBesideRelief(action: 'Reboot' | 'Return', usedGib: number) {
+    const site = returnWorld(action);
+    showOtherPolicy(
+      site.world,
+      { activity: 'NodeMaintenance', plan: { migrations: [{ source: 'pve3' }] } as never },
+      {},
+    );
+    showNode(site.proxmox, 'pve3', { memoryUsedBytes: usedGib * 2 ** 30 });
+    site.shown.set(100, IN_BACKUP);
+    await site.pass(15);
+    expect(site.entry()?.state).to.equal('Returning');
+    await site.pass(10);
+    return site;
   }
+
+  it('goes on with a long wait for a backup if the node that a policy waits to relieve has memory left', async () => {
+    const site = await awaitBackupBesideRelief('Reboot', 50);
+    expect(site.entry()?.state).to.equal('Returning');
+  });
+
+  it('leaves the cluster to policies for 15 minutes if a long wait for a backup holds up a relief of memory', async () => {
+    const site = await awaitBackupBesideRelief('Reboot', 97);
+    site.shown.clear();
+    await site.pass(5);
+    expect(site.ready()).to.match(/^NodeBusy: .*relieve a full node\. The return goes on at 20/);
+    expect(site.world.maintenance().status).to.not.have.property('node');
+    await site.complete();
+    expect(site.atHome()).to.deep.equal([100]);
+  });
+
+  it("ends a drain's return if a long wait for a backup holds up a relief of memory", async () => {
+    const site = await awaitBackupBesideRelief('Return', 97);
+    expect(site.result()).to.include('outlasted timeouts.drain, and pve3 needs a relief of memory');
+  });
 
   it('starts anew when a guest has come home', async () => {
     const site = returnWorld('Reboot', { status: { homes: [{ node: 'pve1', guests: [100, 101] }] } });
