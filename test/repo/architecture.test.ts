@@ -50,7 +50,7 @@ const LAYERS: Readonly<Record<string, string>> = {
   maintenance: '. preview reboot gates return drain status hold state',
   migrations: 'follow-migrations.ts run plan watch outcome . record',
   policy: 'evaluation impasse status .',
-  proxmox: '. snapshots nodes access loads inventory guests tasks pvesh client responses clock-skew.ts',
+  proxmox: '. snapshots nodes access loads inventory guests tasks pvesh client responses',
   ui: '. charts sections components data',
   '../simulator': '. http endpoints access judge nodes ha guests world scenario',
   '../simulator/endpoints': '. cluster storage nodes guests ha access common',
