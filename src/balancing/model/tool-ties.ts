@@ -25,9 +25,15 @@ export function describeToolRisks(kinds: readonly TieKind[]): readonly string[] 
 /**
  * Says what the tools' guests risk, and which setting lets them move. If that is safe for some guests, the setting frees
  * only those. Returns undefined if no kind concerns a tool.
+ *
+ * @param furtherKinds The guests' other ties that the setting has to list too.
  */
-export function adviseOnTools(kinds: readonly TieKind[], settings: TieTerms): string | undefined {
-  const setting = (kind: TieKind) => `\`${ignoreTiesTerm(settings, kind)}\``;
+export function adviseOnTools(
+  kinds: readonly TieKind[],
+  settings: TieTerms,
+  furtherKinds: readonly TieKind[] = [],
+): string | undefined {
+  const setting = (kind: TieKind) => `\`${ignoreTiesTerm(settings, kind, ...furtherKinds)}\``;
   const boundRisk = kinds.includes('NodeBoundTool') && RISKS.NodeBoundTool;
   if (kinds.includes('OtherTool'))
     return present([

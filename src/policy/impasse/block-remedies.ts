@@ -84,3 +84,14 @@ export const TIE_REMEDIES: Readonly<Record<NodeTie['kind'], string>> = {
   OtherTool: 'Let the tool accept any node, and then ignore the tie.',
   NodeBoundTool: 'Leave the guest in place, or accept the risk and ignore the tie.',
 };
+
+/**
+ * What ends the other ties of a guest that a tool manages, where that includes ignoring them. The tool owns the guest's
+ * configuration, so these remedies leave it alone: `bpg/proxmox` replaces a VM whose cloud-init file has moved.
+ */
+export const MANAGED_GUEST_REMEDIES: Readonly<Partial<Record<NodeTie['kind'], string>>> = {
+  Snippet:
+    'Copy the snippet to every node, and ignore the tie. Terraform may replace a guest if its snippet moves.',
+  HostResource: TIE_REMEDIES.HostResource,
+  CpuVendor: TIE_REMEDIES.CpuVendor,
+};

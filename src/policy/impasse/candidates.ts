@@ -35,7 +35,7 @@ import {
   loadShareOf,
   type StayingGroup,
 } from './obstacles.ts';
-import { type FreedGuests, tiedGuestSets } from './tied-guests.ts';
+import { type FreedGuests, freedWithFirst, tiedGuestSets } from './tied-guests.ts';
 
 /** Returns the candidates that apply, the cheapest for the user first. */
 export function listCandidates(
@@ -371,7 +371,7 @@ function freeGuests(
       const isTied = obstacle[0].block === 'TiedToNode';
       const impasse = withFurtherSettings(
         explainObstacle(obstacle, stuck),
-        isTied ? obstacle : [obstacle[0]],
+        isTied ? freedWithFirst(obstacle, stuck) : [obstacle[0]],
         stuck,
       );
       return { ...impasse, freed: obstacle, effort: isTied ? 'Setting' : 'Guests', isSideIssue, mustCure };

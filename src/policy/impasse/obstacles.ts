@@ -14,7 +14,13 @@ import {
   isAboutTarget,
   traitsOfGuestBlock,
 } from '../../balancing/model/block.ts';
-import { type Cluster, type Guest, type OnlineNode, onlineNodes } from '../../balancing/model/cluster.ts';
+import {
+  type Cluster,
+  examined,
+  type Guest,
+  type OnlineNode,
+  onlineNodes,
+} from '../../balancing/model/cluster.ts';
 import { isOpen, optOutOf } from '../../balancing/model/exclusions.ts';
 import { isHeldByBackup } from '../../balancing/model/guest-activity.ts';
 import type { NodeTie } from '../../balancing/model/guest-examination.ts';
@@ -34,7 +40,7 @@ import { adviseOnTools, isToolTie } from '../../balancing/model/tool-ties.ts';
 import { type ClusterIndex, indexCluster } from '../../balancing/rules/cluster-index.ts';
 import { descending, sumBy, unique } from '../../lib/collections.ts';
 import { countOf, present } from '../../lib/text/listing.ts';
-import { adviseOnBlock, BLOCK_REMEDIES, TIE_REMEDIES } from './block-remedies.ts';
+import { adviseOnBlock, BLOCK_REMEDIES, MANAGED_GUEST_REMEDIES, TIE_REMEDIES } from './block-remedies.ts';
 import type { StuckPlan } from './candidate.ts';
 
 /** The guests of one node that stay for the same kind of reason. A message names the first. */
@@ -152,12 +158,16 @@ function countStaying(group: StayingGroup, { plan, cluster, settings }: StuckPla
 }
 
 /** Says what ends a guest's ties, and each kind once. */
-function adviseOnTies(ties: readonly NodeTie[], settings: BalanceSettings): string {
+function adviseOnTies(guest: Guest, ties: readonly NodeTie[], settings: BalanceSettings): string {
+  // A tool goes on managing a guest whose tie is ignored.
+  const isManaged = examined(guest)?.ties?.some(({ kind }) => isToolTie(kind));
+  const byIgnoring = isManaged ? MANAGED_GUEST_REMEDIES : {};
   const remedies = ties
     .filter(({ kind }) => !isToolTie(kind))
-    .map(({ kind, remedy }) => remedy ?? TIE_REMEDIES[kind]);
+    .map(({ kind, remedy }) => remedy ?? byIgnoring[kind] ?? TIE_REMEDIES[kind]);
   const kinds = ties.map(({ kind }) => kind);
-  return present([...unique(remedies), adviseOnTools(kinds, settings)]).join(' ');
+  const furtherKinds = kinds.filter((kind) => kind in byIgnoring);
+  return present([...unique(remedies), adviseOnTools(kinds, settings, furtherKinds)]).join(' ');
 }
 
 /** Names an obstacle, and takes its remedy from the table of reasons. */
@@ -173,7 +183,7 @@ export function explainObstacle(obstacle: StayingGroup, scope: StuckPlan): Impas
         remedy: 'If that lasts, run `pvesh get /cluster/backup` on a node to see why.',
         backupHold: 'Unread',
       };
-    if (ties.length > 0) return { cause, remedy: adviseOnTies(ties, scope.settings) };
+    if (ties.length > 0) return { cause, remedy: adviseOnTies(guest, ties, scope.settings) };
   }
   if (block === 'Excluded' && guest && optOutOf(guest, scope.settings, scope.cluster) === 'HaFlag')
     return {

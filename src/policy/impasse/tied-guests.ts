@@ -4,6 +4,7 @@ import type { Guest } from '../../balancing/model/cluster.ts';
 import { ALL_PERMISSIONS, withPermissions } from '../../balancing/model/permissions.ts';
 import { indexCluster } from '../../balancing/rules/cluster-index.ts';
 import type { StuckPlan } from './candidate.ts';
+import type { StayingGroup } from './obstacles.ts';
 
 /** Guests that a trial plan frees together. */
 export interface FreedGuests {
@@ -27,4 +28,16 @@ export function tiedGuestSets({ cluster, settings }: StuckPlan): readonly FreedG
     { guests: preparable },
     { guests: preparable.length < tied.length ? tied : [] },
   ].filter(({ guests }) => guests.length > 0);
+}
+
+/** Returns the tied guests that the advice for the group's first guest frees. Another tool's tie still holds the rest. */
+export function freedWithFirst(group: StayingGroup, { cluster, settings }: StuckPlan): StayingGroup {
+  const toolTies = (vmid: number) =>
+    toolTiesOf(
+      cluster.guests.filter((guest) => guest.vmid === vmid),
+      settings,
+    );
+  const [first, ...others] = group;
+  const advised = toolTies(first.vmid);
+  return [first, ...others.filter(({ vmid }) => toolTies(vmid).every((kind) => advised.includes(kind)))];
 }

@@ -210,6 +210,37 @@ describe('guests that another tool manages', function () {
     });
   }
 
+  it('get no advice to restart containers that the named tie does not free', async () => {
+    const guests = crowded({ ...TERRAFORM, type: 'lxc' }).map((guest) =>
+      [100, 101].includes(guest.vmid) ? { ...guest, type: 'qemu' as const } : guest,
+    );
+    expect(settingsIn((await balance(guests)).ready())).to.deep.equal({ ignoreTies: ['OtherTool'] });
+  });
+
+  for (const [tie, config, step] of [
+    ['Snippet', { cicustom: 'user=local:snippets/user.yaml' }, 'Copy the snippet to every node'],
+    ['HostResource', { affinity: '0-1' }, 'Configure all nodes alike'],
+  ] as const) {
+    it(`move after one change to the policy, and none to their configuration, if they have the tie ${tie} too`, async () => {
+      const site = await balance(crowded({ config: { agent: AGENT, ...config } }));
+      expect(site.ready()).to.include(step).and.not.include('shared storage');
+      site.edit({ migration: { ...policySpec({}).migration, ...settingsIn(site.ready()) } });
+      await site.pass(5);
+      expect(site.migrations).not.to.deep.equal([]);
+    });
+  }
+
+  it('are not told to move their snippet, which replaces a VM, once OtherTool is ignored', async () => {
+    const readyOf = async (config: Record<string, string>) => {
+      const guests = crowded({ config: { ...config, cicustom: 'user=local:snippets/user.yaml' } });
+      return (await balance(guests, { migration: { ignoreTies: ['OtherTool'] } })).ready();
+    };
+    expect(await readyOf({ agent: AGENT }))
+      .to.include('Copy the snippet')
+      .and.not.include('shared storage');
+    expect(await readyOf({})).to.include('Put the snippet on shared storage');
+  });
+
   it('are named before the device of a larger VM, because a setting frees them', async () => {
     const small = [101, 102, 103].map((vmid) => vm(vmid, 'pve1', 8, TERRAFORM));
     const withGpu = vm(100, 'pve1', 28, { config: { hostpci0: '0000:01:00' } });

@@ -84,7 +84,7 @@ export function toolTies(type: GuestType, config: GuestConfig, nodes: readonly s
   if (mark === undefined) return isProviderAgent(config.agent) ? tie('OtherTool', PROVIDER_AGENT) : [];
   const { tool, option, text } = mark;
   const evidence = `its ${MARKED_OPTIONS[option]} contain "${text}", and ${tool.name}`;
-  if (type === 'lxc') return tie('NodeBoundTool', `${evidence} looks for a container only on its node`);
+  if (type === 'lxc') return tie('NodeBoundTool', `${evidence} may look for a container only on its node`);
   return tool.canFollowVms
     ? tie('OtherTool', `${evidence} expects it on its node`)
     : tie('NodeBoundTool', `${evidence} looks for it only on its node`);
