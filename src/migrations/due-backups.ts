@@ -12,6 +12,7 @@ import { DAY_MS } from '../lib/duration.ts';
 import {
   type BackupSchedule,
   MAX_START_DELAY_MS,
+  PENDING_MS,
   type ScheduledBackup,
 } from '../proxmox/guests/backup-schedule.ts';
 import { worksOn } from '../proxmox/guests/ties/backup-jobs.ts';
@@ -60,7 +61,8 @@ export function findDueBackup(
   group: readonly Guest[] = [guest],
 ): DueBackup | undefined {
   const { jobs, proxmoxTime, lastBackupMs } = facts;
-  const runMs = MAX_START_DELAY_MS + (lastBackupMs.get(guest.node) ?? 0);
+  // However short a run is, it holds its guests for as long as it counts as yet to start.
+  const runMs = Math.max(PENDING_MS, MAX_START_DELAY_MS + (lastBackupMs.get(guest.node) ?? 0));
   function leavesPause(some: readonly ScheduledBackup[]): boolean {
     const knownUntil = Math.min(...some.map((job) => job.knownUntil));
     const times = some.flatMap(({ startTimes }) => startTimes).sort(ascending((time) => time));

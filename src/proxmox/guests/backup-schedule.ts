@@ -13,7 +13,7 @@ import { type BackupJob, backupJobs, isEnabled, selectorOf } from './ties/backup
 /** The scheduler looks for due jobs once a minute, so a job's task may appear this long after its time. */
 export const MAX_START_DELAY_MS = 90_000;
 /** How long a start counts as yet to come. Each node starts the job by its own clock, which may be behind. */
-const PENDING_MS = MAX_START_DELAY_MS + MAX_NODE_CLOCK_SKEW_MS;
+export const PENDING_MS = MAX_START_DELAY_MS + MAX_NODE_CLOCK_SKEW_MS;
 /** The most starts that Proxmox computes at once. They cover more than `MAX_AGE_MS` and an hour for any schedule. */
 const MAX_STARTS = 100;
 const MAX_AGE_MS = 1_800_000;

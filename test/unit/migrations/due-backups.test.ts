@@ -29,6 +29,7 @@ describe('a migration of five minutes', () => {
     ['a job saves other guests', undefined, [{ ...nightly, includes: () => false }], 0],
     ['a job starts every 15 minutes and takes one', 'often', [backupEvery('often', 15, 1)], 1],
     ['a job starts every 15 minutes and takes ten', undefined, [backupEvery('often', 15, 1)], 10],
+    ['a short job starts every ten minutes', undefined, [backupEvery('often', 10, 1)], 0],
     ['a job starts every five minutes', undefined, [backupEvery('often', 5, 1)], 0],
     [
       'a job starts every five minutes, and a nightly one in half an hour',
