@@ -2,8 +2,12 @@ import { readFileSync } from 'node:fs';
 import { expect } from 'chai';
 import { parse } from 'yaml';
 import { validatePolicy } from '../../../src/api/validation/validate-manifest.ts';
+import type { GuestType } from '../../../src/balancing/model/cluster.ts';
+import { describeToolRisks } from '../../../src/balancing/model/tool-ties.ts';
 import { makePlan } from '../../../src/balancing/planner.ts';
 import { balanceSettings } from '../../../src/policy/settings.ts';
+import { toolTies } from '../../../src/proxmox/guests/ties/tool-marks.ts';
+import type { GuestConfig } from '../../../src/proxmox/responses/guest-responses.ts';
 import { loaded, vm } from '../../support/balancing/loaded-cluster.ts';
 import { planWith } from '../../support/balancing/steady-nodes.ts';
 import { DOCUMENTED_MANIFESTS } from '../../support/documentation/documented-manifests.ts';
@@ -56,5 +60,54 @@ describe(PAGE, () => {
       ['pve1', second].map((on, at) => vm(101 + at, on, 4, 0, { tags: [tag] }));
     expect(movesWith('exclude_', pair('exclude_db', 'pve1'), '100%')).to.have.length(1);
     expect(movesWith('affinity_', pair('affinity_web', 'pve2'), '100%')).to.have.length(1);
+  });
+});
+
+describe(`the marks and remedies in ${PAGE}`, () => {
+  const page = readFileSync(PAGE, 'utf8').replaceAll(/(?<!\n)\n(?![\n|])/g, ' ');
+  const quoted = (pattern: RegExp) => pattern.exec(page)?.[1] ?? expect.fail(`The page lacks ${pattern}`);
+  const kindsOf = (type: GuestType, config: GuestConfig) =>
+    toolTies(type, config, ['pve2']).map(({ kind }) => kind);
+
+  for (const [row, option, mark] of [
+    ['`bpg/proxmox`', 'agent', /`agent: (.+?)`/],
+    ['Omni', 'tags', /A tag `(.+?)`/],
+    ['kubemox', 'tags', /The tag `(.+?)`/],
+    ['Karpenter', 'description', /The notes `(.+?)`/],
+  ] as const) {
+    it(`give a VM of ${row} the tie that the table names`, () => {
+      const kind = quoted(new RegExp(`\\| ${row} \\|.*\\| \`(\\w+)\` \\|`));
+      expect(kindsOf('qemu', { [option]: quoted(mark) })).to.deep.equal([kind]);
+    });
+  }
+
+  it('tie a VM and a container whose notes have a word that the table lists', () => {
+    for (const description of quoted(/The word (.+?) in a tag/).split(/, | or /)) {
+      expect(kindsOf('qemu', { description }), description).to.deep.equal(['OtherTool']);
+      expect(kindsOf('lxc', { description }), description).to.deep.equal(['NodeBoundTool']);
+    }
+  });
+
+  it('tie an unrecognised guest by each tag that the page advises, so that a drain asks too', () => {
+    const tags = quoted(/until you give them (.+?):/).match(/(?<=`)[\w-]+(?=`)/g) ?? [];
+    expect(tags.flatMap((tag) => kindsOf('qemu', { tags: tag }))).to.deep.equal([
+      'OtherTool',
+      'NodeBoundTool',
+    ]);
+  });
+
+  it("free a hand-made clone by a command that keeps the agent's settings", () => {
+    const agent = quoted(/`qm set \d+ --agent (.+?)`/);
+    expect(kindsOf('qemu', { agent })).to.deep.equal([]);
+    expect(kindsOf('qemu', { agent: `enabled=${agent}` })).to.deep.equal(['OtherTool']);
+  });
+
+  it('include each setting of a provider that our messages name', () => {
+    const settings =
+      describeToolRisks(['OtherTool'])
+        .join()
+        .match(/(?<=`)\w[^`]*(?=`)/g) ?? [];
+    expect(settings).to.have.length(3);
+    for (const setting of settings) expect(page.replaceAll(/\s+/g, ' ')).to.include(setting);
   });
 });
