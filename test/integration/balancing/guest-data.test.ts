@@ -273,6 +273,19 @@ describe('a container with a pending change', () => {
     });
   }
 
+  it('stays on a drained node while its current configuration cannot be read, and leaves afterwards', async () => {
+    const site = await open([container(100, 'pve1', 1)]);
+    site.failingPaths.push(/\/100\/config\?current$/);
+    const ready = site.maintain(DRAIN);
+    await site.pass(4);
+    expect(moves(site)).to.deep.equal([]);
+    expect(ready()).to.include('the request for its current configuration has failed');
+
+    site.failingPaths.pop();
+    await site.pass(8);
+    expect(moved(site)).to.deep.equal([100]);
+  });
+
   const HARMLESS: Readonly<Record<string, Traits>> = {
     'sets a feature': { pending: { features: 'nesting=1' } },
     'removes its only device': { config: { dev0: '/dev/ttyUSB0' }, pending: { delete: 'dev0' } },

@@ -28,14 +28,16 @@ export async function startSite(
     if (migration) migrations.push({ ...migration, time: startedAt });
   });
   const requests: string[] = [];
-  /** The paths whose requests get a server error. A query parameter `path` is appended, as in `?path=/storage/nas`. */
+  /** The paths whose requests get a server error. A query parameter `path` is appended, as in `?path=/storage/nas`. A pattern that ends in `?current` selects the reads of a current configuration. */
   const failingPaths: RegExp[] = [];
   const { send } = proxmox.transport;
   proxmox.transport.send = async (request, signal) => {
     requests.push(request.path);
     const result = await send(request, signal);
     const asked = request.path + (request.query?.path === undefined ? '' : `?path=${request.query.path}`);
-    if (result.kind !== 'Answered' || !failingPaths.some((path) => path.test(asked))) return result;
+    const forms = request.query?.current === undefined ? [asked] : [asked, `${asked}?current`];
+    const fails = failingPaths.some((path) => forms.some((form) => path.test(form)));
+    if (result.kind !== 'Answered' || !fails) return result;
     return {
       ...result,
       response: { ...result.response, status: 500, reason: 'broken', body: '{"data":null}' },

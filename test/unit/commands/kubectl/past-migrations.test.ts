@@ -124,6 +124,18 @@ describe('kubectl cslb, asked about past migrations:', () => {
     );
   });
 
+  it("history of a named policy leaves out another cluster's maintenance", async () => {
+    put({});
+    const maintenance = demoMaintenance({ history: [endedEntry(200, { endTime: minutesAgo(10) })] });
+    server.put({ ...maintenance, spec: { ...maintenance.spec, clusterRef: { name: 'office' } } });
+    expect(await output('history'))
+      .to.include('vm-104')
+      .and.include('vm-200');
+    expect(await output('history lab'))
+      .to.include('vm-104')
+      .and.not.include('vm-200');
+  });
+
   it("history says that a maintenance's history is full", async () => {
     server.put(demoMaintenance({ history: Array.from({ length: 50 }, (_, at) => endedEntry(100 + at)) }));
     expect(await output('history')).to.include('NodeMaintenance kernel keeps only its last 50 migrations.');
