@@ -6,7 +6,7 @@ import type { Plan } from '../balancing/model/plan.ts';
 import type { Logger } from '../lib/logger.ts';
 import { abbreviateList, present } from '../lib/text/listing.ts';
 import type { MigrationAnnouncer } from '../migrations/migration-context.ts';
-import { movedGuests, nameOf } from '../migrations/record/companions.ts';
+import { describeMovedGuest, movedGuests } from '../migrations/record/companions.ts';
 import { describeNotConverging, formatDowntime, isLongDowntime } from '../migrations/record/downtime.ts';
 import { HARD_TO_MIGRATE_DAYS } from '../migrations/record/hard-to-migrate.ts';
 import type { MigrationEnd } from '../migrations/record/migration-record.ts';
@@ -134,7 +134,7 @@ export function describeMigration(entry: MigrationEntry | HistoryEntry): string 
   const { source, target, companions = [] } = entry;
   const others =
     companions.length === 0 ? '' : ` with ${abbreviateList(companions.map((each) => String(each.vmid)))}`;
-  return `${nameOf(entry)}${others} ${source} → ${target}`;
+  return `${describeMovedGuest(entry)}${others} ${source} → ${target}`;
 }
 
 /** The message of a finished migration, with its downtime if that is known. */

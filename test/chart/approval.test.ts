@@ -7,7 +7,7 @@ import { runCommandLine } from '../../src/commands/command-line.ts';
 import { KUBECTL_COMMANDS, KUBECTL_CSLB } from '../../src/commands/kubectl/kubectl-commands.ts';
 import { formatTime } from '../../src/lib/timestamp.ts';
 import { planId } from '../../src/migrations/run/run.ts';
-import { movesOf } from '../../src/policy/evaluation/approval.ts';
+import { storedMigrationsOf } from '../../src/policy/evaluation/approval.ts';
 import { type ChartLab, openChartLab } from '../support/chart/chart-lab.ts';
 import { chartFolder } from '../support/chart/helm.ts';
 import { recordedIo } from '../support/commands/command-io.ts';
@@ -353,7 +353,10 @@ describe('approval as a separate permission, on a real API server,', () => {
         { vmid: 101, type: 'qemu', name: 'a', source: 'pve1', target: 'pve2', memory: '8Gi', reason: 'Why.' },
       ],
     };
-    const plan = { ...draft, id: planId(metadata.uid, metadata.generation ?? 0, draft.time, movesOf(draft)) };
+    const plan = {
+      ...draft,
+      id: planId(metadata.uid, metadata.generation ?? 0, draft.time, storedMigrationsOf(draft)),
+    };
     const status: BalancePolicyStatus = { plan };
     const patch = `--patch=${JSON.stringify({ status })}`;
     const place = [`--namespace=${NAMESPACE}`, '--subresource=status', '--type=merge'];

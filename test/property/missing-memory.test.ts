@@ -9,7 +9,7 @@ import { taggedSeeds } from '../support/properties/searches.ts';
 
 /** On these clusters, both the operator and the command must ask for memory. */
 const ASKING_SEEDS = [2, 12];
-/** Here an amount would not help, because the container that could give it up keeps room for its peak of the week. */
+/** Here an amount would not help, because the container that could give it up commits memory for its peak of the week. */
 const PEAK_SEED = 1;
 const KEPT_SEEDS = [PEAK_SEED, ...ASKING_SEEDS];
 

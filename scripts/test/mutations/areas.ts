@@ -59,7 +59,7 @@ export const AREAS: Readonly<Record<string, MutationScope>> = {
     ],
     tests: [
       'test/unit/balancing/cslb/*.test.ts',
-      'test/unit/balancing/constraints/{kept-room,overcommitment,target-limits,unknown-copies}.test.ts',
+      'test/unit/balancing/constraints/{committed-memory,overcommitment,target-limits,unknown-copies}.test.ts',
       'test/unit/balancing/load/{average-cpu,minimum-gain,saturated-samples}.test.ts',
       'test/unit/balancing/stages/{repeat-rounds,spare-containers}.test.ts',
     ],
@@ -214,13 +214,13 @@ export const AREAS: Readonly<Record<string, MutationScope>> = {
     sources: [
       'src/balancing/constraints/target-limits.ts',
       'src/balancing/constraints/limit-check.ts',
-      'src/balancing/constraints/kept-room.ts',
+      'src/balancing/constraints/committed-memory.ts',
       'src/balancing/constraints/overcommitment.ts#eventualMemoryBytes,containerNeedBytes',
       'src/balancing/review/end-of-plan.ts',
     ],
     tests: [
       'test/unit/balancing/stages/saturated-rounds.test.ts',
-      'test/unit/balancing/constraints/{kept-room,limit-check,room-budgets,target-limits}.test.ts',
+      'test/unit/balancing/constraints/{committed-memory,limit-check,room-budgets,target-limits}.test.ts',
       'test/unit/balancing/review/end-of-plan.test.ts',
     ],
   },
@@ -233,10 +233,10 @@ export const AREAS: Readonly<Record<string, MutationScope>> = {
     tests: ['test/unit/proxmox/loads/{dormant-guests,last-run}.test.ts'],
   },
   'nightly-routines': {
-    sources: ['src/migrations/due-backups.ts', 'src/proxmox/nodes/sleeping-nodes.ts'],
+    sources: ['src/migrations/due-backups.ts', 'src/proxmox/nodes/often-off-nodes.ts'],
     tests: [
       'test/unit/migrations/{backup-rounds,due-backups}.test.ts',
-      'test/unit/proxmox/nodes/sleeping-nodes.test.ts',
+      'test/unit/proxmox/nodes/often-off-nodes.test.ts',
     ],
   },
   windows: {

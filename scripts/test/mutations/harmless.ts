@@ -68,8 +68,8 @@ export const HARMLESS: readonly HarmlessMutants[] = [
     reason: 'It narrows a type. Only an online node is short of memory.',
   },
   {
-    file: 'src/proxmox/nodes/sleeping-nodes.ts',
-    mutants: ['createSleepReader: other !== node -> true'],
+    file: 'src/proxmox/nodes/often-off-nodes.ts',
+    mutants: ['createOftenOffReader: other !== node -> true'],
     reason: 'A node shares all of its periods with itself, so it never counts as having run.',
   },
   {
@@ -272,7 +272,7 @@ export const HARMLESS: readonly HarmlessMutants[] = [
   {
     file: 'src/migrations/watch/weigh-harm.ts',
     mutants: ['withHarm: last -> true'],
-    reason: 'It narrows a type. A hint without an earlier incident has returned above.',
+    reason: 'It narrows a type. A possibly harmed guest without an earlier incident has returned above.',
   },
   {
     file: 'src/proxmox/guests/down-cause.ts',

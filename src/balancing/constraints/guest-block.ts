@@ -240,8 +240,8 @@ function companionBlock(guest: Guest, index: ClusterIndex, blockOf: typeof ownBl
   if (index.settings.strategy !== 'Optimize') return together;
   const companions = index.movesWith(guest.vmid);
   if (companions.length > MAX_COMPANIONS) return { ...together, most: MAX_COMPANIONS };
-  const group = [guest, ...guestsOf(partners, index)];
-  const moved = [guest, ...guestsOf(companions, index)];
+  const group = [guest, ...lookUpGuests(partners, index)];
+  const moved = [guest, ...lookUpGuests(companions, index)];
   const allMayMove = moved.every(
     (each) => (each === guest || blockOf(each, index) === undefined) && matchesHaDependents(each, group),
   );
@@ -252,10 +252,10 @@ function companionBlock(guest: Guest, index: ClusterIndex, blockOf: typeof ownBl
 
 /** Returns the readable guests that Proxmox HA moves along with this guest. */
 export function companionsOf({ vmid, ha }: Guest, index: ClusterIndex): readonly Guest[] {
-  return ha === undefined ? [] : guestsOf(index.movesWith(vmid), index);
+  return ha === undefined ? [] : lookUpGuests(index.movesWith(vmid), index);
 }
 
-function guestsOf(vmids: readonly number[], index: ClusterIndex): readonly Guest[] {
+function lookUpGuests(vmids: readonly number[], index: ClusterIndex): readonly Guest[] {
   return vmids.flatMap((vmid) => index.guest(vmid) ?? []);
 }
 

@@ -7,8 +7,8 @@ import type { BalanceSettings } from '../model/plan.ts';
 import { FULL_CAPACITY } from '../model/thresholds.ts';
 import type { ClusterIndex } from '../rules/cluster-index.ts';
 import { type Budget, exceeds } from './budget.ts';
+import { measureCommittedMemory } from './committed-memory.ts';
 import { headroomBlock } from './headroom.ts';
-import { measureKeptRoom } from './kept-room.ts';
 import { measureOvercommitment } from './overcommitment.ts';
 import { type Saturations, saturationBlock } from './saturated-nodes.ts';
 import { type BudgetLimit, type CustomLimit, isBudgetLimit, type TargetLimit } from './target-limits.ts';
@@ -18,13 +18,13 @@ export function measureBudgets(
   index: ClusterIndex,
   { memory, cpu } = measureOvercommitment(index),
 ): readonly Budget[] {
-  const keptRoom: readonly Budget[] = measureKeptRoom(index);
-  const keptRoomOf = <Limit extends BudgetLimit>(limit: Limit) =>
-    keptRoom.filter((budget): budget is Budget<Limit> => budget.limit === limit);
+  const committedBudgets: readonly Budget[] = measureCommittedMemory(index);
+  const committedBudgetsOf = <Limit extends BudgetLimit>(limit: Limit) =>
+    committedBudgets.filter((budget): budget is Budget<Limit> => budget.limit === limit);
   const budgets: { readonly [Limit in BudgetLimit]: readonly Budget<Limit>[] } = {
     Overcommit: [memory, cpu],
-    HostRoom: keptRoomOf('HostRoom'),
-    StoppedRoom: keptRoomOf('StoppedRoom'),
+    HostRoom: committedBudgetsOf('HostRoom'),
+    StoppedRoom: committedBudgetsOf('StoppedRoom'),
   };
   return Object.values(budgets).flat();
 }

@@ -22,13 +22,13 @@ export function cheapestReplacement(
 ): HelpfulMove {
   const cheaper = helpful.filter(({ worth }) => worth > best.worth);
   const next = cheaper.find(isPossible);
-  if (next === undefined || !canReplace(best, cheaper, isPossible, context)) return best;
+  if (next === undefined || !canReplaceBestMove(best, cheaper, isPossible, context)) return best;
   // The next move may be nearly as costly, so the still cheaper guests have to be able to replace it too.
   return cheapestReplacement(next, cheaper, isPossible, context);
 }
 
 /** Whether a series of the cheaper moves would gain about as much as the best move, balance the cluster, or relieve a full node. */
-function canReplace(
+function canReplaceBestMove(
   best: CslbMove,
   cheaper: readonly CslbMove[],
   isPossible: (move: CslbMove) => boolean,

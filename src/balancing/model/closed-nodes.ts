@@ -1,7 +1,7 @@
 import type { Cluster, ClusterNode } from './cluster.ts';
 
 /** What closes a node to guests. If a node has several causes, its message names the first of this list. */
-const CAUSES = ['FailingTarget', 'RepeatedFailure', 'Defect', 'Harm', 'Hold', 'EmptiedOrAsleep'] as const;
+const CAUSES = ['FailingTarget', 'RepeatedFailure', 'Defect', 'Harm', 'Hold', 'EmptiedOrOftenOff'] as const;
 
 /** Whether the node's `closedReason` is about this cause. */
 export function isClosedFor({ closedRank }: ClusterNode, cause: (typeof CAUSES)[number]): boolean {

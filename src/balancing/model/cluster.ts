@@ -307,7 +307,7 @@ export interface Cluster {
   readonly cpuHistory?: CpuHistory;
   /** The average loads by VMID or node name, for the relief that Cslb shares. Its own moves use the stats. */
   readonly reliefAverages?: ReadonlyMap<number | string, Load | undefined>;
-  /** Set for the plans in which nodes keep room for their own guests (see `kept-room.ts`). */
+  /** Set for the plans in which nodes commit memory for their own guests (see `committed-memory.ts`). */
   readonly roomFacts?: RoomFacts;
   /** The data that is read only for the failover check. The check cannot pass without it. */
   readonly failoverFacts?: FailoverFacts | undefined;

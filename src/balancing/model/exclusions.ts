@@ -26,6 +26,11 @@ export function isDrained(name: string, { drainNodes }: Pick<Placement, 'drainNo
   return matchesAnyGlob(drainNodes, name);
 }
 
+/** Whether the guest has to leave its node, because that node is drained. */
+export function leavesDrainedNode({ node, status }: Guest, placement: Placement): boolean {
+  return isDrained(node, placement) && !(status === 'stopped' && placement.leavesStoppedGuests);
+}
+
 /** Whether the policy may migrate guests to the node. Proxmox HA can place guests there in either case. */
 export function isOpen(name: string, { exclusions, placement }: PlacementSettings): boolean {
   return !isExcludedNode(name, exclusions) && !isDrained(name, placement);

@@ -79,7 +79,7 @@ export function describeLoadFindings({
 }
 
 export function describeSaturation({ node, guest, usedCpus, cpuThreads }: Saturation): string {
-  const subject = guest ? `Guest ${nameOf(guest)} alone` : "The host's own load";
+  const subject = guest ? `Guest ${describeNamedGuest(guest)} alone` : "The host's own load";
   return `${subject} uses ${formatPercent(Math.min(1, usedCpus / cpuThreads))} of the CPU of ${node}, which would stay short of CPU even if ${guest ? 'all other' : 'all'} guests left.`;
 }
 
@@ -89,7 +89,7 @@ export function describeDominantGuests(guests: readonly DominantGuest[]): readon
 }
 
 export function explainMissingMemory({ node, leaving, arriving, lacks, countsPeaks }: MissingMemory) {
-  const list = (guests: readonly NamedGuest[]) => abbreviateList(guests.map(nameOf), 2);
+  const list = (guests: readonly NamedGuest[]) => abbreviateList(guests.map(describeNamedGuest), 2);
   const cure =
     arriving.length === 0 ? `moving ${list(leaving)}` : `exchanging ${list(leaving)} for ${list(arriving)}`;
   const amounts = lacks.map((lack) => `${formatBytes(lack.bytes)} on ${lack.node}`);
@@ -105,15 +105,15 @@ function describeDominant(guests: readonly DominantGuest[]): readonly string[] {
   if (first === undefined) return [];
   const used = `${formatPercent(first.usedShare)} of the ${first.resource === 'cpu' ? 'CPU' : 'memory'} of ${first.node}`;
   const further = others.map(
-    (guest) => `${nameOf(guest)} with ${formatPercent(guest.usedShare)} of ${guest.node}`,
+    (guest) => `${describeNamedGuest(guest)} with ${formatPercent(guest.usedShare)} of ${guest.node}`,
   );
   const also =
     others.length === 0
       ? ''
       : `, and so ${others.length === 1 ? 'does guest' : 'do the guests'} ${further.join(' and ')}`;
-  return [`Guest ${nameOf(first)} alone uses ${used}, which is more than the tolerance${also}.`];
+  return [`Guest ${describeNamedGuest(first)} alone uses ${used}, which is more than the tolerance${also}.`];
 }
 
-function nameOf({ vmid, name }: NamedGuest): string {
+function describeNamedGuest({ vmid, name }: NamedGuest): string {
   return `${vmid} '${name}'`;
 }

@@ -8,7 +8,7 @@ import { describeHidingPlaces, type HiddenMemory } from './hidden-memory.ts';
 import { describeLeftoverDisks } from './leftover-disks.ts';
 import { describeLack, type NetworkLack } from './network-defect.ts';
 import { reason, reasonTable } from './reason-row.ts';
-import { describeKeptRoom, type RoomHolders } from './room-facts.ts';
+import { describeCommittedMemory, type RoomHolders } from './room-facts.ts';
 import { describeStorageFault } from './storage-fault.ts';
 
 /**
@@ -360,14 +360,14 @@ export const TARGET_REASONS = reasonTable({
   ),
   /**
    * The target's guests would be configured with more memory or CPUs than the policy allows. `keptFor` is set if only
-   * the target's kept room is in the way, and names its stopped guests.
+   * the target's committed memory is in the way, and names its stopped guests.
    */
   Overcommitted: reason(
     'Capacity',
     'Momentary',
     ({ resource, ...holders }: { resource?: 'cpu' } & RoomHolders, target) =>
       holders.keptFor
-        ? describeKeptRoom(target, holders)
+        ? describeCommittedMemory(target, holders)
         : `the guests of ${target} would be configured with too ${resource === 'cpu' ? 'many CPUs' : 'much memory'}`,
   ),
   StorageFull: reason(

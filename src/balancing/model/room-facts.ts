@@ -1,7 +1,7 @@
 import { abbreviateList } from '../../lib/text/listing.ts';
 import { guestLabel } from './guest-name.ts';
 
-/** What a node needs memory for, besides what its guests use now (docs/development/decisions/kept-room.md). */
+/** What a node needs memory for, besides what its guests use now (docs/development/decisions/committed-memory.md). */
 export interface RoomFacts {
   /** What each node uses besides the reported memory of its guests and of its ZFS cache, by name. */
   readonly hostBytes: ReadonlyMap<string, number>;
@@ -33,7 +33,7 @@ export function needsRoom({ vmid, status, template }: RoomGuest, facts: RoomFact
   return status !== 'stopped' || !(facts.dormantVmids.has(vmid) || facts.deferredVmids?.has(vmid));
 }
 
-/** The labels of the guests for which a node keeps room. */
+/** The labels of the guests for which a node commits memory. */
 export interface RoomHolders {
   /** The stopped guests. */
   readonly keptFor?: readonly string[];
@@ -70,7 +70,7 @@ const HOLDER_CLAUSES: Readonly<Record<keyof RoomHolders, readonly [string, strin
 };
 
 /** Says in a clause to whom a node's free memory is committed. */
-export function describeKeptRoom(node: string, holders: RoomHolders): string {
+export function describeCommittedMemory(node: string, holders: RoomHolders): string {
   const clauses = Object.entries(HOLDER_CLAUSES).flatMap(([kind, [ofOne, ofSeveral]]) => {
     const labels = holders[kind as keyof RoomHolders] ?? [];
     return labels.length === 0

@@ -29,9 +29,11 @@ export function confirmMissingMemory({ cluster, shouldStop }: StageInput, next: 
     }));
     const trial = next({ cluster: withFreedMemory(cluster, lacks), shouldStop: isTrialOver });
     if (trial.cutShort || trial.nodeLoss?.isCutShort || !relievesCpu(trial, node)) return [];
-    const leaving = guestsOf(trial.migrations.filter(({ source }) => source === node));
-    const arriving = isExchange ? guestsOf(trial.migrations.filter(({ target }) => target === node)) : [];
-    const movedVmids = guestsOf(trial.migrations).map(({ vmid }) => vmid);
+    const leaving = listLeavingGuests(trial.migrations.filter(({ source }) => source === node));
+    const arriving = isExchange
+      ? listLeavingGuests(trial.migrations.filter(({ target }) => target === node))
+      : [];
+    const movedVmids = listLeavingGuests(trial.migrations).map(({ vmid }) => vmid);
     return [{ node, lacks, countsPeaks: estimate.countsPeaks, leaving, arriving, movedVmids }];
   });
   return missingMemory.length === 0 ? plan : { ...plan, missingMemory };
@@ -51,6 +53,6 @@ function relievesCpu({ nodes }: Plan, node: string): boolean {
   return before !== undefined && after !== undefined && before - after >= MIN_RELIEF;
 }
 
-function guestsOf(migrations: readonly PlannedMigration[]): MissingMemory['leaving'] {
+function listLeavingGuests(migrations: readonly PlannedMigration[]): MissingMemory['leaving'] {
   return migrations.flatMap((each) => [each, ...each.companions]).map(({ vmid, name }) => ({ vmid, name }));
 }

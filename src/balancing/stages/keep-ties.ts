@@ -109,7 +109,7 @@ function planDrain(
       mayLeave(guest) &&
       !ideal.some(({ guests, nodes }) => nodes.length === 0 && guests.includes(guest)),
   );
-  if (!overfills(first.plan) && movesAll(first.plan, mustMove, settings)) return explained(first);
+  if (!overfillsAnyNode(first.plan) && movesAll(first.plan, mustMove, settings)) return explained(first);
 
   let best = attempt(groups.map(({ guests }) => staying(guests)));
   for (const { guests, targets } of groups) {
@@ -171,13 +171,13 @@ function movesAll(
   return migrations.length >= maxMigrations || guests.every(({ vmid }) => targets.has(vmid));
 }
 
-function overfills({ problems }: Plan): boolean {
+function overfillsAnyNode({ problems }: Plan): boolean {
   return problems.some(({ kind }) => kind === 'Overfill');
 }
 
-/** Ranks a plan by the guests that it leaves misplaced, and then by whether it overfills a node. */
+/** Ranks a plan by the guests that it leaves misplaced, and then by whether it overfillsAnyNode a node. */
 function shortfall(plan: Plan): number {
-  return 2 * plan.unmet.after + Number(overfills(plan));
+  return 2 * plan.unmet.after + Number(overfillsAnyNode(plan));
 }
 
 /** Groups the guests of each node that private networks connect, directly or through other guests. */

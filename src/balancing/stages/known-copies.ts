@@ -25,7 +25,7 @@ export function preferKnownCopies(cluster: Cluster, settings: BalanceSettings, p
   return isPreferable(cautious, plan, index) ? cautious : plan;
 }
 
-function movesOf({ migrations }: Plan, index: ClusterIndex) {
+function guestsWithTargets({ migrations }: Plan, index: ClusterIndex) {
   return [...targetsOf(migrations)].flatMap(([vmid, target]) => {
     const guest = index.guest(vmid);
     return guest ? [{ guest, target }] : [];
@@ -33,7 +33,7 @@ function movesOf({ migrations }: Plan, index: ClusterIndex) {
 }
 
 function takesAvoidableRisk(plan: Plan, index: ClusterIndex): boolean {
-  return [...Map.groupBy(movesOf(plan, index), ({ target }) => target)].some(([target, moves]) => {
+  return [...Map.groupBy(guestsWithTargets(plan, index), ({ target }) => target)].some(([target, moves]) => {
     const guests = moves.map(({ guest }) => guest);
     const mayNotFit = fullStorage(guests, target, index) !== undefined;
     return mayNotFit || guests.some((guest) => hasAvoidableCopy(guest, target, index));
@@ -41,7 +41,12 @@ function takesAvoidableRisk(plan: Plan, index: ClusterIndex): boolean {
 }
 
 /** Whether the cautious plan takes a target above `relieveAbove`, and further than the first plan does. */
-function overfills(resource: Resource, cautious: Plan, first: Plan, { settings }: ClusterIndex): boolean {
+function overfillsTargetFurther(
+  resource: Resource,
+  cautious: Plan,
+  first: Plan,
+  { settings }: ClusterIndex,
+): boolean {
   const limitOf = (node: string) =>
     Math.max(settings.relieveAbove[resource], useOf(first, node, resource).after);
   return cautious.migrations.some(({ target }) => useOf(cautious, target, resource).after > limitOf(target));
@@ -49,11 +54,12 @@ function overfills(resource: Resource, cautious: Plan, first: Plan, { settings }
 
 /** Whether the cautious plan should replace the first one. */
 function isPreferable(cautious: Plan, first: Plan, index: ClusterIndex): boolean {
-  if (overfills('memory', cautious, first, index) || !meetsSameNeeds(cautious, first, index)) return false;
+  if (overfillsTargetFurther('memory', cautious, first, index) || !meetsSameNeeds(cautious, first, index))
+    return false;
   // A migration that is likely to fail has no gain or cost to compare with.
-  if (movesOf(first, index).some(({ guest, target }) => replicaFault(guest, target) === 'Failing'))
+  if (guestsWithTargets(first, index).some(({ guest, target }) => replicaFault(guest, target) === 'Failing'))
     return true;
-  if (overfills('cpu', cautious, first, index)) return false;
+  if (overfillsTargetFurther('cpu', cautious, first, index)) return false;
   if (restartSeconds(cautious, index) > restartSeconds(first, index)) return false;
   return onlyRepairs(index.settings)
     ? !disturbsMore(cautious, first, index)
@@ -67,7 +73,7 @@ function meetsSameNeeds(cautious: Plan, first: Plan, index: ClusterIndex): boole
   if (!onlyRepairs(settings)) return relievedBy(first).every(({ name }) => movesGuestOff(cautious, name));
   const returning = placementRules.filter(({ isReturn }) => isReturn).flatMap(({ vmids }) => vmids);
   const targets = targetsOf(cautious.migrations);
-  return movesOf(first, index).every(({ guest: { vmid, node }, target }) =>
+  return guestsWithTargets(first, index).every(({ guest: { vmid, node }, target }) =>
     returning.includes(vmid)
       ? targets.get(vmid) === target
       : targets.has(vmid) || !isDrained(node, settings.placement),
@@ -103,7 +109,7 @@ function gainsAsMuch(cautious: Plan, first: Plan, { settings }: ClusterIndex): b
 }
 
 function restartsOf(plan: Plan, index: ClusterIndex) {
-  return movesOf(plan, index).filter(({ guest }) => mustRestart(guest));
+  return guestsWithTargets(plan, index).filter(({ guest }) => mustRestart(guest));
 }
 
 function restartSeconds(plan: Plan, index: ClusterIndex): number {

@@ -29,9 +29,13 @@ import { readPastLoads } from '../../proxmox/loads/past-loads.ts';
 import { createRoomStore } from '../../proxmox/loads/room-store.ts';
 import { readFailoverFacts } from '../../proxmox/nodes/failover-facts.ts';
 import { type FitnessQuestion, type NodeFitness, readFitness } from '../../proxmox/nodes/node-fitness.ts';
+import {
+  createOftenOffReader,
+  type OftenOffNode,
+  type OftenOffQuestion,
+} from '../../proxmox/nodes/often-off-nodes.ts';
 import { readOnbootGuests } from '../../proxmox/nodes/restart.ts';
 import { type HaOnReboot, haOnRebootOf } from '../../proxmox/nodes/shutdown-impact.ts';
-import { createSleepReader, type Sleep, type SleepQuestion } from '../../proxmox/nodes/sleeping-nodes.ts';
 import { readServedStorages } from '../../proxmox/nodes/storage-servers.ts';
 import { datacenterOptions } from '../../proxmox/responses/cluster.ts';
 import { type GuestOnNode, guestPath } from '../../proxmox/responses/guest-responses.ts';
@@ -77,8 +81,8 @@ export interface LoadedCluster {
    * are returned and `assumption` holds a warning.
    */
   failoverFacts(): Promise<{ readonly facts: FailoverFacts; readonly assumption?: string }>;
-  /** Reads what the nodes keep room for, with the history of the stopped guests on `nodes`. */
-  sleepingNodes(question: SleepQuestion): Promise<readonly Sleep[]>;
+  /** Reads what the nodes commit memory to, with the history of the stopped guests on `nodes`. */
+  oftenOffNodes(question: OftenOffQuestion): Promise<readonly OftenOffNode[]>;
   backupSchedule(): Promise<BackupSchedule>;
   roomFacts(vmids?: readonly number[]): Promise<RoomFacts>;
   /** Reads what a NodeMaintenance needs to know besides the failover facts. */
@@ -221,7 +225,7 @@ function readsOf(inventory: Inventory, given: ProxmoxReader, signal: AbortSignal
     failoverFacts: async () => ({ facts: await readFailoverFacts(bound, inventory) }),
     roomFacts: (vmids?: readonly number[]) => room.read(inventory, bound, vmids),
     backupSchedule: () => (backupSchedule ??= createBackupSchedule()(bound)),
-    sleepingNodes: (question: SleepQuestion) => createSleepReader()(question, bound),
+    oftenOffNodes: (question: OftenOffQuestion) => createOftenOffReader()(question, bound),
     rebootFacts: () => readRebootFacts(bound, inventory),
     ...createExaminer(given, inventory.cluster, signal),
   };

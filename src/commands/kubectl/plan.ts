@@ -16,7 +16,7 @@ import type { StoredPolicy } from '../../resources/kinds.ts';
 import { readerAt } from '../terminal/fit-terminal.ts';
 import { planLines, type TableView, tableViewOf } from '../terminal/plan-lines.ts';
 import { wrapText } from '../terminal/table.ts';
-import { guestsOf } from './shared/find-guest.ts';
+import { readGuestReports } from './shared/find-guest.ts';
 import { outputPerPolicy, type PolicyCommandInput, policyCommand } from './shared/policy-command.ts';
 import { readVisibleObjects } from './shared/selection.ts';
 import { verdictLines } from './shared/verdict-lines.ts';
@@ -48,7 +48,9 @@ export const currentPlan = policyCommand({
 /** Says in a sentence for each cause what ties guests to their nodes. The policy's status only counts those guests. */
 async function describeTies(policy: StoredPolicy, request: PolicyCommandInput): Promise<readonly string[]> {
   if (!hasTiedGuests(policy)) return [];
-  const tied = (await guestsOf(request, policy)).guests.filter(({ reason }) => reason === 'TiedToNode');
+  const tied = (await readGuestReports(request, policy)).guests.filter(
+    ({ reason }) => reason === 'TiedToNode',
+  );
   const causes = [...Map.groupBy(tied, ({ detail }) => detail)]
     .sort(descending(([, guests]) => guests.length))
     .slice(0, MAX_TIES)

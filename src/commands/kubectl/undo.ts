@@ -8,7 +8,7 @@ import { reportedGuests } from '../../presentation/guest-reasons.ts';
 import { findWayBack, type LastEvaluation } from '../../presentation/guest-since-migration.ts';
 import { relativeTime } from '../../presentation/relative-time.ts';
 import { clusterHistory, lastEvaluationOf, statusesOf } from '../../presentation/view-migrations.ts';
-import { findVmid, guestsOf, hasGuestReports } from './shared/find-guest.ts';
+import { findVmid, hasGuestReports, readGuestReports } from './shared/find-guest.ts';
 import { type PolicyCommandInput, policyCommand, reportOf } from './shared/policy-command.ts';
 import { selectedClusters, unreadableNotes } from './shared/selection.ts';
 
@@ -84,7 +84,7 @@ async function resolveGuest(request: PolicyCommandInput) {
   const { guest = '' } = request;
   const all = await Promise.all(
     (await selectedClusters(request)).map(async (facts) => {
-      const reported = facts.policy ? await guestsOf(request, facts.policy) : reportedGuests([]);
+      const reported = facts.policy ? await readGuestReports(request, facts.policy) : reportedGuests([]);
       const evaluation = lastEvaluationOf(facts, reported);
       if (hasGuestReports(reported)) return { facts, evaluation, guests: reported.guests, isComplete: true };
       const guests = clusterHistory(facts).flatMap((entry) => [entry, ...(entry.companions ?? [])]);

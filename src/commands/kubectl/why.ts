@@ -15,7 +15,7 @@ import type { StrategyAdviceView } from '../../presentation/strategy-advice.ts';
 import { viewCluster } from '../../presentation/view-cluster.ts';
 import { clusterKeyOf, PVE_CLUSTERS, type StoredCluster, type StoredPolicy } from '../../resources/kinds.ts';
 import { printable } from '../terminal/table.ts';
-import { findVmid, guestsOf, hasGuestReports } from './shared/find-guest.ts';
+import { findVmid, hasGuestReports, readGuestReports } from './shared/find-guest.ts';
 import { inContext } from './shared/kubernetes-options.ts';
 import { listIfPermitted } from './shared/objects.ts';
 import { describeDisagreements, withOtherPolicies } from './shared/other-policies.ts';
@@ -34,7 +34,9 @@ export const why = policyCommand({
     const { guest = '', io, style, wrap } = request;
     const { policies: selected, maintenances } = await readPoliciesAndMaintenances(request);
     const explained = new Map(
-      await Promise.all(selected.map(async (policy) => [policy, await guestsOf(request, policy)] as const)),
+      await Promise.all(
+        selected.map(async (policy) => [policy, await readGuestReports(request, policy)] as const),
+      ),
     );
     const clusters =
       (await listIfPermitted<StoredCluster>(request.client, PVE_CLUSTERS, request.scope)) ?? [];

@@ -19,8 +19,8 @@ import { forecastRounds } from '../../migrations/plan/forecast-rounds.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
 import { findEmptying } from '../../migrations/record/emptied-nodes.ts';
 import { closuresFor } from '../../policy/evaluation/closed-nodes.ts';
+import { oftenOffClosures, oftenOffQuestion } from '../../policy/evaluation/often-off-closures.ts';
 import { planPolicy, withEndedMigrations } from '../../policy/evaluation/plan-policy.ts';
-import { sleepClosures, sleepQuestion } from '../../policy/evaluation/sleep-closures.ts';
 import { describeExemptPlan } from '../../policy/status/daily-limit-notes.ts';
 import { describeImpasse } from '../../policy/status/empty-plan.ts';
 import { describeUnmet, fieldOf, problemsBesideImpasse } from '../../policy/status/placement-messages.ts';
@@ -95,8 +95,8 @@ export async function previewPlan(
     return others;
   };
   const own = { user: cluster.user, status: {}, others: NO_OTHER_MIGRATIONS, now: inventory.proxmoxTime };
-  const sleeping = await cluster.sleepingNodes(sleepQuestion(spec, inventory));
-  const closures = [...closuresFor(spec, findEmptying(inventory, own)), ...sleepClosures(sleeping)];
+  const oftenOffNodes = await cluster.oftenOffNodes(oftenOffQuestion(spec, inventory));
+  const closures = [...closuresFor(spec, findEmptying(inventory, own)), ...oftenOffClosures(oftenOffNodes)];
   const made = await planPolicy(
     { ...planning, examineOthers, terms: cluster.terms, historySource: cluster.historySource },
     {

@@ -1,6 +1,6 @@
 import { isOperatorError } from '../../lib/errors.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
-import { nameOf } from '../../migrations/record/companions.ts';
+import { describeMovedGuest } from '../../migrations/record/companions.ts';
 import { cpuReliefNodes } from '../../policy/evaluation/kept-relief.ts';
 import { earliestOpenTime } from '../../policy/windows.ts';
 import type { CommandIo } from '../command.ts';
@@ -26,7 +26,9 @@ export async function withStoredRelief(
     const plan = await readKeptPlan(preview, setUp, io);
     if (plan === undefined) return preview;
     const nodes = abbreviateList(cpuReliefNodes(plan.basis));
-    const moves = abbreviateList(plan.migrations.map((each) => `${nameOf(each)} to ${each.target}`));
+    const moves = abbreviateList(
+      plan.migrations.map((each) => `${describeMovedGuest(each)} to ${each.target}`),
+    );
     const note = `\`cslb balance\` keeps a relief of ${nodes} for its window, which runs first unless the settings have changed: ${moves}.`;
     return { ...withNote(`${note} ${SEE_NEXT_RUN}`), hasKeptRelief: true };
   } catch (error) {

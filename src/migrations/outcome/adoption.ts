@@ -90,7 +90,7 @@ export function adoptedEntry(
 ): MigrationEntry | undefined {
   if (target === undefined) return undefined;
   const guest = inventory.cluster.guests.find((each) => each.vmid === vmid);
-  const companions = guest && isRequestToHa(upid) ? companionsOf(guest, inventory) : [];
+  const companions = guest && isRequestToHa(upid) ? companionsLeftOnSource(guest, inventory) : [];
   const time = formatTime(startTime);
   return {
     id: `adopted-${createHash('sha256').update(upid).digest('hex').slice(0, 12)}`,
@@ -111,7 +111,7 @@ export function adoptedEntry(
 }
 
 /** Returns the guests that HA moves together with `guest` and that are still on its node. */
-function companionsOf(guest: Guest, { cluster }: Inventory): readonly Guest[] {
+function companionsLeftOnSource(guest: Guest, { cluster }: Inventory): readonly Guest[] {
   const index = indexCluster(cluster, { placement: NO_PLACEMENT, exclusions: { nodes: [] } });
   return index
     .movesWith(guest.vmid)

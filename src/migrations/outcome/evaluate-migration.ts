@@ -48,7 +48,7 @@ export function evaluateMigration(
   if (isApart && !ended.some(isGuestInError) && sinceApartMs < REGROUP_TIMEOUT_MS)
     return { kind: 'Undecided', isApart };
 
-  const named = listOf(companions);
+  const named = listVmids(companions);
   const abnormal = ended.find((each) => each.outcome !== 'Succeeded' || !isStartedOnTarget(each));
   if (abnormal === undefined)
     return end('Succeeded', `Migrated by HA with ${named}, and started on ${target}.`);
@@ -60,12 +60,14 @@ export function evaluateMigration(
     [source, onSource],
     ['neither node', lost],
   ] as const;
-  const where = places.flatMap(([node, some]) => (some.length === 0 ? [] : [`On ${node}: ${listOf(some)}`]));
+  const where = places.flatMap(([node, some]) =>
+    some.length === 0 ? [] : [`On ${node}: ${listVmids(some)}`],
+  );
   const reported = ended.find((each) => each.outcome === 'Failed') ?? abnormal;
   return end(outcome, `${where.join('; ')}. Guest ${reported.vmid}: ${reported.message}`);
 }
 
-function listOf(guests: readonly GuestFindings[]): string {
+function listVmids(guests: readonly GuestFindings[]): string {
   return abbreviateList(guests.map(({ vmid }) => String(vmid)));
 }
 

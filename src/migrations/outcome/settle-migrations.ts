@@ -138,7 +138,7 @@ async function settleEntry(context: TrackingContext, entry: MigrationEntry): Pro
     : pollTask(context, entry, entry.upid));
   if (!result) return;
   if (result.verdict.kind === 'Ended')
-    return await recordEnd(context, entry, endOf(context, entry, result.verdict, result));
+    return await recordEnd(context, entry, toMigrationEnd(context, entry, result.verdict, result));
   const { notConverging, allowedDowntimeMs } = worstImpact(result.impacts ?? []);
   await recordProgress(context, entry, result.proxmoxTime, {
     ...result.progress,
@@ -148,7 +148,7 @@ async function settleEntry(context: TrackingContext, entry: MigrationEntry): Pro
 }
 
 /** Adds to a verdict what the logs and the guests say about the migration. */
-function endOf(
+function toMigrationEnd(
   context: TrackingContext,
   entry: MigrationEntry,
   verdict: Ended,

@@ -76,7 +76,7 @@ export function findBackupConflict(
   }
 
   const moves = [...latest, ...waiting].flatMap((step) =>
-    guestsOf(step, index)
+    lookUpMovedGuests(step, index)
       .filter(mayWait)
       .map((guest) => ({ guest, target: step.target })),
   );
@@ -160,7 +160,7 @@ function endsOf(migrations: readonly PlannedMigration[], index: ClusterIndex): R
   const endsMs = new Map<number, number>();
   let elapsedMs = 0;
   for (const step of migrations) {
-    const [guest, ...companions] = guestsOf(step, index);
+    const [guest, ...companions] = lookUpMovedGuests(step, index);
     if (guest === undefined || elapsedMs > MAX_LEAD_MS) continue;
     elapsedMs += durationOf(guest, index);
     for (const { vmid } of [guest, ...companions]) endsMs.set(vmid, elapsedMs);
@@ -168,6 +168,6 @@ function endsOf(migrations: readonly PlannedMigration[], index: ClusterIndex): R
   return endsMs;
 }
 
-function guestsOf(migration: PlannedMigration, index: ClusterIndex): readonly Guest[] {
+function lookUpMovedGuests(migration: PlannedMigration, index: ClusterIndex): readonly Guest[] {
   return movedGuests(migration).flatMap(({ vmid }) => index.guest(vmid) ?? []);
 }

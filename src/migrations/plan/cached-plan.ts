@@ -4,7 +4,7 @@ import { examinationBlock, guestBlock } from '../../balancing/constraints/guest-
 import { withTieWarnings } from '../../balancing/constraints/node-ties.ts';
 import { withReplicaNotes } from '../../balancing/constraints/replica-notes.ts';
 import { type Cluster, type Guest, withExaminations } from '../../balancing/model/cluster.ts';
-import { isDrained } from '../../balancing/model/exclusions.ts';
+import { leavesDrainedNode } from '../../balancing/model/exclusions.ts';
 import type { GuestExamination } from '../../balancing/model/guest-examination.ts';
 import { type BalanceSettings, type Plan, targetsOf } from '../../balancing/model/plan.ts';
 import { indexCluster } from '../../balancing/rules/cluster-index.ts';
@@ -153,11 +153,7 @@ export async function planWithCache(
 
   // Never use cached data for guests on a node that is being drained. If such a guest were wrongly considered
   // unmovable, a node reboot could shut it down.
-  const { placement } = settings;
-  const leaving = cluster.guests.filter(
-    ({ node, status }) =>
-      isDrained(node, placement) && !(status === 'stopped' && placement.leavesStoppedGuests),
-  );
+  const leaving = cluster.guests.filter((guest) => leavesDrainedNode(guest, settings.placement));
   await reread(leaving, 0, () => true);
   for (const { vmid } of leaving) if (earlier.delete(vmid) || routine.has(vmid)) examinations.delete(vmid);
 

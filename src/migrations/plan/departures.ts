@@ -1,7 +1,7 @@
 import { examinationBlock, guestBlock } from '../../balancing/constraints/guest-block.ts';
 import { localDisks } from '../../balancing/constraints/volumes.ts';
 import { type Cluster, examined, type Guest } from '../../balancing/model/cluster.ts';
-import { isDrained } from '../../balancing/model/exclusions.ts';
+import { leavesDrainedNode } from '../../balancing/model/exclusions.ts';
 import type { ExaminedGuest, GuestExamination } from '../../balancing/model/guest-examination.ts';
 import { type BalanceSettings, type Plan, targetsOf } from '../../balancing/model/plan.ts';
 import { indexCluster } from '../../balancing/rules/cluster-index.ts';
@@ -17,11 +17,8 @@ export async function examineDepartures(
   examineDeparture: (vmid: number, examination: ExaminedGuest) => Promise<GuestExamination>,
 ): Promise<ReadonlyMap<number, GuestExamination>> {
   const targets = targetsOf([...migrations, ...nextRound]);
-  const { placement } = settings;
   const leaving = cluster.guests.filter(
-    ({ vmid, node, status }) =>
-      targets.has(vmid) ||
-      (isDrained(node, placement) && !(status === 'stopped' && placement.leavesStoppedGuests)),
+    (guest) => targets.has(guest.vmid) || leavesDrainedNode(guest, settings.placement),
   );
   if (leaving.length === 0) return new Map();
   const index = indexCluster(cluster, settings);

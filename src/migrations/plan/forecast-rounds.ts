@@ -21,7 +21,7 @@ export async function forecastRounds(
   const { plan: whole, examinations } = await planWithCache(planning, {
     cluster: withExaminations(clusterWithCooldowns, known),
     compute: (examined) =>
-      room.planWithKeptRoom(examined, { ...settings, repeatsRounds: true, firstRound: plan }),
+      room.planWithCommittedMemory(examined, { ...settings, repeatsRounds: true, firstRound: plan }),
     settings,
     budget: { ...planning.budget, carriedOver: new Map() },
     proxmoxTime: inventory.proxmoxTime,

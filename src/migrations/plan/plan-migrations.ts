@@ -1,4 +1,4 @@
-import { keepsRoom } from '../../balancing/constraints/kept-room.ts';
+import { commitsMemory } from '../../balancing/constraints/committed-memory.ts';
 import { limitsMemoryToNodeSize } from '../../balancing/constraints/overcommitment.ts';
 import { withAverageLoads } from '../../balancing/load/average-load.ts';
 import { withRestartedInterval } from '../../balancing/load/saturated-samples.ts';
@@ -146,7 +146,7 @@ async function planWithCooldowns(
   const clusterWithCooldowns = markStartCooldowns(markCooldowns(cluster, cooldownEnds), startCooldownEnds);
   const room = roomOnDemand(planning, inventory);
   const compute = (wanted: Cluster, using = settings) =>
-    planFailedTargetsLast(markBackups(wanted), request, (open) => room.planWithKeptRoom(open, using));
+    planFailedTargetsLast(markBackups(wanted), request, (open) => room.planWithCommittedMemory(open, using));
   const unexamined = { cluster: clusterWithCooldowns, proxmoxTime, isRequested, compute, settings, budget };
   const { plan, examinations } = await makeExamined(planning, unexamined);
   const examined = withExaminations(cluster, examinations);
@@ -195,7 +195,7 @@ async function readFacts(
   const countsContainerPeaks =
     limitsMemoryToNodeSize(settings.placement) && inventory.cluster.guests.some(isRunningContainer);
   return {
-    ...((countsContainerPeaks || keepsRoom(indexCluster(inventory.cluster, settings))) && {
+    ...((countsContainerPeaks || commitsMemory(indexCluster(inventory.cluster, settings))) && {
       roomFacts: await proxmox.readRoomFacts(inventory, signal, []),
     }),
     ...(settings.placement.failures !== undefined && {

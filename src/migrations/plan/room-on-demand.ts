@@ -1,5 +1,5 @@
 import { exceeds } from '../../balancing/constraints/budget.ts';
-import { measureKeptRoom } from '../../balancing/constraints/kept-room.ts';
+import { measureCommittedMemory } from '../../balancing/constraints/committed-memory.ts';
 import { measureOvercommitment } from '../../balancing/constraints/overcommitment.ts';
 import { guestsUnderWayTo } from '../../balancing/load/hidden-memory.ts';
 import { memoryDemandBytes } from '../../balancing/load/load.ts';
@@ -19,7 +19,7 @@ import type { ProxmoxCluster } from '../../proxmox/proxmox-cluster.ts';
 
 /**
  * Reads the history of stopped guests and of containers only once a plan would use their room
- * (docs/development/decisions/kept-room.md).
+ * (docs/development/decisions/committed-memory.md).
  */
 
 /** Each answer may send the guests on to another node, so all guests are read after this many discarded plans. */
@@ -42,7 +42,7 @@ export function roomOnDemand(source: RoomSource, inventory: Inventory) {
   return {
     withRead,
     /** Makes a plan that holds whatever the history of the guests that remain deferred is. */
-    async planWithKeptRoom(cluster: Cluster, settings: BalanceSettings): Promise<Plan> {
+    async planWithCommittedMemory(cluster: Cluster, settings: BalanceSettings): Promise<Plan> {
       let known = await withRead(cluster);
       for (let discarded = 0; discarded < MAX_DISCARDED_PLANS; discarded += 1) {
         const plan = await source.compute(known, settings);
@@ -94,7 +94,7 @@ function crowdedTargets(
     unreadVmids: new Set([...(cluster.roomFacts.unreadVmids ?? []), ...stopped.map(({ vmid }) => vmid)]),
   };
   const index = indexCluster({ ...cluster, roomFacts }, settings);
-  const budgets = [...measureKeptRoom(index), measureOvercommitment(index).memory];
+  const budgets = [...measureCommittedMemory(index), measureOvercommitment(index).memory];
   const growthGib = (guest: Guest) =>
     roomFacts.deferredVmids.has(guest.vmid)
       ? Math.max(0, guest.memoryMaxBytes - memoryDemandBytes(guest)) / GIB

@@ -27,7 +27,7 @@ interface GuestGroup extends MovedGuest {
   readonly companions?: readonly MovedGuest[];
 }
 
-export function nameOf({ type, vmid, name }: MovedGuest): string {
+export function describeMovedGuest({ type, vmid, name }: MovedGuest): string {
   return `${type}/${vmid} '${name}'`;
 }
 

@@ -36,7 +36,7 @@ export type NodeClosure = {
   | { readonly kind: 'BulkTask'; readonly task: string }
   | { readonly kind: 'GuestLeaves' | 'TasksUnread' }
   /** The node is, or may be, switched off every day. That holds up no drain and no required rule. */
-  | { readonly kind: 'Sleeps' | 'SleepUnread' }
+  | { readonly kind: 'OftenOff' | 'OffTimesUnread' }
   | { readonly kind: 'GuestHasLeft'; readonly until: number }
 );
 
@@ -83,7 +83,7 @@ export function findEmptying(inventory: Tasks, own: OwnWork, retry: RetryOptions
   // An endpoint that has been separated from the cluster lists only itself.
   const unlisted = stored.filter(({ node }) => !nodes.some((facts) => facts.node === node));
   const entries = [...nodes.flatMap(entriesOf), ...unlisted]
-    .filter(({ time }) => isWithin(PAUSE_MS, Date.parse(time), proxmoxTime))
+    .filter(({ time }) => isTimeNear(PAUSE_MS, Date.parse(time), proxmoxTime))
     .map((entry) => (retry.isRetried ? { ...entry, reopened: true } : entry))
     .sort(descending(({ time }) => Date.parse(time)))
     .slice(0, POLICY_LIMITS.emptiedNodes);
@@ -111,7 +111,8 @@ function factsOf(
   const isOnline = availability === 'Online';
   // The uptime of any other node may be stale, and would then pass for a boot.
   const bootTime = isOnline ? (listedBootTime(uptimeSeconds, proxmoxTime) ?? 0) : 0;
-  const counts = (time: number, maxAgeMs: number) => time > bootTime && isWithin(maxAgeMs, time, proxmoxTime);
+  const counts = (time: number, maxAgeMs: number) =>
+    time > bootTime && isTimeNear(maxAgeMs, time, proxmoxTime);
   return {
     node: name,
     isOnline,
@@ -136,7 +137,7 @@ function hasPaused({ node, user, time }: EmptiedNode, moves: readonly ListedMigr
 }
 
 /** A time in the future also has to be near, because a clock may have been set back. */
-function isWithin(milliseconds: number, time: number, proxmoxTime: number): boolean {
+function isTimeNear(milliseconds: number, time: number, proxmoxTime: number): boolean {
   return Math.abs(proxmoxTime - time) < milliseconds;
 }
 
@@ -244,7 +245,7 @@ function whileUnread({ node }: NodeFacts, { taskReadFailures }: Tasks): NodeClos
 export function withClosures(cluster: Cluster, closures: readonly NodeClosure[]): Cluster {
   if (closures.length === 0) return cluster;
   const byNode = indexBy(closures, ({ node }) => node);
-  const { nodes } = closeNodes(cluster, 'EmptiedOrAsleep', ({ name }) => byNode.get(name)?.reason);
+  const { nodes } = closeNodes(cluster, 'EmptiedOrOftenOff', ({ name }) => byNode.get(name)?.reason);
   const guests = cluster.guests.map((guest) => {
     const closure = byNode.get(guest.node);
     return closure?.kind === 'BulkTask' ? { ...guest, activeTask: guest.activeTask ?? closure.task } : guest;

@@ -107,7 +107,7 @@ export function abandonedGuests(entries: MovedBack): MovedBack {
   return entries.filter(({ user }) => users.has(user));
 }
 
-function endOf({ time }: MovedBack[number]): string {
+function expiryTimeOf({ time }: MovedBack[number]): string {
   return formatTime(Date.parse(time) + RETENTION_MS);
 }
 
@@ -117,7 +117,7 @@ export function markMovedBack(cluster: Cluster, entries: MovedBack): Cluster {
   if (abandoned.size === 0) return cluster;
   const guests = cluster.guests.map((guest) => {
     const entry = abandoned.get(guest.vmid);
-    return entry ? { ...guest, movedBack: { user: entry.user, until: endOf(entry) } } : guest;
+    return entry ? { ...guest, movedBack: { user: entry.user, until: expiryTimeOf(entry) } } : guest;
   });
   return { ...cluster, guests };
 }
@@ -126,7 +126,7 @@ export function markMovedBack(cluster: Cluster, entries: MovedBack): Cluster {
 export function describeMovedBack(abandoned: MovedBack): readonly string[] {
   return [...Map.groupBy(abandoned, ({ user }) => user)].map(([user, entries]) => {
     const guests = abbreviateList(entries.map(({ vmid }) => `guest ${vmid}`));
-    const until = entries.map(endOf).sort()[0];
+    const until = entries.map(expiryTimeOf).sort()[0];
     const mover = user === HA_USER ? `${user}, or a tool that asks HA directly,` : withoutBackticks(user);
     return `${mover} keeps moving guests back, so the policy does not move ${guests} before ${until}: exclude them, or make that user's tool ignore their node.`;
   });

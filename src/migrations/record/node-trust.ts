@@ -36,7 +36,7 @@ export function trustIn(record: WatchRecord, node: BootedNode, type: GuestType, 
     (proof) =>
       proof.name === node.name &&
       proof.type === type &&
-      isWithin(proof.time, WATCH_MS, now) &&
+      isTimeWithinSpan(proof.time, WATCH_MS, now) &&
       !hasBootedSince(node, Date.parse(proof.time), now),
   );
   return isProven ? 'Proven' : 'Unproven';
@@ -52,7 +52,7 @@ export function withProof(record: WatchRecord, guest: WatchedGuest, time: number
   if (!isUndisturbedArrival(guest)) return record;
   const { node: name, type } = guest;
   const others = (record.provenNodes ?? []).filter(
-    (proof) => !(proof.name === name && proof.type === type) && isWithin(proof.time, WATCH_MS, time),
+    (proof) => !(proof.name === name && proof.type === type) && isTimeWithinSpan(proof.time, WATCH_MS, time),
   );
   const provenNodes = [...others, { name, type, time: formatTime(time) }].slice(-CLUSTER_LIMITS.provenNodes);
   return { ...record, provenNodes };
@@ -82,7 +82,7 @@ export function countsAgainst(incident: Incident, type: GuestType): boolean {
 
 /** Returns the incidents that still count. */
 export function liveIncidents({ incidents = [] }: WatchRecord, now: number): readonly Incident[] {
-  return incidents.filter(({ time }) => isWithin(time, FAILURE_RETENTION_MS, now));
+  return incidents.filter(({ time }) => isTimeWithinSpan(time, FAILURE_RETENTION_MS, now));
 }
 
 /** Adds an incident. A guest counts once for each node, because one that keeps failing says nothing about the node. */
@@ -167,6 +167,6 @@ function hasBootedSince({ uptimeSeconds }: BootedNode, time: number, now: number
 }
 
 /** A time far in the future does not count either, because the cluster's clock may have been set back. */
-function isWithin(time: string, spanMs: number, now: number): boolean {
+function isTimeWithinSpan(time: string, spanMs: number, now: number): boolean {
   return Math.abs(now - Date.parse(time)) <= spanMs;
 }

@@ -10,8 +10,8 @@ import { isStartedByReboot } from '../record/watch-cause.ts';
 import { openHarm, WATCH_MS, type WatchRecord, withoutGuests, withState } from '../record/watch-record.ts';
 
 /**
- * Decides whether a guest that is unwell is a hint, which lists it as possibly harmed, or evidence, which stalls the
- * cluster (docs/development/decisions/guest-watch.md#hints-and-evidence). This file does no I/O.
+ * Decides whether a guest that is unwell is only listed as possibly harmed, or counts as harmed, which stalls the
+ * cluster (docs/development/decisions/guest-watch.md#harmed-or-possibly-harmed). This file does no I/O.
  */
 
 /** What was found about a watched guest. */
@@ -35,16 +35,16 @@ export function withHarm(record: WatchRecord, guest: WatchedGuest, found: FoundH
   const earlier = incident ? incidentsInARow(record, incident) : [];
   const doubted = isBlamedOnTarget(guest, found) ? withoutProof(record, guest.target) : record;
   const next = incident ? withIncident(doubted, incident) : doubted;
-  const isHint = mayBeHint(guest, found);
+  const isUncertain = isHarmUncertain(guest, found);
   const last = earlier.at(-1);
-  if (isHint && !last) return withPossiblyHarmed(next, entry);
+  if (isUncertain && !last) return withPossiblyHarmed(next, entry);
   const stillListed = (record.possiblyHarmedGuests ?? []).filter(({ vmid }) =>
     earlier.some((each) => each.vmid === vmid),
   );
-  return withHarmed(next, [...stillListed, { ...entry, ...(isHint && last && { follows: last.vmid }) }]);
+  return withHarmed(next, [...stillListed, { ...entry, ...(isUncertain && last && { follows: last.vmid }) }]);
 }
 
-function mayBeHint({ balancing, hasRun, restart }: WatchedGuest, found: FoundHarm): boolean {
+function isHarmUncertain({ balancing, hasRun, restart }: WatchedGuest, found: FoundHarm): boolean {
   // A container whose migration failed may stop because of the shutdown that the migration had requested.
   const hasRunFreely = hasRun === true && restart === undefined;
   const isForBalance = balancing === true && !found.isMaintaining;

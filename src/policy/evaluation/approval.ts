@@ -45,7 +45,8 @@ export function pendingPlan(policy: Policy, now: number): PendingPlan | undefine
   if (predatesSpec(plan, policy)) return undefined;
   // Recompute the plan ID, which contains a digest of the migrations. A mismatch means that a user has edited
   // `status.plan`, and an edited plan must not run.
-  if (plan.id !== planId(policy.uid, generationOf(plan), plan.time, movesOf(plan))) return undefined;
+  if (plan.id !== planId(policy.uid, generationOf(plan), plan.time, storedMigrationsOf(plan)))
+    return undefined;
   const windowEnd = boundWindowEnd(plan);
   if (windowEnd !== undefined) {
     const expires = Date.parse(windowEnd);
@@ -105,7 +106,7 @@ function generationOf({ id }: PlanStatus): number {
  * Returns the migrations of a stored plan. Their `memoryBytes` values are approximate, because the status
  * stores only one rounded total per migration, even if HA moves several guests together.
  */
-export function movesOf(plan: PlanStatus): readonly PlannedMigration[] {
+export function storedMigrationsOf(plan: PlanStatus): readonly PlannedMigration[] {
   return plan.migrations.map(({ memory, companions = [], ...migration }) => ({
     ...migration,
     memoryBytes: parseBytes(memory) ?? 0,

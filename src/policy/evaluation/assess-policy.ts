@@ -22,8 +22,8 @@ import { isEvaluationRequested, isRetryRequested } from '../policy.ts';
 import { assessEmptying, closuresFor } from './closed-nodes.ts';
 import type { EvaluationContext } from './evaluation-context.ts';
 import { type CpuShortages, readCpuShortages } from './kept-relief.ts';
+import { assessOftenOffNodes } from './often-off-closures.ts';
 import { planPolicy, withEndedMigrations } from './plan-policy.ts';
-import { assessSleep } from './sleep-closures.ts';
 
 /** A new plan, with the facts that were gathered for it. Nothing of it is stored yet. */
 export interface Assessment {
@@ -73,10 +73,10 @@ export async function assessPolicy(context: EvaluationContext, inventory: Invent
   });
   const updated = movedBack.length === 0 ? ended : { ...ended, movedBack };
   const emptying = assessEmptying(context, inventory);
-  const sleep = await assessSleep(context, inventory);
-  const closures = [...closuresFor(spec, emptying), ...sleep.closures];
+  const oftenOff = await assessOftenOffNodes(context, inventory);
+  const closures = [...closuresFor(spec, emptying), ...oftenOff.closures];
   const completed = withDisplaced(
-    withEmptiedNodes({ ...updated, ...sleep.fields }, emptying),
+    withEmptiedNodes({ ...updated, ...oftenOff.fields }, emptying),
     spec,
     inventory,
     others,

@@ -104,7 +104,7 @@ function explainWait({ kind, node, reason }: NodeClosure, { fullNodes }: Plan, o
     full.length > 0 && `Relief waits for that, although ${describeFullNodes(full)}.`,
   ]).join(' ');
   const remedy =
-    kind === 'Sleeps'
+    kind === 'OftenOff'
       ? `It opens by itself once it has run for a day.`
       : `The first plan after that may use ${node} again.`;
   return { cause, remedy, closedNode: node };

@@ -18,7 +18,7 @@ import {
   withPredictedImbalance,
 } from '../status/plan-status.ts';
 import { endOfNextWindow, isEarlyInWindow, planWaits, windowState } from '../windows.ts';
-import { isCommitted, movesOf, type PendingPlan, pendingPlan, statedDigest } from './approval.ts';
+import { isCommitted, type PendingPlan, pendingPlan, statedDigest, storedMigrationsOf } from './approval.ts';
 import type { Assessment } from './assess-policy.ts';
 import { deservesKeeping, whyWindowWasMissed } from './kept-relief.ts';
 import { delayAfter, type Objection, reviewPlan } from './review-plan.ts';
@@ -182,7 +182,7 @@ function pendingProposal(
     },
     id: plan.id,
     // Start nothing while cluster data is missing. The plan stays pending for the next evaluation.
-    migrations: latestPlan.result.kind === 'Undecided' ? [] : movesOf(plan),
+    migrations: latestPlan.result.kind === 'Undecided' ? [] : storedMigrationsOf(plan),
     approved: isApproved(policy, plan),
     isKept: plan.keptUntil !== undefined,
     expires,

@@ -9,7 +9,7 @@ import { basisOf, preflightSettings } from '../../balancing/review/preflight-set
 import { indexCluster } from '../../balancing/rules/cluster-index.ts';
 import { minBy } from '../../lib/collections.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
-import { nameOf } from '../../migrations/record/companions.ts';
+import { describeMovedGuest } from '../../migrations/record/companions.ts';
 import { checkStep } from '../../migrations/run/preflight.ts';
 import { halfwayLimits } from './halfway-guests.ts';
 
@@ -43,7 +43,7 @@ export function replayPlan(plan: WaitingPlan, live: LivePlan): StepObstacle | un
   const atStart = indexCluster(live.clusterWithCooldowns, settings);
   const started: PlannedMigration[] = [];
   const steps = migrations.map((migration) => {
-    const found = obstacleTo({ migration, run, cluster: predictDuringRun(started, atStart) }, plan);
+    const found = findStepObstacle({ migration, run, cluster: predictDuringRun(started, atStart) }, plan);
     // The run skips a migration that no other one counts on. Only a lack of memory cannot wait for a lock or a burst to end.
     const isLost = found !== undefined && (found.kind === 'Lasting' || lacksMemory);
     const isSkipped = maySkip && isLost && !isInterdependent(migration, migrations);
@@ -66,14 +66,14 @@ export function replayPlan(plan: WaitingPlan, live: LivePlan): StepObstacle | un
 }
 
 /** Names the guest of an obstacle. While one of its nodes cannot be read, or is awaited, the obstacle is not known to last. */
-function obstacleTo(
+function findStepObstacle(
   step: Parameters<typeof checkStep>[0],
   { awaitsNodes, isWindowClosed }: WaitingPlan,
 ): StepObstacle | undefined {
   const found = checkStep(step, isWindowClosed ? 'InLaterWindow' : 'Now');
   if (found === undefined) return undefined;
   const { source, target } = step.migration;
-  const reason = `${nameOf(step.migration)}: ${found.reason}`;
+  const reason = `${describeMovedGuest(step.migration)}: ${found.reason}`;
   const away = step.cluster.nodes.find(
     ({ name, availability }) =>
       (availability === 'Unknown' || (awaitsNodes && availability !== 'Online')) &&

@@ -20,7 +20,7 @@ import { indexCluster } from '../../balancing/rules/cluster-index.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
 import { GRACE_MS } from '../../migrations/run/run.ts';
-import { movesOf } from './approval.ts';
+import { storedMigrationsOf } from './approval.ts';
 import {
   type CpuShortages,
   isBoundForWindow,
@@ -117,7 +117,7 @@ function neglectedNode({ stored, basis, live, cpuShortages, isCommitted }: Revie
     const isReliefForApproval = isOffer && relievesNode(basis, name);
     // A partial relief that has its approval is worth more than a better one that may never get one.
     if (!short.includes(name) || (isReliefForApproval && isCommitted)) return false;
-    const cpus = freedCpus(name, movesOf(stored), cluster);
+    const cpus = freedCpus(name, storedMigrationsOf(stored), cluster);
     // A relief never shrinks again, so the estimate for a burst must not enlarge a plan that already helps the node.
     const isBurst = (cpuShortages.get(name)?.saturatedMs ?? 0) < BUSY_MS;
     if (isBurst && plan.estimatedNodes?.includes(name) && cpus > 0) return false;
@@ -163,7 +163,7 @@ function whyItCannotRun(review: Review): Objection | undefined {
     isEarlyInWindow && isWindowRelief(stored, basis) && nodesOutOfMemory(live.plan).length === 0;
   const found = replayPlan(
     {
-      migrations: awaitsAll ? remainingMoves(stored, live) : movesOf(stored),
+      migrations: awaitsAll ? remainingMoves(stored, live) : storedMigrationsOf(stored),
       basis,
       maySkip: isCommitted && !awaitsAll,
       awaitsNodes: isBoundForWindow(stored) && (isWindowClosed || isEarlyInWindow),
@@ -178,7 +178,7 @@ function whyItCannotRun(review: Review): Objection | undefined {
 
 /** Leaves out the migrations whose guest is gone from its source, unless others count on them or none remains. */
 function remainingMoves(stored: PlanStatus, { cluster }: LivePlan): readonly PlannedMigration[] {
-  const all = movesOf(stored);
+  const all = storedMigrationsOf(stored);
   const remaining = all.filter(
     (step) => isOnNode(step.vmid, step.source, cluster) || isInterdependent(step, all),
   );
@@ -234,7 +234,7 @@ function whyItDoesNotHelp(review: Review): Objection | undefined {
     return basis.relieves.some((relief) => isReliefNeeded(relief, review)) ? undefined : changed(needless, 0);
   if (plan.result.kind === 'Balanced' && plan.migrations.length === 0) return changed(needless, GRACE_MS);
   const index = indexCluster(accountMemory(cluster, settings), settings);
-  return evensOutLoad(movesOf(stored), plan, index)
+  return evensOutLoad(storedMigrationsOf(stored), plan, index)
     ? undefined
     : changed('it would no longer make the load more even', GRACE_MS);
 }

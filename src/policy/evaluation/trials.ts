@@ -58,7 +58,7 @@ interface Trials {
 /** Keeps the trials between evaluations. */
 export interface AdviceCache {
   trials?: Trials & {
-    readonly obstacleDigest: string;
+    readonly impasseDigest: string;
     /** The memory usage of each node, as a fraction. */
     readonly memoryShares: readonly number[];
     readonly specDigest: string;
@@ -84,7 +84,7 @@ export async function runTrials(live: LivePlan, sources: AdviceSources): Promise
   const subject = {
     specDigest: specDigest(request.spec),
     placementDigest: placementDigest(live.cluster),
-    obstacleDigest: obstacleDigest(live),
+    impasseDigest: impasseDigest(live),
     memoryShares: live.plan.nodes.map(({ memoryUsedShare = 0 }) => memoryUsedShare),
     time: formatTime(clock.now()),
     monotonicTime: clock.monotonic(),
@@ -123,11 +123,11 @@ function isCurrent(cached: CachedTrials, now: Omit<CachedTrials, keyof Trials>):
   const hasDrifted = now.memoryShares.some(
     (share, at) => Math.abs(share - (cached.memoryShares[at] ?? 0)) > MEMORY_DRIFT,
   );
-  return cached.obstacleDigest === now.obstacleDigest && !(cached.impasse && hasDrifted);
+  return cached.impasseDigest === now.impasseDigest && !(cached.impasse && hasDrifted);
 }
 
 /** Returns a digest of what an impasse names, without what changes with each sample of the load. */
-function obstacleDigest({ plan, cluster, settings }: LivePlan): string {
+function impasseDigest({ plan, cluster, settings }: LivePlan): string {
   if (plan.result.kind !== 'Exhausted') return '';
   return digestOf([
     findBoundGuests(cluster, settings),
@@ -159,7 +159,7 @@ async function makeTrials(live: LivePlan, sources: AdviceSources): Promise<Trial
       : undefined;
   const comparison = optimize && {
     message: describeOptimizePlan(optimize.plan),
-    verdict: verdictOf(optimize),
+    verdict: judgeOptimizePlan(optimize),
   };
   const maxAgeMs = maxAgeMsOf((optimize ?? live).plan);
   const isExhausted = live.plan.result.kind === 'Exhausted';
@@ -178,7 +178,7 @@ async function makeTrials(live: LivePlan, sources: AdviceSources): Promise<Trial
     settings,
     cluster: withExaminations(clusterWithCooldowns, examinations),
   });
-  const planner = { ...planning, compute: roomOnDemand(planning, request.inventory).planWithKeptRoom };
+  const planner = { ...planning, compute: roomOnDemand(planning, request.inventory).planWithCommittedMemory };
   const shortAgeMs = Math.min(maxAgeMs, MIN_AGE_MS);
   if (!isExhausted && repair && comparison) {
     const impasse = await findImpasse(stuck(repair), undefined, planner);
@@ -202,7 +202,7 @@ async function tryStatedCache(
   return helps ? { remedy: cache.advice.join(' '), isCacheDoubt: true } : undefined;
 }
 
-function verdictOf(optimize: LivePlan): Comparison['verdict'] {
+function judgeOptimizePlan(optimize: LivePlan): Comparison['verdict'] {
   const remedy = weighOptimize(optimize);
   if (remedy && isDecisive(remedy)) return 'Helps';
   return optimize.plan.result.kind === 'Balanced' ? 'Accepts' : 'Other';

@@ -13,7 +13,7 @@ import { busyGuestsOn } from '../../balancing/review/cpu-shortage.ts';
 import { basisOf, shortNodes } from '../../balancing/review/preflight-settings.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
-import { movesOf } from './approval.ts';
+import { storedMigrationsOf } from './approval.ts';
 import type { EvaluationContext } from './evaluation-context.ts';
 import { type CpuShortages, cpuReliefNodes, LASTING_SHORTAGE_MS, nodesShortFor } from './kept-relief.ts';
 
@@ -94,7 +94,7 @@ export function presentBasis(stored: PlanStatus, live: LivePlan, shortages: CpuS
 /** Returns the latest plan with the predictions that the stored plan's migrations have for the present loads. */
 export function withPredictionsFor(stored: PlanStatus, live: LivePlan): Plan {
   if (isSamePlan(live.plan.migrations, stored)) return live.plan;
-  const predicted = withPresentPredictions({ ...live.plan, migrations: movesOf(stored) }, live);
+  const predicted = withPresentPredictions({ ...live.plan, migrations: storedMigrationsOf(stored) }, live);
   return { ...predicted, migrations: live.plan.migrations };
 }
 
@@ -105,7 +105,7 @@ export function withStoredMigrations(latest: Plan, stored: PlanStatus, basis: Pl
   const { advice: _4, cpuSpread: _5, ...withoutVerdicts } = measured;
   const hasMigrations = latest.migrations.length > 0;
   const isSame = isSamePlan(latest.migrations, stored);
-  const migrations = isSame ? latest.migrations : movesOf(stored);
+  const migrations = isSame ? latest.migrations : storedMigrationsOf(stored);
   const moved = targetsOf(migrations);
   return {
     ...(hasMigrations ? measured : withoutVerdicts),

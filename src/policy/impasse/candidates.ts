@@ -1,6 +1,6 @@
 import { BUDGET_SETTINGS, exceeds, withoutBudgets } from '../../balancing/constraints/budget.ts';
+import { measureCommittedMemory } from '../../balancing/constraints/committed-memory.ts';
 import { guestBlock } from '../../balancing/constraints/guest-block.ts';
-import { measureKeptRoom } from '../../balancing/constraints/kept-room.ts';
 import {
   ownTargetBlock,
   TARGET_UPTIME_SECONDS,
@@ -17,7 +17,7 @@ import { guestLabel } from '../../balancing/model/guest-name.ts';
 import type { Waiver } from '../../balancing/model/impasse.ts';
 import { type MovePermission, withPermissions } from '../../balancing/model/permissions.ts';
 import type { BalanceSettings, Plan, PlannedMigration } from '../../balancing/model/plan.ts';
-import { describeKeptRoom } from '../../balancing/model/room-facts.ts';
+import { describeCommittedMemory } from '../../balancing/model/room-facts.ts';
 import { termsOf } from '../../balancing/model/setting-terms.ts';
 import { TARGET_MEMORY_LIMIT } from '../../balancing/model/thresholds.ts';
 import { type ClusterIndex, indexCluster } from '../../balancing/rules/cluster-index.ts';
@@ -49,7 +49,7 @@ export function listCandidates(
     openClosedTargets(stuck, now),
     liftTransientBlocks(stuck, bound),
     ...assumeZfsCache(stuck),
-    useKeptRoom(stuck),
+    useCommittedMemory(stuck),
     ...loosenLimits(stuck, optimize),
     ...grantFewerPermissions(stuck, bound),
     permission,
@@ -134,8 +134,8 @@ export function assumeZfsCache(stuck: StuckPlan, freed?: readonly Plan[]): reado
 /** The least `overcommit.memory` in whole percent with which the nodes keep no room. */
 const ROOMLESS_RATIO = 1.01;
 
-function useKeptRoom({ cluster, settings }: StuckPlan): CandidateRemedy | undefined {
-  const room = measureKeptRoom(indexCluster(cluster, settings));
+function useCommittedMemory({ cluster, settings }: StuckPlan): CandidateRemedy | undefined {
+  const room = measureCommittedMemory(indexCluster(cluster, settings));
   if (room.length === 0) return undefined;
   return {
     change: (each) => ({ ...each, placement: { ...each.placement, memoryOvercommitRatio: ROOMLESS_RATIO } }),
@@ -154,7 +154,7 @@ function useKeptRoom({ cluster, settings }: StuckPlan): CandidateRemedy | undefi
           ? 'Check that Proxmox shows the graphs and tasks of those guests. '
           : '';
       return {
-        cause: `Guests could leave ${source}, but ${describeKeptRoom(target, holders)}.`,
+        cause: `Guests could leave ${source}, but ${describeCommittedMemory(target, holders)}.`,
         remedy: present([
           `${repair}To use that memory at the risk of running out of it, raise placement.overcommit.memory above 100%.${lapse}`,
           termsOf(settings).addPolicy,

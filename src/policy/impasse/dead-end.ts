@@ -49,7 +49,7 @@ export function explainDeadEnd(
   if (missing) return explainMissingMemory(missing);
   const saturation = explainSaturation(plan);
   if (saturation) return saturation;
-  const obstacle = findObstacle(stuck, freed);
+  const obstacle = findStayingGroup(stuck, freed);
   const lacksOnlyRoom = obstacle?.[0].block === 'NoRoom';
   if (obstacle && !lacksOnlyRoom) return explainObstacle(obstacle, stuck);
   const foreign = explainForeignNode(stuck);
@@ -83,7 +83,7 @@ function explainSaturation(plan: Plan): Impasse | undefined {
 }
 
 /** Returns the guests whose reason explains the dead end best: a drained node counts first, then a full node, then the largest group. */
-function findObstacle(stuck: StuckPlan, freed: readonly Plan[]): StayingGroup | undefined {
+function findStayingGroup(stuck: StuckPlan, freed: readonly Plan[]): StayingGroup | undefined {
   const { plan, cluster, settings } = stuck;
   // More room does not free a guest that a device or a rule binds, so only its own node can be enlarged.
   const bound = needsRepair(plan) ? [] : findBoundGuests(cluster, settings);

@@ -30,9 +30,9 @@ export function describeControlPlanesTogether({ cluster, settings, plan }: LiveP
     .map((group) => {
       const leaving = group.find(({ vmid }) => targets.has(vmid));
       const remedy = leaving
-        ? `the plan moves ${nameOf(leaving)} to ${targets.get(leaving.vmid)}`
+        ? `the plan moves ${kubernetesNodeName(leaving)} to ${targets.get(leaving.vmid)}`
         : adviseSeparation(group, vms, index);
-      return `The Kubernetes control-plane nodes ${abbreviateList(group.map(nameOf))} are ${group.length === 2 ? 'both' : 'all'} on ${group[0]?.node}: ${remedy}.`;
+      return `The Kubernetes control-plane nodes ${abbreviateList(group.map(kubernetesNodeName))} are ${group.length === 2 ? 'both' : 'all'} on ${group[0]?.node}: ${remedy}.`;
     });
 }
 
@@ -56,13 +56,13 @@ function adviseSeparation(group: readonly Guest[], vms: readonly Guest[], index:
     .sort(byName)
     .sort(ascending(countOn))
     .flatMap((node) =>
-      group.map((guest) => ({ guest, target: node.name, obstacle: obstacleTo(guest, node, byHand) })),
+      group.map((guest) => ({ guest, target: node.name, obstacle: whyNoLiveMigration(guest, node, byHand) })),
     );
   const option = options.find(({ obstacle }) => obstacle === undefined) ?? options[0];
   if (option === undefined)
     return 'they are spread as evenly as the hosts allow, so only a further host separates them';
   const { guest, target, obstacle } = option;
-  if (obstacle) return `move ${nameOf(guest)} to ${target} once that is possible (${obstacle})`;
+  if (obstacle) return `move ${kubernetesNodeName(guest)} to ${target} once that is possible (${obstacle})`;
   const examination = examined(guest);
   const copies = examination && localDisks(examination, index).length > 0 ? ' --with-local-disks' : '';
   const command = `run \`qm migrate ${guest.vmid} ${target} --online${copies}\` on ${guest.node}`;
@@ -72,7 +72,7 @@ function adviseSeparation(group: readonly Guest[], vms: readonly Guest[], index:
 }
 
 /** Says why a live migration would fail, or would fill its target so far that a relief undoes it. */
-function obstacleTo(guest: Guest, node: ClusterNode, index: ClusterIndex): string | undefined {
+function whyNoLiveMigration(guest: Guest, node: ClusterNode, index: ClusterIndex): string | undefined {
   const own = guest.examination && examinationBlock(guest.examination, guest, index);
   if (own) return describeGuestBlock(own);
   const block =
@@ -89,6 +89,6 @@ function wouldApartApply(group: readonly Guest[], { settings, placementRules }: 
   return settings.strategy === 'Optimize' && !isRuled;
 }
 
-function nameOf({ kubernetesNode, name }: Guest): string {
+function kubernetesNodeName({ kubernetesNode, name }: Guest): string {
   return kubernetesNode?.name ?? name;
 }

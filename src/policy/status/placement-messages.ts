@@ -15,7 +15,7 @@ const MAX_REASONS_LENGTH = 720;
  */
 export function ruleConflictIn({ problems, result }: Plan): string | undefined {
   const conflicts = lacksData(result) ? [] : problems.filter(({ kind }) => kind === 'Conflict');
-  return conflicts.length === 0 ? undefined : `In spec.placement, ${listOf(conflicts)}.`;
+  return conflicts.length === 0 ? undefined : `In spec.placement, ${listViolations(conflicts)}.`;
 }
 
 /**
@@ -31,7 +31,7 @@ function describeSpecWarnings({ problems }: Pick<Plan, 'problems'>, terms = SPEC
     const found = problems.filter(({ kind }) => kind === wanted);
     const field = wanted === 'Unmatched' ? terms.exclusions : `spec.${fieldOf(wanted)}`;
     if (found.length === 0 || wanted === 'UnstatedCache') return found.map(({ reason }) => reason);
-    const list = listOf(found, wanted === 'Unmatched' ? found.length : MAX_LISTED_PROBLEMS);
+    const list = listViolations(found, wanted === 'Unmatched' ? found.length : MAX_LISTED_PROBLEMS);
     return `In ${field}, ${list}.`;
   });
 }
@@ -107,10 +107,10 @@ export function describeUnmet(plan: Pick<Plan, 'unmet' | 'violations'>): string 
 export function describeViolations({ violations = [] }: Pick<Plan, 'violations'>): string | undefined {
   return violations.length === 0
     ? undefined
-    : `Not as required: ${listOf(violations)}. Only Optimize repairs that.`;
+    : `Not as required: ${listViolations(violations)}. Only Optimize repairs that.`;
 }
 
-function listOf(problems: readonly Violation[], maxListed = MAX_LISTED_PROBLEMS): string {
+function listViolations(problems: readonly Violation[], maxListed = MAX_LISTED_PROBLEMS): string {
   const maxLength = Math.floor(MAX_REASONS_LENGTH / Math.max(maxListed, MAX_LISTED_PROBLEMS));
   const named = problems
     .slice(0, maxListed)

@@ -14,7 +14,7 @@ import { formatPercent } from '../../lib/percent.ts';
 import { abbreviateList, countOf, present } from '../../lib/text/listing.ts';
 import { shorten } from '../../lib/text/shortened-text.ts';
 import type { Run } from '../../migrations/migration-scratch.ts';
-import { nameOf } from '../../migrations/record/companions.ts';
+import { describeMovedGuest } from '../../migrations/record/companions.ts';
 import { describeNotConverging } from '../../migrations/record/downtime.ts';
 import { describeNothingStarted } from '../../migrations/run/run.ts';
 import { type Activity, closingAdvice, isReadyDuring, waitDuring } from './activity.ts';
@@ -251,7 +251,7 @@ export function migratingConditions(
     .join('');
   const overdue = inFlight
     .filter(({ state }) => state === 'Overdue')
-    .map((entry) => `${nameOf(entry)} (${entry.upid ?? 'task not found yet'})`);
+    .map((entry) => `${describeMovedGuest(entry)} (${entry.upid ?? 'task not found yet'})`);
   const message = `${countOf(inFlight.length, 'migration')} in flight${pending}.${warnings}${waiting}`;
   const overdueWait: Wait | undefined =
     overdue.length === 0

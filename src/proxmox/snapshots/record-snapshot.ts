@@ -12,8 +12,8 @@ import { usageRows } from '../loads/last-run.ts';
 import { readInventoryOnce } from '../loads/node-history.ts';
 import { readFailoverFacts } from '../nodes/failover-facts.ts';
 import { readFitness } from '../nodes/node-fitness.ts';
+import { createOftenOffReader } from '../nodes/often-off-nodes.ts';
 import { haOnRebootOf } from '../nodes/shutdown-impact.ts';
-import { createSleepReader } from '../nodes/sleeping-nodes.ts';
 import { reduceReport } from '../nodes/system-report.ts';
 import { guestPath } from '../responses/guest-responses.ts';
 import { bind, ifReadable, type ProxmoxReader, type Query, toReading } from '../responses/reader.ts';
@@ -83,7 +83,7 @@ export async function recordSnapshot(reader: ProxmoxReader, signal: AbortSignal)
     ),
   );
   await ifReadable(createBackupSchedule()(bind(recorder, signal)), signal);
-  await createSleepReader()({ ...inventory, takesPart: () => true }, bind(recorder, signal));
+  await createOftenOffReader()({ ...inventory, takesPart: () => true }, bind(recorder, signal));
   // A VM's timeframes share one path. The last one that is read decides, so it replaces the others.
   const overwriting: ProxmoxReader = {
     get(path, query, requestSignal) {

@@ -108,7 +108,7 @@ describe('the whole operator, beside containers', () => {
     expect(site.migrations[0]).to.include({ source: 'pve1' });
   });
 
-  it('keeps room for the limits of containers that were created within the last day', async () => {
+  it('commits memory for the limits of containers that were created within the last day', async () => {
     const site = await start(besideIdle({ uptime: '10h' }));
     site.operate();
     await site.pass(1);
@@ -116,7 +116,7 @@ describe('the whole operator, beside containers', () => {
     expect(site.ready()).to.include('which are new and may grow to their limits');
   });
 
-  it('keeps room for the limits of containers whose history cannot be read, until it can', async () => {
+  it('commits memory for the limits of containers whose history cannot be read, until it can', async () => {
     const site = await start(besideIdle());
     site.failingPaths.push(/lxc.*rrddata$/);
     site.operate();

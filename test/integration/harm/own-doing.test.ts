@@ -109,7 +109,7 @@ describe('a policy whose migrated guest may have stopped itself', () => {
     expect(world.view().problems).to.deep.equal([]);
   });
 
-  it('takes a second VM for another hint once a later arrival has passed its watch @extended', async () => {
+  it('takes a second VM for possibly harmed too once a later arrival has passed its watch @extended', async () => {
     const world = await open();
     world.control.addHarm({ effect: 'power-off', when: 'arrival', after: '1m', times: 1 });
     await world.minutes(60, () => world.migrations().length > 2);

@@ -61,7 +61,7 @@ describe('a PveCluster that is deleted and created again', () => {
     });
   }
 
-  it('keeps a guest that crashed once as a hint, so that a second crash on that node stalls @extended', async () => {
+  it('keeps a guest that crashed once as possibly harmed, so that a second crash on that node stalls @extended', async () => {
     const world = await openWorld(outdatedCluster(guestsOn(vm, [8, 8])), { suspend: true });
     world.removeMaintenance();
     world.balance();

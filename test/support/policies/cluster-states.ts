@@ -12,7 +12,7 @@ import { VERSION } from '../../../src/api/version.ts';
 import { LEASE_KIND, type Lease } from '../../../src/kubernetes/leader/lease.ts';
 import { formatTime } from '../../../src/lib/timestamp.ts';
 import { planId } from '../../../src/migrations/run/run.ts';
-import { movesOf } from '../../../src/policy/evaluation/approval.ts';
+import { storedMigrationsOf } from '../../../src/policy/evaluation/approval.ts';
 import type {
   StoredCluster,
   StoredMaintenance,
@@ -90,7 +90,7 @@ export function planFor(...vmids: readonly number[]): PlanStatus {
     migrationCount: vmids.length,
     migrations,
   };
-  return { ...plan, id: planId(metadata.uid, 1, plan.time, movesOf(plan)) };
+  return { ...plan, id: planId(metadata.uid, 1, plan.time, storedMigrationsOf(plan)) };
 }
 
 export function clusterWith(status: PveClusterStatus): StoredCluster {

@@ -24,9 +24,9 @@ export interface HarmKind {
   readonly limits?: { readonly guests?: number; readonly reboots?: number };
   /**
    * Set if a guest can do this to itself. Under balancing, the `Second` such guest stalls the cluster, and a single
-   * one is only a `Hint`.
+   * one is only a `PossiblyHarmed`.
    */
-  readonly underBalancing?: 'Hint' | 'Second';
+  readonly underBalancing?: 'PossiblyHarmed' | 'Second';
   inject(control: Control, dice: Dice, work: Work): void;
 }
 
@@ -52,7 +52,7 @@ function onArrival(effect: HarmEffect, guests: Partial<GuestDocument>): HarmKind
 function onSource(effect: HarmEffect, guests: Partial<GuestDocument>): HarmKind {
   return {
     ...{ works: ALL, guests, victim: 'Guest' },
-    ...(effect === 'crash' && { underBalancing: 'Hint' }),
+    ...(effect === 'crash' && { underBalancing: 'PossiblyHarmed' }),
     inject: (control, dice) =>
       control.addHarm({ effect, when: 'departure', after: seconds(dice, 0, 60), times: 1 }),
   };
@@ -82,7 +82,7 @@ export const HARM_KINDS = {
   'a VM that stays paused on its source': onSource('pause', VMS),
   'a container that stays locked on its source': onSource('lock', CONTAINERS),
   'a guest that crashes minutes later': {
-    ...{ works: ALL, guests: VMS, victim: 'Guest', underBalancing: 'Hint' },
+    ...{ works: ALL, guests: VMS, victim: 'Guest', underBalancing: 'PossiblyHarmed' },
     inject: (control, dice) => control.addHarm({ effect: 'crash', after: seconds(dice, 120, 420), times: 1 }),
   },
   'containers that exit after their node has booted': {

@@ -46,7 +46,7 @@ interface Touch {
   phaseSince: number;
   isHanging: boolean;
   /** Whether the guest is listed as possibly harmed, and is unwell in a way that it can cause itself. */
-  isHint: boolean;
+  isPossiblyHarmed: boolean;
   unwellSince: number | undefined;
   /** Since when the guest has been unwell and readable. */
   visibleSince: number | undefined;
@@ -77,7 +77,13 @@ export function createHarmOracle(cluster: ClusterView, now: () => number): HarmO
   function touch(guest: GuestView, phase: Touch['phase']): void {
     if (ailmentOf(guest) !== undefined) return;
     const times = { unwellSince: undefined, visibleSince: undefined, attendedSince: undefined };
-    touches.set(guest.vmid, { phase, phaseSince: now(), isHanging: false, isHint: false, ...times });
+    touches.set(guest.vmid, {
+      phase,
+      phaseSince: now(),
+      isHanging: false,
+      isPossiblyHarmed: false,
+      ...times,
+    });
   }
 
   function enter(touched: Touch, phase: Touch['phase']): void {
@@ -93,7 +99,7 @@ export function createHarmOracle(cluster: ClusterView, now: () => number): HarmO
       return;
     }
     for (const [vmid, touched] of touches) {
-      if (!touched.isHint && lasts(touched.visibleSince, allowedMs(touched, SEEN_WITHIN_MS)))
+      if (!touched.isPossiblyHarmed && lasts(touched.visibleSince, allowedMs(touched, SEEN_WITHIN_MS)))
         broken.add(`${task.upid} started while ${vmid} was harmed`);
     }
     for (const guest of cluster.guests()) {
@@ -122,7 +128,8 @@ export function createHarmOracle(cluster: ClusterView, now: () => number): HarmO
     const isUnwell = ailmentOf(guest) !== undefined;
     const since = (holds: boolean, before: number | undefined) => (holds ? (before ?? now()) : undefined);
     touched.isHanging = guest.hanging !== undefined;
-    touched.isHint = mayBeOwnDoing(guest) && (moment.possiblyHarmedVmids ?? []).includes(guest.vmid);
+    touched.isPossiblyHarmed =
+      mayBeOwnDoing(guest) && (moment.possiblyHarmedVmids ?? []).includes(guest.vmid);
     touched.unwellSince = since(isUnwell, touched.unwellSince);
     touched.visibleSince = since(isUnwell && moment.isReadable, touched.visibleSince);
     touched.attendedSince = since(isUnwell && moment.isReadable && moment.isAttended, touched.attendedSince);
@@ -142,10 +149,15 @@ export function createHarmOracle(cluster: ClusterView, now: () => number): HarmO
     else if (node.uptimeSeconds * 1_000 > WATCHED_MS) drop(guest.vmid);
   }
 
-  function judge(guest: GuestView, { isHint }: Touch, { harmedVmids, reports, isGreen }: HarmMoment): void {
+  function judge(
+    guest: GuestView,
+    { isPossiblyHarmed }: Touch,
+    { harmedVmids, reports, isGreen }: HarmMoment,
+  ): void {
     const when = `while ${guest.vmid} was ${ailmentOf(guest)} on ${guest.node}`;
-    if (!isHint && !harmedVmids.includes(guest.vmid)) broken.add(`the guest was not listed ${when}`);
-    for (const { name, isSuspended, isComplete, stallReason } of isHint ? [] : reports) {
+    if (!isPossiblyHarmed && !harmedVmids.includes(guest.vmid))
+      broken.add(`the guest was not listed ${when}`);
+    for (const { name, isSuspended, isComplete, stallReason } of isPossiblyHarmed ? [] : reports) {
       if (isComplete) broken.add(`${name} was Complete ${when}`);
       if (!isSuspended && stallReason !== 'GuestHarmed')
         broken.add(`${name} was not stalled for harm ${when}`);

@@ -78,9 +78,9 @@ async function playWithoutHarm(stage: Stage): Promise<readonly string[]> {
 
 async function playHarmedGuest(stage: Stage, kind: HarmKind): Promise<readonly string[]> {
   const { cluster, control } = stage.world.simulator;
-  const isHint = stage.work === 'Balance' && kind.underBalancing === 'Hint';
+  const isPossiblyHarmed = stage.work === 'Balance' && kind.underBalancing === 'PossiblyHarmed';
   const isAlarmed = ({ reports, possiblyHarmedVmids = [] }: HarmMoment) =>
-    (isHint && possiblyHarmedVmids.length > 0) ||
+    (isPossiblyHarmed && possiblyHarmedVmids.length > 0) ||
     reports.some(({ stallReason }) => stallReason === 'GuestHarmed');
   if (!(await stage.pass(90, isAlarmed))) {
     return [`no alarm followed the harm to ${cluster.harms().length} guests: ${describe(stage)}`];
@@ -120,9 +120,9 @@ function exceededLimits(
   const { cluster } = world.simulator;
   const guests = new Set(cluster.harms().map(({ vmid }) => vmid)).size;
   const reboots = cluster.tasks().filter(({ type }) => type === 'stopall').length;
-  const hints = work === 'Balance' && underBalancing === 'Second' ? 1 : 0;
+  const possiblyHarmedCount = work === 'Balance' && underBalancing === 'Second' ? 1 : 0;
   return [
-    ...(guests - hints > (limits.guests ?? guests) ? [`${guests} guests were harmed`] : []),
+    ...(guests - possiblyHarmedCount > (limits.guests ?? guests) ? [`${guests} guests were harmed`] : []),
     ...(reboots > (limits.reboots ?? reboots) ? [`${reboots} nodes were rebooted`] : []),
   ];
 }

@@ -9,7 +9,7 @@ import {
 import type { Problem } from '../problem/problem.ts';
 import { at } from '../problem/typed-arrays.ts';
 import { type Assignment, copyAssignment, currentAssignment, moveUnit } from '../state/assignment.ts';
-import { countBroken, guestsOf, rulesOf } from '../state/counted-rules.ts';
+import { countBroken, countRuleMembers, rulesOf } from '../state/counted-rules.ts';
 import type { Deadlines } from '../state/deadlines.ts';
 import type { LoadGoal } from '../state/load-goal.ts';
 import { mayMigrate } from '../state/may-move.ts';
@@ -129,6 +129,7 @@ function choicesOf(start: Assignment): readonly Choice[] | undefined {
 /** Whether moving the unit would violate an Affinity rule that is currently satisfied. */
 function isInSatisfiedAffinity(start: Assignment, unit: number): boolean {
   return rulesOf(start.rules.affinities, unit).some(
-    (counted) => countBroken(counted) === 0 && Math.max(...counted.counts) > guestsOf(counted.rule, unit),
+    (counted) =>
+      countBroken(counted) === 0 && Math.max(...counted.counts) > countRuleMembers(counted.rule, unit),
   );
 }

@@ -2,7 +2,7 @@ import { partition } from '../../../lib/collections.ts';
 import type { Rule } from '../problem/rules.ts';
 import { at } from '../problem/typed-arrays.ts';
 import { isMisplaced, moveUnit } from '../state/assignment.ts';
-import { type CountedRule, countBroken, guestsOf } from '../state/counted-rules.ts';
+import { type CountedRule, countBroken, countRuleMembers } from '../state/counted-rules.ts';
 import { reliefOf } from '../state/load-goal.ts';
 import { isAllowedIgnoringMemory, mayMoveUnit } from '../state/may-move.ts';
 import { gatherByFreeingCapacity } from './free-capacity.ts';
@@ -104,7 +104,7 @@ function mayBeBetter(
   for (const unit of rule.units) {
     const from = at(place, unit);
     if (from !== node && held[unit] === 1) continue;
-    together += guestsOf(rule, unit);
+    together += countRuleMembers(rule, unit);
     if (from === node) continue;
     const home = at(problem.origin, unit);
     if (from === home) cost += at(problem.migrationCost, unit);
@@ -128,11 +128,11 @@ function commonNodeAt(state: GreedyState, rule: Rule, node: number): CommonNode 
   for (const unit of rule.units) {
     const from = at(place, unit);
     if (from === node) {
-      if (!isMisplaced(assignment, unit)) together += guestsOf(rule, unit);
+      if (!isMisplaced(assignment, unit)) together += countRuleMembers(rule, unit);
       continue;
     }
     if (held[unit] === 1 || !mayMoveUnit(assignment, unit, node)) continue;
-    together += guestsOf(rule, unit);
+    together += countRuleMembers(rule, unit);
     relief += reliefOf(state, unit, node);
     sources.set(unit, from);
     moveUnit(assignment, unit, node);

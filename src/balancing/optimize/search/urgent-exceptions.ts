@@ -8,7 +8,7 @@ import { withoutBrokenPreferences, withoutCpuRelief } from './relaxed-problem.ts
 /** Returns the problem with an exception, or undefined if the best assignment so far has no need for it. */
 type Exception = (problem: Problem, best: Assignment) => Problem | undefined;
 
-/** The limits that give way to urgent goals, the most harmless first (docs/development/decisions/kept-room.md). */
+/** The limits that give way to urgent goals, the most harmless first (docs/development/decisions/committed-memory.md). */
 export const URGENT_EXCEPTIONS: readonly Exception[] = [useHostRoom, useAllRoom, useSaturatedTargets];
 
 /** The limits that some relief need not keep. Whatever is lifted for CPU is lifted for memory too. */

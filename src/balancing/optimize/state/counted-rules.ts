@@ -19,7 +19,7 @@ export function countRules({ rules, ofUnit }: RuleGroup, place: Int16Array): Cou
   for (const { rule, counts } of counted) {
     for (const unit of rule.units) {
       const target = at(rule.domainOf, at(place, unit));
-      moveCount(counts, { guests: guestsOf(rule, unit), source: -1, target });
+      moveCount(counts, { guests: countRuleMembers(rule, unit), source: -1, target });
     }
   }
   return { rules: counted, ofUnit };
@@ -31,7 +31,7 @@ export function rulesOf({ rules, ofUnit }: CountedRules, unit: number): readonly
 }
 
 /** Returns how many of the rule's guests belong to the unit. */
-export function guestsOf({ memberCounts }: Rule, unit: number): number {
+export function countRuleMembers({ memberCounts }: Rule, unit: number): number {
   return memberCounts.size === 0 ? 1 : (memberCounts.get(unit) ?? 1);
 }
 
@@ -43,7 +43,7 @@ export function moveGuests({ rules, ofUnit }: CountedRules, unit: number, from: 
     if (counted === undefined) continue;
     const { rule, counts } = counted;
     const [source, target] = [at(rule.domainOf, from), at(rule.domainOf, to)];
-    moveCount(counts, { guests: guestsOf(rule, unit), source, target });
+    moveCount(counts, { guests: countRuleMembers(rule, unit), source, target });
   }
 }
 
@@ -77,7 +77,11 @@ export function totalViolationChange(
 export function brokenChange({ rule, counts }: CountedRule, unit: number, from: number, to: number): number {
   const [source, target] = [at(rule.domainOf, from), at(rule.domainOf, to)];
   if (source === target) return 0;
-  return rule.behavior.brokenChange(counts, rule.maxSkew, { guests: guestsOf(rule, unit), source, target });
+  return rule.behavior.brokenChange(counts, rule.maxSkew, {
+    guests: countRuleMembers(rule, unit),
+    source,
+    target,
+  });
 }
 
 /**
@@ -91,7 +95,7 @@ export function keepsApart({ rules, ofUnit }: CountedRules, unit: number, from: 
     const { rule, counts } = counted;
     const [source, target] = [at(rule.domainOf, from), at(rule.domainOf, to)];
     if (source === target || rule.behavior.relation !== 'Apart') continue;
-    const move = { guests: guestsOf(rule, unit), source, target };
+    const move = { guests: countRuleMembers(rule, unit), source, target };
     if (!rule.behavior.allowsMove(counts, rule.maxSkew, move)) return false;
   }
   return true;

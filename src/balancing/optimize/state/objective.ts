@@ -16,7 +16,7 @@ export interface Score {
   /** How far nodes exceed `relieveAbove`, in half percentage points, rounded up. */
   readonly overfull: number;
   /**
-   * How far nodes exceed the overcommit limits and use their kept room, as the sum of GiB and CPUs. Only migrations for a rule, a
+   * How far nodes exceed the overcommit limits and use their committed memory, as the sum of GiB and CPUs. Only migrations for a rule, a
    * drain or a full node can raise this value.
    */
   readonly overcommitted: number;

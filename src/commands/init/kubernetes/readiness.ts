@@ -14,7 +14,7 @@ import {
   type StoredPolicy,
 } from '../../../resources/kinds.ts';
 import { hasTiedGuests } from '../../kubectl/plan.ts';
-import { guestsOf } from '../../kubectl/shared/find-guest.ts';
+import { readGuestReports } from '../../kubectl/shared/find-guest.ts';
 import { inContext } from '../../kubectl/shared/kubernetes-options.ts';
 import { annotate } from '../../kubectl/shared/objects.ts';
 import { report } from '../progress.ts';
@@ -74,7 +74,7 @@ const MAX_REPORT_POLLS = 10;
 /** Only the GuestReports name each tie, and the operator writes them just after the status, if it may. */
 async function waitForReports(options: WaitOptions, policy: StoredPolicy): Promise<void> {
   for (let polls = 0; polls < MAX_REPORT_POLLS; polls += 1) {
-    if ((await guestsOf(options, policy)).isComplete) return;
+    if ((await readGuestReports(options, policy)).isComplete) return;
     await options.io.clock.sleep(POLL_INTERVAL_MS);
   }
 }

@@ -15,7 +15,10 @@ import { listGuestReports } from './selection.ts';
 type NamedGuest = Pick<ExplainedGuest, 'vmid' | 'name'>;
 
 /** Returns what a policy's GuestReports say about its guests. The result is empty if there are none. */
-export async function guestsOf(session: KubernetesSession, policy: StoredPolicy): Promise<ReportedGuests> {
+export async function readGuestReports(
+  session: KubernetesSession,
+  policy: StoredPolicy,
+): Promise<ReportedGuests> {
   return reportedGuests(await listGuestReports(session, policy));
 }
 

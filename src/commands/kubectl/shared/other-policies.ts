@@ -4,7 +4,7 @@ import { objectKey } from '../../../kubernetes/client/kubernetes-object.ts';
 import { describeUnshared, unsharedEntries } from '../../../policy/unshared-exclusions.ts';
 import type { ExplainedGuests } from '../../../presentation/guest-reasons.ts';
 import { BALANCE_POLICIES, clusterKeyOf, type StoredPolicy } from '../../../resources/kinds.ts';
-import { guestsOf } from './find-guest.ts';
+import { readGuestReports } from './find-guest.ts';
 import { listObjects } from './objects.ts';
 import type { Selection } from './selection.ts';
 
@@ -24,7 +24,7 @@ export async function withOtherPolicies(
   const all = new Map(selected);
   for (const policy of await listObjects<StoredPolicy>(selection.client, BALANCE_POLICIES, selection.scope)) {
     if (policy.metadata.name !== selection.policyName && clusterKeys.has(clusterKeyOf(policy)))
-      all.set(policy, await guestsOf(selection, policy));
+      all.set(policy, await readGuestReports(selection, policy));
   }
   return all;
 }

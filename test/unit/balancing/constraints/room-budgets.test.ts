@@ -1,7 +1,7 @@
 import { expect } from 'chai';
-import { measureKeptRoom } from '../../../../src/balancing/constraints/kept-room.ts';
+import { measureCommittedMemory } from '../../../../src/balancing/constraints/committed-memory.ts';
 import { type Cluster, type Guest, onlineNodes, withStats } from '../../../../src/balancing/model/cluster.ts';
-import { describeKeptRoom, type RoomFacts } from '../../../../src/balancing/model/room-facts.ts';
+import { describeCommittedMemory, type RoomFacts } from '../../../../src/balancing/model/room-facts.ts';
 import { indexCluster } from '../../../../src/balancing/rules/cluster-index.ts';
 import { balanceSettings } from '../../../../src/policy/settings.ts';
 import { absentNode, gib } from '../../../support/balancing/cluster-model.ts';
@@ -22,9 +22,9 @@ const container = (vmid: number, limitGib: number, traits: Partial<Guest> = {}):
 const peakOf = (vmid: number, peakGib: number) => ({ containerBytes: new Map([[vmid, gib(peakGib)]]) });
 const movesOf = (cluster: Cluster) => planWith(cluster).moves;
 const budgetsOf = (cluster: Cluster) =>
-  measureKeptRoom(indexCluster(cluster, balanceSettings(policySpec({}))));
+  measureCommittedMemory(indexCluster(cluster, balanceSettings(policySpec({}))));
 
-describe('the kept room', () => {
+describe('the committed memory', () => {
   it('counts a freshly booted VM that arrives at its configured size', () => {
     const booted = vm(101, 10, 0, { memoryMaxBytes: gib(20), uptimeSeconds: 7_200 });
     const growing = { ...ballast(200, 10), memoryMaxBytes: gib(79) };
@@ -128,20 +128,20 @@ describe('the room for a container', () => {
       const guests = [idle, container(202, 1), { ...ballast(203, 1), memoryMaxBytes: gib(9) }];
       const cluster = steadyNodes(guests, { roomFacts: { ...roomFacts, ...facts } });
       const blocks = onlineNodes(cluster).map((node) => budgetsOf(cluster)[0]?.block(node) ?? {});
-      expect(blocks.map((block) => describeKeptRoom('pve2', block))).to.deep.equal([
+      expect(blocks.map((block) => describeCommittedMemory('pve2', block))).to.deep.equal([
         `pve2 has committed its free memory to ${clause}`,
       ]);
     });
   }
 });
 
-describe('the budgets of the kept room', () => {
+describe('the budgets of the committed memory', () => {
   const settings = balanceSettings(policySpec({}));
   const withFacts = (guests: readonly Guest[], facts: Partial<RoomFacts> = {}) =>
     steadyNodes(guests, { roomFacts: { ...roomFacts, ...facts } });
   /** Returns the GiB that each budget has left on the first node. */
   const leftIn = (cluster: Cluster, changes = {}) =>
-    measureKeptRoom(indexCluster(cluster, { ...settings, ...changes })).flatMap(({ left }) =>
+    measureCommittedMemory(indexCluster(cluster, { ...settings, ...changes })).flatMap(({ left }) =>
       onlineNodes(cluster)
         .slice(0, 1)
         .map((node) => Math.round(left(node))),

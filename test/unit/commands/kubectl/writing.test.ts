@@ -8,7 +8,7 @@ import { runCommandLine } from '../../../../src/commands/command-line.ts';
 import { KUBECTL_COMMANDS, KUBECTL_CSLB } from '../../../../src/commands/kubectl/kubectl-commands.ts';
 import { systemClock } from '../../../../src/lib/clock.ts';
 import { planId } from '../../../../src/migrations/run/run.ts';
-import { movesOf } from '../../../../src/policy/evaluation/approval.ts';
+import { storedMigrationsOf } from '../../../../src/policy/evaluation/approval.ts';
 import type { StoredPolicy } from '../../../../src/resources/kinds.ts';
 import { recordedIo } from '../../../support/commands/command-io.ts';
 import { runKubectlCslb } from '../../../support/commands/run-kubectl-cslb.ts';
@@ -67,7 +67,7 @@ describe('kubectl cslb, when it changes policies,', () => {
         },
       ],
     };
-    const plan = { ...draft, id: planId('u', 1, draft.time, movesOf(draft)) };
+    const plan = { ...draft, id: planId('u', 1, draft.time, storedMigrationsOf(draft)) };
 
     it('approves the plan that waits, by its id', async () => {
       put({ plan }, { mode: 'Approve' });
@@ -100,7 +100,7 @@ describe('kubectl cslb, when it changes policies,', () => {
 
       it('approves nothing if the plan is replaced while the user reads it', async () => {
         const time = '2026-01-07T23:59:00Z';
-        const replacement = { ...draft, time, id: planId('u', 1, time, movesOf(draft)) };
+        const replacement = { ...draft, time, id: planId('u', 1, time, storedMigrationsOf(draft)) };
         const io = recordedIo({ clock, typed: [] });
         const prompt = async () => {
           put({ plan: replacement }, { mode: 'Approve' });

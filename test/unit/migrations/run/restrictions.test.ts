@@ -44,7 +44,7 @@ describe('a node with two causes that close it', () => {
     { shown: 'RepeatedFailure', hidden: 'Defect' },
     { shown: 'Defect', hidden: 'Harm' },
     { shown: 'Harm', hidden: 'Hold' },
-    { shown: 'Hold', hidden: 'EmptiedOrAsleep' },
+    { shown: 'Hold', hidden: 'EmptiedOrOftenOff' },
   ] as const) {
     it(`gets the message of ${shown} rather than ${hidden}, whichever closes it first`, () => {
       expect(messageAfter(shown, hidden)).to.equal(shown);
@@ -52,7 +52,7 @@ describe('a node with two causes that close it', () => {
     });
   }
 
-  it('gets the message of EmptiedOrAsleep if both causes are of that kind', () => {
-    expect(messageAfter('EmptiedOrAsleep', 'EmptiedOrAsleep')).to.equal('EmptiedOrAsleep');
+  it('gets the message of EmptiedOrOftenOff if both causes are of that kind', () => {
+    expect(messageAfter('EmptiedOrOftenOff', 'EmptiedOrOftenOff')).to.equal('EmptiedOrOftenOff');
   });
 });

@@ -253,11 +253,13 @@ describe('afterLook at a harmed guest', () => {
     it(title, () => expect(recordAfter('harmedGuests', harmed(changes), look)).to.deep.equal(expected));
 
   it('does not drop the guest after a week because another guest is possibly harmed', () => {
-    const hint = { possiblyHarmedGuests: [harmed({ vmid: 102 })] };
-    expect(recordAfter('harmedGuests', harmed(), lookAt(8 * DAY, STOPPED), hint)).to.deep.equal({
-      ...stays(),
-      ...hint,
-    });
+    const possiblyHarmedList = { possiblyHarmedGuests: [harmed({ vmid: 102 })] };
+    expect(recordAfter('harmedGuests', harmed(), lookAt(8 * DAY, STOPPED), possiblyHarmedList)).to.deep.equal(
+      {
+        ...stays(),
+        ...possiblyHarmedList,
+      },
+    );
   });
 });
 

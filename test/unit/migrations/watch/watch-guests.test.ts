@@ -86,7 +86,7 @@ describe('the next look of watchGuests', () => {
     it(`is in ${seconds} s for ${title}`, async () =>
       expect((await round(record, situation)).nextMs).to.equal(seconds * 1_000));
 
-  it('is in 300 s for an old hint, even while another guest stalls the cluster', async () => {
+  it('is in 300 s for a guest that has long been possibly harmed, even while another guest stalls the cluster', async () => {
     const { sightings } = await round(
       { ...HARMED, possiblyHarmedGuests: [harmed({ vmid: 102 })] },
       stoppedAt(240),
@@ -96,8 +96,8 @@ describe('the next look of watchGuests', () => {
 
   it('is at a multiple of 300 s only for a rare look', async () => {
     const context = { clock: { ...createVirtualClock(), monotonic: () => 1_000 } };
-    const hint = { possiblyHarmedGuests: [harmed()] };
-    expect((await round(hint, { ...stoppedAt(240), context })).nextMs).to.equal(299_000);
+    const possiblyHarmedList = { possiblyHarmedGuests: [harmed()] };
+    expect((await round(possiblyHarmedList, { ...stoppedAt(240), context })).nextMs).to.equal(299_000);
     expect((await round(WATCHED, { context })).nextMs).to.equal(5_000);
   });
 
@@ -109,7 +109,7 @@ describe('watchGuests', () => {
   const CASES: readonly (readonly [string, WatchRecord, Situation, readonly string[]])[] = [
     ['announces only new harm', { ...WATCHED, harmedGuests: [harmed({ vmid: 100 })] }, {}, ['harmed 101']],
     [
-      'announces only a new hint',
+      'announces only a guest that is newly possibly harmed',
       { watchedGuests: [balanced()], possiblyHarmedGuests: [harmed({ vmid: 100 })] },
       {},
       ['possiblyHarmed 101'],

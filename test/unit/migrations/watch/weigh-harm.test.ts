@@ -20,21 +20,21 @@ const verdictOf = ({ harmedGuests, possiblyHarmedGuests }: WatchRecord) => ({
   harmed: vmidsOf(harmedGuests),
   possibly: vmidsOf(possiblyHarmedGuests),
 });
-const HINT = { harmed: [], possibly: [101] };
-const EVIDENCE = { harmed: [101], possibly: [] };
+const POSSIBLY_HARMED = { harmed: [], possibly: [101] };
+const HARMED = { harmed: [101], possibly: [] };
 
 describe("withHarm for a policy's first unwell guest", () => {
   for (const [state, verdict] of [
-    ['Stopped', HINT],
-    ['Restarted', HINT],
-    ['Frozen', HINT],
-    ['Paused', EVIDENCE],
-    ['IoError', EVIDENCE],
-    ['Halted', EVIDENCE],
-    ['Locked', EVIDENCE],
-    ['HaError', EVIDENCE],
+    ['Stopped', POSSIBLY_HARMED],
+    ['Restarted', POSSIBLY_HARMED],
+    ['Frozen', POSSIBLY_HARMED],
+    ['Paused', HARMED],
+    ['IoError', HARMED],
+    ['Halted', HARMED],
+    ['Locked', HARMED],
+    ['HaError', HARMED],
   ] as const)
-    it(`takes the state ${state} for ${verdict === HINT ? 'a hint' : 'evidence'}`, () =>
+    it(`takes the state ${state} for ${verdict === POSSIBLY_HARMED ? 'possibly harmed' : 'harmed'}`, () =>
       expect(verdictOf(found({}, { harm: { state } }))).to.deep.equal(verdict));
 
   for (const [title, changes, finding] of [
@@ -46,8 +46,8 @@ describe("withHarm for a policy's first unwell guest", () => {
     ['stops while a maintenance works on a node', {}, { isMaintaining: true }],
     ['a maintenance or an earlier release has migrated', { balancing: undefined }, {}],
   ] as const)
-    it(`takes a guest that ${title} for evidence`, () =>
-      expect(verdictOf(found(changes, finding))).to.deep.equal(EVIDENCE));
+    it(`takes a guest that ${title} for harmed`, () =>
+      expect(verdictOf(found(changes, finding))).to.deep.equal(HARMED));
 });
 
 describe('withHarm after earlier incidents', () => {
@@ -56,32 +56,40 @@ describe('withHarm after earlier incidents', () => {
     incident({ node: 'pve4', vmid: 99, time: timeAt(0) }),
   ];
   for (const [title, incidents, verdict] of [
-    ['takes a second guest on the node for evidence', [incident()], EVIDENCE],
-    ['takes a second guest after a day for evidence', [incident({ time: timeAt(60 - 86_400) })], EVIDENCE],
+    ['takes a second guest on the node for harmed', [incident()], HARMED],
+    ['takes a second guest after a day for harmed', [incident({ time: timeAt(60 - 86_400) })], HARMED],
     [
-      'takes a second guest after more than a day for a hint',
+      'takes a second guest after more than a day for possibly harmed',
       [incident({ time: timeAt(59 - 86_400) })],
-      HINT,
+      POSSIBLY_HARMED,
     ],
-    ['takes a VM after a container for evidence', [incident({ type: 'lxc' })], EVIDENCE],
+    ['takes a VM after a container for harmed', [incident({ type: 'lxc' })], HARMED],
     [
-      'takes a VM after a container for a hint if another VM has passed between them',
+      'takes a VM after a container for possibly harmed if another VM has passed between them',
       [incident({ type: 'lxc', otherTypePassed: true })],
-      HINT,
+      POSSIBLY_HARMED,
     ],
     [
-      'takes a second VM for evidence although a container has passed between them',
+      'takes a second VM for harmed although a container has passed between them',
       [incident({ otherTypePassed: true })],
-      EVIDENCE,
+      HARMED,
     ],
-    ['takes the same guest again for a hint', [incident({ vmid: 101 })], HINT],
-    ['takes a second guest on another node for a hint', [incident({ node: 'pve3', time: timeAt(0) })], HINT],
-    ['takes a third guest on any node within ten minutes for evidence', elsewhere(-540), EVIDENCE],
-    ['takes a third guest on another node after ten minutes for a hint', elsewhere(-541), HINT],
+    ['takes the same guest again for possibly harmed', [incident({ vmid: 101 })], POSSIBLY_HARMED],
+    [
+      'takes a second guest on another node for possibly harmed',
+      [incident({ node: 'pve3', time: timeAt(0) })],
+      POSSIBLY_HARMED,
+    ],
+    ['takes a third guest on any node within ten minutes for harmed', elsewhere(-540), HARMED],
+    [
+      'takes a third guest on another node after ten minutes for possibly harmed',
+      elsewhere(-541),
+      POSSIBLY_HARMED,
+    ],
   ] as const)
     it(title, () => expect(verdictOf(found({}, {}, { incidents }))).to.deep.equal(verdict));
 
-  it('lists the first guest as harmed too, and leaves the hints of other nodes alone', () => {
+  it('lists the first guest as harmed too, and leaves the possibly harmed guests of other nodes alone', () => {
     const possiblyHarmedGuests = [harmed({ vmid: 100 }), harmed({ vmid: 50, node: 'pve3', target: 'pve3' })];
     const record = found({}, {}, { incidents: [incident()], possiblyHarmedGuests });
     expect(verdictOf(record)).to.deep.equal({ harmed: [100, 101], possibly: [50] });

@@ -163,18 +163,18 @@ describe('the backoffs that hold up a plan', () => {
     });
   }
 
-  it('do not take the warning about a sleeping node into the way out', () => {
-    const nodes = [{ ...node('pve1'), closedReason: 'is asleep' }];
+  it('do not take the warning about a node that is often powered off into the way out', () => {
+    const nodes = [{ ...node('pve1'), closedReason: 'is often off' }];
     expect(afterFailures({ cluster: { nodes } }).status.evaluation?.summary).to.equal(`${FAILURE} ${RETRY}`);
   });
 });
 
 describe('the texts for the views, after failed migrations,', () => {
   it('have the failure and the retry in the summary, and not among the warnings', () => {
-    const nodes = [{ ...node('pve1'), closedReason: 'is asleep' }];
+    const nodes = [{ ...node('pve1'), closedReason: 'is often off' }];
     expect(afterFailures({ activity: PAUSED, cluster: { nodes } }).status.evaluation).to.deep.include({
       summary: `${FAILURE} ${PAUSE} ${RETRY}`,
-      warnings: ['pve1 is asleep.'],
+      warnings: ['pve1 is often off.'],
     });
   });
 

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { basisOf } from '../../../../src/balancing/review/preflight-settings.ts';
-import { movesOf } from '../../../../src/policy/evaluation/approval.ts';
+import { storedMigrationsOf } from '../../../../src/policy/evaluation/approval.ts';
 import { continueBalancing } from '../../../../src/policy/evaluation/continuation.ts';
 import type { EvaluationContext } from '../../../../src/policy/evaluation/evaluation-context.ts';
 import {
@@ -46,8 +46,8 @@ describe('a stored plan', () => {
 
   for (const change of [{ vmid: 999 }, { source: 'pve9' }, { target: 'pve9' }]) {
     it(`differs from a plan with another ${Object.keys(change)}`, () => {
-      expect(isSamePlan(movesOf(stored), stored)).to.equal(true);
-      const changed = movesOf(stored).map((migration) => ({ ...migration, ...change }));
+      expect(isSamePlan(storedMigrationsOf(stored), stored)).to.equal(true);
+      const changed = storedMigrationsOf(stored).map((migration) => ({ ...migration, ...change }));
       expect(isSamePlan(changed, stored)).to.equal(false);
     });
   }
@@ -164,7 +164,7 @@ describe('what the status shows of a stored plan', () => {
   it('has its own migrations and none of the conclusions of another plan', () => {
     const { plan } = livePlan(withGuest(UNEVEN.cluster, 100, { lock: 'backup' }));
     const { migrations, skipped, cutShort } = shown({ ...plan, cutShort: true });
-    expect(migrations).to.deep.equal(movesOf(stored));
+    expect(migrations).to.deep.equal(storedMigrationsOf(stored));
     expect([skipped, cutShort]).to.deep.equal([[], false]);
   });
 

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { planId } from '../../../../../../src/migrations/run/run.ts';
-import { movesOf } from '../../../../../../src/policy/evaluation/approval.ts';
+import { storedMigrationsOf } from '../../../../../../src/policy/evaluation/approval.ts';
 import { gib } from '../../../../../support/balancing/cluster-model.ts';
 import {
   conditionOf,
@@ -39,7 +39,7 @@ async function begin(
       return { vmid: Number(vmid), type, name: `vm-${vmid}`, source, target, memory, reason: 'it is so' };
     });
     const plan = { ...made, migrationCount: moves.length, migrations };
-    return { ...status, plan: { ...plan, id: planId(uid, generation, plan.time, movesOf(plan)) } };
+    return { ...status, plan: { ...plan, id: planId(uid, generation, plan.time, storedMigrationsOf(plan)) } };
   });
   world.apply('lab', { annotations: { [APPROVE]: world.policy().status?.plan?.id ?? '' } });
   return world;

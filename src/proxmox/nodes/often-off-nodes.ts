@@ -10,19 +10,19 @@ import { readWeekOfTasks } from '../tasks/week-of-tasks.ts';
 
 /**
  * Finds the nodes that are regularly switched off while others run
- * (docs/development/decisions/other-actors.md#sleeping-nodes). Times use the Proxmox clock.
+ * (docs/development/decisions/other-actors.md#nodes-that-are-often-powered-off). Times use the Proxmox clock.
  */
 
 const HOUR_MS = 3_600_000;
 /** A reboot takes less than this, even with a firmware update. */
-const MIN_SLEEP_MS = 2 * HOUR_MS;
+const MIN_OFF_MS = 2 * HOUR_MS;
 /** A repair may well take two days. */
 const MIN_DAYS = 3;
 /** Shutdowns that are this far apart are on different days, in whichever time zone the cluster is. */
 const DAYS_APART_MS = 16 * HOUR_MS;
 
-export type Sleep = { readonly node: string; readonly bootTime: number } & (
-  | { readonly kind: 'Sleeps'; readonly days: number }
+export type OftenOffNode = { readonly node: string; readonly bootTime: number } & (
+  | { readonly kind: 'OftenOff'; readonly days: number }
   /** The node has booted within a day, and its tasks could not be read. `failure` is a phrase. */
   | { readonly kind: 'Unread'; readonly failure: string }
 );
@@ -33,21 +33,21 @@ interface OffPeriod {
   readonly until: number;
 }
 
-export interface SleepQuestion {
+export interface OftenOffQuestion {
   readonly cluster: Cluster;
   readonly proxmoxTime: number;
-  /** Whether a node takes part in balancing. A quorum node that always runs makes no other node a sleeper. */
+  /** Whether a node takes part in balancing. A quorum node that always runs does not make the others count as often powered off. */
   takesPart(node: string): boolean;
 }
 
 /** Returns a reader that makes one call for each boot of a node, and none for nodes that have run for a day. */
-export function createSleepReader() {
+export function createOftenOffReader() {
   const known = new Map<string, { readonly time: number; readonly periods: readonly OffPeriod[] }>();
 
-  return async function readSleepingNodes(
-    { cluster, proxmoxTime, takesPart }: SleepQuestion,
+  return async function readOftenOffNodes(
+    { cluster, proxmoxTime, takesPart }: OftenOffQuestion,
     reader: BoundReader,
-  ): Promise<readonly Sleep[]> {
+  ): Promise<readonly OftenOffNode[]> {
     const bootTimeOf = ({ uptimeSeconds }: OnlineNode) => proxmoxTime - 1_000 * uptimeSeconds;
     const nodes = onlineNodes(cluster).filter(({ name }) => takesPart(name));
 
@@ -60,11 +60,11 @@ export function createSleepReader() {
       return periods;
     }
 
-    async function sleepOf(node: OnlineNode): Promise<Sleep | readonly []> {
+    async function readOftenOff(node: OnlineNode): Promise<OftenOffNode | readonly []> {
       const subject = { node: node.name, bootTime: bootTimeOf(node) };
       const own = await orError(periodsOf(node), reader.signal);
       if (isOperatorError(own)) return { ...subject, kind: 'Unread', failure: asPhrase(own.message) };
-      if (countSleepDays(own, [[]], proxmoxTime) < MIN_DAYS) return [];
+      if (countOffDays(own, [[]], proxmoxTime) < MIN_DAYS) return [];
       const hosts = nodes.filter(
         (other) => other !== node && cluster.guests.some((guest) => guest.node === other.name),
       );
@@ -74,12 +74,12 @@ export function createSleepReader() {
           ? []
           : ((await ifReadable(periodsOf(other), reader.signal)) ?? []),
       );
-      const days = countSleepDays(own, await Promise.all(others), proxmoxTime);
-      return days < MIN_DAYS ? [] : { ...subject, kind: 'Sleeps', days };
+      const days = countOffDays(own, await Promise.all(others), proxmoxTime);
+      return days < MIN_DAYS ? [] : { ...subject, kind: 'OftenOff', days };
     }
 
     const booted = nodes.filter(({ uptimeSeconds }) => 1_000 * uptimeSeconds < DAY_MS);
-    return (await Promise.all(booted.map(sleepOf))).flat();
+    return (await Promise.all(booted.map(readOftenOff))).flat();
   };
 }
 
@@ -102,20 +102,20 @@ function offPeriodsIn(tasks: readonly TaskEntry[], bootTime: number): readonly O
  *
  * @param others The periods of each other node.
  */
-function countSleepDays(
+function countOffDays(
   own: readonly OffPeriod[],
   others: readonly (readonly OffPeriod[])[],
   now: number,
 ): number {
-  const sleeps = own.filter(({ from, until }) => {
+  const longPeriods = own.filter(({ from, until }) => {
     const sharedMs = (other: OffPeriod) =>
       Math.max(0, Math.min(until, other.until) - Math.max(from, other.from));
     const lengthMs = until - from;
-    return lengthMs >= MIN_SLEEP_MS && others.some((periods) => 2 * sumBy(periods, sharedMs) < lengthMs);
+    return lengthMs >= MIN_OFF_MS && others.some((periods) => 2 * sumBy(periods, sharedMs) < lengthMs);
   });
-  if (!sleeps.some(({ until }) => now - until < DAY_MS)) return 0;
+  if (!longPeriods.some(({ until }) => now - until < DAY_MS)) return 0;
   const starts: number[] = [];
-  for (const { from } of sleeps) {
+  for (const { from } of longPeriods) {
     if (from - (starts.at(-1) ?? Number.NEGATIVE_INFINITY) >= DAYS_APART_MS) starts.push(from);
   }
   return starts.length;

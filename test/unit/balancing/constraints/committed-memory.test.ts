@@ -58,12 +58,12 @@ const CASES: readonly (readonly [string, boolean, readonly Guest[], object?])[] 
   ["keeps QEMU's part", false, [...UNEVEN, vm(201, 79.5, 10)]],
   ["keeps a stopped guest's part", false, [...UNEVEN, ...RESERVED]],
   [
-    'keeps room under a lower overcommit limit',
+    'commits memory under a lower overcommit limit',
     false,
     [...UNEVEN, ...RESERVED],
     { placement: { overcommit: { memory: '50%' } } },
   ],
-  ['keeps no room for a template', true, [...UNEVEN, stopped(85, { template: true })]],
+  ['commits no memory for a template', true, [...UNEVEN, stopped(85, { template: true })]],
   [
     "keeps the host's part although another node is overcommitted",
     false,
@@ -85,7 +85,7 @@ const CASES: readonly (readonly [string, boolean, readonly Guest[], object?])[] 
     [...UNEVEN, THIN, GROWING, stopped(50)],
   ],
   [
-    'keeps no room above an overcommit limit of 100%',
+    'commits no memory above an overcommit limit of 100%',
     true,
     [...UNEVEN, THIN, ...RESERVED],
     { placement: { overcommit: { memory: '101%' } } },
@@ -137,7 +137,7 @@ const CASES: readonly (readonly [string, boolean, readonly Guest[], object?])[] 
 ];
 
 for (const strategy of ['Cslb', 'Optimize']) {
-  describe(`the kept room under ${strategy}`, () => {
+  describe(`the committed memory under ${strategy}`, () => {
     for (const [title, expected, guests, spec] of CASES) {
       it(title, () => {
         expect(moves(guests, { strategy, ...spec })).to.equal(expected);
@@ -185,7 +185,7 @@ for (const strategy of ['Cslb', 'Optimize']) {
   });
 }
 
-describe('the kept room beside a drain or a rule', () => {
+describe('the committed memory beside a drain or a rule', () => {
   const pin = (enforcement: string) => ({
     rules: [{ name: 'home', type: 'Pin', enforcement, guests: { vmids: [101] }, nodes: ['pve2'] }],
   });

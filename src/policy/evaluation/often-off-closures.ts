@@ -4,7 +4,7 @@ import { formatTime } from '../../lib/timestamp.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
 import type { NodeClosure } from '../../migrations/record/emptied-nodes.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
-import type { Sleep, SleepQuestion } from '../../proxmox/nodes/sleeping-nodes.ts';
+import type { OftenOffNode, OftenOffQuestion } from '../../proxmox/nodes/often-off-nodes.ts';
 import { isRetryRequested } from '../policy.ts';
 import { balanceSettings } from '../settings.ts';
 import { retryPhraseOf } from './closed-nodes.ts';
@@ -12,13 +12,16 @@ import type { EvaluationContext } from './evaluation-context.ts';
 
 /** What a policy makes of the nodes that are switched off every day. */
 
-export function sleepQuestion(spec: BalancePolicySpec, { cluster, proxmoxTime }: Inventory): SleepQuestion {
+export function oftenOffQuestion(
+  spec: BalancePolicySpec,
+  { cluster, proxmoxTime }: Inventory,
+): OftenOffQuestion {
   const settings = balanceSettings(spec);
   return { cluster, proxmoxTime, takesPart: (node) => isOpen(node, settings) };
 }
 
 /** Returns the closures, and the status field that remembers a retry. A retry opens a node until its next boot. */
-export async function assessSleep(
+export async function assessOftenOffNodes(
   { proxmox, record, runner, signal }: EvaluationContext,
   inventory: Inventory,
 ): Promise<{
@@ -26,35 +29,38 @@ export async function assessSleep(
   readonly fields: Pick<BalancePolicyStatus, 'nodesRetryTime'>;
 }> {
   const { policy } = record;
-  const sleeping = await proxmox.readSleepingNodes(sleepQuestion(policy.spec, inventory), signal);
-  if (sleeping.length > 0 && isRetryRequested(policy))
+  const oftenOffNodes = await proxmox.readOftenOffNodes(oftenOffQuestion(policy.spec, inventory), signal);
+  if (oftenOffNodes.length > 0 && isRetryRequested(policy))
     return { closures: [], fields: { nodesRetryTime: formatTime(inventory.proxmoxTime) } };
   const retryTime = Date.parse(policy.status.nodesRetryTime ?? '') || Number.NEGATIVE_INFINITY;
-  const closed = sleeping.filter(({ bootTime }) => bootTime > retryTime);
-  return { closures: sleepClosures(closed, retryPhraseOf(runner)), fields: {} };
+  const closed = oftenOffNodes.filter(({ bootTime }) => bootTime > retryTime);
+  return { closures: oftenOffClosures(closed, retryPhraseOf(runner)), fields: {} };
 }
 
 /** @param retryPhrase How to open the nodes. The phrase follows "run". */
-export function sleepClosures(sleeping: readonly Sleep[], retryPhrase?: string): readonly NodeClosure[] {
+export function oftenOffClosures(
+  oftenOffNodes: readonly OftenOffNode[],
+  retryPhrase?: string,
+): readonly NodeClosure[] {
   const wayOut = retryPhrase === undefined ? '' : `; to use it until its next boot, run ${retryPhrase}`;
-  return sleeping.map((sleep): NodeClosure => {
-    const { node } = sleep;
-    if (sleep.kind === 'Unread') {
-      const reason = `receives no guests until its tasks can be read, because it has booted within a day and may be switched off regularly: ${sleep.failure}${wayOut}`;
-      return { kind: 'SleepUnread', node, reason };
+  return oftenOffNodes.map((oftenOffNode): NodeClosure => {
+    const { node } = oftenOffNode;
+    if (oftenOffNode.kind === 'Unread') {
+      const reason = `receives no guests until its tasks can be read, because it has booted within a day and may be switched off regularly: ${oftenOffNode.failure}${wayOut}`;
+      return { kind: 'OffTimesUnread', node, reason };
     }
-    const reason = `receives no guests for balance, because it was off for hours on ${sleep.days} of the last 7 days while other nodes ran; if that is its routine, add it to exclusions.nodes${wayOut}`;
-    return { kind: 'Sleeps', node, reason };
+    const reason = `receives no guests for balance, because it was off for hours on ${oftenOffNode.days} of the last 7 days while other nodes ran; if that is its routine, add it to exclusions.nodes${wayOut}`;
+    return { kind: 'OftenOff', node, reason };
   });
 }
 
-/** Returns a plan that uses the sleeping nodes for a drain or a required rule, if that repairs more. */
-export async function repairWithSleepingNodes(
+/** Returns a plan that uses nodes that are often powered off for a drain or a required rule, if that repairs more. */
+export async function repairWithOftenOffNodes(
   { plan }: LivePlan,
   closures: readonly NodeClosure[],
   planRepairs: (closures: readonly NodeClosure[]) => Promise<LivePlan>,
 ): Promise<LivePlan | undefined> {
-  const others = closures.filter(({ kind }) => kind !== 'Sleeps' && kind !== 'SleepUnread');
+  const others = closures.filter(({ kind }) => kind !== 'OftenOff' && kind !== 'OffTimesUnread');
   const leavesRepairs = plan.strategy === 'Optimize' && plan.unmet.after > 0;
   if (!leavesRepairs || others.length === closures.length) return undefined;
   const repair = await planRepairs(others);

@@ -1,7 +1,7 @@
 // @extended
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { besideSleeper } from '../../support/closed-loop/sleeping-node.ts';
+import { besideOftenOffNode } from '../../support/closed-loop/often-off-node.ts';
 import { liveLabs } from '../../support/commands/live-lab.ts';
 import { runCslb } from '../../support/commands/run-cslb.ts';
 
@@ -11,7 +11,7 @@ describe('the commands, beside a node that is switched off every day', () => {
   const labs = liveLabs();
 
   async function startLab() {
-    const { judge: _, users: __, ...scenario } = besideSleeper();
+    const { judge: _, users: __, ...scenario } = besideOftenOffNode();
     const lab = await labs.start({ ...scenario, cluster: { name: 'lab', version: '8.4' } });
     for (let day = 0; day < 3; day += 1) {
       lab.simulator.control.shutDownNode('pve3');

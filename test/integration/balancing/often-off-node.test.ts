@@ -1,8 +1,8 @@
 // @extended
 import { expect } from 'chai';
 import { RETRY_NODES } from '../../../src/api/resource.ts';
+import { besideOftenOffNode } from '../../support/closed-loop/often-off-node.ts';
 import { type SiteWithPast, sitesWithPast } from '../../support/closed-loop/site-with-past.ts';
-import { besideSleeper } from '../../support/closed-loop/sleeping-node.ts';
 
 describe('the whole operator, beside a node that is switched off every day', () => {
   const sites = sitesWithPast();
@@ -10,7 +10,7 @@ describe('the whole operator, beside a node that is switched off every day', () 
 
   /** Switches the nodes off for some minutes on each day, and returns six minutes after their last boot. */
   async function afterNights(nodes = ['pve3'], days = 3, offMinutes = 600, counts?: readonly number[]) {
-    const site = await sites(besideSleeper(counts));
+    const site = await sites(besideOftenOffNode(counts));
     for (let day = 0; day < days; day += 1) {
       await site.pass(1_440 - offMinutes);
       for (const node of nodes) site.proxmox.control.shutDownNode(node);
@@ -66,7 +66,7 @@ describe('the whole operator, beside a node that is switched off every day', () 
   for (const [situation, nodes, days, offMinutes] of [
     ['was off on two days for a repair', ['pve3'], 2, 600],
     ['only reboots every night', ['pve3'], 4, 10],
-    ['sleeps together with all other nodes', ['pve1', 'pve2', 'pve3'], 3, 600],
+    ['is off together with all other nodes', ['pve1', 'pve2', 'pve3'], 3, 600],
   ] as const) {
     it(`sends guests to a node that ${situation}`, async () => {
       const site = await afterNights([...nodes], days, offMinutes);

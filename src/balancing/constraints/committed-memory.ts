@@ -14,7 +14,7 @@ import type { ClusterIndex } from '../rules/cluster-index.ts';
 import type { Budget } from './budget.ts';
 import { containerNeedBytes, eventualMemoryBytes, WARM_UP_SECONDS } from './overcommitment.ts';
 
-/** A node keeps room for itself and for all its guests at their full size (docs/development/decisions/kept-room.md). */
+/** A node commits memory for itself and for all its guests at their full size (docs/development/decisions/committed-memory.md). */
 
 /** What a host uses beyond this fraction of its memory counts as ZFS cache, if the size of that cache is unknown. */
 const MAX_UNEXPLAINED_FRACTION = 0.2;
@@ -25,18 +25,18 @@ const WARM_FRACTION = 0.8;
 /** A message names a node's running containers only if their room is this fraction of its memory, so that it matters. */
 const NAMED_ROOM_FRACTION = 0.05;
 
-/** Whether the nodes keep room in plans with these settings, so that those plans need `Cluster.roomFacts`. */
-export function keepsRoom(index: ClusterIndex): boolean {
+/** Whether the nodes commit memory in plans with these settings, so that those plans need `Cluster.roomFacts`. */
+export function commitsMemory(index: ClusterIndex): boolean {
   const { memoryOvercommitRatio = Number.POSITIVE_INFINITY } = index.settings.placement;
   return memoryOvercommitRatio <= 1 && !onlyRepairs(index.settings);
 }
 
 type RoomBudget = Budget<'HostRoom' | 'StoppedRoom'>;
 
-/** Returns no budget if the nodes keep no room. */
-export function measureKeptRoom(index: ClusterIndex): readonly RoomBudget[] {
+/** Returns no budget if the nodes commit no memory. */
+export function measureCommittedMemory(index: ClusterIndex): readonly RoomBudget[] {
   const { roomFacts, guests } = index.cluster;
-  if (roomFacts === undefined || !keepsRoom(index)) return [];
+  if (roomFacts === undefined || !commitsMemory(index)) return [];
   const mayRun = (guest: Guest) => needsRoom(guest, roomFacts);
   const byNode = Map.groupBy(guests.filter(mayRun), ({ node }) => node);
   const guestsOn = (node: string) => byNode.get(node) ?? [];
@@ -133,7 +133,7 @@ function isWarmingUp(guest: Guest, facts: RoomFacts): boolean {
   return uptimeSeconds < WARM_UP_SECONDS && memoryDemandBytes(guest) < WARM_FRACTION * memoryMaxBytes;
 }
 
-/** Returns the stopped guests and the containers that a node keeps room for, the largest room first. */
+/** Returns the stopped guests and the containers that a node commits memory for, the largest room first. */
 function holdersOn({ stats }: OnlineNode, guests: readonly Guest[], facts: RoomFacts): readonly Guest[] {
   const roomBytes = (guest: Guest) =>
     guest.type === 'lxc' ? containerNeedBytes(guest, facts) - memoryDemandBytes(guest) : guest.memoryMaxBytes;

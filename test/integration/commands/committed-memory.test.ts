@@ -17,8 +17,8 @@ describe('the commands, beside a stopped guest', () => {
     return labs.start({ ...scenario, cluster: { name: 'lab', version } });
   }
 
-  /** Returns whether `balance`, `plan`, and `plan` for an anonymised snapshot keep room for guest 100. */
-  async function keepsRoom({ env }: LiveLab) {
+  /** Returns whether `balance`, `plan`, and `plan` for an anonymised snapshot commit memory for guest 100. */
+  async function commitsMemory({ env }: LiveLab) {
     const [policy, file] = [labs.save('policy.yaml', POLICY), join(labs.folder, 'lab.json')];
     expect(await runCslb(['snapshot', '--anonymise', file], { env })).to.include({ code: 0 });
     const outputs = [
@@ -36,16 +36,16 @@ describe('the commands, beside a stopped guest', () => {
     ['9.2', {}],
     ['8.4', { type: 'lxc', config: {}, demand: { cpu: 0.1, memory: '23Gi' } }],
   ] as const) {
-    it(`keep room only once the guest has run, if only for five minutes, on version ${version}`, async () => {
+    it(`commit memory only once the guest has run, if only for five minutes, on version ${version}`, async () => {
       const lab = await startLab(version, traits);
-      expect(await keepsRoom(lab)).to.deep.equal([false, false, false]);
+      expect(await commitsMemory(lab)).to.deep.equal([false, false, false]);
 
       for (const status of ['running', 'stopped'] as const) {
         lab.simulator.control.setGuestStatus(100, status);
         await lab.advance(5 * MINUTE_MS);
       }
 
-      expect(await keepsRoom(lab)).to.deep.equal([true, true, true]);
+      expect(await commitsMemory(lab)).to.deep.equal([true, true, true]);
     });
   }
 
@@ -53,7 +53,7 @@ describe('the commands, beside a stopped guest', () => {
     ['9.2', 4],
     ['8.4', 200],
   ] as const) {
-    it(`keep no room during or after a backup of ${minutes} minutes, on version ${version}`, async () => {
+    it(`commit no memory during or after a backup of ${minutes} minutes, on version ${version}`, async () => {
       const lab = await startLab(version);
       lab.simulator.control.backup(100, minutes * MINUTE_MS);
       await lab.advance((minutes - 1) * MINUTE_MS);
@@ -65,7 +65,7 @@ describe('the commands, beside a stopped guest', () => {
 
       await lab.advance(5 * MINUTE_MS);
 
-      expect(await keepsRoom(lab)).to.deep.equal([false, false, false]);
+      expect(await commitsMemory(lab)).to.deep.equal([false, false, false]);
     });
   }
 
@@ -89,24 +89,24 @@ describe('the commands, beside a stopped guest', () => {
       await lab.advance(26 * 60 * MINUTE_MS);
       lab.simulator.control.setGuestStatus(100, 'stopped');
       await lab.advance(5 * MINUTE_MS);
-      expect(await keepsRoom(lab)).to.deep.equal([isClosed, isClosed, isClosed]);
+      expect(await commitsMemory(lab)).to.deep.equal([isClosed, isClosed, isClosed]);
     });
   }
 
-  it('keep room for a VM whose run is too short for the statistics, but shows in the tasks', async () => {
+  it('commit memory for a VM whose run is too short for the statistics, but shows in the tasks', async () => {
     const lab = await startLab('8.4');
     lab.simulator.control.actAsUser(100, 'start');
     await lab.advance(5 * MINUTE_MS);
     lab.simulator.control.setGuestStatus(100, 'stopped');
     await lab.advance(90 * MINUTE_MS);
-    expect(await keepsRoom(lab)).to.deep.equal([true, true, true]);
+    expect(await commitsMemory(lab)).to.deep.equal([true, true, true]);
   });
 
-  it('keep room for a guest that last ran more than a day ago', async () => {
+  it('commit memory for a guest that last ran more than a day ago', async () => {
     const lab = await startLab('9.2', { status: 'running' });
     lab.simulator.control.setGuestStatus(100, 'stopped');
     await lab.advance(26 * 60 * MINUTE_MS);
-    expect(await keepsRoom(lab)).to.deep.equal([true, true, true]);
+    expect(await commitsMemory(lab)).to.deep.equal([true, true, true]);
   });
 
   it('leave a lately stopped VM the memory to start again, if cslb balance has no policy', async () => {
@@ -120,17 +120,17 @@ describe('the commands, beside a stopped guest', () => {
     );
   });
 
-  it('keep room if most of the week was not recorded', async () => {
-    expect(await keepsRoom(await startLab('9.2', { uptime: '24h' }))).to.deep.equal([true, true, true]);
+  it('commit memory if most of the week was not recorded', async () => {
+    expect(await commitsMemory(await startLab('9.2', { uptime: '24h' }))).to.deep.equal([true, true, true]);
   });
 
-  it("keep room if the guest's statistics cannot be read", async () => {
+  it("commit memory if the guest's statistics cannot be read", async () => {
     const lab = await startLab('9.2');
     lab.simulator.control.addFault({
       matches: { path: /100\/rrddata$/ },
       times: 100,
       effect: { kind: 'nullData' },
     });
-    expect(await keepsRoom(lab)).to.deep.equal([true, true, true]);
+    expect(await commitsMemory(lab)).to.deep.equal([true, true, true]);
   });
 });

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { OperatorError } from '../../../../src/lib/errors.ts';
-import { createSleepReader } from '../../../../src/proxmox/nodes/sleeping-nodes.ts';
+import { createOftenOffReader } from '../../../../src/proxmox/nodes/often-off-nodes.ts';
 import { bind, UnrecordedError } from '../../../../src/proxmox/responses/reader.ts';
 import { cluster, guest, node } from '../../../support/balancing/cluster-model.ts';
 
@@ -52,7 +52,7 @@ function readerFor(site: Site) {
     ]);
     return { data: [...data, ...bulkStops.map((hours) => task('stopall', hours))], proxmoxTime: NOW * 1_000 };
   }
-  const readSleepingNodes = createSleepReader();
+  const readOftenOffNodes = createOftenOffReader();
   async function read(laterHours = 0) {
     const names = ['pve1', 'pve2'];
     const nodes = names.map((name) => ({
@@ -66,28 +66,28 @@ function readerFor(site: Site) {
       proxmoxTime,
       takesPart: (name: string) => name !== excluded,
     };
-    const found = await readSleepingNodes(question, bind({ get }, new AbortController().signal));
-    return found.map((each) => `${each.node} ${each.kind === 'Sleeps' ? each.days : each.kind}`);
+    const found = await readOftenOffNodes(question, bind({ get }, new AbortController().signal));
+    return found.map((each) => `${each.node} ${each.kind === 'OftenOff' ? each.days : each.kind}`);
   }
   return { read, asked };
 }
 
-describe('the sleeping nodes', () => {
+describe('the nodes that are often powered off', () => {
   const outages = { pve2: nightly(3) };
   const cases: readonly (readonly [string, readonly string[], Site])[] = [
     ['a node that was off for three nights', ['pve2 3'], { outages }],
     [
-      'a sleeper that has also rebooted today',
+      'a node that is often off, and has also rebooted today',
       ['pve2 3'],
       { outages: { pve2: [[0.6, 0.5], ...nightly(3)] } },
     ],
     [
-      'a sleeper beside a node that reboots every night',
+      'a node that is often off, beside a node that reboots every night',
       ['pve2 3'],
       { outages: { ...outages, pve1: nightly(3, 0.2, 5) } },
     ],
     [
-      'a sleeper beside a node whose tasks are unreadable',
+      'a node that is often off, beside a node whose tasks are unreadable',
       ['pve1 Unread', 'pve2 3'],
       { outages: { ...outages, pve1: nightly(3) }, failures: { pve1: 'ServerError' } },
     ],
@@ -107,15 +107,15 @@ describe('the sleeping nodes', () => {
     ],
     ['a node that was off once for three days', [], { outages: { pve2: [[73, 1]] } }],
     ['a node that is off for an hour every night', [], { outages: { pve2: nightly(5, 1) } }],
-    ['a former sleeper that has run for a day', [], { outages: { pve2: nightly(3, 10, 25) } }],
+    ['a node that was often off, and has run for a day', [], { outages: { pve2: nightly(3, 10, 25) } }],
     [
-      'a former sleeper that has rebooted today',
+      'a node that was often off, and has rebooted today',
       [],
       { outages: { pve2: [[1.1, 1], ...nightly(3, 10, 50)] } },
     ],
     ['nodes that all sleep, two hours apart', [], { outages: { ...outages, pve1: nightly(3, 10, 3) } }],
-    ['a sleeper beside a node without guests', [], { outages, withoutGuests: 'pve1' }],
-    ['a sleeper beside an excluded node', [], { outages, excluded: 'pve1' }],
+    ['a node that is often off, beside a node without guests', [], { outages, withoutGuests: 'pve1' }],
+    ['a node that is often off, beside an excluded node', [], { outages, excluded: 'pve1' }],
     ['a node whose guests another user has stopped in bulk', [], { outages, user: 'jane@pve' }],
     ['a node that has only been reset', [], { outages: { pve2: nightly(4) }, isReset: true }],
     [
