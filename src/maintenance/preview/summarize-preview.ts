@@ -35,7 +35,7 @@ export function summarizePreview(turns: readonly NodeTurn[], general: readonly W
   const notes = turns.flatMap(({ node, brokenTies, returnsHome, notes: own }, at) => {
     const ties = [...Map.groupBy(brokenTies, ({ detail }) => detail)].map(
       ([harm, guests]) =>
-        `A tie breaks for ${namesOf(guests, 10)}: ${harm}.${returnsHome ? ' They return after the reboot.' : ''}`,
+        `A tie breaks for ${namesOf(guests, 10)}: ${harm}.${returnsHome ? ' That ends with the return after the reboot.' : ''}`,
     );
     // A note about the whole cluster is shown with the first node only.
     const earlier = turns.slice(0, at).flatMap((turn) => turn.notes);
