@@ -192,6 +192,21 @@ describe("a reboot's return", () => {
     });
   }
 
+  for (const [newcomer, traits, homes, atHome] of [
+    ['a newcomer', {}, [], [100]],
+    ['no newcomer with the tag pve-cslb-stay', { tags: ['pve-cslb-stay'] }, [], [200]],
+    ['no guest that is at home', {}, [{ node: 'pve1', guests: [200] }], [200]],
+  ] as const) {
+    it(`evicts ${newcomer} to make room for a tied guest`, async () => {
+      const site = returnWorld('Reboot', { status: { ...DISPLACED.status, homes } });
+      site.proxmox.addGuest(200, 'pve1');
+      for (const vmid of [100, 200]) changeGuest(site.proxmox, vmid, { memoryBytes: 60 * 2 ** 30 });
+      site.shown.set(200, traits);
+      await site.finishTurn();
+      expect(site.atHome()).to.deep.equal(atHome);
+    });
+  }
+
   it('says why a planned return does not start', async () => {
     const site = returnWorld('Reboot');
     site.proxmox.bulkShutdown = { action: 'Bulk Shutdown', node: 'pve3' } as never;
