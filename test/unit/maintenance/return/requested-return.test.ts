@@ -13,10 +13,10 @@ import {
 import { showCluster } from '../../../support/proxmox-cluster/other-responses.ts';
 
 describe('cslb reboot --end --return', () => {
-  it('brings the guests home although the reboot had no --return', async () => {
+  it('brings the guests home although the reboot had --no-return', async () => {
     const reboot = killableReboot();
     const hasReturned = () => reboot.proxmox.guests.get(302)?.node === 'pve5';
-    await reboot.run({ 'before-reboot': 'fail' });
+    await reboot.run({ 'before-reboot': 'fail', 'no-return': true });
     expect(hasReturned()).to.equal(false);
     await reboot.endWithReturn();
     expect(hasReturned(), reboot.output()).to.equal(true);

@@ -178,14 +178,16 @@ describe("a reboot's return", () => {
   });
 
   const DISPLACED = { status: { displaced: [{ vmid: 100, home: 'pve1', ties: ['BackupJob'] }] } };
+  const OTHER_DISPLACED = { status: { displaced: [{ vmid: 101, home: 'pve1', ties: ['BackupJob'] }] } };
 
   for (const [action, subject, options, attempts] of [
     ['Reboot', 'a tied guest', DISPLACED, 2],
-    ['Reboot', 'a guest without a tie', {}, 1],
+    ['Reboot', 'a guest without a tie', OTHER_DISPLACED, 1],
     ['Return', "a drain's tied guest", DISPLACED, 1],
   ] as const) {
     it(`makes ${attempts === 1 ? 'one attempt' : 'two attempts'} for ${subject} whose migrations fail`, async () => {
       const site = returnWorld(action, options);
+      site.proxmox.addGuest(101, 'pve3', { lock: 'suspended' });
       site.proxmox.course(100, { exitStatus: 'migration aborted' });
       await site.finishTurn();
       expect(site.world.maintenance().status?.history).to.have.lengthOf(attempts);
@@ -206,6 +208,30 @@ describe("a reboot's return", () => {
       expect(site.atHome()).to.deep.equal(atHome);
     });
   }
+
+  for (const [situation, node, ownGib, traits, tiedGuestsNode] of [
+    ['fits beside it', 'pve1', 10, {}, 'pve1'],
+    ['cannot return anyway', 'pve1', 60, { lock: 'suspended' }, 'pve2'],
+    ['needs room on another node', 'pve3', 60, {}, 'pve1'],
+  ] as const) {
+    it(`leaves a guest that breaks a rule in place if the tied guest ${situation}`, async () => {
+      const site = returnWorld('Reboot', DISPLACED);
+      const rule = { name: 'licence', type: 'Pin' as const, guests: { vmids: [201] }, nodes: ['pve2'] };
+      site.world.apply('lab', { spec: { mode: 'DryRun', placement: { rules: [rule] } } });
+      site.proxmox.addGuest(200, 'pve1', { memoryBytes: 60 * 2 ** 30 });
+      site.proxmox.addGuest(201, node);
+      changeGuest(site.proxmox, 100, { memoryBytes: ownGib * 2 ** 30, ...traits });
+      await site.finishTurn();
+      const nodeOf = (vmid: number) => site.proxmox.guests.get(vmid)?.node;
+      expect([100, 201].map(nodeOf)).to.deep.equal([tiedGuestsNode, node]);
+    });
+  }
+
+  it('says that all guests are home while it waits for the statistics to show that', async () => {
+    const site = returnWorld('Reboot');
+    const saysSo = () => /All guests are home.*statistics show the last migration/.test(site.ready());
+    expect(await site.world.run(300_000, saysSo), site.ready()).to.equal(true);
+  });
 
   it('says why a planned return does not start', async () => {
     const site = returnWorld('Reboot');

@@ -220,4 +220,25 @@ describe("an interruption of a reboot's return", () => {
       expect(site.entry()?.reason).to.equal(reason);
     });
   }
+
+  it('lets no guest return to a home that has a defect', async () => {
+    const site = returnWorld('Reboot', {
+      entry: { defect: { kind: 'Reset', time: formatTime(Date.UTC(2026, 0, 1)) } },
+    });
+    await site.pass(5);
+    expect(site.atHome()).to.deep.equal([]);
+  });
+
+  it('takes precedence over a timeout that ends at the same time', async () => {
+    const site = returnWorld('Reboot');
+    site.shown.set(100, { lock: 'snapshot' });
+    await site.pass(19.9);
+    await site.world.clock.advance(10_000);
+    site.edit({ suspend: true });
+    await site.pass(5);
+    site.shown.clear();
+    site.edit({ suspend: false });
+    await site.complete();
+    expect(site.atHome()).to.deep.equal([100]);
+  });
 });
