@@ -11,10 +11,9 @@ export const HARMLESS: readonly HarmlessMutants[] = [
   ...HARMLESS_IN_CSLB,
   ...HARMLESS_AFTER_FAILURES,
   {
-    file: 'src/maintenance/return/return-guests.ts',
-    mutants: ['migrateOrWait: isPlanCurrent -> true'],
-    reason:
-      'While the statistics lag, nothing starts anyway. A backoff would only be named some seconds sooner.',
+    file: 'src/maintenance/return/plan-return.ts',
+    mutants: ['planRunning: newcomers.length === 0 -> false'],
+    reason: 'It saves work. Without newcomers, a further plan brings no tied guest home either.',
   },
   {
     file: 'src/maintenance/return/return-guests.ts',

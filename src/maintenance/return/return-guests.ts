@@ -71,11 +71,16 @@ async function migrateOrWait(
     return await finishReturn(context, state, () => reason);
   }
   const isPlanCurrent = await startMigrations(context, inventory, plans.next);
-  if (hasMigrations || !isPlanCurrent) {
-    const obstacle = isPlanCurrent ? whyNotStarted(context, inventory) : undefined;
+  if (!isPlanCurrent)
+    return await report(context, {
+      node: node.name,
+      why: waitForStatistics(state),
+      requeueMs: RETURN_POLL_MS,
+    });
+  if (hasMigrations) {
+    const obstacle = whyNotStarted(context, inventory);
     const requeueMs = obstacle ? pollDelayUntil(obstacle.until?.time, now) : RETURN_POLL_MS;
-    const why = isPlanCurrent ? (obstacle ?? whyRunWaits(context)) : waitForStatistics(state);
-    return await report(context, { node: node.name, why, requeueMs });
+    return await report(context, { node: node.name, why: obstacle ?? whyRunWaits(context), requeueMs });
   }
   const why =
     whyGuestsAwaited(state, plans, startTime, timeoutMs) ??
