@@ -48,13 +48,15 @@ export function rememberSpread(
 
 /** Returns a digest of the spec, the placement and the passing obstacles. */
 export function digestOfSubject({ spec, cluster, closures = [] }: SearchSubject): string {
-  const closed = closures.map(({ node }) => node).sort();
-  return `${specDigest(spec)} ${placementDigest(cluster)} ${obstacleDigest(cluster)} ${closed.join()}`;
+  const closedNodes = closures.map(({ node }) => node).sort();
+  return `${specDigest(spec)} ${placementDigest(cluster)} ${obstacleDigest(cluster)} ${closedNodes.join()}`;
 }
 
 /** Returns a digest of the guests that a lock or a task keeps in place, and of the nodes that have just booted. */
 function obstacleDigest(cluster: Cluster): string {
-  const busy = cluster.guests.filter((guest) => guest.lock ?? visibleTaskBlock(guest));
-  const booted = onlineNodes(cluster).filter(({ uptimeSeconds }) => uptimeSeconds < TARGET_UPTIME_SECONDS);
-  return digestOf([busy.map(({ vmid }) => vmid).sort(), booted.map(({ name }) => name).sort()]);
+  const heldGuests = cluster.guests.filter((guest) => guest.lock ?? visibleTaskBlock(guest));
+  const freshNodes = onlineNodes(cluster).filter(
+    ({ uptimeSeconds }) => uptimeSeconds < TARGET_UPTIME_SECONDS,
+  );
+  return digestOf([heldGuests.map(({ vmid }) => vmid).sort(), freshNodes.map(({ name }) => name).sort()]);
 }

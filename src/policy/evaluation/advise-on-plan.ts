@@ -29,16 +29,16 @@ export async function adviseOnPlan(
     const advice = blame('Stuck', comparison.message, NO_MIGRATION);
     return { advice, impasse: { remedy: advice.message, isStrategyFault: true } };
   }
-  // What Cslb can do beside the guests that wait says nothing about the strategy.
+  // While guests wait for a backup job, the plan leaves them out, and so says nothing about the strategy.
   if (awaitedBackup) return {};
-  const lopsided = isCslbStuck(plan) ? undefined : describeLopsided(plan, settings);
-  if (!isCslbStuck(plan) && lopsided === undefined) return {};
+  const lopsidedNote = isCslbStuck(plan) ? undefined : describeLopsided(plan, settings);
+  if (!isCslbStuck(plan) && lopsidedNote === undefined) return {};
   const { comparison } = await runTrials(live, sources);
-  if (comparison === undefined || (lopsided !== undefined && comparison.verdict === 'Accepts')) return {};
-  const finding = present([lopsided, comparison.message]).join(' ');
+  if (comparison === undefined || (lopsidedNote !== undefined && comparison.verdict === 'Accepts')) return {};
+  const finding = present([lopsidedNote, comparison.message]).join(' ');
   if (comparison.verdict !== 'Helps') return { advice: { message: `${finding}.` } };
   return {
-    advice: lopsided === undefined ? blame('Stuck', finding, NO_MIGRATION) : blame('Lopsided', finding),
+    advice: lopsidedNote === undefined ? blame('Stuck', finding, NO_MIGRATION) : blame('Lopsided', finding),
   };
 }
 

@@ -45,7 +45,7 @@ export function pendingPlan(policy: Policy, now: number): PendingPlan | undefine
   if (predatesSpec(plan, policy)) return undefined;
   // Recompute the plan ID, which contains a digest of the migrations. A mismatch means that a user has edited
   // `status.plan`, and an edited plan must not run.
-  if (plan.id !== planId(policy.uid, generationOf(plan), plan.time, storedMigrationsOf(plan)))
+  if (plan.id !== planId(policy.uid, planGeneration(plan), plan.time, storedMigrationsOf(plan)))
     return undefined;
   const windowEnd = boundWindowEnd(plan);
   if (windowEnd !== undefined) {
@@ -58,7 +58,7 @@ export function pendingPlan(policy: Policy, now: number): PendingPlan | undefine
 
 /** Whether the spec has changed since a stored plan was made. */
 export function predatesSpec(plan: PlanStatus, policy: Policy): boolean {
-  return generationOf(plan) !== policy.generation && plan.specDigest !== statedDigest(policy);
+  return planGeneration(plan) !== policy.generation && plan.specDigest !== statedDigest(policy);
 }
 
 /** Returns the digest of the spec that a stored plan carries. */
@@ -75,17 +75,17 @@ export async function recordApproval({ policy, store }: PolicyStore, now: number
   if (!pending) return;
   const { approvedUntil, ...plan } = pending.plan;
   if (isApproved(policy, plan) === (approvedUntil !== undefined)) return;
-  const end = isApproved(policy, plan) && endOfNextWindow(policy.spec.windows, now);
-  const extension = end && { approvedUntil: formatTime(Math.max(pending.expires, end)) };
-  await store((stored) => ({ ...stored, plan: { ...plan, ...extension } }));
+  const windowEnd = isApproved(policy, plan) && endOfNextWindow(policy.spec.windows, now);
+  const extension = windowEnd && { approvedUntil: formatTime(Math.max(pending.expires, windowEnd)) };
+  await store((storedStatus) => ({ ...storedStatus, plan: { ...plan, ...extension } }));
 }
 
 /** Marks an approved or kept plan as used in the write that starts its run. It is valid for one run, even if that run fails. */
-export function useUpPlan(started?: { readonly id: string; readonly approved: boolean }): PolicyUpdate {
+export function useUpPlan(startedPlan?: { readonly id: string; readonly approved: boolean }): PolicyUpdate {
   return (status) => {
-    if (started === undefined || status.plan === undefined) return status;
+    if (startedPlan === undefined || status.plan === undefined) return status;
     const { keptUntil: _, ...plan } = status.plan;
-    return { ...status, plan, ...(started.approved && { lastHandledApproval: started.id }) };
+    return { ...status, plan, ...(startedPlan.approved && { lastHandledApproval: startedPlan.id }) };
   };
 }
 
@@ -94,11 +94,11 @@ export async function backfillSpecDigest({ policy, status, store }: PolicyStore)
   const { plan } = status;
   const { spec, generation } = policy;
   if (spec.mode !== 'Approve' || !plan || plan.specDigest !== undefined) return;
-  if (generationOf(plan) !== generation) return;
-  await store((stored) => ({ ...stored, plan: { ...plan, specDigest: specDigest(spec) } }));
+  if (planGeneration(plan) !== generation) return;
+  await store((storedStatus) => ({ ...storedStatus, plan: { ...plan, specDigest: specDigest(spec) } }));
 }
 
-function generationOf({ id }: PlanStatus): number {
+function planGeneration({ id }: PlanStatus): number {
   return Number.parseInt(id, 10);
 }
 

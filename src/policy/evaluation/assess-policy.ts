@@ -52,7 +52,7 @@ export async function assessPolicy(context: EvaluationContext, inventory: Invent
   const { policy } = record;
   const { spec, statedMode } = policy;
   const others = context.others();
-  const untracked = untrackedMigrations(others.entries, runningMigrations, proxmox.user, scratch.ended);
+  const untrackedTasks = untrackedMigrations(others.entries, runningMigrations, proxmox.user, scratch.ended);
   // Only the condition `Drained` needs this, so a failed read stops no migration.
   const seesAllGuests =
     spec.placement.drainNodes.length === 0 ||
@@ -63,32 +63,32 @@ export async function assessPolicy(context: EvaluationContext, inventory: Invent
   // If our migrations cannot be told apart from those of admins, treat all of them as another user's. This is
   // harmless for our own migrations, which are already recorded.
   const recordedUser = context.sharesUserWithAdmins ? undefined : proxmox.user;
-  const known = { spec, status: isRetried ? withoutGuestBackoffs(context) : record.status, inventory };
-  const { movedBack: counted = [], ...ended } = withEndedMigrations(known, recordedUser, now);
-  const movedBack = countMovesBack(counted, {
-    own: ended.history ?? [],
+  const policyState = { spec, status: isRetried ? withoutGuestBackoffs(context) : record.status, inventory };
+  const { movedBack: oldCounts = [], ...withMoves } = withEndedMigrations(policyState, recordedUser, now);
+  const movedBack = countMovesBack(oldCounts, {
+    own: withMoves.history ?? [],
     others: others.history,
     inventory,
     recordedUser,
   });
-  const updated = movedBack.length === 0 ? ended : { ...ended, movedBack };
+  const withMovesBack = movedBack.length === 0 ? withMoves : { ...withMoves, movedBack };
   const emptying = assessEmptying(context, inventory);
   const oftenOff = await assessOftenOffNodes(context, inventory);
   const closures = [...closuresFor(spec, emptying), ...oftenOff.closures];
-  const completed = withDisplaced(
-    withEmptiedNodes({ ...updated, ...oftenOff.fields }, emptying),
+  const withDisplacedGuests = withDisplaced(
+    withEmptiedNodes({ ...withMovesBack, ...oftenOff.fields }, emptying),
     spec,
     inventory,
     others,
   );
-  const before = mergeHardToMigrate(completed, others.hardToMigrate, now);
+  const before = mergeHardToMigrate(withDisplacedGuests, others.hardToMigrate, now);
   const status = { ...before, failingTargets };
   const isRequested = isEvaluationRequested(policy);
   const request = { inventory, spec, statedMode, status, others, closures, isRequested, isRetried };
-  const made = await planPolicy(planning, request, scratch);
+  const round = await planPolicy(planning, request, scratch);
   // The dry run of a command previews one run, which is one round.
   const previewsJob = spec.mode === 'DryRun' && context.runner.kind === 'Operator';
-  const live = previewsJob ? { ...made, plan: await forecastRounds(planning, request, made) } : made;
+  const live = previewsJob ? { ...round, plan: await forecastRounds(planning, request, round) } : round;
   scratch.awaitedBackup = live.awaitedBackup;
   scratch.backupHold = live.plan.impasse?.backupHold;
   const recentLoads = proxmox.loadHistory().filter(({ time }) => time > proxmoxTime - QUIET_MS);
@@ -101,7 +101,7 @@ export async function assessPolicy(context: EvaluationContext, inventory: Invent
     failingTargets,
     closures,
     seesAllGuests,
-    untrackedMigrations: untracked,
+    untrackedMigrations: untrackedTasks,
   };
 }
 
@@ -113,8 +113,8 @@ function withoutGuestBackoffs({ record: { status }, runner }: EvaluationContext)
   const { cooldowns, halfwayGuests = [] } = status;
   const isFreed = (vmid: number) =>
     runner.kind === 'Operator' || halfwayGuests.some((each) => each.vmid === vmid);
-  const kept = cooldowns?.filter(({ vmid, failures }) => failures === 0 || !isFreed(vmid));
-  return { ...status, ...(kept && { cooldowns: kept }) };
+  const keptCooldowns = cooldowns?.filter(({ vmid, failures }) => failures === 0 || !isFreed(vmid));
+  return { ...status, ...(keptCooldowns && { cooldowns: keptCooldowns }) };
 }
 
 /** Copies the guests that maintenances have displaced, so that the policy knows them after those are deleted. */
@@ -124,8 +124,8 @@ export function withDisplaced(
   { cluster }: Inventory,
   others: OtherMigrations,
 ): BalancePolicyStatus {
-  const known = [...others.displaced, ...outlivingEntries(status, others.maintenanceUids)];
-  const displaced = stillDisplaced(known, cluster, migration.ignoreTies).slice(0, POLICY_LIMITS.displaced);
+  const entries = [...others.displaced, ...outlivingEntries(status, others.maintenanceUids)];
+  const displaced = stillDisplaced(entries, cluster, migration.ignoreTies).slice(0, POLICY_LIMITS.displaced);
   const { displaced: _, ...rest } = status;
   return displaced.length === 0 ? rest : { ...rest, displaced };
 }

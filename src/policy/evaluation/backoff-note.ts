@@ -24,24 +24,28 @@ export function describeBackoff(
   const isPaused = activity.kind === 'MigrationsFailing';
   // A backoff that ends before the next window holds up nothing.
   const delayMs = activity.kind === 'OutsideWindow' ? activity.opens - now : 0;
-  const own = heldByBackoffs({ ...before, failingTargets }, assessment, now, delayMs);
-  const foreign = heldByBackoffs(others(), assessment, now, delayMs);
-  const last = lastFailure(isPaused ? (before.history ?? []) : [...own.history, ...foreign.history]);
+  const ownHold = heldByBackoffs({ ...before, failingTargets }, assessment, now, delayMs);
+  const otherHold = heldByBackoffs(others(), assessment, now, delayMs);
+  const failedEntry = lastFailure(
+    isPaused ? (before.history ?? []) : [...ownHold.history, ...otherHold.history],
+  );
   // A command's retry ends no guest's backoff, and no retry ends that of another policy or maintenance.
   const isEndedByRetry =
-    isPaused || own.hasTargets || (runner.kind === 'Operator' && (own.hasGuests || own.avoidsExchange));
+    isPaused ||
+    ownHold.hasTargets ||
+    (runner.kind === 'Operator' && (ownHold.hasGuests || ownHold.avoidsExchange));
   const advice = present([
     isEndedByRetry && `Once the cause is fixed, run ${retryPhraseOf(runner)}.`,
-    own.hasGuests &&
+    ownHold.hasGuests &&
       runner.kind === 'Command' &&
       'A guest that has failed waits until its backoff ends, but you can migrate it yourself once it is repaired.',
   ]);
-  const failure = last && { failure: describeFailure(last) };
+  const failure = failedEntry && { failure: describeFailure(failedEntry) };
   if (advice.length === 0) return { ...failure };
   const hasDeadline = isPaused || activity.kind === 'CoolingDown';
-  const nodes = hasDeadline ? [] : live.cluster.nodes.filter(({ name }) => own.closed.includes(name));
+  const nodes = hasDeadline ? [] : live.cluster.nodes.filter(({ name }) => ownHold.closed.includes(name));
   const wayOut = [...describeFailingTargets({ nodes }), ...advice].join(' ');
-  return { ...failure, wayOut, coveredNodes: own.closed };
+  return { ...failure, wayOut, coveredNodes: ownHold.closed };
 }
 
 /** Returns whether the plan is empty for want of guests or targets that have failed, and their migrations. */
@@ -51,21 +55,22 @@ function heldByBackoffs(
   now: number,
   delayMs: number,
 ) {
-  const closed = failingTargets
+  const closedNodes = failingTargets
     .map(({ node }) => node)
     .filter((node) => avoidedUntil(failingTargets, node, inventory.proxmoxTime + delayMs) !== undefined);
-  const failed = cooldowns.filter(({ failures }) => failures > 0);
-  const resting = [...cooldownEndTimes(failed, now + delayMs).keys()];
+  const backoffs = cooldowns.filter(({ failures }) => failures > 0);
+  const backoffVmids = [...cooldownEndTimes(backoffs, now + delayMs).keys()];
   const isExhausted = plan.result.kind === 'Exhausted';
   const isUnrelieved =
     !isExhausted && plan.migrations.length === 0 && (plan.relief ?? plan).unrelievedNodes?.length;
   const lacksGuests = coolingUntil !== undefined || isUnrelieved;
   // No trial plan frees a resting guest and opens its target together, so the impasse may name neither.
-  const lacksTargets = isExhausted && (resting.length > 0 || closed.includes(plan.impasse?.closedNode ?? ''));
-  const targets = lacksGuests || lacksTargets ? closed : [];
-  const guests = lacksGuests || targets.length > 0 ? resting : [];
+  const lacksTargets =
+    isExhausted && (backoffVmids.length > 0 || closedNodes.includes(plan.impasse?.closedNode ?? ''));
+  const targets = lacksGuests || lacksTargets ? closedNodes : [];
+  const guests = lacksGuests || targets.length > 0 ? backoffVmids : [];
   const { avoidedMigration: avoided } = plan;
-  const holding = history.filter(
+  const heldHistory = history.filter(
     ({ vmid, target }) =>
       guests.includes(vmid) ||
       targets.includes(target) ||
@@ -73,10 +78,10 @@ function heldByBackoffs(
       target === avoided?.target,
   );
   return {
-    closed,
+    closed: closedNodes,
     hasGuests: guests.length > 0,
     hasTargets: targets.length > 0,
-    avoidsExchange: avoided !== undefined && lastFailure(holding) !== undefined,
-    history: holding,
+    avoidsExchange: avoided !== undefined && lastFailure(heldHistory) !== undefined,
+    history: heldHistory,
   };
 }

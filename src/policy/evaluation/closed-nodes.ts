@@ -16,15 +16,15 @@ import { adviseOnPlan } from './advise-on-plan.ts';
 import type { EvaluationContext } from './evaluation-context.ts';
 import type { AdviceSources } from './trials.ts';
 
-/** What a policy makes of the nodes that somebody else may be emptying. */
+/** Closes the nodes that somebody else may be emptying, and explains a plan that waits for a closed node. */
 
 export function assessEmptying(
   { record, proxmox, clock, others, runner }: EvaluationContext,
   inventory: Inventory,
 ): Emptying {
-  const own = { user: proxmox.user, status: record.status, others: others(), now: clock.now() };
+  const ownMoves = { user: proxmox.user, status: record.status, others: others(), now: clock.now() };
   const retryPhrase = retryPhraseOf(runner);
-  return findEmptying(inventory, own, { isRetried: isRetryRequested(record.policy), retryPhrase });
+  return findEmptying(inventory, ownMoves, { isRetried: isRetryRequested(record.policy), retryPhrase });
 }
 
 /** Says how to open the closed nodes. The phrase follows "run". */
@@ -66,22 +66,22 @@ export async function adviseDespiteClosures(
   if (plan.result.kind !== 'Exhausted') return plan;
   if (live.coolingUntil !== undefined || live.awaitedBackup)
     return { ...plan, ...(await adviseOnPlan(live, sources)) };
-  const open = await planWithoutClosures();
-  if (open.plan.result.kind !== 'Exhausted') {
-    const awaited = closures.find((closure) => obstructs(closure, open.plan)) ?? closures[0];
-    return { ...plan, impasse: awaited && explainWait(awaited, plan, open.plan) };
+  const openLive = await planWithoutClosures();
+  if (openLive.plan.result.kind !== 'Exhausted') {
+    const obstacle = closures.find((closure) => obstructs(closure, openLive.plan)) ?? closures[0];
+    return { ...plan, impasse: obstacle && explainWait(obstacle, plan, openLive.plan) };
   }
-  const { result, missingMemory } = open.plan;
-  const advised = {
+  const { result, missingMemory } = openLive.plan;
+  const advisedPlan = {
     ...plan,
     result,
     ...(missingMemory && { missingMemory }),
-    ...(await adviseOnPlan(open, sources)),
+    ...(await adviseOnPlan(openLive, sources)),
   };
-  const needed = findOnlyTarget(closures, open);
-  if (needed === undefined) return advised;
-  const remedy = `Opening it is not enough. ${describeImpasse(advised)}`;
-  return { ...plan, impasse: { ...explainWait(needed, plan, open.plan), remedy } };
+  const onlyTarget = findOnlyTarget(closures, openLive);
+  if (onlyTarget === undefined) return advisedPlan;
+  const remedy = `Opening it is not enough. ${describeImpasse(advisedPlan)}`;
+  return { ...plan, impasse: { ...explainWait(onlyTarget, plan, openLive.plan), remedy } };
 }
 
 function obstructs({ kind, node }: NodeClosure, { migrations }: Plan): boolean {
@@ -89,19 +89,19 @@ function obstructs({ kind, node }: NodeClosure, { migrations }: Plan): boolean {
 }
 
 /** Returns the closure of a quiet node if all quiet nodes are closed, so that no remedy works before one opens. */
-function findOnlyTarget(closures: readonly NodeClosure[], open: LivePlan): NodeClosure | undefined {
-  const busy = busyNodes(open);
-  const ofQuietNodes = onlineNodes(open.cluster)
-    .filter(({ name }) => isOpen(name, open.settings) && !busy.includes(name))
+function findOnlyTarget(closures: readonly NodeClosure[], live: LivePlan): NodeClosure | undefined {
+  const busyNames = busyNodes(live);
+  const quietClosures = onlineNodes(live.cluster)
+    .filter(({ name }) => isOpen(name, live.settings) && !busyNames.includes(name))
     .map(({ name }) => closures.find(({ node }) => node === name));
-  return ofQuietNodes.includes(undefined) ? undefined : ofQuietNodes[0];
+  return quietClosures.includes(undefined) ? undefined : quietClosures[0];
 }
 
-function explainWait({ kind, node, reason }: NodeClosure, { fullNodes }: Plan, open: Plan): Impasse {
-  const full = fullNodes.filter(({ name }) => open.migrations.some(({ source }) => source === name));
+function explainWait({ kind, node, reason }: NodeClosure, { fullNodes }: Plan, openPlan: Plan): Impasse {
+  const sources = fullNodes.filter(({ name }) => openPlan.migrations.some(({ source }) => source === name));
   const cause = present([
     `${node} ${reason}.`,
-    full.length > 0 && `Relief waits for that, although ${describeFullNodes(full)}.`,
+    sources.length > 0 && `Relief waits for that, although ${describeFullNodes(sources)}.`,
   ]).join(' ');
   const remedy =
     kind === 'OftenOff'

@@ -9,9 +9,9 @@ export function continueBalancing(policy: Policy, findings: Findings, now: numbe
   const { plan, coolingUntil } = findings.live;
   const acts = startsRun(findings) && policy.spec.mode === 'Automatic' && !findings.proposal.isKept;
   const isInCooldown = coolingUntil !== undefined;
-  return ({ balancingSince = formatTime(now), balancingResources: earlier, ...status }) => {
+  return ({ balancingSince = formatTime(now), balancingResources: earlierResources, ...status }) => {
     if (!continuesAfter(plan, isBalancing(policy), { acts, isInCooldown })) return status;
-    const balancingResources = plan.evenedResources ?? earlier;
+    const balancingResources = plan.evenedResources ?? earlierResources;
     return { ...status, balancingSince, ...(balancingResources && { balancingResources }) };
   };
 }

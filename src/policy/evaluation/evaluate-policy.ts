@@ -59,16 +59,16 @@ async function storeEvaluation(context: EvaluationContext, findings: Findings): 
   const { before, live, proposal } = findings;
   const { policy } = context.record;
   const now = context.clock.now();
-  const started = startsRun(findings) ? proposal : undefined;
+  const startedPlan = startsRun(findings) ? proposal : undefined;
   const updates = [
     reportFindings(context, findings, now),
     showProposal(proposal),
     recordLoads(context, live, now),
     markHandled(policy),
-    useUpPlan(started),
+    useUpPlan(startedPlan),
     scheduleEvaluation(context, findings, now),
     continueBalancing(policy, findings, now),
-    followHalfwayGuests(live, started?.migrations ?? [], proposal.basis),
+    followHalfwayGuests(live, startedPlan?.migrations ?? [], proposal.basis),
     expireRecords(context, findings, now),
   ];
   await context.record.store(() => updates.reduce((status, update) => update(status), before));
@@ -77,12 +77,12 @@ async function storeEvaluation(context: EvaluationContext, findings: Findings): 
 /** Warns about the guests that the policy has stopped moving since its last evaluation. */
 function announceMovedBack(
   { announce }: EvaluationContext,
-  earlier: MovedBack = [],
-  present: MovedBack = [],
+  earlierEntries: MovedBack = [],
+  entries: MovedBack = [],
 ): void {
-  const known = new Set(abandonedGuests(earlier).map(({ vmid }) => vmid));
-  const added = abandonedGuests(present).filter(({ vmid }) => !known.has(vmid));
-  for (const message of describeMovedBack(added)) announce.movedBack(message);
+  const announcedVmids = new Set(abandonedGuests(earlierEntries).map(({ vmid }) => vmid));
+  const newGuests = abandonedGuests(entries).filter(({ vmid }) => !announcedVmids.has(vmid));
+  for (const message of describeMovedBack(newGuests)) announce.movedBack(message);
 }
 
 function startProposedRun(context: EvaluationContext, { spec }: Policy, { proposal, live }: Findings): void {

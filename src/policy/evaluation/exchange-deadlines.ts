@@ -49,8 +49,8 @@ export function exchangeDeadlines(
 /** Like `findExchanges`, for each migration that takes its target above `relieveAbove.memory` for a while. */
 function findOverfills(migrations: readonly PlannedMigration[], live: LivePlan, basis: PlanBasis) {
   return [...halfwayLimits(live, migrations, basis).keys()].map((first) => {
-    const last = migrations.findLastIndex(({ source }) => source === first.target);
-    return { first, migrations: migrations.slice(migrations.indexOf(first), last) };
+    const lastPosition = migrations.findLastIndex(({ source }) => source === first.target);
+    return { first, migrations: migrations.slice(migrations.indexOf(first), lastPosition) };
   });
 }
 

@@ -43,21 +43,21 @@ export function startsRun({ activity, proposal }: Findings): boolean {
 }
 
 /** Builds `status.evaluation`. Later reconciles read this field, so that they need not parse conditions. */
-export function evaluationOf(found: Plan, before: Evaluation | undefined, now: number): Evaluation {
-  const ruleConflict = ruleConflictIn(found);
-  const violations = describeViolations(found);
-  const { impasse } = found;
+export function evaluationOf(plan: Plan, before: Evaluation | undefined, now: number): Evaluation {
+  const ruleConflict = ruleConflictIn(plan);
+  const violations = describeViolations(plan);
+  const { impasse } = plan;
   const findings = {
     ...(ruleConflict && { ruleConflict }),
-    ...(found.advice?.fault && { strategyFault: found.advice.fault }),
+    ...(plan.advice?.fault && { strategyFault: plan.advice.fault }),
     ...(impasse &&
       !impasse.isUntried && {
         helpfulPermissions: (impasse.permissions ?? []).map((each) => PERMISSIONS[each].storedAs),
       }),
     ...(violations && { violations: shorten(violations, MAX_FINDING_LENGTH) }),
   };
-  const result = awaitsCpuHistory(found) ? 'Undecided' : found.result.kind;
-  if (found.result.kind === 'Undecided' || found.result.kind === 'Balanced') return { result, ...findings };
+  const result = awaitsCpuHistory(plan) ? 'Undecided' : plan.result.kind;
+  if (plan.result.kind === 'Undecided' || plan.result.kind === 'Balanced') return { result, ...findings };
   // Cap `imbalancedSince` at the current time, in case the clock was set back.
   const since = Math.min(now, Date.parse(before?.imbalancedSince ?? '') || now);
   return { result, imbalancedSince: formatTime(since), ...findings };
@@ -162,11 +162,11 @@ function announceDiscardedApproval(
   { record, announce, scratch }: EvaluationContext,
   { proposal, before }: Findings,
 ): void {
-  const discarded = strayApproval(record.policy);
-  const isNew = discarded !== undefined && discarded !== scratch.discardedApproval;
-  const isForReplacedPlan = discarded === before.plan?.id;
-  if (isNew) announce.approvalDiscarded(discarded, isForReplacedPlan ? proposal.whyReplaced : undefined);
-  scratch.discardedApproval = discarded;
+  const discardedId = strayApproval(record.policy);
+  const isNew = discardedId !== undefined && discardedId !== scratch.discardedApproval;
+  const isForReplacedPlan = discardedId === before.plan?.id;
+  if (isNew) announce.approvalDiscarded(discardedId, isForReplacedPlan ? proposal.whyReplaced : undefined);
+  scratch.discardedApproval = discardedId;
 }
 
 /**
@@ -217,16 +217,16 @@ function mayBeHeldByBackup({ cluster, plan }: Findings['live']): boolean {
 /** Reports the end of a relief that was kept for a window, unless the same spec keeps another one in its place. */
 function announceDiscardedRelief(
   { record: { policy }, announce }: EvaluationContext,
-  stored: PlanStatus | undefined,
+  storedPlan: PlanStatus | undefined,
   { id, isKept, whyReplaced }: Proposal,
 ): void {
-  if (stored?.keptUntil === undefined || stored.id === id) return;
+  if (storedPlan?.keptUntil === undefined || storedPlan.id === id) return;
   const report = (why: string) =>
     announce.dropped(
-      stored.migrationCount,
+      storedPlan.migrationCount,
       `the relief that was kept for the window is discarded, because ${why}`,
     );
-  if (predatesSpec(stored, policy))
+  if (predatesSpec(storedPlan, policy))
     report(policy.spec.suspend ? 'the policy is suspended' : 'the spec was changed');
   else if (whyReplaced !== undefined && !isKept) report(whyReplaced);
 }
@@ -237,13 +237,13 @@ function announceUnmatchedExclusions(
   { live, before }: Pick<Findings, 'live' | 'before'>,
 ): void {
   const { exclusions } = record.policy.spec;
-  const known = scratch.announced ?? (before.evaluation && { ...before.evaluation, exclusions });
+  const lastAnnounced = scratch.announced ?? (before.evaluation && { ...before.evaluation, exclusions });
   const keepsFinding =
     live.plan.problems.some(({ isUncertain }) => isUncertain) &&
-    isDeepStrictEqual(known?.exclusions, exclusions);
-  const found = keepsFinding
-    ? known?.unmatchedExclusions
+    isDeepStrictEqual(lastAnnounced?.exclusions, exclusions);
+  const finding = keepsFinding
+    ? lastAnnounced?.unmatchedExclusions
     : describeUnmatchedExclusions(live.plan, live.settings.terms);
-  if (found && found !== known?.unmatchedExclusions) announce.unmatchedExclusions(found);
-  scratch.announced = { exclusions, unmatchedExclusions: found };
+  if (finding && finding !== lastAnnounced?.unmatchedExclusions) announce.unmatchedExclusions(finding);
+  scratch.announced = { exclusions, unmatchedExclusions: finding };
 }

@@ -37,8 +37,8 @@ export function halfwayLimits(
 ): ReadonlyMap<PlannedMigration, number> {
   const limits = new Map<PlannedMigration, number>();
   // A migration for a rule or a drain may fill its target further, and is not undone.
-  const repairs = basis.repairedGuests > 0;
-  if (settings.halfwayMemory === undefined || migrations.length < 2 || repairs) return limits;
+  const isRepair = basis.repairedGuests > 0;
+  if (settings.halfwayMemory === undefined || migrations.length < 2 || isRepair) return limits;
   const cluster = accountMemory(clusterWithCooldowns, settings);
   const limit = halfwayLimit(cluster, settings) ?? settings.relieveAbove.memory;
   const nodes = indexBy(onlineNodes(cluster), ({ name }) => name);
@@ -46,8 +46,8 @@ export function halfwayLimits(
   for (const [position, migration] of migrations.entries()) {
     const { target } = migration;
     const vmids = movedGuests(migration).map(({ vmid }) => vmid);
-    const moved = cluster.guests.filter(({ vmid }) => vmids.includes(vmid));
-    for (const [node, bytes] of memoryChanges(moved.map((guest) => ({ guest, target }))))
+    const movingGuests = cluster.guests.filter(({ vmid }) => vmids.includes(vmid));
+    for (const [node, bytes] of memoryChanges(movingGuests.map((guest) => ({ guest, target }))))
       addTo(addedBytes, node, bytes);
     const stats = nodes.get(target)?.stats;
     if (stats === undefined || !migrations.slice(position).some(({ source }) => source === target)) continue;
@@ -55,7 +55,7 @@ export function halfwayLimits(
     if (stats.memoryUsedBytes + (addedBytes.get(target) ?? 0) <= usualBytes) continue;
     const growthBytes = expectedGrowthBytes([
       ...cluster.guests.filter(({ node }) => node === target),
-      ...moved,
+      ...movingGuests,
     ]);
     limits.set(migration, Math.max(usualBytes, limit * stats.memoryTotalBytes - growthBytes));
   }
@@ -65,14 +65,15 @@ export function halfwayLimits(
 /** Sets `status.halfwayGuests` to the entries that still hold, and those of the run that starts now. */
 export function followHalfwayGuests(
   live: LivePlan,
-  started: readonly PlannedMigration[],
+  migrations: readonly PlannedMigration[],
   basis: PlanBasis,
 ): PolicyUpdate {
-  const added = [...halfwayLimits(live, started, basis).keys()].flatMap((migration) =>
+  const arrivals = [...halfwayLimits(live, migrations, basis).keys()].flatMap((migration) =>
     movedGuests(migration).map(({ vmid }) => ({ vmid, node: migration.target })),
   );
-  const all = [...(live.settings.halfwayGuests ?? []), ...added].slice(0, POLICY_LIMITS.halfwayGuests);
-  return ({ halfwayGuests: _, ...status }) => (all.length > 0 ? { ...status, halfwayGuests: all } : status);
+  const guests = [...(live.settings.halfwayGuests ?? []), ...arrivals].slice(0, POLICY_LIMITS.halfwayGuests);
+  return ({ halfwayGuests: _, ...status }) =>
+    guests.length > 0 ? { ...status, halfwayGuests: guests } : status;
 }
 
 /**
@@ -81,21 +82,21 @@ export function followHalfwayGuests(
  */
 export function stillHalfway(
   status: BalancePolicyStatus,
-  given: Cluster,
+  rawCluster: Cluster,
   settings: BalanceSettings,
   now: number,
 ): HalfwayGuests {
   const { halfwayGuests = [], departures = [] } = status;
   if (halfwayGuests.length === 0) return halfwayGuests;
-  const cluster = accountMemory(given, settings);
-  const relieved = onlineNodes(cluster)
+  const cluster = accountMemory(rawCluster, settings);
+  const relievedNodes = onlineNodes(cluster)
     .filter(({ stats }) => stats.memoryUsedBytes <= settings.relieveAbove.memory * stats.memoryTotalBytes)
     .map(({ name }) => name);
   return halfwayGuests.filter(({ vmid, node }) => {
     if (!cluster.guests.some((guest) => guest.vmid === vmid && guest.node === node)) return false;
     const arrivalMs = Date.parse(lastDeparture(status, vmid)?.time ?? '');
     const isFinished = departures.some((each) => each.node === node && Date.parse(each.time) >= arrivalMs);
-    return !relieved.includes(node) || (!isFinished && isRecent(arrivalMs, now, GROWTH_MS));
+    return !relievedNodes.includes(node) || (!isFinished && isRecent(arrivalMs, now, GROWTH_MS));
   });
 }
 
@@ -105,14 +106,14 @@ export function stillHalfway(
  * @param cooldownMs The `guestCooldown` with which the policy has stored its own entries.
  */
 export function withoutHalfwayCooldowns(
-  own: readonly CooldownEntry[],
-  others: readonly CooldownEntry[],
+  ownCooldowns: readonly CooldownEntry[],
+  otherCooldowns: readonly CooldownEntry[],
   entries: HalfwayGuests,
   cooldownMs: number,
 ): readonly CooldownEntry[] {
   const isHalfway = ({ vmid }: CooldownEntry) => entries.some((entry) => entry.vmid === vmid);
   return [
-    ...own.map((entry) => (isHalfway(entry) ? withOnlyBackoff(entry, cooldownMs) : entry)),
-    ...others,
+    ...ownCooldowns.map((entry) => (isHalfway(entry) ? withOnlyBackoff(entry, cooldownMs) : entry)),
+    ...otherCooldowns,
   ].filter((entry) => entry.failures > 0 || !isHalfway(entry));
 }

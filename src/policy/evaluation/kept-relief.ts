@@ -11,7 +11,7 @@ import { earliestOpenTime, planWaits } from '../windows.ts';
 import type { EvaluationContext } from './evaluation-context.ts';
 
 /**
- * A window is chosen for quiet hours, so a relief of CPU is kept for it although the load ends
+ * Windows usually lie in quiet hours, so a relief of CPU is kept for the next window even if the load ends before it
  * (docs/development/decisions/status.md#relief-in-a-window).
  */
 
@@ -73,10 +73,10 @@ export function deservesKeeping(
   shortages: CpuShortages,
   now: number,
 ): boolean {
-  const lasting = nodesShortFor(LASTING_SHORTAGE_MS, shortages);
+  const shortNames = nodesShortFor(LASTING_SHORTAGE_MS, shortages);
   const imbalancedMs = now - (Date.parse(status.evaluation?.imbalancedSince ?? '') || now);
   const isStable = basis.isUrgent || imbalancedMs >= stabilizationMs(spec);
-  return isStable && cpuReliefNodes(basis).some((node) => lasting.includes(node));
+  return isStable && cpuReliefNodes(basis).some((node) => shortNames.includes(node));
 }
 
 /** Returns the end of the window for which a stored plan has been approved or kept. */
@@ -96,8 +96,8 @@ export function isWindowRelief(plan: PlanStatus, basis: PlanBasis): boolean {
 
 /** Returns a phrase if the stored plan was approved or kept for a window that has passed. */
 export function whyWindowWasMissed({ spec, status: { plan } }: Policy, now: number): string | undefined {
-  const end = Date.parse((plan && boundWindowEnd(plan)) ?? '');
-  if (!(end <= earliestOpenTime(spec.windows, now))) return undefined;
+  const windowEnd = Date.parse((plan && boundWindowEnd(plan)) ?? '');
+  if (!(windowEnd <= earliestOpenTime(spec.windows, now))) return undefined;
   return plan?.delay?.cause === 'Task'
     ? 'its window has ended while a task, such as a backup, held a guest. Choose a window that outlasts that task'
     : 'its window has ended before it could start';
@@ -115,10 +115,10 @@ export function describeWindowRelief(
   const relief = `relieves the CPU of ${abbreviateList(nodes)} in the window, even if that load has ended by then`;
   if (isBoundForWindow(plan)) return `The plan ${relief}.`;
   if (spec.mode === 'Approve') return `With an approval, the plan ${relief}.`;
-  const unread = nodes.filter((node) => shortages.has(node) && shortages.get(node) === undefined);
+  const unreadNodes = nodes.filter((node) => shortages.has(node) && shortages.get(node) === undefined);
   const period =
     stabilizationMs(spec) > 0 && !basis.isUrgent ? 'an hour and spec.stabilization.window' : 'an hour';
   const condition = `Once the shortage has lasted for ${period}, the plan ${relief}.`;
-  if (unread.length === 0) return condition;
-  return `${condition} The CPU history of ${abbreviateList(unread)} could not be read: check rrdcached there.`;
+  if (unreadNodes.length === 0) return condition;
+  return `${condition} The CPU history of ${abbreviateList(unreadNodes)} could not be read: check rrdcached there.`;
 }

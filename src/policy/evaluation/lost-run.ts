@@ -9,16 +9,16 @@ export function announceLostRun({ record, scratch, announce }: EvaluationContext
   const { activity, plan, migrations = [], history = [], departures = [] } = record.status;
   if (activity !== 'Migrating' || plan === undefined || scratch.knownRun === plan.id) return;
   scratch.knownRun = plan.id;
-  const started = [
+  const startedMoves = [
     ...migrations,
     ...history.filter((entry) => belongsToPlan(entry, plan.id)),
     // The history may be too short for the whole plan.
     ...departures.filter(({ time }) => Date.parse(time) >= Date.parse(plan.time)),
   ];
-  const lost = plan.migrations.filter(({ vmid }) => !started.some((entry) => entry.vmid === vmid));
-  if (lost.length > 0)
+  const lostMoves = plan.migrations.filter(({ vmid }) => !startedMoves.some((entry) => entry.vmid === vmid));
+  if (lostMoves.length > 0)
     announce.dropped(
-      lost.length,
+      lostMoves.length,
       `plan ${plan.id} was interrupted, and the operator plans again for the present load`,
     );
 }

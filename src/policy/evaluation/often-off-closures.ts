@@ -10,7 +10,7 @@ import { balanceSettings } from '../settings.ts';
 import { retryPhraseOf } from './closed-nodes.ts';
 import type { EvaluationContext } from './evaluation-context.ts';
 
-/** What a policy makes of the nodes that are switched off every day. */
+/** Closes the nodes that are switched off every day, except for a drain or a required rule that needs them. */
 
 export function oftenOffQuestion(
   spec: BalancePolicySpec,
@@ -33,8 +33,8 @@ export async function assessOftenOffNodes(
   if (oftenOffNodes.length > 0 && isRetryRequested(policy))
     return { closures: [], fields: { nodesRetryTime: formatTime(inventory.proxmoxTime) } };
   const retryTime = Date.parse(policy.status.nodesRetryTime ?? '') || Number.NEGATIVE_INFINITY;
-  const closed = oftenOffNodes.filter(({ bootTime }) => bootTime > retryTime);
-  return { closures: oftenOffClosures(closed, retryPhraseOf(runner)), fields: {} };
+  const closedNodes = oftenOffNodes.filter(({ bootTime }) => bootTime > retryTime);
+  return { closures: oftenOffClosures(closedNodes, retryPhraseOf(runner)), fields: {} };
 }
 
 /** @param retryPhrase How to open the nodes. The phrase follows "run". */
@@ -60,9 +60,9 @@ export async function repairWithOftenOffNodes(
   closures: readonly NodeClosure[],
   planRepairs: (closures: readonly NodeClosure[]) => Promise<LivePlan>,
 ): Promise<LivePlan | undefined> {
-  const others = closures.filter(({ kind }) => kind !== 'OftenOff' && kind !== 'OffTimesUnread');
+  const otherClosures = closures.filter(({ kind }) => kind !== 'OftenOff' && kind !== 'OffTimesUnread');
   const leavesRepairs = plan.strategy === 'Optimize' && plan.unmet.after > 0;
-  if (!leavesRepairs || others.length === closures.length) return undefined;
-  const repair = await planRepairs(others);
+  if (!leavesRepairs || otherClosures.length === closures.length) return undefined;
+  const repair = await planRepairs(otherClosures);
   return repair.plan.unmet.after < plan.unmet.after ? repair : undefined;
 }

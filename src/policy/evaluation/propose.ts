@@ -96,9 +96,9 @@ export function propose(policy: Policy, evidence: Evidence, now: number, isAnswe
   const since = Date.parse(delay.since);
   if (isAnswerAwaited || now - since >= graceMs)
     return { ...newProposal(policy, evidence, now), whyReplaced: reason };
-  const delayed = { ...pending, plan: { ...plan, delay } };
+  const delayedPlan = { ...pending, plan: { ...plan, delay } };
   return {
-    ...pendingProposal(policy, evidence, delayed, now),
+    ...pendingProposal(policy, evidence, delayedPlan, now),
     delay: { reason, advice, since, deadline: since + graceMs },
   };
 }
@@ -130,7 +130,7 @@ function newProposal(policy: Policy, { live, cpuShortages }: Evidence, now: numb
   const id = planId(uid, generation, time, latestPlan.migrations);
   const fields = planStatusFields(latestPlan, id, time, { isWaiting: planWaits(spec, now) });
   const basis = withClosedNodes(withBusyGuests(basisOf({ ...live, plan: latestPlan }), live), live);
-  const waiting = isReadBack &&
+  const waitingPlan = isReadBack &&
     fields.plan && {
       ...withSpecDigest(withBasis(fields.plan, basis), policy),
       ...(keptUntil && { keptUntil: formatTime(keptUntil) }),
@@ -139,7 +139,7 @@ function newProposal(policy: Policy, { live, cpuShortages }: Evidence, now: numb
     latestPlan,
     shownPlan: latestPlan,
     basis,
-    statusFields: waiting ? { ...fields, plan: waiting } : fields,
+    statusFields: waitingPlan ? { ...fields, plan: waitingPlan } : fields,
     id,
     migrations: latestPlan.migrations,
     approved: false,
@@ -169,7 +169,7 @@ function pendingProposal(
   const basis = presentBasis(plan, evidence.live, evidence.cpuShortages);
   const prediction = withPredictionsFor(plan, { ...evidence.live, plan: latestPlan });
   // A relief is stored with its present basis, so that it outlasts the next dip.
-  const stored = withSpecDigest(basis.relieves.length > 0 ? withBasis(plan, basis) : plan, policy);
+  const storedPlan = withSpecDigest(basis.relieves.length > 0 ? withBasis(plan, basis) : plan, policy);
   const shownPlan = withStoredMigrations(prediction, plan, basis);
   return {
     latestPlan,
@@ -178,7 +178,7 @@ function pendingProposal(
     statusFields: {
       ...statusFields,
       nodes: nodeEntries(prediction),
-      plan: withBlockedGuests(withPredictedImbalance(stored, prediction), shownPlan),
+      plan: withBlockedGuests(withPredictedImbalance(storedPlan, prediction), shownPlan),
     },
     id: plan.id,
     // Start nothing while cluster data is missing. The plan stays pending for the next evaluation.

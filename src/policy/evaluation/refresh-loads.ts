@@ -48,13 +48,13 @@ export function recordLoads(context: EvaluationContext, live: LivePlan, now: num
   const lastEvaluationTime = formatTime(now);
   // Only the operator's views read the other fields, so omit them from the state file of `cslb balance`.
   if (context.runner.kind === 'Command') return (status) => ({ ...status, lastEvaluationTime });
-  const { spec, status: stored } = context.record.policy;
-  const loadSeries = appendLoadSample(stored.loadSeries ?? [], {
+  const { spec, status: storedStatus } = context.record.policy;
+  const loadSeries = appendLoadSample(storedStatus.loadSeries ?? [], {
     timeMs: now,
     nodes: live.plan.nodes,
     drainNodes: spec.placement.drainNodes,
     intervalMs: specDuration(spec.interval, 'spec.interval'),
-    migrated: stored.totals?.succeeded ?? 0,
+    migrated: storedStatus.totals?.succeeded ?? 0,
   });
   const movability = assessMovability(live.cluster, live.settings);
   return (status) => ({ ...status, lastEvaluationTime, loadSeries, movability });

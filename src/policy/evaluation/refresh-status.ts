@@ -19,23 +19,23 @@ export async function refreshStatus(context: EvaluationContext, nextEvaluationTi
   const now = clock.now();
   const proposal =
     committedProposal(record.policy, assessment, now) ?? propose(record.policy, assessment, now);
-  const { imbalancedSince: _, ...found } = evaluationOf(proposal.shownPlan, before.evaluation, now);
+  const { imbalancedSince: _, ...newEvaluation } = evaluationOf(proposal.shownPlan, before.evaluation, now);
   // Only an evaluation starts a stabilization window. A refresh ends it if it finds the cluster balanced.
-  const since = found.result === 'Balanced' ? undefined : before.evaluation?.imbalancedSince;
-  const evaluation = { ...found, ...(since !== undefined && { imbalancedSince: since }) };
+  const since = newEvaluation.result === 'Balanced' ? undefined : before.evaluation?.imbalancedSince;
+  const evaluation = { ...newEvaluation, ...(since !== undefined && { imbalancedSince: since }) };
   const imbalancedSince = since === undefined ? nextEvaluationTime : Date.parse(since);
-  const decided = decideActivity(context, assessment, proposal, imbalancedSince);
+  const decision = decideActivity(context, assessment, proposal, imbalancedSince);
   runner.releaseCluster();
-  const isDeferred = decided.kind === 'Acting' && proposal.migrations.length > 0;
-  const activity = isDeferred ? ({ kind: 'AwaitingEvaluation', due: nextEvaluationTime } as const) : decided;
+  const isDeferred = decision.kind === 'Acting' && proposal.migrations.length > 0;
+  const activity = isDeferred ? ({ kind: 'AwaitingEvaluation', due: nextEvaluationTime } as const) : decision;
   const maintainedNode = context.nodeInMaintenance()?.name;
   const findings = { ...assessment, proposal, evaluation, activity, maintainedNode };
-  const known = withDisplaced(record.status, record.policy.spec, assessment.inventory, context.others());
+  const baseStatus = withDisplaced(record.status, record.policy.spec, assessment.inventory, context.others());
   const updates = [
     reportFindings(context, findings, now),
     showProposal(proposal),
     recordLoads(context, live, now),
   ];
-  await record.store(() => updates.reduce((status, update) => update(status), known));
+  await record.store(() => updates.reduce((status, update) => update(status), baseStatus));
   publishFindings(context, findings, now);
 }

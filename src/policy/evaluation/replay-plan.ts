@@ -40,29 +40,34 @@ export function replayPlan(plan: WaitingPlan, live: LivePlan): StepObstacle | un
   const settings = preflightSettings(live, basis);
   const run = { settings, halfwayLimits: halfwayLimits(live, migrations, basis) };
   const lacksMemory = nodesOutOfMemory(live.plan).some((node) => relievesNode(basis, node));
-  const atStart = indexCluster(live.clusterWithCooldowns, settings);
-  const started: PlannedMigration[] = [];
+  const startIndex = indexCluster(live.clusterWithCooldowns, settings);
+  const startedMoves: PlannedMigration[] = [];
   const steps = migrations.map((migration) => {
-    const found = findStepObstacle({ migration, run, cluster: predictDuringRun(started, atStart) }, plan);
+    const found = findStepObstacle(
+      { migration, run, cluster: predictDuringRun(startedMoves, startIndex) },
+      plan,
+    );
     // The run skips a migration that no other one counts on. Only a lack of memory cannot wait for a lock or a burst to end.
     const isLost = found !== undefined && (found.kind === 'Lasting' || lacksMemory);
     const isSkipped = maySkip && isLost && !isInterdependent(migration, migrations);
-    if (!isSkipped) started.push(migration);
+    if (!isSkipped) startedMoves.push(migration);
     return { migration, found, isSkipped };
   });
-  const remaining = steps.filter(({ isSkipped }) => !isSkipped);
-  const possible = steps.filter(({ found }) => found?.kind !== 'Lasting').map(({ migration }) => migration);
+  const keptSteps = steps.filter(({ isSkipped }) => !isSkipped);
+  const viableMoves = steps
+    .filter(({ found }) => found?.kind !== 'Lasting')
+    .map(({ migration }) => migration);
   const index = indexCluster(accountMemory(live.cluster, settings), settings);
-  const latest = basisOf(live);
+  const latestBasis = basisOf(live);
   const hasAlternative =
-    coversBasis(latest, basis) &&
+    coversBasis(latestBasis, basis) &&
     (live.plan.migrations.length < migrations.length ||
-      obstaclesAtEnd(live.plan.migrations, latest, index, false).length === 0);
-  const all = [
-    ...(remaining.length > 0 ? remaining : steps).flatMap(({ found }) => found ?? []),
-    ...obstaclesAtEnd(possible, basis, index, !hasAlternative),
+      obstaclesAtEnd(live.plan.migrations, latestBasis, index, false).length === 0);
+  const obstacles = [
+    ...(keptSteps.length > 0 ? keptSteps : steps).flatMap(({ found }) => found ?? []),
+    ...obstaclesAtEnd(viableMoves, basis, index, !hasAlternative),
   ];
-  return minBy(all, ({ kind }) => PRECEDENCE[kind]);
+  return minBy(obstacles, ({ kind }) => PRECEDENCE[kind]);
 }
 
 /** Names the guest of an obstacle. While one of its nodes cannot be read, or is awaited, the obstacle is not known to last. */
@@ -70,16 +75,16 @@ function findStepObstacle(
   step: Parameters<typeof checkStep>[0],
   { awaitsNodes, isWindowClosed }: WaitingPlan,
 ): StepObstacle | undefined {
-  const found = checkStep(step, isWindowClosed ? 'InLaterWindow' : 'Now');
-  if (found === undefined) return undefined;
+  const obstacle = checkStep(step, isWindowClosed ? 'InLaterWindow' : 'Now');
+  if (obstacle === undefined) return undefined;
   const { source, target } = step.migration;
-  const reason = `${describeMovedGuest(step.migration)}: ${found.reason}`;
-  const away = step.cluster.nodes.find(
+  const reason = `${describeMovedGuest(step.migration)}: ${obstacle.reason}`;
+  const absentNode = step.cluster.nodes.find(
     ({ name, availability }) =>
       (availability === 'Unknown' || (awaitsNodes && availability !== 'Online')) &&
       [source, target].includes(name),
   );
-  return away
-    ? { kind: 'Unexplained', reason, heldOn: source, advice: unreadNodeAdvice(away.name) }
-    : { ...found, reason };
+  return absentNode
+    ? { kind: 'Unexplained', reason, heldOn: source, advice: unreadNodeAdvice(absentNode.name) }
+    : { ...obstacle, reason };
 }

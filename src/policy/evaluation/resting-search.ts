@@ -51,17 +51,17 @@ export async function planUnlessResting(
   request: SearchRequest,
   planWith: (settings: Pick<BalanceSettings, 'skipsSearch'>) => Promise<LivePlan>,
 ): Promise<LivePlan> {
-  const earlier = cache.restingSearches?.[request.purpose];
-  if (earlier && isResting(earlier, request)) {
-    const assessed = await planWith({ skipsSearch: true });
-    if (isUnchanged(earlier, assessed)) {
-      const plan = hasFound(earlier.plan) ? withLoadsOf(assessed, earlier.plan) : assessed.plan;
-      return { ...assessed, plan, coolingUntil: earlier.coolingUntil };
+  const rest = cache.restingSearches?.[request.purpose];
+  if (rest && isResting(rest, request)) {
+    const live = await planWith({ skipsSearch: true });
+    if (isClusterUnchanged(rest, live)) {
+      const plan = hasFoundMoves(rest.plan) ? withLoadsOf(live, rest.plan) : live.plan;
+      return { ...live, plan, coolingUntil: rest.coolingUntil };
     }
   }
   const live = await planWith({});
-  const record = mayRest(live) ? recordOf(live, request) : undefined;
-  cache.restingSearches = { ...cache.restingSearches, [request.purpose]: record };
+  const newRest = mayRest(live) ? restAfter(live, request) : undefined;
+  cache.restingSearches = { ...cache.restingSearches, [request.purpose]: newRest };
   return live;
 }
 
@@ -73,10 +73,10 @@ function mayRest({ plan, settings, awaitedBackup }: LivePlan): boolean {
   return (isFruitless || hasTimedOut) && settings.halfwayGuests === undefined && !awaitedBackup;
 }
 
-function isResting(earlier: RestingSearch, request: SearchRequest): boolean {
-  if (request.isRequested || request.monotonicTime >= earlier.restsUntil) return false;
-  if (earlier.plan.migrations.length > 0 && mayStart(request)) return false;
-  return earlier.subject === digestOfSubject(request);
+function isResting(rest: RestingSearch, request: SearchRequest): boolean {
+  if (request.isRequested || request.monotonicTime >= rest.restsUntil) return false;
+  if (rest.plan.migrations.length > 0 && mayStart(request)) return false;
+  return rest.subject === digestOfSubject(request);
 }
 
 /** Whether the plan's migrations could start now. An approved plan is read from the status instead. */
@@ -86,15 +86,17 @@ function mayStart({ purpose, spec, now }: SearchRequest): boolean {
 }
 
 /** Whether the search has found migrations, even if the plan leaves them out. */
-function hasFound({ result, migrations, postponed }: Plan): boolean {
+function hasFoundMoves({ result, migrations, postponed }: Plan): boolean {
   return result.kind === 'Imbalanced' || migrations.length > 0 || postponed !== undefined;
 }
 
-function recordOf(live: LivePlan, subject: SearchSubject): RestingSearch {
+function restAfter(live: LivePlan, subject: SearchSubject): RestingSearch {
   const { plan, coolingUntil } = live;
   const search = searchOf(plan);
   const isShort =
-    hasFound(plan) || hasUrgentNeed(plan) || search.fullNodes.length + unrelievedOf('cpu', search).length > 0;
+    hasFoundMoves(plan) ||
+    hasUrgentNeed(plan) ||
+    search.fullNodes.length + unrelievedOf('cpu', search).length > 0;
   return {
     plan,
     coolingUntil,
@@ -104,21 +106,21 @@ function recordOf(live: LivePlan, subject: SearchSubject): RestingSearch {
   };
 }
 
-function isUnchanged({ plan: earlier, obstacles }: RestingSearch, assessed: LivePlan): boolean {
-  const { plan } = assessed;
+function isClusterUnchanged({ plan: earlierPlan, obstacles }: RestingSearch, live: LivePlan): boolean {
+  const { plan } = live;
   const hasDrifted = plan.nodes.some(
     ({ memoryUsedShare = 0 }, at) =>
-      Math.abs(memoryUsedShare - (earlier.nodes[at]?.memoryUsedShare ?? 0)) > MEMORY_DRIFT,
+      Math.abs(memoryUsedShare - (earlierPlan.nodes[at]?.memoryUsedShare ?? 0)) > MEMORY_DRIFT,
   );
-  if (hasDrifted || obstacles !== obstaclesDigest(assessed)) return false;
+  if (hasDrifted || obstacles !== obstaclesDigest(live)) return false;
   // Cslb may have a move of its own again, or no longer need relief.
-  if (earlier.relief && !plan.relief) return false;
+  if (earlierPlan.relief && !plan.relief) return false;
   const widenings = searchOf(plan).imbalance.resources.map(
-    ({ spread }, at) => spread - (searchOf(earlier).imbalance.resources[at]?.spread ?? 0),
+    ({ spread }, at) => spread - (searchOf(earlierPlan).imbalance.resources[at]?.spread ?? 0),
   );
-  if (hasFound(earlier)) return widenings.every((widening) => Math.abs(widening) <= SPREAD_DRIFT);
+  if (hasFoundMoves(earlierPlan)) return widenings.every((widening) => Math.abs(widening) <= SPREAD_DRIFT);
   return (
-    widenings.every((widening) => widening <= SPREAD_DRIFT) && needsDigest(earlier) === needsDigest(plan)
+    widenings.every((widening) => widening <= SPREAD_DRIFT) && needsDigest(earlierPlan) === needsDigest(plan)
   );
 }
 
@@ -129,10 +131,10 @@ function searchOf(plan: Plan) {
 
 /** Returns a digest of what keeps guests from moving, and of how many must move. Neither depends on a search. */
 function obstaclesDigest({ plan: { result, unmet, skipped }, settings }: LivePlan): string {
-  const blocked = skipped.filter(({ block }) => block !== 'NoGain' && !isAboutTarget(block));
+  const blockedGuests = skipped.filter(({ block }) => block !== 'NoGain' && !isAboutTarget(block));
   return digestOf([
     [result.kind === 'Undecided', unmet.before, settings.remainingDailyMigrations],
-    blocked.map(({ vmid }) => vmid),
+    blockedGuests.map(({ vmid }) => vmid),
   ]);
 }
 
@@ -147,16 +149,16 @@ function needsDigest(plan: Plan): string {
 }
 
 /** Returns the earlier plan with what has been measured since, and with the predictions that follow from that. */
-function withLoadsOf(assessed: LivePlan, earlier: Plan): Plan {
-  const { imbalance, nodes, nodeLoss } = assessed.plan;
-  const measured = {
-    ...earlier,
+function withLoadsOf(live: LivePlan, earlierPlan: Plan): Plan {
+  const { imbalance, nodes, nodeLoss } = live.plan;
+  const updatedPlan = {
+    ...earlierPlan,
     imbalance,
     nodes: nodes.map((node) => {
-      const before = earlier.nodes.find(({ name }) => name === node.name);
-      return before?.planned ? { ...node, role: before.role } : node;
+      const earlierNode = earlierPlan.nodes.find(({ name }) => name === node.name);
+      return earlierNode?.planned ? { ...node, role: earlierNode.role } : node;
     }),
     ...(nodeLoss && { nodeLoss }),
   };
-  return withPresentPredictions(measured, assessed);
+  return withPresentPredictions(updatedPlan, live);
 }

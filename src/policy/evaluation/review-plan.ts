@@ -86,7 +86,7 @@ export function delayAfter({ cause }: Objection, { delay }: PlanStatus, now: num
   return delay?.cause === cause && Date.parse(delay.since) <= now ? delay : { cause, since: formatTime(now) };
 }
 
-function changed(reason: string, graceMs: number): Objection {
+function changeObjection(reason: string, graceMs: number): Objection {
   return { cause: 'Change', reason, graceMs };
 }
 
@@ -95,28 +95,30 @@ function whyItHoldsUpRelief(review: Review): Objection | undefined {
   const { stored, live, isCommitted, isWindowClosed } = review;
   // A spike must not cost an approval or a window. But a relief of memory that can start at once does not wait.
   const canRelieveNow = stored.keptUntil !== undefined && !isWindowClosed;
-  const full = nodesOutOfMemory(live.plan);
+  const fullNodes = nodesOutOfMemory(live.plan);
   const [relief] = migrationsOffFullNodes(live.plan);
-  if (relief && !stored.migrations.some(({ source }) => full.includes(source)))
-    return changed(
+  if (relief && !stored.migrations.some(({ source }) => fullNodes.includes(source)))
+    return changeObjection(
       `${relief.source} is out of memory, and is relieved first`,
       isCommitted && !canRelieveNow ? GRACE_MS : 0,
     );
-  const busy = neglectedNode(review);
-  return busy === undefined ? undefined : changed(`${busy} is short of CPU, and another plan relieves it`, 0);
+  const busyNode = neglectedNode(review);
+  return busyNode === undefined
+    ? undefined
+    : changeObjection(`${busyNode} is short of CPU, and another plan relieves it`, 0);
 }
 
 /** Returns a node that the stored plan would leave short of CPU, if the latest plan does more for it and gives up no relief. */
 function neglectedNode({ stored, basis, live, cpuShortages, isCommitted }: Review): string | undefined {
   const { plan, cluster, settings } = live;
-  const short = nodesShortFor(isCommitted ? LASTING_SHORTAGE_MS : BUSY_MS, cpuShortages);
-  if (short.length === 0 || !coversBasis(basisOf(live), basis)) return undefined;
+  const shortNames = nodesShortFor(isCommitted ? LASTING_SHORTAGE_MS : BUSY_MS, cpuShortages);
+  if (shortNames.length === 0 || !coversBasis(basisOf(live), basis)) return undefined;
   const isOffer = stored.keptUntil === undefined;
   return onlineNodes(cluster).find((node) => {
     const { name } = node;
     const isReliefForApproval = isOffer && relievesNode(basis, name);
     // A partial relief that has its approval is worth more than a better one that may never get one.
-    if (!short.includes(name) || (isReliefForApproval && isCommitted)) return false;
+    if (!shortNames.includes(name) || (isReliefForApproval && isCommitted)) return false;
     const cpus = freedCpus(name, storedMigrationsOf(stored), cluster);
     // A relief never shrinks again, so the estimate for a burst must not enlarge a plan that already helps the node.
     const isBurst = (cpuShortages.get(name)?.saturatedMs ?? 0) < BUSY_MS;
@@ -144,24 +146,25 @@ function cpusToReplaceOffer(offeredCpus: number, { stats }: OnlineNode): number 
 function whyItMissesNode({ stored, basis, live, isCommitted }: Review): Objection | undefined {
   const { migrations } = live.plan;
   if (isCommitted || basis.closedNodes === undefined || isSamePlan(migrations, stored)) return undefined;
-  const stillClosed = closedNodeNames(live);
-  const reopened = basis.closedNodes.find(
+  const closedNodes = closedNodeNames(live);
+  const reopenedNode = basis.closedNodes.find(
     (node) =>
-      !stillClosed.includes(node) &&
+      !closedNodes.includes(node) &&
       migrations.some(({ source, target }) => source === node || target === node),
   );
-  if (reopened === undefined || !coversBasis(basisOf(live), basis)) return undefined;
-  return changed(`${reopened} is available again`, 0);
+  if (reopenedNode === undefined || !coversBasis(basisOf(live), basis)) return undefined;
+  return changeObjection(`${reopenedNode} is available again`, 0);
 }
 
 /** Can the plan run? */
 function whyItCannotRun(review: Review): Objection | undefined {
   const { stored, basis, live, isCommitted, isWindowClosed, isEarlyInWindow } = review;
-  if (stored.migrationCount === 0) return changed('it has no migration', 0);
-  // Nothing plans a relief again at night, so it first waits for all of its migrations to become possible.
+  if (stored.migrationCount === 0) return changeObjection('it has no migration', 0);
+  // The load may have ended by the window, so a skipped migration of a relief would not be planned again. Early in
+  // the window, the relief therefore waits until all of its migrations are possible.
   const awaitsAll =
     isEarlyInWindow && isWindowRelief(stored, basis) && nodesOutOfMemory(live.plan).length === 0;
-  const found = replayPlan(
+  const obstacle = replayPlan(
     {
       migrations: awaitsAll ? remainingMoves(stored, live) : storedMigrationsOf(stored),
       basis,
@@ -171,49 +174,50 @@ function whyItCannotRun(review: Review): Objection | undefined {
     },
     live,
   );
-  if (found === undefined) return undefined;
-  const objection = objectionTo(found, review);
+  if (obstacle === undefined) return undefined;
+  const objection = objectionTo(obstacle, review);
   return objection && awaitsAll ? { ...objection, graceMs: PAUSED } : objection;
 }
 
 /** Leaves out the migrations whose guest is gone from its source, unless others count on them or none remains. */
 function remainingMoves(stored: PlanStatus, { cluster }: LivePlan): readonly PlannedMigration[] {
-  const all = storedMigrationsOf(stored);
-  const remaining = all.filter(
-    (step) => isOnNode(step.vmid, step.source, cluster) || isInterdependent(step, all),
+  const moves = storedMigrationsOf(stored);
+  const movesLeft = moves.filter(
+    (step) => isOnNode(step.vmid, step.source, cluster) || isInterdependent(step, moves),
   );
-  return remaining.length > 0 ? remaining : all;
+  return movesLeft.length > 0 ? movesLeft : moves;
 }
 
 function isOnNode(vmid: number, node: string, { guests, unreadable }: Cluster): boolean {
   return [...guests, ...unreadable].some((guest) => guest.vmid === vmid && guest.node === node);
 }
 
-function objectionTo(found: StepObstacle, review: Review): Objection | undefined {
+function objectionTo(obstacle: StepObstacle, review: Review): Objection | undefined {
   const { stored, basis, live, isCommitted, isWindowClosed } = review;
-  const { reason } = found;
+  const { reason } = obstacle;
   const isPlannedAgain = isSamePlan(live.plan.migrations, stored);
-  switch (found.kind) {
+  switch (obstacle.kind) {
     case 'Lasting':
       // The cooldown may end before the window does, so a kept relief waits, unless the latest plan relieves the same nodes.
-      if (found.isCooldown && stored.keptUntil !== undefined && !coversBasis(basisOf(live), basis))
-        return changed(reason, PAUSED);
-      // The planner has the last word on its own fresh plan. Otherwise that plan would replace itself for ever.
+      if (obstacle.isCooldown && stored.keptUntil !== undefined && !coversBasis(basisOf(live), basis))
+        return changeObjection(reason, PAUSED);
+      // If the planner has just made the same plan, and that fails the check too, replacing the plan would never end.
       if (isPlannedAgain && replayLatest(live)?.kind === 'Lasting') return undefined;
-      return changed(reason, isCommitted && (isWindowClosed || !isFinal(found)) ? GRACE_MS : 0);
+      return changeObjection(reason, isCommitted && (isWindowClosed || !isFinal(obstacle)) ? GRACE_MS : 0);
     case 'Busy':
-      if (!isPlannedAgain) return changed(reason, GRACE_MS);
+      if (!isPlannedAgain) return changeObjection(reason, GRACE_MS);
       // The planner has just checked the target itself, but Optimize's averages lag behind one that has become busy.
-      return preflightSettings(live).strategy === 'Optimize' ? changed(reason, PAUSED) : undefined;
+      return preflightSettings(live).strategy === 'Optimize' ? changeObjection(reason, PAUSED) : undefined;
     case 'Task': {
       // A node that is out of memory cannot wait for hours, unless nobody may be there to approve another plan.
       const isPressing = migrationsOffFullNodes(live.plan).length > 0 && stored.approvedUntil === undefined;
       return { cause: 'Task', reason, graceMs: isPressing ? HELD_GRACE_MS : PAUSED };
     }
     case 'Unexplained': {
-      const isDispensable = movesGuestOff(live.plan, found.heldOn) || whyItDoesNotHelp(review) !== undefined;
+      const isDispensable =
+        movesGuestOff(live.plan, obstacle.heldOn) || whyItDoesNotHelp(review) !== undefined;
       const graceMs = isDispensable ? HELD_GRACE_MS : PAUSED;
-      return { cause: 'Unexplained', reason, advice: found.advice, graceMs };
+      return { cause: 'Unexplained', reason, advice: obstacle.advice, graceMs };
     }
   }
 }
@@ -226,17 +230,20 @@ function replayLatest(live: LivePlan) {
 function whyItDoesNotHelp(review: Review): Objection | undefined {
   const { stored, basis, live } = review;
   const { plan, cluster, settings } = live;
-  const needless = 'the present load does not need it';
+  const reason = 'the present load does not need it';
   if (isSamePlan(plan.migrations, stored) || (basis.repairedGuests > 0 && plan.unmet.before > 0))
     return undefined;
-  // A relief has had its grace, because the recorded loads show that its nodes have been quiet for a while.
+  // A needless relief gets no grace period, because the recorded loads show that its nodes have stayed quiet.
   if (basis.relieves.length > 0)
-    return basis.relieves.some((relief) => isReliefNeeded(relief, review)) ? undefined : changed(needless, 0);
-  if (plan.result.kind === 'Balanced' && plan.migrations.length === 0) return changed(needless, GRACE_MS);
+    return basis.relieves.some((relief) => isReliefNeeded(relief, review))
+      ? undefined
+      : changeObjection(reason, 0);
+  if (plan.result.kind === 'Balanced' && plan.migrations.length === 0)
+    return changeObjection(reason, GRACE_MS);
   const index = indexCluster(accountMemory(cluster, settings), settings);
   return evensOutLoad(storedMigrationsOf(stored), plan, index)
     ? undefined
-    : changed('it would no longer make the load more even', GRACE_MS);
+    : changeObjection('it would no longer make the load more even', GRACE_MS);
 }
 
 function isReliefNeeded(relief: RelievedNode, { stored, live, recentLoads, now }: Review): boolean {
@@ -246,6 +253,6 @@ function isReliefNeeded(relief: RelievedNode, { stored, live, recentLoads, now }
   if (resource === 'cpu' && isBoundForWindow(stored) && busyVmids.every(isStillThere)) return true;
   // The plan itself shows that its nodes were short at its time, even if no load has been recorded.
   if (now - Date.parse(stored.time) < QUIET_MS) return true;
-  const isShort = shortNodes(live).some((short) => short.node === node && short.resource === resource);
+  const isShort = shortNodes(live).some((each) => each.node === node && each.resource === resource);
   return isShort || !hasBeenQuiet(relief, live, recentLoads);
 }

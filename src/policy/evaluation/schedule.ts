@@ -46,25 +46,29 @@ export function evaluationDelayMs(
   // waiting for something else, such as a migration window to open.
   const isWaiting = plan && plan.id !== status.lastHandledApproval;
   if (isWaiting && isApproved(policy, plan) !== (plan.id === knownApproval)) return 0;
-  const remaining = Date.parse(status.nextEvaluationTime) - now;
+  const remainingMs = Date.parse(status.nextEvaluationTime) - now;
   // Allow one extra second, because `nextEvaluationTime` is rounded up to a whole second.
   const maxDelayMs = intervalMs(policy) * (1 + INTERVAL_JITTER) + 1_000;
   // If the delay exceeds the maximum, evaluate now: the clock was set back, or the status was edited or
   // restored from a backup.
-  return remaining > maxDelayMs ? 0 : Math.max(0, remaining || 0);
+  return remainingMs > maxDelayMs ? 0 : Math.max(0, remainingMs || 0);
 }
 
-export function scheduleEvaluation(context: EvaluationContext, found: Findings, now: number): PolicyUpdate {
-  const { delay } = found.proposal;
+export function scheduleEvaluation(
+  context: EvaluationContext,
+  findings: Findings,
+  now: number,
+): PolicyUpdate {
+  const { delay } = findings.proposal;
   const isInGrace = delay !== undefined && now - delay.since < GRACE_MS;
   const { scratch } = context;
-  scratch.taskWaitSince = awaitsTask(found.activity) ? (scratch.taskWaitSince ?? now) : undefined;
+  scratch.taskWaitSince = awaitsTask(findings.activity) ? (scratch.taskWaitSince ?? now) : undefined;
   const time = Math.min(
     isInGrace ? recheckTime(delay, now) : Number.POSITIVE_INFINITY,
     nextEvaluation(context.record.policy, now, context.random),
-    nextReliefAttempt(found.live, found.activity, now),
-    nextOpening(found.live.plan, found.closures, found.inventory.proxmoxTime, now),
-    endOfWait(found.activity, now, scratch.taskWaitSince),
+    nextReliefAttempt(findings.live, findings.activity, now),
+    nextOpening(findings.live.plan, findings.closures, findings.inventory.proxmoxTime, now),
+    endOfWait(findings.activity, now, scratch.taskWaitSince),
   );
   return (status) => ({ ...status, nextEvaluationTime: formatTimeAfter(time) });
 }

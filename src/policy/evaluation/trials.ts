@@ -90,7 +90,7 @@ export async function runTrials(live: LivePlan, sources: AdviceSources): Promise
     monotonicTime: clock.monotonic(),
   };
   const cached = cache.trials;
-  if (cached && !request.isRequested && isCurrent(cached, subject)) {
+  if (cached && !request.isRequested && areTrialsCurrent(cached, subject)) {
     const { comparison, time } = cached;
     return {
       ...cached,
@@ -113,17 +113,17 @@ export async function runTrials(live: LivePlan, sources: AdviceSources): Promise
 
 type CachedTrials = NonNullable<AdviceCache['trials']>;
 
-function isCurrent(cached: CachedTrials, now: Omit<CachedTrials, keyof Trials>): boolean {
-  const ageMs = now.monotonicTime - cached.monotonicTime;
-  if (cached.specDigest !== now.specDigest || ageMs >= cached.maxAgeMs) return false;
-  if (cached.placementDigest !== now.placementDigest && ageMs >= MIN_AGE_MS) return false;
+function areTrialsCurrent(cached: CachedTrials, subject: Omit<CachedTrials, keyof Trials>): boolean {
+  const ageMs = subject.monotonicTime - cached.monotonicTime;
+  if (cached.specDigest !== subject.specDigest || ageMs >= cached.maxAgeMs) return false;
+  if (cached.placementDigest !== subject.placementDigest && ageMs >= MIN_AGE_MS) return false;
   const verdict = cached.comparison?.verdict;
   if (verdict === 'Helps' || verdict === 'Failed') return true;
-  // A user who has followed a remedy must not read it again.
-  const hasDrifted = now.memoryShares.some(
+  // If the memory usage has changed, a user may have followed the remedy, which must then not be advised again.
+  const hasDrifted = subject.memoryShares.some(
     (share, at) => Math.abs(share - (cached.memoryShares[at] ?? 0)) > MEMORY_DRIFT,
   );
-  return cached.impasseDigest === now.impasseDigest && !(cached.impasse && hasDrifted);
+  return cached.impasseDigest === subject.impasseDigest && !(cached.impasse && hasDrifted);
 }
 
 /** Returns a digest of what an impasse names, without what changes with each sample of the load. */
@@ -170,10 +170,10 @@ async function makeTrials(live: LivePlan, sources: AdviceSources): Promise<Trial
     const impasse = isExhausted && (await tryStatedCache(live, sources));
     return { comparison, ...(impasse && { impasse }), maxAgeMs };
   }
-  const read = examinationsOf([...live.cluster.guests, ...(optimize?.cluster.guests ?? [])]);
-  const others = await planning.examineOthers(withExaminations(live.cluster, read).guests);
-  const examinations = new Map([...read, ...others]);
-  const stuck = ({ plan, settings, clusterWithCooldowns }: LivePlan) => ({
+  const examinedGuests = examinationsOf([...live.cluster.guests, ...(optimize?.cluster.guests ?? [])]);
+  const otherGuests = await planning.examineOthers(withExaminations(live.cluster, examinedGuests).guests);
+  const examinations = new Map([...examinedGuests, ...otherGuests]);
+  const stuckOf = ({ plan, settings, clusterWithCooldowns }: LivePlan) => ({
     plan,
     settings,
     cluster: withExaminations(clusterWithCooldowns, examinations),
@@ -181,11 +181,15 @@ async function makeTrials(live: LivePlan, sources: AdviceSources): Promise<Trial
   const planner = { ...planning, compute: roomOnDemand(planning, request.inventory).planWithCommittedMemory };
   const shortAgeMs = Math.min(maxAgeMs, MIN_AGE_MS);
   if (!isExhausted && repair && comparison) {
-    const impasse = await findImpasse(stuck(repair), undefined, planner);
+    const impasse = await findImpasse(stuckOf(repair), undefined, planner);
     const message = asPhrase(`${comparison.message}. ${describeImpasse({ ...repair.plan, impasse })}`);
     return { comparison: { ...comparison, message }, maxAgeMs: shortAgeMs };
   }
-  const impasse = await findImpasse(stuck(live), optimize && stuck(optimize), withAndWithoutHistory(planner));
+  const impasse = await findImpasse(
+    stuckOf(live),
+    optimize && stuckOf(optimize),
+    withAndWithoutHistory(planner),
+  );
   return { comparison, impasse, untriedExchange: optimize?.plan.untriedExchange, maxAgeMs: shortAgeMs };
 }
 
@@ -194,12 +198,12 @@ async function tryStatedCache(
   { cluster, settings }: LivePlan,
   { planning, request: { spec }, planFor }: AdviceSources,
 ): Promise<Impasse | undefined> {
-  const cache = doubtCache(cluster, settings);
-  if (cache === undefined) return undefined;
-  const load = { ...spec.load, zfsCache: formatBytes(cache.mostCacheBytes) };
+  const cacheDoubt = doubtCache(cluster, settings);
+  if (cacheDoubt === undefined) return undefined;
+  const load = { ...spec.load, zfsCache: formatBytes(cacheDoubt.mostCacheBytes) };
   const trial = await planFor({ ...spec, load }, trialPlanning(planning));
   const helps = trial.plan.result.kind === 'Balanced' || findReliefs(trial).length > 0;
-  return helps ? { remedy: cache.advice.join(' '), isCacheDoubt: true } : undefined;
+  return helps ? { remedy: cacheDoubt.advice.join(' '), isCacheDoubt: true } : undefined;
 }
 
 function judgeOptimizePlan(optimize: LivePlan): Comparison['verdict'] {

@@ -77,17 +77,17 @@ function withheldVerdict(
   { proposal: { shownPlan }, evaluation, activity }: Findings,
   node: string,
 ): LoadVerdict {
-  const { strategyFault: _, helpfulPermissions: __, ...kept } = evaluation;
+  const { strategyFault: _, helpfulPermissions: __, ...baseEvaluation } = evaluation;
   const reason = `The load is not judged during the maintenance of ${node}`;
-  const withheld = { kind: 'Undecided', reason, awaitsMaintenance: true } as const;
+  const noResult = { kind: 'Undecided', reason, awaitsMaintenance: true } as const;
   return {
     plan: {
       ...shownPlan,
-      result: lacksData(shownPlan.result) ? shownPlan.result : withheld,
+      result: lacksData(shownPlan.result) ? shownPlan.result : noResult,
       problems: shownPlan.problems.filter(({ kind }) => !IS_ABOUT_LOAD[kind]),
     },
     migrations: [],
-    evaluation: { ...kept, result: 'Undecided' },
+    evaluation: { ...baseEvaluation, result: 'Undecided' },
     activity: activity.kind === 'OutsideWindow' ? { ...activity, request: undefined } : activity,
     warnings: [],
     notes: [],
@@ -102,8 +102,8 @@ function describeRelief(
   const { basis, statusFields } = proposal;
   const { plan } = statusFields;
   const awaitsWindow = plan !== undefined && (isBoundForWindow(plan) || activity.kind === 'OutsideWindow');
-  const inWindow = awaitsWindow ? describeWindowRelief(policy, plan, basis, cpuShortages) : undefined;
-  return inWindow ?? describeDip(basis, live);
+  const windowNote = awaitsWindow ? describeWindowRelief(policy, plan, basis, cpuShortages) : undefined;
+  return windowNote ?? describeDip(basis, live);
 }
 
 /** Says what holds up the proposed plan, what it is for, and whether another will follow. */

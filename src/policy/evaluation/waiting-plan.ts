@@ -22,8 +22,8 @@ import { type CpuShortages, cpuReliefNodes, LASTING_SHORTAGE_MS, nodesShortFor }
 export function isSamePlan(migrations: readonly PlannedMigration[], stored: PlanStatus | undefined): boolean {
   if (stored?.migrationCount !== migrations.length) return false;
   return stored.migrations.every(({ vmid, source, target }, index) => {
-    const now = migrations[index];
-    return now?.vmid === vmid && now.source === source && now.target === target;
+    const migration = migrations[index];
+    return migration?.vmid === vmid && migration.source === source && migration.target === target;
   });
 }
 
@@ -42,27 +42,27 @@ export function withBasis(plan: PlanStatus, basis: PlanBasis): PlanStatus {
 function storedBasis(stored: PlanStatus, live: LivePlan): PlanBasis {
   if (stored.basis) return stored.basis;
   const { migrations, strategy } = stored;
-  const latest = basisOf(live);
+  const latestBasis = basisOf(live);
   const isSource = (name: string) => migrations.some(({ source }) => source === name);
   // No single round of Cslb both takes a guest from a node and brings one to it.
   const isExchange = strategy === 'Cslb' && migrations.some(({ target }) => isSource(target));
   return {
-    ...latest,
+    ...latestBasis,
     relieves: shortNodes(live).filter(({ node }) => isSource(node)),
-    isSharedRelief: latest.isSharedRelief || isExchange,
+    isSharedRelief: latestBasis.isSharedRelief || isExchange,
   };
 }
 
 /** Notes which guests keep the relieved nodes busy, for each node that is short of CPU now. */
 export function withBusyGuests(basis: PlanBasis, live: LivePlan): PlanBasis {
-  const short = cpuReliefNodes({ relieves: shortNodes(live) });
+  const shortNames = cpuReliefNodes({ relieves: shortNodes(live) });
   const relieves = basis.relieves.map((relief) => {
-    if (relief.resource !== 'cpu' || !short.includes(relief.node)) return relief;
-    const busiest = busyGuestsOn(relief.node, live.cluster).slice(
+    if (relief.resource !== 'cpu' || !shortNames.includes(relief.node)) return relief;
+    const busyGuests = busyGuestsOn(relief.node, live.cluster).slice(
       0,
       POLICY_LIMITS['plan.basis.relieves[].busyVmids'],
     );
-    return { ...relief, busyVmids: busiest.sort(byVmid).map(({ vmid }) => vmid) };
+    return { ...relief, busyVmids: busyGuests.sort(byVmid).map(({ vmid }) => vmid) };
   });
   return { ...basis, relieves };
 }
@@ -83,35 +83,37 @@ export function withClosedNodes(basis: PlanBasis, live: LivePlan): PlanBasis {
 /** Returns what a stored plan is for now. It becomes a relief once one of its sources has been short of CPU for an hour. */
 export function presentBasis(stored: PlanStatus, live: LivePlan, shortages: CpuShortages): PlanBasis {
   const basis = storedBasis(stored, live);
-  const lasting = nodesShortFor(LASTING_SHORTAGE_MS, shortages).filter(
+  const sources = nodesShortFor(LASTING_SHORTAGE_MS, shortages).filter(
     (node) =>
       !cpuReliefNodes(basis).includes(node) && stored.migrations.some(({ source }) => source === node),
   );
-  const added = shortNodes(live).filter(({ node, resource }) => resource === 'cpu' && lasting.includes(node));
-  return withBusyGuests({ ...basis, relieves: [...basis.relieves, ...added] }, live);
+  const reliefs = shortNodes(live).filter(
+    ({ node, resource }) => resource === 'cpu' && sources.includes(node),
+  );
+  return withBusyGuests({ ...basis, relieves: [...basis.relieves, ...reliefs] }, live);
 }
 
 /** Returns the latest plan with the predictions that the stored plan's migrations have for the present loads. */
 export function withPredictionsFor(stored: PlanStatus, live: LivePlan): Plan {
   if (isSamePlan(live.plan.migrations, stored)) return live.plan;
-  const predicted = withPresentPredictions({ ...live.plan, migrations: storedMigrationsOf(stored) }, live);
-  return { ...predicted, migrations: live.plan.migrations };
+  const prediction = withPresentPredictions({ ...live.plan, migrations: storedMigrationsOf(stored) }, live);
+  return { ...prediction, migrations: live.plan.migrations };
 }
 
 /** Returns the present loads with the stored plan's migrations, and without what only the latest search has concluded. */
 export function withStoredMigrations(latest: Plan, stored: PlanStatus, basis: PlanBasis): Plan {
   if (latest.result.kind === 'Undecided') return latest;
-  const { impasse: _, missingMemory: _1, unrelievedNodes: _2, avoidedMigration: _3, ...measured } = latest;
-  const { advice: _4, cpuSpread: _5, ...withoutVerdicts } = measured;
+  const { impasse: _, missingMemory: _1, unrelievedNodes: _2, avoidedMigration: _3, ...basePlan } = latest;
+  const { advice: _4, cpuSpread: _5, ...withoutVerdicts } = basePlan;
   const hasMigrations = latest.migrations.length > 0;
   const isSame = isSamePlan(latest.migrations, stored);
   const migrations = isSame ? latest.migrations : storedMigrationsOf(stored);
-  const moved = targetsOf(migrations);
+  const targets = targetsOf(migrations);
   return {
-    ...(hasMigrations ? measured : withoutVerdicts),
+    ...(hasMigrations ? basePlan : withoutVerdicts),
     migrations,
     result: hasMigrations ? latest.result : { kind: 'Imbalanced' },
-    skipped: latest.skipped.filter(({ vmid }) => !moved.has(vmid)),
+    skipped: latest.skipped.filter(({ vmid }) => !targets.has(vmid)),
     cutShort: isSame && latest.cutShort,
     leavesWork: stored.leavesWork,
     unmet: { ...latest.unmet, after: Math.max(0, latest.unmet.before - basis.repairedGuests) },
@@ -120,8 +122,8 @@ export function withStoredMigrations(latest: Plan, stored: PlanStatus, basis: Pl
 
 /** Says what a plan is for, if the present load does not show that. */
 export function describeDip({ relieves }: PlanBasis, live: LivePlan): string | undefined {
-  const short = shortNodes(live).map(({ node }) => node);
-  if (relieves.length === 0 || relieves.some(({ node }) => short.includes(node))) return undefined;
+  const shortNames = shortNodes(live).map(({ node }) => node);
+  if (relieves.length === 0 || relieves.some(({ node }) => shortNames.includes(node))) return undefined;
   const names = abbreviateList(
     relieves.map(({ node, resource }) => `the ${RESOURCE_NAMES[resource]} of ${node}`),
   );

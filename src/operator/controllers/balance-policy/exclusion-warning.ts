@@ -31,27 +31,27 @@ export async function checkExclusionsDuringRun(context: PolicyContext): Promise<
 async function warnOfUnsharedExclusions(context: PolicyContext, cluster: Cluster): Promise<void> {
   const { record, clusters, announce } = context;
   const { name, namespace } = record.object.metadata;
-  const own = specInForce(record.object);
-  const stricter = peersOf(record.object, context, clusters).policies.filter(({ spec }) =>
-    lacksProtection(unsharedInSpec(own, spec)),
+  const ownSpec = specInForce(record.object);
+  const stricterPolicies = peersOf(record.object, context, clusters).policies.filter(({ spec }) =>
+    lacksProtection(unsharedInSpec(ownSpec, spec)),
   );
-  const warned = record.status.exclusionWarningDigest;
-  if (stricter.length === 0) {
-    if (warned !== undefined) await record.store(({ exclusionWarningDigest: _, ...status }) => status);
+  const warnedDigest = record.status.exclusionWarningDigest;
+  if (stricterPolicies.length === 0) {
+    if (warnedDigest !== undefined) await record.store(({ exclusionWarningDigest: _, ...status }) => status);
     return;
   }
   const digest = digestOf(
-    [record.object, ...stricter].map((each) => `${objectKey(each)} ${specDigest(each.spec)}`).sort(),
+    [record.object, ...stricterPolicies].map((each) => `${objectKey(each)} ${specDigest(each.spec)}`).sort(),
   );
-  if (digest === warned) return;
-  const found = stricter
+  if (digest === warnedDigest) return;
+  const gaps = stricterPolicies
     .map((other) => ({
       owner: other.metadata.namespace === namespace ? other.metadata.name : objectKey(other),
-      ...unprotectedIn(cluster, own, other.spec),
+      ...unprotectedIn(cluster, ownSpec, other.spec),
     }))
     .filter(lacksProtection);
-  if (found.length === 0) return;
+  if (gaps.length === 0) return;
   // The Event comes first, because a crash in between should repeat the warning rather than lose it.
-  announce.unsharedExclusions(describeUnshared(name, found));
+  announce.unsharedExclusions(describeUnshared(name, gaps));
   await record.store((status) => ({ ...status, exclusionWarningDigest: digest }));
 }

@@ -25,14 +25,14 @@ export async function refreshIfOutdated(context: PolicyContext): Promise<number 
   const { activity, nextEvaluationTime = '' } = record.status;
   const situation = context.situation();
   scratch.reportedSituation ??= situationAfterRestart(record.status);
-  const reported = scratch.reportedSituation;
+  const { reportedSituation } = scratch;
   const isApprovalAnswered = strayApproval(record.policy) === scratch.discardedApproval;
-  if (activity !== 'Settling' && isApprovalAnswered && isDeepStrictEqual(situation, reported)) {
+  if (activity !== 'Settling' && isApprovalAnswered && isDeepStrictEqual(situation, reportedSituation)) {
     scratch.refreshAfter = undefined;
     return undefined;
   }
   // A node that has just joined has no statistics yet.
-  if (reported.offlineNodes.some((name) => !situation.offlineNodes.includes(name)))
+  if (reportedSituation.offlineNodes.some((name) => !situation.offlineNodes.includes(name)))
     scratch.refreshAfter ??= clock.monotonic() + SETTLE_SECONDS * 1_000;
   const waitMs = (scratch.refreshAfter ?? 0) - clock.monotonic();
   if (scratch.refreshAfter !== undefined && waitMs > 0) return waitMs;
@@ -89,7 +89,7 @@ export function markCurrent({ scratch }: PolicyContext, situation: Situation): v
   scratch.fullNodes = undefined;
 }
 
-/** Returns what a status that another process wrote says. It does not say how far a maintenance had come. */
+/** Returns the situation in a status that an earlier process wrote. A status does not show a maintenance's steps. */
 function situationAfterRestart({ nodes = [] }: BalancePolicyStatus): Situation {
   const offlineNodes = nodes.filter(({ role }) => role === 'Offline').map(({ name }) => name);
   return { offlineNodes: offlineNodes.toSorted(), maintenanceSteps: [], possiblyHarmed: [] };

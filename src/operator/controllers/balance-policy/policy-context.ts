@@ -67,13 +67,17 @@ export function createPolicyContext(
     planning: operatorPlanning({ ...reconcile, proxmox }, services.planner, namespace),
     sharesUserWithAdmins: false,
     async readInventory(signal, until) {
-      const read = await proxmox.readInventory(signal, until, unrecordedPeriodMs(record.policy, clock.now()));
-      const inventory = withHarmfulNodes(read, guestWatch.lists(), `\`${retry}\``);
-      const known = withKubernetesNodes(inventory.cluster, kubernetesNodes.get(clusterKey));
-      const byCommands = nodesHeldByCommands(inventory);
-      commandNode = byCommands.length > 0 ? await readLockedNode(proxmox, inventory, signal) : undefined;
-      const held = [...byCommands, ...heldNodes(peers().maintenances)];
-      return { ...inventory, cluster: withoutHeldNodes(known, held) };
+      const reading = await proxmox.readInventory(
+        signal,
+        until,
+        unrecordedPeriodMs(record.policy, clock.now()),
+      );
+      const inventory = withHarmfulNodes(reading, guestWatch.lists(), `\`${retry}\``);
+      const withNodeFacts = withKubernetesNodes(inventory.cluster, kubernetesNodes.get(clusterKey));
+      const commandHolds = nodesHeldByCommands(inventory);
+      commandNode = commandHolds.length > 0 ? await readLockedNode(proxmox, inventory, signal) : undefined;
+      const holds = [...commandHolds, ...heldNodes(peers().maintenances)];
+      return { ...inventory, cluster: withoutHeldNodes(withNodeFacts, holds) };
     },
     limits: () => migrationLimits(record.object.spec),
     others: () => migrationsOf(peers(), scratches.lastEnd),
@@ -91,8 +95,8 @@ export function createPolicyContext(
     },
     stopReason(run) {
       const policy = record.object;
-      const current = { identity, specDigest: specDigest(policy.spec) };
-      const reason = runStopReason(policy, run, current, clock.now());
+      const policyNow = { identity, specDigest: specDigest(policy.spec) };
+      const reason = runStopReason(policy, run, policyNow, clock.now());
       const node = activeNode();
       return reason ?? (node && `NodeMaintenance '${node.by}' is about to work on ${node.name}`);
     },

@@ -67,9 +67,9 @@ export async function reconcilePolicy(
   const { namespace, name } = parseKey(key);
   const policy = await client.get<StoredPolicy>(BALANCE_POLICIES, namespace, name, signal);
   if (!policy || isDeletedAndIdle(policy)) {
-    const own = peerKeyOf('BalancePolicy', key);
-    scratches.forget(own);
-    clusterLocks.release(own);
+    const ownKey = peerKeyOf('BalancePolicy', key);
+    scratches.forget(ownKey);
+    clusterLocks.release(ownKey);
     return { kind: 'Done' };
   }
   const scratch = scratches.of(policy);

@@ -39,19 +39,19 @@ export function createPolicyRecord(
         scratch.inFlight = migrations;
       },
     },
-    beforeWrite(before, current) {
+    beforeWrite(before, object) {
       const now = services.clock.now();
-      const { acceptedApproval: __, ...derived } = withSummary(withInFlightCount(before));
-      const approval = acceptedApproval(policyOf(current), now);
+      const { acceptedApproval: __, ...derivedStatus } = withSummary(withInFlightCount(before));
+      const approval = acceptedApproval(policyOf(object), now);
       const status = withSuspension(
-        { ...derived, ...(approval && { acceptedApproval: approval }) },
-        current,
+        { ...derivedStatus, ...(approval && { acceptedApproval: approval }) },
+        object,
         now,
       );
       if (status.suspension?.cause === before.suspension?.cause) return status;
       // A stop does not change the generation, so make an evaluation due when one starts or ends.
-      const { nextEvaluationTime: _, ...due } = status;
-      return due;
+      const { nextEvaluationTime: _, ...dueStatus } = status;
+      return dueStatus;
     },
     onWritten: (before, stored) => announceDecisions(before, stored, services.events, context.logger),
   });

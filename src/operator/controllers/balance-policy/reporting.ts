@@ -109,32 +109,32 @@ export async function reportFailure(reconcile: PolicyReconcile, error: unknown):
   const { record, clusterLocks } = reconcile;
   const failure = outcomeOfError(error);
   dropWaitingRunIfStopped(reconcile);
-  const until = errorDeadline(reconcile, error);
-  // After `LeadershipUncertain`, either the Lease is renewed soon, or the process exits. Any other error costs
-  // a plan that does not wait for it, because that plan may be stale by the time the error clears.
-  const keepsRun = until !== undefined || isOperatorError(error, 'LeadershipUncertain');
+  const deadline = errorDeadline(reconcile, error);
+  // After `LeadershipUncertain`, either the Lease is renewed soon, or the process exits. After any other error, the
+  // run is dropped unless it waits for the error's end, because its plan may be stale by then.
+  const keepsRun = deadline !== undefined || isOperatorError(error, 'LeadershipUncertain');
   if (!keepsRun) {
     dropRun(reconcile, messageOf(error));
     clusterLocks.release(peerKey(record.object));
   }
   const { message } = withWayOut(failure);
-  const shown = { ...failure, message: until ? `${asSentence(message)} ${until.text}` : message };
+  const outcome = { ...failure, message: deadline ? `${asSentence(message)} ${deadline.text}` : message };
   const pollMs = Math.max(
     POLL_AFTER_FAILURE_MS,
     migrationPollMs(record.status.migrations, reconcile.clock.now()),
   );
-  const conditions = failedConditions(shown, POLICY_CONDITION_TYPES);
+  const conditions = failedConditions(outcome, POLICY_CONDITION_TYPES);
   return await storeFailure(reconcile, error, {
     logMessage: 'Could not evaluate policy',
     conditions: withUnknownResults(conditions, record.policy),
     change: ({ nextEvaluationTime: _, activity, evaluation, ...status }) => ({
       ...(isOperatorError(error, 'GuestHarmed') ? withoutPlan(status) : status),
       observedGeneration: record.policy.generation,
-      ...(until && activity && { activity }),
+      ...(deadline && activity && { activity }),
       ...(failure.stalled && { activity: 'Stalled' }),
       ...(keepsRun && evaluation && { evaluation }),
     }),
-    withinMs: until || record.status.migrations?.length ? pollMs : undefined,
+    withinMs: deadline || record.status.migrations?.length ? pollMs : undefined,
   });
 }
 
@@ -143,20 +143,20 @@ function dropWaitingRunIfStopped(reconcile: PolicyReconcile): void {
   const { record, scratch, clock } = reconcile;
   const { run } = scratch;
   if (!run?.awaitsObstacles) return;
-  const current = { specDigest: specDigest(record.object.spec) };
-  const reason = runStopReason(record.object, run, current, clock.now()) ?? whyGivingWay(reconcile);
+  const policyNow = { specDigest: specDigest(record.object.spec) };
+  const reason = runStopReason(record.object, run, policyNow, clock.now()) ?? whyGivingWay(reconcile);
   if (reason !== undefined) dropRun(reconcile, reason);
 }
 
 /** A maintenance that is created during an outage cannot name its nodes yet, so the run might send a guest to one of them. */
 function whyGivingWay({ record, clusters }: PolicyReconcile): string | undefined {
-  const waiting = clusters
+  const maintenance = clusters
     .maintenances()
     .find(
       (each) =>
         clusterKeyOf(each) === clusterKeyOf(record.object) && !each.status?.nodes && !isSuspended(each),
     );
-  return waiting && `NodeMaintenance '${objectKey(waiting)}' is new, and may need the plan's nodes`;
+  return maintenance && `NodeMaintenance '${objectKey(maintenance)}' is new, and may need the plan's nodes`;
 }
 
 /** Extends the conditions of a policy that has no current evaluation to those that its spec enables. */
