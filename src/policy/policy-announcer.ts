@@ -132,9 +132,9 @@ export function createPolicyAnnouncer(
 
 export function describeMigration(entry: MigrationEntry | HistoryEntry): string {
   const { source, target, companions = [] } = entry;
-  const others =
+  const companionNote =
     companions.length === 0 ? '' : ` with ${abbreviateList(companions.map((each) => String(each.vmid)))}`;
-  return `${describeMovedGuest(entry)}${others} ${source} → ${target}`;
+  return `${describeMovedGuest(entry)}${companionNote} ${source} → ${target}`;
 }
 
 /** The message of a finished migration, with its downtime if that is known. */

@@ -10,7 +10,7 @@ import { DEFAULT_WEIGHTS } from './settings.ts';
  * digest is stored in the status, so later operator versions must compute the same value.
  */
 export function specDigest({ weights, windows, placement, ...rest }: BalancePolicySpec): string {
-  const complete = {
+  const fullSpec = {
     ...rest,
     weights: weights ?? DEFAULT_WEIGHTS,
     windows: windows.map((window) => ({ timeZone: 'UTC', ...window })),
@@ -24,7 +24,7 @@ export function specDigest({ weights, windows, placement, ...rest }: BalancePoli
       })),
     },
   };
-  return digestOf(complete);
+  return digestOf(fullSpec);
 }
 
 /** Returns a digest that does not depend on the order of the keys. */
@@ -34,9 +34,9 @@ export function digestOf(value: object): string {
 
 function sortKeys(_key: string, value: unknown): unknown {
   if (!isRecord(value)) return value;
-  const sorted: Record<string, unknown> = {};
-  for (const key of Object.keys(value).sort()) sorted[key] = value[key];
-  return sorted;
+  const sortedRecord: Record<string, unknown> = {};
+  for (const key of Object.keys(value).sort()) sortedRecord[key] = value[key];
+  return sortedRecord;
 }
 
 /** Returns a digest of which nodes are there, and of each guest's node, status and tags. */

@@ -63,21 +63,21 @@ export function unprotectedIn(
     return guest.type === 'qemu' || own.migration.containers !== 'Never';
   }
   const nodes = cluster.nodes.map(({ name }) => name);
-  const movable = cluster.guests.filter(mayMove);
-  const movableVmids = new Set(movable.map(({ vmid }) => vmid));
+  const candidates = cluster.guests.filter(mayMove);
+  const movableVmids = new Set(candidates.map(({ vmid }) => vmid));
   function hasMovableGuest(rule: PlacementRule): boolean {
-    const bound = bindRules(cluster, {
+    const boundRules = bindRules(cluster, {
       exclusions: other.exclusions,
       placement: { ...NO_PLACEMENT, rules: [rule] },
     });
-    return bound.some(({ vmids }) => vmids.some((vmid) => movableVmids.has(vmid)));
+    return boundRules.some(({ vmids }) => vmids.some((vmid) => movableVmids.has(vmid)));
   }
   return {
     excluded: [
       ...nodes
         .filter((name) => isExcludedNode(name, other.exclusions) && mayFill(own, name))
         .map((name) => `node ${name}`),
-      ...movable
+      ...candidates
         .filter((guest) => policyExclusionOf(guest, other, cluster))
         .map(({ vmid }) => `guest ${vmid}`),
     ],
@@ -90,27 +90,27 @@ function movesNothing({ mode, suspend }: BalancePolicySpec): boolean {
   return mode === 'DryRun' || suspend;
 }
 
-/** @param found What the policy lacks of each other policy, whose name is `owner`. */
+/** @param gaps What the policy lacks of each other policy, whose name is `owner`. */
 export function describeUnshared(
   policyName: string,
-  found: readonly (Partial<UnsharedProtection> & { readonly owner: string })[],
+  gaps: readonly (Partial<UnsharedProtection> & { readonly owner: string })[],
 ): string {
-  const exclusions = found.flatMap(({ owner, excluded = [] }) =>
+  const exclusions = gaps.flatMap(({ owner, excluded = [] }) =>
     excluded.length === 0 ? [] : `what '${owner}' excludes (${abbreviateList(excluded)})`,
   );
-  const broken = found.flatMap(({ owner, rules = [] }) =>
+  const ruleGaps = gaps.flatMap(({ owner, rules = [] }) =>
     rules.length === 0
       ? []
       : `the required rules of '${owner}' (${abbreviateList(rules.map(({ name }) => name))})`,
   );
-  const drains = found.flatMap(({ owner, drainNodes = [] }) =>
+  const drains = gaps.flatMap(({ owner, drainNodes = [] }) =>
     drainNodes.length === 0 ? [] : `the drainNodes of '${owner}' (${abbreviateList(drainNodes)})`,
   );
   return present([
     exclusions.length > 0 &&
       `Each policy obeys only its own exclusions, so '${policyName}' may move ${abbreviateList(exclusions)}. If that is not intended, repeat those exclusions in '${policyName}'.`,
-    broken.length > 0 &&
-      `Policy '${policyName}' may break ${abbreviateList(broken)}. To prevent that, repeat those rules in '${policyName}'.`,
+    ruleGaps.length > 0 &&
+      `Policy '${policyName}' may break ${abbreviateList(ruleGaps)}. To prevent that, repeat those rules in '${policyName}'.`,
     drains.length > 0 &&
       `Policy '${policyName}' may move guests to ${abbreviateList(drains)}. To prevent that, add those nodes to its exclusions.nodes.`,
   ]).join(' ');

@@ -27,14 +27,14 @@ const SEARCH_OFFSET_MS = 1_000;
  */
 export function windowState(windows: readonly MigrationWindow[], now: number): WindowState {
   if (windows.length === 0) return { kind: 'Open', closes: undefined };
-  const found = windows.map(parseWindow).map(({ cron, durationMs }) => {
+  const spans = windows.map(parseWindow).map(({ cron, durationMs }) => {
     const { last, next } = startsAround(cron, now);
     return { closes: last + durationMs, opens: next };
   });
-  const closes = Math.max(...found.map((window) => window.closes));
+  const closes = Math.max(...spans.map((window) => window.closes));
   return closes > now
     ? { kind: 'Open', closes }
-    : { kind: 'Closed', opens: Math.min(...found.map((window) => window.opens)) };
+    : { kind: 'Closed', opens: Math.min(...spans.map((window) => window.opens)) };
 }
 
 interface Starts {
@@ -47,8 +47,8 @@ const startsCache = new WeakMap<Cron, Starts>();
 
 /** Returns the most recent start and the next one. The search is slow, so the result is cached. */
 function startsAround(cron: Cron, now: number): Starts {
-  const before = startsCache.get(cron);
-  if (before && before.last <= now && now < before.next) return before;
+  const cachedStarts = startsCache.get(cron);
+  if (cachedStarts && cachedStarts.last <= now && now < cachedStarts.next) return cachedStarts;
   const runs = cron.previousRuns(2, new Date(now + SEARCH_OFFSET_MS)).map((run) => run.getTime());
   const starts = { last: runs.find((run) => run <= now) ?? 0, next: nextStart(cron, now) };
   startsCache.set(cron, starts);
@@ -66,10 +66,10 @@ const MAX_STARTS = 50;
  * one.
  */
 export function lastOpening(windows: readonly MigrationWindow[], now: number): number | undefined {
-  const parsed = windows.map(parseWindow);
+  const schedules = windows.map(parseWindow);
   let time = now;
   for (let count = 0; count < MAX_STARTS * windows.length; count += 1) {
-    const start = Math.max(...parsed.map(({ cron }) => startsAround(cron, time).last));
+    const start = Math.max(...schedules.map(({ cron }) => startsAround(cron, time).last));
     if (start === 0) return undefined;
     time = start - 1;
     if (windowState(windows, time).kind === 'Closed') return start;
@@ -100,9 +100,9 @@ const MAX_EARLY_MS = 3_600_000;
 /** Whether a window is open, and a plan can still afford to wait in it. */
 export function isEarlyInWindow(windows: readonly MigrationWindow[], now: number): boolean {
   const gap = nextGap(windows, now);
-  const opened = gap && lastOpening(windows, now);
-  if (gap === undefined || opened === undefined) return false;
-  return now - opened < Math.min(MAX_EARLY_MS, (gap.closes - opened) / 2);
+  const openedAt = gap && lastOpening(windows, now);
+  if (gap === undefined || openedAt === undefined) return false;
+  return now - openedAt < Math.min(MAX_EARLY_MS, (gap.closes - openedAt) / 2);
 }
 
 /** Whether a policy's new plan has to wait, for an approval or for a window. */
@@ -138,7 +138,7 @@ export function windowProblem(windows: readonly MigrationWindow[]): string | und
 function parseWindow(window: MigrationWindow, index: number) {
   const durationMs = parseDuration(window.duration);
   if (durationMs === undefined) {
-    throw invalid(index, `\`duration\` is '${window.duration}', it must be a duration such as '6h'`);
+    throw invalidWindow(index, `\`duration\` is '${window.duration}', it must be a duration such as '6h'`);
   }
   return { cron: cronOf(window, index), durationMs };
 }
@@ -158,7 +158,7 @@ function cronOf({ schedule, timeZone = 'UTC' }: MigrationWindow, index: number):
 
 function parseCron(schedule: string, timezone: string, index: number): Cron {
   if (!isTimeZone(timezone)) {
-    throw invalid(index, `there is no time zone '${timezone}', use one such as 'Europe/Berlin'`);
+    throw invalidWindow(index, `there is no time zone '${timezone}', use one such as 'Europe/Berlin'`);
   }
   try {
     const cron = new Cron(schedule, {
@@ -172,7 +172,7 @@ function parseCron(schedule: string, timezone: string, index: number): Cron {
     if (cron.nextRun() !== null) return cron;
     // The parser takes a schedule with a colon for a single date.
     if (!isCronPattern(schedule)) throw notASchedule(schedule, index);
-    throw invalid(index, `the schedule '${schedule}' never matches (like 30 February)`);
+    throw invalidWindow(index, `the schedule '${schedule}' never matches (like 30 February)`);
   } catch (error) {
     if (error instanceof OperatorError) throw error;
     throw notASchedule(schedule, index);
@@ -180,7 +180,7 @@ function parseCron(schedule: string, timezone: string, index: number): Cron {
 }
 
 function notASchedule(schedule: string, index: number): OperatorError {
-  return invalid(index, `'${schedule}' is not a cron schedule: ${describeScheduleFault(schedule)}`);
+  return invalidWindow(index, `'${schedule}' is not a cron schedule: ${describeScheduleFault(schedule)}`);
 }
 
 /** The fields of a schedule, in their order. */
@@ -197,8 +197,8 @@ function describeScheduleFault(schedule: string): string {
   const fields = schedule.trim().split(/\s+/);
   const faults = CRON_FIELDS.flatMap(({ name, values }, position) => {
     const field = fields[position] ?? '*';
-    const alone = CRON_FIELDS.map((_, at) => (at === position ? field : '*')).join(' ');
-    if (isCronPattern(alone)) return [];
+    const pattern = CRON_FIELDS.map((_, at) => (at === position ? field : '*')).join(' ');
+    if (isCronPattern(pattern)) return [];
     const forms = /[-/]/.test(field) ? ', with ranges from low to high and steps such as */2' : '';
     return `the ${name} '${field}' is invalid, use ${values}${forms}`;
   });
@@ -217,12 +217,12 @@ function isCronPattern(schedule: string): boolean {
 }
 
 function nextStart(cron: Cron, now: number): number {
-  const next = cron.nextRun(new Date(now));
-  if (next) return next.getTime();
+  const nextRun = cron.nextRun(new Date(now));
+  if (nextRun) return nextRun.getTime();
   throw new OperatorError('InvalidSpec', `The schedule '${cron.getPattern()}' never matches again`);
 }
 
-function invalid(index: number, problem: string): OperatorError {
+function invalidWindow(index: number, problem: string): OperatorError {
   return new OperatorError('InvalidSpec', `\`spec.windows[${index}]\`: ${problem}.`);
 }
 

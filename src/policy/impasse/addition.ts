@@ -10,39 +10,39 @@ import { type StayingGroup, sharesOn } from './obstacles.ts';
 /**
  * Returns what a cluster without room needs, as a phrase that follows "add".
  *
- * @param crowded The guests that find no room, if those are known.
+ * @param group The guests that find no room, if those are known.
  */
-export function whatToAdd(stuck: StuckPlan, crowded: StayingGroup | undefined): string {
-  return (crowded ? roomOnTarget(crowded, stuck) : roomOnBusiest(stuck)) ?? 'a node, or stop guests';
+export function whatToAdd(stuck: StuckPlan, group: StayingGroup | undefined): string {
+  return (group ? roomOnTarget(group, stuck) : roomOnBusiest(stuck)) ?? 'a node, or stop guests';
 }
 
 /** Says what to add to the node that the guests' reason names, or else to the emptiest other node. */
-function roomOnTarget(crowded: StayingGroup, { plan, cluster, settings }: StuckPlan): string | undefined {
-  const [{ node: source, target: named }] = crowded;
-  const online = indexBy(onlineNodes(cluster), ({ name }) => name);
-  const others = plan.nodes.filter(({ name }) => {
-    const [from, to] = [online.get(source), online.get(name)];
+function roomOnTarget(group: StayingGroup, { plan, cluster, settings }: StuckPlan): string | undefined {
+  const [{ node: source, target: named }] = group;
+  const nodes = indexBy(onlineNodes(cluster), ({ name }) => name);
+  const targets = plan.nodes.filter(({ name }) => {
+    const [from, to] = [nodes.get(source), nodes.get(name)];
     return from && to && from !== to && isOpen(name, settings) && !architectureMismatch(from.stats, to.stats);
   });
-  const load = others.find(({ name }) => name === named) ?? minBy(others, highestShareOf);
-  const target = load && online.get(load.name);
+  const load = targets.find(({ name }) => name === named) ?? minBy(targets, highestShareOf);
+  const target = load && nodes.get(load.name);
   if (load === undefined || target === undefined) return undefined;
   const { name, cpuUsedShare = 0, memoryUsedShare = 0 } = load;
-  const vmids = new Set(crowded.map(({ vmid }) => vmid));
+  const vmids = new Set(group.map(({ vmid }) => vmid));
   const needs = cluster.guests.filter(({ vmid }) => vmids.has(vmid)).map((guest) => sharesOn(target, guest));
   const limits = { cpu: settings.relieveAbove.cpu, memory: TARGET_MEMORY_LIMIT };
   // A guest that would fit, such as an idle one, does not show what the target lacks.
-  const tooLarge = needs.filter(
+  const misfits = needs.filter(
     (need) => cpuUsedShare + need.cpu > limits.cpu || memoryUsedShare + need.memory > limits.memory,
   );
-  const { cpu = 0, memory = 0 } = minBy(tooLarge.length > 0 ? tooLarge : needs, (need) => need.memory) ?? {};
+  const { cpu = 0, memory = 0 } = minBy(misfits.length > 0 ? misfits : needs, (need) => need.memory) ?? {};
   const resource = named === undefined && cpuUsedShare + cpu > memoryUsedShare + memory ? 'cpu' : 'memory';
   const leastNeed = minBy(needs, (need) => need[resource])?.[resource] ?? 0;
   const usedShare = { cpu: cpuUsedShare, memory: memoryUsedShare }[resource] + leastNeed;
-  const stoppable = cluster.guests.filter((guest) => guest.node === name && guest.status !== 'stopped');
-  const leastShare = usedShare - sumBy(stoppable, (guest) => sharesOn(target, guest)[resource]);
-  if (stoppable.length > 0 && leastShare <= limits[resource]) return describeAddition(resource, name);
-  return `${HARDWARE[resource]} to ${name}, which is too small for ${crowded.length === 1 ? 'that guest' : 'each of them'} even when empty`;
+  const guestsThere = cluster.guests.filter((guest) => guest.node === name && guest.status !== 'stopped');
+  const leastShare = usedShare - sumBy(guestsThere, (guest) => sharesOn(target, guest)[resource]);
+  if (guestsThere.length > 0 && leastShare <= limits[resource]) return describeAddition(resource, name);
+  return `${HARDWARE[resource]} to ${name}, which is too small for ${group.length === 1 ? 'that guest' : 'each of them'} even when empty`;
 }
 
 function roomOnBusiest({ plan, settings }: StuckPlan): string | undefined {

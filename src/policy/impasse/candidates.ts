@@ -62,14 +62,14 @@ const MINUTE_MS = 60_000;
 
 /** Opens the nodes that receive no guests for a time, for example because they have just booted. */
 function openClosedTargets({ cluster, settings }: StuckPlan, now: number): CandidateRemedy | undefined {
-  const closed = onlineNodes(cluster).filter(
+  const closedNodes = onlineNodes(cluster).filter(
     (node) => isOpen(node.name, settings) && whyNotATarget(node, settings),
   );
-  if (closed.length === 0) return undefined;
+  if (closedNodes.length === 0) return undefined;
   return {
     change: (each) => ({ ...each, waiver: { opensTargets: true } }),
     explain({ source, target }) {
-      const node = closed.find(({ name }) => name === target);
+      const node = closedNodes.find(({ name }) => name === target);
       if (node === undefined) return undefined;
       const cause = `Guests could leave ${source}, but ${target} ${whyNotATarget(node, settings)}.`;
       const leftMs = (TARGET_UPTIME_SECONDS - node.uptimeSeconds) * 1_000;
@@ -87,19 +87,21 @@ type BoundGuests = ReturnType<typeof findBoundGuests>;
 /** Frees the guests that stay only for a reason that may pass, such as a task, a lock, a pause or a cooldown. */
 function liftTransientBlocks(stuck: StuckPlan, bound: BoundGuests): CandidateRemedy | undefined {
   const { plan, cluster, settings } = stuck;
-  const staying = new Set(plan.skipped.filter(({ block }) => !isAboutTarget(block)).map(({ vmid }) => vmid));
-  for (const { vmid } of bound) staying.delete(vmid);
-  const waiting = cluster.guests.filter(({ vmid, status }) => status !== 'stopped' && staying.has(vmid));
-  const vmids = new Set(waiting.map(({ vmid }) => vmid));
+  const heldVmids = new Set(
+    plan.skipped.filter(({ block }) => !isAboutTarget(block)).map(({ vmid }) => vmid),
+  );
+  for (const { vmid } of bound) heldVmids.delete(vmid);
+  const heldGuests = cluster.guests.filter(({ vmid, status }) => status !== 'stopped' && heldVmids.has(vmid));
+  const vmids = new Set(heldGuests.map(({ vmid }) => vmid));
   if (vmids.size === 0) return undefined;
   const change = (each: BalanceSettings) => ({ ...each, waiver: { endsWaitsOf: vmids } });
   return {
     change,
     explain(migration) {
-      const later = indexCluster(cluster, change(settings));
+      const laterIndex = indexCluster(cluster, change(settings));
       const [obstacle] = groupStaying(
         findStaying(migration, cluster, settings).filter(
-          ({ vmid }) => vmids.has(vmid) && couldGo(vmid, migration.target, later),
+          ({ vmid }) => vmids.has(vmid) && couldGo(vmid, migration.target, laterIndex),
         ),
       );
       return obstacle && { ...explainObstacle(obstacle, stuck), freed: obstacle };
@@ -118,15 +120,15 @@ function couldGo(vmid: number, target: string, index: ClusterIndex): boolean {
 /**
  * Tries the plan with a size for the ZFS cache that the nodes do not report.
  *
- * @param freed The trial plans with every guest free. If given, the guests are freed too, unless that alone has helped.
+ * @param freedPlans The trial plans with every guest free. If given, the guests are freed too, unless that alone has helped.
  */
-export function assumeZfsCache(stuck: StuckPlan, freed?: readonly Plan[]): readonly CandidateRemedy[] {
-  const cache = doubtCache(stuck.cluster, stuck.settings);
-  if (!cache || freed?.some((plan) => findReliefs({ ...stuck, plan }).length > 0)) return [];
-  const impasse = { remedy: cache.advice.join(' '), isCacheDoubt: true } as const;
+export function assumeZfsCache(stuck: StuckPlan, freedPlans?: readonly Plan[]): readonly CandidateRemedy[] {
+  const doubt = doubtCache(stuck.cluster, stuck.settings);
+  if (!doubt || freedPlans?.some((plan) => findReliefs({ ...stuck, plan }).length > 0)) return [];
+  const impasse = { remedy: doubt.advice.join(' '), isCacheDoubt: true } as const;
   const changes = {
-    zfsCacheBytes: cache.mostCacheBytes,
-    ...(freed && { waiver: { vmids: includedGuests(stuck) } }),
+    zfsCacheBytes: doubt.mostCacheBytes,
+    ...(freedPlans && { waiver: { vmids: includedGuests(stuck) } }),
   };
   return [{ change: (each) => ({ ...each, ...changes }), explain: () => impasse, ifBalanced: impasse }];
 }
@@ -141,12 +143,12 @@ function useCommittedMemory({ cluster, settings }: StuckPlan): CandidateRemedy |
     change: (each) => ({ ...each, placement: { ...each.placement, memoryOvercommitRatio: ROOMLESS_RATIO } }),
     explain({ vmid, source, target }) {
       const node = onlineNodes(cluster).find(({ name }) => name === target);
-      const moved = cluster.guests.filter((guest) => guest.vmid === vmid);
+      const guests = cluster.guests.filter((guest) => guest.vmid === vmid);
       // A plan may need the room only for its later migrations to the same target.
       const isOnlyLimit = settings.placement.memoryOvercommitRatio === 1;
-      const full =
-        node && room.find(({ taken, left }) => isOnlyLimit || exceeds(sumBy(moved, taken), left(node)));
-      const holders = node && full?.block(node);
+      const fullRoom =
+        node && room.find(({ taken, left }) => isOnlyLimit || exceeds(sumBy(guests, taken), left(node)));
+      const holders = node && fullRoom?.block(node);
       if (holders === undefined) return undefined;
       const lapse = holders.keptFor?.length ? ' A guest that has not run for a week no longer counts.' : '';
       const repair =
@@ -207,8 +209,8 @@ function capacityRemedy(action: string): string {
   return `To let nodes take more, ${action}.`;
 }
 
-function liftBudgets(settings: BalanceSettings, lifted = BUDGET_SETTINGS): BalanceSettings {
-  return { ...settings, placement: withoutBudgets(settings.placement, lifted) };
+function liftBudgets(settings: BalanceSettings, budgets = BUDGET_SETTINGS): BalanceSettings {
+  return { ...settings, placement: withoutBudgets(settings.placement, budgets) };
 }
 
 function withReturns(settings: BalanceSettings): BalanceSettings {
@@ -248,8 +250,8 @@ function grantFewerPermissions(
   stuck: StuckPlan,
   bound: BoundGuests,
 ): readonly (CandidateRemedy | undefined)[] {
-  const parts = COSTLY_PERMISSIONS.map((withheld) =>
-    bound.filter(({ needed }) => !needed.some((each) => withheld.includes(each))),
+  const parts = COSTLY_PERMISSIONS.map((permissions) =>
+    bound.filter(({ needed }) => !needed.some((each) => permissions.includes(each))),
   );
   const keyOf = (guests: BoundGuests) => remedyFor(guests, stuck.settings)?.permissions.join();
   return [...indexBy(parts, keyOf).values()]
@@ -277,11 +279,11 @@ function grantPermissions(stuck: StuckPlan, bound: BoundGuests): CandidateRemedy
         const reason = reasons.get(guest.vmid);
         return reason !== undefined && isAboutPermission(guest.block) ? { ...guest, reason } : [];
       });
-      const [typical] =
+      const [example] =
         maxBy(Map.groupBy(freed, ({ reason }) => reason).values(), ({ length }) => length) ?? [];
       return (
-        typical && {
-          cause: describeStaying([typical, ...freed.filter((guest) => guest !== typical)], stuck),
+        example && {
+          cause: describeStaying([example, ...freed.filter((guest) => guest !== example)], stuck),
           remedy: present([
             adviseOnReplication(migration, cluster),
             describeRemedy({ ...remedy, isCertain: remedy.isCertain && isCounted }, termsOf(settings)),
@@ -305,8 +307,8 @@ function adviseOnReplication(migration: PlannedMigration, { guests }: Cluster): 
 
 /** Returns the VMIDs of the guests that are not excluded. */
 export function includedGuests({ cluster, settings }: StuckPlan): ReadonlySet<number> {
-  const included = cluster.guests.filter((guest) => exclusionOf(guest, settings, cluster) === undefined);
-  return new Set(included.map(({ vmid }) => vmid));
+  const guests = cluster.guests.filter((guest) => exclusionOf(guest, settings, cluster) === undefined);
+  return new Set(guests.map(({ vmid }) => vmid));
 }
 
 /**
@@ -314,17 +316,17 @@ export function includedGuests({ cluster, settings }: StuckPlan): ReadonlySet<nu
  * heaviest group with one reason, and then all guests.
  */
 function guestsToFree(stuck: StuckPlan): readonly FreedGuests[] {
-  const all = includedGuests(stuck);
+  const vmids = includedGuests(stuck);
   const groups = groupStaying(
-    stuck.plan.skipped.filter(({ vmid, block }) => all.has(vmid) && !IDLE_REASONS.includes(block)),
+    stuck.plan.skipped.filter(({ vmid, block }) => vmids.has(vmid) && !IDLE_REASONS.includes(block)),
   );
-  const heaviest = [...Map.groupBy(groups, ([{ node }]) => node).values()].map(
+  const topGroups = [...Map.groupBy(groups, ([{ node }]) => node).values()].map(
     (onNode) => maxBy(onNode, (group) => loadShareOf(group, stuck.cluster)) ?? [],
   );
   return [
     ...tiedGuestSets(stuck),
-    ...(heaviest.length < groups.length ? [{ guests: heaviest.flat() }] : []),
-    { guests: stuck.cluster.guests.filter(({ vmid }) => all.has(vmid)) },
+    ...(topGroups.length < groups.length ? [{ guests: topGroups.flat() }] : []),
+    { guests: stuck.cluster.guests.filter(({ vmid }) => vmids.has(vmid)) },
   ];
 }
 
@@ -361,11 +363,11 @@ function freeGuests(
       const isSideIssue = lacksRoom && movableCount > blamedCount;
       if (isAboutPermission(obstacle[0].block)) {
         // The permissions' own candidate knows only running guests, and so cannot explain a paused one.
-        const found = permission?.explain(migration) ?? {
+        const impasse = permission?.explain(migration) ?? {
           ...explainObstacle(obstacle, stuck),
           freed: obstacle,
         };
-        return { ...found, isSideIssue };
+        return { ...impasse, isSideIssue };
       }
       // One setting frees all tied guests, whereas a change of a guest frees only that guest.
       const isTied = obstacle[0].block === 'TiedToNode';

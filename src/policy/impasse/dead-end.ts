@@ -37,32 +37,32 @@ const needsRepair = ({ unmet }: Plan) => unmet.before > 0;
  * Explains a plan that no candidate remedy helps. What is left are the nodes' capacity, rules that
  * cannot be repaired, and guests whose sizes allow no better placement.
  *
- * @param freed The trial plans in which every guest is free to move.
+ * @param freedPlans The trial plans in which every guest is free to move.
  */
 export function explainDeadEnd(
   stuck: StuckPlan,
   optimize: Plan | undefined,
-  freed: readonly Plan[],
+  freedPlans: readonly Plan[],
 ): Impasse {
   const { plan } = stuck;
-  const [missing] = plan.missingMemory ?? [];
-  if (missing) return explainMissingMemory(missing);
+  const [shortfall] = plan.missingMemory ?? [];
+  if (shortfall) return explainMissingMemory(shortfall);
   const saturation = explainSaturation(plan);
   if (saturation) return saturation;
-  const obstacle = findStayingGroup(stuck, freed);
+  const obstacle = findStayingGroup(stuck, freedPlans);
   const lacksOnlyRoom = obstacle?.[0].block === 'NoRoom';
   if (obstacle && !lacksOnlyRoom) return explainObstacle(obstacle, stuck);
-  const foreign = explainForeignNode(stuck);
-  if (foreign) return foreign;
+  const foreignImpasse = explainForeignNode(stuck);
+  if (foreignImpasse) return foreignImpasse;
   const [dominant, ...alsoDominant] = describeDominance(plan, optimize);
   const acceptance = describeAcceptance(stuck, optimize);
   if (dominant && acceptance) return { cause: dominant, remedy: [acceptance, ...alsoDominant].join(' ') };
   const cause = obstacle ? describeStaying(obstacle, stuck) : dominant;
   const advise = (remedy: string) => ({ ...(cause && { cause }), remedy });
   const addition = whatToAdd(stuck, obstacle);
-  const [absent] = absentNodes(stuck);
+  const [absentNode] = absentNodes(stuck);
   // The size of an absent node is unknown, so its return has no trial plan and may not be enough.
-  if (absent) return advise(`Bring ${absent} back into service, or add ${addition}.`);
+  if (absentNode) return advise(`Bring ${absentNode} back into service, or add ${addition}.`);
   if (!obstacle && needsRepair(plan)) return advise('Change the rules or drainNodes, or add a node.');
   if (!obstacle) return advise(acceptance ?? `Add ${addition}.`);
   const isNearlyEven = acceptance && optimize?.result.kind === 'Balanced';
@@ -83,17 +83,17 @@ function explainSaturation(plan: Plan): Impasse | undefined {
 }
 
 /** Returns the guests whose reason explains the dead end best: a drained node counts first, then a full node, then the largest group. */
-function findStayingGroup(stuck: StuckPlan, freed: readonly Plan[]): StayingGroup | undefined {
+function findStayingGroup(stuck: StuckPlan, freedPlans: readonly Plan[]): StayingGroup | undefined {
   const { plan, cluster, settings } = stuck;
   // More room does not free a guest that a device or a rule binds, so only its own node can be enlarged.
-  const bound = needsRepair(plan) ? [] : findBoundGuests(cluster, settings);
-  const fixed = new Set(bound.filter(({ needed }) => needed.length === 0).map(({ vmid }) => vmid));
+  const boundGuests = needsRepair(plan) ? [] : findBoundGuests(cluster, settings);
+  const fixedVmids = new Set(boundGuests.filter(({ needed }) => needed.length === 0).map(({ vmid }) => vmid));
   const isRelevant = ({ vmid, block }: SkippedGuest) =>
-    block !== 'Excluded' && !IDLE_REASONS.includes(block) && !fixed.has(vmid);
-  const lacking = plan.skipped.filter(({ block }) => isAboutCapacity(block) && !isAboutBudget(block));
+    block !== 'Excluded' && !IDLE_REASONS.includes(block) && !fixedVmids.has(vmid);
+  const withoutRoom = plan.skipped.filter(({ block }) => isAboutCapacity(block) && !isAboutBudget(block));
   const isOnFullNode = ([{ node }]: StayingGroup) => Number(plan.fullNodes.some(({ name }) => name === node));
   const isOnDrainedNode = ([{ node }]: StayingGroup) => Number(isDrained(node, settings.placement));
-  return [lacking, ...freed.map(({ skipped }) => skipped)]
+  return [withoutRoom, ...freedPlans.map(({ skipped }) => skipped)]
     .flatMap((staying) => groupStaying(staying.filter(isRelevant)))
     .filter((group) => isToBlame(group, stuck))
     .sort(descending(({ length }) => length))
@@ -104,14 +104,14 @@ function findStayingGroup(stuck: StuckPlan, freed: readonly Plan[]): StayingGrou
 /** Explains an imbalance by a quiet node of another architecture. A full node or a broken rule matters more. */
 function explainForeignNode({ plan, cluster, settings }: StuckPlan): Impasse | undefined {
   if (hasUrgentNeed(plan)) return undefined;
-  const busy = busyNodes({ plan, cluster, settings });
-  const open = onlineNodes(cluster).filter(({ name }) => isOpen(name, settings));
-  const [sources, others] = partition(open.sort(byName), ({ name }) => busy.includes(name));
+  const busyNames = busyNodes({ plan, cluster, settings });
+  const openNodes = onlineNodes(cluster).filter(({ name }) => isOpen(name, settings));
+  const [sources, others] = partition(openNodes.sort(byName), ({ name }) => busyNames.includes(name));
   const [source] = sources;
-  const foreign = source && others.find(({ stats }) => architectureMismatch(source.stats, stats));
-  if (!foreign) return undefined;
-  const cause = `Guests of ${source.name} cannot run on ${foreign.name}, whose architecture is ${foreign.stats.architecture}.`;
-  return { cause, remedy: `Add ${foreign.name} to the exclusions, so that its load does not count.` };
+  const foreignNode = source && others.find(({ stats }) => architectureMismatch(source.stats, stats));
+  if (!foreignNode) return undefined;
+  const cause = `Guests of ${source.name} cannot run on ${foreignNode.name}, whose architecture is ${foreignNode.stats.architecture}.`;
+  return { cause, remedy: `Add ${foreignNode.name} to the exclusions, so that its load does not count.` };
 }
 
 /**

@@ -50,7 +50,7 @@ export async function findImpasse(
   const strategies =
     !optimize || isContent || optimize.plan.result.kind === 'Undecided' ? [own] : [own, optimize];
   const lastTrials = new Map<StuckPlan, Plan>();
-  let found = withRemedy([], optimize && weighOptimize(optimize));
+  let remedies = withRemedy([], optimize && weighOptimize(optimize));
 
   /** Returns the impasse once a remedy is decisive, or the time is up. */
   async function tryInTurn(candidates: readonly CandidateRemedy[]): Promise<Impasse | undefined> {
@@ -58,7 +58,7 @@ export async function findImpasse(
       // If the policy's own strategy brings relief, Optimize must not be called necessary.
       let needsOptimize = false;
       for (const stuck of strategies) {
-        if (clock.monotonic() > deadline) return bestRemedy(found) ?? TIMED_OUT;
+        if (clock.monotonic() > deadline) return bestRemedy(remedies) ?? TIMED_OUT;
         // A remedy also helps if its migrations have to wait for another day.
         const {
           remainingDailyMigrations: _,
@@ -69,21 +69,21 @@ export async function findImpasse(
         const trial = await compute(stuck.cluster, change(settings));
         if (ifBalanced && stuck === own && trial.result.kind === 'Balanced') return ifBalanced;
         lastTrials.set(stuck, trial);
-        found = withRemedy(found, weighTrial(trial, stuck, { explain, needsOptimize }));
-        if (found.some(isDecisive) || trial.cutShort) return bestRemedy(found) ?? TIMED_OUT;
+        remedies = withRemedy(remedies, weighTrial(trial, stuck, { explain, needsOptimize }));
+        if (remedies.some(isDecisive) || trial.cutShort) return bestRemedy(remedies) ?? TIMED_OUT;
         needsOptimize = findReliefs({ ...stuck, plan: trial }).length === 0;
       }
     }
     return undefined;
   }
 
-  const usual = await tryInTurn(listCandidates(own, optimize?.plan, clock.now()));
-  const freed = [...lastTrials.values()];
+  const impasse = await tryInTurn(listCandidates(own, optimize?.plan, clock.now()));
+  const freedPlans = [...lastTrials.values()];
   return (
-    usual ??
-    (await tryInTurn([...assumeZfsCache(own, freed), ...listReversals(own, freed)])) ??
-    bestRemedy(found) ??
-    explainDeadEnd(own, optimize?.plan, freed)
+    impasse ??
+    (await tryInTurn([...assumeZfsCache(own, freedPlans), ...listReversals(own, freedPlans)])) ??
+    bestRemedy(remedies) ??
+    explainDeadEnd(own, optimize?.plan, freedPlans)
   );
 }
 

@@ -148,13 +148,13 @@ export function describeStaying(group: StayingGroup, stuck: StuckPlan): string {
 function countStaying(group: StayingGroup, { plan, cluster, settings }: StuckPlan): number {
   const index = indexCluster(cluster, settings);
   const isOnNode = ({ node }: Guest | SkippedGuest) => node === group[0].node;
-  const held = plan.skipped
+  const heldGuests = plan.skipped
     .filter(isOnNode)
     .filter(({ block }) => (isAboutTarget(block) ? isAboutCapacity(block) : block !== 'Template'));
-  const bound = cluster.guests
+  const boundGuests = cluster.guests
     .filter((guest) => isOnNode(guest) && guest.status === 'running')
     .filter((guest) => mobilityOf(guest, index, { kind: 'InGeneral' }).nature !== 'Free');
-  return new Set([...group, ...held, ...bound].map(({ vmid }) => vmid)).size;
+  return new Set([...group, ...heldGuests, ...boundGuests].map(({ vmid }) => vmid)).size;
 }
 
 /** Says what ends a guest's ties, and each kind once. */

@@ -42,31 +42,31 @@ import {
  */
 export function listReversals(stuck: StuckPlan, trials: readonly Plan[]): readonly CandidateRemedy[] {
   const vmids = includedGuests(stuck);
-  const single = [
+  const choices = [
     endDrain(stuck),
     includeNodes(stuck, trials),
     liftRules(stuck),
     includeGuests(stuck, vmids),
   ].flatMap((each) => each ?? []);
-  const sets = [...single.map((each) => [each]), ...(single.length > 1 ? [single] : [])];
+  const sets = [...choices.map((each) => [each]), ...(choices.length > 1 ? [choices] : [])];
   return sets.map((reversals) => ({
     change: (settings) =>
-      reversals.reduce((changed, { change }) => change(changed), withoutObstacles(settings, { vmids })),
+      reversals.reduce((result, { change }) => change(result), withoutObstacles(settings, { vmids })),
     explain(migration) {
-      const found = reversals.map(({ explain }) => explain(migration)).find(Boolean);
-      return found && { effort: 'Reversal', isSideIssue: true, ...found };
+      const impasse = reversals.map(({ explain }) => explain(migration)).find(Boolean);
+      return impasse && { effort: 'Reversal', isSideIssue: true, ...impasse };
     },
   }));
 }
 
 /** Opens the drained nodes, if their drain has finished. */
 function endDrain({ plan, cluster, settings: { placement } }: StuckPlan): CandidateRemedy | undefined {
-  const drained = cluster.nodes.map(({ name }) => name).filter((name) => isDrained(name, placement));
-  if (drained.length === 0 || remainingGuests(cluster, drained, plan).length > 0) return undefined;
+  const drainedNodes = cluster.nodes.map(({ name }) => name).filter((name) => isDrained(name, placement));
+  if (drainedNodes.length === 0 || remainingGuests(cluster, drainedNodes, plan).length > 0) return undefined;
   return {
     change: (each) => ({ ...each, placement: { ...each.placement, drainNodes: [] } }),
     explain({ source, target }) {
-      if (!drained.includes(target)) return undefined;
+      if (!drainedNodes.includes(target)) return undefined;
       return {
         // Only the condition Drained may call a node drained, because it knows whether all guests are visible.
         cause: `Guests could leave ${source}, but ${target} is listed in drainNodes.`,
@@ -82,7 +82,7 @@ function includeNodes(
   trials: readonly Plan[],
 ): CandidateRemedy | undefined {
   if (!onlineNodes(cluster).some(({ name }) => isExcludedNode(name, exclusions))) return undefined;
-  const crowded = new Set(
+  const fullNodes = new Set(
     trials.flatMap(({ skipped }) =>
       skipped.filter(({ block }) => block === 'NoRoom').map(({ node }) => node),
     ),
@@ -90,7 +90,7 @@ function includeNodes(
   return {
     change: (each) => ({ ...each, exclusions: { ...each.exclusions, nodes: [] } }),
     explain({ source, target }) {
-      if (!crowded.has(source) || !isExcludedNode(target, exclusions)) return undefined;
+      if (!fullNodes.has(source) || !isExcludedNode(target, exclusions)) return undefined;
       return {
         cause: `Guests of ${source} would find room on ${target}, but it is excluded.`,
         remedy: `Remove ${target} from the exclusions, or make room on another node.`,
@@ -99,10 +99,10 @@ function includeNodes(
   };
 }
 
-function includeGuests(stuck: StuckPlan, included: ReadonlySet<number>): CandidateRemedy | undefined {
+function includeGuests(stuck: StuckPlan, includedVmids: ReadonlySet<number>): CandidateRemedy | undefined {
   const { cluster, settings } = stuck;
   const vmids = new Set(cluster.guests.map(({ vmid }) => vmid));
-  if (vmids.size === included.size) return undefined;
+  if (vmids.size === includedVmids.size) return undefined;
   return {
     change: (each) => ({ ...each, waiver: { ...each.waiver, vmids } }),
     explain(migration) {
@@ -155,11 +155,11 @@ function isOwnNeed(block: BlockKind): boolean {
 function keptByRule(guest: Guest, target: string, index: ClusterIndex): SkippedGuest | undefined {
   const group = guest.ha && index.rulesOf(guest.vmid).find((rule) => isResourceAffinity(rule, 'Positive'));
   if (group) {
-    const together = countOf(index.partnersOf(guest.vmid).length + 1, 'guest');
-    return skippedGuest(guest, 'MovesWithOthers', `its HA rule '${group.name}' keeps ${together} together`);
+    const members = countOf(index.partnersOf(guest.vmid).length + 1, 'guest');
+    return skippedGuest(guest, 'MovesWithOthers', `its HA rule '${group.name}' keeps ${members} together`);
   }
-  const own = keptTogether(guest, index) ?? (guest.ha && followerBlock([guest], index));
-  if (own) return skippedGuest(guest, own.kind, describeGuestBlock(own));
+  const ownBlock = keptTogether(guest, index) ?? (guest.ha && followerBlock([guest], index));
+  if (ownBlock) return skippedGuest(guest, ownBlock.kind, describeGuestBlock(ownBlock));
   const block =
     haTargetBlock(guest, target, index) ??
     placementTargetBlock(guest, target, index) ??
@@ -173,11 +173,11 @@ function explainRule(obstacle: StayingGroup, stuck: StuckPlan): Impasse {
   const cause = describeStaying(obstacle, stuck);
   // Optimize moves such a group as a whole if that helps, so the group is too large.
   if (block === 'MovesWithOthers') return { cause, remedy: 'Take guests out of that HA rule.' };
-  const allowed =
+  const allowedNode =
     (block === 'PinnedElsewhere' || block === 'HaNodeAffinity') &&
     absentNodes(stuck).find((name) => ruleAgainstNode(vmid, name, afterReturnOf(name, stuck)) === undefined);
-  return allowed
-    ? { cause, remedy: `Bring ${allowed} back into service, which the rule allows.` }
+  return allowedNode
+    ? { cause, remedy: `Bring ${allowedNode} back into service, which the rule allows.` }
     : explainObstacle(obstacle, stuck);
 }
 

@@ -20,13 +20,13 @@ export interface FreedGuests {
 export function tiedGuestSets({ cluster, settings }: StuckPlan): readonly FreedGuests[] {
   const index = indexCluster(cluster, settings);
   const permitted = { ...index, settings: withPermissions(settings, ALL_PERMISSIONS) };
-  const tied = cluster.guests.filter((guest) => lastingBlock(guest, permitted)?.kind === 'TiedToNode');
-  const preparable = tied.filter((guest) => !toolTiesOf([guest], settings).includes('NodeBoundTool'));
+  const tiedGuests = cluster.guests.filter((guest) => lastingBlock(guest, permitted)?.kind === 'TiedToNode');
+  const preparable = tiedGuests.filter((guest) => !toolTiesOf([guest], settings).includes('NodeBoundTool'));
   const unhindered = preparable.filter((guest) => lackingPermissions(guest, index).length === 0);
   return [
     { guests: unhindered.length < preparable.length ? unhindered : [], mustCure: true },
     { guests: preparable },
-    { guests: preparable.length < tied.length ? tied : [] },
+    { guests: preparable.length < tiedGuests.length ? tiedGuests : [] },
   ].filter(({ guests }) => guests.length > 0);
 }
 
@@ -38,6 +38,6 @@ export function freedWithFirst(group: StayingGroup, { cluster, settings }: Stuck
       settings,
     );
   const [first, ...others] = group;
-  const advised = toolTies(first.vmid);
-  return [first, ...others.filter(({ vmid }) => toolTies(vmid).every((kind) => advised.includes(kind)))];
+  const advisedTies = toolTies(first.vmid);
+  return [first, ...others.filter(({ vmid }) => toolTies(vmid).every((kind) => advisedTies.includes(kind)))];
 }

@@ -38,27 +38,27 @@ export function weighTrial(
 ): TriedRemedy | undefined {
   // A broken rule or an unfinished drain matters more than balance.
   if (stuck.plan.unmet.before > 0 && trial.unmet.after >= trial.unmet.before) return undefined;
-  const busy = busyNodes(stuck);
-  const helpful = stuck.plan.unmet.before > 0 ? trial.migrations : findReliefs({ ...stuck, plan: trial });
+  const busyNames = busyNodes(stuck);
+  const moves = stuck.plan.unmet.before > 0 ? trial.migrations : findReliefs({ ...stuck, plan: trial });
   // What Optimize would migrate anyway is not owed to this remedy.
-  const reliefs = helpful.filter(
+  const reliefs = moves.filter(
     ({ vmid, target }) => !stuck.plan.migrations.some((own) => own.vmid === vmid && own.target === target),
   );
-  const makingRoom = trial.migrations.filter(({ source }) => reliefs.some(({ target }) => target === source));
-  const found = [...reliefs, ...makingRoom]
-    .toSorted(descending(({ source }) => Number(busy.includes(source))))
+  const roomMoves = trial.migrations.filter(({ source }) => reliefs.some(({ target }) => target === source));
+  const explanation = [...reliefs, ...roomMoves]
+    .toSorted(descending(({ source }) => Number(busyNames.includes(source))))
     .slice(0, MAX_EXPLAINED_MIGRATIONS)
     .map(explain)
     .find(Boolean);
-  if (found === undefined) return undefined;
-  const { freed, effort = 'Setting', isSideIssue, mustCure, ...explained } = found;
+  if (explanation === undefined) return undefined;
+  const { freed, effort = 'Setting', isSideIssue, mustCure, ...baseImpasse } = explanation;
   if (mustCure && !isCure(trial)) return undefined;
-  const impasse = needsOptimize ? withOptimize(explained, stuck) : explained;
+  const impasse = needsOptimize ? withOptimize(baseImpasse, stuck) : baseImpasse;
   if (freed === undefined) return { impasse, effort, freedGuests: stuck.cluster.guests.length, loadShare: 1 };
-  const counted = freed.filter(({ node }) => busy.includes(node));
-  const loadShare = isCure(trial) ? 1 : loadShareOf(counted, stuck.cluster);
-  const removesLock = counted.some(({ block }) => block === 'Locked');
-  const remedy = { impasse, effort, freedGuests: counted.length, loadShare, removesLock };
+  const freedOnBusy = freed.filter(({ node }) => busyNames.includes(node));
+  const loadShare = isCure(trial) ? 1 : loadShareOf(freedOnBusy, stuck.cluster);
+  const removesLock = freedOnBusy.some(({ block }) => block === 'Locked');
+  const remedy = { impasse, effort, freedGuests: freedOnBusy.length, loadShare, removesLock };
   return isSideIssue && !isDecisive(remedy) && !relievesFullNode(trial) ? undefined : remedy;
 }
 
@@ -81,19 +81,19 @@ export function isDecisive({ loadShare }: TriedRemedy): boolean {
  * disk controller from one large VM while a setting would let the containers beside it move.
  */
 export function withRemedy(
-  found: readonly TriedRemedy[],
-  next: TriedRemedy | undefined,
+  remedies: readonly TriedRemedy[],
+  remedy: TriedRemedy | undefined,
 ): readonly TriedRemedy[] {
-  if (next === undefined) return found;
+  if (remedy === undefined) return remedies;
   const isBetter = ({ effort, freedGuests, removesLock }: TriedRemedy) =>
-    EFFORTS.indexOf(effort) < EFFORTS.indexOf(next.effort) &&
-    (removesLock || freedGuests >= next.freedGuests);
-  return found.some(isBetter) ? found : [...found, next];
+    EFFORTS.indexOf(effort) < EFFORTS.indexOf(remedy.effort) &&
+    (removesLock || freedGuests >= remedy.freedGuests);
+  return remedies.some(isBetter) ? remedies : [...remedies, remedy];
 }
 
 /** Returns the remedy that frees most load, and the earliest of equal ones. */
-export function bestRemedy(found: readonly TriedRemedy[]): Impasse | undefined {
-  return maxBy(found, ({ loadShare }) => loadShare)?.impasse;
+export function bestRemedy(remedies: readonly TriedRemedy[]): Impasse | undefined {
+  return maxBy(remedies, ({ loadShare }) => loadShare)?.impasse;
 }
 
 function withOptimize({ remedy, ...impasse }: Impasse, { settings }: StuckPlan): Impasse {

@@ -87,10 +87,10 @@ export function isReadyDuring({ kind }: Activity): boolean {
 /** Returns why the policy does not execute its plan, and how that ends. */
 export function waitDuring(activity: Idle, terms = SPEC_TERMS): Wait {
   const reason = activity.kind === 'AwaitingEvaluation' ? 'Imbalanced' : activity.kind;
-  return { ...explain(activity, terms), reason };
+  return { ...explainActivity(activity, terms), reason };
 }
 
-function explain(activity: Idle, terms: SettingTerms): Explanation {
+function explainActivity(activity: Idle, terms: SettingTerms): Explanation {
   switch (activity.kind) {
     case 'Suspended':
       return {
@@ -133,7 +133,7 @@ function explain(activity: Idle, terms: SettingTerms): Explanation {
     case 'OutsideWindow': {
       const { request, approved } = activity;
       const details = request
-        ? describeWait(explain(request, terms))
+        ? describeWait(explainActivity(request, terms))
         : approved && `Plan ${approved.planId} is approved, and runs then if it is ${approved.condition}.`;
       if (activity.closes === undefined) return { ...closedWindowWait(activity.opens), details };
       return {
@@ -204,10 +204,10 @@ export function cooldownWait(endTime: number) {
 /** Describes a wait for a view that already says whether the plan is a dry run, is approved, or awaits approval. */
 export function waitRemarks(activity: Activity, terms = SPEC_TERMS): readonly (string | undefined)[] {
   if (activity.kind === 'Acting') return [];
-  const wait = explain(activity, terms);
+  const wait = explainActivity(activity, terms);
   if (activity.kind === 'AwaitingApproval' || activity.kind === 'DryRun') return [wait.advice, wait.details];
   if (activity.kind !== 'OutsideWindow') return [describeWait(wait)];
-  return [wait.cause, wait.until?.text, activity.request && explain(activity.request, terms).details];
+  return [wait.cause, wait.until?.text, activity.request && explainActivity(activity.request, terms).details];
 }
 
 /**

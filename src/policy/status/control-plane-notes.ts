@@ -28,28 +28,28 @@ export function describeControlPlanesTogether({ cluster, settings, plan }: LiveP
   return groups
     .filter((group) => !isWantedTogether(group, index))
     .map((group) => {
-      const leaving = group.find(({ vmid }) => targets.has(vmid));
-      const remedy = leaving
-        ? `the plan moves ${kubernetesNodeName(leaving)} to ${targets.get(leaving.vmid)}`
+      const leavingVm = group.find(({ vmid }) => targets.has(vmid));
+      const remedy = leavingVm
+        ? `the plan moves ${kubernetesNodeName(leavingVm)} to ${targets.get(leavingVm.vmid)}`
         : adviseSeparation(group, vms, index);
       return `The Kubernetes control-plane nodes ${abbreviateList(group.map(kubernetesNodeName))} are ${group.length === 2 ? 'both' : 'all'} on ${group[0]?.node}: ${remedy}.`;
     });
 }
 
 function isWantedTogether(group: readonly Guest[], index: ClusterIndex): boolean {
-  const wanted = [
+  const ruleGroups = [
     ...index.placementRules.filter(keepsTogether).map(({ vmids }) => vmids),
     ...group.map(({ vmid }) => [vmid, ...index.partnersOf(vmid)]),
   ];
-  return wanted.some((vmids) => group.every(({ vmid }) => vmids.includes(vmid)));
+  return ruleGroups.some((vmids) => group.every(({ vmid }) => vmids.includes(vmid)));
 }
 
 /** Returns the remedy as a clause. A migration by hand lasts under either strategy, because balancing does not undo it. */
 function adviseSeparation(group: readonly Guest[], vms: readonly Guest[], index: ClusterIndex): string {
   const peers = vms.filter((vm) => controlPlaneOf(vm) === controlPlaneOf(group[0]));
   const countOn = ({ name }: ClusterNode) => peers.filter(({ node }) => node === name).length;
-  const permitted = withPermissions(reliefSettings(index.settings), ALL_PERMISSIONS);
-  const byHand = indexCluster(index.cluster, permitted);
+  const manualSettings = withPermissions(reliefSettings(index.settings), ALL_PERMISSIONS);
+  const byHand = indexCluster(index.cluster, manualSettings);
   const options = index.nodes
     .filter((node) => countOn(node) + 1 < group.length)
     .filter(({ name }) => controlPlaneBlock(group.slice(0, 1), name, byHand) === undefined)
@@ -64,8 +64,8 @@ function adviseSeparation(group: readonly Guest[], vms: readonly Guest[], index:
   const { guest, target, obstacle } = option;
   if (obstacle) return `move ${kubernetesNodeName(guest)} to ${target} once that is possible (${obstacle})`;
   const examination = examined(guest);
-  const copies = examination && localDisks(examination, index).length > 0 ? ' --with-local-disks' : '';
-  const command = `run \`qm migrate ${guest.vmid} ${target} --online${copies}\` on ${guest.node}`;
+  const diskFlag = examination && localDisks(examination, index).length > 0 ? ' --with-local-disks' : '';
+  const command = `run \`qm migrate ${guest.vmid} ${target} --online${diskFlag}\` on ${guest.node}`;
   return wouldApartApply(group, index) && lastingBlock(guest, index) === undefined
     ? `${command}, or set placement.kubernetesNodes: Apart to keep them apart`
     : `to separate them, ${command}`;
@@ -73,8 +73,8 @@ function adviseSeparation(group: readonly Guest[], vms: readonly Guest[], index:
 
 /** Says why a live migration would fail, or would fill its target so far that a relief undoes it. */
 function whyNoLiveMigration(guest: Guest, node: ClusterNode, index: ClusterIndex): string | undefined {
-  const own = guest.examination && examinationBlock(guest.examination, guest, index);
-  if (own) return describeGuestBlock(own);
+  const ownBlock = guest.examination && examinationBlock(guest.examination, guest, index);
+  if (ownBlock) return describeGuestBlock(ownBlock);
   const block =
     targetBlock(guest, node, index) ??
     (node.availability === 'Online' ? headroomBlock([guest], node, index) : undefined);

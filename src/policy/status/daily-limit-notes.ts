@@ -20,11 +20,11 @@ export function describeDailyLimit(
 ): readonly string[] {
   if (spec.maxMigrationsPerDay === undefined) return [];
   const limit = `spec.maxMigrationsPerDay (${spec.maxMigrationsPerDay})`;
-  const exempt = dailyTotal(status.exemptMigrations, now);
+  const exemptCount = dailyTotal(status.exemptMigrations, now);
   return present([
     describeExemptPlan(plan),
-    exempt > 0 &&
-      `In the last 24 hours, ${countOf(exempt, 'migration')} for ${EXEMPT_PURPOSES} ${exempt === 1 ? 'was' : 'were'} exempt from ${limit}.`,
+    exemptCount > 0 &&
+      `In the last 24 hours, ${countOf(exemptCount, 'migration')} for ${EXEMPT_PURPOSES} ${exemptCount === 1 ? 'was' : 'were'} exempt from ${limit}.`,
     plan.postponed !== undefined &&
       activity.kind !== 'DailyLimitReached' &&
       `${limit} leaves ${countOf(plan.postponed.length, 'more guest')} for a later day.`,

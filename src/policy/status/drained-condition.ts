@@ -34,8 +34,8 @@ export function drainedCondition(input: DrainInput): ConditionUpdate {
   if (drainNodes.length === 0) return ABSENT;
   const nodes = cluster.nodes.filter(({ name }) => matchesAnyGlob(drainNodes, name));
   const names = nodes.map(({ name }) => name);
-  const all = cluster.nodes.map(({ name }) => name);
-  const missing = unmatched(drainNodes, all);
+  const allNames = cluster.nodes.map(({ name }) => name);
+  const missingNodes = unmatched(drainNodes, allNames);
   const remaining = remainingGuests(cluster, names, plan);
   const unknowns = present([
     ...nodes.map((node) => node.availability === 'Unknown' && `node ${node.name} (${node.detail})`),
@@ -44,17 +44,18 @@ export function drainedCondition(input: DrainInput): ConditionUpdate {
       'guests that the credentials may not see (they lack VM.Audit on /vms or have the role NoAccess, or their privileges could not be read)',
   ]);
   const messages = present([
-    missing.length > 0 && `The cluster has no node ${abbreviateList(missing)}.`,
+    missingNodes.length > 0 && `The cluster has no node ${abbreviateList(missingNodes)}.`,
     remaining.length > 0 && `${describeRemaining(remaining)} ${describeBlockers(remaining, input)}`.trimEnd(),
     unknowns.length > 0 && `Not known: ${shorten(abbreviateList(unknowns), MAX_REASON_LENGTH)}.`,
   ]);
-  const found = messages.length === 0 ? `No guest is left on ${abbreviateList(names)}.` : messages.join(' ');
+  const finding =
+    messages.length === 0 ? `No guest is left on ${abbreviateList(names)}.` : messages.join(' ');
   const templates = cluster.guests
     .filter(({ template, node }) => template && names.includes(node))
     .map(({ vmid, node }) => `${vmid} on ${node}`);
   const message =
-    templates.length === 0 ? found : `${found} Templates do not count: ${abbreviateList(templates)}.`;
-  if (missing.length > 0) return { type: 'Drained', status: 'False', reason: 'NodeNotFound', message };
+    templates.length === 0 ? finding : `${finding} Templates do not count: ${abbreviateList(templates)}.`;
+  if (missingNodes.length > 0) return { type: 'Drained', status: 'False', reason: 'NodeNotFound', message };
   if (remaining.length > 0) return { type: 'Drained', status: 'False', reason: 'GuestsLeft', message };
   if (unknowns.length > 0) return { type: 'Drained', status: 'Unknown', reason: 'DataIncomplete', message };
   return { type: 'Drained', status: 'True', reason: 'Drained', message };
@@ -73,9 +74,9 @@ export function withDrained(
   const balanced = updates.find(({ type }) => type === 'Balanced');
   if (balanced === undefined || balanced.status === 'Absent') return updates;
   const isCurrent = status.observedGeneration === generation && balanced.status !== 'Unknown';
-  const before = isCurrent ? status.evaluation?.notDrained : undefined;
-  if (before === undefined) return [...updates, { ...balanced, type: 'Drained', status: 'Unknown' }];
-  const message = `${balanced.message} The last evaluation found: ${before}`;
+  const lastFinding = isCurrent ? status.evaluation?.notDrained : undefined;
+  if (lastFinding === undefined) return [...updates, { ...balanced, type: 'Drained', status: 'Unknown' }];
+  const message = `${balanced.message} The last evaluation found: ${lastFinding}`;
   return [...updates, { ...balanced, type: 'Drained', status: 'False', message }];
 }
 
@@ -123,14 +124,14 @@ function describeBlockers(
 ): string {
   if (spec.strategy === 'Cslb')
     return 'The strategy Cslb does not drain nodes: set spec.strategy to Optimize.';
-  const idle = activity.kind === 'Acting' ? undefined : describeWait(waitDuring(activity));
+  const waitNote = activity.kind === 'Acting' ? undefined : describeWait(waitDuring(activity));
   const why = describeReasons(remaining) ?? (plan.result.kind === 'Exhausted' && `${plan.result.reason}.`);
   const isExcluded = (guest: Guest) =>
     isDrained(guest.node, spec.placement) && isBoundByLists(guest, spec, cluster);
   const advice =
     cluster.guests.some((guest) => !guest.template && isExcluded(guest)) &&
     'To let excluded guests leave, set spec.exclusions.duringMaintenance: Migrate.';
-  return present([idle, why, advice]).join(' ');
+  return present([waitNote, why, advice]).join(' ');
 }
 
 /**
@@ -148,6 +149,6 @@ function describeReasons(remaining: readonly RemainingGuest[]): string | undefin
       ([reason = '', guests]) =>
         `${abbreviateList(guests.map(({ vmid }) => String(vmid)))} (${shorten(reason, MAX_REASON_LENGTH)})`,
     );
-  const more = byReason.size > MAX_LISTED_REASONS ? '; and others, see status.plan.blocked' : '';
-  return `These cannot leave now: ${reasons.join('; ')}${more}.`;
+  const suffix = byReason.size > MAX_LISTED_REASONS ? '; and others, see status.plan.blocked' : '';
+  return `These cannot leave now: ${reasons.join('; ')}${suffix}.`;
 }

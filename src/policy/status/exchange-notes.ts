@@ -24,23 +24,24 @@ export function describeExchanges(situation: Situation): readonly string[] {
 
 function describeUnfinished(situation: Situation): string | undefined {
   const { plan, settings } = situation.live;
-  const stuck = (settings.halfwayGuests ?? []).filter(({ node }) =>
+  const stuckGuests = (settings.halfwayGuests ?? []).filter(({ node }) =>
     plan.fullNodes.some(
       ({ name, resource, isContended }) => name === node && resource === 'memory' && !isContended,
     ),
   );
-  if (stuck.length === 0) return undefined;
-  const nodes = abbreviateList(unique(stuck.map(({ node }) => node)));
+  if (stuckGuests.length === 0) return undefined;
+  const nodes = abbreviateList(unique(stuckGuests.map(({ node }) => node)));
   const cause = `An exchange of guests has stopped halfway, and has left the memory of ${nodes} too full (see relieveAbove).`;
   const delays =
-    plan.migrations.length > 0 ? [] : stuck.flatMap(({ vmid }) => delayedReturn(vmid, situation) ?? []);
-  const next = minBy(delays, ({ timeMs }) => timeMs);
-  if (next === undefined) return cause;
+    plan.migrations.length > 0 ? [] : stuckGuests.flatMap(({ vmid }) => delayedReturn(vmid, situation) ?? []);
+  const delay = minBy(delays, ({ timeMs }) => timeMs);
+  if (delay === undefined) return cause;
   return describeWait({
     cause,
     until: untilTime(
-      next.timeMs,
-      (time) => `After failed migrations, guest ${next.vmid} may not return to ${next.origin} until ${time}.`,
+      delay.timeMs,
+      (time) =>
+        `After failed migrations, guest ${delay.vmid} may not return to ${delay.origin} until ${time}.`,
     ),
   });
 }
@@ -50,12 +51,12 @@ function delayedReturn(vmid: number, { live, status, others, proxmoxTime }: Situ
   const origin = lastDeparture(status, vmid)?.node;
   if (origin === undefined) return undefined;
   const { cooldownUntil } = live.clusterWithCooldowns.guests.find((guest) => guest.vmid === vmid) ?? {};
-  const ends = [
+  const endTimes = [
     cooldownUntil === undefined ? undefined : Date.parse(cooldownUntil),
     avoidedUntil([...(status.failingTargets ?? []), ...others.failingTargets], origin, proxmoxTime),
   ].filter((end) => end !== undefined);
-  if (ends.length === 0) return undefined;
-  return { vmid, origin, timeMs: Math.max(...ends) };
+  if (endTimes.length === 0) return undefined;
+  return { vmid, origin, timeMs: Math.max(...endTimes) };
 }
 
 function describeAvoided(plan: Plan): string | undefined {

@@ -64,16 +64,16 @@ export function appendLoadSample(lines: readonly string[], reading: LoadReading)
   const timeMs = Date.parse(formatTime(reading.timeMs));
   const oldestMs = timeMs - Math.max(RETENTION_MS, MIN_RETAINED_INTERVALS * intervalMs);
   // Drop expired samples. Also drop samples from the future, which exist if the clock was set back.
-  const kept = parseLoadSeries(lines).filter((each) => each.timeMs >= oldestMs && each.timeMs < timeMs);
+  const samples = parseLoadSeries(lines).filter((each) => each.timeMs >= oldestMs && each.timeMs < timeMs);
   const sample: SeriesSample = {
     timeMs,
     memory: rangeOf(loads.map(({ memory }) => memory)),
     cpu: rangeOf(loads.map(({ cpu }) => cpu)),
     migrated,
     isPartial: loads.length < nodes.length,
-    followsGap: timeMs - (kept.at(-1)?.timeMs ?? timeMs) > maxSampleDistanceMs(intervalMs),
+    followsGap: timeMs - (samples.at(-1)?.timeMs ?? timeMs) > maxSampleDistanceMs(intervalMs),
   };
-  return downsample([...kept, sample]).map(formatSample);
+  return downsample([...samples, sample]).map(formatSample);
 }
 
 function rangeOf(fractions: readonly number[]): LoadRange {
@@ -92,11 +92,11 @@ function rangeOf(fractions: readonly number[]): LoadRange {
 function downsample(samples: readonly SeriesSample[]): readonly SeriesSample[] {
   if (samples.length <= POLICY_LIMITS.loadSeries) return samples;
   const costs = samples.map((sample, index) => removalCost(samples[index - 1], sample, samples[index + 1]));
-  const dropped = costs.indexOf(Math.min(...costs));
-  const inheritsGap = (index: number) => index === dropped && samples[dropped]?.followsGap;
+  const dropIndex = costs.indexOf(Math.min(...costs));
+  const inheritsGap = (index: number) => index === dropIndex && samples[dropIndex]?.followsGap;
   return downsample(
     samples
-      .toSpliced(dropped, 1)
+      .toSpliced(dropIndex, 1)
       .map((sample, index) => (inheritsGap(index) ? { ...sample, followsGap: true } : sample)),
   );
 }

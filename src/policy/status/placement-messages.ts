@@ -27,11 +27,11 @@ export function ruleConflictIn({ problems, result }: Plan): string | undefined {
  * - `relieveAbove` thresholds on metrics that the nodes do not report
  */
 function describeSpecWarnings({ problems }: Pick<Plan, 'problems'>, terms = SPEC_TERMS): readonly string[] {
-  return WARNINGS.flatMap((wanted) => {
-    const found = problems.filter(({ kind }) => kind === wanted);
-    const field = wanted === 'Unmatched' ? terms.exclusions : `spec.${fieldOf(wanted)}`;
-    if (found.length === 0 || wanted === 'UnstatedCache') return found.map(({ reason }) => reason);
-    const list = listViolations(found, wanted === 'Unmatched' ? found.length : MAX_LISTED_PROBLEMS);
+  return WARNINGS.flatMap((wantedKind) => {
+    const matches = problems.filter(({ kind }) => kind === wantedKind);
+    const field = wantedKind === 'Unmatched' ? terms.exclusions : `spec.${fieldOf(wantedKind)}`;
+    if (matches.length === 0 || wantedKind === 'UnstatedCache') return matches.map(({ reason }) => reason);
+    const list = listViolations(matches, wantedKind === 'Unmatched' ? matches.length : MAX_LISTED_PROBLEMS);
     return `In ${field}, ${list}.`;
   });
 }
@@ -52,11 +52,11 @@ export function describeOtherWarnings(plan: Plan, terms = SPEC_TERMS): readonly 
 /** Returns the warnings of `describeOtherWarnings` with one problem each. The problems beyond three of a kind share one. */
 export function listOtherWarnings(plan: Plan, terms = SPEC_TERMS): readonly string[] {
   const problems = problemsBesideImpasse(plan);
-  return WARNINGS.filter((wanted) => wanted !== 'Unmatched').flatMap((wanted) => {
-    const found = problems.filter(({ kind }) => kind === wanted);
+  return WARNINGS.filter((wantedKind) => wantedKind !== 'Unmatched').flatMap((wantedKind) => {
+    const matches = problems.filter(({ kind }) => kind === wantedKind);
     const groups = [
-      ...found.slice(0, MAX_LISTED_PROBLEMS).map((each) => [each]),
-      found.slice(MAX_LISTED_PROBLEMS),
+      ...matches.slice(0, MAX_LISTED_PROBLEMS).map((each) => [each]),
+      matches.slice(MAX_LISTED_PROBLEMS),
     ];
     return groups.flatMap((group) => describeSpecWarnings({ problems: group }, terms));
   });
@@ -112,9 +112,9 @@ export function describeViolations({ violations = [] }: Pick<Plan, 'violations'>
 
 function listViolations(problems: readonly Violation[], maxListed = MAX_LISTED_PROBLEMS): string {
   const maxLength = Math.floor(MAX_REASONS_LENGTH / Math.max(maxListed, MAX_LISTED_PROBLEMS));
-  const named = problems
+  const phrases = problems
     .slice(0, maxListed)
     .map(({ subject, reason }) => `${subject} ${shorten(reason, maxLength)}`);
-  const more = problems.length - maxListed;
-  return `${named.join('; ')}${more > 0 ? `; and ${more} more` : ''}`;
+  const moreCount = problems.length - maxListed;
+  return `${phrases.join('; ')}${moreCount > 0 ? `; and ${moreCount} more` : ''}`;
 }

@@ -61,21 +61,21 @@ export function nodeEntries({ nodes, nodeLoss }: Plan): NodeEntry[] {
 
 /** Gives a plan that waits its predicted imbalance. A rise is stored too, because whoever approves the plan must see it. */
 export function withPredictedImbalance(
-  { predictedImbalance: _, ...waiting }: PlanStatus,
+  { predictedImbalance: _, ...storedPlan }: PlanStatus,
   { predicted: { value } }: Plan,
 ): PlanStatus {
-  return { ...waiting, ...(value !== undefined && { predictedImbalance: formatPercent(value) }) };
+  return { ...storedPlan, ...(value !== undefined && { predictedImbalance: formatPercent(value) }) };
 }
 
 /** Gives a plan that waits the guests that are blocked now. Without data, the last list stands. */
-export function withBlockedGuests(waiting: PlanStatus, { result, skipped }: Plan): PlanStatus {
-  return result.kind === 'Undecided' ? waiting : { ...waiting, blocked: blockedEntries(skipped) };
+export function withBlockedGuests(storedPlan: PlanStatus, { result, skipped }: Plan): PlanStatus {
+  return result.kind === 'Undecided' ? storedPlan : { ...storedPlan, blocked: blockedEntries(skipped) };
 }
 
 /** Removes the loads that a plan predicts for a node. */
 export function withoutPredictions(node: NodeEntry): NodeEntry {
-  const { plannedWeight: _, plannedCpu: __, plannedMemory: ___, ...measured } = node;
-  return measured;
+  const { plannedWeight: _, plannedCpu: __, plannedMemory: ___, ...entry } = node;
+  return entry;
 }
 
 function imbalanceStatus({ imbalance, strategy, unmet, undrained }: Plan): ImbalanceStatus {
@@ -125,17 +125,17 @@ function plannedLoadFields({ weight, cpuUsedShare, memoryUsedShare }: PlannedLoa
 
 function planStatus(plan: Plan, planId: string, time: string): PlanStatus {
   const { strategy, migrations, countsTowardsDailyLimit } = plan;
-  const predicted = announcedImbalance(plan);
-  const stored = withinCompanionLimit(migrations.slice(0, MAX_STORED_MIGRATIONS), MAX_PLANNED_COMPANIONS);
+  const imbalance = announcedImbalance(plan);
+  const moves = withinCompanionLimit(migrations.slice(0, MAX_STORED_MIGRATIONS), MAX_PLANNED_COMPANIONS);
   return {
     id: planId,
     time,
     strategy,
-    ...(predicted !== undefined && { predictedImbalance: formatPercent(predicted) }),
+    ...(imbalance !== undefined && { predictedImbalance: formatPercent(imbalance) }),
     migrationCount: migrations.length,
     ...(plan.leavesWork && { leavesWork: true }),
     ...(countsTowardsDailyLimit !== undefined && { countsTowardsDailyLimit }),
-    migrations: stored.map(planEntry),
+    migrations: moves.map(planEntry),
     ...forecastFields(plan),
     blocked: blockedEntries(wholeJob(plan).skipped),
   };
@@ -144,12 +144,12 @@ function planStatus(plan: Plan, planId: string, time: string): PlanStatus {
 function forecastFields(plan: Plan): Pick<PlanStatus, 'laterMigrations' | 'laterPrediction'> {
   if (!plan.forecast?.migrations.length) return {};
   const { migrations, nodes } = plan.forecast;
-  const listed = migrations.slice(0, POLICY_LIMITS['plan.laterMigrations']);
+  const listedMoves = migrations.slice(0, POLICY_LIMITS['plan.laterMigrations']);
   const imbalance = announcedImbalance(wholeJob(plan));
-  const moved = targetsOf(migrations);
-  const unblocked = blockedEntries(plan.skipped.filter(({ vmid }) => moved.has(vmid)));
+  const targets = targetsOf(migrations);
+  const unblocked = blockedEntries(plan.skipped.filter(({ vmid }) => targets.has(vmid)));
   return {
-    laterMigrations: withinCompanionLimit(listed, MAX_PLANNED_COMPANIONS).map(planEntry),
+    laterMigrations: withinCompanionLimit(listedMoves, MAX_PLANNED_COMPANIONS).map(planEntry),
     laterPrediction: {
       migrationCount: migrations.length,
       ...(imbalance !== undefined && { imbalance: formatPercent(imbalance) }),

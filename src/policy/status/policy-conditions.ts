@@ -45,12 +45,12 @@ export function dataProblem(cluster: Cluster): DataProblem | undefined {
       : [],
   );
   const guests = cluster.unreadable.map(({ vmid, detail }) => `guest ${vmid}: ${detail}`);
-  const all = [...nodes.map(({ text }) => text), ...guests];
-  if (all.length === 0) return undefined;
-  const stale = guests.length === 0 && nodes.every(({ doubt }) => doubt === 'Stale');
+  const gaps = [...nodes.map(({ text }) => text), ...guests];
+  if (gaps.length === 0) return undefined;
+  const isStale = guests.length === 0 && nodes.every(({ doubt }) => doubt === 'Stale');
   return {
-    reason: stale ? 'StaleData' : 'DataIncomplete',
-    message: `Left out of the plan: ${abbreviateList(all, 5, '; ')}.`,
+    reason: isStale ? 'StaleData' : 'DataIncomplete',
+    message: `Left out of the plan: ${abbreviateList(gaps, 5, '; ')}.`,
   };
 }
 
@@ -84,8 +84,8 @@ export function evaluatedConditions(
   parts: ReadyMessageParts = {},
 ): readonly ConditionUpdate[] {
   const conflict = ruleConflictIn(plan);
-  const found = readyCondition(plan, activity, parts, ['ruleConflict', ...(parts.printedSeparately ?? [])]);
-  const ready = conflict === undefined ? found : conflicting(conflict, found);
+  const base = readyCondition(plan, activity, parts, ['ruleConflict', ...(parts.printedSeparately ?? [])]);
+  const ready = conflict === undefined ? base : readyInConflict(conflict, base);
   const message = present([parts.failure, ...(parts.warnings ?? []), ready.message]).join(' ');
   return [
     { ...ready, message: withAdvice(message, activity) },
@@ -132,7 +132,7 @@ function withAdvice(message: string, activity: Activity): string {
 }
 
 /** Sets `Ready` to False for a rule conflict. The policy keeps running, but a user must fix the rules. */
-function conflicting(conflict: string, { message }: { readonly message: string }): ReadyCondition {
+function readyInConflict(conflict: string, { message }: { readonly message: string }): ReadyCondition {
   return {
     type: 'Ready',
     status: 'False',
@@ -164,27 +164,27 @@ export function readyCondition(
     ? [wayOut, shortage && `${shortage}.`, shownUnmet(plan, omitted)]
     : [!isResultExplained && summarizeAfter(impasse, plan, omitted)];
   const warnings = present([possibleHarm, ...clusterWarnings, ...describeOtherWarnings(plan, terms)]);
-  const found = [
+  const text = [
     ...present(summary),
     ...notes,
     ...(omitted.includes('warnings') ? [] : warnings),
     ...(unmatched ? [`Warning: ${unmatched}`] : []),
   ].join(' ');
   if (activity.kind === 'Acting') {
-    if (plan.result.kind === 'Undecided') return ready('Stabilizing', found);
+    if (plan.result.kind === 'Undecided') return ready('Stabilizing', text);
     if (plan.result.kind === 'Balanced' && plan.migrations.length === 0)
-      return ready(balancedReason(plan), found);
-    return ready(plan.result.kind === 'Exhausted' ? 'StrategyExhausted' : 'Migrating', found);
+      return ready(balancedReason(plan), text);
+    return ready(plan.result.kind === 'Exhausted' ? 'StrategyExhausted' : 'Migrating', text);
   }
   // Another mode would migrate nothing either, so it is not advised.
   if (activity.kind === 'DryRun' && plan.result.kind === 'Exhausted')
-    return ready('DryRun', `${found} This is a dry run.`);
+    return ready('DryRun', `${text} This is a dry run.`);
   const wait = waitDuring(activity, terms);
   const status = isReadyDuring(activity) ? 'True' : 'False';
   // A plan may go on within the tolerance, where the reason `Imbalanced` would contradict `Balanced`.
   const isBalanced = activity.kind === 'AwaitingEvaluation' && plan.result.kind === 'Balanced';
   const reason = isBalanced ? balancedReason(plan) : wait.reason;
-  return { type: 'Ready', status, reason, message: `${describeWait(wait)} ${found}`.trimEnd() };
+  return { type: 'Ready', status, reason, message: `${describeWait(wait)} ${text}`.trimEnd() };
 }
 
 function balancedCondition(
@@ -204,8 +204,8 @@ function balancedCondition(
     return { type: 'Balanced', status, reason: balancedReason(plan), message };
   }
   const outlook = activity.kind === 'Acting' ? 'Migrating' : 'Imbalanced';
-  const found = plan.result.kind === 'Exhausted' ? 'StrategyExhausted' : outlook;
-  const reason = activity.kind === 'CoolingDown' ? 'CoolingDown' : found;
+  const cause = plan.result.kind === 'Exhausted' ? 'StrategyExhausted' : outlook;
+  const reason = activity.kind === 'CoolingDown' ? 'CoolingDown' : cause;
   return { type: 'Balanced', status: 'False', reason, message };
 }
 
@@ -242,9 +242,9 @@ export function migratingConditions(
   conflict?: string,
 ): readonly ConditionUpdate[] {
   const count = run?.remaining.length ?? 0;
-  const pending = count > 0 ? `, ${count} to come` : '';
+  const toCome = count > 0 ? `, ${count} to come` : '';
   const wait = run?.obstacle ?? run?.wait;
-  const waiting = count > 0 && wait ? ` ${describeWait(wait)}` : '';
+  const waitNote = count > 0 && wait ? ` ${describeWait(wait)}` : '';
   const warnings = inFlight
     .filter(({ notConverging }) => notConverging)
     .map((entry) => ` ${entry.type}/${entry.vmid} is ${describeNotConverging(entry)}.`)
@@ -252,7 +252,7 @@ export function migratingConditions(
   const overdue = inFlight
     .filter(({ state }) => state === 'Overdue')
     .map((entry) => `${describeMovedGuest(entry)} (${entry.upid ?? 'task not found yet'})`);
-  const message = `${countOf(inFlight.length, 'migration')} in flight${pending}.${warnings}${waiting}`;
+  const message = `${countOf(inFlight.length, 'migration')} in flight${toCome}.${warnings}${waitNote}`;
   const overdueWait: Wait | undefined =
     overdue.length === 0
       ? undefined
@@ -299,8 +299,8 @@ function workingConditions(
   conflict: string | undefined,
   overdue?: Wait,
 ): readonly ConditionUpdate[] {
-  const healthy = ready(reason, message);
-  const readyUpdate = conflict === undefined ? healthy : conflicting(conflict, healthy);
+  const baseReady = ready(reason, message);
+  const readyUpdate = conflict === undefined ? baseReady : readyInConflict(conflict, baseReady);
   return [
     overdue === undefined
       ? readyUpdate
@@ -336,15 +336,15 @@ function shownUnmet(plan: Plan, omitted: readonly Finding[]): string | undefined
 function summarizeAfter(cause: string | undefined, plan: Plan, omitted: readonly Finding[]): string {
   const load = describeLoad(plan);
   if (isWithheld(plan.result)) return load;
-  const others = present([
+  const notes = present([
     shownUnmet(plan, omitted),
     !plan.impasse && !(plan.advice?.fault && omitted.includes('strategyFault')) && plan.advice?.message,
   ]);
   const isLoadFine =
     plan.imbalance.value === undefined || plan.idleBelow !== undefined || isWithinTolerance(plan);
-  const found = present([cause, ...(isLoadFine ? [...others, load] : [load, ...others])]);
+  const sentences = present([cause, ...(isLoadFine ? [...notes, load] : [load, ...notes])]);
   return [
-    ...found,
+    ...sentences,
     ...(plan.impasse ? [] : describeLoadFindings(plan)),
     ...describeUnrelieved(plan),
     ...describePlanningTimeout(plan),
