@@ -22,7 +22,7 @@ export const HARMLESS: readonly HarmlessMutants[] = [
   },
   {
     file: 'src/policy/evaluation/assess-policy.ts',
-    mutants: ['withoutGuestBackoffs: kept -> true'],
+    mutants: ['withoutGuestBackoffs: keptCooldowns -> true'],
     reason: STORES_UNDEFINED,
   },
   {
@@ -84,7 +84,7 @@ export const HARMLESS: readonly HarmlessMutants[] = [
   { file: 'src/proxmox/loads/last-run.ts', mutants: ['stepSecondsOf: first -> true'], reason: NARROWS },
   {
     file: 'src/policy/evaluation/review-plan.ts',
-    mutants: ['neglectedNode: short.length === 0 -> false'],
+    mutants: ['neglectedNode: shortNames.length === 0 -> false'],
     reason: 'It saves work. The search that follows finds only such nodes.',
   },
   {
@@ -104,7 +104,10 @@ export const HARMLESS: readonly HarmlessMutants[] = [
   },
   {
     file: 'src/policy/evaluation/decide-activity.ts',
-    mutants: ['windowClosing: first -> true', 'windowClosing: deadline !== undefined -> true'],
+    mutants: [
+      'closingWindowWait: firstMigration -> true',
+      'closingWindowWait: deadline !== undefined -> true',
+    ],
     reason: NARROWS,
   },
   {
@@ -330,7 +333,7 @@ export const HARMLESS: readonly HarmlessMutants[] = [
   },
   {
     file: 'src/policy/evaluation/decide-activity.ts',
-    mutants: ['dailyLimitReached: limit === undefined -> false'],
+    mutants: ['dailyLimitWait: limit === undefined -> false'],
     reason: COMPARES_UNDEFINED,
   },
   {
@@ -340,7 +343,7 @@ export const HARMLESS: readonly HarmlessMutants[] = [
   },
   {
     file: 'src/policy/windows.ts',
-    mutants: ['isEarlyInWindow: opened === undefined -> false'],
+    mutants: ['isEarlyInWindow: openedAt === undefined -> false'],
     reason: COMPARES_UNDEFINED,
   },
   {
