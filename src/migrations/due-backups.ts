@@ -63,26 +63,26 @@ export function findDueBackup(
   const { jobs, proxmoxTime, lastBackupMs } = facts;
   // However short a run is, it holds its guests for as long as it counts as yet to start.
   const runMs = Math.max(PENDING_MS, MAX_START_DELAY_MS + (lastBackupMs.get(guest.node) ?? 0));
-  function leavesPause(some: readonly ScheduledBackup[]): boolean {
-    const knownUntil = Math.min(...some.map((job) => job.knownUntil));
-    const times = some.flatMap(({ startTimes }) => startTimes).sort(ascending((time) => time));
+  function leavesPause(someJobs: readonly ScheduledBackup[]): boolean {
+    const knownUntil = Math.min(...someJobs.map((job) => job.knownUntil));
+    const times = someJobs.flatMap(({ startTimes }) => startTimes).sort(ascending((time) => time));
     return times.some(
       (time, at) =>
         time <= proxmoxTime + neededMs + MAX_RUNS_MS &&
         Math.min(knownUntil, times[at + 1] ?? knownUntil) - time >= runMs + neededMs + SLACK_MS,
     );
   }
-  const met = jobsMetBy(guest, neededMs, facts);
-  if (met.length === 0) return undefined;
+  const metJobs = jobsMetBy(guest, neededMs, facts);
+  if (metJobs.length === 0) return undefined;
   // A job that runs too often is left out, so that it does not cost the guest its other backups.
-  const awaited = jobs.filter((job) => group.some(job.includes) && leavesPause([job]));
-  const first = minBy(
-    awaited.filter((job) => met.includes(job)),
+  const awaitedJobs = jobs.filter((job) => group.some(job.includes) && leavesPause([job]));
+  const dueJob = minBy(
+    awaitedJobs.filter((job) => metJobs.includes(job)),
     startOf,
   );
-  if (first === undefined || !leavesPause(awaited)) return undefined;
-  const nextStartTime = first.startTimes[1] ?? Number.POSITIVE_INFINITY;
-  return { job: first.id, startTime: startOf(first), endTime: startOf(first) + runMs, nextStartTime };
+  if (dueJob === undefined || !leavesPause(awaitedJobs)) return undefined;
+  const nextStartTime = dueJob.startTimes[1] ?? Number.POSITIVE_INFINITY;
+  return { job: dueJob.id, startTime: startOf(dueJob), endTime: startOf(dueJob) + runMs, nextStartTime };
 }
 
 /** A migration that may cost its guest a backup. */
@@ -102,8 +102,8 @@ export function findBackupBefore(
   index: ClusterIndex,
   facts: BackupSchedule,
 ): DueBackup | undefined {
-  const own = move.isRelief ? undefined : findDueBackup(move.guest, move.neededMs, facts);
-  return own ?? findJobInRound(move, index, facts);
+  const dueBackup = move.isRelief ? undefined : findDueBackup(move.guest, move.neededMs, facts);
+  return dueBackup ?? findJobInRound(move, index, facts);
 }
 
 /**
@@ -116,31 +116,31 @@ function findJobInRound(
   facts: BackupSchedule,
 ): DueBackup | undefined {
   const targets = target === undefined ? onlineNodes(index.cluster).map(({ name }) => name) : [target];
-  const changed = facts.jobs.flatMap((job) => {
+  const affectedJobs = facts.jobs.flatMap((job) => {
     const storageNodes = new Set(index.storage(job.storage ?? '')?.nodes);
     const isOwn = worksOn(job, guest.node, storageNodes);
-    const changes = targets.some((node) => worksOn(job, node, storageNodes) !== isOwn);
-    return changes && job.selects(guest) ? [{ job, isOwn }] : [];
+    const differsOnTarget = targets.some((node) => worksOn(job, node, storageNodes) !== isOwn);
+    return differsOnTarget && job.selects(guest) ? [{ job, isOwn }] : [];
   });
-  const [lost, gained] = partition(changed, ({ isOwn }) => isOwn);
-  const due = lost.flatMap(({ job: own }) => {
-    const longestLeadMs = Math.max(0, ...gained.map(({ job }) => leadMs(job, own)));
+  const [lostJobs, gainedJobs] = partition(affectedJobs, ({ isOwn }) => isOwn);
+  const dueBackups = lostJobs.flatMap(({ job: ownJob }) => {
+    const longestLeadMs = Math.max(0, ...gainedJobs.map(({ job }) => leadMs(job, ownJob)));
     if (longestLeadMs === 0) return [];
-    const found = findDueBackup(guest, neededMs + longestLeadMs, { ...facts, jobs: [own] });
-    return found ? { ...found, isInRound: true as const } : [];
+    const backup = findDueBackup(guest, neededMs + longestLeadMs, { ...facts, jobs: [ownJob] });
+    return backup ? { ...backup, isInRound: true as const } : [];
   });
-  return minBy(due, ({ startTime }) => startTime);
+  return minBy(dueBackups, ({ startTime }) => startTime);
 }
 
 /**
  * Returns how long before the guest's own job another job runs in the same round, or 0. Only future starts are known,
  * so the next round stands for the present one. A start belongs to the round of the own job's nearest start.
  */
-function leadMs(other: ScheduledBackup, own: ScheduledBackup): number {
-  const first = startOf(own);
-  const second = own.startTimes[1] ?? first + DAY_MS;
-  const lead = second - (other.startTimes.find((time) => time >= first) ?? second);
-  return lead > 0 && lead < Math.min(DAY_MS, (second - first) / 2) ? lead : 0;
+function leadMs(otherJob: ScheduledBackup, ownJob: ScheduledBackup): number {
+  const firstStart = startOf(ownJob);
+  const secondStart = ownJob.startTimes[1] ?? firstStart + DAY_MS;
+  const lead = secondStart - (otherJob.startTimes.find((time) => time >= firstStart) ?? secondStart);
+  return lead > 0 && lead < Math.min(DAY_MS, (secondStart - firstStart) / 2) ? lead : 0;
 }
 
 /** Whether the policy relieves a node's memory. The index must have its memory accounted. */
@@ -162,6 +162,6 @@ export function createReliefTest(
   isFull: typeof isShortOfMemory,
 ): (guest: Guest) => boolean {
   const isRelief = plan.some(({ source }) => isFull(source, index));
-  const helpers = plan.filter((step) => isRelief && isInterdependent(step, plan));
-  return ({ vmid, node }) => isFull(node, index) || helpers.some((step) => step.vmid === vmid);
+  const helpingSteps = plan.filter((step) => isRelief && isInterdependent(step, plan));
+  return ({ vmid, node }) => isFull(node, index) || helpingSteps.some((step) => step.vmid === vmid);
 }

@@ -36,21 +36,21 @@ export async function adoptUntrackedMigrations(
 ): Promise<boolean> {
   const { proxmox, scratch, record, announce } = context;
   if (record.status.lastEvaluationTime !== undefined) return false;
-  const recorded = context.others().entries;
-  const unrecorded = (user: string) =>
-    untrackedMigrations(recorded, inventory.runningMigrations, user, scratch.ended);
-  const requests = await requestsToHa(context, unrecorded(HA_USER));
-  const untrackedTasks = [...unrecorded(proxmox.user), ...requests];
+  const otherEntries = context.others().entries;
+  const untrackedTasksOf = (user: string) =>
+    untrackedMigrations(otherEntries, inventory.runningMigrations, user, scratch.ended);
+  const requests = await readRequestsToHa(context, untrackedTasksOf(HA_USER));
+  const untrackedTasks = [...untrackedTasksOf(proxmox.user), ...requests];
   const entries = untrackedTasks.flatMap((task) => adoptedEntry(context, task, inventory) ?? []);
   // If a new task has not logged its target node yet, fail and retry instead of planning. After the first
   // plan, the task could no longer be adopted.
-  const unclear = untrackedTasks.find(
+  const unclearTask = untrackedTasks.find(
     ({ target, startTime }) => target === undefined && inventory.proxmoxTime - startTime < LOG_DELAY_MS,
   );
-  if (unclear && entries.length === 0) {
+  if (unclearTask && entries.length === 0) {
     throw new OperatorError(
       'DataIncomplete',
-      `A migration of guest ${unclear.vmid} runs as our Proxmox user, and its task does not show its target yet (${unclear.upid})`,
+      `A migration of guest ${unclearTask.vmid} runs as our Proxmox user, and its task does not show its target yet (${unclearTask.upid})`,
     );
   }
   for (const entry of entries) {
@@ -64,7 +64,7 @@ export async function adoptUntrackedMigrations(
  * For each migration that HA is running, finds the task in which our Proxmox user asked HA for that
  * migration. Omits migrations that HA started by itself.
  */
-async function requestsToHa(
+async function readRequestsToHa(
   { proxmox, signal }: MigrationContext,
   migrations: readonly RunningMigration[],
 ): Promise<readonly RunningMigration[]> {

@@ -33,17 +33,17 @@ export async function readArrival(
   reading: PresentGuest,
   { since, unclearSince }: { readonly since: number; readonly unclearSince: Map<number, number> },
 ): Promise<Arrival> {
-  const down = (harm: GuestHarm): Arrival => ({
+  const downArrival = (harm: GuestHarm): Arrival => ({
     kind: 'Down',
     harm,
     message: describeOutcome({ ...guest, ...harm }),
   });
   const state = await readGuestState(context, guest, reading, since);
   if (state.kind !== 'Down' && state.kind !== 'Changing') return { kind: 'Up' };
-  if (state.kind === 'Down' && !awaitsHa(reading, state.harm)) return down(state.harm);
+  if (state.kind === 'Down' && !awaitsHa(reading, state.harm)) return downArrival(state.harm);
   const now = context.clock.monotonic();
-  const first = getOrCreate(unclearSince, guest.vmid, () => now);
-  return now - first < STARTUP_TIMEOUT_MS ? { kind: 'Unclear' } : down(harmOf(reading));
+  const firstUnclearAt = getOrCreate(unclearSince, guest.vmid, () => now);
+  return now - firstUnclearAt < STARTUP_TIMEOUT_MS ? { kind: 'Unclear' } : downArrival(harmOf(reading));
 }
 
 /** Whether HA is about to start or relocate the guest. It does nothing for a paused VM, which it takes for running. */

@@ -33,7 +33,7 @@ export function trackProgress(
   if (progressPercent !== undefined) percent = progressPercent + (100 - progressPercent) * diskShare;
   else if (job) percent = (100 * diskShare * (jobBytes - job.totalBytes + job.sentBytes)) / diskBytes;
   else return {};
-  const capped = Math.min(percent, progressPercent === 100 ? 100 : 99);
-  const rounded = Math.floor(capped / STEP_PERCENT) * STEP_PERCENT;
-  return { progress: `${Math.max(rounded, Number.parseInt(entry.progress ?? '0', 10))}%` };
+  const cappedPercent = Math.min(percent, progressPercent === 100 ? 100 : 99);
+  const roundedPercent = Math.floor(cappedPercent / STEP_PERCENT) * STEP_PERCENT;
+  return { progress: `${Math.max(roundedPercent, Number.parseInt(entry.progress ?? '0', 10))}%` };
 }

@@ -85,7 +85,7 @@ export function evaluateGuest(guest: GuestFindings): Verdict {
     if (request.newerTasks.some(({ running }) => running)) return UNDECIDED;
     if (isGuestInError(guest)) return IN_ERROR;
     const reading = location === 'Target' ? target : source;
-    if (reading.kind === 'Present' && !isSettled(reading, request.newerTasks)) return UNDECIDED;
+    if (reading.kind === 'Present' && !isHaIdle(reading, request.newerTasks)) return UNDECIDED;
   }
   if (arrival?.kind === 'Unclear') return UNDECIDED;
   if (arrival?.kind === 'Down') return ended('Failed', arrival.message);
@@ -123,20 +123,20 @@ function evaluateTask(
     // Report success wherever the guest is now, because a user may have migrated it again since.
     return ended('Succeeded', `Migrated${warnings}.`);
   }
-  const how = exitStatus ?? 'log pruned';
+  const exit = exitStatus ?? 'log pruned';
   if (location === 'Target')
     return ended(
       'Succeeded',
-      `The guest was on the target (${stateOf(target)}), though the task ended with '${how}': check its log.`,
+      `The guest was on the target (${describeStatus(target)}), though the task ended with '${exit}': check its log.`,
     );
   if (location === 'Neither')
-    return ended('Unknown', `The task ended with '${how}' and the guest was on neither node: look for it.`);
+    return ended('Unknown', `The task ended with '${exit}' and the guest was on neither node: look for it.`);
   if (exitStatus !== undefined) {
-    if (restartedOnSource && isRunning(source)) return restartedForNothing(exitStatus, errorText);
-    const where = INCONCLUSIVE_EXIT_STATUSES.includes(exitStatus)
-      ? ` The guest was on its source (${stateOf(source)}).`
+    if (restartedOnSource && runsUnlocked(source)) return restartedForNothing(exitStatus, errorText);
+    const locationNote = INCONCLUSIVE_EXIT_STATUSES.includes(exitStatus)
+      ? ` The guest was on its source (${describeStatus(source)}).`
       : '';
-    return ended('Failed', `${describeCause(exitStatus, errorText)}${where}`);
+    return ended('Failed', `${describeCause(exitStatus, errorText)}${locationNote}`);
   }
   // Keep waiting while the guest is locked: a task that runs for days may have had its log pruned.
   if (source.kind === 'Present' && source.lock === 'migrate') return UNDECIDED;
@@ -150,7 +150,7 @@ function restartedForNothing(exitStatus: string, errorText: string | undefined):
   );
 }
 
-function isRunning(reading: GuestReading): boolean {
+function runsUnlocked(reading: GuestReading): boolean {
   return reading.kind === 'Present' && reading.status === 'running' && reading.lock === undefined;
 }
 
@@ -159,7 +159,7 @@ function describeCause(exitStatus: string, errorText: string | undefined): strin
   return asSentence(errorText || exitStatus);
 }
 
-function stateOf(reading: GuestReading): string {
+function describeStatus(reading: GuestReading): string {
   if (reading.kind === 'Absent') return 'gone';
   return reading.lock ? `${reading.status}, locked (${reading.lock})` : reading.status;
 }
@@ -191,8 +191,9 @@ function evaluateHaRequest(
   if (sinceArrivalMs < MIN_TIME_ON_TARGET_MS) return UNDECIDED;
   const haState = haStateOf(target);
   const finalState = wasStopped ? 'still stopped' : `and then ${describeHaState(haState)}`;
-  const how = haState === 'started' ? `, and started on ${targetNode}` : ` to ${targetNode}, ${finalState}`;
-  return ended('Succeeded', `Migrated by HA${how}.${lockOf(target)}`);
+  const detail =
+    haState === 'started' ? `, and started on ${targetNode}` : ` to ${targetNode}, ${finalState}`;
+  return ended('Succeeded', `Migrated by HA${detail}.${describeLeftLock(target)}`);
 }
 
 /** Evaluates a guest that is on the source and has no HA operation in progress. */
@@ -228,7 +229,7 @@ function evaluateOnSource(
   const cause = errorText === undefined || errorText === exitStatus ? '' : `${asSentence(errorText)} `;
   return ended(
     'Failed',
-    `${cause}HA's migration ended with '${exitStatus ?? 'unknown'}' and the guest is on its source.${lockOf(source)}`,
+    `${cause}HA's migration ended with '${exitStatus ?? 'unknown'}' and the guest is on its source.${describeLeftLock(source)}`,
   );
 }
 
@@ -236,7 +237,7 @@ function haStateOf(reading: GuestReading): string | undefined {
   return reading.kind === 'Present' ? reading.haState : undefined;
 }
 
-function lockOf(reading: GuestReading): string {
+function describeLeftLock(reading: GuestReading): string {
   if (reading.kind === 'Absent' || reading.lock === undefined) return '';
   return ` It was left locked (${reading.lock}): look at its task log.`;
 }
@@ -251,7 +252,7 @@ export function isGuestInError({ source, target }: GuestFindings): boolean {
 
 /** Whether the guest is on the target and has no HA operation in progress. */
 export function hasArrived({ target, request }: GuestFindings): boolean {
-  return request.by === 'HA' && target.kind === 'Present' && isSettled(target, request.newerTasks);
+  return request.by === 'HA' && target.kind === 'Present' && isHaIdle(target, request.newerTasks);
 }
 
 /**
@@ -261,7 +262,7 @@ export function hasArrived({ target, request }: GuestFindings): boolean {
  * A migration that is killed, or whose cleanup fails, leaves a stale `migrate` lock on the guest. The lock is
  * therefore ignored if all migrate tasks have ended and the guest's HA state is idle.
  */
-function isSettled({ haState, lock }: PresentGuest, newerTasks: readonly MigrateTask[]): boolean {
+function isHaIdle({ haState, lock }: PresentGuest, newerTasks: readonly MigrateTask[]): boolean {
   const isStaleLock =
     lock === 'migrate' && newerTasks.length > 0 && newerTasks.every(({ running }) => !running);
   return (lock === undefined || isStaleLock) && HA_IDLE_STATES.includes(haState);

@@ -33,48 +33,48 @@ export function evaluateMigration(
   guests: readonly GuestFindings[],
   sinceApartMs: number,
 ): Verdict {
-  const ended = guests.flatMap((each): readonly EndedGuest[] => {
+  const endedGuests = guests.flatMap((each): readonly EndedGuest[] => {
     const verdict = evaluateGuest(each);
     return verdict.kind === 'Ended' ? [{ ...each, ...verdict }] : [];
   });
-  const [lead, ...companions] = ended;
-  if (lead === undefined || ended.length < guests.length) return { kind: 'Undecided' };
+  const [lead, ...companions] = endedGuests;
+  if (lead === undefined || endedGuests.length < guests.length) return { kind: 'Undecided' };
   const end = (outcome: OutcomeName, message: string): Ended => ({ kind: 'Ended', outcome, message });
   if (companions.length === 0) return end(lead.outcome, lead.message);
 
-  const onTarget = ended.filter((each) => each.target.kind === 'Present');
-  const onSource = ended.filter((each) => each.source.kind === 'Present');
+  const onTarget = endedGuests.filter((each) => each.target.kind === 'Present');
+  const onSource = endedGuests.filter((each) => each.source.kind === 'Present');
   const isApart = onTarget.length > 0 && onSource.length > 0;
-  if (isApart && !ended.some(isGuestInError) && sinceApartMs < REGROUP_TIMEOUT_MS)
+  if (isApart && !endedGuests.some(isGuestInError) && sinceApartMs < REGROUP_TIMEOUT_MS)
     return { kind: 'Undecided', isApart };
 
-  const named = listVmids(companions);
-  const abnormal = ended.find((each) => each.outcome !== 'Succeeded' || !isStartedOnTarget(each));
-  if (abnormal === undefined)
-    return end('Succeeded', `Migrated by HA with ${named}, and started on ${target}.`);
-  const outcome = outcomeOf(ended);
-  if (outcome === 'Refused') return end(outcome, `With ${named}: ${lead.message}`);
-  const lost = ended.filter((each) => !onTarget.includes(each) && !onSource.includes(each));
+  const companionList = listVmids(companions);
+  const abnormalGuest = endedGuests.find((each) => each.outcome !== 'Succeeded' || !isStartedOnTarget(each));
+  if (abnormalGuest === undefined)
+    return end('Succeeded', `Migrated by HA with ${companionList}, and started on ${target}.`);
+  const outcome = groupOutcome(endedGuests);
+  if (outcome === 'Refused') return end(outcome, `With ${companionList}: ${lead.message}`);
+  const lostGuests = endedGuests.filter((each) => !onTarget.includes(each) && !onSource.includes(each));
   const places = [
     [target, onTarget],
     [source, onSource],
-    ['neither node', lost],
+    ['neither node', lostGuests],
   ] as const;
-  const where = places.flatMap(([node, some]) =>
-    some.length === 0 ? [] : [`On ${node}: ${listVmids(some)}`],
+  const placeTexts = places.flatMap(([node, group]) =>
+    group.length === 0 ? [] : [`On ${node}: ${listVmids(group)}`],
   );
-  const reported = ended.find((each) => each.outcome === 'Failed') ?? abnormal;
-  return end(outcome, `${where.join('; ')}. Guest ${reported.vmid}: ${reported.message}`);
+  const reportedGuest = endedGuests.find((each) => each.outcome === 'Failed') ?? abnormalGuest;
+  return end(outcome, `${placeTexts.join('; ')}. Guest ${reportedGuest.vmid}: ${reportedGuest.message}`);
 }
 
 function listVmids(guests: readonly GuestFindings[]): string {
   return abbreviateList(guests.map(({ vmid }) => String(vmid)));
 }
 
-function outcomeOf(ended: readonly EndedGuest[]): OutcomeName {
-  const outcomes = new Set(ended.map(({ outcome }) => outcome));
-  const [only] = outcomes;
-  if (outcomes.size === 1 && only !== undefined) return only;
+function groupOutcome(guests: readonly EndedGuest[]): OutcomeName {
+  const outcomes = new Set(guests.map(({ outcome }) => outcome));
+  const [firstOutcome] = outcomes;
+  if (outcomes.size === 1 && firstOutcome !== undefined) return firstOutcome;
   return outcomes.has('Unknown') && !outcomes.has('Failed') ? 'Unknown' : 'Failed';
 }
 

@@ -46,11 +46,11 @@ function belongsToRun(
   run: ListedRun,
   { history = [], runs = [] }: HistoryRecord,
 ): boolean {
-  const start = Date.parse(run.startTime);
+  const runStart = Date.parse(run.startTime);
   const isOfLaterRun = runs.some((other) => {
     const otherStart = Date.parse(other.startTime);
-    return otherStart > start && task.startTime >= otherStart && hasMove(other, move);
+    return otherStart > runStart && task.startTime >= otherStart && hasMove(other, move);
   });
   const isRecorded = history.some(({ upid }) => upid === task.upid);
-  return task.startTime >= start - MAX_NODE_CLOCK_SKEW_MS && !isOfLaterRun && !isRecorded;
+  return task.startTime >= runStart - MAX_NODE_CLOCK_SKEW_MS && !isOfLaterRun && !isRecorded;
 }

@@ -49,8 +49,8 @@ export async function readGuestState(
   reading: PresentGuest,
   since: number,
 ): Promise<GuestState> {
-  const evident = evidentState(reading);
-  if (evident) return evident;
+  const state = evidentState(reading);
+  if (state) return state;
   const cause = await proxmox.readDownCause(guest, since, signal);
   switch (cause.kind) {
     case 'Intended':

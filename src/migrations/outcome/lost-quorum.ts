@@ -21,27 +21,27 @@ export function endAfterLostQuorum(
 ): MigrationEnd {
   const onSource = guests.flatMap(({ source }) => (source.kind === 'Present' ? [source] : []));
   if (onSource.length < guests.length) return end;
-  const isPassing = !keepsLosingQuorum(context);
-  const locked = onSource.find(({ lock }) => lock !== undefined);
-  const excused = { ...end, ...(isPassing && { metPassingQuorumLoss: true as const }) };
-  if (locked) {
-    const message = `The quorum was lost during the migration. The guest was on its source (${locked.status}, locked).`;
-    return { ...excused, message };
+  const isTransient = !keepsLosingQuorum(context);
+  const lockedGuest = onSource.find(({ lock }) => lock !== undefined);
+  const excusedEnd = { ...end, ...(isTransient && { metPassingQuorumLoss: true as const }) };
+  if (lockedGuest) {
+    const message = `The quorum was lost during the migration. The guest was on its source (${lockedGuest.status}, locked).`;
+    return { ...excusedEnd, message };
   }
   const wasShutDown = entry.type === 'lxc' && wasRunning(entry) && guests.length > 0;
   const fate = wasShutDown ? 'The container was shut down, and stays' : 'The guest stays';
-  const message = `The quorum was lost${isPassing ? '' : ' again'} as the migration began. ${fate} on its source.`;
-  return { ...excused, outcome: isPassing ? 'NotStarted' : end.outcome, message };
+  const message = `The quorum was lost${isTransient ? '' : ' again'} as the migration began. ${fate} on its source.`;
+  return { ...excusedEnd, outcome: isTransient ? 'NotStarted' : end.outcome, message };
 }
 
 /** Whether a guest has used up its repeats since the last success. The history outlasts a restart, but may be too short. */
 function keepsLosingQuorum({ record, scratch }: TrackingContext): boolean {
   const { history = [] } = record.status;
   const lastSuccess = history.findIndex(({ outcome }) => outcome === 'Succeeded');
-  const stored = (lastSuccess === -1 ? history : history.slice(0, lastSuccess))
+  const storedVmids = (lastSuccess === -1 ? history : history.slice(0, lastSuccess))
     .filter(({ outcome }) => outcome === 'NotStarted')
     .map(({ vmid }) => vmid);
-  return [stored, scratch.repeatedVmids ?? []].some((vmids) =>
+  return [storedVmids, scratch.repeatedVmids ?? []].some((vmids) =>
     [...Map.groupBy(vmids, (vmid) => vmid).values()].some(({ length }) => length >= MAX_REPEATS),
   );
 }

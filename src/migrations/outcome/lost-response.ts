@@ -42,15 +42,15 @@ export type LostResponseVerdict =
 
 export function evaluateLostResponse(findings: LostResponseFindings): LostResponseVerdict {
   const { newerTasks, ownTask, matchesTarget, waitedMs, quietMs } = findings;
-  const foreign = newerTasks.find(
+  const rival = newerTasks.find(
     (task) => task.user !== ownTask?.user && !isStartedByHa(task, ownTask, newerTasks),
   );
   // Also accept a finished task whose log names no target. Such a task either failed early or lost its log,
   // and its exit status is evaluated later.
   if (ownTask && (matchesTarget ?? !ownTask.running))
     return { kind: 'Found', upid: ownTask.upid, startTime: ownTask.startTime };
-  if (foreign)
-    return superseded(withoutBackticks(`${foreign.user} migrated the guest meanwhile (${foreign.upid})`));
+  if (rival)
+    return superseded(withoutBackticks(`${rival.user} migrated the guest meanwhile (${rival.upid})`));
   if (ownTask && matchesTarget === false)
     return superseded(`another migration of the guest was started meanwhile (${ownTask.upid})`);
   // If our task has not logged its target yet, keep waiting until the target appears or the task ends.

@@ -73,8 +73,8 @@ async function readHaRequest(
   // even if they belong to different guests. If our request has no UPID, compare start times instead.
   const since = entry.upid === undefined ? Date.parse(entry.intentTime) : 0;
   const newerTasks = tasksNewerThan(entry.upid, tasks).filter(({ startTime }) => startTime >= since);
-  const newest = newerTasks.at(-1);
-  const reading = newest && (await proxmox.readTask(newest.upid, signal));
+  const newestTask = newerTasks.at(-1);
+  const reading = newestTask && (await proxmox.readTask(newestTask.upid, signal));
   const end = reading?.kind === 'Stopped' ? reading : undefined;
   const arrivedTime = entryScratch(scratch, entry.id).arrivals.get(guest.vmid);
   return {

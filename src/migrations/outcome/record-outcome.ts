@@ -69,8 +69,8 @@ export async function recordProgress(
  * pages are being sent repeatedly, so a percentage would be misleading.
  */
 function withProgress(entry: MigrationEntry, change: Progress): MigrationEntry {
-  const { progress, ...changed } = { ...entry, ...change };
-  return changed.notConverging || progress === undefined ? changed : { ...changed, progress };
+  const { progress, ...fields } = { ...entry, ...change };
+  return fields.notConverging || progress === undefined ? fields : { ...fields, progress };
 }
 
 /**
@@ -84,13 +84,13 @@ export async function recordEnd(
 ): Promise<void> {
   const { historyLimit, cooldownMs } = limits();
   // The watch is stored first, because a crash after the outcome's write would otherwise lose it.
-  const watched = watchedAfter(entry, end, purpose, scratch.entries.get(entry.id)?.arrivals);
-  if (guestWatch.history) await guestWatch.history.addEnded(toHistoryEntry(entry, end), watched);
-  else if (watched.length > 0) await guestWatch.store((lists) => withWatched(lists, watched));
+  const guests = watchedAfter(entry, end, purpose, scratch.entries.get(entry.id)?.arrivals);
+  if (guestWatch.history) await guestWatch.history.addEnded(toHistoryEntry(entry, end), guests);
+  else if (guests.length > 0) await guestWatch.store((lists) => withWatched(lists, guests));
   await record.storeWithRetry((status) => {
-    const ended = withEnd(status, entry.id, end, historyLimit);
+    const nextStatus = withEnd(status, entry.id, end, historyLimit);
     // If the entry is gone, an earlier write has already stored the outcome and the cooldowns.
-    return ended === status ? status : withConsequences(ended, entry, end, cooldownMs, clock.now());
+    return nextStatus === status ? status : withConsequences(nextStatus, entry, end, cooldownMs, clock.now());
   });
   scratch.entries.delete(entry.id);
   if (entry.upid !== undefined) scratch.ended.add(entry.upid);
@@ -111,11 +111,11 @@ function withConsequences<S extends MigrationRecord>(
   // A stopped guest's migration does not prove that guests can start on the target node, so it does not
   // reset that node's failure count.
   const isInconclusive = hasSucceeded ? !wasRunning(entry) : end.metPassingQuorumLoss;
-  let next = isInconclusive ? status : withTargetOutcome(status, entry.target, end);
-  next = withHardToMigrateGuests(next, entry, end, now);
-  for (const guest of movedGuests(entry)) next = withCooldown(next, guest, end.outcome, cooldownMs, now);
+  let record = isInconclusive ? status : withTargetOutcome(status, entry.target, end);
+  record = withHardToMigrateGuests(record, entry, end, now);
+  for (const guest of movedGuests(entry)) record = withCooldown(record, guest, end.outcome, cooldownMs, now);
   const moves = guestMovesOf(entry).map((move) => ({ ...move, millisecondsAgo: 0 }));
-  return hasSucceeded ? withDepartures(next, moves, now) : next;
+  return hasSucceeded ? withDepartures(record, moves, now) : record;
 }
 
 /**
@@ -136,6 +136,6 @@ function recordInRun(scratch: MigrationScratch, entry: MigrationEntry, end: Migr
     scratch.run = { ...run, remaining };
     return;
   }
-  const ended = guestMovesOf(entry).map((move) => ({ ...move, succeeded: outcome === 'Succeeded', endTime }));
-  scratch.run = { ...run, waitsUntil: undefined, ended: [...run.ended, ...ended] };
+  const moves = guestMovesOf(entry).map((move) => ({ ...move, succeeded: outcome === 'Succeeded', endTime }));
+  scratch.run = { ...run, waitsUntil: undefined, ended: [...run.ended, ...moves] };
 }

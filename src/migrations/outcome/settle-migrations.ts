@@ -38,19 +38,19 @@ export async function settleMigrations(context: TrackingContext): Promise<void> 
   // Drop the in-memory state of any migration that a user has removed from the status.
   for (const id of scratch.entries.keys())
     if (!entries.some((entry) => entry.id === id)) scratch.entries.delete(id);
-  let forbidden: OperatorError | undefined;
+  let forbiddenError: OperatorError | undefined;
   for (const entry of entries) {
     try {
       await settleEntry(context, entry);
       const entryState = scratch.entries.get(entry.id);
       if (entryState) entryState.pollError = undefined;
     } catch (error) {
-      if (isOperatorError(error, 'Forbidden')) forbidden ??= error;
+      if (isOperatorError(error, 'Forbidden')) forbiddenError ??= error;
       else if (isLocalError(error)) await handlePollError(context, entry, error);
       else throw error;
     }
   }
-  if (forbidden) throw forbidden;
+  if (forbiddenError) throw forbiddenError;
 }
 
 /** How long to wait for an unreachable node. A reboot usually takes less time. */
@@ -77,7 +77,7 @@ async function handlePollError(
     code: error.code,
     nextCheckTime: now < nextCheckTime ? nextCheckTime : now + GIVE_UP_CHECK_INTERVAL_MS,
   };
-  const message = now < nextCheckTime ? undefined : await giveUpReason(context, entry);
+  const message = now < nextCheckTime ? undefined : await readGiveUpReason(context, entry);
   const proxmoxTime = await context.proxmox.readTime(context.signal);
   if (message !== undefined)
     await recordEnd(context, entry, { outcome: 'Unknown', message, endTime: proxmoxTime });
@@ -88,9 +88,12 @@ async function handlePollError(
  * Returns the reason to stop tracking a migration that cannot be polled, or undefined if it may still be
  * running.
  */
-async function giveUpReason(context: TrackingContext, entry: MigrationEntry): Promise<string | undefined> {
+async function readGiveUpReason(
+  context: TrackingContext,
+  entry: MigrationEntry,
+): Promise<string | undefined> {
   const { source, target } = entry;
-  if (await hasLeftSource(context, entry))
+  if (await readHasLeft(context, entry))
     return `The guest has left ${source}, but ${target} does not respond: look for the guest there.`;
   const { cluster, quorate } = await context.readInventory(context.signal);
   const node = cluster.nodes.find(({ name }) => name === source);
@@ -101,7 +104,7 @@ async function giveUpReason(context: TrackingContext, entry: MigrationEntry): Pr
 }
 
 /** Whether the source node is reachable and no longer hosts any of the migration's guests. */
-async function hasLeftSource({ proxmox, signal }: TrackingContext, entry: MigrationEntry): Promise<boolean> {
+async function readHasLeft({ proxmox, signal }: TrackingContext, entry: MigrationEntry): Promise<boolean> {
   try {
     for (const guest of movedGuests(entry)) {
       if ((await proxmox.readGuest(onSource(entry, guest), signal)).kind === 'Present') return false;
@@ -194,7 +197,7 @@ async function findTask(context: TrackingContext, entry: MigrationEntry): Promis
     waitedMs: time - Date.parse(entry.intentTime),
     quietMs: time - (scratch.quietSince ?? time),
   });
-  if (verdict.kind === 'Silent') return await evaluateRequest(context, entry, { by: 'None' }, proxmoxTime);
+  if (verdict.kind === 'Silent') return await pollEndedRequest(context, entry, { by: 'None' }, proxmoxTime);
   if (verdict.kind !== 'Found') return { verdict, proxmoxTime };
   context.logger.info({ migration: entry, upid: verdict.upid }, 'Found the task of migration');
   await context.record.storeWithRetry((status) => withTask(status, entry.id, verdict));
@@ -214,7 +217,7 @@ async function pollTask(context: TrackingContext, entry: MigrationEntry, upid: s
   }
   const end = reading.kind === 'Stopped' ? reading : { exitStatus: undefined, errorText: undefined };
   if (!isRequestToHa(upid)) {
-    const result = await evaluateRequest(context, entry, { by: 'Task', ...end }, proxmoxTime);
+    const result = await pollEndedRequest(context, entry, { by: 'Task', ...end }, proxmoxTime);
     return reading.kind === 'Stopped' ? { ...result, impacts: [reading, ...(result.impacts ?? [])] } : result;
   }
   const rejection = haRejection(end);
@@ -223,7 +226,7 @@ async function pollTask(context: TrackingContext, entry: MigrationEntry, upid: s
     : await pollHaMigration(context, entry, proxmoxTime);
 }
 
-async function evaluateRequest(
+async function pollEndedRequest(
   context: TrackingContext,
   entry: MigrationEntry,
   request: RequestEnd,
@@ -260,6 +263,6 @@ async function pollHaMigration(
   }
   const impacts = guests.flatMap(({ request }) => (request.by === 'HA' ? (request.impact ?? []) : []));
   // The guests of a group have a task each, so no task's progress is that of the migration.
-  const copy = guests.length === 1 && impacts[0] && trackProgress(entry, impacts[0], scratch);
-  return { verdict, impacts, guests, progress: { state: 'Queued', ...copy }, proxmoxTime };
+  const copyProgress = guests.length === 1 && impacts[0] && trackProgress(entry, impacts[0], scratch);
+  return { verdict, impacts, guests, progress: { state: 'Queued', ...copyProgress }, proxmoxTime };
 }

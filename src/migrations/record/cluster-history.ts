@@ -27,8 +27,8 @@ export function historyRecordOf({ history, reboots = [], runs = [] }: HistoryRec
 
 /** Returns the status with the record's fields in place of its own. */
 export function withHistoryRecord(status: PveClusterStatus, record: HistoryRecord): PveClusterStatus {
-  const { history: _, reboots: __, runs: ___, ...others } = status;
-  return { ...others, ...historyRecordOf(record) };
+  const { history: _, reboots: __, runs: ___, ...otherFields } = status;
+  return { ...otherFields, ...historyRecordOf(record) };
 }
 
 export function runOf({ runs = [] }: HistoryRecord, { ownerUid }: RunOwner): ListedRun | undefined {
@@ -52,13 +52,13 @@ export function withRun(
   moves: readonly GuestMove[],
   proxmoxTime: number,
 ): HistoryRecord {
-  const unique = new Map(
+  const uniqueMoves = new Map(
     moves.map(({ vmid, source, target }) => [`${vmid} ${source}`, { vmid, source, target }]),
   );
   const run: ListedRun = {
     ...owner,
     startTime: runOf(record, owner)?.startTime ?? formatTime(proxmoxTime),
-    moves: [...unique.values()].slice(0, CLUSTER_LIMITS['runs[].moves']),
+    moves: [...uniqueMoves.values()].slice(0, CLUSTER_LIMITS['runs[].moves']),
   };
   const { runs = [] } = withoutRun(record, owner);
   return { ...record, runs: [...runs, run].slice(-CLUSTER_LIMITS.runs) };
@@ -83,16 +83,18 @@ function isSameMigration(one: MigrationIds, other: MigrationIds): boolean {
 /** Adds a migration to the history or updates it there, and removes its guest from its run. */
 export function withEnded(record: HistoryRecord, recorder: RunOwner, entry: HistoryEntry): HistoryRecord {
   const { history = [], runs = [] } = record;
-  const known = history.find((other) => isSameMigration(entry, other));
+  const oldEntry = history.find((other) => isSameMigration(entry, other));
   // A migration that is only in another owner's run was adopted from that owner.
-  const candidates = known ? [] : runs.filter((each) => hasMove(each, entry));
+  const candidates = oldEntry ? [] : runs.filter((each) => hasMove(each, entry));
   const run = runOf({ runs: candidates }, recorder) ?? candidates.at(-1);
-  const added = { ...known, ...entry, owner: (known ?? run ?? recorder).owner };
-  const rest = run && { ...run, moves: run.moves.filter(({ vmid }) => vmid !== entry.vmid) };
+  const newEntry = { ...oldEntry, ...entry, owner: (oldEntry ?? run ?? recorder).owner };
+  const newRun = run && { ...run, moves: run.moves.filter(({ vmid }) => vmid !== entry.vmid) };
   return {
     ...record,
-    history: mergeMigrations([[added], history]).slice(0, CLUSTER_LIMITS.history),
-    runs: runs.map((each) => (rest && each === run ? rest : each)).filter(({ moves }) => moves.length > 0),
+    history: mergeMigrations([[newEntry], history]).slice(0, CLUSTER_LIMITS.history),
+    runs: runs
+      .map((each) => (newRun && each === run ? newRun : each))
+      .filter(({ moves }) => moves.length > 0),
   };
 }
 
@@ -100,8 +102,8 @@ export function withEnded(record: HistoryRecord, recorder: RunOwner, entry: Hist
 export function mergeMigrations(
   lists: readonly (readonly ClusterHistoryEntry[])[],
 ): readonly ClusterHistoryEntry[] {
-  const merged: ClusterHistoryEntry[] = [];
+  const entries: ClusterHistoryEntry[] = [];
   for (const list of lists)
-    merged.push(...list.filter((entry) => !merged.some((other) => isSameMigration(entry, other))));
-  return merged.sort(descending(({ endTime }) => Date.parse(endTime)));
+    entries.push(...list.filter((entry) => !entries.some((other) => isSameMigration(entry, other))));
+  return entries.sort(descending(({ endTime }) => Date.parse(endTime)));
 }

@@ -46,12 +46,12 @@ export function cooldownEndTimes(
   cooldowns: readonly CooldownEntry[],
   now: number,
 ): ReadonlyMap<number, number> {
-  const ends = new Map<number, number>();
+  const endTimes = new Map<number, number>();
   for (const { vmid, until } of cooldowns) {
     const end = Date.parse(until);
-    if (end > (ends.get(vmid) ?? now)) ends.set(vmid, end);
+    if (end > (endTimes.get(vmid) ?? now)) endTimes.set(vmid, end);
   }
-  return ends;
+  return endTimes;
 }
 
 /**
@@ -63,11 +63,11 @@ export function cappedCooldowns(
   cooldownMs: number,
   now: number,
 ): readonly CooldownEntry[] {
-  const capped = cooldowns.map((entry) => {
+  const entries = cooldowns.map((entry) => {
     const latestEnd = now + cooldownDurationMs(entry.failures, cooldownMs);
     return Date.parse(entry.until) > latestEnd ? { ...entry, until: formatTime(latestEnd) } : entry;
   });
-  return liveCooldowns({ cooldowns: capped }, now);
+  return liveCooldowns({ cooldowns: entries }, now);
 }
 
 /**
@@ -95,15 +95,15 @@ export function withCooldown<S extends MigrationRecord>(
   cooldownMs: number,
   now: number,
 ): S {
-  const live = liveCooldowns(status, now);
+  const liveEntries = liveCooldowns(status, now);
   // Set no cooldown for a migration that never started, because the guest was not affected.
-  if (outcome === 'NotStarted') return { ...status, cooldowns: live };
-  const others = live.filter((entry) => entry.vmid !== vmid);
-  const failedBefore = live.find((entry) => entry.vmid === vmid)?.failures ?? 0;
-  const failures = isFailure(outcome) ? Math.min(failedBefore + 1, POLICY_LIMITS['cooldowns[].failures']) : 0;
+  if (outcome === 'NotStarted') return { ...status, cooldowns: liveEntries };
+  const otherEntries = liveEntries.filter((entry) => entry.vmid !== vmid);
+  const oldFailures = liveEntries.find((entry) => entry.vmid === vmid)?.failures ?? 0;
+  const failures = isFailure(outcome) ? Math.min(oldFailures + 1, POLICY_LIMITS['cooldowns[].failures']) : 0;
   const durationMs = cooldownDurationMs(failures, cooldownMs);
   const entry: CooldownEntry = { vmid, type, until: formatTime(now + durationMs), failures };
-  const cooldowns = durationMs > 0 ? [entry, ...others].slice(0, MAX_COOLDOWNS) : others;
+  const cooldowns = durationMs > 0 ? [entry, ...otherEntries].slice(0, MAX_COOLDOWNS) : otherEntries;
   return { ...status, cooldowns };
 }
 
@@ -122,16 +122,16 @@ export function withForeignMoves<S extends MigrationRecord>(
   now: number,
 ): S {
   const { cooldowns = [] } = status;
-  const active = cooldownEndTimes(cooldowns, now);
-  const added = new Map<number, CooldownEntry>();
+  const endTimes = cooldownEndTimes(cooldowns, now);
+  const newEntries = new Map<number, CooldownEntry>();
   for (const { vmid, millisecondsAgo } of moves.toSorted(ascending((move) => move.millisecondsAgo))) {
     const end = now + cooldownMs - Math.max(0, millisecondsAgo);
-    if (end <= now || active.has(vmid) || added.has(vmid)) continue;
-    added.set(vmid, { vmid, until: formatTime(end), failures: 0 });
+    if (end <= now || endTimes.has(vmid) || newEntries.has(vmid)) continue;
+    newEntries.set(vmid, { vmid, until: formatTime(end), failures: 0 });
   }
-  if (added.size === 0) return status;
-  const others = cooldowns.filter(({ vmid }) => !added.has(vmid));
-  return { ...status, cooldowns: [...added.values(), ...others].slice(0, MAX_COOLDOWNS) };
+  if (newEntries.size === 0) return status;
+  const otherEntries = cooldowns.filter(({ vmid }) => !newEntries.has(vmid));
+  return { ...status, cooldowns: [...newEntries.values(), ...otherEntries].slice(0, MAX_COOLDOWNS) };
 }
 
 function cooldownDurationMs(failures: number, cooldownMs: number): number {

@@ -30,21 +30,21 @@ export function remainingDailyMigrations(status: MigrationRecord, limit: number,
 
 /** Returns when the limit allows a migration again, in milliseconds since the epoch. */
 export function nextDailyMigration(status: MigrationRecord, limit: number, now: number): number {
-  let newer = 0;
+  let total = 0;
   for (const { time, count } of liveCounts(status.dailyMigrations, now)) {
-    newer += count;
-    if (newer >= limit) return Date.parse(time) + DAY_MS;
+    total += count;
+    if (total >= limit) return Date.parse(time) + DAY_MS;
   }
   return now;
 }
 
 /** Records a migration as one that counts towards the limit, or as an exempt one. */
-export function withDailyMigration<S extends MigrationRecord>(status: S, counts: boolean, now: number): S {
-  const field = counts ? 'dailyMigrations' : 'exemptMigrations';
-  const [thisHour, earlier] = partition(
+export function withDailyMigration<S extends MigrationRecord>(status: S, isCounted: boolean, now: number): S {
+  const field = isCounted ? 'dailyMigrations' : 'exemptMigrations';
+  const [thisHour, earlierHours] = partition(
     liveCounts(status[field], now),
     ({ time }) => Math.floor(Date.parse(time) / HOUR_MS) === Math.floor(now / HOUR_MS),
   );
   const entry = { time: formatTime(now), count: 1 + sumBy(thisHour, ({ count }) => count) };
-  return { ...status, [field]: [entry, ...earlier].slice(0, POLICY_LIMITS.dailyMigrations) };
+  return { ...status, [field]: [entry, ...earlierHours].slice(0, POLICY_LIMITS.dailyMigrations) };
 }

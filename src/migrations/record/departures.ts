@@ -55,10 +55,10 @@ export function hasForgotten({ departures = [] }: MigrationRecord, time: number)
 }
 
 /** Returns the status with another record's departures. Of a guest's departures from one node, the last is kept. */
-export function mergeDepartures<S extends MigrationRecord>(status: S, added: readonly Departure[]): S {
+export function mergeDepartures<S extends MigrationRecord>(status: S, newEntries: readonly Departure[]): S {
   const timeOf = ({ time }: Departure) => Date.parse(time);
-  const all = [...added, ...(status.departures ?? [])].sort(descending(timeOf));
-  const groups = [...Map.groupBy(all, ({ vmid, node }) => `${vmid} ${node}`).values()];
+  const newestFirst = [...newEntries, ...(status.departures ?? [])].sort(descending(timeOf));
+  const groups = [...Map.groupBy(newestFirst, ({ vmid, node }) => `${vmid} ${node}`).values()];
   return { ...status, departures: groups.flatMap(([last]) => last ?? []).slice(0, POLICY_LIMITS.departures) };
 }
 
@@ -68,13 +68,13 @@ export function withDepartures<S extends MigrationRecord>(
   moves: readonly PastMove[],
   now: number,
 ): S {
-  const known = liveDepartures(status, now);
-  const added = moves.flatMap(({ vmid, source: node, millisecondsAgo }): readonly Departure[] => {
+  const entries = liveDepartures(status, now);
+  const newEntries = moves.flatMap(({ vmid, source: node, millisecondsAgo }): readonly Departure[] => {
     if (millisecondsAgo >= RETENTION_MS) return [];
     const time = now - Math.max(0, millisecondsAgo);
-    return hasDeparture({ departures: known }, { vmid, node }, time)
+    return hasDeparture({ departures: entries }, { vmid, node }, time)
       ? []
       : [{ vmid, node, time: formatTime(time) }];
   });
-  return added.length === 0 ? status : mergeDepartures({ ...status, departures: known }, added);
+  return newEntries.length === 0 ? status : mergeDepartures({ ...status, departures: entries }, newEntries);
 }

@@ -42,12 +42,12 @@ function hasLapsed(
 ) {
   const guest = isPlatformTie(kind) ? cluster.guests.find((each) => each.vmid === vmid) : undefined;
   if (guest === undefined) return false;
-  const isKnown = (node: string) => onlineNodes(cluster).some(({ name }) => name === node);
+  const isOnline = (node: string) => onlineNodes(cluster).some(({ name }) => name === node);
   const isBroken = platformTies(guest, home, guest.node, cluster).some((tie) => tie.kind === kind);
-  return isKnown(home) && isKnown(guest.node) && !isBroken;
+  return isOnline(home) && isOnline(guest.node) && !isBroken;
 }
 
-/** Returns a policy's entries whose maintenance is deleted. A maintenance that exists knows better. */
+/** Returns a policy's entries whose maintenance is deleted. While a maintenance exists, its own list counts. */
 export function outlivingEntries(
   { displaced = [] }: BalancePolicyStatus,
   maintenanceUids: readonly string[],
@@ -92,12 +92,12 @@ export function describeTieRisks(kinds: readonly NodeTie['kind'][]): string {
 
 /** @param isFull Whether the record has reached its limit, and so may have left guests out. */
 export function displacedCondition(
-  staying: readonly Displacement[],
+  entries: readonly Displacement[],
   cluster: Cluster,
   isFull: boolean,
   settings: TieTerms = {},
 ): ConditionUpdate {
-  if (staying.length === 0) return { type: 'GuestsDisplaced', status: 'Absent' };
+  if (entries.length === 0) return { type: 'GuestsDisplaced', status: 'Absent' };
   const overflow = isFull
     ? 'status.displaced is full, so check the other guests that were drained, too. '
     : '';
@@ -105,7 +105,7 @@ export function displacedCondition(
     type: 'GuestsDisplaced',
     status: 'True',
     reason: 'TieBroken',
-    message: overflow + describe(staying, cluster, settings),
+    message: overflow + homeAdvice(entries, cluster, settings),
   };
 }
 
@@ -117,11 +117,11 @@ export function describeBrokenTies({ home, ties }: Displacement): string {
 /** Names displaced guests with their risks, as a phrase. */
 export function describeDisplaced(
   displaced: readonly Displacement[],
-  known: readonly { readonly vmid: number; readonly name: string }[],
+  guests: readonly { readonly vmid: number; readonly name: string }[],
 ): string {
   const harms = [...Map.groupBy(displaced, describeBrokenTies)].map(([harm, entries]) => {
     const names = entries.map(
-      ({ vmid }) => `${known.find((each) => each.vmid === vmid)?.name ?? 'guest'} (${vmid})`,
+      ({ vmid }) => `${guests.find((each) => each.vmid === vmid)?.name ?? 'guest'} (${vmid})`,
     );
     return `${abbreviateList(names, 10)} ${harm}`;
   });
@@ -129,7 +129,7 @@ export function describeDisplaced(
 }
 
 /** The advice comes first, because a long message loses its end. */
-function describe(staying: readonly Displacement[], { guests }: Cluster, settings: TieTerms): string {
-  const kinds = unique(staying.flatMap(({ ties }) => ties));
-  return `Migrate these guests home, or accept the harm with \`${ignoreTiesTerm(settings, ...kinds)}\`: ${describeDisplaced(staying, guests)}.`;
+function homeAdvice(entries: readonly Displacement[], { guests }: Cluster, settings: TieTerms): string {
+  const kinds = unique(entries.flatMap(({ ties }) => ties));
+  return `Migrate these guests home, or accept the harm with \`${ignoreTiesTerm(settings, ...kinds)}\`: ${describeDisplaced(entries, guests)}.`;
 }

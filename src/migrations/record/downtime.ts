@@ -4,8 +4,8 @@ import { type Downtime, type GuestImpact, LONG_DOWNTIME_MS } from '../../proxmox
 
 /** Formats a Go-style duration that keeps milliseconds: `45ms`, `9.4s`. */
 export function formatDowntime(milliseconds: number): string {
-  const rounded = Math.round(milliseconds);
-  return rounded < 1_000 ? `${rounded}ms` : `${rounded / 1_000}s`;
+  const wholeMs = Math.round(milliseconds);
+  return wholeMs < 1_000 ? `${wholeMs}ms` : `${wholeMs / 1_000}s`;
 }
 
 /**

@@ -69,10 +69,10 @@ interface NodeFacts {
   readonly proxmoxTime: number;
 }
 
-export function findEmptying(inventory: Tasks, own: OwnWork, retry: RetryOptions = {}): Emptying {
+export function findEmptying(inventory: Tasks, ownWork: OwnWork, retry: RetryOptions = {}): Emptying {
   const { cluster, proxmoxTime } = inventory;
-  const stored = own.status.emptiedNodes ?? [];
-  const moves = foreignMoves(inventory, own).map((move) => ({
+  const stored = ownWork.status.emptiedNodes ?? [];
+  const moves = foreignMoves(inventory, ownWork).map((move) => ({
     ...move,
     user: shorten(move.user, POLICY_LIMITS['emptiedNodes[].user']),
   }));
@@ -81,8 +81,8 @@ export function findEmptying(inventory: Tasks, own: OwnWork, retry: RetryOptions
   const movesOf = ({ name }: ClusterNode) => [bySource, byTarget].flatMap((index) => index.get(name) ?? []);
   const nodes = cluster.nodes.map((node) => factsOf(node, stored, movesOf(node), inventory));
   // An endpoint that has been separated from the cluster lists only itself.
-  const unlisted = stored.filter(({ node }) => !nodes.some((facts) => facts.node === node));
-  const entries = [...nodes.flatMap(entriesOf), ...unlisted]
+  const unlistedEntries = stored.filter(({ node }) => !nodes.some((facts) => facts.node === node));
+  const entries = [...nodes.flatMap(emptyingEntries), ...unlistedEntries]
     .filter(({ time }) => isTimeNear(PAUSE_MS, Date.parse(time), proxmoxTime))
     .map((entry) => (retry.isRetried ? { ...entry, reopened: true } : entry))
     .sort(descending(({ time }) => Date.parse(time)))
@@ -90,11 +90,11 @@ export function findEmptying(inventory: Tasks, own: OwnWork, retry: RetryOptions
   const closures = nodes
     .filter(({ isOnline }) => isOnline)
     .flatMap((facts) => {
-      const ofNode = entries.filter(({ node }) => node === facts.node);
+      const nodeEntries = entries.filter(({ node }) => node === facts.node);
       return (
         duringBulkTask(facts, inventory) ??
-        duringMove(facts, ofNode) ??
-        afterMove(facts, ofNode, retry) ??
+        duringMove(facts, nodeEntries) ??
+        afterMove(facts, nodeEntries, retry) ??
         whileUnread(facts, inventory) ??
         []
       );
@@ -111,7 +111,7 @@ function factsOf(
   const isOnline = availability === 'Online';
   // The uptime of any other node may be stale, and would then pass for a boot.
   const bootTime = isOnline ? (listedBootTime(uptimeSeconds, proxmoxTime) ?? 0) : 0;
-  const counts = (time: number, maxAgeMs: number) =>
+  const stillCounts = (time: number, maxAgeMs: number) =>
     time > bootTime && isTimeNear(maxAgeMs, time, proxmoxTime);
   return {
     node: name,
@@ -119,9 +119,9 @@ function factsOf(
     guests: [...cluster.guests, ...cluster.unreadable].filter(({ node }) => node === name).length,
     stored: stored.filter(
       (entry) =>
-        entry.node === name && counts(Date.parse(entry.time), MAX_UNSEEN_MS) && !hasPaused(entry, moves),
+        entry.node === name && stillCounts(Date.parse(entry.time), MAX_UNSEEN_MS) && !hasPaused(entry, moves),
     ),
-    moves: moves.filter((move) => move.state === 'Running' || counts(move.endTime, PAUSE_MS)),
+    moves: moves.filter((move) => move.state === 'Running' || stillCounts(move.endTime, PAUSE_MS)),
     proxmoxTime,
   };
 }
@@ -142,17 +142,17 @@ function isTimeNear(milliseconds: number, time: number, proxmoxTime: number): bo
 }
 
 /** Returns an entry for each user who has taken a guest from the node. */
-function entriesOf(facts: NodeFacts): readonly EmptiedNode[] {
+function emptyingEntries(facts: NodeFacts): readonly EmptiedNode[] {
   const { node, stored } = facts;
-  const ended = facts.moves.filter((move) => move.state === 'Succeeded');
-  const left = ended.filter(({ source }) => source === node);
-  const arrived = ended.filter(({ source, target }) => target === node && source !== node);
-  const lastArrival = maxBy(arrived, ({ endTime }) => endTime)?.endTime ?? 0;
-  const byUser = Map.groupBy(left, ({ user }) => user);
-  return unique([...stored, ...left].map(({ user }) => user)).flatMap((user) => {
-    const earlier = stored.find((entry) => entry.user === user);
-    const last = maxBy(byUser.get(user) ?? [], ({ endTime }) => endTime);
-    const entry = last ? withDeparture(earlier, last, facts) : earlier;
+  const endedMoves = facts.moves.filter((move) => move.state === 'Succeeded');
+  const departures = endedMoves.filter(({ source }) => source === node);
+  const arrivals = endedMoves.filter(({ source, target }) => target === node && source !== node);
+  const lastArrival = maxBy(arrivals, ({ endTime }) => endTime)?.endTime ?? 0;
+  const byUser = Map.groupBy(departures, ({ user }) => user);
+  return unique([...stored, ...departures].map(({ user }) => user)).flatMap((user) => {
+    const oldEntry = stored.find((entry) => entry.user === user);
+    const lastMove = maxBy(byUser.get(user) ?? [], ({ endTime }) => endTime);
+    const entry = lastMove ? entryAfterMove(oldEntry, lastMove, facts) : oldEntry;
     if (entry === undefined) return [];
     const isReopened = lastArrival > Date.parse(entry.time);
     return withRefill(isReopened ? { ...entry, reopened: true } : entry, facts);
@@ -172,21 +172,21 @@ function isClosing({ until, reopened }: EmptiedNode, proxmoxTime: number): boole
   return !reopened && Date.parse(until) > proxmoxTime;
 }
 
-function withDeparture(
-  earlier: EmptiedNode | undefined,
+function entryAfterMove(
+  oldEntry: EmptiedNode | undefined,
   { user, endTime }: { readonly user: string; readonly endTime: number },
   { node, guests }: NodeFacts,
 ): EmptiedNode {
   const time = formatTime(endTime);
-  if (earlier && Date.parse(time) <= Date.parse(earlier.time)) return earlier;
-  if (earlier && isRoutine(earlier, endTime, guests)) return { ...earlier, time };
+  if (oldEntry && Date.parse(time) <= Date.parse(oldEntry.time)) return oldEntry;
+  if (oldEntry && isRoutine(oldEntry, endTime, guests)) return { ...oldEntry, time };
   return {
     node,
     user,
-    since: earlier?.since ?? time,
+    since: oldEntry?.since ?? time,
     time,
     until: formatTime(endTime + RECENT_MOVE_MS),
-    fewestGuests: Math.min(guests, earlier?.fewestGuests ?? POLICY_LIMITS['emptiedNodes[].fewestGuests']),
+    fewestGuests: Math.min(guests, oldEntry?.fewestGuests ?? POLICY_LIMITS['emptiedNodes[].fewestGuests']),
   };
 }
 
@@ -226,8 +226,8 @@ function afterMove(
   entries: readonly EmptiedNode[],
   { retryPhrase }: RetryOptions,
 ): NodeClosure | undefined {
-  const closing = entries.filter((each) => isClosing(each, proxmoxTime));
-  const entry = maxBy(closing, ({ until }) => Date.parse(until));
+  const closingEntries = entries.filter((each) => isClosing(each, proxmoxTime));
+  const entry = maxBy(closingEntries, ({ until }) => Date.parse(until));
   if (entry === undefined) return undefined;
   const wayOut = retryPhrase === undefined ? '' : `; to end that now, run ${retryPhrase}`;
   const reason = `receives no guests until ${entry.until} or its next boot, because ${withoutBackticks(entry.user)} has migrated a guest away and may be emptying it${wayOut}`;

@@ -43,15 +43,15 @@ export function withTargetOutcome<S extends MigrationRecord>(
 ): S {
   if (outcome === 'NotStarted' || outcome === 'Superseded') return status;
   const { failingTargets = [] } = status;
-  const before = failingTargets.find((each) => each.node === node);
-  const others = failingTargets.filter((each) => each !== before);
-  if (outcome === 'Succeeded') return before ? { ...status, failingTargets: others } : status;
+  const oldEntry = failingTargets.find((each) => each.node === node);
+  const otherEntries = failingTargets.filter((each) => each !== oldEntry);
+  if (outcome === 'Succeeded') return oldEntry ? { ...status, failingTargets: otherEntries } : status;
   const entry: FailingTarget = {
     node,
     since: formatTime(endTime),
-    failures: Math.min((before?.failures ?? 0) + 1, POLICY_LIMITS['failingTargets[].failures']),
+    failures: Math.min((oldEntry?.failures ?? 0) + 1, POLICY_LIMITS['failingTargets[].failures']),
   };
-  return { ...status, failingTargets: [entry, ...others].slice(0, POLICY_LIMITS.failingTargets) };
+  return { ...status, failingTargets: [entry, ...otherEntries].slice(0, POLICY_LIMITS.failingTargets) };
 }
 
 /** Returns the targets that still count as failing at `proxmoxTime`. */
@@ -73,22 +73,22 @@ export function withFailingTargets(
   proxmoxTime: number,
   untriedSources: readonly string[] = [],
 ): Cluster {
-  const avoided = stillFailing(targets, proxmoxTime).flatMap((each) => {
+  const avoidedNodes = stillFailing(targets, proxmoxTime).flatMap((each) => {
     const why = avoidanceReason(each, proxmoxTime);
     return why === undefined ? [] : [{ ...each, why }];
   });
-  const [closed, reopened] = partition(
-    avoided,
+  const [closedNodes, reopenedNodes] = partition(
+    avoidedNodes,
     ({ since }) => untriedSources.length === 0 || isRecent(Date.parse(since), proxmoxTime, BACKOFF_BASE_MS),
   );
-  const closedTargets = reopened.map(({ node, why }) => ({ node, why }));
+  const closedTargets = reopenedNodes.map(({ node, why }) => ({ node, why }));
   const guests = cluster.guests.map((guest) =>
-    reopened.length === 0 || untriedSources.includes(guest.node) ? guest : { ...guest, closedTargets },
+    reopenedNodes.length === 0 || untriedSources.includes(guest.node) ? guest : { ...guest, closedTargets },
   );
   return closeNodes(
     { ...cluster, guests },
     'FailingTarget',
-    ({ name }) => closed.findLast(({ node }) => node === name)?.why,
+    ({ name }) => closedNodes.findLast(({ node }) => node === name)?.why,
   );
 }
 
@@ -116,12 +116,12 @@ export function avoidedUntil(
   node: string,
   proxmoxTime: number,
 ): number | undefined {
-  const ends = stillFailing(targets, proxmoxTime)
+  const endTimes = stillFailing(targets, proxmoxTime)
     .filter((target) => target.node === node && isFailingRepeatedly(target))
     .map(
       ({ since, failures }) =>
         Date.parse(since) + exponentialBackoff(failures - FAILURE_THRESHOLD, BACKOFF_BASE_MS, MAX_BACKOFF_MS),
     );
-  const end = Math.max(...ends);
+  const end = Math.max(...endTimes);
   return end > proxmoxTime ? end : undefined;
 }

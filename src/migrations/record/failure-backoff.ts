@@ -22,16 +22,16 @@ const MAX_GAP_MS = 172_800_000;
  */
 export function failureBackoff({ history = [], failingTargets }: MigrationRecord, proxmoxTime: number) {
   if (failingTargets?.length === 0) return undefined;
-  const failed = consecutiveFailures(history);
-  const failures = failed.length;
+  const series = consecutiveFailures(history);
+  const failures = series.length;
   const isWidespread = (['vmid', 'target'] as const).every((key) =>
-    failed.some((each) => each[key] !== failed[0]?.[key]),
+    series.some((each) => each[key] !== series[0]?.[key]),
   );
   if (failures < FAILURE_THRESHOLD || !isWidespread) return undefined;
-  const ends = failed.map(({ endTime }) => Date.parse(endTime) || 0);
-  const last = latestPastTime(ends, proxmoxTime);
-  if (last === undefined) return undefined;
-  const until = last + exponentialBackoff(failures - FAILURE_THRESHOLD, BACKOFF_BASE_MS, MAX_BACKOFF_MS);
+  const endTimes = series.map(({ endTime }) => Date.parse(endTime) || 0);
+  const lastEnd = latestPastTime(endTimes, proxmoxTime);
+  if (lastEnd === undefined) return undefined;
+  const until = lastEnd + exponentialBackoff(failures - FAILURE_THRESHOLD, BACKOFF_BASE_MS, MAX_BACKOFF_MS);
   return until > proxmoxTime ? { failures, until } : undefined;
 }
 
@@ -41,13 +41,13 @@ export function failureBackoff({ history = [], failingTargets }: MigrationRecord
  */
 function consecutiveFailures(history: readonly HistoryEntry[]): readonly HistoryEntry[] {
   const workingSources = new Set<string>();
-  const failed: HistoryEntry[] = [];
+  const series: HistoryEntry[] = [];
   for (const entry of history) {
-    if (entry.outcome === 'Succeeded' && entry.source === failed[0]?.source) break;
+    if (entry.outcome === 'Succeeded' && entry.source === series[0]?.source) break;
     if (entry.outcome === 'Succeeded') workingSources.add(entry.source);
     if (!isFailure(entry.outcome) || workingSources.has(entry.source)) continue;
-    if (Date.parse(failed.at(-1)?.endTime ?? entry.endTime) - Date.parse(entry.endTime) > MAX_GAP_MS) break;
-    failed.push(entry);
+    if (Date.parse(series.at(-1)?.endTime ?? entry.endTime) - Date.parse(entry.endTime) > MAX_GAP_MS) break;
+    series.push(entry);
   }
-  return failed;
+  return series;
 }

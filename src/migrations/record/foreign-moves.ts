@@ -29,14 +29,15 @@ export function foreignMoves(
 ): readonly ListedMigration[] {
   const inFlight = allInFlight(status, others).flatMap(guestMovesOf);
   // A migration also counts as failed if its task has succeeded, but the guest is unwell.
-  const ended = [...(status.history ?? []), ...others.history]
+  const pastMoves = [...(status.history ?? []), ...others.history]
     .filter(({ outcome }) => outcome === 'Succeeded' || outcome === 'Failed')
     .flatMap((entry) => guestMovesOf(entry).map((move) => ({ ...move, endTime: Date.parse(entry.endTime) })));
 
-  function isOurs(move: ListedMigration): boolean {
+  function isOurMove(move: ListedMigration): boolean {
     const { vmid, source, startTime } = move;
-    const isSame = (ours: GuestMove) => ours.vmid === vmid && ours.source === source;
-    if (inFlight.some(isSame) || ended.some((ours) => isSame(ours) && ours.endTime >= startTime)) return true;
+    const isSame = (each: GuestMove) => each.vmid === vmid && each.source === source;
+    if (inFlight.some(isSame) || pastMoves.some((each) => isSame(each) && each.endTime >= startTime))
+      return true;
     if (move.user !== user) return false;
     const time = startTime - proxmoxTime + now;
     return (
@@ -45,7 +46,7 @@ export function foreignMoves(
   }
 
   return listedMigrations.filter(
-    (move) => (move.cause === 'User' || move.cause === 'Companion') && !isOurs(move),
+    (move) => (move.cause === 'User' || move.cause === 'Companion') && !isOurMove(move),
   );
 }
 

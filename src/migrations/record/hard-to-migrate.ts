@@ -32,8 +32,8 @@ export function withHardToMigrateGuests<S extends MigrationRecord>(
 ): S {
   if (!entry.notConverging && !end.notConverging && !isLongDowntime(end.downtime)) return status;
   const until = formatTime(now + HARD_TO_MIGRATE_DAYS * DAY_MS);
-  const added = movedGuests(entry).flatMap(({ vmid, type }) => (type === 'qemu' ? { vmid, until } : []));
-  return mergeHardToMigrate(status, added, now);
+  const entries = movedGuests(entry).flatMap(({ vmid, type }) => (type === 'qemu' ? { vmid, until } : []));
+  return mergeHardToMigrate(status, entries, now);
 }
 
 /** Adds the guests that came to harm after a migration. A lock, or a node that went down, is not the guest's weakness. */
@@ -42,35 +42,37 @@ export function withHarmedAsHardToMigrate<S extends MigrationRecord>(
   harmed: readonly HarmedGuest[],
   now: number,
 ): S {
-  const added = harmed
+  const entries = harmed
     .filter((guest) => !isStartedByReboot(guest) && guest.state !== 'Locked' && !guest.nodeWentDown)
     .map(({ vmid, harmTime }) => ({
       vmid,
       until: formatTime(Date.parse(harmTime) + HARD_TO_MIGRATE_DAYS * DAY_MS),
     }));
-  return added.length === 0 ? status : mergeHardToMigrate(status, added, now);
+  return entries.length === 0 ? status : mergeHardToMigrate(status, entries, now);
 }
 
-export function mergeHardToMigrate<S extends MigrationRecord>(status: S, added: Entries, now: number): S {
-  const hardToMigrate = liveEntries([...(status.hardToMigrate ?? []), ...added], now);
+export function mergeHardToMigrate<S extends MigrationRecord>(status: S, entries: Entries, now: number): S {
+  const hardToMigrate = liveEntries([...(status.hardToMigrate ?? []), ...entries], now);
   return hardToMigrate.length === 0 && !status.hardToMigrate ? status : { ...status, hardToMigrate };
 }
 
 /** Keeps each guest's latest entry, and drops expired entries. */
 function liveEntries(entries: Entries, now: number): Entries {
-  const live = entries
+  const newestFirst = entries
     .filter(({ until }) => Date.parse(until) > now)
     .sort(descending(({ until }) => Date.parse(until)));
-  const latest = [...Map.groupBy(live, ({ vmid }) => vmid).values()].flatMap(([first]) => first ?? []);
-  return latest.slice(0, POLICY_LIMITS.hardToMigrate);
+  const perGuest = [...Map.groupBy(newestFirst, ({ vmid }) => vmid).values()].flatMap(
+    ([first]) => first ?? [],
+  );
+  return perGuest.slice(0, POLICY_LIMITS.hardToMigrate);
 }
 
 /** Marks the listed guests for the planner. A stopped guest moves without a pause and without harm, so it is not marked. */
 export function markHardToMigrate(cluster: Cluster, entries: Entries, now: number): Cluster {
-  const ends = new Map(liveEntries(entries, now).map(({ vmid, until }) => [vmid, until]));
-  if (ends.size === 0) return cluster;
+  const endTimes = new Map(liveEntries(entries, now).map(({ vmid, until }) => [vmid, until]));
+  if (endTimes.size === 0) return cluster;
   const guests = cluster.guests.map((guest) => {
-    const until = guest.status !== 'stopped' ? ends.get(guest.vmid) : undefined;
+    const until = guest.status !== 'stopped' ? endTimes.get(guest.vmid) : undefined;
     return until === undefined ? guest : { ...guest, hardToMigrateUntil: until };
   });
   return { ...cluster, guests };

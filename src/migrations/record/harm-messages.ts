@@ -70,7 +70,7 @@ const HARM_KINDS: Readonly<Record<HarmedGuest['state'], HarmKind>> = {
 };
 
 /** Returns the state as a phrase that follows the guest's name, such as "is stopped and locked on pve2". */
-function describeState(
+function describeHarmState(
   { state, locked, node }: HarmOnNode,
   tense: 'phrase' | 'pastPhrase' = 'phrase',
 ): string {
@@ -101,7 +101,7 @@ export function haResetCommands({
 /** Returns the message of a history entry whose guest was harmed. It has no advice, because it outlives the harm. */
 export function describeOutcome(guest: HarmOnNode): string {
   return present([
-    `The guest ${describeState(guest, 'pastPhrase')}.`,
+    `The guest ${describeHarmState(guest, 'pastPhrase')}.`,
     guest.detail && `It did not start (${guest.detail}).`,
   ]).join(' ');
 }
@@ -111,7 +111,7 @@ function describeFate(guest: HarmedGuest): string {
   const { vmid, name, source, target } = guest;
   const from = source === undefined ? '' : ` from ${source}`;
   const cause = isStartedByReboot(guest) ? `the reboot of ${target}` : `its migration${from} to ${target}`;
-  return `Guest ${vmid} (${name}) ${describeState(guest)} after ${cause}.`;
+  return `Guest ${vmid} (${name}) ${describeHarmState(guest)} after ${cause}.`;
 }
 
 /** A guest cannot lock itself, so a lock rules out that it has powered itself off. */
@@ -128,7 +128,7 @@ export function summarizeHarm({ lostTarget, target }: HarmedGuest): string {
 function describeLostTarget(guest: HarmedGuest): string {
   const { vmid, name, node, source, target } = guest;
   const command = repairCommand(guest);
-  const state = guest.state === ONLY_TARGET_HARMED.state ? `is locked on ${node}` : describeState(guest);
+  const state = guest.state === ONLY_TARGET_HARMED.state ? `is locked on ${node}` : describeHarmState(guest);
   return present([
     `${target} went down during the migration of guest ${vmid} (${name}) from ${source}.`,
     `\`journalctl -b -1 -e\` on ${target} may show why.`,
@@ -149,7 +149,7 @@ export function describeHarmedGuest(guest: HarmedGuest): string {
     describeFate(guest),
     detail === undefined ? doubt : `It did not start (${detail}).`,
     follows !== undefined && `Guest ${follows} came to harm before it, which points to a common cause.`,
-    command ? describeRepair(guest, command) : `Look for the cause on ${target}.`,
+    command ? repairAdvice(guest, command) : `Look for the cause on ${target}.`,
   ]).join(' ');
 }
 
@@ -157,7 +157,7 @@ export function describeHarmedGuest(guest: HarmedGuest): string {
  * Says how to bring a guest up. A VM that is paused on its source has failed at the handover, which leaves a second
  * QEMU process on the target. No list shows it, and after a later migration it would pass for the VM.
  */
-function describeRepair({ vmid, type, state, node, source, target }: HarmedGuest, command: string): string {
+function repairAdvice({ vmid, type, state, node, source, target }: HarmedGuest, command: string): string {
   const repair = `\`${command}\` on ${node}`;
   if (type !== 'qemu' || state !== 'Paused' || node !== source)
     return `Repair the cause, then run ${repair}.`;
@@ -190,10 +190,10 @@ export function describePossiblyHarmed(
   guests: readonly HarmedGuest[],
   outlook?: HarmOutlook,
 ): string | undefined {
-  const newest = guests.at(-1);
-  const others = guests.slice(0, -1).map(({ vmid }) => vmid);
-  const also = others.length > 0 && `Also possibly harmed: ${abbreviateList(others)}.`;
-  return newest && present([describePossibleHarm(newest, outlook), also]).join(' ');
+  const newestGuest = guests.at(-1);
+  const otherVmids = guests.slice(0, -1).map(({ vmid }) => vmid);
+  const othersNote = otherVmids.length > 0 && `Also possibly harmed: ${abbreviateList(otherVmids)}.`;
+  return newestGuest && present([describePossibleHarm(newestGuest, outlook), othersNote]).join(' ');
 }
 
 /** Says that a container has been started again after its migration had shut it down. */
@@ -214,14 +214,14 @@ const MAX_DESCRIBED_LENGTH = 560;
  * @param acceptCommand The command that accepts them.
  */
 export function harmWait(guests: readonly HarmedGuest[], acceptCommand: string): Wait {
-  const all = guests.map(describeHarmedGuest);
-  const fitting = all.filter(
-    (_, at) => at === 0 || all.slice(0, at + 1).join(' ').length <= MAX_DESCRIBED_LENGTH,
+  const texts = guests.map(describeHarmedGuest);
+  const fittingTexts = texts.filter(
+    (_, at) => at === 0 || texts.slice(0, at + 1).join(' ').length <= MAX_DESCRIBED_LENGTH,
   );
-  const others = guests.slice(fitting.length).map(({ vmid }) => vmid);
+  const otherVmids = guests.slice(fittingTexts.length).map(({ vmid }) => vmid);
   const cause = present([
-    ...fitting,
-    others.length > 0 && `Also harmed: ${abbreviateList(others)}.`,
+    ...fittingTexts,
+    otherVmids.length > 0 && `Also harmed: ${abbreviateList(otherVmids)}.`,
     'No migration or reboot starts meanwhile.',
   ]).join(' ');
   const advice = `To accept this and go on: \`${acceptCommand}\`.`;

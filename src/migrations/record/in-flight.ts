@@ -28,8 +28,8 @@ export function migratingGuests(
   entries: readonly MigrationEntry[],
   running: readonly RunningMigration[],
 ): MigratingGuest[] {
-  const others = foreignMigrations(entries, running).map(({ node: source, target }) => ({ source, target }));
-  return [...entries.flatMap(guestMovesOf), ...others];
+  const moves = foreignMigrations(entries, running).map(({ node: source, target }) => ({ source, target }));
+  return [...entries.flatMap(guestMovesOf), ...moves];
 }
 
 /** Returns the running migration tasks that match none of the status entries, whoever started them. */
@@ -63,7 +63,7 @@ function isEntryOf(entry: MigrationEntry, task: RunningMigration): boolean {
  * that already have a reservation in `cluster.incoming` are not added again.
  */
 export function withIncomingMemory(cluster: Cluster, entries: readonly MigrationEntry[]): Cluster {
-  const added = entries.flatMap((entry) =>
+  const arrivals = entries.flatMap((entry) =>
     movedGuests(entry).flatMap(({ vmid }) => {
       const node = entry.target;
       const guest = cluster.guests.find((each) => each.vmid === vmid);
@@ -76,7 +76,7 @@ export function withIncomingMemory(cluster: Cluster, entries: readonly Migration
       return [{ node, vmid, bytes: bytes ?? 0 }];
     }),
   );
-  return added.length === 0 ? cluster : { ...cluster, incoming: [...cluster.incoming, ...added] };
+  return arrivals.length === 0 ? cluster : { ...cluster, incoming: [...cluster.incoming, ...arrivals] };
 }
 
 /** The limits on concurrent migrations. `perNode` counts both incoming and outgoing migrations. */

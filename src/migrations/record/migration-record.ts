@@ -143,12 +143,12 @@ export function withTask<S extends MigrationRecord>(
 export function withAdopted<S extends MigrationRecord>(status: S, entry: MigrationEntry): S {
   const { migrations = [] } = status;
   if (migrations.some(({ upid }) => upid === entry.upid)) return status;
-  const { companions: _, ...alone } = entry;
-  const whole = [...migrations, entry];
+  const { companions: _, ...soloEntry } = entry;
+  const allEntries = [...migrations, entry];
   // If the CRD's limit on `companions` would be exceeded, store the entry without that field. Otherwise the
   // API server would reject the write, and the migration would not be tracked.
-  const fits = withinCompanionLimit(whole, MAX_IN_FLIGHT_COMPANIONS).length === whole.length;
-  return { ...status, migrations: fits ? whole : [...migrations, alone] };
+  const fits = withinCompanionLimit(allEntries, MAX_IN_FLIGHT_COMPANIONS).length === allEntries.length;
+  return { ...status, migrations: fits ? allEntries : [...migrations, soloEntry] };
 }
 
 /**
@@ -162,9 +162,9 @@ export function restoreRemovedEntries<S extends Pick<MigrationRecord, 'migration
   inFlight: readonly MigrationEntry[],
 ): S {
   const { migrations = [], history = [] } = status;
-  const known = new Set([...migrations, ...history].map(({ id }) => id));
-  const removed = inFlight.filter(({ id }) => !known.has(id));
-  return removed.length === 0 ? status : { ...status, migrations: [...migrations, ...removed] };
+  const knownIds = new Set([...migrations, ...history].map(({ id }) => id));
+  const lostEntries = inFlight.filter(({ id }) => !knownIds.has(id));
+  return lostEntries.length === 0 ? status : { ...status, migrations: [...migrations, ...lostEntries] };
 }
 
 export interface MigrationEnd extends GuestImpact {
@@ -191,11 +191,11 @@ export function withEnd<S extends MigrationRecord>(
   const { migrations = [], history = [], totals = { succeeded: 0, failed: 0 } } = status;
   const entry = migrations.find((each) => each.id === id);
   if (!entry) return status;
-  const kept = [toHistoryEntry(entry, end), ...history].slice(0, historyLimit);
+  const nextHistory = [toHistoryEntry(entry, end), ...history].slice(0, historyLimit);
   return {
     ...status,
     migrations: migrations.filter((each) => each !== entry),
-    history: withinCompanionLimit(kept, MAX_HISTORY_COMPANIONS),
+    history: withinCompanionLimit(nextHistory, MAX_HISTORY_COMPANIONS),
     totals: {
       succeeded: totals.succeeded + Number(end.outcome === 'Succeeded'),
       failed: totals.failed + Number(end.outcome === 'Failed' || end.outcome === 'Refused'),
@@ -229,8 +229,8 @@ export function toHistoryEntry(entry: MigrationEntry, end: MigrationEnd): Histor
  * meaningless: it was edited by hand, or written before the cluster's clock was set back.
  */
 export function latestPastTime(times: readonly number[], proxmoxTime: number): number | undefined {
-  const past = times.filter((time) => time <= proxmoxTime + MAX_NODE_CLOCK_SKEW_MS);
-  return past.length === 0 ? undefined : Math.max(...past);
+  const pastTimes = times.filter((time) => time <= proxmoxTime + MAX_NODE_CLOCK_SKEW_MS);
+  return pastTimes.length === 0 ? undefined : Math.max(...pastTimes);
 }
 
 /** Why an owner migrates guests. Balancing goes on after one guest that may have stopped itself, and a maintenance does not. */

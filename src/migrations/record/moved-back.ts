@@ -38,20 +38,20 @@ export interface MovedBackInput {
 export function countMovesBack(entries: MovedBack, input: MovedBackInput): MovedBack {
   const { proxmoxTime } = input.inventory;
   const isLive = (timeMs: number) => Math.abs(proxmoxTime - timeMs) < RETENTION_MS;
-  const live = indexBy(
+  const liveEntries = indexBy(
     entries.filter(({ time }) => isLive(Date.parse(time))),
     ({ vmid }) => vmid,
   );
-  const added = undoneMigrations(input).flatMap(({ vmid, user, endTime, migrationEnd }) => {
-    const before = live.get(vmid);
+  const newEntries = undoneMigrations(input).flatMap(({ vmid, user, endTime, migrationEnd }) => {
+    const oldEntry = liveEntries.get(vmid);
     // Each of our migrations can be undone only once.
-    if (!isLive(migrationEnd) || (before && Date.parse(before.time) >= migrationEnd)) return [];
-    const count = Math.min((before?.count ?? 0) + 1, POLICY_LIMITS['movedBack[].count']);
+    if (!isLive(migrationEnd) || (oldEntry && Date.parse(oldEntry.time) >= migrationEnd)) return [];
+    const count = Math.min((oldEntry?.count ?? 0) + 1, POLICY_LIMITS['movedBack[].count']);
     return [
       { vmid, user: shorten(user, POLICY_LIMITS['movedBack[].user']), count, time: formatTime(endTime) },
     ];
   });
-  return [...indexBy([...live.values(), ...added], ({ vmid }) => vmid).values()]
+  return [...indexBy([...liveEntries.values(), ...newEntries], ({ vmid }) => vmid).values()]
     .sort(descending(({ time }) => Date.parse(time)))
     .slice(0, POLICY_LIMITS.movedBack);
 }
@@ -61,21 +61,21 @@ function undoneMigrations({ own, others, inventory, recordedUser }: MovedBackInp
   const moves = [...own, ...others]
     .filter(({ outcome }) => outcome === 'Succeeded')
     .flatMap((entry) => movedGuests(entry).map(({ vmid }) => ({ vmid, entry })));
-  const byVmid = Map.groupBy(moves, ({ vmid }) => vmid);
-  const ended = inventory.listedMigrations.filter((move) => move.state === 'Succeeded');
-  const tasks = Map.groupBy(ended, ({ vmid }) => vmid);
+  const movesByVmid = Map.groupBy(moves, ({ vmid }) => vmid);
+  const succeededTasks = inventory.listedMigrations.filter((move) => move.state === 'Succeeded');
+  const tasksByVmid = Map.groupBy(succeededTasks, ({ vmid }) => vmid);
   return inventory.cluster.guests.flatMap((guest) => {
     const { vmid, node } = guest;
-    const ours = maxBy(byVmid.get(vmid) ?? [], ({ entry }) => Date.parse(entry.endTime))?.entry;
-    if (ours === undefined || !own.includes(ours) || ours.source !== node) return [];
-    const migrationEnd = Date.parse(ours.endTime);
-    const since = (tasks.get(vmid) ?? []).filter(({ endTime }) => endTime > migrationEnd);
-    const last = maxBy(since, ({ endTime }) => endTime);
-    // Our own task may be listed under an admin's name, but it left the node on which the guest is now.
-    if (last === undefined || !isForeign(last, recordedUser) || last.source === node) return [];
-    const isDirect = since.length === 1 && last.source === ours.target;
-    return wasAskedFor(last, guest, isDirect)
-      ? [{ vmid, user: last.user, endTime: last.endTime, migrationEnd }]
+    const ourLastMove = maxBy(movesByVmid.get(vmid) ?? [], ({ entry }) => Date.parse(entry.endTime))?.entry;
+    if (ourLastMove === undefined || !own.includes(ourLastMove) || ourLastMove.source !== node) return [];
+    const migrationEnd = Date.parse(ourLastMove.endTime);
+    const laterTasks = (tasksByVmid.get(vmid) ?? []).filter(({ endTime }) => endTime > migrationEnd);
+    const lastTask = maxBy(laterTasks, ({ endTime }) => endTime);
+    // Our own task may be listed under an admin's name. Unlike a move back, it started on the guest's present node.
+    if (lastTask === undefined || !isForeign(lastTask, recordedUser) || lastTask.source === node) return [];
+    const isDirect = laterTasks.length === 1 && lastTask.source === ourLastMove.target;
+    return wasAskedFor(lastTask, guest, isDirect)
+      ? [{ vmid, user: lastTask.user, endTime: lastTask.endTime, migrationEnd }]
       : [];
   });
 }
@@ -93,7 +93,8 @@ function wasAskedFor({ cause }: ListedMigration, { ha }: Guest, isDirect: boolea
     case 'Unknown':
       return false;
     case 'Ha':
-      // HA names the node that it has emptied until it returns the guest, and that return is a second migration.
+      // HA also moves guests by itself for a node's maintenance. It sets `maintenanceNode` while the guest is away, and
+      // the guest's return is a second migration, so it is not direct.
       return isDirect && ha?.maintenanceNode === undefined;
   }
 }
@@ -113,18 +114,18 @@ function expiryTimeOf({ time }: MovedBack[number]): string {
 
 /** Marks the guests that the policy no longer moves, for the planner. */
 export function markMovedBack(cluster: Cluster, entries: MovedBack): Cluster {
-  const abandoned = indexBy(abandonedGuests(entries), ({ vmid }) => vmid);
-  if (abandoned.size === 0) return cluster;
+  const entryByVmid = indexBy(abandonedGuests(entries), ({ vmid }) => vmid);
+  if (entryByVmid.size === 0) return cluster;
   const guests = cluster.guests.map((guest) => {
-    const entry = abandoned.get(guest.vmid);
+    const entry = entryByVmid.get(guest.vmid);
     return entry ? { ...guest, movedBack: { user: entry.user, until: expiryTimeOf(entry) } } : guest;
   });
   return { ...cluster, guests };
 }
 
 /** Returns one warning for each user who has moved these guests back. */
-export function describeMovedBack(abandoned: MovedBack): readonly string[] {
-  return [...Map.groupBy(abandoned, ({ user }) => user)].map(([user, entries]) => {
+export function describeMovedBack(abandonedEntries: MovedBack): readonly string[] {
+  return [...Map.groupBy(abandonedEntries, ({ user }) => user)].map(([user, entries]) => {
     const guests = abbreviateList(entries.map(({ vmid }) => `guest ${vmid}`));
     const until = entries.map(expiryTimeOf).sort()[0];
     const mover = user === HA_USER ? `${user}, or a tool that asks HA directly,` : withoutBackticks(user);

@@ -51,10 +51,10 @@ export function isUndisturbedArrival(guest: WatchedGuest): boolean {
 export function withProof(record: WatchRecord, guest: WatchedGuest, time: number): WatchRecord {
   if (!isUndisturbedArrival(guest)) return record;
   const { node: name, type } = guest;
-  const others = (record.provenNodes ?? []).filter(
+  const proofs = (record.provenNodes ?? []).filter(
     (proof) => !(proof.name === name && proof.type === type) && isTimeWithinSpan(proof.time, WATCH_MS, time),
   );
-  const provenNodes = [...others, { name, type, time: formatTime(time) }].slice(-CLUSTER_LIMITS.provenNodes);
+  const provenNodes = [...proofs, { name, type, time: formatTime(time) }].slice(-CLUSTER_LIMITS.provenNodes);
   return { ...record, provenNodes };
 }
 
@@ -67,12 +67,12 @@ export function withPassedWatch(record: WatchRecord, guest: WatchedGuest): Watch
   const isEarlier = ({ node, time }: Incident) =>
     node === guest.node && Date.parse(time) < Date.parse(guest.since);
   if (!isUndisturbedArrival(guest) || !incidents.some(isEarlier)) return record;
-  const kept = incidents.flatMap((incident) => {
+  const keptIncidents = incidents.flatMap((incident) => {
     if (!isEarlier(incident)) return [incident];
     return incident.type === guest.type ? [] : [{ ...incident, otherTypePassed: true }];
   });
   // The guests that have waited for this one may follow at once.
-  return withProof({ ...record, incidents: kept }, guest, Date.parse(guest.since) + WATCH_MS);
+  return withProof({ ...record, incidents: keptIncidents }, guest, Date.parse(guest.since) + WATCH_MS);
 }
 
 /** Whether harm to a guest of this type on the incident's node would be in a row with the incident. */
@@ -87,10 +87,10 @@ export function liveIncidents({ incidents = [] }: WatchRecord, now: number): rea
 
 /** Adds an incident. A guest counts once for each node, because one that keeps failing says nothing about the node. */
 export function withIncident(record: WatchRecord, incident: Incident): WatchRecord {
-  const others = liveIncidents(record, Date.parse(incident.time)).filter(
+  const otherIncidents = liveIncidents(record, Date.parse(incident.time)).filter(
     ({ node, vmid }) => node !== incident.node || vmid !== incident.vmid,
   );
-  return { ...record, incidents: [...others, incident].slice(-CLUSTER_LIMITS.incidents) };
+  return { ...record, incidents: [...otherIncidents, incident].slice(-CLUSTER_LIMITS.incidents) };
 }
 
 export function withoutProof(record: WatchRecord, node: string): WatchRecord {
@@ -99,8 +99,8 @@ export function withoutProof(record: WatchRecord, node: string): WatchRecord {
 
 /** Opens the nodes that harm has closed. Each keeps its last incident, so that its next guest goes alone. */
 export function withReopenedNodes(record: WatchRecord): WatchRecord {
-  const last = new Map((record.incidents ?? []).map(({ nodeWentDown: _, ...rest }) => [rest.node, rest]));
-  return { ...record, harmedGuests: openHarm(record), incidents: [...last.values()] };
+  const byNode = new Map((record.incidents ?? []).map(({ nodeWentDown: _, ...rest }) => [rest.node, rest]));
+  return { ...record, harmedGuests: openHarm(record), incidents: [...byNode.values()] };
 }
 
 /**
@@ -128,20 +128,20 @@ function closedReasonOf(record: WatchRecord, node: BootedNode, now: number): Clo
   const incidents = incidentsSinceRepair(record, node, now);
   const vmidsOf = (list: readonly Incident[]) => abbreviateList(list.map(({ vmid }) => vmid));
   const remedy = 'reboot the node after its repair';
-  const wentDown = incidents.findLast(({ nodeWentDown }) => nodeWentDown);
-  if (wentDown) {
-    const ownBootUntil = Date.parse(wentDown.time) + OWN_BOOT_WITHIN_MS;
+  const outage = incidents.findLast(({ nodeWentDown }) => nodeWentDown);
+  if (outage) {
+    const ownBootUntil = Date.parse(outage.time) + OWN_BOOT_WITHIN_MS;
     return {
-      cause: wentDown.lostTarget
-        ? `it went down during a migration to it (guest ${wentDown.vmid})`
+      cause: outage.lostTarget
+        ? `it went down during a migration to it (guest ${outage.vmid})`
         : `it went down with guests that had just arrived (${vmidsOf(incidents)})`,
       remedy: now < ownBootUntil ? `${remedy}, but not before ${formatTime(ownBootUntil)}` : remedy,
     };
   }
-  const last = incidents.at(-1);
-  const inARow = incidents.filter((incident) => last && countsAgainst(incident, last.type));
-  if (isFailingRepeatedly({ failures: inARow.length }))
-    return { cause: `guests were harmed there in a row (${vmidsOf(inARow)})`, remedy };
+  const lastIncident = incidents.at(-1);
+  const series = incidents.filter((incident) => lastIncident && countsAgainst(incident, lastIncident.type));
+  if (isFailingRepeatedly({ failures: series.length }))
+    return { cause: `guests were harmed there in a row (${vmidsOf(series)})`, remedy };
   const guest = record.harmedGuests?.find(
     (each) => suspectedNode(each) === node.name && !hasBootedSince(node, Date.parse(each.harmTime), now),
   );

@@ -20,10 +20,10 @@ export function recentFailures(
     .filter(({ failures }) => failures > 0)
     .map((entry) => [entry.vmid, { count: entry.failures, untilMs: forgottenAt(entry) }] as const);
   // A `historyLimit` of 0 leaves only these entries, which do not say how many guests have failed.
-  const listed = stillFailing(records.failingTargets, proxmoxTime).map(
+  const listedTargets = stillFailing(records.failingTargets, proxmoxTime).map(
     ({ node, since }) => [node, { count: 1, untilMs: Date.parse(since) + FAILURE_RETENTION_MS }] as const,
   );
-  const targets = [...listed, ...failedArrivals(records.ended, proxmoxTime)];
+  const targets = [...listedTargets, ...failedArrivals(records.ended, proxmoxTime)];
   if (guests.length + targets.length === 0) return undefined;
   return { guests: new Map(guests), targets: new Map(targets) };
 }
@@ -38,19 +38,19 @@ function failedArrivals(
 ): readonly (readonly [string, FailureCount])[] {
   if (!ended.some(({ outcome }) => isFailure(outcome))) return [];
   const newestFirst = ended.toSorted(descending(({ endTime }) => Date.parse(endTime)));
-  const succeeded = newestFirst.filter(({ outcome }) => outcome === 'Succeeded');
-  const arrivals = succeeded.filter(
+  const successes = newestFirst.filter(({ outcome }) => outcome === 'Succeeded');
+  const arrivals = successes.filter(
     ({ vmid, target }, position) =>
-      succeeded.slice(position + 1).find((earlier) => earlier.vmid === vmid)?.source !== target,
+      successes.slice(position + 1).find((earlier) => earlier.vmid === vmid)?.source !== target,
   );
   return [...Map.groupBy(newestFirst, ({ target }) => target)].flatMap(([node, entries]) => {
-    const proof = entries.findIndex((entry) => arrivals.includes(entry));
-    const failed = entries
-      .slice(0, proof === -1 ? undefined : proof)
+    const proofIndex = entries.findIndex((entry) => arrivals.includes(entry));
+    const failures = entries
+      .slice(0, proofIndex === -1 ? undefined : proofIndex)
       .filter(({ outcome }) => isFailure(outcome));
-    const lastMs = Date.parse(failed[0]?.endTime ?? '');
-    if (!isRecent(lastMs, proxmoxTime, FAILURE_RETENTION_MS)) return [];
-    const count = unique(failed.map(({ vmid }) => vmid)).length;
-    return [[node, { count, untilMs: lastMs + FAILURE_RETENTION_MS }] as const];
+    const lastFailureTime = Date.parse(failures[0]?.endTime ?? '');
+    if (!isRecent(lastFailureTime, proxmoxTime, FAILURE_RETENTION_MS)) return [];
+    const count = unique(failures.map(({ vmid }) => vmid)).length;
+    return [[node, { count, untilMs: lastFailureTime + FAILURE_RETENTION_MS }] as const];
   });
 }

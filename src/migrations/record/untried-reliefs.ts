@@ -16,12 +16,12 @@ export function untriedReliefs(
   { cooldowns = [] }: Pick<MigrationRecord, 'cooldowns'>,
   settings: BalanceSettings,
 ): readonly string[] {
-  const failed = new Set(cooldowns.flatMap(({ vmid, failures }) => (failures > 0 ? [vmid] : [])));
-  const tried = new Set(cluster.guests.flatMap(({ vmid, node }) => (failed.has(vmid) ? [node] : [])));
-  if (tried.size === 0 || onlyRepairs(settings)) return [];
+  const vmids = new Set(cooldowns.flatMap(({ vmid, failures }) => (failures > 0 ? [vmid] : [])));
+  const triedNodes = new Set(cluster.guests.flatMap(({ vmid, node }) => (vmids.has(vmid) ? [node] : [])));
+  if (triedNodes.size === 0 || onlyRepairs(settings)) return [];
   const index = indexCluster(accountMemory(cluster, settings), settings);
   return onlineNodes(cluster)
     .filter((node) => needsMemoryRelief(node.name, index) || isShortOf('cpu', node))
     .map(({ name }) => name)
-    .filter((name) => !tried.has(name));
+    .filter((name) => !triedNodes.has(name));
 }

@@ -6,7 +6,10 @@ export function isStartedByReboot({ migration }: Pick<WatchedGuest, 'migration'>
   return migration === undefined;
 }
 
-/** Whether the guest is watched for a migration that has left it on its source. The watch after a repair spans no migration. */
+/**
+ * Whether the guest is watched for a migration that has left it on its source. A harmed guest that runs again may be on
+ * its source too, but is watched anew with `startTime` equal to `since`, and does not count.
+ */
 export function hasNeverArrived({ node, source, disturbed, startTime, since }: WatchedGuest): boolean {
   return node === source && !disturbed && startTime !== since;
 }

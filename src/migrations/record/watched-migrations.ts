@@ -78,23 +78,23 @@ export function correctedOutcome(
 ) {
   const guest = harmed.find(({ migration }) => migration === id);
   if (!guest || outcome !== 'Succeeded') return undefined;
-  const named = companions ? `Guest ${guest.vmid}: ` : '';
-  const message = shorten(`${named}${describeOutcome(guest)}`, POLICY_LIMITS['history[].message']);
+  const prefix = companions ? `Guest ${guest.vmid}: ` : '';
+  const message = shorten(`${prefix}${describeOutcome(guest)}`, POLICY_LIMITS['history[].message']);
   return { outcome: 'Failed', message } as const;
 }
 
 /** Turns the successful migrations whose guests were harmed afterwards into failed ones. */
 export function withHarmInHistory<S extends MigrationRecord>(status: S, harmed: readonly HarmedGuest[]): S {
   const { history = [], totals } = status;
-  const corrected = history.map((entry): HistoryEntry => {
+  const nextHistory = history.map((entry): HistoryEntry => {
     const correction = correctedOutcome(entry, harmed);
     return correction ? { ...entry, ...correction } : entry;
   });
-  const count = corrected.filter((entry, at) => entry !== history[at]).length;
+  const count = nextHistory.filter((entry, at) => entry !== history[at]).length;
   if (count === 0) return status;
   return {
     ...status,
-    history: corrected,
+    history: nextHistory,
     ...(totals && {
       totals: { succeeded: Math.max(0, totals.succeeded - count), failed: totals.failed + count },
     }),

@@ -10,11 +10,11 @@ export async function withArrivingBalloons(
   index: ClusterIndex,
 ): Promise<Cluster> {
   const vms = guestsUnderWayTo(target, index).filter(({ type }) => type === 'qemu');
-  const hidden = await Promise.all(
+  const hiddenMemory = await Promise.all(
     vms.map(async (vm) => {
       const reading = await proxmox.readGuest(vm, signal);
       return hiddenMemoryOf(vm, index, reading.kind === 'Present' ? reading.balloonedBytes : undefined) ?? [];
     }),
   );
-  return withHiddenArrivals(index.cluster, (node) => (node === target ? hidden.flat() : []));
+  return withHiddenArrivals(index.cluster, (node) => (node === target ? hiddenMemory.flat() : []));
 }

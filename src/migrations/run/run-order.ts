@@ -49,19 +49,19 @@ const STATS_LAG_MS = 60_000;
  * node is checked later, by the preflight check.
  */
 export function readinessOf(pending: GuestMove, { before, inFlight, ended, relations }: RunState): Readiness {
-  const same = before.find(({ vmid }) => vmid === pending.vmid);
-  if (same) return waits(`it goes to ${same.target} first`);
+  const ownMove = before.find(({ vmid }) => vmid === pending.vmid);
+  if (ownMove) return waits(`it goes to ${ownMove.target} first`);
   if (inFlight.some((move) => leadsTo(move, pending))) return waits(`it is on its way to ${pending.source}`);
-  const last = ended.findLast((move) => leadsTo(move, pending));
-  if (last && !last.succeeded) {
+  const previousMove = ended.findLast((move) => leadsTo(move, pending));
+  if (previousMove && !previousMove.succeeded) {
     return { kind: 'Never', reason: `its migration to ${pending.source} did not succeed` };
   }
-  const sameTarget = before.find(({ target }) => target === pending.target);
-  if (sameTarget) return waits(`guest ${sameTarget.vmid} comes to ${pending.target} first`);
-  const leaving = before.find(({ source }) => source === pending.target);
-  if (leaving) return waits(`guest ${leaving.vmid} leaves ${pending.target} first`);
-  const sameRule = before.find(({ vmid }) => relations.shareRule(vmid, pending.vmid));
-  if (sameRule) return waits(`guest ${sameRule.vmid} of the same rule goes first`);
+  const arrival = before.find(({ target }) => target === pending.target);
+  if (arrival) return waits(`guest ${arrival.vmid} comes to ${pending.target} first`);
+  const departure = before.find(({ source }) => source === pending.target);
+  if (departure) return waits(`guest ${departure.vmid} leaves ${pending.target} first`);
+  const ruleMove = before.find(({ vmid }) => relations.shareRule(vmid, pending.vmid));
+  if (ruleMove) return waits(`guest ${ruleMove.vmid} of the same rule goes first`);
   for (const { vmid } of before) {
     const relation = relations.concurrencyConflict(vmid, pending.vmid);
     if (relation !== undefined) return waits(`guest ${vmid}${relation} goes first`);
@@ -76,12 +76,12 @@ export function readinessOf(pending: GuestMove, { before, inFlight, ended, relat
 /** Whether a blocked migration may become possible after other migrations end and the statistics catch up. */
 export function mayStillBecomePossible(pending: GuestMove, state: RunState, proxmoxTime: number): boolean {
   const { before, inFlight, ended, relations } = state;
-  const recent = ended.filter(({ endTime }) => proxmoxTime - endTime < STATS_LAG_MS);
+  const recentMoves = ended.filter(({ endTime }) => proxmoxTime - endTime < STATS_LAG_MS);
   return (
     before.some((move) => mayUnblock(move, pending, relations)) ||
     // A move to the same target can also block the migration temporarily, because the arriving guest's memory is
     // briefly counted twice: in the target's statistics and as a reservation.
-    [...inFlight, ...recent].some(
+    [...inFlight, ...recentMoves].some(
       (move) => mayUnblock(move, pending, relations) || move.target === pending.target,
     )
   );
@@ -104,9 +104,10 @@ function waits(reason: string): Readiness {
 
 /** Returns the most restrictive readiness among the guests of a migration. */
 export function migrationReadiness(pending: PlannedMigration, state: RunState): Readiness {
-  const all = guestMovesOf(pending).map((move) => readinessOf(move, state));
+  const results = guestMovesOf(pending).map((move) => readinessOf(move, state));
   return (
-    all.find(({ kind }) => kind === 'Never') ?? all.find(({ kind }) => kind === 'Waits') ?? { kind: 'Now' }
+    results.find(({ kind }) => kind === 'Never') ??
+    results.find(({ kind }) => kind === 'Waits') ?? { kind: 'Now' }
   );
 }
 
@@ -144,15 +145,15 @@ export function guestRelations({ placementRules, ha, guest }: ClusterIndex): Gue
       relation: affinity === 'Negative' ? KEPT_APART : undefined,
     }));
   const rules = [...policyRules, ...haRules];
-  const strict = rules.filter(({ relation }) => relation !== undefined);
-  const shared = (among: typeof rules, left: number, right: number) =>
-    left === right ? undefined : among.find(({ vmids }) => vmids.has(left) && vmids.has(right));
+  const strictRules = rules.filter(({ relation }) => relation !== undefined);
+  const ruleOf = (candidates: typeof rules, left: number, right: number) =>
+    left === right ? undefined : candidates.find(({ vmids }) => vmids.has(left) && vmids.has(right));
   return {
-    shareRule: (left, right) => shared(rules, left, right) !== undefined,
+    shareRule: (left, right) => ruleOf(rules, left, right) !== undefined,
     concurrencyConflict(left, right) {
       const cluster = left === right ? undefined : controlPlaneOf(guest(left));
       const shareControlPlane = cluster !== undefined && cluster === controlPlaneOf(guest(right));
-      return shared(strict, left, right)?.relation ?? (shareControlPlane ? CONTROL_PLANE : undefined);
+      return ruleOf(strictRules, left, right)?.relation ?? (shareControlPlane ? CONTROL_PLANE : undefined);
     },
   };
 }

@@ -98,8 +98,8 @@ export function endRunIfStopped(context: MigrationContext): boolean {
 
 function stopReasonOfWatch({ guestWatch, purpose }: MigrationContext): string | undefined {
   const lists = guestWatch.lists();
-  const [harmed] = openHarm(lists);
-  if (harmed) return summarizeHarm(harmed);
+  const [harmedGuest] = openHarm(lists);
+  if (harmedGuest) return summarizeHarm(harmedGuest);
   const isPaused = purpose === 'Balancing' && balancingPausedUntil(lists) !== undefined;
   return isPaused ? 'a guest may have been harmed' : undefined;
 }

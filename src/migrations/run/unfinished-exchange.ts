@@ -16,10 +16,10 @@ export function whyStuckHalfway(
     !hasSucceeded(migration) &&
     !remaining.includes(migration) &&
     !inFlight.some(({ vmid }) => vmid === migration.vmid);
-  const stuck = [...(halfwayLimits?.keys() ?? [])]
+  const stuckMove = [...(halfwayLimits?.keys() ?? [])]
     .filter(hasSucceeded)
     .find((first) =>
       planned.slice(planned.indexOf(first)).some((later) => later.source === first.target && isLost(later)),
     );
-  return stuck && `an exchange of guests has stopped halfway, and ${stuck.target} is relieved first`;
+  return stuckMove && `an exchange of guests has stopped halfway, and ${stuckMove.target} is relieved first`;
 }

@@ -35,8 +35,8 @@ export function lostMigrations(
   run: Run,
   inFlight: readonly { readonly vmid: number }[],
 ): readonly PlannedMigration[] {
-  const open = new Set([...run.remaining, ...inFlight].map(({ vmid }) => vmid));
-  return run.planned.filter((step) => !open.has(step.vmid) && !hasSucceeded(step, run));
+  const openVmids = new Set([...run.remaining, ...inFlight].map(({ vmid }) => vmid));
+  return run.planned.filter((step) => !openVmids.has(step.vmid) && !hasSucceeded(step, run));
 }
 
 /** Whether the departure that a migration awaits is still pending or in flight, and so may yet succeed. */
@@ -45,6 +45,6 @@ export function isDepartureAhead(
   run: Run,
   { before, inFlight }: RunState,
 ): boolean {
-  const awaited = awaitedDeparture(migration, run);
-  return [...before, ...inFlight].some(({ vmid }) => vmid === awaited?.vmid);
+  const departure = awaitedDeparture(migration, run);
+  return [...before, ...inFlight].some(({ vmid }) => vmid === departure?.vmid);
 }

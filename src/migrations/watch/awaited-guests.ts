@@ -25,7 +25,7 @@ type DoubtContext = Pick<MigrationContext, 'guestWatch' | 'proxmox' | 'signal' |
 
 export const UNTIL_CHECKED = untilEvent('The work goes on once that guest is found well.');
 
-const PROOF = `${PROOF_MS / 1_000} s`;
+const PROOF_TEXT = `${PROOF_MS / 1_000} s`;
 
 /**
  * Returns a phrase about a watched guest that may be harmed, or undefined if there is none. It takes two looks to
@@ -39,17 +39,17 @@ export async function readDoubt(context: DoubtContext, inventory?: Inventory): P
   if (watchedGuests.length === 0 && !inventory) return undefined;
   const inFlight = allInFlight(record.status, context.others());
   // A task may take minutes to notice that its target is gone.
-  const stranded = inFlight.find(({ target }) =>
+  const strandedEntry = inFlight.find(({ target }) =>
     inventory?.cluster.nodes.some(({ name, availability }) => name === target && availability === 'Offline'),
   );
-  if (stranded) return describeDoubtedTarget(stranded);
-  const listed = indexBy(inventory?.cluster.guests ?? [], ({ vmid }) => vmid);
+  if (strandedEntry) return describeDoubtedTarget(strandedEntry);
+  const guestsByVmid = indexBy(inventory?.cluster.guests ?? [], ({ vmid }) => vmid);
   for (const guest of watchedGuests.filter((each) => !isMigratingAgain(each, inFlight))) {
     const sighting = guestWatch.sightingOf(guest);
-    if (sighting ? sighting.doubtsTarget : await mayHaveLostTarget(context, guest))
+    if (sighting ? sighting.doubtsTarget : await readIsTargetInDoubt(context, guest))
       return describeDoubtedTarget(guest);
     if (guest.wasStopped) continue;
-    const { status, lock } = listed.get(guest.vmid) ?? {};
+    const { status, lock } = guestsByVmid.get(guest.vmid) ?? {};
     const looksWell = sighting !== undefined && status === 'running' && lock !== 'migrate';
     if (sighting?.suspectSince !== undefined || (!looksWell && (await readsAsDown(context, guest, sighting))))
       return `guest ${guest.vmid} on ${guest.node} may have been harmed, and is being checked`;
@@ -62,10 +62,10 @@ function describeDoubtedTarget({ vmid, target }: Pick<WatchedGuest, 'vmid' | 'ta
 }
 
 /** Asks the target of a failed migration, which the watch has not looked at yet. */
-async function mayHaveLostTarget({ proxmox, signal }: DoubtContext, guest: WatchedGuest): Promise<boolean> {
+async function readIsTargetInDoubt({ proxmox, signal }: DoubtContext, guest: WatchedGuest): Promise<boolean> {
   if (!hasNeverArrived(guest)) return false;
-  const looking = { proxmox, signal, inventory: () => proxmox.readInventory(signal) };
-  return (await readTargetLoss(looking, guest, await proxmox.readTime(signal))) !== undefined;
+  const lookContext = { proxmox, signal, inventory: () => proxmox.readInventory(signal) };
+  return (await readTargetLoss(lookContext, guest, await proxmox.readTime(signal))) !== undefined;
 }
 
 /** Asks the guest's node, because the cluster's statistics lag behind a migration. */
@@ -111,28 +111,28 @@ export function firstGuestBefore(
   const types = movedGuests(migration).map(({ type }) => type);
   const isOnTrial = (guest: Pick<WatchedGuest, 'type'>) =>
     types.includes(guest.type) && trustFor(guest) === 'Suspect';
-  const arriving = inFlight
+  const arrivingGuests = inFlight
     .filter((entry) => entry.target === node.name && wasRunning(entry))
     .flatMap(movedGuests);
   // A guest that has left the node at once may have failed there, so it is awaited too.
-  const arrived = (lists.watchedGuests ?? []).filter(
+  const arrivedGuests = (lists.watchedGuests ?? []).filter(
     (guest) =>
       !isStartedByReboot(guest) &&
       guest.target === node.name &&
       (guest.node === node.name || guest.disturbed),
   );
-  const onTrial = [...arriving, ...arrived.filter(isUndisturbedArrival)].find(isOnTrial);
-  if (onTrial) return { vmid: onTrial.vmid, isOnTrial: true };
-  const first = [...arriving, ...arrived.filter(({ proven }) => !proven)].find(
+  const trialGuest = [...arrivingGuests, ...arrivedGuests.filter(isUndisturbedArrival)].find(isOnTrial);
+  if (trialGuest) return { vmid: trialGuest.vmid, isOnTrial: true };
+  const firstGuest = [...arrivingGuests, ...arrivedGuests.filter(({ proven }) => !proven)].find(
     (guest) => trustFor(guest) !== 'Proven',
   );
-  return first && { vmid: first.vmid, isOnTrial: false };
+  return firstGuest && { vmid: firstGuest.vmid, isOnTrial: false };
 }
 
 export function describeFirstGuest({ vmid, isOnTrial }: FirstGuest, node: string): string {
   return isOnTrial
     ? `guest ${vmid} has to run on ${node} for ${WATCH_MS / 60_000} minutes first, because the last guest there came to harm`
-    : `guest ${vmid} has to run on ${node} for ${PROOF} first`;
+    : `guest ${vmid} has to run on ${node} for ${PROOF_TEXT} first`;
 }
 
 /**
@@ -141,14 +141,14 @@ export function describeFirstGuest({ vmid, isOnTrial }: FirstGuest, node: string
  */
 export function balancingPausedUntil(lists: WatchRecord): number | undefined {
   const { incidents = [], possiblyHarmedGuests = [], watchedGuests = [] } = lists;
-  const times = [
+  const harmTimes = [
     ...incidents.map(({ time }) => time),
     ...possiblyHarmedGuests.map(({ harmTime }) => harmTime),
   ];
-  const lastHarm = Math.max(...times.map(Date.parse));
-  const awaited = watchedGuests.filter(({ startTime }) => Date.parse(startTime) < lastHarm);
-  if (awaited.length === 0) return undefined;
-  return Math.max(...awaited.map(({ since }) => Date.parse(since))) + WATCH_MS;
+  const lastHarmTime = Math.max(...harmTimes.map(Date.parse));
+  const awaitedGuests = watchedGuests.filter(({ startTime }) => Date.parse(startTime) < lastHarmTime);
+  if (awaitedGuests.length === 0) return undefined;
+  return Math.max(...awaitedGuests.map(({ since }) => Date.parse(since))) + WATCH_MS;
 }
 
 /**
@@ -160,11 +160,11 @@ export function guestsBeforeReboot(
   lists: WatchRecord,
   { cluster }: Inventory,
 ): readonly WatchedGuest[] {
-  const own = cluster.nodes.find((node) => node.name === name);
-  const last = minBy(onlineNodes(cluster), ({ uptimeSeconds }) => uptimeSeconds);
+  const ownNode = cluster.nodes.find((node) => node.name === name);
+  const freshNode = minBy(onlineNodes(cluster), ({ uptimeSeconds }) => uptimeSeconds);
   // The nodes report their uptimes at different moments, so nodes that booted together differ a little.
-  if (!own || !last || own.uptimeSeconds - last.uptimeSeconds < PROOF_MS / 1_000) return [];
-  return unprovenGuests(lists).filter(({ node }) => node === last.name);
+  if (!ownNode || !freshNode || ownNode.uptimeSeconds - freshNode.uptimeSeconds < PROOF_MS / 1_000) return [];
+  return unprovenGuests(lists).filter(({ node }) => node === freshNode.name);
 }
 
 /** Names what work waits for: these unproven guests, or else any guest in doubt. Undefined if there is neither. */
@@ -172,13 +172,13 @@ export async function whyAwaited(
   context: DoubtContext,
   guests: readonly WatchedGuest[],
 ): Promise<Explanation | undefined> {
-  const named = abbreviateList(guests.map(({ vmid, node }) => `${vmid} on ${node}`));
+  const guestList = abbreviateList(guests.map(({ vmid, node }) => `${vmid} on ${node}`));
   const isBooting = guests.some((guest) => isStartedByReboot(guest) && guest.heartbeat);
-  const booted = isBooting ? ', and their balloon drivers report' : '';
+  const balloonClause = isBooting ? ', and their balloon drivers report' : '';
   if (guests.length > 0)
     return {
       cause: 'Waiting',
-      until: untilEvent(`until guests have run for ${PROOF}${booted}: ${named}.`),
+      until: untilEvent(`until guests have run for ${PROOF_TEXT}${balloonClause}: ${guestList}.`),
     };
   const doubt = await readDoubt(context);
   return doubt === undefined ? undefined : { cause: `Waiting, because ${doubt}.`, until: UNTIL_CHECKED };

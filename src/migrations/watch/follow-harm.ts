@@ -40,8 +40,8 @@ async function adoptDownGuests(context: MigrationContext): Promise<void> {
   await record.store((status) => ({
     ...status,
     failingTargets: (status.failingTargets ?? []).map((target) => {
-      const { downGuest, ...rest } = target;
-      return isUnreadable(downGuest) ? target : rest;
+      const { downGuest, ...bareTarget } = target;
+      return isUnreadable(downGuest) ? target : bareTarget;
     }),
   }));
 }

@@ -44,16 +44,16 @@ function hasFreshHeartbeat(
 export async function lookAtGuest(
   context: LookContext,
   guest: ListedGuest,
-  last: Sighting | undefined,
+  sighting: Sighting | undefined,
 ): Promise<Look> {
-  const look = await lookAtGuestItself(context, guest, last);
-  return isHarmed(guest) ? look : { ...look, finding: await withLostTarget(context, guest, look, last) };
+  const look = await lookAtGuestItself(context, guest, sighting);
+  return isHarmed(guest) ? look : { ...look, finding: await withLostTarget(context, guest, look, sighting) };
 }
 
 async function lookAtGuestItself(
   context: LookContext,
   guest: ListedGuest,
-  last: Sighting | undefined,
+  sighting: Sighting | undefined,
 ): Promise<Look> {
   if (guest.wasStopped) {
     const proxmoxTime = await context.proxmox.readTime(context.signal);
@@ -69,11 +69,11 @@ async function lookAtGuestItself(
   if (reading?.kind !== 'Present') {
     const { proxmoxTime } = await context.inventory();
     const finding = await locateGuest(context, guest, reading?.kind === 'Absent');
-    return { finding, heartbeatTime: last?.heartbeatTime, proxmoxTime };
+    return { finding, heartbeatTime: sighting?.heartbeatTime, proxmoxTime };
   }
   // A QEMU that hangs does not show its last heartbeat.
-  const { heartbeatTime = last?.heartbeatTime, proxmoxTime } = reading;
-  const finding = await withOtherCauses(context, guest, await judge(context, guest, reading, last));
+  const { heartbeatTime = sighting?.heartbeatTime, proxmoxTime } = reading;
+  const finding = await withOtherCauses(context, guest, await readFinding(context, guest, reading, sighting));
   const wellSince = finding.kind === 'Well' ? processStartOf(reading) : undefined;
   return { finding, heartbeatTime, wellSince, proxmoxTime };
 }
@@ -91,11 +91,11 @@ function awaitsHaOnSource({ type, node, source }: ListedGuest, reading: PresentG
   return type === 'lxc' && node === source && reading.haState === 'started';
 }
 
-async function judge(
+async function readFinding(
   context: LookContext,
   guest: ListedGuest,
   reading: PresentGuest,
-  last: Sighting | undefined,
+  sighting: Sighting | undefined,
 ): Promise<GuestFinding> {
   const state = await readGuestState(context, guest, reading, tasksCountFrom(guest));
   switch (state.kind) {
@@ -111,31 +111,31 @@ async function judge(
       return suspect(reading, state.harm, confirmMs);
     }
     case 'Running':
-      return await judgeRunning(context, guest, reading, last);
+      return await readRunningFinding(context, guest, reading, sighting);
   }
 }
 
-async function judgeRunning(
+async function readRunningFinding(
   context: LookContext,
   guest: ListedGuest,
   reading: PresentGuest,
-  last: Sighting | undefined,
+  sighting: Sighting | undefined,
 ): Promise<GuestFinding> {
   const locked = reading.lock === 'migrate';
-  const hasHeartbeat = last ? hasAdvanced(reading, last) : hasFreshHeartbeat(reading);
+  const hasHeartbeat = sighting ? hasNewHeartbeat(reading, sighting) : hasFreshHeartbeat(reading);
   // A listed guest that a user starts is well at once, although its balloon driver is not loaded yet.
-  const listedAs = isHarmed(guest) ? guest.state : undefined;
-  const isSilent = guest.heartbeat === true && !hasHeartbeat && (listedAs ?? 'Frozen') === 'Frozen';
+  const listedState = isHarmed(guest) ? guest.state : undefined;
+  const isSilent = guest.heartbeat === true && !hasHeartbeat && (listedState ?? 'Frozen') === 'Frozen';
   const restart =
-    !isSilent && isSameProcess(reading, last) ? 'None' : await readRestart(context, guest, reading);
+    !isSilent && isSameProcess(reading, sighting) ? 'None' : await readRestart(context, guest, reading);
   if (hasCrashed(guest, reading, restart)) {
     const detail = isHarmed(guest) ? guest.detail : undefined;
     return suspect(reading, { state: 'Restarted', locked, detail }, 0);
   }
   const wasRestarted = restart !== 'None';
-  const mayBeBooting = wasRestarted && listedAs === undefined;
-  if (isSilent && (!mayBeBooting || (await hasReportedSinceStart(context, guest, reading, last)))) {
-    const isFrozen = !isSilenceExplained(guest, reading, last);
+  const mayBeBooting = wasRestarted && listedState === undefined;
+  if (isSilent && (!mayBeBooting || (await readHasBooted(context, guest, reading, sighting)))) {
+    const isFrozen = !isSilenceExplained(guest, reading, sighting);
     return isFrozen ? suspect(reading, { state: 'Frozen', locked }, CONFIRM_MS.frozen) : { kind: 'Busy' };
   }
   return locked
@@ -144,10 +144,10 @@ async function judgeRunning(
 }
 
 /** Whether the guest still has the process with which it was last found well. Its tasks then show no new start. */
-function isSameProcess(reading: PresentGuest, last: Sighting | undefined): boolean {
+function isSameProcess(reading: PresentGuest, sighting: Sighting | undefined): boolean {
   const startTime = processStartOf(reading);
-  if (startTime === undefined || last?.wellSince === undefined) return false;
-  return Math.abs(startTime - last.wellSince) <= SAME_PROCESS_MS;
+  if (startTime === undefined || sighting?.wellSince === undefined) return false;
+  return Math.abs(startTime - sighting.wellSince) <= SAME_PROCESS_MS;
 }
 
 async function readRestart(
@@ -156,10 +156,10 @@ async function readRestart(
   reading: PresentGuest,
 ): Promise<RestartCause> {
   // A guest that has stayed on its source was never meant to start there.
-  const arrival = guest.node === guest.target ? Date.parse(guest.since) : Date.parse(guest.startTime);
+  const arrivalTime = guest.node === guest.target ? Date.parse(guest.since) : Date.parse(guest.startTime);
   // The watch of an HA guest begins well after its start, and HA restarts it within seconds.
-  const watchedSince = reading.haManaged ? arrival : arrival + ARRIVAL_MARGIN_MS;
-  const handoverTime = (await readLiveArrival(context, guest)) ?? arrival;
+  const watchedSince = reading.haManaged ? arrivalTime : arrivalTime + ARRIVAL_MARGIN_MS;
+  const handoverTime = (await readLiveArrival(context, guest)) ?? arrivalTime;
   const upSince = Math.min(watchedSince, handoverTime + ARRIVAL_MARGIN_MS);
   // The node's clock may be ahead. Its first start task is no restart if the watch spans a start, because a crash then
   // leaves a second one, or if the guest's process is older than the watch.
@@ -183,13 +183,13 @@ async function readLiveArrival(
 }
 
 /** Whether a VM has booted after a user's restart, which then no longer explains its silence. */
-async function hasReportedSinceStart(
+async function readHasBooted(
   { proxmox, signal }: LookContext,
   guest: ListedGuest,
   reading: PresentGuest,
-  last: Sighting | undefined,
+  sighting: Sighting | undefined,
 ): Promise<boolean> {
-  const heartbeatTime = reading.heartbeatTime ?? last?.heartbeatTime;
+  const heartbeatTime = reading.heartbeatTime ?? sighting?.heartbeatTime;
   if (heartbeatTime === undefined) return false;
   const startTime = await proxmox.readLastStartTime(guest, tasksCountFrom(guest), signal);
   return startTime !== undefined && heartbeatTime > startTime + RESET_MARGIN_MS;
@@ -206,17 +206,21 @@ function hasCrashed(guest: ListedGuest, { haManaged }: PresentGuest, restart: Re
 }
 
 /** Whether a VM that has reported before has a harmless reason to be silent. */
-function isSilenceExplained(guest: ListedGuest, reading: PresentGuest, last: Sighting | undefined): boolean {
+function isSilenceExplained(
+  guest: ListedGuest,
+  reading: PresentGuest,
+  sighting: Sighting | undefined,
+): boolean {
   // QEMU answers nothing while it works on a large snapshot.
   if (reading.lock !== undefined && reading.lock !== 'migrate') return true;
   const ageMs = reading.proxmoxTime - Date.parse(guest.since);
   if (isStartedByReboot(guest) && reading.heartbeatTime === undefined) return ageMs < MAX_BOOT_MS;
   // The first heartbeat on a target takes a few seconds.
-  return !last && ageMs < MAX_HEARTBEAT_AGE_MS;
+  return !sighting && ageMs < MAX_HEARTBEAT_AGE_MS;
 }
 
 /** Compares two readings, because a single value may date from the guest's arrival. */
-function hasAdvanced(reading: PresentGuest, { heartbeatTime }: Sighting): boolean {
+function hasNewHeartbeat(reading: PresentGuest, { heartbeatTime }: Sighting): boolean {
   if (heartbeatTime === undefined) return hasFreshHeartbeat(reading);
   return reading.heartbeatTime !== undefined && reading.heartbeatTime !== heartbeatTime;
 }

@@ -14,12 +14,12 @@ import { readTargetFate } from './locate-guest.ts';
 type TargetLoss = 'Reset' | 'Offline' | 'Silent';
 
 /** For how long after a failed migration its target is in doubt. A node resets itself a minute after it has lost its quorum. */
-const DOUBT_MS = 180_000;
+const TARGET_CHECK_MS = 180_000;
 
 const LOSS_CONFIRM_MS: Readonly<Record<TargetLoss, number>> = {
   Reset: 0,
   Offline: CONFIRM_MS.nodeOffline,
-  // Silence holds up new work, but proves nothing.
+  // A target that only does not respond holds up new work, but is never confirmed as lost.
   Silent: Number.POSITIVE_INFINITY,
 };
 
@@ -28,19 +28,19 @@ export async function readTargetLoss(
   context: LookContext,
   guest: WatchedGuest,
   now: number,
-  last?: Sighting,
+  sighting?: Sighting,
 ): Promise<TargetLoss | undefined> {
-  const doubtEnd = Date.parse(guest.since) + DOUBT_MS;
-  // Earlier looks have cleared the target, so the rest of the watch is spared these reads.
-  if (guest.proven && now > doubtEnd && last !== undefined && !last.doubtsTarget) return undefined;
+  const checkEnd = Date.parse(guest.since) + TARGET_CHECK_MS;
+  // The time for the check is over, and the last look did not doubt the target, so it is not read again.
+  if (guest.proven && now > checkEnd && sighting !== undefined && !sighting.doubtsTarget) return undefined;
   const { fate, bootTime } = await readTargetFate(context, guest);
   if (fate === 'Up' || fate === 'ShutDown') return undefined;
   // If an earlier look has found nothing wrong, the target has failed later, for another reason.
-  const wasCleared = guest.proven || (guest.hasRun && now > doubtEnd && !last?.doubtsTarget);
-  if (bootTime !== undefined) return wasCleared && bootTime > doubtEnd ? undefined : 'Reset';
-  if (wasCleared) return undefined;
+  const wasTargetSeenUp = guest.proven || (guest.hasRun && now > checkEnd && !sighting?.doubtsTarget);
+  if (bootTime !== undefined) return wasTargetSeenUp && bootTime > checkEnd ? undefined : 'Reset';
+  if (wasTargetSeenUp) return undefined;
   if (fate === 'WentDown') return 'Offline';
-  return now > doubtEnd && (await context.inventory()).quorate ? undefined : 'Silent';
+  return now > checkEnd && (await context.inventory()).quorate ? undefined : 'Silent';
 }
 
 /** Adds the loss of its migration's target to what was found about a guest. */
@@ -48,14 +48,14 @@ export async function withLostTarget(
   context: LookContext,
   guest: WatchedGuest,
   { finding, proxmoxTime }: Look,
-  last: Sighting | undefined,
+  sighting: Sighting | undefined,
 ): Promise<GuestFinding> {
   if (!hasNeverArrived(guest)) return finding;
   if (finding.kind === 'Moved' && finding.node === guest.target) return finding;
-  const loss = await readTargetLoss(context, guest, proxmoxTime, last);
+  const loss = await readTargetLoss(context, guest, proxmoxTime, sighting);
   if (loss === undefined) return finding;
-  const lost = { nodeWentDown: true, lostTarget: true };
-  if (finding.kind === 'Suspect') return loss === 'Silent' ? finding : { ...finding, ...lost };
+  const lossFlags = { nodeWentDown: true, lostTarget: true };
+  if (finding.kind === 'Suspect') return loss === 'Silent' ? finding : { ...finding, ...lossFlags };
   const confirmMs = LOSS_CONFIRM_MS[loss];
-  return { kind: 'Suspect', harm: ONLY_TARGET_HARMED, confirmMs, isHaManaged: false, ...lost };
+  return { kind: 'Suspect', harm: ONLY_TARGET_HARMED, confirmMs, isHaManaged: false, ...lossFlags };
 }

@@ -71,41 +71,41 @@ export async function watchGuests(context: WatchContext): Promise<number | undef
       ? POLL_MS.awaited
       : Math.max(0, (sightingIn(sightings, guest)?.nextLookAt ?? 0) - clock.monotonic());
   let inventory: Promise<Inventory> | undefined;
-  const looking: LookContext = {
+  const lookContext: LookContext = {
     proxmox,
     signal,
     inventory: () => (inventory ??= proxmox.readInventory(signal)),
   };
   async function lookAtDueGuests() {
-    const due = listedGuests(context.lists()).filter((guest) => dueInMs(guest) === 0);
+    const dueGuests = listedGuests(context.lists()).filter((guest) => dueInMs(guest) === 0);
     const looks = await Promise.all(
-      due.map(async (guest) => ({ guest, look: await tryLook(looking, context, guest) })),
+      dueGuests.map(async (guest) => ({ guest, look: await tryLook(lookContext, context, guest) })),
     );
     await storeLooks(context, looks);
     return looks;
   }
   // A guest that has moved is judged on its new node before the caller starts anything.
   if ((await lookAtDueGuests()).some(({ look }) => look.finding.kind === 'Moved')) await lookAtDueGuests();
-  const listed = listedGuests(context.lists());
+  const guests = listedGuests(context.lists());
   for (const vmid of sightings.keys())
-    if (!listed.some((guest) => guest.vmid === vmid)) sightings.delete(vmid);
-  return listed.length === 0 ? undefined : Math.min(...listed.map(dueInMs));
+    if (!guests.some((guest) => guest.vmid === vmid)) sightings.delete(vmid);
+  return guests.length === 0 ? undefined : Math.min(...guests.map(dueInMs));
 }
 
 /** An error that concerns one guest or node says nothing about the guest. Any other error is thrown. */
 async function tryLook(
-  looking: LookContext,
+  lookContext: LookContext,
   { proxmox, signal, sightings, logger }: WatchContext,
   guest: ListedGuest,
 ): Promise<Look> {
-  const last = sightingIn(sightings, guest);
+  const sighting = sightingIn(sightings, guest);
   try {
-    return await lookAtGuest(looking, guest, last);
+    return await lookAtGuest(lookContext, guest, sighting);
   } catch (error) {
     if (!isLocalOrForbidden(error)) throw error;
     logger.debug({ vmid: guest.vmid, detail: error.message }, 'Could not read a watched guest');
     const proxmoxTime = await proxmox.readTime(signal);
-    return { finding: { kind: 'Unreadable' }, heartbeatTime: last?.heartbeatTime, proxmoxTime };
+    return { finding: { kind: 'Unreadable' }, heartbeatTime: sighting?.heartbeatTime, proxmoxTime };
   }
 }
 
@@ -118,11 +118,12 @@ async function storeLooks(
   const changes: StatusUpdate<WatchRecord>[] = [];
   for (const { guest, look } of looks) {
     const suspectSince = suspicionAfter(look, sightingIn(sightings, guest)?.suspectSince);
-    const judged = { ...look, suspectSince, isMaintaining: context.isMaintaining() };
-    const isRestarted = !isHarmed(guest) && mayRestart(guest, judged) && (await restart(context, guest));
+    const judgedLook = { ...look, suspectSince, isMaintaining: context.isMaintaining() };
+    const isRestarted =
+      !isHarmed(guest) && mayRestart(guest, judgedLook) && (await requestRestart(context, guest));
     sightings.set(guest.vmid, {
       startTime: guest.startTime,
-      nextLookAt: nextLookTime(pollMsOf(before, guest, judged), clock.monotonic()),
+      nextLookAt: nextLookTime(pollMsOf(before, guest, judgedLook), clock.monotonic()),
       heartbeatTime: look.heartbeatTime,
       wellSince: look.wellSince,
       // The container gets the usual time to show that its start has worked.
@@ -131,9 +132,9 @@ async function storeLooks(
     });
     // Nothing is known about the guest on its new node, so it is due at once.
     if (look.finding.kind === 'Moved') sightings.delete(guest.vmid);
-    if (!isRestarted) changes.push((record) => afterLook(record, guest, judged));
+    if (!isRestarted) changes.push((record) => afterLook(record, guest, judgedLook));
   }
-  await context.store((record) => changes.reduce((changed, change) => change(changed), record));
+  await context.store((record) => changes.reduce((lists, change) => change(lists), record));
   announceChanges(context.announce, before, context.lists());
 }
 
@@ -165,14 +166,14 @@ function pollMsOf(record: WatchRecord, guest: ListedGuest, look: JudgedLook): nu
   if (guest.acceptedTime !== undefined) return POLL_MS.rare;
   const ageMs = look.proxmoxTime - Date.parse(guest.harmTime);
   if (ageMs < NEW_HARM_MS) return POLL_MS.newHarm;
-  const open = openHarm(record);
+  const entries = openHarm(record);
   // Looking for a guest on a node that does not respond takes a whole inventory.
-  const isStalling = open.some(({ vmid }) => vmid === guest.vmid) && look.finding.kind !== 'Unreadable';
-  return isStalling ? Math.min(POLL_MS.rare, open.length * POLL_MS.eachHarmed) : POLL_MS.rare;
+  const isStalling = entries.some(({ vmid }) => vmid === guest.vmid) && look.finding.kind !== 'Unreadable';
+  return isStalling ? Math.min(POLL_MS.rare, entries.length * POLL_MS.eachHarmed) : POLL_MS.rare;
 }
 
 /** Starts a container once, if the credentials may. Returns whether a request was made. */
-async function restart(context: WatchContext, guest: WatchedGuest): Promise<boolean> {
+async function requestRestart(context: WatchContext, guest: WatchedGuest): Promise<boolean> {
   const { proxmox, signal, announce } = context;
   const { vmid, node } = guest;
   if (!context.mayStartContainers || !(await ifNodeResponds(proxmox.mayStartGuest(vmid, signal))))
@@ -181,8 +182,8 @@ async function restart(context: WatchContext, guest: WatchedGuest): Promise<bool
     timeoutMs: REQUEST_TIMEOUT_MS,
     async storeIntent() {
       const since = formatTime(await proxmox.readTime(signal));
-      const { proven: _, ...unproven } = guest;
-      await context.store((record) => withWatched(record, [{ ...unproven, since, restart: 'Requested' }]));
+      const { proven: _, ...entry } = guest;
+      await context.store((record) => withWatched(record, [{ ...entry, since, restart: 'Requested' }]));
     },
     send: (limit, maySend) => proxmox.startGuests({ node, vmids: [vmid] }, limit, maySend),
   });

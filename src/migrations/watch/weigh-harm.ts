@@ -29,26 +29,29 @@ export interface FoundHarm {
 }
 
 /** Moves a watched guest to the harmed or the possibly harmed ones. */
-export function withHarm(record: WatchRecord, guest: WatchedGuest, found: FoundHarm): WatchRecord {
-  const entry = entryOf(guest, found);
-  const incident = incidentOf(guest, found);
-  const earlier = incident ? incidentsInARow(record, incident) : [];
-  const doubted = isBlamedOnTarget(guest, found) ? withoutProof(record, guest.target) : record;
-  const next = incident ? withIncident(doubted, incident) : doubted;
-  const isUncertain = isHarmUncertain(guest, found);
-  const last = earlier.at(-1);
-  if (isUncertain && !last) return withPossiblyHarmed(next, entry);
-  const stillListed = (record.possiblyHarmedGuests ?? []).filter(({ vmid }) =>
-    earlier.some((each) => each.vmid === vmid),
+export function withHarm(record: WatchRecord, guest: WatchedGuest, finding: FoundHarm): WatchRecord {
+  const entry = toHarmedGuest(guest, finding);
+  const incident = incidentOf(guest, finding);
+  const earlierIncidents = incident ? incidentsInARow(record, incident) : [];
+  const baseRecord = isBlamedOnTarget(guest, finding) ? withoutProof(record, guest.target) : record;
+  const nextRecord = incident ? withIncident(baseRecord, incident) : baseRecord;
+  const isUncertain = isHarmUncertain(guest, finding);
+  const lastIncident = earlierIncidents.at(-1);
+  if (isUncertain && !lastIncident) return withPossiblyHarmed(nextRecord, entry);
+  const earlierGuests = (record.possiblyHarmedGuests ?? []).filter(({ vmid }) =>
+    earlierIncidents.some((each) => each.vmid === vmid),
   );
-  return withHarmed(next, [...stillListed, { ...entry, ...(isUncertain && last && { follows: last.vmid }) }]);
+  return withHarmed(nextRecord, [
+    ...earlierGuests,
+    { ...entry, ...(isUncertain && lastIncident && { follows: lastIncident.vmid }) },
+  ]);
 }
 
-function isHarmUncertain({ balancing, hasRun, restart }: WatchedGuest, found: FoundHarm): boolean {
+function isHarmUncertain({ balancing, hasRun, restart }: WatchedGuest, finding: FoundHarm): boolean {
   // A container whose migration failed may stop because of the shutdown that the migration had requested.
   const hasRunFreely = hasRun === true && restart === undefined;
-  const isForBalance = balancing === true && !found.isMaintaining;
-  return isForBalance && hasRunFreely && !found.nodeWentDown && mayBeOwnDoing(found.harm);
+  const isForBalance = balancing === true && !finding.isMaintaining;
+  return isForBalance && hasRunFreely && !finding.nodeWentDown && mayBeOwnDoing(finding.harm);
 }
 
 /** A guest that has left its target may have been started elsewhere because it crashed there. */
@@ -60,16 +63,16 @@ function isBlamedOnTarget(
   return harm.state !== 'Locked' && (node === target || disturbed === true);
 }
 
-function incidentOf(guest: WatchedGuest, found: FoundHarm): Incident | undefined {
+function incidentOf(guest: WatchedGuest, finding: FoundHarm): Incident | undefined {
   const { target: node, vmid, type } = guest;
-  if (isStartedByReboot(guest) || !isBlamedOnTarget(guest, found)) return undefined;
+  if (isStartedByReboot(guest) || !isBlamedOnTarget(guest, finding)) return undefined;
   return {
     node,
     vmid,
     type,
-    time: formatTime(found.time),
-    ...(found.nodeWentDown && { nodeWentDown: true }),
-    ...(found.lostTarget && { lostTarget: true }),
+    time: formatTime(finding.time),
+    ...(finding.nodeWentDown && { nodeWentDown: true }),
+    ...(finding.lostTarget && { lostTarget: true }),
   };
 }
 
@@ -79,21 +82,21 @@ function incidentOf(guest: WatchedGuest, found: FoundHarm): Incident | undefined
  */
 function incidentsInARow(record: WatchRecord, { node, vmid, type, time }: Incident): readonly Incident[] {
   const now = Date.parse(time);
-  const others = liveIncidents(record, now).filter((each) => each.vmid !== vmid);
-  const onNode = others.filter((each) => each.node === node && countsAgainst(each, type));
-  if (isFailingRepeatedly({ failures: onNode.length + 1 })) return onNode;
-  const recent = others.filter((each) => now - Date.parse(each.time) <= WATCH_MS);
-  return recent.length + 1 >= CLUSTER_THRESHOLD ? recent : [];
+  const otherIncidents = liveIncidents(record, now).filter((each) => each.vmid !== vmid);
+  const nodeIncidents = otherIncidents.filter((each) => each.node === node && countsAgainst(each, type));
+  if (isFailingRepeatedly({ failures: nodeIncidents.length + 1 })) return nodeIncidents;
+  const recentIncidents = otherIncidents.filter((each) => now - Date.parse(each.time) <= WATCH_MS);
+  return recentIncidents.length + 1 >= CLUSTER_THRESHOLD ? recentIncidents : [];
 }
 
-function entryOf(
+function toHarmedGuest(
   guest: WatchedGuest,
   { harm, node, nodeWentDown, lostTarget, time }: FoundHarm,
 ): HarmedGuest {
-  const { proven: _, restart: _1, balancing: _2, hasRun: _3, disturbed: _4, ...kept } = guest;
+  const { proven: _, restart: _1, balancing: _2, hasRun: _3, disturbed: _4, ...keptFields } = guest;
   // HA may have recovered the guest on its source, where our migration's tasks would explain that start.
   const startTime = node !== guest.node && node === guest.source ? guest.since : guest.startTime;
-  const entry = { ...kept, node, startTime, state: harm.state, harmTime: formatTime(time) };
+  const entry = { ...keptFields, node, startTime, state: harm.state, harmTime: formatTime(time) };
   return withState(
     { ...entry, ...(nodeWentDown && { nodeWentDown }), ...(lostTarget && { lostTarget }) },
     harm,
@@ -110,8 +113,9 @@ function withPossiblyHarmed(record: WatchRecord, entry: HarmedGuest): WatchRecor
 /** Lists guests as harmed. Accepted entries make room, and guests that still do not fit stay where they are listed. */
 export function withHarmed(record: WatchRecord, entries: readonly HarmedGuest[]): WatchRecord {
   const limit = CLUSTER_LIMITS.harmedGuests;
-  const added = entries.slice(0, Math.max(0, limit - openHarm(record).length));
-  const { harmedGuests = [], ...rest } = withoutGuests(record, added);
-  const kept = harmedGuests.length + added.length <= limit ? harmedGuests : openHarm({ harmedGuests });
-  return { ...rest, harmedGuests: [...kept, ...added] };
+  const newEntries = entries.slice(0, Math.max(0, limit - openHarm(record).length));
+  const { harmedGuests = [], ...rest } = withoutGuests(record, newEntries);
+  const keptEntries =
+    harmedGuests.length + newEntries.length <= limit ? harmedGuests : openHarm({ harmedGuests });
+  return { ...rest, harmedGuests: [...keptEntries, ...newEntries] };
 }
