@@ -9,7 +9,7 @@ export const HARMLESS_AFTER_FAILURES: readonly HarmlessMutants[] = [
   },
   {
     file: 'src/migrations/record/failure-backoff.ts',
-    mutants: ['failureBackoff: last === undefined -> false'],
+    mutants: ['failureBackoff: lastEnd === undefined -> false'],
     reason: 'It narrows a type. The end would be NaN, for which the comparison that follows is false.',
   },
   {

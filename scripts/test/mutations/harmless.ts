@@ -53,7 +53,7 @@ export const HARMLESS: readonly HarmlessMutants[] = [
   },
   {
     file: 'src/migrations/due-backups.ts',
-    mutants: ['findDueBackup: met.length === 0 -> false'],
+    mutants: ['findDueBackup: metJobs.length === 0 -> false'],
     reason: 'It saves work. The jobs that are not due are left out again afterwards.',
   },
   {
@@ -131,7 +131,7 @@ export const HARMLESS: readonly HarmlessMutants[] = [
   {
     file: 'src/migrations/outcome/settle-migrations.ts',
     mutants: [
-      "evaluateRequest: verdict.kind === 'Ended' -> true",
+      "pollEndedRequest: verdict.kind === 'Ended' -> true",
       "findTask: source.kind === 'Absent' -> false",
       "pollTask: reading.kind === 'Stopped' -> true",
       "pollTask: reading.kind === 'Stopped' -> true",
@@ -143,7 +143,7 @@ export const HARMLESS: readonly HarmlessMutants[] = [
     file: 'src/migrations/outcome/evaluate-migration.ts',
     mutants: [
       'evaluateMigration: lead === undefined -> false',
-      'outcomeOf: only !== undefined -> true',
+      'groupOutcome: firstOutcome !== undefined -> true',
       "isStartedOnTarget: target.kind === 'Present' -> true",
     ],
     reason: NARROWS,
@@ -152,10 +152,10 @@ export const HARMLESS: readonly HarmlessMutants[] = [
     file: 'src/migrations/outcome/evaluate-guest.ts',
     mutants: [
       "evaluateTask: source.kind === 'Present' -> true",
-      "isRunning: reading.kind === 'Present' -> true",
+      "runsUnlocked: reading.kind === 'Present' -> true",
       "evaluateOnSource: source.kind === 'Present' -> true",
       "haStateOf: reading.kind === 'Present' -> true",
-      "lockOf: reading.kind === 'Absent' -> false",
+      "describeLeftLock: reading.kind === 'Absent' -> false",
       'haRejection: exitStatus === undefined -> false',
     ],
     reason: NARROWS,
@@ -196,7 +196,10 @@ export const HARMLESS: readonly HarmlessMutants[] = [
   },
   {
     file: 'src/migrations/outcome/evaluate-guest.ts',
-    mutants: ["stateOf: reading.kind === 'Absent' -> false", "hasArrived: request.by === 'HA' -> true"],
+    mutants: [
+      "describeStatus: reading.kind === 'Absent' -> false",
+      "hasArrived: request.by === 'HA' -> true",
+    ],
     reason: NARROWS,
   },
   {
@@ -245,15 +248,15 @@ export const HARMLESS: readonly HarmlessMutants[] = [
     mutants: [
       'hasFreshHeartbeat: heartbeatTime !== undefined -> true',
       'isSameProcess: startTime === undefined -> false',
-      'hasReportedSinceStart: heartbeatTime === undefined -> false',
-      'hasReportedSinceStart: startTime !== undefined -> true',
+      'readHasBooted: heartbeatTime === undefined -> false',
+      'readHasBooted: startTime !== undefined -> true',
       'withOtherCauses: activeTask !== undefined -> true',
     ],
     reason: COMPARES_UNDEFINED,
   },
   {
     file: 'src/migrations/watch/look-at-guest.ts',
-    mutants: ['judgeRunning: isHarmed(guest) -> true', 'judgeRunning: isHarmed(guest) -> true'],
+    mutants: ['readRunningFinding: isHarmed(guest) -> true', 'readRunningFinding: isHarmed(guest) -> true'],
     reason: 'They narrow a type. A watched guest has neither `state` nor `detail`.',
   },
   {
@@ -273,7 +276,7 @@ export const HARMLESS: readonly HarmlessMutants[] = [
   },
   {
     file: 'src/migrations/watch/weigh-harm.ts',
-    mutants: ['withHarm: last -> true'],
+    mutants: ['withHarm: lastIncident -> true'],
     reason: 'It narrows a type. A possibly harmed guest without an earlier incident has returned above.',
   },
   {
@@ -288,7 +291,7 @@ export const HARMLESS: readonly HarmlessMutants[] = [
   },
   {
     file: 'src/migrations/record/node-trust.ts',
-    mutants: ['closedReasonOf: last -> true'],
+    mutants: ['closedReasonOf: lastIncident -> true'],
     reason: 'It narrows a type. A list with an entry has a last one.',
   },
   {
