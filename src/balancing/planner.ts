@@ -75,13 +75,13 @@ export function makePlan(
   settings: BalanceSettings,
   shouldStop: TimeCheck = () => false,
 ): Plan {
-  // A round that is already planned has the findings of the outer stages.
+  // If the first round is already planned, it has the findings of the stages outside `repeatRounds`, so those are skipped.
   const stages = settings.firstRound ? STAGES.slice(STAGES.indexOf(repeatRounds)) : STAGES;
   return runStages(stages, { cluster, settings, shouldStop });
 }
 
-function runStages([stage, ...later]: typeof STAGES, input: StageInput): Plan {
-  if (stage) return stage(input, (changes) => runStages(later, { ...input, ...changes }));
+function runStages([stage, ...innerStages]: typeof STAGES, input: StageInput): Plan {
+  if (stage) return stage(input, (changes) => runStages(innerStages, { ...input, ...changes }));
   const { cluster, settings, shouldStop } = input;
   if (settings.strategy === 'Cslb') return planCslb(cluster, settings);
   return planOptimize(cluster, settings, shouldStop);
@@ -108,7 +108,7 @@ function prepareCluster({ cluster, settings }: StageInput, next: NextStage): Pla
 /** Sorts the cluster. For Optimize, it also adds the loads that the averages do not show yet. */
 export function preparedCluster(cluster: Cluster, settings: BalanceSettings): Cluster {
   if (settings.strategy === 'Cslb') return sortCluster(cluster);
-  const current = withUrgentMemory(sortCluster(cluster), settings);
+  const sortedCluster = withUrgentMemory(sortCluster(cluster), settings);
   // A maintenance must not rely on a migration that may still fail.
-  return onlyRepairs(settings) ? current : withRunningMigrations(current);
+  return onlyRepairs(settings) ? sortedCluster : withRunningMigrations(sortedCluster);
 }

@@ -7,7 +7,7 @@ const SAVES_TIME = 'It only saves time. The longer way has the same result.';
 export const HARMLESS_IN_CSLB: readonly HarmlessMutants[] = [
   {
     file: 'src/balancing/cslb/cheaper-moves.ts',
-    mutants: ['cheapestReplacement: next === undefined -> false'],
+    mutants: ['cheapestReplacement: nextMove === undefined -> false'],
     reason: NARROWS,
   },
   {
@@ -31,7 +31,7 @@ export const HARMLESS_IN_CSLB: readonly HarmlessMutants[] = [
       'indexAfter: moves.some(({ guest: { vmid } }) => [...index.requiredRulesOf(vmid), ...index.preferredRulesOf(vmid)].some(dependsOnOtherGuests), ) -> true',
       'indexAfter: [...index.requiredRulesOf(vmid), ...index.preferredRulesOf(vmid)].some(dependsOnOtherGuests) -> true',
       'indexAfter: dependsOnOtherGuests -> true',
-      'indexAfter: !bound -> false',
+      'indexAfter: !hasRuleBetweenGuests -> false',
     ],
     reason: SAVES_TIME,
   },
@@ -47,7 +47,7 @@ export const HARMLESS_IN_CSLB: readonly HarmlessMutants[] = [
   },
   {
     file: 'src/balancing/cslb/moves.ts',
-    mutants: ['pairNodes: free.length === 0 -> false'],
+    mutants: ['pairNodes: freeTargets.length === 0 -> false'],
     reason: SAVES_TIME,
   },
   {

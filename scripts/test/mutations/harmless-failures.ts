@@ -27,7 +27,7 @@ export const HARMLESS_AFTER_FAILURES: readonly HarmlessMutants[] = [
   },
   {
     file: 'src/balancing/stages/after-failures.ts',
-    mutants: ['planHalfwayRelief: first -> true'],
+    mutants: ['planHalfwayRelief: firstPlan -> true'],
     reason: 'It narrows a type. The first step risks no failed target, so it has made that plan by then.',
   },
   {

@@ -74,7 +74,7 @@ export function hasBudgets(placement: Placement): boolean {
 
 /** Returns the placement without the budgets of some settings, by default of all. */
 export function withoutBudgets(placement: Placement, settings = BUDGET_SETTINGS): Placement {
-  const rest: { -readonly [Field in keyof Placement]: Placement[Field] } = { ...placement };
-  for (const field of settings.flatMap(({ fields }) => fields)) delete rest[field];
-  return rest;
+  const reducedPlacement: { -readonly [Field in keyof Placement]: Placement[Field] } = { ...placement };
+  for (const field of settings.flatMap(({ fields }) => fields)) delete reducedPlacement[field];
+  return reducedPlacement;
 }

@@ -38,8 +38,8 @@ export function measureCommittedMemory(index: ClusterIndex): readonly RoomBudget
   const { roomFacts, guests } = index.cluster;
   if (roomFacts === undefined || !commitsMemory(index)) return [];
   const mayRun = (guest: Guest) => needsRoom(guest, roomFacts);
-  const byNode = Map.groupBy(guests.filter(mayRun), ({ node }) => node);
-  const guestsOn = (node: string) => byNode.get(node) ?? [];
+  const guestsByNode = Map.groupBy(guests.filter(mayRun), ({ node }) => node);
+  const guestsOn = (node: string) => guestsByNode.get(node) ?? [];
   const hasStoppedGuest = (node: string) => guestsOn(node).some(({ status }) => status === 'stopped');
   const block: RoomBudget['block'] = (node) => ({
     kind: 'Overcommitted',
@@ -52,56 +52,56 @@ export function measureCommittedMemory(index: ClusterIndex): readonly RoomBudget
     appliesTo: (node: string) => boolean,
   ): RoomBudget {
     const taken = (guest: Guest) => (mayRun(guest) ? Math.min(MAX_BYTES, bytesOf(guest)) / GIB : 0);
-    const known = new Map<string, number>();
+    const leftByNode = new Map<string, number>();
     const left = (node: OnlineNode) =>
-      getOrCreate(known, node.name, () => {
+      getOrCreate(leftByNode, node.name, () => {
         if (!appliesTo(node.name)) return Number.POSITIVE_INFINITY;
-        const expected = [...guestsOn(node.name), ...guestsUnderWayTo(node.name, index)];
+        const expectedGuests = [...guestsOn(node.name), ...guestsUnderWayTo(node.name, index)];
         // A node without room can still trade guests.
-        return Math.max(0, capacityBytesOf(node) / GIB - sumBy(expected, taken));
+        return Math.max(0, capacityBytesOf(node) / GIB - sumBy(expectedGuests, taken));
       });
     return { limit, left, taken, freed: taken, block };
   }
-  const besidesHost = (node: OnlineNode) =>
+  const bytesForGuests = (node: OnlineNode) =>
     node.stats.memoryTotalBytes - hostBytesOf(node, guestsOn(node.name), index);
   const sizeBytes = (guest: Guest) =>
     guest.type === 'lxc' ? containerNeedBytes(guest, roomFacts) : guest.memoryMaxBytes;
   const grownBytes = (guest: Guest) =>
     guest.type === 'qemu' ? fullBytes({ maxBytes: guest.memoryMaxBytes }) : sizeBytes(guest);
-  // A new container, like a running VM, may never grow, whereas a peak has happened before.
+  // A running VM or a new container may never grow, so it counts with its use. A container with a history counts with its peak.
   const usedBytes = (guest: Guest) =>
     guest.status === 'stopped' || (guest.type === 'lxc' && hasHistory(guest, roomFacts))
       ? grownBytes(guest)
       : memoryDemandBytes(guest);
   // The guests' own figures count the pages that KSM has merged several times.
-  const withMerged = (node: OnlineNode) => {
+  const bytesWithKsm = (node: OnlineNode) => {
     const { memoryTotalBytes, memoryUsedBytes, ksmSharedBytes } = node.stats;
-    const seemsFreeBytes = besidesHost(node) - sumBy(guestsOn(node.name), memoryDemandBytes);
+    const seemsFreeBytes = bytesForGuests(node) - sumBy(guestsOn(node.name), memoryDemandBytes);
     return (
-      besidesHost(node) +
+      bytesForGuests(node) +
       Math.min(ksmSharedBytes, Math.max(0, memoryTotalBytes - memoryUsedBytes - seemsFreeBytes))
     );
   };
   // A container may bring its peak to any node.
   const hasContainers = guests.some(isRunningContainer);
-  const byUse = budget(
+  const roomByUse = budget(
     'StoppedRoom',
     usedBytes,
-    withMerged,
+    bytesWithKsm,
     (node) => hasContainers || hasStoppedGuest(node),
   );
   const isOvercommitted = !holdsConfiguredSizes(index, roomFacts);
   const unreadNode = isOvercommitted ? findUnreadNode(index) : undefined;
-  if (isOvercommitted && unreadNode === undefined) return [byUse];
-  const grown = budget('HostRoom', grownBytes, besidesHost, () => true);
+  if (isOvercommitted && unreadNode === undefined) return [roomByUse];
+  const room = budget('HostRoom', grownBytes, bytesForGuests, () => true);
   return [
     // Trading a guest that is only small so far for a warm one would even out the memory for a few hours at most.
-    { ...grown, unreadNode, freed: (guest) => (isWarmingUp(guest, roomFacts) ? 0 : grown.taken(guest)) },
+    { ...room, unreadNode, freed: (guest) => (isWarmingUp(guest, roomFacts) ? 0 : room.taken(guest)) },
     {
       ...budget('StoppedRoom', sizeBytes, ({ stats }) => stats.memoryTotalBytes, hasStoppedGuest),
       unreadNode,
     },
-    byUse,
+    roomByUse,
   ];
 }
 
@@ -138,9 +138,9 @@ function holdersOn({ stats }: OnlineNode, guests: readonly Guest[], facts: RoomF
   const roomBytes = (guest: Guest) =>
     guest.type === 'lxc' ? containerNeedBytes(guest, facts) - memoryDemandBytes(guest) : guest.memoryMaxBytes;
   const containers = guests.filter((guest) => isRunningContainer(guest) && roomBytes(guest) > 0);
-  const matters = sumBy(containers, roomBytes) >= NAMED_ROOM_FRACTION * stats.memoryTotalBytes;
-  const stopped = guests.filter(({ status }) => status === 'stopped');
-  return [...stopped, ...(matters ? containers : [])].sort(byVmid).sort(descending(roomBytes));
+  const namesContainers = sumBy(containers, roomBytes) >= NAMED_ROOM_FRACTION * stats.memoryTotalBytes;
+  const stoppedGuests = guests.filter(({ status }) => status === 'stopped');
+  return [...stoppedGuests, ...(namesContainers ? containers : [])].sort(byVmid).sort(descending(roomBytes));
 }
 
 /** Returns the memory that the node itself cannot give to guests. */

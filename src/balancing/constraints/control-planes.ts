@@ -25,31 +25,31 @@ export function controlPlaneOf(guest: PlacedVm | undefined): string | undefined 
  * source does not.
  *
  * @param moved The guests of one migration.
- * @param planned The targets of the plan's other migrations, by VMID.
+ * @param plannedTargets The targets of the plan's other migrations, by VMID.
  */
 export function controlPlaneBlock(
   moved: readonly Guest[],
   target: string,
   scope: Scope,
-  planned?: ReadonlyMap<number, string>,
+  plannedTargets?: ReadonlyMap<number, string>,
 ): TargetBlock | undefined {
   const { cluster, settings } = scope;
   for (const guest of moved) {
-    const own = controlPlaneOf(guest);
-    if (own === undefined || guest.node === target) continue;
+    const controlPlane = controlPlaneOf(guest);
+    if (controlPlane === undefined || guest.node === target) continue;
     if (onlyRepairs(settings) || settings.waiver?.liftsRules) return undefined;
     if (settings.controlPlanesMayLeave?.includes(guest.node)) return undefined;
-    const members = membersByControlPlane(cluster).get(own) ?? [];
-    const others = members.filter(({ vmid }) => !moved.some((each) => each.vmid === vmid));
-    const destinationOf = (member: Member) => planned?.get(member.vmid) ?? member.destination;
-    const partners = others.filter((each) => each.node === target || destinationOf(each) === target);
+    const members = membersByControlPlane(cluster).get(controlPlane) ?? [];
+    const peers = members.filter(({ vmid }) => !moved.some((each) => each.vmid === vmid));
+    const destinationOf = (member: Member) => plannedTargets?.get(member.vmid) ?? member.destination;
+    const partners = peers.filter((each) => each.node === target || destinationOf(each) === target);
     if (partners[0] === undefined) continue;
-    const staying = others.filter((each) => each.node === guest.node && destinationOf(each) === guest.node);
+    const stayers = peers.filter((each) => each.node === guest.node && destinationOf(each) === guest.node);
     const hosts = openHosts(scope);
-    const movedCount = members.length - others.length;
-    const sharedCount = movedCount + others.filter((each) => hosts.has(destinationOf(each))).length;
+    const movedCount = members.length - peers.length;
+    const sharedCount = movedCount + peers.filter((each) => hosts.has(destinationOf(each))).length;
     const evenShare = Math.ceil(sharedCount / hosts.size);
-    if (partners.length > staying.length || partners.length + movedCount > evenShare)
+    if (partners.length > stayers.length || partners.length + movedCount > evenShare)
       return { kind: 'JoinsControlPlane', partner: partners[0].vmid };
   }
   return undefined;
@@ -64,11 +64,11 @@ export function findColocations(
   if (vms.length === 0) return new Map();
   return new Map(
     migrations.flatMap((migration, position) => {
-      const earlier = targetsOf(migrations.slice(0, position));
-      const moved = vms
+      const earlierTargets = targetsOf(migrations.slice(0, position));
+      const movedVms = vms
         .filter(({ vmid }) => targetsOf([migration]).has(vmid))
-        .map((vm) => ({ ...vm, node: earlier.get(vm.vmid) ?? vm.node }));
-      const block = controlPlaneBlock(moved, migration.target, scope, earlier);
+        .map((vm) => ({ ...vm, node: earlierTargets.get(vm.vmid) ?? vm.node }));
+      const block = controlPlaneBlock(movedVms, migration.target, scope, earlierTargets);
       return block ? [[migration, block] as const] : [];
     }),
   );
@@ -79,10 +79,10 @@ interface Member extends PlacedVm {
   readonly destination: string;
 }
 
-const knownMembers = new WeakMap<Cluster, ReadonlyMap<string | undefined, readonly Member[]>>();
+const memberCache = new WeakMap<Cluster, ReadonlyMap<string | undefined, readonly Member[]>>();
 
 function membersByControlPlane(cluster: Cluster): ReadonlyMap<string | undefined, readonly Member[]> {
-  return getOrCreate(knownMembers, cluster, () => {
+  return getOrCreate(memberCache, cluster, () => {
     const members = [...cluster.guests, ...cluster.unreadable]
       .filter((vm) => controlPlaneOf(vm) !== undefined)
       .map((vm) => ({
@@ -93,12 +93,12 @@ function membersByControlPlane(cluster: Cluster): ReadonlyMap<string | undefined
   });
 }
 
-const knownHosts = new WeakMap<Scope, ReadonlySet<string>>();
+const hostCache = new WeakMap<Scope, ReadonlySet<string>>();
 
-/** Returns the hosts that have a share. As in a Spread rule, a host that accepts no guests only for a while keeps its share. */
+/** Returns the hosts that share a control plane's VMs. As in a Spread rule, a host that is closed only for a while counts. */
 function openHosts(scope: Scope): ReadonlySet<string> {
-  return getOrCreate(knownHosts, scope, () => {
-    const open = scope.cluster.nodes.filter((node) => isUp(node) && isOpen(node.name, scope.settings));
-    return new Set(open.map(({ name }) => name));
+  return getOrCreate(hostCache, scope, () => {
+    const openNodes = scope.cluster.nodes.filter((node) => isUp(node) && isOpen(node.name, scope.settings));
+    return new Set(openNodes.map(({ name }) => name));
   });
 }

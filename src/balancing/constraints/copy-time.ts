@@ -108,7 +108,7 @@ function describeCopy(migration: PlannedMigration, index: ClusterIndex): string 
   ]).join(' and ');
   const containers = guests.filter(({ type, status }) => type === 'lxc' && status !== 'stopped');
   if (!containers.every(isKnown)) return `It copies ${amounts}, so its downtime is unknown.`;
-  const whileDown = diskCopyOf(containers, index);
-  const downtime = whileDown ? `, with a downtime of ${describeContainerDowntime(whileDown.seconds)}` : '';
+  const lxcCopy = diskCopyOf(containers, index);
+  const downtime = lxcCopy ? `, with a downtime of ${describeContainerDowntime(lxcCopy.seconds)}` : '';
   return `It copies ${amounts}${downtime}.`;
 }

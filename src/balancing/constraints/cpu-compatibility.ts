@@ -33,33 +33,33 @@ export function cpuIncompatibility(
     if (source.cpuModel === '' || source.cpuFlags.length === 0)
       return `${what}, and the CPU of its node is not known`;
   } else if (target.cpuFlags.length === 0) return undefined;
-  const lacking = lackingFlags(source.cpuFlags, target.cpuFlags);
-  if (lacking.length === 0) return undefined;
+  const absentFlags = lackingFlags(source.cpuFlags, target.cpuFlags);
+  if (absentFlags.length === 0) return undefined;
   const type = cpu.kind === 'Default' ? 'kvm64' : (cpu.model ?? cpu.type);
-  const needed = isNamed ? cpuTypeFeatures(type, cpu.flags) : undefined;
-  const missing = lacking.filter((flag) => needed?.has(flag) ?? true);
-  return missing.length === 0 ? undefined : `${what}, and it lacks ${abbreviateList(missing)}`;
+  const neededFlags = isNamed ? cpuTypeFeatures(type, cpu.flags) : undefined;
+  const missingFlags = absentFlags.filter((flag) => neededFlags?.has(flag) ?? true);
+  return missingFlags.length === 0 ? undefined : `${what}, and it lacks ${abbreviateList(missingFlags)}`;
 }
 
 /** Returns why no guest of the source runs on the target, or undefined if their architectures may be the same. */
 export function architectureMismatch(source: NodeCpu, target: NodeCpu): string | undefined {
   // Nodes report their architecture since PVE 8.1.
-  const known = source.architecture !== '' && target.architecture !== '';
-  if (!known || source.architecture === target.architecture) return undefined;
+  const areBothKnown = source.architecture !== '' && target.architecture !== '';
+  if (!areBothKnown || source.architecture === target.architecture) return undefined;
   return `its architecture is ${target.architecture}, and the guest needs ${source.architecture}`;
 }
 
 type Flags = readonly string[];
 
-const differences = new WeakMap<Flags, WeakMap<Flags, Flags>>();
+const lackingFlagCache = new WeakMap<Flags, WeakMap<Flags, Flags>>();
 
 /** Returns the source's flags that a VM may see and the target lacks. It is memoised, because every VM needs it. */
 export function lackingFlags(source: Flags, target: Flags): Flags {
-  const byTarget = differences.get(source) ?? new WeakMap<Flags, Flags>();
-  const known = byTarget.get(target);
-  if (known) return known;
-  const present = new Set(target);
-  const lacking = source.filter((flag) => !present.has(flag) && !HOST_ONLY_FLAGS.has(flag));
-  differences.set(source, byTarget.set(target, lacking));
-  return lacking;
+  const byTarget = lackingFlagCache.get(source) ?? new WeakMap<Flags, Flags>();
+  const cachedFlags = byTarget.get(target);
+  if (cachedFlags) return cachedFlags;
+  const targetFlags = new Set(target);
+  const flags = source.filter((flag) => !targetFlags.has(flag) && !HOST_ONLY_FLAGS.has(flag));
+  lackingFlagCache.set(source, byTarget.set(target, flags));
+  return flags;
 }

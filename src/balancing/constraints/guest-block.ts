@@ -34,8 +34,8 @@ export function guestBlock(guest: Guest, index: ClusterIndex): GuestBlock | unde
 /** Like `guestBlock` for a running guest, but ignores what passes by itself, such as a lock or a cooldown. */
 export function lastingBlock(guest: Guest, index: ClusterIndex): GuestBlock | undefined {
   if (isExcludedNode(guest.node, index.settings.exclusions)) return { kind: 'NodeExcluded' };
-  const own = (each: Guest) => exclusionBlock(each, index) ?? setUpBlock(each, index, unlessMomentary);
-  return own(guest) ?? companionBlock(guest, index, own);
+  const blockOf = (each: Guest) => exclusionBlock(each, index) ?? setUpBlock(each, index, unlessMomentary);
+  return blockOf(guest) ?? companionBlock(guest, index, blockOf);
 }
 
 function unlessMomentary(block: GuestBlock | undefined): GuestBlock | undefined {
@@ -105,22 +105,22 @@ function passingBlock(guest: Guest, index: ClusterIndex): GuestBlock | undefined
 /**
  * Returns the block that follows from how the guest, HA and the policy are set up.
  *
- * @param counted Drops the blocks that do not count, so that they hide no other block.
+ * @param ifItCounts Drops the blocks that do not count, so that they hide no other block.
  */
 function setUpBlock(
   guest: Guest,
   index: ClusterIndex,
-  counted = (block: GuestBlock | undefined) => block,
+  ifItCounts = (block: GuestBlock | undefined) => block,
 ): GuestBlock | undefined {
   const { status, ha, examination } = guest;
   const { settings } = index;
   if (needsForbiddenRestart(guest, settings))
     return { kind: 'ContainerNeedsRestart', ban: termsOf(settings).containersNever };
   return (
-    counted(keptTogether(guest, index)) ??
-    counted(ha && haBlock(ha, status, index)) ??
-    counted(examination && examinationBlock(examination, guest, index)) ??
-    counted(decisiveTieBlock(guest, index)) ??
+    ifItCounts(keptTogether(guest, index)) ??
+    ifItCounts(ha && haBlock(ha, status, index)) ??
+    ifItCounts(examination && examinationBlock(examination, guest, index)) ??
+    ifItCounts(decisiveTieBlock(guest, index)) ??
     longCopyBlock(guest, index)
   );
 }
@@ -232,14 +232,14 @@ export function lackingPermissions(guest: Guest, index: ClusterIndex): readonly 
 function companionBlock(guest: Guest, index: ClusterIndex, blockOf: typeof ownBlock): GuestBlock | undefined {
   if (index.settings.waiver?.liftsRules) return undefined;
   const partners = guest.ha === undefined ? [] : index.partnersOf(guest.vmid);
-  const known = new Set(partners.flatMap((vmid) => [`vm:${vmid}`, `ct:${vmid}`]));
-  const unknown = examined(guest)?.dependents?.filter((sid) => !known.has(sid)) ?? [];
-  if (unknown.length > 0) return { kind: 'MovesWithOthers', others: unknown };
+  const partnerSids = new Set(partners.flatMap((vmid) => [`vm:${vmid}`, `ct:${vmid}`]));
+  const unknownSids = examined(guest)?.dependents?.filter((sid) => !partnerSids.has(sid)) ?? [];
+  if (unknownSids.length > 0) return { kind: 'MovesWithOthers', others: unknownSids };
   if (partners.length === 0) return guest.ha && followerBlock([guest], index);
-  const together = { kind: 'MovesWithOthers', others: partners.map((vmid) => `guest ${vmid}`) } as const;
-  if (index.settings.strategy !== 'Optimize') return together;
+  const groupBlock = { kind: 'MovesWithOthers', others: partners.map((vmid) => `guest ${vmid}`) } as const;
+  if (index.settings.strategy !== 'Optimize') return groupBlock;
   const companions = index.movesWith(guest.vmid);
-  if (companions.length > MAX_COMPANIONS) return { ...together, most: MAX_COMPANIONS };
+  if (companions.length > MAX_COMPANIONS) return { ...groupBlock, most: MAX_COMPANIONS };
   const group = [guest, ...lookUpGuests(partners, index)];
   const moved = [guest, ...lookUpGuests(companions, index)];
   const allMayMove = moved.every(
@@ -247,7 +247,7 @@ function companionBlock(guest: Guest, index: ClusterIndex, blockOf: typeof ownBl
   );
   return moved.length > companions.length && allMayMove && isPartToMove(moved, group, index.settings)
     ? followerBlock(moved, index)
-    : together;
+    : groupBlock;
 }
 
 /** Returns the readable guests that Proxmox HA moves along with this guest. */

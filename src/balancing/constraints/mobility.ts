@@ -56,16 +56,16 @@ export function mobilityOf(
   index: ClusterIndex,
   horizon: Horizon,
 ): Mobility {
-  const own = ownBlockWithin(guest, index, horizon);
-  if (own === undefined) return bestTarget(guest, index, horizon);
-  const blocked = blockedBy(own, guest, index);
-  if (own.kind === 'MovesWithOthers') return { ...blocked, nature: natureOfGroup(guest, index, horizon) };
-  if (blocked.nature !== 'LeftToHa') return blocked;
+  const block = ownBlockWithin(guest, index, horizon);
+  if (block === undefined) return bestTarget(guest, index, horizon);
+  const mobility = blockedBy(block, guest, index);
+  if (block.kind === 'MovesWithOthers') return { ...mobility, nature: natureOfGroup(guest, index, horizon) };
+  if (mobility.nature !== 'LeftToHa') return mobility;
   // HA cannot move a guest that is bound to its node either.
   const bond = guest.examination && examinationBlock(guest.examination, guest, index);
   if (bond) return blockedBy(bond, guest, index);
-  const best = bestTarget(guest, index, horizon);
-  return best.nature === 'Free' ? blocked : best;
+  const targetMobility = bestTarget(guest, index, horizon);
+  return targetMobility.nature === 'Free' ? mobility : targetMobility;
 }
 
 /** Returns the guest's mobility as it would be with further permissions. */
@@ -87,15 +87,15 @@ export function permissionsToMove(
   index: ClusterIndex,
   horizon: Horizon,
 ): { readonly needed: readonly MovePermission[] | undefined; readonly mobility: Mobility } {
-  const present = mobilityOf(guest, index, horizon);
-  if (!isKnownToBeBound(present)) return { needed: [], mobility: present };
-  const withAll = mobilityWith(ALL_PERMISSIONS, guest, index, horizon);
-  if (isKnownToBeBound(withAll)) return { needed: undefined, mobility: withAll };
+  const currentMobility = mobilityOf(guest, index, horizon);
+  if (!isKnownToBeBound(currentMobility)) return { needed: [], mobility: currentMobility };
+  const bestMobility = mobilityWith(ALL_PERMISSIONS, guest, index, horizon);
+  if (isKnownToBeBound(bestMobility)) return { needed: undefined, mobility: bestMobility };
   for (const needed of PERMISSION_SETS) {
     const mobility = mobilityWith(needed, guest, index, horizon);
     if (!isKnownToBeBound(mobility)) return { needed, mobility };
   }
-  return { needed: ALL_PERMISSIONS, mobility: withAll };
+  return { needed: ALL_PERMISSIONS, mobility: bestMobility };
 }
 
 /**
@@ -142,10 +142,10 @@ function groupOfTies(guest: Guest, { settings }: ClusterIndex): BlockTraits['gro
   const ties = examined(guest)?.ties?.filter(({ kind }) => !settings.ignoredTies?.includes(kind)) ?? [];
   // What ties a guest without ties of its own is the platform, unless the guest waits to return home.
   if (ties.length === 0) return guest.homeNode === undefined ? 'Platform' : 'Ties';
-  const known = ties.filter(({ harm }) => harm !== 'Unread');
-  if (known.length === 0) return 'Unexamined';
-  if (known.some(({ kind }) => isToolTie(kind))) return 'OtherTool';
-  return known.every(({ kind }) => kind === 'BackupJob') ? 'Backups' : 'Ties';
+  const knownTies = ties.filter(({ harm }) => harm !== 'Unread');
+  if (knownTies.length === 0) return 'Unexamined';
+  if (knownTies.some(({ kind }) => isToolTie(kind))) return 'OtherTool';
+  return knownTies.every(({ kind }) => kind === 'BackupJob') ? 'Backups' : 'Ties';
 }
 
 /** A guest that HA keeps together with others stays as long as the one that cannot leave. */
@@ -158,23 +158,23 @@ function natureOfGroup(guest: Guest, index: ClusterIndex, horizon: Horizon): Blo
 }
 
 function bestTarget(guest: Guest, index: ClusterIndex, horizon: Horizon): Mobility {
-  const others = index.nodes.filter(({ name }) => name !== guest.node);
-  const [excluded, allowed] = partition(others, ({ name }) =>
+  const otherNodes = index.nodes.filter(({ name }) => name !== guest.node);
+  const [excludedNodes, allowedNodes] = partition(otherNodes, ({ name }) =>
     isExcludedNode(name, index.settings.exclusions),
   );
   const companions = companionsOf(guest, index);
-  const found: Mobility[] = [];
-  for (const node of allowed) {
+  const mobilities: Mobility[] = [];
+  for (const node of allowedNodes) {
     if (!isCandidate(node, index, horizon)) continue;
     const block = blockOn(node, { guest, companions }, index, horizon);
     if (block === undefined) return FREE;
-    found.push(mobilityTo(guest, node, block, index));
+    mobilities.push(mobilityTo(guest, node, block, index));
   }
   // Proxmox's refusal is named first, because that target has the guest's disks, and may only need an upgrade.
-  const [refused, blocked] = partition(found, ({ block }) => block === 'TargetNotAllowed');
-  const nature = excluded.length > 0 ? 'Excluded' : 'Passing';
+  const [refusals, otherBlocks] = partition(mobilities, ({ block }) => block === 'TargetNotAllowed');
+  const nature = excludedNodes.length > 0 ? 'Excluded' : 'Passing';
   return (
-    minBy([...refused, ...blocked], (each) => PROSPECTS.indexOf(each.nature)) ?? {
+    minBy([...refusals, ...otherBlocks], (each) => PROSPECTS.indexOf(each.nature)) ?? {
       nature,
       group: 'NoTarget',
       reason: 'no other node may take it',
@@ -195,10 +195,10 @@ function blockOn(
   index: ClusterIndex,
   horizon: Horizon,
 ): TargetBlock | undefined {
-  const persistent =
+  const block =
     node.availability === 'Online' ? persistentTargetBlock(guest, node, index, companions) : undefined;
-  if (horizon.kind === 'Now') return persistent ?? targetBlock(guest, node, index, companions);
-  return persistent && traitsOfTargetBlock(persistent).group !== 'Momentary' ? persistent : undefined;
+  if (horizon.kind === 'Now') return block ?? targetBlock(guest, node, index, companions);
+  return block && traitsOfTargetBlock(block).group !== 'Momentary' ? block : undefined;
 }
 
 function mobilityTo(guest: Guest, node: ClusterNode, block: TargetBlock, index: ClusterIndex): Mobility {
@@ -226,9 +226,9 @@ function mayHaMoveTo(guest: Guest, node: OnlineNode, index: ClusterIndex): boole
 /** Drops what Proxmox has said about HA rules, which holds only for the cluster as it is. Our own rules remain. */
 export function withoutHaRefusals(guest: Guest): Guest {
   const examination = examined(guest);
-  const lifted = examination?.refusals.filter(({ isOnlyByHa }) => isOnlyByHa).map(({ node }) => node) ?? [];
-  if (examination === undefined || lifted.length === 0) return guest;
+  const nodes = examination?.refusals.filter(({ isOnlyByHa }) => isOnlyByHa).map(({ node }) => node) ?? [];
+  if (examination === undefined || nodes.length === 0) return guest;
   const refusals = examination.refusals.filter(({ isOnlyByHa }) => !isOnlyByHa);
-  const allowedNodes = examination.allowedNodes && [...examination.allowedNodes, ...lifted];
+  const allowedNodes = examination.allowedNodes && [...examination.allowedNodes, ...nodes];
   return { ...guest, examination: { ...examination, refusals, allowedNodes } };
 }

@@ -35,12 +35,12 @@ export function tieBlock(guest: Guest, target: string, index: ClusterIndex): Tie
     const detail = `it may only return to ${guest.homeNode}, to which it is tied${isAstray ? '' : ', with the other guests of its private network'}`;
     return { kind: 'TiedToNode', detail, setting: ignoreTiesTerm(settings, ...(guest.homeTies ?? [])) };
   }
-  const holding = request === undefined ? ties : unbreakableTies(guest, ties, request);
-  const [tie] = holding;
+  const holdingTies = request === undefined ? ties : unbreakableTies(guest, ties, request);
+  const [tie] = holdingTies;
   if (tie === undefined) return undefined;
   const isUnread = tie.harm === 'Unread' && (tie.kind === 'LocalNetwork' || request !== undefined);
   return {
-    ...blockOfTies(holding, settings),
+    ...blockOfTies(holdingTies, settings),
     ...(tie.isUncertain && { isUncertain: true }),
     ...(isUnread && { isUnread: true }),
   };
@@ -99,14 +99,14 @@ function unbreakableTies(
   ties: readonly NodeTie[],
   request: MoveRequest,
 ): readonly NodeTie[] {
-  const holding = ties.filter(
+  const holdingTies = ties.filter(
     ({ kind, harm }) =>
       !BREAKABLE_BY[kind].includes(request) ||
       (harm === 'Outage' && status !== 'stopped') ||
       (harm === 'Unread' && kind === 'LocalNetwork'),
   );
-  const known = holding.filter(({ harm }) => harm !== 'Unread');
-  return known.length > 0 ? known : holding;
+  const knownTies = holdingTies.filter(({ harm }) => harm !== 'Unread');
+  return knownTies.length > 0 ? knownTies : holdingTies;
 }
 
 /**
@@ -150,8 +150,8 @@ export function withoutTies(guest: Guest, matches: (tie: NodeTie) => boolean): G
   const examination = examined(guest);
   if (!examination?.ties?.some(matches)) return guest;
   const { ties, ...untied } = examination;
-  const kept = ties.filter((tie) => !matches(tie));
-  return { ...guest, examination: kept.length === 0 ? untied : { ...untied, ties: kept } };
+  const keptTies = ties.filter((tie) => !matches(tie));
+  return { ...guest, examination: keptTies.length === 0 ? untied : { ...untied, ties: keptTies } };
 }
 
 /** What decides about a guest's ties, apart from the guest. */
@@ -175,11 +175,14 @@ export function tiesAgainst(
   if (target === guest.homeNode) return ties.filter(holdsOnWayHome);
   const comesHome = settings.placement?.returnsTiedGuests && ties.some(({ harm }) => harm !== 'Unread');
   if (!comesHome) return ties;
-  const homeward = platformTies(guest, target, guest.node, cluster).filter(holdsOnWayHome).filter(counts);
-  return [...ties, ...homeward.map((tie) => ({ ...tie, detail: `on its way home, ${tie.detail}` }))];
+  const returnTies = platformTies(guest, target, guest.node, cluster).filter(holdsOnWayHome).filter(counts);
+  return [...ties, ...returnTies.map((tie) => ({ ...tie, detail: `on its way home, ${tie.detail}` }))];
 }
 
-/** The move to a newer release needs no consent, so nobody has accepted the risk of the move back. */
+/**
+ * Whether a tie also forbids the return home. A move to a newer release needs no consent, so nobody has accepted the
+ * risk of the move back.
+ */
 function holdsOnWayHome({ kind }: NodeTie): boolean {
   return kind === 'OlderRelease';
 }

@@ -30,16 +30,16 @@ export function limitsMemoryToNodeSize({ memoryOvercommitRatio }: Placement): bo
  */
 export function measureOvercommitment(index: ClusterIndex, isStrictMode = false) {
   const facts = limitsMemoryToNodeSize(index.settings.placement) ? index.cluster.roomFacts : undefined;
-  const counting = (bytesOf: (guest: Guest) => number) =>
+  const budgetBy = (bytesOf: (guest: Guest) => number) =>
     memoryBudget(index, (guest) =>
       facts && guest.type === 'lxc' ? eventualMemoryBytes(guest, facts) : bytesOf(guest),
     );
-  const configured = counting(configuredMemoryBytes);
+  const sizeBudget = budgetBy(configuredMemoryBytes);
   // If a node is already overcommitted, the limit may be unreachable. In that case, count only recently
   // started guests with their configured memory. Count long-running guests with their current usage, because
   // they are unlikely to grow suddenly.
-  const memory = configured.isExceeded && !isStrictMode ? counting(expectedMemoryBytes) : configured;
-  return { memory, cpu: cpuBudget(index), isStrict: configured.isExceeded && isStrictMode };
+  const memory = sizeBudget.isExceeded && !isStrictMode ? budgetBy(expectedMemoryBytes) : sizeBudget;
+  return { memory, cpu: cpuBudget(index), isStrict: sizeBudget.isExceeded && isStrictMode };
 }
 
 /**
@@ -65,16 +65,16 @@ export function containerNeedBytes(guest: Guest, facts: RoomFacts): number {
 function cpuBudget(index: ClusterIndex): Budget<'Overcommit'> {
   const ratio = index.settings.placement.cpuOvercommitRatio;
   const taken = ({ status, cpuCount }: Guest) => (status === 'stopped' ? 0 : cpuCount);
-  const committed = committedByNode(index, taken, () => 0);
-  const present = new Map<string, number>();
+  const committedCpus = committedByNode(index, taken, () => 0);
+  const ownCpus = new Map<string, number>();
   // A guest that has not been created yet must not raise the node's limit.
-  for (const guest of index.cluster.guests) if (!guest.hypothetical) addTo(present, guest.node, taken(guest));
+  for (const guest of index.cluster.guests) if (!guest.hypothetical) addTo(ownCpus, guest.node, taken(guest));
   return {
     limit: 'Overcommit',
     left: ({ name, stats }) =>
       ratio === undefined
         ? Number.POSITIVE_INFINITY
-        : Math.max(ratio * stats.cpuThreads, present.get(name) ?? 0) - committed(name),
+        : Math.max(ratio * stats.cpuThreads, ownCpus.get(name) ?? 0) - committedCpus(name),
     taken,
     freed: taken,
     block: () => ({ kind: 'Overcommitted', resource: 'cpu' }),
@@ -110,13 +110,13 @@ export function committedByNode(
   amountOf: (guest: Guest) => number,
   ifUnreadable: (bytes: number) => number,
 ): (node: string) => number {
-  const committed = new Map<string, number>();
-  for (const guest of index.cluster.guests) addTo(committed, guest.node, amountOf(guest));
+  const amounts = new Map<string, number>();
+  for (const guest of index.cluster.guests) addTo(amounts, guest.node, amountOf(guest));
   for (const { node, vmid, bytes } of index.cluster.incoming) {
     const guest = index.guest(vmid);
-    if (guest?.node !== node) addTo(committed, node, guest ? amountOf(guest) : ifUnreadable(bytes));
+    if (guest?.node !== node) addTo(amounts, node, guest ? amountOf(guest) : ifUnreadable(bytes));
   }
-  return (node) => committed.get(node) ?? 0;
+  return (node) => amounts.get(node) ?? 0;
 }
 
 function configuredMemoryBytes({ status, memoryMaxBytes }: Guest): number {

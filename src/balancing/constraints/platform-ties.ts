@@ -20,11 +20,11 @@ export function isPlatformTie(kind: NodeTie['kind']): boolean {
   return PLATFORM_TIE_KINDS.includes(kind);
 }
 
-const knownPlatforms = new WeakMap<Nodes['nodes'], ReadonlyMap<string, Platform>>();
+const platformCache = new WeakMap<Nodes['nodes'], ReadonlyMap<string, Platform>>();
 
-/** Returns each online node's platform, or no entry at all if they are alike. Every pair of guest and node asks. */
+/** Returns each online node's platform, or none if all are alike. It is cached, because each pair of guest and node needs it. */
 function differingPlatforms({ nodes }: Nodes): ReadonlyMap<string, Platform> {
-  return getOrCreate(knownPlatforms, nodes, () => {
+  return getOrCreate(platformCache, nodes, () => {
     const platforms = onlineNodes({ nodes }).map(({ name, stats }) => [name, platformOf(stats)] as const);
     const kinds = new Set(platforms.map(([, { release, vendor }]) => `${release} ${vendor}`));
     return new Map(kinds.size > 1 ? platforms : []);

@@ -11,16 +11,16 @@ import { RULE_TYPES } from '../rules/rule-types.ts';
  */
 export function preferenceBlock(guest: Guest, target: string, index: ClusterIndex): TargetBlock | undefined {
   if (index.settings.strategy !== 'Cslb') return undefined;
-  const broken = index.preferredRulesOf(guest.vmid).find((rule) => {
-    const { counts, positionOf } = getOrCreate(knownCounts, rule, () => countByDomain(rule, index));
+  const brokenRule = index.preferredRulesOf(guest.vmid).find((rule) => {
+    const { counts, positionOf } = getOrCreate(countCache, rule, () => countByDomain(rule, index));
     const move = { guests: 1, source: positionOf(guest.node), target: positionOf(target) };
     return move.source !== move.target && RULE_TYPES[rule.type].brokenChange(counts, rule.maxSkew, move) > 0;
   });
-  return broken && { kind: 'BreaksPreferredRule', rule: broken.name };
+  return brokenRule && { kind: 'BreaksPreferredRule', rule: brokenRule.name };
 }
 
 /** Each index has bound rules of its own, so a rule identifies the placement that was counted. */
-const knownCounts = new WeakMap<BoundRule, ReturnType<typeof countByDomain>>();
+const countCache = new WeakMap<BoundRule, ReturnType<typeof countByDomain>>();
 
 function countByDomain(rule: BoundRule, index: ClusterIndex) {
   const byNode = new Map(index.nodes.map(({ name }) => [name, name]));

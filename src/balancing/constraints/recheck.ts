@@ -36,7 +36,7 @@ export function lasting(reason: string): StepObstacle {
 }
 
 /** Returns the obstacle for a guest or a target that is gone, and for a target that is closed. */
-function final(reason: string): StepObstacle {
+function finalObstacle(reason: string): StepObstacle {
   return { kind: 'Lasting', reason, isFinal: true };
 }
 
@@ -49,7 +49,7 @@ export function unreadNodeAdvice(node: string): string {
 }
 
 /** Returns the obstacle for guests of which one has a lock or a task. */
-function holdOf(guests: readonly Guest[], reason: string): StepObstacle {
+function lockOrTaskObstacle(guests: readonly Guest[], reason: string): StepObstacle {
   const guest = guests.find((each) => each.lock !== undefined && !visibleTaskBlock(each));
   if (guest === undefined) return { kind: 'Task', reason };
   const advice = hasTaskLock(guest)
@@ -75,29 +75,29 @@ export function findObstacle(migration: PlannedMigration, index: ClusterIndex): 
   const guest = index.guest(migration.vmid);
   if (!guest) {
     const isListed = index.cluster.unreadable.some(({ vmid }) => vmid === migration.vmid);
-    return isListed ? lasting('the guest cannot be read') : final('the guest is gone');
+    return isListed ? lasting('the guest cannot be read') : finalObstacle('the guest is gone');
   }
   if (!isSameGuest(guest, migration))
-    return final(`VMID ${guest.vmid} is now another guest (${guest.type} '${guest.name}')`);
-  if (guest.node !== migration.source) return final(`the guest is now on ${guest.node}`);
+    return finalObstacle(`VMID ${guest.vmid} is now another guest (${guest.type} '${guest.name}')`);
+  if (guest.node !== migration.source) return finalObstacle(`the guest is now on ${guest.node}`);
   const companions = companionsOf(guest, index);
   const moved = [guest, ...companions];
-  const own = guestBlock(guest, index);
-  if (own && !moved.some(taskBlock)) return lasting(describeGuestBlock(own));
-  if (own) return holdOf(moved, describeGuestBlock(own));
+  const ownBlock = guestBlock(guest, index);
+  if (ownBlock && !moved.some(taskBlock)) return lasting(describeGuestBlock(ownBlock));
+  if (ownBlock) return lockOrTaskObstacle(moved, describeGuestBlock(ownBlock));
   const target = index.node(migration.target);
-  if (!target) return final(`${migration.target} is no longer in the cluster`);
+  if (!target) return finalObstacle(`${migration.target} is no longer in the cluster`);
   if (!isSameGroup(companions, migration)) return lasting('Proxmox HA would now move other guests along');
   const block = targetBlock(guest, target, index, companions) ?? controlPlaneBlock(moved, target.name, index);
   if (block) {
     const reason = describeTargetBlock(block, target.name);
     const isTargetClosed = Boolean(target.closedReason);
-    return isTargetClosed ? final(reason) : lasting(reason);
+    return isTargetClosed ? finalObstacle(reason) : lasting(reason);
   }
   if (target.availability !== 'Online') return undefined;
   // The host's own load does not count, because a guest that has just left looks like it.
   const saturations = [...saturatedNodes(index)].filter(
-    ([name, found]) => name === target.name && found.guest,
+    ([name, saturation]) => name === target.name && saturation.guest,
   );
   const limit = createLimitCheck(index, new Map(saturations))(moved, target, limitsAtStart(migration, index));
   if (limit === undefined) return undefined;
@@ -130,16 +130,16 @@ export function presentPurpose(migration: PlannedMigration, index: ClusterIndex)
 }
 
 function isSameGroup(companions: readonly Guest[], migration: PlannedMigration): boolean {
-  const { companions: planned } = migration;
+  const { companions: plannedGuests } = migration;
   const isPlanned = (guest: Guest) =>
-    planned.some((each) => each.vmid === guest.vmid && isSameGuest(guest, each));
-  return companions.length === planned.length && companions.every(isPlanned);
+    plannedGuests.some((each) => each.vmid === guest.vmid && isSameGuest(guest, each));
+  return companions.length === plannedGuests.length && companions.every(isPlanned);
 }
 
 /** Whether the guest has the planned type and name. A plan stored for approval may have a truncated name. */
-function isSameGuest({ type, name, isNameUnknown }: Guest, planned: Companion): boolean {
+function isSameGuest({ type, name, isNameUnknown }: Guest, plannedGuest: Companion): boolean {
   // Proxmox forgets the name of a guest whose node is offline. That guest's block names the node instead.
-  return planned.type === type && (isNameUnknown === true || matchesShortened(planned.name, name));
+  return plannedGuest.type === type && (isNameUnknown === true || matchesShortened(plannedGuest.name, name));
 }
 
 /**

@@ -58,11 +58,11 @@ export function failoverReplicaNotes({ guests }: Pick<Cluster, 'guests'>): reado
 /** Appends a note on its replication job to each migration's `purpose` and `reason`. */
 export function withReplicaNotes(plan: Plan, { guests }: Pick<Cluster, 'guests'>): Plan {
   const targets = targetsOf(plan.migrations);
-  const doubtful = guests.filter((guest) => targets.has(guest.vmid) && examined(guest)?.replicaDoubts);
-  if (doubtful.length === 0) return plan;
+  const doubtfulGuests = guests.filter((guest) => targets.has(guest.vmid) && examined(guest)?.replicaDoubts);
+  if (doubtfulGuests.length === 0) return plan;
   const migrations = plan.migrations.map((migration) => {
     const { target, companions } = migration;
-    const moved = doubtful.filter(({ vmid }) =>
+    const moved = doubtfulGuests.filter(({ vmid }) =>
       [migration, ...companions].some((each) => each.vmid === vmid),
     );
     const notes = migrationReplicaNotes(moved.map((guest) => ({ guest, target }))).map((note) =>
@@ -77,21 +77,22 @@ function describeJobs(
   jobs: readonly DoubtfulJob[],
   consequenceOf: (job: ReadJob) => string,
 ): readonly string[] {
-  const sorted = jobs.toSorted(ascending(({ guest }) => guest.vmid));
-  const [failing, fresh] = partition(
-    sorted.filter((job) => job.kind !== 'Unread'),
+  const sortedJobs = jobs.toSorted(ascending(({ guest }) => guest.vmid));
+  const [failingJobs, unsyncedJobs] = partition(
+    sortedJobs.filter((job) => job.kind !== 'Unread'),
     ({ kind }) => kind === 'Failing',
   );
-  const read = [...failing, ...fresh];
-  const further = read.slice(MAX_DESCRIBED_JOBS);
-  const unread = sorted.filter(({ kind }) => kind === 'Unread');
-  const listOf = (some: readonly DoubtfulJob[]) =>
-    abbreviateList(unique(some.map(({ guest }) => String(guest.vmid))));
+  const readJobs = [...failingJobs, ...unsyncedJobs];
+  const furtherJobs = readJobs.slice(MAX_DESCRIBED_JOBS);
+  const unreadJobs = sortedJobs.filter(({ kind }) => kind === 'Unread');
+  const listOf = (group: readonly DoubtfulJob[]) =>
+    abbreviateList(unique(group.map(({ guest }) => String(guest.vmid))));
   const advice = "run `pvesr status` on each guest's node";
   return present([
-    ...read.slice(0, MAX_DESCRIBED_JOBS).map((job) => describeJob(job, consequenceOf(job))),
-    further.length > 0 && `The replication of ${listOf(further)} is not current either: ${advice}.`,
-    unread.length > 0 && `It is unknown whether the replication of ${listOf(unread)} works: ${advice}.`,
+    ...readJobs.slice(0, MAX_DESCRIBED_JOBS).map((job) => describeJob(job, consequenceOf(job))),
+    furtherJobs.length > 0 && `The replication of ${listOf(furtherJobs)} is not current either: ${advice}.`,
+    unreadJobs.length > 0 &&
+      `It is unknown whether the replication of ${listOf(unreadJobs)} works: ${advice}.`,
   ]);
 }
 

@@ -127,8 +127,8 @@ function closedTargetBlock(
   { name }: OnlineNode,
   { waiver }: BalanceSettings,
 ): TargetBlock | undefined {
-  const closed = waiver?.opensTargets ? undefined : closedTargets?.find(({ node }) => node === name);
-  return closed && { kind: 'TargetUnavailable', why: closed.why };
+  const closure = waiver?.opensTargets ? undefined : closedTargets?.find(({ node }) => node === name);
+  return closure && { kind: 'TargetUnavailable', why: closure.why };
 }
 
 /** Returns why an online node accepts no guests, as a phrase that follows the node's name. */
@@ -151,9 +151,9 @@ function hasFreeMemory(
   placement: Placement,
 ): boolean {
   // Stopped guests need no memory, so they may also go to a node that is already too full.
-  const demanding = moved.filter(({ status }) => status !== 'stopped');
-  const demand = demanding.reduce((sum, guest) => sum + requiredMemoryBytes(guest), 0);
-  return demanding.length === 0 || availableMemoryBytes(target, index, placement) >= demand;
+  const activeGuests = moved.filter(({ status }) => status !== 'stopped');
+  const demandBytes = activeGuests.reduce((sum, guest) => sum + requiredMemoryBytes(guest), 0);
+  return activeGuests.length === 0 || availableMemoryBytes(target, index, placement) >= demandBytes;
 }
 
 /** Returns a block if pages from swap and balloons may exhaust the target's physical memory once all guests are there. */
@@ -175,9 +175,9 @@ export function availableMemoryBytes(
   { memoryReserveFraction }: Placement = index.settings.placement,
 ): number {
   const { memoryTotalBytes, memoryUsedBytes, memoryDoubtfulBytes = 0 } = target.stats;
-  const reserved = memoryTotalBytes * memoryReserveFraction;
+  const reserve = memoryTotalBytes * memoryReserveFraction;
   return (
-    memoryTotalBytes - memoryUsedBytes - memoryDoubtfulBytes - reserved - index.incomingBytes(target.name)
+    memoryTotalBytes - memoryUsedBytes - memoryDoubtfulBytes - reserve - index.incomingBytes(target.name)
   );
 }
 
@@ -243,30 +243,30 @@ function neededCpu({ hypothetical }: Guest, index: ClusterIndex): NodeCpu | unde
  */
 function startBlock(
   guest: Guest,
-  examined: ExaminedGuest | undefined,
+  examination: ExaminedGuest | undefined,
   source: NodeStats | undefined,
   { name, stats }: OnlineNode,
   index: ClusterIndex,
 ): TargetBlock | undefined {
-  const vcpus = Math.max(guest.cpuCount, examined?.needs?.vcpus ?? 0);
+  const vcpus = Math.max(guest.cpuCount, examination?.needs?.vcpus ?? 0);
   // A container can start on a node with fewer CPUs than it is configured with.
   if (guest.type === 'qemu' && vcpus > stats.cpuThreads) return { kind: 'TooFewCpus' };
   // Skip the check of configured memory if the guest is too large even for its current node. The guest's
   // actual usage is still checked by `hasFreeMemory`.
   const fitsNow = source === undefined || guest.memoryMaxBytes <= source.memoryTotalBytes;
   if (fitsNow && guest.memoryMaxBytes > stats.memoryTotalBytes) return { kind: 'TooLittleMemory' };
-  const needed = examined?.neededRelease;
-  if (needed && isTooOld(stats, needed, source)) return { kind: 'ReleaseTooOld', ...needed };
-  const missing = examined?.needs && missingHardware(examined.needs, source, stats);
-  if (missing !== undefined) return { kind: 'HardwareMissing', what: missing };
+  const release = examination?.neededRelease;
+  if (release && isTooOld(stats, release, source)) return { kind: 'ReleaseTooOld', ...release };
+  const hardware = examination?.needs && missingHardware(examination.needs, source, stats);
+  if (hardware !== undefined) return { kind: 'HardwareMissing', what: hardware };
   // No API reports which nodes reserved 1 GiB pages at boot. So require a Pin rule that names the target, as
   // the user's confirmation that the target has such pages.
   const isPinned = () =>
     index.placementRules.some((rule) => vouchesForNode(rule, name) && rule.vmids.includes(guest.vmid));
-  if (needsGigabytePages(examined?.needs, source, stats) && source !== undefined && !isPinned()) {
+  if (needsGigabytePages(examination?.needs, source, stats) && source !== undefined && !isPinned()) {
     return { kind: 'HardwareMissing', what: GIGABYTE_PAGES, unknown: true };
   }
-  const lack = examined?.lacks.find(
+  const lack = examination?.lacks.find(
     (each) => each.node === name && (guest.status !== 'stopped' || isNeededToStart(each)),
   );
   if (lack === undefined) return undefined;
@@ -331,6 +331,6 @@ function isSameHardware(source: NodeStats | undefined, target: NodeStats): boole
 /** Returns a block if one of the guests has recently left the target. It names the time at which all may return. */
 export function returnBlock(guests: readonly Guest[], target: ClusterNode): TargetBlock | undefined {
   const bans = guests.flatMap(({ returnBans = [] }) => returnBans.filter(({ node }) => node === target.name));
-  const last = maxBy(bans, ({ until }) => Date.parse(until));
-  return last && { kind: 'LeftLately', until: last.until };
+  const longestBan = maxBy(bans, ({ until }) => Date.parse(until));
+  return longestBan && { kind: 'LeftLately', until: longestBan.until };
 }

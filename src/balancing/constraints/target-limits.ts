@@ -61,10 +61,10 @@ export function isBudgetLimit(limit: TargetLimit): limit is BudgetLimit {
 }
 
 /** Returns the purpose of a move off a node that lacks these resources. */
-export function purposeOf(lacking: readonly Resource[], isRepair = false): MovePurpose {
+export function purposeOf(lackingResources: readonly Resource[], isRepair = false): MovePurpose {
   if (isRepair) return 'Repair';
-  if (lacking.includes('memory')) return 'MemoryRelief';
-  return lacking.includes('cpu') ? 'CpuRelief' : 'Balance';
+  if (lackingResources.includes('memory')) return 'MemoryRelief';
+  return lackingResources.includes('cpu') ? 'CpuRelief' : 'Balance';
 }
 
 /** Returns the limits that a move for this purpose keeps. */

@@ -99,8 +99,8 @@ function mostUnsizedBytes({ storage = '' }: GuestVolume, guest: Guest, index: St
   const usedBytes = usageOf(storage, guest.node, index)?.usedBytes;
   if (!usedBytes) return Number.POSITIVE_INFINITY;
   const disks = copiedDisks(guest, index).filter((disk) => disk.storage === storage);
-  const unsized = disks.filter(({ bytes }) => bytes === 'Unknown');
-  return Math.max(0, usedBytes - sumBy(disks, knownBytes)) / unsized.length;
+  const unsizedDisks = disks.filter(({ bytes }) => bytes === 'Unknown');
+  return Math.max(0, usedBytes - sumBy(disks, knownBytes)) / unsizedDisks.length;
 }
 
 function usageOf(storage: string, node: string, index: StorageIndex) {
@@ -117,13 +117,13 @@ function sumByStorage(
   index: StorageIndex,
   bytesOf: (disk: GuestVolume, guest: Guest) => number,
 ): ReadonlyMap<string, number> {
-  const copied = new Map<string, number>();
+  const bytesByStorage = new Map<string, number>();
   for (const guest of guests) {
     for (const disk of copiedDisks(guest, index)) {
-      if (disk.storage !== undefined) addTo(copied, disk.storage, bytesOf(disk, guest));
+      if (disk.storage !== undefined) addTo(bytesByStorage, disk.storage, bytesOf(disk, guest));
     }
   }
-  return copied;
+  return bytesByStorage;
 }
 
 /**
@@ -141,6 +141,6 @@ export function fullStorage(
   node: string,
   index: PlanningIndex,
 ): string | undefined {
-  const copied = [...copiedBytes(guests, index)];
-  return copied.find(([storage, bytes]) => bytes > availableDiskBytes(storage, node, index))?.[0];
+  const copies = [...copiedBytes(guests, index)];
+  return copies.find(([storage, bytes]) => bytes > availableDiskBytes(storage, node, index))?.[0];
 }

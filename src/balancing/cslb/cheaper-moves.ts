@@ -8,29 +8,30 @@ import { changeOn, hasOverloadedNode } from './weighing.ts';
 import { isBalanced } from './weight.ts';
 
 /**
- * Returns the move to make instead of `best` once the disk copies count, which may be `best` itself. Cheaper guests go
- * first only if together they can replace it. Otherwise it would follow anyway, or find its room taken.
+ * Returns the move to make once the disk copies count, which may be `bestMove` itself. Cheaper guests go first only if
+ * together they can replace that move. Otherwise its guest would have to follow anyway, or would find its room taken.
  *
- * @param helpful The moves of the same source, the highest gain first.
+ * @param candidates The moves of the same source, the highest gain first.
  * @param isPossible Whether a move may be made. It is costly, so it is asked only where the answer matters.
  */
 export function cheapestReplacement(
-  best: HelpfulMove,
-  helpful: readonly HelpfulMove[],
+  bestMove: HelpfulMove,
+  candidates: readonly HelpfulMove[],
   isPossible: (move: CslbMove) => boolean,
   context: CslbContext,
 ): HelpfulMove {
-  const cheaper = helpful.filter(({ worth }) => worth > best.worth);
-  const next = cheaper.find(isPossible);
-  if (next === undefined || !canReplaceBestMove(best, cheaper, isPossible, context)) return best;
+  const cheaperMoves = candidates.filter(({ worth }) => worth > bestMove.worth);
+  const nextMove = cheaperMoves.find(isPossible);
+  if (nextMove === undefined || !canReplaceBestMove(bestMove, cheaperMoves, isPossible, context))
+    return bestMove;
   // The next move may be nearly as costly, so the still cheaper guests have to be able to replace it too.
-  return cheapestReplacement(next, cheaper, isPossible, context);
+  return cheapestReplacement(nextMove, cheaperMoves, isPossible, context);
 }
 
 /** Whether a series of the cheaper moves would gain about as much as the best move, balance the cluster, or relieve a full node. */
 function canReplaceBestMove(
-  best: CslbMove,
-  cheaper: readonly CslbMove[],
+  bestMove: CslbMove,
+  cheaperMoves: readonly CslbMove[],
   isPossible: (move: CslbMove) => boolean,
   context: CslbContext,
 ): boolean {
@@ -38,10 +39,10 @@ function canReplaceBestMove(
   const nodes = byUse.nodes.map(({ node }) => node);
   const weightAfter = (moves: readonly CslbMove[]) =>
     weighByCapacity(nodes, (node) => changeOn(node, moves), shares);
-  const before = weightAfter([]);
-  const goal = before - COMPARABLE_GAIN * (before - weightAfter([best]));
+  const weightBefore = weightAfter([]);
+  const goal = weightBefore - COMPARABLE_GAIN * (weightBefore - weightAfter([bestMove]));
   const series: CslbMove[] = [];
-  for (const move of cheaper) {
+  for (const move of cheaperMoves) {
     if (series.some(({ guest }) => guest === move.guest)) continue;
     const weight = weightAfter([...series, move]);
     if (weight >= weightAfter(series)) continue;
@@ -50,7 +51,7 @@ function canReplaceBestMove(
       .map(({ guest }) => guest);
     if (!isPossible(move) || !haveRoom(arrivals, move.target)) continue;
     series.push(move);
-    if (weight <= goal || endsImbalance(series, context) || endsMemoryShortage(best, series, context))
+    if (weight <= goal || endsImbalance(series, context) || endsMemoryShortage(bestMove, series, context))
       return true;
   }
   return false;
@@ -69,6 +70,6 @@ function endsMemoryShortage(
 
 /** Whether the cluster is within the tolerance after the moves, and no node is overloaded. */
 function endsImbalance(moves: readonly CslbMove[], { byUse }: CslbContext): boolean {
-  const after = byUse.after(moves);
-  return isBalanced(after.imbalance) && !hasOverloadedNode(after);
+  const weightsAfter = byUse.after(moves);
+  return isBalanced(weightsAfter.imbalance) && !hasOverloadedNode(weightsAfter);
 }

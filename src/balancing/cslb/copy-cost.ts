@@ -46,17 +46,17 @@ export function estimateCopies(index: ClusterIndex): CopySeconds {
 function estimateBySize(index: ClusterIndex): (guest: Guest) => number {
   if (!weighsCopies(index.settings)) return () => 0;
   const bytesPerSecond = migrationSpeed(index);
-  const copies = new Map<number, number>();
+  const copyTimes = new Map<number, number>();
   const furtherBytes: number[] = [];
   for (const guest of index.cluster.guests) {
     const bytes = sum(copiedBytes([guest], index).values());
     if (bytes === 0) continue;
-    copies.set(guest.vmid, Math.ceil(bytes / bytesPerSecond));
+    copyTimes.set(guest.vmid, Math.ceil(bytes / bytesPerSecond));
     furtherBytes.push(Math.max(0, bytes - (guest.bootDiskBytes ?? 0)));
   }
-  const medianBytes = furtherBytes.sort((left, right) => left - right)[Math.floor(copies.size / 2)] ?? 0;
+  const medianBytes = furtherBytes.sort((left, right) => left - right)[Math.floor(copyTimes.size / 2)] ?? 0;
   return ({ vmid, examination, replicationTargets, bootDiskBytes = 0 }) => {
-    if (examination !== undefined || copies.size < SAMPLED_COPIES) return copies.get(vmid) ?? 0;
+    if (examination !== undefined || copyTimes.size < SAMPLED_COPIES) return copyTimes.get(vmid) ?? 0;
     const bytes = (replicationTargets ? 0 : bootDiskBytes) + medianBytes;
     return Math.ceil(bytes / bytesPerSecond);
   };

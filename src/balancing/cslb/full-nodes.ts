@@ -28,29 +28,29 @@ export function findFullNodes(
 }
 
 /**
- * Returns one move off each full node that can send a guest, the fullest node first. A node keeps its move in `chosen`.
- * Returns `chosen` if that relieves every node that can be relieved.
+ * Returns one move off each full node that can send a guest, the fullest node first. A node keeps its move in `chosenMoves`.
+ * Returns `chosenMoves` if they relieve every node that can be relieved.
  */
 export function relieveFullNodes(
   nodes: readonly Participant[],
-  chosen: readonly CslbMove[],
+  chosenMoves: readonly CslbMove[],
   context: CslbContext,
 ): readonly CslbMove[] {
   const moves: CslbMove[] = [];
   const { fullNodes, settings } = context;
-  for (const full of fullNodes.toSorted(descending(({ usedShare }) => usedShare))) {
+  for (const fullNode of fullNodes.toSorted(descending(({ usedShare }) => usedShare))) {
     if (moves.length >= settings.maxMigrations) break;
     const isTaken = ({ node }: Participant) =>
       moves.some(({ source, target }) => source.node === node || target.node === node);
-    const source = nodes.find(({ node }) => node.name === full.name);
+    const source = nodes.find(({ node }) => node.name === fullNode.name);
     if (source === undefined || isTaken(source)) continue;
-    const own = chosen.find((move) => move.source.node === source.node);
+    const own = chosenMoves.find((move) => move.source.node === source.node);
     const isStillPossible = own && !isTaken(own.target) && !context.blockOf(own.guest, own.target, moves);
     const targets = nodes.filter((each) => each !== source && !isTaken(each));
     const move = isStillPossible ? own : reliefMove(source, targets, moves, context);
     if (move !== undefined) moves.push(move);
   }
-  return moves.every((move) => chosen.includes(move)) ? chosen : moves;
+  return moves.every((move) => chosenMoves.includes(move)) ? chosenMoves : moves;
 }
 
 /** Returns the guests of a node that free enough of its memory to be worth a migration. */
@@ -66,7 +66,7 @@ function guestsWorthMoving({ node, movable }: Participant): Participant['movable
 function reliefMove(
   source: Participant,
   candidates: readonly Participant[],
-  earlier: readonly CslbMove[],
+  earlierMoves: readonly CslbMove[],
   { shares, blockOf, reliefBlockOf, index, saturations, copySeconds }: CslbContext,
 ): CslbMove | undefined {
   const targets = emptiestFirst(candidates, index);
@@ -75,10 +75,10 @@ function reliefMove(
       targets.map((target) => ({ guest, target, seconds: copySeconds(guest, target.node) })),
     )
     .sort(ascending(({ seconds }) => seconds));
-  const unlessSaturated: typeof blockOf = (guest, target, after) =>
+  const saturationOrReliefBlock: typeof blockOf = (guest, target, after) =>
     saturationBlock([guest], target.node, saturations) ?? reliefBlockOf(guest, target, after);
-  for (const whyNot of [blockOf, unlessSaturated, reliefBlockOf]) {
-    const pair = pairs.find(({ guest, target }) => whyNot(guest, target, earlier) === undefined);
+  for (const whyNot of [blockOf, saturationOrReliefBlock, reliefBlockOf]) {
+    const pair = pairs.find(({ guest, target }) => whyNot(guest, target, earlierMoves) === undefined);
     if (pair === undefined) continue;
     const { guest, target } = pair;
     return { guest, load: movedLoad(guest), source, target, kind: 'Relief' };

@@ -17,14 +17,14 @@ export function explainMove(
   { fullNodes, shares, trustsOriginal, copySeconds }: CslbContext,
 ): Pick<PlannedMigration, 'purpose' | 'evidence' | 'reason'> {
   const [from, to] = [source.node.name, target.node.name];
-  const full = kind === 'Relief' && fullNodes.find(({ name }) => name === from);
+  const fullNode = kind === 'Relief' && fullNodes.find(({ name }) => name === from);
   const hasCopies = source.movable.some((guest) => copySeconds(guest, target.node) > 0);
-  if (full) {
-    const chosen = hasCopies ? 'guest with the shortest disk copy' : 'lightest guest';
+  if (fullNode) {
+    const whichGuest = hasCopies ? 'guest with the shortest disk copy' : 'lightest guest';
     return {
       purpose: `${from} is nearly out of memory.`,
-      evidence: `It uses ${formatPercent(full.usedShare)}.`,
-      reason: `${describeFullNodes([full])}; this is its ${chosen} that is worth moving and fits, and ${to} the emptiest node that takes it`,
+      evidence: `It uses ${formatPercent(fullNode.usedShare)}.`,
+      reason: `${describeFullNodes([fullNode])}; this is its ${whichGuest} that is worth moving and fits, and ${to} the emptiest node that takes it`,
     };
   }
   const gainsMost = `moving this guest to ${to} (${target.weight}) gains most${kind === 'Cheaper' ? ' for the size of its disk copy' : ''}`;
@@ -37,17 +37,17 @@ export function explainMove(
       reason: `${from} is overloaded (${lack}); ${gainsMost}`,
     };
   }
-  const lightest = `this is its lightest guest worth moving${hasCopies ? ' without a disk copy' : ''}`;
+  const lightestPhrase = `this is its lightest guest worth moving${hasCopies ? ' without a disk copy' : ''}`;
   // Only pve-cslb's own weights show its limit, and its order of the targets.
-  const original = trustsOriginal
-    ? `${describeExcess(source.weight, imbalance)}; ${lightest}, and ${to} (${target.weight}) the lightest node with room`
-    : `higher than ${to} (${target.weight}); ${lightest}, and ${to} has room`;
-  const choice =
-    kind === 'Original' ? original : `above the mean of ${Math.round(imbalance.mean)}; ${gainsMost}`;
+  const originalReason = trustsOriginal
+    ? `${describeExcess(source.weight, imbalance)}; ${lightestPhrase}, and ${to} (${target.weight}) the lightest node with room`
+    : `higher than ${to} (${target.weight}); ${lightestPhrase}, and ${to} has room`;
+  const choiceReason =
+    kind === 'Original' ? originalReason : `above the mean of ${Math.round(imbalance.mean)}; ${gainsMost}`;
   return {
     purpose: `${from} is busier than ${source.weight > imbalance.mean ? 'the rest' : to}.`,
     evidence: `Load score: ${source.weight} on ${from}, ${target.weight} on ${to}.`,
-    reason: `${from} has a load score of ${source.weight}, ${choice}`,
+    reason: `${from} has a load score of ${source.weight}, ${choiceReason}`,
   };
 }
 
@@ -61,23 +61,23 @@ export function explainNoMoves(
   { weighing, sources, targets, slight }: CslbChoice,
   { settings, index }: CslbContext,
 ): PlanResult {
-  const [best] = slight;
-  if (best !== undefined) {
+  const [bestMove] = slight;
+  if (bestMove !== undefined) {
     const reason = describeSlightGain(
       weighing.imbalance,
-      weighing.after([best]).imbalance,
+      weighing.after([bestMove]).imbalance,
       settings.minimumGain,
     );
     return { kind: 'Exhausted', reason, gainsTooLittle: true };
   }
   const heavy = sources.map(({ node }) => node.name);
   const { guests, unreadable } = index.cluster;
-  const mayRun = [...guests.filter(({ status }) => status !== 'stopped'), ...unreadable];
-  const hosting = heavy.filter((name) => mayRun.some(({ node = name }) => node === name));
-  const names = abbreviateList(hosting);
+  const activeGuests = [...guests.filter(({ status }) => status !== 'stopped'), ...unreadable];
+  const hosts = heavy.filter((name) => activeGuests.some(({ node = name }) => node === name));
+  const names = abbreviateList(hosts);
   const exhausted = (reason: string) => ({ kind: 'Exhausted', reason }) as const;
   if (sources.length === 0) return exhausted('No migration would help');
-  if (hosting.length === 0)
+  if (hosts.length === 0)
     return exhausted(`No guest runs on ${abbreviateList(heavy)}, so no migration can lower the load there`);
   if (sources.every(({ movable }) => movable.length === 0)) return exhausted(`No guest of ${names} may move`);
   return targets.length === 0

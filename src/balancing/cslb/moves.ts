@@ -91,15 +91,15 @@ export function pairNodes(
   { maxMigrations }: BalanceSettings,
   chooseMove: (
     source: Participant,
-    free: readonly Participant[],
-    earlier: readonly CslbMove[],
+    freeTargets: readonly Participant[],
+    earlierMoves: readonly CslbMove[],
   ) => CslbMove | undefined,
 ): readonly CslbMove[] {
   const moves: CslbMove[] = [];
   for (const source of sources) {
-    const free = targets.filter((each) => !moves.some(({ target }) => target === each));
-    if (moves.length >= maxMigrations || free.length === 0) break;
-    const move = chooseMove(source, free, moves);
+    const freeTargets = targets.filter((each) => !moves.some(({ target }) => target === each));
+    if (moves.length >= maxMigrations || freeTargets.length === 0) break;
+    const move = chooseMove(source, freeTargets, moves);
     if (move !== undefined) moves.push(move);
   }
   return moves;

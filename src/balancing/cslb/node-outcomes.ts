@@ -47,13 +47,13 @@ function utilizationAfter(moves: readonly CslbMove[], node: OnlineNode, index: C
       : { busyCpus: load.busyCpus, memoryBytes: Math.max(guestMemoryBytes(guest), memoryDemandBytes(guest)) },
   );
   const isTarget = moves.some(({ target }) => target.node === node);
-  const incoming = { busyCpus: 0, memoryBytes: isTarget ? index.incomingBytes(node.name) : 0 };
-  const change = useOn(node, sumOfLoads([...changes, incoming]));
+  const incomingLoad = { busyCpus: 0, memoryBytes: isTarget ? index.incomingBytes(node.name) : 0 };
+  const change = useOn(node, sumOfLoads([...changes, incomingLoad]));
   const { cpuUsedShare, memoryUsedShare } = nodeUtilization(node);
-  const after = (share: number | undefined, more: number) =>
-    share === undefined ? undefined : Math.max(0, share + more);
+  const shareAfter = (share: number | undefined, addedShare: number) =>
+    share === undefined ? undefined : Math.max(0, share + addedShare);
   return {
-    cpuUsedShare: after(cpuUsedShare, change.cpu),
-    memoryUsedShare: after(memoryUsedShare, change.memory),
+    cpuUsedShare: shareAfter(cpuUsedShare, change.cpu),
+    memoryUsedShare: shareAfter(memoryUsedShare, change.memory),
   };
 }

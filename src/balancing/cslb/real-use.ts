@@ -18,7 +18,7 @@ import { type NodeWeight, type ResourceWeights, roundHalfEven } from './weight.t
 type Use = Readonly<Record<Resource, number>>;
 
 /** The use at which a resource has run out. */
-const EXHAUSTED: Use = { cpu: SATURATED_SHARE, memory: FULL_CAPACITY };
+const EXHAUSTED_USE: Use = { cpu: SATURATED_SHARE, memory: FULL_CAPACITY };
 /** This cap keeps the weights finite whatever Proxmox reports. */
 const MAX_SHARE = 1e6;
 /**
@@ -40,18 +40,19 @@ export function movedLoad(guest: Guest): Load {
  * help. Each node counts with its size, so that unequal nodes end equally full.
  */
 export function gainOf(load: Load, source: OnlineNode, target: OnlineNode, shares: ResourceWeights): number {
-  const [from, to] = [measuredUse(source), measuredUse(target)];
-  const [leaving, arriving] = [useOn(source, load), useOn(target, load)];
+  const [sourceUse, targetUse] = [measuredUse(source), measuredUse(target)];
+  const [leavingUse, arrivingUse] = [useOn(source, load), useOn(target, load)];
   const sourcePart = {
-    cpu: partOf(source.stats.cpuThreads, target.stats.cpuThreads),
-    memory: partOf(source.stats.memoryTotalBytes, target.stats.memoryTotalBytes),
+    cpu: shareOfPair(source.stats.cpuThreads, target.stats.cpuThreads),
+    memory: shareOfPair(source.stats.memoryTotalBytes, target.stats.memoryTotalBytes),
   };
-  const ofSource = { cpu: shares.cpu * sourcePart.cpu, memory: shares.memory * sourcePart.memory };
-  const ofTarget = { cpu: shares.cpu - ofSource.cpu, memory: shares.memory - ofSource.memory };
+  const sourceShares = { cpu: shares.cpu * sourcePart.cpu, memory: shares.memory * sourcePart.memory };
+  const targetShares = { cpu: shares.cpu - sourceShares.cpu, memory: shares.memory - sourceShares.memory };
   const weightAfter = (factor: number) =>
-    weightAt(plus(from, leaving, -factor), ofSource) + weightAt(plus(to, arriving, factor), ofTarget);
-  const before = weightAfter(0);
-  return weightAfter(SIZE_MARGIN) < before ? 1 - weightAfter(1) / before : 0;
+    weightAt(addUse(sourceUse, leavingUse, -factor), sourceShares) +
+    weightAt(addUse(targetUse, arrivingUse, factor), targetShares);
+  const weightBefore = weightAfter(0);
+  return weightAfter(SIZE_MARGIN) < weightBefore ? 1 - weightAfter(1) / weightBefore : 0;
 }
 
 /** Returns the combined weight of nodes after a change of each one's load. Each counts with its size, as in `gainOf`. */
@@ -63,7 +64,7 @@ export function weighByCapacity(
   const cpus = sumBy(nodes, ({ stats }) => stats.cpuThreads);
   const bytes = sumBy(nodes, ({ stats }) => stats.memoryTotalBytes);
   return sumBy(nodes, (node) =>
-    weightAt(plus(measuredUse(node), useOn(node, changeOn(node))), {
+    weightAt(addUse(measuredUse(node), useOn(node, changeOn(node))), {
       cpu: shares.cpu * shareOf(node.stats.cpuThreads, cpus),
       memory: shares.memory * shareOf(node.stats.memoryTotalBytes, bytes),
     }),
@@ -72,7 +73,7 @@ export function weighByCapacity(
 
 /** Weighs a node by its lasting use, after a change of its load. */
 export function weighUse(node: OnlineNode, change: Load, shares: ResourceWeights): NodeWeight {
-  const use = plus(lastingUse(node), useOn(node, change));
+  const use = addUse(lastingUse(node), useOn(node, change));
   return { weight: roundHalfEven(weightAt(use, shares)), overloaded: exhaustedAt(use, shares).length > 0 };
 }
 
@@ -114,7 +115,7 @@ function measuredUse(node: OnlineNode, maxCpuShare = 1): Use {
       memoryTotalBytes + ksmSharedBytes,
     );
   const use = { cpu: Math.min(maxCpuShare, cpuUsedShare), memory };
-  return node.loadShift === undefined ? use : plus(use, useOn(node, node.loadShift));
+  return node.loadShift === undefined ? use : addUse(use, useOn(node, node.loadShift));
 }
 
 /**
@@ -125,12 +126,12 @@ function lastingUse(node: OnlineNode): Use {
   if (hasAverageCpu(node.stats)) return measuredUse(node);
   const { loadAverage, cpuThreads } = node.stats;
   const [one, five, fifteen] = loadAverage;
-  const confirmedCpus = one >= EXHAUSTED.cpu * cpuThreads ? one : (one + five + fifteen) / 3;
+  const confirmedCpus = one >= EXHAUSTED_USE.cpu * cpuThreads ? one : (one + five + fifteen) / 3;
   return measuredUse(node, shareOf(confirmedCpus, cpuThreads));
 }
 
 function exhaustedAt(use: Use, shares: ResourceWeights): readonly Resource[] {
-  return (['cpu', 'memory'] as const).filter((name) => shares[name] > 0 && use[name] >= EXHAUSTED[name]);
+  return (['cpu', 'memory'] as const).filter((name) => shares[name] > 0 && use[name] >= EXHAUSTED_USE[name]);
 }
 
 function weightAt({ cpu, memory }: Use, shares: ResourceWeights): number {
@@ -146,10 +147,10 @@ function totalToFree(used: number, straightAbove: number): number {
 }
 
 /** The result is at least 0, because the loads of nodes and of guests are measured differently. */
-function plus(use: Use, more: Use, factor = 1): Use {
+function addUse(use: Use, change: Use, factor = 1): Use {
   return {
-    cpu: Math.max(0, use.cpu + factor * more.cpu),
-    memory: Math.max(0, use.memory + factor * more.memory),
+    cpu: Math.max(0, use.cpu + factor * change.cpu),
+    memory: Math.max(0, use.memory + factor * change.memory),
   };
 }
 
@@ -157,6 +158,6 @@ function shareOf(amount: number, size: number): number {
   return Math.min(MAX_SHARE, amount / Math.max(1, size));
 }
 
-function partOf(size: number, otherSize: number): number {
+function shareOfPair(size: number, otherSize: number): number {
   return 1 / (1 + shareOf(otherSize, size));
 }

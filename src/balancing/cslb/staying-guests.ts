@@ -8,8 +8,8 @@ import { hasCpusFor, movedLoad } from './real-use.ts';
 import type { Participant } from './weighing.ts';
 
 /**
- * Says why movable guests of the sources stay. While some guests move, others may follow in the next plan, so only those
- * that no target could take are listed.
+ * Says why movable guests of the sources stay. If the plan has moves, further guests may follow in the next plan, so only
+ * the guests that no target could take are listed.
  */
 export function findStayingGuests(choice: CslbChoice, context: CslbContext): readonly SkippedGuest[] {
   const { sources, moves, weighing } = choice;
@@ -20,21 +20,21 @@ export function findStayingGuests(choice: CslbChoice, context: CslbContext): rea
       .flatMap((guest) => rejectionOf(guest, targets, context) ?? []);
   }
   return sources.flatMap((source) => {
-    const helpful = Map.groupBy(helpfulMoves(source, findLighter(weighing), context), ({ guest }) => guest);
+    const byGuest = Map.groupBy(helpfulMoves(source, findLighter(weighing), context), ({ guest }) => guest);
     return source.movable.flatMap((guest) => {
-      const wanted = helpful.get(guest)?.map(({ target }) => target);
-      if (wanted !== undefined) return rejectionOf(guest, wanted, context) ?? [];
+      const helpfulTargets = byGuest.get(guest)?.map(({ target }) => target);
+      if (helpfulTargets !== undefined) return rejectionOf(guest, helpfulTargets, context) ?? [];
       // More memory would not help a guest for which a target also lacks the CPUs.
-      const withCpus = targets.filter(({ node }) => hasCpusFor(movedLoad(guest), node));
+      const targetsWithCpus = targets.filter(({ node }) => hasCpusFor(movedLoad(guest), node));
       return (
-        rejectionOf(guest, withCpus, context) ??
+        rejectionOf(guest, targetsWithCpus, context) ??
         skippedGuest(guest, 'NoGain', describeTargetBlock({ kind: 'NoGain' }, ''))
       );
     });
   });
 }
 
-/** Returns a reason if every target rejects the guest: that of the first target that lacks only capacity, or else of the first. */
+/** Returns a reason if every target rejects the guest. It names the first target that lacks only capacity, or else the first target. */
 function rejectionOf(
   guest: Guest,
   targets: readonly Participant[],
@@ -46,8 +46,8 @@ function rejectionOf(
     if (block === undefined) return undefined;
     rejections.push({ block, name: target.node.name });
   }
-  const named = rejections.find(({ block }) => isCapacityBlock(block)) ?? rejections[0];
+  const cause = rejections.find(({ block }) => isCapacityBlock(block)) ?? rejections[0];
   return (
-    named && skippedGuest(guest, named.block.kind, describeTargetBlock(named.block, named.name), named.name)
+    cause && skippedGuest(guest, cause.block.kind, describeTargetBlock(cause.block, cause.name), cause.name)
   );
 }

@@ -42,7 +42,7 @@ export interface Weighing extends Weights {
 export interface Weighings {
   /** Whether a node is overloaded by either measure. */
   readonly hasOverload: boolean;
-  /** The weights of pve-cslb. It has none that make sense during an overload. */
+  /** The weights of pve-cslb. They are undefined during an overload, when they make no sense. */
   readonly byLoadAverage: Weighing | undefined;
   readonly byUse: Weighing;
 }
@@ -52,15 +52,15 @@ export function weighCluster(
   movable: readonly Guest[],
   shares: ResourceWeights,
 ): Weighings {
-  const byNode = Map.groupBy(movable, ({ node }) => node);
-  const included = onlineNodes(withRunningMigrations(sortCluster(cluster))).filter(
+  const movableByNode = Map.groupBy(movable, ({ node }) => node);
+  const includedNodes = onlineNodes(withRunningMigrations(sortCluster(cluster))).filter(
     ({ name }) => !isExcludedNode(name, settings.exclusions),
   );
   function weighingBy(weigh: typeof weighUse): Weighing {
     function after(transfers: readonly Transfer[]): Weights {
-      const nodes = included.map((node) => ({
+      const nodes = includedNodes.map((node) => ({
         node,
-        movable: byNode.get(node.name) ?? [],
+        movable: movableByNode.get(node.name) ?? [],
         ...weigh(node, changeOn(node, transfers), shares),
       }));
       return { nodes, imbalance: imbalanceOf(nodes, settings.tolerance) };

@@ -47,14 +47,14 @@ export function freeCores(stats: NodeStats): number {
  */
 export function weighLoadAverage({ stats }: OnlineNode, change: Load, shares: ResourceWeights): NodeWeight {
   const { memoryTotalBytes, memoryUsedBytes, ksmSharedBytes } = stats;
-  function partOf(share: number, total: number, free: number): number {
+  function resourceWeight(share: number, total: number, free: number): number {
     if (share === 0) return 0;
     return free > 0 ? share * Math.max(1, total / free) * 100 : Number.POSITIVE_INFINITY;
   }
   const freeBytes = memoryTotalBytes - memoryUsedBytes - ksmSharedBytes;
   const weight =
-    partOf(shares.cpu, coresOf(stats), freeCores(stats) - change.busyCpus) +
-    partOf(shares.memory, memoryTotalBytes, freeBytes - change.memoryBytes);
+    resourceWeight(shares.cpu, coresOf(stats), freeCores(stats) - change.busyCpus) +
+    resourceWeight(shares.memory, memoryTotalBytes, freeBytes - change.memoryBytes);
   return weight < MAX_WEIGHT
     ? { weight: roundHalfEven(weight), overloaded: false }
     : { weight: MAX_WEIGHT, overloaded: true };
@@ -85,12 +85,12 @@ function utilization(used: number, size: number): number {
 
 /** Rounds half to even, as CSLB does for weights: 0.5 becomes 0, and 1.5 becomes 2. */
 export function roundHalfEven(value: number): number {
-  const below = Math.floor(value);
+  const floor = Math.floor(value);
   // This subtraction is exact, because doubles with a fractional part are below 2^52.
-  const fraction = value - below;
-  if (fraction < 0.5) return below;
-  if (fraction > 0.5) return below + 1;
-  return below % 2 === 0 ? below : below + 1;
+  const fraction = value - floor;
+  if (fraction < 0.5) return floor;
+  if (fraction > 0.5) return floor + 1;
+  return floor % 2 === 0 ? floor : floor + 1;
 }
 
 /** An imbalance as CSLB measures it. */

@@ -41,15 +41,15 @@ export function planHalfwayRelief(input: ReliefInput): Plan | undefined {
   const { settings } = input;
   const { halfwayGuests = [], recentFailures } = settings;
   if (halfwayGuests.length === 0) return undefined;
-  let first: Plan | undefined;
-  let latest: Plan | undefined;
+  let firstPlan: Plan | undefined;
+  let lastPlan: Plan | undefined;
   for (const { plan, risksFailedTarget } of RELIEF_STEPS) {
-    if (risksFailedTarget && first && awaitsStatistics(first, settings)) return latest;
+    if (risksFailedTarget && firstPlan && awaitsStatistics(firstPlan, settings)) return lastPlan;
     if (risksFailedTarget && recentFailures === undefined) return undefined;
-    latest = first ? withFullNodesOf(first, plan(input)) : plan(input);
-    first ??= latest;
-    if (latest.migrations.some(({ source }) => halfwayGuests.some(({ node }) => node === source)))
-      return latest;
+    lastPlan = firstPlan ? withFullNodesOf(firstPlan, plan(input)) : plan(input);
+    firstPlan ??= lastPlan;
+    if (lastPlan.migrations.some(({ source }) => halfwayGuests.some(({ node }) => node === source)))
+      return lastPlan;
   }
   return undefined;
 }
@@ -96,12 +96,12 @@ export function awaitsStatistics(
  * Whether a plan that avoids a likely failure serves the needs of the first plan, and takes on no others. Only a drain or
  * a rule may move guests off further nodes, to make room on a target that works.
  */
-export function canReplace(other: Plan, first: Plan): boolean {
+export function canReplace(alternative: Plan, firstPlan: Plan): boolean {
   return (
-    other.migrations.length > 0 &&
-    other.unmet.after <= first.unmet.after &&
-    (first.unmet.after < first.unmet.before ||
-      other.migrations.every(({ source }) => movesGuestOff(first, source)))
+    alternative.migrations.length > 0 &&
+    alternative.unmet.after <= firstPlan.unmet.after &&
+    (firstPlan.unmet.after < firstPlan.unmet.before ||
+      alternative.migrations.every(({ source }) => movesGuestOff(firstPlan, source)))
   );
 }
 
@@ -112,18 +112,18 @@ export function planAroundFailures(settings: BalanceSettings, planFor: PlanFor):
   if (recentFailures === undefined) return plan;
   if (plan.migrations.length === 0) return withAvoidedExchange(plan, settings, planFor);
   const countOf = (vmid: number) => recentFailures.guests.get(vmid)?.count ?? 0;
-  const worst = Math.max(...[...targetsOf(plan.migrations).keys()].map(countOf));
-  if (worst === 0) return plan;
-  const failed = [...recentFailures.guests.keys()];
-  for (const limit of unique([1, worst])) {
-    const other = planFor(
+  const maxFailures = Math.max(...[...targetsOf(plan.migrations).keys()].map(countOf));
+  if (maxFailures === 0) return plan;
+  const failedVmids = [...recentFailures.guests.keys()];
+  for (const limit of unique([1, maxFailures])) {
+    const newPlan = planFor(
       withSpared(
         settings,
-        failed.filter((vmid) => countOf(vmid) >= limit),
+        failedVmids.filter((vmid) => countOf(vmid) >= limit),
       ),
     );
-    const relieves = plan.fullNodes.some(({ name }) => movesGuestOff(other, name));
-    if (canReplace(other, plan) || (relieves && other.unmet.after <= plan.unmet.after)) return other;
+    const relieves = plan.fullNodes.some(({ name }) => movesGuestOff(newPlan, name));
+    if (canReplace(newPlan, plan) || (relieves && newPlan.unmet.after <= plan.unmet.after)) return newPlan;
   }
   return plan;
 }
@@ -140,29 +140,29 @@ export function planFailedSourcesLast(cluster: Cluster, settings: BalanceSetting
   for (const { vmid, node } of cluster.guests)
     addTo(failures, node, recentFailures.guests.get(vmid)?.count ?? 0);
   const failuresOn = (node: string) => failures.get(node) ?? 0;
-  const worst = Math.max(...plan.migrations.map(({ source }) => failuresOn(source)));
-  const waiting = [...plan.fullNodes, ...onlineNodes(cluster).filter((node) => isShortOf('cpu', node))]
+  const maxFailures = Math.max(...plan.migrations.map(({ source }) => failuresOn(source)));
+  const waitingNodes = [...plan.fullNodes, ...onlineNodes(cluster).filter((node) => isShortOf('cpu', node))]
     .map(({ name }) => name)
-    .filter((name) => failuresOn(name) < worst);
-  if (waiting.length === 0) return plan;
-  for (const limit of unique([Math.min(...waiting.map(failuresOn)) + 1, worst])) {
-    const spared = cluster.guests.filter(({ node }) => failuresOn(node) >= limit).map(({ vmid }) => vmid);
-    const other = planAroundFailures(withSpared(settings, spared), planFor);
-    if (waiting.some((name) => movesGuestOff(other, name))) return other;
+    .filter((name) => failuresOn(name) < maxFailures);
+  if (waitingNodes.length === 0) return plan;
+  for (const limit of unique([Math.min(...waitingNodes.map(failuresOn)) + 1, maxFailures])) {
+    const vmids = cluster.guests.filter(({ node }) => failuresOn(node) >= limit).map(({ vmid }) => vmid);
+    const newPlan = planAroundFailures(withSpared(settings, vmids), planFor);
+    if (waitingNodes.some((name) => movesGuestOff(newPlan, name))) return newPlan;
   }
   return plan;
 }
 
 /** Adds the migration whose likely failure is all that keeps a node from being relieved. */
 function withAvoidedExchange(plan: Plan, settings: BalanceSettings, planFor: PlanFor): Plan {
-  const { recentFailures, ...trusting } = settings;
+  const { recentFailures, ...plainSettings } = settings;
   if (unrelievedOf('cpu', plan).length === 0) return plan;
-  const [avoidedMigration] = planFor(trusting).migrations.flatMap(({ vmid, target, companions }) => {
+  const [avoidedMigration] = planFor(plainSettings).migrations.flatMap(({ vmid, target, companions }) => {
     const vmids = [vmid, ...companions.map((each) => each.vmid)];
-    const likely = failuresAgainst(recentFailures, vmids, target).filter(makesFailureLikely);
-    return likely.length === 0
+    const failures = failuresAgainst(recentFailures, vmids, target).filter(makesFailureLikely);
+    return failures.length === 0
       ? []
-      : { vmid, target, untilMs: Math.max(...likely.map(({ untilMs }) => untilMs)) };
+      : { vmid, target, untilMs: Math.max(...failures.map(({ untilMs }) => untilMs)) };
   });
   return avoidedMigration === undefined ? plan : { ...plan, avoidedMigration };
 }

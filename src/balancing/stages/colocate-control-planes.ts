@@ -40,17 +40,17 @@ function planWithColocations({ cluster, settings }: StageInput, next: NextStage)
     .flatMap(nodesOutOfMemory)
     .filter((name) => hosts.includes(name));
   if (candidates.length === 0) return plan;
-  const urgent = { ...onlyUrgent(settings), reliefScope: 'MemoryShortage' } as const;
+  const urgentSettings = { ...onlyUrgent(settings), reliefScope: 'MemoryShortage' } as const;
   const shares = certainMemoryShares(cluster, settings);
-  const later = planAfterWaits(cluster, urgent, next);
-  const full = candidates.filter((name) => {
-    const awaitsOtherGuest = later !== undefined && movesGuestOff(later, name);
+  const laterPlan = planAfterWaits(cluster, urgentSettings, next);
+  const fullNodes = candidates.filter((name) => {
+    const awaitsOtherGuest = laterPlan !== undefined && movesGuestOff(laterPlan, name);
     return (
       (shares.get(name) ?? 0) >
       Math.max(settings.relieveAbove.memory, awaitsOtherGuest ? CRITICAL_MEMORY_SHARE : 0)
     );
   });
-  if (full.length === 0) return plan;
-  const relief = next({ settings: { ...urgent, controlPlanesMayLeave: full } });
-  return full.some((name) => movesGuestOff(relief, name)) ? relief : plan;
+  if (fullNodes.length === 0) return plan;
+  const relief = next({ settings: { ...urgentSettings, controlPlanesMayLeave: fullNodes } });
+  return fullNodes.some((name) => movesGuestOff(relief, name)) ? relief : plan;
 }

@@ -12,36 +12,36 @@ export function keepDailyLimit({ settings }: StageInput, next: NextStage): Plan 
   const remaining = settings.remainingDailyMigrations;
   const plan = next();
   if (remaining === undefined || plan.migrations.length === 0) return plan;
-  const firstOf = (maxMigrations: number) =>
+  const planAtMost = (maxMigrations: number) =>
     plan.migrations.length <= maxMigrations ? plan : next({ settings: { ...settings, maxMigrations } });
-  const exempt =
+  const exemptPlan =
     settings.strategy === 'Cslb'
-      ? reliefOf(plan, firstOf)
+      ? exemptRelief(plan, planAtMost)
       : next({
           settings: { ...withoutGoal(settings, 'Balance'), reliefScope: settings.reliefScope ?? 'Overload' },
         });
-  if (exempt !== undefined && exempt.migrations.length > 0) {
-    const urgent = plan.result.kind === 'Balanced' ? exempt : { ...exempt, result: plan.result };
-    return { ...(remaining === 0 ? withPostponed(urgent, plan) : urgent), countsTowardsDailyLimit: false };
+  if (exemptPlan !== undefined && exemptPlan.migrations.length > 0) {
+    const newPlan = plan.result.kind === 'Balanced' ? exemptPlan : { ...exemptPlan, result: plan.result };
+    return { ...(remaining === 0 ? withPostponed(newPlan, plan) : newPlan), countsTowardsDailyLimit: false };
   }
-  const limited = remaining === 0 ? withoutMigrations(plan) : firstOf(remaining);
-  return { ...withPostponed(limited, plan), countsTowardsDailyLimit: true };
+  const limitedPlan = remaining === 0 ? withoutMigrations(plan) : planAtMost(remaining);
+  return { ...withPostponed(limitedPlan, plan), countsTowardsDailyLimit: true };
 }
 
 /** Sets `postponed` to the guests that would migrate if there were no daily limit. */
-function withPostponed(limited: Plan, unlimited: Plan): Plan {
-  const moved = targetsOf(limited.migrations);
-  const postponed = [...targetsOf(unlimited.migrations).keys()].filter((vmid) => !moved.has(vmid));
-  if (postponed.length === 0) return limited;
+function withPostponed(limitedPlan: Plan, fullPlan: Plan): Plan {
+  const targets = targetsOf(limitedPlan.migrations);
+  const postponed = [...targetsOf(fullPlan.migrations).keys()].filter((vmid) => !targets.has(vmid));
+  if (postponed.length === 0) return limitedPlan;
   // A node whose relief only has to wait is not one that no migration could help.
-  const { unrelievedNodes: _, ...rest } = limited;
+  const { unrelievedNodes: _, ...rest } = limitedPlan;
   return { ...rest, postponed };
 }
 
 /** Returns the part of a Cslb plan that relieves full or overloaded nodes. Cslb puts those migrations first. */
-function reliefOf(plan: Plan, firstOf: (count: number) => Plan): Plan | undefined {
+function exemptRelief(plan: Plan, planAtMost: (count: number) => Plan): Plan | undefined {
   const overloaded = overloadedNodes(plan);
-  const offOverloaded = plan.migrations.filter(({ source }) => overloaded.includes(source));
-  const count = new Set([...migrationsOffFullNodes(plan), ...offOverloaded]).size;
-  return count === 0 ? undefined : firstOf(count);
+  const reliefMoves = plan.migrations.filter(({ source }) => overloaded.includes(source));
+  const count = new Set([...migrationsOffFullNodes(plan), ...reliefMoves]).size;
+  return count === 0 ? undefined : planAtMost(count);
 }

@@ -35,8 +35,8 @@ export function keepFailoverCapacity(input: StageInput, next: NextStage): Plan {
   const shouldStop: TimeCheck = (fraction = 1) => input.shouldStop(1 + fraction * RECHECK_TIME_FRACTION);
   const plan = next();
   const { migrations } = plan;
-  const survives = (made: Plan['migrations']) =>
-    findLostCapacity(predictCapacity(cluster, targetsOf(made)), settings, capacity, shouldStop) === undefined;
+  const survives = (part: Plan['migrations']) =>
+    findLostCapacity(predictCapacity(cluster, targetsOf(part)), settings, capacity, shouldStop) === undefined;
   if (migrations.length === 0 || survives(migrations)) return plan;
   if (settings.strategy === 'Cslb') {
     // Cslb has no goals to choose from, but a shorter plan has the migrations off full nodes first.
@@ -47,21 +47,21 @@ export function keepFailoverCapacity(input: StageInput, next: NextStage): Plan {
     }
   } else if (hasUrgentNeed(plan)) {
     // Do not require the plan to lower `unmet`, because it might just free capacity for a later plan that does.
-    const needed = next({ settings: onlyUrgent(settings) });
-    return needed.migrations.length > 0 ? needed : withoutBalancing(plan, shouldStop);
+    const urgentPlan = next({ settings: onlyUrgent(settings) });
+    return urgentPlan.migrations.length > 0 ? urgentPlan : withoutBalancing(plan, shouldStop);
   }
   // Use a binary search to find how many of the plan's first migrations can run without losing failover
   // capacity.
-  let [kept, lost] = [0, migrations.length];
-  while (lost - kept > 1) {
-    const middle = Math.floor((kept + lost) / 2);
-    if (survives(migrations.slice(0, middle))) kept = middle;
-    else lost = middle;
+  let [low, high] = [0, migrations.length];
+  while (high - low > 1) {
+    const middle = Math.floor((low + high) / 2);
+    if (survives(migrations.slice(0, middle))) low = middle;
+    else high = middle;
   }
-  const shorter = kept === 0 ? undefined : next({ settings: { ...settings, maxMigrations: kept } });
-  const isEmptyRelief = plan.relief !== undefined && shorter?.migrations.length === 0;
-  return shorter !== undefined && !isEmptyRelief && survives(shorter.migrations)
-    ? shorter
+  const shortPlan = low === 0 ? undefined : next({ settings: { ...settings, maxMigrations: low } });
+  const isEmptyRelief = plan.relief !== undefined && shortPlan?.migrations.length === 0;
+  return shortPlan !== undefined && !isEmptyRelief && survives(shortPlan.migrations)
+    ? shortPlan
     : withoutBalancing(plan, shouldStop);
 }
 

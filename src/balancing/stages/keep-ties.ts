@@ -42,33 +42,33 @@ const MAX_GROUP_TARGETS = 3;
  * network leave for one node together, and return to their home node together.
  */
 export function keepTies({ cluster, settings, shouldStop }: StageInput, next: NextStage): Plan {
-  const tied = cluster.guests.filter((guest) => mayBeTied(guest, cluster));
-  if (tied.length === 0) return next();
+  const tiedGuests = cluster.guests.filter((guest) => mayBeTied(guest, cluster));
+  if (tiedGuests.length === 0) return next();
   const index = indexCluster(cluster, settings);
-  const leaving = tied.filter((guest) => !guest.template && leavesForDrain(guest, index));
-  const returning = groupsOf(
-    tied.filter((guest) => guest.homeNode && guest.status !== 'stopped' && !leaving.includes(guest)),
+  const leavers = tiedGuests.filter((guest) => !guest.template && leavesForDrain(guest, index));
+  const returningGroups = groupsOf(
+    tiedGuests.filter((guest) => guest.homeNode && guest.status !== 'stopped' && !leavers.includes(guest)),
     settings,
   );
-  const planWhole: PlanFor = (given, isTimeUp) => {
-    const plan = next({ cluster: given, shouldStop: isTimeUp });
+  const planWhole: PlanFor = (input, isTimeUp) => {
+    const plan = next({ cluster: input, shouldStop: isTimeUp });
     const targets = targetsOf(plan.migrations);
-    const moves = ({ vmid }: Guest) => targets.has(vmid);
-    const split = returning.filter(
+    const isMoved = ({ vmid }: Guest) => targets.has(vmid);
+    const splitGroups = returningGroups.filter(
       (guests) =>
-        guests.some(moves) &&
-        !(settings.strategy === 'Optimize' ? movesAll(plan, guests, settings) : guests.every(moves)),
+        guests.some(isMoved) &&
+        !(settings.strategy === 'Optimize' ? movesAll(plan, guests, settings) : guests.every(isMoved)),
     );
-    if (split.length === 0) return plan;
-    return planWhole(withLimits(given, split.map(staying)), isTimeUp);
+    if (splitGroups.length === 0) return plan;
+    return planWhole(withLimits(input, splitGroups.map(stayingLimit)), isTimeUp);
   };
-  if (leaving.length === 0) return planWhole(cluster, shouldStop);
-  return planDrain(index, leaving, planWhole, shouldStop);
+  if (leavers.length === 0) return planWhole(cluster, shouldStop);
+  return planDrain(index, leavers, planWhole, shouldStop);
 }
 
 function planDrain(
   index: ClusterIndex,
-  leaving: readonly Guest[],
+  leavers: readonly Guest[],
   planFor: PlanFor,
   shouldStop: TimeCheck,
 ): Plan {
@@ -80,47 +80,48 @@ function planDrain(
   const mayLeave = (guest: Guest) => guestBlock(guest, index) === undefined;
   // A guest that cannot leave a rebooting node goes down with it, or keeps the drain from starting.
   const members = settings.placement.leavesStoppedGuests
-    ? leaving.filter((guest) => mayLeave(guest) && suitsAnotherNode(guest, index))
-    : leaving;
+    ? leavers.filter((guest) => mayLeave(guest) && suitsAnotherNode(guest, index))
+    : leavers;
   const groups = groupsOf(members, settings)
     .filter((guests) => guests.length > 1 || nodeOfFirstLeavers(guests, index) !== undefined)
     .map((guests) => ({ guests, targets: guests.every(mayLeave) ? groupTargets(guests, index) : [] }));
-  const singles = leaving
+  const singles = leavers
     .filter((guest) => mayLeave(guest) && !groups.some(({ guests }) => guests.includes(guest)))
     .map((guest) => ({ guest, tiers: targetTiers(guest, index) }))
     .filter(({ tiers }) => tiers.length > 0)
     .sort(ascending(({ guest }) => requiredMemoryBytes(guest)));
-  const wishes = (tier: number, taken: readonly Limit[]) =>
+  const limitsOfTier = (tier: number, taken: readonly Limit[]) =>
     singles.flatMap(({ guest, tiers }) => {
       const nodes = tiers[tier];
       return nodes && !taken.some(({ guests }) => guests.includes(guest)) ? [{ guests: [guest], nodes }] : [];
     });
-  const explained = ({ limits, plan }: Attempt) => withStayingGroups(plan, limits, index);
+  const explain = ({ limits, plan }: Attempt) => withStayingGroups(plan, limits, index);
 
-  const ideal = [
+  const idealLimits = [
     ...groups.map(({ guests, targets }) => ({ guests, nodes: targets.slice(0, 1) })),
-    ...wishes(0, []),
+    ...limitsOfTier(0, []),
   ];
-  if (ideal.length === 0) return planFor(cluster, shouldStop);
-  const first = attempt(ideal, (fraction = 1) => shouldStop(fraction * FIRST_ATTEMPT_TIME_FRACTION));
+  if (idealLimits.length === 0) return planFor(cluster, shouldStop);
+  const firstTry = attempt(idealLimits, (fraction = 1) => shouldStop(fraction * FIRST_ATTEMPT_TIME_FRACTION));
   const mustMove = cluster.guests.filter(
     (guest) =>
       leavesForDrain(guest, index) &&
       mayLeave(guest) &&
-      !ideal.some(({ guests, nodes }) => nodes.length === 0 && guests.includes(guest)),
+      !idealLimits.some(({ guests, nodes }) => nodes.length === 0 && guests.includes(guest)),
   );
-  if (!overfillsAnyNode(first.plan) && movesAll(first.plan, mustMove, settings)) return explained(first);
+  if (!overfillsAnyNode(firstTry.plan) && movesAll(firstTry.plan, mustMove, settings))
+    return explain(firstTry);
 
-  let best = attempt(groups.map(({ guests }) => staying(guests)));
+  let best = attempt(groups.map(({ guests }) => stayingLimit(guests)));
   for (const { guests, targets } of groups) {
-    const others = best.limits.filter((limit) => limit.guests !== guests);
+    const otherLimits = best.limits.filter((limit) => limit.guests !== guests);
     for (const target of targets) {
-      const next = attempt([...others, { guests, nodes: [target] }]);
+      const next = attempt([...otherLimits, { guests, nodes: [target] }]);
       if (movesAll(next.plan, guests, settings) && shortfall(next.plan) < shortfall(best.plan)) best = next;
     }
   }
-  /** Adds as many of the limits as cost the drain nothing. It halves those that do. */
-  const add = (limits: readonly Limit[]): void => {
+  /** Adds the limits if the drain gets no worse with them. Otherwise, it tries each half of the list. */
+  const addLimits = (limits: readonly Limit[]): void => {
     if (limits.length === 0 || shouldStop()) return;
     const next = attempt([...best.limits, ...limits]);
     const keepsGroups = next.limits.every(
@@ -128,16 +129,16 @@ function planDrain(
     );
     if (keepsGroups && shortfall(next.plan) <= shortfall(best.plan)) best = next;
     else if (limits.length > 1) {
-      add(limits.slice(0, limits.length >> 1));
-      add(limits.slice(limits.length >> 1));
+      addLimits(limits.slice(0, limits.length >> 1));
+      addLimits(limits.slice(limits.length >> 1));
     }
   };
   for (let tier = 0; singles.some(({ tiers }) => tier < tiers.length); tier += 1)
-    add(wishes(tier, best.limits));
-  return explained(best);
+    addLimits(limitsOfTier(tier, best.limits));
+  return explain(best);
 }
 
-/** A node that is not online may suit the guest. */
+/** Whether the guest could run on another node. A node that is not online cannot be checked, so it counts as suitable. */
 function suitsAnotherNode(guest: Guest, index: ClusterIndex): boolean {
   return index.nodes.some(
     (node) =>
@@ -146,16 +147,16 @@ function suitsAnotherNode(guest: Guest, index: ClusterIndex): boolean {
   );
 }
 
-function staying(guests: readonly Guest[]): Limit {
+function stayingLimit(guests: readonly Guest[]): Limit {
   return { guests, nodes: [] };
 }
 
 function withLimits(cluster: Cluster, limits: readonly Limit[]): Cluster {
-  const allowed = new Map(
+  const targetsByVmid = new Map(
     limits.flatMap(({ guests, nodes }) => guests.map(({ vmid }) => [vmid, nodes] as const)),
   );
   const guests = cluster.guests.map((guest) => {
-    const onlyTargets = allowed.get(guest.vmid);
+    const onlyTargets = targetsByVmid.get(guest.vmid);
     return onlyTargets ? { ...guest, onlyTargets } : guest;
   });
   return { ...cluster, guests };
@@ -175,7 +176,7 @@ function overfillsAnyNode({ problems }: Plan): boolean {
   return problems.some(({ kind }) => kind === 'Overfill');
 }
 
-/** Ranks a plan by the guests that it leaves misplaced, and then by whether it overfillsAnyNode a node. */
+/** Ranks a plan by the guests that it leaves misplaced, and then by whether it overfills a node. */
 function shortfall(plan: Plan): number {
   return 2 * plan.unmet.after + Number(overfillsAnyNode(plan));
 }
@@ -184,12 +185,14 @@ function shortfall(plan: Plan): number {
 function groupsOf(guests: readonly Guest[], { ignoredTies }: BalanceSettings): readonly (readonly Guest[])[] {
   let groups: readonly { readonly networks: readonly string[]; readonly guests: readonly Guest[] }[] = [];
   for (const guest of guests) {
-    const own = privateNetworksOf(guest, ignoredTies).map((network) => `${guest.node} ${network}`);
-    if (own.length === 0) continue;
-    const joined = groups.filter(({ networks }) => networks.some((network) => own.includes(network)));
-    const networks = [...new Set([...own, ...joined.flatMap((group) => group.networks)])];
-    const members = [...joined.flatMap((group) => group.guests), guest];
-    groups = [...groups.filter((group) => !joined.includes(group)), { networks, guests: members }];
+    const ownKeys = privateNetworksOf(guest, ignoredTies).map((network) => `${guest.node} ${network}`);
+    if (ownKeys.length === 0) continue;
+    const linkedGroups = groups.filter(({ networks }) =>
+      networks.some((network) => ownKeys.includes(network)),
+    );
+    const networks = [...new Set([...ownKeys, ...linkedGroups.flatMap((group) => group.networks)])];
+    const members = [...linkedGroups.flatMap((group) => group.guests), guest];
+    groups = [...groups.filter((group) => !linkedGroups.includes(group)), { networks, guests: members }];
   }
   return groups.map((group) => group.guests.toSorted(byVmid));
 }
@@ -212,9 +215,11 @@ function nodeOfFirstLeavers(
 /** Returns the nodes that could take the whole group. Those that keep more ties, or are emptier, come first. */
 function groupTargets(group: readonly Guest[], index: ClusterIndex): readonly string[] {
   const [first, ...others] = group;
-  const begun = nodeOfFirstLeavers(group, index);
+  const groupNode = nodeOfFirstLeavers(group, index);
   return onlineNodes(index)
-    .filter((node) => (begun ?? node.name) === node.name && first && !targetBlock(first, node, index, others))
+    .filter(
+      (node) => (groupNode ?? node.name) === node.name && first && !targetBlock(first, node, index, others),
+    )
     .map((node) => ({
       name: node.name,
       broken: sumBy(group, (guest) => countBrokenTies(guest, node.name, index)),
@@ -236,28 +241,28 @@ function targetTiers(guest: Guest, index: ClusterIndex): readonly (readonly stri
   const counts = [...new Set(targets.map(({ broken }) => broken))].sort((one, other) => one - other);
   return counts
     .slice(0, -1)
-    .map((most) => targets.flatMap(({ name, broken }) => (broken <= most ? name : [])));
+    .map((maxBroken) => targets.flatMap(({ name, broken }) => (broken <= maxBroken ? name : [])));
 }
 
 /** Explains why the guests of a private network stay, unless a guest has a reason of its own. */
 function withStayingGroups(plan: Plan, limits: readonly Limit[], index: ClusterIndex): Plan {
   const { settings } = index;
   const remedy = `${ignoreTiesTerm(settings, 'LocalNetwork')} lets them part`;
-  const explained = new Map<number, SkippedGuest>();
+  const reasons = new Map<number, SkippedGuest>();
   for (const { guests } of limits.filter(({ nodes }) => nodes.length === 0)) {
-    const bound = guests.filter(
+    const blockers = guests.filter(
       (guest) => guestBlock(guest, index) !== undefined || !suitsAnotherNode(guest, index),
     );
     const networks = new Set(guests.flatMap((guest) => privateNetworksOf(guest, settings.ignoredTies)));
     const who = `the guests of the private network ${abbreviateList([...networks])}`;
     const reason =
-      bound.length > 0
-        ? `${who} stay with ${abbreviateList(bound.map(({ vmid }) => String(vmid)))}, which cannot leave (${remedy})`
+      blockers.length > 0
+        ? `${who} stay with ${abbreviateList(blockers.map(({ vmid }) => String(vmid)))}, which cannot leave (${remedy})`
         : `no node can take all ${who} (${remedy})`;
-    for (const guest of guests.filter((each) => !bound.includes(each)))
-      explained.set(guest.vmid, skippedGuest(guest, bound.length > 0 ? 'TiedToNode' : 'NoRoom', reason));
+    for (const guest of guests.filter((each) => !blockers.includes(each)))
+      reasons.set(guest.vmid, skippedGuest(guest, blockers.length > 0 ? 'TiedToNode' : 'NoRoom', reason));
   }
-  return { ...plan, skipped: plan.skipped.map((guest) => explained.get(guest.vmid) ?? guest) };
+  return { ...plan, skipped: plan.skipped.map((guest) => reasons.get(guest.vmid) ?? guest) };
 }
 
 /**
@@ -266,12 +271,12 @@ function withStayingGroups(plan: Plan, limits: readonly Limit[], index: ClusterI
  */
 export function takeGuestsHome({ cluster, settings }: StageInput, next: NextStage): Plan {
   if (!settings.takesGuestsHome || settings.strategy !== 'Optimize') return next();
-  const displaced = cluster.guests.filter(
+  const displacedGuests = cluster.guests.filter(
     ({ homeNode, status }) => homeNode !== undefined && status === 'running',
   );
-  if (displaced.length === 0) return next();
+  if (displacedGuests.length === 0) return next();
   const index = indexCluster(cluster, settings);
-  const rules = displaced.flatMap(({ vmid, homeNode = '' }): readonly PlacementRule[] => {
+  const rules = displacedGuests.flatMap(({ vmid, homeNode = '' }): readonly PlacementRule[] => {
     if (index.node(homeNode)?.availability !== 'Online' || !isOpen(homeNode, settings)) return [];
     const guests = { vmids: [vmid], tags: [], pools: [] };
     const enforcement = index.hasRules(vmid) ? 'Preferred' : 'Required';

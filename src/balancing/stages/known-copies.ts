@@ -21,8 +21,8 @@ export function preferKnownCopies(cluster: Cluster, settings: BalanceSettings, p
   if (plan.migrations.length === 0 || !(settings.localDisks || settings.replicatedDisks)) return plan;
   const index = indexCluster(cluster, { ...settings, unknownCopies: 'Avoid' as const });
   if (!takesAvoidableRisk(plan, index)) return plan;
-  const cautious = planFor(index.settings);
-  return isPreferable(cautious, plan, index) ? cautious : plan;
+  const cautiousPlan = planFor(index.settings);
+  return isPreferable(cautiousPlan, plan, index) ? cautiousPlan : plan;
 }
 
 function guestsWithTargets({ migrations }: Plan, index: ClusterIndex) {
@@ -71,10 +71,10 @@ function meetsSameNeeds(cautious: Plan, first: Plan, index: ClusterIndex): boole
   const { settings, placementRules } = index;
   if (cautious.migrations.length === 0 || cautious.unmet.after > first.unmet.after) return false;
   if (!onlyRepairs(settings)) return relievedBy(first).every(({ name }) => movesGuestOff(cautious, name));
-  const returning = placementRules.filter(({ isReturn }) => isReturn).flatMap(({ vmids }) => vmids);
+  const returningVmids = placementRules.filter(({ isReturn }) => isReturn).flatMap(({ vmids }) => vmids);
   const targets = targetsOf(cautious.migrations);
   return guestsWithTargets(first, index).every(({ guest: { vmid, node }, target }) =>
-    returning.includes(vmid)
+    returningVmids.includes(vmid)
       ? targets.get(vmid) === target
       : targets.has(vmid) || !isDrained(node, settings.placement),
   );
@@ -97,9 +97,9 @@ function disturbsMore(cautious: Plan, first: Plan, index: ClusterIndex): boolean
 
 /** Whether the cautious plan achieves so much that the avoided migrations need not follow it. */
 function gainsAsMuch(cautious: Plan, first: Plan, { settings }: ClusterIndex): boolean {
-  const relieved = relievedBy(first);
-  if (relieved.length > 0) {
-    return relieved.every(({ name, resource, relieveAbove }) =>
+  const relievedNodes = relievedBy(first);
+  if (relievedNodes.length > 0) {
+    return relievedNodes.every(({ name, resource, relieveAbove }) =>
       isComparable(useOf(cautious, name, resource).after, useOf(first, name, resource), relieveAbove),
     );
   }
@@ -123,8 +123,8 @@ interface PlannedChange {
 }
 
 /** Whether a figure reaches its goal, or falls about as far as in another plan. */
-function isComparable(reached: number, { before, after }: PlannedChange, goal: number): boolean {
-  return reached <= Math.max(goal, after, before - COMPARABLE_GAIN * (before - after));
+function isComparable(figure: number, { before, after }: PlannedChange, goal: number): boolean {
+  return figure <= Math.max(goal, after, before - COMPARABLE_GAIN * (before - after));
 }
 
 function useOf({ nodes }: Plan, name: string, resource: Resource): PlannedChange {

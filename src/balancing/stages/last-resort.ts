@@ -37,9 +37,9 @@ export function useLastResort({ cluster, settings }: StageInput, next: NextStage
   };
   const first =
     planHalfwayRelief({ cluster, settings, urgent, planFor }) ?? planAroundFailures(settings, planFor);
-  const plan = nodesOfSparedStarts(cluster, first).length > 0 ? ifItHelps(first, urgent, planFor) : first;
+  const plan = nodesOfSparedStarts(cluster, first).length > 0 ? tryUrgent(first, urgent, planFor) : first;
   const sparesHardGuests = plan.skipped.some(({ block }) => block === 'HardToMigrate');
-  return sparesHardGuests ? ifItHelps(plan, { ...urgent, usesLastResort: true }, planFor) : plan;
+  return sparesHardGuests ? tryUrgent(plan, { ...urgent, usesLastResort: true }, planFor) : plan;
 }
 
 /**
@@ -48,37 +48,37 @@ export function useLastResort({ cluster, settings }: StageInput, next: NextStage
  */
 function planCslbWithLastResort(cluster: Cluster, settings: BalanceSettings, planFor: PlanFor): Plan {
   const plan = planFor(settings);
-  const spared = nodesOfSparedStarts(cluster, plan);
-  const full = plan.fullNodes
+  const sparedNodes = nodesOfSparedStarts(cluster, plan);
+  const fullNodes = plan.fullNodes
     .map(({ name }) => name)
-    .filter((name) => spared.includes(name) && !movesGuestOff(plan, name));
-  if (full.length === 0) return plan;
-  const forced = planFor({ ...settings, startedGuestsMayLeave: full });
-  return full.some((name) => movesGuestOff(forced, name)) ? forced : plan;
+    .filter((name) => sparedNodes.includes(name) && !movesGuestOff(plan, name));
+  if (fullNodes.length === 0) return plan;
+  const forcedPlan = planFor({ ...settings, startedGuestsMayLeave: fullNodes });
+  return fullNodes.some((name) => movesGuestOff(forcedPlan, name)) ? forcedPlan : plan;
 }
 
 /** Returns the nodes on which a guest that has started recently waits for the end of a cooldown. */
 function nodesOfSparedStarts({ guests }: Cluster, { skipped }: Plan): readonly string[] {
-  const waiting = new Set(skipped.filter(({ block }) => block === 'CoolingDown').map(({ vmid }) => vmid));
+  const vmids = new Set(skipped.filter(({ block }) => block === 'CoolingDown').map(({ vmid }) => vmid));
   return guests
-    .filter(({ vmid, startCooldownUntil }) => startCooldownUntil !== undefined && waiting.has(vmid))
+    .filter(({ vmid, startCooldownUntil }) => startCooldownUntil !== undefined && vmids.has(vmid))
     .map(({ node }) => node);
 }
 
 /** Returns the plan for the `urgent` settings if it meets a need that `plan` leaves open, and else `plan`. */
-function ifItHelps(plan: Plan, urgent: BalanceSettings, planFor: PlanFor): Plan {
+function tryUrgent(plan: Plan, urgent: BalanceSettings, planFor: PlanFor): Plan {
   const lacksMemory =
     plan.migrations.length === 0 && plan.fullNodes.some(({ resource }) => resource === 'memory');
   if (plan.unmet.after === 0 && !lacksMemory) return plan;
-  const forced = planFor(urgent);
-  const helps = forced.unmet.after < plan.unmet.after || (lacksMemory && forced.migrations.length > 0);
+  const newPlan = planFor(urgent);
+  const helps = newPlan.unmet.after < plan.unmet.after || (lacksMemory && newPlan.migrations.length > 0);
   if (!helps) return plan;
-  const moved = targetsOf(forced.migrations);
-  const spared = plan.skipped.filter(
-    ({ vmid, block }) => (block === 'HardToMigrate' || block === 'CoolingDown') && !moved.has(vmid),
+  const targets = targetsOf(newPlan.migrations);
+  const sparedGuests = plan.skipped.filter(
+    ({ vmid, block }) => (block === 'HardToMigrate' || block === 'CoolingDown') && !targets.has(vmid),
   );
   return {
-    ...withFullNodesOf(plan, forced),
-    skipped: [...indexBy([...forced.skipped, ...spared], ({ vmid }) => vmid).values()].sort(byVmid),
+    ...withFullNodesOf(plan, newPlan),
+    skipped: [...indexBy([...newPlan.skipped, ...sparedGuests], ({ vmid }) => vmid).values()].sort(byVmid),
   };
 }

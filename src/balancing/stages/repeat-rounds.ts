@@ -36,17 +36,17 @@ export function repeatRounds(input: StageInput, next: NextStage): Plan {
   // By measured use, a relieved node looks too empty. So only the nodes that need relief now send guests, and any
   // balancing waits for a plan that has measured the true loads.
   const sources = [...overloaded, ...first.fullNodes.map(({ name }) => name)];
-  const wanting = indexCluster(estimate.cluster, settings);
-  const whole = joinRounds(first, input, (earlier, roundSettings) => {
-    const byUse = planByUse(earlier, withOnlyGuestsOf(sources, cluster, roundSettings));
+  const demandIndex = indexCluster(estimate.cluster, settings);
+  const joinedPlan = joinRounds(first, input, (earlier, roundSettings) => {
+    const roundByUse = planByUse(earlier, withOnlyGuestsOf(sources, cluster, roundSettings));
     // A lack of memory is measured, and kills guests, so its relief comes first.
-    if (migrationsOffFullNodes(byUse).length > 0) return byUse;
-    const predicted = { ...estimate, cluster: predictDuringRun(earlier, wanting) };
-    const round = planByDemand(predicted, roundSettings, next) ?? byUse;
-    const restsOnEstimate = byUse.migrations.length === 0;
+    if (migrationsOffFullNodes(roundByUse).length > 0) return roundByUse;
+    const prediction = { ...estimate, cluster: predictDuringRun(earlier, demandIndex) };
+    const round = planByDemand(prediction, roundSettings, next) ?? roundByUse;
+    const restsOnEstimate = roundByUse.migrations.length === 0;
     return { ...round, migrations: round.migrations.map((each) => ({ ...each, restsOnEstimate })) };
   });
-  return withPrediction(whole, predictScores(whole.migrations, input));
+  return withPrediction(joinedPlan, predictScores(joinedPlan.migrations, input));
 }
 
 function withOnlyGuestsOf(
@@ -90,11 +90,11 @@ function planByDemand(
   settings: BalanceSettings,
   next: NextStage,
 ): Plan | undefined {
-  const short = onlineNodes(cluster)
+  const shortNodes = onlineNodes(cluster)
     .filter((node) => nodes.includes(node.name) && isShortOf('cpu', node))
     .map(({ name }) => name);
-  if (short.length === 0) return undefined;
-  const round = next({ cluster, settings: withOnlyGuestsOf(short, cluster, settings) });
+  if (shortNodes.length === 0) return undefined;
+  const round = next({ cluster, settings: withOnlyGuestsOf(shortNodes, cluster, settings) });
   const isJustified = round.migrations.length > 0 && !hasLongCopy(round, indexCluster(cluster, settings));
   return isJustified ? asLaterRound(round, BY_ESTIMATE) : undefined;
 }
@@ -137,36 +137,36 @@ function asLaterRound(round: Plan, premise: string): Plan {
   return { ...round, migrations };
 }
 
-/** @param rest The round that would follow the migrations. Its loads are those that they lead to. */
-function wholePlan(first: Plan, migrations: readonly PlannedMigration[], rest: Plan): Plan {
+/** @param nextRound The round that would follow the migrations. Its loads are those that they lead to. */
+function wholePlan(first: Plan, migrations: readonly PlannedMigration[], nextRound: Plan): Plan {
   const { postponed: _, ...findings } = first;
-  const moved = targetsOf(migrations);
+  const targets = targetsOf(migrations);
   const isLonger = migrations.length > first.migrations.length;
-  const postponed = isLonger ? rest.postponed : (first.postponed ?? rest.postponed);
-  const predicted = indexBy(rest.nodes, ({ name }) => name);
+  const postponed = isLonger ? nextRound.postponed : (first.postponed ?? nextRound.postponed);
+  const predictedNodes = indexBy(nextRound.nodes, ({ name }) => name);
   return {
     ...findings,
     migrations,
-    skipped: first.skipped.filter(({ vmid }) => !moved.has(vmid)),
+    skipped: first.skipped.filter(({ vmid }) => !targets.has(vmid)),
     ...(isLonger && {
-      predicted: rest.imbalance,
-      nodes: first.nodes.map((node) => withOutcome(node, migrations, predicted.get(node.name))),
+      predicted: nextRound.imbalance,
+      nodes: first.nodes.map((node) => withOutcome(node, migrations, predictedNodes.get(node.name))),
     }),
     ...(postponed && { postponed }),
-    ...((rest.migrations.length > 0 || postponed) && { leavesWork: true }),
-    ...(rest.migrations.length > 0 && { nextRound: rest.migrations }),
+    ...((nextRound.migrations.length > 0 || postponed) && { leavesWork: true }),
+    ...(nextRound.migrations.length > 0 && { nextRound: nextRound.migrations }),
   };
 }
 
 function withOutcome(
   node: NodeAssessment,
   migrations: readonly PlannedMigration[],
-  predicted: NodeAssessment | undefined,
+  prediction: NodeAssessment | undefined,
 ): NodeAssessment {
-  const own = migrations.find(({ source, target }) => source === node.name || target === node.name);
-  if (own === undefined || predicted === undefined) return node;
-  const { weight, cpuUsedShare, memoryUsedShare } = predicted;
-  const role = own.source === node.name ? 'Source' : 'Target';
+  const migration = migrations.find(({ source, target }) => source === node.name || target === node.name);
+  if (migration === undefined || prediction === undefined) return node;
+  const { weight, cpuUsedShare, memoryUsedShare } = prediction;
+  const role = migration.source === node.name ? 'Source' : 'Target';
   return {
     ...node,
     role: node.role === 'Overloaded' ? node.role : role,

@@ -20,23 +20,23 @@ const RESOURCES: readonly Resource[] = ['cpu', 'memory'];
  * weights and the scale of Cslb (docs/development/decisions/cslb.md).
  */
 export function shareRelief({ cluster, settings }: StageInput, next: NextStage): Plan {
-  const own = next();
-  if (own.migrations.length > 0 || own.result.kind === 'Undecided') return own;
-  const scarce = scarceResources(cluster, settings, { hasHistory: cluster.cpuHistory !== undefined });
-  if (scarce.length === 0) return own;
+  const cslbPlan = next();
+  if (cslbPlan.migrations.length > 0 || cslbPlan.result.kind === 'Undecided') return cslbPlan;
+  const shortages = scarceResources(cluster, settings, { hasHistory: cluster.cpuHistory !== undefined });
+  if (shortages.length === 0) return cslbPlan;
   const relief = next({
     cluster: withReliefAverages(cluster),
     settings: {
       ...withSpared(reliefSettings(settings), [
         ...guestsKeptTogether(cluster, settings),
-        ...(scarce.includes('memory') ? [] : idleContainers(cluster)),
+        ...(shortages.includes('memory') ? [] : idleContainers(cluster)),
       ]),
       // A shortage of one resource must not turn a CPU burst or a ZFS cache into a reason to migrate.
-      targetOnlyThresholds: RESOURCES.filter((name) => !scarce.includes(name)),
-      ...(!scarce.includes('memory') && { relievesTightMemory: false }),
+      targetOnlyThresholds: RESOURCES.filter((name) => !shortages.includes(name)),
+      ...(!shortages.includes('memory') && { relievesTightMemory: false }),
     },
   });
-  const plan = withRelief(own, relief);
+  const plan = withRelief(cslbPlan, relief);
   if (plan.migrations.length === 0) return plan;
   return { ...plan, ...weighRelief(accountMemory(cluster, settings), settings, plan.migrations) };
 }
@@ -93,35 +93,35 @@ function idleContainers(cluster: Cluster): readonly number[] {
 }
 
 function withReliefAverages(cluster: Cluster): Cluster {
-  const averaged = <T>(subject: T, key: number | string): T => {
+  const withAverage = <T>(subject: T, key: number | string): T => {
     const average = cluster.reliefAverages?.get(key);
     return average ? { ...subject, average } : subject;
   };
   return {
     ...cluster,
-    nodes: cluster.nodes.map((node) => averaged(node, node.name)),
-    guests: cluster.guests.map((guest) => averaged(guest, guest.vmid)),
+    nodes: cluster.nodes.map((node) => withAverage(node, node.name)),
+    guests: cluster.guests.map((guest) => withAverage(guest, guest.vmid)),
   };
 }
 
 /** Adds what the relief has found to the empty plan of Cslb. */
-function withRelief(own: Plan, found: Plan): Plan {
+function withRelief(cslbPlan: Plan, reliefPlan: Plan): Plan {
   const { result, imbalance, fullNodes, unrelievedNodes, migrations, postponed, countsTowardsDailyLimit } =
-    found;
+    reliefPlan;
   const relief = { result, imbalance, fullNodes, ...(unrelievedNodes && { unrelievedNodes }) };
-  const wanted = new Set([...targetsOf(migrations).keys(), ...(postponed ?? [])]);
-  if (wanted.size === 0) return { ...own, relief };
-  const { postponed: ownPostponed = [], ...plan } = own;
-  const waiting = [...ownPostponed.filter((vmid) => !wanted.has(vmid)), ...(postponed ?? [])];
+  const reliefVmids = new Set([...targetsOf(migrations).keys(), ...(postponed ?? [])]);
+  if (reliefVmids.size === 0) return { ...cslbPlan, relief };
+  const { postponed: cslbPostponed = [], ...plan } = cslbPlan;
+  const allPostponed = [...cslbPostponed.filter((vmid) => !reliefVmids.has(vmid)), ...(postponed ?? [])];
   return {
     ...plan,
     relief,
     migrations,
     fullNodes,
     result: { kind: 'Imbalanced' },
-    cutShort: found.cutShort,
-    skipped: own.skipped.filter(({ vmid }) => !wanted.has(vmid)),
-    ...(waiting.length > 0 && { postponed: waiting }),
+    cutShort: reliefPlan.cutShort,
+    skipped: cslbPlan.skipped.filter(({ vmid }) => !reliefVmids.has(vmid)),
+    ...(allPostponed.length > 0 && { postponed: allPostponed }),
     ...(countsTowardsDailyLimit !== undefined && { countsTowardsDailyLimit }),
   };
 }

@@ -14,27 +14,29 @@ import { planAfterWaits } from './worth-waiting.ts';
 export function spareContainers({ cluster, settings }: StageInput, next: NextStage): Plan {
   if (!decidesByUse(settings) || settings.containers === 'Never') return next();
   if (!cluster.guests.some(mustRestart)) return next();
-  // A live migration that is bound to fail spares no container.
-  const deferred = cluster.guests.filter((guest) => mustRestart(guest) || hasOnlyFailingReplicas(guest));
+  // A VM whose replication fails is held back like a container, because its migration would fail and avoid no restart.
+  const heldGuests = cluster.guests.filter((guest) => mustRestart(guest) || hasOnlyFailingReplicas(guest));
   const restartingOn = (nodes: readonly string[]): BalanceSettings =>
     withSpared(
       settings,
-      deferred.filter(({ node }) => !nodes.includes(node)).map(({ vmid }) => vmid),
+      heldGuests.filter(({ node }) => !nodes.includes(node)).map(({ vmid }) => vmid),
     );
-  const live = next({ settings: restartingOn([]) });
-  if (live.result.kind === 'Exhausted') {
-    const later = planAfterWaits(cluster, restartingOn([]), next);
-    if (later?.result.kind !== 'Imbalanced') return next();
+  const sparingPlan = next({ settings: restartingOn([]) });
+  if (sparingPlan.result.kind === 'Exhausted') {
+    const laterPlan = planAfterWaits(cluster, restartingOn([]), next);
+    if (laterPlan?.result.kind !== 'Imbalanced') return next();
   }
-  if (live.result.kind === 'Balanced') {
+  if (sparingPlan.result.kind === 'Balanced') {
     // Optional relief is not worth a restart in a balanced cluster.
     const reliefScope = settings.reliefScope ?? 'Overload';
-    return live.relief?.fullNodes.length ? next({ settings: { ...settings, reliefScope } }) : live;
+    return sparingPlan.relief?.fullNodes.length
+      ? next({ settings: { ...settings, reliefScope } })
+      : sparingPlan;
   }
-  const waiting = [...nodesOutOfMemory(live), ...overloadedNodes(live)].filter(
-    (node) => !movesGuestOff(live, node),
+  const waitingNodes = [...nodesOutOfMemory(sparingPlan), ...overloadedNodes(sparingPlan)].filter(
+    (node) => !movesGuestOff(sparingPlan, node),
   );
-  if (waiting.length === 0) return live;
-  const restarting = next({ settings: restartingOn(waiting) });
-  return waiting.some((node) => movesGuestOff(restarting, node)) ? restarting : live;
+  if (waitingNodes.length === 0) return sparingPlan;
+  const restartPlan = next({ settings: restartingOn(waitingNodes) });
+  return waitingNodes.some((node) => movesGuestOff(restartPlan, node)) ? restartPlan : sparingPlan;
 }

@@ -17,19 +17,19 @@ export function planAfterWaits(
   next: NextStage,
 ): Plan | undefined {
   const index = indexCluster(cluster, settings);
-  const spared = new Set(settings.sparedVmids);
+  const sparedVmids = new Set(settings.sparedVmids);
   function isFreeSoon(guest: Guest): boolean {
     const { vmid, activeTask, lock, cooldownUntil, startCooldownUntil, settling } = guest;
     const waits = activeTask ?? (lock === undefined && (cooldownUntil ?? startCooldownUntil ?? settling));
     const failures = settings.recentFailures?.guests.get(vmid);
-    if (!waits || spared.has(vmid) || (failures && makesFailureLikely(failures))) return false;
+    if (!waits || sparedVmids.has(vmid) || (failures && makesFailureLikely(failures))) return false;
     if (guest.movedBack || guest.hardToMigrateUntil) return false;
     const block = lastingBlock(guest, index);
     // Proxmox refuses to examine a locked VM.
     return block === undefined || traitsOfGuestBlock(block).group === 'Unexamined';
   }
-  const waiting = cluster.guests.filter(isFreeSoon).map(({ vmid }) => vmid);
-  if (waiting.length === 0) return undefined;
-  const endsWaitsOf = new Set([...(settings.waiver?.endsWaitsOf ?? []), ...waiting]);
+  const waitingVmids = cluster.guests.filter(isFreeSoon).map(({ vmid }) => vmid);
+  if (waitingVmids.length === 0) return undefined;
+  const endsWaitsOf = new Set([...(settings.waiver?.endsWaitsOf ?? []), ...waitingVmids]);
   return next({ settings: { ...settings, waiver: { ...settings.waiver, endsWaitsOf } } });
 }

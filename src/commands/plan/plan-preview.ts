@@ -97,7 +97,7 @@ export async function previewPlan(
   const own = { user: cluster.user, status: {}, others: NO_OTHER_MIGRATIONS, now: inventory.proxmoxTime };
   const oftenOffNodes = await cluster.oftenOffNodes(oftenOffQuestion(spec, inventory));
   const closures = [...closuresFor(spec, findEmptying(inventory, own)), ...oftenOffClosures(oftenOffNodes)];
-  const made = await planPolicy(
+  const livePlan = await planPolicy(
     { ...planning, examineOthers, terms: cluster.terms, historySource: cluster.historySource },
     {
       inventory,
@@ -110,16 +110,16 @@ export async function previewPlan(
     },
     {},
   );
-  const { settings, clusterWithCooldowns } = made;
+  const { settings, clusterWithCooldowns } = livePlan;
   // The doubts come first, because what is read from here on has no bearing on the plan.
   const doubts = doubtsAbout(cluster, examinations);
   const plan = inventory.quorate
     ? await forecastRounds(
         planning,
         { inventory, isRequested: false },
-        compared === 'WholeJob' ? asWholeJob(made, examinations) : made,
+        compared === 'WholeJob' ? asWholeJob(livePlan, examinations) : livePlan,
       )
-    : neverBalanced(made.plan);
+    : neverBalanced(livePlan.plan);
   const job = wholeJob(plan);
   const problems = problemsBesideImpasse(plan);
   const besideStatus = problems.filter(({ kind }) => kind !== 'Conflict' || lacksData(plan.result));
@@ -167,12 +167,12 @@ export async function previewPlan(
 }
 
 /** Prepares a forecast over many plans. It gets all examinations at once, because each surprise repeats every round. */
-function asWholeJob(made: LivePlan, examinations: Examinations): LivePlan {
-  const maxJobMigrations = Math.max(MAX_COMPARED_MIGRATIONS, made.settings.maxMigrations);
+function asWholeJob(livePlan: LivePlan, examinations: Examinations): LivePlan {
+  const maxJobMigrations = Math.max(MAX_COMPARED_MIGRATIONS, livePlan.settings.maxMigrations);
   return {
-    ...made,
-    cluster: withExaminations(made.cluster, examinations),
-    settings: { ...made.settings, maxJobMigrations },
+    ...livePlan,
+    cluster: withExaminations(livePlan.cluster, examinations),
+    settings: { ...livePlan.settings, maxJobMigrations },
   };
 }
 

@@ -64,14 +64,14 @@ export function findBackupConflict(
 
   function dueFor(
     guest: Guest,
-    known: ClusterIndex,
+    guestIndex: ClusterIndex,
     sharedMs: number,
     target?: string,
   ): DueBackup | undefined {
-    const ownMs = durationOf(guest, known);
+    const ownMs = durationOf(guest, guestIndex);
     const wantedMs = Math.max(ownMs, sharedMs, endsMs.get(guest.vmid) ?? 0);
     const dueWithin = (neededMs: number) =>
-      findBackupBefore({ guest, target, neededMs, isRelief: servesRelief(guest) }, known, facts);
+      findBackupBefore({ guest, target, neededMs, isRelief: servesRelief(guest) }, guestIndex, facts);
     return dueWithin(wantedMs) ?? dueWithin(ownMs);
   }
 
@@ -80,8 +80,8 @@ export function findBackupConflict(
       .filter(mayWait)
       .map((guest) => ({ guest, target: step.target })),
   );
-  const awaited = moves.flatMap(({ guest, target }) => dueFor(guest, index, 0, target) ?? []);
-  const backup = minBy(awaited, ({ startTime }) => startTime);
+  const dueBackups = moves.flatMap(({ guest, target }) => dueFor(guest, index, 0, target) ?? []);
+  const backup = minBy(dueBackups, ({ startTime }) => startTime);
   if (backup === undefined) return undefined;
   // Otherwise a balancing plan would, for the sake of a few minutes, restart containers instead of moving a VM.
   const untilStartMs = backup.startTime - facts.proxmoxTime;
@@ -89,44 +89,47 @@ export function findBackupConflict(
   const metAnyway = new Set(
     moves
       .flatMap(({ guest }) => jobsMetBy(guest, durationOf(guest, index), facts))
-      .filter(({ id }) => !awaited.some(({ job }) => job === id)),
+      .filter(({ id }) => !dueBackups.some(({ job }) => job === id)),
   );
 
   /** A guest that fits into no pause must not miss a backup in the place of a guest that waits. */
-  function dueForReplacement(guest: Guest, known: ClusterIndex): Guest['dueBackup'] {
-    const met = jobsMetBy(guest, durationOf(guest, known), facts).filter((job) => !metAnyway.has(job));
-    const first = minBy(met, startOf);
-    return first && { job: first.id, startTime: startOf(first) };
+  function dueForReplacement(guest: Guest, guestIndex: ClusterIndex): Guest['dueBackup'] {
+    const jobs = jobsMetBy(guest, durationOf(guest, guestIndex), facts).filter((job) => !metAnyway.has(job));
+    const firstJob = minBy(jobs, startOf);
+    return firstJob && { job: firstJob.id, startTime: startOf(firstJob) };
   }
 
   /** The relief of a full node need not wait if some target costs the guest no backup. A stored plan has chosen its target. */
-  function markedForRelief(guest: Guest, known: ClusterIndex): Guest {
+  function markedForRelief(guest: Guest, guestIndex: ClusterIndex): Guest {
     const targets = onlineNodes(cluster).flatMap(({ name }) => (name === guest.node ? [] : [name]));
-    const closed = targets.flatMap((node) => {
-      const due = dueFor(guest, known, 0, node);
+    const closures = targets.flatMap((node) => {
+      const due = dueFor(guest, guestIndex, 0, node);
       return due ? [{ node, due }] : [];
     });
-    const holding =
-      closed.length === targets.length
-        ? closed[0]
-        : closed.find(({ node }) => node === waitingTargets.get(guest.vmid));
-    const closedTargets = closed.map(({ node, due }) => ({
+    const decisiveClosure =
+      closures.length === targets.length
+        ? closures[0]
+        : closures.find(({ node }) => node === waitingTargets.get(guest.vmid));
+    const closedTargets = closures.map(({ node, due }) => ({
       node,
       why: `would cost it a backup, because ${describeDueBackup(due)}`,
     }));
     return {
       ...guest,
-      dueBackup: holding?.due,
+      dueBackup: decisiveClosure?.due,
       closedTargets: [...(guest.closedTargets ?? []), ...closedTargets],
     };
   }
 
   function mark(unmarked: Cluster, isExempt: (guest: Guest) => boolean): Cluster {
-    const known = indexCluster(unmarked, settings);
+    const guestIndex = indexCluster(unmarked, settings);
     const guests = unmarked.guests.map((guest) => {
       if (guest.backup === 'Running' || !mayWait(guest) || isExempt(guest)) return guest;
-      if (servesRelief(guest)) return markedForRelief(guest, known);
-      return { ...guest, dueBackup: dueFor(guest, known, sharedMs) ?? dueForReplacement(guest, known) };
+      if (servesRelief(guest)) return markedForRelief(guest, guestIndex);
+      return {
+        ...guest,
+        dueBackup: dueFor(guest, guestIndex, sharedMs) ?? dueForReplacement(guest, guestIndex),
+      };
     });
     return { ...unmarked, guests };
   }

@@ -65,15 +65,15 @@ export async function planWithCache(
 ): Promise<{ readonly plan: Plan; readonly examinations: ReadonlyMap<number, GuestExamination> }> {
   const { proxmox, signal } = context;
   const { cluster, settings } = options;
-  const earlier = new Map(proxmox.cachedExaminations());
+  const oldEntries = new Map(proxmox.cachedExaminations());
   if (!isForecast) await awaitBackground(context);
   const examinations = new Map<number, GuestExamination>();
   /** The guests that the background has read, which leaves out some checks that a migration needs. */
-  const routine = new Set<number>();
+  const routineVmids = new Set<number>();
   for (const [vmid, cached] of proxmox.cachedExaminations()) {
     examinations.set(vmid, cached.examination);
-    if (cached.isRoutine) routine.add(vmid);
-    if (earlier.get(vmid)?.time !== cached.time) earlier.delete(vmid);
+    if (cached.isRoutine) routineVmids.add(vmid);
+    if (oldEntries.get(vmid)?.time !== cached.time) oldEntries.delete(vmid);
   }
   let rereadsLeft = MAX_REREADS;
   let stayingRequestsLeft = isRequested
@@ -83,8 +83,8 @@ export async function planWithCache(
   async function examine(guest: Guest, when?: 'IfConfigChanged'): Promise<GuestExamination> {
     const examination = await proxmox.examineGuest(guest, signal, when);
     examinations.set(guest.vmid, examination);
-    earlier.delete(guest.vmid);
-    routine.delete(guest.vmid);
+    oldEntries.delete(guest.vmid);
+    routineVmids.delete(guest.vmid);
     return examination;
   }
 
@@ -97,22 +97,22 @@ export async function planWithCache(
   async function reread(
     guests: readonly Guest[],
     minAgeMs: number,
-    moves: (vmid: number) => boolean,
+    isMoved: (vmid: number) => boolean,
     diskBound?: ReadonlySet<Guest>,
   ) {
     function ageOf(guest: Guest): number {
-      const { time = proxmoxTime, confirmedTime = time } = earlier.get(guest.vmid) ?? {};
+      const { time = proxmoxTime, confirmedTime = time } = oldEntries.get(guest.vmid) ?? {};
       return Math.abs(proxmoxTime - (diskBound?.has(guest) ? confirmedTime : time));
     }
-    const isStale = (guest: Guest) => earlier.has(guest.vmid) && ageOf(guest) >= minAgeMs;
+    const isStale = (guest: Guest) => oldEntries.has(guest.vmid) && ageOf(guest) >= minAgeMs;
     function isAffordable(guest: Guest): boolean {
       stayingRequestsLeft -= diskBound?.has(guest) ? 1 : 3;
       return stayingRequestsLeft >= 0;
     }
     const staleGuests = guests
-      .filter((guest) => isStale(guest) || (routine.has(guest.vmid) && moves(guest.vmid)))
+      .filter((guest) => isStale(guest) || (routineVmids.has(guest.vmid) && isMoved(guest.vmid)))
       .sort(descending(ageOf))
-      .filter((guest) => moves(guest.vmid) || isAffordable(guest))
+      .filter((guest) => isMoved(guest.vmid) || isAffordable(guest))
       .slice(0, rereadsLeft);
     rereadsLeft -= staleGuests.length;
     const before = staleGuests.map(({ vmid }) => examinations.get(vmid));
@@ -123,7 +123,7 @@ export async function planWithCache(
   }
 
   /** The examinations that a departure has changed. None of them is changed again. */
-  const settled = new Set<GuestExamination>();
+  const finalExaminations = new Set<GuestExamination>();
 
   /** Plans until no departure changes an examination. */
   async function planDepartures(): Promise<Plan> {
@@ -137,7 +137,7 @@ export async function planWithCache(
       withExaminations(cluster, examinations),
       settings,
       async (vmid, examination) =>
-        settled.has(examination)
+        finalExaminations.has(examination)
           ? examination
           : await proxmox.examineDeparture(
               { vmid, examination, now: proxmoxTime, isFresh: isRequested },
@@ -146,29 +146,30 @@ export async function planWithCache(
     );
     for (const [vmid, examination] of changes) {
       examinations.set(vmid, examination);
-      settled.add(examination);
+      finalExaminations.add(examination);
     }
     return changes.size === 0 ? plan : await planDepartures();
   }
 
   // Never use cached data for guests on a node that is being drained. If such a guest were wrongly considered
   // unmovable, a node reboot could shut it down.
-  const leaving = cluster.guests.filter((guest) => leavesDrainedNode(guest, settings.placement));
-  await reread(leaving, 0, () => true);
-  for (const { vmid } of leaving) if (earlier.delete(vmid) || routine.has(vmid)) examinations.delete(vmid);
+  const leavers = cluster.guests.filter((guest) => leavesDrainedNode(guest, settings.placement));
+  await reread(leavers, 0, () => true);
+  for (const { vmid } of leavers)
+    if (oldEntries.delete(vmid) || routineVmids.has(vmid)) examinations.delete(vmid);
 
   const maxAgeMs = isForecast ? Number.POSITIVE_INFINITY : MAX_DECISIVE_AGE_MS;
   const minAgeMs = isRequested ? 0 : maxAgeMs;
   for (let replans = 0; ; replans += 1) {
     const plan = await planDepartures();
     const targets = targetsOf(plan.migrations);
-    const decisive = replans < MAX_REPLANS ? decisiveGuests(plan, cluster, settings, examinations) : [];
-    const staying = decisive.filter(({ vmid }) => !targets.has(vmid));
-    const diskBound = isRequested ? undefined : diskBoundGuests(staying, cluster, settings, examinations);
-    if (await reread(decisive, minAgeMs, (vmid) => targets.has(vmid), diskBound)) continue;
-    const examined = withExaminations(cluster, examinations);
-    const warned = withReplicaNotes(withTieWarnings(plan, examined, settings), examined);
-    return { plan: withCopyCosts(warned, examined, settings), examinations };
+    const guestsToCheck = replans < MAX_REPLANS ? decisiveGuests(plan, cluster, settings, examinations) : [];
+    const stayers = guestsToCheck.filter(({ vmid }) => !targets.has(vmid));
+    const diskBound = isRequested ? undefined : diskBoundGuests(stayers, cluster, settings, examinations);
+    if (await reread(guestsToCheck, minAgeMs, (vmid) => targets.has(vmid), diskBound)) continue;
+    const examinedCluster = withExaminations(cluster, examinations);
+    const notedPlan = withReplicaNotes(withTieWarnings(plan, examinedCluster, settings), examinedCluster);
+    return { plan: withCopyCosts(notedPlan, examinedCluster, settings), examinations };
   }
 }
 
@@ -194,15 +195,15 @@ function decisiveGuests(
   examinations: ReadonlyMap<number, GuestExamination>,
 ): readonly Guest[] {
   const targets = targetsOf(plan.migrations);
-  const moved = cluster.guests.filter(({ vmid }) => targets.has(vmid));
-  if (plan.result.kind !== 'Exhausted' && plan.unmet.after === 0) return moved;
+  const plannedGuests = cluster.guests.filter(({ vmid }) => targets.has(vmid));
+  if (plan.result.kind !== 'Exhausted' && plan.unmet.after === 0) return plannedGuests;
   const index = indexCluster(cluster, settings);
   const blockedGuests = plan.skipped
     .filter(({ vmid, block }) => block !== 'NoGain' && !targets.has(vmid))
     .filter(({ vmid, block }) => block !== 'NoRoom' || hasInflatedBalloon(examinations.get(vmid)))
     .flatMap(({ vmid }) => index.guest(vmid) ?? [])
     .filter((guest) => guestBlock(guest, index) === undefined);
-  return [...moved, ...blockedGuests];
+  return [...plannedGuests, ...blockedGuests];
 }
 
 /** Returns the guests that their own volumes keep in place, so that only a new configuration can free them. */

@@ -17,14 +17,14 @@ export async function examineDepartures(
   examineDeparture: (vmid: number, examination: ExaminedGuest) => Promise<GuestExamination>,
 ): Promise<ReadonlyMap<number, GuestExamination>> {
   const targets = targetsOf([...migrations, ...nextRound]);
-  const leaving = cluster.guests.filter(
+  const leavingGuests = cluster.guests.filter(
     (guest) => targets.has(guest.vmid) || leavesDrainedNode(guest, settings.placement),
   );
-  if (leaving.length === 0) return new Map();
+  if (leavingGuests.length === 0) return new Map();
   const index = indexCluster(cluster, settings);
   // A guest with local disks is compared with all its neighbours. The first of a node reads them, and the others take
   // their turns, because thousands of waiting comparisons would cost memory and CPU time.
-  const queues = Map.groupBy(leaving, (guest) => {
+  const queues = Map.groupBy(leavingGuests, (guest) => {
     const examination = examined(guest);
     return examination && localDisks(examination, index).length > 0 ? guest.node : guest.vmid;
   });

@@ -10,8 +10,8 @@ export async function examineIfFew(
   guests: readonly Guest[],
   examine: (guest: Guest) => Promise<GuestExamination>,
 ): Promise<ReadonlyMap<number, GuestExamination>> {
-  const others = guests.filter(({ status, examination }) => status === 'running' && !examination);
-  return others.length > MAX_EXAMINATIONS ? new Map() : await readGuests(others, examine);
+  const unreadGuests = guests.filter(({ status, examination }) => status === 'running' && !examination);
+  return unreadGuests.length > MAX_EXAMINATIONS ? new Map() : await readGuests(unreadGuests, examine);
 }
 
 export function examinationsOf(guests: readonly Guest[]): ReadonlyMap<number, GuestExamination> {

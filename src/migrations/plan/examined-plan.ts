@@ -53,8 +53,8 @@ export async function planAndExamine(options: ExaminedPlanOptions): Promise<Plan
     remainingGuests: budget.maxGuests,
     tally: { planned: 0, refuting: 0, readAhead: 0 },
   };
-  const needed = start.cluster.guests.filter(isNeededBeforePlanning);
-  return await planFrom(await examineWithinBudget(needed, start, options), options);
+  const neededGuests = start.cluster.guests.filter(isNeededBeforePlanning);
+  return await planFrom(await examineWithinBudget(neededGuests, start, options), options);
 }
 
 /** What one call of `planAndExamine` has read so far. */
@@ -81,11 +81,11 @@ async function examineWithinBudget(
   { cluster, examinations, remainingGuests, tally }: ExaminationProgress,
   { examine }: ExaminedPlanOptions,
 ): Promise<ExaminationProgress> {
-  const read = await readGuests(guests.slice(0, remainingGuests), examine);
+  const newExaminations = await readGuests(guests.slice(0, remainingGuests), examine);
   return {
-    cluster: withExaminations(cluster, read),
-    examinations: new Map([...examinations, ...read]),
-    remainingGuests: remainingGuests - read.size,
+    cluster: withExaminations(cluster, newExaminations),
+    examinations: new Map([...examinations, ...newExaminations]),
+    remainingGuests: remainingGuests - newExaminations.size,
     tally,
   };
 }
@@ -94,38 +94,35 @@ async function examineWithinBudget(
 async function planFrom(before: ExaminationProgress, options: ExaminedPlanOptions): Promise<Plan> {
   const { compute, settings } = options;
   const plan = await compute(before.cluster);
-  const planned = unexaminedOf(plan, before.cluster);
-  if (planned.length === 0) return await confirmTrials(plan, before, options);
+  const guests = unexaminedOf(plan, before.cluster);
+  if (guests.length === 0) return await confirmTrials(plan, before, options);
 
-  const after = await examineWithinBudget(planned, before, options);
-  const exceedsBudget = planned.length > before.remainingGuests;
+  const after = await examineWithinBudget(guests, before, options);
+  const exceedsBudget = guests.length > before.remainingGuests;
   if (exceedsBudget) return await planWithExaminedGuests(after, options);
 
-  const vmids = new Set(planned.map(({ vmid }) => vmid));
+  const vmids = new Set(guests.map(({ vmid }) => vmid));
   const { total, besidesCopies } = countRefutingGuests(plan, vmids, after.cluster, settings);
   if (total === 0) return plan;
   // Cslb's own moves estimate the copies of unread guests, so a copy is no reason to read ahead.
   const refuting = weighsCopies(settings) && plan.relief === undefined ? besidesCopies : total;
-  return await planFrom(
-    await readAhead(plan, { planned: planned.length, refuting }, after, options),
-    options,
-  );
+  return await planFrom(await readAhead(plan, { planned: guests.length, refuting }, after, options), options);
 }
 
 /** Counts the guests of a refuted plan, and examines further guests if most have refuted their plans. */
 async function readAhead(
-  refuted: Plan,
+  refutedPlan: Plan,
   counts: Pick<ReadingTally, 'planned' | 'refuting'>,
   progress: ExaminationProgress,
   options: ExaminedPlanOptions,
 ): Promise<ExaminationProgress> {
-  const { cluster, remainingGuests, tally: earlier } = progress;
+  const { cluster, remainingGuests, tally: oldTally } = progress;
   const tally = {
-    ...earlier,
-    planned: earlier.planned + counts.planned,
-    refuting: earlier.refuting + counts.refuting,
+    ...oldTally,
+    planned: oldTally.planned + counts.planned,
+    refuting: oldTally.refuting + counts.refuting,
   };
-  const guests = guestsToReadAhead(refuted, cluster, options.settings, tally).slice(0, remainingGuests);
+  const guests = guestsToReadAhead(refutedPlan, cluster, options.settings, tally).slice(0, remainingGuests);
   const after = await examineWithinBudget(guests, progress, options);
   return { ...after, tally: { ...tally, readAhead: tally.readAhead + guests.length } };
 }
@@ -157,8 +154,8 @@ async function planWithExaminedGuests(
 /** Returns the guests that the plan or its next round moves but that have not been examined, in plan order. */
 function unexaminedOf({ migrations, nextRound = [] }: Plan, { guests }: Cluster): readonly Guest[] {
   const byVmid = indexBy(guests, ({ vmid }) => vmid);
-  const planned = [...migrations, ...nextRound].flatMap((each) => movedGuests(each).map(({ vmid }) => vmid));
-  return unique(planned)
+  const vmids = [...migrations, ...nextRound].flatMap((each) => movedGuests(each).map(({ vmid }) => vmid));
+  return unique(vmids)
     .flatMap((vmid) => byVmid.get(vmid) ?? [])
     .filter(({ examination }) => !examination);
 }
@@ -178,7 +175,7 @@ export function withoutUnexaminedTrials(plan: Plan, cluster: Cluster): Plan {
 /** Marks all unexamined guests as unreadable, so that the plan does not move them. */
 function withUnexaminedBlocked(cluster: Cluster, maxGuests: number): Cluster {
   const detail = `an evaluation reads at most ${maxGuests} guests, and will read this one later`;
-  const later: GuestExamination = { kind: 'Unread', detail };
-  const guests = cluster.guests.map((guest) => ({ ...guest, examination: guest.examination ?? later }));
+  const placeholder: GuestExamination = { kind: 'Unread', detail };
+  const guests = cluster.guests.map((guest) => ({ ...guest, examination: guest.examination ?? placeholder }));
   return { ...cluster, guests };
 }

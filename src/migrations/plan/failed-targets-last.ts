@@ -16,18 +16,18 @@ export async function planFailedTargetsLast(
   planFor: (cluster: Cluster) => Promise<Plan>,
 ): Promise<Plan> {
   const plan = await planFor(cluster);
-  const failed = recentlyFailedTargets(plan, history, proxmoxTime);
-  if (failed.length === 0) return plan;
-  const worst = Math.max(...failed.map(({ failures }) => failures));
-  const failing = stillFailing(history.failingTargets, proxmoxTime);
-  const avoided = failing.filter(({ failures }) => failures >= worst).map(({ node }) => node);
+  const failedTargets = recentlyFailedTargets(plan, history, proxmoxTime);
+  if (failedTargets.length === 0) return plan;
+  const maxFailures = Math.max(...failedTargets.map(({ failures }) => failures));
+  const failingNodes = stillFailing(history.failingTargets, proxmoxTime);
+  const avoidedNodes = failingNodes.filter(({ failures }) => failures >= maxFailures).map(({ node }) => node);
   const reason = 'has failed to receive a guest';
-  const other = await planFor(
-    closeNodes(cluster, 'RepeatedFailure', ({ name }) => avoided.includes(name) && reason),
+  const newPlan = await planFor(
+    closeNodes(cluster, 'RepeatedFailure', ({ name }) => avoidedNodes.includes(name) && reason),
   );
   // Another owner's fault may have passed hours ago, so a drain tries that target before it overloads another one.
   const hasOwnFailure = recentlyFailedTargets(plan, history.own, proxmoxTime).length > 0;
-  return canReplace(other, plan) && (hasOwnFailure || !overloadsMore(other, plan)) ? other : plan;
+  return canReplace(newPlan, plan) && (hasOwnFailure || !overloadsMore(newPlan, plan)) ? newPlan : plan;
 }
 
 /** Returns the plan's targets that have failed repeatedly, or with the guest that the plan sends there. */
@@ -37,18 +37,18 @@ function recentlyFailedTargets(
   proxmoxTime: number,
 ) {
   const targets = targetsOf(plan.migrations);
-  const repeated = ended.filter(
+  const sameFailures = ended.filter(
     ({ vmid, target, outcome }) => isFailure(outcome) && targets.get(vmid) === target,
   );
   return stillFailing(failingTargets, proxmoxTime)
     .filter(({ node }) => plan.migrations.some(({ target }) => target === node))
-    .filter((each) => isFailingRepeatedly(each) || repeated.some(({ target }) => target === each.node));
+    .filter((each) => isFailingRepeatedly(each) || sameFailures.some(({ target }) => target === each.node));
 }
 
-/** Whether only the other plan fills a node's memory, or only it fills a node at all. */
-function overloadsMore(other: Plan, first: Plan): boolean {
+/** Whether the new plan has a worse problem than the first plan. An `Overfill` is worse than an `Overload`. */
+function overloadsMore(newPlan: Plan, firstPlan: Plan): boolean {
   const has = ({ problems }: Plan, kind: PlacementProblem['kind']) =>
     problems.some((each) => each.kind === kind);
-  if (has(first, 'Overfill')) return false;
-  return has(other, 'Overfill') || (has(other, 'Overload') && !has(first, 'Overload'));
+  if (has(firstPlan, 'Overfill')) return false;
+  return has(newPlan, 'Overfill') || (has(newPlan, 'Overload') && !has(firstPlan, 'Overload'));
 }

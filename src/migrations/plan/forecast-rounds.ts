@@ -17,9 +17,9 @@ export async function forecastRounds(
 ): Promise<Plan> {
   if (settings.strategy !== 'Cslb' || settings.repeatsRounds || plan.migrations.length === 0) return plan;
   const room = roomOnDemand(planning, inventory);
-  const known = examinationsOf(cluster.guests);
-  const { plan: whole, examinations } = await planWithCache(planning, {
-    cluster: withExaminations(clusterWithCooldowns, known),
+  const oldEntries = examinationsOf(cluster.guests);
+  const { plan: jobPlan, examinations } = await planWithCache(planning, {
+    cluster: withExaminations(clusterWithCooldowns, oldEntries),
     compute: (examined) =>
       room.planWithCommittedMemory(examined, { ...settings, repeatsRounds: true, firstRound: plan }),
     settings,
@@ -28,16 +28,18 @@ export async function forecastRounds(
     isRequested,
     isForecast: true,
   });
-  const { predicted, nodes, postponed, leavesWork, estimatedNodes } = whole;
-  const migrations = whole.migrations
+  const { predicted, nodes, postponed, leavesWork, estimatedNodes } = jobPlan;
+  const migrations = jobPlan.migrations
     .slice(plan.migrations.length)
     .map((migration) => ({ ...migration, isForecast: true }) as const);
-  const unread = [...examinations].filter(([vmid, { kind }]) => kind === 'Unread' && !known.has(vmid));
+  const unreadGuests = [...examinations].filter(
+    ([vmid, { kind }]) => kind === 'Unread' && !oldEntries.has(vmid),
+  );
   return {
     ...plan,
     leavesWork,
     ...(estimatedNodes && { estimatedNodes }),
-    unreadInForecast: unread.length,
+    unreadInForecast: unreadGuests.length,
     forecast: { migrations, predicted, nodes, ...(postponed && { postponed }) },
   };
 }

@@ -99,32 +99,32 @@ export interface LivePlan {
  * Makes a plan that meets no backup job, unless a node that has run out of memory has no other relief. Every plan that is shown or executed comes from here. Without quorum, the
  * plan has no migrations, because Proxmox would reject them.
  *
- * @param makeExamined Decides which guests are read for the plan.
+ * @param planExamined Decides which guests are read for the plan.
  */
 export async function planAroundBackups(
   planning: Planning,
   request: PlanRequest,
-  makeExamined = planWithCache,
+  planExamined = planWithCache,
 ): Promise<LivePlan> {
-  const first = await planWithCooldowns(planning, request, makeExamined, (cluster) => cluster);
-  const plans = { latest: first.plan.migrations, waiting: request.waitingMigrations ?? [] };
-  if (request.followsBackups || plans.latest.length + plans.waiting.length === 0) return first;
+  const firstPlan = await planWithCooldowns(planning, request, planExamined, (cluster) => cluster);
+  const plans = { latest: firstPlan.plan.migrations, waiting: request.waitingMigrations ?? [] };
+  if (request.followsBackups || plans.latest.length + plans.waiting.length === 0) return firstPlan;
   const { proxmox, signal } = planning;
   // The preflight check reads the jobs again, and starts no migration if that fails.
   const schedule = await ifReadable(proxmox.readBackupSchedule(signal), signal);
-  const conflict = schedule && findBackupConflict(plans, first, schedule);
-  if (conflict === undefined) return first;
-  const second = await planWithCooldowns(planning, request, makeExamined, conflict.mark);
-  if (conflict.exhaustedNodes.every((node) => movesGuestOff(second.plan, node)))
-    return { ...second, awaitedBackup: conflict.backup };
-  return await planWithCooldowns(planning, request, makeExamined, conflict.markUnlessUrgent);
+  const conflict = schedule && findBackupConflict(plans, firstPlan, schedule);
+  if (conflict === undefined) return firstPlan;
+  const secondPlan = await planWithCooldowns(planning, request, planExamined, conflict.mark);
+  if (conflict.exhaustedNodes.every((node) => movesGuestOff(secondPlan.plan, node)))
+    return { ...secondPlan, awaitedBackup: conflict.backup };
+  return await planWithCooldowns(planning, request, planExamined, conflict.markUnlessUrgent);
 }
 
 /** @param markBackups Marks the guests that wait for a backup job, whenever further guests have been examined. */
 async function planWithCooldowns(
   planning: Planning,
   request: PlanRequest,
-  makeExamined: typeof planWithCache,
+  planExamined: typeof planWithCache,
   markBackups: BackupConflict['mark'],
 ): Promise<LivePlan> {
   const { loads, budget, clock } = planning;
@@ -147,42 +147,42 @@ async function planWithCooldowns(
   const room = roomOnDemand(planning, inventory);
   const compute = (wanted: Cluster, using = settings) =>
     planFailedTargetsLast(markBackups(wanted), request, (open) => room.planWithCommittedMemory(open, using));
-  const unexamined = { cluster: clusterWithCooldowns, proxmoxTime, isRequested, compute, settings, budget };
-  const { plan, examinations } = await makeExamined(planning, unexamined);
+  const planOptions = { cluster: clusterWithCooldowns, proxmoxTime, isRequested, compute, settings, budget };
+  const { plan, examinations } = await planExamined(planning, planOptions);
   const examined = withExaminations(cluster, examinations);
   const cooldownEndOf = (vmid: number) =>
     Math.max(cooldownEnds.get(vmid) ?? 0, startCooldownEnds.get(vmid) ?? 0);
   const hasCooldowns = cluster.guests.some(({ vmid }) => cooldownEndOf(vmid) > 0);
   /** Waiting does not help a guest that is bound to its node, so the plan rests on examined guests. */
-  async function planAfterCooldowns(): ReturnType<typeof makeExamined> {
-    const rested = afterRestarts(examined, settings);
-    const trial = await compute(examined, rested);
+  async function planAfterCooldowns(): ReturnType<typeof planExamined> {
+    const laterSettings = afterRestarts(examined, settings);
+    const trial = await compute(examined, laterSettings);
     if (trial.migrations.every(({ vmid }) => examinations.has(vmid))) return { plan: trial, examinations };
-    const options = { ...unexamined, cluster: examined, settings: rested };
-    return await makeExamined(planning, { ...options, compute: (wanted) => compute(wanted, rested) });
+    const options = { ...planOptions, cluster: examined, settings: laterSettings };
+    return await planExamined(planning, { ...options, compute: (wanted) => compute(wanted, laterSettings) });
   }
   const isStuck = plan.result.kind === 'Exhausted' || plan.cpuSearch === 'Fruitless';
   const later = isStuck && hasCooldowns ? await planAfterCooldowns() : undefined;
   const coolingUntil = later && earliestCooldownEnd(later.plan, cooldownEndOf);
-  const allowed = inventory.quorate ? plan : withoutMigrations(plan);
-  const awaited = guestsInDoubt(request.waitingMigrations ?? [], examined, settings);
-  const marked = markBackups(later ? withExaminations(examined, later.examinations) : examined);
+  const allowedPlan = inventory.quorate ? plan : withoutMigrations(plan);
+  const vmidsInDoubt = guestsInDoubt(request.waitingMigrations ?? [], examined, settings);
+  const markedCluster = markBackups(later ? withExaminations(examined, later.examinations) : examined);
   return {
-    plan: allowed,
+    plan: allowedPlan,
     settings,
-    cluster: await room.withRead(marked, awaited),
-    clusterWithCooldowns: await room.withRead(withDueBackupsOf(marked, clusterWithCooldowns)),
+    cluster: await room.withRead(markedCluster, vmidsInDoubt),
+    clusterWithCooldowns: await room.withRead(withDueBackupsOf(markedCluster, clusterWithCooldowns)),
     coolingUntil,
   };
 }
 
 /** Disregards that a failed migration has just restarted a container. Its statistics settle long before its backoff ends. */
 function afterRestarts({ guests }: Cluster, settings: BalanceSettings): BalanceSettings {
-  const restarted = guests.filter(
+  const restartedGuests = guests.filter(
     ({ vmid, settling }) => settling && settings.recentFailures?.guests.has(vmid),
   );
-  if (restarted.length === 0) return settings;
-  return { ...settings, waiver: { endsWaitsOf: new Set(restarted.map(({ vmid }) => vmid)) } };
+  if (restartedGuests.length === 0) return settings;
+  return { ...settings, waiver: { endsWaitsOf: new Set(restartedGuests.map(({ vmid }) => vmid)) } };
 }
 
 /** Reads the facts that only some settings need. */
@@ -223,13 +223,13 @@ async function readReliefFacts(
   const { usesCpuHistory, loadWindowMs: milliseconds } = settings.sharedRelief;
   if (scarceResources(cluster, settings, { hasHistory: usesCpuHistory }).length === 0) return {};
   const history = usesCpuHistory && { cpuHistory: await loads.readCpuHistory(inventory, signal) };
-  const averaged = withAverageLoads(inventory.cluster, loads.loadHistory(), {
+  const averages = withAverageLoads(inventory.cluster, loads.loadHistory(), {
     now: inventory.proxmoxTime,
     milliseconds,
   });
   const reliefAverages = new Map<number | string, Load | undefined>([
-    ...averaged.guests.map(({ vmid, average }) => [vmid, average] as const),
-    ...onlineNodes(averaged).map(({ name, average }) => [name, average] as const),
+    ...averages.guests.map(({ vmid, average }) => [vmid, average] as const),
+    ...onlineNodes(averages).map(({ name, average }) => [name, average] as const),
   ]);
   return { ...history, reliefAverages };
 }

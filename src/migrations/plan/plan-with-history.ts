@@ -14,30 +14,30 @@ import type { PlanRequest } from './planning-input.ts';
  * (docs/development/decisions/load-history.md#commands).
  */
 export async function planWithHistoryIfNeeded(planning: Planning, request: PlanRequest): Promise<LivePlan> {
-  const first = await planAroundBackups(planning, request);
+  const firstPlan = await planAroundBackups(planning, request);
   const { historySource } = planning;
-  const short = onlineNodes(first.cluster).filter(
-    (node) => isOpen(node.name, first.settings) && isShortOf('cpu', node),
+  const shortNodes = onlineNodes(firstPlan.cluster).filter(
+    (node) => isOpen(node.name, firstPlan.settings) && isShortOf('cpu', node),
   );
-  const relieves = ({ plan }: LivePlan) => short.some(({ name }) => movesGuestOff(plan, name));
-  const needsHistory = short.length > 0 && !relieves(first) && mayExchange(request, first);
-  if (historySource === undefined || !needsHistory) return first;
+  const relieves = ({ plan }: LivePlan) => shortNodes.some(({ name }) => movesGuestOff(plan, name));
+  const needsHistory = shortNodes.length > 0 && !relieves(firstPlan) && mayExchange(request, firstPlan);
+  if (historySource === undefined || !needsHistory) return firstPlan;
 
-  const history = await readHistory(historySource, short, request);
-  if (history.kind === 'Missing') return withUntriedExchange(first, short, history);
+  const history = await readHistory(historySource, shortNodes, request);
+  if (history.kind === 'Missing') return withUntriedExchange(firstPlan, shortNodes, history);
 
-  const second = await planAroundBackups({ ...planning, loads: history.loads }, request);
-  return relieves(second) || explainsMore(second, first) ? second : first;
+  const secondPlan = await planAroundBackups({ ...planning, loads: history.loads }, request);
+  return relieves(secondPlan) || explainsMore(secondPlan, firstPlan) ? secondPlan : firstPlan;
 }
 
 /** Reads the CPU history, or says why there is none. It is not read if the shortage may be only a burst. */
 async function readHistory(
   source: HistorySource,
-  short: readonly OnlineNode[],
+  shortNodes: readonly OnlineNode[],
   { inventory }: PlanRequest,
 ): Promise<MissingHistory | { readonly kind: 'Read'; readonly loads: Planning['loads'] }> {
   if (source.kind === 'Missing') return source;
-  if (!short.some(hasLastingShortage)) return MISSING_HISTORY.burst;
+  if (!shortNodes.some(hasLastingShortage)) return MISSING_HISTORY.burst;
   const { samples, cpuHistory } = await source.read(inventory);
   if (cpuHistory.unread.size > 0) {
     const cause = `the CPU history of ${countOf(cpuHistory.unread.size, 'guest')} could not be read`;
@@ -52,8 +52,8 @@ export function withAndWithoutHistory(planning: Planning): Planning {
   return {
     ...planning,
     async compute(cluster, settings) {
-      const { cpuHistory, reliefAverages: _, ...present } = cluster;
-      const plan = await planning.compute(present, settings);
+      const { cpuHistory, reliefAverages: _, ...currentCluster } = cluster;
+      const plan = await planning.compute(currentCluster, settings);
       if (cpuHistory === undefined || plan.migrations.length > 0) return plan;
       return await planning.compute(cluster, settings);
     },
@@ -90,15 +90,15 @@ function hasLastingShortage({ stats: { loadAverage, cpuThreads } }: OnlineNode):
 
 /** A saturated node is not named, because the plan already says why it stays busy. */
 function withUntriedExchange(
-  live: LivePlan,
-  short: readonly OnlineNode[],
+  livePlan: LivePlan,
+  shortNodes: readonly OnlineNode[],
   { cause, remedy }: MissingHistory,
 ): LivePlan {
-  const { plan } = live;
-  const names = short
+  const { plan } = livePlan;
+  const names = shortNodes
     .map(({ name }) => name)
     .filter((name) => !plan.saturations?.some(({ node }) => node === name));
-  if (names.length === 0) return live;
+  if (names.length === 0) return livePlan;
   const untriedExchange = `No exchange of guests was tried for ${abbreviateList(names)}, because ${cause}. Before you add hardware, ${remedy}.`;
-  return { ...live, plan: { ...plan, untriedExchange } };
+  return { ...livePlan, plan: { ...plan, untriedExchange } };
 }

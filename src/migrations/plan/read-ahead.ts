@@ -25,7 +25,7 @@ export interface ReadingTally {
  * costs as much as reading dozens of guests (docs/development/decisions/guest-cache.md#reading-ahead).
  */
 export function guestsToReadAhead(
-  refuted: Plan,
+  refutedPlan: Plan,
   cluster: Cluster,
   settings: BalanceSettings,
   { planned, refuting, readAhead }: ReadingTally,
@@ -33,12 +33,12 @@ export function guestsToReadAhead(
   if (refuting < MIN_REFUTING_GUESTS) return [];
   // The power keeps the count low unless most guests refute their plan.
   const count = Math.floor((planned + readAhead) * MAX_GROWTH * (refuting / planned) ** 4);
-  const sources = new Set(refuted.migrations.map(({ source }) => source));
-  const memoryShares = new Map(refuted.nodes.map(({ name, memoryUsedShare }) => [name, memoryUsedShare]));
-  const unread = cluster.guests.filter(
+  const sources = new Set(refutedPlan.migrations.map(({ source }) => source));
+  const memoryShares = new Map(refutedPlan.nodes.map(({ name, memoryUsedShare }) => [name, memoryUsedShare]));
+  const unreadGuests = cluster.guests.filter(
     ({ node, examination }) => !examination && (sources.has(node) || !onlyRepairs(settings)),
   );
-  return partitionGuests(indexCluster(cluster, settings), undefined, unread)
+  return partitionGuests(indexCluster(cluster, settings), undefined, unreadGuests)
     .movable.toSorted(byVmid)
     .sort(descending(({ node }) => Number(sources.has(node)) + (memoryShares.get(node) ?? 0)))
     .slice(0, count);

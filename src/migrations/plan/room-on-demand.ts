@@ -43,20 +43,20 @@ export function roomOnDemand(source: RoomSource, inventory: Inventory) {
     withRead,
     /** Makes a plan that holds whatever the history of the guests that remain deferred is. */
     async planWithCommittedMemory(cluster: Cluster, settings: BalanceSettings): Promise<Plan> {
-      let known = await withRead(cluster);
-      for (let discarded = 0; discarded < MAX_DISCARDED_PLANS; discarded += 1) {
-        const plan = await source.compute(known, settings);
+      let input = await withRead(cluster);
+      for (let attempt = 0; attempt < MAX_DISCARDED_PLANS; attempt += 1) {
+        const plan = await source.compute(input, settings);
         // The advice to free memory rests on a trial plan, whose targets may be any nodes.
         const vmids = plan.missingMemory
-          ? deferredIn(known)
-          : guestsInDoubt(plan.migrations, known, settings);
+          ? deferredIn(input)
+          : guestsInDoubt(plan.migrations, input, settings);
         if (vmids.length === 0) return plan;
-        known = await withRead(known, vmids);
-        const isUnchanged = vmids.every((vmid) => known.roomFacts?.dormantVmids.has(vmid));
-        const fits = !plan.missingMemory && crowdedTargets(plan.migrations, known, settings).length === 0;
+        input = await withRead(input, vmids);
+        const isUnchanged = vmids.every((vmid) => input.roomFacts?.dormantVmids.has(vmid));
+        const fits = !plan.missingMemory && crowdedTargets(plan.migrations, input, settings).length === 0;
         if (isUnchanged || fits) return plan;
       }
-      return await source.compute(await withRead(known, deferredIn(known)), settings);
+      return await source.compute(await withRead(input, deferredIn(input)), settings);
     },
   };
 }
@@ -81,9 +81,9 @@ function crowdedTargets(
   settings: BalanceSettings,
 ): readonly (readonly Guest[])[] {
   if (cluster.roomFacts === undefined) return [];
-  const deferred = cluster.roomFacts.deferredVmids ?? new Set();
+  const deferredVmids = cluster.roomFacts.deferredVmids ?? new Set();
   const [containers, stopped] = partition(
-    cluster.guests.filter(({ vmid }) => deferred.has(vmid)),
+    cluster.guests.filter(({ vmid }) => deferredVmids.has(vmid)),
     isRunningContainer,
   );
   // The running containers' limits are added afterwards. Within the budgets, they could make the cluster look
@@ -103,15 +103,15 @@ function crowdedTargets(
   const arrivals = Map.groupBy(cluster.guests, ({ vmid }) => targets.get(vmid));
   const residents = Map.groupBy(cluster.guests, ({ node }) => node);
   return onlineNodes(cluster).flatMap((target) => {
-    const arriving = arrivals.get(target.name);
-    if (arriving === undefined) return [];
+    const newGuests = arrivals.get(target.name);
+    if (newGuests === undefined) return [];
     const guests = [
       ...(residents.get(target.name) ?? []),
       ...guestsUnderWayTo(target.name, index),
-      ...arriving,
+      ...newGuests,
     ];
     const growth = sumBy(guests, growthGib);
-    return budgets.some(({ taken, left }) => exceeds(sumBy(arriving, taken) + growth, left(target)))
+    return budgets.some(({ taken, left }) => exceeds(sumBy(newGuests, taken) + growth, left(target)))
       ? [guests]
       : [];
   });

@@ -8,10 +8,10 @@ import { withoutUnexaminedTrials } from './examined-plan.ts';
  * migrations, because their guests were not read again.
  */
 export const planUnchecked: typeof planWithCache = async ({ proxmox }, { cluster, compute }) => {
-  const cached = [...proxmox.cachedExaminations()];
-  const examinations = new Map(cached.map(([vmid, { examination }]) => [vmid, examination]));
+  const entries = [...proxmox.cachedExaminations()];
+  const examinations = new Map(entries.map(([vmid, { examination }]) => [vmid, examination]));
   // The background keeps the cache current for the next call.
   void proxmox.refreshExaminations();
-  const known = withExaminations(cluster, examinations);
-  return { plan: withoutMigrations(withoutUnexaminedTrials(await compute(known), known)), examinations };
+  const input = withExaminations(cluster, examinations);
+  return { plan: withoutMigrations(withoutUnexaminedTrials(await compute(input), input)), examinations };
 };
