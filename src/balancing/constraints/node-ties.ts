@@ -173,10 +173,14 @@ export function tiesAgainst(
     .filter(counts);
   // A displaced guest's ties are to the node that it is on by mistake.
   if (target === guest.homeNode) return ties.filter(holdsOnWayHome);
-  const comesHome = settings.placement?.returnsTiedGuests && ties.some(({ harm }) => harm !== 'Unread');
+  const comesHome = returnsAfterReboot(guest.vmid, settings) && ties.some(({ harm }) => harm !== 'Unread');
   if (!comesHome) return ties;
   const returnTies = platformTies(guest, target, guest.node, cluster).filter(holdsOnWayHome).filter(counts);
   return [...ties, ...returnTies.map((tie) => ({ ...tie, detail: `on its way home, ${tie.detail}` }))];
+}
+
+function returnsAfterReboot(vmid: number, { placement }: TieScope['settings']): boolean {
+  return placement?.returnsTiedGuests === true && !placement.oneWayVmids?.includes(vmid);
 }
 
 /**
@@ -214,7 +218,10 @@ function requestFor({ vmid, node }: Guest, target: string, index: ClusterIndex):
     (rule) => vouchesForNode(rule, target) && forbidsNode(rule, node) && rule.vmids.includes(vmid),
   );
   const leavesDrainedNode = isDrained(node, placement);
-  if (pins.some(({ isReturn }) => isReturn) || (leavesDrainedNode && placement.returnsTiedGuests))
+  if (
+    pins.some(({ isReturn }) => isReturn) ||
+    (leavesDrainedNode && returnsAfterReboot(vmid, index.settings))
+  )
     return 'RoundTrip';
   return leavesDrainedNode || pins.length > 0 ? 'OneWay' : undefined;
 }

@@ -17,7 +17,7 @@ import { describeOwnGuests, ownContainers, withOwnReason, withoutOwnShutdown } f
 import { leavingInPlace, type PlannedGuests, type PlanSource, planGuests } from './plan-guests.ts';
 import type { RoomQuestion } from './room-shortage.ts';
 import { withCopyLimit } from './shutdown-consent.ts';
-import { whyNoWayHome } from './way-home.ts';
+import { findOneWayGuests } from './way-home.ts';
 
 /** Where a decision gets its facts from: the cluster as it is, or as a preview predicts it. */
 export interface DrainSource extends PlanSource {
@@ -53,9 +53,9 @@ export async function decideDrain(question: RoomQuestion, source: DrainSource): 
   const ownVmids = ownGuests.map(({ vmid }) => vmid);
   const roundTrip = { ...question, settings: leavingInPlace(question.settings, ownContainers(ownGuests)) };
   const roundTripPlan = await planWithKubernetes(roundTrip, source, ownVmids);
-  const noWayHome = whyNoWayHome(node, roundTripPlan);
-  const asked = noWayHome === undefined ? roundTrip : withOneWayTies(roundTrip);
-  const planned = noWayHome === undefined ? roundTripPlan : await planWithKubernetes(asked, source, ownVmids);
+  const oneWay = findOneWayGuests(node, roundTripPlan);
+  const asked = oneWay ? withOneWayTies(roundTrip, oneWay.vmids) : roundTrip;
+  const planned = oneWay ? await planWithKubernetes(asked, source, ownVmids) : roundTripPlan;
   const { bound, leftToHa, evacuation, drain, proposed, kubernetes } = planned;
   const leaving = withWaysFromHome(asked, planned);
   const ways = waysAroundShutdown(asked, planned);
@@ -99,7 +99,7 @@ export async function decideDrain(question: RoomQuestion, source: DrainSource): 
     evictPods: kubernetes.evictPods,
     obstacles: obstacles.concat(kubernetes.obstacle ?? []),
     notes: [
-      ...present([noWayHome && `Tied guests need consent to leave ${node}, because ${noWayHome}.`]),
+      ...present([oneWay && `${oneWay.reason}.`]),
       ...describeOwnGuests(ownGuests, node, cluster),
       ...kubernetes.notes,
       ...notes,
@@ -107,9 +107,12 @@ export async function decideDrain(question: RoomQuestion, source: DrainSource): 
   };
 }
 
-/** Returns the question for a node whose tied guests leave only as they would for a drain. */
-function withOneWayTies({ settings, ...question }: RoomQuestion): RoomQuestion {
-  const placement = { ...settings.placement, returnsTiedGuests: false };
+/** Returns the question in which these tied guests leave only as they would for a drain. */
+function withOneWayTies(
+  { settings, ...question }: RoomQuestion,
+  oneWayVmids: readonly number[],
+): RoomQuestion {
+  const placement = { ...settings.placement, oneWayVmids };
   return { ...question, settings: { ...settings, placement } };
 }
 

@@ -4,20 +4,28 @@ import { capacityBlock, persistentTargetBlock } from '../../balancing/constraint
 import { memoryDemandBytes } from '../../balancing/load/load.ts';
 import { accountMemory } from '../../balancing/load/memory-account.ts';
 import { describeTargetBlock } from '../../balancing/model/block.ts';
-import { requiredMemoryBytes } from '../../balancing/model/cluster.ts';
+import { type Guest, requiredMemoryBytes } from '../../balancing/model/cluster.ts';
 import { vmidAndName } from '../../balancing/model/guest-name.ts';
 import { targetsOf } from '../../balancing/model/plan.ts';
 import { predictAfterRun } from '../../balancing/prediction/predicted-cluster.ts';
 import { indexCluster } from '../../balancing/rules/cluster-index.ts';
 import { ascending, descending } from '../../lib/collections.ts';
+import { abbreviateList } from '../../lib/text/listing.ts';
 import { movesOf } from './displaced-guests.ts';
 import type { PlannedGuests } from './plan-guests.ts';
 
+/** The tied guests that a reboot could not bring home. `reason` is a sentence without its full stop. */
+export interface OneWayGuests {
+  readonly vmids: readonly number[];
+  readonly reason: string;
+}
+
 /**
- * Says why a reboot could not bring home a guest whose tie it breaks only for that reason, if there is such a guest.
- * Whether the node accepts guests now does not matter. This function does no I/O.
+ * Finds the guests whose ties a reboot breaks only because they return, although they could not. A home without room
+ * counts for all of them, because a guest that is shut down instead takes that room too. Whether the node accepts guests
+ * now does not matter. This function does no I/O.
  */
-export function whyNoWayHome(home: string, { drain, leaving }: PlannedGuests): string | undefined {
+export function findOneWayGuests(home: string, { drain, leaving }: PlannedGuests): OneWayGuests | undefined {
   const { settings } = drain;
   if (!settings.placement.returnsTiedGuests) return undefined;
   const tiedGuests = movesOf(drain)
@@ -33,16 +41,27 @@ export function whyNoWayHome(home: string, { drain, leaving }: PlannedGuests): s
   // The guests that cannot leave yet will have left by the reboot, and only their home is judged here.
   const departures = new Map([...leaving.map(({ vmid }) => [vmid, anyTarget] as const), ...targets]);
   let cluster = predictAfterRun(accountMemory(drain.cluster, settings), departures);
-  for (const { vmid } of tiedGuests) {
+  const blocked = new Map<Guest, string>();
+  for (const tiedGuest of tiedGuests) {
+    const { vmid } = tiedGuest;
     const index = indexCluster(cluster, settings);
     const [guest, node] = [index.guest(vmid), index.node(home)];
     if (!guest || guest.node === home || node?.availability !== 'Online') continue;
     const companions = companionsOf(guest, index);
     const group = [guest, ...companions];
-    const block = persistentTargetBlock(guest, node, index, companions) ?? capacityBlock(group, node, index);
-    if (block)
-      return `${vmidAndName(guest)} could not return after the reboot: ${describeTargetBlock(block, home)}`;
+    const ownBlock = persistentTargetBlock(guest, node, index, companions);
+    const block = ownBlock ?? capacityBlock(group, node, index);
+    const why =
+      block && `${vmidAndName(guest)} could not return after the reboot: ${describeTargetBlock(block, home)}`;
+    if (why && !ownBlock) return oneWayGuests(tiedGuests, why);
+    if (why) blocked.set(tiedGuest, why);
     cluster = predictAfterRun(cluster, new Map(group.map((each) => [each.vmid, home])));
   }
-  return undefined;
+  const [firstReason] = blocked.values();
+  return firstReason === undefined ? undefined : oneWayGuests([...blocked.keys()], firstReason);
+}
+
+function oneWayGuests(guests: readonly Guest[], why: string): OneWayGuests {
+  const reason = `The ties of ${abbreviateList(guests.map(vmidAndName), 3)} need consent, because ${why}`;
+  return { vmids: guests.map(({ vmid }) => vmid), reason };
 }

@@ -91,6 +91,15 @@ describe('a reboot without `afterwards`', function () {
     }
   });
 
+  it('shuts down only the tied guest that a rule keeps from returning, and brings the other one home', async () => {
+    const site = await openSite([vm(100, 'pve1', 4, TERRAFORM), vm(101, 'pve1', 4, TERRAFORM)]);
+    const rules = [{ name: 'on-pve2', type: 'Pin', guests: { vmids: [100] }, nodes: ['pve2'] }];
+    site.maintain({ ...REBOOT, guestsThatCannotMove: 'Shutdown' }, { mode: 'DryRun', placement: { rules } });
+    await site.complete();
+    expect(site.migrations.map(({ vmid }) => vmid)).to.deep.equal([101, 101]);
+    expect([100, 101].map(site.nodeOf)).to.deep.equal(['pve1', 'pve1']);
+  });
+
   it('refuses --no-return beside --return or --end', async () => {
     const { cslb } = await openLab(ordinaryCluster(GUESTS));
     for (const flag of ['--return', '--end']) {
@@ -269,7 +278,7 @@ for (const afterwards of [undefined, 'Stay']) {
       expect(site.migrations).to.deep.equal([]);
       expect(site.condition('Stalled')?.message).to.include('`migration.ignoreTies: [OtherTool]`');
       expect(site.maintenance().preview?.notes[0]?.message).to.match(
-        /^Tied guests need consent to leave pve1, because 10\d vm-10\d could not return after the reboot/,
+        /^The ties of 100 vm-100, .+ need consent, because 10\d vm-10\d could not return after the reboot/,
       );
       site.change({ migration: { ignoreTies: ['OtherTool'] } });
       await site.complete();
