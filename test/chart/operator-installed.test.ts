@@ -128,7 +128,7 @@ describe('the charts, installed with their defaults on a real API server,', () =
   it('give the ServiceAccount these permissions in every namespace', async () => {
     expect(await rightsIn('proxmox')).to.have.members([
       'balancepolicies.pve-cslb.io [] [] [get list watch]',
-      'nodemaintenances.pve-cslb.io [] [] [get list watch delete patch approve]',
+      'nodemaintenances.pve-cslb.io [] [] [get list watch delete patch]',
       'pveclusters.pve-cslb.io [] [] [get list watch]',
       'balancepolicies.pve-cslb.io/status [] [] [patch]',
       'nodemaintenances.pve-cslb.io/status [] [] [patch]',

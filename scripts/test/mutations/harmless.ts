@@ -11,6 +11,11 @@ export const HARMLESS: readonly HarmlessMutants[] = [
   ...HARMLESS_IN_CSLB,
   ...HARMLESS_AFTER_FAILURES,
   {
+    file: 'src/maintenance/drain/guest-fate.ts',
+    mutants: ['stayUntilChanged: block -> true'],
+    reason: NARROWS,
+  },
+  {
     file: 'src/maintenance/return/plan-return.ts',
     mutants: ['planRunning: newcomers.length === 0 -> false'],
     reason: 'It saves work. Without newcomers, a further plan brings no tied guest home either.',

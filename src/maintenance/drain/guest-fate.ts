@@ -172,8 +172,8 @@ function stayUntilChanged(guest: Guest, mobility: Mobility, { index }: FateScope
   const permissions = lackingPermissions(guest, index);
   const needs = permissions.map((each) => `it needs ${PERMISSIONS[each].field}`);
   const causes = unique([...blocks.map(({ reason }) => reason), ...needs]).join(', and ');
-  const advice = unique(blocks.flatMap(({ block }) => (block ? adviseOnBlock(block, guest) : []))).join(' ');
-  return stayFor(['ActOnGuests', ...permissions], present([causes, advice && asPhrase(advice)]).join('. '));
+  const advice = unique(blocks.flatMap(({ block }) => (block ? adviseOnBlock(block, guest) : [])));
+  return stayFor(['ActOnGuests', ...permissions], asPhrase([`${causes}.`, ...advice].join(' ')));
 }
 
 /**

@@ -153,6 +153,24 @@ describe('decideDrain for a guest that the plan neither moves nor explains', () 
     });
 });
 
+describe('decideDrain for a reboot of tied guests', () => {
+  it('shuts down the guest that a rule keeps from returning, and migrates the other', async () => {
+    const ties = [{ kind: 'OtherTool', harm: 'Later', detail: '', nodes: ['pve2'] }] as const;
+    const guests = [101, 102].map((vmid) => liveVm(vmid, 1, {}, { ties }));
+    const members = { vmids: [101], tags: [], pools: [] };
+    const pin = {
+      name: 'on-pve2',
+      type: 'Pin',
+      guests: members,
+      nodes: ['pve2'],
+      enforcement: 'Required',
+    } as const;
+    expect(
+      await outcomeOf(withRoom([9], guests), { spec: SHUTDOWN, placement: { rules: [pin] } }),
+    ).to.deep.equal({ down: [101], moved: [102], stuck: [] });
+  });
+});
+
 describe('decideDrain with shutdown_policy=migrate', () => {
   it('leaves a guest that HA balances to HA, and does not wait for the guest', async () => {
     const guest = liveVm(101, 1, { ha: haService() });

@@ -3,7 +3,7 @@ import type { BlockKind } from '../../../../src/balancing/model/block.ts';
 import type { Cluster, Guest } from '../../../../src/balancing/model/cluster.ts';
 import { indexCluster } from '../../../../src/balancing/rules/cluster-index.ts';
 import { fateOf } from '../../../../src/maintenance/drain/guest-fate.ts';
-import { haService, NO_HA, node } from '../../../support/balancing/cluster-model.ts';
+import { haService, NO_HA, node, volume } from '../../../support/balancing/cluster-model.ts';
 import { type DrainTraits, drainQuestion } from '../../../support/maintenance/decided-drain.ts';
 import {
   container,
@@ -87,6 +87,25 @@ describe('fateOf keeps a guest on its node, and advises', () => {
   for (const [title, guest, situation, remedies] of CASES)
     it(`${remedies.join(' and ')} for ${title}`, () =>
       expect(fateIn(guest, situation)).to.deep.include({ kind: 'Stays', remedies }));
+});
+
+describe('a guest that no permission frees in a Drain', () => {
+  it('is told every change that it needs, each with its remedy', () => {
+    const disk = volume({ key: 'ide2', kind: 'Image', storage: 'local', local: true });
+    const { phrase } = fateIn(liveVm(101, 1, {}, { devices: ['hostpci0'], volumes: [disk] }), DRAIN);
+    expect(phrase).to.include('hostpci0').and.include('ide2');
+    expect(phrase).to.match(/\. [Rr]emove the device .+ Remove that volume .+ shared storage$/);
+  });
+
+  it('is told its reason although it has not been examined', () => {
+    const guests = { vmids: [101], tags: [], pools: [] };
+    const pin = { name: 'on-pve1', type: 'Pin', guests, nodes: ['pve1'], enforcement: 'Required' } as const;
+    const { phrase } = fateIn(liveVm(101, 1, { examination: undefined }), {
+      ...DRAIN,
+      placement: { rules: [pin] },
+    });
+    expect(phrase).to.include('Add nodes to the rule');
+  });
 });
 
 describe('a guest whose backup job ties it to its node in a Drain', () => {

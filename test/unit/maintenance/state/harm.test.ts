@@ -71,6 +71,18 @@ describe('whyNotFinished', () => {
       );
       expect((await whyNotFinished(context))?.reason).to.equal(reason);
     });
+
+  const history = [{ id: 'm1' }];
+  for (const [situation, status, saysHome] of [
+    ['every migrated guest has returned', { history }, true],
+    ['a guest is still away', { history, homes: [{ node: 'pve1', guests: [101] }] }, false],
+    ['no guest has migrated', {}, false],
+  ] as const)
+    it(`${saysHome ? 'says' : 'does not say'} that all guests are home if ${situation}`, async () => {
+      const lists = { watchedGuests: [watched({ migration: undefined })] };
+      const wait = await whyNotFinished(contextWith(lists, { ...status, nodes: [{ name: 'pve2' }] }));
+      expect(wait?.cause).to.match(saysHome ? /^All guests are home\. Waiting/ : /^Waiting/);
+    });
 });
 
 describe('whyHarmed', () => {
