@@ -11,7 +11,12 @@ describe('the state file of a reboot from a release in which guests stayed by de
   const openLab = patchNightLabs();
 
   /** Guests 100 and 101 were on pve1, and guest 200 was on pve2, from where it has moved to pve1. */
-  async function continueFrom(recording: string, nodeOfFirstGuests: string, rebooted: readonly string[]) {
+  async function continueFrom(
+    recording: string,
+    nodeOfFirstGuests: string,
+    rebooted: readonly string[],
+    commands = ['reboot pve1 pve2 --yes --restart-containers'],
+  ) {
     const guests = [
       vm(100, nodeOfFirstGuests, 2),
       container(101, nodeOfFirstGuests, 1),
@@ -27,8 +32,10 @@ describe('the state file of a reboot from a release in which guests stayed by de
     const { identity } = JSON.parse(readFileSync(file, 'utf8'));
     writeFileSync(file, JSON.stringify({ ...JSON.parse(readRecorded('3227ffe', recording)), identity }));
     await lab.clock.advance(25 * 60_000);
-    const { code, text } = await lab.cslb(`reboot pve1 pve2 --yes --restart-containers --state ${file}`);
-    expect(code, text).to.equal(0);
+    for (const command of commands) {
+      const { code, text } = await lab.cslb(`${command} --state ${file}`);
+      expect(code, text).to.equal(0);
+    }
     return { reboots: lab.reboots(), places: [100, 101, 200].map(lab.nodeOf) };
   }
 
@@ -37,6 +44,13 @@ describe('the state file of a reboot from a release in which guests stayed by de
       reboots: ['pve2'],
       places: ['pve1', 'pve1', 'pve2'],
     }));
+
+  it("leaves a half-done reboot's guests away after the changelog's upgrade step", async () => {
+    const commands = ['reboot --end', 'reboot pve2 --yes --restart-containers --no-return'];
+    const { reboots, places } = await continueFrom('half-rebooted.json', 'pve2', ['pve1'], commands);
+    expect(reboots).to.deep.equal(['pve2']);
+    expect(places).to.not.include('pve2');
+  });
 
   it('keeps a complete reboot complete, and moves nothing', async () =>
     expect(await continueFrom('rebooted.json', 'pve1', ['pve1', 'pve2'])).to.deep.equal({
