@@ -31,7 +31,7 @@ import { beginTurn, withoutTurn } from './reboot/turn-record.ts';
 import { dropPendingMoves } from './return/give-up-timer.ts';
 import { followReturnAction, revertReturn, startReturn } from './return/requested-return.ts';
 import { returnGuests } from './return/return-guests.ts';
-import { whyRunWaits } from './return/return-progress.ts';
+import { whyMigrationHangs, whyRunWaits } from './return/return-progress.ts';
 import { resumeReturn } from './return/return-waits.ts';
 import { findCandidates } from './state/candidates.ts';
 import { withDrainTime } from './state/drain-timer.ts';
@@ -154,7 +154,11 @@ async function awaitMigrations(
 ): Promise<number> {
   const requeueMs = migrationPollMs(context.record.status.migrations, context.clock.now());
   if (node?.state === 'Returning')
-    return await report(context, { node: node.name, why: whyRunWaits(context), requeueMs });
+    return await report(context, {
+      node: node.name,
+      why: whyMigrationHangs(context) ?? whyRunWaits(context),
+      requeueMs,
+    });
   if (node?.state !== 'Draining') {
     const until = untilEvent('The maintenance goes on once they have ended.');
     const why: Wait = { reason: 'Migrating', cause: 'Migrations are in flight.', until };

@@ -2,10 +2,26 @@ import { untilEvent, type Wait } from '../../api/wait.ts';
 import { countOf } from '../../lib/text/listing.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import { PROOF_MS } from '../../migrations/record/watch-record.ts';
-import type { MaintenanceContext } from '../state/maintenance-context.ts';
+import { type MaintenanceContext, timeoutOf } from '../state/maintenance-context.ts';
 import type { ReturnState } from './return-state.ts';
 
 /** Says what a return that is under way waits for, for `Ready` and for the commands. This module does no I/O. */
+
+/** Returns the stall for a migration that has outlasted `timeouts.drain`. The return goes on once it has ended. */
+export function whyMigrationHangs({ record, migrations, clock }: MaintenanceContext): Wait | undefined {
+  const now = clock.monotonic();
+  const trackedMs = (id: string) => now - (migrations.scratch.entries.get(id)?.trackedSince ?? now);
+  const timeoutMs = timeoutOf(record.object.spec, 'drain');
+  const migration = record.status.migrations?.find(({ id }) => trackedMs(id) > timeoutMs);
+  return (
+    migration && {
+      reason: 'GuestsLeft',
+      cause: `The return of guest ${migration.vmid} has taken longer than timeouts.drain.`,
+      advice: `Wait for its migration, or stop that task on ${migration.source} if it hangs.`,
+      stalled: true,
+    }
+  );
+}
 
 /** Returns why the plan's next migration does not start, unless a migration of the return is in flight. */
 export function whyRunWaits({ record, migrations }: MaintenanceContext): Wait | undefined {

@@ -4,6 +4,7 @@ import { tellGuestStory } from '../../../src/presentation/guest-story.ts';
 import { guestsOfNode } from '../../../src/presentation/node-guests.ts';
 import { openQuickCommandWorld } from '../../support/maintenance/command-world.ts';
 import { DRAIN, sitesToDrain } from '../../support/maintenance/drain-of-three.ts';
+import { maintainedSites } from '../../support/maintenance/maintained-site.ts';
 import { ordinaryCluster, vm } from '../../support/maintenance/ordinary-clusters.ts';
 import { patchNightLabs } from '../../support/maintenance/patch-night-lab.ts';
 
@@ -16,6 +17,7 @@ describe('a return that is under way', function () {
   this.timeout(180_000);
   const openSite = sitesToDrain();
   const openLab = patchNightLabs();
+  const openSlowSite = maintainedSites();
 
   async function drainedSite() {
     const site = await openSite();
@@ -48,6 +50,19 @@ describe('a return that is under way', function () {
       expect(stages.size).to.be.at.least(3);
     });
   }
+
+  it('stalls while a migration outlasts timeouts.drain, and completes once that has ended', async () => {
+    const site = await openSlowSite([vm(100, 'pve1', 8)], { migrationBandwidth: '10Mi' });
+    site.maintain({ action: 'Drain', nodes: ['pve1'] });
+    await site.complete();
+    site.change({ ...RETURN, timeouts: { drain: '3m' } });
+    await site.pass(2);
+    expect(site.condition('Stalled')?.status).not.to.equal('True');
+    await site.pass(3);
+    expect(site.condition('Stalled')?.message).to.include('The return of guest 100 has taken longer');
+    await site.complete();
+    expect(site.nodeOf(100)).to.equal('pve1');
+  });
 
   it('is followed by `cslb drain --end --return` with a line for each migration and each wait', async () => {
     const { cslb } = await openLab(THREE_VMS);

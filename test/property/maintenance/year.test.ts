@@ -118,6 +118,8 @@ async function liveThroughMonth(
   await runBoth(worlds, 3 * HOUR, () => whatWaits(worlds).length === 0);
   expect(whatWaits(worlds).join('; '), `after month ${month + 1}`).to.equal('');
   expect(power.lock).to.equal(undefined);
+  // The last guest to return has to run for a while.
+  await runBoth(worlds, 3 * MINUTE);
   for (const node of power.broken) expect(messagesOf(world)).to.contain(`\`pvecm delnode ${node}\``);
 }
 
