@@ -51,13 +51,11 @@ export function fewestTies(
  */
 export function tiesToBreak(guest: Guest, { index, spec }: ConsentScope): readonly NodeTie[] {
   const untied = (kinds: readonly TieKind[]) => ({ ...index, settings: ignoring(index.settings, kinds) });
-  const freeingTies = fewestTies(
-    [guest],
-    index,
-    (kinds) => permissionsToMove(guest, untied(kinds), horizonOf(spec)).needed !== undefined,
-  );
   const examination = examined(guest);
   const [bond] = examination && !rebootsNodes(spec.action) ? bondsOf(examination, guest, index) : [];
-  if (bond === undefined) return freeingTies;
-  return fewestTies([guest], index, (kinds) => tieBlockEverywhere(guest, untied(kinds)) === undefined);
+  return fewestTies([guest], index, (kinds) =>
+    bond === undefined
+      ? permissionsToMove(guest, untied(kinds), horizonOf(spec)).needed !== undefined
+      : tieBlockEverywhere(guest, untied(kinds)) === undefined,
+  );
 }

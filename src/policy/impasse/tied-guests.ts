@@ -32,11 +32,8 @@ export function tiedGuestSets({ cluster, settings }: StuckPlan): readonly FreedG
 
 /** Returns the tied guests that the advice for the group's first guest frees. Another tool's tie still holds the rest. */
 export function freedWithFirst(group: StayingGroup, { cluster, settings }: StuckPlan): StayingGroup {
-  const toolTies = (vmid: number) =>
-    toolTiesOf(
-      cluster.guests.filter((guest) => guest.vmid === vmid),
-      settings,
-    );
+  const guestsByVmid = Map.groupBy(cluster.guests, ({ vmid }) => vmid);
+  const toolTies = (vmid: number) => toolTiesOf(guestsByVmid.get(vmid) ?? [], settings);
   const [first, ...others] = group;
   const advisedTies = toolTies(first.vmid);
   return [first, ...others.filter(({ vmid }) => toolTies(vmid).every((kind) => advisedTies.includes(kind)))];
