@@ -22,7 +22,7 @@ export interface Placement {
   readonly leavesStoppedGuests?: boolean;
   /** Whether the tied guests of a drained node come home afterwards, as they do after a reboot. */
   readonly returnsTiedGuests?: boolean;
-  /** The exceptions to `returnsTiedGuests`, which their home could not take back. */
+  /** The tied guests for which `returnsTiedGuests` does not hold, because they could not return. */
   readonly oneWayVmids?: readonly number[];
   /** The opt-outs that do not apply, because the plan is not for balancing. */
   readonly liftedOptOuts?: readonly OptOut[];

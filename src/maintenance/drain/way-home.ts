@@ -21,9 +21,9 @@ export interface OneWayGuests {
 }
 
 /**
- * Finds the guests whose ties a reboot breaks only because they return, although they could not. A home without room
- * counts for all of them, because a guest that is shut down instead takes that room too. Whether the node accepts guests
- * now does not matter. This function does no I/O.
+ * Finds the tied guests that could not return after a reboot, and so need the user's consent to leave. If the home lacks
+ * memory, that applies to all its tied guests, because a guest that is shut down instead uses that memory after the boot.
+ * It does not matter whether the node accepts guests now. This function does no I/O.
  */
 export function findOneWayGuests(home: string, { drain, leaving }: PlannedGuests): OneWayGuests | undefined {
   const { settings } = drain;

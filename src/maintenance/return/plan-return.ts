@@ -59,7 +59,7 @@ async function planRunning(context: MaintenanceContext, state: ReturnState): Pro
   return withRoom.plan.migrations.some(({ vmid }) => tiedHomes.has(vmid)) ? withRoom : all;
 }
 
-/** Returns the movable guests on the homes of absent tied guests that do not belong there, such as a policy has brought. */
+/** Returns the guests that may leave to make room for a tied guest: those on its home node that are neither excluded nor due there. */
 function newcomersOf(
   { absentTied, homes, inventory: { cluster } }: ReturnState,
   policy: PolicySpec,
