@@ -6,7 +6,7 @@ import { abbreviateList, present } from '../../lib/text/listing.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import { describePlaces } from '../../presentation/guest-places.ts';
 import { viewPreview } from '../../presentation/view-preview.ts';
-import { MAX_NODE_CLOCK_SKEW_MS } from '../../proxmox/proxmox-cluster.ts';
+import { MAX_NODE_CLOCK_SKEW_MS } from '../../proxmox/responses/clock-skew.ts';
 import type { StoredMaintenance } from '../../resources/kinds.ts';
 import type { ExitCode, TextSink } from '../command.ts';
 import { previewLines } from '../terminal/preview-lines.ts';

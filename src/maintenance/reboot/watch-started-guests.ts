@@ -3,7 +3,7 @@ import type { WatchedGuest } from '../../api/generated/pve-cluster.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import { isListed, WATCH_MS, withWatched } from '../../migrations/record/watch-record.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
-import { MAX_NODE_CLOCK_SKEW_MS } from '../../proxmox/proxmox-cluster.ts';
+import { MAX_NODE_CLOCK_SKEW_MS } from '../../proxmox/responses/clock-skew.ts';
 import type { MaintenanceContext } from '../state/maintenance-context.ts';
 import { restartTimeOf } from './running-guests.ts';
 

@@ -1,7 +1,7 @@
 import type { MigrationEntry } from '../../api/generated/balance-policy.ts';
 import type { ListedRun } from '../../api/generated/pve-cluster.ts';
 import type { ClusterIdentity } from '../../proxmox/access/identity.ts';
-import { MAX_NODE_CLOCK_SKEW_MS } from '../../proxmox/proxmox-cluster.ts';
+import { MAX_NODE_CLOCK_SKEW_MS } from '../../proxmox/responses/clock-skew.ts';
 import type { MigrateTask } from '../../proxmox/tasks/tasks.ts';
 import type { MigrationContext } from '../migration-context.ts';
 import { type HistoryRecord, hasMove } from '../record/cluster-history.ts';

@@ -10,7 +10,7 @@ import { formatBytes } from '../../lib/bytes.ts';
 import { shorten } from '../../lib/text/shortened-text.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import type { ClusterIdentity } from '../../proxmox/access/identity.ts';
-import { MAX_NODE_CLOCK_SKEW_MS } from '../../proxmox/proxmox-cluster.ts';
+import { MAX_NODE_CLOCK_SKEW_MS } from '../../proxmox/responses/clock-skew.ts';
 import type { GuestImpact } from '../../proxmox/tasks/migration-log.ts';
 import {
   companionsField,
