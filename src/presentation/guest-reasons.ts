@@ -49,7 +49,7 @@ export function explainGuest(
   const { rules, haRules } = guest;
   const isStranded = nodes.some(({ name, offline }) => name === guest.node && offline);
   const others = isStranded ? [] : nodes.filter(({ name }) => name !== guest.node);
-  const closed = others.flatMap(({ name, closed }) =>
+  const unavailableTargets = others.flatMap(({ name, closed }) =>
     closed === undefined ? [] : { nodes: [name], why: `${name} ${closed}` },
   );
   const obstacleAt = (name: string) => guest.obstacles.find((each) => each.nodes.includes(name))?.detail;
@@ -73,7 +73,7 @@ export function explainGuest(
           ? []
           : { nodes: names, why: `${unlessSaid(detail)} (${abbreviateList(names, maxNamed)})` },
       ),
-      ...closed,
+      ...unavailableTargets,
     ].sort((left, right) => compareNames(left.nodes[0] ?? '', right.nodes[0] ?? '')),
   };
 }

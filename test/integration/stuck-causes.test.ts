@@ -122,12 +122,12 @@ const CASES: Readonly<Record<string, Case>> = {
     says: /^5 guests cannot leave pve1.*Remove the device/,
     follow: () => siteOf([[[2, OBSTACLES.containers], 6, 6, 6, 6], [4], [4]]),
   },
-  'a Pin that closes the only node with room': {
+  'a Pin that rules out the only node with room': {
     site: withPin(siteOf(ONE_WITH_ROOM), WITHOUT_ROOM, ['pve1', 'pve2']),
     says: /^\d guests cannot leave.*rule 'home' of the policy does not allow pve3\. Add nodes to the rule/,
     follow: withSpec({}),
   },
-  'an HA rule that closes the only node with room': {
+  'an HA rule that rules out the only node with room': {
     site: withHaRule(siteOf(ONE_WITH_ROOM), WITHOUT_ROOM, ['pve1', 'pve2']),
     says: /^\d guests cannot leave.*its HA rule 'home' does not allow pve3\. Change the HA rule/,
     follow: withMore({}),

@@ -23,7 +23,7 @@ export const HARMLESS_AFTER_FAILURES: readonly HarmlessMutants[] = [
   {
     file: 'src/migrations/plan/failed-targets-last.ts',
     mutants: ['planFailedTargetsLast: reason -> true'],
-    reason: 'It is the text of the closure, which closes the node whatever it says.',
+    reason: 'It is the text of the reason, and the node accepts no guests whatever it says.',
   },
   {
     file: 'src/balancing/stages/after-failures.ts',

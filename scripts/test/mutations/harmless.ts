@@ -296,7 +296,7 @@ export const HARMLESS: readonly HarmlessMutants[] = [
   },
   {
     file: 'src/migrations/record/node-trust.ts',
-    mutants: ['closedReasonOf: lastIncident -> true'],
+    mutants: ['noGuestsReasonOf: lastIncident -> true'],
     reason: 'It narrows a type. A list with an entry has a last one.',
   },
   {

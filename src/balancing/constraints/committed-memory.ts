@@ -105,7 +105,7 @@ export function measureCommittedMemory(index: ClusterIndex): readonly RoomBudget
   ];
 }
 
-/** Whether the open nodes together could hold their running guests at full size. If not, every node might be closed. */
+/** Whether the open nodes together could hold their running guests at full size. If not, every node might refuse guests. */
 function holdsConfiguredSizes({ cluster, settings }: ClusterIndex, facts: RoomFacts): boolean {
   const nodes = onlineNodes(cluster).filter(({ name }) => isOpen(name, settings));
   const names = new Set(nodes.map(({ name }) => name));

@@ -95,7 +95,7 @@ function membersByControlPlane(cluster: Cluster): ReadonlyMap<string | undefined
 
 const hostCache = new WeakMap<Scope, ReadonlySet<string>>();
 
-/** Returns the hosts that share a control plane's VMs. As in a Spread rule, a host that is closed only for a while counts. */
+/** Returns the hosts that share a control plane's VMs. As in a Spread rule, a briefly unavailable host counts. */
 function openHosts(scope: Scope): ReadonlySet<string> {
   return getOrCreate(hostCache, scope, () => {
     const openNodes = scope.cluster.nodes.filter((node) => isUp(node) && isOpen(node.name, scope.settings));

@@ -203,10 +203,10 @@ function blockOn(
 
 function mobilityTo(guest: Guest, node: ClusterNode, block: TargetBlock, index: ClusterIndex): Mobility {
   const { nature, group } = traitsOfTargetBlock(block);
-  const isClosedToHa =
+  const isRefusedByHa =
     nature === 'LeftToHa' && node.availability === 'Online' && !mayHaMoveTo(guest, node, index);
   return {
-    nature: isClosedToHa ? 'Lasting' : nature,
+    nature: isRefusedByHa ? 'Lasting' : nature,
     group: group === 'Ties' ? groupOfTies(guest, index) : group,
     reason: describeTargetBlock(block, node.name),
     block: block.kind,

@@ -35,7 +35,7 @@ export function lasting(reason: string): StepObstacle {
   return { kind: 'Lasting', reason };
 }
 
-/** Returns the obstacle for a guest or a target that is gone, and for a target that is closed. */
+/** Returns the obstacle for a guest or a target that is gone, and for a target that accepts no guests. */
 function finalObstacle(reason: string): StepObstacle {
   return { kind: 'Lasting', reason, isFinal: true };
 }
@@ -91,8 +91,8 @@ export function findObstacle(migration: PlannedMigration, index: ClusterIndex): 
   const block = targetBlock(guest, target, index, companions) ?? controlPlaneBlock(moved, target.name, index);
   if (block) {
     const reason = describeTargetBlock(block, target.name);
-    const isTargetClosed = Boolean(target.closedReason);
-    return isTargetClosed ? finalObstacle(reason) : lasting(reason);
+    const isTargetUnavailable = Boolean(target.noGuestsReason);
+    return isTargetUnavailable ? finalObstacle(reason) : lasting(reason);
   }
   if (target.availability !== 'Online') return undefined;
   // The host's own load does not count, because a guest that has just left looks like it.

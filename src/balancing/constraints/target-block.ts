@@ -119,16 +119,16 @@ export function ownTargetBlock(
   const cpu = source ?? neededCpu(guest, index);
   const why = cpu && cpuIncompatibility(examination?.cpu, cpu, target.stats);
   if (why !== undefined) return { kind: 'CpuIncompatible', why };
-  return tieBlock(guest, target.name, index) ?? closedTargetBlock(guest, target, index.settings);
+  return tieBlock(guest, target.name, index) ?? unavailableTargetBlock(guest, target, index.settings);
 }
 
-function closedTargetBlock(
-  { closedTargets }: Guest,
+function unavailableTargetBlock(
+  { unavailableTargets }: Guest,
   { name }: OnlineNode,
   { waiver }: BalanceSettings,
 ): TargetBlock | undefined {
-  const closure = waiver?.opensTargets ? undefined : closedTargets?.find(({ node }) => node === name);
-  return closure && { kind: 'TargetUnavailable', why: closure.why };
+  const entry = waiver?.usesAllTargets ? undefined : unavailableTargets?.find(({ node }) => node === name);
+  return entry && { kind: 'TargetUnavailable', why: entry.why };
 }
 
 /** Returns why an online node accepts no guests, as a phrase that follows the node's name. */
@@ -138,10 +138,10 @@ export function whyNotATarget(
 ): string | undefined {
   if (isExcludedNode(node.name, exclusions)) return 'is excluded';
   if (isDrained(node.name, placement)) return 'is being drained';
-  if (waiver?.opensTargets) return undefined;
+  if (waiver?.usesAllTargets) return undefined;
   if (node.uptimeSeconds < TARGET_UPTIME_SECONDS) return 'has been up for less than 5 minutes';
   const isAvoided = avoidsFailedTargets && recentFailures?.targets.has(node.name);
-  return node.closedReason ?? (isAvoided ? 'has failed to receive a guest' : undefined);
+  return node.noGuestsReason ?? (isAvoided ? 'has failed to receive a guest' : undefined);
 }
 
 function hasFreeMemory(

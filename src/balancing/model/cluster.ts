@@ -17,9 +17,9 @@ interface NodeBase {
   readonly name: string;
   readonly uptimeSeconds: number;
   /** Why the node is temporarily not a migration target, as a phrase that follows the node's name. */
-  readonly closedReason?: string;
-  /** The precedence of that reason, where 0 is the highest. Only `closeNodes` sets the two. */
-  readonly closedRank?: number;
+  readonly noGuestsReason?: string;
+  /** The precedence of that reason, where 0 is the highest. Only `withNoGuestsReason` sets the two. */
+  readonly noGuestsRank?: number;
 }
 
 /** An online node with current stats. */
@@ -162,7 +162,7 @@ export interface Guest {
     | { readonly job: string; readonly startTime: number; readonly isInRound?: true }
     | undefined;
   /** The nodes that this guest may not go to at present, although others may. `why` follows the node's name. */
-  readonly closedTargets?: readonly { readonly node: string; readonly why: string }[];
+  readonly unavailableTargets?: readonly { readonly node: string; readonly why: string }[];
   /** The utilisation of the guest's own CPUs. It may slightly exceed 1. */
   readonly cpuUsedShare: number;
   /** The number of configured CPUs. A container's CPU limit may be fractional. */

@@ -15,8 +15,8 @@ export interface Impasse {
   readonly isUntried?: true;
   /** Set if the guests stay for a backup job that is due or running, or because the jobs cannot be read. */
   readonly backupHold?: BackupHold;
-  /** The node whose closure the cause describes, so that no note repeats it. */
-  readonly closedNode?: string;
+  /** The unavailable target that the cause describes, so that no note repeats it. */
+  readonly awaitedTarget?: string;
   /** Set if the remedy is the advice about an unstated ZFS cache, so that no warning repeats it. */
   readonly isCacheDoubt?: true;
 }
@@ -27,8 +27,8 @@ export interface Waiver {
   readonly vmids?: ReadonlySet<number>;
   /** The guests whose tasks, locks, pauses, cooldowns and failed reads do not count. Their configuration still does. */
   readonly endsWaitsOf?: ReadonlySet<number>;
-  /** Whether nodes receive guests although they have just booted, or are closed for a time. */
-  readonly opensTargets?: boolean;
+  /** Whether nodes receive guests although they have just booted, or are unavailable targets for a time. */
+  readonly usesAllTargets?: boolean;
   /** Whether Cslb sends guests back to nodes that they have left within a day. */
   readonly allowsReturns?: boolean;
   /** Whether the rules of HA and of the policy block no move, and control-plane VMs may share a node. */

@@ -21,7 +21,7 @@ interface ReliefInput {
 
 interface ReliefStep {
   readonly plan: (input: ReliefInput) => Plan;
-  /** Whether a guest may go to a node that a guest has failed to reach. A second failure would close that node. */
+  /** Whether a guest may go to a node that a guest has failed to reach. A second failure would start its backoff. */
   readonly risksFailedTarget: boolean;
 }
 
@@ -130,7 +130,7 @@ export function planAroundFailures(settings: BalanceSettings, planFor: PlanFor):
 
 /**
  * Lets Cslb first relieve the nodes whose guests have failed least. It serves the fullest node first, so a node that no
- * guest can leave would otherwise get every attempt, and its failures would close the targets to all other nodes.
+ * guest can leave would otherwise get every attempt, and its failures would cost all other nodes their targets.
  */
 export function planFailedSourcesLast(cluster: Cluster, settings: BalanceSettings, planFor: PlanFor): Plan {
   const plan = planAroundFailures(settings, planFor);

@@ -18,8 +18,8 @@ import { examineIfFew } from '../../migrations/plan/examine-guests.ts';
 import { forecastRounds } from '../../migrations/plan/forecast-rounds.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
 import { findEmptying } from '../../migrations/record/emptied-nodes.ts';
-import { closuresFor } from '../../policy/evaluation/closed-nodes.ts';
-import { oftenOffClosures, oftenOffQuestion } from '../../policy/evaluation/often-off-closures.ts';
+import { unavailableTargetsFor } from '../../policy/evaluation/awaited-targets.ts';
+import { oftenOffQuestion, oftenOffTargets } from '../../policy/evaluation/often-off-targets.ts';
 import { planPolicy, withEndedMigrations } from '../../policy/evaluation/plan-policy.ts';
 import { describeExemptPlan } from '../../policy/status/daily-limit-notes.ts';
 import { describeImpasse } from '../../policy/status/empty-plan.ts';
@@ -96,7 +96,10 @@ export async function previewPlan(
   };
   const own = { user: cluster.user, status: {}, others: NO_OTHER_MIGRATIONS, now: inventory.proxmoxTime };
   const oftenOffNodes = await cluster.oftenOffNodes(oftenOffQuestion(spec, inventory));
-  const closures = [...closuresFor(spec, findEmptying(inventory, own)), ...oftenOffClosures(oftenOffNodes)];
+  const unavailableTargets = [
+    ...unavailableTargetsFor(spec, findEmptying(inventory, own)),
+    ...oftenOffTargets(oftenOffNodes),
+  ];
   const livePlan = await planPolicy(
     { ...planning, examineOthers, terms: cluster.terms, historySource: cluster.historySource },
     {
@@ -104,7 +107,7 @@ export async function previewPlan(
       spec,
       status,
       others: NO_OTHER_MIGRATIONS,
-      closures,
+      unavailableTargets,
       isRequested: false,
       ignoresWaits: compared !== undefined,
     },
@@ -123,18 +126,18 @@ export async function previewPlan(
   const job = wholeJob(plan);
   const problems = problemsBesideImpasse(plan);
   const besideStatus = problems.filter(({ kind }) => kind !== 'Conflict' || lacksData(plan.result));
-  const closed = shortened(
-    closures
-      .filter(({ node }) => node !== plan.impasse?.closedNode)
+  const targetNotes = shortened(
+    unavailableTargets
+      .filter(({ node }) => node !== plan.impasse?.awaitedTarget)
       .map(({ node, reason }) => `${node} ${reason}.`),
     'more nodes receive no guests.',
   );
   // The notes on the input must not depend on the other guests, which are read next.
   const remarks = {
-    notes: [...notesOnInput(job, cluster, problems), ...closed],
+    notes: [...notesOnInput(job, cluster, problems), ...targetNotes],
     notesBesideStatus: [
       ...notesOnInput(job, cluster, besideStatus),
-      ...closed,
+      ...targetNotes,
       ...present([describeEstimate(plan)]),
     ],
     doubts,

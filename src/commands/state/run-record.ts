@@ -29,7 +29,7 @@ interface RunRecordOptions extends Pick<Policy, 'statedMode'> {
   readonly args?: readonly string[];
   /** Whether the run stores nothing. By default, the spec's mode decides. */
   readonly isDryRun?: boolean;
-  /** Whether the user has asked to retry the closed nodes. */
+  /** Whether the user has asked to retry the nodes that accept no guests. */
   readonly retriesNodes?: boolean;
 }
 

@@ -22,7 +22,7 @@ export function lostTarget(
     const node = index.node(name);
     if (name === guest.node || node?.availability !== 'Online') return false;
     const block = ownTargetBlock(guest, node, index);
-    if (block === undefined) return node.closedReason !== undefined;
+    if (block === undefined) return node.noGuestsReason !== undefined;
     return (
       block.kind === 'NetworkMissing' ||
       (block.kind === 'CpuIncompatible' && node.stats.cpuModel === cpuModel)

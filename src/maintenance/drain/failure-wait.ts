@@ -42,19 +42,19 @@ export function whyAwaitingAttempt(
   const history = historyOf(migrations.record.status, migrations.others(), 'Maintenance');
   const cooldowns = history.cooldowns.filter(({ failures }) => failures > 0);
   const cooldownEnds = cooldownEndTimes(cooldowns, clock.now());
-  const reopenings = onlineNodes(drain.cluster)
+  const backoffEnds = onlineNodes(drain.cluster)
     .filter(({ name }) => name !== node)
     .map(({ name }) => avoidedUntil(history.failingTargets, name, proxmoxTime));
-  const closed = reopenings.filter((time) => time !== undefined);
-  const firstReopening = closed.length === 0 ? undefined : Math.min(...closed);
+  const knownEnds = backoffEnds.filter((time) => time !== undefined);
+  const firstEnd = knownEnds.length === 0 ? undefined : Math.min(...knownEnds);
 
   function attemptOf({ vmid, why }: LeavingGuest): number | undefined {
     if (!why || why.stalled) return undefined;
     const cooldownEnd = cooldownEnds.get(vmid);
     if (cooldownEnd !== undefined)
-      return reopenings.includes(undefined) ? cooldownEnd : Math.max(cooldownEnd, firstReopening ?? 0);
+      return backoffEnds.includes(undefined) ? cooldownEnd : Math.max(cooldownEnd, firstEnd ?? 0);
     const skipped = drain.plan.skipped.find((guest) => guest.vmid === vmid);
-    return skipped && isAboutTarget(skipped.block) ? firstReopening : undefined;
+    return skipped && isAboutTarget(skipped.block) ? firstEnd : undefined;
   }
 
   const attempts = guests.flatMap((guest) => attemptOf(guest) ?? []);

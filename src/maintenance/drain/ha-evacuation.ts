@@ -135,7 +135,7 @@ function whyUnfit(guest: Guest, name: string, index: ClusterIndex): Stay | undef
     remedies: ['Wait'],
   });
   if (node?.availability !== 'Online') return waits('could not be read');
-  if (node.closedReason !== undefined) return waits(node.closedReason);
+  if (node.noGuestsReason !== undefined) return waits(node.noGuestsReason);
   const block = ownTargetBlock(withoutHaRefusals(guest), node, index);
   return (
     block && {

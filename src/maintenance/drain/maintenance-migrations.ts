@@ -146,12 +146,12 @@ export async function planFor(
   inventory: Inventory,
 ): Promise<LivePlan> {
   const cluster = withDefects(inventory.cluster, context.record.status.nodes);
-  const withClosedNodes = { ...inventory, cluster };
-  const averaged = await planWithHistory(context, settings, withClosedNodes);
+  const markedInventory = { ...inventory, cluster };
+  const averaged = await planWithHistory(context, settings, markedInventory);
   const excess = presentExcess(averaged);
   if (excess === 0) return averaged;
   // The averages hide that a target has filled up, so the present loads get a plan too.
-  const current = await planWithHistory(context, { ...settings, loadWindowMs: 0 }, withClosedNodes);
+  const current = await planWithHistory(context, { ...settings, loadWindowMs: 0 }, markedInventory);
   return excess > MEMORY_WAVER || movesAsMany(current.plan, averaged.plan) ? current : averaged;
 }
 

@@ -19,8 +19,8 @@ export function ignoring<Settings extends BalanceSettings>(
   return { ...settings, ignoredTies: unique([...(settings.ignoredTies ?? []), ...kinds]) };
 }
 
-/** Returns one tie of each kind that closes some node to one of the guests, and that consent would lift. */
-function closingTies(guests: readonly Guest[], index: ClusterIndex): readonly NodeTie[] {
+/** Returns one tie of each kind that keeps one of the guests off some node, and that consent would lift. */
+function limitingTies(guests: readonly Guest[], index: ClusterIndex): readonly NodeTie[] {
   const ties = guests
     .flatMap((guest) =>
       onlineNodes(index).flatMap(({ name }) => (name === guest.node ? [] : tiesAgainst(guest, name, index))),
@@ -36,7 +36,7 @@ export function fewestTies(
   isEnough: (kinds: readonly TieKind[]) => boolean,
 ): readonly NodeTie[] {
   const suffice = (ties: readonly NodeTie[]) => isEnough(ties.map(({ kind }) => kind));
-  let needed = closingTies(guests, index);
+  let needed = limitingTies(guests, index);
   if (needed.length === 0 || !suffice(needed)) return [];
   for (const tie of needed) {
     const others = needed.filter((each) => each !== tie);

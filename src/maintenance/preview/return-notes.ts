@@ -55,9 +55,10 @@ function secondOutages(returning: readonly Guest[]): readonly string[] {
 }
 
 function stayingGuests({ plan, settings }: LivePlan, returning: Homes, after: Cluster): readonly string[] {
-  // A home that has just booted, or is closed for now, as by this maintenance's own hold, may be open by the return.
+  // A home that has just booted, or accepts no guests for now, as under this maintenance's hold, may take them later.
   const isOpenNow = (home: string) =>
-    !hasJustBooted(home, after) && after.nodes.find(({ name }) => name === home)?.closedReason === undefined;
+    !hasJustBooted(home, after) &&
+    after.nodes.find(({ name }) => name === home)?.noGuestsReason === undefined;
   // Stopped guests have plans of their own.
   const absent = absentGuests(returning, after).filter(
     ({ isStopped, home }) => !isStopped && isOpenNow(home),

@@ -5,7 +5,7 @@ import { RETRY_NODES } from '../../api/resource.ts';
 import type { StatusUpdate } from '../../api/status-store.ts';
 import { ifNodeResponds } from '../../lib/local-error.ts';
 import { formatTime } from '../../lib/timestamp.ts';
-import { withReopenedNodes } from '../../migrations/record/node-trust.ts';
+import { withRetriedNodes } from '../../migrations/record/node-trust.ts';
 import { windowState } from '../../policy/windows.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { forgiveFailures } from '../drain/failure-wait.ts';
@@ -109,7 +109,7 @@ export async function retryIfRequested(context: MaintenanceContext): Promise<voi
   if (retried) return await record.storeConditions(RETRIED_GATE, () => ({ ...retried, lastHandledRetry }));
   forgiveFailures(context);
   context.proxmox.forgetExaminations(homesOf(context.record.status).keys());
-  await migrations.guestWatch.store(withReopenedNodes);
+  await migrations.guestWatch.store(withRetriedNodes);
   const returned = unfinishedReturn(record.object);
   await record.storeConditions(returned ? REPEATED_RETURN : [], (status) => {
     const failed = nodeIn(status, 'Failed');

@@ -5,9 +5,9 @@ import { targetBlock, whyNotATarget } from '../../balancing/constraints/target-b
 import { memoryDemandBytes } from '../../balancing/load/load.ts';
 import { accountMemory } from '../../balancing/load/memory-account.ts';
 import { describeTargetBlock, type TargetBlock } from '../../balancing/model/block.ts';
-import { isClosedFor } from '../../balancing/model/closed-nodes.ts';
 import type { Cluster, Guest, OnlineNode } from '../../balancing/model/cluster.ts';
 import type { BalanceSettings } from '../../balancing/model/plan.ts';
+import { acceptsNoGuestsFor } from '../../balancing/model/unavailable-targets.ts';
 import { type ClusterIndex, indexCluster } from '../../balancing/rules/cluster-index.ts';
 import type { AbsentGuest } from '../state/guest-homes.ts';
 
@@ -28,10 +28,10 @@ export function explainReturnObstacles(
   return ({ vmid, home }: AbsentGuest): string => {
     const [guest, node] = [index.guest(vmid), index.node(home)];
     if (node?.availability !== 'Online') return `${home} is not available`;
-    if (isResultStored && isClosedFor(node, 'FailingTarget'))
+    if (isResultStored && acceptsNoGuestsFor(node, 'FailingTarget'))
       return `the last migrations to ${home} have failed`;
-    const closed = whyNotATarget(node, settings);
-    if (closed !== undefined) return `${home} ${closed}`;
+    const noGuestsReason = whyNotATarget(node, settings);
+    if (noGuestsReason !== undefined) return `${home} ${noGuestsReason}`;
     const block = guest && blockAtHome(guest, node, index);
     if (block) return describeTargetBlock(block, home);
     const hasRule = index.placementRules.some((rule) => !rule.isReturn && rule.vmids.includes(vmid));

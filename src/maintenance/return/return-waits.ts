@@ -91,7 +91,7 @@ function whyUnavailable(
   const reason = isPlanned ? 'AwaitingNode' : 'NodeUnavailable';
   if (node?.availability === 'Online') {
     const until = untilEvent('Its guests return after that.');
-    return node.closedReason ? { reason, cause: `${name} ${node.closedReason}.`, until } : undefined;
+    return node.noGuestsReason ? { reason, cause: `${name} ${node.noGuestsReason}.`, until } : undefined;
   }
   const cause = `${name} is not available: ${node?.detail ?? 'it is not in the cluster'}.`;
   const repair = isPlanned ? undefined : advise(host.terms.program, 'BringNodeBack');

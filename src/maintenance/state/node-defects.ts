@@ -1,8 +1,8 @@
 import type { MaintainedNode, NodeMaintenanceSpec } from '../../api/generated/node-maintenance.ts';
 import { entryState } from '../../api/node-states.ts';
 import type { Wait } from '../../api/wait.ts';
-import { closeNodes } from '../../balancing/model/closed-nodes.ts';
 import type { Cluster } from '../../balancing/model/cluster.ts';
+import { withNoGuestsReason } from '../../balancing/model/unavailable-targets.ts';
 import { matchesAnyGlob } from '../../lib/text/glob.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
 import { advise } from './advice.ts';
@@ -65,7 +65,7 @@ export function whyDefective(
 
 /** Returns the cluster in which no guest is sent to a node with a defect, even an accepted one. */
 export function withDefects(cluster: Cluster, entries: readonly MaintainedNode[] = []): Cluster {
-  return closeNodes(cluster, 'Defect', (node) => {
+  return withNoGuestsReason(cluster, 'Defect', (node) => {
     const { defect } = entries.find(({ name }) => name === node.name) ?? {};
     return defect && DEFECT_PHRASES[defect.kind];
   });

@@ -102,22 +102,22 @@ export function findBackupConflict(
   /** The relief of a full node need not wait if some target costs the guest no backup. A stored plan has chosen its target. */
   function markedForRelief(guest: Guest, guestIndex: ClusterIndex): Guest {
     const targets = onlineNodes(cluster).flatMap(({ name }) => (name === guest.node ? [] : [name]));
-    const closures = targets.flatMap((node) => {
+    const conflicts = targets.flatMap((node) => {
       const due = dueFor(guest, guestIndex, 0, node);
       return due ? [{ node, due }] : [];
     });
-    const decisiveClosure =
-      closures.length === targets.length
-        ? closures[0]
-        : closures.find(({ node }) => node === waitingTargets.get(guest.vmid));
-    const closedTargets = closures.map(({ node, due }) => ({
+    const decisiveConflict =
+      conflicts.length === targets.length
+        ? conflicts[0]
+        : conflicts.find(({ node }) => node === waitingTargets.get(guest.vmid));
+    const unavailableTargets = conflicts.map(({ node, due }) => ({
       node,
       why: `would cost it a backup, because ${describeDueBackup(due)}`,
     }));
     return {
       ...guest,
-      dueBackup: decisiveClosure?.due,
-      closedTargets: [...(guest.closedTargets ?? []), ...closedTargets],
+      dueBackup: decisiveConflict?.due,
+      unavailableTargets: [...(guest.unavailableTargets ?? []), ...unavailableTargets],
     };
   }
 

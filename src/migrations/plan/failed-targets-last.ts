@@ -1,6 +1,6 @@
-import { closeNodes } from '../../balancing/model/closed-nodes.ts';
 import type { Cluster } from '../../balancing/model/cluster.ts';
 import { type PlacementProblem, type Plan, targetsOf } from '../../balancing/model/plan.ts';
+import { withNoGuestsReason } from '../../balancing/model/unavailable-targets.ts';
 import { canReplace } from '../../balancing/stages/after-failures.ts';
 import { isFailingRepeatedly, stillFailing } from '../record/failing-targets.ts';
 import { isFailure } from '../record/migration-record.ts';
@@ -23,7 +23,7 @@ export async function planFailedTargetsLast(
   const avoidedNodes = failingNodes.filter(({ failures }) => failures >= maxFailures).map(({ node }) => node);
   const reason = 'has failed to receive a guest';
   const newPlan = await planFor(
-    closeNodes(cluster, 'RepeatedFailure', ({ name }) => avoidedNodes.includes(name) && reason),
+    withNoGuestsReason(cluster, 'RepeatedFailure', ({ name }) => avoidedNodes.includes(name) && reason),
   );
   // Another owner's fault may have passed hours ago, so a drain tries that target before it overloads another one.
   const hasOwnFailure = recentlyFailedTargets(plan, history.own, proxmoxTime).length > 0;

@@ -146,7 +146,7 @@ async function planWithCooldowns(
   const clusterWithCooldowns = markStartCooldowns(markCooldowns(cluster, cooldownEnds), startCooldownEnds);
   const room = roomOnDemand(planning, inventory);
   const compute = (wanted: Cluster, using = settings) =>
-    planFailedTargetsLast(markBackups(wanted), request, (open) => room.planWithCommittedMemory(open, using));
+    planFailedTargetsLast(markBackups(wanted), request, (each) => room.planWithCommittedMemory(each, using));
   const planOptions = { cluster: clusterWithCooldowns, proxmoxTime, isRequested, compute, settings, budget };
   const { plan, examinations } = await planExamined(planning, planOptions);
   const examined = withExaminations(cluster, examinations);

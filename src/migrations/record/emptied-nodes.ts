@@ -1,7 +1,7 @@
 import type { BalancePolicyStatus, EmptiedNode } from '../../api/generated/balance-policy.ts';
 import { POLICY_LIMITS } from '../../api/generated/status-limits.ts';
-import { closeNodes } from '../../balancing/model/closed-nodes.ts';
 import type { Cluster, ClusterNode } from '../../balancing/model/cluster.ts';
+import { withNoGuestsReason } from '../../balancing/model/unavailable-targets.ts';
 import { descending, indexBy, maxBy, unique } from '../../lib/collections.ts';
 import { shorten } from '../../lib/text/shortened-text.ts';
 import { withoutBackticks } from '../../lib/text/untrusted-text.ts';
@@ -22,13 +22,13 @@ const HOUR_MS = 3_600_000;
 const PAUSE_MS = 2 * HOUR_MS;
 /** A longer series is taken for a tool's routine, unless the node still gets emptier. */
 const ROUTINE_AFTER_MS = 3 * HOUR_MS;
-/** Even a routine closes a node that keeps less than this fraction of the guests that it had while it was open. */
+/** Even after a routine, a node accepts no guests if it keeps less than this fraction of those that it had before. */
 const ROUTINE_KEEPS_FRACTION = 0.75;
 /** A run that comes once a day cannot see the pauses in between, and must recognise a routine all the same. */
 const MAX_UNSEEN_MS = 27 * HOUR_MS;
 
 /** Why a node receives no guests for now. */
-export type NodeClosure = {
+export type UnavailableTarget = {
   readonly node: string;
   /** A phrase that follows the node's name. */
   readonly reason: string;
@@ -43,11 +43,11 @@ export type NodeClosure = {
 export interface Emptying {
   /** The new value of `status.emptiedNodes`. */
   readonly entries: readonly EmptiedNode[];
-  readonly closures: readonly NodeClosure[];
+  readonly unavailableTargets: readonly UnavailableTarget[];
 }
 
 export interface RetryOptions {
-  /** Whether a user has asked to open the nodes. A task that still runs keeps its node closed. */
+  /** Whether a user has asked to retry the nodes. A node whose task still runs accepts no guests even then. */
   readonly isRetried?: boolean;
   /** How to ask for that. The phrase follows "run". */
   readonly retryPhrase?: string;
@@ -87,7 +87,7 @@ export function findEmptying(inventory: Tasks, ownWork: OwnWork, retry: RetryOpt
     .map((entry) => (retry.isRetried ? { ...entry, reopened: true } : entry))
     .sort(descending(({ time }) => Date.parse(time)))
     .slice(0, POLICY_LIMITS.emptiedNodes);
-  const closures = nodes
+  const unavailableTargets = nodes
     .filter(({ isOnline }) => isOnline)
     .flatMap((facts) => {
       const nodeEntries = entries.filter(({ node }) => node === facts.node);
@@ -99,7 +99,7 @@ export function findEmptying(inventory: Tasks, ownWork: OwnWork, retry: RetryOpt
         []
       );
     });
-  return { entries, closures };
+  return { entries, unavailableTargets };
 }
 
 function factsOf(
@@ -159,16 +159,16 @@ function emptyingEntries(facts: NodeFacts): readonly EmptiedNode[] {
   });
 }
 
-/** Raises `fewestGuests` as an open node fills, so that emptying it once more is no routine. */
+/** Raises `fewestGuests` as a node fills again, so that emptying it once more is no routine. */
 function withRefill(entry: EmptiedNode, { guests, proxmoxTime }: NodeFacts): EmptiedNode {
-  if (isClosing(entry, proxmoxTime)) return entry;
+  if (isInForce(entry, proxmoxTime)) return entry;
   return {
     ...entry,
     fewestGuests: Math.max(entry.fewestGuests, Math.floor(ROUTINE_KEEPS_FRACTION * guests)),
   };
 }
 
-function isClosing({ until, reopened }: EmptiedNode, proxmoxTime: number): boolean {
+function isInForce({ until, reopened }: EmptiedNode, proxmoxTime: number): boolean {
   return !reopened && Date.parse(until) > proxmoxTime;
 }
 
@@ -190,12 +190,12 @@ function entryAfterMove(
   };
 }
 
-/** Whether a migration that leaves the node with so many guests belongs to a routine, and so closes nothing. */
+/** Whether a migration that leaves the node with so many guests belongs to a routine, and so leaves it a target. */
 function isRoutine({ since, fewestGuests }: EmptiedNode, time: number, guests: number): boolean {
   return time - Date.parse(since) >= ROUTINE_AFTER_MS && guests >= fewestGuests;
 }
 
-function duringBulkTask({ node }: NodeFacts, { nodeBulkTasks }: Tasks): NodeClosure | undefined {
+function duringBulkTask({ node }: NodeFacts, { nodeBulkTasks }: Tasks): UnavailableTarget | undefined {
   const task = nodeBulkTasks.find((each) => each.node === node);
   if (task === undefined) return undefined;
   return {
@@ -209,7 +209,7 @@ function duringBulkTask({ node }: NodeFacts, { nodeBulkTasks }: Tasks): NodeClos
 function duringMove(
   { node, guests, moves }: NodeFacts,
   entries: readonly EmptiedNode[],
-): NodeClosure | undefined {
+): UnavailableTarget | undefined {
   const move = moves
     .filter(({ state, source }) => state === 'Running' && source === node)
     .find(
@@ -225,30 +225,33 @@ function afterMove(
   { node, proxmoxTime }: NodeFacts,
   entries: readonly EmptiedNode[],
   { retryPhrase }: RetryOptions,
-): NodeClosure | undefined {
-  const closingEntries = entries.filter((each) => isClosing(each, proxmoxTime));
-  const entry = maxBy(closingEntries, ({ until }) => Date.parse(until));
+): UnavailableTarget | undefined {
+  const entriesInForce = entries.filter((each) => isInForce(each, proxmoxTime));
+  const entry = maxBy(entriesInForce, ({ until }) => Date.parse(until));
   if (entry === undefined) return undefined;
   const wayOut = retryPhrase === undefined ? '' : `; to end that now, run ${retryPhrase}`;
   const reason = `receives no guests until ${entry.until} or its next boot, because ${withoutBackticks(entry.user)} has migrated a guest away and may be emptying it${wayOut}`;
   return { kind: 'GuestHasLeft', node, until: Date.parse(entry.until), reason };
 }
 
-function whileUnread({ node }: NodeFacts, { taskReadFailures }: Tasks): NodeClosure | undefined {
+function whileUnread({ node }: NodeFacts, { taskReadFailures }: Tasks): UnavailableTarget | undefined {
   const failure = taskReadFailures.get(node);
   if (failure === undefined) return undefined;
   const reason = `receives no guests until its tasks can be read, because somebody may be emptying it: ${failure}`;
   return { kind: 'TasksUnread', node, reason };
 }
 
-/** Closes the nodes for the planner and the preflight check. A node's bulk task also occupies all of its guests. */
-export function withClosures(cluster: Cluster, closures: readonly NodeClosure[]): Cluster {
-  if (closures.length === 0) return cluster;
-  const byNode = indexBy(closures, ({ node }) => node);
-  const { nodes } = closeNodes(cluster, 'EmptiedOrOftenOff', ({ name }) => byNode.get(name)?.reason);
+/** Marks the nodes for the planner and the preflight check. A node's bulk task also occupies all of its guests. */
+export function withUnavailableTargets(
+  cluster: Cluster,
+  unavailableTargets: readonly UnavailableTarget[],
+): Cluster {
+  if (unavailableTargets.length === 0) return cluster;
+  const byNode = indexBy(unavailableTargets, ({ node }) => node);
+  const { nodes } = withNoGuestsReason(cluster, 'EmptiedOrOftenOff', ({ name }) => byNode.get(name)?.reason);
   const guests = cluster.guests.map((guest) => {
-    const closure = byNode.get(guest.node);
-    return closure?.kind === 'BulkTask' ? { ...guest, activeTask: guest.activeTask ?? closure.task } : guest;
+    const target = byNode.get(guest.node);
+    return target?.kind === 'BulkTask' ? { ...guest, activeTask: guest.activeTask ?? target.task } : guest;
   });
   return { ...cluster, nodes, guests };
 }

@@ -1,7 +1,7 @@
 import type { FailingTarget } from '../../api/generated/balance-policy.ts';
 import { POLICY_LIMITS } from '../../api/generated/status-limits.ts';
-import { closeNodes } from '../../balancing/model/closed-nodes.ts';
 import type { Cluster } from '../../balancing/model/cluster.ts';
+import { withNoGuestsReason } from '../../balancing/model/unavailable-targets.ts';
 import { exponentialBackoff } from '../../lib/backoff.ts';
 import { isRecent } from '../../lib/clock.ts';
 import { partition } from '../../lib/collections.ts';
@@ -63,7 +63,7 @@ export function stillFailing(
 }
 
 /**
- * Returns the cluster with `closedReason` set on the failing nodes that must be avoided.
+ * Returns the cluster with `noGuestsReason` set on the failing nodes that must be avoided.
  *
  * @param untriedSources The nodes whose guests wait only for the shortest backoff (see `untriedReliefs`).
  */
@@ -77,25 +77,27 @@ export function withFailingTargets(
     const why = avoidanceReason(each, proxmoxTime);
     return why === undefined ? [] : [{ ...each, why }];
   });
-  const [closedNodes, reopenedNodes] = partition(
+  const [avoidedByAll, avoidedBySome] = partition(
     avoidedNodes,
     ({ since }) => untriedSources.length === 0 || isRecent(Date.parse(since), proxmoxTime, BACKOFF_BASE_MS),
   );
-  const closedTargets = reopenedNodes.map(({ node, why }) => ({ node, why }));
+  const unavailableTargets = avoidedBySome.map(({ node, why }) => ({ node, why }));
   const guests = cluster.guests.map((guest) =>
-    reopenedNodes.length === 0 || untriedSources.includes(guest.node) ? guest : { ...guest, closedTargets },
+    avoidedBySome.length === 0 || untriedSources.includes(guest.node)
+      ? guest
+      : { ...guest, unavailableTargets },
   );
-  return closeNodes(
+  return withNoGuestsReason(
     { ...cluster, guests },
     'FailingTarget',
-    ({ name }) => closedNodes.findLast(({ node }) => node === name)?.why,
+    ({ name }) => avoidedByAll.findLast(({ node }) => node === name)?.why,
   );
 }
 
 /** Returns one message for each node that may not receive guests. */
 export function describeFailingTargets({ nodes }: Pick<Cluster, 'nodes'>): readonly string[] {
-  return nodes.flatMap(({ name, closedReason }) =>
-    closedReason === undefined ? [] : [`${name} ${closedReason}.`],
+  return nodes.flatMap(({ name, noGuestsReason }) =>
+    noGuestsReason === undefined ? [] : [`${name} ${noGuestsReason}.`],
   );
 }
 

@@ -1,7 +1,7 @@
 import type { Incident, WatchedGuest } from '../../api/generated/pve-cluster.ts';
 import { CLUSTER_LIMITS } from '../../api/generated/status-limits.ts';
-import { closeNodes } from '../../balancing/model/closed-nodes.ts';
 import type { ClusterNode } from '../../balancing/model/cluster.ts';
+import { withNoGuestsReason } from '../../balancing/model/unavailable-targets.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
@@ -97,8 +97,8 @@ export function withoutProof(record: WatchRecord, node: string): WatchRecord {
   return { ...record, provenNodes: (record.provenNodes ?? []).filter(({ name }) => name !== node) };
 }
 
-/** Opens the nodes that harm has closed. Each keeps its last incident, so that its next guest goes alone. */
-export function withReopenedNodes(record: WatchRecord): WatchRecord {
+/** Lets the nodes that have harmed guests accept guests again. Each keeps its last incident, so that its next guest goes alone. */
+export function withRetriedNodes(record: WatchRecord): WatchRecord {
   const byNode = new Map((record.incidents ?? []).map(({ nodeWentDown: _, ...rest }) => [rest.node, rest]));
   return { ...record, harmedGuests: openHarm(record), incidents: [...byNode.values()] };
 }
@@ -106,11 +106,11 @@ export function withReopenedNodes(record: WatchRecord): WatchRecord {
 /**
  * Returns the inventory in which a node that is known to harm guests receives none.
  *
- * @param retryPhrase Names the command that opens such a node. `cslb balance` has none.
+ * @param retryPhrase Names the command that retries such a node. `cslb balance` has none.
  */
 export function withHarmfulNodes(inventory: Inventory, record: WatchRecord, retryPhrase?: string): Inventory {
-  const cluster = closeNodes(inventory.cluster, 'Harm', (node) => {
-    const reason = closedReasonOf(record, node, inventory.proxmoxTime);
+  const cluster = withNoGuestsReason(inventory.cluster, 'Harm', (node) => {
+    const reason = noGuestsReasonOf(record, node, inventory.proxmoxTime);
     if (!reason) return undefined;
     const remedies = present([reason.remedy, retryPhrase && `run ${retryPhrase}`]).join(', or ');
     return `receives no guests for up to a day, because ${reason.cause}; to end that, ${remedies}`;
@@ -118,13 +118,13 @@ export function withHarmfulNodes(inventory: Inventory, record: WatchRecord, retr
   return { ...inventory, cluster };
 }
 
-/** Why a node is closed, and what opens it. Both are phrases. */
-interface ClosedReason {
+/** Why a node accepts no guests, and what ends that. Both are phrases. */
+interface NoGuestsReason {
   readonly cause: string;
   readonly remedy: string;
 }
 
-function closedReasonOf(record: WatchRecord, node: BootedNode, now: number): ClosedReason | undefined {
+function noGuestsReasonOf(record: WatchRecord, node: BootedNode, now: number): NoGuestsReason | undefined {
   const incidents = incidentsSinceRepair(record, node, now);
   const vmidsOf = (list: readonly Incident[]) => abbreviateList(list.map(({ vmid }) => vmid));
   const remedy = 'reboot the node after its repair';

@@ -3,7 +3,7 @@ import { visibleTaskBlock } from '../../balancing/constraints/guest-block.ts';
 import { TARGET_UPTIME_SECONDS } from '../../balancing/constraints/target-block.ts';
 import { type Cluster, onlineNodes } from '../../balancing/model/cluster.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
-import type { NodeClosure } from '../../migrations/record/emptied-nodes.ts';
+import type { UnavailableTarget } from '../../migrations/record/emptied-nodes.ts';
 import { digestOf, placementDigest, specDigest } from '../spec-digest.ts';
 
 /** Remembers that a search has found nothing for a harmless CPU spread, so that it is not repeated at every interval. */
@@ -21,7 +21,7 @@ export interface SpreadCache {
 export interface SearchSubject {
   readonly spec: BalancePolicySpec;
   readonly cluster: Cluster;
-  readonly closures?: readonly NodeClosure[];
+  readonly unavailableTargets?: readonly UnavailableTarget[];
   readonly monotonicTime: number;
 }
 
@@ -47,9 +47,9 @@ export function rememberSpread(
 }
 
 /** Returns a digest of the spec, the placement and the passing obstacles. */
-export function digestOfSubject({ spec, cluster, closures = [] }: SearchSubject): string {
-  const closedNodes = closures.map(({ node }) => node).sort();
-  return `${specDigest(spec)} ${placementDigest(cluster)} ${obstacleDigest(cluster)} ${closedNodes.join()}`;
+export function digestOfSubject({ spec, cluster, unavailableTargets = [] }: SearchSubject): string {
+  const unavailableNodes = unavailableTargets.map(({ node }) => node).sort();
+  return `${specDigest(spec)} ${placementDigest(cluster)} ${obstacleDigest(cluster)} ${unavailableNodes.join()}`;
 }
 
 /** Returns a digest of the guests that a lock or a task keeps in place, and of the nodes that have just booted. */

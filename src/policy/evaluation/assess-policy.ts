@@ -10,7 +10,7 @@ import type { OtherMigrations } from '../../migrations/migration-context.ts';
 import { forecastRounds } from '../../migrations/plan/forecast-rounds.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
 import { outlivingEntries, stillDisplaced } from '../../migrations/record/displaced.ts';
-import { type NodeClosure, withEmptiedNodes } from '../../migrations/record/emptied-nodes.ts';
+import { type UnavailableTarget, withEmptiedNodes } from '../../migrations/record/emptied-nodes.ts';
 import { stillFailing } from '../../migrations/record/failing-targets.ts';
 import { mergeHardToMigrate } from '../../migrations/record/hard-to-migrate.ts';
 import { untrackedMigrations } from '../../migrations/record/in-flight.ts';
@@ -19,10 +19,10 @@ import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import type { RunningMigration } from '../../proxmox/inventory/running-migration.ts';
 import { ifReadable } from '../../proxmox/responses/reader.ts';
 import { isEvaluationRequested, isRetryRequested } from '../policy.ts';
-import { assessEmptying, closuresFor } from './closed-nodes.ts';
+import { assessEmptying, unavailableTargetsFor } from './awaited-targets.ts';
 import type { EvaluationContext } from './evaluation-context.ts';
 import { type CpuShortages, readCpuShortages } from './kept-relief.ts';
-import { assessOftenOffNodes } from './often-off-closures.ts';
+import { assessOftenOffNodes } from './often-off-targets.ts';
 import { planPolicy, withEndedMigrations } from './plan-policy.ts';
 
 /** A new plan, with the facts that were gathered for it. Nothing of it is stored yet. */
@@ -37,7 +37,7 @@ export interface Assessment {
   /** The target nodes of this policy's failed migrations, excluding those recorded by other objects. */
   readonly failingTargets: readonly FailingTarget[];
   /** The nodes that somebody else may be emptying, and those that are switched off every day. */
-  readonly closures: readonly NodeClosure[];
+  readonly unavailableTargets: readonly UnavailableTarget[];
   /** Whether the credentials are known to see every guest in the cluster. */
   readonly seesAllGuests: boolean;
   /** The running migrations that our Proxmox user started but that no object's status lists. */
@@ -74,7 +74,7 @@ export async function assessPolicy(context: EvaluationContext, inventory: Invent
   const withMovesBack = movedBack.length === 0 ? withMoves : { ...withMoves, movedBack };
   const emptying = assessEmptying(context, inventory);
   const oftenOff = await assessOftenOffNodes(context, inventory);
-  const closures = [...closuresFor(spec, emptying), ...oftenOff.closures];
+  const unavailableTargets = [...unavailableTargetsFor(spec, emptying), ...oftenOff.unavailableTargets];
   const withDisplacedGuests = withDisplaced(
     withEmptiedNodes({ ...withMovesBack, ...oftenOff.fields }, emptying),
     spec,
@@ -84,7 +84,7 @@ export async function assessPolicy(context: EvaluationContext, inventory: Invent
   const before = mergeHardToMigrate(withDisplacedGuests, others.hardToMigrate, now);
   const status = { ...before, failingTargets };
   const isRequested = isEvaluationRequested(policy);
-  const request = { inventory, spec, statedMode, status, others, closures, isRequested, isRetried };
+  const request = { inventory, spec, statedMode, status, others, unavailableTargets, isRequested, isRetried };
   const round = await planPolicy(planning, request, scratch);
   // The dry run of a command previews one run, which is one round.
   const previewsJob = spec.mode === 'DryRun' && context.runner.kind === 'Operator';
@@ -99,7 +99,7 @@ export async function assessPolicy(context: EvaluationContext, inventory: Invent
     before,
     live,
     failingTargets,
-    closures,
+    unavailableTargets,
     seesAllGuests,
     untrackedMigrations: untrackedTasks,
   };

@@ -6,7 +6,7 @@ import { describeFailure, lastFailure } from '../../migrations/record/last-failu
 import type { MigrationRecord } from '../../migrations/record/migration-record.ts';
 import type { Activity } from '../status/activity.ts';
 import type { Assessment } from './assess-policy.ts';
-import { retryPhraseOf } from './closed-nodes.ts';
+import { retryPhraseOf } from './awaited-targets.ts';
 import type { EvaluationContext } from './evaluation-context.ts';
 
 /**
@@ -43,9 +43,11 @@ export function describeBackoff(
   const failure = failedEntry && { failure: describeFailure(failedEntry) };
   if (advice.length === 0) return { ...failure };
   const hasDeadline = isPaused || activity.kind === 'CoolingDown';
-  const nodes = hasDeadline ? [] : live.cluster.nodes.filter(({ name }) => ownHold.closed.includes(name));
+  const nodes = hasDeadline
+    ? []
+    : live.cluster.nodes.filter(({ name }) => ownHold.backoffNodes.includes(name));
   const wayOut = [...describeFailingTargets({ nodes }), ...advice].join(' ');
-  return { ...failure, wayOut, coveredNodes: ownHold.closed };
+  return { ...failure, wayOut, coveredNodes: ownHold.backoffNodes };
 }
 
 /** Returns whether the plan is empty for want of guests or targets that have failed, and their migrations. */
@@ -55,7 +57,7 @@ function heldByBackoffs(
   now: number,
   delayMs: number,
 ) {
-  const closedNodes = failingTargets
+  const backoffNodes = failingTargets
     .map(({ node }) => node)
     .filter((node) => avoidedUntil(failingTargets, node, inventory.proxmoxTime + delayMs) !== undefined);
   const backoffs = cooldowns.filter(({ failures }) => failures > 0);
@@ -64,10 +66,10 @@ function heldByBackoffs(
   const isUnrelieved =
     !isExhausted && plan.migrations.length === 0 && (plan.relief ?? plan).unrelievedNodes?.length;
   const lacksGuests = coolingUntil !== undefined || isUnrelieved;
-  // No trial plan frees a resting guest and opens its target together, so the impasse may name neither.
+  // No trial plan frees a resting guest and its target together, so the impasse may name neither.
   const lacksTargets =
-    isExhausted && (backoffVmids.length > 0 || closedNodes.includes(plan.impasse?.closedNode ?? ''));
-  const targets = lacksGuests || lacksTargets ? closedNodes : [];
+    isExhausted && (backoffVmids.length > 0 || backoffNodes.includes(plan.impasse?.awaitedTarget ?? ''));
+  const targets = lacksGuests || lacksTargets ? backoffNodes : [];
   const guests = lacksGuests || targets.length > 0 ? backoffVmids : [];
   const { avoidedMigration: avoided } = plan;
   const heldHistory = history.filter(
@@ -78,7 +80,7 @@ function heldByBackoffs(
       target === avoided?.target,
   );
   return {
-    closed: closedNodes,
+    backoffNodes,
     hasGuests: guests.length > 0,
     hasTargets: targets.length > 0,
     avoidsExchange: avoided !== undefined && lastFailure(heldHistory) !== undefined,

@@ -119,7 +119,7 @@ function messageParts(
     proxmoxTime: inventory.proxmoxTime,
   });
   const { possiblyHarmedGuests = [] } = guestWatch.lists();
-  const { failure, wayOut, coveredNodes = [proposal.shownPlan.impasse?.closedNode] } = backoff;
+  const { failure, wayOut, coveredNodes = [proposal.shownPlan.impasse?.awaitedTarget] } = backoff;
   const nodes = live.cluster.nodes.filter(({ name }) => !coveredNodes.includes(name));
   return {
     relief,

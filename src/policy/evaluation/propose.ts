@@ -26,9 +26,9 @@ import {
   presentBasis,
   withBasis,
   withBusyGuests,
-  withClosedNodes,
   withPredictionsFor,
   withStoredMigrations,
+  withUnavailableNames,
 } from './waiting-plan.ts';
 
 /**
@@ -129,7 +129,7 @@ function newProposal(policy: Policy, { live, cpuShortages }: Evidence, now: numb
   const time = formatTime(now);
   const id = planId(uid, generation, time, latestPlan.migrations);
   const fields = planStatusFields(latestPlan, id, time, { isWaiting: planWaits(spec, now) });
-  const basis = withClosedNodes(withBusyGuests(basisOf({ ...live, plan: latestPlan }), live), live);
+  const basis = withUnavailableNames(withBusyGuests(basisOf({ ...live, plan: latestPlan }), live), live);
   const waitingPlan = isReadBack &&
     fields.plan && {
       ...withSpecDigest(withBasis(fields.plan, basis), policy),

@@ -21,7 +21,7 @@ const MEMORY_DRIFT = 0.02;
 const SPREAD_DRIFT = 0.05;
 
 /** What a plan is made for. Each purpose has another input or output, and so a record of its own. */
-type SearchPurpose = 'Proposal' | 'WithoutClosures' | 'Loads';
+type SearchPurpose = 'Proposal' | 'AllTargets' | 'Loads';
 
 interface RestingSearch extends Pick<LivePlan, 'plan' | 'coolingUntil'> {
   readonly subject: string;

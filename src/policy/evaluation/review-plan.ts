@@ -29,7 +29,7 @@ import {
   nodesShortFor,
 } from './kept-relief.ts';
 import { replayPlan } from './replay-plan.ts';
-import { closedNodeNames, isSamePlan } from './waiting-plan.ts';
+import { isSamePlan, unavailableTargetNames } from './waiting-plan.ts';
 
 /** Decides whether a stored plan goes on waiting (docs/development/decisions/status.md#waiting-plans). */
 
@@ -146,14 +146,14 @@ function cpusToReplaceOffer(offeredCpus: number, { stats }: OnlineNode): number 
 function whyItMissesNode({ stored, basis, live, isCommitted }: Review): Objection | undefined {
   const { migrations } = live.plan;
   if (isCommitted || basis.closedNodes === undefined || isSamePlan(migrations, stored)) return undefined;
-  const closedNodes = closedNodeNames(live);
-  const reopenedNode = basis.closedNodes.find(
+  const unavailableNames = unavailableTargetNames(live);
+  const newTarget = basis.closedNodes.find(
     (node) =>
-      !closedNodes.includes(node) &&
+      !unavailableNames.includes(node) &&
       migrations.some(({ source, target }) => source === node || target === node),
   );
-  if (reopenedNode === undefined || !coversBasis(basisOf(live), basis)) return undefined;
-  return changeObjection(`${reopenedNode} is available again`, 0);
+  if (newTarget === undefined || !coversBasis(basisOf(live), basis)) return undefined;
+  return changeObjection(`${newTarget} is available again`, 0);
 }
 
 /** Can the plan run? */

@@ -7,7 +7,7 @@ import { GRACE_MS } from '../../migrations/run/run.ts';
 import { isApproved, isEvaluationRequested, type Policy, type PolicyUpdate } from '../policy.ts';
 import { specDuration } from '../settings.ts';
 import type { Activity } from '../status/activity.ts';
-import { nextOpening } from './closed-nodes.ts';
+import { nextTargetTime } from './awaited-targets.ts';
 import { recheckTime } from './decide-activity.ts';
 import type { EvaluationContext, PolicyScratch } from './evaluation-context.ts';
 import type { Findings } from './verdict.ts';
@@ -67,7 +67,7 @@ export function scheduleEvaluation(
     isInGrace ? recheckTime(delay, now) : Number.POSITIVE_INFINITY,
     nextEvaluation(context.record.policy, now, context.random),
     nextReliefAttempt(findings.live, findings.activity, now),
-    nextOpening(findings.live.plan, findings.closures, findings.inventory.proxmoxTime, now),
+    nextTargetTime(findings.live.plan, findings.unavailableTargets, findings.inventory.proxmoxTime, now),
     endOfWait(findings.activity, now, scratch.taskWaitSince),
   );
   return (status) => ({ ...status, nextEvaluationTime: formatTimeAfter(time) });

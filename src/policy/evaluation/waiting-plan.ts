@@ -68,15 +68,15 @@ export function withBusyGuests(basis: PlanBasis, live: LivePlan): PlanBasis {
 }
 
 /** Returns the nodes that take no guests at present, although the policy does not exclude them. */
-export function closedNodeNames({ cluster, settings }: LivePlan): readonly string[] {
+export function unavailableTargetNames({ cluster, settings }: LivePlan): readonly string[] {
   return explainNodes(cluster, settings)
     .filter(({ name, closed }) => closed !== undefined && !isExcludedNode(name, settings.exclusions))
     .map(({ name }) => name);
 }
 
 /** Notes which nodes a new plan cannot use, so that its review notices when one of them comes back. */
-export function withClosedNodes(basis: PlanBasis, live: LivePlan): PlanBasis {
-  const closedNodes = closedNodeNames(live).slice(0, POLICY_LIMITS['plan.basis.closedNodes']);
+export function withUnavailableNames(basis: PlanBasis, live: LivePlan): PlanBasis {
+  const closedNodes = unavailableTargetNames(live).slice(0, POLICY_LIMITS['plan.basis.closedNodes']);
   return closedNodes.length === 0 ? basis : { ...basis, closedNodes };
 }
 

@@ -46,7 +46,7 @@ export function listCandidates(
   const bound = findBoundGuests(stuck.cluster, stuck.settings);
   const permission = grantPermissions(stuck, bound);
   return [
-    openClosedTargets(stuck, now),
+    awaitTargets(stuck, now),
     liftTransientBlocks(stuck, bound),
     ...assumeZfsCache(stuck),
     useCommittedMemory(stuck),
@@ -60,21 +60,21 @@ export function listCandidates(
 
 const MINUTE_MS = 60_000;
 
-/** Opens the nodes that receive no guests for a time, for example because they have just booted. */
-function openClosedTargets({ cluster, settings }: StuckPlan, now: number): CandidateRemedy | undefined {
-  const closedNodes = onlineNodes(cluster).filter(
+/** Uses the nodes that accept no guests for a time, for example because they have just booted. */
+function awaitTargets({ cluster, settings }: StuckPlan, now: number): CandidateRemedy | undefined {
+  const unavailableNodes = onlineNodes(cluster).filter(
     (node) => isOpen(node.name, settings) && whyNotATarget(node, settings),
   );
-  if (closedNodes.length === 0) return undefined;
+  if (unavailableNodes.length === 0) return undefined;
   return {
-    change: (each) => ({ ...each, waiver: { opensTargets: true } }),
+    change: (each) => ({ ...each, waiver: { usesAllTargets: true } }),
     explain({ source, target }) {
-      const node = closedNodes.find(({ name }) => name === target);
+      const node = unavailableNodes.find(({ name }) => name === target);
       if (node === undefined) return undefined;
       const cause = `Guests could leave ${source}, but ${target} ${whyNotATarget(node, settings)}.`;
       const leftMs = (TARGET_UPTIME_SECONDS - node.uptimeSeconds) * 1_000;
       if (leftMs <= 0)
-        return { cause, remedy: `The first plan after that may use ${target} again.`, closedNode: target };
+        return { cause, remedy: `The first plan after that may use ${target} again.`, awaitedTarget: target };
       // Uptimes are seconds old, and a whole minute keeps the message the same from one plan to the next.
       const time = Math.ceil((now + leftMs) / MINUTE_MS) * MINUTE_MS;
       return { cause, remedy: `${target} may receive guests from ${formatTime(time)}.` };
@@ -330,11 +330,11 @@ function guestsToFree(stuck: StuckPlan): readonly FreedGuests[] {
   ];
 }
 
-/** Lifts the policy's limits and the nodes' closures, besides what the waiver says. */
+/** Lifts the policy's limits, and uses the unavailable targets, besides what the waiver says. */
 export function withoutObstacles(settings: BalanceSettings, waiver: Waiver): BalanceSettings {
   return {
     ...liftBudgets(withoutReserve(withUsualHeadroom(settings))),
-    waiver: { ...waiver, opensTargets: true },
+    waiver: { ...waiver, usesAllTargets: true },
   };
 }
 

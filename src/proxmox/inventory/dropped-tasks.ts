@@ -12,7 +12,7 @@ import { apiPath, type BoundReader, ifRecorded, orError } from '../responses/rea
 
 /** The number of tasks that Proxmox lists for a node, beyond which it drops the oldest. */
 const LISTED_TASKS_PER_NODE = 25;
-/** How long after its end a migration keeps its source closed. */
+/** How long after its end a migration keeps guests off its source. */
 export const RECENT_MOVE_MS = 3_600_000;
 /** Proxmox filters tasks by their start, and a migration that copies disks may take hours. */
 const MAX_TASK_AGE_MS = 86_400_000;

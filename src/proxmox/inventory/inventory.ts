@@ -1,5 +1,5 @@
-import { closeNodes } from '../../balancing/model/closed-nodes.ts';
 import { type Cluster, type ClusterNode, onlineNodes } from '../../balancing/model/cluster.ts';
+import { withNoGuestsReason } from '../../balancing/model/unavailable-targets.ts';
 import { NEVER_ABORTED } from '../../lib/abort.ts';
 import { indexBy, sum, unique } from '../../lib/collections.ts';
 import { OperatorError } from '../../lib/errors.ts';
@@ -35,7 +35,7 @@ export interface Inventory extends ClusterStatus {
   readonly proxmoxTime: number;
   /** The running migrate tasks of all users in the cluster. */
   readonly runningMigrations: readonly RunningMigration[];
-  /** The running and the recent migrations of all users. Cooldowns, departures and closed nodes follow from them. */
+  /** The running and the recent migrations of all users. Cooldowns, departures and emptied nodes follow from them. */
   readonly listedMigrations: readonly ListedMigration[];
   /** The busy nodes for which `listedMigrations` may be incomplete. */
   readonly taskReadFailures: DroppedTasks['failures'];
@@ -135,7 +135,7 @@ export async function readInventory(
   const bulkShutdown = findBulkShutdown(reads.tasks, nodes);
   return {
     cluster: {
-      ...closeNodes({ nodes }, 'Hold', ({ name }) => whyHeld(name, pools)),
+      ...withNoGuestsReason({ nodes }, 'Hold', ({ name }) => whyHeld(name, pools)),
       guests,
       unreadable,
       incoming: incomingMemory(migrations, nodes, guests),

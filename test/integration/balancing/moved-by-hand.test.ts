@@ -64,7 +64,7 @@ describe('after an admin has moved a guest, a policy', () => {
     expect(world.policy().departures).to.containSubset([{ vmid: 300, node: 'pve3' }]);
   });
 
-  it('names the local disks before the closed node if an emptier node is open', async () => {
+  it('names the local disks before the unavailable target if an emptier node accepts guests', async () => {
     const world = await open(withFullNode({ ...OLD, ...ON_ZFS }));
     moveByHand(world.simulator, 250, 'pve3');
     world.balance({ strategy: 'Cslb' });
@@ -123,7 +123,7 @@ describe('after an admin has moved a guest, the commands', () => {
       control.runTask({ node: 'pve2', type: 'migrateall', id: '', user: 'root@pam', durationMs: HOUR_MS }),
   };
   for (const [cause, close] of Object.entries(closings)) {
-    it(`blame the local disks, and not a node that ${cause} has closed`, async () => {
+    it(`blame the local disks, and not a node that accepts no guests after ${cause}`, async () => {
       const lab = await start([
         ...guestsOn(vm, [6, 3, 0], { ...OLD, ...ON_ZFS }),
         vm(250, 'pve2', 1, { ...OLD, ...ON_ZFS }),

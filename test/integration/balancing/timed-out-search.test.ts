@@ -81,7 +81,7 @@ describe('an operator whose every search times out', () => {
     expect(await world.searchesIn(8)).to.equal(1);
   });
 
-  it('does not search at each interval for what a closed node would change', async () => {
+  it('does not search at each interval for what an unavailable target would change', async () => {
     const world = await start(twoNodesWith(24, 24, 24));
     world.proxmox.control.runTask({
       node: 'pve2',

@@ -74,7 +74,7 @@ describe('the commands, beside a stopped guest', () => {
     { at: '610m', value: '23Gi' },
     { at: '615m', value: '512Mi' },
   ];
-  for (const [use, memory, isClosed] of [
+  for (const [use, memory, isCommitted] of [
     ['512Mi', '512Mi', false],
     ['23Gi', '23Gi', true],
     ['a peak of 23Gi for five minutes', { steps }, true],
@@ -89,7 +89,7 @@ describe('the commands, beside a stopped guest', () => {
       await lab.advance(26 * 60 * MINUTE_MS);
       lab.simulator.control.setGuestStatus(100, 'stopped');
       await lab.advance(5 * MINUTE_MS);
-      expect(await commitsMemory(lab)).to.deep.equal([isClosed, isClosed, isClosed]);
+      expect(await commitsMemory(lab)).to.deep.equal([isCommitted, isCommitted, isCommitted]);
     });
   }
 

@@ -138,7 +138,13 @@ describe('the history of stopped guests', function () {
     async function plan(tolerance: string, status = {}) {
       const loaded = await readSnapshot(file, recordedIo());
       const spec = policySpec({ mode: 'Approve', strategy: 'Optimize', tolerance });
-      const request = { spec, status, others: NO_OTHER_MIGRATIONS, closures: [], isRequested: false };
+      const request = {
+        spec,
+        status,
+        others: NO_OTHER_MIGRATIONS,
+        unavailableTargets: [],
+        isRequested: false,
+      };
       return await planPolicy(planningFor(loaded), { ...request, inventory: loaded.inventory }, {});
     }
     const waiting = planStatusFields((await plan('20%')).plan, '1-waiting', '2026-01-01T00:00:00Z');

@@ -192,9 +192,9 @@ describe('when a target panics between two runs, cslb balance', () => {
     const [, command = ''] = /`cslb (balance [^`]*)`/.exec(stderr) ?? [];
     expect((await run(lab, command.split(' '))).code).to.equal(0);
     await lab.advance(3_600_000);
-    const closed = await run(lab);
-    expect(closed.code).to.equal(0);
-    expect(closed.stdout.replaceAll(/\s+/g, ' '))
+    const laterRun = await run(lab);
+    expect(laterRun.code).to.equal(0);
+    expect(laterRun.stdout.replaceAll(/\s+/g, ' '))
       .to.contain('to end that, reboot the node after its repair')
       .and.not.contain('retry-nodes');
 

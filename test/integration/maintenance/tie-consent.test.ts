@@ -228,7 +228,7 @@ describe('consent to a maintenance:', function () {
     }
   });
 
-  it('a stall for lack of room names the tie that closes a node with room', async () => {
+  it('a stall for lack of room names the tie that rules out a node with room', async () => {
     const large = { demand: { cpu: 0.1, memory: '39Gi' } };
     const scenario = ordinaryCluster(
       [vm(100, 'pve1', 40, large), vm(200, 'pve2', 40, large)],

@@ -58,7 +58,7 @@ export function createHarmWatch({
   const oracle = createHarmOracle(cluster, clock.now);
   /** When the admin next tends to each listed guest, by VMID. */
   const visits = new Map<number, number>();
-  let closedSince: number | undefined;
+  let avoidedSince: number | undefined;
   let [nextLook, unattendedUntil, unreadableUntil] = [0, 0, 0];
 
   const policies = () => api.all<StoredPolicy>('BalancePolicy');
@@ -96,14 +96,14 @@ export function createHarmWatch({
   }
 
   /** The admin opens a node that has harmed two guests or has gone down, once those guests are dealt with. */
-  function reopenNodes(): void {
+  function retryNodes(): void {
     const incidents = clusters().flatMap(({ status }) => status?.incidents ?? []);
-    const isClosed = incidents.some(
+    const isAvoided = incidents.some(
       (one) => one.nodeWentDown || incidents.some((other) => other !== one && other.node === one.node),
     );
-    closedSince = isClosed ? (closedSince ?? clock.now()) : undefined;
-    if (closedSince === undefined || clock.now() - closedSince < ADMIN_COMES_AFTER_MS) return;
-    closedSince = undefined;
+    avoidedSince = isAvoided ? (avoidedSince ?? clock.now()) : undefined;
+    if (avoidedSince === undefined || clock.now() - avoidedSince < ADMIN_COMES_AFTER_MS) return;
+    avoidedSince = undefined;
     for (const { metadata, ...rest } of [...policies(), ...maintenances()]) {
       const annotations = { ...metadata.annotations, [RETRY_NODES]: String(clock.now()) };
       api.put({ ...rest, metadata: { ...metadata, annotations } });
@@ -150,7 +150,7 @@ export function createHarmWatch({
         if (!visits.has(vmid)) visits.set(vmid, now + ADMIN_COMES_AFTER_MS);
       }
       visitGuests();
-      if (harmedVmids.length === 0) reopenNodes();
+      if (harmedVmids.length === 0) retryNodes();
       return moment;
     },
     note(event) {

@@ -82,20 +82,20 @@ describe('the first request of cslb reboot', () => {
     return requestsOf(proxmox)[0];
   }
 
-  for (const [closed, open] of [
+  for (const [avoidedNode, open] of [
     ['pve3', 'pve6'],
     ['pve6', 'pve3'],
   ] as const) {
-    const closures: Readonly<Record<string, (reboot: Reboot) => unknown>> = {
+    const situations: Readonly<Record<string, (reboot: Reboot) => unknown>> = {
       'the state lists it as failing': ({ proxmox, store }) =>
-        store.write(stateFileText(proxmox, failingTarget(proxmox, closed))),
+        store.write(stateFileText(proxmox, failingTarget(proxmox, avoidedNode))),
       'it has harmed two guests': ({ proxmox, store }) =>
-        store.write(stateFileText(proxmox, {}, incidents(proxmox, closed))),
+        store.write(stateFileText(proxmox, {}, incidents(proxmox, avoidedNode))),
     };
-    for (const [situation, close] of Object.entries(closures)) {
-      it(`avoids ${closed} if ${situation}`, async () => {
+    for (const [situation, arrange] of Object.entries(situations)) {
+      it(`avoids ${avoidedNode} if ${situation}`, async () => {
         const reboot = killableReboot();
-        await close(reboot);
+        await arrange(reboot);
         expect(await firstRequest(reboot)).to.equal(`302 pve5 ${open}`);
       });
     }

@@ -67,11 +67,15 @@ describe('after an admin has emptied a node, the operator', () => {
 
   for (const [outcome, node, expected] of [
     [
-      'names both obstacles if guests are bound and the only target is closed',
+      'names both obstacles if guests are bound and the only target accepts no guests',
       'pve4',
       /^pve4 receives no guests.* Opening it is not enough\. [^.]*cannot leave pve1/,
     ],
-    ['still names the true obstacle if only the busy node is closed', 'pve1', /^[^.]*cannot leave pve1/],
+    [
+      'still names the true obstacle if only the busy node accepts no guests',
+      'pve1',
+      /^[^.]*cannot leave pve1/,
+    ],
   ] as const) {
     it(outcome, async () => {
       const exclusions = { ...ONLY_FIRST.exclusions, vmids: [101, 102, 103, 104] };

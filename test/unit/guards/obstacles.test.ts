@@ -182,9 +182,9 @@ describe('an approved plan with an obstacle to its second migration', () => {
     });
   }
 
-  it('is dropped at once if its target is closed, as after failed migrations', async () => {
+  it('is dropped at once if its target accepts no guests, as after failed migrations', async () => {
     const { proxmox, run, dropped } = await afterFirstRequest();
-    showNode(proxmox, 'pve3', {}, { closedReason: 'receives no guests until later' });
+    showNode(proxmox, 'pve3', {}, { noGuestsReason: 'receives no guests until later' });
     await run(30);
     expect(dropped().join()).to.include('pve3 receives no guests');
   });

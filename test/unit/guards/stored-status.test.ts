@@ -145,7 +145,7 @@ describe('a policy', () => {
     expect(status().history?.[0]).to.include({ vmid: 101, outcome: 'Succeeded' });
   });
 
-  it('keeps a node closed that has harmed two guests, if nobody asks for a retry', async () => {
+  it('keeps guests off a node that has harmed two guests, if nobody asks for a retry', async () => {
     const { proxmox, remember, run } = byOperator();
     remember({}, incidents(proxmox, 'pve4'));
     expect(await run(1)).to.deep.equal(WITHOUT_PVE4);

@@ -26,7 +26,7 @@ export function buildFailoverModel(given: Cluster, settings: BalanceSettings, si
   // affect capacity.
   const unblocked: Cluster = {
     ...sized,
-    nodes: sized.nodes.map(({ closedReason: _, ...node }) => ({
+    nodes: sized.nodes.map(({ noGuestsReason: _, ...node }) => ({
       ...node,
       uptimeSeconds: Math.max(node.uptimeSeconds, TARGET_UPTIME_SECONDS),
     })),
@@ -112,7 +112,7 @@ const TEMPORARY_BLOCKS = [
   'activeTask',
   'backup',
   'dueBackup',
-  'closedTargets',
+  'unavailableTargets',
   'cooldownUntil',
   'startCooldownUntil',
   'hardToMigrateUntil',

@@ -113,7 +113,7 @@ function isOrdinary({ guest, companions }: Unit, index: ClusterIndex): boolean {
     companions.length === 0 &&
     (guest.ha === undefined || index.rulesOf(guest.vmid).length === 0) &&
     guest.replicationTargets === undefined &&
-    guest.closedTargets === undefined &&
+    guest.unavailableTargets === undefined &&
     !(index.settings.unknownCopies === 'Avoid' && hasUnsizedCopy(guest, index)) &&
     !index.requiredRulesOf(guest.vmid).some(confines)
   );

@@ -4,7 +4,7 @@ import { parseKey } from '../../../kubernetes/client/kubernetes-object.ts';
 import type { ReconcileContext, ReconcileResult } from '../../../kubernetes/runtime/controller.ts';
 import { followMigrations } from '../../../migrations/follow-migrations.ts';
 import { statisticsDelayMs } from '../../../migrations/outcome/settled-statistics.ts';
-import { withReopenedNodes } from '../../../migrations/record/node-trust.ts';
+import { withRetriedNodes } from '../../../migrations/record/node-trust.ts';
 import { continueRun } from '../../../migrations/run/continue-run.ts';
 import { isBusy } from '../../../migrations/run/run.ts';
 import { acquireClusterAndAdopt } from '../../../policy/evaluation/adopt-migrations.ts';
@@ -106,13 +106,13 @@ async function runSteps(context: PolicyContext): Promise<ReconcileResult> {
   return { kind: 'RequeueAfter', milliseconds: Math.max(1_000, msUntilNextCheck(context)) };
 }
 
-/** Completes the waiting plan, keeps the record of harmed guests, and reopens nodes if a user asks. */
+/** Completes the waiting plan, keeps the record of harmed guests, and retries nodes if a user asks. */
 async function updateRecords(context: PolicyContext): Promise<undefined> {
   const { record, harmKeeper, notReady, guestWatch } = context;
   await backfillSpecDigest(record);
   await recordApproval(record, context.clock.now());
   if (!notReady) await harmKeeper.keep(context, clusterKeyOf(record.object), record, POLICY_LIMITS);
-  if (isRetryRequested(record.policy)) await guestWatch.store(withReopenedNodes);
+  if (isRetryRequested(record.policy)) await guestWatch.store(withRetriedNodes);
 }
 
 async function trackAndStartMigrations(context: PolicyContext): Promise<undefined> {

@@ -112,7 +112,7 @@ describe('the room for a container', () => {
     ['it is new, and another node is out of CPU', true, [...OUT_OF_CPU, idle], isNew],
     ['another node is out of memory', true, [ballast(100, 85), vm(101, 10), idle], peakOf(201, 92)],
   ] as const) {
-    it(`${isOpen ? 'lets a guest onto' : 'closes'} its node if ${situation}`, () => {
+    it(`${isOpen ? 'lets a guest onto' : 'keeps guests off'} its node if ${situation}`, () => {
       const cluster = steadyNodes(guests, { roomFacts: { ...roomFacts, ...facts } });
       expect(movesOf(cluster)).to.deep.equal(isOpen ? ['101 pve2'] : []);
     });

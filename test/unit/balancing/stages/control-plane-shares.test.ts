@@ -75,9 +75,12 @@ for (const strategy of ['Cslb', 'Optimize']) {
     it('leave no share to an offline, excluded or drained host', () => {
       const guests = hostsWith([5, 1, 0]);
       expect(balance(hostsWith([5, 1]), spec, withThirdOffline).counts).to.deep.equal([3, 3, 0]);
-      for (const closed of [{ exclusions: { nodes: ['pve3'] } }, { placement: { drainNodes: ['pve3'] } }]) {
-        if (strategy === 'Cslb' && 'placement' in closed) continue;
-        expect(balance(guests, { ...spec, ...closed }).counts).to.deep.equal([3, 3, 0]);
+      for (const exclusion of [
+        { exclusions: { nodes: ['pve3'] } },
+        { placement: { drainNodes: ['pve3'] } },
+      ]) {
+        if (strategy === 'Cslb' && 'placement' in exclusion) continue;
+        expect(balance(guests, { ...spec, ...exclusion }).counts).to.deep.equal([3, 3, 0]);
       }
     });
 

@@ -74,10 +74,10 @@ describe('the relief that Cslb shares with Optimize', () => {
     );
   });
 
-  it('moves no guest in its cooldown, and none to a closed node', () => {
+  it('moves no guest in its cooldown, and none to a node that accepts no guests', () => {
     const cooling = guestsFor().with(3, vm(201, 8, 0, { cooldownUntil: '2026-01-05T12:00:00Z' }));
     const nodes = STRAINED.nodes.map((node) =>
-      node.name === 'pve2' ? { ...node, closedReason: 'is closed' } : node,
+      node.name === 'pve2' ? { ...node, noGuestsReason: 'accepts no guests' } : node,
     );
     expect(planWith(steadyNodes(cooling)).moves).to.deep.equal([]);
     expect(planWith({ ...STRAINED, nodes }).moves).to.deep.equal([]);

@@ -25,7 +25,7 @@ const cooling = (vmid: number, minutes: number, failures = 1) => ({
   failures,
 });
 /** Two failures close a target for 10 minutes, and three for 20. */
-const closed = (name: string, failures = 2) => ({ node: name, failures, since: inMinutes(0) });
+const failingTarget = (name: string, failures = 2) => ({ node: name, failures, since: inMinutes(0) });
 
 function contextOf(status: object, scratch: object = {}): MaintenanceContext {
   const record = { status, object: { spec: { timeouts: { drain: '2h' } }, status } };
@@ -55,38 +55,38 @@ describe("the next attempt of pve1's drain", () => {
     return whyAwaitingAttempt(contextOf(status), 'pve1', decision, NOW);
   }
 
-  const BOTH_CLOSED = [closed('pve2', 3), closed('pve3', 4)];
+  const BOTH_FAILING = [failingTarget('pve2', 3), failingTarget('pve3', 4)];
   const withoutTarget = (vmid: number) => ({ vmid, block: 'TargetUnavailable' });
   for (const [situation, status, given, minutes] of [
     ['its guest has failed', { cooldowns: [cooling(100, 5)] }, {}, 5],
     [
       'its guest and one target have failed',
-      { cooldowns: [cooling(100, 5)], failingTargets: [closed('pve2')] },
+      { cooldowns: [cooling(100, 5)], failingTargets: [failingTarget('pve2')] },
       {},
       5,
     ],
     [
       'its guest and all targets have failed',
-      { cooldowns: [cooling(100, 5)], failingTargets: BOTH_CLOSED },
+      { cooldowns: [cooling(100, 5)], failingTargets: BOTH_FAILING },
       {},
       20,
     ],
     [
       'its guest lacks a target that has failed',
-      { failingTargets: [closed('pve2')] },
+      { failingTargets: [failingTarget('pve2')] },
       { skipped: [withoutTarget(100)] },
       10,
     ],
     ['its guest cools down after a success', { cooldowns: [cooling(100, 5, 0)] }, {}, undefined],
     [
       'only another guest lacks a target',
-      { failingTargets: BOTH_CLOSED },
+      { failingTargets: BOTH_FAILING },
       { skipped: [withoutTarget(101)] },
       undefined,
     ],
     [
       'its guest is locked',
-      { failingTargets: BOTH_CLOSED },
+      { failingTargets: BOTH_FAILING },
       { skipped: [{ vmid: 100, block: 'Locked' }] },
       undefined,
     ],
@@ -155,8 +155,8 @@ describe('the second attempt of guests', () => {
 
 describe("other owners' failures after a retry", () => {
   it('count only if they are of another target, or newer', () => {
-    const retried = { ids: [], failingTargets: [closed('pve2')] };
-    const failingTargets = [closed('pve3'), { ...closed('pve2'), since: inMinutes(1) }];
+    const retried = { ids: [], failingTargets: [failingTarget('pve2')] };
+    const failingTargets = [failingTarget('pve3'), { ...failingTarget('pve2'), since: inMinutes(1) }];
     const others = {
       ...NO_OTHER_MIGRATIONS,
       failingTargets: [...retried.failingTargets, ...failingTargets],

@@ -146,8 +146,8 @@ describe("a preview's advice for a guest with a home node", () => {
       'migrate failback downtime',
     ],
     [
-      "a reboot if HA's target is closed for now",
-      { nodes: { pve2: { closedReason: 'is held by another maintenance' } } },
+      "a reboot if HA's target accepts no guests for now",
+      { nodes: { pve2: { noGuestsReason: 'is held by another maintenance' } } },
       'migrate failback downtime',
     ],
     [

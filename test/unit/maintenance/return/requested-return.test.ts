@@ -107,10 +107,10 @@ describe('the action Return', () => {
     expect(site.ready()).to.match(/^AwaitingNode: pve1 is not available/);
   });
 
-  it('does not wait for a node that is online but closed, if it has no guest to move', async () => {
+  it('does not wait for a node that is online but accepts no guests, if it has no guest to move', async () => {
     const site = returnWorld('Return', { status: { homes: [] } });
     showCluster(site.proxmox, withOffline('pve3'));
-    showNode(site.proxmox, 'pve1', {}, { closedReason: 'receives no guests' });
+    showNode(site.proxmox, 'pve1', {}, { noGuestsReason: 'receives no guests' });
     await site.complete();
     expect(site.result()).to.include('moves nothing');
   });
@@ -152,8 +152,8 @@ describe('the action Return', () => {
     expect(site.world.maintenance().status?.failingTargets).to.deep.equal(failingTargets.slice(1));
   });
 
-  const closeHome: Change = ({ proxmox }) =>
-    showNode(proxmox, 'pve1', {}, { closedReason: 'receives no guests' });
+  const makeHomeUnavailable: Change = ({ proxmox }) =>
+    showNode(proxmox, 'pve1', {}, { noGuestsReason: 'receives no guests' });
   for (const [situation, change, ready] of [
     [
       'its node is offline',
@@ -165,7 +165,7 @@ describe('the action Return', () => {
       ({ proxmox }) => showNode(proxmox, 'pve1', {}, { uptimeSeconds: 60 }),
       /^AwaitingNode: pve1 has just booted/,
     ],
-    ['its node is closed', closeHome, /^AwaitingNode: pve1 receives no guests/],
+    ['its node accepts no guests', makeHomeUnavailable, /^AwaitingNode: pve1 receives no guests/],
     [
       'it is suspended, although its node has a guest',
       ({ proxmox, edit }) => {

@@ -61,8 +61,8 @@ describe('describeKernels', () => {
 describe('withDefects', () => {
   const model = cluster({ nodes: [node('pve1'), node('pve2')] });
 
-  it('closes only the node with a defect', () =>
-    expect(withDefects(model, [reset()]).nodes.map(({ closedReason }) => closedReason)).to.deep.equal([
+  it('keeps guests off only the node with a defect', () =>
+    expect(withDefects(model, [reset()]).nodes.map(({ noGuestsReason }) => noGuestsReason)).to.deep.equal([
       'has reset itself since its reboot',
       undefined,
     ]));

@@ -37,7 +37,7 @@ interface Circumstances {
   readonly own?: Partial<OwnWork>;
 }
 
-/** Returns a function that evaluates at a minute, keeps the record, and says whether pve3 is closed. */
+/** Returns a function that evaluates at a minute, keeps the record, and says whether pve3 accepts no guests. */
 function evaluations() {
   let entries: Emptying['entries'] = [];
   return (
@@ -55,118 +55,131 @@ function evaluations() {
       { isRetried },
     );
     entries = found.entries;
-    return found.closures.some((closure) => closure.node === 'pve3');
+    return found.unavailableTargets.some((target) => target.node === 'pve3');
   };
 }
 
 describe('a node from which somebody else takes a guest', () => {
-  it('is closed during the migration, and opens if the migration fails', () => {
-    const isClosed = evaluations();
-    expect([isClosed(90, [moving(0)]), isClosed(91, [])]).to.deep.equal([true, false]);
+  it('accepts no guests during the migration, but does again if the migration fails', () => {
+    const acceptsNoGuests = evaluations();
+    expect([acceptsNoGuests(90, [moving(0)]), acceptsNoGuests(91, [])]).to.deep.equal([true, false]);
   });
 
-  it('stays closed for an hour after the last guest, although Proxmox no longer lists the tasks', () => {
-    const isClosed = evaluations();
-    isClosed(11, [moved(0), moved(10)]);
-    expect([isClosed(69, []), isClosed(70, [])]).to.deep.equal([true, false]);
+  it('still accepts no guests for an hour after the last guest, although Proxmox no longer lists the tasks', () => {
+    const acceptsNoGuests = evaluations();
+    acceptsNoGuests(11, [moved(0), moved(10)]);
+    expect([acceptsNoGuests(69, []), acceptsNoGuests(70, [])]).to.deep.equal([true, false]);
   });
 
-  it('stays closed after a time in which it could not be read', () => {
-    const isClosed = evaluations();
-    isClosed(10, [moved(0)], { pve3: { ...absentNode('pve3', 'Unknown'), uptimeSeconds: 60 } });
-    expect(isClosed(11, [])).to.equal(true);
+  it('still accepts no guests after a time in which it could not be read', () => {
+    const acceptsNoGuests = evaluations();
+    acceptsNoGuests(10, [moved(0)], { pve3: { ...absentNode('pve3', 'Unknown'), uptimeSeconds: 60 } });
+    expect(acceptsNoGuests(11, [])).to.equal(true);
   });
 
-  it('stays closed after an evaluation whose endpoint did not list the node', () => {
-    const isClosed = evaluations();
-    isClosed(1, [moved(0)]);
-    isClosed(10, [], { pve3: node('pve2'), guests: 0 });
-    expect(isClosed(11, [])).to.equal(true);
+  it('still accepts no guests after an evaluation whose endpoint did not list the node', () => {
+    const acceptsNoGuests = evaluations();
+    acceptsNoGuests(1, [moved(0)]);
+    acceptsNoGuests(10, [], { pve3: node('pve2'), guests: 0 });
+    expect(acceptsNoGuests(11, [])).to.equal(true);
   });
 
   for (const guests of [0, 1]) {
-    it(`closes each time that it has been refilled and is emptied again, with ${guests} left behind`, () => {
-      const isClosed = evaluations();
-      const closed = [0, 95, 190, 285].map((minute) => [
-        isClosed(minute + 1, [moved(minute)], { guests }),
-        isClosed(minute + 80, [moved(minute)], { guests: 5 }),
+    it(`accepts no guests each time that it has been refilled and is emptied again, with ${guests} left behind`, () => {
+      const acceptsNoGuests = evaluations();
+      const verdicts = [0, 95, 190, 285].map((minute) => [
+        acceptsNoGuests(minute + 1, [moved(minute)], { guests }),
+        acceptsNoGuests(minute + 80, [moved(minute)], { guests: 5 }),
       ]);
-      expect(closed).to.deep.equal(closed.map(() => [true, false]));
+      expect(verdicts).to.deep.equal(verdicts.map(() => [true, false]));
     });
   }
 
-  it('closes again if only the task list shows the pause between two emptyings', () => {
-    const isClosed = evaluations();
-    isClosed(1, [moved(0)], { guests: 0 });
-    expect(isClosed(301, [moved(0), moved(300)], { guests: 0 })).to.equal(true);
+  it('accepts no guests again if only the task list shows the pause between two emptyings', () => {
+    const acceptsNoGuests = evaluations();
+    acceptsNoGuests(1, [moved(0)], { guests: 0 });
+    expect(acceptsNoGuests(301, [moved(0), moved(300)], { guests: 0 })).to.equal(true);
   });
 
-  it('opens with its next boot', () => {
-    const isClosed = evaluations();
-    const closed = [21, 19].map((minutes) => isClosed(20, [moved(0)], { pve3: upFor(minutes) }));
-    expect(closed).to.deep.equal([true, false]);
+  it('accepts guests again after its next boot', () => {
+    const acceptsNoGuests = evaluations();
+    const verdicts = [21, 19].map((minutes) => acceptsNoGuests(20, [moved(0)], { pve3: upFor(minutes) }));
+    expect(verdicts).to.deep.equal([true, false]);
   });
 
-  it('stays open after a retry, until the next guest leaves', () => {
-    const isClosed = evaluations();
-    expect(isClosed(1, [moved(0)], { isRetried: true })).to.equal(false);
-    expect([isClosed(2, [moved(0)]), isClosed(4, [moved(0), moved(3)])]).to.deep.equal([false, true]);
+  it('still accepts guests after a retry, until the next guest leaves', () => {
+    const acceptsNoGuests = evaluations();
+    expect(acceptsNoGuests(1, [moved(0)], { isRetried: true })).to.equal(false);
+    expect([acceptsNoGuests(2, [moved(0)]), acceptsNoGuests(4, [moved(0), moved(3)])]).to.deep.equal([
+      false,
+      true,
+    ]);
   });
 
   for (const [outcome, arrival, expected] of [
-    ['opens if somebody moves a guest there', moved(6, 'joe@pve', 'pve1', 'pve3'), false],
-    ['stays closed if a guest has arrived earlier', moved(4, 'joe@pve', 'pve1', 'pve3'), true],
-    ['stays closed if a migration of ours arrives', moved(6, OUR_USER, 'pve1', 'pve3'), true],
+    ['accepts guests again if somebody moves a guest there', moved(6, 'joe@pve', 'pve1', 'pve3'), false],
+    ['still accepts no guests if a guest has arrived earlier', moved(4, 'joe@pve', 'pve1', 'pve3'), true],
+    ['still accepts no guests if a migration of ours arrives', moved(6, OUR_USER, 'pve1', 'pve3'), true],
   ] as const) {
     it(outcome, () => {
-      const isClosed = evaluations();
-      expect([isClosed(7, [moved(5), arrival]), isClosed(8, [moved(5)])]).to.deep.equal([expected, expected]);
+      const acceptsNoGuests = evaluations();
+      expect([acceptsNoGuests(7, [moved(5), arrival]), acceptsNoGuests(8, [moved(5)])]).to.deep.equal([
+        expected,
+        expected,
+      ]);
     });
   }
 });
 
 describe('a node from which a tool takes guests all day', () => {
   function afterFiveHours() {
-    const isClosed = evaluations();
+    const acceptsNoGuests = evaluations();
     const minutes = Array.from({ length: 11 }, (_, index) => index * 30);
     return {
-      isClosed,
+      acceptsNoGuests,
       open: minutes.filter(
-        (minute) => !isClosed(minute, [moved(minute), moving(minute)], { guests: minute === 0 ? 2 : 3 }),
+        (minute) =>
+          !acceptsNoGuests(minute, [moved(minute), moving(minute)], { guests: minute === 0 ? 2 : 3 }),
       ),
     };
   }
 
-  it('opens within four hours, and stays open', () => {
+  it('accepts guests again within four hours, and goes on doing so', () => {
     expect(afterFiveHours().open).to.deep.equal([210, 240, 270, 300]);
   });
 
-  it("closes for another user's migration", () => {
-    expect(afterFiveHours().isClosed(301, [moved(301, 'joe@pve')])).to.equal(true);
+  it("accepts no guests after another user's migration", () => {
+    expect(afterFiveHours().acceptsNoGuests(301, [moved(301, 'joe@pve')])).to.equal(true);
   });
 
-  it('closes if it has fewer guests than ever, as during a slow evacuation', () => {
-    expect(afterFiveHours().isClosed(301, [moved(301)], { guests: 1 })).to.equal(true);
+  it('accepts no guests if it has fewer guests than ever, as during a slow evacuation', () => {
+    expect(afterFiveHours().acceptsNoGuests(301, [moved(301)], { guests: 1 })).to.equal(true);
   });
 
-  it('closes again after the tool has paused for two hours', () => {
-    const { isClosed } = afterFiveHours();
-    expect([isClosed(420, [moved(300)]), isClosed(421, [moved(421)])]).to.deep.equal([false, true]);
+  it('accepts no guests again after the tool has paused for two hours', () => {
+    const { acceptsNoGuests } = afterFiveHours();
+    expect([acceptsNoGuests(420, [moved(300)]), acceptsNoGuests(421, [moved(421)])]).to.deep.equal([
+      false,
+      true,
+    ]);
   });
 
-  it('opens although the task list also shows an earlier series', () => {
-    const isClosed = evaluations();
+  it('accepts guests again although the task list also shows an earlier series', () => {
+    const acceptsNoGuests = evaluations();
     const moves = [moved(-300)];
-    const closed = [0, 90, 180].map((minute) => {
+    const verdicts = [0, 90, 180].map((minute) => {
       moves.push(moved(minute));
-      return isClosed(minute, moves);
+      return acceptsNoGuests(minute, moves);
     });
-    expect(closed).to.deep.equal([true, true, false]);
+    expect(verdicts).to.deep.equal([true, true, false]);
   });
 
-  it('is open for the second of two daily runs', () => {
-    const isClosed = evaluations();
-    expect([isClosed(1, [moved(0)]), isClosed(1_441, [moved(1_440)])]).to.deep.equal([true, false]);
+  it('accepts guests for the second of two daily runs', () => {
+    const acceptsNoGuests = evaluations();
+    expect([acceptsNoGuests(1, [moved(0)]), acceptsNoGuests(1_441, [moved(1_440)])]).to.deep.equal([
+      true,
+      false,
+    ]);
   });
 });
 
@@ -179,19 +192,19 @@ describe('the source of a migration', () => {
   const afterLargeDrain = { user: 'root@pam', status: { departures } };
 
   for (const [outcome, move, own, expected] of [
-    ['stays open if our user has asked for it', moved(10, OUR_USER), {}, false],
-    ["stays open if another owner's history lists it", moved(10), { others }, false],
-    ['closes if that history lists only an earlier migration', moved(15), { others }, true],
-    ['stays open if we have recorded it as root', moved(10, 'root@pam'), asRoot, false],
-    ['closes if we work as root, but have not recorded it', moved(15, 'root@pam'), asRoot, true],
+    ['still accepts guests if our user has asked for it', moved(10, OUR_USER), {}, false],
+    ["still accepts guests if another owner's history lists it", moved(10), { others }, false],
+    ['accepts no guests if that history lists only an earlier migration', moved(15), { others }, true],
+    ['still accepts guests if we have recorded it as root', moved(10, 'root@pam'), asRoot, false],
+    ['accepts no guests if we work as root, but have not recorded it', moved(15, 'root@pam'), asRoot, true],
     [
-      'stays open if our record as root is full of later migrations',
+      'still accepts guests if our record as root is full of later migrations',
       moved(5, 'root@pam'),
       afterLargeDrain,
       false,
     ],
     [
-      'closes if our record as root is full of earlier migrations',
+      'accepts no guests if our record as root is full of earlier migrations',
       moved(15, 'root@pam'),
       afterLargeDrain,
       true,

@@ -76,26 +76,26 @@ describe('pve3, which is avoided for 40 minutes after failed migrations from pve
     guests: [guest(100, 'pve1'), guest(200, 'pve2')],
   });
 
-  for (const [title, minute, untried, closedToAll, closedToGuests] of [
-    ['stays closed to all if no other node needs relief', 11, [], ['pve3'], [undefined, undefined]],
+  for (const [title, minute, untried, unavailableToAll, unavailableToGuests] of [
+    ['stays unavailable to all if no other node needs relief', 11, [], ['pve3'], [undefined, undefined]],
     [
-      'is closed to all for ten minutes although pve2 needs relief',
+      'is unavailable to all for ten minutes although pve2 needs relief',
       9,
       ['pve2'],
       ['pve3'],
       [undefined, undefined],
     ],
-    ['then opens only to the guests of pve2', 11, ['pve2'], [], [['pve3'], undefined]],
-    ['opens to all guests afterwards', 41, ['pve2'], [], [undefined, undefined]],
+    ['then accepts only the guests of pve2', 11, ['pve2'], [], [['pve3'], undefined]],
+    ['accepts all guests afterwards', 41, ['pve2'], [], [undefined, undefined]],
   ] as const) {
     it(title, () => {
       const { nodes, guests } = withFailingTargets(model, failingTargets, NOW + minute * MINUTE_MS, untried);
-      expect(nodes.filter(({ closedReason }) => closedReason).map(({ name }) => name)).to.deep.equal(
-        closedToAll,
+      expect(nodes.filter(({ noGuestsReason }) => noGuestsReason).map(({ name }) => name)).to.deep.equal(
+        unavailableToAll,
       );
-      expect(guests.map(({ closedTargets }) => closedTargets?.map(({ node }) => node))).to.deep.equal(
-        closedToGuests,
-      );
+      expect(
+        guests.map(({ unavailableTargets }) => unavailableTargets?.map(({ node }) => node)),
+      ).to.deep.equal(unavailableToGuests);
     });
   }
 });

@@ -27,7 +27,7 @@ async function recordsOf(tasks: readonly object[], unreadVmids: readonly number[
 }
 
 describe("a policy's records of the task list", () => {
-  for (const [kind, isManaged, closedNodes] of [
+  for (const [kind, isManaged, emptiedCount] of [
     ["HA's own move", true, 0],
     ["root's move of a plain guest", false, 1],
   ] as const) {
@@ -43,7 +43,7 @@ describe("a policy's records of the task list", () => {
       );
 
       expect(records).to.deep.equal(await recordsOf(tasks));
-      expect(records.emptiedNodes).to.have.lengthOf(closedNodes);
+      expect(records.emptiedNodes).to.have.lengthOf(emptiedCount);
     });
   }
 

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { closeNodes } from '../../../../src/balancing/model/closed-nodes.ts';
+import { withNoGuestsReason } from '../../../../src/balancing/model/unavailable-targets.ts';
 import { NO_OTHER_MIGRATIONS } from '../../../../src/migrations/migration-context.ts';
 import { continueRun } from '../../../../src/migrations/run/continue-run.ts';
 import { node } from '../../../support/balancing/cluster-model.ts';
@@ -31,12 +31,12 @@ describe('the preflight check of a guest for which its owner and another mainten
 });
 
 describe('a node with two causes that close it', () => {
-  type Cause = Parameters<typeof closeNodes>[1];
+  type Cause = Parameters<typeof withNoGuestsReason>[1];
 
-  /** Closes a node twice. Each cause's message is its name. */
+  /** Marks a node twice. Each cause's message is its name. */
   function messageAfter(first: Cause, second: Cause): string | undefined {
-    const closed = closeNodes({ nodes: [node('pve1')] }, first, () => first);
-    return closeNodes(closed, second, () => second).nodes[0]?.closedReason;
+    const markedCluster = withNoGuestsReason({ nodes: [node('pve1')] }, first, () => first);
+    return withNoGuestsReason(markedCluster, second, () => second).nodes[0]?.noGuestsReason;
   }
 
   for (const { shown, hidden } of [
@@ -46,7 +46,7 @@ describe('a node with two causes that close it', () => {
     { shown: 'Harm', hidden: 'Hold' },
     { shown: 'Hold', hidden: 'EmptiedOrOftenOff' },
   ] as const) {
-    it(`gets the message of ${shown} rather than ${hidden}, whichever closes it first`, () => {
+    it(`gets the message of ${shown} rather than ${hidden}, whichever comes first`, () => {
       expect(messageAfter(shown, hidden)).to.equal(shown);
       expect(messageAfter(hidden, shown)).to.equal(shown);
     });

@@ -100,11 +100,11 @@ describe('a look after a failed migration', () => {
       expect(harmedGuests).to.deep.equal(expected);
     });
 
-  it('closes a target that has reset', async () => {
+  it('keeps guests off a target that has reset', async () => {
     const record = await recordAfter(RESET);
     expect(record.incidents).to.deep.equal([incident({ vmid: 101, time: timeAt(60), ...LOST })]);
     const [target] = withHarmfulNodes(inventoryAt(90, { pve2: 60 }), record).cluster.nodes;
-    expect(target?.closedReason).to.contain('it went down during a migration to it (guest 101)');
+    expect(target?.noGuestsReason).to.contain('it went down during a migration to it (guest 101)');
   });
 
   const BY_USER = { ...STOPPED, causes: { pve1: 'Intended' } } as const;

@@ -5,7 +5,7 @@ import {
   withIncident,
   withPassedWatch,
   withProof,
-  withReopenedNodes,
+  withRetriedNodes,
 } from '../../../../src/migrations/record/node-trust.ts';
 import type { WatchRecord } from '../../../../src/migrations/record/watch-record.ts';
 import {
@@ -121,9 +121,9 @@ describe('withHarmfulNodes', () => {
   const TWO = { incidents: [incident(), incident({ vmid: 99 })] };
   const WENT_DOWN = { incidents: [incident({ nodeWentDown: true, time: timeAt(-3_600) })] };
   const ACCEPTED = { harmedGuests: [harmed({ harmTime: timeAt(-1_000), acceptedTime: timeAt(0) })] };
-  const closedReasons = (record: WatchRecord, uptime = LONG_AGO) =>
+  const noGuestsReasons = (record: WatchRecord, uptime = LONG_AGO) =>
     withHarmfulNodes(inventoryAt(0, { pve1: LONG_AGO, pve2: uptime }), record).cluster.nodes.flatMap(
-      ({ name, closedReason }) => (closedReason ? [`${name} ${closedReason}`] : []),
+      ({ name, noGuestsReason }) => (noGuestsReason ? [`${name} ${noGuestsReason}`] : []),
     );
 
   for (const [title, record, uptime, cause] of [
@@ -131,13 +131,13 @@ describe('withHarmfulNodes', () => {
     ['a panic, despite its own boot 30 minutes later', WENT_DOWN, 1_800, /^pve2 .* went down .*\(100\)/],
     ['an accepted guest', ACCEPTED, LONG_AGO, /^pve2 .* guest 101 was harmed there/],
   ] as const) {
-    it(`closes a node with ${title}`, () => {
-      expect(closedReasons(record, uptime)).to.have.lengthOf(1);
-      expect(closedReasons(record, uptime)[0]).to.match(cause);
+    it(`keeps guests off a node with ${title}`, () => {
+      expect(noGuestsReasons(record, uptime)).to.have.lengthOf(1);
+      expect(noGuestsReasons(record, uptime)[0]).to.match(cause);
     });
-    it(`opens a node with ${title.split(',')[0]} after a later boot, or after withReopenedNodes`, () => {
-      expect(closedReasons(record, 999)).to.deep.equal([]);
-      expect(closedReasons(withReopenedNodes(record))).to.deep.equal([]);
+    it(`opens a node with ${title.split(',')[0]} after a later boot, or after withRetriedNodes`, () => {
+      expect(noGuestsReasons(record, 999)).to.deep.equal([]);
+      expect(noGuestsReasons(withRetriedNodes(record))).to.deep.equal([]);
     });
   }
 
@@ -145,9 +145,9 @@ describe('withHarmfulNodes', () => {
     [false, 1],
     [true, 0],
   ] as const)
-    it(`${count ? 'closes' : 'leaves open'} a node that has harmed a container and then a VM, if ${count ? 'no' : 'a'} VM has passed between them`, () => {
+    it(`${count ? 'keeps guests off' : 'lets guests onto'} a node that has harmed a container and then a VM, if ${count ? 'no' : 'a'} VM has passed between them`, () => {
       const incidents = [incident({ type: 'lxc', otherTypePassed }), incident({ vmid: 99 })];
-      expect(closedReasons({ incidents })).to.have.lengthOf(count);
+      expect(noGuestsReasons({ incidents })).to.have.lengthOf(count);
     });
 
   for (const [title, record, seconds, retryPhrase, remedy] of [
@@ -164,17 +164,17 @@ describe('withHarmfulNodes', () => {
   ] as const)
     it(title, () => {
       const { cluster } = withHarmfulNodes(inventoryAt(seconds, { pve2: LONG_AGO }), record, retryPhrase);
-      expect(cluster.nodes[0]?.closedReason?.slice(-remedy.length)).to.equal(remedy);
+      expect(cluster.nodes[0]?.noGuestsReason?.slice(-remedy.length)).to.equal(remedy);
     });
 
   it('leaves a node with one incident open', () =>
-    expect(closedReasons({ incidents: [incident()] })).to.deep.equal([]));
+    expect(noGuestsReasons({ incidents: [incident()] })).to.deep.equal([]));
 });
 
-describe('withReopenedNodes', () => {
+describe('withRetriedNodes', () => {
   it("keeps the open harm, and each node's last incident", () => {
     const incidents = [incident(), incident({ vmid: 99, nodeWentDown: true })];
-    expect(withReopenedNodes({ incidents, harmedGuests: [harmed()] })).to.deep.equal({
+    expect(withRetriedNodes({ incidents, harmedGuests: [harmed()] })).to.deep.equal({
       harmedGuests: [harmed()],
       incidents: [incident({ vmid: 99 })],
     });

@@ -91,8 +91,8 @@ describe('withAcceptance at second 100', () => {
       60,
       [harmed({ acceptedTime: timeAt(70) })],
     ],
-    ['drops a guest on its source, which closes no node', { node: 'pve1' }, 60, []],
-    ['drops a locked guest, which closes no node', { state: 'Locked' }, 60, []],
+    ['drops a guest on its source, which counts against no node', { node: 'pve1' }, 60, []],
+    ['drops a locked guest, which counts against no node', { state: 'Locked' }, 60, []],
   ] as const)
     it(title, () => expect(accepted(changes, until)).to.deep.equal(expected));
 

@@ -10,7 +10,7 @@ import {
 } from '../../../support/policies/reported-findings.ts';
 
 const FAILURE = 'The migration of 100 web to pve2 has failed. No space left on device.';
-const CLOSED = 'pve2 receives no guests until later.';
+const NO_GUESTS = 'pve2 receives no guests until later.';
 const RETRY = 'Once the cause is fixed, run `retry`.';
 const PAUSE = '3 migrations have failed, so the policy pauses until 2026-01-04T00:10:00Z.';
 
@@ -37,8 +37,8 @@ const OTHER_IMPASSE = { impasse: { cause: 'Guest 101 has a device.', remedy: 'Re
 const afterFailures = (given: Evaluated = {}) =>
   reported({
     made: EXHAUSTED,
-    plan: { impasse: { cause: 'Guests could leave pve1.', remedy: 'Wait.', closedNode: 'pve2' } },
-    cluster: { nodes: [node('pve1'), { ...node('pve2'), closedReason: 'receives no guests until later' }] },
+    plan: { impasse: { cause: 'Guests could leave pve1.', remedy: 'Wait.', awaitedTarget: 'pve2' } },
+    cluster: { nodes: [node('pve1'), { ...node('pve2'), noGuestsReason: 'receives no guests until later' }] },
     activity: { kind: 'Acting' },
     before,
     ...given,
@@ -46,7 +46,7 @@ const afterFailures = (given: Evaluated = {}) =>
 
 describe('Ready after failed migrations', () => {
   it('has the failure, the end of the wait and the retry if only a target is in its backoff', () => {
-    expect(afterFailures().ready).to.equal(`${FAILURE} ${CLOSED} ${RETRY}`);
+    expect(afterFailures().ready).to.equal(`${FAILURE} ${NO_GUESTS} ${RETRY}`);
   });
 
   it("has neither a target's deadline nor another remedy while the policy pauses", () => {
@@ -58,7 +58,7 @@ describe('Ready after failed migrations', () => {
     const { ready } = afterFailures({ activity: { kind: 'CoolingDown', until }, before: RESTING });
     expect(ready)
       .to.include(`The first may migrate at ${formatTime(until)}. ${RETRY}`)
-      .and.not.include(CLOSED);
+      .and.not.include(NO_GUESTS);
   });
 
   it('still names a full node and an unfinished drain', () => {
@@ -72,7 +72,7 @@ describe('Ready after failed migrations', () => {
 
   it('names the retry if a guest and its only target are both in a backoff', () => {
     expect(afterFailures({ plan: OTHER_IMPASSE, before: RESTING }).ready).to.equal(
-      `${FAILURE} ${CLOSED} ${RETRY}`,
+      `${FAILURE} ${NO_GUESTS} ${RETRY}`,
     );
   });
 
@@ -87,7 +87,11 @@ describe('Ready after failed migrations', () => {
   });
 
   for (const [situation, given, opening] of [
-    ['no guest could go to the closed target', { plan: OTHER_IMPASSE }, 'Guest 101 has a device. Remove it.'],
+    [
+      'no guest could go to the unavailable target',
+      { plan: OTHER_IMPASSE },
+      'Guest 101 has a device. Remove it.',
+    ],
     [
       'the backoffs end before the next window',
       { activity: { kind: 'OutsideWindow', opens: until + 1 }, before: RESTING },
@@ -122,7 +126,7 @@ describe('the backoffs that hold up a plan', () => {
   const CASES: readonly (readonly [string, Evaluated, readonly string[]])[] = [
     ['the failed guest is the one that could help', COOLING, [FAILURE, RETRY]],
     ['a command waits for the failed guest', { ...COOLING, runner: 'Command' }, [FAILURE, YOURSELF]],
-    ['a command waits only for a target', { runner: 'Command' }, [FAILURE, CLOSED, '--retry-nodes']],
+    ['a command waits only for a target', { runner: 'Command' }, [FAILURE, NO_GUESTS, '--retry-nodes']],
     [
       'the guest that could help cools down after a success',
       {
@@ -132,9 +136,9 @@ describe('the backoffs that hold up a plan', () => {
       [],
     ],
     [
-      'the guests that could help cool down, and a target is closed',
+      'the guests that could help cool down, and a target accepts no guests',
       { ...COOLING, before },
-      [FAILURE, CLOSED, RETRY],
+      [FAILURE, NO_GUESTS, RETRY],
     ],
     ['a guest has failed, but could not help anyway', { plan: OTHER_IMPASSE, before: GUEST_ONLY }, []],
     ['a full node gets no relief', { plan: UNRELIEVED, before: GUEST_ONLY }, [FAILURE, RETRY]],
@@ -149,9 +153,9 @@ describe('the backoffs that hold up a plan', () => {
     ['an exchange is avoided for the failed target', avoiding(101, 'pve2'), [FAILURE, RETRY]],
     ["an exchange is avoided for another owner's failure", avoiding(101, 'pve3'), []],
     [
-      'the closed target is needed, and only a guest with another target has failed',
+      'the unavailable target is needed, and only a guest with another target has failed',
       { before: { ...RESTING, history: [{ ...before.history[0], target: 'pve3' }] } },
-      ['to pve3 has failed', CLOSED, RETRY],
+      ['to pve3 has failed', NO_GUESTS, RETRY],
     ],
   ];
   for (const [situation, given, parts] of CASES) {
@@ -164,14 +168,14 @@ describe('the backoffs that hold up a plan', () => {
   }
 
   it('do not take the warning about a node that is often powered off into the way out', () => {
-    const nodes = [{ ...node('pve1'), closedReason: 'is often off' }];
+    const nodes = [{ ...node('pve1'), noGuestsReason: 'is often off' }];
     expect(afterFailures({ cluster: { nodes } }).status.evaluation?.summary).to.equal(`${FAILURE} ${RETRY}`);
   });
 });
 
 describe('the texts for the views, after failed migrations,', () => {
   it('have the failure and the retry in the summary, and not among the warnings', () => {
-    const nodes = [{ ...node('pve1'), closedReason: 'is often off' }];
+    const nodes = [{ ...node('pve1'), noGuestsReason: 'is often off' }];
     expect(afterFailures({ activity: PAUSED, cluster: { nodes } }).status.evaluation).to.deep.include({
       summary: `${FAILURE} ${PAUSE} ${RETRY}`,
       warnings: ['pve1 is often off.'],

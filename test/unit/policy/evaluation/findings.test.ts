@@ -21,7 +21,9 @@ import {
 const ACTING = { kind: 'Acting' } as const;
 const CONFLICT = { kind: 'Conflict', subject: "rule 'db'", reason: 'contradicts itself' } as const;
 const UNMATCHED = { kind: 'Unmatched', subject: 'tags', reason: 'matches no guest' } as const;
-const CLOSED = { nodes: [node('pve1'), { ...node('pve2'), closedReason: 'is closed for an hour' }] };
+const UNAVAILABLE = {
+  nodes: [node('pve1'), { ...node('pve2'), noGuestsReason: 'accepts no guests for an hour' }],
+};
 const STORED = { id: '1-old', migrationCount: 1, migrations: MOVING.plan.migrations };
 const KEPT = { ...STORED, keptUntil: formatTime(NOW) };
 
@@ -63,8 +65,8 @@ describe('status.evaluation', () => {
   });
 
   it('has the texts of a plan that waits, but not of a plan that starts', () => {
-    expect(evaluation({ cluster: CLOSED })).to.include.keys('summary', 'remarks', 'warnings');
-    expect(evaluation({ cluster: CLOSED, activity: ACTING })).to.have.keys('result', 'imbalancedSince');
+    expect(evaluation({ cluster: UNAVAILABLE })).to.include.keys('summary', 'remarks', 'warnings');
+    expect(evaluation({ cluster: UNAVAILABLE, activity: ACTING })).to.have.keys('result', 'imbalancedSince');
   });
 });
 
@@ -117,10 +119,10 @@ describe("a policy's conditions", () => {
       [{ watch, activity: { kind: 'Watching', until: NOW } }],
     ],
     [
-      'pve2 is closed',
+      'pve2 accepts no guests',
       'a node that the impasse does not name',
-      [{ cluster: CLOSED }],
-      [{ cluster: CLOSED, plan: { impasse: { remedy: 'Wait.', closedNode: 'pve2' } } }],
+      [{ cluster: UNAVAILABLE }],
+      [{ cluster: UNAVAILABLE, plan: { impasse: { remedy: 'Wait.', awaitedTarget: 'pve2' } } }],
     ],
     ['matches no guest', 'the operator', [unmatched], [{ ...unmatched, runner: 'Command' }]],
   ] satisfies [string, string, Evaluated[], Evaluated[]][]) {

@@ -1,9 +1,9 @@
 import { expect } from 'chai';
-import { closeNodes } from '../../../../src/balancing/model/closed-nodes.ts';
 import type { Cluster } from '../../../../src/balancing/model/cluster.ts';
+import { withNoGuestsReason } from '../../../../src/balancing/model/unavailable-targets.ts';
 import { basisOf } from '../../../../src/balancing/review/preflight-settings.ts';
 import { delayAfter } from '../../../../src/policy/evaluation/review-plan.ts';
-import { withClosedNodes } from '../../../../src/policy/evaluation/waiting-plan.ts';
+import { withUnavailableNames } from '../../../../src/policy/evaluation/waiting-plan.ts';
 import { ballast, steadyNodes, vm } from '../../../support/balancing/steady-nodes.ts';
 import {
   APPROVED,
@@ -160,16 +160,18 @@ describe('the review of whether a waiting plan holds up a relief', () => {
   });
 });
 
-describe('the review of a waiting plan that was made while a node was closed', () => {
+describe('the review of a waiting plan that was made while a node accepted no guests', () => {
   const spec = { maxMigrations: 1 };
   const closing = (node: string, cluster: Cluster) =>
-    closeNodes(cluster, 'FailingTarget', ({ name }) => (name === node ? 'receives no guests' : undefined));
+    withNoGuestsReason(cluster, 'FailingTarget', ({ name }) =>
+      name === node ? 'receives no guests' : undefined,
+    );
   const withPve4 = ({ guests }: Cluster, ...own: Cluster['guests']) => steadyNodes([...guests, ...own]);
   const EMPTY_PVE4 = withPve4(UNEVEN, ballast(400, 1));
 
   function verdictAfter(before: Cluster, after: Cluster, circumstances: object = {}): string {
     const live = livePlan(before, spec);
-    const basis = withClosedNodes(basisOf(live), live);
+    const basis = withUnavailableNames(basisOf(live), live);
     return verdict(before, after, { spec, basis, ...circumstances });
   }
 
@@ -197,7 +199,7 @@ describe('the review of a waiting plan that was made while a node was closed', (
     expect(verdictAfter(closing('pve1', UNEVEN), UNEVEN)).to.equal('waits on');
   });
 
-  it('keeps the plan while the node is closed, although another plan takes a guest from it', () => {
+  it('keeps the plan while the node accepts no guests, although another plan takes a guest from it', () => {
     const after = closing('pve4', withPve4(UNEVEN, ...vmsOn(4, 8, 11)));
     expect(verdictAfter(closing('pve4', EMPTY_PVE4), after)).to.equal('waits on');
   });

@@ -17,9 +17,9 @@ import {
   isSamePlan,
   presentBasis,
   withBasis,
-  withClosedNodes,
   withPredictionsFor,
   withStoredMigrations,
+  withUnavailableNames,
 } from '../../../../src/policy/evaluation/waiting-plan.ts';
 import type { Policy } from '../../../../src/policy/policy.ts';
 import { planStatusFields } from '../../../../src/policy/status/plan-status.ts';
@@ -98,7 +98,7 @@ describe('the basis of a stored plan', () => {
     ];
     const basisWith = (spec: object) => {
       const live = livePlan({ ...UNEVEN.cluster, nodes }, spec);
-      return withClosedNodes(basisOf(live), live);
+      return withUnavailableNames(basisOf(live), live);
     };
     expect(basisWith({}).closedNodes).to.deep.equal(['pve4']);
     expect(basisWith({ exclusions: { nodes: ['pve4'] } })).to.not.have.property('closedNodes');

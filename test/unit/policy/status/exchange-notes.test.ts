@@ -8,7 +8,7 @@ const CAUSE =
   'An exchange of guests has stopped halfway, and has left the memory of pve2 too full (see relieveAbove).';
 const FULL = { name: 'pve2', resource: 'memory' };
 const DEPARTED = { departures: [{ vmid: 100, node: 'pve1', time: formatTime(NOW) }] };
-const CLOSED = { failingTargets: [{ node: 'pve1', failures: 2, since: formatTime(NOW) }] };
+const FAILING = { failingTargets: [{ node: 'pve1', failures: 2, since: formatTime(NOW) }] };
 const coolingUntil = (vmid: number, minutes: number) => ({
   vmid,
   cooldownUntil: formatTime(NOW + minutes * 60_000),
@@ -39,7 +39,7 @@ describe('the note on an exchange that has stopped halfway', () => {
   for (const [situation, given] of [
     ['nothing delays the return', { status: DEPARTED }],
     ["the guest's origin is unknown", { guests: [coolingUntil(100, 30)] }],
-    ['a migration is planned', { status: { ...DEPARTED, ...CLOSED }, plan: { migrations: [{}] } }],
+    ['a migration is planned', { status: { ...DEPARTED, ...FAILING }, plan: { migrations: [{}] } }],
   ] as const) {
     it(`names no time if ${situation}`, () => {
       expect(notesOf(given)).to.deep.equal([CAUSE]);
@@ -47,7 +47,7 @@ describe('the note on an exchange that has stopped halfway', () => {
   }
 
   for (const [backoff, given, minutes] of [
-    ["the origin's backoff", { status: { ...DEPARTED, ...CLOSED } }, 10],
+    ["the origin's backoff", { status: { ...DEPARTED, ...FAILING } }, 10],
     [
       "the guest's own backoff",
       { status: DEPARTED, guests: [coolingUntil(200, 5), coolingUntil(100, 30)] },

@@ -2,15 +2,15 @@ import type { BalancePolicySpec, BalancePolicyStatus } from '../../api/generated
 import { isOpen } from '../../balancing/model/exclusions.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
-import type { NodeClosure } from '../../migrations/record/emptied-nodes.ts';
+import type { UnavailableTarget } from '../../migrations/record/emptied-nodes.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import type { OftenOffNode, OftenOffQuestion } from '../../proxmox/nodes/often-off-nodes.ts';
 import { isRetryRequested } from '../policy.ts';
 import { balanceSettings } from '../settings.ts';
-import { retryPhraseOf } from './closed-nodes.ts';
+import { retryPhraseOf } from './awaited-targets.ts';
 import type { EvaluationContext } from './evaluation-context.ts';
 
-/** Closes the nodes that are switched off every day, except for a drain or a required rule that needs them. */
+/** A node that is switched off every day accepts no guests, except for a drain or a required rule that needs it. */
 
 export function oftenOffQuestion(
   spec: BalancePolicySpec,
@@ -20,30 +20,30 @@ export function oftenOffQuestion(
   return { cluster, proxmoxTime, takesPart: (node) => isOpen(node, settings) };
 }
 
-/** Returns the closures, and the status field that remembers a retry. A retry opens a node until its next boot. */
+/** Returns those nodes, and the status field that remembers a retry, which lasts until a node's next boot. */
 export async function assessOftenOffNodes(
   { proxmox, record, runner, signal }: EvaluationContext,
   inventory: Inventory,
 ): Promise<{
-  readonly closures: readonly NodeClosure[];
+  readonly unavailableTargets: readonly UnavailableTarget[];
   readonly fields: Pick<BalancePolicyStatus, 'nodesRetryTime'>;
 }> {
   const { policy } = record;
   const oftenOffNodes = await proxmox.readOftenOffNodes(oftenOffQuestion(policy.spec, inventory), signal);
   if (oftenOffNodes.length > 0 && isRetryRequested(policy))
-    return { closures: [], fields: { nodesRetryTime: formatTime(inventory.proxmoxTime) } };
+    return { unavailableTargets: [], fields: { nodesRetryTime: formatTime(inventory.proxmoxTime) } };
   const retryTime = Date.parse(policy.status.nodesRetryTime ?? '') || Number.NEGATIVE_INFINITY;
-  const closedNodes = oftenOffNodes.filter(({ bootTime }) => bootTime > retryTime);
-  return { closures: oftenOffClosures(closedNodes, retryPhraseOf(runner)), fields: {} };
+  const unretriedNodes = oftenOffNodes.filter(({ bootTime }) => bootTime > retryTime);
+  return { unavailableTargets: oftenOffTargets(unretriedNodes, retryPhraseOf(runner)), fields: {} };
 }
 
-/** @param retryPhrase How to open the nodes. The phrase follows "run". */
-export function oftenOffClosures(
+/** @param retryPhrase How to make the nodes accept guests. The phrase follows "run". */
+export function oftenOffTargets(
   oftenOffNodes: readonly OftenOffNode[],
   retryPhrase?: string,
-): readonly NodeClosure[] {
+): readonly UnavailableTarget[] {
   const wayOut = retryPhrase === undefined ? '' : `; to use it until its next boot, run ${retryPhrase}`;
-  return oftenOffNodes.map((oftenOffNode): NodeClosure => {
+  return oftenOffNodes.map((oftenOffNode): UnavailableTarget => {
     const { node } = oftenOffNode;
     if (oftenOffNode.kind === 'Unread') {
       const reason = `receives no guests until its tasks can be read, because it has booted within a day and may be switched off regularly: ${oftenOffNode.failure}${wayOut}`;
@@ -57,12 +57,14 @@ export function oftenOffClosures(
 /** Returns a plan that uses nodes that are often powered off for a drain or a required rule, if that repairs more. */
 export async function repairWithOftenOffNodes(
   { plan }: LivePlan,
-  closures: readonly NodeClosure[],
-  planRepairs: (closures: readonly NodeClosure[]) => Promise<LivePlan>,
+  unavailableTargets: readonly UnavailableTarget[],
+  planRepairs: (unavailableTargets: readonly UnavailableTarget[]) => Promise<LivePlan>,
 ): Promise<LivePlan | undefined> {
-  const otherClosures = closures.filter(({ kind }) => kind !== 'OftenOff' && kind !== 'OffTimesUnread');
+  const otherTargets = unavailableTargets.filter(
+    ({ kind }) => kind !== 'OftenOff' && kind !== 'OffTimesUnread',
+  );
   const leavesRepairs = plan.strategy === 'Optimize' && plan.unmet.after > 0;
-  if (!leavesRepairs || otherClosures.length === closures.length) return undefined;
-  const repair = await planRepairs(otherClosures);
+  if (!leavesRepairs || otherTargets.length === unavailableTargets.length) return undefined;
+  const repair = await planRepairs(otherTargets);
   return repair.plan.unmet.after < plan.unmet.after ? repair : undefined;
 }
