@@ -35,7 +35,7 @@ export interface DueBackup extends NonNullable<Guest['dueBackup']> {
 }
 
 /** Returns how long the guest's migration may take, with the guests that HA moves along. */
-export function durationOf(guest: Guest, index: ClusterIndex): number {
+export function neededMsOf(guest: Guest, index: ClusterIndex): number {
   return longestMigrationMs([guest, ...companionsOf(guest, index)], index);
 }
 

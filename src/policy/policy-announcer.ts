@@ -77,7 +77,7 @@ export function createPolicyAnnouncer(
       const message = describeEnd(end);
       const hasSucceeded = outcome === 'Succeeded';
       const why = hasSucceeded && entry.reason !== undefined ? ` Reason: ${entry.reason}` : '';
-      const text = `${describeMigration(entry)}: ${message}${why}`;
+      const text = `${describeEntry(entry)}: ${message}${why}`;
       emit(hasSucceeded ? 'Normal' : 'Warning', `Migration${outcome}`, 'Migrate', text);
       const fields = { migration: entry, outcome, detail: message };
       logger[hasSucceeded ? 'info' : 'warn'](fields, 'Ended migration');
@@ -85,17 +85,17 @@ export function createPolicyAnnouncer(
       if (warning !== undefined) emit('Warning', 'LongDowntime', 'Migrate', warning);
     },
     notConverging(entry) {
-      const text = `${describeMigration(entry)} is ${describeNotConverging(entry)}. Proxmox VE slows the VM down and doubles that pause until the migration can finish. It is not aborted.`;
+      const text = `${describeEntry(entry)} is ${describeNotConverging(entry)}. Proxmox VE slows the VM down and doubles that pause until the migration can finish. It is not aborted.`;
       emit('Warning', 'MigrationNotConverging', 'Migrate', text);
       logger.warn({ migration: entry }, 'Migration does not converge');
     },
     overdue(entry) {
-      const text = `${describeMigration(entry)} takes longer than spec.migration.timeout. The operator does not abort it (${entry.upid ?? 'its task is not known yet'})`;
+      const text = `${describeEntry(entry)} takes longer than spec.migration.timeout. The operator does not abort it (${entry.upid ?? 'its task is not known yet'})`;
       emit('Warning', 'MigrationOverdue', 'Migrate', text);
       logger.warn({ migration: entry }, 'Migration is overdue');
     },
     adopted(entry) {
-      const text = `${describeMigration(entry)} was already running (${entry.upid})`;
+      const text = `${describeEntry(entry)} was already running (${entry.upid})`;
       emit('Normal', 'MigrationAdopted', 'Migrate', text);
       logger.info({ migration: entry }, 'Adopted running migration');
     },
@@ -130,7 +130,7 @@ export function createPolicyAnnouncer(
   };
 }
 
-export function describeMigration(entry: MigrationEntry | HistoryEntry): string {
+export function describeEntry(entry: MigrationEntry | HistoryEntry): string {
   const { source, target, companions = [] } = entry;
   const companionNote =
     companions.length === 0 ? '' : ` with ${abbreviateList(companions.map((each) => String(each.vmid)))}`;
@@ -145,5 +145,5 @@ export function describeEnd({ message, downtime }: MigrationEnd): string {
 /** Returns a warning if the migration paused a VM for too long, and undefined otherwise. */
 export function describeLongDowntime(entry: MigrationEntry, { downtime }: MigrationEnd): string | undefined {
   if (!downtime || !isLongDowntime(downtime)) return undefined;
-  return `${describeMigration(entry)} paused the VM for ${formatDowntime(downtime.milliseconds)}: check its services. It does not move for balance in the next ${HARD_TO_MIGRATE_DAYS} days.`;
+  return `${describeEntry(entry)} paused the VM for ${formatDowntime(downtime.milliseconds)}: check its services. It does not move for balance in the next ${HARD_TO_MIGRATE_DAYS} days.`;
 }

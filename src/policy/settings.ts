@@ -163,11 +163,11 @@ function thresholdsOf({
 
 function fractionOf(percentage: string, field: string): number {
   const [, number] = /^(\d+(?:\.\d+)?)%$/.exec(percentage) ?? [];
-  return Number(requireValid(number, `${field} '${percentage}': must be a percentage such as '20%'.`)) / 100;
+  return Number(requireValue(number, `${field} '${percentage}': must be a percentage such as '20%'.`)) / 100;
 }
 
 function sizeOf(quantity: string, field: string): number {
-  return requireValid(parseBytes(quantity), `${field} '${quantity}': must be a size such as '16Gi'.`);
+  return requireValue(parseBytes(quantity), `${field} '${quantity}': must be a size such as '16Gi'.`);
 }
 
 /** Returns how long an imbalance must last before a plan starts. */
@@ -177,14 +177,14 @@ export function stabilizationMs({ stabilization }: BalancePolicySpec): number {
 
 /** Parses a duration from the spec into milliseconds. */
 export function specDuration(text: string, field: string): number {
-  return requireValid(parseDuration(text), `\`${field}\` is '${text}', it must be a duration such as '5m'`);
+  return requireValue(parseDuration(text), `\`${field}\` is '${text}', it must be a duration such as '5m'`);
 }
 
 /**
  * Throws `InvalidSpec` if a value could not be parsed, which happens only if the API server's validation was
  * bypassed.
  */
-function requireValid<T>(value: T | undefined, problem: string): T {
+function requireValue<T>(value: T | undefined, problem: string): T {
   if (value === undefined) throw new OperatorError('InvalidSpec', problem);
   return value;
 }

@@ -137,7 +137,7 @@ export const HARMLESS: readonly HarmlessMutants[] = [
     file: 'src/migrations/outcome/settle-migrations.ts',
     mutants: [
       "pollEndedRequest: verdict.kind === 'Ended' -> true",
-      "findTask: source.kind === 'Absent' -> false",
+      "pollForTask: source.kind === 'Absent' -> false",
       "pollTask: reading.kind === 'Stopped' -> true",
       "pollTask: reading.kind === 'Stopped' -> true",
       "pollHaMigration: request.by === 'HA' -> true",
@@ -245,7 +245,7 @@ export const HARMLESS: readonly HarmlessMutants[] = [
   },
   {
     file: 'src/migrations/watch/lost-target.ts',
-    mutants: ["withLostTarget: finding.kind === 'Moved' -> true"],
+    mutants: ["checkLostTarget: finding.kind === 'Moved' -> true"],
     reason: NARROWS,
   },
   {
@@ -255,7 +255,7 @@ export const HARMLESS: readonly HarmlessMutants[] = [
       'isSameProcess: startTime === undefined -> false',
       'readHasBooted: heartbeatTime === undefined -> false',
       'readHasBooted: startTime !== undefined -> true',
-      'withOtherCauses: activeTask !== undefined -> true',
+      'readOtherCauses: activeTask !== undefined -> true',
     ],
     reason: COMPARES_UNDEFINED,
   },

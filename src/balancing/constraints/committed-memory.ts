@@ -39,11 +39,11 @@ export function measureCommittedMemory(index: ClusterIndex): readonly RoomBudget
   if (roomFacts === undefined || !commitsMemory(index)) return [];
   const mayRun = (guest: Guest) => needsRoom(guest, roomFacts);
   const guestsByNode = Map.groupBy(guests.filter(mayRun), ({ node }) => node);
-  const guestsOn = (node: string) => guestsByNode.get(node) ?? [];
-  const hasStoppedGuest = (node: string) => guestsOn(node).some(({ status }) => status === 'stopped');
+  const claimantsOn = (node: string) => guestsByNode.get(node) ?? [];
+  const hasStoppedGuest = (node: string) => claimantsOn(node).some(({ status }) => status === 'stopped');
   const block: RoomBudget['block'] = (node) => ({
     kind: 'Overcommitted',
-    ...roomHolders(holdersOn(node, guestsOn(node.name), roomFacts), roomFacts),
+    ...roomHolders(holdersOn(node, claimantsOn(node.name), roomFacts), roomFacts),
   });
   function budget(
     limit: RoomBudget['limit'],
@@ -51,32 +51,32 @@ export function measureCommittedMemory(index: ClusterIndex): readonly RoomBudget
     capacityBytesOf: (node: OnlineNode) => number,
     appliesTo: (node: string) => boolean,
   ): RoomBudget {
-    const taken = (guest: Guest) => (mayRun(guest) ? Math.min(MAX_BYTES, bytesOf(guest)) / GIB : 0);
+    const takenGib = (guest: Guest) => (mayRun(guest) ? Math.min(MAX_BYTES, bytesOf(guest)) / GIB : 0);
     const leftByNode = new Map<string, number>();
-    const left = (node: OnlineNode) =>
+    const leftGib = (node: OnlineNode) =>
       getOrCreate(leftByNode, node.name, () => {
         if (!appliesTo(node.name)) return Number.POSITIVE_INFINITY;
-        const expectedGuests = [...guestsOn(node.name), ...guestsUnderWayTo(node.name, index)];
+        const expectedGuests = [...claimantsOn(node.name), ...guestsUnderWayTo(node.name, index)];
         // A node without room can still trade guests.
-        return Math.max(0, capacityBytesOf(node) / GIB - sumBy(expectedGuests, taken));
+        return Math.max(0, capacityBytesOf(node) / GIB - sumBy(expectedGuests, takenGib));
       });
-    return { limit, left, taken, freed: taken, block };
+    return { limit, left: leftGib, taken: takenGib, freed: takenGib, block };
   }
   const bytesForGuests = (node: OnlineNode) =>
-    node.stats.memoryTotalBytes - hostBytesOf(node, guestsOn(node.name), index);
+    node.stats.memoryTotalBytes - hostBytesOf(node, claimantsOn(node.name), index);
   const sizeBytes = (guest: Guest) =>
     guest.type === 'lxc' ? containerNeedBytes(guest, roomFacts) : guest.memoryMaxBytes;
   const grownBytes = (guest: Guest) =>
     guest.type === 'qemu' ? fullBytes({ maxBytes: guest.memoryMaxBytes }) : sizeBytes(guest);
   // A running VM or a new container may never grow, so it counts with its use. A container with a history counts with its peak.
   const usedBytes = (guest: Guest) =>
-    guest.status === 'stopped' || (guest.type === 'lxc' && hasHistory(guest, roomFacts))
+    guest.status === 'stopped' || (guest.type === 'lxc' && hasRoomHistory(guest, roomFacts))
       ? grownBytes(guest)
       : memoryDemandBytes(guest);
   // The guests' own figures count the pages that KSM has merged several times.
   const bytesWithKsm = (node: OnlineNode) => {
     const { memoryTotalBytes, memoryUsedBytes, ksmSharedBytes } = node.stats;
-    const seemsFreeBytes = bytesForGuests(node) - sumBy(guestsOn(node.name), memoryDemandBytes);
+    const seemsFreeBytes = bytesForGuests(node) - sumBy(claimantsOn(node.name), memoryDemandBytes);
     return (
       bytesForGuests(node) +
       Math.min(ksmSharedBytes, Math.max(0, memoryTotalBytes - memoryUsedBytes - seemsFreeBytes))
@@ -123,13 +123,13 @@ function findUnreadNode({ cluster, settings }: ClusterIndex): string | undefined
 }
 
 /** Whether a container has a history, even if that has not been read. */
-function hasHistory({ vmid }: Guest, { containerBytes, deferredVmids, unreadVmids }: RoomFacts): boolean {
+function hasRoomHistory({ vmid }: Guest, { containerBytes, deferredVmids, unreadVmids }: RoomFacts): boolean {
   return [containerBytes, deferredVmids, unreadVmids].some((vmids) => vmids?.has(vmid));
 }
 
 function isWarmingUp(guest: Guest, facts: RoomFacts): boolean {
   const { type, status, uptimeSeconds, memoryMaxBytes } = guest;
-  if (status === 'stopped' || (type === 'lxc' && hasHistory(guest, facts))) return false;
+  if (status === 'stopped' || (type === 'lxc' && hasRoomHistory(guest, facts))) return false;
   return uptimeSeconds < WARM_UP_SECONDS && memoryDemandBytes(guest) < WARM_FRACTION * memoryMaxBytes;
 }
 

@@ -36,7 +36,7 @@ export function headroomBlock(
   const source = moved[0] && index.node(moved[0].node);
   const keptShare =
     source?.availability === 'Online'
-      ? remainingMemoryShare(source, index) - memoryShare(guestBytes, source)
+      ? remainingMemoryShare(source, index) - shareOfMemory(guestBytes, source)
       : 0;
   const fits = (takenBytes + swappedBytes + guestBytes) / memoryTotalBytes <= Math.max(limit, keptShare);
   return fits ? undefined : { kind: 'NoRoom', limit };
@@ -46,7 +46,7 @@ export function headroomBlock(
 export function remainingMemoryShare(node: OnlineNode, index: ClusterIndex): number {
   const { memoryUsedBytes, swappedBytes = 0 } = node.stats;
   const leavingBytes = sumBy(index.guestsLeaving(node.name), freedMemoryBytes);
-  return memoryShare(memoryUsedBytes + swappedBytes - leavingBytes, node);
+  return shareOfMemory(memoryUsedBytes + swappedBytes - leavingBytes, node);
 }
 
 /** Whether a node needs a relief of memory. The index must have its memory accounted. */
@@ -57,6 +57,6 @@ export function needsMemoryRelief(name: string, index: ClusterIndex): boolean {
 }
 
 /** Returns bytes as a fraction of the node's memory. It is 0 if the node reports no size, so that it is never full. */
-export function memoryShare(bytes: number, { stats: { memoryTotalBytes } }: OnlineNode): number {
+export function shareOfMemory(bytes: number, { stats: { memoryTotalBytes } }: OnlineNode): number {
   return memoryTotalBytes >= 1 ? Math.min(MAX_BYTES, bytes) / memoryTotalBytes : 0;
 }

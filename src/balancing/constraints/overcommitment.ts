@@ -64,19 +64,20 @@ export function containerNeedBytes(guest: Guest, facts: RoomFacts): number {
 /** If a node already exceeds the limit, its current number of committed CPUs becomes its limit. */
 function cpuBudget(index: ClusterIndex): Budget<'Overcommit'> {
   const ratio = index.settings.placement.cpuOvercommitRatio;
-  const taken = ({ status, cpuCount }: Guest) => (status === 'stopped' ? 0 : cpuCount);
-  const committedCpus = committedByNode(index, taken, () => 0);
+  const vcpusOf = ({ status, cpuCount }: Guest) => (status === 'stopped' ? 0 : cpuCount);
+  const committedCpus = committedByNode(index, vcpusOf, () => 0);
   const ownCpus = new Map<string, number>();
   // A guest that has not been created yet must not raise the node's limit.
-  for (const guest of index.cluster.guests) if (!guest.hypothetical) addTo(ownCpus, guest.node, taken(guest));
+  for (const guest of index.cluster.guests)
+    if (!guest.hypothetical) addTo(ownCpus, guest.node, vcpusOf(guest));
   return {
     limit: 'Overcommit',
     left: ({ name, stats }) =>
       ratio === undefined
         ? Number.POSITIVE_INFINITY
         : Math.max(ratio * stats.cpuThreads, ownCpus.get(name) ?? 0) - committedCpus(name),
-    taken,
-    freed: taken,
+    taken: vcpusOf,
+    freed: vcpusOf,
     block: () => ({ kind: 'Overcommitted', resource: 'cpu' }),
   };
 }
@@ -93,12 +94,12 @@ function memoryBudget(
     .filter(({ name, stats }) => stats.memoryTotalBytes > 0 && isOpen(name, settings))
     .map(({ name, stats }) => committedBytes(name) / stats.memoryTotalBytes);
   const ratio = Math.max(maxRatio, ...ratios);
-  const taken = (guest: Guest) => bytesOf(guest) / GIB;
+  const guestGib = (guest: Guest) => bytesOf(guest) / GIB;
   return {
     limit: 'Overcommit',
     left: ({ name, stats }) => (ratio * stats.memoryTotalBytes - committedBytes(name)) / GIB,
-    taken,
-    freed: taken,
+    taken: guestGib,
+    freed: guestGib,
     block: () => ({ kind: 'Overcommitted' }),
     isExceeded: ratio > maxRatio,
   };

@@ -85,14 +85,14 @@ function describeJobs(
   const readJobs = [...failingJobs, ...unsyncedJobs];
   const furtherJobs = readJobs.slice(MAX_DESCRIBED_JOBS);
   const unreadJobs = sortedJobs.filter(({ kind }) => kind === 'Unread');
-  const listOf = (group: readonly DoubtfulJob[]) =>
+  const vmidsIn = (group: readonly DoubtfulJob[]) =>
     abbreviateList(unique(group.map(({ guest }) => String(guest.vmid))));
   const advice = "run `pvesr status` on each guest's node";
   return present([
     ...readJobs.slice(0, MAX_DESCRIBED_JOBS).map((job) => describeJob(job, consequenceOf(job))),
-    furtherJobs.length > 0 && `The replication of ${listOf(furtherJobs)} is not current either: ${advice}.`,
+    furtherJobs.length > 0 && `The replication of ${vmidsIn(furtherJobs)} is not current either: ${advice}.`,
     unreadJobs.length > 0 &&
-      `It is unknown whether the replication of ${listOf(unreadJobs)} works: ${advice}.`,
+      `It is unknown whether the replication of ${vmidsIn(unreadJobs)} works: ${advice}.`,
   ]);
 }
 

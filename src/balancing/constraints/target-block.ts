@@ -27,7 +27,7 @@ import { vouchesForNode } from '../rules/rule-types.ts';
 import { architectureMismatch, cpuIncompatibility, type NodeCpu } from './cpu-compatibility.ts';
 import { tieBlock } from './node-ties.ts';
 import { placementTargetBlock } from './placement-block.ts';
-import { availableDiskBytes, fullStorage, isInUse, isLocal, knownCopiedBytes } from './volumes.ts';
+import { availableDiskBytes, fullStorage, isLocal, isVolumeUsed, knownCopiedBytes } from './volumes.ts';
 
 /** The minimum uptime of a target node. Before that, booting still distorts the node's stats. */
 export const TARGET_UPTIME_SECONDS = 300;
@@ -196,7 +196,7 @@ function examinedBlock(
     if (storage === undefined && guest.type === 'qemu' && allowedNodes !== undefined) continue;
     const isInactive = storage?.inactiveNodes?.includes(name) === true;
     // Proxmox has to reach a shared storage only for the volumes that the guest uses.
-    if (isInactive && !isInUse(volume)) continue;
+    if (isInactive && !isVolumeUsed(volume)) continue;
     return {
       kind: 'StorageUnavailable',
       volume,

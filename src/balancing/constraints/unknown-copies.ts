@@ -1,6 +1,6 @@
 import { examined, type Guest } from '../model/cluster.ts';
 import type { ClusterIndex } from '../rules/cluster-index.ts';
-import { copiedDisks, guessedDiskBytes, isInUse, movesForDrain } from './volumes.ts';
+import { copiedDisks, guessedDiskBytes, isVolumeUsed, movesForDrain } from './volumes.ts';
 
 /** Finds the migrations whose disk copy has no estimate (docs/development/decisions/cslb.md#unknown-copies). */
 
@@ -21,7 +21,7 @@ export function hasUnknownCopy(guest: Guest, target: string, index: ClusterIndex
   return (
     replicaFault(guest, target) !== undefined ||
     copiedDisks(guest, index).some(
-      (disk) => disk.bytes === 'Unknown' && (isInUse(disk) || guessedDiskBytes(guest) === undefined),
+      (disk) => disk.bytes === 'Unknown' && (isVolumeUsed(disk) || guessedDiskBytes(guest) === undefined),
     )
   );
 }

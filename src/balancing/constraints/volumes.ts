@@ -22,7 +22,7 @@ export function localDisks({ volumes }: ExaminedGuest, index: StorageIndex): rea
 }
 
 /** Whether the volume is attached to the guest, as opposed to unused or referenced only by a snapshot. */
-export function isInUse({ key, volume }: GuestVolume): boolean {
+export function isVolumeUsed({ key, volume }: GuestVolume): boolean {
   return key !== volume && !key.startsWith('unused');
 }
 
@@ -96,14 +96,14 @@ function likelyBytes(disk: GuestVolume, guest: Guest, index: StorageIndex): numb
  * Proxmox does not report that usage.
  */
 function mostUnsizedBytes({ storage = '' }: GuestVolume, guest: Guest, index: StorageIndex): number {
-  const usedBytes = usageOf(storage, guest.node, index)?.usedBytes;
+  const usedBytes = storageFillOn(storage, guest.node, index)?.usedBytes;
   if (!usedBytes) return Number.POSITIVE_INFINITY;
   const disks = copiedDisks(guest, index).filter((disk) => disk.storage === storage);
   const unsizedDisks = disks.filter(({ bytes }) => bytes === 'Unknown');
   return Math.max(0, usedBytes - sumBy(disks, knownBytes)) / unsizedDisks.length;
 }
 
-function usageOf(storage: string, node: string, index: StorageIndex) {
+function storageFillOn(storage: string, node: string, index: StorageIndex) {
   return index.storage(storage)?.fills?.find((each) => each.node === node);
 }
 
@@ -130,7 +130,7 @@ function sumByStorage(
  * Returns how many bytes may be copied to a node's storage, or Infinity if Proxmox does not report its usage.
  */
 export function availableDiskBytes(storage: string, node: string, index: StorageIndex): number {
-  const fill = usageOf(storage, node, index);
+  const fill = storageFillOn(storage, node, index);
   if (fill === undefined) return Number.POSITIVE_INFINITY;
   return fill.totalBytes * (1 - MIN_FREE_FRACTION) - fill.usedBytes;
 }

@@ -1,5 +1,5 @@
 import { sumBy } from '../../lib/collections.ts';
-import { memoryShare } from '../constraints/headroom.ts';
+import { shareOfMemory } from '../constraints/headroom.ts';
 import { freedMemoryBytes } from '../load/load.ts';
 import { COMPARABLE_GAIN } from '../load/minimum-gain.ts';
 import type { CslbContext, CslbMove, HelpfulMove } from './moves.ts';
@@ -65,7 +65,7 @@ function endsMemoryShortage(
 ): boolean {
   const full = fullNodes.find(({ name }) => name === node.name);
   const freedBytes = sumBy(moves, ({ guest }) => freedMemoryBytes(guest));
-  return full !== undefined && full.usedShare - memoryShare(freedBytes, node) <= full.relieveAbove;
+  return full !== undefined && full.usedShare - shareOfMemory(freedBytes, node) <= full.relieveAbove;
 }
 
 /** Whether the cluster is within the tolerance after the moves, and no node is overloaded. */

@@ -1,5 +1,5 @@
 import { ascending, descending } from '../../lib/collections.ts';
-import { memoryShare, remainingMemoryShare } from '../constraints/headroom.ts';
+import { remainingMemoryShare, shareOfMemory } from '../constraints/headroom.ts';
 import { saturationBlock } from '../constraints/saturated-nodes.ts';
 import { MIN_RELIEF } from '../load/minimum-gain.ts';
 import type { FullNode } from '../model/plan.ts';
@@ -89,6 +89,6 @@ function reliefMove(
 /** Sorts nodes by their memory usage, with the guests that are on their way there. Equal nodes keep their order. */
 function emptiestFirst(nodes: readonly Participant[], index: ClusterIndex): readonly Participant[] {
   const usedShare = ({ node }: Participant) =>
-    remainingMemoryShare(node, index) + memoryShare(index.incomingBytes(node.name), node);
+    remainingMemoryShare(node, index) + shareOfMemory(index.incomingBytes(node.name), node);
   return nodes.toSorted((left, right) => usedShare(left) - usedShare(right));
 }

@@ -5,7 +5,7 @@ import { describeSlightGain } from '../load/minimum-gain.ts';
 import type { PlannedMigration } from '../model/plan.ts';
 import type { PlanResult } from '../model/plan-result.ts';
 import type { CslbChoice, CslbContext, CslbMove } from './moves.ts';
-import { limitOf } from './original-moves.ts';
+import { weightLimitOf } from './original-moves.ts';
 import { exhaustedResources } from './real-use.ts';
 import type { Weights } from './weighing.ts';
 import type { WeightImbalance } from './weight.ts';
@@ -52,7 +52,7 @@ export function explainMove(
 }
 
 function describeExcess(weight: number, imbalance: WeightImbalance): string {
-  const excess = Math.round(weight - limitOf(imbalance));
+  const excess = Math.round(weight - weightLimitOf(imbalance));
   return `${excess < 1 ? 'just' : excess} above the limit of mean ${Math.round(imbalance.mean)} + deviation ${Math.round(imbalance.deviation)}`;
 }
 

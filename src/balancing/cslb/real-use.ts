@@ -48,11 +48,11 @@ export function gainOf(load: Load, source: OnlineNode, target: OnlineNode, share
   };
   const sourceShares = { cpu: shares.cpu * sourcePart.cpu, memory: shares.memory * sourcePart.memory };
   const targetShares = { cpu: shares.cpu - sourceShares.cpu, memory: shares.memory - sourceShares.memory };
-  const weightAfter = (factor: number) =>
+  const pairWeightAt = (factor: number) =>
     weightAt(addUse(sourceUse, leavingUse, -factor), sourceShares) +
     weightAt(addUse(targetUse, arrivingUse, factor), targetShares);
-  const weightBefore = weightAfter(0);
-  return weightAfter(SIZE_MARGIN) < weightBefore ? 1 - weightAfter(1) / weightBefore : 0;
+  const weightBefore = pairWeightAt(0);
+  return pairWeightAt(SIZE_MARGIN) < weightBefore ? 1 - pairWeightAt(1) / weightBefore : 0;
 }
 
 /** Returns the combined weight of nodes after a change of each one's load. Each counts with its size, as in `gainOf`. */

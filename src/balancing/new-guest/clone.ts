@@ -1,4 +1,4 @@
-import { isInUse } from '../constraints/volumes.ts';
+import { isVolumeUsed } from '../constraints/volumes.ts';
 import { type Cluster, examined, type Guest } from '../model/cluster.ts';
 import type { NodeRejection } from '../model/guest-examination.ts';
 
@@ -18,7 +18,7 @@ export function cloneRejections(
   const isShared = (name: string | undefined) => storages.some((each) => each.name === name && each.shared);
   // Ignore a physical CD drive, because a clone uses the drive of whichever node it is on.
   const volumes = (examined(source)?.volumes ?? []).filter(
-    (each) => isInUse(each) && each.volume !== 'cdrom',
+    (each) => isVolumeUsed(each) && each.volume !== 'cdrom',
   );
   const reject = (reason: string, isRejected = (_: string) => true) =>
     nodes.flatMap(({ name }) => (isRejected(name) ? [{ node: name, reasons: [reason] }] : []));

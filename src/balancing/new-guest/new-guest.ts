@@ -1,5 +1,5 @@
 import { sumBy } from '../../lib/collections.ts';
-import { isInUse, knownBytes } from '../constraints/volumes.ts';
+import { isVolumeUsed, knownBytes } from '../constraints/volumes.ts';
 import { nodesWithGuests } from '../load/load.ts';
 import { type Cluster, examined, type Guest, onlineNodes } from '../model/cluster.ts';
 import { type ExaminedGuest, isNeededToStart } from '../model/guest-examination.ts';
@@ -175,7 +175,7 @@ function examinationOf(
   { cpuCount, disk, like, isClone = false }: GuestRequest,
 ): ExaminedGuest {
   const known = like && examined(like);
-  const disks = (known?.volumes ?? []).filter((volume) => volume.kind === 'Disk' && isInUse(volume));
+  const disks = (known?.volumes ?? []).filter((volume) => volume.kind === 'Disk' && isVolumeUsed(volume));
   // A linked clone shares its disks with the template.
   const isLinked = isClone && like?.template === true && disk === undefined;
   const volumes = disk

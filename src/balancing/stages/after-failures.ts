@@ -111,15 +111,15 @@ export function planAroundFailures(settings: BalanceSettings, planFor: PlanFor):
   const { recentFailures } = settings;
   if (recentFailures === undefined) return plan;
   if (plan.migrations.length === 0) return withAvoidedExchange(plan, settings, planFor);
-  const countOf = (vmid: number) => recentFailures.guests.get(vmid)?.count ?? 0;
-  const maxFailures = Math.max(...[...targetsOf(plan.migrations).keys()].map(countOf));
+  const failureCountOf = (vmid: number) => recentFailures.guests.get(vmid)?.count ?? 0;
+  const maxFailures = Math.max(...[...targetsOf(plan.migrations).keys()].map(failureCountOf));
   if (maxFailures === 0) return plan;
   const failedVmids = [...recentFailures.guests.keys()];
   for (const limit of unique([1, maxFailures])) {
     const newPlan = planFor(
       withSpared(
         settings,
-        failedVmids.filter((vmid) => countOf(vmid) >= limit),
+        failedVmids.filter((vmid) => failureCountOf(vmid) >= limit),
       ),
     );
     const relieves = plan.fullNodes.some(({ name }) => movesGuestOff(newPlan, name));

@@ -28,7 +28,7 @@ export function confirmMissingMemory({ cluster, shouldStop }: StageInput, next: 
       bytes: roundUpBytes(lack.bytes, LACK_STEP_BYTES),
     }));
     const trial = next({ cluster: withFreedMemory(cluster, lacks), shouldStop: isTrialOver });
-    if (trial.cutShort || trial.nodeLoss?.isCutShort || !relievesCpu(trial, node)) return [];
+    if (trial.cutShort || trial.nodeLoss?.isCutShort || !lowersCpuOf(trial, node)) return [];
     const leaving = listLeavingGuests(trial.migrations.filter(({ source }) => source === node));
     const arriving = isExchange
       ? listLeavingGuests(trial.migrations.filter(({ target }) => target === node))
@@ -47,7 +47,7 @@ function withFreedMemory(cluster: Cluster, lacks: MemoryEstimate['lacks']): Clus
   return { ...cluster, nodes };
 }
 
-function relievesCpu({ nodes }: Plan, node: string): boolean {
+function lowersCpuOf({ nodes }: Plan, node: string): boolean {
   const { cpuUsedShare: before, planned } = nodes.find(({ name }) => name === node) ?? {};
   const after = planned?.cpuUsedShare;
   return before !== undefined && after !== undefined && before - after >= MIN_RELIEF;

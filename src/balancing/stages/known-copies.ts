@@ -47,9 +47,9 @@ function overfillsTargetFurther(
   first: Plan,
   { settings }: ClusterIndex,
 ): boolean {
-  const limitOf = (node: string) =>
+  const maxUseOf = (node: string) =>
     Math.max(settings.relieveAbove[resource], useOf(first, node, resource).after);
-  return cautious.migrations.some(({ target }) => useOf(cautious, target, resource).after > limitOf(target));
+  return cautious.migrations.some(({ target }) => useOf(cautious, target, resource).after > maxUseOf(target));
 }
 
 /** Whether the cautious plan should replace the first one. */
@@ -70,7 +70,7 @@ function isPreferable(cautious: Plan, first: Plan, index: ClusterIndex): boolean
 function meetsSameNeeds(cautious: Plan, first: Plan, index: ClusterIndex): boolean {
   const { settings, placementRules } = index;
   if (cautious.migrations.length === 0 || cautious.unmet.after > first.unmet.after) return false;
-  if (!onlyRepairs(settings)) return relievedBy(first).every(({ name }) => movesGuestOff(cautious, name));
+  if (!onlyRepairs(settings)) return reliefsOf(first).every(({ name }) => movesGuestOff(cautious, name));
   const returningVmids = placementRules.filter(({ isReturn }) => isReturn).flatMap(({ vmids }) => vmids);
   const targets = targetsOf(cautious.migrations);
   return guestsWithTargets(first, index).every(({ guest: { vmid, node }, target }) =>
@@ -80,7 +80,7 @@ function meetsSameNeeds(cautious: Plan, first: Plan, index: ClusterIndex): boole
   );
 }
 
-function relievedBy(plan: Plan) {
+function reliefsOf(plan: Plan) {
   return plan.fullNodes.filter(({ name }) => movesGuestOff(plan, name));
 }
 
@@ -97,7 +97,7 @@ function disturbsMore(cautious: Plan, first: Plan, index: ClusterIndex): boolean
 
 /** Whether the cautious plan achieves so much that the avoided migrations need not follow it. */
 function gainsAsMuch(cautious: Plan, first: Plan, { settings }: ClusterIndex): boolean {
-  const relievedNodes = relievedBy(first);
+  const relievedNodes = reliefsOf(first);
   if (relievedNodes.length > 0) {
     return relievedNodes.every(({ name, resource, relieveAbove }) =>
       isComparable(useOf(cautious, name, resource).after, useOf(first, name, resource), relieveAbove),

@@ -28,7 +28,7 @@ export function useLastResort({ cluster, settings }: StageInput, next: NextStage
     return planCslbWithLastResort(cluster, settings, (attempt) =>
       planFailedSourcesLast(cluster, attempt, planOnce),
     );
-  const planFor: PlanFor = (attempt) => preferKnownCopies(cluster, attempt, planOnce);
+  const planSafely: PlanFor = (attempt) => preferKnownCopies(cluster, attempt, planOnce);
   const urgent: BalanceSettings = {
     ...onlyUrgent(settings),
     reliefScope: 'MemoryShortage',
@@ -36,10 +36,11 @@ export function useLastResort({ cluster, settings }: StageInput, next: NextStage
     startedGuestsMayLeave: cluster.nodes.map(({ name }) => name),
   };
   const first =
-    planHalfwayRelief({ cluster, settings, urgent, planFor }) ?? planAroundFailures(settings, planFor);
-  const plan = nodesOfSparedStarts(cluster, first).length > 0 ? tryUrgent(first, urgent, planFor) : first;
+    planHalfwayRelief({ cluster, settings, urgent, planFor: planSafely }) ??
+    planAroundFailures(settings, planSafely);
+  const plan = nodesOfSparedStarts(cluster, first).length > 0 ? tryUrgent(first, urgent, planSafely) : first;
   const sparesHardGuests = plan.skipped.some(({ block }) => block === 'HardToMigrate');
-  return sparesHardGuests ? tryUrgent(plan, { ...urgent, usesLastResort: true }, planFor) : plan;
+  return sparesHardGuests ? tryUrgent(plan, { ...urgent, usesLastResort: true }, planSafely) : plan;
 }
 
 /**

@@ -12,14 +12,11 @@ import type { WatchAnnouncer } from '../../migrations/watch/watch-guests.ts';
 import {
   createPolicyAnnouncer,
   describeEnd,
+  describeEntry,
   describeLongDowntime,
-  describeMigration,
   type PolicyAnnouncer,
 } from '../../policy/policy-announcer.ts';
-import {
-  describeOtherWarnings,
-  describeUnmatchedExclusions,
-} from '../../policy/status/placement-messages.ts';
+import { describeOtherWarnings, describeUnmatched } from '../../policy/status/placement-messages.ts';
 import { viewPlanned } from '../../presentation/view-migrations.ts';
 import type { TextSink } from '../command.ts';
 import { planLines, type TableView } from '../terminal/plan-lines.ts';
@@ -56,7 +53,7 @@ export function createBalanceProgress(
     ),
     planned(newPlan) {
       plan = newPlan;
-      const unmatched = describeUnmatchedExclusions(newPlan, terms);
+      const unmatched = describeUnmatched(newPlan, terms);
       if (unmatched) print(warnings, `Warning: ${unmatched}`);
       for (const message of describeOtherWarnings(newPlan, terms)) print(warnings, `cslb: ${message}`);
       print(plans, `Plan, imbalance ${describeImbalanceChange(newPlan)}:`);
@@ -67,7 +64,7 @@ export function createBalanceProgress(
     },
     ended(entry, end) {
       ended.push({ ...end, entry });
-      const what = describeMigration(entry);
+      const what = describeEntry(entry);
       if (end.outcome === 'Succeeded') print(states, `${what}: ${describeEnd(end)}`);
       else print(warnings, `${what}: ${end.outcome}: ${describeEnd(end)}`);
       const warning = describeLongDowntime(entry, end);
@@ -75,7 +72,7 @@ export function createBalanceProgress(
     },
     overdue(entry) {
       const task = entry.upid ?? 'its task was not found yet';
-      print(warnings, `${describeMigration(entry)} has exceeded its timeout and is left running (${task})`);
+      print(warnings, `${describeEntry(entry)} has exceeded its timeout and is left running (${task})`);
     },
     tieOverridden: (warning) => print(warnings, warning),
     // Print nothing for these events, because the plan or the final summary reports them.
@@ -109,7 +106,7 @@ export function createBalanceProgress(
         const state = progress ?? (entry.upid === undefined ? 'requested' : 'started');
         if (shown.get(entry.id) === state) continue;
         shown.set(entry.id, state);
-        print(states, `${describeMigration(entry)}: ${state}`);
+        print(states, `${describeEntry(entry)}: ${state}`);
       }
     },
   };

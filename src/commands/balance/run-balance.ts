@@ -15,7 +15,7 @@ import { followMigrations } from '../../migrations/follow-migrations.ts';
 import { type Leadership, NO_OTHER_MIGRATIONS, SOLE_LEADERSHIP } from '../../migrations/migration-context.ts';
 import { migrationPollMs } from '../../migrations/migration-poll.ts';
 import { createMigrationScratch } from '../../migrations/migration-scratch.ts';
-import { statisticsDelayMs } from '../../migrations/outcome/settled-statistics.ts';
+import { readStatisticsDelayMs } from '../../migrations/outcome/settled-statistics.ts';
 import { historyFrom, type MissingHistory } from '../../migrations/plan/history-source.ts';
 import { commandPlanning } from '../../migrations/plan/plan-migrations.ts';
 import { withHarmfulNodes } from '../../migrations/record/node-trust.ts';
@@ -23,7 +23,7 @@ import { unprovenGuests } from '../../migrations/record/watch-record.ts';
 import { isMigratingAgain } from '../../migrations/record/watched-migrations.ts';
 import { continueRun } from '../../migrations/run/continue-run.ts';
 import { dropRun, errorDeadline, isBusy } from '../../migrations/run/run.ts';
-import { whyAwaited } from '../../migrations/watch/awaited-guests.ts';
+import { readWhyAwaited } from '../../migrations/watch/awaited-guests.ts';
 import { type WatchAnnouncer, type WatchContext, watchGuests } from '../../migrations/watch/watch-guests.ts';
 import { createBlockingPlanner, type Planner } from '../../plan-worker/planner.ts';
 import { evaluatePolicy } from '../../policy/evaluation/evaluate-policy.ts';
@@ -153,7 +153,7 @@ async function advanceRun(
   await followMigrations(context);
   const isHarmed = hasFoundHarm || record.watch.harmWait() !== undefined;
   if (!isBusy(context) && !hasEvaluated(record) && !isHarmed) {
-    if ((await statisticsDelayMs(context)) > 0) run.onSettling();
+    if ((await readStatisticsDelayMs(context)) > 0) run.onSettling();
     else await continueRun(context, await evaluate(context, run));
   }
   const { obstacle, remaining = [] } = context.scratch.run ?? {};
@@ -211,7 +211,7 @@ async function readAwaited(
   { wait, record }: BalanceRun,
 ): Promise<string | undefined> {
   if (record.policy.spec.mode === 'DryRun') return undefined;
-  const why = await whyAwaited(context, wait ? unprovenGuests(record.watch.lists()) : []);
+  const why = await readWhyAwaited(context, wait ? unprovenGuests(record.watch.lists()) : []);
   return why && describeWait(why);
 }
 

@@ -65,7 +65,7 @@ interface Trial extends Selection {
  * Chooses the settings of a maintenance by previewing it. It begins with the moves that flags permit, so that no guest
  * goes down which could move.
  */
-export async function propose(wish: Wish, previewOf: Previewer): Promise<MaintenanceProposal> {
+export async function proposeMaintenance(wish: Wish, previewOf: Previewer): Promise<MaintenanceProposal> {
   const preferred = await addMissing(
     { chosen: wish.accepted.filter(isPermission), named: [] },
     wish,

@@ -4,7 +4,7 @@ import { ignoreTiesTerm } from '../../balancing/model/setting-terms.ts';
 import { unique } from '../../lib/collections.ts';
 import { ignoreTieFlags } from '../../maintenance/state/advice.ts';
 import { describeTieRisks } from '../../migrations/record/displaced.ts';
-import { type MaintenanceProposal, type Previewer, propose, type Wish } from './proposal.ts';
+import { type MaintenanceProposal, type Previewer, proposeMaintenance, type Wish } from './proposal.ts';
 import type { RemedySettings } from './remedy-settings.ts';
 
 /** Adds `migration.ignoreTies` to a proposal, for the kinds that flags name and those that block the maintenance. */
@@ -29,7 +29,7 @@ export async function proposeWithTies(
         ? spec
         : { ...spec, migration: { ...spec.migration, ignoreTies: [...inherited, ...added] } };
     const blocking = new Set<TieKind>();
-    const proposal = await propose(wish, async (spec) => {
+    const proposal = await proposeMaintenance(wish, async (spec) => {
       const preview = await previewOf(withTies(spec));
       for (const kind of preview.blockingTies ?? []) blocking.add(kind);
       return preview;

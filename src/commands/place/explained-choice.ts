@@ -1,6 +1,6 @@
 import { describeLoss } from '../../balancing/capacity/failover-summary.ts';
 import { evaluateNodeLoss, findLostCapacity } from '../../balancing/capacity/node-loss.ts';
-import { isInUse, isLocal } from '../../balancing/constraints/volumes.ts';
+import { isLocal, isVolumeUsed } from '../../balancing/constraints/volumes.ts';
 import { doubtCache } from '../../balancing/diagnostics/unstated-cache.ts';
 import { RESOURCE_NAMES } from '../../balancing/load/load-messages.ts';
 import { type Cluster, examined, type Guest } from '../../balancing/model/cluster.ts';
@@ -181,7 +181,8 @@ function modelGuestNotes(
   const { volumes, devices } = isExamined ? examination : { volumes: [], devices: [] };
   // Proxmox clones a template to another node only from shared storage.
   const isBound =
-    template && volumes.filter(isInUse).some((volume) => volume.kind === 'Disk' && isLocal(volume, index));
+    template &&
+    volumes.filter(isVolumeUsed).some((volume) => volume.kind === 'Disk' && isLocal(volume, index));
   return [
     isBound &&
       !isClone &&

@@ -9,7 +9,7 @@ import { ignoreTiesTerm } from '../../balancing/model/setting-terms.ts';
 import { indexCluster } from '../../balancing/rules/cluster-index.ts';
 import { ascending, minBy } from '../../lib/collections.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
-import { type DueBackup, durationOf, findBackupBefore, findDueBackup } from '../../migrations/due-backups.ts';
+import { type DueBackup, findBackupBefore, findDueBackup, neededMsOf } from '../../migrations/due-backups.ts';
 import type { Planning } from '../../migrations/plan/plan-migrations.ts';
 import { type BackupSchedule, scheduleAt } from '../../proxmox/guests/backup-schedule.ts';
 import { toReading } from '../../proxmox/responses/reader.ts';
@@ -64,7 +64,7 @@ function interruptionsOf(question: BackupQuestion): readonly Interruption[] {
   return drain.cluster.guests.toSorted(ascending(({ vmid }) => vmid)).flatMap((guest): Interruption[] => {
     const isHeldBack = guest.dueBackup !== undefined && leaving.some(({ vmid }) => vmid === guest.vmid);
     if (targets.has(guest.vmid) || isHeldBack) {
-      const move = { guest, target: targets.get(guest.vmid), neededMs: durationOf(guest, index) };
+      const move = { guest, target: targets.get(guest.vmid), neededMs: neededMsOf(guest, index) };
       return [{ guest, findBackup: (schedule) => findBackupBefore(move, index, schedule) }];
     }
     if (!group.includes(guest)) return [];

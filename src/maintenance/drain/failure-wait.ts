@@ -10,7 +10,7 @@ import { historyOf } from '../../migrations/plan/planning-input.ts';
 import { cooldownEndTimes } from '../../migrations/record/cooldowns.ts';
 import { avoidedUntil } from '../../migrations/record/failing-targets.ts';
 import { failureBackoff } from '../../migrations/record/failure-backoff.ts';
-import { describeFailure, lastFailure } from '../../migrations/record/last-failure.ts';
+import { describeFailedMigration, lastFailure } from '../../migrations/record/last-failure.ts';
 import { advise } from '../state/advice.ts';
 import { retryPhrase } from '../state/maintenance.ts';
 import { type MaintenanceContext, timeoutOf } from '../state/maintenance-context.ts';
@@ -27,7 +27,7 @@ export function whyBackingOff(context: MaintenanceContext, proxmoxTime: number):
   const backoff = failureBackoff({ ...record.status, history }, proxmoxTime);
   const last = lastFailure(history);
   if (!backoff || !last) return undefined;
-  const cause = `${backoff.failures} migrations have failed. ${describeFailure(last)}`;
+  const cause = `${backoff.failures} migrations have failed. ${describeFailedMigration(last)}`;
   return waitForAttempt(context, cause, backoff.until);
 }
 
@@ -62,7 +62,7 @@ export function whyAwaitingAttempt(
   const last = lastFailure(history.ended);
   const backoff = whyBackingOff(context, proxmoxTime);
   const time = Math.max(Math.min(...attempts), backoff?.until?.time ?? 0);
-  const cause = backoff?.cause ?? (last ? describeFailure(last) : 'Earlier migrations have failed.');
+  const cause = backoff?.cause ?? (last ? describeFailedMigration(last) : 'Earlier migrations have failed.');
   const otherwiseStuck = guests.filter((guest) => attemptOf(guest) === undefined);
   const details = stuckGuests(node, otherwiseStuck, host.terms.program)?.cause;
   return { ...waitForAttempt(context, cause, time), details };
@@ -87,7 +87,7 @@ export function whyAwaitingSecondAttempt(
   );
   const attempts = cooldownEndTimes(failedOnce, context.clock.now());
   const last = lastFailure(history.filter(({ vmid }) => attempts.has(vmid)));
-  return last && waitForAttempt(context, describeFailure(last), Math.min(...attempts.values()));
+  return last && waitForAttempt(context, describeFailedMigration(last), Math.min(...attempts.values()));
 }
 
 function waitForAttempt({ host: { terms }, record }: MaintenanceContext, cause: string, time: number): Wait {

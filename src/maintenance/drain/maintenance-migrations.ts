@@ -10,7 +10,7 @@ import { bulkShutdownWait } from '../../migrations/bulk-shutdown.ts';
 import type { MigrationContext, RecordChange } from '../../migrations/migration-context.ts';
 import type { MigrationScratch } from '../../migrations/migration-scratch.ts';
 import { adoptUntrackedMigrations } from '../../migrations/outcome/adoption.ts';
-import { statisticsDelayMs } from '../../migrations/outcome/settled-statistics.ts';
+import { readStatisticsDelayMs } from '../../migrations/outcome/settled-statistics.ts';
 import { type LivePlan, operatorPlanning, planAroundBackups } from '../../migrations/plan/plan-migrations.ts';
 import { historyOf, type PlanSettings } from '../../migrations/plan/planning-input.ts';
 import { liveCooldowns, MAX_COOLDOWNS } from '../../migrations/record/cooldowns.ts';
@@ -180,7 +180,7 @@ export async function startMigrations(
   const { plan, settings } = live;
   const { migrations, record, clock, announce } = context;
   const { scratch } = migrations;
-  if ((await statisticsDelayMs(migrations, inventory.proxmoxTime)) > 0) return false;
+  if ((await readStatisticsDelayMs(migrations, inventory.proxmoxTime)) > 0) return false;
   if (await adoptUntrackedMigrations(migrations, inventory)) return false;
   const isNew = record.object.status?.lastEvaluationTime === undefined;
   const starts = plan.migrations.length > 0 && !whyNoneMayStart(context, inventory);

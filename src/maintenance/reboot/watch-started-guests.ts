@@ -1,7 +1,7 @@
 import type { RebootIntent } from '../../api/generated/node-maintenance.ts';
 import type { WatchedGuest } from '../../api/generated/pve-cluster.ts';
 import { formatTime } from '../../lib/timestamp.ts';
-import { isListed, WATCH_MS, withWatched } from '../../migrations/record/watch-record.ts';
+import { isGuestListed, WATCH_MS, withWatched } from '../../migrations/record/watch-record.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { MAX_NODE_CLOCK_SKEW_MS } from '../../proxmox/responses/clock-skew.ts';
 import type { MaintenanceContext } from '../state/maintenance-context.ts';
@@ -25,7 +25,7 @@ export async function watchStartedGuests(
   const started = cluster.guests
     .filter(
       ({ vmid, node, ha }) =>
-        (guests.includes(vmid) || ha !== undefined) && node === target && !isListed(lists, vmid),
+        (guests.includes(vmid) || ha !== undefined) && node === target && !isGuestListed(lists, vmid),
     )
     .flatMap((guest): readonly WatchedGuest[] => {
       const { vmid, type, name, node } = guest;

@@ -24,7 +24,7 @@ import { whyGuestsAwaited } from './busy-guests.ts';
 import { finishAfterGracePeriod, finishReturn } from './finish-return.ts';
 import { takeGiveUpTimer } from './give-up-timer.ts';
 import { planReturn, type ReturnPlans } from './plan-return.ts';
-import { waitForStatistics, whyRunWaits } from './return-progress.ts';
+import { statisticsWait, whyRunWaits } from './return-progress.ts';
 import { type ReturnCause, type ReturnState, returnStateOf } from './return-state.ts';
 import { interruptReturn, whyInterrupted } from './return-waits.ts';
 
@@ -74,7 +74,7 @@ async function migrateOrWait(
   if (!isPlanCurrent)
     return await report(context, {
       node: node.name,
-      why: waitForStatistics(state),
+      why: statisticsWait(state),
       requeueMs: RETURN_POLL_MS,
     });
   if (hasMigrations) {

@@ -40,7 +40,7 @@ export function whyRunWaits({ record, migrations }: MaintenanceContext): Wait | 
 }
 
 /** Returns the wait for statistics that show the last migration, without which nothing is decided. */
-export function waitForStatistics({ absent }: ReturnState): Wait {
+export function statisticsWait({ absent }: ReturnState): Wait {
   return {
     reason: 'Maintaining',
     cause:

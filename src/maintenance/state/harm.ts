@@ -2,7 +2,7 @@ import type { WatchedGuest } from '../../api/generated/pve-cluster.ts';
 import type { Wait } from '../../api/wait.ts';
 import { isStartedByReboot } from '../../migrations/record/watch-cause.ts';
 import { openHarm, suspectedNode, unprovenGuests } from '../../migrations/record/watch-record.ts';
-import { guestsBeforeReboot, whyAwaited } from '../../migrations/watch/awaited-guests.ts';
+import { guestsBeforeReboot, readWhyAwaited } from '../../migrations/watch/awaited-guests.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { homesOf } from './guest-homes.ts';
 import type { MaintenanceContext } from './maintenance-context.ts';
@@ -49,7 +49,7 @@ export async function whyNotFinished(context: HarmContext): Promise<Wait | undef
 }
 
 async function awaiting(context: HarmContext, guests: readonly WatchedGuest[]): Promise<Wait | undefined> {
-  const awaited = await whyAwaited(context.migrations, guests);
+  const awaited = await readWhyAwaited(context.migrations, guests);
   // The watch runs alongside. A guest that it has listed during the caller's reads is no longer in doubt.
   return whyHarmed(context) ?? (awaited && { reason: 'Maintaining', ...awaited });
 }

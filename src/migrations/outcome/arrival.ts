@@ -2,7 +2,7 @@ import { getOrCreate } from '../../lib/collections.ts';
 import type { GuestOnNode } from '../../proxmox/responses/guest-responses.ts';
 import type { MigrationContext } from '../migration-context.ts';
 import { describeOutcome, type GuestHarm } from '../record/harm-messages.ts';
-import { harmOf, type PresentGuest, readGuestState } from './guest-state.ts';
+import { harmIn, type PresentGuest, readGuestState } from './guest-state.ts';
 
 /**
  * The state of a guest on the target node when its migration ends. Proxmox does not check this state. For example,
@@ -43,7 +43,7 @@ export async function readArrival(
   if (state.kind === 'Down' && !awaitsHa(reading, state.harm)) return downArrival(state.harm);
   const now = context.clock.monotonic();
   const firstUnclearAt = getOrCreate(unclearSince, guest.vmid, () => now);
-  return now - firstUnclearAt < STARTUP_TIMEOUT_MS ? { kind: 'Unclear' } : downArrival(harmOf(reading));
+  return now - firstUnclearAt < STARTUP_TIMEOUT_MS ? { kind: 'Unclear' } : downArrival(harmIn(reading));
 }
 
 /** Whether HA is about to start or relocate the guest. It does nothing for a paused VM, which it takes for running. */

@@ -16,7 +16,7 @@ type SearchContext = Pick<MigrationContext, 'proxmox' | 'signal'> & ClusterIdent
  *
  * @param record Returns the present record. Another owner may start to migrate the same guests during the search.
  */
-export async function findRunTasks(
+export async function readRunTasks(
   context: SearchContext,
   run: ListedRun,
   record: () => HistoryRecord,

@@ -55,22 +55,22 @@ export async function readGuestState(
   switch (cause.kind) {
     case 'Intended':
       // HA stops a guest before it gives up on it, so that stop is no user's.
-      return reading.haState === 'error' ? { kind: 'Down', harm: harmOf(reading) } : { kind: 'Intended' };
+      return reading.haState === 'error' ? { kind: 'Down', harm: harmIn(reading) } : { kind: 'Intended' };
     case 'ShutdownTimedOut': {
-      const harm = harmOf(reading);
+      const harm = harmIn(reading);
       return harm.state === 'Stopped' && !harm.locked ? { kind: 'Intended' } : { kind: 'Down', harm };
     }
     case 'Pending':
       return { kind: 'Changing' };
     case 'StartFailed':
-      return { kind: 'Down', harm: { ...harmOf(reading), detail: cause.errorText } };
+      return { kind: 'Down', harm: { ...harmIn(reading), detail: cause.errorText } };
     case 'Unexplained':
-      return { kind: 'Down', harm: harmOf(reading) };
+      return { kind: 'Down', harm: harmIn(reading) };
   }
 }
 
 /** Names the state of a guest that does not run. */
-export function harmOf({ status, lock, haState }: PresentGuest): GuestHarm {
+export function harmIn({ status, lock, haState }: PresentGuest): GuestHarm {
   const locked = lock === 'migrate';
   if (haState === 'error') return { state: 'HaError', locked };
   if (status === 'stopped') return { state: 'Stopped', locked };

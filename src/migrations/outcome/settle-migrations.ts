@@ -137,7 +137,7 @@ async function settleEntry(context: TrackingContext, entry: MigrationEntry): Pro
     return;
   }
   const result = await (entry.upid === undefined
-    ? findTask(context, entry)
+    ? pollForTask(context, entry)
     : pollTask(context, entry, entry.upid));
   if (!result) return;
   if (result.verdict.kind === 'Ended')
@@ -177,7 +177,7 @@ function toMigrationEnd(
  * task's ID and returns undefined. Otherwise returns a verdict based on the guest's other tasks and on which
  * node the guest is on.
  */
-async function findTask(context: TrackingContext, entry: MigrationEntry): Promise<PollResult | undefined> {
+async function pollForTask(context: TrackingContext, entry: MigrationEntry): Promise<PollResult | undefined> {
   const { proxmox, signal } = context;
   const scratch = entryScratch(context.scratch, entry.id);
   const user = scratch.requestedAs ?? proxmox.user;

@@ -8,7 +8,7 @@ import { latestPastTime } from '../record/migration-record.ts';
  *
  * @param readTime When the statistics were read, on the Proxmox clock. Defaults to now.
  */
-export async function statisticsDelayMs(context: MigrationContext, readTime?: number): Promise<number> {
+export async function readStatisticsDelayMs(context: MigrationContext, readTime?: number): Promise<number> {
   const { record, scratch, proxmox, signal } = context;
   const { history = [] } = record.status;
   const ends = [...history.map(({ endTime }) => Date.parse(endTime) || 0), ...context.others().endTimes];

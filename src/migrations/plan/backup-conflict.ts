@@ -11,11 +11,11 @@ import type { BackupSchedule } from '../../proxmox/guests/backup-schedule.ts';
 import {
   createReliefTest,
   type DueBackup,
-  durationOf,
   findBackupBefore,
   isExhausted,
   isShortOfMemory,
   jobsMetBy,
+  neededMsOf,
   startOf,
 } from '../due-backups.ts';
 import { movedGuests } from '../record/companions.ts';
@@ -68,7 +68,7 @@ export function findBackupConflict(
     sharedMs: number,
     target?: string,
   ): DueBackup | undefined {
-    const ownMs = durationOf(guest, guestIndex);
+    const ownMs = neededMsOf(guest, guestIndex);
     const wantedMs = Math.max(ownMs, sharedMs, endsMs.get(guest.vmid) ?? 0);
     const dueWithin = (neededMs: number) =>
       findBackupBefore({ guest, target, neededMs, isRelief: servesRelief(guest) }, guestIndex, facts);
@@ -88,13 +88,13 @@ export function findBackupConflict(
   const sharedMs = pursues(settings, 'Balance') && untilStartMs <= MAX_SHARED_WAIT_MS ? untilStartMs : 0;
   const metAnyway = new Set(
     moves
-      .flatMap(({ guest }) => jobsMetBy(guest, durationOf(guest, index), facts))
+      .flatMap(({ guest }) => jobsMetBy(guest, neededMsOf(guest, index), facts))
       .filter(({ id }) => !dueBackups.some(({ job }) => job === id)),
   );
 
   /** A guest that fits into no pause must not miss a backup in the place of a guest that waits. */
   function dueForReplacement(guest: Guest, guestIndex: ClusterIndex): Guest['dueBackup'] {
-    const jobs = jobsMetBy(guest, durationOf(guest, guestIndex), facts).filter((job) => !metAnyway.has(job));
+    const jobs = jobsMetBy(guest, neededMsOf(guest, guestIndex), facts).filter((job) => !metAnyway.has(job));
     const firstJob = minBy(jobs, startOf);
     return firstJob && { job: firstJob.id, startTime: startOf(firstJob) };
   }
@@ -165,7 +165,7 @@ function endsOf(migrations: readonly PlannedMigration[], index: ClusterIndex): R
   for (const step of migrations) {
     const [guest, ...companions] = lookUpMovedGuests(step, index);
     if (guest === undefined || elapsedMs > MAX_LEAD_MS) continue;
-    elapsedMs += durationOf(guest, index);
+    elapsedMs += neededMsOf(guest, index);
     for (const { vmid } of [guest, ...companions]) endsMs.set(vmid, elapsedMs);
   }
   return endsMs;

@@ -59,12 +59,16 @@ export function commandPlanning(
   planner: Planner,
   tenant = '',
 ): Planning {
-  const compute: Planning['compute'] = (cluster, settings) =>
-    planner.compute(cluster, settings, { tenant, signal });
-  const examineOthers: Planning['examineOthers'] = (guests) =>
-    examineIfFew(guests, (guest) => proxmox.examineGuest(guest, signal));
-  const budget = unlimitedBudget();
-  return { proxmox, clock, logger, signal, compute, examineOthers, loads: 'Current', budget };
+  return {
+    proxmox,
+    clock,
+    logger,
+    signal,
+    compute: (cluster, settings) => planner.compute(cluster, settings, { tenant, signal }),
+    examineOthers: (guests) => examineIfFew(guests, (guest) => proxmox.examineGuest(guest, signal)),
+    loads: 'Current',
+    budget: unlimitedBudget(),
+  };
 }
 
 /** Returns how the operator plans for a BalancePolicy or a NodeMaintenance in the namespace `tenant`. */
@@ -170,8 +174,8 @@ async function planWithCooldowns(
   return {
     plan: allowedPlan,
     settings,
-    cluster: await room.withRead(markedCluster, vmidsInDoubt),
-    clusterWithCooldowns: await room.withRead(withDueBackupsOf(markedCluster, clusterWithCooldowns)),
+    cluster: await room.readDeferred(markedCluster, vmidsInDoubt),
+    clusterWithCooldowns: await room.readDeferred(withDueBackupsOf(markedCluster, clusterWithCooldowns)),
     coolingUntil,
   };
 }

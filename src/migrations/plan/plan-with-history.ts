@@ -19,15 +19,15 @@ export async function planWithHistoryIfNeeded(planning: Planning, request: PlanR
   const shortNodes = onlineNodes(firstPlan.cluster).filter(
     (node) => isOpen(node.name, firstPlan.settings) && isShortOf('cpu', node),
   );
-  const relieves = ({ plan }: LivePlan) => shortNodes.some(({ name }) => movesGuestOff(plan, name));
-  const needsHistory = shortNodes.length > 0 && !relieves(firstPlan) && mayExchange(request, firstPlan);
+  const bringsRelief = ({ plan }: LivePlan) => shortNodes.some(({ name }) => movesGuestOff(plan, name));
+  const needsHistory = shortNodes.length > 0 && !bringsRelief(firstPlan) && mayExchange(request, firstPlan);
   if (historySource === undefined || !needsHistory) return firstPlan;
 
   const history = await readHistory(historySource, shortNodes, request);
   if (history.kind === 'Missing') return withUntriedExchange(firstPlan, shortNodes, history);
 
   const secondPlan = await planAroundBackups({ ...planning, loads: history.loads }, request);
-  return relieves(secondPlan) || explainsMore(secondPlan, firstPlan) ? secondPlan : firstPlan;
+  return bringsRelief(secondPlan) || explainsMore(secondPlan, firstPlan) ? secondPlan : firstPlan;
 }
 
 /** Reads the CPU history, or says why there is none. It is not read if the shortage may be only a burst. */

@@ -33,17 +33,17 @@ interface RoomSource {
 
 export function roomOnDemand(source: RoomSource, inventory: Inventory) {
   /** Adds what has been read since the cluster's facts were collected, and reads the guests in `vmids`. */
-  async function withRead(cluster: Cluster, vmids: readonly number[] = []): Promise<Cluster> {
+  async function readDeferred(cluster: Cluster, vmids: readonly number[] = []): Promise<Cluster> {
     if (!cluster.roomFacts?.deferredVmids?.size) return cluster;
     const facts = await source.proxmox.readRoomFacts(inventory, source.signal, vmids);
     return { ...cluster, roomFacts: { ...facts, hostBytes: cluster.roomFacts.hostBytes } };
   }
 
   return {
-    withRead,
+    readDeferred,
     /** Makes a plan that holds whatever the history of the guests that remain deferred is. */
     async planWithCommittedMemory(cluster: Cluster, settings: BalanceSettings): Promise<Plan> {
-      let input = await withRead(cluster);
+      let input = await readDeferred(cluster);
       for (let attempt = 0; attempt < MAX_DISCARDED_PLANS; attempt += 1) {
         const plan = await source.compute(input, settings);
         // The advice to free memory rests on a trial plan, whose targets may be any nodes.
@@ -51,12 +51,12 @@ export function roomOnDemand(source: RoomSource, inventory: Inventory) {
           ? deferredIn(input)
           : guestsInDoubt(plan.migrations, input, settings);
         if (vmids.length === 0) return plan;
-        input = await withRead(input, vmids);
+        input = await readDeferred(input, vmids);
         const isUnchanged = vmids.every((vmid) => input.roomFacts?.dormantVmids.has(vmid));
         const fits = !plan.missingMemory && crowdedTargets(plan.migrations, input, settings).length === 0;
         if (isUnchanged || fits) return plan;
       }
-      return await source.compute(await withRead(input, deferredIn(input)), settings);
+      return await source.compute(await readDeferred(input, deferredIn(input)), settings);
     },
   };
 }

@@ -19,12 +19,12 @@ const RETENTION_MS = 86_400_000;
 const CLOCK_DRIFT_TOLERANCE_MS = 60_000;
 
 /** Returns the time from which the guest may return to the node. */
-export function expiryOf({ time }: Departure): number {
+export function returnTimeOf({ time }: Departure): number {
   return Date.parse(time) + RETENTION_MS;
 }
 
 export function liveDepartures({ departures = [] }: MigrationRecord, now: number): readonly Departure[] {
-  return departures.filter((each) => now < expiryOf(each));
+  return departures.filter((each) => now < returnTimeOf(each));
 }
 
 /** Returns which node the guest has left last, and when. */

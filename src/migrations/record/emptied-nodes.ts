@@ -78,8 +78,8 @@ export function findEmptying(inventory: Tasks, ownWork: OwnWork, retry: RetryOpt
   }));
   const bySource = Map.groupBy(moves, ({ source }) => source);
   const byTarget = Map.groupBy(moves, (move) => (move.state === 'Succeeded' ? move.target : undefined));
-  const movesOf = ({ name }: ClusterNode) => [bySource, byTarget].flatMap((index) => index.get(name) ?? []);
-  const nodes = cluster.nodes.map((node) => factsOf(node, stored, movesOf(node), inventory));
+  const movesAt = ({ name }: ClusterNode) => [bySource, byTarget].flatMap((index) => index.get(name) ?? []);
+  const nodes = cluster.nodes.map((node) => factsOf(node, stored, movesAt(node), inventory));
   // An endpoint that has been separated from the cluster lists only itself.
   const unlistedEntries = stored.filter(({ node }) => !nodes.some((facts) => facts.node === node));
   const entries = [...nodes.flatMap(emptyingEntries), ...unlistedEntries]

@@ -14,7 +14,7 @@ export function lastFailure(history: readonly HistoryEntry[]): HistoryEntry | un
     .at(0);
 }
 
-export function describeFailure({ vmid, name, target, message }: HistoryEntry): string {
+export function describeFailedMigration({ vmid, name, target, message }: HistoryEntry): string {
   const failure = `The migration of ${vmidAndName({ vmid, name })} to ${target} has failed.`;
   return present([failure, message && asSentence(message)]).join(' ');
 }

@@ -34,11 +34,11 @@ export function watchedAfter(
   const wasStopped = !wasRunning(entry);
   if (wasStopped && !hasFailed) return [];
   const { id: migration, source, target } = entry;
-  const hasArrived = (vmid: number) => outcome === 'Succeeded' || arrived.includes(vmid);
+  const isOnTarget = (vmid: number) => outcome === 'Succeeded' || arrived.includes(vmid);
   return movedGuests(entry).map((guest) => ({
     ...guest,
     // A guest that is elsewhere is found at the first look.
-    node: hasArrived(guest.vmid) ? target : source,
+    node: isOnTarget(guest.vmid) ? target : source,
     source,
     target,
     migration,
@@ -46,7 +46,7 @@ export function watchedAfter(
     since: formatTime(
       Math.min(
         endTime,
-        (guest.type === 'qemu' && hasArrived(guest.vmid) && arrivals.get(guest.vmid)) || endTime,
+        (guest.type === 'qemu' && isOnTarget(guest.vmid) && arrivals.get(guest.vmid)) || endTime,
       ),
     ),
     ...(wasStopped && { wasStopped }),
@@ -57,7 +57,7 @@ export function watchedAfter(
     ...(hasFailed &&
       !wasStopped &&
       guest.type === 'lxc' &&
-      !hasArrived(guest.vmid) && { restart: 'Allowed' as const }),
+      !isOnTarget(guest.vmid) && { restart: 'Allowed' as const }),
   }));
 }
 

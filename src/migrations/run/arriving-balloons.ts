@@ -4,7 +4,7 @@ import type { ClusterIndex } from '../../balancing/rules/cluster-index.ts';
 import type { MigrationContext } from '../migration-context.ts';
 
 /** Reads the balloons of the VMs that are migrating to the target already. Their locks prevent an examination. */
-export async function withArrivingBalloons(
+export async function readArrivingBalloons(
   { proxmox, signal }: MigrationContext,
   target: string,
   index: ClusterIndex,

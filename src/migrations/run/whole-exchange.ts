@@ -23,10 +23,10 @@ export function awaitedDeparture(migration: PlannedMigration, run: Run): Planned
   const nodes = makesRoomForReturn ? [migration.target, migration.source] : [migration.target];
   return planned
     .slice(0, planned.indexOf(migration))
-    .find((earlier) => nodes.includes(earlier.source) && !hasSucceeded(earlier, run));
+    .find((earlier) => nodes.includes(earlier.source) && !hasLeftSource(earlier, run));
 }
 
-function hasSucceeded({ vmid, source }: PlannedMigration, { ended }: Run): boolean {
+function hasLeftSource({ vmid, source }: PlannedMigration, { ended }: Run): boolean {
   return ended.some((move) => move.succeeded && move.vmid === vmid && move.source === source);
 }
 
@@ -36,7 +36,7 @@ export function lostMigrations(
   inFlight: readonly { readonly vmid: number }[],
 ): readonly PlannedMigration[] {
   const openVmids = new Set([...run.remaining, ...inFlight].map(({ vmid }) => vmid));
-  return run.planned.filter((step) => !openVmids.has(step.vmid) && !hasSucceeded(step, run));
+  return run.planned.filter((step) => !openVmids.has(step.vmid) && !hasLeftSource(step, run));
 }
 
 /** Whether the departure that a migration awaits is still pending or in flight, and so may yet succeed. */

@@ -51,7 +51,7 @@ export async function readDoubt(context: DoubtContext, inventory?: Inventory): P
     if (guest.wasStopped) continue;
     const { status, lock } = guestsByVmid.get(guest.vmid) ?? {};
     const looksWell = sighting !== undefined && status === 'running' && lock !== 'migrate';
-    if (sighting?.suspectSince !== undefined || (!looksWell && (await readsAsDown(context, guest, sighting))))
+    if (sighting?.suspectSince !== undefined || (!looksWell && (await readIsDown(context, guest, sighting))))
       return `guest ${guest.vmid} on ${guest.node} may have been harmed, and is being checked`;
   }
   return undefined;
@@ -64,12 +64,12 @@ function describeDoubtedTarget({ vmid, target }: Pick<WatchedGuest, 'vmid' | 'ta
 /** Asks the target of a failed migration, which the watch has not looked at yet. */
 async function readIsTargetInDoubt({ proxmox, signal }: DoubtContext, guest: WatchedGuest): Promise<boolean> {
   if (!hasNeverArrived(guest)) return false;
-  const lookContext = { proxmox, signal, inventory: () => proxmox.readInventory(signal) };
+  const lookContext = { proxmox, signal, readInventory: () => proxmox.readInventory(signal) };
   return (await readTargetLoss(lookContext, guest, await proxmox.readTime(signal))) !== undefined;
 }
 
 /** Asks the guest's node, because the cluster's statistics lag behind a migration. */
-async function readsAsDown(
+async function readIsDown(
   { proxmox, signal }: Pick<MigrationContext, 'proxmox' | 'signal'>,
   guest: WatchedGuest,
   sighting: Sighting | undefined,
@@ -168,7 +168,7 @@ export function guestsBeforeReboot(
 }
 
 /** Names what work waits for: these unproven guests, or else any guest in doubt. Undefined if there is neither. */
-export async function whyAwaited(
+export async function readWhyAwaited(
   context: DoubtContext,
   guests: readonly WatchedGuest[],
 ): Promise<Explanation | undefined> {

@@ -11,13 +11,13 @@ export async function followHarm(context: MigrationContext): Promise<void> {
   const { record, guestWatch, clock } = context;
   await adoptDownGuests(context);
   const { harmedGuests = [], possiblyHarmedGuests = [] } = guestWatch.lists();
-  const change: RecordChange = (status) =>
+  const withListedHarm: RecordChange = (status) =>
     withHarmedAsHardToMigrate(
       withHarmInHistory(status, harmedGuests),
       [...harmedGuests, ...possiblyHarmedGuests],
       clock.now(),
     );
-  if (!isDeepStrictEqual(change(record.status), record.status)) await record.store(change);
+  if (!isDeepStrictEqual(withListedHarm(record.status), record.status)) await record.store(withListedHarm);
 }
 
 /** Hands the guests of the retired field `failingTargets[].downGuest` over to the watch. */

@@ -6,7 +6,7 @@ import type { GuestHarm } from '../record/harm-messages.ts';
 
 export interface LookContext extends Pick<MigrationContext, 'proxmox' | 'signal'> {
   /** Reads the cluster, at most once for all guests. Only a guest that is absent or looks harmed needs it. */
-  inventory(): Promise<Inventory>;
+  readInventory(): Promise<Inventory>;
 }
 
 export type GuestFinding =

@@ -5,14 +5,14 @@ import { MAX_NODE_CLOCK_SKEW_MS } from '../../proxmox/responses/clock-skew.ts';
 import { isMigrateTask } from '../../proxmox/responses/upid.ts';
 import type { Sighting } from '../guest-watch.ts';
 import { awaitsHa, STARTUP_TIMEOUT_MS } from '../outcome/arrival.ts';
-import { harmOf, type PresentGuest, readGuestState } from '../outcome/guest-state.ts';
+import { harmIn, type PresentGuest, readGuestState } from '../outcome/guest-state.ts';
 import type { GuestHarm } from '../record/harm-messages.ts';
 import { isUndisturbedArrival } from '../record/node-trust.ts';
 import { isStartedByReboot, spansStart, tasksCountFrom } from '../record/watch-cause.ts';
 import { isHarmed, type ListedGuest } from '../record/watch-record.ts';
 import { CONFIRM_MS, type GuestFinding, type Look, type LookContext } from './guest-finding.ts';
-import { hasFailedOnTarget, locateGuest, readNodeFate } from './locate-guest.ts';
-import { withLostTarget } from './lost-target.ts';
+import { locateGuest, readHasFailedOnTarget, readNodeFate } from './locate-guest.ts';
+import { checkLostTarget } from './lost-target.ts';
 
 /** Takes one look at a watched or harmed guest. All times are on the Proxmox clock. */
 
@@ -47,7 +47,7 @@ export async function lookAtGuest(
   sighting: Sighting | undefined,
 ): Promise<Look> {
   const look = await lookAtGuestItself(context, guest, sighting);
-  return isHarmed(guest) ? look : { ...look, finding: await withLostTarget(context, guest, look, sighting) };
+  return isHarmed(guest) ? look : { ...look, finding: await checkLostTarget(context, guest, look, sighting) };
 }
 
 async function lookAtGuestItself(
@@ -59,21 +59,21 @@ async function lookAtGuestItself(
     const proxmoxTime = await context.proxmox.readTime(context.signal);
     return { finding: { kind: 'Released' }, heartbeatTime: undefined, proxmoxTime };
   }
-  if (!isHarmed(guest) && (await hasFailedOnTarget(context, guest))) {
+  if (!isHarmed(guest) && (await readHasFailedOnTarget(context, guest))) {
     // The next look begins on the target, so that the harm counts against that node.
-    const { proxmoxTime } = await context.inventory();
+    const { proxmoxTime } = await context.readInventory();
     const finding = { kind: 'Moved', node: guest.target, leftTime: proxmoxTime } as const;
     return { finding, heartbeatTime: undefined, proxmoxTime };
   }
   const reading = await ifNodeResponds(context.proxmox.readGuest(guest, context.signal));
   if (reading?.kind !== 'Present') {
-    const { proxmoxTime } = await context.inventory();
+    const { proxmoxTime } = await context.readInventory();
     const finding = await locateGuest(context, guest, reading?.kind === 'Absent');
     return { finding, heartbeatTime: sighting?.heartbeatTime, proxmoxTime };
   }
   // A QEMU that hangs does not show its last heartbeat.
   const { heartbeatTime = sighting?.heartbeatTime, proxmoxTime } = reading;
-  const finding = await withOtherCauses(context, guest, await readFinding(context, guest, reading, sighting));
+  const finding = await readOtherCauses(context, guest, await readFinding(context, guest, reading, sighting));
   const wellSince = finding.kind === 'Well' ? processStartOf(reading) : undefined;
   return { finding, heartbeatTime, wellSince, proxmoxTime };
 }
@@ -105,7 +105,7 @@ async function readFinding(
       return state;
     case 'Changing':
       // A listed guest keeps its state while a user starts it.
-      return isHarmed(guest) ? { kind: 'Busy' } : suspect(reading, harmOf(reading), STARTUP_TIMEOUT_MS);
+      return isHarmed(guest) ? { kind: 'Busy' } : suspect(reading, harmIn(reading), STARTUP_TIMEOUT_MS);
     case 'Down': {
       const confirmMs = awaitsHa(reading, state.harm) ? CONFIRM_MS.awaitsHa : CONFIRM_MS.usual;
       return suspect(reading, state.harm, confirmMs);
@@ -229,7 +229,7 @@ function hasNewHeartbeat(reading: PresentGuest, { heartbeatTime }: Sighting): bo
  * Allows for what stops or locks a watched guest without a task of the guest's own: its node's end, a backup job, and
  * a migration to that node. A harmed guest is spared these reads, because it may stay listed for days.
  */
-async function withOtherCauses(
+async function readOtherCauses(
   context: LookContext,
   guest: ListedGuest,
   finding: GuestFinding,
@@ -240,7 +240,7 @@ async function withOtherCauses(
   if (fate === 'ShutDown') return { kind: 'Released' };
   if (fate === 'WentDown') return { ...finding, nodeWentDown: true };
   if (state === 'Restarted') return finding;
-  const { cluster, quorate } = await context.inventory();
+  const { cluster, quorate } = await context.readInventory();
   // A container that its migration has shut down cannot be started again without a quorum.
   if (!quorate && state === 'Stopped' && guest.restart !== undefined) return { kind: 'Busy' };
   const { activeTask, backup } = cluster.guests.find(({ vmid }) => vmid === guest.vmid) ?? {};

@@ -40,11 +40,11 @@ export async function readTargetLoss(
   if (bootTime !== undefined) return wasTargetSeenUp && bootTime > checkEnd ? undefined : 'Reset';
   if (wasTargetSeenUp) return undefined;
   if (fate === 'WentDown') return 'Offline';
-  return now > checkEnd && (await context.inventory()).quorate ? undefined : 'Silent';
+  return now > checkEnd && (await context.readInventory()).quorate ? undefined : 'Silent';
 }
 
 /** Adds the loss of its migration's target to what was found about a guest. */
-export async function withLostTarget(
+export async function checkLostTarget(
   context: LookContext,
   guest: WatchedGuest,
   { finding, proxmoxTime }: Look,

@@ -74,7 +74,7 @@ export async function watchGuests(context: WatchContext): Promise<number | undef
   const lookContext: LookContext = {
     proxmox,
     signal,
-    inventory: () => (inventory ??= proxmox.readInventory(signal)),
+    readInventory: () => (inventory ??= proxmox.readInventory(signal)),
   };
   async function lookAtDueGuests() {
     const dueGuests = listedGuests(context.lists()).filter((guest) => dueInMs(guest) === 0);

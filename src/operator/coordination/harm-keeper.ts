@@ -3,7 +3,7 @@ import type { StatusStore } from '../../api/status-store.ts';
 import { objectKey } from '../../kubernetes/client/kubernetes-object.ts';
 import {
   combinedRecord,
-  isListed,
+  isGuestListed,
   unacceptedGuests,
   type WatchRecord,
 } from '../../migrations/record/watch-record.ts';
@@ -86,7 +86,7 @@ export function createHarmKeeper(
 }
 
 function missingFrom(record: WatchRecord, harm: WatchRecord): WatchRecord {
-  return selectHarm(harm, ({ vmid }) => !isListed(record, vmid));
+  return selectHarm(harm, ({ vmid }) => !isGuestListed(record, vmid));
 }
 
 function withOlderHarm(record: WatchRecord, harm: WatchRecord): WatchRecord {

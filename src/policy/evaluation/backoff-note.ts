@@ -2,7 +2,7 @@ import { lacksData } from '../../balancing/model/plan-result.ts';
 import { present } from '../../lib/text/listing.ts';
 import { cooldownEndTimes } from '../../migrations/record/cooldowns.ts';
 import { avoidedUntil, describeFailingTargets } from '../../migrations/record/failing-targets.ts';
-import { describeFailure, lastFailure } from '../../migrations/record/last-failure.ts';
+import { describeFailedMigration, lastFailure } from '../../migrations/record/last-failure.ts';
 import type { MigrationRecord } from '../../migrations/record/migration-record.ts';
 import type { Activity } from '../status/activity.ts';
 import type { Assessment } from './assess-policy.ts';
@@ -40,7 +40,7 @@ export function describeBackoff(
       runner.kind === 'Command' &&
       'A guest that has failed waits until its backoff ends, but you can migrate it yourself once it is repaired.',
   ]);
-  const failure = failedEntry && { failure: describeFailure(failedEntry) };
+  const failure = failedEntry && { failure: describeFailedMigration(failedEntry) };
   if (advice.length === 0) return { ...failure };
   const hasDeadline = isPaused || activity.kind === 'CoolingDown';
   const nodes = hasDeadline

@@ -90,11 +90,11 @@ function busyCpusOf(migration: PlannedMigration, { guests }: Cluster): number {
 /** Whether the target needs relief, or is busier than the source although no rule or drain is at stake. */
 function burdensBusyNode({ source, target }: PlannedMigration, { fullNodes, nodes, unmet }: Plan): boolean {
   if (fullNodes.some(({ name }) => name === target)) return true;
-  const loadOf = (node: string) => {
+  const peakShareOn = (node: string) => {
     const { cpuUsedShare = 0, memoryUsedShare = 0 } = nodes.find(({ name }) => name === node) ?? {};
     return Math.max(cpuUsedShare, memoryUsedShare);
   };
-  return unmet.before === 0 && loadOf(target) > loadOf(source);
+  return unmet.before === 0 && peakShareOn(target) > peakShareOn(source);
 }
 
 function bytesToCopy(migration: PlannedMigration, index: ClusterIndex): number {

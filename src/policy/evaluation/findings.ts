@@ -18,11 +18,7 @@ import { drainedCondition } from '../status/drained-condition.ts';
 import { evaluationSummary, evaluationWarnings, planRemarks } from '../status/evaluation-texts.ts';
 import { describeExchanges } from '../status/exchange-notes.ts';
 import { nodeLossCondition } from '../status/node-loss-condition.ts';
-import {
-  describeUnmatchedExclusions,
-  describeViolations,
-  ruleConflictIn,
-} from '../status/placement-messages.ts';
+import { describeUnmatched, describeViolations, ruleConflictIn } from '../status/placement-messages.ts';
 import {
   awaitsCpuHistory,
   dataProblem,
@@ -71,7 +67,7 @@ export function reportFindings(context: EvaluationContext, findings: Findings, n
   const acts = startsRun(findings);
   const drained = drainedCondition({ spec, cluster, seesAllGuests, plan: proposal.shownPlan, activity });
   const verdict = verdictOf(context, findings, now);
-  const unmatchedExclusions = describeUnmatchedExclusions(live.plan, settings.terms);
+  const unmatchedExclusions = describeUnmatched(live.plan, settings.terms);
   return (status) => {
     const parts = messageParts(context, findings, verdict, status);
     // A drain ends by deletion, which must not silence the harm that it leaves.
@@ -221,14 +217,14 @@ function announceDiscardedRelief(
   { id, isKept, whyReplaced }: Proposal,
 ): void {
   if (storedPlan?.keptUntil === undefined || storedPlan.id === id) return;
-  const report = (why: string) =>
+  const announceDiscard = (why: string) =>
     announce.dropped(
       storedPlan.migrationCount,
       `the relief that was kept for the window is discarded, because ${why}`,
     );
   if (predatesSpec(storedPlan, policy))
-    report(policy.spec.suspend ? 'the policy is suspended' : 'the spec was changed');
-  else if (whyReplaced !== undefined && !isKept) report(whyReplaced);
+    announceDiscard(policy.spec.suspend ? 'the policy is suspended' : 'the spec was changed');
+  else if (whyReplaced !== undefined && !isKept) announceDiscard(whyReplaced);
 }
 
 /** Announces a changed finding. An outage that hides guests' names changes nothing about exclusions that were checked before. */
@@ -243,7 +239,7 @@ function announceUnmatchedExclusions(
     isDeepStrictEqual(lastAnnounced?.exclusions, exclusions);
   const finding = keepsFinding
     ? lastAnnounced?.unmatchedExclusions
-    : describeUnmatchedExclusions(live.plan, live.settings.terms);
+    : describeUnmatched(live.plan, live.settings.terms);
   if (finding && finding !== lastAnnounced?.unmatchedExclusions) announce.unmatchedExclusions(finding);
   scratch.announced = { exclusions, unmatchedExclusions: finding };
 }

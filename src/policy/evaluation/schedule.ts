@@ -65,7 +65,7 @@ export function scheduleEvaluation(
   scratch.taskWaitSince = awaitsTask(findings.activity) ? (scratch.taskWaitSince ?? now) : undefined;
   const time = Math.min(
     isInGrace ? recheckTime(delay, now) : Number.POSITIVE_INFINITY,
-    nextEvaluation(context.record.policy, now, context.random),
+    nextEvaluationAt(context.record.policy, now, context.random),
     nextReliefAttempt(findings.live, findings.activity, now),
     nextTargetTime(findings.live.plan, findings.unavailableTargets, findings.inventory.proxmoxTime, now),
     endOfWait(findings.activity, now, scratch.taskWaitSince),
@@ -74,7 +74,7 @@ export function scheduleEvaluation(
 }
 
 /** Returns the time of the next evaluation with jitter, in milliseconds since the epoch. */
-export function nextEvaluation(policy: Policy, now: number, random: () => number): number {
+export function nextEvaluationAt(policy: Policy, now: number, random: () => number): number {
   return now + withJitter(intervalMs(policy), INTERVAL_JITTER, random);
 }
 

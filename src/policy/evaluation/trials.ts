@@ -98,7 +98,7 @@ export async function runTrials(live: LivePlan, sources: AdviceSources): Promise
     };
   }
   try {
-    cache.trials = { ...subject, ...(await makeTrials(live, sources)) };
+    cache.trials = { ...subject, ...(await planTrials(live, sources)) };
   } catch (error) {
     // Cache the failure before rethrowing. Otherwise, if a trial times out, the next reconcile would try it again and
     // time out too.
@@ -151,7 +151,7 @@ export function trialPlanning(planning: Planning): Planning {
   return { ...planning, budget: { ...planning.budget, carriedOver: new Map(planning.budget.carriedOver) } };
 }
 
-async function makeTrials(live: LivePlan, sources: AdviceSources): Promise<Trials> {
+async function planTrials(live: LivePlan, sources: AdviceSources): Promise<Trials> {
   const { planning, request, planFor } = sources;
   const optimize =
     live.plan.strategy === 'Cslb'

@@ -58,16 +58,16 @@ export function explainDeadEnd(
   const acceptance = describeAcceptance(stuck, optimize);
   if (dominant && acceptance) return { cause: dominant, remedy: [acceptance, ...alsoDominant].join(' ') };
   const cause = obstacle ? describeStaying(obstacle, stuck) : dominant;
-  const advise = (remedy: string) => ({ ...(cause && { cause }), remedy });
+  const impasseWith = (remedy: string) => ({ ...(cause && { cause }), remedy });
   const addition = whatToAdd(stuck, obstacle);
   const [absentNode] = absentNodes(stuck);
   // The size of an absent node is unknown, so its return has no trial plan and may not be enough.
-  if (absentNode) return advise(`Bring ${absentNode} back into service, or add ${addition}.`);
-  if (!obstacle && needsRepair(plan)) return advise('Change the rules or drainNodes, or add a node.');
-  if (!obstacle) return advise(acceptance ?? `Add ${addition}.`);
+  if (absentNode) return impasseWith(`Bring ${absentNode} back into service, or add ${addition}.`);
+  if (!obstacle && needsRepair(plan)) return impasseWith('Change the rules or drainNodes, or add a node.');
+  if (!obstacle) return impasseWith(acceptance ?? `Add ${addition}.`);
   const isNearlyEven = acceptance && optimize?.result.kind === 'Balanced';
-  if (isNearlyEven) return advise(`${acceptance} Otherwise, add ${addition}.`);
-  return advise(present([`Add ${addition}.`, acceptance ?? dominant]).join(' '));
+  if (isNearlyEven) return impasseWith(`${acceptance} Otherwise, add ${addition}.`);
+  return impasseWith(present([`Add ${addition}.`, acceptance ?? dominant]).join(' '));
 }
 
 /** Explains an imbalance by what saturates a node. A lack of memory or a broken rule matters more. */
@@ -91,14 +91,14 @@ function findStayingGroup(stuck: StuckPlan, freedPlans: readonly Plan[]): Stayin
   const isRelevant = ({ vmid, block }: SkippedGuest) =>
     block !== 'Excluded' && !IDLE_REASONS.includes(block) && !fixedVmids.has(vmid);
   const withoutRoom = plan.skipped.filter(({ block }) => isAboutCapacity(block) && !isAboutBudget(block));
-  const isOnFullNode = ([{ node }]: StayingGroup) => Number(plan.fullNodes.some(({ name }) => name === node));
-  const isOnDrainedNode = ([{ node }]: StayingGroup) => Number(isDrained(node, settings.placement));
+  const fullNodeRank = ([{ node }]: StayingGroup) => Number(plan.fullNodes.some(({ name }) => name === node));
+  const drainRank = ([{ node }]: StayingGroup) => Number(isDrained(node, settings.placement));
   return [withoutRoom, ...freedPlans.map(({ skipped }) => skipped)]
     .flatMap((staying) => groupStaying(staying.filter(isRelevant)))
     .filter((group) => isToBlame(group, stuck))
     .sort(descending(({ length }) => length))
-    .sort(descending(isOnFullNode))
-    .sort(descending(isOnDrainedNode))[0];
+    .sort(descending(fullNodeRank))
+    .sort(descending(drainRank))[0];
 }
 
 /** Explains an imbalance by a quiet node of another architecture. A full node or a broken rule matters more. */

@@ -1,5 +1,5 @@
 import { lastingBlock, visibleTaskBlock } from '../../balancing/constraints/guest-block.ts';
-import { memoryShare } from '../../balancing/constraints/headroom.ts';
+import { shareOfMemory } from '../../balancing/constraints/headroom.ts';
 import { mobilityOf } from '../../balancing/constraints/mobility.ts';
 import { partitionGuests, skippedGuest } from '../../balancing/constraints/movable-guests.ts';
 import { tiesAgainst } from '../../balancing/constraints/node-ties.ts';
@@ -82,7 +82,7 @@ export function loadShareOf(staying: readonly SkippedGuest[], cluster: Cluster):
 /** Returns the fractions of a node's CPUs and memory that a guest uses there. */
 export function sharesOn(node: OnlineNode, guest: Guest): Readonly<Record<Resource, number>> {
   const { busyCpus, memoryBytes } = comparedLoad(guest);
-  return { cpu: busyCpus / Math.max(1, node.stats.cpuThreads), memory: memoryShare(memoryBytes, node) };
+  return { cpu: busyCpus / Math.max(1, node.stats.cpuThreads), memory: shareOfMemory(memoryBytes, node) };
 }
 
 /**
@@ -147,12 +147,12 @@ export function describeStaying(group: StayingGroup, stuck: StuckPlan): string {
  */
 function countStaying(group: StayingGroup, { plan, cluster, settings }: StuckPlan): number {
   const index = indexCluster(cluster, settings);
-  const isOnNode = ({ node }: Guest | SkippedGuest) => node === group[0].node;
+  const isOnGroupNode = ({ node }: Guest | SkippedGuest) => node === group[0].node;
   const heldGuests = plan.skipped
-    .filter(isOnNode)
+    .filter(isOnGroupNode)
     .filter(({ block }) => (isAboutTarget(block) ? isAboutCapacity(block) : block !== 'Template'));
   const boundGuests = cluster.guests
-    .filter((guest) => isOnNode(guest) && guest.status === 'running')
+    .filter((guest) => isOnGroupNode(guest) && guest.status === 'running')
     .filter((guest) => mobilityOf(guest, index, { kind: 'InGeneral' }).nature !== 'Free');
   return new Set([...group, ...heldGuests, ...boundGuests].map(({ vmid }) => vmid)).size;
 }

@@ -43,7 +43,7 @@ import {
 export function listReversals(stuck: StuckPlan, trials: readonly Plan[]): readonly CandidateRemedy[] {
   const vmids = includedGuests(stuck);
   const choices = [
-    endDrain(stuck),
+    liftDrain(stuck),
     includeNodes(stuck, trials),
     liftRules(stuck),
     includeGuests(stuck, vmids),
@@ -60,7 +60,7 @@ export function listReversals(stuck: StuckPlan, trials: readonly Plan[]): readon
 }
 
 /** Opens the drained nodes, if their drain has finished. */
-function endDrain({ plan, cluster, settings: { placement } }: StuckPlan): CandidateRemedy | undefined {
+function liftDrain({ plan, cluster, settings: { placement } }: StuckPlan): CandidateRemedy | undefined {
   const drainedNodes = cluster.nodes.map(({ name }) => name).filter((name) => isDrained(name, placement));
   if (drainedNodes.length === 0 || remainingGuests(cluster, drainedNodes, plan).length > 0) return undefined;
   return {
@@ -118,11 +118,11 @@ function includeGuests(stuck: StuckPlan, includedVmids: ReadonlySet<number>): Ca
 function liftRules(stuck: StuckPlan): CandidateRemedy | undefined {
   const { cluster, settings } = stuck;
   const index = indexCluster(cluster, settings);
-  const isRuled = (guest: Guest) =>
+  const hasAnyRule = (guest: Guest) =>
     index.hasRules(guest.vmid) ||
     index.preferredRulesOf(guest.vmid).length > 0 ||
     controlPlaneOf(guest) !== undefined;
-  if (!cluster.guests.some(isRuled)) return undefined;
+  if (!cluster.guests.some(hasAnyRule)) return undefined;
   return {
     change: (each) => ({ ...each, waiver: { ...each.waiver, liftsRules: true } }),
     explain(migration) {

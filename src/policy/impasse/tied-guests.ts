@@ -33,8 +33,11 @@ export function tiedGuestSets({ cluster, settings }: StuckPlan): readonly FreedG
 /** Returns the tied guests that the advice for the group's first guest frees. Another tool's tie still holds the rest. */
 export function freedWithFirst(group: StayingGroup, { cluster, settings }: StuckPlan): StayingGroup {
   const guestsByVmid = Map.groupBy(cluster.guests, ({ vmid }) => vmid);
-  const toolTies = (vmid: number) => toolTiesOf(guestsByVmid.get(vmid) ?? [], settings);
+  const tiesOfVmid = (vmid: number) => toolTiesOf(guestsByVmid.get(vmid) ?? [], settings);
   const [first, ...others] = group;
-  const advisedTies = toolTies(first.vmid);
-  return [first, ...others.filter(({ vmid }) => toolTies(vmid).every((kind) => advisedTies.includes(kind)))];
+  const advisedTies = tiesOfVmid(first.vmid);
+  return [
+    first,
+    ...others.filter(({ vmid }) => tiesOfVmid(vmid).every((kind) => advisedTies.includes(kind))),
+  ];
 }

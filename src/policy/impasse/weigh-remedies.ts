@@ -85,10 +85,10 @@ export function withRemedy(
   remedy: TriedRemedy | undefined,
 ): readonly TriedRemedy[] {
   if (remedy === undefined) return remedies;
-  const isBetter = ({ effort, freedGuests, removesLock }: TriedRemedy) =>
+  const isEasier = ({ effort, freedGuests, removesLock }: TriedRemedy) =>
     EFFORTS.indexOf(effort) < EFFORTS.indexOf(remedy.effort) &&
     (removesLock || freedGuests >= remedy.freedGuests);
-  return remedies.some(isBetter) ? remedies : [...remedies, remedy];
+  return remedies.some(isEasier) ? remedies : [...remedies, remedy];
 }
 
 /** Returns the remedy that frees most load, and the earliest of equal ones. */

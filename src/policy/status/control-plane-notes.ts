@@ -47,14 +47,14 @@ function isWantedTogether(group: readonly Guest[], index: ClusterIndex): boolean
 /** Returns the remedy as a clause. A migration by hand lasts under either strategy, because balancing does not undo it. */
 function adviseSeparation(group: readonly Guest[], vms: readonly Guest[], index: ClusterIndex): string {
   const peers = vms.filter((vm) => controlPlaneOf(vm) === controlPlaneOf(group[0]));
-  const countOn = ({ name }: ClusterNode) => peers.filter(({ node }) => node === name).length;
+  const peerCountOn = ({ name }: ClusterNode) => peers.filter(({ node }) => node === name).length;
   const manualSettings = withPermissions(reliefSettings(index.settings), ALL_PERMISSIONS);
   const byHand = indexCluster(index.cluster, manualSettings);
   const options = index.nodes
-    .filter((node) => countOn(node) + 1 < group.length)
+    .filter((node) => peerCountOn(node) + 1 < group.length)
     .filter(({ name }) => controlPlaneBlock(group.slice(0, 1), name, byHand) === undefined)
     .sort(byName)
-    .sort(ascending(countOn))
+    .sort(ascending(peerCountOn))
     .flatMap((node) =>
       group.map((guest) => ({ guest, target: node.name, obstacle: whyNoLiveMigration(guest, node, byHand) })),
     );

@@ -6,7 +6,7 @@ import { present } from '../../lib/text/listing.ts';
 import { shorten, shortenMessage } from '../../lib/text/shortened-text.ts';
 import { type Activity, closingAdvice, waitRemarks } from './activity.ts';
 import {
-  describeUnmatchedExclusions,
+  describeUnmatched,
   describeUnmet,
   describeViolations,
   listOtherWarnings,
@@ -35,7 +35,7 @@ export function evaluationSummary(
     (ruleConflictIn(plan) ??
       describeViolations(plan) ??
       plan.advice?.fault ??
-      describeUnmatchedExclusions(plan) ??
+      describeUnmatched(plan) ??
       parts.possibleHarm ??
       evaluationWarnings(plan, parts)[0] ??
       closingAdvice(activity)) === undefined

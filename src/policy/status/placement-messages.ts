@@ -37,11 +37,11 @@ function describeSpecWarnings({ problems }: Pick<Plan, 'problems'>, terms = SPEC
 }
 
 /** Returns the warning about exclusions that match nothing, which views show on a line of its own. */
-export function describeUnmatchedExclusions({ problems }: Plan, terms = SPEC_TERMS): string | undefined {
+export function describeUnmatched({ problems }: Plan, terms = SPEC_TERMS): string | undefined {
   return describeSpecWarnings({ problems: problems.filter(({ kind }) => kind === 'Unmatched') }, terms)[0];
 }
 
-/** Returns the warnings of `describeSpecWarnings`, except that of `describeUnmatchedExclusions`. */
+/** Returns the warnings of `describeSpecWarnings`, except that of `describeUnmatched`. */
 export function describeOtherWarnings(plan: Plan, terms = SPEC_TERMS): readonly string[] {
   return describeSpecWarnings(
     { problems: problemsBesideImpasse(plan).filter(({ kind }) => kind !== 'Unmatched') },

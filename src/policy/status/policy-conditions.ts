@@ -21,7 +21,7 @@ import { type Activity, closingAdvice, isReadyDuring, waitDuring } from './activ
 import { describeImpasse, undecidedWait } from './empty-plan.ts';
 import {
   describeOtherWarnings,
-  describeUnmatchedExclusions,
+  describeUnmatched,
   describeUnmet,
   describeViolations,
   ruleConflictIn,
@@ -156,7 +156,7 @@ export function readyCondition(
   // These waits are the cause of an exhausted plan, so its own cause would be a second one.
   const isExplained = activity.kind === 'CoolingDown' || activity.kind === 'DailyLimitReached';
   const impasse = isExplained ? undefined : shownImpasse(plan, omitted);
-  const unmatched = !omitted.includes('unmatchedExclusions') && describeUnmatchedExclusions(plan, terms);
+  const unmatched = !omitted.includes('unmatchedExclusions') && describeUnmatched(plan, terms);
   // The wait for a maintenance already says why the policy has no result.
   const isResultExplained = activity.kind === 'NodeMaintenance' && isWithheld(plan.result);
   const shortage = describeShortage(plan);
@@ -341,7 +341,7 @@ function summarizeAfter(cause: string | undefined, plan: Plan, omitted: readonly
     !plan.impasse && !(plan.advice?.fault && omitted.includes('strategyFault')) && plan.advice?.message,
   ]);
   const isLoadFine =
-    plan.imbalance.value === undefined || plan.idleBelow !== undefined || isWithinTolerance(plan);
+    plan.imbalance.value === undefined || plan.idleBelow !== undefined || meetsTolerance(plan);
   const sentences = present([cause, ...(isLoadFine ? [...notes, load] : [load, ...notes])]);
   return [
     ...sentences,
@@ -380,7 +380,7 @@ function describeLoad(plan: Plan): string {
   if (imbalance.value === undefined) {
     return `Fewer than two nodes take part, so there is nothing to balance${outlook}.`;
   }
-  const isWithin = isWithinTolerance(plan);
+  const isWithin = meetsTolerance(plan);
   const comparison = `The imbalance of ${formatPercent(imbalance.value)} ${isWithin ? 'is within' : 'exceeds'} the tolerance of ${formatPercent(imbalance.tolerance)}`;
   const idle = isWithin || idleBelow === undefined ? '' : `, but ${describeIdleness(idleBelow)}`;
   const shortage = describeShortage(plan);
@@ -392,7 +392,7 @@ function describeLoad(plan: Plan): string {
   return present([`${comparison}${idle}${burst}${full}${prediction}.`, describeForecast(plan)]).join(' ');
 }
 
-function isWithinTolerance({ result, idleBelow, cpuSpread, imbalance }: Plan): boolean {
+function meetsTolerance({ result, idleBelow, cpuSpread, imbalance }: Plan): boolean {
   return (
     (result.kind === 'Balanced' && idleBelow === undefined && cpuSpread === undefined) ||
     (imbalance.value ?? 0) <= imbalance.tolerance

@@ -1,4 +1,4 @@
-import { isInUse } from '../../balancing/constraints/volumes.ts';
+import { isVolumeUsed } from '../../balancing/constraints/volumes.ts';
 import type { GuestVolume, StorageFault } from '../../balancing/model/guest-examination.ts';
 import { compareNames } from '../../balancing/model/order.ts';
 import { indexBy, unique } from '../../lib/collections.ts';
@@ -42,7 +42,7 @@ export async function findStorageFaults(
       if (state === undefined) return [];
       const stored = volumes.filter((each) => each.storage === storage);
       if (state === 'Unread') {
-        if (isKnownToStart || !stored.some(isInUse)) return [];
+        if (isKnownToStart || !stored.some(isVolumeUsed)) return [];
         throw new OperatorError('ServerError', `The request for the state of storage ${storage} has failed.`);
       }
       const keys = stored.flatMap(({ key, volume }) => (key === volume ? [] : key));

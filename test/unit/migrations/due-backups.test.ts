@@ -2,11 +2,11 @@ import { expect } from 'chai';
 import { indexCluster } from '../../../src/balancing/rules/cluster-index.ts';
 import {
   createReliefTest,
-  durationOf,
   findDueBackup,
   isExhausted,
   isShortOfMemory,
   jobsMetBy,
+  neededMsOf,
 } from '../../../src/migrations/due-backups.ts';
 import { balanceSettings } from '../../../src/policy/settings.ts';
 import { absentNode } from '../../support/balancing/cluster-model.ts';
@@ -76,7 +76,7 @@ describe("a migration's duration", () => {
   it("counts a running VM's memory, but not that of a container or a stopped VM", () => {
     const guests = [vm(100, 10), vm(101, 10, 0, { type: 'lxc' }), vm(102, 10, 0, { status: 'stopped' })];
     const index = indexCluster(steadyNodes(guests), SETTINGS);
-    expect(guests.map((guest) => Math.round(durationOf(guest, index) / 1_000))).to.deep.equal([
+    expect(guests.map((guest) => Math.round(neededMsOf(guest, index) / 1_000))).to.deep.equal([
       274, 120, 120,
     ]);
   });

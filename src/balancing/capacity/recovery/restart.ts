@@ -1,5 +1,5 @@
 import { tiesAtRestart } from '../../constraints/node-ties.ts';
-import { isInUse, isLocal } from '../../constraints/volumes.ts';
+import { isLocal, isVolumeUsed } from '../../constraints/volumes.ts';
 import { examined, type Guest } from '../../model/cluster.ts';
 import { type GuestVolume, isNeededToStart } from '../../model/guest-examination.ts';
 import type { ClusterIndex } from '../../rules/cluster-index.ts';
@@ -40,7 +40,7 @@ function currentReplicas({ replicationTargets, disabledReplicationTargets: disab
  * regenerates a cloud-init disk.
  */
 export function neededVolumes(volumes: readonly GuestVolume[]): readonly GuestVolume[] {
-  return volumes.filter((volume) => volume.kind !== 'CloudInit' && isInUse(volume));
+  return volumes.filter((volume) => volume.kind !== 'CloudInit' && isVolumeUsed(volume));
 }
 
 /**

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { BalancePolicyStatus } from '../../../api/generated/balance-policy.ts';
 import { isOperatorError, messageOf } from '../../../lib/errors.ts';
-import { statisticsDelayMs } from '../../../migrations/outcome/settled-statistics.ts';
+import { readStatisticsDelayMs } from '../../../migrations/outcome/settled-statistics.ts';
 import { isBusy } from '../../../migrations/run/run.ts';
 import { strayApproval } from '../../../policy/evaluation/approval.ts';
 import { refreshLoads } from '../../../policy/evaluation/refresh-loads.ts';
@@ -37,7 +37,7 @@ export async function refreshIfOutdated(context: PolicyContext): Promise<number 
   const waitMs = (scratch.refreshAfter ?? 0) - clock.monotonic();
   if (scratch.refreshAfter !== undefined && waitMs > 0) return waitMs;
   try {
-    const statsDelayMs = await statisticsDelayMs(context);
+    const statsDelayMs = await readStatisticsDelayMs(context);
     if (statsDelayMs > 0) return statsDelayMs;
     await refreshStatus(context, Date.parse(nextEvaluationTime));
     markCurrent(context, situation);
@@ -71,7 +71,7 @@ export async function refreshWhileStalled(context: PolicyContext): Promise<void>
     !isDeepStrictEqual(situation, scratch.reportedSituation);
   if (!isRequested && !isOutdated) return;
   try {
-    if ((await statisticsDelayMs(context)) > 0) return;
+    if ((await readStatisticsDelayMs(context)) > 0) return;
     scratch.fullNodes = await refreshLoads(context);
     scratch.reportedSituation = situation;
     scratch.loadsReadAt = clock.monotonic();

@@ -51,7 +51,7 @@ export function createPolicyContext(
   const peers = () => peersOf(record.object, cluster, clusters);
   /** The node on which a `cslb` command worked when the cluster was last read. */
   let commandNode: LockedNode | undefined;
-  const activeNode = () => activeMaintenanceNode(peers().maintenances) ?? commandNode;
+  const nodeBeingMaintained = () => activeMaintenanceNode(peers().maintenances) ?? commandNode;
   const guestWatch = services.guestWatches.of(record.object, cluster);
   const retry = retryCommand('bpol', { namespace, name });
   return {
@@ -97,10 +97,10 @@ export function createPolicyContext(
       const policy = record.object;
       const policyNow = { identity, specDigest: specDigest(policy.spec) };
       const reason = runStopReason(policy, run, policyNow, clock.now());
-      const node = activeNode();
+      const node = nodeBeingMaintained();
       return reason ?? (node && `NodeMaintenance '${node.by}' is about to work on ${node.name}`);
     },
-    nodeInMaintenance: activeNode,
+    nodeInMaintenance: nodeBeingMaintained,
     runner: {
       kind: 'Operator',
       acquireCluster() {

@@ -3,7 +3,7 @@ import { POLICY_LIMITS } from '../../../api/generated/status-limits.ts';
 import { parseKey } from '../../../kubernetes/client/kubernetes-object.ts';
 import type { ReconcileContext, ReconcileResult } from '../../../kubernetes/runtime/controller.ts';
 import { followMigrations } from '../../../migrations/follow-migrations.ts';
-import { statisticsDelayMs } from '../../../migrations/outcome/settled-statistics.ts';
+import { readStatisticsDelayMs } from '../../../migrations/outcome/settled-statistics.ts';
 import { withRetriedNodes } from '../../../migrations/record/node-trust.ts';
 import { continueRun } from '../../../migrations/run/continue-run.ts';
 import { isBusy } from '../../../migrations/run/run.ts';
@@ -144,7 +144,7 @@ async function waitUntilDue(context: PolicyContext): StepResult {
 }
 
 async function waitForStatistics(context: PolicyContext): StepResult {
-  const delayMs = await statisticsDelayMs(context);
+  const delayMs = await readStatisticsDelayMs(context);
   if (delayMs === 0) return undefined;
   // Adopt running migrations that the status does not list before waiting for fresh statistics. If such a
   // migration ended during the wait, it would never be recorded.

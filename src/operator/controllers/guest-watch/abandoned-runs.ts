@@ -8,7 +8,7 @@ import type { HistoryWriter } from '../../../migrations/guest-watch.ts';
 import type { RecordChange, TrackingContext } from '../../../migrations/migration-context.ts';
 import { migrationPollMs } from '../../../migrations/migration-poll.ts';
 import { createMigrationScratch, type MigrationScratch } from '../../../migrations/migration-scratch.ts';
-import { findRunTasks } from '../../../migrations/outcome/find-run-tasks.ts';
+import { readRunTasks } from '../../../migrations/outcome/find-run-tasks.ts';
 import { settleMigrations } from '../../../migrations/outcome/settle-migrations.ts';
 import {
   isInHistory,
@@ -99,7 +99,7 @@ export function createAbandonedRuns({ clusters, guestWatches, scratches }: Servi
       ({ metadata }) => metadata.uid === run.ownerUid,
     );
     if (!owner || hasAbandonedRun(owner)) {
-      const entries = await findRunTasks(context, run, () => guestWatches.historyOf(key, identity));
+      const entries = await readRunTasks(context, run, () => guestWatches.historyOf(key, identity));
       return await takeOver(key, context, { owner: run, origin: 'Tasks' }, entries);
     }
     const isWorking = scratches.hasRun(peerKey(owner)) || owner.status?.migrations?.length;

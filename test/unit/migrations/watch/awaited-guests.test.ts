@@ -9,7 +9,7 @@ import {
   firstGuestBefore,
   guestsBeforeReboot,
   readDoubt,
-  whyAwaited,
+  readWhyAwaited,
 } from '../../../../src/migrations/watch/awaited-guests.ts';
 import { absentNode, cluster } from '../../../support/balancing/cluster-model.ts';
 import { lookContext, UNREACHABLE } from '../../../support/policies/look-context.ts';
@@ -313,7 +313,7 @@ describe('readDoubt', () => {
     ));
 });
 
-describe('whyAwaited', () => {
+describe('readWhyAwaited', () => {
   for (const [title, guests, doubt, message] of [
     [
       'names the unproven guests',
@@ -342,7 +342,7 @@ describe('whyAwaited', () => {
     ['is undefined if there is nothing to wait for', [], {}, undefined],
   ] as const)
     it(title, async () => {
-      const wait = await whyAwaited(contextOf(doubt), guests);
+      const wait = await readWhyAwaited(contextOf(doubt), guests);
       expect(wait && describeWait(wait)).to.equal(message);
     });
 });

@@ -3,7 +3,7 @@ import { CLUSTER_LIMITS } from '../../../../src/api/generated/status-limits.ts';
 import {
   combinedRecord,
   guestsStillDown,
-  isListed,
+  isGuestListed,
   openHarm,
   unacceptedGuests,
   unprovenGuests,
@@ -32,7 +32,7 @@ describe('the selections from a watch record', () => {
       expect(vmidsOf(select(RECORD))).to.deep.equal(vmids));
 
   it('isListed finds a guest in each list', () =>
-    expect([2, 4, 6, 7].map((vmid) => isListed(RECORD, vmid))).to.deep.equal([true, true, true, false]));
+    expect([2, 4, 6, 7].map((vmid) => isGuestListed(RECORD, vmid))).to.deep.equal([true, true, true, false]));
 });
 
 describe('withWatchRecord', () => {

@@ -6,7 +6,7 @@ import type { LivePlan } from '../../../../src/migrations/plan/plan-migrations.t
 import {
   endOfWait,
   evaluationDelayMs,
-  nextEvaluation,
+  nextEvaluationAt,
   nextReliefAttempt,
   scheduleEvaluation,
 } from '../../../../src/policy/evaluation/schedule.ts';
@@ -88,11 +88,11 @@ describe('evaluationDelayMs', () => {
   }
 });
 
-describe('nextEvaluation', () => {
+describe('nextEvaluationAt', () => {
   it('is an interval later, give or take a tenth', () => {
-    expect(nextEvaluation(policy(), NOW, () => 0.5)).to.equal(NOW + 300_000);
-    expect(nextEvaluation(policy(), NOW, () => 0)).to.equal(NOW + 270_000);
-    expect(nextEvaluation(policy(), NOW, () => 0.999_999)).to.be.closeTo(NOW + 330_000, 1);
+    expect(nextEvaluationAt(policy(), NOW, () => 0.5)).to.equal(NOW + 300_000);
+    expect(nextEvaluationAt(policy(), NOW, () => 0)).to.equal(NOW + 270_000);
+    expect(nextEvaluationAt(policy(), NOW, () => 0.999_999)).to.be.closeTo(NOW + 330_000, 1);
   });
 });
 
