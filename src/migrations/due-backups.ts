@@ -45,8 +45,8 @@ export function jobsMetBy(guest: Guest, neededMs: number, facts: BackupSchedule)
 }
 
 /** Returns the job's next start, or Infinity if none is known. */
-export function startOf({ startTimes: [first = Number.POSITIVE_INFINITY] }: ScheduledBackup): number {
-  return first;
+export function startOf({ startTimes: [firstStart = Number.POSITIVE_INFINITY] }: ScheduledBackup): number {
+  return firstStart;
 }
 
 /**

@@ -15,14 +15,14 @@ export interface GracePeriod {
 /**
  * Starts or continues the period after a reading that supports the finding. The caller forgets it after any other reading.
  *
- * @param earlier The period after the previous reading, if that supported the finding too.
+ * @param earlierPeriod The period after the previous reading, if that supported the finding too.
  */
 export function continueGracePeriod(
-  earlier: GracePeriod | undefined,
+  earlierPeriod: GracePeriod | undefined,
   durationMs: number,
   clock: Clock,
 ): GracePeriod {
-  const { dueAt, dueTime } = earlier ?? {
+  const { dueAt, dueTime } = earlierPeriod ?? {
     dueAt: clock.monotonic() + durationMs,
     dueTime: clock.now() + durationMs,
   };

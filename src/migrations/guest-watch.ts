@@ -24,7 +24,7 @@ export interface HistoryWriter {
   /** Lists the owner's run, unless the first of these moves is listed already. A failed write stops nothing. */
   listRun(moves: readonly GuestMove[], proxmoxTime: number): Promise<void>;
   /** Adds a migration, and begins to watch its guests in the same write. Retries until that is written. */
-  addEnded(entry: HistoryEntry, watched: readonly WatchedGuest[]): Promise<void>;
+  addEnded(entry: HistoryEntry, watchedGuests: readonly WatchedGuest[]): Promise<void>;
 }
 
 /** What a process remembers between two looks at a guest. Losing it only costs another look. */

@@ -98,6 +98,6 @@ function pendingApproval({ requests: { approval }, status }: Policy): string | u
   return isPending(approval, status.lastHandledApproval) ? approval : undefined;
 }
 
-function isPending(request: string | undefined, lastHandled: string | undefined): boolean {
-  return request !== undefined && request !== lastHandled;
+function isPending(request: string | undefined, lastRequest: string | undefined): boolean {
+  return request !== undefined && request !== lastRequest;
 }

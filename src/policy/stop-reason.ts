@@ -13,20 +13,20 @@ interface RunOwner {
 /**
  * Returns why a run may start no more migrations, or undefined if it may continue.
  *
- * @param current The current Proxmox cluster identity and spec digest. The run stops if either has changed
+ * @param presentState The current Proxmox cluster identity and spec digest. The run stops if either has changed
  *   since the plan was made. The identity is absent while the cluster cannot be reached.
  */
 export function runStopReason(
   { metadata, spec, status }: RunOwner,
   run: Run,
-  current: { readonly identity?: string; readonly specDigest: string },
+  presentState: { readonly identity?: string; readonly specDigest: string },
   now: number,
 ): string | undefined {
   if (metadata?.deletionTimestamp !== undefined) return 'the object is being deleted';
   if (spec.suspend) return 'spec.suspend is set';
   if (isStopped({ metadata, status })) return 'a user has stopped it';
-  if (run.specDigest !== current.specDigest) return 'the spec was changed';
-  if (current.identity !== undefined && run.identity !== current.identity)
+  if (run.specDigest !== presentState.specDigest) return 'the spec was changed';
+  if (presentState.identity !== undefined && run.identity !== presentState.identity)
     return 'the PveCluster now points to another physical cluster';
   if (windowState(spec.windows, now).kind === 'Closed') return 'the window has closed';
   // Planning always sets `lastEvaluationTime`. If it is missing, the status was wiped, including the

@@ -10,19 +10,19 @@ import { mayFill, unsharedRules } from './unshared-placement.ts';
 /** Compares two policies of one cluster. Each obeys only its own spec, because some users exclude by day only. */
 
 /**
- * Returns the exclusions of `other` that `own` lacks, such as `vmids: 100`. It compares only the specs. A dry run and
+ * Returns the exclusions of `other` that `spec` lacks, such as `vmids: 100`. It compares only the specs. A dry run and
  * a suspended policy move nothing, so they lack none. A policy does not lack the exclusion of a node that it drains,
  * because that exclusion would stop the drain.
  */
-export function unsharedEntries(own: BalancePolicySpec, other: BalancePolicySpec): readonly string[] {
-  if (movesNothing(own)) return [];
+export function unsharedEntries(spec: BalancePolicySpec, other: BalancePolicySpec): readonly string[] {
+  if (movesNothing(spec)) return [];
   const entries = EXCLUSION_LISTS.flatMap(([list, { matches }]) =>
     (other.exclusions[list] ?? [])
-      .filter((entry) => !matches(own.exclusions[list] ?? [], entry, { caseSensitiveTags: false }))
-      .filter((entry) => list !== 'nodes' || mayFill(own, String(entry)))
+      .filter((entry) => !matches(spec.exclusions[list] ?? [], entry, { caseSensitiveTags: false }))
+      .filter((entry) => list !== 'nodes' || mayFill(spec, String(entry)))
       .map((entry) => `${list}: ${entry}`),
   );
-  const lacksProxlbTags = other.placement.proxlbTags && !own.placement.proxlbTags;
+  const lacksProxlbTags = other.placement.proxlbTags && !spec.placement.proxlbTags;
   return lacksProxlbTags ? [...entries, 'placement.proxlbTags'] : entries;
 }
 
@@ -38,29 +38,29 @@ export function lacksProtection({ excluded, rules, drainNodes }: UnsharedProtect
   return excluded.length + rules.length + drainNodes.length > 0;
 }
 
-/** Returns the exclusions, required rules and drains of `other` that `own` lacks. It compares only the specs. */
-export function unsharedInSpec(own: BalancePolicySpec, other: BalancePolicySpec): UnsharedProtection {
-  if (movesNothing(own)) return { excluded: [], rules: [], drainNodes: [] };
+/** Returns the exclusions, required rules and drains of `other` that `spec` lacks. It compares only the specs. */
+export function unsharedInSpec(spec: BalancePolicySpec, other: BalancePolicySpec): UnsharedProtection {
+  if (movesNothing(spec)) return { excluded: [], rules: [], drainNodes: [] };
   return {
-    excluded: unsharedEntries(own, other),
-    rules: unsharedRules(own, other),
-    drainNodes: other.placement.drainNodes.filter((node) => mayFill(own, node)),
+    excluded: unsharedEntries(spec, other),
+    rules: unsharedRules(spec, other),
+    drainNodes: other.placement.drainNodes.filter((node) => mayFill(spec, node)),
   };
 }
 
-/** Like `unsharedInSpec`, but only for the nodes of this cluster that `own` may use, and the guests that it may move. */
+/** Like `unsharedInSpec`, but only for the nodes of this cluster that `spec` may use, and the guests that it may move. */
 export function unprotectedIn(
   cluster: Cluster,
-  own: BalancePolicySpec,
+  spec: BalancePolicySpec,
   other: BalancePolicySpec,
 ): UnsharedProtection {
-  const inSpec = unsharedInSpec(own, other);
+  const inSpec = unsharedInSpec(spec, other);
   if (!lacksProtection(inSpec)) return inSpec;
   function mayMove(guest: Guest): boolean {
-    if (guest.template || isExcludedNode(guest.node, own.exclusions) || exclusionOf(guest, own, cluster))
+    if (guest.template || isExcludedNode(guest.node, spec.exclusions) || exclusionOf(guest, spec, cluster))
       return false;
-    if (guest.status === 'stopped') return isDrained(guest.node, own.placement);
-    return guest.type === 'qemu' || own.migration.containers !== 'Never';
+    if (guest.status === 'stopped') return isDrained(guest.node, spec.placement);
+    return guest.type === 'qemu' || spec.migration.containers !== 'Never';
   }
   const nodes = cluster.nodes.map(({ name }) => name);
   const candidates = cluster.guests.filter(mayMove);
@@ -75,14 +75,14 @@ export function unprotectedIn(
   return {
     excluded: [
       ...nodes
-        .filter((name) => isExcludedNode(name, other.exclusions) && mayFill(own, name))
+        .filter((name) => isExcludedNode(name, other.exclusions) && mayFill(spec, name))
         .map((name) => `node ${name}`),
       ...candidates
         .filter((guest) => policyExclusionOf(guest, other, cluster))
         .map(({ vmid }) => `guest ${vmid}`),
     ],
     rules: inSpec.rules.filter(hasMovableGuest),
-    drainNodes: nodes.filter((name) => isDrained(name, other.placement) && mayFill(own, name)),
+    drainNodes: nodes.filter((name) => isDrained(name, other.placement) && mayFill(spec, name)),
   };
 }
 

@@ -7,26 +7,26 @@ import { rulesOfSpec } from './settings.ts';
 
 /** Finds the rules and drains of one policy that another policy of the same cluster does not repeat. */
 
-/** Whether a rule keeps whatever `wanted` keeps, given that it has the same type and at least the same guests. */
-const IS_AS_STRICT: Readonly<Record<RuleType, (rule: PlacementRule, wanted: PlacementRule) => boolean>> = {
+/** Whether a rule keeps whatever `peerRule` keeps, given that it has the same type and at least the same guests. */
+const IS_AS_STRICT: Readonly<Record<RuleType, (rule: PlacementRule, peerRule: PlacementRule) => boolean>> = {
   Affinity: () => true,
   AntiAffinity: () => true,
-  Pin: (rule, wanted) => rule.nodes.every((node) => matchesAnyGlob(wanted.nodes, node)),
+  Pin: (rule, peerRule) => rule.nodes.every((node) => matchesAnyGlob(peerRule.nodes, node)),
   // An even spread of more guests says nothing about a part of them.
-  Spread: (rule, wanted) => selectsAllOf(wanted, rule) && (rule.maxSkew ?? 1) <= (wanted.maxSkew ?? 1),
+  Spread: (rule, peerRule) => selectsAllOf(peerRule, rule) && (rule.maxSkew ?? 1) <= (peerRule.maxSkew ?? 1),
 };
 
-/** Returns the required rules of `other` that `own` lacks. The names of rules do not matter. */
-export function unsharedRules(own: BalancePolicySpec, other: BalancePolicySpec): readonly PlacementRule[] {
-  const hasSameDomains = isDeepStrictEqual(domainsOf(own), domainsOf(other));
-  const repeats = (rule: PlacementRule, wanted: PlacementRule) =>
-    rule.type === wanted.type &&
-    rule.acrossDomains === wanted.acrossDomains &&
+/** Returns the required rules of `other` that `spec` lacks. The names of rules do not matter. */
+export function unsharedRules(spec: BalancePolicySpec, other: BalancePolicySpec): readonly PlacementRule[] {
+  const hasSameDomains = isDeepStrictEqual(domainsOf(spec), domainsOf(other));
+  const repeats = (rule: PlacementRule, peerRule: PlacementRule) =>
+    rule.type === peerRule.type &&
+    rule.acrossDomains === peerRule.acrossDomains &&
     (!rule.acrossDomains || hasSameDomains) &&
-    selectsAllOf(rule, wanted) &&
-    IS_AS_STRICT[rule.type](rule, wanted);
-  const ownRules = requiredRules(own);
-  return requiredRules(other).filter((wanted) => !ownRules.some((rule) => repeats(rule, wanted)));
+    selectsAllOf(rule, peerRule) &&
+    IS_AS_STRICT[rule.type](rule, peerRule);
+  const ownRules = requiredRules(spec);
+  return requiredRules(other).filter((peerRule) => !ownRules.some((rule) => repeats(rule, peerRule)));
 }
 
 /** Whether a policy may send guests to a node, or to the nodes of a pattern. */
@@ -42,12 +42,12 @@ function domainsOf({ placement: { domains = [] } }: BalancePolicySpec) {
   return new Set(domains.map(({ nodes }) => new Set(nodes)));
 }
 
-function selectsAllOf({ guests, perTag }: PlacementRule, wanted: PlacementRule): boolean {
+function selectsAllOf({ guests, perTag }: PlacementRule, peerRule: PlacementRule): boolean {
   return (
-    perTag === wanted.perTag &&
-    wanted.guests.vmids.every((vmid) => guests.vmids.includes(vmid)) &&
+    perTag === peerRule.perTag &&
+    peerRule.guests.vmids.every((vmid) => guests.vmids.includes(vmid)) &&
     (['names', 'tags', 'pools'] as const).every((list) =>
-      (wanted.guests[list] ?? []).every((entry) => matchesAnyGlob(guests[list] ?? [], entry)),
+      (peerRule.guests[list] ?? []).every((entry) => matchesAnyGlob(guests[list] ?? [], entry)),
     )
   );
 }

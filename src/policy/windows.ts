@@ -121,8 +121,8 @@ export function earliestOpenTime(windows: readonly MigrationWindow[], now: numbe
 
 /** Returns when the first window that opens after `now` closes. One whose end is not in sight counts as a day long. */
 export function endOfNextWindow(windows: readonly MigrationWindow[], now: number): number | undefined {
-  const opens = nextGap(windows, now)?.opens ?? earliestOpenTime(windows, now);
-  return opens > now ? (nextGap(windows, opens)?.closes ?? opens + DAY_MS) : undefined;
+  const openTime = nextGap(windows, now)?.opens ?? earliestOpenTime(windows, now);
+  return openTime > now ? (nextGap(windows, openTime)?.closes ?? openTime + DAY_MS) : undefined;
 }
 
 /** Returns an error message if a window is invalid. The CRD schema cannot detect hour 25 or 30 February. */
@@ -226,8 +226,8 @@ function invalidWindow(index: number, problem: string): OperatorError {
   return new OperatorError('InvalidSpec', `\`spec.windows[${index}]\`: ${problem}.`);
 }
 
-export function untilNextWindow(opens: number): Until {
-  return untilTime(opens, (time) => `The next one opens at ${time}.`);
+export function untilNextWindow(openTime: number): Until {
+  return untilTime(openTime, (time) => `The next one opens at ${time}.`);
 }
 
 export function closedWindowWait(opens: number): Wait {

@@ -15,7 +15,7 @@ export const HARMLESS_AFTER_FAILURES: readonly HarmlessMutants[] = [
   {
     file: 'src/migrations/record/recent-failures.ts',
     mutants: [
-      'failedArrivals: !ended.some(({ outcome }) => isFailure(outcome)) -> false',
+      'failedArrivals: !history.some(({ outcome }) => isFailure(outcome)) -> false',
       'failedArrivals: isFailure(outcome) -> true',
     ],
     reason: 'The first line saves work. Without a failure, no target passes the test of its last failure.',
@@ -32,7 +32,7 @@ export const HARMLESS_AFTER_FAILURES: readonly HarmlessMutants[] = [
   },
   {
     file: 'src/policy/evaluation/backoff-note.ts',
-    mutants: ['heldByBackoffs: avoided !== undefined -> true'],
+    mutants: ['heldByBackoffs: migration !== undefined -> true'],
     reason:
       'Without an avoided migration, a failure is listed only for a held guest or target, which advises the retry anyway.',
   },

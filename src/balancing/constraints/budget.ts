@@ -59,8 +59,8 @@ export interface Budget<Limit extends BudgetLimit = BudgetLimit> {
 /** Sums accumulate floating-point errors, so a budget may be exceeded by this much, which is half a byte. */
 const BUDGET_SLACK = 0.5 / GIB;
 
-export function exceeds(amount: number, left: number): boolean {
-  return amount > BUDGET_SLACK && amount > left + BUDGET_SLACK;
+export function exceeds(amount: number, amountLeft: number): boolean {
+  return amount > BUDGET_SLACK && amount > amountLeft + BUDGET_SLACK;
 }
 
 /** Whether blocks of this kind come from a budget, which a user can raise without adding hardware. */

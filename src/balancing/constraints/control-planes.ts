@@ -24,23 +24,23 @@ export function controlPlaneOf(guest: PlacedVm | undefined): string | undefined 
  * their source has. Other migrations may fail, so a VM that leaves the target still counts, and one that comes to the
  * source does not.
  *
- * @param moved The guests of one migration.
+ * @param movedGuests The guests of one migration.
  * @param plannedTargets The targets of the plan's other migrations, by VMID.
  */
 export function controlPlaneBlock(
-  moved: readonly Guest[],
+  movedGuests: readonly Guest[],
   target: string,
   scope: Scope,
   plannedTargets?: ReadonlyMap<number, string>,
 ): TargetBlock | undefined {
   const { cluster, settings } = scope;
-  for (const guest of moved) {
+  for (const guest of movedGuests) {
     const controlPlane = controlPlaneOf(guest);
     if (controlPlane === undefined || guest.node === target) continue;
     if (onlyRepairs(settings) || settings.waiver?.liftsRules) return undefined;
     if (settings.controlPlanesMayLeave?.includes(guest.node)) return undefined;
     const members = membersByControlPlane(cluster).get(controlPlane) ?? [];
-    const peers = members.filter(({ vmid }) => !moved.some((each) => each.vmid === vmid));
+    const peers = members.filter(({ vmid }) => !movedGuests.some((each) => each.vmid === vmid));
     const destinationOf = (member: Member) => plannedTargets?.get(member.vmid) ?? member.destination;
     const partners = peers.filter((each) => each.node === target || destinationOf(each) === target);
     if (partners[0] === undefined) continue;

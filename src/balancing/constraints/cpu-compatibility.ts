@@ -22,23 +22,23 @@ export function cpuIncompatibility(
 ): string | undefined {
   const mismatch = architectureMismatch(source, target);
   if (mismatch !== undefined || cpu === undefined) return mismatch;
-  const what = `its CPU type is ${cpu.type}`;
+  const fact = `its CPU type is ${cpu.type}`;
   const isArm = source.architecture === 'aarch64';
   const isNamed = cpu.kind === 'Named' || (cpu.kind === 'Default' && !isArm);
   if (!isNamed) {
-    if (source.cpuModel !== target.cpuModel) return `${what}, and the two nodes have different CPU models`;
+    if (source.cpuModel !== target.cpuModel) return `${fact}, and the two nodes have different CPU models`;
     // ARM nodes report no CPU flags. Trying the migration is safe: on ARM, QEMU rejects an incompatible CPU,
     // and the VM keeps running on the source node.
     if (isArm && target.architecture === 'aarch64') return undefined;
     if (source.cpuModel === '' || source.cpuFlags.length === 0)
-      return `${what}, and the CPU of its node is not known`;
+      return `${fact}, and the CPU of its node is not known`;
   } else if (target.cpuFlags.length === 0) return undefined;
   const absentFlags = lackingFlags(source.cpuFlags, target.cpuFlags);
   if (absentFlags.length === 0) return undefined;
   const type = cpu.kind === 'Default' ? 'kvm64' : (cpu.model ?? cpu.type);
   const neededFlags = isNamed ? cpuTypeFeatures(type, cpu.flags) : undefined;
   const missingFlags = absentFlags.filter((flag) => neededFlags?.has(flag) ?? true);
-  return missingFlags.length === 0 ? undefined : `${what}, and it lacks ${abbreviateList(missingFlags)}`;
+  return missingFlags.length === 0 ? undefined : `${fact}, and it lacks ${abbreviateList(missingFlags)}`;
 }
 
 /** Returns why no guest of the source runs on the target, or undefined if their architectures may be the same. */

@@ -72,8 +72,8 @@ function ownBlock(guest: Guest, index: ClusterIndex): GuestBlock | undefined {
 }
 
 function exclusionBlock(guest: Guest, { cluster, settings }: ClusterIndex): GuestBlock | undefined {
-  const by = exclusionOf(guest, settings, cluster);
-  return by === undefined ? undefined : { kind: 'Excluded', by };
+  const exclusion = exclusionOf(guest, settings, cluster);
+  return exclusion === undefined ? undefined : { kind: 'Excluded', by: exclusion };
 }
 
 /** Returns a block while a task of Proxmox, such as a backup, holds the guest, or its statistics lag behind that task. */
@@ -241,12 +241,12 @@ function companionBlock(guest: Guest, index: ClusterIndex, blockOf: typeof ownBl
   const companions = index.movesWith(guest.vmid);
   if (companions.length > MAX_COMPANIONS) return { ...groupBlock, most: MAX_COMPANIONS };
   const group = [guest, ...lookUpGuests(partners, index)];
-  const moved = [guest, ...lookUpGuests(companions, index)];
-  const allMayMove = moved.every(
+  const movers = [guest, ...lookUpGuests(companions, index)];
+  const allMayMove = movers.every(
     (each) => (each === guest || blockOf(each, index) === undefined) && matchesHaDependents(each, group),
   );
-  return moved.length > companions.length && allMayMove && isPartToMove(moved, group, index.settings)
-    ? followerBlock(moved, index)
+  return movers.length > companions.length && allMayMove && isPartToMove(movers, group, index.settings)
+    ? followerBlock(movers, index)
     : groupBlock;
 }
 
@@ -270,11 +270,11 @@ function isPartToMove(
   { placement }: BalanceSettings,
 ): boolean {
   const others = group.filter((each) => !part.includes(each));
-  const [here, there, ...more] = new Set([...part, ...others].map(({ node }) => node));
-  if (here === undefined || there === undefined) return true;
-  if (more.length > 0 || isDrained(there, placement)) return false;
-  if (isDrained(here, placement) || part.length < others.length) return true;
-  return part.length === others.length && there < here;
+  const [partNode, otherNode, ...moreNodes] = new Set([...part, ...others].map(({ node }) => node));
+  if (partNode === undefined || otherNode === undefined) return true;
+  if (moreNodes.length > 0 || isDrained(otherNode, placement)) return false;
+  if (isDrained(partNode, placement) || part.length < others.length) return true;
+  return part.length === others.length && otherNode < partNode;
 }
 
 /**

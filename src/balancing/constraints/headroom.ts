@@ -16,7 +16,7 @@ import { availableMemoryBytes } from './target-block.ts';
  * and the preflight check both ask this. Optimize has limits of its own, and gets a block only for `memoryCeiling`.
  */
 export function headroomBlock(
-  moved: readonly Guest[],
+  guests: readonly Guest[],
   target: OnlineNode,
   index: ClusterIndex,
 ): TargetBlock | undefined {
@@ -29,17 +29,17 @@ export function headroomBlock(
   const limit = strategy === 'Cslb' ? targetMemoryLimit : memoryCeiling;
   if (limit >= 1) return undefined;
   const { memoryTotalBytes, swappedBytes = 0 } = target.stats;
-  const guestBytes = sumBy(moved, requiredMemoryBytes);
+  const guestBytes = sumBy(guests, requiredMemoryBytes);
   const takenBytes = memoryTotalBytes - availableMemoryBytes(target, index, NO_PLACEMENT);
   const filledShare = (takenBytes + guestBytes) / memoryTotalBytes;
   if (strategy !== 'Cslb') return filledShare <= limit ? undefined : { kind: 'NoRoom', limit };
-  const source = moved[0] && index.node(moved[0].node);
+  const source = guests[0] && index.node(guests[0].node);
   const keptShare =
     source?.availability === 'Online'
       ? remainingMemoryShare(source, index) - shareOfMemory(guestBytes, source)
       : 0;
-  const fits = (takenBytes + swappedBytes + guestBytes) / memoryTotalBytes <= Math.max(limit, keptShare);
-  return fits ? undefined : { kind: 'NoRoom', limit };
+  const hasRoom = (takenBytes + swappedBytes + guestBytes) / memoryTotalBytes <= Math.max(limit, keptShare);
+  return hasRoom ? undefined : { kind: 'NoRoom', limit };
 }
 
 /** Returns the fraction of its memory that a node uses once the guests that are migrating off it have left. */

@@ -43,30 +43,30 @@ export function exceededCpuLimit(
   return isExceeded && weights.cpu > 0 ? limit : undefined;
 }
 
-type LimitCheck = (moved: readonly Guest[], target: OnlineNode) => TargetBlock | undefined;
+type LimitCheck = (group: readonly Guest[], target: OnlineNode) => TargetBlock | undefined;
 
 /** Returns a function that names the first of some limits which the guests of one migration would exceed. */
 export function createLimitCheck(index: ClusterIndex, saturations: Saturations) {
   let budgets: readonly Budget[] | undefined;
   const customChecks: Readonly<Record<CustomLimit, LimitCheck>> = {
-    Headroom: (moved, target) => headroomBlock(moved, target, index),
-    Saturation: (moved, target) => saturationBlock(moved, target, saturations),
-    Cpu(moved, target) {
+    Headroom: (group, target) => headroomBlock(group, target, index),
+    Saturation: (group, target) => saturationBlock(group, target, saturations),
+    Cpu(group, target) {
       if (!decidesByUse(index.settings)) return undefined;
-      const cpus = sumBy(moved, (guest) => currentLoad(guest).busyCpus);
+      const cpus = sumBy(group, (guest) => currentLoad(guest).busyCpus);
       return exceededCpuLimit(cpus, target, index.settings) ? { kind: 'NoGain' } : undefined;
     },
   };
-  function blockBy(limit: TargetLimit, moved: readonly Guest[], target: OnlineNode): TargetBlock | undefined {
-    if (!isBudgetLimit(limit)) return customChecks[limit](moved, target);
+  function blockBy(limit: TargetLimit, group: readonly Guest[], target: OnlineNode): TargetBlock | undefined {
+    if (!isBudgetLimit(limit)) return customChecks[limit](group, target);
     budgets ??= measureBudgets(index);
     return budgets
-      .find((budget) => budget.limit === limit && exceeds(sumBy(moved, budget.taken), budget.left(target)))
+      .find((budget) => budget.limit === limit && exceeds(sumBy(group, budget.taken), budget.left(target)))
       ?.block(target);
   }
-  return (moved: readonly Guest[], target: OnlineNode, limits: readonly TargetLimit[]) =>
+  return (group: readonly Guest[], target: OnlineNode, limits: readonly TargetLimit[]) =>
     limits.reduce<TargetBlock | undefined>(
-      (block, limit) => block ?? blockBy(limit, moved, target),
+      (block, limit) => block ?? blockBy(limit, group, target),
       undefined,
     );
 }

@@ -51,28 +51,28 @@ export function leavesForDrain({ vmid, node }: Pick<Guest, 'vmid' | 'node'>, ind
  * that it is tied to.
  */
 function lastResortBlock(guest: Guest, index: ClusterIndex): GuestBlock | undefined {
-  const moved = [guest, ...companionsOf(guest, index)];
-  const movedBack = moved.find((each) => each.movedBack)?.movedBack;
-  const hardUntil = moved.find((each) => each.hardToMigrateUntil)?.hardToMigrateUntil;
+  const movedGuests = [guest, ...companionsOf(guest, index)];
+  const movedBack = movedGuests.find((each) => each.movedBack)?.movedBack;
+  const hardUntil = movedGuests.find((each) => each.hardToMigrateUntil)?.hardToMigrateUntil;
   if ((movedBack ?? hardUntil) !== undefined && !movesRegardless(guest, index)) {
     if (movedBack !== undefined) return { kind: 'MovedBack', ...movedBack };
     if (hardUntil !== undefined && !index.settings.usesLastResort)
       return { kind: 'HardToMigrate', until: hardUntil };
   }
-  return recentStartBlock(guest, moved, index);
+  return recentStartBlock(guest, movedGuests, index);
 }
 
 /**
  * Blocks the guest if it has started recently, for a new plan and for a waiting one alike.
  *
- * @param moved The guest, and those that HA would move along.
+ * @param movedGuests The guest, and those that HA would move along.
  */
 export function recentStartBlock(
   guest: Guest,
-  moved: readonly Guest[],
+  movedGuests: readonly Guest[],
   index: ClusterIndex,
 ): GuestBlock | undefined {
-  const until = moved
+  const until = movedGuests
     .flatMap((each) => each.startCooldownUntil ?? [])
     .sort()
     .at(-1);

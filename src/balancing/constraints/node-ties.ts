@@ -149,9 +149,9 @@ export function mayBeHarmless({ harm }: NodeTie): boolean {
 export function withoutTies(guest: Guest, matches: (tie: NodeTie) => boolean): Guest {
   const examination = examined(guest);
   if (!examination?.ties?.some(matches)) return guest;
-  const { ties, ...untied } = examination;
+  const { ties, ...bareEntry } = examination;
   const keptTies = ties.filter((tie) => !matches(tie));
-  return { ...guest, examination: keptTies.length === 0 ? untied : { ...untied, ties: keptTies } };
+  return { ...guest, examination: keptTies.length === 0 ? bareEntry : { ...bareEntry, ties: keptTies } };
 }
 
 /** What decides about a guest's ties, apart from the guest. */

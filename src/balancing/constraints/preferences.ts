@@ -24,11 +24,11 @@ const countCache = new WeakMap<BoundRule, ReturnType<typeof countByDomain>>();
 
 function countByDomain(rule: BoundRule, index: ClusterIndex) {
   const byNode = new Map(index.nodes.map(({ name }) => [name, name]));
-  const counted = { ...rule, domainOf: RULE_TYPES[rule.type].searchDomains(rule, byNode) };
-  const domains = unique([...counted.domainOf.values()]);
-  const positions = new Map([...counted.domainOf].map(([node, domain]) => [node, domains.indexOf(domain)]));
+  const ruleCopy = { ...rule, domainOf: RULE_TYPES[rule.type].searchDomains(rule, byNode) };
+  const domains = unique([...ruleCopy.domainOf.values()]);
+  const positions = new Map([...ruleCopy.domainOf].map(([node, domain]) => [node, domains.indexOf(domain)]));
   return {
-    counts: Int16Array.from(domains, (domain) => index.membersIn(counted, domain).length),
+    counts: Int16Array.from(domains, (domain) => index.membersIn(ruleCopy, domain).length),
     positionOf: (node: string) => positions.get(node) ?? -1,
   };
 }

@@ -81,14 +81,14 @@ export function findObstacle(migration: PlannedMigration, index: ClusterIndex): 
     return finalObstacle(`VMID ${guest.vmid} is now another guest (${guest.type} '${guest.name}')`);
   if (guest.node !== migration.source) return finalObstacle(`the guest is now on ${guest.node}`);
   const companions = companionsOf(guest, index);
-  const moved = [guest, ...companions];
+  const group = [guest, ...companions];
   const ownBlock = guestBlock(guest, index);
-  if (ownBlock && !moved.some(taskBlock)) return lasting(describeGuestBlock(ownBlock));
-  if (ownBlock) return lockOrTaskObstacle(moved, describeGuestBlock(ownBlock));
+  if (ownBlock && !group.some(taskBlock)) return lasting(describeGuestBlock(ownBlock));
+  if (ownBlock) return lockOrTaskObstacle(group, describeGuestBlock(ownBlock));
   const target = index.node(migration.target);
   if (!target) return finalObstacle(`${migration.target} is no longer in the cluster`);
   if (!isSameGroup(companions, migration)) return lasting('Proxmox HA would now move other guests along');
-  const block = targetBlock(guest, target, index, companions) ?? controlPlaneBlock(moved, target.name, index);
+  const block = targetBlock(guest, target, index, companions) ?? controlPlaneBlock(group, target.name, index);
   if (block) {
     const reason = describeTargetBlock(block, target.name);
     const isTargetUnavailable = Boolean(target.noGuestsReason);
@@ -99,7 +99,7 @@ export function findObstacle(migration: PlannedMigration, index: ClusterIndex): 
   const saturations = [...saturatedNodes(index)].filter(
     ([name, saturation]) => name === target.name && saturation.guest,
   );
-  const limit = createLimitCheck(index, new Map(saturations))(moved, target, limitsAtStart(migration, index));
+  const limit = createLimitCheck(index, new Map(saturations))(group, target, limitsAtStart(migration, index));
   if (limit === undefined) return undefined;
   const reason = describeTargetBlock(limit, target.name);
   return limit.kind === 'NoGain' ? { kind: 'Busy', reason } : lasting(reason);
@@ -143,20 +143,20 @@ function isSameGuest({ type, name, isNameUnknown }: Guest, plannedGuest: Compani
 }
 
 /**
- * Counts the `examined` guests whose configurations, now that they have been read, invalidate the plan. Planning
+ * Counts the examined guests whose configurations, now that they have been read, invalidate the plan. Planning
  * assumed that these guests can migrate, have no ties, no local disks to copy, no faulty replication, no inflated balloon and no
  * undetected hugepages. Only the planned targets are checked. `besidesCopies` leaves out the guests that only have disks to copy.
  */
 export function countRefutingGuests(
   plan: Plan,
-  examined: ReadonlySet<number>,
+  examinedVmids: ReadonlySet<number>,
   cluster: Cluster,
   settings: BalanceSettings,
 ): { readonly total: number; readonly besidesCopies: number } {
   const migrations = [...plan.migrations, ...(plan.nextRound ?? [])];
   const index = indexCluster(cluster, settings);
   const findsBalloon = cluster.guests.some(
-    (guest) => examined.has(guest.vmid) && examinedGuest(guest)?.balloonedBytes,
+    (guest) => examinedVmids.has(guest.vmid) && examinedGuest(guest)?.balloonedBytes,
   );
   const lacksRoomForBalloons = findsBalloon && !fitsHiddenMemory(migrations, cluster, settings);
   const isAsAssumed = (vmid: number, { source, target }: PlannedMigration) => {
@@ -172,15 +172,15 @@ export function countRefutingGuests(
       hasHugepages(guest) === hasHugepages({ ...guest, examination: undefined })
     );
   };
-  const refuting = migrations.flatMap((migration) =>
+  const refuters = migrations.flatMap((migration) =>
     [migration, ...migration.companions]
-      .filter(({ vmid }) => examined.has(vmid) && !isAsAssumed(vmid, migration))
+      .filter(({ vmid }) => examinedVmids.has(vmid) && !isAsAssumed(vmid, migration))
       .map(({ vmid }) => vmid),
   );
-  const copying = cluster.guests
-    .filter((guest) => examined.has(guest.vmid) && copiedBytes([guest], index).size > 0)
+  const copiers = cluster.guests
+    .filter((guest) => examinedVmids.has(guest.vmid) && copiedBytes([guest], index).size > 0)
     .map(({ vmid }) => vmid);
-  return { total: new Set([...refuting, ...copying]).size, besidesCopies: new Set(refuting).size };
+  return { total: new Set([...refuters, ...copiers]).size, besidesCopies: new Set(refuters).size };
 }
 
 /** Whether each target has room for the hidden memory of its arrivals, even if no guest leaves it. */

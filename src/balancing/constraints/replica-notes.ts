@@ -62,10 +62,10 @@ export function withReplicaNotes(plan: Plan, { guests }: Pick<Cluster, 'guests'>
   if (doubtfulGuests.length === 0) return plan;
   const migrations = plan.migrations.map((migration) => {
     const { target, companions } = migration;
-    const moved = doubtfulGuests.filter(({ vmid }) =>
+    const movedGuests = doubtfulGuests.filter(({ vmid }) =>
       [migration, ...companions].some((each) => each.vmid === vmid),
     );
-    const notes = migrationReplicaNotes(moved.map((guest) => ({ guest, target }))).map((note) =>
+    const notes = migrationReplicaNotes(movedGuests.map((guest) => ({ guest, target }))).map((note) =>
       shortenMessage(note, MAX_PLAN_NOTE_LENGTH),
     );
     return withNotes(migration, notes);

@@ -20,11 +20,11 @@ export function saturatedNodes({
 
 /** Rejects a move for the load if its target is saturated, or if it would only take a saturation there. */
 export function saturationBlock(
-  moved: readonly Guest[],
+  guests: readonly Guest[],
   target: OnlineNode,
   saturations: Saturations,
 ): TargetBlock | undefined {
   if (saturations.has(target.name)) return { kind: 'NoGain', isSaturated: true };
-  const source = moved[0] && saturations.get(moved[0].node);
-  return shiftsSaturation(moved, source, target) ? { kind: 'NoGain' } : undefined;
+  const source = guests[0] && saturations.get(guests[0].node);
+  return shiftsSaturation(guests, source, target) ? { kind: 'NoGain' } : undefined;
 }

@@ -60,21 +60,21 @@ export function targetBlock(
 
 /** Returns why the target lacks the memory or the disk space for all of these guests. */
 export function capacityBlock(
-  moved: readonly Guest[],
+  guests: readonly Guest[],
   target: OnlineNode,
   index: ClusterIndex,
 ): TargetBlock | undefined {
-  if (!hasFreeMemory(moved, target, index, index.settings.placement)) {
-    const isReserved = hasFreeMemory(moved, target, index, NO_PLACEMENT);
+  if (!hasFreeMemory(guests, target, index, index.settings.placement)) {
+    const isReserved = hasFreeMemory(guests, target, index, NO_PLACEMENT);
     if (!isReserved) return { kind: 'NoRoom' };
-    return hiddenMemoryBlock(moved, target, index) ?? { kind: 'NoRoom', isReserved };
+    return hiddenMemoryBlock(guests, target, index) ?? { kind: 'NoRoom', isReserved };
   }
-  const hiddenBlock = hiddenMemoryBlock(moved, target, index);
+  const hiddenBlock = hiddenMemoryBlock(guests, target, index);
   if (hiddenBlock) return hiddenBlock;
-  const storage = fullStorage(moved, target.name, index);
+  const storage = fullStorage(guests, target.name, index);
   if (storage === undefined) return undefined;
   const isGuess =
-    (knownCopiedBytes(moved, index).get(storage) ?? 0) <= availableDiskBytes(storage, target.name, index);
+    (knownCopiedBytes(guests, index).get(storage) ?? 0) <= availableDiskBytes(storage, target.name, index);
   return { kind: 'StorageFull', storage, ...(isGuess && { isGuess }) };
 }
 
@@ -85,11 +85,11 @@ export function persistentTargetBlock(
   index: ClusterIndex,
   companions: readonly Guest[] = [],
 ): TargetBlock | undefined {
-  const moved = [guest, ...companions];
-  for (const each of moved) {
+  const guests = [guest, ...companions];
+  for (const each of guests) {
     const block =
       haTargetBlock(each, target.name, index) ??
-      placementTargetBlock(each, target.name, index, moved) ??
+      placementTargetBlock(each, target.name, index, guests) ??
       ownTargetBlock(each, target, index);
     if (block) return block;
   }
@@ -145,26 +145,26 @@ export function whyNotATarget(
 }
 
 function hasFreeMemory(
-  moved: readonly Guest[],
+  guests: readonly Guest[],
   target: OnlineNode,
   index: ClusterIndex,
   placement: Placement,
 ): boolean {
   // Stopped guests need no memory, so they may also go to a node that is already too full.
-  const activeGuests = moved.filter(({ status }) => status !== 'stopped');
+  const activeGuests = guests.filter(({ status }) => status !== 'stopped');
   const demandBytes = activeGuests.reduce((sum, guest) => sum + requiredMemoryBytes(guest), 0);
   return activeGuests.length === 0 || availableMemoryBytes(target, index, placement) >= demandBytes;
 }
 
 /** Returns a block if pages from swap and balloons may exhaust the target's physical memory once all guests are there. */
 export function hiddenMemoryBlock(
-  moved: readonly Guest[],
+  guests: readonly Guest[],
   target: OnlineNode,
   index: ClusterIndex,
 ): TargetBlock | undefined {
-  const hidden = [...expectedHiddenMemory(target, index), ...hiddenMemoriesOf(moved, index)];
-  if (hidden.length === 0 || moved.every(({ status }) => status === 'stopped')) return undefined;
-  const bytes = sumBy(moved, memoryDemandBytes) + totalHiddenBytes(hidden);
+  const hidden = [...expectedHiddenMemory(target, index), ...hiddenMemoriesOf(guests, index)];
+  if (hidden.length === 0 || guests.every(({ status }) => status === 'stopped')) return undefined;
+  const bytes = sumBy(guests, memoryDemandBytes) + totalHiddenBytes(hidden);
   return bytes <= availableMemoryBytes(target, index, NO_PLACEMENT) ? undefined : { kind: 'NoRoom', hidden };
 }
 

@@ -57,7 +57,7 @@ export type BudgetLimit = Exclude<TargetLimit, CustomLimit>;
 const LIMITS = Object.keys(TARGET_LIMITS) as readonly TargetLimit[];
 
 export function isBudgetLimit(limit: TargetLimit): limit is BudgetLimit {
-  return !CUSTOM_LIMITS.some((custom) => custom === limit);
+  return !CUSTOM_LIMITS.some((each) => each === limit);
 }
 
 /** Returns the purpose of a move off a node that lacks these resources. */

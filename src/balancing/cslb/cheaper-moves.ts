@@ -63,9 +63,9 @@ function endsMemoryShortage(
   moves: readonly CslbMove[],
   { fullNodes }: CslbContext,
 ): boolean {
-  const full = fullNodes.find(({ name }) => name === node.name);
+  const entry = fullNodes.find(({ name }) => name === node.name);
   const freedBytes = sumBy(moves, ({ guest }) => freedMemoryBytes(guest));
-  return full !== undefined && full.usedShare - shareOfMemory(freedBytes, node) <= full.relieveAbove;
+  return entry !== undefined && entry.usedShare - shareOfMemory(freedBytes, node) <= entry.relieveAbove;
 }
 
 /** Whether the cluster is within the tolerance after the moves, and no node is overloaded. */

@@ -44,10 +44,11 @@ export function relieveFullNodes(
       moves.some(({ source, target }) => source.node === node || target.node === node);
     const source = nodes.find(({ node }) => node.name === fullNode.name);
     if (source === undefined || isTaken(source)) continue;
-    const own = chosenMoves.find((move) => move.source.node === source.node);
-    const isStillPossible = own && !isTaken(own.target) && !context.blockOf(own.guest, own.target, moves);
+    const choice = chosenMoves.find((move) => move.source.node === source.node);
+    const isStillPossible =
+      choice && !isTaken(choice.target) && !context.blockOf(choice.guest, choice.target, moves);
     const targets = nodes.filter((each) => each !== source && !isTaken(each));
-    const move = isStillPossible ? own : reliefMove(source, targets, moves, context);
+    const move = isStillPossible ? choice : reliefMove(source, targets, moves, context);
     if (move !== undefined) moves.push(move);
   }
   return moves.every((move) => chosenMoves.includes(move)) ? chosenMoves : moves;
@@ -75,8 +76,8 @@ function reliefMove(
       targets.map((target) => ({ guest, target, seconds: copySeconds(guest, target.node) })),
     )
     .sort(ascending(({ seconds }) => seconds));
-  const saturationOrReliefBlock: typeof blockOf = (guest, target, after) =>
-    saturationBlock([guest], target.node, saturations) ?? reliefBlockOf(guest, target, after);
+  const saturationOrReliefBlock: typeof blockOf = (guest, target, moves) =>
+    saturationBlock([guest], target.node, saturations) ?? reliefBlockOf(guest, target, moves);
   for (const whyNot of [blockOf, saturationOrReliefBlock, reliefBlockOf]) {
     const pair = pairs.find(({ guest, target }) => whyNot(guest, target, earlierMoves) === undefined);
     if (pair === undefined) continue;

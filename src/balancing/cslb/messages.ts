@@ -70,15 +70,17 @@ export function explainNoMoves(
     );
     return { kind: 'Exhausted', reason, gainsTooLittle: true };
   }
-  const heavy = sources.map(({ node }) => node.name);
+  const nodeNames = sources.map(({ node }) => node.name);
   const { guests, unreadable } = index.cluster;
   const activeGuests = [...guests.filter(({ status }) => status !== 'stopped'), ...unreadable];
-  const hosts = heavy.filter((name) => activeGuests.some(({ node = name }) => node === name));
+  const hosts = nodeNames.filter((name) => activeGuests.some(({ node = name }) => node === name));
   const names = abbreviateList(hosts);
   const exhausted = (reason: string) => ({ kind: 'Exhausted', reason }) as const;
   if (sources.length === 0) return exhausted('No migration would help');
   if (hosts.length === 0)
-    return exhausted(`No guest runs on ${abbreviateList(heavy)}, so no migration can lower the load there`);
+    return exhausted(
+      `No guest runs on ${abbreviateList(nodeNames)}, so no migration can lower the load there`,
+    );
   if (sources.every(({ movable }) => movable.length === 0)) return exhausted(`No guest of ${names} may move`);
   return targets.length === 0
     ? exhausted(`Cslb would move guests from ${names}, but no node below the mean may receive any`)

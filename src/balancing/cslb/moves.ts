@@ -45,7 +45,7 @@ export interface CslbContext extends Weighings {
   readonly blockOf: (
     guest: Guest,
     target: Participant,
-    after?: readonly CslbMove[],
+    earlierMoves?: readonly CslbMove[],
   ) => TargetBlock | undefined;
   /** Like `blockOf`, but without preferred rules, overcommit limits and saturations, which must not keep a full node from being relieved. */
   readonly reliefBlockOf: CslbContext['blockOf'];

@@ -141,9 +141,9 @@ function weightAt({ cpu, memory }: Use, shares: ResourceWeights): number {
   );
 }
 
-function totalToFree(used: number, straightAbove: number): number {
-  const ratio = 1 / (1 - Math.min(used, straightAbove));
-  return ratio + Math.max(0, used - straightAbove) * ratio * ratio;
+function totalToFree(usedShare: number, straightAbove: number): number {
+  const ratio = 1 / (1 - Math.min(usedShare, straightAbove));
+  return ratio + Math.max(0, usedShare - straightAbove) * ratio * ratio;
 }
 
 /** The result is at least 0, because the loads of nodes and of guests are measured differently. */

@@ -47,9 +47,9 @@ export function freeCores(stats: NodeStats): number {
  */
 export function weighLoadAverage({ stats }: OnlineNode, change: Load, shares: ResourceWeights): NodeWeight {
   const { memoryTotalBytes, memoryUsedBytes, ksmSharedBytes } = stats;
-  function resourceWeight(share: number, total: number, free: number): number {
+  function resourceWeight(share: number, total: number, freeAmount: number): number {
     if (share === 0) return 0;
-    return free > 0 ? share * Math.max(1, total / free) * 100 : Number.POSITIVE_INFINITY;
+    return freeAmount > 0 ? share * Math.max(1, total / freeAmount) * 100 : Number.POSITIVE_INFINITY;
   }
   const freeBytes = memoryTotalBytes - memoryUsedBytes - ksmSharedBytes;
   const weight =
@@ -77,8 +77,8 @@ export function guestWeight(guest: Guest, resourceWeights: ResourceWeights): num
 }
 
 // A guest of unknown size counts as fully used, so that CSLB does not pick it as the lightest.
-function utilization(used: number, size: number): number {
-  const share = used / size;
+function utilization(usedAmount: number, size: number): number {
+  const share = usedAmount / size;
   if (!(size > 0) || Number.isNaN(share)) return 1;
   return Math.min(share, Number.MAX_SAFE_INTEGER);
 }

@@ -48,9 +48,9 @@ function withFreedMemory(cluster: Cluster, lacks: MemoryEstimate['lacks']): Clus
 }
 
 function lowersCpuOf({ nodes }: Plan, node: string): boolean {
-  const { cpuUsedShare: before, planned } = nodes.find(({ name }) => name === node) ?? {};
-  const after = planned?.cpuUsedShare;
-  return before !== undefined && after !== undefined && before - after >= MIN_RELIEF;
+  const { cpuUsedShare: shareBefore, planned } = nodes.find(({ name }) => name === node) ?? {};
+  const shareAfter = planned?.cpuUsedShare;
+  return shareBefore !== undefined && shareAfter !== undefined && shareBefore - shareAfter >= MIN_RELIEF;
 }
 
 function listLeavingGuests(migrations: readonly PlannedMigration[]): MissingMemory['leaving'] {

@@ -9,9 +9,9 @@ import type { NextStage, StageInput } from './stage.ts';
  * those. Balancing and optional relief count, and are then left to a later plan.
  */
 export function keepDailyLimit({ settings }: StageInput, next: NextStage): Plan {
-  const remaining = settings.remainingDailyMigrations;
+  const allowance = settings.remainingDailyMigrations;
   const plan = next();
-  if (remaining === undefined || plan.migrations.length === 0) return plan;
+  if (allowance === undefined || plan.migrations.length === 0) return plan;
   const planAtMost = (maxMigrations: number) =>
     plan.migrations.length <= maxMigrations ? plan : next({ settings: { ...settings, maxMigrations } });
   const exemptPlan =
@@ -22,9 +22,9 @@ export function keepDailyLimit({ settings }: StageInput, next: NextStage): Plan 
         });
   if (exemptPlan !== undefined && exemptPlan.migrations.length > 0) {
     const newPlan = plan.result.kind === 'Balanced' ? exemptPlan : { ...exemptPlan, result: plan.result };
-    return { ...(remaining === 0 ? withPostponed(newPlan, plan) : newPlan), countsTowardsDailyLimit: false };
+    return { ...(allowance === 0 ? withPostponed(newPlan, plan) : newPlan), countsTowardsDailyLimit: false };
   }
-  const limitedPlan = remaining === 0 ? withoutMigrations(plan) : planAtMost(remaining);
+  const limitedPlan = allowance === 0 ? withoutMigrations(plan) : planAtMost(allowance);
   return { ...withPostponed(limitedPlan, plan), countsTowardsDailyLimit: true };
 }
 
@@ -40,8 +40,8 @@ function withPostponed(limitedPlan: Plan, fullPlan: Plan): Plan {
 
 /** Returns the part of a Cslb plan that relieves full or overloaded nodes. Cslb puts those migrations first. */
 function exemptRelief(plan: Plan, planAtMost: (count: number) => Plan): Plan | undefined {
-  const overloaded = overloadedNodes(plan);
-  const reliefMoves = plan.migrations.filter(({ source }) => overloaded.includes(source));
+  const overloads = overloadedNodes(plan);
+  const reliefMoves = plan.migrations.filter(({ source }) => overloads.includes(source));
   const count = new Set([...migrationsOffFullNodes(plan), ...reliefMoves]).size;
   return count === 0 ? undefined : planAtMost(count);
 }

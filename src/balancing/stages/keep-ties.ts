@@ -90,10 +90,12 @@ function planDrain(
     .map((guest) => ({ guest, tiers: targetTiers(guest, index) }))
     .filter(({ tiers }) => tiers.length > 0)
     .sort(ascending(({ guest }) => requiredMemoryBytes(guest)));
-  const limitsOfTier = (tier: number, taken: readonly Limit[]) =>
+  const limitsOfTier = (tier: number, limits: readonly Limit[]) =>
     singles.flatMap(({ guest, tiers }) => {
       const nodes = tiers[tier];
-      return nodes && !taken.some(({ guests }) => guests.includes(guest)) ? [{ guests: [guest], nodes }] : [];
+      return nodes && !limits.some(({ guests }) => guests.includes(guest))
+        ? [{ guests: [guest], nodes }]
+        : [];
     });
   const explain = ({ limits, plan }: Attempt) => withStayingGroups(plan, limits, index);
 
@@ -112,30 +114,31 @@ function planDrain(
   if (!overfillsAnyNode(firstTry.plan) && movesAll(firstTry.plan, mustMove, settings))
     return explain(firstTry);
 
-  let best = attempt(groups.map(({ guests }) => stayingLimit(guests)));
+  let bestTry = attempt(groups.map(({ guests }) => stayingLimit(guests)));
   for (const { guests, targets } of groups) {
-    const otherLimits = best.limits.filter((limit) => limit.guests !== guests);
+    const otherLimits = bestTry.limits.filter((limit) => limit.guests !== guests);
     for (const target of targets) {
-      const next = attempt([...otherLimits, { guests, nodes: [target] }]);
-      if (movesAll(next.plan, guests, settings) && shortfall(next.plan) < shortfall(best.plan)) best = next;
+      const trial = attempt([...otherLimits, { guests, nodes: [target] }]);
+      if (movesAll(trial.plan, guests, settings) && shortfall(trial.plan) < shortfall(bestTry.plan))
+        bestTry = trial;
     }
   }
   /** Adds the limits if the drain gets no worse with them. Otherwise, it tries each half of the list. */
   const addLimits = (limits: readonly Limit[]): void => {
     if (limits.length === 0 || shouldStop()) return;
-    const next = attempt([...best.limits, ...limits]);
-    const keepsGroups = next.limits.every(
-      ({ guests, nodes }) => nodes.length === 0 || movesAll(next.plan, guests, settings),
+    const trial = attempt([...bestTry.limits, ...limits]);
+    const keepsGroups = trial.limits.every(
+      ({ guests, nodes }) => nodes.length === 0 || movesAll(trial.plan, guests, settings),
     );
-    if (keepsGroups && shortfall(next.plan) <= shortfall(best.plan)) best = next;
+    if (keepsGroups && shortfall(trial.plan) <= shortfall(bestTry.plan)) bestTry = trial;
     else if (limits.length > 1) {
       addLimits(limits.slice(0, limits.length >> 1));
       addLimits(limits.slice(limits.length >> 1));
     }
   };
   for (let tier = 0; singles.some(({ tiers }) => tier < tiers.length); tier += 1)
-    addLimits(limitsOfTier(tier, best.limits));
-  return explain(best);
+    addLimits(limitsOfTier(tier, bestTry.limits));
+  return explain(bestTry);
 }
 
 /** Whether the guest could run on another node. A node that is not online cannot be checked, so it counts as suitable. */
@@ -254,11 +257,11 @@ function withStayingGroups(plan: Plan, limits: readonly Limit[], index: ClusterI
       (guest) => guestBlock(guest, index) !== undefined || !suitsAnotherNode(guest, index),
     );
     const networks = new Set(guests.flatMap((guest) => privateNetworksOf(guest, settings.ignoredTies)));
-    const who = `the guests of the private network ${abbreviateList([...networks])}`;
+    const subject = `the guests of the private network ${abbreviateList([...networks])}`;
     const reason =
       blockers.length > 0
-        ? `${who} stay with ${abbreviateList(blockers.map(({ vmid }) => String(vmid)))}, which cannot leave (${remedy})`
-        : `no node can take all ${who} (${remedy})`;
+        ? `${subject} stay with ${abbreviateList(blockers.map(({ vmid }) => String(vmid)))}, which cannot leave (${remedy})`
+        : `no node can take all ${subject} (${remedy})`;
     for (const guest of guests.filter((each) => !blockers.includes(each)))
       reasons.set(guest.vmid, skippedGuest(guest, blockers.length > 0 ? 'TiedToNode' : 'NoRoom', reason));
   }

@@ -43,37 +43,42 @@ function takesAvoidableRisk(plan: Plan, index: ClusterIndex): boolean {
 /** Whether the cautious plan takes a target above `relieveAbove`, and further than the first plan does. */
 function overfillsTargetFurther(
   resource: Resource,
-  cautious: Plan,
-  first: Plan,
+  cautiousPlan: Plan,
+  plan: Plan,
   { settings }: ClusterIndex,
 ): boolean {
   const maxUseOf = (node: string) =>
-    Math.max(settings.relieveAbove[resource], useOf(first, node, resource).after);
-  return cautious.migrations.some(({ target }) => useOf(cautious, target, resource).after > maxUseOf(target));
+    Math.max(settings.relieveAbove[resource], useOf(plan, node, resource).after);
+  return cautiousPlan.migrations.some(
+    ({ target }) => useOf(cautiousPlan, target, resource).after > maxUseOf(target),
+  );
 }
 
 /** Whether the cautious plan should replace the first one. */
-function isPreferable(cautious: Plan, first: Plan, index: ClusterIndex): boolean {
-  if (overfillsTargetFurther('memory', cautious, first, index) || !meetsSameNeeds(cautious, first, index))
+function isPreferable(cautiousPlan: Plan, plan: Plan, index: ClusterIndex): boolean {
+  if (
+    overfillsTargetFurther('memory', cautiousPlan, plan, index) ||
+    !meetsSameNeeds(cautiousPlan, plan, index)
+  )
     return false;
   // A migration that is likely to fail has no gain or cost to compare with.
-  if (guestsWithTargets(first, index).some(({ guest, target }) => replicaFault(guest, target) === 'Failing'))
+  if (guestsWithTargets(plan, index).some(({ guest, target }) => replicaFault(guest, target) === 'Failing'))
     return true;
-  if (overfillsTargetFurther('cpu', cautious, first, index)) return false;
-  if (restartSeconds(cautious, index) > restartSeconds(first, index)) return false;
+  if (overfillsTargetFurther('cpu', cautiousPlan, plan, index)) return false;
+  if (restartSeconds(cautiousPlan, index) > restartSeconds(plan, index)) return false;
   return onlyRepairs(index.settings)
-    ? !disturbsMore(cautious, first, index)
-    : gainsAsMuch(cautious, first, index);
+    ? !disturbsMore(cautiousPlan, plan, index)
+    : gainsAsMuch(cautiousPlan, plan, index);
 }
 
 /** Whether the cautious plan repairs as much, and takes guests off the same full nodes, or drains and returns the same guests. */
-function meetsSameNeeds(cautious: Plan, first: Plan, index: ClusterIndex): boolean {
+function meetsSameNeeds(cautiousPlan: Plan, plan: Plan, index: ClusterIndex): boolean {
   const { settings, placementRules } = index;
-  if (cautious.migrations.length === 0 || cautious.unmet.after > first.unmet.after) return false;
-  if (!onlyRepairs(settings)) return reliefsOf(first).every(({ name }) => movesGuestOff(cautious, name));
+  if (cautiousPlan.migrations.length === 0 || cautiousPlan.unmet.after > plan.unmet.after) return false;
+  if (!onlyRepairs(settings)) return reliefsOf(plan).every(({ name }) => movesGuestOff(cautiousPlan, name));
   const returningVmids = placementRules.filter(({ isReturn }) => isReturn).flatMap(({ vmids }) => vmids);
-  const targets = targetsOf(cautious.migrations);
-  return guestsWithTargets(first, index).every(({ guest: { vmid, node }, target }) =>
+  const targets = targetsOf(cautiousPlan.migrations);
+  return guestsWithTargets(plan, index).every(({ guest: { vmid, node }, target }) =>
     returningVmids.includes(vmid)
       ? targets.get(vmid) === target
       : targets.has(vmid) || !isDrained(node, settings.placement),
@@ -85,27 +90,27 @@ function reliefsOf(plan: Plan) {
 }
 
 /** Whether the cautious plan restarts more containers, or separates the guests of an Affinity rule, which a maintenance only prefers. */
-function disturbsMore(cautious: Plan, first: Plan, index: ClusterIndex): boolean {
-  if (restartsOf(cautious, index).length > restartsOf(first, index).length) return true;
-  const [before, after] = [targetsOf(first.migrations), targetsOf(cautious.migrations)];
+function disturbsMore(cautiousPlan: Plan, plan: Plan, index: ClusterIndex): boolean {
+  if (restartsOf(cautiousPlan, index).length > restartsOf(plan, index).length) return true;
+  const [oldTargets, newTargets] = [targetsOf(plan.migrations), targetsOf(cautiousPlan.migrations)];
   return index.placementRules.some(({ type, vmids }) => {
-    const nodeCount = (targets: typeof before) =>
+    const nodeCount = (targets: typeof oldTargets) =>
       unique(vmids.map((vmid) => targets.get(vmid) ?? index.guest(vmid)?.node)).length;
-    return type === 'Affinity' && nodeCount(after) > nodeCount(before);
+    return type === 'Affinity' && nodeCount(newTargets) > nodeCount(oldTargets);
   });
 }
 
 /** Whether the cautious plan achieves so much that the avoided migrations need not follow it. */
-function gainsAsMuch(cautious: Plan, first: Plan, { settings }: ClusterIndex): boolean {
-  const relievedNodes = reliefsOf(first);
+function gainsAsMuch(cautiousPlan: Plan, plan: Plan, { settings }: ClusterIndex): boolean {
+  const relievedNodes = reliefsOf(plan);
   if (relievedNodes.length > 0) {
     return relievedNodes.every(({ name, resource, relieveAbove }) =>
-      isComparable(useOf(cautious, name, resource).after, useOf(first, name, resource), relieveAbove),
+      isComparable(useOf(cautiousPlan, name, resource).after, useOf(plan, name, resource), relieveAbove),
     );
   }
-  const mayContinue = cautious.migrations.length >= settings.maxMigrations;
-  const imbalance = { before: first.imbalance.value ?? 0, after: first.predicted.value ?? 0 };
-  return mayContinue || isComparable(cautious.predicted.value ?? 0, imbalance, settings.tolerance);
+  const mayContinue = cautiousPlan.migrations.length >= settings.maxMigrations;
+  const imbalance = { before: plan.imbalance.value ?? 0, after: plan.predicted.value ?? 0 };
+  return mayContinue || isComparable(cautiousPlan.predicted.value ?? 0, imbalance, settings.tolerance);
 }
 
 function restartsOf(plan: Plan, index: ClusterIndex) {

@@ -35,10 +35,11 @@ export function useLastResort({ cluster, settings }: StageInput, next: NextStage
     ...(settings.halfwayGuests && { relieveAbove: { ...settings.relieveAbove, cpu: 1 } }),
     startedGuestsMayLeave: cluster.nodes.map(({ name }) => name),
   };
-  const first =
+  const firstPlan =
     planHalfwayRelief({ cluster, settings, urgent, planFor: planSafely }) ??
     planAroundFailures(settings, planSafely);
-  const plan = nodesOfSparedStarts(cluster, first).length > 0 ? tryUrgent(first, urgent, planSafely) : first;
+  const plan =
+    nodesOfSparedStarts(cluster, firstPlan).length > 0 ? tryUrgent(firstPlan, urgent, planSafely) : firstPlan;
   const sparesHardGuests = plan.skipped.some(({ block }) => block === 'HardToMigrate');
   return sparesHardGuests ? tryUrgent(plan, { ...urgent, usesLastResort: true }, planSafely) : plan;
 }
@@ -72,8 +73,8 @@ function tryUrgent(plan: Plan, urgent: BalanceSettings, planFor: PlanFor): Plan 
     plan.migrations.length === 0 && plan.fullNodes.some(({ resource }) => resource === 'memory');
   if (plan.unmet.after === 0 && !lacksMemory) return plan;
   const newPlan = planFor(urgent);
-  const helps = newPlan.unmet.after < plan.unmet.after || (lacksMemory && newPlan.migrations.length > 0);
-  if (!helps) return plan;
+  const isHelpful = newPlan.unmet.after < plan.unmet.after || (lacksMemory && newPlan.migrations.length > 0);
+  if (!isHelpful) return plan;
   const targets = targetsOf(newPlan.migrations);
   const sparedGuests = plan.skipped.filter(
     ({ vmid, block }) => (block === 'HardToMigrate' || block === 'CoolingDown') && !targets.has(vmid),

@@ -25,23 +25,24 @@ import type { NextStage, StageInput } from './stage.ts';
  */
 export function repeatRounds(input: StageInput, next: NextStage): Plan {
   const { cluster, settings } = input;
-  const first = settings.firstRound ?? next();
-  if (settings.strategy !== 'Cslb' || !settings.repeatsRounds || first.migrations.length === 0) return first;
+  const firstRound = settings.firstRound ?? next();
+  if (settings.strategy !== 'Cslb' || !settings.repeatsRounds || firstRound.migrations.length === 0)
+    return firstRound;
   const index = indexCluster(cluster, settings);
-  const planByUse: RoundPlanner = (earlier, roundSettings) =>
-    asLaterRound(next({ cluster: predictDuringRun(earlier, index), settings: roundSettings }), AFTER_EARLIER);
-  const overloaded = overloadedNodes(first);
-  const estimate = estimateDemand(cluster, settings, overloaded);
-  if (estimate === undefined) return joinRounds(first, input, planByUse);
+  const planByUse: RoundPlanner = (moves, roundSettings) =>
+    asLaterRound(next({ cluster: predictDuringRun(moves, index), settings: roundSettings }), AFTER_EARLIER);
+  const overloads = overloadedNodes(firstRound);
+  const estimate = estimateDemand(cluster, settings, overloads);
+  if (estimate === undefined) return joinRounds(firstRound, input, planByUse);
   // By measured use, a relieved node looks too empty. So only the nodes that need relief now send guests, and any
   // balancing waits for a plan that has measured the true loads.
-  const sources = [...overloaded, ...first.fullNodes.map(({ name }) => name)];
+  const sources = [...overloads, ...firstRound.fullNodes.map(({ name }) => name)];
   const demandIndex = indexCluster(estimate.cluster, settings);
-  const joinedPlan = joinRounds(first, input, (earlier, roundSettings) => {
-    const roundByUse = planByUse(earlier, withOnlyGuestsOf(sources, cluster, roundSettings));
+  const joinedPlan = joinRounds(firstRound, input, (moves, roundSettings) => {
+    const roundByUse = planByUse(moves, withOnlyGuestsOf(sources, cluster, roundSettings));
     // A lack of memory is measured, and kills guests, so its relief comes first.
     if (migrationsOffFullNodes(roundByUse).length > 0) return roundByUse;
-    const prediction = { ...estimate, cluster: predictDuringRun(earlier, demandIndex) };
+    const prediction = { ...estimate, cluster: predictDuringRun(moves, demandIndex) };
     const round = planByDemand(prediction, roundSettings, next) ?? roundByUse;
     const restsOnEstimate = roundByUse.migrations.length === 0;
     return { ...round, migrations: round.migrations.map((each) => ({ ...each, restsOnEstimate })) };
@@ -61,22 +62,23 @@ function withOnlyGuestsOf(
 }
 
 /** Plans the round that follows some migrations. */
-type RoundPlanner = (earlier: readonly PlannedMigration[], settings: BalanceSettings) => Plan;
+type RoundPlanner = (moves: readonly PlannedMigration[], settings: BalanceSettings) => Plan;
 
-function joinRounds(first: Plan, { settings, shouldStop }: StageInput, planRound: RoundPlanner): Plan {
-  for (let { migrations } = first; ; ) {
-    const round = planRound(migrations, settingsAfter({ ...first, migrations }, settings));
+function joinRounds(firstRound: Plan, { settings, shouldStop }: StageInput, planRound: RoundPlanner): Plan {
+  for (let { migrations } = firstRound; ; ) {
+    const round = planRound(migrations, settingsAfter({ ...firstRound, migrations }, settings));
     // A plan is checked by the limits of one strategy, and counts towards the daily limit as a whole or not at all.
     const canJoin =
       settings.maxJobMigrations !== undefined ||
-      (first.relief === undefined && round.countsTowardsDailyLimit === first.countsTowardsDailyLimit);
+      (firstRound.relief === undefined &&
+        round.countsTowardsDailyLimit === firstRound.countsTowardsDailyLimit);
     if (
       round.migrations.length === 0 ||
       migrations.length >= (settings.maxJobMigrations ?? settings.maxMigrations) ||
       !canJoin ||
       shouldStop()
     )
-      return wholePlan(first, migrations, round);
+      return wholePlan(firstRound, migrations, round);
     migrations = [...migrations, ...round.migrations];
   }
 }
@@ -115,12 +117,12 @@ function settingsAfter(
   { migrations, countsTowardsDailyLimit }: Plan,
   { sharedRelief: _, ...settings }: BalanceSettings,
 ): BalanceSettings {
-  const { maxMigrations, maxJobMigrations = maxMigrations, remainingDailyMigrations: remaining } = settings;
+  const { maxMigrations, maxJobMigrations = maxMigrations, remainingDailyMigrations: allowance } = settings;
   return {
     ...withSpared(settings, [...targetsOf(migrations).keys()]),
     maxMigrations: Math.max(1, Math.min(maxMigrations, maxJobMigrations - migrations.length)),
-    ...(remaining !== undefined &&
-      countsTowardsDailyLimit && { remainingDailyMigrations: Math.max(0, remaining - migrations.length) }),
+    ...(allowance !== undefined &&
+      countsTowardsDailyLimit && { remainingDailyMigrations: Math.max(0, allowance - migrations.length) }),
   };
 }
 
@@ -138,19 +140,19 @@ function asLaterRound(round: Plan, premise: string): Plan {
 }
 
 /** @param nextRound The round that would follow the migrations. Its loads are those that they lead to. */
-function wholePlan(first: Plan, migrations: readonly PlannedMigration[], nextRound: Plan): Plan {
-  const { postponed: _, ...findings } = first;
+function wholePlan(firstRound: Plan, migrations: readonly PlannedMigration[], nextRound: Plan): Plan {
+  const { postponed: _, ...findings } = firstRound;
   const targets = targetsOf(migrations);
-  const isLonger = migrations.length > first.migrations.length;
-  const postponed = isLonger ? nextRound.postponed : (first.postponed ?? nextRound.postponed);
+  const isLonger = migrations.length > firstRound.migrations.length;
+  const postponed = isLonger ? nextRound.postponed : (firstRound.postponed ?? nextRound.postponed);
   const predictedNodes = indexBy(nextRound.nodes, ({ name }) => name);
   return {
     ...findings,
     migrations,
-    skipped: first.skipped.filter(({ vmid }) => !targets.has(vmid)),
+    skipped: firstRound.skipped.filter(({ vmid }) => !targets.has(vmid)),
     ...(isLonger && {
       predicted: nextRound.imbalance,
-      nodes: first.nodes.map((node) => withOutcome(node, migrations, predictedNodes.get(node.name))),
+      nodes: firstRound.nodes.map((node) => withOutcome(node, migrations, predictedNodes.get(node.name))),
     }),
     ...(postponed && { postponed }),
     ...((nextRound.migrations.length > 0 || postponed) && { leavesWork: true }),

@@ -87,8 +87,8 @@ function guestsKeptTogether(cluster: Cluster, settings: BalanceSettings): readon
 function idleContainers(cluster: Cluster): readonly number[] {
   const byNode = Map.groupBy(cluster.guests.filter(mustRestart), ({ node }) => node);
   return onlineNodes(cluster).flatMap((node) => {
-    const idle = (byNode.get(node.name) ?? []).filter((guest) => staysShortOfCpu(node, movedLoad(guest)));
-    return staysShortOfCpu(node, sumOfLoads(idle.map(movedLoad))) ? idle.map(({ vmid }) => vmid) : [];
+    const idlers = (byNode.get(node.name) ?? []).filter((guest) => staysShortOfCpu(node, movedLoad(guest)));
+    return staysShortOfCpu(node, sumOfLoads(idlers.map(movedLoad))) ? idlers.map(({ vmid }) => vmid) : [];
   });
 }
 
@@ -112,7 +112,7 @@ function withRelief(cslbPlan: Plan, reliefPlan: Plan): Plan {
   const reliefVmids = new Set([...targetsOf(migrations).keys(), ...(postponed ?? [])]);
   if (reliefVmids.size === 0) return { ...cslbPlan, relief };
   const { postponed: cslbPostponed = [], ...plan } = cslbPlan;
-  const allPostponed = [...cslbPostponed.filter((vmid) => !reliefVmids.has(vmid)), ...(postponed ?? [])];
+  const postponedVmids = [...cslbPostponed.filter((vmid) => !reliefVmids.has(vmid)), ...(postponed ?? [])];
   return {
     ...plan,
     relief,
@@ -121,7 +121,7 @@ function withRelief(cslbPlan: Plan, reliefPlan: Plan): Plan {
     result: { kind: 'Imbalanced' },
     cutShort: reliefPlan.cutShort,
     skipped: cslbPlan.skipped.filter(({ vmid }) => !reliefVmids.has(vmid)),
-    ...(allPostponed.length > 0 && { postponed: allPostponed }),
+    ...(postponedVmids.length > 0 && { postponed: postponedVmids }),
     ...(countsTowardsDailyLimit !== undefined && { countsTowardsDailyLimit }),
   };
 }

@@ -71,8 +71,8 @@ async function readHaRequest(
   const { tasks } = await proxmox.listMigrateTasks(onSource(entry, guest), signal);
   // Select the tasks that started after our request. Task IDs (UPIDs) from one node can be ordered by age,
   // even if they belong to different guests. If our request has no UPID, compare start times instead.
-  const since = entry.upid === undefined ? Date.parse(entry.intentTime) : 0;
-  const newerTasks = tasksNewerThan(entry.upid, tasks).filter(({ startTime }) => startTime >= since);
+  const minStartTime = entry.upid === undefined ? Date.parse(entry.intentTime) : 0;
+  const newerTasks = tasksNewerThan(entry.upid, tasks).filter(({ startTime }) => startTime >= minStartTime);
   const newestTask = newerTasks.at(-1);
   const reading = newestTask && (await proxmox.readTask(newestTask.upid, signal));
   const end = reading?.kind === 'Stopped' ? reading : undefined;

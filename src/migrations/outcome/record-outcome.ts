@@ -57,7 +57,7 @@ export async function recordProgress(
   const isOverdue = elapsedMs > context.limits().timeoutMs;
   const change = isOverdue ? { ...progress, state: 'Overdue' as const } : progress;
   await context.record.store((status) =>
-    withEntry(status, entry.id, (current) => withProgress(current, change)),
+    withEntry(status, entry.id, (storedEntry) => withProgress(storedEntry, change)),
   );
   if (isOverdue && entry.state !== 'Overdue') context.announce.overdue(entry);
   if (progress.notConverging && !entry.notConverging)

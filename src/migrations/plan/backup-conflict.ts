@@ -121,9 +121,9 @@ export function findBackupConflict(
     };
   }
 
-  function mark(unmarked: Cluster, isExempt: (guest: Guest) => boolean): Cluster {
-    const guestIndex = indexCluster(unmarked, settings);
-    const guests = unmarked.guests.map((guest) => {
+  function mark(view: Cluster, isExempt: (guest: Guest) => boolean): Cluster {
+    const guestIndex = indexCluster(view, settings);
+    const guests = view.guests.map((guest) => {
       if (guest.backup === 'Running' || !mayWait(guest) || isExempt(guest)) return guest;
       if (servesRelief(guest)) return markedForRelief(guest, guestIndex);
       return {
@@ -131,14 +131,14 @@ export function findBackupConflict(
         dueBackup: dueFor(guest, guestIndex, sharedMs) ?? dueForReplacement(guest, guestIndex),
       };
     });
-    return { ...unmarked, guests };
+    return { ...view, guests };
   }
 
   return {
     backup,
-    mark: (unmarked) => mark(unmarked, () => false),
+    mark: (view) => mark(view, () => false),
     exhaustedNodes: latest.map(({ source }) => source).filter((node) => isExhausted(node, index)),
-    markUnlessUrgent: (unmarked) => mark(unmarked, isUrgentNow),
+    markUnlessUrgent: (view) => mark(view, isUrgentNow),
   };
 }
 
@@ -149,12 +149,14 @@ function makesRoomForDrain({ node }: Guest, settings: BalanceSettings): boolean 
 }
 
 /** Copies the marks to another view of the cluster, whose guests may lack their examinations. */
-export function withDueBackupsOf(marked: Cluster, cluster: Cluster): Cluster {
-  const due = new Map(marked.guests.flatMap(({ vmid, dueBackup }) => (dueBackup ? [[vmid, dueBackup]] : [])));
-  if (due.size === 0) return cluster;
+export function withDueBackupsOf(markedCluster: Cluster, cluster: Cluster): Cluster {
+  const dueBackups = new Map(
+    markedCluster.guests.flatMap(({ vmid, dueBackup }) => (dueBackup ? [[vmid, dueBackup]] : [])),
+  );
+  if (dueBackups.size === 0) return cluster;
   return {
     ...cluster,
-    guests: cluster.guests.map((guest) => ({ ...guest, dueBackup: due.get(guest.vmid) })),
+    guests: cluster.guests.map((guest) => ({ ...guest, dueBackup: dueBackups.get(guest.vmid) })),
   };
 }
 

@@ -70,10 +70,10 @@ export async function planWithCache(
   const examinations = new Map<number, GuestExamination>();
   /** The guests that the background has read, which leaves out some checks that a migration needs. */
   const routineVmids = new Set<number>();
-  for (const [vmid, cached] of proxmox.cachedExaminations()) {
-    examinations.set(vmid, cached.examination);
-    if (cached.isRoutine) routineVmids.add(vmid);
-    if (oldEntries.get(vmid)?.time !== cached.time) oldEntries.delete(vmid);
+  for (const [vmid, entry] of proxmox.cachedExaminations()) {
+    examinations.set(vmid, entry.examination);
+    if (entry.isRoutine) routineVmids.add(vmid);
+    if (oldEntries.get(vmid)?.time !== entry.time) oldEntries.delete(vmid);
   }
   let rereadsLeft = MAX_REREADS;
   let stayingRequestsLeft = isRequested
@@ -115,11 +115,11 @@ export async function planWithCache(
       .filter((guest) => isMoved(guest.vmid) || isAffordable(guest))
       .slice(0, rereadsLeft);
     rereadsLeft -= staleGuests.length;
-    const before = staleGuests.map(({ vmid }) => examinations.get(vmid));
-    const after = staleGuests.map((guest) =>
+    const oldExaminations = staleGuests.map(({ vmid }) => examinations.get(vmid));
+    const rereads = staleGuests.map((guest) =>
       examine(guest, diskBound?.has(guest) ? 'IfConfigChanged' : undefined),
     );
-    return !isDeepStrictEqual(before, await Promise.all(after));
+    return !isDeepStrictEqual(oldExaminations, await Promise.all(rereads));
   }
 
   /** The examinations that a departure has changed. None of them is changed again. */
@@ -178,7 +178,7 @@ async function awaitBackground({ proxmox, clock, signal }: ExaminationSource): P
   if (batch === undefined) return;
   const isEmpty = proxmox.cachedExaminations().size === 0;
   const timeout = { clock, milliseconds: isEmpty ? FIRST_READ_TIMEOUT_MS : BACKGROUND_TIMEOUT_MS };
-  await withTimeout(timeout, signal, (limited) => orAborted(batch, limited)).catch(() =>
+  await withTimeout(timeout, signal, (timedSignal) => orAborted(batch, timedSignal)).catch(() =>
     signal.throwIfAborted(),
   );
 }

@@ -31,11 +31,11 @@ export async function examineDepartures(
   const changes = new Map<number, GuestExamination>();
   async function examineInTurn(queue: readonly Guest[]): Promise<void> {
     for (const guest of queue) {
-      const before = examined(guest);
-      if (before === undefined || examinationBlock(before, guest, index)) continue;
+      const examination = examined(guest);
+      if (examination === undefined || examinationBlock(examination, guest, index)) continue;
       if (!targets.has(guest.vmid) && guestBlock(guest, index)) continue;
-      const after = await examineDeparture(guest.vmid, before);
-      if (after !== before) changes.set(guest.vmid, after);
+      const newExamination = await examineDeparture(guest.vmid, examination);
+      if (newExamination !== examination) changes.set(guest.vmid, newExamination);
     }
   }
   await Promise.all([...queues.values()].map(examineInTurn));

@@ -91,22 +91,25 @@ async function examineWithinBudget(
 }
 
 /** Makes a plan and examines its guests. Each repetition examines a further guest, so the repetitions end. */
-async function planFrom(before: ExaminationProgress, options: ExaminedPlanOptions): Promise<Plan> {
+async function planFrom(progress: ExaminationProgress, options: ExaminedPlanOptions): Promise<Plan> {
   const { compute, settings } = options;
-  const plan = await compute(before.cluster);
-  const guests = unexaminedOf(plan, before.cluster);
-  if (guests.length === 0) return await confirmTrials(plan, before, options);
+  const plan = await compute(progress.cluster);
+  const guests = unexaminedOf(plan, progress.cluster);
+  if (guests.length === 0) return await confirmTrials(plan, progress, options);
 
-  const after = await examineWithinBudget(guests, before, options);
-  const exceedsBudget = guests.length > before.remainingGuests;
-  if (exceedsBudget) return await planWithExaminedGuests(after, options);
+  const nextProgress = await examineWithinBudget(guests, progress, options);
+  const exceedsBudget = guests.length > progress.remainingGuests;
+  if (exceedsBudget) return await planWithExaminedGuests(nextProgress, options);
 
   const vmids = new Set(guests.map(({ vmid }) => vmid));
-  const { total, besidesCopies } = countRefutingGuests(plan, vmids, after.cluster, settings);
+  const { total, besidesCopies } = countRefutingGuests(plan, vmids, nextProgress.cluster, settings);
   if (total === 0) return plan;
   // Cslb's own moves estimate the copies of unread guests, so a copy is no reason to read ahead.
   const refuting = weighsCopies(settings) && plan.relief === undefined ? besidesCopies : total;
-  return await planFrom(await readAhead(plan, { planned: guests.length, refuting }, after, options), options);
+  return await planFrom(
+    await readAhead(plan, { planned: guests.length, refuting }, nextProgress, options),
+    options,
+  );
 }
 
 /** Counts the guests of a refuted plan, and examines further guests if most have refuted their plans. */
@@ -123,8 +126,8 @@ async function readAhead(
     refuting: oldTally.refuting + counts.refuting,
   };
   const guests = guestsToReadAhead(refutedPlan, cluster, options.settings, tally).slice(0, remainingGuests);
-  const after = await examineWithinBudget(guests, progress, options);
-  return { ...after, tally: { ...tally, readAhead: tally.readAhead + guests.length } };
+  const nextProgress = await examineWithinBudget(guests, progress, options);
+  return { ...nextProgress, tally: { ...tally, readAhead: tally.readAhead + guests.length } };
 }
 
 /** Plans again if the plan's `missingMemory` counts on unexamined guests, and the budget allows reading some. */

@@ -20,8 +20,8 @@ export async function forecastRounds(
   const oldEntries = examinationsOf(cluster.guests);
   const { plan: jobPlan, examinations } = await planWithCache(planning, {
     cluster: withExaminations(clusterWithCooldowns, oldEntries),
-    compute: (examined) =>
-      room.planWithCommittedMemory(examined, { ...settings, repeatsRounds: true, firstRound: plan }),
+    compute: (view) =>
+      room.planWithCommittedMemory(view, { ...settings, repeatsRounds: true, firstRound: plan }),
     settings,
     budget: { ...planning.budget, carriedOver: new Map() },
     proxmoxTime: inventory.proxmoxTime,

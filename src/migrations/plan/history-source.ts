@@ -15,11 +15,11 @@ export type HistorySource =
   | { readonly kind: 'Proxmox'; read(inventory: Inventory): Promise<PastLoads> };
 
 /** Returns a source that reads at most once for each reading of the cluster, however many trial plans ask. */
-export function historyFrom(read: (inventory: Inventory) => Promise<PastLoads>): HistorySource {
+export function historyFrom(readLoads: (inventory: Inventory) => Promise<PastLoads>): HistorySource {
   const byTime = new Map<number, Promise<PastLoads>>();
   return {
     kind: 'Proxmox',
-    read: (inventory) => getOrCreate(byTime, inventory.proxmoxTime, () => read(inventory)),
+    read: (inventory) => getOrCreate(byTime, inventory.proxmoxTime, () => readLoads(inventory)),
   };
 }
 

@@ -149,28 +149,32 @@ async function planWithCooldowns(
   const startCooldownEnds = startCooldownEndTimes(starts, now);
   const clusterWithCooldowns = markStartCooldowns(markCooldowns(cluster, cooldownEnds), startCooldownEnds);
   const room = roomOnDemand(planning, inventory);
-  const compute = (wanted: Cluster, using = settings) =>
-    planFailedTargetsLast(markBackups(wanted), request, (each) => room.planWithCommittedMemory(each, using));
+  const compute = (view: Cluster, ownSettings = settings) =>
+    planFailedTargetsLast(markBackups(view), request, (each) =>
+      room.planWithCommittedMemory(each, ownSettings),
+    );
   const planOptions = { cluster: clusterWithCooldowns, proxmoxTime, isRequested, compute, settings, budget };
   const { plan, examinations } = await planExamined(planning, planOptions);
-  const examined = withExaminations(cluster, examinations);
+  const examinedCluster = withExaminations(cluster, examinations);
   const cooldownEndOf = (vmid: number) =>
     Math.max(cooldownEnds.get(vmid) ?? 0, startCooldownEnds.get(vmid) ?? 0);
   const hasCooldowns = cluster.guests.some(({ vmid }) => cooldownEndOf(vmid) > 0);
   /** Waiting does not help a guest that is bound to its node, so the plan rests on examined guests. */
   async function planAfterCooldowns(): ReturnType<typeof planExamined> {
-    const laterSettings = afterRestarts(examined, settings);
-    const trial = await compute(examined, laterSettings);
+    const laterSettings = afterRestarts(examinedCluster, settings);
+    const trial = await compute(examinedCluster, laterSettings);
     if (trial.migrations.every(({ vmid }) => examinations.has(vmid))) return { plan: trial, examinations };
-    const options = { ...planOptions, cluster: examined, settings: laterSettings };
-    return await planExamined(planning, { ...options, compute: (wanted) => compute(wanted, laterSettings) });
+    const options = { ...planOptions, cluster: examinedCluster, settings: laterSettings };
+    return await planExamined(planning, { ...options, compute: (view) => compute(view, laterSettings) });
   }
   const isStuck = plan.result.kind === 'Exhausted' || plan.cpuSearch === 'Fruitless';
-  const later = isStuck && hasCooldowns ? await planAfterCooldowns() : undefined;
-  const coolingUntil = later && earliestCooldownEnd(later.plan, cooldownEndOf);
+  const laterTry = isStuck && hasCooldowns ? await planAfterCooldowns() : undefined;
+  const coolingUntil = laterTry && earliestCooldownEnd(laterTry.plan, cooldownEndOf);
   const allowedPlan = inventory.quorate ? plan : withoutMigrations(plan);
-  const vmidsInDoubt = guestsInDoubt(request.waitingMigrations ?? [], examined, settings);
-  const markedCluster = markBackups(later ? withExaminations(examined, later.examinations) : examined);
+  const vmidsInDoubt = guestsInDoubt(request.waitingMigrations ?? [], examinedCluster, settings);
+  const markedCluster = markBackups(
+    laterTry ? withExaminations(examinedCluster, laterTry.examinations) : examinedCluster,
+  );
   return {
     plan: allowedPlan,
     settings,

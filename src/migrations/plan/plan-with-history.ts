@@ -64,8 +64,8 @@ export function withAndWithoutHistory(planning: Planning): Planning {
  * Whether a plan with a history has better advice, without changing the command's verdict. If both plans ask for
  * memory, the first plan's amount is preferred: it allows a plain move, which the next run can make at once.
  */
-function explainsMore(second: LivePlan, first: LivePlan): boolean {
-  const plans = [first.plan, second.plan];
+function explainsMore(secondPlan: LivePlan, firstPlan: LivePlan): boolean {
+  const plans = [firstPlan.plan, secondPlan.plan];
   return (
     plans.every(({ result }) => result.kind === 'Exhausted') &&
     !plans.every(({ missingMemory }) => missingMemory?.length)

@@ -53,8 +53,8 @@ export function roomOnDemand(source: RoomSource, inventory: Inventory) {
         if (vmids.length === 0) return plan;
         input = await readDeferred(input, vmids);
         const isUnchanged = vmids.every((vmid) => input.roomFacts?.dormantVmids.has(vmid));
-        const fits = !plan.missingMemory && crowdedTargets(plan.migrations, input, settings).length === 0;
-        if (isUnchanged || fits) return plan;
+        const hasRoom = !plan.missingMemory && crowdedTargets(plan.migrations, input, settings).length === 0;
+        if (isUnchanged || hasRoom) return plan;
       }
       return await source.compute(await readDeferred(input, deferredIn(input)), settings);
     },

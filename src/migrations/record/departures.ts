@@ -59,7 +59,10 @@ export function mergeDepartures<S extends MigrationRecord>(status: S, newEntries
   const timeOf = ({ time }: Departure) => Date.parse(time);
   const newestFirst = [...newEntries, ...(status.departures ?? [])].sort(descending(timeOf));
   const groups = [...Map.groupBy(newestFirst, ({ vmid, node }) => `${vmid} ${node}`).values()];
-  return { ...status, departures: groups.flatMap(([last]) => last ?? []).slice(0, POLICY_LIMITS.departures) };
+  return {
+    ...status,
+    departures: groups.flatMap(([entry]) => entry ?? []).slice(0, POLICY_LIMITS.departures),
+  };
 }
 
 /** Returns the status with a departure added for each move that is not recorded yet. */

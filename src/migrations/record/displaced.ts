@@ -116,10 +116,10 @@ export function describeBrokenTies({ home, ties }: Displacement): string {
 
 /** Names displaced guests with their risks, as a phrase. */
 export function describeDisplaced(
-  displaced: readonly Displacement[],
+  displacements: readonly Displacement[],
   guests: readonly { readonly vmid: number; readonly name: string }[],
 ): string {
-  const harms = [...Map.groupBy(displaced, describeBrokenTies)].map(([harm, entries]) => {
+  const harms = [...Map.groupBy(displacements, describeBrokenTies)].map(([harm, entries]) => {
     const names = entries.map(
       ({ vmid }) => `${guests.find((each) => each.vmid === vmid)?.name ?? 'guest'} (${vmid})`,
     );

@@ -71,7 +71,7 @@ interface NodeFacts {
 
 export function findEmptying(inventory: Tasks, ownWork: OwnWork, retry: RetryOptions = {}): Emptying {
   const { cluster, proxmoxTime } = inventory;
-  const stored = ownWork.status.emptiedNodes ?? [];
+  const storedNodes = ownWork.status.emptiedNodes ?? [];
   const moves = foreignMoves(inventory, ownWork).map((move) => ({
     ...move,
     user: shorten(move.user, POLICY_LIMITS['emptiedNodes[].user']),
@@ -79,9 +79,9 @@ export function findEmptying(inventory: Tasks, ownWork: OwnWork, retry: RetryOpt
   const bySource = Map.groupBy(moves, ({ source }) => source);
   const byTarget = Map.groupBy(moves, (move) => (move.state === 'Succeeded' ? move.target : undefined));
   const movesAt = ({ name }: ClusterNode) => [bySource, byTarget].flatMap((index) => index.get(name) ?? []);
-  const nodes = cluster.nodes.map((node) => factsOf(node, stored, movesAt(node), inventory));
+  const nodes = cluster.nodes.map((node) => factsOf(node, storedNodes, movesAt(node), inventory));
   // An endpoint that has been separated from the cluster lists only itself.
-  const unlistedEntries = stored.filter(({ node }) => !nodes.some((facts) => facts.node === node));
+  const unlistedEntries = storedNodes.filter(({ node }) => !nodes.some((facts) => facts.node === node));
   const entries = [...nodes.flatMap(emptyingEntries), ...unlistedEntries]
     .filter(({ time }) => isTimeNear(PAUSE_MS, Date.parse(time), proxmoxTime))
     .map((entry) => (retry.isRetried ? { ...entry, reopened: true } : entry))
@@ -104,7 +104,7 @@ export function findEmptying(inventory: Tasks, ownWork: OwnWork, retry: RetryOpt
 
 function factsOf(
   { name, uptimeSeconds, availability }: ClusterNode,
-  stored: readonly EmptiedNode[],
+  storedNodes: readonly EmptiedNode[],
   moves: readonly ListedMigration[],
   { cluster, proxmoxTime }: Tasks,
 ): NodeFacts {
@@ -117,7 +117,7 @@ function factsOf(
     node: name,
     isOnline,
     guests: [...cluster.guests, ...cluster.unreadable].filter(({ node }) => node === name).length,
-    stored: stored.filter(
+    stored: storedNodes.filter(
       (entry) =>
         entry.node === name && stillCounts(Date.parse(entry.time), MAX_UNSEEN_MS) && !hasPaused(entry, moves),
     ),

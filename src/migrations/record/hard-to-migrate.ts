@@ -39,10 +39,10 @@ export function withHardToMigrateGuests<S extends MigrationRecord>(
 /** Adds the guests that came to harm after a migration. A lock, or a node that went down, is not the guest's weakness. */
 export function withHarmedAsHardToMigrate<S extends MigrationRecord>(
   status: S,
-  harmed: readonly HarmedGuest[],
+  harmedGuests: readonly HarmedGuest[],
   now: number,
 ): S {
-  const entries = harmed
+  const entries = harmedGuests
     .filter((guest) => !isStartedByReboot(guest) && guest.state !== 'Locked' && !guest.nodeWentDown)
     .map(({ vmid, harmTime }) => ({
       vmid,
@@ -62,7 +62,7 @@ function liveEntries(entries: Entries, now: number): Entries {
     .filter(({ until }) => Date.parse(until) > now)
     .sort(descending(({ until }) => Date.parse(until)));
   const perGuest = [...Map.groupBy(newestFirst, ({ vmid }) => vmid).values()].flatMap(
-    ([first]) => first ?? [],
+    ([entry]) => entry ?? [],
   );
   return perGuest.slice(0, POLICY_LIMITS.hardToMigrate);
 }
@@ -72,8 +72,8 @@ export function markHardToMigrate(cluster: Cluster, entries: Entries, now: numbe
   const endTimes = new Map(liveEntries(entries, now).map(({ vmid, until }) => [vmid, until]));
   if (endTimes.size === 0) return cluster;
   const guests = cluster.guests.map((guest) => {
-    const until = guest.status !== 'stopped' ? endTimes.get(guest.vmid) : undefined;
-    return until === undefined ? guest : { ...guest, hardToMigrateUntil: until };
+    const endTime = guest.status !== 'stopped' ? endTimes.get(guest.vmid) : undefined;
+    return endTime === undefined ? guest : { ...guest, hardToMigrateUntil: endTime };
   });
   return { ...cluster, guests };
 }

@@ -115,9 +115,9 @@ function describeFate(guest: HarmedGuest): string {
 }
 
 /** A guest cannot lock itself, so a lock rules out that it has powered itself off. */
-function doubtOf(state: HarmedGuest['state'], locked: boolean | undefined): string | undefined {
+function doubtOf(state: HarmedGuest['state'], isLocked: boolean | undefined): string | undefined {
   const { doubt } = HARM_KINDS[state];
-  return locked && state !== 'Frozen' ? undefined : doubt;
+  return isLocked && state !== 'Frozen' ? undefined : doubt;
 }
 
 /** Returns a phrase that says why work has stopped. */

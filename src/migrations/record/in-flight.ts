@@ -26,28 +26,28 @@ export interface MigratingGuest {
  */
 export function migratingGuests(
   entries: readonly MigrationEntry[],
-  running: readonly RunningMigration[],
+  tasks: readonly RunningMigration[],
 ): MigratingGuest[] {
-  const moves = foreignMigrations(entries, running).map(({ node: source, target }) => ({ source, target }));
+  const moves = foreignMigrations(entries, tasks).map(({ node: source, target }) => ({ source, target }));
   return [...entries.flatMap(guestMovesOf), ...moves];
 }
 
 /** Returns the running migration tasks that match none of the status entries, whoever started them. */
 export function foreignMigrations(
   entries: readonly MigrationEntry[],
-  running: readonly RunningMigration[],
+  tasks: readonly RunningMigration[],
 ): readonly RunningMigration[] {
-  return running.filter((task) => !entries.some((entry) => isEntryOf(entry, task)));
+  return tasks.filter((task) => !entries.some((entry) => isEntryOf(entry, task)));
 }
 
 /** Returns the running migrations of our own user that have no entry and are not known to have ended. */
 export function untrackedMigrations(
   entries: readonly MigrationEntry[],
-  running: readonly RunningMigration[],
+  tasks: readonly RunningMigration[],
   user: string,
-  ended: ReadonlySet<string>,
+  endedUpids: ReadonlySet<string>,
 ): readonly RunningMigration[] {
-  return foreignMigrations(entries, running).filter((task) => task.user === user && !ended.has(task.upid));
+  return foreignMigrations(entries, tasks).filter((task) => task.user === user && !endedUpids.has(task.upid));
 }
 
 // Matches by guest and source as well as by UPID. An entry has no UPID if the response was lost, and HA runs
@@ -83,19 +83,19 @@ export function withIncomingMemory(cluster: Cluster, entries: readonly Migration
 export type ConcurrencyLimits = BalancePolicySpec['migration']['concurrency'];
 
 /**
- * Whether the concurrency limits allow the `next` migration to start. If HA moves a group of guests together,
+ * Whether the concurrency limits allow a migration to start. If HA moves a group of guests together,
  * each guest counts separately. A migration with an unknown target counts against every node's limit. A group
  * that exceeds the limits by itself may start once nothing else is in flight.
  */
 export function fitsConcurrencyLimits(
-  next: { readonly source: string; readonly target: string; readonly companions?: readonly unknown[] },
+  move: { readonly source: string; readonly target: string; readonly companions?: readonly unknown[] },
   inFlight: readonly MigratingGuest[],
   limits: ConcurrencyLimits,
 ): boolean {
-  const count = 1 + (next.companions?.length ?? 0);
+  const count = 1 + (move.companions?.length ?? 0);
   if (count > 1 && count > Math.min(limits.total, limits.perNode)) return inFlight.length === 0;
   if (inFlight.length + count > limits.total) return false;
-  return [next.source, next.target].every((node) => countOn(node, inFlight) + count <= limits.perNode);
+  return [move.source, move.target].every((node) => countOn(node, inFlight) + count <= limits.perNode);
 }
 
 function countOn(node: string, inFlight: readonly MigratingGuest[]): number {
@@ -119,6 +119,9 @@ export function untrackedWait(
 }
 
 /** Returns the in-flight migrations of all BalancePolicies and NodeMaintenances on the Proxmox cluster. */
-export function allInFlight(own: MigrationRecord, others: { readonly entries: readonly MigrationEntry[] }) {
-  return [...(own.migrations ?? []), ...others.entries];
+export function allInFlight(
+  record: MigrationRecord,
+  others: { readonly entries: readonly MigrationEntry[] },
+) {
+  return [...(record.migrations ?? []), ...others.entries];
 }

@@ -61,8 +61,8 @@ export const MAX_NAME_LENGTH = POLICY_LIMITS['migrations[].name'];
 export const OUTCOMES = ['Succeeded', 'Failed', 'Refused', 'NotStarted', 'Superseded', 'Unknown'] as const;
 export type OutcomeName = (typeof OUTCOMES)[number];
 
-export function entryId(planId: string, vmid: number, unique: string): string {
-  return `${planId}-${vmid}-${unique}`;
+export function entryId(planId: string, vmid: number, suffix: string): string {
+  return `${planId}-${vmid}-${suffix}`;
 }
 
 export function belongsToPlan({ id }: Pick<MigrationEntry, 'id'>, planId: string): boolean {
@@ -147,8 +147,8 @@ export function withAdopted<S extends MigrationRecord>(status: S, entry: Migrati
   const allEntries = [...migrations, entry];
   // If the CRD's limit on `companions` would be exceeded, store the entry without that field. Otherwise the
   // API server would reject the write, and the migration would not be tracked.
-  const fits = withinCompanionLimit(allEntries, MAX_IN_FLIGHT_COMPANIONS).length === allEntries.length;
-  return { ...status, migrations: fits ? allEntries : [...migrations, soloEntry] };
+  const hasRoom = withinCompanionLimit(allEntries, MAX_IN_FLIGHT_COMPANIONS).length === allEntries.length;
+  return { ...status, migrations: hasRoom ? allEntries : [...migrations, soloEntry] };
 }
 
 /**

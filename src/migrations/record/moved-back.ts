@@ -127,8 +127,8 @@ export function markMovedBack(cluster: Cluster, entries: MovedBack): Cluster {
 export function describeMovedBack(abandonedEntries: MovedBack): readonly string[] {
   return [...Map.groupBy(abandonedEntries, ({ user }) => user)].map(([user, entries]) => {
     const guests = abbreviateList(entries.map(({ vmid }) => `guest ${vmid}`));
-    const until = entries.map(expiryTimeOf).sort()[0];
+    const expiryTime = entries.map(expiryTimeOf).sort()[0];
     const mover = user === HA_USER ? `${user}, or a tool that asks HA directly,` : withoutBackticks(user);
-    return `${mover} keeps moving guests back, so the policy does not move ${guests} before ${until}: exclude them, or make that user's tool ignore their node.`;
+    return `${mover} keeps moving guests back, so the policy does not move ${guests} before ${expiryTime}: exclude them, or make that user's tool ignore their node.`;
   });
 }

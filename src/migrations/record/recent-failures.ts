@@ -33,15 +33,15 @@ export function recentFailures(
  * from its previous migration does not show that others can come.
  */
 function failedArrivals(
-  ended: readonly HistoryEntry[],
+  history: readonly HistoryEntry[],
   proxmoxTime: number,
 ): readonly (readonly [string, FailureCount])[] {
-  if (!ended.some(({ outcome }) => isFailure(outcome))) return [];
-  const newestFirst = ended.toSorted(descending(({ endTime }) => Date.parse(endTime)));
+  if (!history.some(({ outcome }) => isFailure(outcome))) return [];
+  const newestFirst = history.toSorted(descending(({ endTime }) => Date.parse(endTime)));
   const successes = newestFirst.filter(({ outcome }) => outcome === 'Succeeded');
   const arrivals = successes.filter(
     ({ vmid, target }, position) =>
-      successes.slice(position + 1).find((earlier) => earlier.vmid === vmid)?.source !== target,
+      successes.slice(position + 1).find((each) => each.vmid === vmid)?.source !== target,
   );
   return [...Map.groupBy(newestFirst, ({ target }) => target)].flatMap(([node, entries]) => {
     const proofIndex = entries.findIndex((entry) => arrivals.includes(entry));

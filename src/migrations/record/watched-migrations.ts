@@ -74,9 +74,9 @@ export function isMigratingAgain(
 /** Returns the true outcome of a successful migration whose guest was harmed afterwards, and otherwise undefined. */
 export function correctedOutcome(
   { id, outcome, companions }: Pick<HistoryEntry, 'id' | 'outcome' | 'companions'>,
-  harmed: readonly HarmedGuest[],
+  harms: readonly HarmedGuest[],
 ) {
-  const guest = harmed.find(({ migration }) => migration === id);
+  const guest = harms.find(({ migration }) => migration === id);
   if (!guest || outcome !== 'Succeeded') return undefined;
   const prefix = companions ? `Guest ${guest.vmid}: ` : '';
   const message = shorten(`${prefix}${describeOutcome(guest)}`, POLICY_LIMITS['history[].message']);
@@ -84,10 +84,10 @@ export function correctedOutcome(
 }
 
 /** Turns the successful migrations whose guests were harmed afterwards into failed ones. */
-export function withHarmInHistory<S extends MigrationRecord>(status: S, harmed: readonly HarmedGuest[]): S {
+export function withHarmInHistory<S extends MigrationRecord>(status: S, harms: readonly HarmedGuest[]): S {
   const { history = [], totals } = status;
   const nextHistory = history.map((entry): HistoryEntry => {
-    const correction = correctedOutcome(entry, harmed);
+    const correction = correctedOutcome(entry, harms);
     return correction ? { ...entry, ...correction } : entry;
   });
   const count = nextHistory.filter((entry, at) => entry !== history[at]).length;

@@ -28,11 +28,11 @@ export interface RunState {
 
 export function runStateAt(
   run: Run,
-  pending: PlannedMigration,
+  migration: PlannedMigration,
   inFlight: readonly MigrationEntry[],
   relations: GuestRelations,
 ): RunState {
-  const before = run.remaining.slice(0, run.remaining.indexOf(pending)).flatMap(guestMovesOf);
+  const before = run.remaining.slice(0, run.remaining.indexOf(migration)).flatMap(guestMovesOf);
   return { before, inFlight: inFlight.flatMap(guestMovesOf), ended: run.ended, relations };
 }
 
@@ -48,53 +48,59 @@ const STATS_LAG_MS = 60_000;
  * Returns whether the ordering constraints allow this move to start. The state of the guest and of the target
  * node is checked later, by the preflight check.
  */
-export function readinessOf(pending: GuestMove, { before, inFlight, ended, relations }: RunState): Readiness {
-  const ownMove = before.find(({ vmid }) => vmid === pending.vmid);
+export function readinessOf(
+  nextMove: GuestMove,
+  { before, inFlight, ended, relations }: RunState,
+): Readiness {
+  const ownMove = before.find(({ vmid }) => vmid === nextMove.vmid);
   if (ownMove) return waits(`it goes to ${ownMove.target} first`);
-  if (inFlight.some((move) => leadsTo(move, pending))) return waits(`it is on its way to ${pending.source}`);
-  const previousMove = ended.findLast((move) => leadsTo(move, pending));
+  if (inFlight.some((move) => leadsTo(move, nextMove)))
+    return waits(`it is on its way to ${nextMove.source}`);
+  const previousMove = ended.findLast((move) => leadsTo(move, nextMove));
   if (previousMove && !previousMove.succeeded) {
-    return { kind: 'Never', reason: `its migration to ${pending.source} did not succeed` };
+    return { kind: 'Never', reason: `its migration to ${nextMove.source} did not succeed` };
   }
-  const arrival = before.find(({ target }) => target === pending.target);
-  if (arrival) return waits(`guest ${arrival.vmid} comes to ${pending.target} first`);
-  const departure = before.find(({ source }) => source === pending.target);
-  if (departure) return waits(`guest ${departure.vmid} leaves ${pending.target} first`);
-  const ruleMove = before.find(({ vmid }) => relations.shareRule(vmid, pending.vmid));
+  const arrival = before.find(({ target }) => target === nextMove.target);
+  if (arrival) return waits(`guest ${arrival.vmid} comes to ${nextMove.target} first`);
+  const departure = before.find(({ source }) => source === nextMove.target);
+  if (departure) return waits(`guest ${departure.vmid} leaves ${nextMove.target} first`);
+  const ruleMove = before.find(({ vmid }) => relations.shareRule(vmid, nextMove.vmid));
   if (ruleMove) return waits(`guest ${ruleMove.vmid} of the same rule goes first`);
   for (const { vmid } of before) {
-    const relation = relations.concurrencyConflict(vmid, pending.vmid);
+    const relation = relations.concurrencyConflict(vmid, nextMove.vmid);
     if (relation !== undefined) return waits(`guest ${vmid}${relation} goes first`);
   }
   for (const { vmid } of inFlight) {
-    const relation = relations.concurrencyConflict(vmid, pending.vmid);
+    const relation = relations.concurrencyConflict(vmid, nextMove.vmid);
     if (relation !== undefined) return waits(`guest ${vmid}${relation} is being migrated`);
   }
   return { kind: 'Now' };
 }
 
 /** Whether a blocked migration may become possible after other migrations end and the statistics catch up. */
-export function mayStillBecomePossible(pending: GuestMove, state: RunState, proxmoxTime: number): boolean {
+export function mayStillBecomePossible(nextMove: GuestMove, state: RunState, proxmoxTime: number): boolean {
   const { before, inFlight, ended, relations } = state;
   const recentMoves = ended.filter(({ endTime }) => proxmoxTime - endTime < STATS_LAG_MS);
   return (
-    before.some((move) => mayUnblock(move, pending, relations)) ||
+    before.some((move) => mayUnblock(move, nextMove, relations)) ||
     // A move to the same target can also block the migration temporarily, because the arriving guest's memory is
     // briefly counted twice: in the target's statistics and as a reservation.
     [...inFlight, ...recentMoves].some(
-      (move) => mayUnblock(move, pending, relations) || move.target === pending.target,
+      (move) => mayUnblock(move, nextMove, relations) || move.target === nextMove.target,
     )
   );
 }
 
-/** Whether `move` migrates the same guest as `pending`, to the node where `pending` starts. */
-function leadsTo(move: GuestMove, pending: GuestMove): boolean {
-  return move.vmid === pending.vmid && move.target === pending.source;
+/** Whether `move` migrates the same guest as `nextMove`, to the node where `nextMove` starts. */
+function leadsTo(move: GuestMove, nextMove: GuestMove): boolean {
+  return move.vmid === nextMove.vmid && move.target === nextMove.source;
 }
 
-function mayUnblock(move: GuestMove, pending: GuestMove, relations: GuestRelations): boolean {
+function mayUnblock(move: GuestMove, nextMove: GuestMove, relations: GuestRelations): boolean {
   return (
-    move.source === pending.target || leadsTo(move, pending) || relations.shareRule(move.vmid, pending.vmid)
+    move.source === nextMove.target ||
+    leadsTo(move, nextMove) ||
+    relations.shareRule(move.vmid, nextMove.vmid)
   );
 }
 
@@ -103,8 +109,8 @@ function waits(reason: string): Readiness {
 }
 
 /** Returns the most restrictive readiness among the guests of a migration. */
-export function migrationReadiness(pending: PlannedMigration, state: RunState): Readiness {
-  const results = guestMovesOf(pending).map((move) => readinessOf(move, state));
+export function migrationReadiness(migration: PlannedMigration, state: RunState): Readiness {
+  const results = guestMovesOf(migration).map((move) => readinessOf(move, state));
   return (
     results.find(({ kind }) => kind === 'Never') ??
     results.find(({ kind }) => kind === 'Waits') ?? { kind: 'Now' }

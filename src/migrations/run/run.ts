@@ -76,8 +76,8 @@ export function reportDropped(
 
 /** Says why the latest run has ended without a migration. */
 export function describeNothingStarted({ dropReason }: Pick<MigrationScratch, 'dropReason'>): string {
-  const why = dropReason === undefined ? '; the Events and `status.history` say why' : ` (${dropReason})`;
-  return `None of the planned migrations could start${why}.`;
+  const clause = dropReason === undefined ? '; the Events and `status.history` say why' : ` (${dropReason})`;
+  return `None of the planned migrations could start${clause}.`;
 }
 
 /**

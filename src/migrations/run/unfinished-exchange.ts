@@ -18,8 +18,8 @@ export function whyStuckHalfway(
     !inFlight.some(({ vmid }) => vmid === migration.vmid);
   const stuckMove = [...(halfwayLimits?.keys() ?? [])]
     .filter(hasSucceeded)
-    .find((first) =>
-      planned.slice(planned.indexOf(first)).some((later) => later.source === first.target && isLost(later)),
+    .find((arrival) =>
+      planned.slice(planned.indexOf(arrival)).some((move) => move.source === arrival.target && isLost(move)),
     );
   return stuckMove && `an exchange of guests has stopped halfway, and ${stuckMove.target} is relieved first`;
 }

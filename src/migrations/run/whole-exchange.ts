@@ -23,7 +23,7 @@ export function awaitedDeparture(migration: PlannedMigration, run: Run): Planned
   const nodes = makesRoomForReturn ? [migration.target, migration.source] : [migration.target];
   return planned
     .slice(0, planned.indexOf(migration))
-    .find((earlier) => nodes.includes(earlier.source) && !hasLeftSource(earlier, run));
+    .find((move) => nodes.includes(move.source) && !hasLeftSource(move, run));
 }
 
 function hasLeftSource({ vmid, source }: PlannedMigration, { ended }: Run): boolean {

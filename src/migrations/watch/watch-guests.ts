@@ -114,7 +114,7 @@ async function storeLooks(
   looks: readonly { readonly guest: ListedGuest; readonly look: Look }[],
 ): Promise<void> {
   const { sightings, clock } = context;
-  const before = context.lists();
+  const oldLists = context.lists();
   const changes: StatusUpdate<WatchRecord>[] = [];
   for (const { guest, look } of looks) {
     const suspectSince = suspicionAfter(look, sightingIn(sightings, guest)?.suspectSince);
@@ -123,7 +123,7 @@ async function storeLooks(
       !isHarmed(guest) && mayRestart(guest, judgedLook) && (await requestRestart(context, guest));
     sightings.set(guest.vmid, {
       startTime: guest.startTime,
-      nextLookAt: nextLookTime(pollMsOf(before, guest, judgedLook), clock.monotonic()),
+      nextLookAt: nextLookTime(pollMsOf(oldLists, guest, judgedLook), clock.monotonic()),
       heartbeatTime: look.heartbeatTime,
       wellSince: look.wellSince,
       // The container gets the usual time to show that its start has worked.
@@ -135,18 +135,20 @@ async function storeLooks(
     if (!isRestarted) changes.push((record) => afterLook(record, guest, judgedLook));
   }
   await context.store((record) => changes.reduce((lists, change) => change(lists), record));
-  announceChanges(context.announce, before, context.lists());
+  announceChanges(context.announce, oldLists, context.lists());
 }
 
-function announceChanges(announce: WatchAnnouncer, before: WatchRecord, after: WatchRecord): void {
+function announceChanges(announce: WatchAnnouncer, oldLists: WatchRecord, newLists: WatchRecord): void {
   const missingFrom =
     (list: readonly HarmedGuest[] = []) =>
     (guest: HarmedGuest) =>
       !list.some(({ vmid }) => vmid === guest.vmid);
-  for (const guest of openHarm(after).filter(missingFrom(openHarm(before)))) announce.harmed(guest);
-  for (const guest of (after.possiblyHarmedGuests ?? []).filter(missingFrom(before.possiblyHarmedGuests)))
+  for (const guest of openHarm(newLists).filter(missingFrom(openHarm(oldLists)))) announce.harmed(guest);
+  for (const guest of (newLists.possiblyHarmedGuests ?? []).filter(
+    missingFrom(oldLists.possiblyHarmedGuests),
+  ))
     announce.possiblyHarmed(guest);
-  for (const guest of unacceptedGuests(before).filter(missingFrom(unacceptedGuests(after))))
+  for (const guest of unacceptedGuests(oldLists).filter(missingFrom(unacceptedGuests(newLists))))
     announce.recovered(guest);
 }
 

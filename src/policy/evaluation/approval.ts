@@ -71,12 +71,12 @@ export function statedDigest({ spec, statedMode }: Policy): string {
  * The end is stored, because the annotation does not say when it was set.
  */
 export async function recordApproval({ policy, store }: PolicyStore, now: number): Promise<void> {
-  const pending = planAwaitingApproval(policy, now);
-  if (!pending) return;
-  const { approvedUntil, ...plan } = pending.plan;
+  const waitingPlan = planAwaitingApproval(policy, now);
+  if (!waitingPlan) return;
+  const { approvedUntil, ...plan } = waitingPlan.plan;
   if (isApproved(policy, plan) === (approvedUntil !== undefined)) return;
   const windowEnd = isApproved(policy, plan) && endOfNextWindow(policy.spec.windows, now);
-  const extension = windowEnd && { approvedUntil: formatTime(Math.max(pending.expires, windowEnd)) };
+  const extension = windowEnd && { approvedUntil: formatTime(Math.max(waitingPlan.expires, windowEnd)) };
   await store((storedStatus) => ({ ...storedStatus, plan: { ...plan, ...extension } }));
 }
 

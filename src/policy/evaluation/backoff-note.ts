@@ -71,19 +71,19 @@ function heldByBackoffs(
     isExhausted && (backoffVmids.length > 0 || backoffNodes.includes(plan.impasse?.awaitedTarget ?? ''));
   const targets = lacksGuests || lacksTargets ? backoffNodes : [];
   const guests = lacksGuests || targets.length > 0 ? backoffVmids : [];
-  const { avoidedMigration: avoided } = plan;
+  const { avoidedMigration: migration } = plan;
   const heldHistory = history.filter(
     ({ vmid, target }) =>
       guests.includes(vmid) ||
       targets.includes(target) ||
-      vmid === avoided?.vmid ||
-      target === avoided?.target,
+      vmid === migration?.vmid ||
+      target === migration?.target,
   );
   return {
     backoffNodes,
     hasGuests: guests.length > 0,
     hasTargets: targets.length > 0,
-    avoidsExchange: avoided !== undefined && lastFailure(heldHistory) !== undefined,
+    avoidsExchange: migration !== undefined && lastFailure(heldHistory) !== undefined,
     history: heldHistory,
   };
 }

@@ -39,7 +39,7 @@ export function startsRun({ activity, proposal }: Findings): boolean {
 }
 
 /** Builds `status.evaluation`. Later reconciles read this field, so that they need not parse conditions. */
-export function evaluationOf(plan: Plan, before: Evaluation | undefined, now: number): Evaluation {
+export function evaluationOf(plan: Plan, lastEvaluation: Evaluation | undefined, now: number): Evaluation {
   const ruleConflict = ruleConflictIn(plan);
   const violations = describeViolations(plan);
   const { impasse } = plan;
@@ -55,7 +55,7 @@ export function evaluationOf(plan: Plan, before: Evaluation | undefined, now: nu
   const result = awaitsCpuHistory(plan) ? 'Undecided' : plan.result.kind;
   if (plan.result.kind === 'Undecided' || plan.result.kind === 'Balanced') return { result, ...findings };
   // Cap `imbalancedSince` at the current time, in case the clock was set back.
-  const since = Math.min(now, Date.parse(before?.imbalancedSince ?? '') || now);
+  const since = Math.min(now, Date.parse(lastEvaluation?.imbalancedSince ?? '') || now);
   return { result, imbalancedSince: formatTime(since), ...findings };
 }
 
@@ -64,7 +64,7 @@ export function reportFindings(context: EvaluationContext, findings: Findings, n
   const { proposal, live, activity, seesAllGuests } = findings;
   const { cluster, settings } = live;
   const { spec, generation } = context.record.policy;
-  const acts = startsRun(findings);
+  const isActing = startsRun(findings);
   const drained = drainedCondition({ spec, cluster, seesAllGuests, plan: proposal.shownPlan, activity });
   const verdict = verdictOf(context, findings, now);
   const unmatchedExclusions = describeUnmatched(live.plan, settings.terms);
@@ -84,19 +84,19 @@ export function reportFindings(context: EvaluationContext, findings: Findings, n
       ),
     ];
     // A run replaces `Ready` at once, which would outdate the summary.
-    const summary = acts ? undefined : evaluationSummary(verdict.plan, verdict.activity, parts);
-    const warnings = acts ? [] : evaluationWarnings(verdict.plan, parts);
+    const summary = isActing ? undefined : evaluationSummary(verdict.plan, verdict.activity, parts);
+    const warnings = isActing ? [] : evaluationWarnings(verdict.plan, parts);
     const evaluation = {
       ...verdict.evaluation,
       ...(summary && { summary }),
-      ...(!acts &&
+      ...(!isActing &&
         verdict.migrations.length > 0 && { remarks: planRemarks(verdict.plan, verdict.activity, parts) }),
       ...(unmatchedExclusions && { unmatchedExclusions }),
       ...(warnings.length > 0 && { warnings }),
       ...(drained.status === 'False' && { notDrained: shorten(drained.message, MAX_FINDING_LENGTH) }),
     };
     const conditions = withConditions(status.conditions, updates, generation, now);
-    return { ...status, conditions, evaluation, activity: acts ? 'Migrating' : storedActivity(activity) };
+    return { ...status, conditions, evaluation, activity: isActing ? 'Migrating' : storedActivity(activity) };
   };
 }
 
@@ -233,13 +233,13 @@ function announceUnmatchedExclusions(
   { live, before }: Pick<Findings, 'live' | 'before'>,
 ): void {
   const { exclusions } = record.policy.spec;
-  const lastAnnounced = scratch.announced ?? (before.evaluation && { ...before.evaluation, exclusions });
+  const lastAnnouncement = scratch.announced ?? (before.evaluation && { ...before.evaluation, exclusions });
   const keepsFinding =
     live.plan.problems.some(({ isUncertain }) => isUncertain) &&
-    isDeepStrictEqual(lastAnnounced?.exclusions, exclusions);
+    isDeepStrictEqual(lastAnnouncement?.exclusions, exclusions);
   const finding = keepsFinding
-    ? lastAnnounced?.unmatchedExclusions
+    ? lastAnnouncement?.unmatchedExclusions
     : describeUnmatched(live.plan, live.settings.terms);
-  if (finding && finding !== lastAnnounced?.unmatchedExclusions) announce.unmatchedExclusions(finding);
+  if (finding && finding !== lastAnnouncement?.unmatchedExclusions) announce.unmatchedExclusions(finding);
   scratch.announced = { exclusions, unmatchedExclusions: finding };
 }

@@ -74,29 +74,29 @@ type Evidence = Pick<Assessment, 'live' | 'recentLoads' | 'cpuShortages'>;
  * @param isAnswerAwaited Whether a person waits for the plan at a terminal, and so needs one that can run now.
  */
 export function propose(policy: Policy, evidence: Evidence, now: number, isAnswerAwaited = false): Proposal {
-  const pending = pendingPlan(policy, now);
-  if (!pending)
+  const waitingPlan = pendingPlan(policy, now);
+  if (!waitingPlan)
     return { ...newProposal(policy, evidence, now), whyReplaced: whyWindowWasMissed(policy, now) };
   const { live, recentLoads, cpuShortages } = evidence;
   const objection = reviewPlan({
-    stored: pending.plan,
-    basis: presentBasis(pending.plan, live, cpuShortages),
+    stored: waitingPlan.plan,
+    basis: presentBasis(waitingPlan.plan, live, cpuShortages),
     live,
     recentLoads,
     cpuShortages,
-    isCommitted: isCommitted(policy, pending.plan),
+    isCommitted: isCommitted(policy, waitingPlan.plan),
     isWindowClosed: windowState(policy.spec.windows, now).kind === 'Closed',
     isEarlyInWindow: isEarlyInWindow(policy.spec.windows, now),
     now,
   });
-  const { delay: _, ...plan } = pending.plan;
-  if (objection === undefined) return pendingProposal(policy, evidence, { ...pending, plan }, now);
+  const { delay: _, ...plan } = waitingPlan.plan;
+  if (objection === undefined) return pendingProposal(policy, evidence, { ...waitingPlan, plan }, now);
   const { reason, advice, graceMs } = objection;
-  const delay = delayAfter(objection, pending.plan, now);
+  const delay = delayAfter(objection, waitingPlan.plan, now);
   const since = Date.parse(delay.since);
   if (isAnswerAwaited || now - since >= graceMs)
     return { ...newProposal(policy, evidence, now), whyReplaced: reason };
-  const delayedPlan = { ...pending, plan: { ...plan, delay } };
+  const delayedPlan = { ...waitingPlan, plan: { ...plan, delay } };
   return {
     ...pendingProposal(policy, evidence, delayedPlan, now),
     delay: { reason, advice, since, deadline: since + graceMs },
@@ -108,9 +108,9 @@ export function propose(policy: Policy, evidence: Evidence, now: number, isAnswe
  * for a minute must not cost the plan, and the evaluation that would start it checks it again.
  */
 export function committedProposal(policy: Policy, evidence: Evidence, now: number): Proposal | undefined {
-  const pending = pendingPlan(policy, now);
-  return pending && isCommitted(policy, pending.plan)
-    ? pendingProposal(policy, evidence, pending, now)
+  const waitingPlan = pendingPlan(policy, now);
+  return waitingPlan && isCommitted(policy, waitingPlan.plan)
+    ? pendingProposal(policy, evidence, waitingPlan, now)
     : undefined;
 }
 

@@ -180,8 +180,8 @@ function whyItCannotRun(review: Review): Objection | undefined {
 }
 
 /** Leaves out the migrations whose guest is gone from its source, unless others count on them or none remains. */
-function remainingMoves(stored: PlanStatus, { cluster }: LivePlan): readonly PlannedMigration[] {
-  const moves = storedMigrationsOf(stored);
+function remainingMoves(storedPlan: PlanStatus, { cluster }: LivePlan): readonly PlannedMigration[] {
+  const moves = storedMigrationsOf(storedPlan);
   const movesLeft = moves.filter(
     (step) => isOnNode(step.vmid, step.source, cluster) || isInterdependent(step, moves),
   );

@@ -89,11 +89,11 @@ export async function runTrials(live: LivePlan, sources: AdviceSources): Promise
     time: formatTime(clock.now()),
     monotonicTime: clock.monotonic(),
   };
-  const cached = cache.trials;
-  if (cached && !request.isRequested && areTrialsCurrent(cached, subject)) {
-    const { comparison, time } = cached;
+  const cachedTrials = cache.trials;
+  if (cachedTrials && !request.isRequested && areTrialsCurrent(cachedTrials, subject)) {
+    const { comparison, time } = cachedTrials;
     return {
-      ...cached,
+      ...cachedTrials,
       comparison: comparison && { ...comparison, message: `As of ${time}, ${comparison.message}` },
     };
   }
@@ -113,17 +113,17 @@ export async function runTrials(live: LivePlan, sources: AdviceSources): Promise
 
 type CachedTrials = NonNullable<AdviceCache['trials']>;
 
-function areTrialsCurrent(cached: CachedTrials, subject: Omit<CachedTrials, keyof Trials>): boolean {
-  const ageMs = subject.monotonicTime - cached.monotonicTime;
-  if (cached.specDigest !== subject.specDigest || ageMs >= cached.maxAgeMs) return false;
-  if (cached.placementDigest !== subject.placementDigest && ageMs >= MIN_AGE_MS) return false;
-  const verdict = cached.comparison?.verdict;
+function areTrialsCurrent(cachedTrials: CachedTrials, subject: Omit<CachedTrials, keyof Trials>): boolean {
+  const ageMs = subject.monotonicTime - cachedTrials.monotonicTime;
+  if (cachedTrials.specDigest !== subject.specDigest || ageMs >= cachedTrials.maxAgeMs) return false;
+  if (cachedTrials.placementDigest !== subject.placementDigest && ageMs >= MIN_AGE_MS) return false;
+  const verdict = cachedTrials.comparison?.verdict;
   if (verdict === 'Helps' || verdict === 'Failed') return true;
   // If the memory usage has changed, a user may have followed the remedy, which must then not be advised again.
   const hasDrifted = subject.memoryShares.some(
-    (share, at) => Math.abs(share - (cached.memoryShares[at] ?? 0)) > MEMORY_DRIFT,
+    (share, at) => Math.abs(share - (cachedTrials.memoryShares[at] ?? 0)) > MEMORY_DRIFT,
   );
-  return cached.impasseDigest === subject.impasseDigest && !(cached.impasse && hasDrifted);
+  return cachedTrials.impasseDigest === subject.impasseDigest && !(cachedTrials.impasse && hasDrifted);
 }
 
 /** Returns a digest of what an impasse names, without what changes with each sample of the load. */
@@ -202,8 +202,8 @@ async function tryStatedCache(
   if (cacheDoubt === undefined) return undefined;
   const load = { ...spec.load, zfsCache: formatBytes(cacheDoubt.mostCacheBytes) };
   const trial = await planFor({ ...spec, load }, trialPlanning(planning));
-  const helps = trial.plan.result.kind === 'Balanced' || findReliefs(trial).length > 0;
-  return helps ? { remedy: cacheDoubt.advice.join(' '), isCacheDoubt: true } : undefined;
+  const isHelpful = trial.plan.result.kind === 'Balanced' || findReliefs(trial).length > 0;
+  return isHelpful ? { remedy: cacheDoubt.advice.join(' '), isCacheDoubt: true } : undefined;
 }
 
 function judgeOptimizePlan(optimize: LivePlan): Comparison['verdict'] {

@@ -19,9 +19,12 @@ import { type CpuShortages, cpuReliefNodes, LASTING_SHORTAGE_MS, nodesShortFor }
 
 /** What is stored with a plan that waits, and what is said about it (docs/development/decisions/status.md#waiting-plans). */
 
-export function isSamePlan(migrations: readonly PlannedMigration[], stored: PlanStatus | undefined): boolean {
-  if (stored?.migrationCount !== migrations.length) return false;
-  return stored.migrations.every(({ vmid, source, target }, index) => {
+export function isSamePlan(
+  migrations: readonly PlannedMigration[],
+  storedPlan: PlanStatus | undefined,
+): boolean {
+  if (storedPlan?.migrationCount !== migrations.length) return false;
+  return storedPlan.migrations.every(({ vmid, source, target }, index) => {
     const migration = migrations[index];
     return migration?.vmid === vmid && migration.source === source && migration.target === target;
   });
@@ -39,9 +42,9 @@ export function withBasis(plan: PlanStatus, basis: PlanBasis): PlanStatus {
 }
 
 /** Returns what a stored plan was made for. If it has no basis, the present needs stand in. */
-function storedBasis(stored: PlanStatus, live: LivePlan): PlanBasis {
-  if (stored.basis) return stored.basis;
-  const { migrations, strategy } = stored;
+function storedBasis(storedPlan: PlanStatus, live: LivePlan): PlanBasis {
+  if (storedPlan.basis) return storedPlan.basis;
+  const { migrations, strategy } = storedPlan;
   const latestBasis = basisOf(live);
   const isSource = (name: string) => migrations.some(({ source }) => source === name);
   // No single round of Cslb both takes a guest from a node and brings one to it.
@@ -81,11 +84,11 @@ export function withUnavailableNames(basis: PlanBasis, live: LivePlan): PlanBasi
 }
 
 /** Returns what a stored plan is for now. It becomes a relief once one of its sources has been short of CPU for an hour. */
-export function presentBasis(stored: PlanStatus, live: LivePlan, shortages: CpuShortages): PlanBasis {
-  const basis = storedBasis(stored, live);
+export function presentBasis(storedPlan: PlanStatus, live: LivePlan, shortages: CpuShortages): PlanBasis {
+  const basis = storedBasis(storedPlan, live);
   const sources = nodesShortFor(LASTING_SHORTAGE_MS, shortages).filter(
     (node) =>
-      !cpuReliefNodes(basis).includes(node) && stored.migrations.some(({ source }) => source === node),
+      !cpuReliefNodes(basis).includes(node) && storedPlan.migrations.some(({ source }) => source === node),
   );
   const reliefs = shortNodes(live).filter(
     ({ node, resource }) => resource === 'cpu' && sources.includes(node),
@@ -94,29 +97,32 @@ export function presentBasis(stored: PlanStatus, live: LivePlan, shortages: CpuS
 }
 
 /** Returns the latest plan with the predictions that the stored plan's migrations have for the present loads. */
-export function withPredictionsFor(stored: PlanStatus, live: LivePlan): Plan {
-  if (isSamePlan(live.plan.migrations, stored)) return live.plan;
-  const prediction = withPresentPredictions({ ...live.plan, migrations: storedMigrationsOf(stored) }, live);
+export function withPredictionsFor(storedPlan: PlanStatus, live: LivePlan): Plan {
+  if (isSamePlan(live.plan.migrations, storedPlan)) return live.plan;
+  const prediction = withPresentPredictions(
+    { ...live.plan, migrations: storedMigrationsOf(storedPlan) },
+    live,
+  );
   return { ...prediction, migrations: live.plan.migrations };
 }
 
 /** Returns the present loads with the stored plan's migrations, and without what only the latest search has concluded. */
-export function withStoredMigrations(latest: Plan, stored: PlanStatus, basis: PlanBasis): Plan {
-  if (latest.result.kind === 'Undecided') return latest;
-  const { impasse: _, missingMemory: _1, unrelievedNodes: _2, avoidedMigration: _3, ...basePlan } = latest;
+export function withStoredMigrations(newPlan: Plan, storedPlan: PlanStatus, basis: PlanBasis): Plan {
+  if (newPlan.result.kind === 'Undecided') return newPlan;
+  const { impasse: _, missingMemory: _1, unrelievedNodes: _2, avoidedMigration: _3, ...basePlan } = newPlan;
   const { advice: _4, cpuSpread: _5, ...withoutVerdicts } = basePlan;
-  const hasMigrations = latest.migrations.length > 0;
-  const isSame = isSamePlan(latest.migrations, stored);
-  const migrations = isSame ? latest.migrations : storedMigrationsOf(stored);
+  const hasMigrations = newPlan.migrations.length > 0;
+  const isSame = isSamePlan(newPlan.migrations, storedPlan);
+  const migrations = isSame ? newPlan.migrations : storedMigrationsOf(storedPlan);
   const targets = targetsOf(migrations);
   return {
     ...(hasMigrations ? basePlan : withoutVerdicts),
     migrations,
-    result: hasMigrations ? latest.result : { kind: 'Imbalanced' },
-    skipped: latest.skipped.filter(({ vmid }) => !targets.has(vmid)),
-    cutShort: isSame && latest.cutShort,
-    leavesWork: stored.leavesWork,
-    unmet: { ...latest.unmet, after: Math.max(0, latest.unmet.before - basis.repairedGuests) },
+    result: hasMigrations ? newPlan.result : { kind: 'Imbalanced' },
+    skipped: newPlan.skipped.filter(({ vmid }) => !targets.has(vmid)),
+    cutShort: isSame && newPlan.cutShort,
+    leavesWork: storedPlan.leavesWork,
+    unmet: { ...newPlan.unmet, after: Math.max(0, newPlan.unmet.before - basis.repairedGuests) },
   };
 }
 

@@ -12,19 +12,19 @@ import { type StayingGroup, sharesOn } from './obstacles.ts';
  *
  * @param group The guests that find no room, if those are known.
  */
-export function whatToAdd(stuck: StuckPlan, group: StayingGroup | undefined): string {
-  return (group ? roomOnTarget(group, stuck) : roomOnBusiest(stuck)) ?? 'a node, or stop guests';
+export function whatToAdd(stuckPlan: StuckPlan, group: StayingGroup | undefined): string {
+  return (group ? roomOnTarget(group, stuckPlan) : roomOnBusiest(stuckPlan)) ?? 'a node, or stop guests';
 }
 
 /** Says what to add to the node that the guests' reason names, or else to the emptiest other node. */
 function roomOnTarget(group: StayingGroup, { plan, cluster, settings }: StuckPlan): string | undefined {
-  const [{ node: source, target: named }] = group;
+  const [{ node: source, target: namedNode }] = group;
   const nodes = indexBy(onlineNodes(cluster), ({ name }) => name);
   const targets = plan.nodes.filter(({ name }) => {
     const [from, to] = [nodes.get(source), nodes.get(name)];
     return from && to && from !== to && isOpen(name, settings) && !architectureMismatch(from.stats, to.stats);
   });
-  const load = targets.find(({ name }) => name === named) ?? minBy(targets, highestShareOf);
+  const load = targets.find(({ name }) => name === namedNode) ?? minBy(targets, highestShareOf);
   const target = load && nodes.get(load.name);
   if (load === undefined || target === undefined) return undefined;
   const { name, cpuUsedShare = 0, memoryUsedShare = 0 } = load;
@@ -36,7 +36,8 @@ function roomOnTarget(group: StayingGroup, { plan, cluster, settings }: StuckPla
     (need) => cpuUsedShare + need.cpu > limits.cpu || memoryUsedShare + need.memory > limits.memory,
   );
   const { cpu = 0, memory = 0 } = minBy(misfits.length > 0 ? misfits : needs, (need) => need.memory) ?? {};
-  const resource = named === undefined && cpuUsedShare + cpu > memoryUsedShare + memory ? 'cpu' : 'memory';
+  const resource =
+    namedNode === undefined && cpuUsedShare + cpu > memoryUsedShare + memory ? 'cpu' : 'memory';
   const leastNeed = minBy(needs, (need) => need[resource])?.[resource] ?? 0;
   const usedShare = { cpu: cpuUsedShare, memory: memoryUsedShare }[resource] + leastNeed;
   const guestsThere = cluster.guests.filter((guest) => guest.node === name && guest.status !== 'stopped');

@@ -39,22 +39,22 @@ import { type FreedGuests, freedWithFirst, tiedGuestSets } from './tied-guests.t
 
 /** Returns the candidates that apply, the cheapest for the user first. */
 export function listCandidates(
-  stuck: StuckPlan,
+  stuckPlan: StuckPlan,
   optimize: Plan | undefined,
   now: number,
 ): readonly CandidateRemedy[] {
-  const bound = findBoundGuests(stuck.cluster, stuck.settings);
-  const permission = grantPermissions(stuck, bound);
+  const bound = findBoundGuests(stuckPlan.cluster, stuckPlan.settings);
+  const permission = grantPermissions(stuckPlan, bound);
   return [
-    awaitTargets(stuck, now),
-    liftTransientBlocks(stuck, bound),
-    ...assumeZfsCache(stuck),
-    useCommittedMemory(stuck),
-    ...loosenLimits(stuck, optimize),
-    ...grantFewerPermissions(stuck, bound),
+    awaitTargets(stuckPlan, now),
+    liftTransientBlocks(stuckPlan, bound),
+    ...assumeZfsCache(stuckPlan),
+    useCommittedMemory(stuckPlan),
+    ...loosenLimits(stuckPlan, optimize),
+    ...grantFewerPermissions(stuckPlan, bound),
     permission,
-    lowerMinimumGain(stuck),
-    ...guestsToFree(stuck).map((freed) => freeGuests(freed, stuck, permission)),
+    lowerMinimumGain(stuckPlan),
+    ...guestsToFree(stuckPlan).map((guests) => freeGuests(guests, stuckPlan, permission)),
   ].flatMap((each) => each ?? []);
 }
 
@@ -85,8 +85,8 @@ function awaitTargets({ cluster, settings }: StuckPlan, now: number): CandidateR
 type BoundGuests = ReturnType<typeof findBoundGuests>;
 
 /** Frees the guests that stay only for a reason that may pass, such as a task, a lock, a pause or a cooldown. */
-function liftTransientBlocks(stuck: StuckPlan, bound: BoundGuests): CandidateRemedy | undefined {
-  const { plan, cluster, settings } = stuck;
+function liftTransientBlocks(stuckPlan: StuckPlan, bound: BoundGuests): CandidateRemedy | undefined {
+  const { plan, cluster, settings } = stuckPlan;
   const heldVmids = new Set(
     plan.skipped.filter(({ block }) => !isAboutTarget(block)).map(({ vmid }) => vmid),
   );
@@ -104,7 +104,7 @@ function liftTransientBlocks(stuck: StuckPlan, bound: BoundGuests): CandidateRem
           ({ vmid }) => vmids.has(vmid) && couldGo(vmid, migration.target, laterIndex),
         ),
       );
-      return obstacle && { ...explainObstacle(obstacle, stuck), freed: obstacle };
+      return obstacle && { ...explainObstacle(obstacle, stuckPlan), freed: obstacle };
     },
   };
 }
@@ -122,13 +122,16 @@ function couldGo(vmid: number, target: string, index: ClusterIndex): boolean {
  *
  * @param freedPlans The trial plans with every guest free. If given, the guests are freed too, unless that alone has helped.
  */
-export function assumeZfsCache(stuck: StuckPlan, freedPlans?: readonly Plan[]): readonly CandidateRemedy[] {
-  const doubt = doubtCache(stuck.cluster, stuck.settings);
-  if (!doubt || freedPlans?.some((plan) => findReliefs({ ...stuck, plan }).length > 0)) return [];
+export function assumeZfsCache(
+  stuckPlan: StuckPlan,
+  freedPlans?: readonly Plan[],
+): readonly CandidateRemedy[] {
+  const doubt = doubtCache(stuckPlan.cluster, stuckPlan.settings);
+  if (!doubt || freedPlans?.some((plan) => findReliefs({ ...stuckPlan, plan }).length > 0)) return [];
   const impasse = { remedy: doubt.advice.join(' '), isCacheDoubt: true } as const;
   const changes = {
     zfsCacheBytes: doubt.mostCacheBytes,
-    ...(freedPlans && { waiver: { vmids: includedGuests(stuck) } }),
+    ...(freedPlans && { waiver: { vmids: includedGuests(stuckPlan) } }),
   };
   return [{ change: (each) => ({ ...each, ...changes }), explain: () => impasse, ifBalanced: impasse }];
 }
@@ -167,11 +170,11 @@ function useCommittedMemory({ cluster, settings }: StuckPlan): CandidateRemedy |
 }
 
 /** Returns a candidate for each limit of the policy that either plan has met. */
-function loosenLimits(stuck: StuckPlan, optimize = stuck.plan): readonly CandidateRemedy[] {
-  const { plan, settings } = stuck;
+function loosenLimits(stuckPlan: StuckPlan, optimize = stuckPlan.plan): readonly CandidateRemedy[] {
+  const { plan, settings } = stuckPlan;
   /** Returns the candidate for a limit that keeps guests in place, or undefined if the limit keeps none. */
-  const loosenFor = (staying: StayingGroup | undefined, remedy: string, change: CandidateRemedy['change']) =>
-    staying && { change, explain: () => ({ remedy, cause: describeStaying(staying, stuck) }) };
+  const loosenFor = (group: StayingGroup | undefined, remedy: string, change: CandidateRemedy['change']) =>
+    group && { change, explain: () => ({ remedy, cause: describeStaying(group, stuckPlan) }) };
   const stays = (kind: BlockKind) =>
     [plan, optimize].flatMap(({ skipped }) => groupStaying(skipped.filter(({ block }) => block === kind)))[0];
   const { placement, relieveAbove, maxMigrations } = settings;
@@ -247,24 +250,24 @@ const COSTLY_PERMISSIONS: readonly (readonly MovePermission[])[] = [
 
 /** Grants only a part of the permissions. Live migrations come before restarts, and replicas before whole copies. */
 function grantFewerPermissions(
-  stuck: StuckPlan,
+  stuckPlan: StuckPlan,
   bound: BoundGuests,
 ): readonly (CandidateRemedy | undefined)[] {
   const parts = COSTLY_PERMISSIONS.map((permissions) =>
     bound.filter(({ needed }) => !needed.some((each) => permissions.includes(each))),
   );
-  const keyOf = (guests: BoundGuests) => remedyFor(guests, stuck.settings)?.permissions.join();
+  const keyOf = (guests: BoundGuests) => remedyFor(guests, stuckPlan.settings)?.permissions.join();
   return [...indexBy(parts, keyOf).values()]
     .filter(
       (part) =>
         part.length < bound.length &&
         part.some(({ needed }) => needed.some((each) => each !== 'RestartContainers')),
     )
-    .map((part) => grantPermissions(stuck, part));
+    .map((part) => grantPermissions(stuckPlan, part));
 }
 
-function grantPermissions(stuck: StuckPlan, bound: BoundGuests): CandidateRemedy | undefined {
-  const { cluster, settings } = stuck;
+function grantPermissions(stuckPlan: StuckPlan, bound: BoundGuests): CandidateRemedy | undefined {
+  const { cluster, settings } = stuckPlan;
   const remedy = remedyFor(bound, settings);
   if (remedy === undefined) return undefined;
   const { permissions } = remedy;
@@ -275,21 +278,21 @@ function grantPermissions(stuck: StuckPlan, bound: BoundGuests): CandidateRemedy
   return {
     change: (each) => withPermissions(each, permissions),
     explain(migration) {
-      const freed = findStaying(migration, cluster, settings).flatMap((guest) => {
+      const freedGuests = findStaying(migration, cluster, settings).flatMap((guest) => {
         const reason = reasons.get(guest.vmid);
         return reason !== undefined && isAboutPermission(guest.block) ? { ...guest, reason } : [];
       });
       const [example] =
-        maxBy(Map.groupBy(freed, ({ reason }) => reason).values(), ({ length }) => length) ?? [];
+        maxBy(Map.groupBy(freedGuests, ({ reason }) => reason).values(), ({ length }) => length) ?? [];
       return (
         example && {
-          cause: describeStaying([example, ...freed.filter((guest) => guest !== example)], stuck),
+          cause: describeStaying([example, ...freedGuests.filter((guest) => guest !== example)], stuckPlan),
           remedy: present([
             adviseOnReplication(migration, cluster),
             describeRemedy({ ...remedy, isCertain: remedy.isCertain && isCounted }, termsOf(settings)),
           ]).join(' '),
           permissions,
-          freed,
+          freed: freedGuests,
         }
       );
     },
@@ -315,18 +318,18 @@ export function includedGuests({ cluster, settings }: StuckPlan): ReadonlySet<nu
  * Returns the sets of guests to free: first those that only a tie holds, because a setting ends a tie, then each node's
  * heaviest group with one reason, and then all guests.
  */
-function guestsToFree(stuck: StuckPlan): readonly FreedGuests[] {
-  const vmids = includedGuests(stuck);
+function guestsToFree(stuckPlan: StuckPlan): readonly FreedGuests[] {
+  const vmids = includedGuests(stuckPlan);
   const groups = groupStaying(
-    stuck.plan.skipped.filter(({ vmid, block }) => vmids.has(vmid) && !IDLE_REASONS.includes(block)),
+    stuckPlan.plan.skipped.filter(({ vmid, block }) => vmids.has(vmid) && !IDLE_REASONS.includes(block)),
   );
   const topGroups = [...Map.groupBy(groups, ([{ node }]) => node).values()].map(
-    (onNode) => maxBy(onNode, (group) => loadShareOf(group, stuck.cluster)) ?? [],
+    (onNode) => maxBy(onNode, (group) => loadShareOf(group, stuckPlan.cluster)) ?? [],
   );
   return [
-    ...tiedGuestSets(stuck),
+    ...tiedGuestSets(stuckPlan),
     ...(topGroups.length < groups.length ? [{ guests: topGroups.flat() }] : []),
-    { guests: stuck.cluster.guests.filter(({ vmid }) => vmids.has(vmid)) },
+    { guests: stuckPlan.cluster.guests.filter(({ vmid }) => vmids.has(vmid)) },
   ];
 }
 
@@ -341,20 +344,20 @@ export function withoutObstacles(settings: BalanceSettings, waiver: Waiver): Bal
 /** Frees guests of whatever keeps them, and lifts the policy's limits. The cause is what keeps the guest that then moves. */
 function freeGuests(
   { guests, mustCure = false }: FreedGuests,
-  stuck: StuckPlan,
+  stuckPlan: StuckPlan,
   permission: CandidateRemedy | undefined,
 ): CandidateRemedy {
-  const { plan, cluster, settings } = stuck;
+  const { plan, cluster, settings } = stuckPlan;
   const vmids = new Set(guests.map(({ vmid }) => vmid));
   return {
     change: (each) => withoutObstacles(each, { vmids }),
     explain(migration) {
-      const staying = findStaying(migration, cluster, settings);
-      const groups = groupStaying(staying.filter(({ vmid }) => vmids.has(vmid)));
+      const stayers = findStaying(migration, cluster, settings);
+      const groups = groupStaying(stayers.filter(({ vmid }) => vmids.has(vmid)));
       const obstacle = groups.find(([{ vmid }]) => vmid === migration.vmid);
       if (obstacle === undefined) return undefined;
       const guestCount = plan.nodes.find(({ name }) => name === migration.source)?.guests ?? 0;
-      const movableCount = guestCount - staying.length;
+      const movableCount = guestCount - stayers.length;
       const blamedCount = obstacle.length;
       const lacksRoom = plan.skipped.some(
         ({ node, block }) => node === migration.source && block === 'NoRoom',
@@ -364,7 +367,7 @@ function freeGuests(
       if (isAboutPermission(obstacle[0].block)) {
         // The permissions' own candidate knows only running guests, and so cannot explain a paused one.
         const impasse = permission?.explain(migration) ?? {
-          ...explainObstacle(obstacle, stuck),
+          ...explainObstacle(obstacle, stuckPlan),
           freed: obstacle,
         };
         return { ...impasse, isSideIssue };
@@ -372,9 +375,9 @@ function freeGuests(
       // One setting frees all tied guests, whereas a change of a guest frees only that guest.
       const isTied = obstacle[0].block === 'TiedToNode';
       const impasse = withFurtherSettings(
-        explainObstacle(obstacle, stuck),
-        isTied ? freedWithFirst(obstacle, stuck) : [obstacle[0]],
-        stuck,
+        explainObstacle(obstacle, stuckPlan),
+        isTied ? freedWithFirst(obstacle, stuckPlan) : [obstacle[0]],
+        stuckPlan,
       );
       return { ...impasse, freed: obstacle, effort: isTied ? 'Setting' : 'Guests', isSideIssue, mustCure };
     },

@@ -40,51 +40,51 @@ const needsRepair = ({ unmet }: Plan) => unmet.before > 0;
  * @param freedPlans The trial plans in which every guest is free to move.
  */
 export function explainDeadEnd(
-  stuck: StuckPlan,
+  stuckPlan: StuckPlan,
   optimize: Plan | undefined,
   freedPlans: readonly Plan[],
 ): Impasse {
-  const { plan } = stuck;
+  const { plan } = stuckPlan;
   const [shortfall] = plan.missingMemory ?? [];
   if (shortfall) return explainMissingMemory(shortfall);
   const saturation = explainSaturation(plan);
   if (saturation) return saturation;
-  const obstacle = findStayingGroup(stuck, freedPlans);
+  const obstacle = findStayingGroup(stuckPlan, freedPlans);
   const lacksOnlyRoom = obstacle?.[0].block === 'NoRoom';
-  if (obstacle && !lacksOnlyRoom) return explainObstacle(obstacle, stuck);
-  const foreignImpasse = explainForeignNode(stuck);
+  if (obstacle && !lacksOnlyRoom) return explainObstacle(obstacle, stuckPlan);
+  const foreignImpasse = explainForeignNode(stuckPlan);
   if (foreignImpasse) return foreignImpasse;
-  const [dominant, ...alsoDominant] = describeDominance(plan, optimize);
-  const acceptance = describeAcceptance(stuck, optimize);
-  if (dominant && acceptance) return { cause: dominant, remedy: [acceptance, ...alsoDominant].join(' ') };
-  const cause = obstacle ? describeStaying(obstacle, stuck) : dominant;
+  const [dominance, ...sentences] = describeDominance(plan, optimize);
+  const acceptance = describeAcceptance(stuckPlan, optimize);
+  if (dominance && acceptance) return { cause: dominance, remedy: [acceptance, ...sentences].join(' ') };
+  const cause = obstacle ? describeStaying(obstacle, stuckPlan) : dominance;
   const impasseWith = (remedy: string) => ({ ...(cause && { cause }), remedy });
-  const addition = whatToAdd(stuck, obstacle);
-  const [absentNode] = absentNodes(stuck);
+  const addition = whatToAdd(stuckPlan, obstacle);
+  const [absentNode] = absentNodes(stuckPlan);
   // The size of an absent node is unknown, so its return has no trial plan and may not be enough.
   if (absentNode) return impasseWith(`Bring ${absentNode} back into service, or add ${addition}.`);
   if (!obstacle && needsRepair(plan)) return impasseWith('Change the rules or drainNodes, or add a node.');
   if (!obstacle) return impasseWith(acceptance ?? `Add ${addition}.`);
   const isNearlyEven = acceptance && optimize?.result.kind === 'Balanced';
   if (isNearlyEven) return impasseWith(`${acceptance} Otherwise, add ${addition}.`);
-  return impasseWith(present([`Add ${addition}.`, acceptance ?? dominant]).join(' '));
+  return impasseWith(present([`Add ${addition}.`, acceptance ?? dominance]).join(' '));
 }
 
 /** Explains an imbalance by what saturates a node. A lack of memory or a broken rule matters more. */
 function explainSaturation(plan: Plan): Impasse | undefined {
-  const [first, ...others] = plan.saturations ?? [];
+  const [saturation, ...others] = plan.saturations ?? [];
   const lacksMemory = plan.fullNodes.some(({ resource }) => resource === 'memory');
-  if (!first || needsRepair(plan) || lacksMemory) return undefined;
-  const action = first.guest
-    ? `Add CPUs to ${first.node} or set a CPU limit for guest ${first.guest.vmid}`
-    : `Run \`top\` on ${first.node} to find the cause`;
-  const cause = [first, ...others].map(describeSaturation).join(' ');
+  if (!saturation || needsRepair(plan) || lacksMemory) return undefined;
+  const action = saturation.guest
+    ? `Add CPUs to ${saturation.node} or set a CPU limit for guest ${saturation.guest.vmid}`
+    : `Run \`top\` on ${saturation.node} to find the cause`;
+  const cause = [saturation, ...others].map(describeSaturation).join(' ');
   return { cause, remedy: `${action}, unless that load will pass.` };
 }
 
 /** Returns the guests whose reason explains the dead end best: a drained node counts first, then a full node, then the largest group. */
-function findStayingGroup(stuck: StuckPlan, freedPlans: readonly Plan[]): StayingGroup | undefined {
-  const { plan, cluster, settings } = stuck;
+function findStayingGroup(stuckPlan: StuckPlan, freedPlans: readonly Plan[]): StayingGroup | undefined {
+  const { plan, cluster, settings } = stuckPlan;
   // More room does not free a guest that a device or a rule binds, so only its own node can be enlarged.
   const boundGuests = needsRepair(plan) ? [] : findBoundGuests(cluster, settings);
   const fixedVmids = new Set(boundGuests.filter(({ needed }) => needed.length === 0).map(({ vmid }) => vmid));
@@ -94,8 +94,8 @@ function findStayingGroup(stuck: StuckPlan, freedPlans: readonly Plan[]): Stayin
   const fullNodeRank = ([{ node }]: StayingGroup) => Number(plan.fullNodes.some(({ name }) => name === node));
   const drainRank = ([{ node }]: StayingGroup) => Number(isDrained(node, settings.placement));
   return [withoutRoom, ...freedPlans.map(({ skipped }) => skipped)]
-    .flatMap((staying) => groupStaying(staying.filter(isRelevant)))
-    .filter((group) => isToBlame(group, stuck))
+    .flatMap((guests) => groupStaying(guests.filter(isRelevant)))
+    .filter((group) => isToBlame(group, stuckPlan))
     .sort(descending(({ length }) => length))
     .sort(descending(fullNodeRank))
     .sort(descending(drainRank))[0];
@@ -121,18 +121,18 @@ function explainForeignNode({ plan, cluster, settings }: StuckPlan): Impasse | u
 function describeDominance(plan: Plan, optimize = plan): readonly string[] {
   const fullNodes = [...plan.fullNodes, ...optimize.fullNodes];
   const isCause = ({ node, resource }: DominantGuest) =>
-    fullNodes.length === 0 || fullNodes.some((full) => full.name === node && full.resource === resource);
+    fullNodes.length === 0 || fullNodes.some((each) => each.name === node && each.resource === resource);
   const guests = (plan.dominantGuests ?? optimize.dominantGuests ?? []).filter(isCause);
   return describeDominantGuests(guests.sort(descending(({ usedShare }) => usedShare)));
 }
 
 /** Whether guests explain the dead end. They do not if they cause little load, or run on a quiet node. */
-function isToBlame(group: StayingGroup, stuck: StuckPlan): boolean {
+function isToBlame(group: StayingGroup, stuckPlan: StuckPlan): boolean {
   const [{ block, node }] = group;
-  if (isAboutCapacity(block) || needsRepair(stuck.plan)) return true;
+  if (isAboutCapacity(block) || needsRepair(stuckPlan.plan)) return true;
   // A trial plan without the rules has gained nothing, and only another architecture keeps a freed guest.
   if (isAboutRules(block) || block === 'CpuIncompatible') return false;
-  return busyNodes(stuck).includes(node) && loadShareOf(group, stuck.cluster) >= DECISIVE_LOAD_SHARE;
+  return busyNodes(stuckPlan).includes(node) && loadShareOf(group, stuckPlan.cluster) >= DECISIVE_LOAD_SHARE;
 }
 
 /** Says how the policy would accept the cluster as it is. That is never advised while a node is too full. */

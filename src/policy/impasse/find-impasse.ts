@@ -30,16 +30,16 @@ interface TrialPlanner {
  * Finds the one cause of an exhausted plan. It plans with each candidate remedy in turn, and names the first that
  * makes a difference (docs/development/decisions/advice.md#one-remedy).
  *
- * @param optimize The plan of Optimize, if `own` is that of Cslb. Each candidate is then tried with both.
+ * @param optimize The plan of Optimize, if `ownPlan` is that of Cslb. Each candidate is then tried with both.
  */
 export async function findImpasse(
-  own: StuckPlan,
+  ownPlan: StuckPlan,
   optimize: StuckPlan | undefined,
   { clock, compute }: TrialPlanner,
 ): Promise<Impasse> {
-  const { result, cutShort } = own.plan;
+  const { result, cutShort } = ownPlan.plan;
   if (cutShort) {
-    const wayOut = hasUrgentNeed(own.plan)
+    const wayOut = hasUrgentNeed(ownPlan.plan)
       ? ''
       : ' If that repeats, raise the tolerance above the imbalance.';
     return { remedy: `A policy searches again hourly, or after a change.${wayOut}`, isUntried: true };
@@ -48,7 +48,7 @@ export async function findImpasse(
   const deadline = clock.monotonic() + TRIALS_TIMEOUT_MS;
   const isContent = optimize?.plan.result.kind === 'Balanced' && optimize.plan.cpuSpread !== 'NotWorthwhile';
   const strategies =
-    !optimize || isContent || optimize.plan.result.kind === 'Undecided' ? [own] : [own, optimize];
+    !optimize || isContent || optimize.plan.result.kind === 'Undecided' ? [ownPlan] : [ownPlan, optimize];
   const lastTrials = new Map<StuckPlan, Plan>();
   let remedies = withRemedy([], optimize && weighOptimize(optimize));
 
@@ -57,7 +57,7 @@ export async function findImpasse(
     for (const { change, explain, ifBalanced } of candidates) {
       // If the policy's own strategy brings relief, Optimize must not be called necessary.
       let needsOptimize = false;
-      for (const stuck of strategies) {
+      for (const stuckPlan of strategies) {
         if (clock.monotonic() > deadline) return bestRemedy(remedies) ?? TIMED_OUT;
         // A remedy also helps if its migrations have to wait for another day.
         const {
@@ -65,25 +65,25 @@ export async function findImpasse(
           acceptedCpuSpread: __,
           skipsSearch: ___,
           ...settings
-        } = stuck.settings;
-        const trial = await compute(stuck.cluster, change(settings));
-        if (ifBalanced && stuck === own && trial.result.kind === 'Balanced') return ifBalanced;
-        lastTrials.set(stuck, trial);
-        remedies = withRemedy(remedies, weighTrial(trial, stuck, { explain, needsOptimize }));
+        } = stuckPlan.settings;
+        const trial = await compute(stuckPlan.cluster, change(settings));
+        if (ifBalanced && stuckPlan === ownPlan && trial.result.kind === 'Balanced') return ifBalanced;
+        lastTrials.set(stuckPlan, trial);
+        remedies = withRemedy(remedies, weighTrial(trial, stuckPlan, { explain, needsOptimize }));
         if (remedies.some(isDecisive) || trial.cutShort) return bestRemedy(remedies) ?? TIMED_OUT;
-        needsOptimize = findReliefs({ ...stuck, plan: trial }).length === 0;
+        needsOptimize = findReliefs({ ...stuckPlan, plan: trial }).length === 0;
       }
     }
     return undefined;
   }
 
-  const impasse = await tryInTurn(listCandidates(own, optimize?.plan, clock.now()));
+  const impasse = await tryInTurn(listCandidates(ownPlan, optimize?.plan, clock.now()));
   const freedPlans = [...lastTrials.values()];
   return (
     impasse ??
-    (await tryInTurn([...assumeZfsCache(own, freedPlans), ...listReversals(own, freedPlans)])) ??
+    (await tryInTurn([...assumeZfsCache(ownPlan, freedPlans), ...listReversals(ownPlan, freedPlans)])) ??
     bestRemedy(remedies) ??
-    explainDeadEnd(own, optimize?.plan, freedPlans)
+    explainDeadEnd(ownPlan, optimize?.plan, freedPlans)
   );
 }
 

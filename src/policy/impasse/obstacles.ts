@@ -56,8 +56,8 @@ export const IDLE_REASONS: readonly BlockKind[] = [
 ];
 
 /** Groups guests by their node and their kind of reason. The largest group comes first. */
-export function groupStaying(staying: readonly SkippedGuest[]): readonly StayingGroup[] {
-  return [...Map.groupBy(staying, ({ node, block }) => `${node} ${block}`).values()]
+export function groupStaying(stayers: readonly SkippedGuest[]): readonly StayingGroup[] {
+  return [...Map.groupBy(stayers, ({ node, block }) => `${node} ${block}`).values()]
     .flatMap(([first, ...others]): StayingGroup[] => (first ? [[first, ...others]] : []))
     .sort(descending(({ length }) => length));
 }
@@ -66,14 +66,14 @@ export function groupStaying(staying: readonly SkippedGuest[]): readonly Staying
 export const DECISIVE_LOAD_SHARE = 1 / 3;
 
 /** Returns the fraction of the load of a node's guests that some of those guests cause. CPU and memory count alike. */
-export function loadShareOf(staying: readonly SkippedGuest[], cluster: Cluster): number {
-  const node = onlineNodes(cluster).find(({ name }) => name === staying[0]?.node);
+export function loadShareOf(stayers: readonly SkippedGuest[], cluster: Cluster): number {
+  const node = onlineNodes(cluster).find(({ name }) => name === stayers[0]?.node);
   if (node === undefined) return 0;
   const loadOf = (guest: Guest) => {
     const { cpu, memory } = sharesOn(node, guest);
     return cpu + memory;
   };
-  const vmids = new Set(staying.map(({ vmid }) => vmid));
+  const vmids = new Set(stayers.map(({ vmid }) => vmid));
   const guests = cluster.guests.filter((guest) => guest.node === node.name);
   const total = sumBy(guests, loadOf);
   return total === 0 ? 0 : sumBy(guests, (guest) => (vmids.has(guest.vmid) ? loadOf(guest) : 0)) / total;
@@ -96,11 +96,11 @@ export function findStaying(
 ): readonly SkippedGuest[] {
   const { target } = migration;
   const index = indexCluster(cluster, settings);
-  const permitted = { ...index, settings: withPermissions(settings, ALL_PERMISSIONS) };
+  const laxIndex = { ...index, settings: withPermissions(settings, ALL_PERMISSIONS) };
   const node = index.node(target);
   return guestsBeside(migration, cluster).flatMap((guest) => {
-    const bond = knownBond(guest, permitted);
-    const misfit = !bond && node?.availability === 'Online' && ownTargetBlock(guest, node, permitted);
+    const bond = knownBond(guest, laxIndex);
+    const misfit = !bond && node?.availability === 'Online' && ownTargetBlock(guest, node, laxIndex);
     if (misfit) return skippedGuest(guest, misfit.kind, describeTargetBlock(misfit, target));
     // A task is named instead of its lock, because nobody must remove the lock of a task that still runs.
     const block = bond ?? knownBond(guest, index) ?? visibleTaskBlock(guest);
@@ -134,11 +134,11 @@ function knownBond(guest: Guest, index: ClusterIndex): GuestBlock | undefined {
 }
 
 /** Says in a sentence how many guests cannot leave the group's node, and why the group's first guest cannot. */
-export function describeStaying(group: StayingGroup, stuck: StuckPlan): string {
-  const [first] = group;
-  const { node, reason } = first;
-  if (group.length === 1) return `${guestLabel(first)} cannot leave ${node}: ${reason}.`;
-  return `${countOf(countStaying(group, stuck), 'guest')} cannot leave ${node}, such as ${guestLabel(first)}: ${reason}.`;
+export function describeStaying(group: StayingGroup, stuckPlan: StuckPlan): string {
+  const [firstGuest] = group;
+  const { node, reason } = firstGuest;
+  if (group.length === 1) return `${guestLabel(firstGuest)} cannot leave ${node}: ${reason}.`;
+  return `${countOf(countStaying(group, stuckPlan), 'guest')} cannot leave ${node}, such as ${guestLabel(firstGuest)}: ${reason}.`;
 }
 
 /**
@@ -161,18 +161,18 @@ function countStaying(group: StayingGroup, { plan, cluster, settings }: StuckPla
 function adviseOnTies(guest: Guest, ties: readonly NodeTie[], settings: BalanceSettings): string {
   // A tool goes on managing a guest whose tie is ignored.
   const isManaged = examined(guest)?.ties?.some(({ kind }) => isToolTie(kind));
-  const byIgnoring = isManaged ? MANAGED_GUEST_REMEDIES : {};
+  const managedRemedies = isManaged ? MANAGED_GUEST_REMEDIES : {};
   const remedies = ties
     .filter(({ kind }) => !isToolTie(kind))
-    .map(({ kind, remedy }) => remedy ?? byIgnoring[kind] ?? TIE_REMEDIES[kind]);
+    .map(({ kind, remedy }) => remedy ?? managedRemedies[kind] ?? TIE_REMEDIES[kind]);
   const kinds = ties.map(({ kind }) => kind);
-  const furtherKinds = kinds.filter((kind) => kind in byIgnoring);
+  const furtherKinds = kinds.filter((kind) => kind in managedRemedies);
   return present([...unique(remedies), adviseOnTools(kinds, settings, furtherKinds)]).join(' ');
 }
 
 /** Names an obstacle, and takes its remedy from the table of reasons. */
 export function explainObstacle(obstacle: StayingGroup, scope: StuckPlan): Impasse {
-  const [{ block, vmid, node }, second] = obstacle;
+  const [{ block, vmid, node }, secondGuest] = obstacle;
   const cause = describeStaying(obstacle, scope);
   const guest = scope.cluster.guests.find((each) => each.vmid === vmid);
   if (block === 'TiedToNode' && guest && guest.homeNode === undefined) {
@@ -195,10 +195,10 @@ export function explainObstacle(obstacle: StayingGroup, scope: StuckPlan): Impas
     return { cause, remedy, backupHold: 'Job' };
   }
   if (block !== 'Locked') return { cause, remedy: adviseOnBlock(block, guest) };
-  const where = `on ${node}${second ? ', and likewise for the other guests' : ''}`;
+  const place = `on ${node}${secondGuest ? ', and likewise for the other guests' : ''}`;
   // `pct mount` sets this lock without a task, and `pct unlock` would leave the volumes mounted.
   if (guest?.lock === 'mounted')
-    return { cause, remedy: `Once nobody needs its mounted volumes, run \`pct unmount ${vmid}\` ${where}.` };
+    return { cause, remedy: `Once nobody needs its mounted volumes, run \`pct unmount ${vmid}\` ${place}.` };
   const tool = guest?.type === 'lxc' ? 'pct' : 'qm';
-  return { cause, remedy: `If no task holds the lock any more, run \`${tool} unlock ${vmid}\` ${where}.` };
+  return { cause, remedy: `If no task holds the lock any more, run \`${tool} unlock ${vmid}\` ${place}.` };
 }

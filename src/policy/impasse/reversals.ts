@@ -40,13 +40,13 @@ import {
  *
  * @param trials The trial plans in which every guest that is not excluded is free to move.
  */
-export function listReversals(stuck: StuckPlan, trials: readonly Plan[]): readonly CandidateRemedy[] {
-  const vmids = includedGuests(stuck);
+export function listReversals(stuckPlan: StuckPlan, trials: readonly Plan[]): readonly CandidateRemedy[] {
+  const vmids = includedGuests(stuckPlan);
   const choices = [
-    liftDrain(stuck),
-    includeNodes(stuck, trials),
-    liftRules(stuck),
-    includeGuests(stuck, vmids),
+    liftDrain(stuckPlan),
+    includeNodes(stuckPlan, trials),
+    liftRules(stuckPlan),
+    includeGuests(stuckPlan, vmids),
   ].flatMap((each) => each ?? []);
   const sets = [...choices.map((each) => [each]), ...(choices.length > 1 ? [choices] : [])];
   return sets.map((reversals) => ({
@@ -99,24 +99,27 @@ function includeNodes(
   };
 }
 
-function includeGuests(stuck: StuckPlan, includedVmids: ReadonlySet<number>): CandidateRemedy | undefined {
-  const { cluster, settings } = stuck;
+function includeGuests(
+  stuckPlan: StuckPlan,
+  includedVmids: ReadonlySet<number>,
+): CandidateRemedy | undefined {
+  const { cluster, settings } = stuckPlan;
   const vmids = new Set(cluster.guests.map(({ vmid }) => vmid));
   if (vmids.size === includedVmids.size) return undefined;
   return {
     change: (each) => ({ ...each, waiver: { ...each.waiver, vmids } }),
     explain(migration) {
-      const [freed] = groupStaying(
+      const [freedGroup] = groupStaying(
         findStaying(migration, cluster, settings).filter(({ block }) => block === 'Excluded'),
       );
-      return freed && { ...explainObstacle(freed, stuck), freed };
+      return freedGroup && { ...explainObstacle(freedGroup, stuckPlan), freed: freedGroup };
     },
   };
 }
 
 /** Lifts the rules of HA and of the policy, and lets control-plane VMs share a node. */
-function liftRules(stuck: StuckPlan): CandidateRemedy | undefined {
-  const { cluster, settings } = stuck;
+function liftRules(stuckPlan: StuckPlan): CandidateRemedy | undefined {
+  const { cluster, settings } = stuckPlan;
   const index = indexCluster(cluster, settings);
   const hasAnyRule = (guest: Guest) =>
     index.hasRules(guest.vmid) ||
@@ -126,20 +129,20 @@ function liftRules(stuck: StuckPlan): CandidateRemedy | undefined {
   return {
     change: (each) => ({ ...each, waiver: { ...each.waiver, liftsRules: true } }),
     explain(migration) {
-      const freed = guestsBeside(migration, cluster).flatMap(
+      const freedGuests = guestsBeside(migration, cluster).flatMap(
         (guest) => keptByRule(guest, migration.target, index) ?? [],
       );
-      const [obstacle] = groupStaying(freed);
+      const [obstacle] = groupStaying(freedGuests);
       if (obstacle === undefined) return undefined;
       // A rule may be there to keep a guest with what it needs, such as a device, so that comes first.
       const need = groupStaying(findStaying(migration, cluster, settings)).find(
         ([{ vmid, block }]) => vmid === obstacle[0].vmid && isOwnNeed(block),
       );
-      if (need) return { ...explainObstacle(need, stuck), freed };
+      if (need) return { ...explainObstacle(need, stuckPlan), freed: freedGuests };
       // No user has written the rule on control planes, so it is named even if it keeps little load.
       return {
-        ...explainRule(obstacle, stuck),
-        freed,
+        ...explainRule(obstacle, stuckPlan),
+        freed: freedGuests,
         isSideIssue: obstacle[0].block !== 'JoinsControlPlane',
       };
     },
@@ -168,17 +171,19 @@ function keptByRule(guest: Guest, target: string, index: ClusterIndex): SkippedG
   return block && skippedGuest(guest, block.kind, describeTargetBlock(block, target));
 }
 
-function explainRule(obstacle: StayingGroup, stuck: StuckPlan): Impasse {
+function explainRule(obstacle: StayingGroup, stuckPlan: StuckPlan): Impasse {
   const [{ vmid, block }] = obstacle;
-  const cause = describeStaying(obstacle, stuck);
+  const cause = describeStaying(obstacle, stuckPlan);
   // Optimize moves such a group as a whole if that helps, so the group is too large.
   if (block === 'MovesWithOthers') return { cause, remedy: 'Take guests out of that HA rule.' };
   const allowedNode =
     (block === 'PinnedElsewhere' || block === 'HaNodeAffinity') &&
-    absentNodes(stuck).find((name) => ruleAgainstNode(vmid, name, afterReturnOf(name, stuck)) === undefined);
+    absentNodes(stuckPlan).find(
+      (name) => ruleAgainstNode(vmid, name, afterReturnOf(name, stuckPlan)) === undefined,
+    );
   return allowedNode
     ? { cause, remedy: `Bring ${allowedNode} back into service, which the rule allows.` }
-    : explainObstacle(obstacle, stuck);
+    : explainObstacle(obstacle, stuckPlan);
 }
 
 /** Returns the index for the moment when an absent node is back, and has not sent statistics yet. HA prefers online nodes. */

@@ -19,14 +19,14 @@ export interface FreedGuests {
  */
 export function tiedGuestSets({ cluster, settings }: StuckPlan): readonly FreedGuests[] {
   const index = indexCluster(cluster, settings);
-  const permitted = { ...index, settings: withPermissions(settings, ALL_PERMISSIONS) };
-  const tiedGuests = cluster.guests.filter((guest) => lastingBlock(guest, permitted)?.kind === 'TiedToNode');
-  const preparable = tiedGuests.filter((guest) => !toolTiesOf([guest], settings).includes('NodeBoundTool'));
-  const unhindered = preparable.filter((guest) => lackingPermissions(guest, index).length === 0);
+  const laxIndex = { ...index, settings: withPermissions(settings, ALL_PERMISSIONS) };
+  const tiedGuests = cluster.guests.filter((guest) => lastingBlock(guest, laxIndex)?.kind === 'TiedToNode');
+  const candidates = tiedGuests.filter((guest) => !toolTiesOf([guest], settings).includes('NodeBoundTool'));
+  const readyGuests = candidates.filter((guest) => lackingPermissions(guest, index).length === 0);
   return [
-    { guests: unhindered.length < preparable.length ? unhindered : [], mustCure: true },
-    { guests: preparable },
-    { guests: preparable.length < tiedGuests.length ? tiedGuests : [] },
+    { guests: readyGuests.length < candidates.length ? readyGuests : [], mustCure: true },
+    { guests: candidates },
+    { guests: candidates.length < tiedGuests.length ? tiedGuests : [] },
   ].filter(({ guests }) => guests.length > 0);
 }
 
@@ -34,10 +34,10 @@ export function tiedGuestSets({ cluster, settings }: StuckPlan): readonly FreedG
 export function freedWithFirst(group: StayingGroup, { cluster, settings }: StuckPlan): StayingGroup {
   const guestsByVmid = Map.groupBy(cluster.guests, ({ vmid }) => vmid);
   const tiesOfVmid = (vmid: number) => toolTiesOf(guestsByVmid.get(vmid) ?? [], settings);
-  const [first, ...others] = group;
-  const advisedTies = tiesOfVmid(first.vmid);
+  const [firstGuest, ...others] = group;
+  const advisedTies = tiesOfVmid(firstGuest.vmid);
   return [
-    first,
+    firstGuest,
     ...others.filter(({ vmid }) => tiesOfVmid(vmid).every((kind) => advisedTies.includes(kind))),
   ];
 }

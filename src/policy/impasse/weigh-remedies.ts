@@ -33,16 +33,18 @@ const MAX_EXPLAINED_MIGRATIONS = 3;
 /** Returns undefined if the trial plan shows no remedy that is worth naming. */
 export function weighTrial(
   trial: Plan,
-  stuck: StuckPlan,
+  stuckPlan: StuckPlan,
   { explain, needsOptimize }: Pick<CandidateRemedy, 'explain'> & { readonly needsOptimize: boolean },
 ): TriedRemedy | undefined {
   // A broken rule or an unfinished drain matters more than balance.
-  if (stuck.plan.unmet.before > 0 && trial.unmet.after >= trial.unmet.before) return undefined;
-  const busyNames = busyNodes(stuck);
-  const moves = stuck.plan.unmet.before > 0 ? trial.migrations : findReliefs({ ...stuck, plan: trial });
+  if (stuckPlan.plan.unmet.before > 0 && trial.unmet.after >= trial.unmet.before) return undefined;
+  const busyNames = busyNodes(stuckPlan);
+  const moves =
+    stuckPlan.plan.unmet.before > 0 ? trial.migrations : findReliefs({ ...stuckPlan, plan: trial });
   // What Optimize would migrate anyway is not owed to this remedy.
   const reliefs = moves.filter(
-    ({ vmid, target }) => !stuck.plan.migrations.some((own) => own.vmid === vmid && own.target === target),
+    ({ vmid, target }) =>
+      !stuckPlan.plan.migrations.some((each) => each.vmid === vmid && each.target === target),
   );
   const roomMoves = trial.migrations.filter(({ source }) => reliefs.some(({ target }) => target === source));
   const explanation = [...reliefs, ...roomMoves]
@@ -53,10 +55,11 @@ export function weighTrial(
   if (explanation === undefined) return undefined;
   const { freed, effort = 'Setting', isSideIssue, mustCure, ...baseImpasse } = explanation;
   if (mustCure && !isCure(trial)) return undefined;
-  const impasse = needsOptimize ? withOptimize(baseImpasse, stuck) : baseImpasse;
-  if (freed === undefined) return { impasse, effort, freedGuests: stuck.cluster.guests.length, loadShare: 1 };
+  const impasse = needsOptimize ? withOptimize(baseImpasse, stuckPlan) : baseImpasse;
+  if (freed === undefined)
+    return { impasse, effort, freedGuests: stuckPlan.cluster.guests.length, loadShare: 1 };
   const freedOnBusy = freed.filter(({ node }) => busyNames.includes(node));
-  const loadShare = isCure(trial) ? 1 : loadShareOf(freedOnBusy, stuck.cluster);
+  const loadShare = isCure(trial) ? 1 : loadShareOf(freedOnBusy, stuckPlan.cluster);
   const removesLock = freedOnBusy.some(({ block }) => block === 'Locked');
   const remedy = { impasse, effort, freedGuests: freedOnBusy.length, loadShare, removesLock };
   return isSideIssue && !isDecisive(remedy) && !relievesFullNode(trial) ? undefined : remedy;
@@ -97,6 +100,6 @@ export function bestRemedy(remedies: readonly TriedRemedy[]): Impasse | undefine
 }
 
 function withOptimize({ remedy, ...impasse }: Impasse, { settings }: StuckPlan): Impasse {
-  const also = `Cslb would still not help, so also ${termsOf(settings).chooseOptimize}.`;
-  return { ...impasse, remedy: `${remedy} ${also}`, needsOptimize: true };
+  const addition = `Cslb would still not help, so also ${termsOf(settings).chooseOptimize}.`;
+  return { ...impasse, remedy: `${remedy} ${addition}`, needsOptimize: true };
 }

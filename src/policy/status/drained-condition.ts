@@ -36,7 +36,7 @@ export function drainedCondition(input: DrainInput): ConditionUpdate {
   const names = nodes.map(({ name }) => name);
   const allNames = cluster.nodes.map(({ name }) => name);
   const missingNodes = unmatched(drainNodes, allNames);
-  const remaining = remainingGuests(cluster, names, plan);
+  const guestsLeft = remainingGuests(cluster, names, plan);
   const unknowns = present([
     ...nodes.map((node) => node.availability === 'Unknown' && `node ${node.name} (${node.detail})`),
     ...cluster.unreadable.map(({ vmid, node, detail }) => !node && `where guest ${vmid} is (${detail})`),
@@ -45,7 +45,8 @@ export function drainedCondition(input: DrainInput): ConditionUpdate {
   ]);
   const messages = present([
     missingNodes.length > 0 && `The cluster has no node ${abbreviateList(missingNodes)}.`,
-    remaining.length > 0 && `${describeRemaining(remaining)} ${describeBlockers(remaining, input)}`.trimEnd(),
+    guestsLeft.length > 0 &&
+      `${describeRemaining(guestsLeft)} ${describeBlockers(guestsLeft, input)}`.trimEnd(),
     unknowns.length > 0 && `Not known: ${shorten(abbreviateList(unknowns), MAX_REASON_LENGTH)}.`,
   ]);
   const finding =
@@ -56,7 +57,7 @@ export function drainedCondition(input: DrainInput): ConditionUpdate {
   const message =
     templates.length === 0 ? finding : `${finding} Templates do not count: ${abbreviateList(templates)}.`;
   if (missingNodes.length > 0) return { type: 'Drained', status: 'False', reason: 'NodeNotFound', message };
-  if (remaining.length > 0) return { type: 'Drained', status: 'False', reason: 'GuestsLeft', message };
+  if (guestsLeft.length > 0) return { type: 'Drained', status: 'False', reason: 'GuestsLeft', message };
   if (unknowns.length > 0) return { type: 'Drained', status: 'Unknown', reason: 'DataIncomplete', message };
   return { type: 'Drained', status: 'True', reason: 'Drained', message };
 }
@@ -71,13 +72,13 @@ export function withDrained(
   { spec, status, generation }: Policy,
 ): readonly ConditionUpdate[] {
   if (spec.placement.drainNodes.length === 0) return [...updates, ABSENT];
-  const balanced = updates.find(({ type }) => type === 'Balanced');
-  if (balanced === undefined || balanced.status === 'Absent') return updates;
-  const isCurrent = status.observedGeneration === generation && balanced.status !== 'Unknown';
+  const balance = updates.find(({ type }) => type === 'Balanced');
+  if (balance === undefined || balance.status === 'Absent') return updates;
+  const isCurrent = status.observedGeneration === generation && balance.status !== 'Unknown';
   const lastFinding = isCurrent ? status.evaluation?.notDrained : undefined;
-  if (lastFinding === undefined) return [...updates, { ...balanced, type: 'Drained', status: 'Unknown' }];
-  const message = `${balanced.message} The last evaluation found: ${lastFinding}`;
-  return [...updates, { ...balanced, type: 'Drained', status: 'False', message }];
+  if (lastFinding === undefined) return [...updates, { ...balance, type: 'Drained', status: 'Unknown' }];
+  const message = `${balance.message} The last evaluation found: ${lastFinding}`;
+  return [...updates, { ...balance, type: 'Drained', status: 'False', message }];
 }
 
 const ABSENT = { type: 'Drained', status: 'Absent' } as const;
@@ -96,7 +97,7 @@ export function remainingGuests(
   { skipped }: Pick<Plan, 'skipped'>,
 ): readonly RemainingGuest[] {
   const reasons = new Map(skipped.map(({ vmid, reason }) => [vmid, reason]));
-  const remaining = [
+  const guestsLeft = [
     ...incoming.map(({ vmid, node }) => ({ vmid, node, reason: 'a migration may bring it there' })),
     ...unreadable.map(({ vmid, node, detail }) => ({ vmid, node, reason: `could not be read: ${detail}` })),
     ...guests
@@ -104,11 +105,11 @@ export function remainingGuests(
       .map(({ vmid, node }) => ({ vmid, node, reason: reasons.get(vmid) })),
   ].filter(({ node }) => names.includes(node));
   // Deduplicate by VMID. A guest that has just arrived is in both `incoming` and `guests`, and `guests` wins.
-  return [...indexBy(remaining, ({ vmid }) => vmid).values()].sort(ascending(({ vmid }) => vmid));
+  return [...indexBy(guestsLeft, ({ vmid }) => vmid).values()].sort(ascending(({ vmid }) => vmid));
 }
 
-function describeRemaining(remaining: readonly RemainingGuest[]): string {
-  const counts = [...Map.groupBy(remaining, ({ node }) => node)].map(
+function describeRemaining(guestsLeft: readonly RemainingGuest[]): string {
+  const counts = [...Map.groupBy(guestsLeft, ({ node }) => node)].map(
     ([node, { length }]) => `${length} on ${node}`,
   );
   return `Guests left: ${abbreviateList(counts)}.`;
@@ -119,13 +120,13 @@ const MAX_LISTED_REASONS = 3;
 const MAX_REASON_LENGTH = 200;
 
 function describeBlockers(
-  remaining: readonly RemainingGuest[],
+  guestsLeft: readonly RemainingGuest[],
   { spec, cluster, plan, activity }: DrainInput,
 ): string {
   if (spec.strategy === 'Cslb')
     return 'The strategy Cslb does not drain nodes: set spec.strategy to Optimize.';
   const waitNote = activity.kind === 'Acting' ? undefined : describeWait(waitDuring(activity));
-  const why = describeReasons(remaining) ?? (plan.result.kind === 'Exhausted' && `${plan.result.reason}.`);
+  const why = describeReasons(guestsLeft) ?? (plan.result.kind === 'Exhausted' && `${plan.result.reason}.`);
   const isExcluded = (guest: Guest) =>
     isDrained(guest.node, spec.placement) && isBoundByLists(guest, spec, cluster);
   const advice =
@@ -138,8 +139,8 @@ function describeBlockers(
  * Lists the most frequent reasons why guests cannot leave their node, with the affected VMIDs. Returns
  * undefined if every guest can leave.
  */
-function describeReasons(remaining: readonly RemainingGuest[]): string | undefined {
-  const byReason = Map.groupBy(remaining, ({ reason }) => reason);
+function describeReasons(guestsLeft: readonly RemainingGuest[]): string | undefined {
+  const byReason = Map.groupBy(guestsLeft, ({ reason }) => reason);
   byReason.delete(undefined);
   if (byReason.size === 0) return undefined;
   const reasons = [...byReason]

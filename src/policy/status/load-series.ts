@@ -123,8 +123,8 @@ function removalCost(
   const position = (sample.timeMs - before.timeMs) / spanMs;
   const errors = RESOURCES.flatMap((resource) =>
     STATISTICS.map((name) => {
-      const interpolated = before[resource][name] * (1 - position) + after[resource][name] * position;
-      return Math.abs(sample[resource][name] - interpolated);
+      const estimate = before[resource][name] * (1 - position) + after[resource][name] * position;
+      return Math.abs(sample[resource][name] - estimate);
     }),
   );
   // Adding 1 keeps the samples evenly spaced if the load is flat and all errors are 0.

@@ -56,10 +56,10 @@ export function withUnknownNodeLoss(
   updates: readonly ConditionUpdate[],
   { spec }: Pick<Policy, 'spec'>,
 ): readonly ConditionUpdate[] {
-  const balanced = updates.find(({ type }) => type === 'Balanced');
+  const balance = updates.find(({ type }) => type === 'Balanced');
   if (spec.placement.failures === undefined) return [...updates, ABSENT];
-  if (balanced === undefined || balanced.status === 'Absent') return updates;
-  return [...updates, { ...balanced, type: TYPE, status: 'Unknown' }];
+  if (balance === undefined || balance.status === 'Absent') return updates;
+  return [...updates, { ...balance, type: TYPE, status: 'Unknown' }];
 }
 
 /** Converts the result of simulating one node's failure to `status.nodes[].failover`. */

@@ -176,9 +176,9 @@ function planEntry(migration: PlannedMigration): PlanEntry {
   };
 }
 
-/** Counts the blocked guests by reason. `skipped` must be sorted by VMID. */
-function blockedEntries(skipped: readonly SkippedGuest[]): BlockedEntry[] {
-  return [...Map.groupBy(skipped, ({ block }) => block)]
+/** Counts the blocked guests by reason. `skippedGuests` must be sorted by VMID. */
+function blockedEntries(skippedGuests: readonly SkippedGuest[]): BlockedEntry[] {
+  return [...Map.groupBy(skippedGuests, ({ block }) => block)]
     .sort(([left, some], [right, others]) => others.length - some.length || (left < right ? -1 : 1))
     .slice(0, POLICY_LIMITS['plan.blocked'])
     .map(([reason, guests]) => ({

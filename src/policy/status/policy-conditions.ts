@@ -85,10 +85,10 @@ export function evaluatedConditions(
 ): readonly ConditionUpdate[] {
   const conflict = ruleConflictIn(plan);
   const base = readyCondition(plan, activity, parts, ['ruleConflict', ...(parts.printedSeparately ?? [])]);
-  const ready = conflict === undefined ? base : readyInConflict(conflict, base);
-  const message = present([parts.failure, ...(parts.warnings ?? []), ready.message]).join(' ');
+  const readyUpdate = conflict === undefined ? base : readyInConflict(conflict, base);
+  const message = present([parts.failure, ...(parts.warnings ?? []), readyUpdate.message]).join(' ');
   return [
-    { ...ready, message: withAdvice(message, activity) },
+    { ...readyUpdate, message: withAdvice(message, activity) },
     { type: 'Reconciling', status: 'Absent' },
     conflict === undefined
       ? { type: 'Stalled', status: 'Absent' }
@@ -149,26 +149,26 @@ export function readyCondition(
   plan: Plan,
   activity: Activity,
   { wayOut, notes = [], possibleHarm, clusterWarnings = [], terms }: ReadyMessageParts,
-  omitted: readonly Finding[],
+  omissions: readonly Finding[],
 ): ReadyCondition {
   if (lacksData(plan.result))
     return { type: 'Ready', status: 'False', reason: 'DataIncomplete', message: describeLoad(plan) };
   // These waits are the cause of an exhausted plan, so its own cause would be a second one.
   const isExplained = activity.kind === 'CoolingDown' || activity.kind === 'DailyLimitReached';
-  const impasse = isExplained ? undefined : shownImpasse(plan, omitted);
-  const unmatched = !omitted.includes('unmatchedExclusions') && describeUnmatched(plan, terms);
+  const impasse = isExplained ? undefined : shownImpasse(plan, omissions);
+  const unmatchedNote = !omissions.includes('unmatchedExclusions') && describeUnmatched(plan, terms);
   // The wait for a maintenance already says why the policy has no result.
   const isResultExplained = activity.kind === 'NodeMaintenance' && isWithheld(plan.result);
   const shortage = describeShortage(plan);
   const summary = wayOut
-    ? [wayOut, shortage && `${shortage}.`, shownUnmet(plan, omitted)]
-    : [!isResultExplained && summarizeAfter(impasse, plan, omitted)];
+    ? [wayOut, shortage && `${shortage}.`, shownUnmet(plan, omissions)]
+    : [!isResultExplained && summarizeAfter(impasse, plan, omissions)];
   const warnings = present([possibleHarm, ...clusterWarnings, ...describeOtherWarnings(plan, terms)]);
   const text = [
     ...present(summary),
     ...notes,
-    ...(omitted.includes('warnings') ? [] : warnings),
-    ...(unmatched ? [`Warning: ${unmatched}`] : []),
+    ...(omissions.includes('warnings') ? [] : warnings),
+    ...(unmatchedNote ? [`Warning: ${unmatchedNote}`] : []),
   ].join(' ');
   if (activity.kind === 'Acting') {
     if (plan.result.kind === 'Undecided') return ready('Stabilizing', text);
@@ -249,16 +249,16 @@ export function migratingConditions(
     .filter(({ notConverging }) => notConverging)
     .map((entry) => ` ${entry.type}/${entry.vmid} is ${describeNotConverging(entry)}.`)
     .join('');
-  const overdue = inFlight
+  const overdueGuests = inFlight
     .filter(({ state }) => state === 'Overdue')
     .map((entry) => `${describeMovedGuest(entry)} (${entry.upid ?? 'task not found yet'})`);
   const message = `${countOf(inFlight.length, 'migration')} in flight${toCome}.${warnings}${waitNote}`;
   const overdueWait: Wait | undefined =
-    overdue.length === 0
+    overdueGuests.length === 0
       ? undefined
       : {
           reason: 'MigrationsOverdue',
-          cause: `Overdue: ${overdue.join(', ')}.${warnings}`,
+          cause: `Overdue: ${overdueGuests.join(', ')}.${warnings}`,
           advice:
             'Look at the task on its node. The operator does not abort it, and starts nothing new until it ends. If that node is gone for good, delete the policy and create it again.',
         };
@@ -291,20 +291,20 @@ export function nothingStartedConditions(
 /**
  * Returns the conditions that apply until the next evaluation.
  *
- * @param overdue If set, `Ready` is False.
+ * @param overdueWait If set, `Ready` is False.
  */
 function workingConditions(
   reason: Reason,
   message: string,
   conflict: string | undefined,
-  overdue?: Wait,
+  overdueWait?: Wait,
 ): readonly ConditionUpdate[] {
   const baseReady = ready(reason, message);
   const readyUpdate = conflict === undefined ? baseReady : readyInConflict(conflict, baseReady);
   return [
-    overdue === undefined
+    overdueWait === undefined
       ? readyUpdate
-      : { type: 'Ready', status: 'False', reason: overdue.reason, message: describeWait(overdue) },
+      : { type: 'Ready', status: 'False', reason: overdueWait.reason, message: describeWait(overdueWait) },
     ...(conflict === undefined ? [{ type: 'Stalled', status: 'Absent' } as const] : []),
     { type: 'Balanced', status: 'False', reason, message },
   ];
@@ -315,30 +315,30 @@ function ready(reason: Reason, message: string): ReadyCondition {
 }
 
 /** Summarizes a plan. If it is exhausted, the cause and the remedy come first. */
-export function summarize(plan: Plan, omitted: readonly Finding[] = []): string {
-  return summarizeAfter(shownImpasse(plan, omitted), plan, omitted);
+export function summarize(plan: Plan, omissions: readonly Finding[] = []): string {
+  return summarizeAfter(shownImpasse(plan, omissions), plan, omissions);
 }
 
-function shownImpasse(plan: Plan, omitted: readonly Finding[]): string | undefined {
+function shownImpasse(plan: Plan, omissions: readonly Finding[]): string | undefined {
   const { result, impasse } = plan;
-  if (result.kind !== 'Exhausted' || (result.isDrainImpossible && omitted.includes('ruleConflict')))
+  if (result.kind !== 'Exhausted' || (result.isDrainImpossible && omissions.includes('ruleConflict')))
     return undefined;
-  return impasse?.isStrategyFault && omitted.includes('strategyFault')
+  return impasse?.isStrategyFault && omissions.includes('strategyFault')
     ? `${result.reason}.`
     : describeImpasse(plan);
 }
 
-function shownUnmet(plan: Plan, omitted: readonly Finding[]): string | undefined {
-  return describeViolations(plan) && omitted.includes('violations') ? undefined : describeUnmet(plan);
+function shownUnmet(plan: Plan, omissions: readonly Finding[]): string | undefined {
+  return describeViolations(plan) && omissions.includes('violations') ? undefined : describeUnmet(plan);
 }
 
 /** Follows `cause` with the plan's figures. The load is first among them if it is imbalanced, and last if not. */
-function summarizeAfter(cause: string | undefined, plan: Plan, omitted: readonly Finding[]): string {
+function summarizeAfter(cause: string | undefined, plan: Plan, omissions: readonly Finding[]): string {
   const load = describeLoad(plan);
   if (isWithheld(plan.result)) return load;
   const notes = present([
-    shownUnmet(plan, omitted),
-    !plan.impasse && !(plan.advice?.fault && omitted.includes('strategyFault')) && plan.advice?.message,
+    shownUnmet(plan, omissions),
+    !plan.impasse && !(plan.advice?.fault && omissions.includes('strategyFault')) && plan.advice?.message,
   ]);
   const isLoadFine =
     plan.imbalance.value === undefined || plan.idleBelow !== undefined || meetsTolerance(plan);
@@ -385,9 +385,9 @@ function describeLoad(plan: Plan): string {
   const idle = isWithin || idleBelow === undefined ? '' : `, but ${describeIdleness(idleBelow)}`;
   const shortage = describeShortage(plan);
   const full = shortage === undefined ? '' : `, ${isWithin ? 'but' : 'and'} ${shortage}`;
-  const after = migrations.length === 0 ? undefined : announcedImbalance(plan);
+  const newValue = migrations.length === 0 ? undefined : announcedImbalance(plan);
   const figure = idle || full ? 'an imbalance of ' : '';
-  const prediction = after === undefined ? outlook : `${outlook}, to ${figure}${formatPercent(after)}`;
+  const prediction = newValue === undefined ? outlook : `${outlook}, to ${figure}${formatPercent(newValue)}`;
   const burst = plan.cpuSpread === undefined || fullNodes.length > 0 ? '' : CPU_SPREADS[plan.cpuSpread].note;
   return present([`${comparison}${idle}${burst}${full}${prediction}.`, describeForecast(plan)]).join(' ');
 }

@@ -39,21 +39,21 @@ export function createPolicyRecord(
         scratch.inFlight = migrations;
       },
     },
-    beforeWrite(before, object) {
+    beforeWrite(oldStatus, object) {
       const now = services.clock.now();
-      const { acceptedApproval: __, ...derivedStatus } = withSummary(withInFlightCount(before));
+      const { acceptedApproval: __, ...derivedStatus } = withSummary(withInFlightCount(oldStatus));
       const approval = acceptedApproval(policyOf(object), now);
       const status = withSuspension(
         { ...derivedStatus, ...(approval && { acceptedApproval: approval }) },
         object,
         now,
       );
-      if (status.suspension?.cause === before.suspension?.cause) return status;
+      if (status.suspension?.cause === oldStatus.suspension?.cause) return status;
       // A stop does not change the generation, so make an evaluation due when one starts or ends.
       const { nextEvaluationTime: _, ...dueStatus } = status;
       return dueStatus;
     },
-    onWritten: (before, stored) => announceDecisions(before, stored, services.events, context.logger),
+    onWritten: (oldStatus, object) => announceDecisions(oldStatus, object, services.events, context.logger),
   });
   return {
     ...record,
