@@ -12,10 +12,10 @@ import { type AdviceSources, runTrials } from './trials.ts';
 
 /** Returns the impasse of an exhausted plan, and advice about Optimize if Cslb has one of the faults of `StrategyFault`. */
 export async function adviseOnPlan(
-  live: LivePlan,
+  livePlan: LivePlan,
   sources: AdviceSources,
 ): Promise<Pick<Plan, 'advice' | 'impasse' | 'untriedExchange'>> {
-  const { plan, settings, coolingUntil, awaitedBackup } = live;
+  const { plan, settings, coolingUntil, awaitedBackup } = livePlan;
   const blame = (kind: StrategyFault, finding: string, introduction = ''): StrategyAdvice => ({
     message: `${finding}: ${termsOf(settings).chooseOptimize}.`,
     fault: { kind, message: `${introduction}${finding}.` },
@@ -23,7 +23,7 @@ export async function adviseOnPlan(
   if (plan.result.kind === 'Exhausted') {
     if (awaitedBackup) return { impasse: backupImpasse(awaitedBackup, settings) };
     if (coolingUntil !== undefined) return { impasse: coolingImpasse(coolingUntil) };
-    const { comparison, impasse, untriedExchange } = await runTrials(live, sources);
+    const { comparison, impasse, untriedExchange } = await runTrials(livePlan, sources);
     const isRemedy = impasse ? impasse.isStrategyFault : comparison?.verdict === 'Helps';
     if (!comparison || !isRemedy) return { impasse, ...(untriedExchange && { untriedExchange }) };
     const advice = blame('Stuck', comparison.message, NO_MIGRATION);
@@ -33,7 +33,7 @@ export async function adviseOnPlan(
   if (awaitedBackup) return {};
   const lopsidedNote = isCslbStuck(plan) ? undefined : describeLopsided(plan, settings);
   if (!isCslbStuck(plan) && lopsidedNote === undefined) return {};
-  const { comparison } = await runTrials(live, sources);
+  const { comparison } = await runTrials(livePlan, sources);
   if (comparison === undefined || (lopsidedNote !== undefined && comparison.verdict === 'Accepts')) return {};
   const finding = present([lopsidedNote, comparison.message]).join(' ');
   if (comparison.verdict !== 'Helps') return { advice: { message: `${finding}.` } };

@@ -30,7 +30,7 @@ export interface Assessment {
   readonly inventory: Inventory;
   /** The previous status, updated with other users' recent migrations. */
   readonly before: BalancePolicyStatus;
-  readonly live: LivePlan;
+  readonly livePlan: LivePlan;
   /** The recorded loads of the last `QUIET_MS`. A command has none. */
   readonly recentLoads: readonly LoadSample[];
   readonly cpuShortages: CpuShortages;
@@ -88,16 +88,16 @@ export async function assessPolicy(context: EvaluationContext, inventory: Invent
   const round = await planPolicy(planning, request, scratch);
   // The dry run of a command previews one run, which is one round.
   const previewsJob = spec.mode === 'DryRun' && context.runner.kind === 'Operator';
-  const live = previewsJob ? { ...round, plan: await forecastRounds(planning, request, round) } : round;
-  scratch.awaitedBackup = live.awaitedBackup;
-  scratch.backupHold = live.plan.impasse?.backupHold;
+  const livePlan = previewsJob ? { ...round, plan: await forecastRounds(planning, request, round) } : round;
+  scratch.awaitedBackup = livePlan.awaitedBackup;
+  scratch.backupHold = livePlan.plan.impasse?.backupHold;
   const recentLoads = proxmox.loadHistory().filter(({ time }) => time > proxmoxTime - QUIET_MS);
   return {
     recentLoads,
-    cpuShortages: await readCpuShortages(context, live, proxmoxTime),
+    cpuShortages: await readCpuShortages(context, livePlan, proxmoxTime),
     inventory,
     before,
-    live,
+    livePlan,
     failingTargets,
     unavailableTargets,
     seesAllGuests,

@@ -66,15 +66,15 @@ export function nextTargetTime(
  * @param sources Its `planFor` plans with all targets.
  */
 export async function adviseDespiteTargets(
-  live: LivePlan,
+  livePlan: LivePlan,
   targets: readonly UnavailableTarget[],
   sources: AdviceSources,
   planWithAllTargets: () => Promise<LivePlan>,
 ): Promise<Plan> {
-  const { missingMemory: _, ...plan } = live.plan;
+  const { missingMemory: _, ...plan } = livePlan.plan;
   if (plan.result.kind !== 'Exhausted') return plan;
-  if (live.coolingUntil !== undefined || live.awaitedBackup)
-    return { ...plan, ...(await adviseOnPlan(live, sources)) };
+  if (livePlan.coolingUntil !== undefined || livePlan.awaitedBackup)
+    return { ...plan, ...(await adviseOnPlan(livePlan, sources)) };
   const laterLive = await planWithAllTargets();
   if (laterLive.plan.result.kind !== 'Exhausted') {
     const obstacle = targets.find((each) => obstructs(each, laterLive.plan)) ?? targets[0];
@@ -100,11 +100,11 @@ function obstructs({ kind, node }: UnavailableTarget, { migrations }: Plan): boo
 /** Returns a quiet node if no quiet node accepts guests, so that no remedy works before one does. */
 function findOnlyTarget(
   targets: readonly UnavailableTarget[],
-  live: LivePlan,
+  livePlan: LivePlan,
 ): UnavailableTarget | undefined {
-  const busyNames = busyNodes(live);
-  const quietTargets = onlineNodes(live.cluster)
-    .filter(({ name }) => isOpen(name, live.settings) && !busyNames.includes(name))
+  const busyNames = busyNodes(livePlan);
+  const quietTargets = onlineNodes(livePlan.cluster)
+    .filter(({ name }) => isOpen(name, livePlan.settings) && !busyNames.includes(name))
     .map(({ name }) => targets.find(({ node }) => node === name));
   return quietTargets.includes(undefined) ? undefined : quietTargets[0];
 }

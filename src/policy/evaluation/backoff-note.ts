@@ -19,8 +19,8 @@ export function describeBackoff(
   activity: Activity,
   now: number,
 ): { readonly failure?: string; readonly wayOut?: string; readonly coveredNodes?: readonly string[] } {
-  const { before, failingTargets, live } = assessment;
-  if (activity.kind === 'Suspended' || lacksData(live.plan.result)) return {};
+  const { before, failingTargets, livePlan } = assessment;
+  if (activity.kind === 'Suspended' || lacksData(livePlan.plan.result)) return {};
   const isPaused = activity.kind === 'MigrationsFailing';
   // A backoff that ends before the next window holds up nothing.
   const delayMs = activity.kind === 'OutsideWindow' ? activity.opens - now : 0;
@@ -45,7 +45,7 @@ export function describeBackoff(
   const hasDeadline = isPaused || activity.kind === 'CoolingDown';
   const nodes = hasDeadline
     ? []
-    : live.cluster.nodes.filter(({ name }) => ownHold.backoffNodes.includes(name));
+    : livePlan.cluster.nodes.filter(({ name }) => ownHold.backoffNodes.includes(name));
   const wayOut = [...describeFailingTargets({ nodes }), ...advice].join(' ');
   return { ...failure, wayOut, coveredNodes: ownHold.backoffNodes };
 }
@@ -53,7 +53,7 @@ export function describeBackoff(
 /** Returns whether the plan is empty for want of guests or targets that have failed, and their migrations. */
 function heldByBackoffs(
   { cooldowns = [], failingTargets = [], history = [] }: MigrationRecord,
-  { live: { plan, coolingUntil }, inventory }: Assessment,
+  { livePlan: { plan, coolingUntil }, inventory }: Assessment,
   now: number,
   delayMs: number,
 ) {

@@ -6,7 +6,7 @@ import type { Findings } from './verdict.ts';
 
 /** Notes whether the next plan goes on balancing within the tolerance, and for which resources. */
 export function continueBalancing(policy: Policy, findings: Findings, now: number): PolicyUpdate {
-  const { plan, coolingUntil } = findings.live;
+  const { plan, coolingUntil } = findings.livePlan;
   const acts = startsRun(findings) && policy.spec.mode === 'Automatic' && !findings.proposal.isKept;
   const isInCooldown = coolingUntil !== undefined;
   return ({ balancingSince = formatTime(now), balancingResources: earlierResources, ...status }) => {

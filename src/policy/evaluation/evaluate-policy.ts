@@ -48,7 +48,7 @@ export async function evaluatePolicy(context: EvaluationContext): Promise<Invent
   scratch.knownApproval = proposal.approved ? proposal.id : undefined;
   publishFindings(context, findings, now);
   announceMovedBack(context, policy.status.movedBack, before.movedBack);
-  await runner.onProposed?.({ ...assessment.live, plan: proposal.shownPlan }, inventory);
+  await runner.onProposed?.({ ...assessment.livePlan, plan: proposal.shownPlan }, inventory);
   if (startsRun(findings)) startProposedRun(context, policy, findings);
   else runner.releaseCluster();
   return inventory;
@@ -56,19 +56,19 @@ export async function evaluatePolicy(context: EvaluationContext): Promise<Invent
 
 /** Stores the fields of every concern in one write. */
 async function storeEvaluation(context: EvaluationContext, findings: Findings): Promise<void> {
-  const { before, live, proposal } = findings;
+  const { before, livePlan, proposal } = findings;
   const { policy } = context.record;
   const now = context.clock.now();
   const startedPlan = startsRun(findings) ? proposal : undefined;
   const updates = [
     reportFindings(context, findings, now),
     showProposal(proposal),
-    recordLoads(context, live, now),
+    recordLoads(context, livePlan, now),
     markHandled(policy),
     useUpPlan(startedPlan),
     scheduleEvaluation(context, findings, now),
     continueBalancing(policy, findings, now),
-    followHalfwayGuests(live, startedPlan?.migrations ?? [], proposal.basis),
+    followHalfwayGuests(livePlan, startedPlan?.migrations ?? [], proposal.basis),
     expireRecords(context, findings, now),
   ];
   await context.record.store(() => updates.reduce((status, update) => update(status), before));
@@ -85,17 +85,21 @@ function announceMovedBack(
   for (const message of describeMovedBack(newGuests)) announce.movedBack(message);
 }
 
-function startProposedRun(context: EvaluationContext, { spec }: Policy, { proposal, live }: Findings): void {
+function startProposedRun(
+  context: EvaluationContext,
+  { spec }: Policy,
+  { proposal, livePlan }: Findings,
+): void {
   const { id: planId, migrations, statusFields, basis } = proposal;
   context.scratch.knownRun = planId;
   startRun(context, {
     planId,
     planned: migrations,
-    settings: preflightSettings(live, basis),
+    settings: preflightSettings(livePlan, basis),
     awaitsObstacles: proposal.approved || proposal.isKept,
     specDigest: specDigest(spec),
     countsTowardsDailyLimit: statusFields.plan?.countsTowardsDailyLimit,
-    halfwayLimits: halfwayLimits(live, migrations, basis),
-    exchangeDeadlines: exchangeDeadlines(spec, live, proposal, context.clock.now()),
+    halfwayLimits: halfwayLimits(livePlan, migrations, basis),
+    exchangeDeadlines: exchangeDeadlines(spec, livePlan, proposal, context.clock.now()),
   });
 }

@@ -40,7 +40,7 @@ export interface PolicyRunner {
   /** Returns warnings about the stored object, for the `Ready` condition. */
   warnings(): readonly string[];
   /** Returns notes about guests that are Kubernetes nodes, for the `Ready` condition. */
-  notes(live: LivePlan): readonly string[];
+  notes(livePlan: LivePlan): readonly string[];
   /** Returns the command that approves the plan, if it takes another command. */
   approveCommand?(planId: string): string;
   /** The command that retries the nodes to which migrations have failed, if it takes another command. */
@@ -48,9 +48,9 @@ export interface PolicyRunner {
   /** Returns a sentence that says how to resume the suspended policy. */
   howToResume(): string;
   /** Is given the proposed plan after each evaluation, before any of its migrations starts. */
-  onProposed?(live: LivePlan, inventory: Inventory): Promise<void>;
+  onProposed?(livePlan: LivePlan, inventory: Inventory): Promise<void>;
   /** Publishes why each guest moves or stays. */
-  reportGuests(live: LivePlan, plan: GuestDecisions): void;
+  reportGuests(livePlan: LivePlan, plan: GuestDecisions): void;
 }
 
 /** The in-memory state of a policy between evaluations. It may be lost at any moment. */

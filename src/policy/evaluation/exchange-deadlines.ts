@@ -27,12 +27,15 @@ const OVERHEAD_MS = 60_000;
  */
 export function exchangeDeadlines(
   spec: BalancePolicySpec,
-  live: LivePlan,
+  livePlan: LivePlan,
   { migrations, basis }: Pick<Proposal, 'migrations' | 'basis'>,
   now: number,
 ): ReadonlyMap<PlannedMigration, number> {
-  const { cluster, settings } = live;
-  const exchanges = [...findExchanges(migrations, live, basis), ...findOverfills(migrations, live, basis)];
+  const { cluster, settings } = livePlan;
+  const exchanges = [
+    ...findExchanges(migrations, livePlan, basis),
+    ...findOverfills(migrations, livePlan, basis),
+  ];
   const gap = exchanges.length === 0 ? undefined : nextGap(spec.windows, now);
   if (gap === undefined) return new Map();
   const index = indexCluster(cluster, settings);
@@ -47,8 +50,8 @@ export function exchangeDeadlines(
 }
 
 /** Like `findExchanges`, for each migration that takes its target above `relieveAbove.memory` for a while. */
-function findOverfills(migrations: readonly PlannedMigration[], live: LivePlan, basis: PlanBasis) {
-  return [...halfwayLimits(live, migrations, basis).keys()].map((first) => {
+function findOverfills(migrations: readonly PlannedMigration[], livePlan: LivePlan, basis: PlanBasis) {
+  return [...halfwayLimits(livePlan, migrations, basis).keys()].map((first) => {
     const lastPosition = migrations.findLastIndex(({ source }) => source === first.target);
     return { first, migrations: migrations.slice(migrations.indexOf(first), lastPosition) };
   });

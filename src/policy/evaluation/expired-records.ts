@@ -8,7 +8,7 @@ import type { Findings } from './verdict.ts';
 /** Drops what has expired from the record of migrations, and gives a new record its counts. */
 export function expireRecords(context: EvaluationContext, findings: Findings, now: number): PolicyUpdate {
   const { record, limits } = context;
-  const { guests } = findings.live.cluster;
+  const { guests } = findings.livePlan.cluster;
   return (status) => ({
     ...status,
     inFlight: status.migrations?.length ?? 0,

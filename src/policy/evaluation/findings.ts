@@ -61,13 +61,13 @@ export function evaluationOf(plan: Plan, lastEvaluation: Evaluation | undefined,
 
 /** Reports the findings in the conditions, `status.evaluation` and `status.activity`. */
 export function reportFindings(context: EvaluationContext, findings: Findings, now: number): PolicyUpdate {
-  const { proposal, live, activity, seesAllGuests } = findings;
-  const { cluster, settings } = live;
+  const { proposal, livePlan, activity, seesAllGuests } = findings;
+  const { cluster, settings } = livePlan;
   const { spec, generation } = context.record.policy;
   const isActing = startsRun(findings);
   const drained = drainedCondition({ spec, cluster, seesAllGuests, plan: proposal.shownPlan, activity });
   const verdict = verdictOf(context, findings, now);
-  const unmatchedExclusions = describeUnmatched(live.plan, settings.terms);
+  const unmatchedExclusions = describeUnmatched(livePlan.plan, settings.terms);
   return (status) => {
     const parts = messageParts(context, findings, verdict, status);
     // A drain ends by deletion, which must not silence the harm that it leaves.
@@ -75,7 +75,7 @@ export function reportFindings(context: EvaluationContext, findings: Findings, n
     const updates = [
       ...evaluatedConditions(verdict.plan, verdict.activity, dataProblem(cluster), parts),
       drained,
-      nodeLossCondition(spec, live.plan.nodeLoss, findings.maintainedNode),
+      nodeLossCondition(spec, livePlan.plan.nodeLoss, findings.maintainedNode),
       displacedCondition(
         displaced,
         cluster,
@@ -107,16 +107,16 @@ function messageParts(
   { relief, backoff = {}, warnings, notes }: LoadVerdict,
   status: BalancePolicyStatus,
 ) {
-  const { live, activity, before, failingTargets, inventory, proposal } = findings;
+  const { livePlan, activity, before, failingTargets, inventory, proposal } = findings;
   const exchanges = describeExchanges({
-    live: { ...live, plan: proposal.shownPlan },
+    livePlan: { ...livePlan, plan: proposal.shownPlan },
     status: { ...status, failingTargets },
     others: others(),
     proxmoxTime: inventory.proxmoxTime,
   });
   const { possiblyHarmedGuests = [] } = guestWatch.lists();
   const { failure, wayOut, coveredNodes = [proposal.shownPlan.impasse?.awaitedTarget] } = backoff;
-  const nodes = live.cluster.nodes.filter(({ name }) => !coveredNodes.includes(name));
+  const nodes = livePlan.cluster.nodes.filter(({ name }) => !coveredNodes.includes(name));
   return {
     relief,
     failure,
@@ -130,9 +130,9 @@ function messageParts(
     clusterWarnings: [
       ...describeFailingTargets({ nodes }),
       ...describeMovedBack(abandonedGuests(before.movedBack ?? [])),
-      ...runner.notes({ ...live, plan: proposal.shownPlan }),
+      ...runner.notes({ ...livePlan, plan: proposal.shownPlan }),
     ],
-    terms: live.settings.terms,
+    terms: livePlan.settings.terms,
     printedSeparately: runner.kind === 'Operator' ? [] : (['unmatchedExclusions'] as const),
   };
 }
@@ -143,8 +143,8 @@ function storedActivity({ kind }: Activity): string {
 
 /** Publishes why each guest moves or stays, and reports what is new. Call it once the findings are stored. */
 export function publishFindings(context: EvaluationContext, findings: Findings, now: number): void {
-  const { live, proposal, before } = findings;
-  context.runner.reportGuests(live, wholeJob({ ...proposal.shownPlan, migrations: proposal.migrations }));
+  const { livePlan, proposal, before } = findings;
+  context.runner.reportGuests(livePlan, wholeJob({ ...proposal.shownPlan, migrations: proposal.migrations }));
   announceUnmatchedExclusions(context, findings);
   announceDiscardedApproval(context, findings);
   announceDiscardedRelief(context, before.plan, proposal);
@@ -185,15 +185,15 @@ function announceNewPlan(
 /** Reports that the cluster has become balanced, or the strategy exhausted. That warning waits while its cause may pass. */
 function announceNewResult(context: EvaluationContext, findings: Findings): void {
   const { record, announce, scratch } = context;
-  const { live, proposal, before } = findings;
+  const { livePlan, proposal, before } = findings;
   const result = record.status.evaluation?.result;
   const isNew = result !== before.evaluation?.result;
-  const isBalanced = result === 'Balanced' && dataProblem(live.cluster) === undefined;
+  const isBalanced = result === 'Balanced' && dataProblem(livePlan.cluster) === undefined;
   if (isNew && isBalanced) announce.balanced(summarize(proposal.shownPlan));
   const wasPostponed = scratch.isExhaustionUnannounced === true;
   const owesWarning = result === 'Exhausted' && (isNew || wasPostponed);
-  const mayBeBurst = live.cluster.hasRestartedCpuAverage === true;
-  const isPostponed = owesWarning && (mayBeHeldByBackup(live) || mayBeBurst);
+  const mayBeBurst = livePlan.cluster.hasRestartedCpuAverage === true;
+  const isPostponed = owesWarning && (mayBeHeldByBackup(livePlan) || mayBeBurst);
   scratch.isExhaustionUnannounced = isPostponed;
   if (owesWarning && !isPostponed) announce.exhausted(summarize(proposal.shownPlan));
 }
@@ -205,7 +205,7 @@ function announceNewRuleConflict({ record, announce }: EvaluationContext, { befo
 }
 
 /** Whether a backup may be why a plan is empty. A backup on a target holds back no guest that the plan needs. */
-function mayBeHeldByBackup({ cluster, plan }: Findings['live']): boolean {
+function mayBeHeldByBackup({ cluster, plan }: Findings['livePlan']): boolean {
   const targets = new Set(plan.nodes.filter(({ role }) => role === 'Target').map(({ name }) => name));
   return cluster.guests.some((guest) => isHeldByBackup(guest) && !targets.has(guest.node));
 }
@@ -230,16 +230,16 @@ function announceDiscardedRelief(
 /** Announces a changed finding. An outage that hides guests' names changes nothing about exclusions that were checked before. */
 function announceUnmatchedExclusions(
   { record, scratch, announce }: EvaluationContext,
-  { live, before }: Pick<Findings, 'live' | 'before'>,
+  { livePlan, before }: Pick<Findings, 'livePlan' | 'before'>,
 ): void {
   const { exclusions } = record.policy.spec;
   const lastAnnouncement = scratch.announced ?? (before.evaluation && { ...before.evaluation, exclusions });
   const keepsFinding =
-    live.plan.problems.some(({ isUncertain }) => isUncertain) &&
+    livePlan.plan.problems.some(({ isUncertain }) => isUncertain) &&
     isDeepStrictEqual(lastAnnouncement?.exclusions, exclusions);
   const finding = keepsFinding
     ? lastAnnouncement?.unmatchedExclusions
-    : describeUnmatched(live.plan, live.settings.terms);
+    : describeUnmatched(livePlan.plan, livePlan.settings.terms);
   if (finding && finding !== lastAnnouncement?.unmatchedExclusions) announce.unmatchedExclusions(finding);
   scratch.announced = { exclusions, unmatchedExclusions: finding };
 }

@@ -64,14 +64,17 @@ export function halfwayLimits(
 
 /** Sets `status.halfwayGuests` to the entries that still hold, and those of the run that starts now. */
 export function followHalfwayGuests(
-  live: LivePlan,
+  livePlan: LivePlan,
   migrations: readonly PlannedMigration[],
   basis: PlanBasis,
 ): PolicyUpdate {
-  const arrivals = [...halfwayLimits(live, migrations, basis).keys()].flatMap((migration) =>
+  const arrivals = [...halfwayLimits(livePlan, migrations, basis).keys()].flatMap((migration) =>
     movedGuests(migration).map(({ vmid }) => ({ vmid, node: migration.target })),
   );
-  const guests = [...(live.settings.halfwayGuests ?? []), ...arrivals].slice(0, POLICY_LIMITS.halfwayGuests);
+  const guests = [...(livePlan.settings.halfwayGuests ?? []), ...arrivals].slice(
+    0,
+    POLICY_LIMITS.halfwayGuests,
+  );
   return ({ halfwayGuests: _, ...status }) =>
     guests.length > 0 ? { ...status, halfwayGuests: guests } : status;
 }

@@ -31,18 +31,20 @@ export const LASTING_SHORTAGE_MS = 58 * 60_000;
 /** Reads the last hour of each node that is short of CPU, if a plan that waits takes guests from it. */
 export async function readCpuShortages(
   { record, proxmox, signal, clock }: EvaluationContext,
-  live: LivePlan,
+  livePlan: LivePlan,
   proxmoxTime: number,
 ): Promise<CpuShortages> {
   const { spec, status } = record.policy;
   if (spec.mode === 'DryRun' || !planWaits(spec, clock.now())) return new Map();
-  const sources = [...live.plan.migrations, ...(status.plan?.migrations ?? [])].map(({ source }) => source);
-  const reads = shortNodes(live)
+  const sources = [...livePlan.plan.migrations, ...(status.plan?.migrations ?? [])].map(
+    ({ source }) => source,
+  );
+  const reads = shortNodes(livePlan)
     .filter(({ node, resource }) => resource === 'cpu' && sources.includes(node))
     .map(async ({ node }) => {
       const minutes = await proxmox.readCpuMinutes(node, signal);
       const shortage = minutes && {
-        lastedMs: shortageMs(minutes, live.settings, proxmoxTime),
+        lastedMs: shortageMs(minutes, livePlan.settings, proxmoxTime),
         saturatedMs: saturationMs(minutes, QUEUEING_SHARE, proxmoxTime),
       };
       return [node, shortage] as const;

@@ -66,7 +66,7 @@ export interface PlanDelay extends Pick<Objection, 'reason' | 'advice'> {
 }
 
 /** A new plan, with the history by which a waiting plan is judged. */
-type Evidence = Pick<Assessment, 'live' | 'recentLoads' | 'cpuShortages'>;
+type Evidence = Pick<Assessment, 'livePlan' | 'recentLoads' | 'cpuShortages'>;
 
 /**
  * Proposes the stored plan if it waits, and its review lets it go on waiting. Otherwise proposes the new plan.
@@ -77,11 +77,11 @@ export function propose(policy: Policy, evidence: Evidence, now: number, isAnswe
   const waitingPlan = pendingPlan(policy, now);
   if (!waitingPlan)
     return { ...newProposal(policy, evidence, now), whyReplaced: whyWindowWasMissed(policy, now) };
-  const { live, recentLoads, cpuShortages } = evidence;
+  const { livePlan, recentLoads, cpuShortages } = evidence;
   const objection = reviewPlan({
-    stored: waitingPlan.plan,
-    basis: presentBasis(waitingPlan.plan, live, cpuShortages),
-    live,
+    storedPlan: waitingPlan.plan,
+    basis: presentBasis(waitingPlan.plan, livePlan, cpuShortages),
+    livePlan,
     recentLoads,
     cpuShortages,
     isCommitted: isCommitted(policy, waitingPlan.plan),
@@ -118,18 +118,21 @@ export function showProposal({ statusFields }: Proposal): PolicyUpdate {
   return ({ plan: _, imbalance: __, ...status }) => ({ ...status, ...statusFields });
 }
 
-function newProposal(policy: Policy, { live, cpuShortages }: Evidence, now: number): Proposal {
+function newProposal(policy: Policy, { livePlan, cpuShortages }: Evidence, now: number): Proposal {
   const { uid, spec, generation } = policy;
-  const { plan } = live;
+  const { plan } = livePlan;
   // Shortages are read for an automatic policy only while its window is closed.
-  const isKept = spec.mode === 'Automatic' && deservesKeeping(policy, basisOf(live), cpuShortages, now);
+  const isKept = spec.mode === 'Automatic' && deservesKeeping(policy, basisOf(livePlan), cpuShortages, now);
   const keptUntil = isKept ? endOfNextWindow(spec.windows, now) : undefined;
   const isReadBack = spec.mode === 'Approve' || keptUntil !== undefined;
-  const latestPlan = isReadBack ? storablePart(live) : plan;
+  const latestPlan = isReadBack ? storablePart(livePlan) : plan;
   const time = formatTime(now);
   const id = planId(uid, generation, time, latestPlan.migrations);
   const fields = planStatusFields(latestPlan, id, time, { isWaiting: planWaits(spec, now) });
-  const basis = withUnavailableNames(withBusyGuests(basisOf({ ...live, plan: latestPlan }), live), live);
+  const basis = withUnavailableNames(
+    withBusyGuests(basisOf({ ...livePlan, plan: latestPlan }), livePlan),
+    livePlan,
+  );
   const waitingPlan = isReadBack &&
     fields.plan && {
       ...withSpecDigest(withBasis(fields.plan, basis), policy),
@@ -149,14 +152,14 @@ function newProposal(policy: Policy, { live, cpuShortages }: Evidence, now: numb
 }
 
 /** Leaves the migrations that do not fit in `status.plan` to the next plan. */
-function storablePart(live: LivePlan): Plan {
-  const { plan } = live;
+function storablePart(livePlan: LivePlan): Plan {
+  const { plan } = livePlan;
   const migrations = withinCompanionLimit(
     plan.migrations.slice(0, MAX_STORED_MIGRATIONS),
     MAX_PLANNED_COMPANIONS,
   );
   if (migrations.length === plan.migrations.length) return plan;
-  return withPresentPredictions({ ...plan, migrations, leavesWork: true }, live);
+  return withPresentPredictions({ ...plan, migrations, leavesWork: true }, livePlan);
 }
 
 function pendingProposal(
@@ -166,8 +169,8 @@ function pendingProposal(
   now: number,
 ): Proposal {
   const { latestPlan, statusFields } = newProposal(policy, evidence, now);
-  const basis = presentBasis(plan, evidence.live, evidence.cpuShortages);
-  const prediction = withPredictionsFor(plan, { ...evidence.live, plan: latestPlan });
+  const basis = presentBasis(plan, evidence.livePlan, evidence.cpuShortages);
+  const prediction = withPredictionsFor(plan, { ...evidence.livePlan, plan: latestPlan });
   // A relief is stored with its present basis, so that it outlasts the next dip.
   const storedPlan = withSpecDigest(basis.relieves.length > 0 ? withBasis(plan, basis) : plan, policy);
   const shownPlan = withStoredMigrations(prediction, plan, basis);

@@ -27,36 +27,40 @@ export async function refreshLoads(context: EvaluationContext): Promise<readonly
   runner.releaseCluster();
   const { policy } = record;
   const others = context.others();
-  const live = await measurePolicy(planning, { ...policy, inventory, others, isRequested: false }, scratch);
+  const livePlan = await measurePolicy(
+    planning,
+    { ...policy, inventory, others, isRequested: false },
+    scratch,
+  );
   const now = clock.now();
   const { evaluation: request } = policy.requests;
   await record.store((status) =>
     withoutPlan({
-      ...recordLoads(context, live, now)(status),
-      ...propose(policy, { live, recentLoads: [], cpuShortages: new Map() }, now).statusFields,
+      ...recordLoads(context, livePlan, now)(status),
+      ...propose(policy, { livePlan, recentLoads: [], cpuShortages: new Map() }, now).statusFields,
       ...(request !== undefined && { lastHandledReconcileAt: request }),
     }),
   );
-  runner.reportGuests(live, live.plan);
-  return live.plan.fullNodes
+  runner.reportGuests(livePlan, livePlan.plan);
+  return livePlan.plan.fullNodes
     .filter(({ resource, isContended }) => resource === 'memory' && !isContended)
     .map(({ name }) => name);
 }
 
 /** Records when the cluster was read, the loads that the plan started from, and how many guests can move. */
-export function recordLoads(context: EvaluationContext, live: LivePlan, now: number): PolicyUpdate {
+export function recordLoads(context: EvaluationContext, livePlan: LivePlan, now: number): PolicyUpdate {
   const lastEvaluationTime = formatTime(now);
   // Only the operator's views read the other fields, so omit them from the state file of `cslb balance`.
   if (context.runner.kind === 'Command') return (status) => ({ ...status, lastEvaluationTime });
   const { spec, status: storedStatus } = context.record.policy;
   const loadSeries = appendLoadSample(storedStatus.loadSeries ?? [], {
     timeMs: now,
-    nodes: live.plan.nodes,
+    nodes: livePlan.plan.nodes,
     drainNodes: spec.placement.drainNodes,
     intervalMs: specDuration(spec.interval, 'spec.interval'),
     migrated: storedStatus.totals?.succeeded ?? 0,
   });
-  const movability = assessMovability(live.cluster, live.settings);
+  const movability = assessMovability(livePlan.cluster, livePlan.settings);
   return (status) => ({ ...status, lastEvaluationTime, loadSeries, movability });
 }
 

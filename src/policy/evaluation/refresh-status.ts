@@ -15,7 +15,7 @@ import { recordLoads } from './refresh-loads.ts';
 export async function refreshStatus(context: EvaluationContext, nextEvaluationTime: number): Promise<void> {
   const { record, clock, runner } = context;
   const assessment = await assessPolicy(context, await readQuorateInventory(context));
-  const { live, before } = assessment;
+  const { livePlan, before } = assessment;
   const now = clock.now();
   const proposal =
     committedProposal(record.policy, assessment, now) ?? propose(record.policy, assessment, now);
@@ -34,7 +34,7 @@ export async function refreshStatus(context: EvaluationContext, nextEvaluationTi
   const updates = [
     reportFindings(context, findings, now),
     showProposal(proposal),
-    recordLoads(context, live, now),
+    recordLoads(context, livePlan, now),
   ];
   await record.store(() => updates.reduce((status, update) => update(status), baseStatus));
   publishFindings(context, findings, now);

@@ -35,12 +35,12 @@ const PRECEDENCE: Readonly<Record<StepObstacle['kind'], number>> = {
  * Takes a plan through the preflight check step by step, and then checks the limits at its end. Returns the obstacle
  * that decides, or undefined if the plan can run now.
  */
-export function replayPlan(plan: WaitingPlan, live: LivePlan): StepObstacle | undefined {
+export function replayPlan(plan: WaitingPlan, livePlan: LivePlan): StepObstacle | undefined {
   const { migrations, basis, maySkip } = plan;
-  const settings = preflightSettings(live, basis);
-  const run = { settings, halfwayLimits: halfwayLimits(live, migrations, basis) };
-  const lacksMemory = nodesOutOfMemory(live.plan).some((node) => relievesNode(basis, node));
-  const startIndex = indexCluster(live.clusterWithCooldowns, settings);
+  const settings = preflightSettings(livePlan, basis);
+  const run = { settings, halfwayLimits: halfwayLimits(livePlan, migrations, basis) };
+  const lacksMemory = nodesOutOfMemory(livePlan.plan).some((node) => relievesNode(basis, node));
+  const startIndex = indexCluster(livePlan.clusterWithCooldowns, settings);
   const startedMoves: PlannedMigration[] = [];
   const steps = migrations.map((migration) => {
     const found = findStepObstacle(
@@ -57,12 +57,12 @@ export function replayPlan(plan: WaitingPlan, live: LivePlan): StepObstacle | un
   const viableMoves = steps
     .filter(({ found }) => found?.kind !== 'Lasting')
     .map(({ migration }) => migration);
-  const index = indexCluster(accountMemory(live.cluster, settings), settings);
-  const latestBasis = basisOf(live);
+  const index = indexCluster(accountMemory(livePlan.cluster, settings), settings);
+  const latestBasis = basisOf(livePlan);
   const hasAlternative =
     coversBasis(latestBasis, basis) &&
-    (live.plan.migrations.length < migrations.length ||
-      obstaclesAtEnd(live.plan.migrations, latestBasis, index, false).length === 0);
+    (livePlan.plan.migrations.length < migrations.length ||
+      obstaclesAtEnd(livePlan.plan.migrations, latestBasis, index, false).length === 0);
   const obstacles = [
     ...(keptSteps.length > 0 ? keptSteps : steps).flatMap(({ found }) => found ?? []),
     ...obstaclesAtEnd(viableMoves, basis, index, !hasAlternative),

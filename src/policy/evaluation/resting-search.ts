@@ -53,16 +53,16 @@ export async function planUnlessResting(
 ): Promise<LivePlan> {
   const rest = cache.restingSearches?.[request.purpose];
   if (rest && isResting(rest, request)) {
-    const live = await planWith({ skipsSearch: true });
-    if (isClusterUnchanged(rest, live)) {
-      const plan = hasFoundMoves(rest.plan) ? withLoadsOf(live, rest.plan) : live.plan;
-      return { ...live, plan, coolingUntil: rest.coolingUntil };
+    const livePlan = await planWith({ skipsSearch: true });
+    if (isClusterUnchanged(rest, livePlan)) {
+      const plan = hasFoundMoves(rest.plan) ? withLoadsOf(livePlan, rest.plan) : livePlan.plan;
+      return { ...livePlan, plan, coolingUntil: rest.coolingUntil };
     }
   }
-  const live = await planWith({});
-  const newRest = mayRest(live) ? restAfter(live, request) : undefined;
+  const livePlan = await planWith({});
+  const newRest = mayRest(livePlan) ? restAfter(livePlan, request) : undefined;
   cache.restingSearches = { ...cache.restingSearches, [request.purpose]: newRest };
-  return live;
+  return livePlan;
 }
 
 /** The relief after an unfinished exchange never rests, and neither does a search without the guests that await a backup. */
@@ -90,8 +90,8 @@ function hasFoundMoves({ result, migrations, postponed }: Plan): boolean {
   return result.kind === 'Imbalanced' || migrations.length > 0 || postponed !== undefined;
 }
 
-function restAfter(live: LivePlan, subject: SearchSubject): RestingSearch {
-  const { plan, coolingUntil } = live;
+function restAfter(livePlan: LivePlan, subject: SearchSubject): RestingSearch {
+  const { plan, coolingUntil } = livePlan;
   const search = searchOf(plan);
   const isShort =
     hasFoundMoves(plan) ||
@@ -101,18 +101,18 @@ function restAfter(live: LivePlan, subject: SearchSubject): RestingSearch {
     plan,
     coolingUntil,
     subject: digestOfSubject(subject),
-    obstacles: obstaclesDigest(live),
+    obstacles: obstaclesDigest(livePlan),
     restsUntil: subject.monotonicTime + (isShort ? SHORT_REST_MS : REST_MS),
   };
 }
 
-function isClusterUnchanged({ plan: earlierPlan, obstacles }: RestingSearch, live: LivePlan): boolean {
-  const { plan } = live;
+function isClusterUnchanged({ plan: earlierPlan, obstacles }: RestingSearch, livePlan: LivePlan): boolean {
+  const { plan } = livePlan;
   const hasDrifted = plan.nodes.some(
     ({ memoryUsedShare = 0 }, at) =>
       Math.abs(memoryUsedShare - (earlierPlan.nodes[at]?.memoryUsedShare ?? 0)) > MEMORY_DRIFT,
   );
-  if (hasDrifted || obstacles !== obstaclesDigest(live)) return false;
+  if (hasDrifted || obstacles !== obstaclesDigest(livePlan)) return false;
   // Cslb may have a move of its own again, or no longer need relief.
   if (earlierPlan.relief && !plan.relief) return false;
   const widenings = searchOf(plan).imbalance.resources.map(
@@ -149,8 +149,8 @@ function needsDigest(plan: Plan): string {
 }
 
 /** Returns the earlier plan with what has been measured since, and with the predictions that follow from that. */
-function withLoadsOf(live: LivePlan, earlierPlan: Plan): Plan {
-  const { imbalance, nodes, nodeLoss } = live.plan;
+function withLoadsOf(livePlan: LivePlan, earlierPlan: Plan): Plan {
+  const { imbalance, nodes, nodeLoss } = livePlan.plan;
   const updatedPlan = {
     ...earlierPlan,
     imbalance,
@@ -160,5 +160,5 @@ function withLoadsOf(live: LivePlan, earlierPlan: Plan): Plan {
     }),
     ...(nodeLoss && { nodeLoss }),
   };
-  return withPresentPredictions(updatedPlan, live);
+  return withPresentPredictions(updatedPlan, livePlan);
 }

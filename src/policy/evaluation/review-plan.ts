@@ -34,9 +34,9 @@ import { isSamePlan, unavailableTargetNames } from './waiting-plan.ts';
 /** Decides whether a stored plan goes on waiting (docs/development/decisions/status.md#waiting-plans). */
 
 export interface Review {
-  readonly stored: PlanStatus;
+  readonly storedPlan: PlanStatus;
   readonly basis: PlanBasis;
-  readonly live: LivePlan;
+  readonly livePlan: LivePlan;
   /** The loads of the last `QUIET_MS`, as far as they have been recorded. */
   readonly recentLoads: readonly LoadSample[];
   readonly cpuShortages: CpuShortages;
@@ -71,7 +71,7 @@ const IDLE_RELIEF_FACTOR = 4;
 
 /** Returns why a stored plan must not start now, or undefined if it may. Without data, nothing speaks against it. */
 export function reviewPlan(review: Review): Objection | undefined {
-  if (review.live.plan.result.kind === 'Undecided') return undefined;
+  if (review.livePlan.plan.result.kind === 'Undecided') return undefined;
   return (
     whyItHoldsUpRelief(review) ??
     whyItMissesNode(review) ??
@@ -92,12 +92,12 @@ function changeObjection(reason: string, graceMs: number): Objection {
 
 /** Does the plan hold up something more urgent? */
 function whyItHoldsUpRelief(review: Review): Objection | undefined {
-  const { stored, live, isCommitted, isWindowClosed } = review;
+  const { storedPlan, livePlan, isCommitted, isWindowClosed } = review;
   // A spike must not cost an approval or a window. But a relief of memory that can start at once does not wait.
-  const canRelieveNow = stored.keptUntil !== undefined && !isWindowClosed;
-  const fullNodes = nodesOutOfMemory(live.plan);
-  const [relief] = migrationsOffFullNodes(live.plan);
-  if (relief && !stored.migrations.some(({ source }) => fullNodes.includes(source)))
+  const canRelieveNow = storedPlan.keptUntil !== undefined && !isWindowClosed;
+  const fullNodes = nodesOutOfMemory(livePlan.plan);
+  const [relief] = migrationsOffFullNodes(livePlan.plan);
+  if (relief && !storedPlan.migrations.some(({ source }) => fullNodes.includes(source)))
     return changeObjection(
       `${relief.source} is out of memory, and is relieved first`,
       isCommitted && !canRelieveNow ? GRACE_MS : 0,
@@ -109,17 +109,23 @@ function whyItHoldsUpRelief(review: Review): Objection | undefined {
 }
 
 /** Returns a node that the stored plan would leave short of CPU, if the latest plan does more for it and gives up no relief. */
-function neglectedNode({ stored, basis, live, cpuShortages, isCommitted }: Review): string | undefined {
-  const { plan, cluster, settings } = live;
+function neglectedNode({
+  storedPlan,
+  basis,
+  livePlan,
+  cpuShortages,
+  isCommitted,
+}: Review): string | undefined {
+  const { plan, cluster, settings } = livePlan;
   const shortNames = nodesShortFor(isCommitted ? LASTING_SHORTAGE_MS : BUSY_MS, cpuShortages);
-  if (shortNames.length === 0 || !coversBasis(basisOf(live), basis)) return undefined;
-  const isOffer = stored.keptUntil === undefined;
+  if (shortNames.length === 0 || !coversBasis(basisOf(livePlan), basis)) return undefined;
+  const isOffer = storedPlan.keptUntil === undefined;
   return onlineNodes(cluster).find((node) => {
     const { name } = node;
     const isReliefForApproval = isOffer && relievesNode(basis, name);
     // A partial relief that has its approval is worth more than a better one that may never get one.
     if (!shortNames.includes(name) || (isReliefForApproval && isCommitted)) return false;
-    const cpus = freedCpus(name, storedMigrationsOf(stored), cluster);
+    const cpus = freedCpus(name, storedMigrationsOf(storedPlan), cluster);
     // A relief never shrinks again, so the estimate for a burst must not enlarge a plan that already helps the node.
     const isBurst = (cpuShortages.get(name)?.saturatedMs ?? 0) < BUSY_MS;
     if (isBurst && plan.estimatedNodes?.includes(name) && cpus > 0) return false;
@@ -143,36 +149,36 @@ function cpusToReplaceOffer(offeredCpus: number, { stats }: OnlineNode): number 
 }
 
 /** Has a node come back that a plan on offer could not use? It counts once the latest plan uses it, and gives up no relief. */
-function whyItMissesNode({ stored, basis, live, isCommitted }: Review): Objection | undefined {
-  const { migrations } = live.plan;
-  if (isCommitted || basis.closedNodes === undefined || isSamePlan(migrations, stored)) return undefined;
-  const unavailableNames = unavailableTargetNames(live);
+function whyItMissesNode({ storedPlan, basis, livePlan, isCommitted }: Review): Objection | undefined {
+  const { migrations } = livePlan.plan;
+  if (isCommitted || basis.closedNodes === undefined || isSamePlan(migrations, storedPlan)) return undefined;
+  const unavailableNames = unavailableTargetNames(livePlan);
   const newTarget = basis.closedNodes.find(
     (node) =>
       !unavailableNames.includes(node) &&
       migrations.some(({ source, target }) => source === node || target === node),
   );
-  if (newTarget === undefined || !coversBasis(basisOf(live), basis)) return undefined;
+  if (newTarget === undefined || !coversBasis(basisOf(livePlan), basis)) return undefined;
   return changeObjection(`${newTarget} is available again`, 0);
 }
 
 /** Can the plan run? */
 function whyItCannotRun(review: Review): Objection | undefined {
-  const { stored, basis, live, isCommitted, isWindowClosed, isEarlyInWindow } = review;
-  if (stored.migrationCount === 0) return changeObjection('it has no migration', 0);
+  const { storedPlan, basis, livePlan, isCommitted, isWindowClosed, isEarlyInWindow } = review;
+  if (storedPlan.migrationCount === 0) return changeObjection('it has no migration', 0);
   // The load may have ended by the window, so a skipped migration of a relief would not be planned again. Early in
   // the window, the relief therefore waits until all of its migrations are possible.
   const awaitsAll =
-    isEarlyInWindow && isWindowRelief(stored, basis) && nodesOutOfMemory(live.plan).length === 0;
+    isEarlyInWindow && isWindowRelief(storedPlan, basis) && nodesOutOfMemory(livePlan.plan).length === 0;
   const obstacle = replayPlan(
     {
-      migrations: awaitsAll ? remainingMoves(stored, live) : storedMigrationsOf(stored),
+      migrations: awaitsAll ? remainingMoves(storedPlan, livePlan) : storedMigrationsOf(storedPlan),
       basis,
       maySkip: isCommitted && !awaitsAll,
-      awaitsNodes: isBoundForWindow(stored) && (isWindowClosed || isEarlyInWindow),
+      awaitsNodes: isBoundForWindow(storedPlan) && (isWindowClosed || isEarlyInWindow),
       isWindowClosed,
     },
-    live,
+    livePlan,
   );
   if (obstacle === undefined) return undefined;
   const objection = objectionTo(obstacle, review);
@@ -193,45 +199,51 @@ function isOnNode(vmid: number, node: string, { guests, unreadable }: Cluster): 
 }
 
 function objectionTo(obstacle: StepObstacle, review: Review): Objection | undefined {
-  const { stored, basis, live, isCommitted, isWindowClosed } = review;
+  const { storedPlan, basis, livePlan, isCommitted, isWindowClosed } = review;
   const { reason } = obstacle;
-  const isPlannedAgain = isSamePlan(live.plan.migrations, stored);
+  const isPlannedAgain = isSamePlan(livePlan.plan.migrations, storedPlan);
   switch (obstacle.kind) {
     case 'Lasting':
       // The cooldown may end before the window does, so a kept relief waits, unless the latest plan relieves the same nodes.
-      if (obstacle.isCooldown && stored.keptUntil !== undefined && !coversBasis(basisOf(live), basis))
+      if (obstacle.isCooldown && storedPlan.keptUntil !== undefined && !coversBasis(basisOf(livePlan), basis))
         return changeObjection(reason, PAUSED);
       // If the planner has just made the same plan, and that fails the check too, replacing the plan would never end.
-      if (isPlannedAgain && replayLatest(live)?.kind === 'Lasting') return undefined;
+      if (isPlannedAgain && replayLatest(livePlan)?.kind === 'Lasting') return undefined;
       return changeObjection(reason, isCommitted && (isWindowClosed || !isFinal(obstacle)) ? GRACE_MS : 0);
     case 'Busy':
       if (!isPlannedAgain) return changeObjection(reason, GRACE_MS);
       // The planner has just checked the target itself, but Optimize's averages lag behind one that has become busy.
-      return preflightSettings(live).strategy === 'Optimize' ? changeObjection(reason, PAUSED) : undefined;
+      return preflightSettings(livePlan).strategy === 'Optimize'
+        ? changeObjection(reason, PAUSED)
+        : undefined;
     case 'Task': {
       // A node that is out of memory cannot wait for hours, unless nobody may be there to approve another plan.
-      const isPressing = migrationsOffFullNodes(live.plan).length > 0 && stored.approvedUntil === undefined;
+      const isPressing =
+        migrationsOffFullNodes(livePlan.plan).length > 0 && storedPlan.approvedUntil === undefined;
       return { cause: 'Task', reason, graceMs: isPressing ? HELD_GRACE_MS : PAUSED };
     }
     case 'Unexplained': {
       const isDispensable =
-        movesGuestOff(live.plan, obstacle.heldOn) || whyItDoesNotHelp(review) !== undefined;
+        movesGuestOff(livePlan.plan, obstacle.heldOn) || whyItDoesNotHelp(review) !== undefined;
       const graceMs = isDispensable ? HELD_GRACE_MS : PAUSED;
       return { cause: 'Unexplained', reason, advice: obstacle.advice, graceMs };
     }
   }
 }
 
-function replayLatest(live: LivePlan) {
-  return replayPlan({ migrations: live.plan.migrations, basis: basisOf(live), maySkip: false }, live);
+function replayLatest(livePlan: LivePlan) {
+  return replayPlan(
+    { migrations: livePlan.plan.migrations, basis: basisOf(livePlan), maySkip: false },
+    livePlan,
+  );
 }
 
 /** Does the plan still help? */
 function whyItDoesNotHelp(review: Review): Objection | undefined {
-  const { stored, basis, live } = review;
-  const { plan, cluster, settings } = live;
+  const { storedPlan, basis, livePlan } = review;
+  const { plan, cluster, settings } = livePlan;
   const reason = 'the present load does not need it';
-  if (isSamePlan(plan.migrations, stored) || (basis.repairedGuests > 0 && plan.unmet.before > 0))
+  if (isSamePlan(plan.migrations, storedPlan) || (basis.repairedGuests > 0 && plan.unmet.before > 0))
     return undefined;
   // A needless relief gets no grace period, because the recorded loads show that its nodes have stayed quiet.
   if (basis.relieves.length > 0)
@@ -241,18 +253,18 @@ function whyItDoesNotHelp(review: Review): Objection | undefined {
   if (plan.result.kind === 'Balanced' && plan.migrations.length === 0)
     return changeObjection(reason, GRACE_MS);
   const index = indexCluster(accountMemory(cluster, settings), settings);
-  return evensOutLoad(storedMigrationsOf(stored), plan, index)
+  return evensOutLoad(storedMigrationsOf(storedPlan), plan, index)
     ? undefined
     : changeObjection('it would no longer make the load more even', GRACE_MS);
 }
 
-function isReliefNeeded(relief: RelievedNode, { stored, live, recentLoads, now }: Review): boolean {
+function isReliefNeeded(relief: RelievedNode, { storedPlan, livePlan, recentLoads, now }: Review): boolean {
   const { node, resource, busyVmids = [] } = relief;
-  const isStillThere = (vmid: number) => isOnNode(vmid, node, live.cluster);
+  const isStillThere = (vmid: number) => isOnNode(vmid, node, livePlan.cluster);
   // The load is expected to return, unless somebody has moved or deleted one of the guests that caused it.
-  if (resource === 'cpu' && isBoundForWindow(stored) && busyVmids.every(isStillThere)) return true;
+  if (resource === 'cpu' && isBoundForWindow(storedPlan) && busyVmids.every(isStillThere)) return true;
   // The plan itself shows that its nodes were short at its time, even if no load has been recorded.
-  if (now - Date.parse(stored.time) < QUIET_MS) return true;
-  const isShort = shortNodes(live).some((each) => each.node === node && each.resource === resource);
-  return isShort || !hasBeenQuiet(relief, live, recentLoads);
+  if (now - Date.parse(storedPlan.time) < QUIET_MS) return true;
+  const isShort = shortNodes(livePlan).some((each) => each.node === node && each.resource === resource);
+  return isShort || !hasBeenQuiet(relief, livePlan, recentLoads);
 }

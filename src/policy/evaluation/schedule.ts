@@ -66,8 +66,8 @@ export function scheduleEvaluation(
   const time = Math.min(
     isInGrace ? recheckTime(delay, now) : Number.POSITIVE_INFINITY,
     nextEvaluationAt(context.record.policy, now, context.random),
-    nextReliefAttempt(findings.live, findings.activity, now),
-    nextTargetTime(findings.live.plan, findings.unavailableTargets, findings.inventory.proxmoxTime, now),
+    nextReliefAttempt(findings.livePlan, findings.activity, now),
+    nextTargetTime(findings.livePlan.plan, findings.unavailableTargets, findings.inventory.proxmoxTime, now),
     endOfWait(findings.activity, now, scratch.taskWaitSince),
   );
   return (status) => ({ ...status, nextEvaluationTime: formatTimeAfter(time) });

@@ -78,14 +78,14 @@ export interface AdviceSources {
 }
 
 /** Returns the trials for a plan. A cached comparison states its time (docs/development/decisions/policy-defaults.md). */
-export async function runTrials(live: LivePlan, sources: AdviceSources): Promise<Trials> {
+export async function runTrials(livePlan: LivePlan, sources: AdviceSources): Promise<Trials> {
   const { planning, request, cache } = sources;
   const { clock, logger, signal } = planning;
   const subject = {
     specDigest: specDigest(request.spec),
-    placementDigest: placementDigest(live.cluster),
-    impasseDigest: impasseDigest(live),
-    memoryShares: live.plan.nodes.map(({ memoryUsedShare = 0 }) => memoryUsedShare),
+    placementDigest: placementDigest(livePlan.cluster),
+    impasseDigest: impasseDigest(livePlan),
+    memoryShares: livePlan.plan.nodes.map(({ memoryUsedShare = 0 }) => memoryUsedShare),
     time: formatTime(clock.now()),
     monotonicTime: clock.monotonic(),
   };
@@ -98,7 +98,7 @@ export async function runTrials(live: LivePlan, sources: AdviceSources): Promise
     };
   }
   try {
-    cache.trials = { ...subject, ...(await planTrials(live, sources)) };
+    cache.trials = { ...subject, ...(await planTrials(livePlan, sources)) };
   } catch (error) {
     // Cache the failure before rethrowing. Otherwise, if a trial times out, the next reconcile would try it again and
     // time out too.
@@ -151,27 +151,27 @@ export function trialPlanning(planning: Planning): Planning {
   return { ...planning, budget: { ...planning.budget, carriedOver: new Map(planning.budget.carriedOver) } };
 }
 
-async function planTrials(live: LivePlan, sources: AdviceSources): Promise<Trials> {
+async function planTrials(livePlan: LivePlan, sources: AdviceSources): Promise<Trials> {
   const { planning, request, planFor } = sources;
   const optimize =
-    live.plan.strategy === 'Cslb'
+    livePlan.plan.strategy === 'Cslb'
       ? await planFor({ ...request.spec, strategy: 'Optimize' }, trialPlanning(planning))
       : undefined;
   const comparison = optimize && {
     message: describeOptimizePlan(optimize.plan),
     verdict: judgeOptimizePlan(optimize),
   };
-  const maxAgeMs = maxAgeMsOf((optimize ?? live).plan);
-  const isExhausted = live.plan.result.kind === 'Exhausted';
+  const maxAgeMs = maxAgeMsOf((optimize ?? livePlan).plan);
+  const isExhausted = livePlan.plan.result.kind === 'Exhausted';
   // Cslb leaves a drain or a broken rule to Optimize, so the user needs to know what keeps Optimize from it.
   const repair = optimize?.plan.result.kind === 'Exhausted' && optimize.plan.unmet.before > 0 && optimize;
   if (!(isExhausted || repair)) return { comparison, maxAgeMs };
   if (comparison?.verdict === 'Helps') {
-    const impasse = isExhausted && (await tryStatedCache(live, sources));
+    const impasse = isExhausted && (await tryStatedCache(livePlan, sources));
     return { comparison, ...(impasse && { impasse }), maxAgeMs };
   }
-  const examinedGuests = examinationsOf([...live.cluster.guests, ...(optimize?.cluster.guests ?? [])]);
-  const otherGuests = await planning.examineOthers(withExaminations(live.cluster, examinedGuests).guests);
+  const examinedGuests = examinationsOf([...livePlan.cluster.guests, ...(optimize?.cluster.guests ?? [])]);
+  const otherGuests = await planning.examineOthers(withExaminations(livePlan.cluster, examinedGuests).guests);
   const examinations = new Map([...examinedGuests, ...otherGuests]);
   const stuckOf = ({ plan, settings, clusterWithCooldowns }: LivePlan) => ({
     plan,
@@ -186,7 +186,7 @@ async function planTrials(live: LivePlan, sources: AdviceSources): Promise<Trial
     return { comparison: { ...comparison, message }, maxAgeMs: shortAgeMs };
   }
   const impasse = await findImpasse(
-    stuckOf(live),
+    stuckOf(livePlan),
     optimize && stuckOf(optimize),
     withAndWithoutHistory(planner),
   );

@@ -50,7 +50,7 @@ const IS_ABOUT_LOAD: Readonly<Record<PlacementProblem['kind'], boolean>> = {
 
 /** Returns the verdict on the load, which is withheld while a maintenance works on a node. */
 export function verdictOf(context: EvaluationContext, findings: Findings, now: number): LoadVerdict {
-  const { live, activity, evaluation, proposal, cpuShortages, maintainedNode } = findings;
+  const { livePlan, activity, evaluation, proposal, cpuShortages, maintainedNode } = findings;
   if (maintainedNode !== undefined) return withheldVerdict(findings, maintainedNode);
   const { policy } = context.record;
   const relief = describeRelief(policy, findings);
@@ -64,7 +64,10 @@ export function verdictOf(context: EvaluationContext, findings: Findings, now: n
     warnings: present([describeHiddenRelief(context, proposal, cpuShortages)]),
     notes: [
       ...describeWaitingPlan(proposal, relief),
-      ...describeDailyLimit({ spec: policy.spec, status: findings.before, plan: live.plan, activity }, now),
+      ...describeDailyLimit(
+        { spec: policy.spec, status: findings.before, plan: livePlan.plan, activity },
+        now,
+      ),
     ],
   };
 }
@@ -97,13 +100,13 @@ function withheldVerdict(
 /** Says what a waiting relief is for, and for how long it lasts. */
 function describeRelief(
   policy: Policy,
-  { live, activity, proposal, cpuShortages }: Findings,
+  { livePlan, activity, proposal, cpuShortages }: Findings,
 ): string | undefined {
   const { basis, statusFields } = proposal;
   const { plan } = statusFields;
   const awaitsWindow = plan !== undefined && (isBoundForWindow(plan) || activity.kind === 'OutsideWindow');
   const windowNote = awaitsWindow ? describeWindowRelief(policy, plan, basis, cpuShortages) : undefined;
-  return windowNote ?? describeDip(basis, live);
+  return windowNote ?? describeDip(basis, livePlan);
 }
 
 /** Says what holds up the proposed plan, what it is for, and whether another will follow. */

@@ -42,26 +42,26 @@ export function withBasis(plan: PlanStatus, basis: PlanBasis): PlanStatus {
 }
 
 /** Returns what a stored plan was made for. If it has no basis, the present needs stand in. */
-function storedBasis(storedPlan: PlanStatus, live: LivePlan): PlanBasis {
+function storedBasis(storedPlan: PlanStatus, livePlan: LivePlan): PlanBasis {
   if (storedPlan.basis) return storedPlan.basis;
   const { migrations, strategy } = storedPlan;
-  const latestBasis = basisOf(live);
+  const latestBasis = basisOf(livePlan);
   const isSource = (name: string) => migrations.some(({ source }) => source === name);
   // No single round of Cslb both takes a guest from a node and brings one to it.
   const isExchange = strategy === 'Cslb' && migrations.some(({ target }) => isSource(target));
   return {
     ...latestBasis,
-    relieves: shortNodes(live).filter(({ node }) => isSource(node)),
+    relieves: shortNodes(livePlan).filter(({ node }) => isSource(node)),
     isSharedRelief: latestBasis.isSharedRelief || isExchange,
   };
 }
 
 /** Notes which guests keep the relieved nodes busy, for each node that is short of CPU now. */
-export function withBusyGuests(basis: PlanBasis, live: LivePlan): PlanBasis {
-  const shortNames = cpuReliefNodes({ relieves: shortNodes(live) });
+export function withBusyGuests(basis: PlanBasis, livePlan: LivePlan): PlanBasis {
+  const shortNames = cpuReliefNodes({ relieves: shortNodes(livePlan) });
   const relieves = basis.relieves.map((relief) => {
     if (relief.resource !== 'cpu' || !shortNames.includes(relief.node)) return relief;
-    const busyGuests = busyGuestsOn(relief.node, live.cluster).slice(
+    const busyGuests = busyGuestsOn(relief.node, livePlan.cluster).slice(
       0,
       POLICY_LIMITS['plan.basis.relieves[].busyVmids'],
     );
@@ -78,32 +78,32 @@ export function unavailableTargetNames({ cluster, settings }: LivePlan): readonl
 }
 
 /** Notes which nodes a new plan cannot use, so that its review notices when one of them comes back. */
-export function withUnavailableNames(basis: PlanBasis, live: LivePlan): PlanBasis {
-  const closedNodes = unavailableTargetNames(live).slice(0, POLICY_LIMITS['plan.basis.closedNodes']);
+export function withUnavailableNames(basis: PlanBasis, livePlan: LivePlan): PlanBasis {
+  const closedNodes = unavailableTargetNames(livePlan).slice(0, POLICY_LIMITS['plan.basis.closedNodes']);
   return closedNodes.length === 0 ? basis : { ...basis, closedNodes };
 }
 
 /** Returns what a stored plan is for now. It becomes a relief once one of its sources has been short of CPU for an hour. */
-export function presentBasis(storedPlan: PlanStatus, live: LivePlan, shortages: CpuShortages): PlanBasis {
-  const basis = storedBasis(storedPlan, live);
+export function presentBasis(storedPlan: PlanStatus, livePlan: LivePlan, shortages: CpuShortages): PlanBasis {
+  const basis = storedBasis(storedPlan, livePlan);
   const sources = nodesShortFor(LASTING_SHORTAGE_MS, shortages).filter(
     (node) =>
       !cpuReliefNodes(basis).includes(node) && storedPlan.migrations.some(({ source }) => source === node),
   );
-  const reliefs = shortNodes(live).filter(
+  const reliefs = shortNodes(livePlan).filter(
     ({ node, resource }) => resource === 'cpu' && sources.includes(node),
   );
-  return withBusyGuests({ ...basis, relieves: [...basis.relieves, ...reliefs] }, live);
+  return withBusyGuests({ ...basis, relieves: [...basis.relieves, ...reliefs] }, livePlan);
 }
 
 /** Returns the latest plan with the predictions that the stored plan's migrations have for the present loads. */
-export function withPredictionsFor(storedPlan: PlanStatus, live: LivePlan): Plan {
-  if (isSamePlan(live.plan.migrations, storedPlan)) return live.plan;
+export function withPredictionsFor(storedPlan: PlanStatus, livePlan: LivePlan): Plan {
+  if (isSamePlan(livePlan.plan.migrations, storedPlan)) return livePlan.plan;
   const prediction = withPresentPredictions(
-    { ...live.plan, migrations: storedMigrationsOf(storedPlan) },
-    live,
+    { ...livePlan.plan, migrations: storedMigrationsOf(storedPlan) },
+    livePlan,
   );
-  return { ...prediction, migrations: live.plan.migrations };
+  return { ...prediction, migrations: livePlan.plan.migrations };
 }
 
 /** Returns the present loads with the stored plan's migrations, and without what only the latest search has concluded. */
@@ -127,8 +127,8 @@ export function withStoredMigrations(newPlan: Plan, storedPlan: PlanStatus, basi
 }
 
 /** Says what a plan is for, if the present load does not show that. */
-export function describeDip({ relieves }: PlanBasis, live: LivePlan): string | undefined {
-  const shortNames = shortNodes(live).map(({ node }) => node);
+export function describeDip({ relieves }: PlanBasis, livePlan: LivePlan): string | undefined {
+  const shortNames = shortNodes(livePlan).map(({ node }) => node);
   if (relieves.length === 0 || relieves.some(({ node }) => shortNames.includes(node))) return undefined;
   const names = abbreviateList(
     relieves.map(({ node, resource }) => `the ${RESOURCE_NAMES[resource]} of ${node}`),

@@ -12,18 +12,18 @@ import { avoidedUntil } from '../../migrations/record/failing-targets.ts';
 /** The sentences that say why an exchange of guests has not begun, or has not ended. */
 
 interface Situation {
-  readonly live: LivePlan;
+  readonly livePlan: LivePlan;
   readonly status: BalancePolicyStatus;
   readonly others: OtherMigrations;
   readonly proxmoxTime: number;
 }
 
 export function describeExchanges(situation: Situation): readonly string[] {
-  return present([describeUnfinished(situation), describeAvoided(situation.live.plan)]);
+  return present([describeUnfinished(situation), describeAvoided(situation.livePlan.plan)]);
 }
 
 function describeUnfinished(situation: Situation): string | undefined {
-  const { plan, settings } = situation.live;
+  const { plan, settings } = situation.livePlan;
   const stuckGuests = (settings.halfwayGuests ?? []).filter(({ node }) =>
     plan.fullNodes.some(
       ({ name, resource, isContended }) => name === node && resource === 'memory' && !isContended,
@@ -47,10 +47,10 @@ function describeUnfinished(situation: Situation): string | undefined {
 }
 
 /** Returns until when backoffs keep a guest from returning to the node that it came from, if they do. */
-function delayedReturn(vmid: number, { live, status, others, proxmoxTime }: Situation) {
+function delayedReturn(vmid: number, { livePlan, status, others, proxmoxTime }: Situation) {
   const origin = lastDeparture(status, vmid)?.node;
   if (origin === undefined) return undefined;
-  const { cooldownUntil } = live.clusterWithCooldowns.guests.find((guest) => guest.vmid === vmid) ?? {};
+  const { cooldownUntil } = livePlan.clusterWithCooldowns.guests.find((guest) => guest.vmid === vmid) ?? {};
   const endTimes = [
     cooldownUntil === undefined ? undefined : Date.parse(cooldownUntil),
     avoidedUntil([...(status.failingTargets ?? []), ...others.failingTargets], origin, proxmoxTime),

@@ -37,9 +37,9 @@ export function verdict(before: Cluster, after: Cluster, { spec, own, ...more }:
   const live = livePlan(after, spec);
   const { cpuShortages = new Map() } = more;
   const objection = reviewPlan({
-    stored,
+    storedPlan: stored,
     basis: presentBasis(stored, live, cpuShortages),
-    live,
+    livePlan: live,
     recentLoads: [],
     cpuShortages,
     isCommitted: false,

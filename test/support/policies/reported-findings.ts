@@ -47,7 +47,12 @@ export function reported(given: Evaluated = {}) {
   const before = (given.before ?? {}) as BalancePolicyStatus;
   const plan = { ...made.plan, ...given.plan };
   const findings = {
-    live: { ...made, plan, coolingUntil: given.coolingUntil, cluster: { ...made.cluster, ...given.cluster } },
+    livePlan: {
+      ...made,
+      plan,
+      coolingUntil: given.coolingUntil,
+      cluster: { ...made.cluster, ...given.cluster },
+    },
     proposal: {
       id: 'new',
       shownPlan: plan,

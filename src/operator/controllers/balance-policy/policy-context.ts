@@ -114,7 +114,7 @@ export function createPolicyContext(
         annotateCommand({ resource: 'bpol', namespace, names: [name] }, { set: APPROVE, value: planId }),
       retryCommand: retry,
       howToResume: () => howToResume(record.object),
-      reportGuests: (live, plan) => reports.write(record.object, { ...live, plan }, scratch.reports),
+      reportGuests: (livePlan, plan) => reports.write(record.object, { ...livePlan, plan }, scratch.reports),
     },
   };
 }

@@ -31,7 +31,7 @@ describe('decideActivity for an empty plan after two migrations', () => {
         runner: { acquireCluster: () => undefined },
         nodeInMaintenance: () => undefined,
       };
-      const assessment = { inventory: inventoryAt(60, {}), untrackedMigrations: [], live: {} };
+      const assessment = { inventory: inventoryAt(60, {}), untrackedMigrations: [], livePlan: {} };
       const proposal = { migrations: [], latestPlan: { countsTowardsDailyLimit } };
       const inputs = [context, assessment, proposal, 0] as unknown as Parameters<typeof decideActivity>;
       expect(decideActivity(...inputs)).to.deep.equal(expected);
@@ -48,7 +48,7 @@ describe('decideActivity for an approved plan', () => {
       nodeInMaintenance: () => undefined,
     };
     const live = { coolingUntil: msAt(600), settings: {} };
-    const assessment = { inventory: inventoryAt(60, {}), untrackedMigrations: [], live };
+    const assessment = { inventory: inventoryAt(60, {}), untrackedMigrations: [], livePlan: live };
     const migrations = [{ source: 'pve1', target: 'pve2' }];
     const proposal = {
       migrations,
@@ -86,7 +86,7 @@ describe('decideActivity after three guests of one full node have failed to migr
       };
       const guests = [...vmsOn(1, 10, 9.7), ...vmsOn(2, 10, guestGib), ballast(300, 1), ballast(400, 1)];
       const live = livePlan(steadyNodes(guests));
-      const assessment = { inventory: inventoryAt(60, {}), untrackedMigrations: [], live };
+      const assessment = { inventory: inventoryAt(60, {}), untrackedMigrations: [], livePlan: live };
       const migrations = [{ source, target: 'pve3' }];
       const proposal = { migrations, statusFields: {}, basis: { isUrgent: true, relieves: [] } };
       const inputs = [context, assessment, proposal, 0] as unknown as Parameters<typeof decideActivity>;

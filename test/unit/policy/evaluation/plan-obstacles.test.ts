@@ -94,9 +94,9 @@ describe('the review of whether a waiting plan can run', () => {
       ...live,
       settings: { ...live.settings, placement: { ...live.settings.placement, memoryReserveFraction: 0.9 } },
     };
-    expect(verdict(UNEVEN, UNEVEN, { spec: ONE, live: stricter })).to.equal('waits on');
+    expect(verdict(UNEVEN, UNEVEN, { spec: ONE, livePlan: stricter })).to.equal('waits on');
     const longer = { ...stricter, plan: livePlan(UNEVEN).plan };
-    expect(verdict(UNEVEN, UNEVEN, { spec: ONE, live: longer })).to.match(/^Change 0/);
+    expect(verdict(UNEVEN, UNEVEN, { spec: ONE, livePlan: longer })).to.match(/^Change 0/);
   });
 
   describe('if the CPUs of its target have become busy', () => {
@@ -114,7 +114,7 @@ describe('the review of whether a waiting plan can run', () => {
       it(`believes the ${strategy === 'Cslb' ? 'planner' : 'present load'} if ${strategy} plans the same again`, () => {
         const spec = { ...ONE, strategy };
         const live = { ...livePlan(before, spec), cluster: after, clusterWithCooldowns: after };
-        expect(verdict(before, after, { spec, live })).to.match(expected);
+        expect(verdict(before, after, { spec, livePlan: live })).to.match(expected);
       });
     }
   });
@@ -210,7 +210,7 @@ describe('the review of whether a waiting plan can run', () => {
       const live = livePlan(OVERLOADED);
       const placement = { ...live.settings.placement, memoryReserveFraction: 0.99 };
       const stricter = { ...live, settings: { ...live.settings, placement } };
-      expect(verdict(OVERLOADED, OVERLOADED, { ...EARLY, live: stricter })).to.equal('waits on');
+      expect(verdict(OVERLOADED, OVERLOADED, { ...EARLY, livePlan: stricter })).to.equal('waits on');
     });
 
     it('does not wait with another plan, or while a node is out of memory', () => {
@@ -253,7 +253,7 @@ describe('the review of whether a waiting plan can run', () => {
       const after = sized(99, 99);
       const live = livePlan(after, ONE);
       const without = { ...live, plan: { ...live.plan, migrations: [] } };
-      expect(verdict(sized(10, 10), after, { spec: ONE, live: without })).to.equal('waits on');
+      expect(verdict(sized(10, 10), after, { spec: ONE, livePlan: without })).to.equal('waits on');
     });
 
     it('replaces it if a shorter plan exceeds the limit by less', () => {

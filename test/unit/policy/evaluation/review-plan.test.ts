@@ -208,7 +208,7 @@ describe('the review of a waiting plan that was made while a node accepted no gu
     const cluster = withPve4(UNEVEN, ballast(400, 40));
     const live = livePlan(cluster, { maxMigrations: 2 });
     expect(live.plan.migrations).to.have.lengthOf(2);
-    expect(verdictAfter(closing('pve4', cluster), cluster, { live })).to.equal('waits on');
+    expect(verdictAfter(closing('pve4', cluster), cluster, { livePlan: live })).to.equal('waits on');
   });
 
   it('keeps a relief during a dip of the load, although a plan that is no relief uses the node', () => {
@@ -250,7 +250,7 @@ describe('the review of whether a waiting plan still helps', () => {
     const after = steadyNodes([ballast(100, 60), ballast(200, 10), vm(300, 5)]);
     expect(verdict(before, after, { spec })).to.equal('waits on');
     const undrained = livePlan(after, { ...spec, placement: {} });
-    expect(verdict(before, after, { spec, live: undrained })).to.match(/^Change 5/);
+    expect(verdict(before, after, { spec, livePlan: undrained })).to.match(/^Change 5/);
   });
 
   it('keeps the repair of a preferred rule in a balanced cluster', () => {
@@ -285,7 +285,7 @@ describe('the review of whether a waiting plan still helps', () => {
     const fullNodes = [
       { name: 'pve1', resource: 'cpu', usedShare: 0.1, relieveAbove: 0.95, pressure },
     ] as const;
-    expect(verdict(OVERLOADED, EVEN, { live: { ...live, plan: { ...live.plan, fullNodes } } })).to.equal(
+    expect(verdict(OVERLOADED, EVEN, { livePlan: { ...live, plan: { ...live.plan, fullNodes } } })).to.equal(
       'waits on',
     );
   });
@@ -293,7 +293,7 @@ describe('the review of whether a waiting plan still helps', () => {
   it('does not keep a plan that repairs nothing because a rule is broken', () => {
     const live = livePlan(EVEN);
     const plan = { ...live.plan, unmet: { before: 1, after: 1 } };
-    expect(verdict(UNEVEN, EVEN, { live: { ...live, plan } })).to.match(/^Change 5/);
+    expect(verdict(UNEVEN, EVEN, { livePlan: { ...live, plan } })).to.match(/^Change 5/);
   });
 
   it('keeps a relief while its node is just below its limit', () => {

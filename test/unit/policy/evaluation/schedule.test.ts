@@ -156,7 +156,7 @@ describe("the next evaluation of a policy that waits for somebody else's task", 
     const live = { settings: {}, plan: { result: { kind: 'Imbalanced' } } };
     const delays = Object.entries(activities).map(([minute, kind]) => {
       const now = NOW + Number(minute) * 60_000;
-      const found = { proposal: {}, live, inventory: {}, activity: { kind } };
+      const found = { proposal: {}, livePlan: live, inventory: {}, activity: { kind } };
       const inputs = [context, found, now] as unknown as Parameters<typeof scheduleEvaluation>;
       return (Date.parse(scheduleEvaluation(...inputs)({}).nextEvaluationTime ?? '') - now) / 60_000;
     });

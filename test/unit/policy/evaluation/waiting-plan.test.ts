@@ -248,7 +248,7 @@ describe('while the latest plan would even out the load in part, a run', () => {
       const policy = { spec: policySpec({ mode: 'Automatic' }), status: {} } as Policy;
       const live = { ...UNEVEN, plan: { ...UNEVEN.plan, evensOut: 'InPart' } };
       const proposal = { migrations: live.plan.migrations, isKept };
-      const findings = { live, proposal, activity: { kind: 'Acting' } } as Findings;
+      const findings = { livePlan: live, proposal, activity: { kind: 'Acting' } } as Findings;
       expect('balancingSince' in continueBalancing(policy, findings, PLAN_TIME)({})).to.equal(!isKept);
     });
   }

@@ -21,7 +21,7 @@ function notesOf({ plan = {}, status = {}, guests = [] as readonly object[] }) {
     settings: { halfwayGuests: [{ vmid: 100, node: 'pve2' }] },
     clusterWithCooldowns: { guests },
   };
-  const situation = { live, status, others: NO_OTHER_MIGRATIONS, proxmoxTime: NOW };
+  const situation = { livePlan: live, status, others: NO_OTHER_MIGRATIONS, proxmoxTime: NOW };
   return describeExchanges(situation as unknown as Parameters<typeof describeExchanges>[0]);
 }
 
