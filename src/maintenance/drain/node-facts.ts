@@ -32,7 +32,7 @@ import { whyDefective } from '../state/node-defects.ts';
 import { assessObstacles, describeStayingTemplates, type NodeSurvey } from '../state/obstacles.ts';
 import { warnOfPowerOff } from '../state/power-off.ts';
 import { requiredWindowMs } from '../state/required-window.ts';
-import { isLongWait } from '../state/waiting-pace.ts';
+import { hasWaitedLong } from '../state/waiting-pace.ts';
 import { whyBackupIsAtRisk } from './backup-risk.ts';
 import { describeLostWindow, withLostWindow } from './backup-windows.ts';
 import { type DrainDecision, decideDrain } from './decide-drain.ts';
@@ -226,7 +226,7 @@ async function evaluateCheaply(
   inventory: Inventory,
 ) {
   const evaluate = (reading: MaintenanceContext) => evaluateNode(reading, entry, survey, inventory);
-  if (entry.state !== 'Waiting' || !isLongWait(context)) return await evaluate(readingGuestsOnce(context));
+  if (entry.state !== 'Waiting' || !hasWaitedLong(context)) return await evaluate(readingGuestsOnce(context));
   const place = { node: entry.name, cluster: inventory.cluster, spec: context.record.object.spec };
   // No plan can start while an obstacle lasts.
   const [obstacle] = assessObstacles({ ...survey, ...place, kubernetes: undefined }).obstacles;

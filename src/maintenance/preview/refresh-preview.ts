@@ -19,7 +19,7 @@ import { whyHarmed } from '../state/harm.ts';
 import type { MaintenanceContext } from '../state/maintenance-context.ts';
 import type { NodeStep, PreRebootFacts } from '../state/next-step.ts';
 import { whyDefective } from '../state/node-defects.ts';
-import { isLongWait } from '../state/waiting-pace.ts';
+import { hasWaitedLong } from '../state/waiting-pace.ts';
 import { previewMaintenance } from './preview-maintenance.ts';
 import { fitPreview, type PreviewSummary, summarizePreview } from './summarize-preview.ts';
 
@@ -84,7 +84,7 @@ function isCurrent(context: MaintenanceContext, digest: string, waiting: readonl
   const { nodes = [], blockers = [] } = record.status.preview ?? {};
   if (!waiting.every(({ name }) => nodes.some((node) => node.name === name))) return false;
   const isBlocked = blockers.length > 0 || waiting.some(({ reason }) => reason !== undefined);
-  const isIdle = whyPaused(record.object, clock.now()) !== undefined || isLongWait(context);
+  const isIdle = whyPaused(record.object, clock.now()) !== undefined || hasWaitedLong(context);
   return (
     clock.monotonic() - scratch.preview.madeAt < (isBlocked && !isIdle ? BLOCKED_MAX_AGE_MS : MAX_AGE_MS)
   );

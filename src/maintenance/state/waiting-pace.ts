@@ -1,6 +1,6 @@
 import { findCondition } from '../../api/condition-updates.ts';
 import type { MaintainedNode, NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
-import { LONG_WAIT_MS } from '../../lib/long-wait.ts';
+import { isLongWait, overlongMs } from '../../lib/long-wait.ts';
 import { windowState } from '../../policy/windows.ts';
 import { timerStart } from './drain-timer.ts';
 import { type BaseMaintenanceContext, timeoutOf, WAITING_POLL_MS } from './maintenance-context.ts';
@@ -36,9 +36,9 @@ function reasonOf({ record }: PaceContext): string | undefined {
 }
 
 /** Whether the maintenance has waited for its present reason for long, in all, since its last progress. */
-export function isLongWait(context: PaceContext): boolean {
+export function hasWaitedLong(context: PaceContext): boolean {
   const { pace } = context.scratch;
-  return pace?.key === progressKey(context) && (pace.waitedMs.get(reasonOf(context)) ?? 0) >= LONG_WAIT_MS;
+  return pace?.key === progressKey(context) && isLongWait(pace.waitedMs.get(reasonOf(context)) ?? 0);
 }
 
 /**
@@ -55,13 +55,13 @@ export function paceWait(context: PaceContext, requests: number, requestsPerNode
   if (last) waitedMs.set(last.reason, (waitedMs.get(last.reason) ?? 0) + checkedAt - last.checkedAt);
   scratch.pace = { key, reason: reasonOf(context), checkedAt, waitedMs };
   // Migrations in flight have their own pace.
-  if (!isLongWait(context) || record.status.migrations?.length) return 0;
+  if (!hasWaitedLong(context) || record.status.migrations?.length) return 0;
   const now = clock.now();
   // A check that came only after a deadline would miss a remedy that was in time.
   const dueTimes = deadlinesOf(context, now).flatMap((time) => [time - WAITING_POLL_MS, time]);
   return Math.min(
     // The delay grows from nothing, so that a backup of 50 minutes is not followed by a long pause.
-    (waitedMs.get(scratch.pace.reason) ?? 0) - LONG_WAIT_MS,
+    overlongMs(waitedMs.get(scratch.pace.reason) ?? 0),
     (HOUR_MS * requests) / (requestsPerNodeHour * Math.max(3, scratch.nodeCount ?? 0)),
     hasGuestsDown(record.status) ? WAITING_POLL_MS : MAX_DELAY_MS,
     ...dueTimes.filter((time) => time > now).map((time) => time - now),

@@ -1,7 +1,7 @@
 import type { HarmedGuest, WatchedGuest } from '../../api/generated/pve-cluster.ts';
 import type { StatusUpdate } from '../../api/status-store.ts';
 import { ifNodeResponds, isLocalOrForbidden } from '../../lib/local-error.ts';
-import { LONG_WAIT_MS } from '../../lib/long-wait.ts';
+import { isLongWait, LONG_POLL_MS } from '../../lib/long-wait.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { type Sightings, sightingIn } from '../guest-watch.ts';
@@ -53,7 +53,6 @@ const POLL_MS = {
   newHarm: 15_000,
   proven: 30_000,
   eachHarmed: 45_000,
-  longUnknown: 60_000,
   rare: 300_000,
 } as const;
 /** Harm often ends by itself in its first minutes, as when a VM has only rebooted. */
@@ -160,9 +159,8 @@ function nextLookTime(pollMs: number, now: number): number {
 /** Returns the time until the next look. Old harm is read rarely, so that a long stall costs few requests. */
 function pollMsOf(record: WatchRecord, guest: ListedGuest, look: JudgedLook): number {
   if (!isHarmed(guest)) {
-    const isLongUnknown =
-      look.finding.kind === 'Unreadable' && look.proxmoxTime - Date.parse(guest.since) > LONG_WAIT_MS;
-    if (isLongUnknown) return POLL_MS.longUnknown;
+    if (look.finding.kind === 'Unreadable' && isLongWait(look.proxmoxTime - Date.parse(guest.since)))
+      return LONG_POLL_MS.unreadableGuest;
     return guest.proven && look.suspectSince === undefined ? POLL_MS.proven : POLL_MS.awaited;
   }
   if (guest.acceptedTime !== undefined) return POLL_MS.rare;

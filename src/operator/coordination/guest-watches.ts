@@ -50,18 +50,25 @@ interface GuestWatchOptions extends RecordServices {
   owners(): readonly Peer[];
 }
 
+/** The part of a PveCluster's status that is written here. */
+interface ClusterRecord {
+  readonly lists: WatchRecord;
+  readonly history: HistoryRecord;
+}
+
+/** A change of either part, or of both in one write. */
+type RecordChange = { readonly [Part in keyof ClusterRecord]?: StatusUpdate<ClusterRecord[Part]> };
+
 /** What this process knows about one PveCluster's watch. */
 interface WatchScratch {
   readonly identity: string;
   readonly sightings: Sightings;
-  /** The lists as last written. The cache may not show that write yet. */
-  written?: WatchRecord;
-  writtenHistory?: HistoryRecord;
+  /** The record as last written. The cache may not show that write yet. */
+  written?: ClusterRecord;
   /** Settles when the last write has ended. Writes go one at a time. */
   writing: Promise<unknown>;
 }
 
-/** @param mattersToOwners Whether the harmed guests have changed, or a wait for a guest has ended. */
 type ChangeHandler = (key: string, mattersToOwners: boolean) => void;
 
 /** How long a migration waits for its run to be listed. A longer wait would outdate its preflight check. */
@@ -73,22 +80,16 @@ export function createGuestWatches(options: GuestWatchOptions) {
   const handlers: ChangeHandler[] = [];
 
   function scratchOf(key: string, identity: string): WatchScratch {
-    const known = scratches.get(key);
-    if (known?.identity === identity) return known;
+    const knownScratch = scratches.get(key);
+    if (knownScratch?.identity === identity) return knownScratch;
     const scratch = { identity, sightings: new Map(), writing: Promise.resolve() };
     scratches.set(key, scratch);
     return scratch;
   }
 
-  function listsOf(key: string, identity: string): WatchRecord {
+  function recordOf(key: string, identity: string): ClusterRecord {
     const scratch = scratches.get(key);
-    return (scratch?.identity === identity && scratch.written) || storedLists(cached.get(key), identity);
-  }
-
-  function historyOf(key: string, identity: string): HistoryRecord {
-    const scratch = scratches.get(key);
-    const written = scratch?.identity === identity && scratch.writtenHistory;
-    return written || storedHistory(cached.get(key), identity);
+    return (scratch?.identity === identity && scratch.written) || recordIn(cached.get(key)?.status, identity);
   }
 
   function withOwnersOf(key: string, history: HistoryRecord): HistoryRecord {
@@ -98,25 +99,18 @@ export function createGuestWatches(options: GuestWatchOptions) {
     );
   }
 
-  async function write(
-    key: string,
-    identity: string,
-    change: StatusUpdate<WatchRecord>,
-    changeHistory: StatusUpdate<HistoryRecord>,
-  ): Promise<void> {
-    const before = listsOf(key, identity);
-    const historyBefore = historyOf(key, identity);
+  async function write(key: string, identity: string, change: RecordChange): Promise<void> {
+    const oldRecord = recordOf(key, identity);
     const object = cached.get(key);
-    const changed = (status: PveClusterStatus, lists: WatchRecord, history: HistoryRecord) => {
-      const listed = withWatchRecord(status, change(lists));
-      const added = withHistoryRecord(listed, changeHistory(withOwnersOf(key, history)));
-      return fitStatus(PVE_CLUSTERS, withHarmInHistory(added, listed.harmedGuests ?? []));
+    const nextStatus = (status: PveClusterStatus = {}, { lists, history }: ClusterRecord) => {
+      const statusWithLists = withWatchRecord(status, change.lists?.(lists) ?? lists);
+      const fullHistory = withOwnersOf(key, history);
+      const wholeStatus = withHistoryRecord(statusWithLists, change.history?.(fullHistory) ?? fullHistory);
+      return fitStatus(PVE_CLUSTERS, withHarmInHistory(wholeStatus, wholeStatus.harmedGuests ?? []));
     };
-    let status = changed(object?.status ?? {}, before, historyBefore);
-    const isStored = (lists: WatchRecord, history: HistoryRecord) =>
-      statusEquals(lists, storedLists(object, identity)) &&
-      statusEquals(history, storedHistory(object, identity));
-    if (isStored(before, historyBefore) && isStored(watchRecordOf(status), historyRecordOf(status))) return;
+    let status = nextStatus(object?.status, oldRecord);
+    const isStored = (record: ClusterRecord) => statusEquals(record, recordIn(object?.status, identity));
+    if (isStored(oldRecord) && isStored(recordIn(status))) return;
     if (object) {
       await persistStatusChange({
         client,
@@ -127,52 +121,42 @@ export function createGuestWatches(options: GuestWatchOptions) {
         kind: PVE_CLUSTERS,
         fieldManager: FIELD_MANAGER,
         signal: graceSignal,
-        change(current) {
-          const stored = storedLists(current, identity);
-          // No list is left if a user has removed the status, or has created the object again.
-          const lists = statusEquals(stored, {}) ? before : stored;
-          const history = storedHistory(current, identity);
-          status = changed(current.status ?? {}, lists, statusEquals(history, {}) ? historyBefore : history);
+        change(currentObject) {
+          const { lists, history } = recordIn(currentObject.status, identity);
+          // A part is empty if a user has removed the status, or has created the object again.
+          status = nextStatus(currentObject.status, {
+            lists: statusEquals(lists, {}) ? oldRecord.lists : lists,
+            history: statusEquals(history, {}) ? oldRecord.history : history,
+          });
           return status;
         },
       });
     }
-    const written = watchRecordOf(status);
-    Object.assign(scratchOf(key, identity), { written, writtenHistory: historyRecordOf(status) });
-    if (statusEquals(written, before) && statusEquals(status.runs, historyBefore.runs)) return;
-    const isAwaited = (guest: WatchedGuest) =>
-      unprovenGuests(written).some(({ vmid }) => vmid === guest.vmid);
-    const mattersToOwners =
-      !statusEquals(harmOf(written), harmOf(before)) || !unprovenGuests(before).every(isAwaited);
-    for (const handler of handlers) handler(key, mattersToOwners);
+    const newRecord = recordIn(status);
+    scratchOf(key, identity).written = newRecord;
+    if (statusEquals(newRecord.lists, oldRecord.lists) && statusEquals(status.runs, oldRecord.history.runs))
+      return;
+    for (const handler of handlers) handler(key, mattersToOwners(oldRecord.lists, newRecord.lists));
   }
 
-  function store(
-    key: string,
-    identity: string,
-    change: StatusUpdate<WatchRecord>,
-    changeHistory: StatusUpdate<HistoryRecord> = (history) => history,
-  ): Promise<void> {
+  function store(key: string, identity: string, change: RecordChange): Promise<void> {
     const scratch = scratchOf(key, identity);
-    const result = scratch.writing.then(() => write(key, identity, change, changeHistory));
+    const result = scratch.writing.then(() => write(key, identity, change));
     scratch.writing = result.catch(() => undefined);
     return result;
   }
 
-  function storeHistory(key: string, identity: string, change: StatusUpdate<HistoryRecord>): Promise<void> {
-    return store(key, identity, (lists) => lists, change);
-  }
-
   function historyWriter(key: string, identity: string, owner: Peer): HistoryWriter {
     const runOwner = runOwnerOf(owner);
+    const fullHistory = () => withOwnersOf(key, recordOf(key, identity).history);
     return {
       async listRun(moves, proxmoxTime) {
-        if (isInRun(withOwnersOf(key, historyOf(key, identity)), runOwner, moves[0])) return;
-        const listed = storeHistory(key, identity, (history) =>
-          withRun(history, runOwner, moves, proxmoxTime),
-        );
+        if (isInRun(fullHistory(), runOwner, moves[0])) return;
+        const writing = store(key, identity, {
+          history: (history) => withRun(history, runOwner, moves, proxmoxTime),
+        });
         const limit = { clock, milliseconds: LIST_RUN_TIMEOUT_MS };
-        await withTimeout(limit, graceSignal, (signal) => orAborted(listed, signal)).catch(
+        await withTimeout(limit, graceSignal, (signal) => orAborted(writing, signal)).catch(
           (error: unknown) => {
             graceSignal.throwIfAborted();
             logger.warn({ object: key, error: messageOf(error) }, 'Could not list a run in the PveCluster');
@@ -182,9 +166,9 @@ export function createGuestWatches(options: GuestWatchOptions) {
       async addEnded(entry, watched) {
         const add = (history: HistoryRecord) => withEnded(history, runOwner, entry);
         // A drain of many stopped guests would take a write for each. The run's next write copies their entries instead.
-        const goesOn = runOf(add(withOwnersOf(key, historyOf(key, identity))), runOwner) !== undefined;
+        const goesOn = runOf(add(fullHistory()), runOwner) !== undefined;
         if (owner.kind === 'NodeMaintenance' && watched.length === 0 && goesOn) return;
-        await store(key, identity, (lists) => withWatched(lists, watched), add);
+        await store(key, identity, { lists: (lists) => withWatched(lists, watched), history: add });
       },
     };
   }
@@ -204,14 +188,12 @@ export function createGuestWatches(options: GuestWatchOptions) {
   }
 
   function hasLists({ status = {}, metadata }: StoredCluster): boolean {
-    return !statusEquals(watchRecordOf(scratches.get(objectKey({ metadata }))?.written ?? status), {});
+    return !statusEquals(scratches.get(objectKey({ metadata }))?.written?.lists ?? watchRecordOf(status), {});
   }
 
   return {
-    listsOf,
+    recordOf,
     store,
-    storeHistory,
-    historyOf,
     sightingsOf: (key: string, identity: string) => scratchOf(key, identity).sightings,
     forget: (key: string) => void scratches.delete(key),
     /** Calls `handler` with a PveCluster's key after its lists or its runs have changed. */
@@ -223,14 +205,14 @@ export function createGuestWatches(options: GuestWatchOptions) {
       const { identity } = physical;
       const keys = twinsOf(key, physical);
       return {
-        lists: () => combinedRecord(keys.map((each) => listsOf(each, identity))),
-        store: (change) => store(key, identity, change),
+        lists: () => combinedRecord(keys.map((each) => recordOf(each, identity).lists)),
+        store: (change) => store(key, identity, { lists: change }),
         history: historyWriter(key, identity, owner),
         sightingOf: (guest) =>
           keys.flatMap((each) => sightingIn(scratches.get(each)?.sightings ?? new Map(), guest) ?? []).at(0),
         harmWait() {
           for (const each of keys) {
-            const guests = openHarm(listsOf(each, identity));
+            const guests = openHarm(recordOf(each, identity).lists);
             if (guests.length > 0) return harmWait(guests, acceptHarmCommand(parseKey(each), guests));
           }
           return undefined;
@@ -240,17 +222,18 @@ export function createGuestWatches(options: GuestWatchOptions) {
   };
 }
 
-function harmOf({ watchedGuests: _, provenNodes: __, ...harm }: WatchRecord): WatchRecord {
-  return harm;
+/** Whether the harmed guests have changed, or a wait for a guest has ended. */
+function mattersToOwners(oldLists: WatchRecord, newLists: WatchRecord): boolean {
+  const harmLists = ({ watchedGuests: _, provenNodes: __, ...lists }: WatchRecord) => lists;
+  const isAwaited = (guest: WatchedGuest) => unprovenGuests(newLists).some(({ vmid }) => vmid === guest.vmid);
+  return (
+    !statusEquals(harmLists(newLists), harmLists(oldLists)) || !unprovenGuests(oldLists).every(isAwaited)
+  );
 }
 
-/** The lists of a PveCluster that has pointed to another physical cluster are about other guests. */
-function storedLists(object: StoredCluster | undefined, identity: string): WatchRecord {
-  const { status = {} } = object ?? {};
-  return (status.identity ?? identity) === identity ? watchRecordOf(status) : {};
-}
-
-function storedHistory(object: StoredCluster | undefined, identity: string): HistoryRecord {
-  const { status = {} } = object ?? {};
-  return (status.identity ?? identity) === identity ? historyRecordOf(status) : CLEARED_HISTORY;
+/** Returns the record in a status. It is empty if the status is about another physical cluster than `identity`. */
+function recordIn(status: PveClusterStatus = {}, identity = status.identity): ClusterRecord {
+  return (status.identity ?? identity) === identity
+    ? { lists: watchRecordOf(status), history: historyRecordOf(status) }
+    : { lists: {}, history: CLEARED_HISTORY };
 }

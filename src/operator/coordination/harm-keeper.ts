@@ -37,10 +37,12 @@ export function createHarmKeeper(
   ): Promise<void> {
     const { identity } = context;
     const key = objectKey(cluster);
-    const lost = missingFrom(watches.listsOf(key, identity), lostHarm(copy, cluster, identity));
+    const lost = missingFrom(watches.recordOf(key, identity).lists, lostHarm(copy, cluster, identity));
     if (unacceptedGuests(lost).length === 0) return;
     const harm = await afterOneLook(context, lost);
-    await watches.store(key, identity, (record) => withOlderHarm(record, missingFrom(record, harm)));
+    await watches.store(key, identity, {
+      lists: (record) => withOlderHarm(record, missingFrom(record, harm)),
+    });
   }
 
   /** Restores the harm that this process remembers. */
@@ -78,7 +80,7 @@ export function createHarmKeeper(
       const clusterUid = cluster.metadata.uid;
       // The lists are empty if the PveCluster has been deleted during the look.
       if (cachedCluster(key)?.metadata.uid !== clusterUid) return;
-      const lists = watches.listsOf(key, identity);
+      const lists = watches.recordOf(key, identity).lists;
       const harmCopy = formatHarmCopy({ clusterUid, identity, lists }, limits.harmCopy);
       if (harmCopy !== record.status.harmCopy) await record.store((status) => ({ ...status, harmCopy }));
     },

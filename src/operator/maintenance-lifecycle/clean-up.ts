@@ -2,7 +2,7 @@ import { describeWait, type Wait } from '../../api/wait.ts';
 import { objectKey } from '../../kubernetes/client/kubernetes-object.ts';
 import type { ReconcileResult } from '../../kubernetes/runtime/controller.ts';
 import { isOperatorError, messageOf } from '../../lib/errors.ts';
-import { LONG_RETRY_MS, LONG_WAIT_MS } from '../../lib/long-wait.ts';
+import { isLongWait, LONG_POLL_MS } from '../../lib/long-wait.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
 import { asSentence } from '../../lib/text/sentence.ts';
 import { hasOpenReboot } from '../../maintenance/hold/hold.ts';
@@ -96,10 +96,10 @@ export function requeueOf(
   cleanup: Exclude<Cleanup, { kind: 'Finished' }>,
 ): ReconcileResult {
   const failingSince = scratch.failingSince ?? scratch.releasingSince ?? Number.POSITIVE_INFINITY;
-  if (cleanup.kind === 'Blocked' && clock.monotonic() - failingSince > LONG_WAIT_MS)
+  if (cleanup.kind === 'Blocked' && isLongWait(clock.monotonic() - failingSince))
     return {
       kind: 'RequeueAfter',
-      milliseconds: LONG_RETRY_MS,
+      milliseconds: LONG_POLL_MS.failingWork,
       ...('error' in cleanup && { failure: 'Failed' }),
     };
   return 'error' in cleanup

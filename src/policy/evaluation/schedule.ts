@@ -1,6 +1,6 @@
 import { awaitsStatistics } from '../../balancing/stages/after-failures.ts';
 import { withJitter } from '../../lib/backoff.ts';
-import { LONG_WAIT_MS } from '../../lib/long-wait.ts';
+import { isLongWait, LONG_POLL_MS } from '../../lib/long-wait.ts';
 import { formatTimeAfter } from '../../lib/timestamp.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
 import { GRACE_MS } from '../../migrations/run/run.ts';
@@ -16,7 +16,7 @@ const INTERVAL_JITTER = 0.1;
 /** How soon a policy plans again if an unfinished exchange has left a node too full. */
 const HALFWAY_RETRY_MS = 60_000;
 /** How often a policy looks whether a Bulk Shutdown, or a migration that no status lists, has ended. */
-const TASK_POLL_MS = { first: 60_000, long: 300_000 } as const;
+const TASK_POLL_MS = 60_000;
 /** Proxmox updates its statistics this often. */
 const STATISTICS_RETRY_MS = 10_000;
 /** The waits whose end makes an evaluation due by itself. */
@@ -84,7 +84,8 @@ export function nextEvaluationAt(policy: Policy, now: number, random: () => numb
  */
 export function endOfWait(activity: Activity, now: number, waitingSince = now): number {
   if (activity.kind === 'OutsideWindow') return activity.opens;
-  if (awaitsTask(activity)) return now + TASK_POLL_MS[now - waitingSince > LONG_WAIT_MS ? 'long' : 'first'];
+  if (awaitsTask(activity))
+    return now + (isLongWait(now - waitingSince) ? LONG_POLL_MS.foreignTask : TASK_POLL_MS);
   return 'until' in activity && activity.until > now ? activity.until : Number.POSITIVE_INFINITY;
 }
 

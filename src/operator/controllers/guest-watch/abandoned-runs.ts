@@ -2,7 +2,7 @@ import type { MigrationEntry } from '../../../api/generated/balance-policy.ts';
 import type { ListedRun } from '../../../api/generated/pve-cluster.ts';
 import { getOrCreate } from '../../../lib/collections.ts';
 import { isOperatorError } from '../../../lib/errors.ts';
-import { LONG_RETRY_MS } from '../../../lib/long-wait.ts';
+import { LONG_POLL_MS } from '../../../lib/long-wait.ts';
 import { runOwnerOf, withOwners } from '../../../maintenance/status/owner-histories.ts';
 import type { HistoryWriter } from '../../../migrations/guest-watch.ts';
 import type { RecordChange, TrackingContext } from '../../../migrations/migration-context.ts';
@@ -72,7 +72,7 @@ export function createAbandonedRuns({ clusters, guestWatches, scratches }: Servi
     { owner, origin }: Pick<AbandonedRun, 'owner' | 'origin'>,
     entries: readonly MigrationEntry[],
   ): Promise<void> {
-    const history = guestWatches.historyOf(key, context.identity);
+    const history = guestWatches.recordOf(key, context.identity).history;
     const migrations = entries.filter(
       (entry) => entry.identity === context.identity && !isInHistory(history, entry),
     );
@@ -99,28 +99,27 @@ export function createAbandonedRuns({ clusters, guestWatches, scratches }: Servi
       ({ metadata }) => metadata.uid === run.ownerUid,
     );
     if (!owner || hasAbandonedRun(owner)) {
-      const entries = await readRunTasks(context, run, () => guestWatches.historyOf(key, identity));
+      const entries = await readRunTasks(context, run, () => guestWatches.recordOf(key, identity).history);
       return await takeOver(key, context, { owner: run, origin: 'Tasks' }, entries);
     }
     const isWorking = scratches.hasRun(peerKey(owner)) || owner.status?.migrations?.length;
-    if (!isWorking) await guestWatches.storeHistory(key, identity, (history) => withoutRun(history, run));
+    if (!isWorking)
+      await guestWatches.store(key, identity, { history: (history) => withoutRun(history, run) });
   }
 
   async function settle(key: string, context: RunsContext, run: AbandonedRun): Promise<void> {
     const { identity } = context;
     await settleMigrations(
       trackingContext(context, run, (entry, watched) =>
-        guestWatches.store(
-          key,
-          identity,
-          (lists) => withWatched(lists, watched),
-          (history) => withEnded(history, run.owner, entry),
-        ),
+        guestWatches.store(key, identity, {
+          lists: (lists) => withWatched(lists, watched),
+          history: (history) => withEnded(history, run.owner, entry),
+        }),
       ),
     );
     if (run.status.migrations?.length) return;
     if (run.origin === 'Tasks')
-      await guestWatches.storeHistory(key, identity, (history) => withoutRun(history, run.owner));
+      await guestWatches.store(key, identity, { history: (history) => withoutRun(history, run.owner) });
     followedIn(key).delete(run.owner.ownerUid);
   }
 
@@ -141,12 +140,12 @@ export function createAbandonedRuns({ clusters, guestWatches, scratches }: Servi
     async follow(key: string, context: RunsContext): Promise<number> {
       const { identity, logger } = context;
       const owners = [...deletedIn(key).values()];
-      await guestWatches.storeHistory(key, identity, (history) => withOwners(history, owners));
+      await guestWatches.store(key, identity, { history: (history) => withOwners(history, owners) });
       // A node that does not respond must not keep the other guests from being watched.
       let runPollMs = RUN_POLL_MS;
       const postpone = (error: unknown) => {
         if (!isOperatorError(error)) throw error;
-        runPollMs = LONG_RETRY_MS;
+        runPollMs = LONG_POLL_MS.failingWork;
         logger.debug({ detail: error.message }, 'Could not follow the migrations of a deleted object');
       };
       for (const owner of owners) {
@@ -155,7 +154,7 @@ export function createAbandonedRuns({ clusters, guestWatches, scratches }: Servi
         if (!followedIn(key).has(uid)) await takeOver(key, context, run, owner.status?.migrations ?? []);
         if (deletedIn(key).get(uid) === owner) deletedIn(key).delete(uid);
       }
-      const runs = () => guestWatches.historyOf(key, identity).runs ?? [];
+      const runs = () => guestWatches.recordOf(key, identity).history.runs ?? [];
       for (const run of runs()) {
         const isKnown = followedIn(key).has(run.ownerUid) || deletedIn(key).has(run.ownerUid);
         if (!isKnown) await checkRun(key, context, run).catch(postpone);

@@ -50,8 +50,8 @@ export async function reconcileWatch(
     proxmox,
     signal,
     logger,
-    lists: () => guestWatches.listsOf(key, identity),
-    store: (change) => guestWatches.store(key, identity, change),
+    lists: () => guestWatches.recordOf(key, identity).lists,
+    store: (change) => guestWatches.store(key, identity, { lists: change }),
     sightings: guestWatches.sightingsOf(key, identity),
     isMigrating: (guest) => isMigratingAgain(guest, inFlight),
     isMaintaining: () =>

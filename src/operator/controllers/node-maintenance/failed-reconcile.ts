@@ -5,7 +5,7 @@ import { isSuspended } from '../../../api/suspension.ts';
 import { describeWait } from '../../../api/wait.ts';
 import type { ReconcileResult } from '../../../kubernetes/runtime/controller.ts';
 import { isOperatorError, messageOf } from '../../../lib/errors.ts';
-import { LONG_RETRY_MS, LONG_WAIT_MS } from '../../../lib/long-wait.ts';
+import { isLongWait, LONG_POLL_MS } from '../../../lib/long-wait.ts';
 import { present } from '../../../lib/text/listing.ts';
 import { asSentence } from '../../../lib/text/sentence.ts';
 import { releaseHold } from '../../../maintenance/hold/hold-parts.ts';
@@ -60,7 +60,7 @@ export async function storeFailedReconcile(context: ObjectContext, error: unknow
     howToRelease,
   ]);
   const message = advice.length > 0 ? [asSentence(failure.message), ...advice].join(' ') : failure.message;
-  const isLong = clock.monotonic() - scratch.failingSince > LONG_WAIT_MS;
+  const isLong = isLongWait(clock.monotonic() - scratch.failingSince);
   const retry = await storeFailure({ ...context, scratch: runScratch }, error, {
     logMessage: 'Could not maintain nodes',
     conditions: failedConditions({ ...failure, stalled, message }, ['Complete']),
@@ -77,7 +77,7 @@ export async function storeFailedReconcile(context: ObjectContext, error: unknow
   if (!isLong) return retry;
   return {
     kind: 'RequeueAfter',
-    milliseconds: LONG_RETRY_MS,
+    milliseconds: LONG_POLL_MS.failingWork,
     failure: failure.stalled ? 'Stalled' : 'Failed',
   };
 }

@@ -17,7 +17,7 @@ import { withJitter } from '../../../lib/backoff.ts';
 import { parseDuration } from '../../../lib/duration.ts';
 import { isOperatorError, OperatorError } from '../../../lib/errors.ts';
 import type { Logger } from '../../../lib/logger.ts';
-import { LONG_WAIT_MS } from '../../../lib/long-wait.ts';
+import { isLongWait } from '../../../lib/long-wait.ts';
 import { formatTime } from '../../../lib/timestamp.ts';
 import { CLEARED_HISTORY, withHistoryRecord } from '../../../migrations/record/cluster-history.ts';
 import { withWatchRecord } from '../../../migrations/record/watch-record.ts';
@@ -148,9 +148,8 @@ async function publishResult(
   announce(before, record.object, events, logger, result.failure);
   const interval = parseDuration(before.spec.probeInterval) ?? 60_000;
   const { lastTransitionTime = '' } = findCondition(record.status.conditions, 'Ready') ?? {};
-  const isLongWait = clock.now() - Date.parse(lastTransitionTime) > LONG_WAIT_MS;
-  const delayMs =
-    result.needsCorrection && !isLongWait ? Math.min(interval, STALLED_PROBE_INTERVAL_MS) : interval;
+  const probesSooner = result.needsCorrection && !isLongWait(clock.now() - Date.parse(lastTransitionTime));
+  const delayMs = probesSooner ? Math.min(interval, STALLED_PROBE_INTERVAL_MS) : interval;
   const milliseconds = withJitter(delayMs, PROBE_JITTER, random);
   if (!result.failure) return { kind: 'RequeueAfter', milliseconds };
   // Retry with backoff: most failures are brief, and policies are blocked until a probe succeeds.
