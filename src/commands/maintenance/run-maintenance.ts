@@ -12,7 +12,7 @@ import type { ExitCode, TextSink } from '../command.ts';
 import { previewLines } from '../terminal/preview-lines.ts';
 import { type Style, styleFor } from '../terminal/style.ts';
 import { noteLines, paragraphs, wrapText } from '../terminal/table.ts';
-import { type GivenConsent, missingConsent, obtainConsent } from './consent.ts';
+import { type GivenConsent, missingFlagsFor, obtainConsent } from './consent.ts';
 import { describePause, describeRound, findLongPause, type LongPause } from './earlier-work/long-pause.ts';
 import { previewContinuation } from './earlier-work/preview-continuation.ts';
 import { settleMaintenance } from './earlier-work/settle-maintenance.ts';
@@ -27,22 +27,15 @@ import {
   rebootName,
 } from './maintenance-backend.ts';
 import {
-  describeCost,
   describeShorterWay,
   describeUnusedFlags,
   hasBlockedGuests,
   type MaintenanceProposal,
 } from './proposal.ts';
-import { SETTINGS } from './remedy-settings.ts';
-import {
-  describeAddedTies,
-  describeOptionalTies,
-  type ProposalWithTies,
-  proposeWithTies,
-} from './tie-proposal.ts';
+import { proposedSettings } from './proposed-settings.ts';
+import { describeOptionalTies, type ProposalWithTies, proposeWithTies } from './tie-proposal.ts';
 
 export interface MaintenanceOrder extends GivenConsent {
-  readonly spec: NewSpec;
   /** `Start` and `Follow` create the maintenance, and `Follow` stays until its end. */
   readonly goal: 'Preview' | 'Export' | 'Start' | 'Follow';
   /** The user's hooks, one for each of `spec.gates`. */
@@ -145,7 +138,7 @@ async function startRound(
   write(sink, [
     noteLines([subject]),
     previewLines(viewPreview(preview, spec), style),
-    settingLines(proposal, spec, style),
+    settingLines(proposal, order, style),
     noteLines(describeHooks(order.hooks)),
     noteLines(present([mayShutGuestsDown(proposal) && wording.beforeShutdown])),
     noteLines(present([goal !== 'Export' && backend.describeOwnDowntime?.(preview)])),
@@ -163,7 +156,7 @@ async function startRound(
     io.stdout.write(stringify(backend.manifestOf(newName, complete), { version: '1.1' }));
   if (isBlocked) return 3;
   if (goal === 'Preview' || goal === 'Export') return 0;
-  await obtainConsent(session, proposal, order, spec);
+  await obtainConsent(session, proposal, order);
   const turnOrder = preview.nodes.map((node) => node.name);
   if (!earlier) await backend.create(newName, complete, turnOrder);
   const name = earlier ? await backend.renew(earlier, newName, complete, turnOrder) : newName;
@@ -179,7 +172,7 @@ async function startRound(
 /** Says why nothing was started, and which flags `--yes` will need once the blockers are gone. */
 function describeRefusal(proposal: ProposalWithTies, order: MaintenanceOrder): readonly string[] {
   if (!isWhollyRead(proposal.preview.blockers)) return [UNREAD];
-  const flags = order.asks ? [] : missingConsent(proposal, order, order.spec).flags;
+  const flags = order.asks ? [] : missingFlagsFor(proposal, order);
   return present([BLOCKED, flags.length > 0 && `Then also add ${flags.join(' ')}.`]);
 }
 
@@ -216,17 +209,10 @@ function oneRound(previewTime: string): Pick<NewSpec, 'onlyIf' | 'bootedBefore'>
   };
 }
 
-function settingLines(proposal: ProposalWithTies, spec: NewSpec, style: Style): readonly string[] {
-  const { used, named, preview } = proposal;
-  const settings = [
-    ...used.map((setting) => ({
-      field: SETTINGS[setting].field(named),
-      cost: describeCost(setting, proposal, spec),
-    })),
-    ...[describeAddedTies(proposal) ?? []].flat(),
-  ];
+function settingLines(proposal: ProposalWithTies, order: MaintenanceOrder, style: Style): readonly string[] {
+  const settings = proposedSettings(proposal, order);
   if (settings.length === 0)
-    return preview.blockers.length > 0 ? [] : ['No guest goes down, and no setting is needed.'];
+    return proposal.preview.blockers.length > 0 ? [] : ['No guest goes down, and no setting is needed.'];
   return [
     style('bold', 'It uses these settings, for this maintenance only:'),
     ...settings.flatMap(({ field, cost }) => [`  ${field}`, ...wrapText(cost, 79, '      ')]),

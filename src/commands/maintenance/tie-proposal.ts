@@ -1,6 +1,5 @@
 import type { PreviewStatus } from '../../api/generated/node-maintenance.ts';
 import type { TieKind } from '../../balancing/model/guest-examination.ts';
-import { ignoreTiesTerm } from '../../balancing/model/setting-terms.ts';
 import { unique } from '../../lib/collections.ts';
 import { ignoreTieFlags } from '../../maintenance/state/advice.ts';
 import { describeTieRisks } from '../../migrations/record/displaced.ts';
@@ -38,29 +37,19 @@ export async function proposeWithTies(
     return { ...proposal, settings, addedTies: added, optionalTies: [...blocking] };
   }
 
+  // An ignored tie changes which other settings the guests need, so each new kind takes a new proposal.
   let proposal = await proposeWith([], []);
   const inherited = proposal.preview.ignoredTies ?? [];
-  let wanted = acceptedTies.length > 0 ? acceptedTies : missingTies(proposal.preview);
   for (;;) {
-    const added = unique([...proposal.addedTies, ...wanted]).filter((kind) => !inherited.includes(kind));
-    const next = added.length > proposal.addedTies.length ? await proposeWith(inherited, added) : proposal;
-    wanted = missingTies(next.preview).filter((kind) => !added.includes(kind) && !inherited.includes(kind));
-    proposal = next;
-    if (wanted.length === 0) return proposal;
+    const isNew = (kind: TieKind) => ![...inherited, ...proposal.addedTies].includes(kind);
+    const newKinds = (acceptedTies.some(isNew) ? acceptedTies : missingTies(proposal.preview)).filter(isNew);
+    if (newKinds.length === 0) return proposal;
+    proposal = await proposeWith(inherited, unique([...proposal.addedTies, ...newKinds]));
   }
 }
 
 function missingTies({ blockers, blockingTies = [] }: PreviewStatus): readonly TieKind[] {
   return blockers.some(({ remedy }) => remedy === 'IgnoreTies') ? blockingTies : [];
-}
-
-/** Returns the setting and its risk for the list of a proposal's settings, if the proposal adds ties. */
-export function describeAddedTies({ addedTies, settings }: ProposalWithTies) {
-  if (addedTies.length === 0) return undefined;
-  return {
-    field: ignoreTiesTerm({}, ...(settings.migration?.ignoreTies ?? [])),
-    cost: `a guest that moves despite such a tie ${describeTieRisks(addedTies)}`,
-  };
 }
 
 /** Names the flags with which tied guests would migrate. */
