@@ -223,12 +223,6 @@ export const HARMLESS: readonly HarmlessMutants[] = [
     reason: COMPARES_UNDEFINED,
   },
   {
-    file: 'src/policy/evaluation/approval.ts',
-    mutants: ['backfillSpecDigest: plan.specDigest !== undefined -> false'],
-    reason:
-      "It is a shortcut. A plan of the present generation has the present spec's digest, so nothing would be written.",
-  },
-  {
     file: 'src/migrations/record/watch-record.ts',
     mutants: ['hasAcceptanceExpired: acceptedTime !== undefined -> true'],
     reason: COMPARES_UNDEFINED,

@@ -89,16 +89,8 @@ export function useUpPlan(startedPlan?: { readonly id: string; readonly approved
   };
 }
 
-/** Adds `specDigest` to a plan that is stored without it. */
-export async function backfillSpecDigest({ policy, status, store }: PolicyStore): Promise<void> {
-  const { plan } = status;
-  const { spec, generation } = policy;
-  if (spec.mode !== 'Approve' || !plan || plan.specDigest !== undefined) return;
-  if (planGeneration(plan) !== generation) return;
-  await store((storedStatus) => ({ ...storedStatus, plan: { ...plan, specDigest: specDigest(spec) } }));
-}
-
-function planGeneration({ id }: PlanStatus): number {
+/** Returns the generation of the spec for which the plan was made. */
+export function planGeneration({ id }: PlanStatus): number {
   return Number.parseInt(id, 10);
 }
 

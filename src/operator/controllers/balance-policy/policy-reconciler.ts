@@ -8,7 +8,7 @@ import { withRetriedNodes } from '../../../migrations/record/node-trust.ts';
 import { continueRun } from '../../../migrations/run/continue-run.ts';
 import { isBusy } from '../../../migrations/run/run.ts';
 import { acquireClusterAndAdopt } from '../../../policy/evaluation/adopt-migrations.ts';
-import { backfillSpecDigest, recordApproval } from '../../../policy/evaluation/approval.ts';
+import { recordApproval } from '../../../policy/evaluation/approval.ts';
 import { evaluatePolicy } from '../../../policy/evaluation/evaluate-policy.ts';
 import { announceLostRun } from '../../../policy/evaluation/lost-run.ts';
 import { evaluationDelayMs } from '../../../policy/evaluation/schedule.ts';
@@ -16,6 +16,7 @@ import { isRetryRequested } from '../../../policy/policy.ts';
 import { createPolicyAnnouncer } from '../../../policy/policy-announcer.ts';
 import { POLICY_CONDITION_TYPES } from '../../../policy/status/policy-conditions.ts';
 import { BALANCE_POLICIES, clusterKeyOf, type StoredPolicy } from '../../../resources/kinds.ts';
+import { storeMissingDigest } from '../../../resources/stored-policy.ts';
 import { findCluster, REQUEUE_UNTIL_PROBED } from '../../coordination/find-cluster.ts';
 import { peerKeyOf } from '../../coordination/peers.ts';
 import { withObserver } from '../shared/migration-observer.ts';
@@ -82,6 +83,7 @@ export async function reconcilePolicy(
     initialConditions: withUnknownResults(initial, record.policy),
     async reconcile(ended) {
       await confirmSuspension(record, services.stopKeeper, signal);
+      await storeMissingDigest(record);
       const cluster = findCluster(record.object, clusters);
       if (!cluster) return REQUEUE_UNTIL_PROBED;
       return await runSteps(createPolicyContext(services, reconcile, cluster, ended));
@@ -106,10 +108,9 @@ async function runSteps(context: PolicyContext): Promise<ReconcileResult> {
   return { kind: 'RequeueAfter', milliseconds: Math.max(1_000, msUntilNextCheck(context)) };
 }
 
-/** Completes the waiting plan, keeps the record of harmed guests, and retries nodes if a user asks. */
+/** Records an approval, keeps the record of harmed guests, and retries nodes if a user asks. */
 async function updateRecords(context: PolicyContext): Promise<undefined> {
   const { record, harmKeeper, notReady, guestWatch } = context;
-  await backfillSpecDigest(record);
   await recordApproval(record, context.clock.now());
   if (!notReady) await harmKeeper.keep(context, clusterKeyOf(record.object), record, POLICY_LIMITS);
   if (isRetryRequested(record.policy)) await guestWatch.store(withRetriedNodes);
