@@ -5,7 +5,7 @@ import { MAINTENANCE_GAUGES } from '../../../src/operator/metrics/status-gauges.
 import { viewMaintenance } from '../../../src/presentation/view-maintenance.ts';
 import type { StoredMaintenance } from '../../../src/resources/kinds.ts';
 import { maintainedSites } from '../../support/maintenance/maintained-site.ts';
-import { container, HA, ON_ZFS, vm } from '../../support/maintenance/ordinary-clusters.ts';
+import { container, HA, nodes, ON_ZFS, vm } from '../../support/maintenance/ordinary-clusters.ts';
 
 const DRAIN = { action: 'Drain', nodes: ['pve3'], migration: { containers: 'Restart', localDisks: true } };
 const RETURN = { action: 'Return' };
@@ -211,6 +211,26 @@ describe('a drain whose action is changed to Return', function () {
     site.change(RETURN);
     expect(await site.result()).to.equal(ALL_BACK);
     expect(site.arrivals()).to.have.members([300, 303]);
+  });
+
+  it('leaves out a new guest with the VMID of one that was deleted on a node whose clock is behind', async () => {
+    const skewedNodes = nodes(3, 16, '64Gi').map((node) => ({
+      ...node,
+      clockOffsetSeconds: node.name === 'pve2' ? -119 : 0,
+    }));
+    const site = await openSite([vm(100, 'pve1', 30), vm(300, 'pve3', 8)], { nodes: skewedNodes });
+    site.maintain(DRAIN, { mode: 'DryRun' });
+    await site.until(() => site.maintenance().history?.length === 1);
+    for (const action of ['stop', 'destroy'] as const) {
+      site.proxmox.control.actAsUser(300, action);
+      await site.pass(0.2);
+    }
+    site.proxmox.control.recreateGuest(300, 'stranger', 'pve2');
+    await site.complete();
+    site.change(RETURN);
+    await site.pass(0.5);
+    await site.complete();
+    expect(site.migrations.map(({ target }) => target)).to.deep.equal(['pve2']);
   });
 
   it('names a guest that no longer fits, with its reason and command, until a user has moved it', async () => {
