@@ -127,7 +127,7 @@ async function completeRun(context: EvaluationContext) {
       kind: 'Clear',
       before,
       withLocalDisks: false,
-      copiedDiskBytes: 0,
+      diskBytesToCopy: 0,
       hasHeartbeat: false,
       warnings: [],
     });

@@ -49,7 +49,7 @@ export interface EntryScratch {
   /** The Proxmox user that sent the request, remembered in case the credentials change mid-migration. */
   requestedAs?: string;
   /** The configured size of the local disks that the migration copies, as its preflight check found it. */
-  copiedDiskBytes?: number;
+  diskBytesToCopy?: number;
   /** The total of each job that was seen to mirror a disk, by its ID. The end of a log names only the latest jobs. */
   readonly diskJobBytes: Map<string, number>;
   /** Since when the guest has been unlocked, or gone from the source node. Reset whenever a lock is seen. */

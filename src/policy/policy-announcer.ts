@@ -43,7 +43,7 @@ export function createPolicyAnnouncer(
 ): PolicyAnnouncer {
   const emit = (type: PolicyEvent['type'], reason: string, action: string, message: string) =>
     onEvent({ type, reason, action, message });
-  const warning = (reason: string, logMessage: string) => (message: string) => {
+  const warnAs = (reason: string, logMessage: string) => (message: string) => {
     emit('Warning', reason, 'Evaluate', message);
     logger.warn({ detail: message }, logMessage);
   };
@@ -119,11 +119,11 @@ export function createPolicyAnnouncer(
       emit('Normal', 'Balanced', 'Evaluate', message);
       logger.info({ detail: message }, 'Cluster is balanced');
     },
-    ruleConflict: warning('RuleConflict', 'Cannot satisfy the placement'),
-    unmatchedExclusions: warning('ExclusionUnmatched', 'Exclusions match nothing'),
-    unsharedExclusions: warning('ExclusionNotShared', 'Policy may move what another policy excludes'),
-    movedBack: warning('GuestMovedBack', 'Another user keeps moving guests back'),
-    exhausted: warning('StrategyExhausted', 'Strategy found nothing to migrate'),
+    ruleConflict: warnAs('RuleConflict', 'Cannot satisfy the placement'),
+    unmatchedExclusions: warnAs('ExclusionUnmatched', 'Exclusions match nothing'),
+    unsharedExclusions: warnAs('ExclusionNotShared', 'Policy may move what another policy excludes'),
+    movedBack: warnAs('GuestMovedBack', 'Another user keeps moving guests back'),
+    exhausted: warnAs('StrategyExhausted', 'Strategy found nothing to migrate'),
     failed({ event, reason, message }) {
       if (event) emit('Warning', reason, 'Evaluate', message);
     },

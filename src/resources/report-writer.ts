@@ -102,7 +102,7 @@ export function createReportWriter(options: WriterOptions) {
       working ??= work();
     },
     /** Resolves when nothing is being written. */
-    async idle(): Promise<void> {
+    async untilIdle(): Promise<void> {
       await working;
     },
   };

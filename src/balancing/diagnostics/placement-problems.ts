@@ -20,7 +20,7 @@ import {
   unmatched,
   withSuggestions,
 } from './unmatched-exclusions.ts';
-import { doubtCache } from './unstated-cache.ts';
+import { doubtZfsCache } from './unstated-cache.ts';
 
 /**
  * Finds entries that match nothing, and rules and drains that cannot be satisfied. Problems with
@@ -33,7 +33,7 @@ export function findPlacementProblems(index: ClusterIndex): readonly PlacementPr
     ...findUnhonouredTags(index),
     ...findUnmatchedExclusions(cluster, settings.exclusions),
   ];
-  const reason = doubtCache(cluster, settings)?.advice.join(' ');
+  const reason = doubtZfsCache(cluster, settings)?.advice.join(' ');
   const cacheProblems = reason ? [{ subject: 'zfsCache', kind: 'UnstatedCache', reason } as const] : [];
   const nodeProblems = [...findNodeProblems(cluster, settings), ...cacheProblems];
   if (rules.length === 0 && !proxlbTags) return [...exclusionProblems, ...nodeProblems];

@@ -22,7 +22,7 @@ export interface CacheDoubt {
 }
 
 /** Returns the doubt if a node uses clearly more than its guests and a usual host. A stated size is believed. */
-export function doubtCache(cluster: Cluster, settings: BalanceSettings): CacheDoubt | undefined {
+export function doubtZfsCache(cluster: Cluster, settings: BalanceSettings): CacheDoubt | undefined {
   if (settings.zfsCacheBytes !== undefined) return undefined;
   const receiving = new Set(cluster.incoming.map(({ node }) => node));
   const doubted = onlineNodes(cluster)
@@ -52,7 +52,7 @@ export function certainMemoryShares(
   cluster: Cluster,
   settings: BalanceSettings,
 ): ReadonlyMap<string, number> {
-  const doubt = doubtCache(cluster, settings);
+  const doubt = doubtZfsCache(cluster, settings);
   const assumed = doubt ? { ...settings, zfsCacheBytes: doubt.mostCacheBytes } : settings;
   // Swap is added once, by `remainingMemoryShare`.
   const accounted = accountMemory(cluster, assumed, { countsSwap: false });

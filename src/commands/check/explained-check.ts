@@ -10,7 +10,7 @@ import { type Loss, policyLosses, wholeDomains } from '../../balancing/capacity/
 import { type NewNode, withNode } from '../../balancing/capacity/model/what-if.ts';
 import { failoverReplicaNotes } from '../../balancing/constraints/replica-notes.ts';
 import { findUnmatchedExclusions } from '../../balancing/diagnostics/unmatched-exclusions.ts';
-import { doubtCache } from '../../balancing/diagnostics/unstated-cache.ts';
+import { doubtZfsCache } from '../../balancing/diagnostics/unstated-cache.ts';
 import type { Cluster } from '../../balancing/model/cluster.ts';
 import type { BalanceSettings } from '../../balancing/model/plan.ts';
 import { termsOf } from '../../balancing/model/setting-terms.ts';
@@ -83,7 +83,7 @@ export async function explainCheck(
     loaded.assumed(),
     ...describeUnmatchedExclusions(cluster, settings),
     ...absent.slice(0, 5),
-    ...(failover.answer === 'Yes' ? [] : (doubtCache(examined, settings)?.advice ?? [])),
+    ...(failover.answer === 'Yes' ? [] : (doubtZfsCache(examined, settings)?.advice ?? [])),
     describeCpuShortage(model, failover),
     !isConfigured && growth === 0 && describeBooting(model.resized),
     overcommitment && `${overcommitment} --configured-memory counts all of it.`,

@@ -1,7 +1,7 @@
 import { describeLoss } from '../../balancing/capacity/failover-summary.ts';
 import { evaluateNodeLoss, findLostCapacity } from '../../balancing/capacity/node-loss.ts';
 import { isLocal, isVolumeUsed } from '../../balancing/constraints/volumes.ts';
-import { doubtCache } from '../../balancing/diagnostics/unstated-cache.ts';
+import { doubtZfsCache } from '../../balancing/diagnostics/unstated-cache.ts';
 import { RESOURCE_NAMES } from '../../balancing/load/load-messages.ts';
 import { type Cluster, examined, type Guest } from '../../balancing/model/cluster.ts';
 import type { BalanceSettings } from '../../balancing/model/plan.ts';
@@ -47,7 +47,7 @@ export async function explainChoice(cluster: LoadedCluster, wanted: PlaceRequest
   const places = choices.flatMap(({ best }) => best?.name ?? []);
   const withNewGuests = (known: Cluster) => withGuestsOn(modelNewGuest(known, request, settings), places);
   const used = places.length === 0 ? undefined : await checkUsedCapacity(cluster, settings, withNewGuests);
-  const cacheDoubt = lacksCapacity || used ? doubtCache(inventory.cluster, settings) : undefined;
+  const cacheDoubt = lacksCapacity || used ? doubtZfsCache(inventory.cluster, settings) : undefined;
   const notes = present([
     used?.note,
     ...cluster.unseen(),

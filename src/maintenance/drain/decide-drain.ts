@@ -1,6 +1,6 @@
 import { MAINTENANCE_LIMITS } from '../../api/generated/status-limits.ts';
 import type { Wait } from '../../api/wait.ts';
-import { doubtCache } from '../../balancing/diagnostics/unstated-cache.ts';
+import { doubtZfsCache } from '../../balancing/diagnostics/unstated-cache.ts';
 import type { Cluster, Guest } from '../../balancing/model/cluster.ts';
 import { vmidAndName } from '../../balancing/model/guest-name.ts';
 import { ascending, unique } from '../../lib/collections.ts';
@@ -62,7 +62,7 @@ export async function decideDrain(question: RoomQuestion, source: DrainSource): 
   const { cluster, plan } = drain;
   const mayLackMemory =
     planned.lacksMemory || ways !== undefined || leaving.some(({ why }) => why?.ways?.canHaMove === false);
-  const cacheAdvice = mayLackMemory ? doubtCache(cluster, question.settings)?.advice : undefined;
+  const cacheAdvice = mayLackMemory ? doubtZfsCache(cluster, question.settings)?.advice : undefined;
   const shutDown = kubernetes.vmids.toSorted((one, other) => one - other).slice(0, MAX_SHUT_DOWN);
   const leaves = ({ vmid }: Pick<Guest, 'vmid'>) => !shutDown.includes(vmid);
   // A bound guest that may not go down keeps its node waiting.

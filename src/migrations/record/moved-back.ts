@@ -37,18 +37,19 @@ export interface MovedBackInput {
 /** Returns the entries without the expired ones, and with the migrations that were undone since. */
 export function countMovesBack(entries: MovedBack, input: MovedBackInput): MovedBack {
   const { proxmoxTime } = input.inventory;
+  // A time far in the future, as after a clock was set back, expires too.
   const isLive = (timeMs: number) => Math.abs(proxmoxTime - timeMs) < RETENTION_MS;
   const liveEntries = indexBy(
     entries.filter(({ time }) => isLive(Date.parse(time))),
     ({ vmid }) => vmid,
   );
-  const newEntries = undoneMigrations(input).flatMap(({ vmid, user, endTime, migrationEnd }) => {
+  const newEntries = undoneMigrations(input).flatMap(({ vmid, user, moveBackEnd, policyMoveEnd }) => {
     const oldEntry = liveEntries.get(vmid);
     // Each of our migrations can be undone only once.
-    if (!isLive(migrationEnd) || (oldEntry && Date.parse(oldEntry.time) >= migrationEnd)) return [];
+    if (!isLive(policyMoveEnd) || (oldEntry && Date.parse(oldEntry.time) >= policyMoveEnd)) return [];
     const count = Math.min((oldEntry?.count ?? 0) + 1, POLICY_LIMITS['movedBack[].count']);
     return [
-      { vmid, user: shorten(user, POLICY_LIMITS['movedBack[].user']), count, time: formatTime(endTime) },
+      { vmid, user: shorten(user, POLICY_LIMITS['movedBack[].user']), count, time: formatTime(moveBackEnd) },
     ];
   });
   return [...indexBy([...liveEntries.values(), ...newEntries], ({ vmid }) => vmid).values()]
@@ -66,16 +67,17 @@ function undoneMigrations({ own, others, inventory, recordedUser }: MovedBackInp
   const tasksByVmid = Map.groupBy(succeededTasks, ({ vmid }) => vmid);
   return inventory.cluster.guests.flatMap((guest) => {
     const { vmid, node } = guest;
-    const ourLastMove = maxBy(movesByVmid.get(vmid) ?? [], ({ entry }) => Date.parse(entry.endTime))?.entry;
-    if (ourLastMove === undefined || !own.includes(ourLastMove) || ourLastMove.source !== node) return [];
-    const migrationEnd = Date.parse(ourLastMove.endTime);
-    const laterTasks = (tasksByVmid.get(vmid) ?? []).filter(({ endTime }) => endTime > migrationEnd);
+    const lastMove = maxBy(movesByVmid.get(vmid) ?? [], ({ entry }) => Date.parse(entry.endTime))?.entry;
+    // The last move has to be this policy's, and the guest has to be back where that move began.
+    if (lastMove === undefined || !own.includes(lastMove) || lastMove.source !== node) return [];
+    const policyMoveEnd = Date.parse(lastMove.endTime);
+    const laterTasks = (tasksByVmid.get(vmid) ?? []).filter(({ endTime }) => endTime > policyMoveEnd);
     const lastTask = maxBy(laterTasks, ({ endTime }) => endTime);
-    // Our own task may be listed under an admin's name. Unlike a move back, it started on the guest's present node.
+    // A task that left the guest's present node is our own move, which may be listed under an admin's name.
     if (lastTask === undefined || !isForeign(lastTask, recordedUser) || lastTask.source === node) return [];
-    const isDirect = laterTasks.length === 1 && lastTask.source === ourLastMove.target;
+    const isDirect = laterTasks.length === 1 && lastTask.source === lastMove.target;
     return wasAskedFor(lastTask, guest, isDirect)
-      ? [{ vmid, user: lastTask.user, endTime: lastTask.endTime, migrationEnd }]
+      ? [{ vmid, user: lastTask.user, moveBackEnd: lastTask.endTime, policyMoveEnd }]
       : [];
   });
 }
@@ -103,7 +105,7 @@ function wasAskedFor({ cause }: ListedMigration, { ha }: Guest, isDirect: boolea
  * Returns the guests that the policy no longer moves. Once a user has moved any guest back repeatedly, one move
  * back is enough for that user's other guests. Otherwise every guest would first migrate twice.
  */
-export function abandonedGuests(entries: MovedBack): MovedBack {
+export function guestsLeftAlone(entries: MovedBack): MovedBack {
   const users = new Set(entries.filter(({ count }) => count >= MIN_COUNT).map(({ user }) => user));
   return entries.filter(({ user }) => users.has(user));
 }
@@ -114,7 +116,7 @@ function expiryTimeOf({ time }: MovedBack[number]): string {
 
 /** Marks the guests that the policy no longer moves, for the planner. */
 export function markMovedBack(cluster: Cluster, entries: MovedBack): Cluster {
-  const entryByVmid = indexBy(abandonedGuests(entries), ({ vmid }) => vmid);
+  const entryByVmid = indexBy(guestsLeftAlone(entries), ({ vmid }) => vmid);
   if (entryByVmid.size === 0) return cluster;
   const guests = cluster.guests.map((guest) => {
     const entry = entryByVmid.get(guest.vmid);
@@ -124,8 +126,8 @@ export function markMovedBack(cluster: Cluster, entries: MovedBack): Cluster {
 }
 
 /** Returns one warning for each user who has moved these guests back. */
-export function describeMovedBack(abandonedEntries: MovedBack): readonly string[] {
-  return [...Map.groupBy(abandonedEntries, ({ user }) => user)].map(([user, entries]) => {
+export function describeMovedBack(entriesLeftAlone: MovedBack): readonly string[] {
+  return [...Map.groupBy(entriesLeftAlone, ({ user }) => user)].map(([user, entries]) => {
     const guests = abbreviateList(entries.map(({ vmid }) => `guest ${vmid}`));
     const expiryTime = entries.map(expiryTimeOf).sort()[0];
     const mover = user === HA_USER ? `${user}, or a tool that asks HA directly,` : withoutBackticks(user);

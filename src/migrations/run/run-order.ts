@@ -7,8 +7,8 @@ import type { EndedMove, Run } from '../migration-scratch.ts';
 import { type GuestMove, guestMovesOf } from '../record/companions.ts';
 
 /**
- * Orders the migrations of a plan that is being executed (a "run"). A migration waits for any earlier
- * one that frees capacity on its target node, moves the same guest, or moves a conflicting guest away.
+ * Orders the migrations of a plan that is being executed (a "run"). A migration waits for the start of each earlier
+ * one that enters or leaves its target, and for the end of one that moves the same guest or a conflicting guest.
  * This file does no I/O, and all its times are on the Proxmox clock.
  *
  * A run cannot deadlock, because a migration never waits for a later one. The first pending migration waits
@@ -67,12 +67,12 @@ export function readinessOf(
   const ruleMove = before.find(({ vmid }) => relations.shareRule(vmid, nextMove.vmid));
   if (ruleMove) return waits(`guest ${ruleMove.vmid} of the same rule goes first`);
   for (const { vmid } of before) {
-    const relation = relations.concurrencyConflict(vmid, nextMove.vmid);
-    if (relation !== undefined) return waits(`guest ${vmid}${relation} goes first`);
+    const conflict = relations.concurrencyConflict(vmid, nextMove.vmid);
+    if (conflict !== undefined) return waits(`guest ${vmid}${conflict} goes first`);
   }
   for (const { vmid } of inFlight) {
-    const relation = relations.concurrencyConflict(vmid, nextMove.vmid);
-    if (relation !== undefined) return waits(`guest ${vmid}${relation} is being migrated`);
+    const conflict = relations.concurrencyConflict(vmid, nextMove.vmid);
+    if (conflict !== undefined) return waits(`guest ${vmid}${conflict} is being migrated`);
   }
   return { kind: 'Now' };
 }
@@ -140,26 +140,26 @@ const CONTROL_PLANE = ', another control-plane node of its Kubernetes cluster,';
 
 export function guestRelations({ placementRules, ha, guest }: ClusterIndex): GuestRelations {
   const policyRules = placementRules.filter(dependsOnOtherGuests).map((rule) => {
-    const relation = keepsTogether(rule) ? BROUGHT_TOGETHER : KEPT_APART;
+    const conflict = keepsTogether(rule) ? BROUGHT_TOGETHER : KEPT_APART;
     const isStrict = isExclusive(rule) || rule.enforcement === 'Required';
-    return { vmids: new Set(rule.vmids), relation: isStrict ? relation : undefined };
+    return { vmids: new Set(rule.vmids), conflict: isStrict ? conflict : undefined };
   });
   const haRules = ha.rules
     .filter((rule) => rule.kind === 'ResourceAffinity')
     .map(({ vmids, affinity }) => ({
       vmids: new Set(vmids),
-      relation: affinity === 'Negative' ? KEPT_APART : undefined,
+      conflict: affinity === 'Negative' ? KEPT_APART : undefined,
     }));
   const rules = [...policyRules, ...haRules];
-  const strictRules = rules.filter(({ relation }) => relation !== undefined);
+  const strictRules = rules.filter(({ conflict }) => conflict !== undefined);
   const ruleOf = (candidates: typeof rules, left: number, right: number) =>
     left === right ? undefined : candidates.find(({ vmids }) => vmids.has(left) && vmids.has(right));
   return {
     shareRule: (left, right) => ruleOf(rules, left, right) !== undefined,
     concurrencyConflict(left, right) {
-      const cluster = left === right ? undefined : controlPlaneOf(guest(left));
-      const shareControlPlane = cluster !== undefined && cluster === controlPlaneOf(guest(right));
-      return ruleOf(strictRules, left, right)?.relation ?? (shareControlPlane ? CONTROL_PLANE : undefined);
+      const controlPlane = left === right ? undefined : controlPlaneOf(guest(left));
+      const shareControlPlane = controlPlane !== undefined && controlPlane === controlPlaneOf(guest(right));
+      return ruleOf(strictRules, left, right)?.conflict ?? (shareControlPlane ? CONTROL_PLANE : undefined);
     },
   };
 }

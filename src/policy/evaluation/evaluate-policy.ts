@@ -1,7 +1,7 @@
 import { preflightSettings } from '../../balancing/review/preflight-settings.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import { readQuorateInventory } from '../../migrations/quorum.ts';
-import { abandonedGuests, describeMovedBack, type MovedBack } from '../../migrations/record/moved-back.ts';
+import { describeMovedBack, guestsLeftAlone, type MovedBack } from '../../migrations/record/moved-back.ts';
 import { startRun } from '../../migrations/run/run.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { markHandled, type Policy } from '../policy.ts';
@@ -80,8 +80,8 @@ function announceMovedBack(
   earlierEntries: MovedBack = [],
   entries: MovedBack = [],
 ): void {
-  const announcedVmids = new Set(abandonedGuests(earlierEntries).map(({ vmid }) => vmid));
-  const newGuests = abandonedGuests(entries).filter(({ vmid }) => !announcedVmids.has(vmid));
+  const announcedVmids = new Set(guestsLeftAlone(earlierEntries).map(({ vmid }) => vmid));
+  const newGuests = guestsLeftAlone(entries).filter(({ vmid }) => !announcedVmids.has(vmid));
   for (const message of describeMovedBack(newGuests)) announce.movedBack(message);
 }
 

@@ -11,7 +11,7 @@ import { formatTime } from '../../lib/timestamp.ts';
 import { displacedCondition, outlivingEntries } from '../../migrations/record/displaced.ts';
 import { describeFailingTargets } from '../../migrations/record/failing-targets.ts';
 import { describePossiblyHarmed } from '../../migrations/record/harm-messages.ts';
-import { abandonedGuests, describeMovedBack } from '../../migrations/record/moved-back.ts';
+import { describeMovedBack, guestsLeftAlone } from '../../migrations/record/moved-back.ts';
 import type { PolicyUpdate } from '../policy.ts';
 import type { Activity } from '../status/activity.ts';
 import { drainedCondition } from '../status/drained-condition.ts';
@@ -129,7 +129,7 @@ function messageParts(
     ),
     clusterWarnings: [
       ...describeFailingTargets({ nodes }),
-      ...describeMovedBack(abandonedGuests(before.movedBack ?? [])),
+      ...describeMovedBack(guestsLeftAlone(before.movedBack ?? [])),
       ...runner.notes({ ...livePlan, plan: proposal.shownPlan }),
     ],
     terms: livePlan.settings.terms,

@@ -4,7 +4,7 @@ import { whyNotATarget } from '../../balancing/constraints/target-block.ts';
 import { findBoundGuests } from '../../balancing/diagnostics/bound-guests.ts';
 import { describeOptimizePlan } from '../../balancing/diagnostics/optimize-advice.ts';
 import { findReliefs } from '../../balancing/diagnostics/relief.ts';
-import { doubtCache } from '../../balancing/diagnostics/unstated-cache.ts';
+import { doubtZfsCache } from '../../balancing/diagnostics/unstated-cache.ts';
 import { isAboutTarget } from '../../balancing/model/block.ts';
 import { onlineNodes, withExaminations } from '../../balancing/model/cluster.ts';
 import type { Impasse } from '../../balancing/model/impasse.ts';
@@ -20,6 +20,7 @@ import type { LivePlan, Planning } from '../../migrations/plan/plan-migrations.t
 import { withAndWithoutHistory } from '../../migrations/plan/plan-with-history.ts';
 import type { PlanRequest } from '../../migrations/plan/planning-input.ts';
 import { roomOnDemand } from '../../migrations/plan/room-on-demand.ts';
+import { canBeTolerated } from '../impasse/dead-end.ts';
 import { findImpasse, untriedImpasse } from '../impasse/find-impasse.ts';
 import { isDecisive, weighOptimize } from '../impasse/weigh-remedies.ts';
 import type { Policy } from '../policy.ts';
@@ -30,8 +31,11 @@ import { describeImpasse } from '../status/empty-plan.ts';
 
 /** How long a comparison is cached if no guest moves. */
 const MAX_AGE_MS = 3_600_000;
-/** How long the advice is cached even if guests move. This limits CPU use in a busy cluster. */
-const MIN_AGE_MS = 900_000;
+/**
+ * How long an impasse or a doubtful comparison is cached. No trial is repeated sooner because guests have moved, which
+ * limits CPU use in a busy cluster.
+ */
+const SHORT_AGE_MS = 900_000;
 /** How soon to retry if the Optimize strategy had too little data, as happens right after operator startup. */
 const UNDECIDED_RETRY_MS = 240_000;
 /** An impasse is outdated once a node's memory usage has changed by this fraction of its memory. */
@@ -41,7 +45,10 @@ const MEMORY_DRIFT = 0.02;
 interface Comparison {
   /** Sentences, the last without its period. */
   readonly message: string;
-  /** `Helps` means that no remedy but the size of a ZFS cache needs to be tried. */
+  /**
+   * `Helps`: choosing Optimize is the remedy. `Accepts`: Optimize finds the cluster balanced. `Failed`: the trial has
+   * thrown an error. `Other`: Optimize does no better.
+   */
   readonly verdict: 'Helps' | 'Accepts' | 'Failed' | 'Other';
 }
 
@@ -50,7 +57,7 @@ interface Trials {
   readonly comparison?: Comparison | undefined;
   /** Set if the plan is exhausted, and choosing Optimize is not the best remedy. */
   readonly impasse?: Impasse;
-  /** See `LoadFindings`. It is that of the compared plan of Optimize. */
+  /** Why the compared plan of Optimize has not searched for an exchange that relieves a node's CPU. */
   readonly untriedExchange?: string | undefined;
   readonly maxAgeMs: number;
 }
@@ -81,7 +88,7 @@ export interface AdviceSources {
 export async function runTrials(livePlan: LivePlan, sources: AdviceSources): Promise<Trials> {
   const { planning, request, cache } = sources;
   const { clock, logger, signal } = planning;
-  const subject = {
+  const fingerprint = {
     specDigest: specDigest(request.spec),
     placementDigest: placementDigest(livePlan.cluster),
     impasseDigest: impasseDigest(livePlan),
@@ -90,7 +97,7 @@ export async function runTrials(livePlan: LivePlan, sources: AdviceSources): Pro
     monotonicTime: clock.monotonic(),
   };
   const cachedTrials = cache.trials;
-  if (cachedTrials && !request.isRequested && areTrialsCurrent(cachedTrials, subject)) {
+  if (cachedTrials && !request.isRequested && areTrialsCurrent(cachedTrials, fingerprint)) {
     const { comparison, time } = cachedTrials;
     return {
       ...cachedTrials,
@@ -98,13 +105,13 @@ export async function runTrials(livePlan: LivePlan, sources: AdviceSources): Pro
     };
   }
   try {
-    cache.trials = { ...subject, ...(await planTrials(livePlan, sources)) };
+    cache.trials = { ...fingerprint, ...(await planTrials(livePlan, sources)) };
   } catch (error) {
     // Cache the failure before rethrowing. Otherwise, if a trial times out, the next reconcile would try it again and
     // time out too.
     const why = asPhrase(messageOf(error));
     const comparison = { message: `Optimize could not be compared: ${why}`, verdict: 'Failed' } as const;
-    cache.trials = { ...subject, comparison, impasse: untriedImpasse(why), maxAgeMs: MIN_AGE_MS };
+    cache.trials = { ...fingerprint, comparison, impasse: untriedImpasse(why), maxAgeMs: SHORT_AGE_MS };
     if (signal.aborted) throw error;
     logIfUnexpected(logger, error);
   }
@@ -113,17 +120,21 @@ export async function runTrials(livePlan: LivePlan, sources: AdviceSources): Pro
 
 type CachedTrials = NonNullable<AdviceCache['trials']>;
 
-function areTrialsCurrent(cachedTrials: CachedTrials, subject: Omit<CachedTrials, keyof Trials>): boolean {
-  const ageMs = subject.monotonicTime - cachedTrials.monotonicTime;
-  if (cachedTrials.specDigest !== subject.specDigest || ageMs >= cachedTrials.maxAgeMs) return false;
-  if (cachedTrials.placementDigest !== subject.placementDigest && ageMs >= MIN_AGE_MS) return false;
+function areTrialsCurrent(
+  cachedTrials: CachedTrials,
+  fingerprint: Omit<CachedTrials, keyof Trials>,
+): boolean {
+  const ageMs = fingerprint.monotonicTime - cachedTrials.monotonicTime;
+  if (cachedTrials.specDigest !== fingerprint.specDigest || ageMs >= cachedTrials.maxAgeMs) return false;
+  if (cachedTrials.placementDigest !== fingerprint.placementDigest && ageMs >= SHORT_AGE_MS) return false;
   const verdict = cachedTrials.comparison?.verdict;
+  // These two verdicts name no remedy that a change of the loads could outdate.
   if (verdict === 'Helps' || verdict === 'Failed') return true;
   // If the memory usage has changed, a user may have followed the remedy, which must then not be advised again.
-  const hasDrifted = subject.memoryShares.some(
+  const hasDrifted = fingerprint.memoryShares.some(
     (share, at) => Math.abs(share - (cachedTrials.memoryShares[at] ?? 0)) > MEMORY_DRIFT,
   );
-  return cachedTrials.impasseDigest === subject.impasseDigest && !(cachedTrials.impasse && hasDrifted);
+  return cachedTrials.impasseDigest === fingerprint.impasseDigest && !(cachedTrials.impasse && hasDrifted);
 }
 
 /** Returns a digest of what an impasse names, without what changes with each sample of the load. */
@@ -142,7 +153,7 @@ function impasseDigest({ plan, cluster, settings }: LivePlan): string {
     plan.fullNodes.map(({ name }) => name),
     plan.missingMemory,
     plan.saturations?.map(({ node, guest }) => [node, guest]),
-    [plan.cutShort, plan.result.gainsTooLittle, (plan.imbalance.value ?? 0) < 1],
+    [plan.cutShort, plan.result.gainsTooLittle, canBeTolerated(plan)],
   ]);
 }
 
@@ -164,41 +175,41 @@ async function planTrials(livePlan: LivePlan, sources: AdviceSources): Promise<T
   const maxAgeMs = maxAgeMsOf((optimize ?? livePlan).plan);
   const isExhausted = livePlan.plan.result.kind === 'Exhausted';
   // Cslb leaves a drain or a broken rule to Optimize, so the user needs to know what keeps Optimize from it.
-  const repair = optimize?.plan.result.kind === 'Exhausted' && optimize.plan.unmet.before > 0 && optimize;
-  if (!(isExhausted || repair)) return { comparison, maxAgeMs };
+  const failsToRepair = optimize?.plan.result.kind === 'Exhausted' && optimize.plan.unmet.before > 0;
+  if (!isExhausted && !failsToRepair) return { comparison, maxAgeMs };
   if (comparison?.verdict === 'Helps') {
-    const impasse = isExhausted && (await tryStatedCache(livePlan, sources));
+    const impasse = isExhausted && (await tryStatedZfsCache(livePlan, sources));
     return { comparison, ...(impasse && { impasse }), maxAgeMs };
   }
   const examinedGuests = examinationsOf([...livePlan.cluster.guests, ...(optimize?.cluster.guests ?? [])]);
   const otherGuests = await planning.examineOthers(withExaminations(livePlan.cluster, examinedGuests).guests);
   const examinations = new Map([...examinedGuests, ...otherGuests]);
-  const stuckOf = ({ plan, settings, clusterWithCooldowns }: LivePlan) => ({
+  const asStuckPlan = ({ plan, settings, clusterWithCooldowns }: LivePlan) => ({
     plan,
     settings,
     cluster: withExaminations(clusterWithCooldowns, examinations),
   });
   const planner = { ...planning, compute: roomOnDemand(planning, request.inventory).planWithCommittedMemory };
-  const shortAgeMs = Math.min(maxAgeMs, MIN_AGE_MS);
-  if (!isExhausted && repair && comparison) {
-    const impasse = await findImpasse(stuckOf(repair), undefined, planner);
-    const message = asPhrase(`${comparison.message}. ${describeImpasse({ ...repair.plan, impasse })}`);
+  const shortAgeMs = Math.min(maxAgeMs, SHORT_AGE_MS);
+  if (!isExhausted && optimize && comparison) {
+    const impasse = await findImpasse(asStuckPlan(optimize), undefined, planner);
+    const message = asPhrase(`${comparison.message}. ${describeImpasse({ ...optimize.plan, impasse })}`);
     return { comparison: { ...comparison, message }, maxAgeMs: shortAgeMs };
   }
   const impasse = await findImpasse(
-    stuckOf(livePlan),
-    optimize && stuckOf(optimize),
+    asStuckPlan(livePlan),
+    optimize && asStuckPlan(optimize),
     withAndWithoutHistory(planner),
   );
   return { comparison, impasse, untriedExchange: optimize?.plan.untriedExchange, maxAgeMs: shortAgeMs };
 }
 
 /** Returns the advice to state a ZFS cache if that is enough for Cslb. Optimize would balance the same false figures. */
-async function tryStatedCache(
+async function tryStatedZfsCache(
   { cluster, settings }: LivePlan,
   { planning, request: { spec }, planFor }: AdviceSources,
 ): Promise<Impasse | undefined> {
-  const cacheDoubt = doubtCache(cluster, settings);
+  const cacheDoubt = doubtZfsCache(cluster, settings);
   if (cacheDoubt === undefined) return undefined;
   const load = { ...spec.load, zfsCache: formatBytes(cacheDoubt.mostCacheBytes) };
   const trial = await planFor({ ...spec, load }, trialPlanning(planning));
@@ -214,5 +225,5 @@ function judgeOptimizePlan(optimize: LivePlan): Comparison['verdict'] {
 
 function maxAgeMsOf({ result, cpuSpread }: Plan): number {
   if (result.kind === 'Undecided') return UNDECIDED_RETRY_MS;
-  return cpuSpread === 'Unknown' ? MIN_AGE_MS : MAX_AGE_MS;
+  return cpuSpread === 'Unknown' ? SHORT_AGE_MS : MAX_AGE_MS;
 }

@@ -9,7 +9,7 @@ import {
 import { findBoundGuests } from '../../balancing/diagnostics/bound-guests.ts';
 import { findReliefs } from '../../balancing/diagnostics/relief.ts';
 import { describeRemedy, remedyFor, withFurtherSettings } from '../../balancing/diagnostics/remedy.ts';
-import { doubtCache } from '../../balancing/diagnostics/unstated-cache.ts';
+import { doubtZfsCache } from '../../balancing/diagnostics/unstated-cache.ts';
 import { type BlockKind, isAboutPermission, isAboutTarget } from '../../balancing/model/block.ts';
 import { type Cluster, examined, onlineNodes } from '../../balancing/model/cluster.ts';
 import { exclusionOf, isOpen } from '../../balancing/model/exclusions.ts';
@@ -126,7 +126,7 @@ export function assumeZfsCache(
   stuckPlan: StuckPlan,
   freedPlans?: readonly Plan[],
 ): readonly CandidateRemedy[] {
-  const doubt = doubtCache(stuckPlan.cluster, stuckPlan.settings);
+  const doubt = doubtZfsCache(stuckPlan.cluster, stuckPlan.settings);
   if (!doubt || freedPlans?.some((plan) => findReliefs({ ...stuckPlan, plan }).length > 0)) return [];
   const impasse = { remedy: doubt.advice.join(' '), isCacheDoubt: true } as const;
   const changes = {

@@ -135,13 +135,16 @@ function isToBlame(group: StayingGroup, stuckPlan: StuckPlan): boolean {
   return busyNodes(stuckPlan).includes(node) && loadShareOf(group, stuckPlan.cluster) >= DECISIVE_LOAD_SHARE;
 }
 
+/** Whether some tolerance accepts the imbalance. The tolerance ends at 100 %, which the imbalance of Cslb may exceed. */
+export function canBeTolerated({ imbalance }: Plan): boolean {
+  return (imbalance.value ?? 0) < 1;
+}
+
 /** Says how the policy would accept the cluster as it is. That is never advised while a node is too full. */
 function describeAcceptance({ plan, settings }: StuckPlan, optimize: Plan | undefined): string | undefined {
   if (hasUrgentNeed(plan) || (optimize?.fullNodes.length ?? 0) > 0) return undefined;
-  // The tolerance ends at 100 %, which the imbalance of Cslb may exceed.
-  const isTolerable = (plan.imbalance.value ?? 0) < 1;
-  if (isTolerable) return 'To accept this, raise the tolerance above the imbalance.';
-  if (optimize?.imbalance.value === undefined || optimize.imbalance.value >= 1) return undefined;
+  if (canBeTolerated(plan)) return 'To accept this, raise the tolerance above the imbalance.';
+  if (optimize?.imbalance.value === undefined || !canBeTolerated(optimize)) return undefined;
   const percent = Math.floor(optimize.imbalance.value * 100) + 1;
   const tolerance = optimize.result.kind === 'Balanced' ? '' : `, with a tolerance of ${percent}%`;
   return `To accept this, ${termsOf(settings).chooseOptimize}${tolerance}.`;

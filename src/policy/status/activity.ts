@@ -25,7 +25,7 @@ export interface ApprovalRequest {
   readonly stray?: string | undefined;
 }
 
-/** Whether a policy executes its plan, or why it does not. */
+/** Whether a policy executes its plan, or why it does not. Times are on the operator's clock, unless noted. */
 export type Activity =
   | { readonly kind: 'Suspended'; readonly howToResume?: string | undefined }
   | { readonly kind: 'DryRun' }
@@ -86,6 +86,7 @@ export function isReadyDuring({ kind }: Activity): boolean {
 
 /** Returns why the policy does not execute its plan, and how that ends. */
 export function waitDuring(activity: Idle, terms = SPEC_TERMS): Wait {
+  // The API has no reason of its own for a plan that only awaits the next evaluation.
   const reason = activity.kind === 'AwaitingEvaluation' ? 'Imbalanced' : activity.kind;
   return { ...explainActivity(activity, terms), reason };
 }

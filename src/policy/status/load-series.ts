@@ -61,6 +61,7 @@ export function appendLoadSample(lines: readonly string[], reading: LoadReading)
     role === 'Unknown' || memory === undefined || cpu === undefined ? [] : { memory, cpu },
   );
   if (loads.length === 0) return lines;
+  // A line stores whole seconds.
   const timeMs = Date.parse(formatTime(reading.timeMs));
   const oldestMs = timeMs - Math.max(RETENTION_MS, MIN_RETAINED_INTERVALS * intervalMs);
   // Drop expired samples. Also drop samples from the future, which exist if the clock was set back.
@@ -77,6 +78,7 @@ export function appendLoadSample(lines: readonly string[], reading: LoadReading)
 }
 
 function rangeOf(fractions: readonly number[]): LoadRange {
+  // A line has three digits for each percentage.
   const percent = (fraction: number) => Math.min(999, Math.max(0, Math.round(fraction * 100)));
   return {
     lowest: percent(Math.min(...fractions)),
@@ -93,6 +95,7 @@ function downsample(samples: readonly SeriesSample[]): readonly SeriesSample[] {
   if (samples.length <= POLICY_LIMITS.loadSeries) return samples;
   const costs = samples.map((sample, index) => removalCost(samples[index - 1], sample, samples[index + 1]));
   const dropIndex = costs.indexOf(Math.min(...costs));
+  // The sample after the dropped one moves to its index.
   const inheritsGap = (index: number) => index === dropIndex && samples[dropIndex]?.followsGap;
   return downsample(
     samples

@@ -25,7 +25,7 @@ export interface GuestImpact {
 /** What the last lines of a running migration's log say about its copies. */
 export interface CopyReading {
   /** The progress of the memory's copy, which follows the disks. */
-  readonly progressPercent?: number | undefined;
+  readonly memoryPercent?: number | undefined;
   /** Each line about a job that mirrors a disk, oldest first. */
   readonly diskJobs?: ReturnType<typeof diskJobsOf>;
 }

@@ -64,7 +64,7 @@ export async function readTask(reader: BoundReader, upid: string) {
       return {
         kind: 'Running',
         startTime,
-        progressPercent: progressOf(lines),
+        memoryPercent: progressOf(lines),
         diskJobs: diskJobsOf(lines),
         ...impactOf(lines),
         proxmoxTime,

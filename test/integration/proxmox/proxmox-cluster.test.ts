@@ -293,7 +293,7 @@ describe('Proxmox cluster against the simulator', () => {
       const task = await cluster.readTask(answer.upid, signal);
 
       if (task.kind !== 'Running') expect.fail(JSON.stringify(task));
-      expect(task.progressPercent).to.be.greaterThan(5).and.lessThan(100);
+      expect(task.memoryPercent).to.be.greaterThan(5).and.lessThan(100);
     });
 
     it('that fails reports why', async () => {

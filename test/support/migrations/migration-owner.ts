@@ -105,7 +105,7 @@ export function createOwner(traits: Partial<MigrationContext> = {}) {
       const found = {
         before,
         withLocalDisks: false,
-        copiedDiskBytes: 0,
+        diskBytesToCopy: 0,
         hasHeartbeat: false,
         warnings: tieWarnings,
       };

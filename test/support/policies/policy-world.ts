@@ -208,7 +208,7 @@ export function createPolicyWorld(equalNodes?: number, guestsEach = 12, other?: 
         record: (object, event) => events.push({ object: objectKey(object), ...event }),
         stop: async () => undefined,
       },
-      reports: { write: () => undefined, idle: async () => undefined },
+      reports: { write: () => undefined, untilIdle: async () => undefined },
       get isNamespaced() {
         return world.isNamespaced;
       },

@@ -66,7 +66,7 @@ describe('the reports of why each guest stays', () => {
     const before = client.calls.length;
     const model = cluster({ nodes: NODES, guests: found });
     writer.write(of, { cluster: model, plan: makePlan(model, WANTED), settings: WANTED }, memory);
-    await writer.idle();
+    await writer.untilIdle();
     return client.calls.slice(before).flatMap(({ call, key }) => (call === 'list' ? [] : [`${call} ${key}`]));
   }
 

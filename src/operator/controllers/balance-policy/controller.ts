@@ -14,7 +14,8 @@ export function createPolicyController(services: Services): Controller {
     const state = services.clusters.directory.get(clusterKey);
     return state?.kind === 'Ready' ? state.identity : undefined;
   };
-  services.stepListeners.add((clusterKey) => {
+  // A maintenance's step may end a policy's wait, also through another PveCluster for the same physical cluster.
+  services.maintenanceListeners.add((clusterKey) => {
     const identity = identityOf(clusterKey);
     if (identity === undefined) return;
     for (const policy of caches.policies.list()) {
@@ -27,6 +28,6 @@ export function createPolicyController(services: Services): Controller {
     deadline: PLANNING_DEADLINE,
     waitsForPeers: true,
     reconcile: (key, context) => reconcilePolicy(key, context, services),
-    close: () => services.reports.idle(),
+    close: () => services.reports.untilIdle(),
   };
 }

@@ -60,11 +60,11 @@ export function createMaintenanceController(services: Services): Controller {
 }
 
 /**
- * Returns a function to call after each reconcile of a maintenance, which runs the `stepListeners` if it has taken a
+ * Returns a function to call after each reconcile of a maintenance, which runs the `maintenanceListeners` if it has taken a
  * step. A watch event would not do: it can arrive before the response from which the operator remembers a status.
  */
 function createStepNotifier(services: Services): (key: string) => void {
-  const { caches, maintenanceScratches, stepListeners } = services;
+  const { caches, maintenanceScratches, maintenanceListeners } = services;
   const working = new Map<string, { readonly clusterKey: string; readonly steps: readonly string[] }>();
   return (key) => {
     const cached = caches.maintenances.get(key);
@@ -74,6 +74,6 @@ function createStepNotifier(services: Services): (key: string) => void {
     if (clusterKey === undefined || isDeepStrictEqual(steps, before?.steps ?? [])) return;
     if (steps.length === 0) working.delete(key);
     else working.set(key, { clusterKey, steps });
-    for (const listener of stepListeners) listener(clusterKey);
+    for (const listener of maintenanceListeners) listener(clusterKey);
   };
 }

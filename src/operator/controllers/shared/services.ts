@@ -81,7 +81,7 @@ export interface Services
   /** The callbacks that run after each successful probe, before the PveCluster becomes Ready. */
   readonly probeListeners: Set<(cluster: ProbedCluster, signal: AbortSignal) => Promise<void>>;
   /** The callbacks that run after a maintenance has taken a step. They get the key of its PveCluster. */
-  readonly stepListeners: Set<(clusterKey: string) => void>;
+  readonly maintenanceListeners: Set<(clusterKey: string) => void>;
   /**
    * Creates a work queue that is fair between namespaces.
    *
@@ -130,7 +130,7 @@ export function createServices(
     isNamespaced: options.namespaces.length > 0,
     nodeAccess: createNodeAccess({ ...options, clusters }),
     probeListeners: new Set(),
-    stepListeners: new Set(),
+    maintenanceListeners: new Set(),
     createQueue(controller, objects) {
       const observer = controller && observers?.queue(controller);
       const ownersOf = (key: string) => {

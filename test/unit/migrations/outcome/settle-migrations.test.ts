@@ -17,7 +17,7 @@ function showTasks({ proxmox }: Owner, traits: object): void {
 describe('a poll of a migration', () => {
   it('stores the progress of a running task, if its log shows any', async () => {
     const [known, unknown] = [createOwner(), createOwner()];
-    showTasks(unknown, { progressPercent: undefined });
+    showTasks(unknown, { memoryPercent: undefined });
     for (const { request, poll } of [known, unknown]) {
       await request(MOVE);
       await poll(11);
@@ -31,7 +31,7 @@ describe('a poll of a migration', () => {
     owner.proxmox.course(101, ENDLESS);
     await owner.request(MOVE);
     const job = (sent: number, total: number) => ({
-      progressPercent: undefined,
+      memoryPercent: undefined,
       diskJobs: [{ id: 'mirror-scsi0', sentBytes: sent * TIB, totalBytes: total * TIB }],
     });
     const shown: (string | undefined)[] = [];
@@ -39,8 +39,8 @@ describe('a poll of a migration', () => {
       job(6.5, 10),
       job(7, 20),
       job(20, 20),
-      { progressPercent: 99 },
-      { progressPercent: 100 },
+      { memoryPercent: 99 },
+      { memoryPercent: 100 },
     ]) {
       showTasks(owner, reading);
       await owner.poll(1);
@@ -53,7 +53,7 @@ describe('a poll of a migration', () => {
     const owner = createOwner();
     changeGuest(owner.proxmox, 101, { haManaged: true });
     owner.proxmox.course(101, ENDLESS);
-    showTasks(owner, { progressPercent: 42 });
+    showTasks(owner, { memoryPercent: 42 });
     await owner.request(MOVE);
     await owner.poll(60, 30);
     expect(owner.stored.status.migrations?.[0]).to.include({ state: 'Queued', progress: '40%' });

@@ -2,8 +2,8 @@ import { expect } from 'chai';
 import type { HistoryEntry } from '../../../../src/api/generated/balance-policy.ts';
 import { formatTime } from '../../../../src/lib/timestamp.ts';
 import {
-  abandonedGuests,
   countMovesBack,
+  guestsLeftAlone,
   type MovedBack,
 } from '../../../../src/migrations/record/moved-back.ts';
 import type { ListedMigration } from '../../../../src/proxmox/inventory/listed-migrations.ts';
@@ -96,12 +96,12 @@ describe('the count of migrations that another user has undone', () => {
 
 describe('the guests that a policy no longer moves', () => {
   it('do not include guests that were each moved back once', () => {
-    expect(abandonedGuests([entry(1, 10, 100), entry(1, 10, 101)])).to.deep.equal([]);
+    expect(guestsLeftAlone([entry(1, 10, 100), entry(1, 10, 101)])).to.deep.equal([]);
   });
 
   it("are all guests of a user who has moved one back twice, but not another user's", () => {
     const entries = [entry(2, 10, 100), entry(1, 10, 101), entry(1, 10, 102, 'root@pam')];
 
-    expect(abandonedGuests(entries).map(({ vmid }) => vmid)).to.deep.equal([100, 101]);
+    expect(guestsLeftAlone(entries).map(({ vmid }) => vmid)).to.deep.equal([100, 101]);
   });
 });

@@ -259,6 +259,6 @@ describe("the bytes that a migration's progress counts on", () => {
     const volumes = [volume({ storage: 'local-lvm', local: true, bytes: gib(500) })];
     showGuest(owner.proxmox, 102, { examination: examined({ volumes }) });
     const result = await check(owner, MOVE, { settings: { ...optimize(), localDisks: true } });
-    expect(result).to.include({ kind: 'Clear', copiedDiskBytes: volume({}).bytes });
+    expect(result).to.include({ kind: 'Clear', diskBytesToCopy: volume({}).bytes });
   });
 });

@@ -24,7 +24,7 @@ describe('a Proxmox task', () => {
     expect(await read(status, fixtureData(LOG))).to.deep.equal({
       kind: 'Running',
       startTime: 1763812758_000,
-      progressPercent: 6,
+      memoryPercent: 6,
       diskJobs: [],
       proxmoxTime: PROXMOX_TIME,
     });
@@ -78,12 +78,12 @@ describe('a Proxmox task', () => {
       page(lines.slice(start, start + limit), 500);
     const status = fixtureData('9.1/GET_nodes_{node}_tasks_{upid}_status_running');
 
-    expect(await read(status, log)).to.deep.include({ progressPercent: 99 });
+    expect(await read(status, log)).to.deep.include({ memoryPercent: 99 });
 
     // `pvesh` does not tell how long the log is.
     const untold = ({ start, limit }: { start: number; limit: number }) =>
       lines.slice(start, limit === 0 ? undefined : start + limit);
-    expect(await read(status, untold)).to.deep.include({ progressPercent: 99 });
+    expect(await read(status, untold)).to.deep.include({ memoryPercent: 99 });
   });
 
   for (const [state, line, impact] of [
