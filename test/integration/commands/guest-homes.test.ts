@@ -10,7 +10,7 @@ import {
   FULL_WITH_CONTAINERS,
 } from '../../support/maintenance/full-clusters.ts';
 import { outdatedCluster } from '../../support/maintenance/host-world.ts';
-import { container } from '../../support/maintenance/ordinary-clusters.ts';
+import { container, ordinaryCluster, vm } from '../../support/maintenance/ordinary-clusters.ts';
 import { patchNightLabs } from '../../support/maintenance/patch-night-lab.ts';
 
 const CONSENT = ['--yes', '--restart-containers', '--copy-local-disks'];
@@ -243,6 +243,22 @@ describe('cslb reboot --return', function () {
       expect([code, absent()], text).to.deep.equal([0, away]);
     });
   }
+
+  it('keeps the homes of a drain that is ended, and started again to ignore a further tie', async () => {
+    const guests = [vm(100, 'pve1', 4, { tags: ['terraform'] }), vm(101, 'pve1', 4)];
+    const { cslb, absent, control, clock } = await open(ordinaryCluster(guests));
+    const drain = 'drain pve1 --yes --ignore-tie OtherTool';
+    await cslb(drain);
+    await cslb('drain --end');
+    control.moveGuest(101, 'pve1');
+    control.configureGuest(101, { tags: 'kubemox' });
+    await clock.advance(600_000);
+    await cslb(`${drain} --ignore-tie NodeBoundTool`);
+    expect(absent()).to.deep.equal([100, 101]);
+
+    const { code, text } = await cslb('drain --end --return');
+    expect([code, absent()], text).to.deep.equal([0, []]);
+  });
 
   for (const [stored, hasAnnotation] of [
     ['in an annotation', true],

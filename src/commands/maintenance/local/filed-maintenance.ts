@@ -80,7 +80,10 @@ export function withEndedHomes(
   const isTakenUp = status.nodes?.some(({ name }) => matchesAnyGlob(maintenance.spec.nodes, name));
   // Without the same consent, a guest could not return, and no command could bring it back.
   const { migration = {} } = maintenance.spec;
-  const mayMoveThem = isDeepStrictEqual({ ...migration, ...ended?.spec.migration }, migration);
+  const { ignoreTies: endedTies = [], ...endedSettings } = ended?.spec.migration ?? {};
+  const mayMoveThem =
+    isDeepStrictEqual({ ...migration, ...endedSettings }, migration) &&
+    endedTies.every((kind) => migration.ignoreTies?.includes(kind));
   if (!isRecent || !isTakenUp || !mayMoveThem) return maintenance;
   return { ...maintenance, status: withHomes(maintenance.status ?? {}, homesOf(status)) };
 }
