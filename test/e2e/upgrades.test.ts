@@ -165,6 +165,22 @@ for (const release of readReleases()) {
       expect(stateOf(await world.maintenance(), 'Complete')).to.equal('True Complete');
     });
 
+    given(
+      'returning',
+      'brings the guests of a rebooted node home, without a second reboot @extended',
+      async () => {
+        const guestsAtHome = () => world.simulator.cluster.guests().filter(({ node }) => node === 'pve3');
+        const { homes = [] } = (await world.maintenance()).status ?? {};
+        expect(guestsAtHome()).to.deep.equal([]);
+        await world.pass(30 * MINUTE, () => guestsAtHome().length > 0);
+        await world.pass(5 * MINUTE);
+
+        expect(guestsAtHome().map(({ vmid }) => vmid)).to.have.members(homes.flatMap(({ guests }) => guests));
+        expect(stateOf(await world.maintenance(), 'Complete')).to.equal('True Complete');
+        expect(world.reboots()).to.deep.equal([]);
+      },
+    );
+
     given('rebooted', 'keeps a reboot complete that has left guests away, and moves nothing', async () => {
       expect((await world.maintenance()).status?.homes).to.not.be.empty;
       await world.pass(30 * MINUTE);

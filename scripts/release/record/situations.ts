@@ -86,6 +86,17 @@ export const SITUATIONS: Readonly<Record<string, ScenarioScript>> = {
       { operator: 'stop' },
     ],
   },
+  returning: {
+    title: 'A node has rebooted, and its guests are not home yet',
+    proxmox: { ...SLOW, nodes: { pve3: { newKernel: '6.17.9-1-pve' } } },
+    credentials: { token: 'maintainer' },
+    policies: { lab: { suspend: true } },
+    maintenances: { kernel: { nodes: ['pve3'] } },
+    steps: [
+      { wait: { within: '2h', maintenance: 'kernel', nodes: { pve3: 'Returning' } } },
+      { operator: 'stop' },
+    ],
+  },
   harmed: {
     title: 'A guest is paused after its migration, and the policy is stalled',
     proxmox: { events: [{ at: '0s', harm: { effect: 'pause', when: 'arrival', after: '20s', times: 1 } }] },
