@@ -1,5 +1,9 @@
+import { diskCopyOf } from '../../balancing/constraints/copy-time.ts';
 import type { Guest } from '../../balancing/model/cluster.ts';
 import { exclusionOf } from '../../balancing/model/exclusions.ts';
+import type { PlannedMigration } from '../../balancing/model/plan.ts';
+import { indexCluster } from '../../balancing/rules/cluster-index.ts';
+import { minBy } from '../../lib/collections.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import {
@@ -47,16 +51,39 @@ async function planRunning(context: MaintenanceContext, state: ReturnState): Pro
     );
     return planFor(context, { ...settings, movesHardGuests: cause === 'Request' }, inventory);
   };
+  const withTrialFirst = async (live: LivePlan) => {
+    const trial = trialVmOf(live);
+    const alone = trial && (await planGuests(trial));
+    return alone?.plan.migrations.length ? alone : live;
+  };
   const urgent = returningFirst(returning, displaced, colocatedVms(homes, cluster, node.name));
   const first = urgent && (await planGuests(urgent));
-  if (first?.plan.migrations.length) return first;
+  if (first?.plan.migrations.length) return await withTrialFirst(first);
   const all = await planGuests(returning);
-  if (all.plan.migrations.length > 0) return all;
+  if (all.plan.migrations.length > 0) return await withTrialFirst(all);
   const newcomers = newcomersOf(state, policySpecOf(context));
   if (newcomers.length === 0) return all;
   const tiedHomes = new Map(state.absentTied.map(({ vmid, home }) => [vmid, home]));
   const withRoom = await planGuests(tiedHomes, newcomers);
   return withRoom.plan.migrations.some(({ vmid }) => tiedHomes.has(vmid)) ? withRoom : all;
+}
+
+/**
+ * Returns the VM that goes ahead of a plan's containers to a node on which nothing runs yet. If that node starts no
+ * guest, a VM goes on running on its source, whereas a container stays down.
+ */
+function trialVmOf({ plan: { migrations }, cluster, settings }: LivePlan): Homes | undefined {
+  const isIdle = (name: string) =>
+    !cluster.guests.some(({ node, status }) => node === name && status === 'running');
+  const home = migrations.find(({ type, target }) => type === 'lxc' && isIdle(target))?.target;
+  const vms = migrations.filter(({ type, target }) => type === 'qemu' && target === home);
+  const index = indexCluster(cluster, settings);
+  const copiedBytes = ({ vmid }: PlannedMigration) => {
+    const guests = cluster.guests.filter((guest) => guest.vmid === vmid);
+    return diskCopyOf(guests, index)?.bytes ?? 0;
+  };
+  const vm = minBy(vms, copiedBytes);
+  return vm && new Map([[vm.vmid, vm.target]]);
 }
 
 /** Returns the guests that may leave to make room for a tied guest: those on its home node that are neither excluded nor due there. */

@@ -286,6 +286,25 @@ for (const afterwards of [undefined, 'Stay']) {
   });
 }
 
+describe('the return to a node that starts no guest since its reboot', function () {
+  this.timeout(180_000);
+  const openSite = maintainedSites();
+
+  it('fails with the VM that copies least, and leaves every container running elsewhere', async () => {
+    const containers = [container(101, 'pve1', 2), container(102, 'pve1', 2)];
+    const site = await openSite([vm(100, 'pve1', 2, ON_ZFS), ...containers, vm(103, 'pve1', 16)]);
+    site.maintain(REBOOT);
+    await site.until(() => site.maintenance().nodes?.[0]?.state === 'Settling');
+    site.proxmox.control.failStarts('pve1');
+    await site.until(() => site.condition('Stalled') !== undefined);
+    const returns = site.migrations.filter(({ target }) => target === 'pve1');
+    expect(returns.map(({ vmid }) => vmid)).to.deep.equal([103]);
+    expect(site.condition('Stalled')?.reason).to.equal('NodeDegraded');
+    const states = [...site.proxmox.cluster.guests.values()].map(({ status }) => status);
+    expect(states).to.deep.equal(['running', 'running', 'running', 'running']);
+  });
+});
+
 describe('a reboot that has stood still for days', function () {
   this.timeout(180_000);
   const openSite = maintainedSites();

@@ -233,6 +233,40 @@ describe("a reboot's return", () => {
     expect(await site.world.run(300_000, saysSo), site.ready()).to.equal(true);
   });
 
+  for (const [status, title, order] of [
+    ['stopped', 'sends a VM ahead of a container to a home on which nothing runs', [102, 101]],
+    ['running', 'keeps the planned order for a home on which a guest runs', [101, 102]],
+  ] as const) {
+    it(title, async () => {
+      const site = returnWorld('Reboot', {
+        spec: { migration: { containers: 'Restart' } },
+        status: { homes: [{ node: 'pve1', guests: [101, 102] }] },
+      });
+      site.proxmox.addGuest(101, 'pve2', { type: 'lxc' });
+      site.proxmox.addGuest(102, 'pve3');
+      site.proxmox.addGuest(103, 'pve1', { status });
+      await site.finishTurn();
+      expect(site.proxmox.requests.map(({ vmid }) => vmid)).to.deep.equal(order);
+    });
+  }
+
+  for (const [type, title, firstVmid] of [
+    ['lxc', 'sends the VM that copies least ahead of a container', 101],
+    ['qemu', 'keeps the planned order for VMs that return without a container', 100],
+  ] as const) {
+    it(title, async () => {
+      const site = returnWorld('Reboot', {
+        spec: { migration: { containers: 'Restart', localDisks: true } },
+        status: { homes: [{ node: 'pve1', guests: [100, 101, 102] }] },
+      });
+      site.proxmox.withLocalDisks.add(100);
+      site.proxmox.addGuest(101, 'pve3');
+      site.proxmox.addGuest(102, 'pve2', { type });
+      await site.finishTurn();
+      expect(site.proxmox.requests[0]?.vmid).to.equal(firstVmid);
+    });
+  }
+
   it('says why a planned return does not start', async () => {
     const site = returnWorld('Reboot');
     site.proxmox.bulkShutdown = { action: 'Bulk Shutdown', node: 'pve3' } as never;
