@@ -68,15 +68,21 @@ const includeCommit: Plugin = {
   },
 };
 
+/** Embeds the CRDs without their descriptions, and as JSON texts, so that a command parses only those that it needs. */
 const includeCrds: Plugin = {
   name: 'include-crds',
   setup({ onLoad }) {
     onLoad({ filter: /[/\\]packaged-crd\.ts$/ }, () => {
       const folder = join(ROOT, 'crds');
-      const crds = readdirSync(folder).map((file) => [file, parse(readFileSync(join(folder, file), 'utf8'))]);
+      const crds = readdirSync(folder).map((file) => [
+        file,
+        JSON.stringify(parse(readFileSync(join(folder, file), 'utf8')), (key, value) =>
+          key === 'description' && typeof value === 'string' ? undefined : value,
+        ),
+      ]);
       return {
         contents: `const CRDS = ${JSON.stringify(Object.fromEntries(crds))};
-          export const packagedCrd = (file) => CRDS[file];`,
+          export const packagedCrd = (file) => JSON.parse(CRDS[file]);`,
       };
     });
   },

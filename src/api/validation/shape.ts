@@ -13,7 +13,11 @@ function cachedCompiler({ allErrors }: { readonly allErrors: boolean }) {
     allErrors,
     // Optimising the generated code would take more memory and time than it saves.
     code: { optimize: false },
-    // Include the value and its schema in each error.
+    // The API server checks the CRDs, so Ajv need not compile its meta-schema for that.
+    meta: false,
+    validateSchema: false,
+    // Our own messages need the value and its schema in each error.
+    messages: false,
     verbose: true,
     strict: false,
     formats: { 'date-time': (text: string) => DATE_TIME.test(text) && !Number.isNaN(Date.parse(text)) },

@@ -1,5 +1,7 @@
 import type { BalancePolicy } from '../../api/generated/balance-policy.ts';
 import { API_VERSION } from '../../api/resource.ts';
+import { manifestSchema } from '../../api/validation/crd-schema.ts';
+import { withDefaults } from '../../api/validation/defaults.ts';
 import { validatePolicy } from '../../api/validation/validate-manifest.ts';
 import { misspelledExclusions } from '../../balancing/diagnostics/unmatched-exclusions.ts';
 import type { Cluster } from '../../balancing/model/cluster.ts';
@@ -79,11 +81,11 @@ export function checkPolicy(sourceName: string, policy: unknown): BalancePolicy 
   return validation.object;
 }
 
-/** Returns a BalancePolicy with default values only. */
+/** Returns a BalancePolicy with default values only. It is not validated, which would take a tenth of a plan's time. */
 export function defaultPolicy(): BalancePolicy {
   const spec = { clusterRef: { name: 'default' } };
   const policy = { apiVersion: API_VERSION, kind: 'BalancePolicy', metadata: { name: 'default' }, spec };
-  return checkPolicy('The default policy', policy);
+  return withDefaults(manifestSchema('BalancePolicy'), policy) as BalancePolicy;
 }
 
 /**

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { readPolicyFile } from '../../../../src/commands/files/policy-file.ts';
+import { checkPolicy, defaultPolicy, readPolicyFile } from '../../../../src/commands/files/policy-file.ts';
 import { isOperatorError } from '../../../../src/lib/errors.ts';
 import { recordedIo } from '../../../support/commands/command-io.ts';
 import { clusterManifest, policyManifest } from '../../../support/crds/manifests.ts';
@@ -36,5 +36,11 @@ describe('readPolicyFile', () => {
       'standard input: spec.maxMigrations must be an integer from 1 to 1000; it is 0. ',
     );
     expect(message).to.include('spec.tolerance must be a percentage');
+  });
+});
+
+describe('defaultPolicy', () => {
+  it('returns a valid policy that already has all its defaults', () => {
+    expect(checkPolicy('The default policy', defaultPolicy())).to.deep.equal(defaultPolicy());
   });
 });
