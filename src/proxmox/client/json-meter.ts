@@ -114,7 +114,10 @@ export function createJsonMeter() {
      */
     read(chunk: Uint8Array): number {
       let bytes = chunk.length;
-      for (const byte of chunk) bytes += state === 'Outside' ? readStructure(byte) : readText(byte);
+      for (let index = 0; index < chunk.length; index += 1) {
+        const byte = chunk[index] ?? 0;
+        bytes += state === 'Outside' ? readStructure(byte) : readText(byte);
+      }
       narrowBytes += chunk.length;
       if (isWide) {
         bytes += narrowBytes;

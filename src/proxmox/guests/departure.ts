@@ -5,12 +5,17 @@ import type {
   GuestExamination,
   GuestVolume,
 } from '../../balancing/model/guest-examination.ts';
-import { ascending } from '../../lib/collections.ts';
+import { ascending, getOrCreate } from '../../lib/collections.ts';
 import { listOf } from '../../lib/fields.ts';
 import { containerConfig, type GuestConfig, type GuestOnNode } from '../responses/guest-responses.ts';
 import { apiPath, type Query } from '../responses/reader.ts';
-import { matches } from '../responses/schema.ts';
-import { type CachedReader, type CachedResponse, LONG_TTL_MS, PRESENT_AGE_MS } from './response-cache.ts';
+import {
+  type CachedReader,
+  type CachedResponse,
+  LONG_TTL_MS,
+  PRESENT_AGE_MS,
+  parsedOnce,
+} from './response-cache.ts';
 import { containerVolumes, nameOfVolume, pathsIn, sourceOf, volumeNamesIn } from './volume-value.ts';
 
 /**
@@ -103,9 +108,10 @@ function readConfig(guest: GuestOnNode, cached: CachedReader, view: ConfigView) 
 
 /** A guest that has left its node, or was deleted, has no options there. Undefined if the read has failed. */
 function configIn(response: CachedResponse): GuestConfig | undefined {
-  if (response.kind === 'Missing') return {};
-  return response.kind === 'Data' && matches(containerConfig, response.data) ? response.data : undefined;
+  return response.kind === 'Missing' ? {} : validConfigIn(response);
 }
+
+const validConfigIn = parsedOnce(containerConfig, (config) => config);
 
 /** Proxmox still checks and copies a container's volume whose removal is pending. */
 async function removedVolumes(container: GuestOnNode, { volumes }: ExaminedGuest, cached: CachedReader) {
@@ -114,6 +120,9 @@ async function removedVolumes(container: GuestOnNode, { volumes }: ExaminedGuest
     !volumes.some((each) => each.volume === volume && each.kind !== 'SharedMount');
   return config && containerVolumes(container.vmid, config).filter(isRemoved);
 }
+
+/** Every guest that leaves a node asks for the sources of the same neighbours. */
+const knownSources = new WeakMap<GuestConfig, readonly string[]>();
 
 async function disksUsedBy(
   neighbour: GuestOnNode,
@@ -126,7 +135,9 @@ async function disksUsedBy(
   const needsPending = current && neighbour.type === 'lxc' && response.kind === 'Data';
   const pending = needsPending ? await readPending(neighbour, current, readerFor) : {};
   if (current === undefined || pending === undefined) return undefined;
-  const sources = [current, pending].flatMap(sourcesIn);
+  const sources = [current, pending].flatMap((each) =>
+    getOrCreate(knownSources, each, () => sourcesIn(each)),
+  );
   const names = sources.flatMap(volumeNamesIn);
   return disks.filter(({ volume }) => sources.includes(volume) || names.includes(nameOfVolume(volume)));
 }
