@@ -16,7 +16,7 @@ import { type Unit, unitGuests } from './unit.ts';
 /**
  * The nodes to which each unit may move. The allowed nodes depend on HA
  * node affinities, required Pin rules, storages and hardware. A large cluster has a million unit-node pairs,
- * so results are computed lazily and cached.
+ * so results are computed lazily and cached. The methods create no closures, which would allocate memory in each call.
  */
 export interface AllowedTargets {
   /** Whether the unit may move from its current node to `node`. */
@@ -48,15 +48,14 @@ export function findAllowedTargets(
     if (moved === undefined) return false;
     rows[unit] ??= createRow(moved);
     const row = rows[unit];
-    const cached = row[node];
-    if (cached !== 0) return cached === ALLOWED;
+    if (row[node] === 0) row[node] = isAllowedOn(moved, node) ? ALLOWED : FORBIDDEN;
+    return row[node] === ALLOWED;
+  }
+
+  function isAllowedOn(moved: Unit, node: number): boolean {
     const target = nodes[node];
-    const allowed =
-      target !== undefined &&
-      mayReceive[node] === true &&
-      unitGuests(moved).every((guest) => isAllowed(guest, target, index));
-    row[node] = allowed ? ALLOWED : FORBIDDEN;
-    return allowed;
+    if (target === undefined || mayReceive[node] !== true) return false;
+    return unitGuests(moved).every((guest) => isAllowed(guest, target, index));
   }
 
   function allowsFrom(unit: number, from: number, node: number): boolean {
@@ -64,9 +63,9 @@ export function findAllowedTargets(
     const [moved, source, target] = [units[unit], nodes[from], nodes[node]];
     if (moved === undefined || source === undefined || target === undefined) return false;
     if (moved.guest.node === source.name) return true;
-    return unitGuests(moved).every(
-      (guest) => ownTargetBlock({ ...guest, node: source.name }, target, index) === undefined,
-    );
+    for (const guest of placedOn(source.name, unitGuests(moved)))
+      if (ownTargetBlock(guest, target, index) !== undefined) return false;
+    return true;
   }
 
   const controlPlanes = new Map(
@@ -78,16 +77,20 @@ export function findAllowedTargets(
   const nameOf = (node = -1) => nodes[node]?.name ?? '';
 
   function joinsControlPlane(unit: number, source: number, node: number, place: Int16Array): boolean {
-    const moved = controlPlanes.get(unit)?.map((guest) => ({ ...guest, node: nameOf(source) }));
+    const moved = controlPlanes.get(unit);
     if (moved === undefined) return false;
     const planned = new Map<number, string>();
     for (const [other, guests] of controlPlanes) {
       for (const { vmid } of guests) planned.set(vmid, nameOf(place[other]));
     }
-    return controlPlaneBlock(moved, nameOf(node), index, planned) !== undefined;
+    return controlPlaneBlock(placedOn(nameOf(source), moved), nameOf(node), index, planned) !== undefined;
   }
 
   return { allows, allowsFrom, joinsControlPlane };
+}
+
+function placedOn(node: string, guests: readonly Guest[]): readonly Guest[] {
+  return guests.map((guest) => ({ ...guest, node }));
 }
 
 /**

@@ -45,12 +45,13 @@ export function hasDiskSpace(
 ): boolean {
   const own = bytes.get(unit);
   if (own === undefined || target === at(home, unit)) return true;
-  return [...own].every(([storage, needed]) => {
+  for (const [storage, needed] of own) {
     let arriving = needed;
-    for (const [other, copied] of bytes) {
+    for (const other of bytes.keys()) {
       const arrives = other !== unit && at(place, other) === target && at(home, other) !== target;
-      if (arrives) arriving += copied.get(storage) ?? 0;
+      if (arrives) arriving += bytes.get(other)?.get(storage) ?? 0;
     }
-    return arriving <= availableBytes(storage, target);
-  });
+    if (arriving > availableBytes(storage, target)) return false;
+  }
+  return true;
 }

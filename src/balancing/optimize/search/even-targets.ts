@@ -44,14 +44,12 @@ export function withEvenTargets(
 
   /** Sends `unit` to `target` if that helps. If `other` is given, it goes the opposite way. */
   function retarget(unit: number, target: number, other?: number): boolean {
-    if (unevennessChange(reached, weight, { unit, target, other }) > -EPSILON) return false;
+    const change = { unit, target, other };
+    if (unevennessChange(reached, weight, change) > -EPSILON) return false;
     const source = at(reached.place, unit);
     if (!mayGo(unit, target) || (other !== undefined && !mayGo(other, source))) return false;
-    if (worsensScore(reached, score, { unit, target, other })) return false;
-    const changed = migrations.map((each) => {
-      if (each.unit === unit) return { ...each, target };
-      return each.unit === other ? { ...each, target: source } : each;
-    });
+    if (worsensScore(reached, score, change)) return false;
+    const changed = withChange(migrations, change, source);
     copyAssignment(start, attempt);
     if (!migratesAll(attempt, changed)) return false;
     [migrations, score, reached, attempt] = [changed, scoreOf(attempt), attempt, reached];
@@ -74,6 +72,14 @@ interface Change {
   readonly unit: number;
   readonly target: number;
   readonly other: number | undefined;
+}
+
+/** @param source The unit's old target. */
+function withChange(migrations: readonly Migration[], { unit, target, other }: Change, source: number) {
+  return migrations.map((each) => {
+    if (each.unit === unit) return { ...each, target };
+    return each.unit === other ? { ...each, target: source } : each;
+  });
 }
 
 /** Tries the change on `reached`, and undoes it. That is much cheaper than replaying the migrations. */

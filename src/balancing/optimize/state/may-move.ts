@@ -4,7 +4,7 @@ import { hasDiskSpace } from '../problem/copied-disks.ts';
 import { neededOn, type Problem, spentOn, takenOn } from '../problem/problem.ts';
 import { at } from '../problem/typed-arrays.ts';
 import { type Assignment, leastFreeBytes, mustLeave, unmetChange, unpreferredChange } from './assignment.ts';
-import { brokenChange, keepsApart, rulesOf } from './counted-rules.ts';
+import { brokenChange, keepsApart } from './counted-rules.ts';
 import { isFromFullNode, leavesHeadroom, memoryShare, staysWithinThresholds } from './full-nodes.ts';
 
 /** The rounding tolerance for memory amounts, which accumulate floating-point errors. */
@@ -120,13 +120,14 @@ function leavesRoom(
   target: number,
   exceptions?: readonly TargetLimit[],
 ): boolean {
-  return problem.budgets.every((budget, position) => {
+  for (let position = 0; position < problem.budgets.length; position += 1) {
+    const budget = problem.budgets[position];
+    if (budget === undefined || exceptions?.includes(budget.limit)) continue;
     const amount = spentOn(problem, budget, unit, target);
     const left = (room[position]?.[target] ?? 0) + (at(place, unit) === target ? amount : 0);
-    return (
-      !exceeds(amount, left) || !problem.limits.includes(budget.limit) || exceptions?.includes(budget.limit)
-    );
-  });
+    if (exceeds(amount, left) && problem.limits.includes(budget.limit)) return false;
+  }
+  return true;
 }
 
 /** Whether the unit meets the soft constraints that do not depend on what else the target runs. */
@@ -210,8 +211,10 @@ function keepsControlPlanesApart(
 
 /** Whether the unit can move without adding a violation to any required Affinity rule. */
 function keepsAffinities(assignment: Assignment, unit: number, target: number): boolean {
-  const source = at(assignment.place, unit);
-  return rulesOf(assignment.rules.affinities, unit).every(
-    (rule) => brokenChange(rule, unit, source, target) <= 0,
-  );
+  const { rules, ofUnit } = assignment.rules.affinities;
+  for (const position of ofUnit[unit] ?? []) {
+    const rule = rules[position];
+    if (rule && brokenChange(rule, unit, at(assignment.place, unit), target) > 0) return false;
+  }
+  return true;
 }
