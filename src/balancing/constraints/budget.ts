@@ -30,7 +30,7 @@ const SETTING_OF_BUDGET = {
   StoppedRoom: OVERCOMMIT,
 } as const satisfies Record<BudgetLimit, SettingRow>;
 
-/** The intersection keeps a missing row from causing errors in other files. */
+/** A row of `SETTING_OF_BUDGET`. With the `&`, a missing row is a compile error only at that table. */
 export type BudgetSetting<Limit extends BudgetLimit = BudgetLimit> = (typeof SETTING_OF_BUDGET)[Limit &
   keyof typeof SETTING_OF_BUDGET];
 
@@ -40,7 +40,7 @@ export function settingOf(limit: BudgetLimit): BudgetSetting {
 
 export const BUDGET_SETTINGS: readonly BudgetSetting[] = unique(Object.values(SETTING_OF_BUDGET));
 
-/** An amount that arriving guests use up, such as GiB or CPUs. Optimize weighs one of each equally. */
+/** An amount that arriving guests use up, such as GiB or CPUs. Optimize weighs one GiB like one CPU. */
 export interface Budget<Limit extends BudgetLimit = BudgetLimit> {
   /** The row of `TARGET_LIMITS` that the budget belongs to. */
   readonly limit: Limit;

@@ -33,7 +33,13 @@ export function commitsMemory(index: ClusterIndex): boolean {
 
 type RoomBudget = Budget<'HostRoom' | 'StoppedRoom'>;
 
-/** Returns no budget if the nodes commit no memory. */
+/**
+ * Returns these budgets in GiB, or none if the nodes commit no memory. An overcommitted cluster gets only the last one,
+ * unless the size of a node is unknown.
+ * - `HostRoom`: a node's guests must fit at their full size, beside what the host uses.
+ * - `StoppedRoom` by size: on a node with a stopped guest, the guests' sizes must fit into the node's total memory.
+ * - `StoppedRoom` by use: the stopped guests and the containers' peaks must fit beside what is in use now.
+ */
 export function measureCommittedMemory(index: ClusterIndex): readonly RoomBudget[] {
   const { roomFacts, guests } = index.cluster;
   if (roomFacts === undefined || !commitsMemory(index)) return [];
@@ -57,7 +63,7 @@ export function measureCommittedMemory(index: ClusterIndex): readonly RoomBudget
       getOrCreate(leftByNode, node.name, () => {
         if (!appliesTo(node.name)) return Number.POSITIVE_INFINITY;
         const expectedGuests = [...claimantsOn(node.name), ...guestsUnderWayTo(node.name, index)];
-        // A node without room can still trade guests.
+        // The result is never negative, so that a node without room can still trade equal guests.
         return Math.max(0, capacityBytesOf(node) / GIB - sumBy(expectedGuests, takenGib));
       });
     return { limit, left: leftGib, taken: takenGib, freed: takenGib, block };
@@ -73,7 +79,7 @@ export function measureCommittedMemory(index: ClusterIndex): readonly RoomBudget
     guest.status === 'stopped' || (guest.type === 'lxc' && hasRoomHistory(guest, roomFacts))
       ? grownBytes(guest)
       : memoryDemandBytes(guest);
-  // The guests' own figures count the pages that KSM has merged several times.
+  // Each guest's use includes the pages that KSM has merged, so the memory that KSM really frees is added back.
   const bytesWithKsm = (node: OnlineNode) => {
     const { memoryTotalBytes, memoryUsedBytes, ksmSharedBytes } = node.stats;
     const seemsFreeBytes = bytesForGuests(node) - sumBy(claimantsOn(node.name), memoryDemandBytes);
@@ -82,7 +88,7 @@ export function measureCommittedMemory(index: ClusterIndex): readonly RoomBudget
       Math.min(ksmSharedBytes, Math.max(0, memoryTotalBytes - memoryUsedBytes - seemsFreeBytes))
     );
   };
-  // A container may bring its peak to any node.
+  // A container brings its peak to any target, so `roomByUse` then applies to nodes without a stopped guest too.
   const hasContainers = guests.some(isRunningContainer);
   const roomByUse = budget(
     'StoppedRoom',
@@ -156,10 +162,10 @@ function hostBytesOf(
     sumBy(guests.filter(hasHugepages), memoryDemandBytes);
   if (hidesCache(node) && settings.zfsCacheBytes === undefined)
     return Math.max(MIN_HOST_BYTES, Math.min(measuredBytes, MAX_UNEXPLAINED_FRACTION * memoryTotalBytes));
-  const statedCacheBytes = reportedCacheBytes === undefined ? (settings.zfsCacheBytes ?? 0) : 0;
+  const assumedCacheBytes = reportedCacheBytes === undefined ? (settings.zfsCacheBytes ?? 0) : 0;
   const leastCacheBytes = Math.min(
-    reportedCacheBytes ?? statedCacheBytes,
+    reportedCacheBytes ?? assumedCacheBytes,
     MIN_ARC_FRACTION * memoryTotalBytes,
   );
-  return Math.max(MIN_HOST_BYTES, measuredBytes - statedCacheBytes) + leastCacheBytes;
+  return Math.max(MIN_HOST_BYTES, measuredBytes - assumedCacheBytes) + leastCacheBytes;
 }

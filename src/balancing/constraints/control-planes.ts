@@ -42,15 +42,15 @@ export function controlPlaneBlock(
     const members = membersByControlPlane(cluster).get(controlPlane) ?? [];
     const peers = members.filter(({ vmid }) => !movedGuests.some((each) => each.vmid === vmid));
     const destinationOf = (member: Member) => plannedTargets?.get(member.vmid) ?? member.destination;
-    const partners = peers.filter((each) => each.node === target || destinationOf(each) === target);
-    if (partners[0] === undefined) continue;
+    const targetPeers = peers.filter((each) => each.node === target || destinationOf(each) === target);
+    if (targetPeers[0] === undefined) continue;
     const stayers = peers.filter((each) => each.node === guest.node && destinationOf(each) === guest.node);
     const hosts = openHosts(scope);
     const movedCount = members.length - peers.length;
-    const sharedCount = movedCount + peers.filter((each) => hosts.has(destinationOf(each))).length;
-    const evenShare = Math.ceil(sharedCount / hosts.size);
-    if (partners.length > stayers.length || partners.length + movedCount > evenShare)
-      return { kind: 'JoinsControlPlane', partner: partners[0].vmid };
+    const countOnOpenHosts = movedCount + peers.filter((each) => hosts.has(destinationOf(each))).length;
+    const evenShare = Math.ceil(countOnOpenHosts / hosts.size);
+    if (targetPeers.length > stayers.length || targetPeers.length + movedCount > evenShare)
+      return { kind: 'JoinsControlPlane', partner: targetPeers[0].vmid };
   }
   return undefined;
 }

@@ -13,12 +13,12 @@ import { copiedBytes, copiedDisks, knownCopiedBytes, likelyCopiedBytes, localDis
 
 /** The speed of a 1 Gbit/s network. Proxmox does not report the speed of the migration network. */
 export const ASSUMED_BYTES_PER_SECOND = 100 * 2 ** 20;
-/** A longer disk copy holds up the rest of a plan, and can cost its guest a backup. */
+/** A disk copy counts as long above this. It then holds up the rest of a plan, and can cost its guest a backup. */
 export const LONG_COPY_SECONDS = 1_800;
 const STOP_AND_START_SECONDS = 20;
 /** What a migration may take besides copying: HA has to pick it up, or a container has to shut down. */
 const MAX_OVERHEAD_MS = 120_000;
-/** A running VM changes pages that have been copied, so they are sent again. */
+/** How many times a live migration sends a VM's memory. Pages that change after their copy are sent again. */
 const MEMORY_COPIES = 1.5;
 
 /** The local disks that a migration copies. The size is the configured one, of which ZFS sends only the used part. */
@@ -81,8 +81,8 @@ export function longestMigrationMs(guests: readonly Guest[], index: ClusterIndex
 }
 
 /** Says how long a container is down in all, if its disks take this long to copy at each move, such as `about 26m`. */
-export function describeContainerDowntime(copySeconds: number, moves = 1): string {
-  const minutes = Math.max(1, Math.round((moves * (copySeconds + STOP_AND_START_SECONDS)) / 60));
+export function describeContainerDowntime(copySeconds: number, moveCount = 1): string {
+  const minutes = Math.max(1, Math.round((moveCount * (copySeconds + STOP_AND_START_SECONDS)) / 60));
   return `about ${formatDuration(minutes * 60_000)}`;
 }
 

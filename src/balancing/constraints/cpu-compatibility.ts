@@ -33,11 +33,11 @@ export function cpuIncompatibility(
     if (source.cpuModel === '' || source.cpuFlags.length === 0)
       return `${fact}, and the CPU of its node is not known`;
   } else if (target.cpuFlags.length === 0) return undefined;
-  const absentFlags = lackingFlags(source.cpuFlags, target.cpuFlags);
-  if (absentFlags.length === 0) return undefined;
+  const sourceOnlyFlags = lackingFlags(source.cpuFlags, target.cpuFlags);
+  if (sourceOnlyFlags.length === 0) return undefined;
   const type = cpu.kind === 'Default' ? 'kvm64' : (cpu.model ?? cpu.type);
   const neededFlags = isNamed ? cpuTypeFeatures(type, cpu.flags) : undefined;
-  const missingFlags = absentFlags.filter((flag) => neededFlags?.has(flag) ?? true);
+  const missingFlags = sourceOnlyFlags.filter((flag) => neededFlags?.has(flag) ?? true);
   return missingFlags.length === 0 ? undefined : `${fact}, and it lacks ${abbreviateList(missingFlags)}`;
 }
 

@@ -77,10 +77,7 @@ const VERSION_FEATURES: readonly (readonly [RegExp, string])[] = [
   [/^EPYC-(?:v[3-5]|Rome(?:-v[1-3])?)$/, 'xsaves'],
 ];
 
-/**
- * Maps QEMU's flag names to `/proc/cpuinfo` names. `nested-virt` means `vmx` or `svm`, whichever the node
- * has.
- */
+/** Maps QEMU's flag names to `/proc/cpuinfo` names. `nested-virt` means `vmx` or `svm`, whichever the node has. */
 const CPUINFO_NAMES: Readonly<Record<string, string>> = {
   'spec-ctrl': 'ibrs',
   'amd-ssbd': 'ssbd',

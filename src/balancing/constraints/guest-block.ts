@@ -16,11 +16,7 @@ import { keptTogether } from './placement-block.ts';
 import { ownTargetBlock } from './target-block.ts';
 import { isLocal, localDisks } from './volumes.ts';
 
-/**
- * The maximum number of companions (guests that Proxmox HA moves along with a migrating guest) that a
- * migration record can list. A guest with more companions never migrates, because every move must be
- * recorded.
- */
+/** The most companions that a migration record can list. A guest with more never migrates, because each move is recorded. */
 export const MAX_COMPANIONS = 16;
 
 /** The block of every guest on a node where a backup job of several guests runs. */
@@ -34,7 +30,7 @@ export function guestBlock(guest: Guest, index: ClusterIndex): GuestBlock | unde
 /** Like `guestBlock` for a running guest, but ignores what passes by itself, such as a lock or a cooldown. */
 export function lastingBlock(guest: Guest, index: ClusterIndex): GuestBlock | undefined {
   if (isExcludedNode(guest.node, index.settings.exclusions)) return { kind: 'NodeExcluded' };
-  const blockOf = (each: Guest) => exclusionBlock(each, index) ?? setUpBlock(each, index, unlessMomentary);
+  const blockOf = (each: Guest) => exclusionBlock(each, index) ?? setupBlock(each, index, unlessMomentary);
   return blockOf(guest) ?? companionBlock(guest, index, blockOf);
 }
 
@@ -42,7 +38,7 @@ function unlessMomentary(block: GuestBlock | undefined): GuestBlock | undefined 
   return block && traitsOfGuestBlock(block).group !== 'Momentary' ? block : undefined;
 }
 
-/** Also drops a failed examination, because Proxmox refuses to examine a locked VM. */
+/** Like `unlessMomentary`, but also drops a failed examination, because Proxmox refuses to examine a locked VM. */
 function ifOutlastsWaits(block: GuestBlock | undefined): GuestBlock | undefined {
   return block && traitsOfGuestBlock(block).group !== 'Unexamined' ? unlessMomentary(block) : undefined;
 }
@@ -58,16 +54,16 @@ function ownBlock(guest: Guest, index: ClusterIndex): GuestBlock | undefined {
   if (node.availability !== 'Online') return { kind: 'NodeUnavailable', availability: node.availability };
   // Stopped guests move only when their node is drained.
   const mayMove = status === 'running' || (status === 'stopped' && isDrained(node.name, settings.placement));
-  // A task that holds a lock may have paused the guest itself.
+  // A waiver also covers a paused guest, unless it is locked: the task that holds the lock may have paused it.
   const mayResume = status === 'paused' && guest.lock === undefined;
   if (mayMove || mayResume) {
     if (isWaived(guest, settings)) return keptTogether(guest, index);
     if (areWaitsWaived(guest, settings))
-      return exclusionBlock(guest, index) ?? setUpBlock(guest, index, ifOutlastsWaits);
+      return exclusionBlock(guest, index) ?? setupBlock(guest, index, ifOutlastsWaits);
   }
   if (!mayMove) return { kind: 'NotRunning', status };
   return (
-    exclusionBlock(guest, index) ?? taskBlock(guest) ?? passingBlock(guest, index) ?? setUpBlock(guest, index)
+    exclusionBlock(guest, index) ?? taskBlock(guest) ?? passingBlock(guest, index) ?? setupBlock(guest, index)
   );
 }
 
@@ -90,12 +86,13 @@ export function visibleTaskBlock({ activeTask, backup, dueBackup: due }: Guest):
   return backup === 'Running' ? IN_BACKUP_JOB : undefined;
 }
 
+/** Returns a block that may end by itself: the guest is an unfit Kubernetes node, or is cooling down. */
 function passingBlock(guest: Guest, index: ClusterIndex): GuestBlock | undefined {
   const { kubernetesNode, cooldownUntil } = guest;
   if (kubernetesNode?.unfit !== undefined)
     return { kind: 'KubernetesNode', name: kubernetesNode.name, why: kubernetesNode.unfit };
   if (cooldownUntil === undefined) return undefined;
-  // The end of a cooldown would read as a promise that a tied guest moves then.
+  // A lasting tie is named instead of the cooldown, whose end would read as a promise that the guest moves then.
   const tie = decisiveTieBlock(guest, index);
   return tie && traitsOfGuestBlock(tie).nature === 'Lasting'
     ? undefined
@@ -107,7 +104,7 @@ function passingBlock(guest: Guest, index: ClusterIndex): GuestBlock | undefined
  *
  * @param ifItCounts Drops the blocks that do not count, so that they hide no other block.
  */
-function setUpBlock(
+function setupBlock(
   guest: Guest,
   index: ClusterIndex,
   ifItCounts = (block: GuestBlock | undefined) => block,

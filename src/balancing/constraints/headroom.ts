@@ -12,8 +12,8 @@ import { availableMemoryBytes } from './target-block.ts';
  */
 
 /**
- * Returns a block if the guest would take the target above its limit, and above what the guest's node keeps. The plan
- * and the preflight check both ask this. Optimize has limits of its own, and gets a block only for `memoryCeiling`.
+ * Returns a block if the guests would take the target above its limit, and make it fuller than their source is without
+ * them. The plan and the preflight check both ask this. Optimize gets a block only for `memoryCeiling`.
  */
 export function headroomBlock(
   guests: readonly Guest[],
@@ -34,12 +34,12 @@ export function headroomBlock(
   const filledShare = (takenBytes + guestBytes) / memoryTotalBytes;
   if (strategy !== 'Cslb') return filledShare <= limit ? undefined : { kind: 'NoRoom', limit };
   const source = guests[0] && index.node(guests[0].node);
-  const keptShare =
+  const sourceShareAfter =
     source?.availability === 'Online'
       ? remainingMemoryShare(source, index) - shareOfMemory(guestBytes, source)
       : 0;
-  const hasRoom = (takenBytes + swappedBytes + guestBytes) / memoryTotalBytes <= Math.max(limit, keptShare);
-  return hasRoom ? undefined : { kind: 'NoRoom', limit };
+  const targetShareAfter = (takenBytes + swappedBytes + guestBytes) / memoryTotalBytes;
+  return targetShareAfter <= Math.max(limit, sourceShareAfter) ? undefined : { kind: 'NoRoom', limit };
 }
 
 /** Returns the fraction of its memory that a node uses once the guests that are migrating off it have left. */

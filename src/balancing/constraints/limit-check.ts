@@ -29,7 +29,7 @@ export function measureBudgets(
   return Object.values(budgets).flat();
 }
 
-/** Returns the fraction of its CPUs that a target may use, if more busy CPUs would take it noticeably above that. */
+/** Returns the target's CPU limit, as a fraction, if the added CPUs are a noticeable load that takes it above that limit. */
 export function exceededCpuLimit(
   addedCpus: number,
   { stats }: OnlineNode,

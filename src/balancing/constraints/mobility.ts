@@ -50,21 +50,21 @@ const FREE: Mobility = { nature: 'Free', reason: '' };
 /** The natures of targets, the most promising first. A guest is bound only if it is bound on every target. */
 const PROSPECTS: readonly Mobility['nature'][] = ['Free', 'Passing', 'Capacity', 'LeftToHa', 'Lasting'];
 
-/** Answers whether a guest can move, for a maintenance and for the summary of what can move. */
+/** Answers whether a guest can move, for a maintenance and for the summary. Its state as a Kubernetes node is ignored. */
 export function mobilityOf(
   { kubernetesNode: _, ...guest }: Guest,
   index: ClusterIndex,
   horizon: Horizon,
 ): Mobility {
   const block = ownBlockWithin(guest, index, horizon);
-  if (block === undefined) return bestTarget(guest, index, horizon);
+  if (block === undefined) return mobilityToBestTarget(guest, index, horizon);
   const mobility = blockedBy(block, guest, index);
   if (block.kind === 'MovesWithOthers') return { ...mobility, nature: natureOfGroup(guest, index, horizon) };
   if (mobility.nature !== 'LeftToHa') return mobility;
   // HA cannot move a guest that is bound to its node either.
   const bond = guest.examination && examinationBlock(guest.examination, guest, index);
   if (bond) return blockedBy(bond, guest, index);
-  const targetMobility = bestTarget(guest, index, horizon);
+  const targetMobility = mobilityToBestTarget(guest, index, horizon);
   return targetMobility.nature === 'Free' ? mobility : targetMobility;
 }
 
@@ -148,7 +148,7 @@ function groupOfTies(guest: Guest, { settings }: ClusterIndex): BlockTraits['gro
   return knownTies.every(({ kind }) => kind === 'BackupJob') ? 'Backups' : 'Ties';
 }
 
-/** A guest that HA keeps together with others stays as long as the one that cannot leave. */
+/** Returns the nature of the companions' most lasting block, because a guest stays as long as any of its companions. */
 function natureOfGroup(guest: Guest, index: ClusterIndex, horizon: Horizon): BlockTraits['nature'] {
   const natures = companionsOf(guest, index)
     .flatMap((each) => ownBlockWithin(each, index, horizon) ?? [])
@@ -157,7 +157,7 @@ function natureOfGroup(guest: Guest, index: ClusterIndex, horizon: Horizon): Blo
   return (['Excluded', 'Lasting'] as const).find((each) => natures.includes(each)) ?? 'Passing';
 }
 
-function bestTarget(guest: Guest, index: ClusterIndex, horizon: Horizon): Mobility {
+function mobilityToBestTarget(guest: Guest, index: ClusterIndex, horizon: Horizon): Mobility {
   const otherNodes = index.nodes.filter(({ name }) => name !== guest.node);
   const [excludedNodes, allowedNodes] = partition(otherNodes, ({ name }) =>
     isExcludedNode(name, index.settings.exclusions),
@@ -172,10 +172,10 @@ function bestTarget(guest: Guest, index: ClusterIndex, horizon: Horizon): Mobili
   }
   // Proxmox's refusal is named first, because that target has the guest's disks, and may only need an upgrade.
   const [refusals, otherBlocks] = partition(mobilities, ({ block }) => block === 'TargetNotAllowed');
-  const nature = excludedNodes.length > 0 ? 'Excluded' : 'Passing';
+  const natureWithoutTarget = excludedNodes.length > 0 ? 'Excluded' : 'Passing';
   return (
     minBy([...refusals, ...otherBlocks], (each) => PROSPECTS.indexOf(each.nature)) ?? {
-      nature,
+      nature: natureWithoutTarget,
       group: 'NoTarget',
       reason: 'no other node may take it',
     }

@@ -24,15 +24,16 @@ type TieBlock = Extract<GuestBlock, { kind: 'TiedToNode' }>;
  */
 export function tieBlock(guest: Guest, target: string, index: ClusterIndex): TieBlock | undefined {
   const { settings } = index;
-  const isLimited = guest.onlyTargets?.includes(target) === false;
-  const ties = (isLimited ? tiesToAvoid : tiesAgainst)(guest, target, index).filter(
+  // `keepTies` sets `onlyTargets`. On any other target, not even a drain or a Pin rule may break a tie.
+  const isOffLimits = guest.onlyTargets?.includes(target) === false;
+  const ties = (isOffLimits ? tiesToAvoid : tiesAgainst)(guest, target, index).filter(
     ({ harm }) => harm !== 'Unread' || !areWaitsWaived(guest, settings),
   );
-  const isAstray = guest.homeNode !== undefined && guest.homeNode !== target;
-  if (ties.length === 0 && !isLimited && !isAstray) return undefined;
-  const request = isLimited ? undefined : requestFor(guest, target, index);
+  const missesHome = guest.homeNode !== undefined && guest.homeNode !== target;
+  if (ties.length === 0 && !isOffLimits && !missesHome) return undefined;
+  const request = isOffLimits ? undefined : requestFor(guest, target, index);
   if (request === undefined && guest.homeNode !== undefined) {
-    const detail = `it may only return to ${guest.homeNode}, to which it is tied${isAstray ? '' : ', with the other guests of its private network'}`;
+    const detail = `it may only return to ${guest.homeNode}, to which it is tied${missesHome ? '' : ', with the other guests of its private network'}`;
     return { kind: 'TiedToNode', detail, setting: ignoreTiesTerm(settings, ...(guest.homeTies ?? [])) };
   }
   const holdingTies = request === undefined ? ties : unbreakableTies(guest, ties, request);
@@ -171,7 +172,7 @@ export function tiesAgainst(
   const ties = [...(examined(guest)?.ties ?? []), ...platformTies(guest, guest.node, target, cluster)]
     .filter(({ nodes }) => nodes.includes(target))
     .filter(counts);
-  // A displaced guest's ties are to the node that it is on by mistake.
+  // A displaced guest's ties were found on the node that it is on now, so they must not keep it from going home.
   if (target === guest.homeNode) return ties.filter(holdsOnWayHome);
   const comesHome = returnsAfterReboot(guest.vmid, settings) && ties.some(({ harm }) => harm !== 'Unread');
   if (!comesHome) return ties;

@@ -35,9 +35,8 @@ export function measureOvercommitment(index: ClusterIndex, isStrictMode = false)
       facts && guest.type === 'lxc' ? eventualMemoryBytes(guest, facts) : bytesOf(guest),
     );
   const sizeBudget = budgetBy(configuredMemoryBytes);
-  // If a node is already overcommitted, the limit may be unreachable. In that case, count only recently
-  // started guests with their configured memory. Count long-running guests with their current usage, because
-  // they are unlikely to grow suddenly.
+  // If a node is already overcommitted, the limit may be unreachable. Only recently started guests then count with their
+  // configured memory. The others count with their current usage, because they are unlikely to grow suddenly.
   const memory = sizeBudget.isExceeded && !isStrictMode ? budgetBy(expectedMemoryBytes) : sizeBudget;
   return { memory, cpu: cpuBudget(index), isStrict: sizeBudget.isExceeded && isStrictMode };
 }

@@ -95,14 +95,15 @@ export function findObstacle(migration: PlannedMigration, index: ClusterIndex): 
     return isTargetUnavailable ? finalObstacle(reason) : lasting(reason);
   }
   if (target.availability !== 'Online') return undefined;
-  // The host's own load does not count, because a guest that has just left looks like it.
+  // Only a saturation by a guest counts. One by the host itself may be the load of a guest that has just left.
   const saturations = [...saturatedNodes(index)].filter(
     ([name, saturation]) => name === target.name && saturation.guest,
   );
-  const limit = createLimitCheck(index, new Map(saturations))(group, target, limitsAtStart(migration, index));
-  if (limit === undefined) return undefined;
-  const reason = describeTargetBlock(limit, target.name);
-  return limit.kind === 'NoGain' ? { kind: 'Busy', reason } : lasting(reason);
+  const checkLimits = createLimitCheck(index, new Map(saturations));
+  const limitBlock = checkLimits(group, target, limitsAtStart(migration, index));
+  if (limitBlock === undefined) return undefined;
+  const reason = describeTargetBlock(limitBlock, target.name);
+  return limitBlock.kind === 'NoGain' ? { kind: 'Busy', reason } : lasting(reason);
 }
 
 /** Returns the obstacle for a guest that has been started lately. Only a relief that is kept for a window waits for its cooldown. */
@@ -125,8 +126,8 @@ export function presentPurpose(migration: PlannedMigration, index: ClusterIndex)
     index.guest(vmid)?.homeNode !== undefined || index.requiredRulesOf(vmid).length > 0;
   const mayRepair =
     isDrained(migration.source, settings.placement) || [migration, ...migration.companions].some(isRuled);
-  const repairs = settings.strategy === 'Optimize' && !settings.planBasis?.isSharedRelief;
-  return purposeOf(isFull ? ['memory'] : [], repairs && mayRepair);
+  const strategyRepairs = settings.strategy === 'Optimize' && !settings.planBasis?.isSharedRelief;
+  return purposeOf(isFull ? ['memory'] : [], strategyRepairs && mayRepair);
 }
 
 function isSameGroup(companions: readonly Guest[], migration: PlannedMigration): boolean {

@@ -38,8 +38,7 @@ const GIGABYTE_PAGES = 'hugepages of 1 GiB';
  * Returns the first reason why a guest may not go to the target now, or undefined if it may. `guestBlock`
  * decides whether it may leave its own node. Capacity is checked last, because it changes most often.
  *
- * @param companions The guests that Proxmox HA moves along. All of them must be allowed on the target and fit
- *   there.
+ * @param companions The guests that Proxmox HA moves along. All must be allowed on the target, and fit there.
  */
 export function targetBlock(
   guest: Guest,
@@ -65,9 +64,9 @@ export function capacityBlock(
   index: ClusterIndex,
 ): TargetBlock | undefined {
   if (!hasFreeMemory(guests, target, index, index.settings.placement)) {
-    const isReserved = hasFreeMemory(guests, target, index, NO_PLACEMENT);
-    if (!isReserved) return { kind: 'NoRoom' };
-    return hiddenMemoryBlock(guests, target, index) ?? { kind: 'NoRoom', isReserved };
+    const fitsWithoutReserve = hasFreeMemory(guests, target, index, NO_PLACEMENT);
+    if (!fitsWithoutReserve) return { kind: 'NoRoom' };
+    return hiddenMemoryBlock(guests, target, index) ?? { kind: 'NoRoom', isReserved: true };
   }
   const hiddenBlock = hiddenMemoryBlock(guests, target, index);
   if (hiddenBlock) return hiddenBlock;
@@ -116,7 +115,7 @@ export function ownTargetBlock(
     (examination && examinedBlock(guest, examination, target, index)) ??
     startBlock(guest, examination, source, target, index);
   if (block !== undefined) return block;
-  const cpu = source ?? neededCpu(guest, index);
+  const cpu = source ?? substituteCpu(guest, index);
   const why = cpu && cpuIncompatibility(examination?.cpu, cpu, target.stats);
   if (why !== undefined) return { kind: 'CpuIncompatible', why };
   return tieBlock(guest, target.name, index) ?? unavailableTargetBlock(guest, target, index.settings);
@@ -181,6 +180,7 @@ export function availableMemoryBytes(
   );
 }
 
+/** Returns why the guest's storages, Proxmox's own check or a local snapshot rule out the target. */
 function examinedBlock(
   guest: Guest,
   { allowedNodes, refusals, volumes }: ExaminedGuest,
@@ -226,7 +226,7 @@ const clusterCpuFlags = new WeakMap<ClusterIndex, readonly string[]>();
  * Returns a substitute for the source node's CPU, because a guest that does not exist yet has no source node.
  * The substitute has every feature that any online node has.
  */
-function neededCpu({ hypothetical }: Guest, index: ClusterIndex): NodeCpu | undefined {
+function substituteCpu({ hypothetical }: Guest, index: ClusterIndex): NodeCpu | undefined {
   if (hypothetical === undefined) return undefined;
   const cpuFlags =
     clusterCpuFlags.get(index) ?? unique(onlineNodes(index).flatMap(({ stats }) => stats.cpuFlags));

@@ -12,14 +12,14 @@ export function targetProfile(guest: Guest): string {
   const examination = examined(guest);
   if (guest.homeNode !== undefined) return String(guest.vmid);
   // A guest's type and status decide whether it is tied to the vendor of its node's CPU.
-  const kind = `${guest.type} ${guest.status} ${guest.onlyTargets?.join()}`;
-  if (examination === undefined) return kind;
+  const guestKey = `${guest.type} ${guest.status} ${guest.onlyTargets?.join()}`;
+  if (examination === undefined) return guestKey;
   const profile = profiles.get(examination) ?? profileOf(examination);
   profiles.set(examination, profile);
   // A guest with 1 GiB hugepages or with dependencies on its node (`ties`) gets a unique key, because its
   // allowed targets depend on the Pin rules that select it.
   const isIndividual = examination.needs?.hugepages === 'Gigabyte' || examination.ties !== undefined;
-  return `${isIndividual ? guest.vmid : ''} ${kind} ${profile}`;
+  return `${isIndividual ? guest.vmid : ''} ${guestKey} ${profile}`;
 }
 
 /** Serializes an examination without its volume names and sizes, which differ between any two guests. */

@@ -26,10 +26,7 @@ export function isVolumeUsed({ key, volume }: GuestVolume): boolean {
   return key !== volume && !key.startsWith('unused');
 }
 
-/**
- * The fraction of a storage that must stay free after disks are copied. A full thin pool breaks all its
- * guests.
- */
+/** The fraction of a storage that must stay free after disks are copied. A full thin pool breaks all its guests. */
 const MIN_FREE_FRACTION = 0.1;
 
 /**
@@ -126,9 +123,7 @@ function sumByStorage(
   return bytesByStorage;
 }
 
-/**
- * Returns how many bytes may be copied to a node's storage, or Infinity if Proxmox does not report its usage.
- */
+/** Returns how many bytes may be copied to a node's storage, or Infinity if Proxmox does not report its usage. */
 export function availableDiskBytes(storage: string, node: string, index: StorageIndex): number {
   const fill = storageFillOn(storage, node, index);
   if (fill === undefined) return Number.POSITIVE_INFINITY;

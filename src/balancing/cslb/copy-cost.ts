@@ -21,7 +21,7 @@ const URGENT_HALVING_COPY_SECONDS = 3_600;
  * How many guests with disks to copy must be known before the copies of the other guests are estimated. Until then, a
  * guest whose configuration was not read is assumed to copy nothing. The planner therefore prefers it, and reads it.
  */
-const SAMPLED_COPIES = 6;
+const MIN_KNOWN_COPIES = 6;
 
 /** Returns the seconds that a migration of the guest spends on its disks, or Infinity if there is no estimate. */
 export type CopySeconds = (guest: Guest, target: OnlineNode) => number;
@@ -31,7 +31,6 @@ export function weighsCopies(settings: BalanceSettings): boolean {
   return decidesByUse(settings) && settings.localDisks;
 }
 
-/** Returns the estimate for one plan. */
 export function estimateCopies(index: ClusterIndex): CopySeconds {
   if (followsPveCslb(index.settings)) return () => 0;
   const secondsOf = estimateBySize(index);
@@ -56,7 +55,7 @@ function estimateBySize(index: ClusterIndex): (guest: Guest) => number {
   }
   const medianBytes = furtherBytes.sort((left, right) => left - right)[Math.floor(copyTimes.size / 2)] ?? 0;
   return ({ vmid, examination, replicationTargets, bootDiskBytes = 0 }) => {
-    if (examination !== undefined || copyTimes.size < SAMPLED_COPIES) return copyTimes.get(vmid) ?? 0;
+    if (examination !== undefined || copyTimes.size < MIN_KNOWN_COPIES) return copyTimes.get(vmid) ?? 0;
     const bytes = (replicationTargets ? 0 : bootDiskBytes) + medianBytes;
     return Math.ceil(bytes / bytesPerSecond);
   };

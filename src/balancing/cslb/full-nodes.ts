@@ -28,8 +28,8 @@ export function findFullNodes(
 }
 
 /**
- * Returns one move off each full node that can send a guest, the fullest node first. A node keeps its move in `chosenMoves`.
- * Returns `chosenMoves` if they relieve every node that can be relieved.
+ * Returns one move off each full node that can send a guest, the fullest node first. A node's move in `chosenMoves`
+ * is preferred. If no other move is needed, it returns all of `chosenMoves`, including those that only balance.
  */
 export function relieveFullNodes(
   nodes: readonly Participant[],
@@ -44,11 +44,11 @@ export function relieveFullNodes(
       moves.some(({ source, target }) => source.node === node || target.node === node);
     const source = nodes.find(({ node }) => node.name === fullNode.name);
     if (source === undefined || isTaken(source)) continue;
-    const choice = chosenMoves.find((move) => move.source.node === source.node);
+    const ownMove = chosenMoves.find((move) => move.source.node === source.node);
     const isStillPossible =
-      choice && !isTaken(choice.target) && !context.blockOf(choice.guest, choice.target, moves);
+      ownMove && !isTaken(ownMove.target) && !context.blockOf(ownMove.guest, ownMove.target, moves);
     const targets = nodes.filter((each) => each !== source && !isTaken(each));
-    const move = isStillPossible ? choice : reliefMove(source, targets, moves, context);
+    const move = isStillPossible ? ownMove : reliefMove(source, targets, moves, context);
     if (move !== undefined) moves.push(move);
   }
   return moves.every((move) => chosenMoves.includes(move)) ? chosenMoves : moves;

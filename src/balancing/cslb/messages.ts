@@ -17,7 +17,7 @@ export function explainMove(
   { fullNodes, shares, trustsOriginal, copySeconds }: CslbContext,
 ): Pick<PlannedMigration, 'purpose' | 'evidence' | 'reason'> {
   const [from, to] = [source.node.name, target.node.name];
-  const fullNode = kind === 'Relief' && fullNodes.find(({ name }) => name === from);
+  const fullNode = kind === 'Relief' ? fullNodes.find(({ name }) => name === from) : undefined;
   const hasCopies = source.movable.some((guest) => copySeconds(guest, target.node) > 0);
   if (fullNode) {
     const whichGuest = hasCopies ? 'guest with the shortest disk copy' : 'lightest guest';
@@ -27,14 +27,14 @@ export function explainMove(
       reason: `${describeFullNodes([fullNode])}; this is its ${whichGuest} that is worth moving and fits, and ${to} the emptiest node that takes it`,
     };
   }
-  const gainsMost = `moving this guest to ${to} (${target.weight}) gains most${kind === 'Cheaper' ? ' for the size of its disk copy' : ''}`;
+  const gainPhrase = `moving this guest to ${to} (${target.weight}) gains most${kind === 'Cheaper' ? ' for the size of its disk copy' : ''}`;
   if (source.overloaded) {
     const resources = exhaustedResources(source.node, shares).map((name) => RESOURCE_NAMES[name]);
     const lack = `no ${resources.join(' and no ')} left`;
     return {
       purpose: `${from} is overloaded.`,
       evidence: `It has ${lack}.`,
-      reason: `${from} is overloaded (${lack}); ${gainsMost}`,
+      reason: `${from} is overloaded (${lack}); ${gainPhrase}`,
     };
   }
   const lightestPhrase = `this is its lightest guest worth moving${hasCopies ? ' without a disk copy' : ''}`;
@@ -43,7 +43,7 @@ export function explainMove(
     ? `${describeExcess(source.weight, imbalance)}; ${lightestPhrase}, and ${to} (${target.weight}) the lightest node with room`
     : `higher than ${to} (${target.weight}); ${lightestPhrase}, and ${to} has room`;
   const choiceReason =
-    kind === 'Original' ? originalReason : `above the mean of ${Math.round(imbalance.mean)}; ${gainsMost}`;
+    kind === 'Original' ? originalReason : `above the mean of ${Math.round(imbalance.mean)}; ${gainPhrase}`;
   return {
     purpose: `${from} is busier than ${source.weight > imbalance.mean ? 'the rest' : to}.`,
     evidence: `Load score: ${source.weight} on ${from}, ${target.weight} on ${to}.`,
@@ -58,10 +58,10 @@ function describeExcess(weight: number, imbalance: WeightImbalance): string {
 
 /** Explains why CSLB moves nothing in an unbalanced cluster. */
 export function explainNoMoves(
-  { weighing, sources, targets, slight }: CslbChoice,
+  { weighing, sources, targets, slightMoves }: CslbChoice,
   { settings, index }: CslbContext,
 ): PlanResult {
-  const [bestMove] = slight;
+  const [bestMove] = slightMoves;
   if (bestMove !== undefined) {
     const reason = describeSlightGain(
       weighing.imbalance,

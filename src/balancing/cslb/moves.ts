@@ -23,7 +23,7 @@ export interface CslbMove extends Transfer {
 }
 
 export interface HelpfulMove extends CslbMove {
-  /** The result of `gainOf`. */
+  /** The fraction by which the move lowers the combined weight of its two nodes. */
   readonly gain: number;
   /** The gain, divided by the penalty for the guest's disk copy. It is 0 for an unknown copy. */
   readonly worth: number;
@@ -41,13 +41,13 @@ export interface CslbContext extends Weighings {
   readonly saturations: Saturations;
   /** The time for a guest's disk copy, as far as it counts against a move. */
   readonly copySeconds: CopySeconds;
-  /** Returns why a guest may not go to a target after the given moves. The target's free CPU is not checked. */
+  /** Returns why a guest may not go to a target after the given moves, or undefined if it may. */
   readonly blockOf: (
     guest: Guest,
     target: Participant,
     earlierMoves?: readonly CslbMove[],
   ) => TargetBlock | undefined;
-  /** Like `blockOf`, but without preferred rules, overcommit limits and saturations, which must not keep a full node from being relieved. */
+  /** Like `blockOf`, for the relief of a full node. It ignores preferred rules, recent departures and all limits but `Headroom`. */
   readonly reliefBlockOf: CslbContext['blockOf'];
   /** Whether guests that may each go to the target also fit there together. */
   readonly haveRoom: (guests: readonly Guest[], target: Participant) => boolean;
@@ -63,7 +63,7 @@ export interface CslbChoice {
   readonly targets: readonly Participant[];
   readonly moves: readonly CslbMove[];
   /** The moves that would help, but gain less than `minimumGain`. */
-  readonly slight: readonly CslbMove[];
+  readonly slightMoves: readonly CslbMove[];
 }
 
 /** Returns the overloaded nodes, and then the others that weigh more than a limit, heaviest first. */

@@ -29,17 +29,17 @@ export function nodeOutcomes(
   }
   return new Map(
     weighing.nodes.map((each, position) => {
-      const own = moves.filter(({ source, target }) => source === each || target === each);
-      const planned = own.length > 0 && {
-        ...utilizationAfter(own, each.node, index),
-        weight: predicted.nodes[position]?.weight,
-      };
-      return [each.node.name, { role: roleOf(each, own), weight: each.weight, ...(planned && { planned }) }];
+      const ownMoves = moves.filter(({ source, target }) => source === each || target === each);
+      const outcome = { role: roleOf(each, ownMoves), weight: each.weight };
+      if (ownMoves.length === 0) return [each.node.name, outcome];
+      const weight = predicted.nodes[position]?.weight;
+      const planned = { ...utilizationAfter(ownMoves, each.node, index), weight };
+      return [each.node.name, { ...outcome, planned }];
     }),
   );
 }
 
-/** A target also takes the guest's merged pages, and the guests that are already on their way. */
+/** Predicts a node's use. A target also takes the guest's merged pages, and the guests that are already on their way. */
 function utilizationAfter(moves: readonly CslbMove[], node: OnlineNode, index: ClusterIndex): Utilization {
   const changes = moves.map(({ guest, load, source }) =>
     source.node === node

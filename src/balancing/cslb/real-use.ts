@@ -103,7 +103,7 @@ export function useOn({ stats }: OnlineNode, { busyCpus, memoryBytes }: Load): U
 
 /**
  * Returns a node's use once the running migrations have ended, so that a plan does not repeat their work. The CPU use may
- * be an average (see `hasAverageCpu`).
+ * be an average (see `hasAverageCpu`), and counts only up to `maxCpuShare`.
  */
 function measuredUse(node: OnlineNode, maxCpuShare = 1): Use {
   const { cpuUsedShare, memoryUsedBytes, ksmSharedBytes, memoryTotalBytes } = node.stats;
@@ -136,12 +136,13 @@ function exhaustedAt(use: Use, shares: ResourceWeights): readonly Resource[] {
 
 function weightAt({ cpu, memory }: Use, shares: ResourceWeights): number {
   return (
-    shares.cpu * totalToFree(cpu, STRAIGHT_ABOVE_CPU) * 100 +
-    shares.memory * totalToFree(memory, STRAIGHT_ABOVE_MEMORY) * 100
+    shares.cpu * totalToFreeRatio(cpu, STRAIGHT_ABOVE_CPU) * 100 +
+    shares.memory * totalToFreeRatio(memory, STRAIGHT_ABOVE_MEMORY) * 100
   );
 }
 
-function totalToFree(usedShare: number, straightAbove: number): number {
+/** Returns pve-cslb's ratio of total to free capacity. Above `straightAbove`, it follows its tangent, and so stays finite. */
+function totalToFreeRatio(usedShare: number, straightAbove: number): number {
   const ratio = 1 / (1 - Math.min(usedShare, straightAbove));
   return ratio + Math.max(0, usedShare - straightAbove) * ratio * ratio;
 }

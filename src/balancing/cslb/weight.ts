@@ -65,10 +65,7 @@ export function guestMemoryBytes(guest: Guest): number {
   return Math.max(guest.memoryBytes, freedMemoryBytes(guest));
 }
 
-/**
- * Returns CSLB's weight of a running guest, based on the utilisation of its own CPUs and memory. The result
- * is capped at `Number.MAX_SAFE_INTEGER`.
- */
+/** Returns CSLB's weight of a running guest, based on the utilisation of its own CPUs and memory. */
 export function guestWeight(guest: Guest, resourceWeights: ResourceWeights): number {
   const cpu = utilization(Math.max(guest.cpuUsedShare, MIN_CPU_SHARE), guest.cpuCount);
   const memory = utilization(guest.memoryBytes, guest.memoryMaxBytes);
@@ -99,7 +96,7 @@ export interface WeightImbalance extends Imbalance {
   readonly deviation: number;
 }
 
-/** Returns the imbalance of the node weights. */
+/** Returns the standard deviation of the node weights, relative to their mean. */
 export function imbalanceOf(
   nodes: readonly Pick<NodeWeight, 'weight'>[],
   tolerance: number,

@@ -15,7 +15,7 @@ interface ReliefInput {
   readonly cluster: Cluster;
   readonly settings: BalanceSettings;
   /** The settings of the last resort against a lack of memory. They let a target exceed its CPU threshold. */
-  readonly urgent: BalanceSettings;
+  readonly urgentSettings: BalanceSettings;
   readonly planFor: PlanFor;
 }
 
@@ -34,8 +34,8 @@ const RELIEF_STEPS: readonly ReliefStep[] = [
 ];
 
 /**
- * Returns the plan of the first of `RELIEF_STEPS` that takes a guest off such a node, if there is one. While the
- * statistics lag, it risks no failed target, and returns the last plan so that no other work begins.
+ * Returns the plan of the first of `RELIEF_STEPS` that takes a guest off the node of a halfway guest, if there is one. While
+ * the statistics lag, it risks no failed target, and returns the last plan so that no other work begins.
  */
 export function planHalfwayRelief(input: ReliefInput): Plan | undefined {
   const { settings } = input;
@@ -58,24 +58,24 @@ function moveWithinThresholds({ settings, planFor }: ReliefInput): Plan {
   return planFor({ ...onlyUrgent(settings), avoidsFailedTargets: true });
 }
 
-function moveAsLastResort({ urgent, planFor }: ReliefInput): Plan {
-  return planFor({ ...urgent, avoidsFailedTargets: true });
+function moveAsLastResort({ urgentSettings, planFor }: ReliefInput): Plan {
+  return planFor({ ...urgentSettings, avoidsFailedTargets: true });
 }
 
 /** Moves only the guests that have filled the node, unless they have failed themselves. */
-function undoExchange({ cluster, urgent, planFor }: ReliefInput): Plan {
-  const { halfwayGuests = [], recentFailures } = urgent;
+function undoExchange({ cluster, urgentSettings, planFor }: ReliefInput): Plan {
+  const { halfwayGuests = [], recentFailures } = urgentSettings;
   const sparedVmids = cluster.guests
     .map(({ vmid }) => vmid)
     .filter((vmid) => recentFailures?.guests.has(vmid) || !halfwayGuests.some((each) => each.vmid === vmid));
-  return planFor(withSpared(urgent, sparedVmids));
+  return planFor(withSpared(urgentSettings, sparedVmids));
 }
 
-function retryFailedTargets({ urgent, planFor }: ReliefInput): Plan {
-  return planAroundFailures(urgent, planFor);
+function retryFailedTargets({ urgentSettings, planFor }: ReliefInput): Plan {
+  return planAroundFailures(urgentSettings, planFor);
 }
 
-/** Gives a last resort the full nodes of an ordinary plan, because it overlooks the nodes that lack CPU. */
+/** Copies an ordinary plan's full nodes into a last resort, whose own list leaves out the nodes that lack CPU. */
 export function withFullNodesOf({ fullNodes }: Plan, lastResort: Plan): Plan {
   return { ...lastResort, fullNodes: fullNodes.filter(({ isContended }) => !isContended) };
 }
@@ -115,6 +115,7 @@ export function planAroundFailures(settings: BalanceSettings, planFor: PlanFor):
   const maxFailures = Math.max(...[...targetsOf(plan.migrations).keys()].map(failureCountOf));
   if (maxFailures === 0) return plan;
   const failedVmids = [...recentFailures.guests.keys()];
+  // The first attempt spares every guest that has failed, and the second only those that have failed most often.
   for (const limit of unique([1, maxFailures])) {
     const newPlan = planFor(
       withSpared(

@@ -33,24 +33,25 @@ function planWithColocations({ cluster, settings }: StageInput, next: NextStage)
   const hosts = cluster.guests.filter((guest) => controlPlaneOf(guest) !== undefined).map(({ node }) => node);
   if (hosts.length === 0 || plan.migrations.length > 0 || onlyRepairs(settings)) return plan;
   if (plan.unmet.after > 0) {
-    const repair = next({ settings: withoutGoal(onlyUrgent(settings), 'Relief') });
-    if (repair.unmet.after < plan.unmet.after) return withFullNodesOf(plan, repair);
+    const repairPlan = next({ settings: withoutGoal(onlyUrgent(settings), 'Relief') });
+    if (repairPlan.unmet.after < plan.unmet.after) return withFullNodesOf(plan, repairPlan);
   }
   const candidates = [plan, plan.relief ?? plan]
     .flatMap(nodesOutOfMemory)
     .filter((name) => hosts.includes(name));
   if (candidates.length === 0) return plan;
   const urgentSettings = { ...onlyUrgent(settings), reliefScope: 'MemoryShortage' } as const;
-  const shares = certainMemoryShares(cluster, settings);
+  const memoryShares = certainMemoryShares(cluster, settings);
   const laterPlan = planAfterWaits(cluster, urgentSettings, next);
   const fullNodes = candidates.filter((name) => {
+    // If another guest can leave after a wait, only a critical lack of memory justifies a colocation.
     const awaitsOtherGuest = laterPlan !== undefined && movesGuestOff(laterPlan, name);
     return (
-      (shares.get(name) ?? 0) >
+      (memoryShares.get(name) ?? 0) >
       Math.max(settings.relieveAbove.memory, awaitsOtherGuest ? CRITICAL_MEMORY_SHARE : 0)
     );
   });
   if (fullNodes.length === 0) return plan;
-  const relief = next({ settings: { ...urgentSettings, controlPlanesMayLeave: fullNodes } });
-  return fullNodes.some((name) => movesGuestOff(relief, name)) ? relief : plan;
+  const reliefPlan = next({ settings: { ...urgentSettings, controlPlanesMayLeave: fullNodes } });
+  return fullNodes.some((name) => movesGuestOff(reliefPlan, name)) ? reliefPlan : plan;
 }

@@ -10,7 +10,7 @@ import type { NextStage, StageInput } from './stage.ts';
 const LATEST_START_FRACTION = 0.5;
 /** The fraction of the planning timeout that a trial gets after that. The rest is for its check of failover capacity. */
 const TRIAL_TIME_FRACTION = 0.4;
-const LACK_STEP_BYTES = 2 ** 30 / 10;
+const PRINTED_STEP_BYTES = 2 ** 30 / 10;
 
 /**
  * Replaces the plan's `memoryEstimates` with `missingMemory`. Each estimate costs one trial, which is a plan for the
@@ -25,15 +25,15 @@ export function confirmMissingMemory({ cluster, shouldStop }: StageInput, next: 
     const { node, isExchange } = estimate;
     const lacks = estimate.lacks.map((lack) => ({
       ...lack,
-      bytes: roundUpBytes(lack.bytes, LACK_STEP_BYTES),
+      bytes: roundUpBytes(lack.bytes, PRINTED_STEP_BYTES),
     }));
     const trial = next({ cluster: withFreedMemory(cluster, lacks), shouldStop: isTrialOver });
     if (trial.cutShort || trial.nodeLoss?.isCutShort || !lowersCpuOf(trial, node)) return [];
-    const leaving = listLeavingGuests(trial.migrations.filter(({ source }) => source === node));
+    const leaving = listMovedGuests(trial.migrations.filter(({ source }) => source === node));
     const arriving = isExchange
-      ? listLeavingGuests(trial.migrations.filter(({ target }) => target === node))
+      ? listMovedGuests(trial.migrations.filter(({ target }) => target === node))
       : [];
-    const movedVmids = listLeavingGuests(trial.migrations).map(({ vmid }) => vmid);
+    const movedVmids = listMovedGuests(trial.migrations).map(({ vmid }) => vmid);
     return [{ node, lacks, countsPeaks: estimate.countsPeaks, leaving, arriving, movedVmids }];
   });
   return missingMemory.length === 0 ? plan : { ...plan, missingMemory };
@@ -53,6 +53,6 @@ function lowersCpuOf({ nodes }: Plan, node: string): boolean {
   return shareBefore !== undefined && shareAfter !== undefined && shareBefore - shareAfter >= MIN_RELIEF;
 }
 
-function listLeavingGuests(migrations: readonly PlannedMigration[]): MissingMemory['leaving'] {
+function listMovedGuests(migrations: readonly PlannedMigration[]): MissingMemory['leaving'] {
   return migrations.flatMap((each) => [each, ...each.companions]).map(({ vmid, name }) => ({ vmid, name }));
 }

@@ -50,8 +50,7 @@ export function keepFailoverCapacity(input: StageInput, next: NextStage): Plan {
     const urgentPlan = next({ settings: onlyUrgent(settings) });
     return urgentPlan.migrations.length > 0 ? urgentPlan : withoutBalancing(plan, shouldStop);
   }
-  // Use a binary search to find how many of the plan's first migrations can run without losing failover
-  // capacity.
+  // A binary search finds how many of the plan's first migrations can run without losing failover capacity.
   let [low, high] = [0, migrations.length];
   while (high - low > 1) {
     const middle = Math.floor((low + high) / 2);

@@ -21,7 +21,7 @@ import type { NextStage, StageInput } from './stage.ts';
 
 type PlanFor = (cluster: Cluster, shouldStop: TimeCheck) => Plan;
 
-/** Guests, and the only nodes to which they may go. */
+/** Guests, and the only nodes to which they may go. Without any node, they stay. */
 interface Limit {
   readonly guests: readonly Guest[];
   readonly nodes: readonly string[];
@@ -50,7 +50,7 @@ export function keepTies({ cluster, settings, shouldStop }: StageInput, next: Ne
     tiedGuests.filter((guest) => guest.homeNode && guest.status !== 'stopped' && !leavers.includes(guest)),
     settings,
   );
-  const planWhole: PlanFor = (input, isTimeUp) => {
+  const planWithoutSplits: PlanFor = (input, isTimeUp) => {
     const plan = next({ cluster: input, shouldStop: isTimeUp });
     const targets = targetsOf(plan.migrations);
     const isMoved = ({ vmid }: Guest) => targets.has(vmid);
@@ -60,12 +60,16 @@ export function keepTies({ cluster, settings, shouldStop }: StageInput, next: Ne
         !(settings.strategy === 'Optimize' ? movesAll(plan, guests, settings) : guests.every(isMoved)),
     );
     if (splitGroups.length === 0) return plan;
-    return planWhole(withLimits(input, splitGroups.map(stayingLimit)), isTimeUp);
+    return planWithoutSplits(withLimits(input, splitGroups.map(stayingLimit)), isTimeUp);
   };
-  if (leavers.length === 0) return planWhole(cluster, shouldStop);
-  return planDrain(index, leavers, planWhole, shouldStop);
+  if (leavers.length === 0) return planWithoutSplits(cluster, shouldStop);
+  return planDrain(index, leavers, planWithoutSplits, shouldStop);
 }
 
+/**
+ * First plans with the best targets of every group and tied guest. If that strands a guest or overfills a node, it starts
+ * over with all groups staying, finds a target for each group, and then limits the single guests as far as the drain allows.
+ */
 function planDrain(
   index: ClusterIndex,
   leavers: readonly Guest[],
@@ -78,7 +82,7 @@ function planDrain(
     plan: planFor(withLimits(cluster, limits), isTimeUp),
   });
   const mayLeave = (guest: Guest) => guestBlock(guest, index) === undefined;
-  // A guest that cannot leave a rebooting node goes down with it, or keeps the drain from starting.
+  // In a reboot, a guest that cannot leave holds back no group. It goes down with its node, or keeps the drain from starting.
   const members = settings.placement.leavesStoppedGuests
     ? leavers.filter((guest) => mayLeave(guest) && suitsAnotherNode(guest, index))
     : leavers;
@@ -179,7 +183,7 @@ function overfillsAnyNode({ problems }: Plan): boolean {
   return problems.some(({ kind }) => kind === 'Overfill');
 }
 
-/** Ranks a plan by the guests that it leaves misplaced, and then by whether it overfills a node. */
+/** Ranks a plan by the guests that it leaves misplaced, and then by whether it overfills a node. Lower is better. */
 function shortfall(plan: Plan): number {
   return 2 * plan.unmet.after + Number(overfillsAnyNode(plan));
 }

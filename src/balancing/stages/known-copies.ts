@@ -54,7 +54,6 @@ function overfillsTargetFurther(
   );
 }
 
-/** Whether the cautious plan should replace the first one. */
 function isPreferable(cautiousPlan: Plan, plan: Plan, index: ClusterIndex): boolean {
   if (
     overfillsTargetFurther('memory', cautiousPlan, plan, index) ||

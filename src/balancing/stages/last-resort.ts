@@ -29,19 +29,19 @@ export function useLastResort({ cluster, settings }: StageInput, next: NextStage
       planFailedSourcesLast(cluster, attempt, planOnce),
     );
   const planSafely: PlanFor = (attempt) => preferKnownCopies(cluster, attempt, planOnce);
-  const urgent: BalanceSettings = {
+  const urgentSettings: BalanceSettings = {
     ...onlyUrgent(settings),
     reliefScope: 'MemoryShortage',
     ...(settings.halfwayGuests && { relieveAbove: { ...settings.relieveAbove, cpu: 1 } }),
     startedGuestsMayLeave: cluster.nodes.map(({ name }) => name),
   };
   const firstPlan =
-    planHalfwayRelief({ cluster, settings, urgent, planFor: planSafely }) ??
+    planHalfwayRelief({ cluster, settings, urgentSettings, planFor: planSafely }) ??
     planAroundFailures(settings, planSafely);
-  const plan =
-    nodesOfSparedStarts(cluster, firstPlan).length > 0 ? tryUrgent(firstPlan, urgent, planSafely) : firstPlan;
+  const sparesRecentStarts = nodesWithRecentStart(cluster, firstPlan).length > 0;
+  const plan = sparesRecentStarts ? tryUrgent(firstPlan, urgentSettings, planSafely) : firstPlan;
   const sparesHardGuests = plan.skipped.some(({ block }) => block === 'HardToMigrate');
-  return sparesHardGuests ? tryUrgent(plan, { ...urgent, usesLastResort: true }, planSafely) : plan;
+  return sparesHardGuests ? tryUrgent(plan, { ...urgentSettings, usesLastResort: true }, planSafely) : plan;
 }
 
 /**
@@ -50,7 +50,7 @@ export function useLastResort({ cluster, settings }: StageInput, next: NextStage
  */
 function planCslbWithLastResort(cluster: Cluster, settings: BalanceSettings, planFor: PlanFor): Plan {
   const plan = planFor(settings);
-  const sparedNodes = nodesOfSparedStarts(cluster, plan);
+  const sparedNodes = nodesWithRecentStart(cluster, plan);
   const fullNodes = plan.fullNodes
     .map(({ name }) => name)
     .filter((name) => sparedNodes.includes(name) && !movesGuestOff(plan, name));
@@ -60,19 +60,19 @@ function planCslbWithLastResort(cluster: Cluster, settings: BalanceSettings, pla
 }
 
 /** Returns the nodes on which a guest that has started recently waits for the end of a cooldown. */
-function nodesOfSparedStarts({ guests }: Cluster, { skipped }: Plan): readonly string[] {
+function nodesWithRecentStart({ guests }: Cluster, { skipped }: Plan): readonly string[] {
   const vmids = new Set(skipped.filter(({ block }) => block === 'CoolingDown').map(({ vmid }) => vmid));
   return guests
     .filter(({ vmid, startCooldownUntil }) => startCooldownUntil !== undefined && vmids.has(vmid))
     .map(({ node }) => node);
 }
 
-/** Returns the plan for the `urgent` settings if it meets a need that `plan` leaves open, and else `plan`. */
-function tryUrgent(plan: Plan, urgent: BalanceSettings, planFor: PlanFor): Plan {
+/** Returns the plan for `urgentSettings` if it meets a need that `plan` leaves open, and else `plan`. */
+function tryUrgent(plan: Plan, urgentSettings: BalanceSettings, planFor: PlanFor): Plan {
   const lacksMemory =
     plan.migrations.length === 0 && plan.fullNodes.some(({ resource }) => resource === 'memory');
   if (plan.unmet.after === 0 && !lacksMemory) return plan;
-  const newPlan = planFor(urgent);
+  const newPlan = planFor(urgentSettings);
   const isHelpful = newPlan.unmet.after < plan.unmet.after || (lacksMemory && newPlan.migrations.length > 0);
   if (!isHelpful) return plan;
   const targets = targetsOf(newPlan.migrations);

@@ -64,6 +64,7 @@ function withOnlyGuestsOf(
 /** Plans the round that follows some migrations. */
 type RoundPlanner = (moves: readonly PlannedMigration[], settings: BalanceSettings) => Plan;
 
+/** Appends rounds to the first one, until a round is empty or may not join, the plan is full, or the time is up. */
 function joinRounds(firstRound: Plan, { settings, shouldStop }: StageInput, planRound: RoundPlanner): Plan {
   for (let { migrations } = firstRound; ; ) {
     const round = planRound(migrations, settingsAfter({ ...firstRound, migrations }, settings));
@@ -129,7 +130,7 @@ function settingsAfter(
 const AFTER_EARLIER = 'the earlier migrations';
 const BY_ESTIMATE = `${AFTER_EARLIER}, and by an estimate of the CPU demand`;
 
-/** Marks the figures of a later round as predictions. Its sentences begin with a node's name. */
+/** Marks the figures of a later round as predictions. Its texts begin with a node's name, so their case stays. */
 function asLaterRound(round: Plan, premise: string): Plan {
   const migrations = round.migrations.map((migration) => ({
     ...migration,

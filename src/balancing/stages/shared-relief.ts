@@ -24,7 +24,7 @@ export function shareRelief({ cluster, settings }: StageInput, next: NextStage):
   if (cslbPlan.migrations.length > 0 || cslbPlan.result.kind === 'Undecided') return cslbPlan;
   const shortages = scarceResources(cluster, settings, { hasHistory: cluster.cpuHistory !== undefined });
   if (shortages.length === 0) return cslbPlan;
-  const relief = next({
+  const reliefPlan = next({
     cluster: withReliefAverages(cluster),
     settings: {
       ...withSpared(reliefSettings(settings), [
@@ -36,7 +36,7 @@ export function shareRelief({ cluster, settings }: StageInput, next: NextStage):
       ...(!shortages.includes('memory') && { relievesTightMemory: false }),
     },
   });
-  const plan = withRelief(cslbPlan, relief);
+  const plan = withRelief(cslbPlan, reliefPlan);
   if (plan.migrations.length === 0) return plan;
   return { ...plan, ...weighRelief(accountMemory(cluster, settings), settings, plan.migrations) };
 }

@@ -23,6 +23,7 @@ export function spareContainers({ cluster, settings }: StageInput, next: NextSta
     );
   const sparingPlan = next({ settings: restartingOn([]) });
   if (sparingPlan.result.kind === 'Exhausted') {
+    // Containers may restart now, unless a live migration would help after a wait.
     const laterPlan = planAfterWaits(cluster, restartingOn([]), next);
     if (laterPlan?.result.kind !== 'Imbalanced') return next();
   }

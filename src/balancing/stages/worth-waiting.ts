@@ -20,12 +20,13 @@ export function planAfterWaits(
   const sparedVmids = new Set(settings.sparedVmids);
   function isFreeSoon(guest: Guest): boolean {
     const { vmid, activeTask, lock, cooldownUntil, startCooldownUntil, settling } = guest;
-    const waits = activeTask ?? (lock === undefined && (cooldownUntil ?? startCooldownUntil ?? settling));
+    const timedWait = lock === undefined ? (cooldownUntil ?? startCooldownUntil ?? settling) : undefined;
+    const isWaiting = Boolean(activeTask ?? timedWait);
     const failures = settings.recentFailures?.guests.get(vmid);
-    if (!waits || sparedVmids.has(vmid) || (failures && makesFailureLikely(failures))) return false;
+    if (!isWaiting || sparedVmids.has(vmid) || (failures && makesFailureLikely(failures))) return false;
     if (guest.movedBack || guest.hardToMigrateUntil) return false;
     const block = lastingBlock(guest, index);
-    // Proxmox refuses to examine a locked VM.
+    // A failed examination does not count, because Proxmox refuses to examine a locked VM.
     return block === undefined || traitsOfGuestBlock(block).group === 'Unexamined';
   }
   const waitingVmids = cluster.guests.filter(isFreeSoon).map(({ vmid }) => vmid);

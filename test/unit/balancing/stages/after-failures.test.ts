@@ -173,7 +173,10 @@ describe('the relief of pve2, which guests 100 and 101 have filled halfway throu
     const settings = { ...optimize(), halfwayGuests, ...traits } as BalanceSettings;
     const asked: BalanceSettings[] = [];
     const planFor = (each: BalanceSettings) => plans[asked.push(each) - 1] ?? planOf([]);
-    return { plan: planHalfwayRelief({ cluster: model, settings, urgent: settings, planFor }), asked };
+    return {
+      plan: planHalfwayRelief({ cluster: model, settings, urgentSettings: settings, planFor }),
+      asked,
+    };
   }
 
   it('is not planned without such guests', () => {
