@@ -24,8 +24,8 @@ import { worksOn } from '../proxmox/guests/ties/backup-jobs.ts';
 
 /** A pause between two runs has to be this much longer than a migration, or few evaluations would fall into it. */
 const SLACK_MS = 180_000;
-/** A guest waits through further runs for at most this long, until a pause begins in which it can migrate. */
-const MAX_RUNS_MS = 3_600_000;
+/** A pause in which the guest can migrate has to begin within this time, or the guest does not wait for it. */
+const MAX_WAIT_FOR_PAUSE_MS = 3_600_000;
 
 export interface DueBackup extends NonNullable<Guest['dueBackup']> {
   /** When the job will have ended, if it takes as long as the node's last backup. */
@@ -39,7 +39,7 @@ export function neededMsOf(guest: Guest, index: ClusterIndex): number {
   return longestMigrationMs([guest, ...companionsOf(guest, index)], index);
 }
 
-/** Returns the guest's jobs that start within `neededMs`, however short their pauses are. */
+/** Returns the guest's jobs that start within `neededMs`, including those that run too often to wait for. */
 export function jobsMetBy(guest: Guest, neededMs: number, facts: BackupSchedule): readonly ScheduledBackup[] {
   return facts.jobs.filter((job) => job.includes(guest) && startOf(job) <= facts.proxmoxTime + neededMs);
 }
@@ -61,14 +61,15 @@ export function findDueBackup(
   group: readonly Guest[] = [guest],
 ): DueBackup | undefined {
   const { jobs, proxmoxTime, lastBackupMs } = facts;
-  // However short a run is, it holds its guests for as long as it counts as yet to start.
+  // Even a short run blocks its guests for `PENDING_MS`, because its start counts as yet to come for that long.
   const runMs = Math.max(PENDING_MS, MAX_START_DELAY_MS + (lastBackupMs.get(guest.node) ?? 0));
+  /** Whether one of the jobs' next runs is followed by a pause that is long enough for the migration. */
   function leavesPause(someJobs: readonly ScheduledBackup[]): boolean {
     const knownUntil = Math.min(...someJobs.map((job) => job.knownUntil));
     const times = someJobs.flatMap(({ startTimes }) => startTimes).sort(ascending((time) => time));
     return times.some(
       (time, at) =>
-        time <= proxmoxTime + neededMs + MAX_RUNS_MS &&
+        time <= proxmoxTime + neededMs + MAX_WAIT_FOR_PAUSE_MS &&
         Math.min(knownUntil, times[at + 1] ?? knownUntil) - time >= runMs + neededMs + SLACK_MS,
     );
   }
@@ -92,7 +93,7 @@ interface Move {
   readonly target?: string | undefined;
   /** How long from now the migration may last. */
   readonly neededMs: number;
-  /** A relief of memory waits only for a round, because a job that its migration disturbs reports that itself. */
+  /** Whether the move relieves a node's memory. It then waits only for a round, whose missed backup no job would report. */
   readonly isRelief?: boolean;
 }
 
@@ -118,11 +119,11 @@ function findJobInRound(
   const targets = target === undefined ? onlineNodes(index.cluster).map(({ name }) => name) : [target];
   const affectedJobs = facts.jobs.flatMap((job) => {
     const storageNodes = new Set(index.storage(job.storage ?? '')?.nodes);
-    const isOwn = worksOn(job, guest.node, storageNodes);
-    const differsOnTarget = targets.some((node) => worksOn(job, node, storageNodes) !== isOwn);
-    return differsOnTarget && job.selects(guest) ? [{ job, isOwn }] : [];
+    const worksOnSource = worksOn(job, guest.node, storageNodes);
+    const differsOnTarget = targets.some((node) => worksOn(job, node, storageNodes) !== worksOnSource);
+    return differsOnTarget && job.selects(guest) ? [{ job, worksOnSource }] : [];
   });
-  const [lostJobs, gainedJobs] = partition(affectedJobs, ({ isOwn }) => isOwn);
+  const [lostJobs, gainedJobs] = partition(affectedJobs, ({ worksOnSource }) => worksOnSource);
   const dueBackups = lostJobs.flatMap(({ job: ownJob }) => {
     const longestLeadMs = Math.max(0, ...gainedJobs.map(({ job }) => leadMs(job, ownJob)));
     if (longestLeadMs === 0) return [];
@@ -148,7 +149,7 @@ export function isShortOfMemory(name: string, index: ClusterIndex): boolean {
   return relieves(index.settings, 'memory') && needsMemoryRelief(name, index);
 }
 
-/** Whether a node is so short of memory that its relief outranks a round of backups too. */
+/** Whether a node is so short of memory that its relief waits for no backup job, not even in a round. */
 export function isExhausted(name: string, index: ClusterIndex): boolean {
   const node = index.node(name);
   if (node?.availability !== 'Online' || !isShortOfMemory(name, index)) return false;
@@ -161,7 +162,7 @@ export function createReliefTest(
   index: ClusterIndex,
   isFull: typeof isShortOfMemory,
 ): (guest: Guest) => boolean {
-  const isRelief = plan.some(({ source }) => isFull(source, index));
-  const helpingSteps = plan.filter((step) => isRelief && isInterdependent(step, plan));
+  const relievesFullNode = plan.some(({ source }) => isFull(source, index));
+  const helpingSteps = plan.filter((step) => relievesFullNode && isInterdependent(step, plan));
   return ({ vmid, node }) => isFull(node, index) || helpingSteps.some((step) => step.vmid === vmid);
 }

@@ -13,7 +13,7 @@ export interface GuestWatch {
   store(change: StatusUpdate<WatchRecord>): Promise<void>;
   /** Returns what the last look at a watched guest has shown. Undefined if this process has not looked yet. */
   sightingOf(guest: WatchedGuest): Sighting | undefined;
-  /** Returns the message about the harmed guests that stop all work, or undefined if there are none. */
+  /** Returns the wait for the harmed guests that stop all work, or undefined if there are none. */
   harmWait(): Wait | undefined;
   /** The history that a PveCluster keeps beside its lists. A command's state file has none. */
   readonly history?: HistoryWriter;

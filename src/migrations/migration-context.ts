@@ -25,7 +25,7 @@ export interface MigrationContext extends ClusterIdentity {
   /**
    * Reads the cluster's nodes and guests, in the form that the owner uses for planning.
    *
-   * @param until See `ProxmoxCluster.readInventory`.
+   * @param until The inventory counts against the process's memory budget until this signal is aborted.
    */
   readInventory(signal: AbortSignal, until?: AbortSignal): Promise<Inventory>;
   readonly record: StatusStore<MigrationRecord, RecordChange>;
@@ -72,10 +72,7 @@ export interface TrackingContext
 
 /** The leader election state of this replica. */
 export interface Leadership {
-  /**
-   * Whether this replica is certainly still the leader. Call it right before any action that must not happen
-   * twice.
-   */
+  /** Whether this replica is certainly still the leader. Call it right before an action that must not happen twice. */
   isCertain(): boolean;
 }
 
@@ -134,6 +131,6 @@ export interface MigrationAnnouncer {
    * Only a drain or a Pin rule forces such a migration.
    */
   tieOverridden(warning: string): void;
-  /** Reports planned migrations that will not be started. */
+  /** Reports planned migrations that will not be started. `isFault` makes the report a warning. */
   dropped(count: number, reason: string, isFault?: boolean): void;
 }

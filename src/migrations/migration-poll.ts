@@ -5,7 +5,7 @@ import { isLongWait, LONG_POLL_MS } from '../lib/long-wait.ts';
 const POLL_MS = 2_000;
 const MAX_POLL_MS = 300_000;
 
-/** Returns when to look at the migrations in flight again. */
+/** Returns the time until the next poll. It is longer once every migration in flight has lasted long. */
 export function migrationPollMs(migrations: readonly MigrationEntry[] = [], now: number): number {
   const areAllLong = migrations.every(({ intentTime }) => isLongWait(now - Date.parse(intentTime)));
   return migrations.length > 0 && areAllLong

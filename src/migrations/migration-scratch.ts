@@ -15,9 +15,9 @@ export interface MigrationScratch {
   /** Why a migration of the latest run was dropped, as a phrase. */
   dropReason?: string | undefined;
   run: Run | undefined;
-  /** The guest of each migration that a lost quorum has kept from starting since the last success. */
+  /** One VMID for each time that a lost quorum has kept a migration from starting, since the last success. */
   repeatedVmids?: readonly number[];
-  /** Set while the readings say that the run cannot go on. */
+  /** The grace period of the obstacle that holds up the run. What still cannot start at its end is dropped. */
   obstacleTimer?: GracePeriod | undefined;
   /** The in-flight entries last seen in the status, kept in case a user removes the status. */
   inFlight: readonly MigrationEntry[];
@@ -75,7 +75,7 @@ export interface Run {
   readonly settings: BalanceSettings;
   /** A digest of the spec that the plan was made for. The run ends when the spec changes. */
   readonly specDigest: string;
-  /** Whether each request counts towards `spec.maxMigrationsPerDay`, or is exempt. Undefined without a limit. */
+  /** True if each request counts towards `spec.maxMigrationsPerDay`, false if it is exempt, and undefined without a limit. */
   readonly countsTowardsDailyLimit?: boolean | undefined;
   /** The migrations that begin an exchange, each with the last time to start it, on the operator's clock. */
   readonly exchangeDeadlines?: ReadonlyMap<PlannedMigration, number>;
@@ -97,7 +97,7 @@ export interface Run {
   readonly wait?: Explanation | undefined;
   /** If other migrations are blocking this run, the monotonic time at which to check again. */
   readonly waitsUntil?: number | undefined;
-  /** The VMIDs of the guests that have to prove a target. The wait ends early once one of them has. */
+  /** The VMIDs of the guests that have to prove a target. `waitsUntil` no longer applies once one of them has. */
   readonly awaitedGuests?: readonly number[];
 }
 

@@ -42,15 +42,14 @@ export async function adoptUntrackedMigrations(
   const requests = await readRequestsToHa(context, untrackedTasksOf(HA_USER));
   const untrackedTasks = [...untrackedTasksOf(proxmox.user), ...requests];
   const entries = untrackedTasks.flatMap((task) => adoptedEntry(context, task, inventory) ?? []);
-  // If a new task has not logged its target node yet, fail and retry instead of planning. After the first
-  // plan, the task could no longer be adopted.
-  const unclearTask = untrackedTasks.find(
+  // The caller must retry instead of planning, because no task is adopted after the first plan.
+  const taskWithoutTarget = untrackedTasks.find(
     ({ target, startTime }) => target === undefined && inventory.proxmoxTime - startTime < LOG_DELAY_MS,
   );
-  if (unclearTask && entries.length === 0) {
+  if (taskWithoutTarget && entries.length === 0) {
     throw new OperatorError(
       'DataIncomplete',
-      `A migration of guest ${unclearTask.vmid} runs as our Proxmox user, and its task does not show its target yet (${unclearTask.upid})`,
+      `A migration of guest ${taskWithoutTarget.vmid} runs as our Proxmox user, and its task does not show its target yet (${taskWithoutTarget.upid})`,
     );
   }
   for (const entry of entries) {

@@ -77,6 +77,7 @@ export interface HaRequest extends TaskEnd {
 
 type GuestLocation = 'Source' | 'Target' | 'Neither';
 
+/** Decides one guest's outcome from where it is, whether it has come up, and how its request has ended. */
 export function evaluateGuest(guest: GuestFindings): Verdict {
   const { request, arrival, source, target } = guest;
   const location: GuestLocation =
@@ -91,7 +92,7 @@ export function evaluateGuest(guest: GuestFindings): Verdict {
   if (arrival?.kind === 'Down') return ended('Failed', arrival.message);
   switch (request.by) {
     case 'None':
-      return NEVER_ARRIVED[location];
+      return VERDICTS_WITHOUT_TASK[location];
     case 'Task':
       return evaluateTask(request, location, guest);
     case 'HA':
@@ -101,7 +102,7 @@ export function evaluateGuest(guest: GuestFindings): Verdict {
 
 const UNDECIDED: Verdict = { kind: 'Undecided' };
 
-const NEVER_ARRIVED: Readonly<Record<GuestLocation, Verdict>> = {
+const VERDICTS_WITHOUT_TASK: Readonly<Record<GuestLocation, Verdict>> = {
   Source: ended(
     'NotStarted',
     'Proxmox VE has no task for it and the guest is unlocked on its source: the request never arrived.',
@@ -132,7 +133,7 @@ function evaluateTask(
   if (location === 'Neither')
     return ended('Unknown', `The task ended with '${exit}' and the guest was on neither node: look for it.`);
   if (exitStatus !== undefined) {
-    if (restartedOnSource && runsUnlocked(source)) return restartedForNothing(exitStatus, errorText);
+    if (restartedOnSource && runsUnlocked(source)) return failedAfterRestart(exitStatus, errorText);
     const locationNote = INCONCLUSIVE_EXIT_STATUSES.includes(exitStatus)
       ? ` The guest was on its source (${describeStatus(source)}).`
       : '';
@@ -143,7 +144,7 @@ function evaluateTask(
   return ended('Failed', 'The guest was still on its source; the task log was gone.');
 }
 
-function restartedForNothing(exitStatus: string, errorText: string | undefined): Ended {
+function failedAfterRestart(exitStatus: string, errorText: string | undefined): Ended {
   return ended(
     'Failed',
     `${describeCause(exitStatus, errorText)} The container was restarted on its source.`,
@@ -164,15 +165,9 @@ function describeStatus(reading: GuestReading): string {
   return reading.lock ? `${reading.status}, locked (${reading.lock})` : reading.status;
 }
 
-/**
- * How long the guest must stay on the target node before the migration counts as successful. Until then, HA
- * may still move the guest back.
- */
+/** How long the guest must stay on the target before the migration counts as successful. HA may still move it back. */
 const MIN_TIME_ON_TARGET_MS = 25_000;
-/**
- * How long to wait for a guest that is on neither the source nor the target node. HA takes a minute to
- * recover a guest.
- */
+/** How long to wait for a guest that is on neither the source nor the target. HA takes a minute to recover a guest. */
 const LOST_AFTER_MS = 180_000;
 
 const IN_ERROR = ended('Failed', "HA put the guest into the state 'error'. Its task log says why.");
@@ -225,7 +220,7 @@ function evaluateOnSource(
     source.kind === 'Present' &&
     source.lock === undefined
   )
-    return restartedForNothing(exitStatus, errorText);
+    return failedAfterRestart(exitStatus, errorText);
   const cause = errorText === undefined || errorText === exitStatus ? '' : `${asSentence(errorText)} `;
   return ended(
     'Failed',

@@ -71,6 +71,7 @@ function listVmids(guests: readonly GuestFindings[]): string {
   return abbreviateList(guests.map(({ vmid }) => String(vmid)));
 }
 
+/** Returns the outcome that all guests share. Mixed outcomes are `Failed`, or `Unknown` if one is unknown and none has failed. */
 function groupOutcome(guests: readonly EndedGuest[]): OutcomeName {
   const outcomes = new Set(guests.map(({ outcome }) => outcome));
   const [firstOutcome] = outcomes;

@@ -26,13 +26,13 @@ export async function readRunTasks(
   const entries: MigrationEntry[] = [];
   for (const move of run.moves) {
     const { vmid, source: node, target } = move;
-    // The tasks of a deleted guest are listed too, whatever its type was.
+    // Any type will do for a deleted guest, because its tasks are listed whatever its type was.
     const type = inventory.cluster.guests.find((guest) => guest.vmid === vmid)?.type ?? 'qemu';
     const { tasks } = await proxmox.listMigrateTasks({ vmid, type, node }, signal);
     const task = tasks.findLast(
       (each) => each.user === proxmox.user && belongsToRun(each, move, run, record()),
     );
-    // A task that has failed early names no target.
+    // Only a task that names another target is skipped. One that has failed early names none, and yields undefined.
     if (!task || (await proxmox.taskTargets(task.upid, target, signal)) === false) continue;
     const entry = adoptedEntry(context, { ...task, type, target }, inventory);
     if (entry) entries.push(entry);

@@ -9,7 +9,8 @@ import type { GuestFindings } from './evaluate-guest.ts';
 const MAX_REPEATS = 2;
 
 /**
- * Returns the end of a migration whose error says that the quorum was lost.
+ * Returns the end of a migration whose error says that the quorum was lost. If its guests are unlocked on their source,
+ * and repeats are left, the outcome becomes `NotStarted`, so that the run tries again.
  *
  * @param guests The guests after the task. Empty if Proxmox has refused the request.
  */

@@ -35,7 +35,7 @@ export async function readGuestFindings(
     since: migrationStartTime(entry) - MAX_NODE_CLOCK_SKEW_MS,
     unclearSince,
   });
-  // After `--no-wait` or a restart of the operator, the watch weighs a guest that may have powered itself off.
+  // A guest that is first read late, as after `--no-wait`, may have run and powered itself off. The watch judges that.
   if (context.purpose === 'Balancing' && arrival.kind === 'Down' && mayBeOwnDoing(arrival.harm)) {
     const handoverTime = await proxmox.readHandoverTime(place, migrationStartTime(entry), signal);
     if (handoverTime !== undefined && target.proxmoxTime - handoverTime > UNSEEN_RUN_MS)

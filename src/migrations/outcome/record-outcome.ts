@@ -108,10 +108,9 @@ function withConsequences<S extends MigrationRecord>(
   now: number,
 ): S {
   const hasSucceeded = end.outcome === 'Succeeded';
-  // A stopped guest's migration does not prove that guests can start on the target node, so it does not
-  // reset that node's failure count.
-  const isInconclusive = hasSucceeded ? !wasRunning(entry) : end.metPassingQuorumLoss;
-  let record = isInconclusive ? status : withTargetOutcome(status, entry.target, end);
+  // A stopped guest's arrival does not prove that guests can start on the target, and a lost quorum is not its fault.
+  const saysNothingAboutTarget = hasSucceeded ? !wasRunning(entry) : end.metPassingQuorumLoss;
+  let record = saysNothingAboutTarget ? status : withTargetOutcome(status, entry.target, end);
   record = withHardToMigrateGuests(record, entry, end, now);
   for (const guest of movedGuests(entry)) record = withCooldown(record, guest, end.outcome, cooldownMs, now);
   const moves = guestMovesOf(entry).map((move) => ({ ...move, millisecondsAgo: 0 }));

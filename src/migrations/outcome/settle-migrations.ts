@@ -77,17 +77,14 @@ async function handlePollError(
     code: error.code,
     nextCheckTime: now < nextCheckTime ? nextCheckTime : now + GIVE_UP_CHECK_INTERVAL_MS,
   };
-  const message = now < nextCheckTime ? undefined : await readGiveUpReason(context, entry);
+  const giveUpReason = now < nextCheckTime ? undefined : await readGiveUpReason(context, entry);
   const proxmoxTime = await context.proxmox.readTime(context.signal);
-  if (message !== undefined)
-    await recordEnd(context, entry, { outcome: 'Unknown', message, endTime: proxmoxTime });
+  if (giveUpReason !== undefined)
+    await recordEnd(context, entry, { outcome: 'Unknown', message: giveUpReason, endTime: proxmoxTime });
   else await recordProgress(context, entry, proxmoxTime);
 }
 
-/**
- * Returns the reason to stop tracking a migration that cannot be polled, or undefined if it may still be
- * running.
- */
+/** Returns why to stop tracking a migration that cannot be polled, or undefined if it may still be running. */
 async function readGiveUpReason(
   context: TrackingContext,
   entry: MigrationEntry,
@@ -226,6 +223,7 @@ async function pollTask(context: TrackingContext, entry: MigrationEntry, upid: s
     : await pollHaMigration(context, entry, proxmoxTime);
 }
 
+/** Judges a request by the state of its guests, once its task has ended or has never appeared. */
 async function pollEndedRequest(
   context: TrackingContext,
   entry: MigrationEntry,
@@ -243,6 +241,7 @@ async function pollEndedRequest(
     : { verdict, guests: [guest], proxmoxTime };
 }
 
+/** Judges a migration that HA runs, and remembers when its guests arrived and since when they have been apart. */
 async function pollHaMigration(
   context: TrackingContext,
   entry: MigrationEntry,

@@ -22,9 +22,9 @@ import { movedGuests } from '../record/companions.ts';
 
 /** Finds out whether a plan would meet a backup job, and which guests the next plan then has to leave in place. */
 
-/** The most time that the earlier migrations of a plan add to what a guest needs. A longer plan begins, and is cut short. */
+/** Only migrations that would start within this time of a plan's start count the time of the earlier ones as needed. */
 const MAX_LEAD_MS = 1_800_000;
-/** A balancing plan waits at most this long before a job, although other guests would be quick enough. */
+/** If the job starts within this time, a balancing plan also holds back its guests that would migrate quickly enough. */
 const MAX_SHARED_WAIT_MS = 900_000;
 
 export interface BackupConflict {
@@ -44,6 +44,7 @@ interface Plans {
   readonly waiting: readonly PlannedMigration[];
 }
 
+/** Returns undefined if no guest of either plan has to wait for a backup job. */
 export function findBackupConflict(
   { latest, waiting }: Plans,
   { cluster, settings }: { readonly cluster: Cluster; readonly settings: BalanceSettings },
@@ -62,6 +63,7 @@ export function findBackupConflict(
   const mayWait = (guest: Guest) =>
     !(waitingTargets.has(guest.vmid) && isUrgentIfWaiting(guest)) && !makesRoomForDrain(guest, settings);
 
+  /** Returns the job that the guest waits for. `sharedMs` is the least time that its migration is taken to need. */
   function dueFor(
     guest: Guest,
     guestIndex: ClusterIndex,
@@ -92,7 +94,7 @@ export function findBackupConflict(
       .filter(({ id }) => !dueBackups.some(({ job }) => job === id)),
   );
 
-  /** A guest that fits into no pause must not miss a backup in the place of a guest that waits. */
+  /** Returns a job that runs too often to wait for, so that its guest does not move and miss it instead of a guest that waits. */
   function dueForReplacement(guest: Guest, guestIndex: ClusterIndex): Guest['dueBackup'] {
     const jobs = jobsMetBy(guest, neededMsOf(guest, guestIndex), facts).filter((job) => !metAnyway.has(job));
     const firstJob = minBy(jobs, startOf);
@@ -142,7 +144,7 @@ export function findBackupConflict(
   };
 }
 
-/** Only the preflight check holds up such a guest, because a maintenance might otherwise shut guests down for lack of room. */
+/** Whether the guest would move only to make room for a drain. It is not marked, or guests might be shut down for lack of room. */
 function makesRoomForDrain({ node }: Guest, settings: BalanceSettings): boolean {
   const { placement } = settings;
   return onlyRepairs(settings) && placement.drainNodes.length > 0 && !isDrained(node, placement);

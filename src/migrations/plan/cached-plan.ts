@@ -22,10 +22,7 @@ import { type ExaminedPlanOptions, planAndExamine } from './examined-plan.ts';
 const MAX_DECISIVE_AGE_MS = 240_000;
 /** How long planning waits for the background cache refresh. This is enough to read all of a small cluster. */
 const BACKGROUND_TIMEOUT_MS = 2_000;
-/**
- * How long planning waits if the cache is empty. The longer wait avoids reporting guests as unreadable right
- * after an operator restart.
- */
+/** How long planning waits if the cache is empty, so that guests are not reported as unreadable after a restart. */
 const FIRST_READ_TIMEOUT_MS = 15_000;
 /** How many cached guests one plan may read again, and how often it may be recomputed if they have changed. */
 const MAX_REREADS = 100;
@@ -65,15 +62,15 @@ export async function planWithCache(
 ): Promise<{ readonly plan: Plan; readonly examinations: ReadonlyMap<number, GuestExamination> }> {
   const { proxmox, signal } = context;
   const { cluster, settings } = options;
-  const oldEntries = new Map(proxmox.cachedExaminations());
+  const unrefreshedEntries = new Map(proxmox.cachedExaminations());
   if (!isForecast) await awaitBackground(context);
   const examinations = new Map<number, GuestExamination>();
-  /** The guests that the background has read, which leaves out some checks that a migration needs. */
+  /** The guests with a routine examination: one from the background, which lacks some checks that a migration needs. */
   const routineVmids = new Set<number>();
   for (const [vmid, entry] of proxmox.cachedExaminations()) {
     examinations.set(vmid, entry.examination);
     if (entry.isRoutine) routineVmids.add(vmid);
-    if (oldEntries.get(vmid)?.time !== entry.time) oldEntries.delete(vmid);
+    if (unrefreshedEntries.get(vmid)?.time !== entry.time) unrefreshedEntries.delete(vmid);
   }
   let rereadsLeft = MAX_REREADS;
   let stayingRequestsLeft = isRequested
@@ -83,36 +80,36 @@ export async function planWithCache(
   async function examine(guest: Guest, when?: 'IfConfigChanged'): Promise<GuestExamination> {
     const examination = await proxmox.examineGuest(guest, signal, when);
     examinations.set(guest.vmid, examination);
-    oldEntries.delete(guest.vmid);
+    unrefreshedEntries.delete(guest.vmid);
     routineVmids.delete(guest.vmid);
     return examination;
   }
 
   /**
-   * Rereads guests whose cache entry is at least `minAgeMs` old, oldest first, and those that would move on a
+   * Rereads guests whose cache entry is at least `staleAfterMs` old, oldest first, and those that would move on a
    * routine examination. Returns whether any guest has changed.
    *
    * @param diskBound The guests that are examined only if their configuration has changed.
    */
   async function reread(
     guests: readonly Guest[],
-    minAgeMs: number,
+    staleAfterMs: number,
     isMoved: (vmid: number) => boolean,
     diskBound?: ReadonlySet<Guest>,
   ) {
     function ageOf(guest: Guest): number {
-      const { time = proxmoxTime, confirmedTime = time } = oldEntries.get(guest.vmid) ?? {};
+      const { time = proxmoxTime, confirmedTime = time } = unrefreshedEntries.get(guest.vmid) ?? {};
       return Math.abs(proxmoxTime - (diskBound?.has(guest) ? confirmedTime : time));
     }
-    const isStale = (guest: Guest) => oldEntries.has(guest.vmid) && ageOf(guest) >= minAgeMs;
-    function isAffordable(guest: Guest): boolean {
+    const isStale = (guest: Guest) => unrefreshedEntries.has(guest.vmid) && ageOf(guest) >= staleAfterMs;
+    function spendRequestsOn(guest: Guest): boolean {
       stayingRequestsLeft -= diskBound?.has(guest) ? 1 : 3;
       return stayingRequestsLeft >= 0;
     }
     const staleGuests = guests
       .filter((guest) => isStale(guest) || (routineVmids.has(guest.vmid) && isMoved(guest.vmid)))
       .sort(descending(ageOf))
-      .filter((guest) => isMoved(guest.vmid) || isAffordable(guest))
+      .filter((guest) => isMoved(guest.vmid) || spendRequestsOn(guest))
       .slice(0, rereadsLeft);
     rereadsLeft -= staleGuests.length;
     const oldExaminations = staleGuests.map(({ vmid }) => examinations.get(vmid));
@@ -155,18 +152,19 @@ export async function planWithCache(
   // unmovable, a node reboot could shut it down.
   const leavers = cluster.guests.filter((guest) => leavesDrainedNode(guest, settings.placement));
   await reread(leavers, 0, () => true);
+  // A leaver that exceeded `MAX_REREADS` loses its cached examination, and so counts as unexamined.
   for (const { vmid } of leavers)
-    if (oldEntries.delete(vmid) || routineVmids.has(vmid)) examinations.delete(vmid);
+    if (unrefreshedEntries.delete(vmid) || routineVmids.has(vmid)) examinations.delete(vmid);
 
   const maxAgeMs = isForecast ? Number.POSITIVE_INFINITY : MAX_DECISIVE_AGE_MS;
-  const minAgeMs = isRequested ? 0 : maxAgeMs;
+  const staleAfterMs = isRequested ? 0 : maxAgeMs;
   for (let replans = 0; ; replans += 1) {
     const plan = await planDepartures();
     const targets = targetsOf(plan.migrations);
     const guestsToCheck = replans < MAX_REPLANS ? decisiveGuests(plan, cluster, settings, examinations) : [];
     const stayers = guestsToCheck.filter(({ vmid }) => !targets.has(vmid));
     const diskBound = isRequested ? undefined : diskBoundGuests(stayers, cluster, settings, examinations);
-    if (await reread(guestsToCheck, minAgeMs, (vmid) => targets.has(vmid), diskBound)) continue;
+    if (await reread(guestsToCheck, staleAfterMs, (vmid) => targets.has(vmid), diskBound)) continue;
     const examinedCluster = withExaminations(cluster, examinations);
     const notedPlan = withReplicaNotes(withTieWarnings(plan, examinedCluster, settings), examinedCluster);
     return { plan: withCopyCosts(notedPlan, examinedCluster, settings), examinations };

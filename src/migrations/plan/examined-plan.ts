@@ -171,8 +171,8 @@ function unexaminedOfTrials({ missingMemory = [] }: Plan, { guests }: Cluster): 
 
 /** Drops the plan's `missingMemory` if it counts on a guest that is not known to be movable. */
 export function withoutUnexaminedTrials(plan: Plan, cluster: Cluster): Plan {
-  const { missingMemory: _, ...rest } = plan;
-  return unexaminedOfTrials(plan, cluster).length === 0 ? plan : rest;
+  const { missingMemory: _, ...planWithoutTrials } = plan;
+  return unexaminedOfTrials(plan, cluster).length === 0 ? plan : planWithoutTrials;
 }
 
 /** Marks all unexamined guests as unreadable, so that the plan does not move them. */

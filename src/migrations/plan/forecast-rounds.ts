@@ -17,9 +17,9 @@ export async function forecastRounds(
 ): Promise<Plan> {
   if (settings.strategy !== 'Cslb' || settings.repeatsRounds || plan.migrations.length === 0) return plan;
   const room = roomOnDemand(planning, inventory);
-  const oldEntries = examinationsOf(cluster.guests);
-  const { plan: jobPlan, examinations } = await planWithCache(planning, {
-    cluster: withExaminations(clusterWithCooldowns, oldEntries),
+  const knownExaminations = examinationsOf(cluster.guests);
+  const { plan: planOfAllRounds, examinations } = await planWithCache(planning, {
+    cluster: withExaminations(clusterWithCooldowns, knownExaminations),
     compute: (view) =>
       room.planWithCommittedMemory(view, { ...settings, repeatsRounds: true, firstRound: plan }),
     settings,
@@ -28,12 +28,12 @@ export async function forecastRounds(
     isRequested,
     isForecast: true,
   });
-  const { predicted, nodes, postponed, leavesWork, estimatedNodes } = jobPlan;
-  const migrations = jobPlan.migrations
+  const { predicted, nodes, postponed, leavesWork, estimatedNodes } = planOfAllRounds;
+  const migrations = planOfAllRounds.migrations
     .slice(plan.migrations.length)
     .map((migration) => ({ ...migration, isForecast: true }) as const);
   const unreadGuests = [...examinations].filter(
-    ([vmid, { kind }]) => kind === 'Unread' && !oldEntries.has(vmid),
+    ([vmid, { kind }]) => kind === 'Unread' && !knownExaminations.has(vmid),
   );
   return {
     ...plan,

@@ -40,7 +40,7 @@ export interface Planning extends ExaminationSource {
     Pick<ProxmoxCluster, 'readFailoverFacts' | 'readRoomFacts' | 'readBackupSchedule'>;
   /** The recorded loads. A command has recorded none, and plans with the `Current` loads. */
   readonly loads: Pick<ProxmoxCluster, 'loadHistory' | 'readCpuHistory'> | 'Current';
-  /** Set for a command that balances. See `planWithHistoryIfNeeded`. */
+  /** Where a command that balances gets a CPU history, if its first plan relieves no node that is short of CPU. */
   readonly historySource?: HistorySource;
   readonly budget: ExaminationBudget;
   readonly logger: Logger;
@@ -100,8 +100,8 @@ export interface LivePlan {
 }
 
 /**
- * Makes a plan that meets no backup job, unless a node that has run out of memory has no other relief. Every plan that is shown or executed comes from here. Without quorum, the
- * plan has no migrations, because Proxmox would reject them.
+ * Makes a plan that meets no backup job, unless a node that has run out of memory has no other relief. Every plan that is
+ * shown or executed comes from here. Without quorum, the plan has no migrations, because Proxmox would reject them.
  *
  * @param planExamined Decides which guests are read for the plan.
  */
@@ -159,7 +159,7 @@ async function planWithCooldowns(
   const cooldownEndOf = (vmid: number) =>
     Math.max(cooldownEnds.get(vmid) ?? 0, startCooldownEnds.get(vmid) ?? 0);
   const hasCooldowns = cluster.guests.some(({ vmid }) => cooldownEndOf(vmid) > 0);
-  /** Waiting does not help a guest that is bound to its node, so the plan rests on examined guests. */
+  /** Plans as if all cooldowns had ended. Its guests are examined, because waiting frees none that is bound to its node. */
   async function planAfterCooldowns(): ReturnType<typeof planExamined> {
     const laterSettings = afterRestarts(examinedCluster, settings);
     const trial = await compute(examinedCluster, laterSettings);
@@ -168,12 +168,12 @@ async function planWithCooldowns(
     return await planExamined(planning, { ...options, compute: (view) => compute(view, laterSettings) });
   }
   const isStuck = plan.result.kind === 'Exhausted' || plan.cpuSearch === 'Fruitless';
-  const laterTry = isStuck && hasCooldowns ? await planAfterCooldowns() : undefined;
-  const coolingUntil = laterTry && earliestCooldownEnd(laterTry.plan, cooldownEndOf);
+  const afterCooldowns = isStuck && hasCooldowns ? await planAfterCooldowns() : undefined;
+  const coolingUntil = afterCooldowns && earliestCooldownEnd(afterCooldowns.plan, cooldownEndOf);
   const allowedPlan = inventory.quorate ? plan : withoutMigrations(plan);
   const vmidsInDoubt = guestsInDoubt(request.waitingMigrations ?? [], examinedCluster, settings);
   const markedCluster = markBackups(
-    laterTry ? withExaminations(examinedCluster, laterTry.examinations) : examinedCluster,
+    afterCooldowns ? withExaminations(examinedCluster, afterCooldowns.examinations) : examinedCluster,
   );
   return {
     plan: allowedPlan,
@@ -184,7 +184,7 @@ async function planWithCooldowns(
   };
 }
 
-/** Disregards that a failed migration has just restarted a container. Its statistics settle long before its backoff ends. */
+/** Returns settings that do not wait for the statistics of containers that failed migrations have restarted. Their backoffs last longer. */
 function afterRestarts({ guests }: Cluster, settings: BalanceSettings): BalanceSettings {
   const restartedGuests = guests.filter(
     ({ vmid, settling }) => settling && settings.recentFailures?.guests.has(vmid),
@@ -230,7 +230,7 @@ async function readReliefFacts(
   if (loads === 'Current' || settings.sharedRelief === undefined) return {};
   const { usesCpuHistory, loadWindowMs: milliseconds } = settings.sharedRelief;
   if (scarceResources(cluster, settings, { hasHistory: usesCpuHistory }).length === 0) return {};
-  const history = usesCpuHistory && { cpuHistory: await loads.readCpuHistory(inventory, signal) };
+  const historyField = usesCpuHistory && { cpuHistory: await loads.readCpuHistory(inventory, signal) };
   const averages = withAverageLoads(inventory.cluster, loads.loadHistory(), {
     now: inventory.proxmoxTime,
     milliseconds,
@@ -239,13 +239,10 @@ async function readReliefFacts(
     ...averages.guests.map(({ vmid, average }) => [vmid, average] as const),
     ...onlineNodes(averages).map(({ name, average }) => [name, average] as const),
   ]);
-  return { ...history, reliefAverages };
+  return { ...historyField, reliefAverages };
 }
 
-/**
- * Takes a plan that was made with cooldowns ignored. Among its migrations that cooldowns currently block,
- * finds the one that is unblocked first, and returns that time.
- */
+/** Returns when cooldowns release the first of the migrations that they block, for a plan that has ignored them. */
 function earliestCooldownEnd(
   { migrations }: Plan,
   cooldownEndOf: (vmid: number) => number,

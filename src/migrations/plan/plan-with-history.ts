@@ -88,7 +88,7 @@ function hasLastingShortage({ stats: { loadAverage, cpuThreads } }: OnlineNode):
   return loadAverage[1] > SHORT_SHARE * cpuThreads;
 }
 
-/** A saturated node is not named, because the plan already says why it stays busy. */
+/** Notes in the plan why no exchange was tried. A saturated node is left out, because the plan says why it stays busy. */
 function withUntriedExchange(
   livePlan: LivePlan,
   shortNodes: readonly OnlineNode[],

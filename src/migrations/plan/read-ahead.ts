@@ -31,7 +31,7 @@ export function guestsToReadAhead(
   { planned, refuting, readAhead }: ReadingTally,
 ): readonly Guest[] {
   if (refuting < MIN_REFUTING_GUESTS) return [];
-  // The power keeps the count low unless most guests refute their plan.
+  // The fourth power keeps the count low unless most guests refute their plan.
   const count = Math.floor((planned + readAhead) * MAX_GROWTH * (refuting / planned) ** 4);
   const sources = new Set(refutedPlan.migrations.map(({ source }) => source));
   const memoryShares = new Map(refutedPlan.nodes.map(({ name, memoryUsedShare }) => [name, memoryUsedShare]));

@@ -22,7 +22,7 @@ import type { ProxmoxCluster } from '../../proxmox/proxmox-cluster.ts';
  * (docs/development/decisions/committed-memory.md).
  */
 
-/** Each answer may send the guests on to another node, so all guests are read after this many discarded plans. */
+/** After this many discarded plans, all deferred guests are read, because each new plan may choose yet another target. */
 const MAX_DISCARDED_PLANS = 2;
 
 interface RoomSource {
@@ -41,7 +41,7 @@ export function roomOnDemand(source: RoomSource, inventory: Inventory) {
 
   return {
     readDeferred,
-    /** Makes a plan that holds whatever the history of the guests that remain deferred is. */
+    /** Makes a plan that stays valid however much memory the guests whose history is still unread turn out to need. */
     async planWithCommittedMemory(cluster: Cluster, settings: BalanceSettings): Promise<Plan> {
       let input = await readDeferred(cluster);
       for (let attempt = 0; attempt < MAX_DISCARDED_PLANS; attempt += 1) {
@@ -52,9 +52,9 @@ export function roomOnDemand(source: RoomSource, inventory: Inventory) {
           : guestsInDoubt(plan.migrations, input, settings);
         if (vmids.length === 0) return plan;
         input = await readDeferred(input, vmids);
-        const isUnchanged = vmids.every((vmid) => input.roomFacts?.dormantVmids.has(vmid));
+        const areAllDormant = vmids.every((vmid) => input.roomFacts?.dormantVmids.has(vmid));
         const hasRoom = !plan.missingMemory && crowdedTargets(plan.migrations, input, settings).length === 0;
-        if (isUnchanged || hasRoom) return plan;
+        if (areAllDormant || hasRoom) return plan;
       }
       return await source.compute(await readDeferred(input, deferredIn(input)), settings);
     },

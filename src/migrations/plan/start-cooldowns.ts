@@ -27,7 +27,7 @@ export function startCooldownEndTimes(
   now: number,
 ): ReadonlyMap<number, number> {
   const arrivals = ended
-    // A container also restarts if its migration fails. It then has a backoff, which a retry can end.
+    // A container's restart by a failed migration starts no cooldown either. It has a backoff, which a retry can end.
     .filter(
       (entry) =>
         (entry.outcome === 'Succeeded' || (entry.outcome === 'Failed' && entry.type === 'lxc')) &&
@@ -38,14 +38,14 @@ export function startCooldownEndTimes(
       return movedGuests(entry).map(({ vmid }) => ({ vmid, secondsAgo }));
     });
   const byVmid = Map.groupBy(arrivals, ({ vmid }) => vmid);
-  const hasMigrated = (guest: Guest) =>
+  const isStartedByMigration = (guest: Guest) =>
     guest.arrivedLive ??
     guest.arrivedByRestart ??
     byVmid.get(guest.vmid)?.some(({ secondsAgo }) => isUptimeSinceMigration(guest, secondsAgo));
   const ends = new Map<number, number>();
   for (const guest of guests) {
     const remainingMs = cooldownMs - Math.max(0, guest.uptimeSeconds) * 1_000;
-    if (guest.status !== 'running' || remainingMs <= 0 || hasMigrated(guest)) continue;
+    if (guest.status !== 'running' || remainingMs <= 0 || isStartedByMigration(guest)) continue;
     ends.set(guest.vmid, Math.ceil((now + remainingMs) / MINUTE_MS) * MINUTE_MS);
   }
   return ends;

@@ -11,10 +11,7 @@ import { isFailure, type MigrationRecord, type OutcomeName } from './migration-r
  * so that cooldowns survive an operator restart. Times use the operator's clock.
  */
 
-/**
- * The CRD's limit on entries. While the list is full, no migration starts, because the guest's cooldown could
- * not be stored.
- */
+/** The CRD's limit on entries. While the list is full, no migration starts, because its cooldown could not be stored. */
 export const MAX_COOLDOWNS = POLICY_LIMITS.cooldowns;
 
 const BACKOFF_BASE_MS = 600_000;

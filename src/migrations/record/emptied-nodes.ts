@@ -22,10 +22,11 @@ const HOUR_MS = 3_600_000;
 const PAUSE_MS = 2 * HOUR_MS;
 /** A longer series is taken for a tool's routine, unless the node still gets emptier. */
 const ROUTINE_AFTER_MS = 3 * HOUR_MS;
-/** Even after a routine, a node accepts no guests if it keeps less than this fraction of those that it had before. */
+/** A routine leaves a node at least this fraction of its guests. A migration that leaves fewer counts as emptying it. */
 const ROUTINE_KEEPS_FRACTION = 0.75;
-/** A run that comes once a day cannot see the pauses in between, and must recognise a routine all the same. */
+/** How long a stored series is continued, so that a command that runs once a day still recognises a routine. */
 const MAX_UNSEEN_MS = 27 * HOUR_MS;
+const MAX_STORED_GUEST_COUNT = POLICY_LIMITS['emptiedNodes[].fewestGuests'];
 
 /** Why a node receives no guests for now. */
 export type UnavailableTarget = {
@@ -62,7 +63,7 @@ type Tasks = Pick<
 interface NodeFacts {
   readonly node: string;
   readonly isOnline: boolean;
-  readonly guests: number;
+  readonly guestCount: number;
   readonly stored: readonly EmptiedNode[];
   /** The migrations from the node and to it. */
   readonly moves: readonly ListedMigration[];
@@ -116,7 +117,7 @@ function factsOf(
   return {
     node: name,
     isOnline,
-    guests: [...cluster.guests, ...cluster.unreadable].filter(({ node }) => node === name).length,
+    guestCount: [...cluster.guests, ...cluster.unreadable].filter(({ node }) => node === name).length,
     stored: storedNodes.filter(
       (entry) =>
         entry.node === name && stillCounts(Date.parse(entry.time), MAX_UNSEEN_MS) && !hasPaused(entry, moves),
@@ -136,7 +137,7 @@ function hasPaused({ node, user, time }: EmptiedNode, moves: readonly ListedMigr
   return times.some((each, at) => each - (times[at - 1] ?? each) >= PAUSE_MS);
 }
 
-/** A time in the future also has to be near, because a clock may have been set back. */
+/** Whether the time lies within this span before or after the present, because a clock may have been set back. */
 function isTimeNear(milliseconds: number, time: number, proxmoxTime: number): boolean {
   return Math.abs(proxmoxTime - time) < milliseconds;
 }
@@ -160,11 +161,11 @@ function emptyingEntries(facts: NodeFacts): readonly EmptiedNode[] {
 }
 
 /** Raises `fewestGuests` as a node fills again, so that emptying it once more is no routine. */
-function withRefill(entry: EmptiedNode, { guests, proxmoxTime }: NodeFacts): EmptiedNode {
+function withRefill(entry: EmptiedNode, { guestCount, proxmoxTime }: NodeFacts): EmptiedNode {
   if (isInForce(entry, proxmoxTime)) return entry;
   return {
     ...entry,
-    fewestGuests: Math.max(entry.fewestGuests, Math.floor(ROUTINE_KEEPS_FRACTION * guests)),
+    fewestGuests: Math.max(entry.fewestGuests, Math.floor(ROUTINE_KEEPS_FRACTION * guestCount)),
   };
 }
 
@@ -175,24 +176,24 @@ function isInForce({ until, reopened }: EmptiedNode, proxmoxTime: number): boole
 function entryAfterMove(
   oldEntry: EmptiedNode | undefined,
   { user, endTime }: { readonly user: string; readonly endTime: number },
-  { node, guests }: NodeFacts,
+  { node, guestCount }: NodeFacts,
 ): EmptiedNode {
   const time = formatTime(endTime);
   if (oldEntry && Date.parse(time) <= Date.parse(oldEntry.time)) return oldEntry;
-  if (oldEntry && isRoutine(oldEntry, endTime, guests)) return { ...oldEntry, time };
+  if (oldEntry && isRoutine(oldEntry, endTime, guestCount)) return { ...oldEntry, time };
   return {
     node,
     user,
     since: oldEntry?.since ?? time,
     time,
     until: formatTime(endTime + RECENT_MOVE_MS),
-    fewestGuests: Math.min(guests, oldEntry?.fewestGuests ?? POLICY_LIMITS['emptiedNodes[].fewestGuests']),
+    fewestGuests: Math.min(guestCount, oldEntry?.fewestGuests ?? MAX_STORED_GUEST_COUNT),
   };
 }
 
 /** Whether a migration that leaves the node with so many guests belongs to a routine, and so leaves it a target. */
-function isRoutine({ since, fewestGuests }: EmptiedNode, time: number, guests: number): boolean {
-  return time - Date.parse(since) >= ROUTINE_AFTER_MS && guests >= fewestGuests;
+function isRoutine({ since, fewestGuests }: EmptiedNode, time: number, guestCount: number): boolean {
+  return time - Date.parse(since) >= ROUTINE_AFTER_MS && guestCount >= fewestGuests;
 }
 
 function duringBulkTask({ node }: NodeFacts, { nodeBulkTasks }: Tasks): UnavailableTarget | undefined {
@@ -207,14 +208,14 @@ function duringBulkTask({ node }: NodeFacts, { nodeBulkTasks }: Tasks): Unavaila
 }
 
 function duringMove(
-  { node, guests, moves }: NodeFacts,
+  { node, guestCount, moves }: NodeFacts,
   entries: readonly EmptiedNode[],
 ): UnavailableTarget | undefined {
   const move = moves
     .filter(({ state, source }) => state === 'Running' && source === node)
     .find(
       ({ user, startTime }) =>
-        !entries.some((each) => each.user === user && isRoutine(each, startTime, guests - 1)),
+        !entries.some((each) => each.user === user && isRoutine(each, startTime, guestCount - 1)),
     );
   if (move === undefined) return undefined;
   const reason = `receives no guests while ${withoutBackticks(move.user)} migrates a guest away from it, and for an hour afterwards`;

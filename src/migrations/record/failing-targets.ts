@@ -30,7 +30,7 @@ export function isFailingRepeatedly({ failures }: Pick<FailingTarget, 'failures'
   return failures >= FAILURE_THRESHOLD;
 }
 
-/** Returns the entry with only those of its latest failures that cause the shortest backoff. */
+/** Returns the entry with its failure count capped, so that it causes at most the shortest backoff. */
 export function withFirstBackoff(target: FailingTarget): FailingTarget {
   return { ...target, failures: Math.min(target.failures, FAILURE_THRESHOLD) };
 }

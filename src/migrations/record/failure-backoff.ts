@@ -9,7 +9,7 @@ import { isFailure, latestPastTime, type MigrationRecord } from './migration-rec
 export const FAILURE_THRESHOLD = 3;
 const BACKOFF_BASE_MS = 600_000;
 const MAX_BACKOFF_MS = 43_200_000;
-/** Failures that lie further apart have no common cause. A nightly window leaves a little more than a day between them. */
+/** Failures more than two days apart have no common cause. A nightly window leaves a little more than a day between them. */
 const MAX_GAP_MS = 172_800_000;
 
 /**

@@ -39,10 +39,10 @@ export function foreignMoves(
     if (inFlight.some(isSame) || pastMoves.some((each) => isSame(each) && each.endTime >= startTime))
       return true;
     if (move.user !== user) return false;
+    // A task of our user counts as ours, unless that user is root (`HA_USER`), whom admins use too.
+    if (user !== HA_USER) return true;
     const time = startTime - proxmoxTime + now;
-    return (
-      user !== HA_USER || hasDeparture(status, { vmid, node: source }, time) || hasForgotten(status, time)
-    );
+    return hasDeparture(status, { vmid, node: source }, time) || hasForgotten(status, time);
   }
 
   return listedMigrations.filter(

@@ -50,8 +50,7 @@ export function untrackedMigrations(
   return foreignMigrations(entries, tasks).filter((task) => task.user === user && !endedUpids.has(task.upid));
 }
 
-// Matches by guest and source as well as by UPID. An entry has no UPID if the response was lost, and HA runs
-// a queued migration as a separate task.
+/** Also matches by guest and source, because a lost response leaves no UPID, and HA migrates in a task of its own. */
 function isEntryOf(entry: MigrationEntry, task: RunningMigration): boolean {
   if (entry.upid === task.upid) return true;
   if (entry.source !== task.node) return false;

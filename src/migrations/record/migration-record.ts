@@ -69,7 +69,7 @@ export function belongsToPlan({ id }: Pick<MigrationEntry, 'id'>, planId: string
   return id.startsWith(`${planId}-`);
 }
 
-/** Whether the guest ran when its migration was planned. A stopped guest's entry has no memory. */
+/** Whether the guest ran when its migration was planned. A stopped guest's entry has a `memory` of 0. */
 export function wasRunning({ memory }: { readonly memory?: string | undefined }): boolean {
   return memory !== formatBytes(0);
 }
@@ -172,7 +172,7 @@ export interface MigrationEnd extends GuestImpact {
   readonly message: string;
   /** The VMIDs of the guests that were found on the target. */
   readonly arrived?: readonly number[];
-  /** Set if the cause is a loss of quorum, which says nothing about the target. */
+  /** Set if the cause is a brief loss of quorum, which says nothing about the target. A loss that keeps recurring does not count. */
   readonly metPassingQuorumLoss?: true;
   /** When the migration ended, in epoch milliseconds on the Proxmox clock. */
   readonly endTime: number;

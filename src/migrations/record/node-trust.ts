@@ -75,7 +75,7 @@ export function withPassedWatch(record: WatchRecord, guest: WatchedGuest): Watch
   return withProof({ ...record, incidents: keptIncidents }, guest, Date.parse(guest.since) + WATCH_MS);
 }
 
-/** Whether harm to a guest of this type on the incident's node would be in a row with the incident. */
+/** Whether the incident counts for guests of this type: it hit that type, or no such guest has passed its watch there since. */
 export function countsAgainst(incident: Incident, type: GuestType): boolean {
   return incident.type === type || !incident.otherTypePassed;
 }

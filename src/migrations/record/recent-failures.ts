@@ -44,9 +44,9 @@ function failedArrivals(
       successes.slice(position + 1).find((each) => each.vmid === vmid)?.source !== target,
   );
   return [...Map.groupBy(newestFirst, ({ target }) => target)].flatMap(([node, entries]) => {
-    const proofIndex = entries.findIndex((entry) => arrivals.includes(entry));
+    const lastArrivalIndex = entries.findIndex((entry) => arrivals.includes(entry));
     const failures = entries
-      .slice(0, proofIndex === -1 ? undefined : proofIndex)
+      .slice(0, lastArrivalIndex === -1 ? undefined : lastArrivalIndex)
       .filter(({ outcome }) => isFailure(outcome));
     const lastFailureTime = Date.parse(failures[0]?.endTime ?? '');
     if (!isRecent(lastFailureTime, proxmoxTime, FAILURE_RETENTION_MS)) return [];

@@ -61,7 +61,7 @@ export function watchedAfter(
   }));
 }
 
-/** Whether a later migration than the one that it is listed for is moving the guest now. */
+/** Whether the guest is in flight again, in another migration than the one for which it is listed. */
 export function isMigratingAgain(
   { vmid, migration }: Pick<WatchedGuest, 'vmid' | 'migration'>,
   inFlight: readonly MigrationEntry[],

@@ -5,7 +5,7 @@ import type { RunState } from './run-order.ts';
 
 /** Keeps a guest from coming to a node in return for a guest that stays there. This file does no I/O. */
 
-/** Whether a migration is of no use without the rest of its exchange. One for a drain or a required rule has its own use. */
+/** Whether a migration is of no use without the rest of its exchange. In a plan with repairs, that holds only if its target is relieved. */
 export function needsWholeExchange({ target }: PlannedMigration, { settings }: Run): boolean {
   const { planBasis, memoryCeiling } = settings;
   if (planBasis === undefined) return memoryCeiling !== undefined;

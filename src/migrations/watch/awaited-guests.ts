@@ -68,7 +68,7 @@ async function readIsTargetInDoubt({ proxmox, signal }: DoubtContext, guest: Wat
   return (await readTargetLoss(lookContext, guest, await proxmox.readTime(signal))) !== undefined;
 }
 
-/** Asks the guest's node, because the cluster's statistics lag behind a migration. */
+/** Whether the guest may be down, locked or missing. Its node is asked, because the cluster's statistics lag. */
 async function readIsDown(
   { proxmox, signal }: Pick<MigrationContext, 'proxmox' | 'signal'>,
   guest: WatchedGuest,
@@ -161,10 +161,11 @@ export function guestsBeforeReboot(
   { cluster }: Inventory,
 ): readonly WatchedGuest[] {
   const ownNode = cluster.nodes.find((node) => node.name === name);
-  const freshNode = minBy(onlineNodes(cluster), ({ uptimeSeconds }) => uptimeSeconds);
+  const lastBootedNode = minBy(onlineNodes(cluster), ({ uptimeSeconds }) => uptimeSeconds);
   // The nodes report their uptimes at different moments, so nodes that booted together differ a little.
-  if (!ownNode || !freshNode || ownNode.uptimeSeconds - freshNode.uptimeSeconds < PROOF_MS / 1_000) return [];
-  return unprovenGuests(lists).filter(({ node }) => node === freshNode.name);
+  if (!ownNode || !lastBootedNode || ownNode.uptimeSeconds - lastBootedNode.uptimeSeconds < PROOF_MS / 1_000)
+    return [];
+  return unprovenGuests(lists).filter(({ node }) => node === lastBootedNode.name);
 }
 
 /** Names what work waits for: these unproven guests, or else any guest in doubt. Undefined if there is neither. */

@@ -16,7 +16,7 @@ import { checkLostTarget } from './lost-target.ts';
 
 /** Takes one look at a watched or harmed guest. All times are on the Proxmox clock. */
 
-/** Proxmox asks for a heartbeat every two seconds. If the nodes' clocks differ by more, only a second reading shows it. */
+/** A heartbeat is fresh up to this age. If the nodes' clocks differ by more, only a second reading shows that it is. */
 const MAX_HEARTBEAT_AGE_MS = 30_000;
 /** How long a VM may boot before its silence looks like harm. Windows may install updates first. */
 const MAX_BOOT_MS = 480_000;
@@ -24,7 +24,7 @@ const MAX_BOOT_MS = 480_000;
 const ARRIVAL_MARGIN_MS = 15_000;
 /** A VM may still report for this long after the task that resets it has started. */
 const RESET_MARGIN_MS = 15_000;
-/** Uptimes and the time of a response have whole seconds, and a response may be slow. */
+/** How far two readings of one process's start may differ. Uptimes have whole seconds, and a response may be slow. */
 const SAME_PROCESS_MS = 4_000;
 
 /** Whether a VM's balloon driver has reported lately by any node's clock, so that a later silence is suspect. */
@@ -104,7 +104,7 @@ async function readFinding(
     case 'Busy':
       return state;
     case 'Changing':
-      // A listed guest keeps its state while a user starts it.
+      // A harmed guest keeps its state while a user starts it.
       return isHarmed(guest) ? { kind: 'Busy' } : suspect(reading, harmIn(reading), STARTUP_TIMEOUT_MS);
     case 'Down': {
       const confirmMs = awaitsHa(reading, state.harm) ? CONFIRM_MS.awaitsHa : CONFIRM_MS.usual;
@@ -115,6 +115,7 @@ async function readFinding(
   }
 }
 
+/** Judges a guest that runs: it may have crashed and been started again, be frozen, or be left locked. */
 async function readRunningFinding(
   context: LookContext,
   guest: ListedGuest,
@@ -123,9 +124,9 @@ async function readRunningFinding(
 ): Promise<GuestFinding> {
   const locked = reading.lock === 'migrate';
   const hasHeartbeat = sighting ? hasNewHeartbeat(reading, sighting) : hasFreshHeartbeat(reading);
-  // A listed guest that a user starts is well at once, although its balloon driver is not loaded yet.
-  const listedState = isHarmed(guest) ? guest.state : undefined;
-  const isSilent = guest.heartbeat === true && !hasHeartbeat && (listedState ?? 'Frozen') === 'Frozen';
+  // Unless it was frozen, a harmed guest that a user starts is well at once, although its balloon driver is not loaded yet.
+  const harmState = isHarmed(guest) ? guest.state : undefined;
+  const isSilent = guest.heartbeat === true && !hasHeartbeat && (harmState ?? 'Frozen') === 'Frozen';
   const restart =
     !isSilent && isSameProcess(reading, sighting) ? 'None' : await readRestart(context, guest, reading);
   if (hasCrashed(guest, reading, restart)) {
@@ -133,7 +134,7 @@ async function readRunningFinding(
     return suspect(reading, { state: 'Restarted', locked, detail }, 0);
   }
   const wasRestarted = restart !== 'None';
-  const mayBeBooting = wasRestarted && listedState === undefined;
+  const mayBeBooting = wasRestarted && harmState === undefined;
   if (isSilent && (!mayBeBooting || (await readHasBooted(context, guest, reading, sighting)))) {
     const isFrozen = !isSilenceExplained(guest, reading, sighting);
     return isFrozen ? suspect(reading, { state: 'Frozen', locked }, CONFIRM_MS.frozen) : { kind: 'Busy' };
@@ -150,6 +151,7 @@ function isSameProcess(reading: PresentGuest, sighting: Sighting | undefined): b
   return Math.abs(startTime - sighting.wellSince) <= SAME_PROCESS_MS;
 }
 
+/** Reads from its tasks whether the guest was restarted. A first start until `upSince` is its arrival, and no restart. */
 async function readRestart(
   context: LookContext,
   guest: ListedGuest,
@@ -201,7 +203,7 @@ function hasCrashed(guest: ListedGuest, { haManaged }: PresentGuest, restart: Re
   if (!isHarmed(guest)) return restart === 'Crash' && (haManaged || guest.restart === undefined);
   const wasRecovered = guest.nodeWentDown === true && guest.node !== guest.target;
   if (guest.state === 'Restarted' || wasRecovered) return restart !== 'User';
-  // Starting a listed guest is its repair, unless HA or the node's boot does it. Only a user ends HA's error state.
+  // Starting a harmed guest is its repair, unless HA or the node's boot does it. Only a user ends HA's error state.
   return restart === 'Crash' && (haManaged || guest.nodeWentDown === true) && guest.state !== 'HaError';
 }
 
@@ -219,7 +221,7 @@ function isSilenceExplained(
   return !sighting && ageMs < MAX_HEARTBEAT_AGE_MS;
 }
 
-/** Compares two readings, because a single value may date from the guest's arrival. */
+/** Whether the heartbeat has changed since the last look. A single value may date from the guest's arrival. */
 function hasNewHeartbeat(reading: PresentGuest, { heartbeatTime }: Sighting): boolean {
   if (heartbeatTime === undefined) return hasFreshHeartbeat(reading);
   return reading.heartbeatTime !== undefined && reading.heartbeatTime !== heartbeatTime;

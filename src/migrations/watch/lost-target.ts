@@ -10,7 +10,7 @@ import { readTargetFate } from './locate-guest.ts';
  * (docs/development/decisions/guest-watch.md#lost-targets). All times are on the Proxmox clock.
  */
 
-/** What has become of a target that has not been shut down in order. */
+/** How a target was lost: it has booted again, is offline, or only does not respond. An orderly shutdown is no loss. */
 type TargetLoss = 'Reset' | 'Offline' | 'Silent';
 
 /** For how long after a failed migration its target is in doubt. A node resets itself a minute after it has lost its quorum. */

@@ -47,7 +47,7 @@ export interface WatchAnnouncer {
   restarted(guest: WatchedGuest): void;
 }
 
-/** How often a guest is read while work waits for it, and otherwise. */
+/** The time between two looks at a guest. `eachHarmed` is multiplied by the number of harmed guests that stop all work. */
 const POLL_MS = {
   awaited: 5_000,
   newHarm: 15_000,
@@ -167,7 +167,7 @@ function pollMsOf(record: WatchRecord, guest: ListedGuest, look: JudgedLook): nu
   const ageMs = look.proxmoxTime - Date.parse(guest.harmTime);
   if (ageMs < NEW_HARM_MS) return POLL_MS.newHarm;
   const entries = openHarm(record);
-  // Looking for a guest on a node that does not respond takes a whole inventory.
+  // An unreadable guest is read rarely, because looking for it takes a whole inventory.
   const isStalling = entries.some(({ vmid }) => vmid === guest.vmid) && look.finding.kind !== 'Unreadable';
   return isStalling ? Math.min(POLL_MS.rare, entries.length * POLL_MS.eachHarmed) : POLL_MS.rare;
 }

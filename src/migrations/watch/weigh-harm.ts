@@ -54,7 +54,7 @@ function isHarmUncertain({ balancing, hasRun, restart }: WatchedGuest, finding: 
   return isForBalance && hasRunFreely && !finding.nodeWentDown && mayBeOwnDoing(finding.harm);
 }
 
-/** A guest that has left its target may have been started elsewhere because it crashed there. */
+/** Whether the harm counts against the target. It also does for a guest that has left it, which may have crashed there. */
 function isBlamedOnTarget(
   { node, target, disturbed }: WatchedGuest,
   { harm, lostTarget }: FoundHarm,
@@ -77,8 +77,8 @@ function incidentOf(guest: WatchedGuest, finding: FoundHarm): Incident | undefin
 }
 
 /**
- * Returns the other guests' incidents that make evidence of this one: those on the same node, or enough on any nodes
- * within one watch to suggest a cluster-wide cause.
+ * Returns the other guests' incidents that suggest a common cause with this one: those on the same node, or enough
+ * on any nodes within one watch.
  */
 function incidentsInARow(record: WatchRecord, { node, vmid, type, time }: Incident): readonly Incident[] {
   const now = Date.parse(time);
@@ -103,7 +103,7 @@ function toHarmedGuest(
   );
 }
 
-/** A full list loses its oldest entries. */
+/** Lists a guest as possibly harmed. A full list loses its oldest entries. */
 function withPossiblyHarmed(record: WatchRecord, entry: HarmedGuest): WatchRecord {
   const { possiblyHarmedGuests = [], ...rest } = withoutGuests(record, [entry]);
   const limit = CLUSTER_LIMITS.possiblyHarmedGuests;
