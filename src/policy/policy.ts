@@ -23,10 +23,7 @@ export interface Policy {
 export interface PolicyRequests {
   /** An opaque value that a user changes to request an immediate evaluation. */
   readonly evaluation?: string | undefined;
-  /**
-   * An opaque value that a user changes to allow migrations to the nodes in `status.failingTargets` and
-   * `status.emptiedNodes` again.
-   */
+  /** An opaque value that a user changes to reopen the nodes in `status.failingTargets` and `status.emptiedNodes`. */
   readonly retry?: string | undefined;
   /** The ID of the approved plan. */
   readonly approval?: string | undefined;

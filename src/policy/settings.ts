@@ -29,10 +29,7 @@ const DEFAULT_LOAD_WINDOW = '15m';
 /** The moves of Cslb need neither a day of CPU history nor averages of memory. */
 const CURRENT_LOADS = { usesCpuHistory: false, loadWindowMs: 0 };
 
-/**
- * Converts a policy's spec to the planner's settings. Throws `InvalidSpec` if an invalid spec bypassed
- * validation.
- */
+/** Converts a policy's spec to the planner's settings. Throws `InvalidSpec` for an invalid value. */
 export function balanceSettings(spec: Omit<BalancePolicySpec, 'clusterRef' | 'mode'>): PlanSettings {
   const { exclusions, load, migration } = spec;
   const { cpu, memory } = spec.weights ?? DEFAULT_WEIGHTS;
@@ -43,7 +40,7 @@ export function balanceSettings(spec: Omit<BalancePolicySpec, 'clusterRef' | 'mo
     );
   }
   const isOptimize = spec.strategy === 'Optimize';
-  // The CPU history tells short bursts from lasting load. With `load.window`, that window's average does.
+  // The CPU history tells short bursts from lasting load. If `load.window` is set, its average is used instead.
   const usesCpuHistory = load?.window === undefined && cpu !== 0;
   const history = {
     usesCpuHistory,
@@ -112,9 +109,7 @@ export function balanceSettings(spec: Omit<BalancePolicySpec, 'clusterRef' | 'mo
   };
 }
 
-/**
- * Converts a policy's spec to migration limits. Throws `InvalidSpec` if an invalid spec bypassed validation.
- */
+/** Throws `InvalidSpec` for an invalid value. */
 export function migrationLimits(
   spec: Pick<BalancePolicySpec, 'migration' | 'stabilization' | 'historyLimit'>,
 ): MigrationLimits {
@@ -180,10 +175,7 @@ export function specDuration(text: string, field: string): number {
   return requireValue(parseDuration(text), `\`${field}\` is '${text}', it must be a duration such as '5m'`);
 }
 
-/**
- * Throws `InvalidSpec` if a value could not be parsed, which happens only if the API server's validation was
- * bypassed.
- */
+/** Throws `InvalidSpec` if a value could not be parsed, which happens only if the spec has bypassed validation. */
 function requireValue<T>(value: T | undefined, problem: string): T {
   if (value === undefined) throw new OperatorError('InvalidSpec', problem);
   return value;

@@ -63,8 +63,8 @@ export function unprotectedIn(
     return guest.type === 'qemu' || spec.migration.containers !== 'Never';
   }
   const nodes = cluster.nodes.map(({ name }) => name);
-  const candidates = cluster.guests.filter(mayMove);
-  const movableVmids = new Set(candidates.map(({ vmid }) => vmid));
+  const movableGuests = cluster.guests.filter(mayMove);
+  const movableVmids = new Set(movableGuests.map(({ vmid }) => vmid));
   function hasMovableGuest(rule: PlacementRule): boolean {
     const boundRules = bindRules(cluster, {
       exclusions: other.exclusions,
@@ -77,7 +77,7 @@ export function unprotectedIn(
       ...nodes
         .filter((name) => isExcludedNode(name, other.exclusions) && mayFill(spec, name))
         .map((name) => `node ${name}`),
-      ...candidates
+      ...movableGuests
         .filter((guest) => policyExclusionOf(guest, other, cluster))
         .map(({ vmid }) => `guest ${vmid}`),
     ],

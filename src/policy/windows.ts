@@ -38,6 +38,7 @@ export function windowState(windows: readonly MigrationWindow[], now: number): W
 }
 
 interface Starts {
+  /** It is 0 if the schedule has no earlier start. */
   readonly last: number;
   readonly next: number;
 }
@@ -61,10 +62,7 @@ function startsAround(cron: Cron, now: number): Starts {
  */
 const MAX_STARTS = 50;
 
-/**
- * Returns when the current or most recent window opened, if any. Windows without a gap between them count as
- * one.
- */
+/** Returns when the current or most recent window opened, if any. Windows without a gap between them count as one. */
 export function lastOpening(windows: readonly MigrationWindow[], now: number): number | undefined {
   const schedules = windows.map(parseWindow);
   let time = now;

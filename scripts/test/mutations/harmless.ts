@@ -89,7 +89,7 @@ export const HARMLESS: readonly HarmlessMutants[] = [
   { file: 'src/proxmox/loads/last-run.ts', mutants: ['stepSecondsOf: first -> true'], reason: NARROWS },
   {
     file: 'src/policy/evaluation/review-plan.ts',
-    mutants: ['neglectedNode: shortNames.length === 0 -> false'],
+    mutants: ['neglectedNode: shortNodeNames.length === 0 -> false'],
     reason: 'It saves work. The search that follows finds only such nodes.',
   },
   {

@@ -8,12 +8,12 @@ import { digestOf, placementDigest, specDigest } from '../spec-digest.ts';
 
 /** Remembers that a search has found nothing for a harmless CPU spread, so that it is not repeated at every interval. */
 
-/** After this time the search runs again, because the ban on a return may have ended. */
+/** After this time the search runs again, because a guest may by then return to a node that it has left. */
 const MAX_AGE_MS = 3_600_000;
 
 export interface SpreadCache {
   acceptedSpread?:
-    | { readonly subject: string; readonly spread: number; readonly monotonicTime: number }
+    | { readonly subjectDigest: string; readonly spread: number; readonly monotonicTime: number }
     | undefined;
 }
 
@@ -25,11 +25,11 @@ export interface SearchSubject {
   readonly monotonicTime: number;
 }
 
-/** Returns the spread that was accepted recently, for the same spec, placement and passing obstacles. */
+/** Returns the spread that was accepted recently, for the same spec, placement and transient obstacles. */
 export function recallSpread({ acceptedSpread }: SpreadCache, subject: SearchSubject): number | undefined {
   if (acceptedSpread === undefined || subject.monotonicTime - acceptedSpread.monotonicTime >= MAX_AGE_MS)
     return undefined;
-  return acceptedSpread.subject === digestOfSubject(subject) ? acceptedSpread.spread : undefined;
+  return acceptedSpread.subjectDigest === digestOfSubject(subject) ? acceptedSpread.spread : undefined;
 }
 
 /** Notes the result of a plan. A plan that has only reused the earlier result does not renew it. */
@@ -40,13 +40,13 @@ export function rememberSpread(
 ): void {
   if (plan.cpuSearch === 'Reused' || awaitedBackup) return;
   const spread = plan.imbalance.value;
-  const isFinal = plan.cpuSearch === 'Fruitless' && coolingUntil === undefined && spread !== undefined;
-  cache.acceptedSpread = isFinal
-    ? { subject: digestOfSubject(subject), spread, monotonicTime: subject.monotonicTime }
+  const isAccepted = plan.cpuSearch === 'Fruitless' && coolingUntil === undefined && spread !== undefined;
+  cache.acceptedSpread = isAccepted
+    ? { subjectDigest: digestOfSubject(subject), spread, monotonicTime: subject.monotonicTime }
     : undefined;
 }
 
-/** Returns a digest of the spec, the placement and the passing obstacles. */
+/** Returns a digest of the spec, the placement and the transient obstacles. */
 export function digestOfSubject({ spec, cluster, unavailableTargets = [] }: SearchSubject): string {
   const unavailableNodes = unavailableTargets.map(({ node }) => node).sort();
   return `${specDigest(spec)} ${placementDigest(cluster)} ${obstacleDigest(cluster)} ${unavailableNodes.join()}`;

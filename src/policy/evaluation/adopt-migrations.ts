@@ -15,7 +15,7 @@ export async function acquireClusterAndAdopt(
   const { record, runner, signal } = context;
   const { spec, status } = record.policy;
   if (status.lastEvaluationTime !== undefined || spec.mode === 'DryRun') return false;
-  const obstacle = runner.acquireCluster();
-  if (obstacle !== undefined) return false;
+  const otherHolder = runner.acquireCluster();
+  if (otherHolder !== undefined) return false;
   return await adoptUntrackedMigrations(context, inventory ?? (await context.readInventory(signal)));
 }

@@ -24,8 +24,8 @@ export async function adviseOnPlan(
     if (awaitedBackup) return { impasse: backupImpasse(awaitedBackup, settings) };
     if (coolingUntil !== undefined) return { impasse: coolingImpasse(coolingUntil) };
     const { comparison, impasse, untriedExchange } = await runTrials(livePlan, sources);
-    const isRemedy = impasse ? impasse.isStrategyFault : comparison?.verdict === 'Helps';
-    if (!comparison || !isRemedy) return { impasse, ...(untriedExchange && { untriedExchange }) };
+    const needsOptimize = impasse ? impasse.isStrategyFault : comparison?.verdict === 'Helps';
+    if (!comparison || !needsOptimize) return { impasse, ...(untriedExchange && { untriedExchange }) };
     const advice = blame('Stuck', comparison.message, NO_MIGRATION);
     return { advice, impasse: { remedy: advice.message, isStrategyFault: true } };
   }

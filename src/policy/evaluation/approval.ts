@@ -43,8 +43,7 @@ export function pendingPlan(policy: Policy, now: number): PendingPlan | undefine
   if (!plan || plan.id === status.lastHandledApproval) return undefined;
   if (spec.mode !== 'Approve' && plan.keptUntil === undefined) return undefined;
   if (predatesSpec(plan, policy)) return undefined;
-  // Recompute the plan ID, which contains a digest of the migrations. A mismatch means that a user has edited
-  // `status.plan`, and an edited plan must not run.
+  // The ID contains a digest of the migrations, so a mismatch shows that a user has edited the plan. It must not run.
   if (plan.id !== planId(policy.uid, planGeneration(plan), plan.time, storedMigrationsOf(plan)))
     return undefined;
   const windowEnd = boundWindowEnd(plan);
@@ -74,6 +73,7 @@ export async function recordApproval({ policy, store }: PolicyStore, now: number
   const waitingPlan = planAwaitingApproval(policy, now);
   if (!waitingPlan) return;
   const { approvedUntil, ...plan } = waitingPlan.plan;
+  // Nothing is stored if `approvedUntil` already agrees with the approval.
   if (isApproved(policy, plan) === (approvedUntil !== undefined)) return;
   const windowEnd = isApproved(policy, plan) && endOfNextWindow(policy.spec.windows, now);
   const extension = windowEnd && { approvedUntil: formatTime(Math.max(waitingPlan.expires, windowEnd)) };
@@ -89,7 +89,7 @@ export function useUpPlan(startedPlan?: { readonly id: string; readonly approved
   };
 }
 
-/** Returns the generation of the spec for which the plan was made. */
+/** Returns the generation of the spec for which the plan was made. The ID begins with it. */
 export function planGeneration({ id }: PlanStatus): number {
   return Number.parseInt(id, 10);
 }

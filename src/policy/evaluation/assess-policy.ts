@@ -53,7 +53,7 @@ export async function assessPolicy(context: EvaluationContext, inventory: Invent
   const { spec, statedMode } = policy;
   const others = context.others();
   const untrackedTasks = untrackedMigrations(others.entries, runningMigrations, proxmox.user, scratch.ended);
-  // Only the condition `Drained` needs this, so a failed read stops no migration.
+  // Only the condition `Drained` needs `seesAllGuests`, so a failed read stops no migration.
   const seesAllGuests =
     spec.placement.drainNodes.length === 0 ||
     (await ifReadable(proxmox.seesAllGuests(context.signal), context.signal)) === true;
@@ -64,8 +64,8 @@ export async function assessPolicy(context: EvaluationContext, inventory: Invent
   // harmless for our own migrations, which are already recorded.
   const recordedUser = context.sharesUserWithAdmins ? undefined : proxmox.user;
   const policyState = { spec, status: isRetried ? withoutGuestBackoffs(context) : record.status, inventory };
-  const { movedBack: oldCounts = [], ...withMoves } = withEndedMigrations(policyState, recordedUser, now);
-  const movedBack = countMovesBack(oldCounts, {
+  const { movedBack: oldMovedBack = [], ...withMoves } = withEndedMigrations(policyState, recordedUser, now);
+  const movedBack = countMovesBack(oldMovedBack, {
     own: withMoves.history ?? [],
     others: others.history,
     inventory,
@@ -86,9 +86,11 @@ export async function assessPolicy(context: EvaluationContext, inventory: Invent
   const isRequested = isEvaluationRequested(policy);
   const request = { inventory, spec, statedMode, status, others, unavailableTargets, isRequested, isRetried };
   const round = await planPolicy(planning, request, scratch);
-  // The dry run of a command previews one run, which is one round.
-  const previewsJob = spec.mode === 'DryRun' && context.runner.kind === 'Operator';
-  const livePlan = previewsJob ? { ...round, plan: await forecastRounds(planning, request, round) } : round;
+  // The operator's dry run also forecasts the later rounds. That of a command does not, because a command runs one round.
+  const forecastsRounds = spec.mode === 'DryRun' && context.runner.kind === 'Operator';
+  const livePlan = forecastsRounds
+    ? { ...round, plan: await forecastRounds(planning, request, round) }
+    : round;
   scratch.awaitedBackup = livePlan.awaitedBackup;
   scratch.backupHold = livePlan.plan.impasse?.backupHold;
   const recentLoads = proxmox.loadHistory().filter(({ time }) => time > proxmoxTime - QUIET_MS);
@@ -111,9 +113,9 @@ export async function assessPolicy(context: EvaluationContext, inventory: Invent
  */
 function withoutGuestBackoffs({ record: { status }, runner }: EvaluationContext): BalancePolicyStatus {
   const { cooldowns, halfwayGuests = [] } = status;
-  const isFreed = (vmid: number) =>
+  const endsBackoff = (vmid: number) =>
     runner.kind === 'Operator' || halfwayGuests.some((each) => each.vmid === vmid);
-  const keptCooldowns = cooldowns?.filter(({ vmid, failures }) => failures === 0 || !isFreed(vmid));
+  const keptCooldowns = cooldowns?.filter(({ vmid, failures }) => failures === 0 || !endsBackoff(vmid));
   return { ...status, ...(keptCooldowns && { cooldowns: keptCooldowns }) };
 }
 

@@ -36,7 +36,7 @@ export function retryPhraseOf(runner: EvaluationContext['runner']): string {
   return runner.kind === 'Operator' ? `\`${runner.retryCommand}\`` : 'this command once with --retry-nodes';
 }
 
-/** Leaves out the nodes to which the policy would send no guest anyway. A bulk task also stops a drain. */
+/** Leaves out the nodes to which the policy would send no guest anyway, unless a bulk task also keeps guests from leaving them. */
 export function unavailableTargetsFor(
   spec: BalancePolicySpec,
   emptying: Emptying,
@@ -75,30 +75,30 @@ export async function adviseDespiteTargets(
   if (plan.result.kind !== 'Exhausted') return plan;
   if (livePlan.coolingUntil !== undefined || livePlan.awaitedBackup)
     return { ...plan, ...(await adviseOnPlan(livePlan, sources)) };
-  const laterLive = await planWithAllTargets();
-  if (laterLive.plan.result.kind !== 'Exhausted') {
-    const obstacle = targets.find((each) => obstructs(each, laterLive.plan)) ?? targets[0];
-    return { ...plan, impasse: obstacle && explainWait(obstacle, plan, laterLive.plan) };
+  const laterLivePlan = await planWithAllTargets();
+  if (laterLivePlan.plan.result.kind !== 'Exhausted') {
+    const obstacle = targets.find((each) => obstructs(each, laterLivePlan.plan)) ?? targets[0];
+    return { ...plan, impasse: obstacle && explainWait(obstacle, plan, laterLivePlan.plan) };
   }
-  const { result, missingMemory } = laterLive.plan;
+  const { result, missingMemory } = laterLivePlan.plan;
   const advisedPlan = {
     ...plan,
     result,
     ...(missingMemory && { missingMemory }),
-    ...(await adviseOnPlan(laterLive, sources)),
+    ...(await adviseOnPlan(laterLivePlan, sources)),
   };
-  const onlyTarget = findOnlyTarget(targets, laterLive);
-  if (onlyTarget === undefined) return advisedPlan;
+  const neededTarget = findIndispensableTarget(targets, laterLivePlan);
+  if (neededTarget === undefined) return advisedPlan;
   const remedy = `Opening it is not enough. ${describeImpasse(advisedPlan)}`;
-  return { ...plan, impasse: { ...explainWait(onlyTarget, plan, laterLive.plan), remedy } };
+  return { ...plan, impasse: { ...explainWait(neededTarget, plan, laterLivePlan.plan), remedy } };
 }
 
 function obstructs({ kind, node }: UnavailableTarget, { migrations }: Plan): boolean {
   return migrations.some(({ source, target }) => target === node || (kind === 'BulkTask' && source === node));
 }
 
-/** Returns a quiet node if no quiet node accepts guests, so that no remedy works before one does. */
-function findOnlyTarget(
+/** If all quiet nodes are unavailable targets, returns the first. No remedy works until one of them accepts guests. */
+function findIndispensableTarget(
   targets: readonly UnavailableTarget[],
   livePlan: LivePlan,
 ): UnavailableTarget | undefined {

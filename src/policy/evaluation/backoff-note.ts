@@ -32,25 +32,28 @@ export function describeBackoff(
   // A command's retry ends no guest's backoff, and no retry ends that of another policy or maintenance.
   const isEndedByRetry =
     isPaused ||
-    ownHold.hasTargets ||
-    (runner.kind === 'Operator' && (ownHold.hasGuests || ownHold.avoidsExchange));
+    ownHold.holdsTargets ||
+    (runner.kind === 'Operator' && (ownHold.holdsGuests || ownHold.avoidsExchange));
   const advice = present([
     isEndedByRetry && `Once the cause is fixed, run ${retryPhraseOf(runner)}.`,
-    ownHold.hasGuests &&
+    ownHold.holdsGuests &&
       runner.kind === 'Command' &&
       'A guest that has failed waits until its backoff ends, but you can migrate it yourself once it is repaired.',
   ]);
-  const failure = failedEntry && { failure: describeFailedMigration(failedEntry) };
-  if (advice.length === 0) return { ...failure };
+  const failureField = failedEntry && { failure: describeFailedMigration(failedEntry) };
+  if (advice.length === 0) return { ...failureField };
   const hasDeadline = isPaused || activity.kind === 'CoolingDown';
   const nodes = hasDeadline
     ? []
     : livePlan.cluster.nodes.filter(({ name }) => ownHold.backoffNodes.includes(name));
   const wayOut = [...describeFailingTargets({ nodes }), ...advice].join(' ');
-  return { ...failure, wayOut, coveredNodes: ownHold.backoffNodes };
+  return { ...failureField, wayOut, coveredNodes: ownHold.backoffNodes };
 }
 
-/** Returns whether the plan is empty for want of guests or targets that have failed, and their migrations. */
+/**
+ * Returns whether the plan lacks guests or targets that are in a backoff, with the `history` entries that concern them.
+ * Only backoffs that still last after `delayMs` count.
+ */
 function heldByBackoffs(
   { cooldowns = [], failingTargets = [], history = [] }: MigrationRecord,
   { livePlan: { plan, coolingUntil }, inventory }: Assessment,
@@ -66,7 +69,7 @@ function heldByBackoffs(
   const isUnrelieved =
     !isExhausted && plan.migrations.length === 0 && (plan.relief ?? plan).unrelievedNodes?.length;
   const lacksGuests = coolingUntil !== undefined || isUnrelieved;
-  // No trial plan frees a resting guest and its target together, so the impasse may name neither.
+  // No trial plan ends the backoffs of a guest and of its target together, so the impasse may name neither.
   const lacksTargets =
     isExhausted && (backoffVmids.length > 0 || backoffNodes.includes(plan.impasse?.awaitedTarget ?? ''));
   const targets = lacksGuests || lacksTargets ? backoffNodes : [];
@@ -81,8 +84,8 @@ function heldByBackoffs(
   );
   return {
     backoffNodes,
-    hasGuests: guests.length > 0,
-    hasTargets: targets.length > 0,
+    holdsGuests: guests.length > 0,
+    holdsTargets: targets.length > 0,
     avoidsExchange: migration !== undefined && lastFailure(heldHistory) !== undefined,
     history: heldHistory,
   };

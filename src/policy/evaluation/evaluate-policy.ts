@@ -22,8 +22,7 @@ import { scheduleEvaluation } from './schedule.ts';
 import type { Findings } from './verdict.ts';
 
 /**
- * Reads the cluster, makes a plan and stores the result. If the policy may execute the plan, also starts
- * executing it (a "run").
+ * Reads the cluster, makes a plan and stores the result. If the policy may execute the plan, also starts its run.
  *
  * A new policy may find running migrations that our Proxmox user started but that no status lists. In that
  * case this function only adds ("adopts") them to the status, and planning waits until they end.

@@ -19,7 +19,7 @@ import type { Proposal } from './propose.ts';
  */
 
 /** The time that a migration takes besides copying, until the statistics let the next one start. */
-const OVERHEAD_MS = 60_000;
+const MIGRATION_OVERHEAD_MS = 60_000;
 
 /**
  * Returns the migrations that begin such an exchange, each with the last time at which it may start. Times are
@@ -41,11 +41,11 @@ export function exchangeDeadlines(
   const index = indexCluster(cluster, settings);
   const speed = migrationSpeed(index);
   const durationMs = (migration: PlannedMigration) =>
-    OVERHEAD_MS + (1_000 * bytesToCopy(migration, index)) / speed;
+    MIGRATION_OVERHEAD_MS + (1_000 * bytesToCopy(migration, index)) / speed;
   const deadlines = exchanges.map(
     (each) => [each.first, gap.closes - sumBy(each.migrations, durationMs)] as const,
   );
-  // If a migration begins two exchanges, the earlier deadline counts.
+  // If a migration begins two exchanges, the earlier deadline counts: it is sorted last, and a Map keeps the last entry.
   return new Map(deadlines.sort(descending(([, deadline]) => deadline)));
 }
 

@@ -43,7 +43,7 @@ export function evaluationOf(plan: Plan, lastEvaluation: Evaluation | undefined,
   const ruleConflict = ruleConflictIn(plan);
   const violations = describeViolations(plan);
   const { impasse } = plan;
-  const findings = {
+  const details = {
     ...(ruleConflict && { ruleConflict }),
     ...(plan.advice?.fault && { strategyFault: plan.advice.fault }),
     ...(impasse &&
@@ -53,10 +53,10 @@ export function evaluationOf(plan: Plan, lastEvaluation: Evaluation | undefined,
     ...(violations && { violations: shorten(violations, MAX_FINDING_LENGTH) }),
   };
   const result = awaitsCpuHistory(plan) ? 'Undecided' : plan.result.kind;
-  if (plan.result.kind === 'Undecided' || plan.result.kind === 'Balanced') return { result, ...findings };
+  if (plan.result.kind === 'Undecided' || plan.result.kind === 'Balanced') return { result, ...details };
   // Cap `imbalancedSince` at the current time, in case the clock was set back.
   const since = Math.min(now, Date.parse(lastEvaluation?.imbalancedSince ?? '') || now);
-  return { result, imbalancedSince: formatTime(since), ...findings };
+  return { result, imbalancedSince: formatTime(since), ...details };
 }
 
 /** Reports the findings in the conditions, `status.evaluation` and `status.activity`. */
@@ -70,7 +70,7 @@ export function reportFindings(context: EvaluationContext, findings: Findings, n
   const unmatchedExclusions = describeUnmatched(livePlan.plan, settings.terms);
   return (status) => {
     const parts = messageParts(context, findings, verdict, status);
-    // A drain ends by deletion, which must not silence the harm that it leaves.
+    // A user ends a drain by deleting its maintenance, so the policy goes on to report the guests that it has displaced.
     const displaced = outlivingEntries(status, context.others().maintenanceUids);
     const updates = [
       ...evaluatedConditions(verdict.plan, verdict.activity, dataProblem(cluster), parts),
@@ -227,7 +227,7 @@ function announceDiscardedRelief(
   else if (whyReplaced !== undefined && !isKept) announceDiscard(whyReplaced);
 }
 
-/** Announces a changed finding. An outage that hides guests' names changes nothing about exclusions that were checked before. */
+/** Warns about unmatched exclusions when they change. While an outage hides guests' names, the last finding stands. */
 function announceUnmatchedExclusions(
   { record, scratch, announce }: EvaluationContext,
   { livePlan, before }: Pick<Findings, 'livePlan' | 'before'>,

@@ -21,7 +21,7 @@ import type { PolicyUpdate } from '../policy.ts';
 
 export type HalfwayGuests = NonNullable<BalancePolicyStatus['halfwayGuests']>;
 
-/** For how long a guest may use less memory after its arrival than before. A container has been restarted. */
+/** For how long a guest may use less memory after its arrival than before, for example as a restarted container. */
 const GROWTH_MS = 900_000;
 
 /**
@@ -40,7 +40,7 @@ export function halfwayLimits(
   const isRepair = basis.repairedGuests > 0;
   if (settings.halfwayMemory === undefined || migrations.length < 2 || isRepair) return limits;
   const cluster = accountMemory(clusterWithCooldowns, settings);
-  const limit = halfwayLimit(cluster, settings) ?? settings.relieveAbove.memory;
+  const maxShare = halfwayLimit(cluster, settings) ?? settings.relieveAbove.memory;
   const nodes = indexBy(onlineNodes(cluster), ({ name }) => name);
   const addedBytes = new Map<string, number>();
   for (const [position, migration] of migrations.entries()) {
@@ -51,13 +51,13 @@ export function halfwayLimits(
       addTo(addedBytes, node, bytes);
     const stats = nodes.get(target)?.stats;
     if (stats === undefined || !migrations.slice(position).some(({ source }) => source === target)) continue;
-    const usualBytes = settings.relieveAbove.memory * stats.memoryTotalBytes;
-    if (stats.memoryUsedBytes + (addedBytes.get(target) ?? 0) <= usualBytes) continue;
+    const thresholdBytes = settings.relieveAbove.memory * stats.memoryTotalBytes;
+    if (stats.memoryUsedBytes + (addedBytes.get(target) ?? 0) <= thresholdBytes) continue;
     const growthBytes = expectedGrowthBytes([
       ...cluster.guests.filter(({ node }) => node === target),
       ...movingGuests,
     ]);
-    limits.set(migration, Math.max(usualBytes, limit * stats.memoryTotalBytes - growthBytes));
+    limits.set(migration, Math.max(thresholdBytes, maxShare * stats.memoryTotalBytes - growthBytes));
   }
   return limits;
 }

@@ -75,10 +75,10 @@ export function deservesKeeping(
   shortages: CpuShortages,
   now: number,
 ): boolean {
-  const shortNames = nodesShortFor(LASTING_SHORTAGE_MS, shortages);
+  const shortNodeNames = nodesShortFor(LASTING_SHORTAGE_MS, shortages);
   const imbalancedMs = now - (Date.parse(status.evaluation?.imbalancedSince ?? '') || now);
   const isStable = basis.isUrgent || imbalancedMs >= stabilizationMs(spec);
-  return isStable && cpuReliefNodes(basis).some((node) => shortNames.includes(node));
+  return isStable && cpuReliefNodes(basis).some((node) => shortNodeNames.includes(node));
 }
 
 /** Returns the end of the window for which a stored plan has been approved or kept. */
@@ -99,6 +99,7 @@ export function isWindowRelief(plan: PlanStatus, basis: PlanBasis): boolean {
 /** Returns a phrase if the stored plan was approved or kept for a window that has passed. */
 export function whyWindowWasMissed({ spec, status: { plan } }: Policy, now: number): string | undefined {
   const windowEnd = Date.parse((plan && boundWindowEnd(plan)) ?? '');
+  // Without such a plan, `windowEnd` is NaN, and the comparison is false.
   if (!(windowEnd <= earliestOpenTime(spec.windows, now))) return undefined;
   return plan?.delay?.cause === 'Task'
     ? 'its window has ended while a task, such as a backup, held a guest. Choose a window that outlasts that task'

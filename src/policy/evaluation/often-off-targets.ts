@@ -20,7 +20,7 @@ export function oftenOffQuestion(
   return { cluster, proxmoxTime, takesPart: (node) => isOpen(node, settings) };
 }
 
-/** Returns those nodes, and the status field that remembers a retry, which lasts until a node's next boot. */
+/** Returns the nodes that are often off, and the status field that remembers a retry, which lasts until a node's next boot. */
 export async function assessOftenOffNodes(
   { proxmox, record, runner, signal }: EvaluationContext,
   inventory: Inventory,
@@ -65,6 +65,6 @@ export async function repairWithOftenOffNodes(
   );
   const leavesRepairs = plan.strategy === 'Optimize' && plan.unmet.after > 0;
   if (!leavesRepairs || otherTargets.length === unavailableTargets.length) return undefined;
-  const repair = await planRepairs(otherTargets);
-  return repair.plan.unmet.after < plan.unmet.after ? repair : undefined;
+  const repairPlan = await planRepairs(otherTargets);
+  return repairPlan.plan.unmet.after < plan.unmet.after ? repairPlan : undefined;
 }

@@ -61,7 +61,7 @@ export interface Proposal {
 export interface PlanDelay extends Pick<Objection, 'reason' | 'advice'> {
   /** Since when its cause has held up the plan, on the operator's clock. */
   readonly since: number;
-  /** When the plan is replaced if that cause lasts. It is infinite while the grace period is paused. */
+  /** When the plan is replaced if that cause lasts. It is infinite if the plan waits without a limit. */
   readonly deadline: number;
 }
 
@@ -121,11 +121,11 @@ export function showProposal({ statusFields }: Proposal): PolicyUpdate {
 function newProposal(policy: Policy, { livePlan, cpuShortages }: Evidence, now: number): Proposal {
   const { uid, spec, generation } = policy;
   const { plan } = livePlan;
-  // Shortages are read for an automatic policy only while its window is closed.
-  const isKept = spec.mode === 'Automatic' && deservesKeeping(policy, basisOf(livePlan), cpuShortages, now);
-  const keptUntil = isKept ? endOfNextWindow(spec.windows, now) : undefined;
-  const isReadBack = spec.mode === 'Approve' || keptUntil !== undefined;
-  const latestPlan = isReadBack ? storablePart(livePlan) : plan;
+  // This needs no check of the window, because `cpuShortages` is empty while that of an automatic policy is open.
+  const mayKeep = spec.mode === 'Automatic' && deservesKeeping(policy, basisOf(livePlan), cpuShortages, now);
+  const keptUntil = mayKeep ? endOfNextWindow(spec.windows, now) : undefined;
+  const runsFromStatus = spec.mode === 'Approve' || keptUntil !== undefined;
+  const latestPlan = runsFromStatus ? storablePart(livePlan) : plan;
   const time = formatTime(now);
   const id = planId(uid, generation, time, latestPlan.migrations);
   const fields = planStatusFields(latestPlan, id, time, { isWaiting: planWaits(spec, now) });
@@ -133,7 +133,7 @@ function newProposal(policy: Policy, { livePlan, cpuShortages }: Evidence, now: 
     withBusyGuests(basisOf({ ...livePlan, plan: latestPlan }), livePlan),
     livePlan,
   );
-  const waitingPlan = isReadBack &&
+  const waitingPlan = runsFromStatus &&
     fields.plan && {
       ...withSpecDigest(withBasis(fields.plan, basis), policy),
       ...(keptUntil && { keptUntil: formatTime(keptUntil) }),
@@ -192,10 +192,7 @@ function pendingProposal(
   };
 }
 
-/**
- * Adds a digest of the spec to the plan. The plan then stays valid if `metadata.generation`
- * changes but the spec still means the same.
- */
+/** Adds a digest of the spec, so that the plan stays valid in a new generation whose spec means the same. */
 function withSpecDigest(plan: PlanStatus, policy: Policy): PlanStatus {
   return { ...plan, specDigest: statedDigest(policy) };
 }

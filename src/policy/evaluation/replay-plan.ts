@@ -23,7 +23,7 @@ interface WaitingPlan {
   readonly isWindowClosed?: boolean;
 }
 
-/** A task comes before a busy target, because a backup also raises the load. */
+/** The obstacle with the lowest number decides. A task comes before a busy target, because a backup also raises the load. */
 const PRECEDENCE: Readonly<Record<StepObstacle['kind'], number>> = {
   Lasting: 0,
   Task: 1,
@@ -43,19 +43,19 @@ export function replayPlan(plan: WaitingPlan, livePlan: LivePlan): StepObstacle 
   const startIndex = indexCluster(livePlan.clusterWithCooldowns, settings);
   const startedMoves: PlannedMigration[] = [];
   const steps = migrations.map((migration) => {
-    const found = findStepObstacle(
+    const obstacle = findStepObstacle(
       { migration, run, cluster: predictDuringRun(startedMoves, startIndex) },
       plan,
     );
-    // The run skips a migration that no other one counts on. Only a lack of memory cannot wait for a lock or a burst to end.
-    const isLost = found !== undefined && (found.kind === 'Lasting' || lacksMemory);
-    const isSkipped = maySkip && isLost && !isInterdependent(migration, migrations);
+    // The run waits for a lock or a burst to end, unless it relieves a node that is out of memory.
+    const cannotWait = obstacle !== undefined && (obstacle.kind === 'Lasting' || lacksMemory);
+    const isSkipped = maySkip && cannotWait && !isInterdependent(migration, migrations);
     if (!isSkipped) startedMoves.push(migration);
-    return { migration, found, isSkipped };
+    return { migration, obstacle, isSkipped };
   });
   const keptSteps = steps.filter(({ isSkipped }) => !isSkipped);
   const viableMoves = steps
-    .filter(({ found }) => found?.kind !== 'Lasting')
+    .filter(({ obstacle }) => obstacle?.kind !== 'Lasting')
     .map(({ migration }) => migration);
   const index = indexCluster(accountMemory(livePlan.cluster, settings), settings);
   const latestBasis = basisOf(livePlan);
@@ -63,8 +63,9 @@ export function replayPlan(plan: WaitingPlan, livePlan: LivePlan): StepObstacle 
     coversBasis(latestBasis, basis) &&
     (livePlan.plan.migrations.length < migrations.length ||
       obstaclesAtEnd(livePlan.plan.migrations, latestBasis, index, false).length === 0);
+  // The obstacles of skipped migrations count only if no migration would remain.
   const obstacles = [
-    ...(keptSteps.length > 0 ? keptSteps : steps).flatMap(({ found }) => found ?? []),
+    ...(keptSteps.length > 0 ? keptSteps : steps).flatMap(({ obstacle }) => obstacle ?? []),
     ...obstaclesAtEnd(viableMoves, basis, index, !hasAlternative),
   ];
   return minBy(obstacles, ({ kind }) => PRECEDENCE[kind]);

@@ -9,6 +9,7 @@ import { digestOfSubject, type SearchSubject } from './accepted-spread.ts';
 
 /** Remembers that a search has timed out, or has found no relief for Cslb, so that it is not repeated at every interval. */
 
+/** For how long a search "rests", which means that plans leave it out. */
 const REST_MS = 3_600_000;
 /**
  * The rest is shorter if the search has found migrations, and while a node is full or short of CPU, a rule is broken or
@@ -24,7 +25,7 @@ const SPREAD_DRIFT = 0.05;
 type SearchPurpose = 'Proposal' | 'AllTargets' | 'Loads';
 
 interface RestingSearch extends Pick<LivePlan, 'plan' | 'coolingUntil'> {
-  readonly subject: string;
+  readonly subjectDigest: string;
   readonly obstacles: string;
   /** When the rest ends at the latest, on the monotonic clock. */
   readonly restsUntil: number;
@@ -51,12 +52,12 @@ export async function planUnlessResting(
   request: SearchRequest,
   planWith: (settings: Pick<BalanceSettings, 'skipsSearch'>) => Promise<LivePlan>,
 ): Promise<LivePlan> {
-  const rest = cache.restingSearches?.[request.purpose];
-  if (rest && isResting(rest, request)) {
+  const lastSearch = cache.restingSearches?.[request.purpose];
+  if (lastSearch && isResting(lastSearch, request)) {
     const livePlan = await planWith({ skipsSearch: true });
-    if (isClusterUnchanged(rest, livePlan)) {
-      const plan = hasFoundMoves(rest.plan) ? withLoadsOf(livePlan, rest.plan) : livePlan.plan;
-      return { ...livePlan, plan, coolingUntil: rest.coolingUntil };
+    if (isClusterUnchanged(lastSearch, livePlan)) {
+      const plan = hasFoundMoves(lastSearch.plan) ? withLoadsOf(livePlan, lastSearch.plan) : livePlan.plan;
+      return { ...livePlan, plan, coolingUntil: lastSearch.coolingUntil };
     }
   }
   const livePlan = await planWith({});
@@ -73,10 +74,10 @@ function mayRest({ plan, settings, awaitedBackup }: LivePlan): boolean {
   return (isFruitless || hasTimedOut) && settings.halfwayGuests === undefined && !awaitedBackup;
 }
 
-function isResting(rest: RestingSearch, request: SearchRequest): boolean {
-  if (request.isRequested || request.monotonicTime >= rest.restsUntil) return false;
-  if (rest.plan.migrations.length > 0 && mayStart(request)) return false;
-  return rest.subject === digestOfSubject(request);
+function isResting(search: RestingSearch, request: SearchRequest): boolean {
+  if (request.isRequested || request.monotonicTime >= search.restsUntil) return false;
+  if (search.plan.migrations.length > 0 && mayStart(request)) return false;
+  return search.subjectDigest === digestOfSubject(request);
 }
 
 /** Whether the plan's migrations could start now. An approved plan is read from the status instead. */
@@ -93,16 +94,16 @@ function hasFoundMoves({ result, migrations, postponed }: Plan): boolean {
 function restAfter(livePlan: LivePlan, subject: SearchSubject): RestingSearch {
   const { plan, coolingUntil } = livePlan;
   const search = searchOf(plan);
-  const isShort =
+  const isShortRest =
     hasFoundMoves(plan) ||
     hasUrgentNeed(plan) ||
     search.fullNodes.length + unrelievedOf('cpu', search).length > 0;
   return {
     plan,
     coolingUntil,
-    subject: digestOfSubject(subject),
+    subjectDigest: digestOfSubject(subject),
     obstacles: obstaclesDigest(livePlan),
-    restsUntil: subject.monotonicTime + (isShort ? SHORT_REST_MS : REST_MS),
+    restsUntil: subject.monotonicTime + (isShortRest ? SHORT_REST_MS : REST_MS),
   };
 }
 

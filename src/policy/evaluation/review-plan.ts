@@ -61,10 +61,10 @@ export interface Objection extends Pick<StoredDelay, 'cause'> {
 
 /** The grace period of a plan whose guest is held while another guest could move instead. */
 const HELD_GRACE_MS = 3_600_000;
-/** The grace period is paused. */
-const PAUSED = Number.POSITIVE_INFINITY;
+/** The grace period of a plan that is not replaced, however long the objection lasts. */
+const ENDLESS_GRACE_MS = Number.POSITIVE_INFINITY;
 
-/** The further fraction of a node's CPUs that a new plan must free to replace a relief on offer. */
+/** The further fraction of a node's CPUs that a new plan must free to replace a relief "on offer", which awaits approval. */
 const BETTER_RELIEF_SHARE = 0.1;
 /** A plan that frees this many times as much always wins, because the guests of the relief on offer have become idle. */
 const IDLE_RELIEF_FACTOR = 4;
@@ -117,26 +117,26 @@ function neglectedNode({
   isCommitted,
 }: Review): string | undefined {
   const { plan, cluster, settings } = livePlan;
-  const shortNames = nodesShortFor(isCommitted ? LASTING_SHORTAGE_MS : BUSY_MS, cpuShortages);
-  if (shortNames.length === 0 || !coversBasis(basisOf(livePlan), basis)) return undefined;
-  const isOffer = storedPlan.keptUntil === undefined;
+  const shortNodeNames = nodesShortFor(isCommitted ? LASTING_SHORTAGE_MS : BUSY_MS, cpuShortages);
+  if (shortNodeNames.length === 0 || !coversBasis(basisOf(livePlan), basis)) return undefined;
+  const isForApproval = storedPlan.keptUntil === undefined;
   return onlineNodes(cluster).find((node) => {
     const { name } = node;
-    const isReliefForApproval = isOffer && relievesNode(basis, name);
+    const isReliefForApproval = isForApproval && relievesNode(basis, name);
     // A partial relief that has its approval is worth more than a better one that may never get one.
-    if (!shortNames.includes(name) || (isReliefForApproval && isCommitted)) return false;
-    const cpus = freedCpus(name, storedMigrationsOf(storedPlan), cluster);
+    if (!shortNodeNames.includes(name) || (isReliefForApproval && isCommitted)) return false;
+    const storedCpus = freedCpus(name, storedMigrationsOf(storedPlan), cluster);
     // A relief never shrinks again, so the estimate for a burst must not enlarge a plan that already helps the node.
     const isBurst = (cpuShortages.get(name)?.saturatedMs ?? 0) < BUSY_MS;
-    if (isBurst && plan.estimatedNodes?.includes(name) && cpus > 0) return false;
+    if (isBurst && plan.estimatedNodes?.includes(name) && storedCpus > 0) return false;
     // The estimate of the demand wavers, so it lengthens a relief on offer only if the node has become full since.
     const wasFull = basis.relieves.some((relief) => relief.node === name && relief.isAboveLimit);
     const needsMeasurement = isReliefForApproval && wasFull;
     const migrations = plan.migrations.filter(
       ({ restsOnEstimate }) => !(needsMeasurement && restsOnEstimate),
     );
-    const cpusToBeat = isOffer ? cpusToReplaceOffer(cpus, node) : cpus;
-    return freedCpus(name, migrations, cluster) > cpusToBeat && staysShortWithout(cpus, node, settings);
+    const cpusToBeat = isForApproval ? cpusToReplaceOffer(storedCpus, node) : storedCpus;
+    return freedCpus(name, migrations, cluster) > cpusToBeat && staysShortWithout(storedCpus, node, settings);
   })?.name;
 }
 
@@ -182,7 +182,7 @@ function whyItCannotRun(review: Review): Objection | undefined {
   );
   if (obstacle === undefined) return undefined;
   const objection = objectionTo(obstacle, review);
-  return objection && awaitsAll ? { ...objection, graceMs: PAUSED } : objection;
+  return objection && awaitsAll ? { ...objection, graceMs: ENDLESS_GRACE_MS } : objection;
 }
 
 /** Leaves out the migrations whose guest is gone from its source, unless others count on them or none remains. */
@@ -198,6 +198,7 @@ function isOnNode(vmid: number, node: string, { guests, unreadable }: Cluster): 
   return [...guests, ...unreadable].some((guest) => guest.vmid === vmid && guest.node === node);
 }
 
+/** Decides by the kind of obstacle how long the plan may wait for it. Returns undefined if the obstacle is disregarded. */
 function objectionTo(obstacle: StepObstacle, review: Review): Objection | undefined {
   const { storedPlan, basis, livePlan, isCommitted, isWindowClosed } = review;
   const { reason } = obstacle;
@@ -206,7 +207,7 @@ function objectionTo(obstacle: StepObstacle, review: Review): Objection | undefi
     case 'Lasting':
       // The cooldown may end before the window does, so a kept relief waits, unless the latest plan relieves the same nodes.
       if (obstacle.isCooldown && storedPlan.keptUntil !== undefined && !coversBasis(basisOf(livePlan), basis))
-        return changeObjection(reason, PAUSED);
+        return changeObjection(reason, ENDLESS_GRACE_MS);
       // If the planner has just made the same plan, and that fails the check too, replacing the plan would never end.
       if (isPlannedAgain && replayLatest(livePlan)?.kind === 'Lasting') return undefined;
       return changeObjection(reason, isCommitted && (isWindowClosed || !isFinal(obstacle)) ? GRACE_MS : 0);
@@ -214,18 +215,18 @@ function objectionTo(obstacle: StepObstacle, review: Review): Objection | undefi
       if (!isPlannedAgain) return changeObjection(reason, GRACE_MS);
       // The planner has just checked the target itself, but Optimize's averages lag behind one that has become busy.
       return preflightSettings(livePlan).strategy === 'Optimize'
-        ? changeObjection(reason, PAUSED)
+        ? changeObjection(reason, ENDLESS_GRACE_MS)
         : undefined;
     case 'Task': {
       // A node that is out of memory cannot wait for hours, unless nobody may be there to approve another plan.
       const isPressing =
         migrationsOffFullNodes(livePlan.plan).length > 0 && storedPlan.approvedUntil === undefined;
-      return { cause: 'Task', reason, graceMs: isPressing ? HELD_GRACE_MS : PAUSED };
+      return { cause: 'Task', reason, graceMs: isPressing ? HELD_GRACE_MS : ENDLESS_GRACE_MS };
     }
     case 'Unexplained': {
       const isDispensable =
         movesGuestOff(livePlan.plan, obstacle.heldOn) || whyItDoesNotHelp(review) !== undefined;
-      const graceMs = isDispensable ? HELD_GRACE_MS : PAUSED;
+      const graceMs = isDispensable ? HELD_GRACE_MS : ENDLESS_GRACE_MS;
       return { cause: 'Unexplained', reason, advice: obstacle.advice, graceMs };
     }
   }

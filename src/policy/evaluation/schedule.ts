@@ -20,17 +20,14 @@ const TASK_POLL_MS = 60_000;
 /** Proxmox updates its statistics this often. */
 const STATISTICS_RETRY_MS = 10_000;
 /** The waits whose end makes an evaluation due by itself. */
-const ANNOUNCED_WAITS: readonly Activity['kind'][] = [
+const WAITS_WITHOUT_POLL: readonly Activity['kind'][] = [
   'Suspended',
   'DryRun',
   'AwaitingApproval',
   'OutsideWindow',
 ];
 
-/**
- * Returns the milliseconds until the policy's next evaluation, or 0 if it should be evaluated now. The result
- * is always 0 after a failed reconcile.
- */
+/** Returns the milliseconds until the policy's next evaluation, or 0 if one is due, as after any failed reconcile. */
 export function evaluationDelayMs(
   policy: Policy,
   { knownApproval }: Pick<PolicyScratch, 'knownApproval'>,
@@ -49,8 +46,7 @@ export function evaluationDelayMs(
   const remainingMs = Date.parse(status.nextEvaluationTime) - now;
   // Allow one extra second, because `nextEvaluationTime` is rounded up to a whole second.
   const maxDelayMs = intervalMs(policy) * (1 + INTERVAL_JITTER) + 1_000;
-  // If the delay exceeds the maximum, evaluate now: the clock was set back, or the status was edited or
-  // restored from a backup.
+  // A longer delay means that the clock was set back, or that the status was edited or restored, so evaluate now.
   return remainingMs > maxDelayMs ? 0 : Math.max(0, remainingMs || 0);
 }
 
@@ -104,8 +100,8 @@ export function nextReliefAttempt(
 ): number {
   if (settings.halfwayGuests === undefined) return Number.POSITIVE_INFINITY;
   if (awaitsStatistics(plan, settings)) return now + STATISTICS_RETRY_MS;
-  const isAwaited = plan.migrations.length > 0 && ANNOUNCED_WAITS.includes(kind);
-  return isAwaited ? Number.POSITIVE_INFINITY : now + HALFWAY_RETRY_MS;
+  const needsNoRetry = plan.migrations.length > 0 && WAITS_WITHOUT_POLL.includes(kind);
+  return needsNoRetry ? Number.POSITIVE_INFINITY : now + HALFWAY_RETRY_MS;
 }
 
 /**

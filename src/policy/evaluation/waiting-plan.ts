@@ -58,9 +58,9 @@ function storedBasis(storedPlan: PlanStatus, livePlan: LivePlan): PlanBasis {
 
 /** Notes which guests keep the relieved nodes busy, for each node that is short of CPU now. */
 export function withBusyGuests(basis: PlanBasis, livePlan: LivePlan): PlanBasis {
-  const shortNames = cpuReliefNodes({ relieves: shortNodes(livePlan) });
+  const shortNodeNames = cpuReliefNodes({ relieves: shortNodes(livePlan) });
   const relieves = basis.relieves.map((relief) => {
-    if (relief.resource !== 'cpu' || !shortNames.includes(relief.node)) return relief;
+    if (relief.resource !== 'cpu' || !shortNodeNames.includes(relief.node)) return relief;
     const busyGuests = busyGuestsOn(relief.node, livePlan.cluster).slice(
       0,
       POLICY_LIMITS['plan.basis.relieves[].busyVmids'],
@@ -128,8 +128,8 @@ export function withStoredMigrations(newPlan: Plan, storedPlan: PlanStatus, basi
 
 /** Says what a plan is for, if the present load does not show that. */
 export function describeDip({ relieves }: PlanBasis, livePlan: LivePlan): string | undefined {
-  const shortNames = shortNodes(livePlan).map(({ node }) => node);
-  if (relieves.length === 0 || relieves.some(({ node }) => shortNames.includes(node))) return undefined;
+  const shortNodeNames = shortNodes(livePlan).map(({ node }) => node);
+  if (relieves.length === 0 || relieves.some(({ node }) => shortNodeNames.includes(node))) return undefined;
   const names = abbreviateList(
     relieves.map(({ node, resource }) => `the ${RESOURCE_NAMES[resource]} of ${node}`),
   );

@@ -39,10 +39,10 @@ function roomOnTarget(group: StayingGroup, { plan, cluster, settings }: StuckPla
   const resource =
     namedNode === undefined && cpuUsedShare + cpu > memoryUsedShare + memory ? 'cpu' : 'memory';
   const leastNeed = minBy(needs, (need) => need[resource])?.[resource] ?? 0;
-  const usedShare = { cpu: cpuUsedShare, memory: memoryUsedShare }[resource] + leastNeed;
+  const shareWithGuest = { cpu: cpuUsedShare, memory: memoryUsedShare }[resource] + leastNeed;
   const guestsThere = cluster.guests.filter((guest) => guest.node === name && guest.status !== 'stopped');
-  const leastShare = usedShare - sumBy(guestsThere, (guest) => sharesOn(target, guest)[resource]);
-  if (guestsThere.length > 0 && leastShare <= limits[resource]) return describeAddition(resource, name);
+  const shareWhenAlone = shareWithGuest - sumBy(guestsThere, (guest) => sharesOn(target, guest)[resource]);
+  if (guestsThere.length > 0 && shareWhenAlone <= limits[resource]) return describeAddition(resource, name);
   return `${HARDWARE[resource]} to ${name}, which is too small for ${group.length === 1 ? 'that guest' : 'each of them'} even when empty`;
 }
 

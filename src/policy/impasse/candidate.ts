@@ -18,7 +18,7 @@ export interface ExplainedImpasse extends Impasse {
   readonly freed?: readonly SkippedGuest[];
   /** It defaults to `Setting`. */
   readonly effort?: RemedyEffort;
-  /** Set if a minor remedy is worth naming only if it relieves a full node. */
+  /** Set if the remedy is worth naming only if it is decisive, or relieves a full node. */
   readonly isSideIssue?: boolean;
   /** Set if the remedy is worth naming only if it balances the cluster. */
   readonly mustCure?: boolean;

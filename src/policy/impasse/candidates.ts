@@ -31,7 +31,7 @@ import {
   explainObstacle,
   findStaying,
   groupStaying,
-  IDLE_REASONS,
+  IRRELEVANT_BLOCKS,
   loadShareOf,
   type StayingGroup,
 } from './obstacles.ts';
@@ -136,14 +136,17 @@ export function assumeZfsCache(
   return [{ change: (each) => ({ ...each, ...changes }), explain: () => impasse, ifBalanced: impasse }];
 }
 
-/** The least `overcommit.memory` in whole percent with which the nodes keep no room. */
-const ROOMLESS_RATIO = 1.01;
+/** The least `overcommit.memory` in whole percent with which the nodes commit no memory to their guests. */
+const LEAST_OVERCOMMIT_RATIO = 1.01;
 
 function useCommittedMemory({ cluster, settings }: StuckPlan): CandidateRemedy | undefined {
   const room = measureCommittedMemory(indexCluster(cluster, settings));
   if (room.length === 0) return undefined;
   return {
-    change: (each) => ({ ...each, placement: { ...each.placement, memoryOvercommitRatio: ROOMLESS_RATIO } }),
+    change: (each) => ({
+      ...each,
+      placement: { ...each.placement, memoryOvercommitRatio: LEAST_OVERCOMMIT_RATIO },
+    }),
     explain({ vmid, source, target }) {
       const node = onlineNodes(cluster).find(({ name }) => name === target);
       const guests = cluster.guests.filter((guest) => guest.vmid === vmid);
@@ -153,15 +156,17 @@ function useCommittedMemory({ cluster, settings }: StuckPlan): CandidateRemedy |
         node && room.find(({ taken, left }) => isOnlyLimit || exceeds(sumBy(guests, taken), left(node)));
       const holders = node && fullRoom?.block(node);
       if (holders === undefined) return undefined;
-      const lapse = holders.keptFor?.length ? ' A guest that has not run for a week no longer counts.' : '';
-      const repair =
+      const expiryNote = holders.keptFor?.length
+        ? ' A guest that has not run for a week no longer counts.'
+        : '';
+      const unreadAdvice =
         (holders.keptForUnread ?? holders.keptForUnreadPeak)
           ? 'Check that Proxmox shows the graphs and tasks of those guests. '
           : '';
       return {
         cause: `Guests could leave ${source}, but ${describeCommittedMemory(target, holders)}.`,
         remedy: present([
-          `${repair}To use that memory at the risk of running out of it, raise placement.overcommit.memory above 100%.${lapse}`,
+          `${unreadAdvice}To use that memory at the risk of running out of it, raise placement.overcommit.memory above 100%.${expiryNote}`,
           termsOf(settings).addPolicy,
         ]).join(' '),
       };
@@ -175,11 +180,11 @@ function loosenLimits(stuckPlan: StuckPlan, optimize = stuckPlan.plan): readonly
   /** Returns the candidate for a limit that keeps guests in place, or undefined if the limit keeps none. */
   const loosenFor = (group: StayingGroup | undefined, remedy: string, change: CandidateRemedy['change']) =>
     group && { change, explain: () => ({ remedy, cause: describeStaying(group, stuckPlan) }) };
-  const stays = (kind: BlockKind) =>
+  const groupWith = (kind: BlockKind) =>
     [plan, optimize].flatMap(({ skipped }) => groupStaying(skipped.filter(({ block }) => block === kind)))[0];
   const { placement, relieveAbove, maxMigrations } = settings;
   const { failures, ...withoutFailures } = placement;
-  const noRoom = stays('NoRoom');
+  const noRoomGroup = groupWith('NoRoom');
   const lacksCpu = (plan.relief ?? plan).fullNodes.some(({ resource }) => resource === 'cpu');
   const preventsExchange = maxMigrations === 1 && lacksCpu;
   const hasReserve = placement.memoryReserveFraction > 0;
@@ -195,15 +200,15 @@ function loosenLimits(stuckPlan: StuckPlan, optimize = stuckPlan.plan): readonly
     explain: () => ({ remedy: 'To balance at that risk, remove placement.failures.' }),
   };
   return [
-    loosenFor(stays('LeftLately'), BLOCK_REMEDIES.LeftLately, withReturns),
+    loosenFor(groupWith('LeftLately'), BLOCK_REMEDIES.LeftLately, withReturns),
     preventsExchange && allowExchange,
     ...BUDGET_SETTINGS.map((setting) =>
-      loosenFor(stays(setting.reason), capacityRemedy(`raise ${setting.name}`), (each) =>
+      loosenFor(groupWith(setting.reason), capacityRemedy(`raise ${setting.name}`), (each) =>
         liftBudgets(each, [setting]),
       ),
     ),
-    hasReserve && loosenFor(noRoom, capacityRemedy('lower placement.reserve'), withoutReserve),
-    isHeadroomLarge && loosenFor(noRoom, capacityRemedy('raise relieveAbove.memory'), withUsualHeadroom),
+    hasReserve && loosenFor(noRoomGroup, capacityRemedy('lower placement.reserve'), withoutReserve),
+    isHeadroomLarge && loosenFor(noRoomGroup, capacityRemedy('raise relieveAbove.memory'), withUsualHeadroom),
     keepsFailoverCapacity && riskFailover,
   ].flatMap((candidate) => candidate || []);
 }
@@ -272,7 +277,7 @@ function grantPermissions(stuckPlan: StuckPlan, bound: BoundGuests): CandidateRe
   if (remedy === undefined) return undefined;
   const { permissions } = remedy;
   const reasons = new Map(bound.map(({ vmid, reason }) => [vmid, reason]));
-  const isCounted = cluster.guests.every(
+  const knowsAllGuests = cluster.guests.every(
     ({ vmid, status, examination }) => status !== 'running' || examination || reasons.has(vmid),
   );
   return {
@@ -289,7 +294,7 @@ function grantPermissions(stuckPlan: StuckPlan, bound: BoundGuests): CandidateRe
           cause: describeStaying([example, ...freedGuests.filter((guest) => guest !== example)], stuckPlan),
           remedy: present([
             adviseOnReplication(migration, cluster),
-            describeRemedy({ ...remedy, isCertain: remedy.isCertain && isCounted }, termsOf(settings)),
+            describeRemedy({ ...remedy, isCertain: remedy.isCertain && knowsAllGuests }, termsOf(settings)),
           ]).join(' '),
           permissions,
           freed: freedGuests,
@@ -321,7 +326,7 @@ export function includedGuests({ cluster, settings }: StuckPlan): ReadonlySet<nu
 function guestsToFree(stuckPlan: StuckPlan): readonly FreedGuests[] {
   const vmids = includedGuests(stuckPlan);
   const groups = groupStaying(
-    stuckPlan.plan.skipped.filter(({ vmid, block }) => vmids.has(vmid) && !IDLE_REASONS.includes(block)),
+    stuckPlan.plan.skipped.filter(({ vmid, block }) => vmids.has(vmid) && !IRRELEVANT_BLOCKS.includes(block)),
   );
   const topGroups = [...Map.groupBy(groups, ([{ node }]) => node).values()].map(
     (onNode) => maxBy(onNode, (group) => loadShareOf(group, stuckPlan.cluster)) ?? [],

@@ -26,7 +26,7 @@ import {
   describeStaying,
   explainObstacle,
   groupStaying,
-  IDLE_REASONS,
+  IRRELEVANT_BLOCKS,
   loadShareOf,
   type StayingGroup,
 } from './obstacles.ts';
@@ -65,7 +65,7 @@ export function explainDeadEnd(
   if (absentNode) return impasseWith(`Bring ${absentNode} back into service, or add ${addition}.`);
   if (!obstacle && needsRepair(plan)) return impasseWith('Change the rules or drainNodes, or add a node.');
   if (!obstacle) return impasseWith(acceptance ?? `Add ${addition}.`);
-  const isNearlyEven = acceptance && optimize?.result.kind === 'Balanced';
+  const isNearlyEven = acceptance !== undefined && optimize?.result.kind === 'Balanced';
   if (isNearlyEven) return impasseWith(`${acceptance} Otherwise, add ${addition}.`);
   return impasseWith(present([`Add ${addition}.`, acceptance ?? dominance]).join(' '));
 }
@@ -89,7 +89,7 @@ function findStayingGroup(stuckPlan: StuckPlan, freedPlans: readonly Plan[]): St
   const boundGuests = needsRepair(plan) ? [] : findBoundGuests(cluster, settings);
   const fixedVmids = new Set(boundGuests.filter(({ needed }) => needed.length === 0).map(({ vmid }) => vmid));
   const isRelevant = ({ vmid, block }: SkippedGuest) =>
-    block !== 'Excluded' && !IDLE_REASONS.includes(block) && !fixedVmids.has(vmid);
+    block !== 'Excluded' && !IRRELEVANT_BLOCKS.includes(block) && !fixedVmids.has(vmid);
   const withoutRoom = plan.skipped.filter(({ block }) => isAboutCapacity(block) && !isAboutBudget(block));
   const fullNodeRank = ([{ node }]: StayingGroup) => Number(plan.fullNodes.some(({ name }) => name === node));
   const drainRank = ([{ node }]: StayingGroup) => Number(isDrained(node, settings.placement));

@@ -46,9 +46,12 @@ export async function findImpasse(
   }
   if (result.kind === 'Exhausted' && result.isDrainImpossible) return { remedy: 'Change drainNodes.' };
   const deadline = clock.monotonic() + TRIALS_TIMEOUT_MS;
-  const isContent = optimize?.plan.result.kind === 'Balanced' && optimize.plan.cpuSpread !== 'NotWorthwhile';
-  const strategies =
-    !optimize || isContent || optimize.plan.result.kind === 'Undecided' ? [ownPlan] : [ownPlan, optimize];
+  const isOptimizeDone =
+    optimize?.plan.result.kind === 'Balanced' && optimize.plan.cpuSpread !== 'NotWorthwhile';
+  const stuckPlans =
+    !optimize || isOptimizeDone || optimize.plan.result.kind === 'Undecided'
+      ? [ownPlan]
+      : [ownPlan, optimize];
   const lastTrials = new Map<StuckPlan, Plan>();
   let remedies = withRemedy([], optimize && weighOptimize(optimize));
 
@@ -57,9 +60,9 @@ export async function findImpasse(
     for (const { change, explain, ifBalanced } of candidates) {
       // If the policy's own strategy brings relief, Optimize must not be called necessary.
       let needsOptimize = false;
-      for (const stuckPlan of strategies) {
+      for (const stuckPlan of stuckPlans) {
         if (clock.monotonic() > deadline) return bestRemedy(remedies) ?? TIMED_OUT;
-        // A remedy also helps if its migrations have to wait for another day.
+        // A trial always searches, and ignores the daily limit, because a remedy also helps if it waits for another day.
         const {
           remainingDailyMigrations: _,
           acceptedCpuSpread: __,
@@ -78,6 +81,7 @@ export async function findImpasse(
   }
 
   const impasse = await tryInTurn(listCandidates(ownPlan, optimize?.plan, clock.now()));
+  // The last candidate frees every guest that is not excluded, so its trials show what is left without any obstacle.
   const freedPlans = [...lastTrials.values()];
   return (
     impasse ??

@@ -47,7 +47,7 @@ import type { StuckPlan } from './candidate.ts';
 export type StayingGroup = readonly [SkippedGuest, ...SkippedGuest[]];
 
 /** These reasons do not say why the load stays uneven. */
-export const IDLE_REASONS: readonly BlockKind[] = [
+export const IRRELEVANT_BLOCKS: readonly BlockKind[] = [
   'NoGain',
   'Template',
   'NotRunning',
@@ -86,8 +86,8 @@ export function sharesOn(node: OnlineNode, guest: Guest): Readonly<Record<Resour
 }
 
 /**
- * Returns what keeps each guest from making the way of a migration, the migration's own guest first. A reason that no
- * permission ends hides the permissions, and those hide a reason that passes.
+ * Returns why each guest on a migration's source cannot go to its target, the migration's own guest first. A guest gets
+ * one reason: one that no permission ends, or else a missing permission, or else a transient one.
  */
 export function findStaying(
   migration: PlannedMigration,
@@ -127,7 +127,7 @@ export function absentNodes({
     .sort(compareNames);
 }
 
-/** Proxmox refuses to examine a locked VM, so a failed examination must not hide the lock. */
+/** Returns a guest's lasting block, unless that is a failed examination: Proxmox refuses to examine a locked VM. */
 function knownBond(guest: Guest, index: ClusterIndex): GuestBlock | undefined {
   const block = lastingBlock(guest, index);
   return block && traitsOfGuestBlock(block).group !== 'Unexamined' ? block : undefined;

@@ -82,7 +82,7 @@ function includeNodes(
   trials: readonly Plan[],
 ): CandidateRemedy | undefined {
   if (!onlineNodes(cluster).some(({ name }) => isExcludedNode(name, exclusions))) return undefined;
-  const fullNodes = new Set(
+  const noRoomSources = new Set(
     trials.flatMap(({ skipped }) =>
       skipped.filter(({ block }) => block === 'NoRoom').map(({ node }) => node),
     ),
@@ -90,7 +90,7 @@ function includeNodes(
   return {
     change: (each) => ({ ...each, exclusions: { ...each.exclusions, nodes: [] } }),
     explain({ source, target }) {
-      if (!fullNodes.has(source) || !isExcludedNode(target, exclusions)) return undefined;
+      if (!noRoomSources.has(source) || !isExcludedNode(target, exclusions)) return undefined;
       return {
         cause: `Guests of ${source} would find room on ${target}, but it is excluded.`,
         remedy: `Remove ${target} from the exclusions, or make room on another node.`,
@@ -149,17 +149,17 @@ function liftRules(stuckPlan: StuckPlan): CandidateRemedy | undefined {
   };
 }
 
-/** Proxmox reports an HA rule as a target that it does not allow, so that reason does not count. */
+/** Whether a block is neither a rule nor a permission. `TargetNotAllowed` may be how Proxmox reports an HA rule. */
 function isOwnNeed(block: BlockKind): boolean {
   return !isAboutRules(block) && !isAboutPermission(block) && block !== 'TargetNotAllowed';
 }
 
 /** Returns the rule that keeps a guest from going to the target alone. */
 function keptByRule(guest: Guest, target: string, index: ClusterIndex): SkippedGuest | undefined {
-  const group = guest.ha && index.rulesOf(guest.vmid).find((rule) => isResourceAffinity(rule, 'Positive'));
-  if (group) {
+  const haRule = guest.ha && index.rulesOf(guest.vmid).find((rule) => isResourceAffinity(rule, 'Positive'));
+  if (haRule) {
     const members = countOf(index.partnersOf(guest.vmid).length + 1, 'guest');
-    return skippedGuest(guest, 'MovesWithOthers', `its HA rule '${group.name}' keeps ${members} together`);
+    return skippedGuest(guest, 'MovesWithOthers', `its HA rule '${haRule.name}' keeps ${members} together`);
   }
   const ownBlock = keptTogether(guest, index) ?? (guest.ha && followerBlock([guest], index));
   if (ownBlock) return skippedGuest(guest, ownBlock.kind, describeGuestBlock(ownBlock));

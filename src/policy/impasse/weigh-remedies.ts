@@ -20,7 +20,7 @@ export interface TriedRemedy {
   readonly impasse: Impasse;
   readonly effort: RemedyEffort;
   /** How many guests of a busy node it frees. */
-  readonly freedGuests: number;
+  readonly freedCount: number;
   /** Those guests' fraction of the load of their node's guests. It is 1 if the remedy ends the impasse altogether. */
   readonly loadShare: number;
   /** Whether it removes a lock that no task holds. */
@@ -57,11 +57,11 @@ export function weighTrial(
   if (mustCure && !isCure(trial)) return undefined;
   const impasse = needsOptimize ? withOptimize(baseImpasse, stuckPlan) : baseImpasse;
   if (freed === undefined)
-    return { impasse, effort, freedGuests: stuckPlan.cluster.guests.length, loadShare: 1 };
+    return { impasse, effort, freedCount: stuckPlan.cluster.guests.length, loadShare: 1 };
   const freedOnBusy = freed.filter(({ node }) => busyNames.includes(node));
   const loadShare = isCure(trial) ? 1 : loadShareOf(freedOnBusy, stuckPlan.cluster);
   const removesLock = freedOnBusy.some(({ block }) => block === 'Locked');
-  const remedy = { impasse, effort, freedGuests: freedOnBusy.length, loadShare, removesLock };
+  const remedy = { impasse, effort, freedCount: freedOnBusy.length, loadShare, removesLock };
   return isSideIssue && !isDecisive(remedy) && !relievesFullNode(trial) ? undefined : remedy;
 }
 
@@ -70,8 +70,8 @@ export function weighOptimize(optimize: StuckPlan): TriedRemedy | undefined {
   const loadShare = relievedShare(optimize);
   if (loadShare === 0) return undefined;
   const remedy = `${describeOptimizePlan(optimize.plan)}: ${termsOf(optimize.settings).chooseOptimize}.`;
-  const freedGuests = findReliefs(optimize).length;
-  return { impasse: { remedy, isStrategyFault: true }, effort: 'Setting', freedGuests, loadShare };
+  const freedCount = findReliefs(optimize).length;
+  return { impasse: { remedy, isStrategyFault: true }, effort: 'Setting', freedCount, loadShare };
 }
 
 /** Whether a remedy matters so much that no further one is tried. */
@@ -88,10 +88,10 @@ export function withRemedy(
   remedy: TriedRemedy | undefined,
 ): readonly TriedRemedy[] {
   if (remedy === undefined) return remedies;
-  const isEasier = ({ effort, freedGuests, removesLock }: TriedRemedy) =>
+  const isPreferable = ({ effort, freedCount, removesLock }: TriedRemedy) =>
     EFFORTS.indexOf(effort) < EFFORTS.indexOf(remedy.effort) &&
-    (removesLock || freedGuests >= remedy.freedGuests);
-  return remedies.some(isEasier) ? remedies : [...remedies, remedy];
+    (removesLock || freedCount >= remedy.freedCount);
+  return remedies.some(isPreferable) ? remedies : [...remedies, remedy];
 }
 
 /** Returns the remedy that frees most load, and the earliest of equal ones. */

@@ -94,9 +94,7 @@ export function fieldOf(kind: PlacementProblem['kind']): string {
   return FIELDS[kind];
 }
 
-/**
- * Describes the required rules and drains that are not satisfied yet. Returns undefined if there are none.
- */
+/** Describes the required rules and drains that are not satisfied yet. Returns undefined if there are none. */
 export function describeUnmet(plan: Pick<Plan, 'unmet' | 'violations'>): string | undefined {
   const { unmet } = plan;
   if (unmet.before === 0) return describeViolations(plan);

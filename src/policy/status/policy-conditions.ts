@@ -120,10 +120,7 @@ export const SHOWN_SEPARATELY = [
 ] as const;
 type Finding = (typeof SHOWN_SEPARATELY)[number];
 
-/**
- * Appends the command that the user should run next, if any. If the result would be too long, the message is
- * truncated rather than the command.
- */
+/** Appends the command that the user should run next, if any. A long message is truncated, but never the command. */
 function withAdvice(message: string, activity: Activity): string {
   const advice = closingAdvice(activity);
   return advice === undefined
@@ -145,6 +142,7 @@ function conflictWait(conflict: string): Wait {
   return { reason: 'RuleConflict', cause: conflict, advice: 'Correct that.', stalled: true };
 }
 
+/** Builds `Ready` from the wait, the summary of the plan, notes and warnings. It leaves out the findings in `omissions`. */
 export function readyCondition(
   plan: Plan,
   activity: Activity,
@@ -153,7 +151,7 @@ export function readyCondition(
 ): ReadyCondition {
   if (lacksData(plan.result))
     return { type: 'Ready', status: 'False', reason: 'DataIncomplete', message: describeLoad(plan) };
-  // These waits are the cause of an exhausted plan, so its own cause would be a second one.
+  // These waits already say why the plan is exhausted, so its impasse is left out.
   const isExplained = activity.kind === 'CoolingDown' || activity.kind === 'DailyLimitReached';
   const impasse = isExplained ? undefined : shownImpasse(plan, omissions);
   const unmatchedNote = !omissions.includes('unmatchedExclusions') && describeUnmatched(plan, terms);

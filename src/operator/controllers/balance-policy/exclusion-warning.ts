@@ -16,7 +16,7 @@ export async function checkExclusionsAfterEvaluation(
   context: PolicyContext,
   cluster: Cluster,
 ): Promise<void> {
-  context.scratch.runCluster = context.scratch.run && cluster;
+  context.scratch.runCluster = context.scratch.run ? cluster : undefined;
   await warnOfUnsharedExclusions(context, cluster);
 }
 

@@ -12,11 +12,11 @@ import type { Situation } from '../../coordination/object-scratch.ts';
 import { isRequeued } from '../shared/run-reconcile.ts';
 import type { PolicyContext } from './policy-context.ts';
 
-const RETRY_MS = 60_000;
+const FAILED_REFRESH_RETRY_MS = 60_000;
 
 /**
  * Refreshes the status if a run has ended, a node has come or gone, a guest may have been harmed, a maintenance
- * has taken a step, or a wrong approval was set or removed since it was written. Otherwise it makes no request.
+ * has taken a step, or an approval for another plan was set or removed since the status was written.
  *
  * @returns The milliseconds until the refresh is possible, or undefined if the status is current.
  */
@@ -26,12 +26,12 @@ export async function refreshIfOutdated(context: PolicyContext): Promise<number 
   const situation = context.situation();
   scratch.reportedSituation ??= situationAfterRestart(record.status);
   const { reportedSituation } = scratch;
-  const isApprovalAnswered = strayApproval(record.policy) === scratch.discardedApproval;
-  if (activity !== 'Settling' && isApprovalAnswered && isDeepStrictEqual(situation, reportedSituation)) {
+  const isStrayReported = strayApproval(record.policy) === scratch.discardedApproval;
+  if (activity !== 'Settling' && isStrayReported && isDeepStrictEqual(situation, reportedSituation)) {
     scratch.refreshAfter = undefined;
     return undefined;
   }
-  // A node that has just joined has no statistics yet.
+  // Put off the refresh for a node that has come back online, because it has no statistics yet.
   if (reportedSituation.offlineNodes.some((name) => !situation.offlineNodes.includes(name)))
     scratch.refreshAfter ??= clock.monotonic() + SETTLE_SECONDS * 1_000;
   const waitMs = (scratch.refreshAfter ?? 0) - clock.monotonic();
@@ -46,8 +46,8 @@ export async function refreshIfOutdated(context: PolicyContext): Promise<number 
     if (!isOperatorError(error) || isRequeued(error)) throw error;
     // A failed reconcile makes an evaluation due at once, so a failed refresh must not fail the reconcile.
     logger.info({ detail: messageOf(error) }, 'Could not refresh the status');
-    scratch.refreshAfter = clock.monotonic() + RETRY_MS;
-    return RETRY_MS;
+    scratch.refreshAfter = clock.monotonic() + FAILED_REFRESH_RETRY_MS;
+    return FAILED_REFRESH_RETRY_MS;
   }
 }
 
@@ -81,7 +81,7 @@ export async function refreshWhileStalled(context: PolicyContext): Promise<void>
   }
 }
 
-/** Notes that the status describes a situation, which must have been taken before the cluster was read. */
+/** Notes that the status is up to date for `situation`, which the caller must take before it reads the cluster. */
 export function markCurrent({ scratch }: PolicyContext, situation: Situation): void {
   scratch.reportedSituation = situation;
   scratch.refreshAfter = undefined;

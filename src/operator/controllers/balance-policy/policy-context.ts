@@ -33,7 +33,7 @@ export interface PolicyContext extends EvaluationContext, FoundCluster, StepServ
   readonly record: PolicyRecord;
   readonly scratch: ObjectScratch;
   situation(): Situation;
-  /** Whether the caches show that the holder for which the policy waits has given way. */
+  /** Whether the caches show that the cluster is free, or has another holder than the one for which the policy waits. */
   hasHolderChanged(): boolean;
 }
 

@@ -65,7 +65,7 @@ const PENDING = {
  */
 export async function acceptSpec(record: PolicyRecord, now: number): Promise<void> {
   const { policy } = record;
-  // Check the windows every time, because a failure also advances `observedGeneration`.
+  // This call only throws for an invalid window. It comes first, because a failure also advances `observedGeneration`.
   windowState(policy.spec.windows, now);
   if (policy.status.observedGeneration === policy.generation) return;
   const results = POLICY_CONDITION_TYPES.map((type) => ({ type, status: 'Unknown', ...PENDING }) as const);
@@ -88,8 +88,7 @@ async function storeActivity(
   activity: 'Migrating' | 'Settling' | 'Idle',
   conditions: readonly ConditionUpdate[],
 ): Promise<void> {
-  // A plan may keep migrating guests when the imbalance is already within the tolerance. Leave the `Balanced`
-  // condition unchanged in that case.
+  // A plan may go on migrating guests within the tolerance, which must not turn `Balanced` False.
   const isBalanced = currentEvaluation(record)?.result === 'Balanced';
   const updates = isBalanced ? conditions.filter(({ type }) => type !== 'Balanced') : conditions;
   await record.storeConditions(updates, (status) => ({ ...status, activity }));
@@ -105,6 +104,7 @@ export async function reportHarm(context: PolicyContext, harm: Wait): Promise<Re
   return await reportFailure(context, new OperatorError('GuestHarmed', message));
 }
 
+/** Stores an error in the conditions. It also drops the run and releases the cluster, unless the run may outlast the error. */
 export async function reportFailure(reconcile: PolicyReconcile, error: unknown): Promise<ReconcileResult> {
   const { record, clusterLocks } = reconcile;
   const failure = outcomeOfError(error);
@@ -148,7 +148,7 @@ function dropWaitingRunIfStopped(reconcile: PolicyReconcile): void {
   if (reason !== undefined) dropRun(reconcile, reason);
 }
 
-/** A maintenance that is created during an outage cannot name its nodes yet, so the run might send a guest to one of them. */
+/** Names a maintenance that has not listed its nodes yet, as during an outage. The run might send a guest to one of them. */
 function whyGivingWay({ record, clusters }: PolicyReconcile): string | undefined {
   const maintenance = clusters
     .maintenances()
