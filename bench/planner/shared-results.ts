@@ -44,7 +44,7 @@ export async function scoreRecordedCase(shared: RecordedCase): Promise<Score> {
     cachedExaminations: () => new Map(),
     refreshExaminations: () => undefined,
     readBackupSchedule: async () => NO_BACKUPS,
-    readRoomFacts: async () => ({ hostBytes: new Map(), dormantVmids: new Set<number>() }),
+    readCommitments: async () => ({ hostBytes: new Map(), dormantVmids: new Set<number>() }),
     readFailoverFacts: () => Promise.reject(new Error(`${shared.name} has no failover facts.`)),
   };
   // There is no timeout, so that results do not depend on the machine.

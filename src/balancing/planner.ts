@@ -25,7 +25,7 @@ import type { NextStage, StageInput } from './stages/stage.ts';
  * that plans again repeats all stages inside it, so an outer stage's fallback is used later than an inner one's.
  */
 const STAGES: readonly ((input: StageInput, next: NextStage) => Plan)[] = [
-  // Names the nodes that one guest keeps saturated. It is outermost, so that it runs once, and no attempt loses the names.
+  // Names the nodes that one guest keeps saturated. It is outermost, so that it runs once, for the final plan.
   nameSaturations,
   // Checks each estimate of missing memory with a trial plan. It is outside all stages that decide, so that the trial
   // obeys them as a real plan would.

@@ -2,7 +2,7 @@ import { basename } from 'node:path';
 import { messageOf } from '../lib/errors.ts';
 import { logIfUnexpected } from '../lib/logger.ts';
 import { MISSING_HISTORY } from '../migrations/plan/history-source.ts';
-import { createRoomStore } from '../proxmox/loads/room-store.ts';
+import { createCommitmentStore } from '../proxmox/loads/commitment-store.ts';
 import type { Command, CommandIo } from './command.ts';
 import {
   clusterSource,
@@ -73,7 +73,7 @@ async function showLive(
   const logger = loggerFor(io);
   // The view reads the cluster twice a minute, which is too often for every guest's history.
   const missingHistory = cluster.missingHistory ?? MISSING_HISTORY.view;
-  const room = createRoomStore();
+  const room = createCommitmentStore();
   const read = () => readLiveCluster({ ...cluster, missingHistory }, logger, lifetime.signal, room);
   const first = await read();
   const examinationsOf = examineInBackground(first);

@@ -36,7 +36,7 @@ export interface Sighting {
   /** The VM's last heartbeat, in Proxmox time. */
   readonly heartbeatTime: number | undefined;
   /** When the guest's process started, in Proxmox time. Undefined unless the guest was well. */
-  readonly wellSince: number | undefined;
+  readonly wellProcessStart: number | undefined;
   /** Since when the guest has looked harmed, in Proxmox time. */
   readonly suspectSince: number | undefined;
   /** Whether the target of the guest's failed migration seems to be down. */

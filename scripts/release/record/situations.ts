@@ -50,7 +50,7 @@ export const SITUATIONS: Readonly<Record<string, ScenarioScript>> = {
   resting: {
     title: 'A guest rests that would migrate again',
     proxmox: { guests: { 201: { memory: '16Gi' } } },
-    // The room that pve2 keeps for guest 201 would send guest 101 to another node.
+    // The memory that pve2 commits to guest 201 would send guest 101 to another node.
     policies: { lab: { placement: { overcommit: { memory: 'Unlimited' } } } },
     steps: [
       { wait: { within: '3m', conditions: { Balanced: 'True Balanced' }, resting: [101] } },

@@ -220,7 +220,7 @@ export const AREAS: Readonly<Record<string, MutationScope>> = {
     ],
     tests: [
       'test/unit/balancing/stages/saturated-rounds.test.ts',
-      'test/unit/balancing/constraints/{committed-memory,limit-check,room-budgets,target-limits}.test.ts',
+      'test/unit/balancing/constraints/{committed-budgets,committed-memory,limit-check,target-limits}.test.ts',
       'test/unit/balancing/review/end-of-plan.test.ts',
     ],
   },

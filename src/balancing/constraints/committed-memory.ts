@@ -5,11 +5,11 @@ import { MAX_BYTES, memoryDemandBytes } from '../load/load.ts';
 import { hidesCache, MIN_ARC_FRACTION } from '../load/memory-account.ts';
 import { fullBytes, MIN_HOST_BYTES } from '../load/vm-memory.ts';
 import { type Guest, hasHugepages, type OnlineNode, onlineNodes } from '../model/cluster.ts';
+import { type Commitments, labelClaimants, needsRoom } from '../model/commitments.ts';
 import { isOpen } from '../model/exclusions.ts';
 import { onlyRepairs } from '../model/goals.ts';
 import { isRunningContainer } from '../model/guest-activity.ts';
 import { byVmid } from '../model/order.ts';
-import { needsRoom, type RoomFacts, roomHolders } from '../model/room-facts.ts';
 import type { ClusterIndex } from '../rules/cluster-index.ts';
 import type { Budget } from './budget.ts';
 import { containerNeedBytes, eventualMemoryBytes, WARM_UP_SECONDS } from './overcommitment.ts';
@@ -22,41 +22,41 @@ const MAX_UNEXPLAINED_FRACTION = 0.2;
 /** A guest that uses this fraction of its memory has little left to grow. */
 const WARM_FRACTION = 0.8;
 
-/** A message names a node's running containers only if their room is this fraction of its memory, so that it matters. */
-const NAMED_ROOM_FRACTION = 0.05;
+/** A message names a node's running containers only if their claim is this fraction of its memory, so that it matters. */
+const NAMED_CLAIM_FRACTION = 0.05;
 
-/** Whether the nodes commit memory in plans with these settings, so that those plans need `Cluster.roomFacts`. */
+/** Whether the nodes commit memory in plans with these settings, so that those plans need `Cluster.commitments`. */
 export function commitsMemory(index: ClusterIndex): boolean {
   const { memoryOvercommitRatio = Number.POSITIVE_INFINITY } = index.settings.placement;
   return memoryOvercommitRatio <= 1 && !onlyRepairs(index.settings);
 }
 
-type RoomBudget = Budget<'HostRoom' | 'StoppedRoom'>;
+type CommittedBudget = Budget<'CommittedToGrowth' | 'CommittedToStarts'>;
 
 /**
  * Returns these budgets in GiB, or none if the nodes commit no memory. An overcommitted cluster gets only the last one,
  * unless the size of a node is unknown.
- * - `HostRoom`: a node's guests must fit at their full size, beside what the host uses.
- * - `StoppedRoom` by size: on a node with a stopped guest, the guests' sizes must fit into the node's total memory.
- * - `StoppedRoom` by use: the stopped guests and the containers' peaks must fit beside what is in use now.
+ * - `CommittedToGrowth`: a node's guests must fit at their full size, beside what the host uses.
+ * - `CommittedToStarts` by size: on a node with a stopped guest, the guests' sizes must fit into the node's total memory.
+ * - `CommittedToStarts` by use: the stopped guests and the containers' peaks must fit beside what is in use now.
  */
-export function measureCommittedMemory(index: ClusterIndex): readonly RoomBudget[] {
-  const { roomFacts, guests } = index.cluster;
-  if (roomFacts === undefined || !commitsMemory(index)) return [];
-  const mayRun = (guest: Guest) => needsRoom(guest, roomFacts);
+export function measureCommittedMemory(index: ClusterIndex): readonly CommittedBudget[] {
+  const { commitments, guests } = index.cluster;
+  if (commitments === undefined || !commitsMemory(index)) return [];
+  const mayRun = (guest: Guest) => needsRoom(guest, commitments);
   const guestsByNode = Map.groupBy(guests.filter(mayRun), ({ node }) => node);
   const claimantsOn = (node: string) => guestsByNode.get(node) ?? [];
   const hasStoppedGuest = (node: string) => claimantsOn(node).some(({ status }) => status === 'stopped');
-  const block: RoomBudget['block'] = (node) => ({
+  const block: CommittedBudget['block'] = (node) => ({
     kind: 'Overcommitted',
-    ...roomHolders(holdersOn(node, claimantsOn(node.name), roomFacts), roomFacts),
+    ...labelClaimants(holdersOn(node, claimantsOn(node.name), commitments), commitments),
   });
   function budget(
-    limit: RoomBudget['limit'],
+    limit: CommittedBudget['limit'],
     bytesOf: (guest: Guest) => number,
     capacityBytesOf: (node: OnlineNode) => number,
     appliesTo: (node: string) => boolean,
-  ): RoomBudget {
+  ): CommittedBudget {
     const takenGib = (guest: Guest) => (mayRun(guest) ? Math.min(MAX_BYTES, bytesOf(guest)) / GIB : 0);
     const leftByNode = new Map<string, number>();
     const leftGib = (node: OnlineNode) =>
@@ -71,12 +71,12 @@ export function measureCommittedMemory(index: ClusterIndex): readonly RoomBudget
   const bytesForGuests = (node: OnlineNode) =>
     node.stats.memoryTotalBytes - hostBytesOf(node, claimantsOn(node.name), index);
   const sizeBytes = (guest: Guest) =>
-    guest.type === 'lxc' ? containerNeedBytes(guest, roomFacts) : guest.memoryMaxBytes;
+    guest.type === 'lxc' ? containerNeedBytes(guest, commitments) : guest.memoryMaxBytes;
   const grownBytes = (guest: Guest) =>
     guest.type === 'qemu' ? fullBytes({ maxBytes: guest.memoryMaxBytes }) : sizeBytes(guest);
   // A running VM or a new container may never grow, so it counts with its use. A container with a history counts with its peak.
   const usedBytes = (guest: Guest) =>
-    guest.status === 'stopped' || (guest.type === 'lxc' && hasRoomHistory(guest, roomFacts))
+    guest.status === 'stopped' || (guest.type === 'lxc' && hasPeakHistory(guest, commitments))
       ? grownBytes(guest)
       : memoryDemandBytes(guest);
   // Each guest's use includes the pages that KSM has merged, so the memory that KSM really frees is added back.
@@ -88,31 +88,31 @@ export function measureCommittedMemory(index: ClusterIndex): readonly RoomBudget
       Math.min(ksmSharedBytes, Math.max(0, memoryTotalBytes - memoryUsedBytes - seemsFreeBytes))
     );
   };
-  // A container brings its peak to any target, so `roomByUse` then applies to nodes without a stopped guest too.
+  // A container brings its peak to any target, so `budgetByUse` then applies to nodes without a stopped guest too.
   const hasContainers = guests.some(isRunningContainer);
-  const roomByUse = budget(
-    'StoppedRoom',
+  const budgetByUse = budget(
+    'CommittedToStarts',
     usedBytes,
     bytesWithKsm,
     (node) => hasContainers || hasStoppedGuest(node),
   );
-  const isOvercommitted = !holdsConfiguredSizes(index, roomFacts);
+  const isOvercommitted = !holdsConfiguredSizes(index, commitments);
   const unreadNode = isOvercommitted ? findUnreadNode(index) : undefined;
-  if (isOvercommitted && unreadNode === undefined) return [roomByUse];
-  const room = budget('HostRoom', grownBytes, bytesForGuests, () => true);
+  if (isOvercommitted && unreadNode === undefined) return [budgetByUse];
+  const growth = budget('CommittedToGrowth', grownBytes, bytesForGuests, () => true);
   return [
     // Trading a guest that is only small so far for a warm one would even out the memory for a few hours at most.
-    { ...room, unreadNode, freed: (guest) => (isWarmingUp(guest, roomFacts) ? 0 : room.taken(guest)) },
+    { ...growth, unreadNode, freed: (guest) => (isWarmingUp(guest, commitments) ? 0 : growth.taken(guest)) },
     {
-      ...budget('StoppedRoom', sizeBytes, ({ stats }) => stats.memoryTotalBytes, hasStoppedGuest),
+      ...budget('CommittedToStarts', sizeBytes, ({ stats }) => stats.memoryTotalBytes, hasStoppedGuest),
       unreadNode,
     },
-    roomByUse,
+    budgetByUse,
   ];
 }
 
 /** Whether the open nodes together could hold their running guests at full size. If not, every node might refuse guests. */
-function holdsConfiguredSizes({ cluster, settings }: ClusterIndex, facts: RoomFacts): boolean {
+function holdsConfiguredSizes({ cluster, settings }: ClusterIndex, facts: Commitments): boolean {
   const nodes = onlineNodes(cluster).filter(({ name }) => isOpen(name, settings));
   const names = new Set(nodes.map(({ name }) => name));
   const guests = cluster.guests.filter(({ node }) => names.has(node));
@@ -129,24 +129,29 @@ function findUnreadNode({ cluster, settings }: ClusterIndex): string | undefined
 }
 
 /** Whether a container has a history, even if that has not been read. */
-function hasRoomHistory({ vmid }: Guest, { containerBytes, deferredVmids, unreadVmids }: RoomFacts): boolean {
+function hasPeakHistory(
+  { vmid }: Guest,
+  { containerBytes, deferredVmids, unreadVmids }: Commitments,
+): boolean {
   return [containerBytes, deferredVmids, unreadVmids].some((vmids) => vmids?.has(vmid));
 }
 
-function isWarmingUp(guest: Guest, facts: RoomFacts): boolean {
+function isWarmingUp(guest: Guest, facts: Commitments): boolean {
   const { type, status, uptimeSeconds, memoryMaxBytes } = guest;
-  if (status === 'stopped' || (type === 'lxc' && hasRoomHistory(guest, facts))) return false;
+  if (status === 'stopped' || (type === 'lxc' && hasPeakHistory(guest, facts))) return false;
   return uptimeSeconds < WARM_UP_SECONDS && memoryDemandBytes(guest) < WARM_FRACTION * memoryMaxBytes;
 }
 
-/** Returns the stopped guests and the containers that a node commits memory for, the largest room first. */
-function holdersOn({ stats }: OnlineNode, guests: readonly Guest[], facts: RoomFacts): readonly Guest[] {
-  const roomBytes = (guest: Guest) =>
+/** Returns the stopped guests and the containers that a node commits memory for, the largest claim first. */
+function holdersOn({ stats }: OnlineNode, guests: readonly Guest[], facts: Commitments): readonly Guest[] {
+  const claimedBytes = (guest: Guest) =>
     guest.type === 'lxc' ? containerNeedBytes(guest, facts) - memoryDemandBytes(guest) : guest.memoryMaxBytes;
-  const containers = guests.filter((guest) => isRunningContainer(guest) && roomBytes(guest) > 0);
-  const namesContainers = sumBy(containers, roomBytes) >= NAMED_ROOM_FRACTION * stats.memoryTotalBytes;
+  const containers = guests.filter((guest) => isRunningContainer(guest) && claimedBytes(guest) > 0);
+  const namesContainers = sumBy(containers, claimedBytes) >= NAMED_CLAIM_FRACTION * stats.memoryTotalBytes;
   const stoppedGuests = guests.filter(({ status }) => status === 'stopped');
-  return [...stoppedGuests, ...(namesContainers ? containers : [])].sort(byVmid).sort(descending(roomBytes));
+  return [...stoppedGuests, ...(namesContainers ? containers : [])]
+    .sort(byVmid)
+    .sort(descending(claimedBytes));
 }
 
 /** Returns the memory that the node itself cannot give to guests. */
@@ -158,7 +163,7 @@ function hostBytesOf(
   const { memoryTotalBytes, zfsCacheBytes: reportedCacheBytes } = node.stats;
   // Proxmox reports hugepages as part of the host, and not of their VM.
   const measuredBytes =
-    (cluster.roomFacts?.hostBytes.get(node.name) ?? 0) -
+    (cluster.commitments?.hostBytes.get(node.name) ?? 0) -
     sumBy(guests.filter(hasHugepages), memoryDemandBytes);
   if (hidesCache(node) && settings.zfsCacheBytes === undefined)
     return Math.max(MIN_HOST_BYTES, Math.min(measuredBytes, MAX_UNEXPLAINED_FRACTION * memoryTotalBytes));

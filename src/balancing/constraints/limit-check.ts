@@ -23,8 +23,8 @@ export function measureBudgets(
     committedBudgets.filter((budget): budget is Budget<Limit> => budget.limit === limit);
   const budgets: { readonly [Limit in BudgetLimit]: readonly Budget<Limit>[] } = {
     Overcommit: [memory, cpu],
-    HostRoom: committedBudgetsOf('HostRoom'),
-    StoppedRoom: committedBudgetsOf('StoppedRoom'),
+    CommittedToGrowth: committedBudgetsOf('CommittedToGrowth'),
+    CommittedToStarts: committedBudgetsOf('CommittedToStarts'),
   };
   return Object.values(budgets).flat();
 }

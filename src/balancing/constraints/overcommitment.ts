@@ -2,10 +2,10 @@ import { GIB } from '../../lib/bytes.ts';
 import { addTo } from '../../lib/collections.ts';
 import { memoryDemandBytes } from '../load/load.ts';
 import { type Guest, onlineNodes } from '../model/cluster.ts';
+import type { Commitments } from '../model/commitments.ts';
 import { isOpen } from '../model/exclusions.ts';
 import { isRunningContainer } from '../model/guest-activity.ts';
 import type { Placement } from '../model/placement.ts';
-import type { RoomFacts } from '../model/room-facts.ts';
 import type { ClusterIndex } from '../rules/cluster-index.ts';
 import type { Budget } from './budget.ts';
 
@@ -29,7 +29,7 @@ export function limitsMemoryToNodeSize({ memoryOvercommitRatio }: Placement): bo
  *   made in strict mode stay valid for longer, because configured memory predicts peak usage.
  */
 export function measureOvercommitment(index: ClusterIndex, isStrictMode = false) {
-  const facts = limitsMemoryToNodeSize(index.settings.placement) ? index.cluster.roomFacts : undefined;
+  const facts = limitsMemoryToNodeSize(index.settings.placement) ? index.cluster.commitments : undefined;
   const budgetBy = (bytesOf: (guest: Guest) => number) =>
     memoryBudget(index, (guest) =>
       facts && guest.type === 'lxc' ? eventualMemoryBytes(guest, facts) : bytesOf(guest),
@@ -45,12 +45,12 @@ export function measureOvercommitment(index: ClusterIndex, isStrictMode = false)
  * Returns the memory that a running guest is expected to reach, or 0 if it is stopped. A VM fills its memory sooner or
  * later, whereas a container's limit is only a cap that is often set generously.
  */
-export function eventualMemoryBytes(guest: Guest, facts: RoomFacts): number {
+export function eventualMemoryBytes(guest: Guest, facts: Commitments): number {
   return isRunningContainer(guest) ? containerNeedBytes(guest, facts) : configuredMemoryBytes(guest);
 }
 
 /** Returns the memory that a container needs, whether it runs or not: its highest use of the week, or else its limit. */
-export function containerNeedBytes(guest: Guest, facts: RoomFacts): number {
+export function containerNeedBytes(guest: Guest, facts: Commitments): number {
   const { vmid, status, memoryMaxBytes } = guest;
   const peakBytes = facts.deferredVmids?.has(vmid) ? 0 : facts.containerBytes?.get(vmid);
   if (peakBytes !== undefined) return Math.min(memoryMaxBytes, Math.max(peakBytes, memoryDemandBytes(guest)));

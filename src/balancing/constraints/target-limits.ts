@@ -47,8 +47,8 @@ export const TARGET_LIMITS = {
   Headroom: { Balance: 'EachStep', CpuRelief: 'EachStep', MemoryRelief: 'EachStep', Repair: 'Lifted' },
   Saturation: { Balance: 'EachStep', CpuRelief: 'EachStep', MemoryRelief: 'Lifted', Repair: 'Lifted' },
   Cpu: { Balance: 'AtEnd', CpuRelief: 'AtEnd', MemoryRelief: 'Lifted', Repair: 'Lifted' },
-  HostRoom: { Balance: 'AtEnd', CpuRelief: 'Lifted', MemoryRelief: 'Lifted', Repair: 'Lifted' },
-  StoppedRoom: { Balance: 'AtEnd', CpuRelief: 'AtEnd', MemoryRelief: 'Lifted', Repair: 'Lifted' },
+  CommittedToGrowth: { Balance: 'AtEnd', CpuRelief: 'Lifted', MemoryRelief: 'Lifted', Repair: 'Lifted' },
+  CommittedToStarts: { Balance: 'AtEnd', CpuRelief: 'AtEnd', MemoryRelief: 'Lifted', Repair: 'Lifted' },
 } as const satisfies Record<string, LimitRow> & StepwiseRows;
 
 export type TargetLimit = keyof typeof TARGET_LIMITS;

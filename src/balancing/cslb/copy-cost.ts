@@ -10,7 +10,7 @@ import { isShortOf } from './real-use.ts';
 
 /** Estimates how long each guest's disks take to copy (docs/development/decisions/cslb.md#disk-copies). */
 
-/** A copy of this length halves what a move is worth. It is the default interval, which any further round costs too. */
+/** A copy of this length halves what a move is worth. One more round would take as long, at the default interval. */
 const HALVING_COPY_SECONDS = 300;
 /**
  * The same for a move off a node that is short of CPU or memory. A window or a timer may allow only one round,
@@ -26,12 +26,13 @@ const MIN_KNOWN_COPIES = 6;
 /** Returns the seconds that a migration of the guest spends on its disks, or Infinity if there is no estimate. */
 export type CopySeconds = (guest: Guest, target: OnlineNode) => number;
 
-/** Whether disk copies count against a move. `minimumGain: 0%` asks for pve-cslb's order instead. */
+/** Whether the sizes of local disks count against a move of Cslb. */
 export function weighsCopies(settings: BalanceSettings): boolean {
   return decidesByUse(settings) && settings.localDisks;
 }
 
 export function estimateCopies(index: ClusterIndex): CopySeconds {
+  // pve-cslb's order ignores even a copy of unknown length.
   if (followsPveCslb(index.settings)) return () => 0;
   const secondsOf = estimateBySize(index);
   return (guest, { name }) =>
@@ -39,8 +40,8 @@ export function estimateCopies(index: ClusterIndex): CopySeconds {
 }
 
 /**
- * Estimates the seconds from the disks' sizes. Once enough copies are known, an unread guest counts with its boot disk, and with
- * the median size of the further disks in those copies. It is then read only if it is the best choice even so.
+ * Estimates the seconds from the disks' sizes. Once enough copies are known, an unread guest counts with the median size of
+ * their further disks, and with its boot disk unless it is replicated. It is read only if it is the best choice even so.
  */
 function estimateBySize(index: ClusterIndex): (guest: Guest) => number {
   if (!weighsCopies(index.settings)) return () => 0;

@@ -56,7 +56,7 @@ function describeExcess(weight: number, imbalance: WeightImbalance): string {
   return `${excess < 1 ? 'just' : excess} above the limit of mean ${Math.round(imbalance.mean)} + deviation ${Math.round(imbalance.deviation)}`;
 }
 
-/** Explains why CSLB moves nothing in an unbalanced cluster. */
+/** Explains why Cslb moves nothing in an unbalanced cluster. */
 export function explainNoMoves(
   { weighing, sources, targets, slightMoves }: CslbChoice,
   { settings, index }: CslbContext,

@@ -29,7 +29,7 @@ export interface HelpfulMove extends CslbMove {
   readonly worth: number;
 }
 
-/** The inputs from which CSLB chooses moves. */
+/** The inputs from which Cslb chooses moves. */
 export interface CslbContext extends Weighings {
   readonly settings: BalanceSettings;
   readonly index: ClusterIndex;
@@ -53,7 +53,7 @@ export interface CslbContext extends Weighings {
   readonly haveRoom: (guests: readonly Guest[], target: Participant) => boolean;
 }
 
-/** What CSLB does about an unbalanced cluster. */
+/** What Cslb does about an unbalanced cluster. */
 export interface CslbChoice {
   /** The weights that the plan shows, and compares with the tolerance. */
   readonly weighing: Weighing;

@@ -11,7 +11,7 @@ import { guestMemoryBytes } from './weight.ts';
 interface Decision {
   readonly weighing: Weights;
   readonly predicted: Weights;
-  /** Undefined if CSLB wants no migration of its own. */
+  /** Undefined if Cslb wants no migration of its own. */
   readonly choice: CslbChoice | undefined;
   readonly moves: readonly CslbMove[];
 }

@@ -3,7 +3,7 @@ import { mean, sampleDeviation } from '../load/statistics.ts';
 import type { Guest, Load, NodeStats, OnlineNode } from '../model/cluster.ts';
 import type { BalanceSettings, Imbalance, Resource } from '../model/plan.ts';
 
-/** How much CPU and memory each contribute to a weight, which is CSLB's load score. The two add up to 1. */
+/** How much CPU and memory each contribute to a weight, which is Cslb's load score. The two add up to 1. */
 export type ResourceWeights = Readonly<Record<Resource, number>>;
 
 export interface NodeWeight {
@@ -42,45 +42,45 @@ export function freeCores(stats: NodeStats): number {
 }
 
 /**
- * Weighs a node as pve-cslb does, after a change of its load. Memory counts without what KSM saves. The formula has no
+ * Weighs a node as pve-cslb does, after a change of its load. Memory counts as if KSM saved nothing. The formula has no
  * result once a resource with a weight has run out, and the node is then overloaded.
  */
 export function weighLoadAverage({ stats }: OnlineNode, change: Load, shares: ResourceWeights): NodeWeight {
   const { memoryTotalBytes, memoryUsedBytes, ksmSharedBytes } = stats;
-  function resourceWeight(share: number, total: number, freeAmount: number): number {
+  function weighResource(share: number, total: number, freeAmount: number): number {
     if (share === 0) return 0;
     return freeAmount > 0 ? share * Math.max(1, total / freeAmount) * 100 : Number.POSITIVE_INFINITY;
   }
   const freeBytes = memoryTotalBytes - memoryUsedBytes - ksmSharedBytes;
   const weight =
-    resourceWeight(shares.cpu, coresOf(stats), freeCores(stats) - change.busyCpus) +
-    resourceWeight(shares.memory, memoryTotalBytes, freeBytes - change.memoryBytes);
+    weighResource(shares.cpu, coresOf(stats), freeCores(stats) - change.busyCpus) +
+    weighResource(shares.memory, memoryTotalBytes, freeBytes - change.memoryBytes);
   return weight < MAX_WEIGHT
     ? { weight: roundHalfEven(weight), overloaded: false }
     : { weight: MAX_WEIGHT, overloaded: true };
 }
 
-/** Returns Cslb's estimate of the memory that moves with a guest. Pages that KSM has merged do not count. */
+/** Returns Cslb's estimate of the memory that moves with a guest: what it uses, or what it frees if that is more. */
 export function guestMemoryBytes(guest: Guest): number {
   return Math.max(guest.memoryBytes, freedMemoryBytes(guest));
 }
 
-/** Returns CSLB's weight of a running guest, based on the utilisation of its own CPUs and memory. */
-export function guestWeight(guest: Guest, resourceWeights: ResourceWeights): number {
+/** Weighs a running guest by the use of its own CPUs and memory. Like pve-cslb, it divides the CPU share by the vCPUs. */
+export function guestWeight(guest: Guest, shares: ResourceWeights): number {
   const cpu = utilization(Math.max(guest.cpuUsedShare, MIN_CPU_SHARE), guest.cpuCount);
   const memory = utilization(guest.memoryBytes, guest.memoryMaxBytes);
-  const weight = roundHalfEven(resourceWeights.cpu * cpu * 100 + resourceWeights.memory * memory * 100);
+  const weight = roundHalfEven(shares.cpu * cpu * 100 + shares.memory * memory * 100);
   return Math.min(weight, Number.MAX_SAFE_INTEGER);
 }
 
-// A guest of unknown size counts as fully used, so that CSLB does not pick it as the lightest.
+// A guest of unknown size counts as fully used, so that Cslb does not pick it as the lightest.
 function utilization(usedAmount: number, size: number): number {
   const share = usedAmount / size;
   if (!(size > 0) || Number.isNaN(share)) return 1;
   return Math.min(share, Number.MAX_SAFE_INTEGER);
 }
 
-/** Rounds half to even, as CSLB does for weights: 0.5 becomes 0, and 1.5 becomes 2. */
+/** Rounds half to even, as pve-cslb does for weights: 0.5 becomes 0, and 1.5 becomes 2. */
 export function roundHalfEven(value: number): number {
   const floor = Math.floor(value);
   // This subtraction is exact, because doubles with a fractional part are below 2^52.
@@ -90,7 +90,7 @@ export function roundHalfEven(value: number): number {
   return floor % 2 === 0 ? floor : floor + 1;
 }
 
-/** An imbalance as CSLB measures it. */
+/** An imbalance as Cslb measures it. */
 export interface WeightImbalance extends Imbalance {
   readonly mean: number;
   readonly deviation: number;
@@ -113,7 +113,7 @@ export function imbalanceOf(
   };
 }
 
-/** Whether CSLB considers the cluster balanced. Fewer than two nodes are always balanced. */
+/** Whether Cslb considers the cluster balanced. Fewer than two nodes are always balanced. */
 export function isBalanced(imbalance: WeightImbalance): boolean {
   return imbalance.value === undefined || imbalance.mean * imbalance.tolerance > imbalance.deviation;
 }

@@ -1,10 +1,10 @@
 import type { ClusterServices } from '../outage/assess-outage.ts';
+import type { Commitments } from './commitments.ts';
 import type { CpuHistory } from './cpu-history.ts';
 import type { ExaminedGuest, GuestExamination } from './guest-examination.ts';
 import type { GuestVisibility } from './guest-visibility.ts';
 import type { HiddenMemory } from './hidden-memory.ts';
 import type { ClusterHa, HaService } from './high-availability.ts';
-import type { RoomFacts } from './room-facts.ts';
 
 /**
  * The model of a Proxmox cluster that all planning uses. It is plain data. Its producers
@@ -308,7 +308,7 @@ export interface Cluster {
   /** The average loads by VMID or node name, for the relief that Cslb shares. Its own moves use the stats. */
   readonly reliefAverages?: ReadonlyMap<number | string, Load | undefined>;
   /** Set for the plans in which nodes commit memory for their own guests (see `committed-memory.ts`). */
-  readonly roomFacts?: RoomFacts;
+  readonly commitments?: Commitments;
   /** The data that is read only for the failover check. The check cannot pass without it. */
   readonly failoverFacts?: FailoverFacts | undefined;
 }

@@ -14,7 +14,7 @@ export function byVmid(left: { readonly vmid: number }, right: { readonly vmid: 
   return left.vmid - right.vmid;
 }
 
-/** Compares guests by CSLB's tie-break order: VMs before containers, then by VMID. */
+/** Compares guests by pve-cslb's tie-break order: VMs before containers, then by VMID. */
 export function compareGuests(left: Guest, right: Guest): number {
   if (left.type !== right.type) return left.type === 'qemu' ? -1 : 1;
   return left.vmid - right.vmid;

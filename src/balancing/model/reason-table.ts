@@ -2,13 +2,13 @@ import { unique } from '../../lib/collections.ts';
 import { formatPercent } from '../../lib/percent.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
 import type { Guest, UnavailableNode } from './cluster.ts';
+import { type Claimants, describeCommittedMemory } from './commitments.ts';
 import { describeDueBackup } from './guest-activity.ts';
 import type { GuestVolume, NeededRelease, StorageFault } from './guest-examination.ts';
 import { describeHidingPlaces, type HiddenMemory } from './hidden-memory.ts';
 import { describeLeftoverDisks } from './leftover-disks.ts';
 import { describeLack, type NetworkLack } from './network-defect.ts';
 import { reason, reasonTable } from './reason-row.ts';
-import { describeCommittedMemory, type RoomHolders } from './room-facts.ts';
 import { describeStorageFault } from './storage-fault.ts';
 
 /**
@@ -359,14 +359,14 @@ export const TARGET_REASONS = reasonTable({
     },
   ),
   /**
-   * The target's guests would be configured with more memory or CPUs than the policy allows. `keptFor` is set if only
+   * The target's guests would be configured with more memory or CPUs than the policy allows. `stoppedGuests` is set if only
    * the target's committed memory is in the way, and names its stopped guests.
    */
   Overcommitted: reason(
     'Capacity',
     'Momentary',
-    ({ resource, ...holders }: { resource?: 'cpu' } & RoomHolders, target) =>
-      holders.keptFor
+    ({ resource, ...holders }: { resource?: 'cpu' } & Claimants, target) =>
+      holders.stoppedGuests
         ? describeCommittedMemory(target, holders)
         : `the guests of ${target} would be configured with too ${resource === 'cpu' ? 'many CPUs' : 'much memory'}`,
   ),

@@ -32,6 +32,7 @@ export function checkFailover({ cluster, settings, shouldStop }: StageInput, nex
 export function keepFailoverCapacity(input: StageInput, next: NextStage): Plan {
   const { cluster, settings, capacity } = input;
   if (capacity === undefined) return next();
+  // A time check takes a fraction of the planning timeout.
   const shouldStop: TimeCheck = (fraction = 1) => input.shouldStop(1 + fraction * RECHECK_TIME_FRACTION);
   const plan = next();
   const { migrations } = plan;
@@ -40,13 +41,13 @@ export function keepFailoverCapacity(input: StageInput, next: NextStage): Plan {
   if (migrations.length === 0 || survives(migrations)) return plan;
   if (settings.strategy === 'Cslb') {
     // Cslb has no goals to choose from, but a shorter plan has the migrations off full nodes first.
-    const { length: maxMigrations } = migrationsOffFullNodes(plan);
+    const maxMigrations = migrationsOffFullNodes(plan).length;
     if (maxMigrations > 0) {
       const limit = plan.relief ? ({ reliefScope: 'MemoryShortage' } as const) : { maxMigrations };
       return next({ settings: { ...settings, ...limit } });
     }
   } else if (hasUrgentNeed(plan)) {
-    // Do not require the plan to lower `unmet`, because it might just free capacity for a later plan that does.
+    // Any urgent migration will do, because it may free capacity for a later plan that meets the need.
     const urgentPlan = next({ settings: onlyUrgent(settings) });
     return urgentPlan.migrations.length > 0 ? urgentPlan : withoutBalancing(plan, shouldStop);
   }

@@ -6,10 +6,10 @@ import {
   type Guest,
   withExaminations,
 } from '../../balancing/model/cluster.ts';
+import type { Commitments } from '../../balancing/model/commitments.ts';
 import type { GuestExamination } from '../../balancing/model/guest-examination.ts';
 import { byVmid } from '../../balancing/model/order.ts';
 import type { BalanceSettings } from '../../balancing/model/plan.ts';
-import type { RoomFacts } from '../../balancing/model/room-facts.ts';
 import type { SettingTerms } from '../../balancing/model/setting-terms.ts';
 import { NEVER_ABORTED } from '../../lib/abort.ts';
 import { getOrCreate } from '../../lib/collections.ts';
@@ -24,15 +24,15 @@ import { type BackupSchedule, createBackupSchedule } from '../../proxmox/guests/
 import type { DepartureQuestion } from '../../proxmox/guests/departure.ts';
 import { readGuests } from '../../proxmox/guests/read-guests.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
+import { createCommitmentStore } from '../../proxmox/loads/commitment-store.ts';
 import { readInventoryOnce } from '../../proxmox/loads/node-history.ts';
 import { readPastLoads } from '../../proxmox/loads/past-loads.ts';
-import { createRoomStore } from '../../proxmox/loads/room-store.ts';
 import { readFailoverFacts } from '../../proxmox/nodes/failover-facts.ts';
 import { type FitnessQuestion, type NodeFitness, readFitness } from '../../proxmox/nodes/node-fitness.ts';
 import {
   createOftenOffReader,
   type OftenOffNode,
-  type OftenOffQuestion,
+  type OftenOffQuery,
 } from '../../proxmox/nodes/often-off-nodes.ts';
 import { readOnbootGuests } from '../../proxmox/nodes/restart.ts';
 import { type HaOnReboot, haOnRebootOf } from '../../proxmox/nodes/shutdown-impact.ts';
@@ -82,9 +82,9 @@ export interface LoadedCluster {
    */
   failoverFacts(): Promise<{ readonly facts: FailoverFacts; readonly assumption?: string }>;
   /** Reads what the nodes commit memory to, with the history of the stopped guests on `nodes`. */
-  oftenOffNodes(question: OftenOffQuestion): Promise<readonly OftenOffNode[]>;
+  oftenOffNodes(question: OftenOffQuery): Promise<readonly OftenOffNode[]>;
   backupSchedule(): Promise<BackupSchedule>;
-  roomFacts(vmids?: readonly number[]): Promise<RoomFacts>;
+  commitments(vmids?: readonly number[]): Promise<Commitments>;
   /** Reads what a NodeMaintenance needs to know besides the failover facts. */
   rebootFacts(): Promise<RebootFacts>;
   /** Returns a note that lists the API paths that the snapshot lacks, for which harmless defaults were used. */
@@ -122,7 +122,7 @@ export async function readLiveCluster(
   { name, client, probe, missingHistory }: LiveCluster,
   logger: Logger,
   signal: AbortSignal,
-  room = createRoomStore(),
+  room = createCommitmentStore(),
 ): Promise<LoadedCluster> {
   const inventory = await readInventoryOnce(client, signal);
   room.observeRunning(
@@ -216,16 +216,21 @@ async function readInventoryIn(json: unknown, file: string) {
 }
 
 /** Returns the part of a `LoadedCluster` that reads a live cluster and a snapshot alike. */
-function readsOf(inventory: Inventory, given: ProxmoxReader, signal: AbortSignal, room = createRoomStore()) {
+function readsOf(
+  inventory: Inventory,
+  given: ProxmoxReader,
+  signal: AbortSignal,
+  room = createCommitmentStore(),
+) {
   const bound = bind(given, signal);
   let backupSchedule: Promise<BackupSchedule> | undefined;
   return {
     inventory,
     signal,
     failoverFacts: async () => ({ facts: await readFailoverFacts(bound, inventory) }),
-    roomFacts: (vmids?: readonly number[]) => room.read(inventory, bound, vmids),
+    commitments: (vmids?: readonly number[]) => room.read(inventory, bound, vmids),
     backupSchedule: () => (backupSchedule ??= createBackupSchedule()(bound)),
-    oftenOffNodes: (question: OftenOffQuestion) => createOftenOffReader()(question, bound),
+    oftenOffNodes: (question: OftenOffQuery) => createOftenOffReader()(question, bound),
     rebootFacts: () => readRebootFacts(bound, inventory),
     ...createExaminer(given, inventory.cluster, signal),
   };

@@ -28,7 +28,7 @@ export function planningFor(
     },
     cachedExaminations: () => new Map(),
     refreshExaminations: () => undefined,
-    readRoomFacts: (_inventory, _signal, vmids) => cluster.roomFacts(vmids),
+    readCommitments: (_inventory, _signal, vmids) => cluster.commitments(vmids),
     readBackupSchedule: () => cluster.backupSchedule(),
     readFailoverFacts: () => failoverFactsOf(cluster),
   };

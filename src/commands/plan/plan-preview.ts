@@ -19,7 +19,7 @@ import { forecastRounds } from '../../migrations/plan/forecast-rounds.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
 import { findEmptying } from '../../migrations/record/emptied-nodes.ts';
 import { unavailableTargetsFor } from '../../policy/evaluation/awaited-targets.ts';
-import { oftenOffQuestion, oftenOffTargets } from '../../policy/evaluation/often-off-targets.ts';
+import { oftenOffQuery, oftenOffTargets } from '../../policy/evaluation/often-off-targets.ts';
 import { planPolicy, withEndedMigrations } from '../../policy/evaluation/plan-policy.ts';
 import { describeExemptPlan } from '../../policy/status/daily-limit-notes.ts';
 import { describeImpasse } from '../../policy/status/empty-plan.ts';
@@ -95,7 +95,7 @@ export async function previewPlan(
     return others;
   };
   const own = { user: cluster.user, status: {}, others: NO_OTHER_MIGRATIONS, now: inventory.proxmoxTime };
-  const oftenOffNodes = await cluster.oftenOffNodes(oftenOffQuestion(spec, inventory));
+  const oftenOffNodes = await cluster.oftenOffNodes(oftenOffQuery(spec, inventory));
   const unavailableTargets = [
     ...unavailableTargetsFor(spec, findEmptying(inventory, own)),
     ...oftenOffTargets(oftenOffNodes),

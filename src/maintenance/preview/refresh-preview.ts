@@ -171,7 +171,7 @@ function previewPlanning({ proxmox, planner, clock, host, logger, signal }: Main
     cachedExaminations: () => new Map(),
     refreshExaminations: () => undefined,
     readBackupSchedule: (...call) => proxmox.readBackupSchedule(...call),
-    readRoomFacts: (...call) => proxmox.readRoomFacts(...call),
+    readCommitments: (...call) => proxmox.readCommitments(...call),
     readFailoverFacts: (...call) => proxmox.readFailoverFacts(...call),
   };
   return commandPlanning({ proxmox: source, clock, logger, signal }, planner, host.tenant);

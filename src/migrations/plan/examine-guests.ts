@@ -5,7 +5,7 @@ import { readGuests } from '../../proxmox/guests/read-guests.ts';
 /** The maximum number of guests whose configuration and migration preconditions one reconcile reads. */
 export const MAX_EXAMINATIONS = 100;
 
-/** Examines the running guests that have no examination, if that takes only a moment. */
+/** Examines the running guests that have no examination, but none if they exceed `MAX_EXAMINATIONS`. */
 export async function examineIfFew(
   guests: readonly Guest[],
   examine: (guest: Guest) => Promise<GuestExamination>,

@@ -1,10 +1,10 @@
 import { withExaminations } from '../../balancing/model/cluster.ts';
 import type { Plan } from '../../balancing/model/plan.ts';
 import { planWithCache } from './cached-plan.ts';
+import { commitmentsOnDemand } from './commitments-on-demand.ts';
 import { examinationsOf } from './examine-guests.ts';
 import type { LivePlan, Planning } from './plan-migrations.ts';
 import type { PlanRequest } from './planning-input.ts';
-import { roomOnDemand } from './room-on-demand.ts';
 
 /**
  * Returns a plan with the forecast of Cslb's later rounds. What is read for them cannot change the plan itself
@@ -16,7 +16,7 @@ export async function forecastRounds(
   { plan, settings, cluster, clusterWithCooldowns }: LivePlan,
 ): Promise<Plan> {
   if (settings.strategy !== 'Cslb' || settings.repeatsRounds || plan.migrations.length === 0) return plan;
-  const room = roomOnDemand(planning, inventory);
+  const room = commitmentsOnDemand(planning, inventory);
   const knownExaminations = examinationsOf(cluster.guests);
   const { plan: planOfAllRounds, examinations } = await planWithCache(planning, {
     cluster: withExaminations(clusterWithCooldowns, knownExaminations),

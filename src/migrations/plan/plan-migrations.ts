@@ -26,18 +26,18 @@ import { movedGuests } from '../record/companions.ts';
 import { cooldownEndTimes } from '../record/cooldowns.ts';
 import { type BackupConflict, findBackupConflict, withDueBackupsOf } from './backup-conflict.ts';
 import { type ExaminationSource, planWithCache } from './cached-plan.ts';
+import { commitmentsOnDemand, guestsInDoubt } from './commitments-on-demand.ts';
 import { examineIfFew, MAX_EXAMINATIONS } from './examine-guests.ts';
 import { type ExaminationBudget, unlimitedBudget } from './examined-plan.ts';
 import { planFailedTargetsLast } from './failed-targets-last.ts';
 import type { HistorySource } from './history-source.ts';
 import { markCooldowns, type PlanRequest, planningInput } from './planning-input.ts';
-import { guestsInDoubt, roomOnDemand } from './room-on-demand.ts';
 import { markStartCooldowns, startCooldownEndTimes } from './start-cooldowns.ts';
 
 /** What a plan is made with, besides its request. */
 export interface Planning extends ExaminationSource {
   readonly proxmox: ExaminationSource['proxmox'] &
-    Pick<ProxmoxCluster, 'readFailoverFacts' | 'readRoomFacts' | 'readBackupSchedule'>;
+    Pick<ProxmoxCluster, 'readFailoverFacts' | 'readCommitments' | 'readBackupSchedule'>;
   /** The recorded loads. A command has recorded none, and plans with the `Current` loads. */
   readonly loads: Pick<ProxmoxCluster, 'loadHistory' | 'readCpuHistory'> | 'Current';
   /** Where a command that balances gets a CPU history, if its first plan relieves no node that is short of CPU. */
@@ -148,10 +148,10 @@ async function planWithCooldowns(
   const starts = { guests: cluster.guests, ended: history.ended, cooldownMs, proxmoxTime };
   const startCooldownEnds = startCooldownEndTimes(starts, now);
   const clusterWithCooldowns = markStartCooldowns(markCooldowns(cluster, cooldownEnds), startCooldownEnds);
-  const room = roomOnDemand(planning, inventory);
+  const onDemand = commitmentsOnDemand(planning, inventory);
   const compute = (view: Cluster, ownSettings = settings) =>
     planFailedTargetsLast(markBackups(view), request, (each) =>
-      room.planWithCommittedMemory(each, ownSettings),
+      onDemand.planWithCommittedMemory(each, ownSettings),
     );
   const planOptions = { cluster: clusterWithCooldowns, proxmoxTime, isRequested, compute, settings, budget };
   const { plan, examinations } = await planExamined(planning, planOptions);
@@ -178,8 +178,8 @@ async function planWithCooldowns(
   return {
     plan: allowedPlan,
     settings,
-    cluster: await room.readDeferred(markedCluster, vmidsInDoubt),
-    clusterWithCooldowns: await room.readDeferred(withDueBackupsOf(markedCluster, clusterWithCooldowns)),
+    cluster: await onDemand.readDeferred(markedCluster, vmidsInDoubt),
+    clusterWithCooldowns: await onDemand.readDeferred(withDueBackupsOf(markedCluster, clusterWithCooldowns)),
     coolingUntil,
   };
 }
@@ -197,14 +197,14 @@ function afterRestarts({ guests }: Cluster, settings: BalanceSettings): BalanceS
 async function readFacts(
   { proxmox, loads, signal }: Planning,
   { inventory, settings, isRequested }: PlanRequest,
-): Promise<Pick<Cluster, 'failoverFacts' | 'roomFacts' | 'cpuHistory'>> {
+): Promise<Pick<Cluster, 'failoverFacts' | 'commitments' | 'cpuHistory'>> {
   const needsCpuHistory =
     settings.usesCpuHistory && (pursues(settings, 'Balance') || pursues(settings, 'Relief'));
   const countsContainerPeaks =
     limitsMemoryToNodeSize(settings.placement) && inventory.cluster.guests.some(isRunningContainer);
   return {
     ...((countsContainerPeaks || commitsMemory(indexCluster(inventory.cluster, settings))) && {
-      roomFacts: await proxmox.readRoomFacts(inventory, signal, []),
+      commitments: await proxmox.readCommitments(inventory, signal, []),
     }),
     ...(settings.placement.failures !== undefined && {
       failoverFacts: await proxmox.readFailoverFacts(inventory, isRequested, signal),

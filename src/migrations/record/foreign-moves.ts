@@ -4,7 +4,7 @@ import type { ListedMigration } from '../../proxmox/inventory/listed-migrations.
 import { HA_USER, parseUpid } from '../../proxmox/responses/upid.ts';
 import { type GuestMove, guestMovesOf } from './companions.ts';
 import { hasDeparture, hasForgotten, mergeDepartures } from './departures.ts';
-import { allInFlight } from './in-flight.ts';
+import { allEntriesInFlight } from './in-flight.ts';
 import type { MigrationRecord } from './migration-record.ts';
 
 /** What tells our migrations from those of somebody else. */
@@ -27,7 +27,7 @@ export function foreignMoves(
   { listedMigrations, proxmoxTime }: Pick<Inventory, 'listedMigrations' | 'proxmoxTime'>,
   { user, status, others, now }: OwnWork,
 ): readonly ListedMigration[] {
-  const inFlight = allInFlight(status, others).flatMap(guestMovesOf);
+  const inFlight = allEntriesInFlight(status, others).flatMap(guestMovesOf);
   // A migration also counts as failed if its task has succeeded, but the guest is unwell.
   const pastMoves = [...(status.history ?? []), ...others.history]
     .filter(({ outcome }) => outcome === 'Succeeded' || outcome === 'Failed')

@@ -118,7 +118,7 @@ export function untrackedWait(
 }
 
 /** Returns the in-flight migrations of all BalancePolicies and NodeMaintenances on the Proxmox cluster. */
-export function allInFlight(
+export function allEntriesInFlight(
   record: MigrationRecord,
   others: { readonly entries: readonly MigrationEntry[] },
 ) {

@@ -11,7 +11,7 @@ import type { Sighting } from '../guest-watch.ts';
 import type { MigrationContext } from '../migration-context.ts';
 import { evidentState } from '../outcome/guest-state.ts';
 import { movedBytes, movedGuests } from '../record/companions.ts';
-import { allInFlight } from '../record/in-flight.ts';
+import { allEntriesInFlight } from '../record/in-flight.ts';
 import { wasRunning } from '../record/migration-record.ts';
 import { isUndisturbedArrival, trustIn } from '../record/node-trust.ts';
 import { hasNeverArrived, isStartedByReboot } from '../record/watch-cause.ts';
@@ -37,7 +37,7 @@ export async function readDoubt(context: DoubtContext, inventory?: Inventory): P
   const { guestWatch, record } = context;
   const { watchedGuests = [] } = guestWatch.lists();
   if (watchedGuests.length === 0 && !inventory) return undefined;
-  const inFlight = allInFlight(record.status, context.others());
+  const inFlight = allEntriesInFlight(record.status, context.others());
   // A task may take minutes to notice that its target is gone.
   const strandedEntry = inFlight.find(({ target }) =>
     inventory?.cluster.nodes.some(({ name, availability }) => name === target && availability === 'Offline'),

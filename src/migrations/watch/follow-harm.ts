@@ -6,7 +6,7 @@ import { withHarmedAsHardToMigrate } from '../record/hard-to-migrate.ts';
 import { withWatched } from '../record/watch-record.ts';
 import { withHarmInHistory } from '../record/watched-migrations.ts';
 
-/** Brings an owner's record in line with the watch of its cluster. It makes no request if nothing is harmed. */
+/** Copies what the cluster's watch has found into an owner's record. It writes only if that changes the record. */
 export async function followHarm(context: MigrationContext): Promise<void> {
   const { record, guestWatch, clock } = context;
   await adoptDownGuests(context);
@@ -39,9 +39,9 @@ async function adoptDownGuests(context: MigrationContext): Promise<void> {
   const isUnreadable = (vmid: number | undefined) => cluster.unreadable.some((guest) => guest.vmid === vmid);
   await record.store((status) => ({
     ...status,
-    failingTargets: (status.failingTargets ?? []).map((target) => {
-      const { downGuest, ...bareTarget } = target;
-      return isUnreadable(downGuest) ? target : bareTarget;
+    failingTargets: (status.failingTargets ?? []).map((entry) => {
+      const { downGuest, ...bareEntry } = entry;
+      return isUnreadable(downGuest) ? entry : bareEntry;
     }),
   }));
 }

@@ -36,7 +36,7 @@ export interface Look {
   readonly finding: GuestFinding;
   readonly heartbeatTime: number | undefined;
   /** When the guest's process started, if the guest is well. */
-  readonly wellSince?: number | undefined;
+  readonly wellProcessStart?: number | undefined;
   readonly proxmoxTime: number;
 }
 

@@ -74,8 +74,8 @@ async function lookAtGuestItself(
   // A QEMU that hangs does not show its last heartbeat.
   const { heartbeatTime = sighting?.heartbeatTime, proxmoxTime } = reading;
   const finding = await readOtherCauses(context, guest, await readFinding(context, guest, reading, sighting));
-  const wellSince = finding.kind === 'Well' ? processStartOf(reading) : undefined;
-  return { finding, heartbeatTime, wellSince, proxmoxTime };
+  const wellProcessStart = finding.kind === 'Well' ? processStartOf(reading) : undefined;
+  return { finding, heartbeatTime, wellProcessStart, proxmoxTime };
 }
 
 function processStartOf({ uptimeSeconds, proxmoxTime }: PresentGuest): number | undefined {
@@ -147,11 +147,14 @@ async function readRunningFinding(
 /** Whether the guest still has the process with which it was last found well. Its tasks then show no new start. */
 function isSameProcess(reading: PresentGuest, sighting: Sighting | undefined): boolean {
   const startTime = processStartOf(reading);
-  if (startTime === undefined || sighting?.wellSince === undefined) return false;
-  return Math.abs(startTime - sighting.wellSince) <= SAME_PROCESS_MS;
+  if (startTime === undefined || sighting?.wellProcessStart === undefined) return false;
+  return Math.abs(startTime - sighting.wellProcessStart) <= SAME_PROCESS_MS;
 }
 
-/** Reads from its tasks whether the guest was restarted. A first start until `upSince` is its arrival, and no restart. */
+/**
+ * Reads from its tasks whether the guest was restarted. Its arrival leaves a start task too, so a first start counts as
+ * a restart only after `upSince`. That is shortly after the handover to the target, or else after the watch's beginning.
+ */
 async function readRestart(
   context: LookContext,
   guest: ListedGuest,
@@ -163,8 +166,8 @@ async function readRestart(
   const watchedSince = reading.haManaged ? arrivalTime : arrivalTime + ARRIVAL_MARGIN_MS;
   const handoverTime = (await readLiveArrival(context, guest)) ?? arrivalTime;
   const upSince = Math.min(watchedSince, handoverTime + ARRIVAL_MARGIN_MS);
-  // The node's clock may be ahead. Its first start task is no restart if the watch spans a start, because a crash then
-  // leaves a second one, or if the guest's process is older than the watch.
+  // A node whose clock is ahead dates the arrival too late. Allowing for that hides no crash if the guest's process is
+  // older than `upSince`, or if the tasks include the arrival, so that a crash would leave a second start.
   const isOldProcess = (processStartOf(reading) ?? Number.POSITIVE_INFINITY) <= upSince;
   const skewMs = isOldProcess || (spansStart(guest) && !isHarmed(guest)) ? MAX_NODE_CLOCK_SKEW_MS : 0;
   const period = { since: tasksCountFrom(guest), upSince: upSince + skewMs };
@@ -201,6 +204,7 @@ async function readHasBooted(
 function hasCrashed(guest: ListedGuest, { haManaged }: PresentGuest, restart: RestartCause): boolean {
   // A container that its failed migration has shut down has to be started, and no task shows that shutdown.
   if (!isHarmed(guest)) return restart === 'Crash' && (haManaged || guest.restart === undefined);
+  // A guest that has crashed already, or that HA has taken off a dead node, stays harmed until a user restarts it.
   const wasRecovered = guest.nodeWentDown === true && guest.node !== guest.target;
   if (guest.state === 'Restarted' || wasRecovered) return restart !== 'User';
   // Starting a harmed guest is its repair, unless HA or the node's boot does it. Only a user ends HA's error state.

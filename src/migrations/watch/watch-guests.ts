@@ -124,7 +124,7 @@ async function storeLooks(
       startTime: guest.startTime,
       nextLookAt: nextLookTime(pollMsOf(oldLists, guest, judgedLook), clock.monotonic()),
       heartbeatTime: look.heartbeatTime,
-      wellSince: look.wellSince,
+      wellProcessStart: look.wellProcessStart,
       // The container gets the usual time to show that its start has worked.
       suspectSince: isRestarted ? look.proxmoxTime : suspectSince,
       doubtsTarget: 'lostTarget' in look.finding,

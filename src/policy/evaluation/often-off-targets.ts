@@ -4,7 +4,7 @@ import { formatTime } from '../../lib/timestamp.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
 import type { UnavailableTarget } from '../../migrations/record/emptied-nodes.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
-import type { OftenOffNode, OftenOffQuestion } from '../../proxmox/nodes/often-off-nodes.ts';
+import type { OftenOffNode, OftenOffQuery } from '../../proxmox/nodes/often-off-nodes.ts';
 import { isRetryRequested } from '../policy.ts';
 import { balanceSettings } from '../settings.ts';
 import { retryPhraseOf } from './awaited-targets.ts';
@@ -12,10 +12,7 @@ import type { EvaluationContext } from './evaluation-context.ts';
 
 /** A node that is switched off every day accepts no guests, except for a drain or a required rule that needs it. */
 
-export function oftenOffQuestion(
-  spec: BalancePolicySpec,
-  { cluster, proxmoxTime }: Inventory,
-): OftenOffQuestion {
+export function oftenOffQuery(spec: BalancePolicySpec, { cluster, proxmoxTime }: Inventory): OftenOffQuery {
   const settings = balanceSettings(spec);
   return { cluster, proxmoxTime, takesPart: (node) => isOpen(node, settings) };
 }
@@ -29,7 +26,7 @@ export async function assessOftenOffNodes(
   readonly fields: Pick<BalancePolicyStatus, 'nodesRetryTime'>;
 }> {
   const { policy } = record;
-  const oftenOffNodes = await proxmox.readOftenOffNodes(oftenOffQuestion(policy.spec, inventory), signal);
+  const oftenOffNodes = await proxmox.readOftenOffNodes(oftenOffQuery(policy.spec, inventory), signal);
   if (oftenOffNodes.length > 0 && isRetryRequested(policy))
     return { unavailableTargets: [], fields: { nodesRetryTime: formatTime(inventory.proxmoxTime) } };
   const retryTime = Date.parse(policy.status.nodesRetryTime ?? '') || Number.NEGATIVE_INFINITY;
@@ -60,11 +57,11 @@ export async function repairWithOftenOffNodes(
   unavailableTargets: readonly UnavailableTarget[],
   planRepairs: (unavailableTargets: readonly UnavailableTarget[]) => Promise<LivePlan>,
 ): Promise<LivePlan | undefined> {
-  const otherTargets = unavailableTargets.filter(
+  const stillUnavailable = unavailableTargets.filter(
     ({ kind }) => kind !== 'OftenOff' && kind !== 'OffTimesUnread',
   );
-  const leavesRepairs = plan.strategy === 'Optimize' && plan.unmet.after > 0;
-  if (!leavesRepairs || otherTargets.length === unavailableTargets.length) return undefined;
-  const repairPlan = await planRepairs(otherTargets);
+  const hasUnmetNeeds = plan.strategy === 'Optimize' && plan.unmet.after > 0;
+  if (!hasUnmetNeeds || stillUnavailable.length === unavailableTargets.length) return undefined;
+  const repairPlan = await planRepairs(stillUnavailable);
   return repairPlan.plan.unmet.after < plan.unmet.after ? repairPlan : undefined;
 }

@@ -15,11 +15,11 @@ import { messageOf } from '../../lib/errors.ts';
 import { logIfUnexpected } from '../../lib/logger.ts';
 import { asPhrase } from '../../lib/text/sentence.ts';
 import { formatTime } from '../../lib/timestamp.ts';
+import { commitmentsOnDemand } from '../../migrations/plan/commitments-on-demand.ts';
 import { examinationsOf } from '../../migrations/plan/examine-guests.ts';
 import type { LivePlan, Planning } from '../../migrations/plan/plan-migrations.ts';
 import { withAndWithoutHistory } from '../../migrations/plan/plan-with-history.ts';
 import type { PlanRequest } from '../../migrations/plan/planning-input.ts';
-import { roomOnDemand } from '../../migrations/plan/room-on-demand.ts';
 import { canBeTolerated } from '../impasse/dead-end.ts';
 import { findImpasse, untriedImpasse } from '../impasse/find-impasse.ts';
 import { isDecisive, weighOptimize } from '../impasse/weigh-remedies.ts';
@@ -189,7 +189,10 @@ async function planTrials(livePlan: LivePlan, sources: AdviceSources): Promise<T
     settings,
     cluster: withExaminations(clusterWithCooldowns, examinations),
   });
-  const planner = { ...planning, compute: roomOnDemand(planning, request.inventory).planWithCommittedMemory };
+  const planner = {
+    ...planning,
+    compute: commitmentsOnDemand(planning, request.inventory).planWithCommittedMemory,
+  };
   const shortAgeMs = Math.min(maxAgeMs, SHORT_AGE_MS);
   if (!isExhausted && optimize && comparison) {
     const impasse = await findImpasse(asStuckPlan(optimize), undefined, planner);

@@ -12,12 +12,12 @@ import { describeRemedy, remedyFor, withFurtherSettings } from '../../balancing/
 import { doubtZfsCache } from '../../balancing/diagnostics/unstated-cache.ts';
 import { type BlockKind, isAboutPermission, isAboutTarget } from '../../balancing/model/block.ts';
 import { type Cluster, examined, onlineNodes } from '../../balancing/model/cluster.ts';
+import { describeCommittedMemory } from '../../balancing/model/commitments.ts';
 import { exclusionOf, isOpen } from '../../balancing/model/exclusions.ts';
 import { guestLabel } from '../../balancing/model/guest-name.ts';
 import type { Waiver } from '../../balancing/model/impasse.ts';
 import { type MovePermission, withPermissions } from '../../balancing/model/permissions.ts';
 import type { BalanceSettings, Plan, PlannedMigration } from '../../balancing/model/plan.ts';
-import { describeCommittedMemory } from '../../balancing/model/room-facts.ts';
 import { termsOf } from '../../balancing/model/setting-terms.ts';
 import { TARGET_MEMORY_LIMIT } from '../../balancing/model/thresholds.ts';
 import { type ClusterIndex, indexCluster } from '../../balancing/rules/cluster-index.ts';
@@ -156,11 +156,11 @@ function useCommittedMemory({ cluster, settings }: StuckPlan): CandidateRemedy |
         node && room.find(({ taken, left }) => isOnlyLimit || exceeds(sumBy(guests, taken), left(node)));
       const holders = node && fullRoom?.block(node);
       if (holders === undefined) return undefined;
-      const expiryNote = holders.keptFor?.length
+      const expiryNote = holders.stoppedGuests?.length
         ? ' A guest that has not run for a week no longer counts.'
         : '';
       const unreadAdvice =
-        (holders.keptForUnread ?? holders.keptForUnreadPeak)
+        (holders.unreadGuests ?? holders.unreadContainers)
           ? 'Check that Proxmox shows the graphs and tasks of those guests. '
           : '';
       return {

@@ -1,6 +1,6 @@
 import { memoryDemandBytes } from '../../balancing/load/load.ts';
 import { type Cluster, type Guest, onlineNodes } from '../../balancing/model/cluster.ts';
-import type { RoomFacts } from '../../balancing/model/room-facts.ts';
+import type { Commitments } from '../../balancing/model/commitments.ts';
 import { isRecent } from '../../lib/clock.ts';
 import { descending, partition } from '../../lib/collections.ts';
 import { isOperatorError } from '../../lib/errors.ts';
@@ -82,7 +82,7 @@ export function createDormancyCache() {
       now: number,
       reader: BoundReader,
       vmids?: readonly number[],
-    ): Promise<Omit<RoomFacts, 'hostBytes'>> {
+    ): Promise<Omit<Commitments, 'hostBytes'>> {
       const online = new Set(onlineNodes(cluster).map(({ name }) => name));
       const guests = cluster.guests.filter(
         (guest) => (isStopped(guest) || guest.type === 'lxc') && !guest.template && online.has(guest.node),

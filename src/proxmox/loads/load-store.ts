@@ -23,11 +23,11 @@ import { type BoundReader, bind, ifReadable, type ProxmoxReader } from '../respo
 import { matches } from '../responses/schema.ts';
 import { isMigrateTask } from '../responses/upid.ts';
 import { succeeded } from '../tasks/tasks.ts';
+import { createCommitmentStore } from './commitment-store.ts';
 import { createCpuRecorder } from './cpu-recorder.ts';
 import { createHistoryRestorer } from './guest-history.ts';
 import { measureMemoryUse, presentCacheBytes } from './host-use.ts';
 import { type NodeHistories, type NodeMinute, observeNode, readNodeMinutes } from './node-history.ts';
-import { createRoomStore } from './room-store.ts';
 
 /** How often a probe reads each node's statistics history. The interval is long because a read costs one call per node. */
 const HISTORY_INTERVAL_MS = 600_000;
@@ -67,7 +67,7 @@ export function createLoadStore(reader: ProxmoxReader, openAccount?: OpenAccount
   const samples = (): readonly LoadSample[] => stored.map(({ sample }) => sample);
   const cpu = createCpuRecorder(openAccount);
   const restoreCpu = createHistoryRestorer(cpu);
-  const room = createRoomStore();
+  const room = createCommitmentStore();
   // CPU history is recorded only once a policy has asked for it.
   let recordsCpu = false;
 
@@ -129,7 +129,7 @@ export function createLoadStore(reader: ProxmoxReader, openAccount?: OpenAccount
     nodeHistories,
     /** Returns the samples of about the last hour, oldest first. */
     samples,
-    readRoomFacts: room.read,
+    readCommitments: room.read,
     /** Returns the CPU use of the last day. `now` is Proxmox time, in milliseconds since the epoch. */
     async readCpuHistory(cluster: Cluster, now: number, signal: AbortSignal): Promise<CpuHistory> {
       // With a long `probeInterval`, the last sample may be too old to represent the current load.

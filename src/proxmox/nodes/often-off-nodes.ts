@@ -33,7 +33,7 @@ interface OffPeriod {
   readonly until: number;
 }
 
-export interface OftenOffQuestion {
+export interface OftenOffQuery {
   readonly cluster: Cluster;
   readonly proxmoxTime: number;
   /** Whether a node takes part in balancing. A quorum node that always runs does not make the others count as often powered off. */
@@ -45,7 +45,7 @@ export function createOftenOffReader() {
   const known = new Map<string, { readonly time: number; readonly periods: readonly OffPeriod[] }>();
 
   return async function readOftenOffNodes(
-    { cluster, proxmoxTime, takesPart }: OftenOffQuestion,
+    { cluster, proxmoxTime, takesPart }: OftenOffQuery,
     reader: BoundReader,
   ): Promise<readonly OftenOffNode[]> {
     const bootTimeOf = ({ uptimeSeconds }: OnlineNode) => proxmoxTime - 1_000 * uptimeSeconds;

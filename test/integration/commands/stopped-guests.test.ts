@@ -152,7 +152,7 @@ describe('the history of stopped guests', function () {
     const latest = await plan('90%', waiting);
 
     expect(latest.plan.migrations).to.deep.equal([]);
-    for (const { roomFacts } of [latest.cluster, latest.clusterWithCooldowns])
-      expect(roomFacts?.dormantVmids).to.include(2000).and.not.include(1000);
+    for (const { commitments } of [latest.cluster, latest.clusterWithCooldowns])
+      expect(commitments?.dormantVmids).to.include(2000).and.not.include(1000);
   });
 });

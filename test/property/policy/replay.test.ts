@@ -50,7 +50,7 @@ function drawCluster(seed: number): Cluster {
     const stopped = vm(100 * node + 9, 0, 0, { status: 'stopped', memoryMaxBytes: gib(pick([4, 30])) });
     return random() < 0.3 ? [...running, stopped] : running;
   });
-  const cluster = steadyNodes(guests, { roomFacts: { hostBytes: new Map(), dormantVmids: new Set() } });
+  const cluster = steadyNodes(guests, { commitments: { hostBytes: new Map(), dormantVmids: new Set() } });
   return random() < 0.8 ? { ...cluster, cpuHistory: steadyCpuHistory(cluster) } : cluster;
 }
 

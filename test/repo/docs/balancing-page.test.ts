@@ -48,13 +48,13 @@ describe('the worked example of the rules of balancing', () => {
         memoryUsedGib: HOST_GIB + usedBytes / gib(1),
       });
     });
-    const roomFacts = {
+    const commitments = {
       hostBytes: new Map(nodes.map(({ name }) => [name, gib(HOST_GIB)])),
       dormantVmids: new Set(
         placed.filter(({ status }) => isWeekOver && status === 'stopped').map(({ vmid }) => vmid),
       ),
     };
-    const { plan } = planWith({ ...cluster({ nodes, guests: placed }), roomFacts });
+    const { plan } = planWith({ ...cluster({ nodes, guests: placed }), commitments });
     const targetOf = ({ vmid }: Guest) => plan.migrations.find((each) => each.vmid === vmid)?.target;
     return {
       plan,
@@ -94,8 +94,8 @@ describe('the table of limits in the rules of balancing', () => {
     Headroom: 'Headroom',
     Saturation: 'Saturated node',
     Cpu: 'CPU',
-    HostRoom: 'Room to grow',
-    StoppedRoom: 'Room for stopped guests',
+    CommittedToGrowth: 'Room to grow',
+    CommittedToStarts: 'Room for stopped guests',
   };
   const CELLS = { EachStep: 'Holds', AtEnd: 'Holds', IfPossible: 'If possible', Lifted: 'Lifted' };
 

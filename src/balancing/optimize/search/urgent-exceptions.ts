@@ -9,17 +9,21 @@ import { withoutBrokenPreferences, withoutCpuRelief } from './relaxed-problem.ts
 type Exception = (problem: Problem, best: Assignment) => Problem | undefined;
 
 /** The limits that give way to urgent goals, the most harmless first (docs/development/decisions/committed-memory.md). */
-export const URGENT_EXCEPTIONS: readonly Exception[] = [useHostRoom, useAllRoom, useSaturatedTargets];
+export const URGENT_EXCEPTIONS: readonly Exception[] = [
+  useGrowthCommitment,
+  useAllCommitments,
+  useSaturatedTargets,
+];
 
 /** The limits that some relief need not keep. Whatever is lifted for CPU is lifted for memory too. */
 const LIFTED_LIMITS = limitsThatHold('Lifted', 'MemoryRelief');
 
-function useHostRoom(problem: Problem, best: Assignment): Problem | undefined {
+function useGrowthCommitment(problem: Problem, best: Assignment): Problem | undefined {
   if (!hasLiftedBudget(problem) || !lacks('cpu', best)) return undefined;
   return { ...onlyUrgentGoals(problem), limits: limitsFor('CpuRelief') };
 }
 
-function useAllRoom(problem: Problem, best: Assignment): Problem | undefined {
+function useAllCommitments(problem: Problem, best: Assignment): Problem | undefined {
   if (!hasLiftedBudget(problem) || (best.unmet === 0 && !lacks('memory', best))) return undefined;
   return { ...withoutCpuRelief(onlyUrgentGoals(problem)), limits: limitsFor('MemoryRelief') };
 }

@@ -37,10 +37,10 @@ function moves(
     const memoryUsedGib = (at === 0 ? 10 : hostGib) + sumBy(here, ({ memoryBytes }) => memoryBytes) / gib(1);
     return node(name, { load, cpuUsedShare: load / 32, memoryUsedGib, ...traits });
   });
-  const roomFacts = { hostBytes: new Map([['pve2', gib(hostGib)]]), dormantVmids: new Set<number>() };
+  const commitments = { hostBytes: new Map([['pve2', gib(hostGib)]]), dormantVmids: new Set<number>() };
   const settings = balanceSettings(policySpec({ exclusions: { vmids: [100, 102, 201, 202] }, ...spec }));
   return (
-    makePlan({ ...cluster({ nodes: [...nodes, ...others], guests }), roomFacts }, settings).migrations
+    makePlan({ ...cluster({ nodes: [...nodes, ...others], guests }), commitments }, settings).migrations
       .length > 0
   );
 }

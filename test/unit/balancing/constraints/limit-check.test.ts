@@ -16,9 +16,9 @@ import { policySpec } from '../../../support/policies/policy-spec.ts';
 const MOVED = vm(101, 10, 6);
 
 function beside(resident: Guest, changes: Partial<BalanceSettings> = {}) {
-  const roomFacts = { hostBytes: new Map(), dormantVmids: new Set<number>() };
+  const commitments = { hostBytes: new Map(), dormantVmids: new Set<number>() };
   const settings = { ...balanceSettings(policySpec({})), ...changes };
-  const index = indexCluster(steadyNodes([MOVED, resident], { roomFacts }), settings);
+  const index = indexCluster(steadyNodes([MOVED, resident], { commitments }), settings);
   const target = onlineNodes(index.cluster)[1] as OnlineNode;
   const check = (limit: TargetLimit) => createLimitCheck(index, new Map())([MOVED], target, [limit])?.kind;
   return { index, settings, target, check };
@@ -47,9 +47,18 @@ describe("the check of a target's limits", () => {
 
   it('applies only the budgets of the limit that is asked for', () => {
     const { check, index } = beside(vm(200, 10, 0, { memoryMaxBytes: gib(89) }));
-    expect([check('HostRoom'), check('StoppedRoom')]).to.deep.equal(['Overcommitted', undefined]);
+    expect([check('CommittedToGrowth'), check('CommittedToStarts')]).to.deep.equal([
+      'Overcommitted',
+      undefined,
+    ]);
     const limits = measureBudgets(index).map(({ limit }) => limit);
-    expect(limits).to.deep.equal(['Overcommit', 'Overcommit', 'HostRoom', 'StoppedRoom', 'StoppedRoom']);
+    expect(limits).to.deep.equal([
+      'Overcommit',
+      'Overcommit',
+      'CommittedToGrowth',
+      'CommittedToStarts',
+      'CommittedToStarts',
+    ]);
   });
 
   it('is repeated before each migration only for headroom and saturation', () => {

@@ -27,8 +27,8 @@ const TARGETS: Record<TargetLimit, Situation> = {
   Headroom: [[ballast(200, 84)]],
   Saturation: [[ballast(200, 10, 31)]],
   Cpu: [[ballast(200, 5, 14), ballast(201, 5, 14)]],
-  HostRoom: [[{ ...ballast(200, 10), memoryMaxBytes: gib(89) }]],
-  StoppedRoom: [[ballast(200, 10), vm(201, 0, 0, { status: 'stopped', memoryMaxBytes: gib(85) })]],
+  CommittedToGrowth: [[{ ...ballast(200, 10), memoryMaxBytes: gib(89) }]],
+  CommittedToStarts: [[ballast(200, 10), vm(201, 0, 0, { status: 'stopped', memoryMaxBytes: gib(85) })]],
 };
 
 function moves(
@@ -37,8 +37,8 @@ function moves(
   [target, limit]: Situation,
   incoming: Cluster['incoming'] = [],
 ): boolean {
-  const roomFacts = { hostBytes: new Map(), dormantVmids: new Set<number>() };
-  const cluster = steadyNodes([MOVED, ...source, ...target], { roomFacts, incoming });
+  const commitments = { hostBytes: new Map(), dormantVmids: new Set<number>() };
+  const cluster = steadyNodes([MOVED, ...source, ...target], { commitments, incoming });
   return planWith(cluster, { strategy, placement: { ...wish, ...limit } }).moves.length > 0;
 }
 

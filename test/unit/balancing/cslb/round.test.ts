@@ -26,9 +26,9 @@ const settingsOf = (...specs: readonly object[]) => balanceSettings(policySpec(O
 
 /** Returns the moves of one round, such as `100 pve2, 300 pve4`. No stage of the planner adds a relief. */
 function movesOf(traits: readonly NodeTraits[], guests: readonly Guest[], ...specs: readonly object[]) {
-  const roomFacts = { hostBytes: new Map(), dormantVmids: new Set<number>() };
+  const commitments = { hostBytes: new Map(), dormantVmids: new Set<number>() };
   const { migrations } = planCslb(
-    cluster({ nodes: nodesOf(traits), guests, roomFacts }),
+    cluster({ nodes: nodesOf(traits), guests, commitments }),
     settingsOf(...specs),
   );
   return migrations.map(({ vmid, target }) => `${vmid} ${target}`).join(', ');

@@ -22,8 +22,8 @@ interface Situation {
 /** Returns the reasons of the obstacles. By default, guest 101 of 10 GiB and 6 busy CPUs moves to pve2. */
 function reasonsIn(situation: Situation): string {
   const { guests, moves = ['101 pve1 pve2'], relieves = [], repairedGuests = 0, absent = [] } = situation;
-  const roomFacts = { hostBytes: new Map(), dormantVmids: new Set<number>() };
-  const { nodes, ...cluster } = steadyNodes([vm(101, 10, 6), vm(300, 1), ...guests], { roomFacts });
+  const commitments = { hostBytes: new Map(), dormantVmids: new Set<number>() };
+  const { nodes, ...cluster } = steadyNodes([vm(101, 10, 6), vm(300, 1), ...guests], { commitments });
   const settings = balanceSettings(policySpec({ strategy: situation.strategy ?? 'Optimize' }));
   const index = indexCluster({ ...cluster, nodes: [...nodes, ...absent] }, settings);
   const basis: PlanBasis = {

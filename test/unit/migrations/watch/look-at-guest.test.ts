@@ -203,8 +203,8 @@ describe('lookAtGuest for a running guest', () => {
     ['finds a guest well that has outlived the outage of its node', harmed({ nodeWentDown: true }), {}, WELL],
     ["notes a user's restart", watched(), { restart: 'User' }, STARTED],
     ['gives a migration lock 20 s', watched(), { reading: { lock: 'migrate' } }, locked('Locked', 20)],
-    ['skips the tasks of the process that was well', watched(), START, WELL, { wellSince: msAt(12) }],
-    ['reads the tasks of a new process', watched(), START, CRASHED, { wellSince: msAt(11) }],
+    ['skips the tasks of the process that was well', watched(), START, WELL, { wellProcessStart: msAt(12) }],
+    ['reads the tasks of a new process', watched(), START, CRASHED, { wellProcessStart: msAt(11) }],
     [
       'blames a restart on a node that has reset itself',
       watched(),
@@ -245,7 +245,7 @@ describe('lookAtGuest for a running guest', () => {
     ['remembers no process of a locked guest', { uptimeSeconds: 50, lock: 'migrate' }, undefined],
   ] as const)
     it(title, async () =>
-      expect((await lookAtGuest(lookContext({ reading }), watched(), undefined)).wellSince).to.equal(
+      expect((await lookAtGuest(lookContext({ reading }), watched(), undefined)).wellProcessStart).to.equal(
         expected,
       ),
     );
@@ -277,7 +277,7 @@ describe('lookAtGuest for a VM whose balloon driver has reported', () => {
       VM,
       { ...RESET, reading: { uptimeSeconds: 60 } },
       STARTED,
-      { wellSince: msAt(0) },
+      { wellProcessStart: msAt(0) },
     ],
     ['ignores a heartbeat within 15 s of a reset', VM, { ...RESET, reading: beat(20) }, STARTED],
     ['suspects silence once the VM has reported after a reset', VM, { ...RESET, reading: beat(21) }, FROZEN],

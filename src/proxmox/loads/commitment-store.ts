@@ -1,6 +1,6 @@
 import type { Loads } from '../../balancing/load/load-history.ts';
 import { type OnlineNode, onlineNodes } from '../../balancing/model/cluster.ts';
-import type { RoomFacts } from '../../balancing/model/room-facts.ts';
+import type { Commitments } from '../../balancing/model/commitments.ts';
 import { sumBy } from '../../lib/collections.ts';
 import type { Inventory } from '../inventory/inventory.ts';
 import type { BoundReader } from '../responses/reader.ts';
@@ -19,8 +19,8 @@ interface HostRecord {
   readonly steadyBytes: number;
 }
 
-/** Collects the `RoomFacts` of a cluster. Until it has observed a node, that node's present reading counts. */
-export function createRoomStore() {
+/** Collects the `Commitments` of a cluster. Until it has observed a node, that node's present reading counts. */
+export function createCommitmentStore() {
   const hosts = new Map<string, HostRecord>();
   const dormancy = createDormancyCache();
   return {
@@ -39,7 +39,7 @@ export function createRoomStore() {
       { cluster, proxmoxTime }: Inventory,
       reader: BoundReader,
       vmids?: readonly number[],
-    ): Promise<RoomFacts> {
+    ): Promise<Commitments> {
       const byNode = Map.groupBy(cluster.guests, ({ node }) => node);
       const presentBytes = ({ name, stats: { memoryUsedBytes, zfsCacheBytes = 0 } }: OnlineNode) =>
         roundUp(memoryUsedBytes - zfsCacheBytes - sumBy(byNode.get(name) ?? [], reportedMemoryBytes));

@@ -18,25 +18,25 @@ import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import type { ProxmoxCluster } from '../../proxmox/proxmox-cluster.ts';
 
 /**
- * Reads the history of stopped guests and of containers only once a plan would use their room
+ * Reads the history of stopped guests and of containers only once a plan would use their committed memory
  * (docs/development/decisions/committed-memory.md).
  */
 
 /** After this many discarded plans, all deferred guests are read, because each new plan may choose yet another target. */
 const MAX_DISCARDED_PLANS = 2;
 
-interface RoomSource {
-  readonly proxmox: Pick<ProxmoxCluster, 'readRoomFacts'>;
+interface CommitmentSource {
+  readonly proxmox: Pick<ProxmoxCluster, 'readCommitments'>;
   readonly signal: AbortSignal;
   compute(cluster: Cluster, settings: BalanceSettings): Promise<Plan>;
 }
 
-export function roomOnDemand(source: RoomSource, inventory: Inventory) {
+export function commitmentsOnDemand(source: CommitmentSource, inventory: Inventory) {
   /** Adds what has been read since the cluster's facts were collected, and reads the guests in `vmids`. */
   async function readDeferred(cluster: Cluster, vmids: readonly number[] = []): Promise<Cluster> {
-    if (!cluster.roomFacts?.deferredVmids?.size) return cluster;
-    const facts = await source.proxmox.readRoomFacts(inventory, source.signal, vmids);
-    return { ...cluster, roomFacts: { ...facts, hostBytes: cluster.roomFacts.hostBytes } };
+    if (!cluster.commitments?.deferredVmids?.size) return cluster;
+    const facts = await source.proxmox.readCommitments(inventory, source.signal, vmids);
+    return { ...cluster, commitments: { ...facts, hostBytes: cluster.commitments.hostBytes } };
   }
 
   return {
@@ -52,7 +52,7 @@ export function roomOnDemand(source: RoomSource, inventory: Inventory) {
           : guestsInDoubt(plan.migrations, input, settings);
         if (vmids.length === 0) return plan;
         input = await readDeferred(input, vmids);
-        const areAllDormant = vmids.every((vmid) => input.roomFacts?.dormantVmids.has(vmid));
+        const areAllDormant = vmids.every((vmid) => input.commitments?.dormantVmids.has(vmid));
         const hasRoom = !plan.missingMemory && crowdedTargets(plan.migrations, input, settings).length === 0;
         if (areAllDormant || hasRoom) return plan;
       }
@@ -67,7 +67,7 @@ export function guestsInDoubt(
   cluster: Cluster,
   settings: BalanceSettings,
 ): readonly number[] {
-  const deferredVmids = cluster.roomFacts?.deferredVmids;
+  const deferredVmids = cluster.commitments?.deferredVmids;
   if (migrations.length === 0 || !deferredVmids?.size) return [];
   return crowdedTargets(migrations, cluster, settings)
     .flatMap((guests) => guests.map(({ vmid }) => vmid))
@@ -80,23 +80,23 @@ function crowdedTargets(
   cluster: Cluster,
   settings: BalanceSettings,
 ): readonly (readonly Guest[])[] {
-  if (cluster.roomFacts === undefined) return [];
-  const deferredVmids = cluster.roomFacts.deferredVmids ?? new Set();
+  if (cluster.commitments === undefined) return [];
+  const deferredVmids = cluster.commitments.deferredVmids ?? new Set();
   const [containers, stopped] = partition(
     cluster.guests.filter(({ vmid }) => deferredVmids.has(vmid)),
     isRunningContainer,
   );
   // The running containers' limits are added afterwards. Within the budgets, they could make the cluster look
-  // overcommitted, which lifts most of the room.
-  const roomFacts = {
-    ...cluster.roomFacts,
+  // overcommitted, which lifts most commitments.
+  const commitments = {
+    ...cluster.commitments,
     deferredVmids: new Set(containers.map(({ vmid }) => vmid)),
-    unreadVmids: new Set([...(cluster.roomFacts.unreadVmids ?? []), ...stopped.map(({ vmid }) => vmid)]),
+    unreadVmids: new Set([...(cluster.commitments.unreadVmids ?? []), ...stopped.map(({ vmid }) => vmid)]),
   };
-  const index = indexCluster({ ...cluster, roomFacts }, settings);
+  const index = indexCluster({ ...cluster, commitments }, settings);
   const budgets = [...measureCommittedMemory(index), measureOvercommitment(index).memory];
   const growthGib = (guest: Guest) =>
-    roomFacts.deferredVmids.has(guest.vmid)
+    commitments.deferredVmids.has(guest.vmid)
       ? Math.max(0, guest.memoryMaxBytes - memoryDemandBytes(guest)) / GIB
       : 0;
   const targets = targetsOf(migrations);
@@ -117,6 +117,6 @@ function crowdedTargets(
   });
 }
 
-function deferredIn({ roomFacts }: Cluster): readonly number[] {
-  return [...(roomFacts?.deferredVmids ?? [])];
+function deferredIn({ commitments }: Cluster): readonly number[] {
+  return [...(commitments?.deferredVmids ?? [])];
 }

@@ -24,7 +24,7 @@ async function hostGibAfter(readings: readonly (number | 'offline')[], presentGi
     ...inventoryAt(60 * readings.length, {}),
     cluster: cluster({ nodes: [node('pve1', { memoryUsedGib: presentGib })] }),
   };
-  const { hostBytes } = await loads.readRoomFacts(inventory, bind(reader, signal), []);
+  const { hostBytes } = await loads.readCommitments(inventory, bind(reader, signal), []);
   return (hostBytes.get('pve1') ?? 0) / gib(1);
 }
 

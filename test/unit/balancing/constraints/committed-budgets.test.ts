@@ -1,14 +1,14 @@
 import { expect } from 'chai';
 import { measureCommittedMemory } from '../../../../src/balancing/constraints/committed-memory.ts';
 import { type Cluster, type Guest, onlineNodes, withStats } from '../../../../src/balancing/model/cluster.ts';
-import { describeCommittedMemory, type RoomFacts } from '../../../../src/balancing/model/room-facts.ts';
+import { type Commitments, describeCommittedMemory } from '../../../../src/balancing/model/commitments.ts';
 import { indexCluster } from '../../../../src/balancing/rules/cluster-index.ts';
 import { balanceSettings } from '../../../../src/policy/settings.ts';
 import { absentNode, gib } from '../../../support/balancing/cluster-model.ts';
 import { ballast, planWith, steadyNodes, vm } from '../../../support/balancing/steady-nodes.ts';
 import { policySpec } from '../../../support/policies/policy-spec.ts';
 
-const roomFacts: RoomFacts = { hostBytes: new Map(), dormantVmids: new Set() };
+const commitments: Commitments = { hostBytes: new Map(), dormantVmids: new Set() };
 const stopped = (vmid: number, sizeGib: number) =>
   vm(vmid, 0, 0, { status: 'stopped', memoryMaxBytes: gib(sizeGib) });
 const container = (vmid: number, limitGib: number, traits: Partial<Guest> = {}): Guest => ({
@@ -28,7 +28,7 @@ describe('the committed memory', () => {
   it('counts a freshly booted VM that arrives at its configured size', () => {
     const booted = vm(101, 10, 0, { memoryMaxBytes: gib(20), uptimeSeconds: 7_200 });
     const growing = { ...ballast(200, 10), memoryMaxBytes: gib(79) };
-    expect(movesOf(steadyNodes([ballast(100, 70), booted, growing], { roomFacts }))).to.deep.equal([]);
+    expect(movesOf(steadyNodes([ballast(100, 70), booted, growing], { commitments }))).to.deep.equal([]);
   });
 
   it('counts a guest that is still migrating to the target', () => {
@@ -40,14 +40,14 @@ describe('the committed memory', () => {
       ballast(300, 70),
       ballast(301, 15),
     ];
-    expect(movesOf(steadyNodes(guests, { roomFacts }))).to.deep.equal(['101 pve2']);
+    expect(movesOf(steadyNodes(guests, { commitments }))).to.deep.equal(['101 pve2']);
     const incoming = [{ node: 'pve2', vmid: 301, bytes: gib(15) }];
-    expect(movesOf(steadyNodes(guests, { roomFacts, incoming }))).to.deep.equal([]);
+    expect(movesOf(steadyNodes(guests, { commitments, incoming }))).to.deep.equal([]);
   });
 
   it('includes the least size of the ZFS cache', () => {
     const guests = [ballast(100, 70), vm(101, 10), { ...ballast(200, 10), memoryMaxBytes: gib(86) }];
-    const plain = steadyNodes(guests, { roomFacts });
+    const plain = steadyNodes(guests, { commitments });
     expect(movesOf(withStats(plain, () => ({ zfsCacheBytes: 0 })))).to.deep.equal(['101 pve2']);
     const withCache = withStats(plain, ({ stats }) => ({
       zfsCacheBytes: gib(8),
@@ -75,7 +75,7 @@ describe('the committed memory', () => {
     ['a restarted container with a history', container(101, 9), peakOf(101, 5), true],
   ] as const) {
     it(`${isFreed ? 'is' : 'is not'} freed for a trade by ${subject}`, () => {
-      const [toGrow] = budgetsOf(steadyNodes([guest], { roomFacts: { ...roomFacts, ...facts } }));
+      const [toGrow] = budgetsOf(steadyNodes([guest], { commitments: { ...commitments, ...facts } }));
       expect(toGrow?.freed(guest)).to.equal(isFreed ? toGrow?.taken(guest) : 0);
     });
   }
@@ -113,7 +113,7 @@ describe('the room for a container', () => {
     ['another node is out of memory', true, [ballast(100, 85), vm(101, 10), idle], peakOf(201, 92)],
   ] as const) {
     it(`${isOpen ? 'lets a guest onto' : 'keeps guests off'} its node if ${situation}`, () => {
-      const cluster = steadyNodes(guests, { roomFacts: { ...roomFacts, ...facts } });
+      const cluster = steadyNodes(guests, { commitments: { ...commitments, ...facts } });
       expect(movesOf(cluster)).to.deep.equal(isOpen ? ['101 pve2'] : []);
     });
   }
@@ -126,7 +126,7 @@ describe('the room for a container', () => {
   ] as const) {
     it(`is named as "${clause}" if ${situation}`, () => {
       const guests = [idle, container(202, 1), { ...ballast(203, 1), memoryMaxBytes: gib(9) }];
-      const cluster = steadyNodes(guests, { roomFacts: { ...roomFacts, ...facts } });
+      const cluster = steadyNodes(guests, { commitments: { ...commitments, ...facts } });
       const blocks = onlineNodes(cluster).map((node) => budgetsOf(cluster)[0]?.block(node) ?? {});
       expect(blocks.map((block) => describeCommittedMemory('pve2', block))).to.deep.equal([
         `pve2 has committed its free memory to ${clause}`,
@@ -137,8 +137,8 @@ describe('the room for a container', () => {
 
 describe('the budgets of the committed memory', () => {
   const settings = balanceSettings(policySpec({}));
-  const withFacts = (guests: readonly Guest[], facts: Partial<RoomFacts> = {}) =>
-    steadyNodes(guests, { roomFacts: { ...roomFacts, ...facts } });
+  const withFacts = (guests: readonly Guest[], facts: Partial<Commitments> = {}) =>
+    steadyNodes(guests, { commitments: { ...commitments, ...facts } });
   /** Returns the GiB that each budget has left on the first node. */
   const leftIn = (cluster: Cluster, changes = {}) =>
     measureCommittedMemory(indexCluster(cluster, { ...settings, ...changes })).flatMap(({ left }) =>
@@ -202,6 +202,6 @@ describe('the budgets of the committed memory', () => {
   it('name the largest stopped guest first, whatever its last use was', () => {
     const cluster = withFacts([stopped(100, 5), stopped(101, 9)], peakOf(101, 1));
     const [holders] = onlineNodes(cluster).map((node) => budgetsOf(cluster)[0]?.block(node));
-    expect(holders?.keptFor?.[0]).to.include('(101)');
+    expect(holders?.stoppedGuests?.[0]).to.include('(101)');
   });
 });
