@@ -1,5 +1,3 @@
-import { compareNames } from '../../balancing/model/order.ts';
-
 /** Reads parts of a response that no schema checks. */
 
 /** Returns an own property. Inherited ones are ignored, because a node may be called `constructor`. */
@@ -16,15 +14,5 @@ export function isSet(flag: unknown): boolean {
   return !OFF.includes(flag);
 }
 
-/**
- * Compares machine versions such as `10.1` and `9.2+pve1`, or kernel releases. `Intl.Collator` has the same order, but
- * its data takes 3 MiB.
- */
-export function compareVersions(one: string, other: string): number {
-  return compareNames(sortKeyOf(one), sortKeyOf(other));
-}
-
-/** Gives all numbers the same length, and sorts `+` after `-` and `.`, as the character `/` does. */
-function sortKeyOf(version: string): string {
-  return version.replaceAll(/\d+/g, (digits) => digits.padStart(20, '0')).replaceAll('+', '/');
-}
+/** Compares machine versions such as `10.1` and `9.2+pve1`, or kernel releases. */
+export const compareVersions = new Intl.Collator('en', { numeric: true }).compare;
