@@ -4,7 +4,7 @@ import { hasDiskSpace } from '../problem/copied-disks.ts';
 import { neededOn, type Problem, spentOn, takenOn } from '../problem/problem.ts';
 import { at } from '../problem/typed-arrays.ts';
 import { type Assignment, leastFreeBytes, mustLeave, unmetChange, unpreferredChange } from './assignment.ts';
-import { brokenChange, keepsApart } from './counted-rules.ts';
+import { brokenChange, keepsApart, rulesOf } from './counted-rules.ts';
 import { isFromFullNode, leavesHeadroom, memoryShare, staysWithinThresholds } from './full-nodes.ts';
 
 /** The rounding tolerance for memory amounts, which accumulate floating-point errors. */
@@ -211,10 +211,8 @@ function keepsControlPlanesApart(
 
 /** Whether the unit can move without adding a violation to any required Affinity rule. */
 function keepsAffinities(assignment: Assignment, unit: number, target: number): boolean {
-  const { rules, ofUnit } = assignment.rules.affinities;
-  for (const position of ofUnit[unit] ?? []) {
-    const rule = rules[position];
-    if (rule && brokenChange(rule, unit, at(assignment.place, unit), target) > 0) return false;
-  }
-  return true;
+  const source = at(assignment.place, unit);
+  return rulesOf(assignment.rules.affinities, unit).every(
+    (rule) => brokenChange(rule, unit, source, target) <= 0,
+  );
 }
