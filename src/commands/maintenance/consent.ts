@@ -5,7 +5,12 @@ import { usageError } from '../../lib/errors.ts';
 import { present } from '../../lib/text/listing.ts';
 import { confirm } from '../init/progress.ts';
 import type { MaintenanceSession, NewSpec } from './maintenance-backend.ts';
-import { type AcceptedFlags, NO_DOWNTIME, proposedSettings } from './proposed-settings.ts';
+import {
+  type AcceptedFlags,
+  NO_DOWNTIME,
+  type ProposedSetting,
+  proposedSettings,
+} from './proposed-settings.ts';
 import type { ProposalWithTies } from './tie-proposal.ts';
 
 /** What a command line has agreed to. */
@@ -14,9 +19,9 @@ export interface GivenConsent extends AcceptedFlags {
   readonly asks: boolean;
 }
 
-/** Returns the flags that `--yes` needs for the proposal, and that the command line lacks. */
-export function missingFlagsFor(proposal: ProposalWithTies, consent: GivenConsent): readonly string[] {
-  return proposedSettings(proposal, consent).flatMap(({ missingFlags }) => missingFlags ?? []);
+/** Returns the flags that `--yes` needs for these settings, and that the command line lacks. */
+export function missingFlagsFor(settings: readonly ProposedSetting[]): readonly string[] {
+  return settings.flatMap(({ missingFlags }) => missingFlags ?? []);
 }
 
 /**
@@ -30,7 +35,7 @@ export async function obtainConsent(
   consent: GivenConsent,
 ): Promise<void> {
   const settings = proposedSettings(proposal, consent);
-  const flags = missingFlagsFor(proposal, consent);
+  const flags = missingFlagsFor(settings);
   if (consent.asks) {
     const risks = unique(settings.flatMap(({ risk }) => risk ?? []));
     const question = risks.length > 0 ? `Accept ${risks.join(' and ')}, and start?` : 'Start?';

@@ -21,7 +21,7 @@ export interface ProposedSetting {
   readonly cost: string;
   /** What the question asks the user to accept, if the setting can harm a guest. */
   readonly risk: string | undefined;
-  /** The flags without which `--yes` does not accept the setting, unless the command line has them. */
+  /** The flags that `--yes` needs for the setting, and that the command line lacks. */
   readonly missingFlags: string | undefined;
   /** What `--yes` does not accept of the setting, as a phrase that begins with "no". */
   readonly refusal: string;

@@ -172,7 +172,7 @@ async function startRound(
 /** Says why nothing was started, and which flags `--yes` will need once the blockers are gone. */
 function describeRefusal(proposal: ProposalWithTies, order: MaintenanceOrder): readonly string[] {
   if (!isWhollyRead(proposal.preview.blockers)) return [UNREAD];
-  const flags = order.asks ? [] : missingFlagsFor(proposal, order);
+  const flags = order.asks ? [] : missingFlagsFor(proposedSettings(proposal, order));
   return present([BLOCKED, flags.length > 0 && `Then also add ${flags.join(' ')}.`]);
 }
 
