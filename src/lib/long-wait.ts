@@ -14,7 +14,7 @@ export const LONG_POLL_MS = {
   foreignTask: 300_000,
 } as const;
 
-/** Returns for how long a wait has been a long one. That is 0 until then. */
+/** Returns by how much a wait exceeds `LONG_WAIT_MS`, or 0 if it does not. */
 export function overlongMs(waitedMs: number): number {
   return Math.max(0, waitedMs - LONG_WAIT_MS);
 }

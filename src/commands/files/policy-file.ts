@@ -81,7 +81,7 @@ export function checkPolicy(sourceName: string, policy: unknown): BalancePolicy 
   return validation.object;
 }
 
-/** Returns a BalancePolicy with default values only. It is not validated, which would take a tenth of a plan's time. */
+/** Returns a BalancePolicy with default values only. Validating it would add a tenth to a plan's time. */
 export function defaultPolicy(): BalancePolicy {
   const spec = { clusterRef: { name: 'default' } };
   const policy = { apiVersion: API_VERSION, kind: 'BalancePolicy', metadata: { name: 'default' }, spec };
