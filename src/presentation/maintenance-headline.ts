@@ -3,7 +3,7 @@ import { endsDrain, rebootsNodes } from '../api/maintenance-actions.ts';
 import { entryState, isInMaintenance } from '../api/node-states.ts';
 import { isSuspended } from '../api/suspension.ts';
 import { abbreviateList } from '../lib/text/listing.ts';
-import { areAllNodesDone } from '../maintenance/state/last-round.ts';
+import { areAllNodesDone } from '../maintenance/homes/last-round.ts';
 import type { StoredMaintenance } from '../resources/kinds.ts';
 import type { ClusterFacts } from './cluster-facts.ts';
 import type { ClusterView } from './cluster-view.ts';

@@ -17,7 +17,7 @@ import { needsPerson, outlastsWait } from '../api/remedies.ts';
 import { isDraft, isSuspended } from '../api/suspension.ts';
 import { unique } from '../lib/collections.ts';
 import { countOf } from '../lib/text/listing.ts';
-import { areAllNodesDone } from '../maintenance/state/last-round.ts';
+import { areAllNodesDone } from '../maintenance/homes/last-round.ts';
 import { EXPECTED_REASONS } from '../maintenance/status/maintenance-conditions.ts';
 import type { StoredMaintenance } from '../resources/kinds.ts';
 import {

@@ -5,7 +5,7 @@ import { describeMemoryOutlook } from '../balancing/model/memory-outlook.ts';
 import type { PlannedMigration } from '../balancing/model/plan.ts';
 import { formatBytes } from '../lib/bytes.ts';
 import { countOf, present } from '../lib/text/listing.ts';
-import { guestsDueToReturn } from '../maintenance/state/guest-homes.ts';
+import { guestsDueToReturn } from '../maintenance/homes/guest-homes.ts';
 import { activeNode, entryOf } from '../maintenance/state/node-entries.ts';
 import { movedBytes } from '../migrations/record/companions.ts';
 import { belongsToPlan } from '../migrations/record/migration-record.ts';

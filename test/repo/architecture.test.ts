@@ -47,7 +47,7 @@ const LAYERS: Readonly<Record<string, string>> = {
   'operator/controllers': '. balance-policy node-maintenance pve-cluster kubernetes-nodes guest-watch shared',
   kubernetes: 'runtime leader events client kubeconfig',
   'operator/kubernetes-nodes': 'drain discovery access model',
-  maintenance: '. preview reboot gates return drain status hold state',
+  maintenance: '. preview reboot gates return drain select status homes moves checks hold state',
   migrations: 'follow-migrations.ts run plan watch outcome . record',
   policy: 'evaluation impasse status .',
   proxmox: '. snapshots nodes access loads inventory guests tasks pvesh client responses',

@@ -107,35 +107,35 @@ export const AREAS: Readonly<Record<string, MutationScope>> = {
   },
   canary: {
     sources: [
-      'src/maintenance/state/harm.ts',
+      'src/maintenance/status/harm.ts',
       'src/migrations/record/node-trust.ts',
       'src/migrations/watch/awaited-guests.ts',
     ],
-    tests: ['test/unit/migrations/watch/*.test.ts', 'test/unit/maintenance/state/harm.test.ts'],
+    tests: ['test/unit/migrations/watch/*.test.ts', 'test/unit/maintenance/status/harm.test.ts'],
   },
   gates: {
     sources: [
       'src/api/gates.ts',
       'src/maintenance/gates/gate-outcome.ts',
-      'src/maintenance/maintenance-step.ts#awaitBoot,stepOfActiveNode',
+      'src/maintenance/choose-step.ts#awaitBoot,stepOfActiveNode',
     ],
-    tests: ['test/unit/api/gates.test.ts', 'test/unit/maintenance/{gate-outcome,maintenance-step}.test.ts'],
+    tests: ['test/unit/api/gates.test.ts', 'test/unit/maintenance/{gate-outcome,choose-step}.test.ts'],
   },
   fitness: {
     sources: [
-      'src/maintenance/state/fitness.ts',
+      'src/maintenance/checks/fitness.ts',
       'src/maintenance/state/node-defects.ts',
       'src/proxmox/nodes/node-fitness.ts',
     ],
     tests: [
-      'test/unit/maintenance/state/{fitness,node-defects}.test.ts',
+      'test/unit/maintenance/{checks/fitness,state/node-defects}.test.ts',
       'test/unit/proxmox/nodes/node-fitness.test.ts',
     ],
   },
   shutdown: {
     sources: [
       'src/maintenance/drain/decide-drain.ts',
-      'src/maintenance/drain/failed-targets.ts#lostTarget',
+      'src/maintenance/moves/failed-targets.ts#lostTarget',
       'src/maintenance/drain/guest-fate.ts',
       'src/maintenance/drain/leaving-guests.ts#guestsOn,sortGuests,sortUnplanned',
       'src/maintenance/drain/own-guests.ts',
@@ -145,7 +145,8 @@ export const AREAS: Readonly<Record<string, MutationScope>> = {
       'src/maintenance/drain/shutdown-consent.ts',
     ],
     tests: [
-      'test/unit/maintenance/drain/{cache-advice,decide-drain,failed-targets,guest-fate,guest-remedies,least-downtime}.test.ts',
+      'test/unit/maintenance/drain/{cache-advice,decide-drain,guest-fate,guest-remedies,least-downtime}.test.ts',
+      'test/unit/maintenance/moves/failed-targets.test.ts',
       'test/unit/maintenance/drain/{ha-targets,long-copies,plan-guests,room-for-ha,room-shortage,shutdown-consent}.test.ts',
     ],
   },
@@ -163,7 +164,7 @@ export const AREAS: Readonly<Record<string, MutationScope>> = {
     sources: [
       'src/api/node-states.ts#entryState',
       'src/maintenance/return/busy-guests.ts',
-      'src/maintenance/return/give-up-timer.ts',
+      'src/maintenance/moves/give-up-timer.ts',
       'src/maintenance/return/plan-return.ts',
       'src/maintenance/return/return-guests.ts',
       'src/maintenance/return/return-state.ts',
@@ -189,7 +190,7 @@ export const AREAS: Readonly<Record<string, MutationScope>> = {
       'src/balancing/stages/after-failures.ts',
       'src/policy/evaluation/backoff-note.ts',
       'src/policy/status/exchange-notes.ts',
-      'src/maintenance/drain/failure-wait.ts',
+      'src/maintenance/moves/failure-wait.ts',
     ],
     tests: [
       'test/unit/migrations/record/{cooldowns,failing-targets,failure-backoff,recent-failures}.test.ts',
@@ -197,18 +198,17 @@ export const AREAS: Readonly<Record<string, MutationScope>> = {
       'test/unit/policy/evaluation/{backoff-note,schedule}.test.ts',
       'test/unit/policy/status/exchange-notes.test.ts',
       'test/unit/balancing/stages/after-failures.test.ts',
-      'test/unit/maintenance/drain/failure-wait.test.ts',
+      'test/unit/maintenance/moves/failure-wait.test.ts',
       'test/unit/guards/{later-evaluations,maintenance-limits,pauses,stored-status}.test.ts',
     ],
   },
-  'home-advice': {
+  'ha-advice': {
     sources: [
-      'src/maintenance/drain/homebound-guests.ts',
-      'src/maintenance/drain/ways-from-home.ts',
+      'src/maintenance/drain/ha-ways-out.ts',
       'src/maintenance/preview/summarize-preview.ts#waysOf',
-      'src/maintenance/state/home-advice.ts',
+      'src/maintenance/state/ha-advice.ts',
     ],
-    tests: ['test/unit/maintenance/drain/{failback-command,home-advice}.test.ts'],
+    tests: ['test/unit/maintenance/drain/{failback-command,ha-advice}.test.ts'],
   },
   'target-limits': {
     sources: [

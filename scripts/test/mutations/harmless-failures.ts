@@ -37,7 +37,7 @@ export const HARMLESS_AFTER_FAILURES: readonly HarmlessMutants[] = [
       'Without an avoided migration, a failure is listed only for a held guest or target, which advises the retry anyway.',
   },
   {
-    file: 'src/maintenance/drain/failure-wait.ts',
+    file: 'src/maintenance/moves/failure-wait.ts',
     mutants: ['whyBackingOff: !last -> false'],
     reason: 'It narrows a type. A backoff needs three failures, so it has a last one.',
   },

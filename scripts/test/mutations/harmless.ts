@@ -31,17 +31,17 @@ export const HARMLESS: readonly HarmlessMutants[] = [
     reason: STORES_UNDEFINED,
   },
   {
-    file: 'src/maintenance/drain/ways-from-home.ts',
+    file: 'src/maintenance/drain/ha-ways-out.ts',
     mutants: ['findWaysFromHome: memoryLimit !== undefined -> true'],
     reason: 'Without a limit, the forecast that follows repeats the refusal for which the advice is made.',
   },
   {
-    file: 'src/maintenance/drain/ways-from-home.ts',
+    file: 'src/maintenance/drain/ha-ways-out.ts',
     mutants: ['withoutFailback: guest.ha -> true'],
     reason: NARROWS,
   },
   {
-    file: 'src/maintenance/drain/ways-from-home.ts',
+    file: 'src/maintenance/drain/ha-ways-out.ts',
     mutants: ['withoutFailback: changed.has(guest.vmid) -> true'],
     reason:
       "Only the node's own guests are assessed, and the failback of its other guests is not in the way.",
@@ -304,12 +304,12 @@ export const HARMLESS: readonly HarmlessMutants[] = [
     reason: 'It is a shortcut past a loop over no guests.',
   },
   {
-    file: 'src/maintenance/drain/failed-targets.ts',
+    file: 'src/maintenance/moves/failed-targets.ts',
     mutants: ['lostTarget: degradedNodes.length === 0 -> false'],
     reason: 'It is a shortcut past a search among no nodes.',
   },
   {
-    file: 'src/maintenance/drain/failed-targets.ts',
+    file: 'src/maintenance/moves/failed-targets.ts',
     mutants: ["lostTarget: source?.availability === 'Online' -> true"],
     reason: 'It narrows a type. A guest on any other node has a block, and has returned above.',
   },

@@ -11,9 +11,9 @@ import { DAY_MS } from '../../lib/duration.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
 import type { DueBackup } from '../../migrations/due-backups.ts';
 import { nextGap } from '../../policy/windows.ts';
+import { hasBackupDelay, type NodeStep, type PreRebootFacts } from '../state/before-reboot.ts';
 import { timeoutOf } from '../state/maintenance-context.ts';
 import type { BackupDelay } from '../state/maintenance-scratch.ts';
-import { hasBackupDelay, type NodeStep, type PreRebootFacts } from '../state/next-step.ts';
 
 /** Says when the wait for a backup job takes a maintenance's whole window. */
 

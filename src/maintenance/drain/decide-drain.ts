@@ -6,18 +6,19 @@ import { vmidAndName } from '../../balancing/model/guest-name.ts';
 import { ascending, unique } from '../../lib/collections.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
+import { assessObstacles, type NodeSurvey } from '../checks/obstacles.ts';
 import { adviseRemedy } from '../state/advice.ts';
-import type { HomeWays } from '../state/home-advice.ts';
+import type { PreRebootFacts } from '../state/before-reboot.ts';
+import type { HomeWays } from '../state/ha-advice.ts';
 import type { KubernetesShutdown } from '../state/kubernetes-shutdown.ts';
-import type { LeavingGuest, PreRebootFacts } from '../state/next-step.ts';
-import { assessObstacles, type NodeSurvey } from '../state/obstacles.ts';
-import { waysAroundShutdown, withWaysFromHome } from './homebound-guests.ts';
+import type { LeavingGuest } from '../state/stuck-guests.ts';
+import { waysAroundShutdown, withWaysFromHome } from './ha-ways-out.ts';
 import type { ShutdownCandidate } from './leaving-guests.ts';
+import { findOneWayGuests } from './one-way-ties.ts';
 import { describeOwnGuests, ownContainers, withOwnReason, withoutOwnShutdown } from './own-guests.ts';
 import { leavingInPlace, type PlannedGuests, type PlanSource, planGuests } from './plan-guests.ts';
 import type { RoomQuestion } from './room-shortage.ts';
 import { withCopyLimit } from './shutdown-consent.ts';
-import { findOneWayGuests } from './way-home.ts';
 
 /** Where a decision gets its facts from: the cluster as it is, or as a preview predicts it. */
 export interface DrainSource extends PlanSource {

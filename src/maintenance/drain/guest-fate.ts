@@ -21,7 +21,7 @@ import { unique } from '../../lib/collections.ts';
 import { present } from '../../lib/text/listing.ts';
 import { asPhrase } from '../../lib/text/sentence.ts';
 import { adviseOnBlock } from '../../policy/impasse/block-remedies.ts';
-import { lostTarget } from './failed-targets.ts';
+import { lostTarget } from '../moves/failed-targets.ts';
 import { type ConsentScope, consentToMakeRoom, horizonOf, mayShutDown } from './shutdown-consent.ts';
 import { ignoring, tiesToBreak } from './tie-consent.ts';
 

@@ -11,11 +11,11 @@ import { indexCluster } from '../../balancing/rules/cluster-index.ts';
 import { ascending, indexBy, partition } from '../../lib/collections.ts';
 import { present } from '../../lib/text/listing.ts';
 import type { PlanSettings } from '../../migrations/plan/planning-input.ts';
-import type { LeavingGuest, StayReason } from '../state/next-step.ts';
-import { haErrorCommands, type NodeSurvey } from '../state/obstacles.ts';
+import { haErrorCommands, type NodeSurvey } from '../checks/obstacles.ts';
+import { memoryLimitForHa } from '../moves/memory-limits.ts';
+import type { LeavingGuest, StayReason } from '../state/stuck-guests.ts';
 import { type FateScope, fateOf, type Stay } from './guest-fate.ts';
 import { type HaEvacuation, NO_EVACUATION, predictHaEvacuation } from './ha-evacuation.ts';
-import { memoryLimitForHa } from './memory-limits.ts';
 
 export interface DrainQuestion {
   readonly node: string;

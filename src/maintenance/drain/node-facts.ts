@@ -15,11 +15,15 @@ import { foreignMigrations } from '../../migrations/record/in-flight.ts';
 import { closedWindowWait, nextGap, untilNextWindow, windowState } from '../../policy/windows.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { FIT_NODE } from '../../proxmox/nodes/node-fitness.ts';
+import { describeNetworkChanges, fitnessScope } from '../checks/fitness.ts';
+import { assessObstacles, describeStayingTemplates, type NodeSurvey } from '../checks/obstacles.ts';
+import { warnOfPowerOff } from '../checks/power-off.ts';
 import { readForeignLock } from '../hold/reboot-lock.ts';
+import { whyAwaitingAttempt } from '../moves/failure-wait.ts';
+import { planFor, settingsFor } from '../moves/maintenance-migrations.ts';
+import { isDue } from '../select/candidates.ts';
 import { advise } from '../state/advice.ts';
-import { isDue, isOffline } from '../state/candidates.ts';
-import { describeNetworkChanges, fitnessScope } from '../state/fitness.ts';
-import { whyHarmed } from '../state/harm.ts';
+import type { PreRebootFacts } from '../state/before-reboot.ts';
 import {
   type HostGuests,
   type KubernetesShutdown,
@@ -27,18 +31,15 @@ import {
 } from '../state/kubernetes-shutdown.ts';
 import type { Maintenance } from '../state/maintenance.ts';
 import { type MaintenanceContext, timeoutOf } from '../state/maintenance-context.ts';
-import type { PreRebootFacts } from '../state/next-step.ts';
 import { whyDefective } from '../state/node-defects.ts';
-import { assessObstacles, describeStayingTemplates, type NodeSurvey } from '../state/obstacles.ts';
-import { warnOfPowerOff } from '../state/power-off.ts';
+import { isOffline } from '../state/offline-nodes.ts';
 import { requiredWindowMs } from '../state/required-window.ts';
 import { hasWaitedLong } from '../state/waiting-pace.ts';
+import { whyHarmed } from '../status/harm.ts';
 import { whyBackupIsAtRisk } from './backup-risk.ts';
 import { describeLostWindow, withLostWindow } from './backup-windows.ts';
 import { type DrainDecision, decideDrain } from './decide-drain.ts';
-import { whyAwaitingAttempt } from './failure-wait.ts';
 import { readingGuestsOnce, rereadGuests, withCachedGuests } from './guest-reads.ts';
-import { planFor, settingsFor } from './maintenance-migrations.ts';
 import { mayShutDown, mayStartGuests } from './shutdown-consent.ts';
 
 /**

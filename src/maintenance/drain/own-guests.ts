@@ -1,7 +1,7 @@
 import type { Cluster, Guest } from '../../balancing/model/cluster.ts';
 import { vmidAndName } from '../../balancing/model/guest-name.ts';
 import type { KubernetesShutdown } from '../state/kubernetes-shutdown.ts';
-import type { LeavingGuest } from '../state/next-step.ts';
+import type { LeavingGuest } from '../state/stuck-guests.ts';
 
 /**
  * Keeps a maintenance from stopping the guest in which its command runs. The command would die, and nothing would

@@ -12,9 +12,9 @@ import { indexCluster } from '../../balancing/rules/cluster-index.ts';
 import { partition } from '../../lib/collections.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
 import type { PlanSettings } from '../../migrations/plan/planning-input.ts';
-import type { StayReason } from '../state/next-step.ts';
-import { movesAsMany } from './failed-targets.ts';
-import { withoutDefaultLimit } from './inherited-settings.ts';
+import { movesAsMany } from '../moves/failed-targets.ts';
+import { withoutDefaultLimit } from '../moves/inherited-settings.ts';
+import type { StayReason } from '../state/stuck-guests.ts';
 import { type DrainQuestion, guestsOn, type NodeGuests, sortGuests } from './leaving-guests.ts';
 import {
   isBetterForHa,

@@ -1,9 +1,9 @@
 import type { MaintainedNode, NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
 import { MAINTENANCE_LIMITS } from '../../api/generated/status-limits.ts';
-import { homesOf, returningGuests, withDeparture, withHomes, withoutAway } from '../state/guest-homes.ts';
+import { withDisplacedGuests, withPlannedGuests } from '../homes/displaced-guests.ts';
+import { homesOf, returningGuests, withDeparture, withHomes, withoutAway } from '../homes/guest-homes.ts';
+import { tiesIgnoredForGood } from '../moves/maintenance-migrations.ts';
 import type { MaintenanceContext } from '../state/maintenance-context.ts';
-import { withDisplacedGuests, withPlannedGuests } from './displaced-guests.ts';
-import { tiesIgnoredForGood } from './maintenance-migrations.ts';
 import type { NodeReading } from './node-facts.ts';
 
 /** Notes where the guests that are about to move belong, which of them are displaced, and which return to the node. */

@@ -27,7 +27,7 @@ import { formatBytes } from '../../lib/bytes.ts';
 import { ascending, sumBy, unique } from '../../lib/collections.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
 import { advise } from '../state/advice.ts';
-import type { StayReason } from '../state/next-step.ts';
+import type { StayReason } from '../state/stuck-guests.ts';
 import { describeLackOfRoom } from './guest-fate.ts';
 import { type DrainQuestion, guestsOn } from './leaving-guests.ts';
 import { type Consent, consentToMakeRoom, horizonOf, mayShutDown } from './shutdown-consent.ts';

@@ -4,10 +4,11 @@ import type { Wait } from '../../api/wait.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
 import { movedGuests } from '../../migrations/record/companions.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
+import { whyNotStarted } from '../moves/maintenance-migrations.ts';
+import { failureAfter, type NodeFailure, whyGuestsStay } from '../state/before-reboot.ts';
 import { type MaintenanceContext, timeoutOf } from '../state/maintenance-context.ts';
-import { failureAfter, type LeavingGuest, type NodeFailure, whyGuestsStay } from '../state/next-step.ts';
 import { entryOf, withNode } from '../state/node-entries.ts';
-import { whyNotStarted } from './maintenance-migrations.ts';
+import type { LeavingGuest } from '../state/stuck-guests.ts';
 import { type NodeReading, whyPaused } from './node-facts.ts';
 
 /** Detects drains that make no progress: guests keep coming back or cannot leave, or pods never leave. */

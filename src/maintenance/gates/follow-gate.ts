@@ -11,7 +11,7 @@ import { digestOf } from '../../policy/spec-digest.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { releaseCordons } from '../hold/hold-parts.ts';
 import { holdLock } from '../hold/reboot-lock.ts';
-import { guestsDueToReturn } from '../state/guest-homes.ts';
+import { guestsDueToReturn } from '../homes/guest-homes.ts';
 import {
   IMMEDIATE_REQUEUE_MS,
   type MaintenanceContext,

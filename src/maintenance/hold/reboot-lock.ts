@@ -5,12 +5,12 @@ import { asSentence } from '../../lib/text/sentence.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { isLockOf, parseLock, REBOOT_POOL, type RebootHolder } from '../../proxmox/nodes/reboot-lock.ts';
+import type { LockResult } from '../state/before-reboot.ts';
 import {
   type BaseMaintenanceContext,
   type MaintenanceContext,
   timeoutOf,
 } from '../state/maintenance-context.ts';
-import type { LockResult } from '../state/next-step.ts';
 import { rebootingNode } from '../state/node-entries.ts';
 import { assessLock, isExpired } from './foreign-lock.ts';
 import { recoverHold } from './hold.ts';

@@ -4,9 +4,9 @@ import { isReturnedByHa } from '../../balancing/model/high-availability.ts';
 import { relocate } from '../../balancing/prediction/predicted-cluster.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
 import type { HaEvacuation } from '../drain/ha-evacuation.ts';
-import { type ControlPlaneVm, colocatedVms, controlPlanesIn } from '../state/colocated-vms.ts';
-import type { Homes } from '../state/guest-homes.ts';
-import { describeSharedHost, isSinglePointOfFailure } from '../status/shared-hosts.ts';
+import { type ControlPlaneVm, colocatedVms, controlPlanesIn } from '../homes/colocated-vms.ts';
+import type { Homes } from '../homes/guest-homes.ts';
+import { describeSharedHost, isSinglePointOfFailure } from '../homes/shared-hosts.ts';
 
 /** What is predicted to happen while a node is active. */
 interface PredictedTurn {

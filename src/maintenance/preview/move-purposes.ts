@@ -5,7 +5,7 @@ import type { Guest } from '../../balancing/model/cluster.ts';
 import { targetsOf } from '../../balancing/model/plan.ts';
 import { indexCluster } from '../../balancing/rules/cluster-index.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
-import { withoutDefaultLimit } from '../drain/inherited-settings.ts';
+import { withoutDefaultLimit } from '../moves/inherited-settings.ts';
 
 /** Returns a function that says why a drain moves a guest of another node, as a phrase that follows "moves". */
 export function explainOtherMoves({ plan: { migrations }, cluster, settings }: LivePlan) {

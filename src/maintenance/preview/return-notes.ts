@@ -6,10 +6,10 @@ import { byVmid } from '../../balancing/model/order.ts';
 import { indexCluster } from '../../balancing/rules/cluster-index.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
-import { movesOf } from '../drain/displaced-guests.ts';
+import { movesOf } from '../homes/displaced-guests.ts';
+import { absentGuests, type Homes } from '../homes/guest-homes.ts';
 import { hasJustBooted } from '../reboot/reboot-progress.ts';
 import { explainReturnObstacles } from '../return/return-obstacle.ts';
-import { absentGuests, type Homes } from '../state/guest-homes.ts';
 
 /**
  * Says what the return after a node's reboot costs, and which guests it leaves away.

@@ -6,7 +6,7 @@ import type { BlockTraits } from '../../balancing/model/reason-row.ts';
 import { indexCluster } from '../../balancing/rules/cluster-index.ts';
 import { type DrainQuestion, guestsOn } from '../drain/leaving-guests.ts';
 import { mayShutDown } from '../drain/shutdown-consent.ts';
-import type { LeavingGuest } from '../state/next-step.ts';
+import type { LeavingGuest } from '../state/stuck-guests.ts';
 
 /** Saves a preview the plans that cannot change its result (docs/development/decisions/optimize-search.md). */
 

@@ -7,7 +7,7 @@ import { ascending, indexBy, unique } from '../../lib/collections.ts';
 import { abbreviateList, describeAlike } from '../../lib/text/listing.ts';
 import { asSentence } from '../../lib/text/sentence.ts';
 import { shorten, shortenMessage } from '../../lib/text/shortened-text.ts';
-import { adviseOnHomes, type HomeWays } from '../state/home-advice.ts';
+import { adviseOnHomes, type HomeWays } from '../state/ha-advice.ts';
 import type { NodeTurn } from './preview-maintenance.ts';
 
 /** A preview as it is shown and stored. */

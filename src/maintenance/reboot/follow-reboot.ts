@@ -7,17 +7,18 @@ import { present } from '../../lib/text/listing.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { holdLock, recoverFromLock } from '../hold/reboot-lock.ts';
+import { guestsDueToReturn } from '../homes/guest-homes.ts';
+import { bootedOldKernel } from '../select/candidates.ts';
 import { advise, type MaintenanceProgram } from '../state/advice.ts';
-import { bootedOldKernel, isAllowedOffline } from '../state/candidates.ts';
-import { guestsDueToReturn } from '../state/guest-homes.ts';
+import { type RebootStep, whileRebooting, whileSettling } from '../state/after-reboot.ts';
 import {
   IMMEDIATE_REQUEUE_MS,
   type MaintenanceContext,
   REBOOT_POLL_MS,
 } from '../state/maintenance-context.ts';
-import { type RebootStep, whileRebooting, whileSettling } from '../state/next-step.ts';
 import { mayBeDegraded } from '../state/node-defects.ts';
 import { AWAITS_GUESTS, entryOf, inState, withNode } from '../state/node-entries.ts';
+import { isAllowedOffline } from '../state/offline-nodes.ts';
 import { advance, failNode, report, reportWork, storeRefusal } from '../status/report.ts';
 import { hasLostCpuFlags, readLosses } from './baseline.ts';
 import { reportUnstarted } from './drain-boot.ts';

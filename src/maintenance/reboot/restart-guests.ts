@@ -12,8 +12,8 @@ import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import type { Restart } from '../../proxmox/nodes/restart.ts';
 import type { ProxmoxCluster } from '../../proxmox/proxmox-cluster.ts';
 import { MAX_NODE_CLOCK_SKEW_MS } from '../../proxmox/responses/clock-skew.ts';
+import type { SettlingFacts } from '../state/after-reboot.ts';
 import type { MaintenanceContext } from '../state/maintenance-context.ts';
-import type { SettlingFacts } from '../state/next-step.ts';
 import { hasJustBooted } from './reboot-progress.ts';
 import { REQUEST_TIMEOUT_MS } from './request-reboot.ts';
 

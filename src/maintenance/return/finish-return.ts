@@ -5,7 +5,6 @@ import type { Guest } from '../../balancing/model/cluster.ts';
 import { guestLabel, vmidAndName } from '../../balancing/model/guest-name.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
 import type { GracePeriod } from '../../migrations/grace-period.ts';
-import { whyJustFailed } from '../drain/failure-wait.ts';
 import {
   type AbsentGuest,
   type Homes,
@@ -13,12 +12,13 @@ import {
   homesOfAbsent,
   withHomes,
   withoutAway,
-} from '../state/guest-homes.ts';
+} from '../homes/guest-homes.ts';
+import { whyJustFailed } from '../moves/failure-wait.ts';
+import { continueGiveUpTimer } from '../moves/give-up-timer.ts';
 import { type MaintenanceContext, pollDelayUntil } from '../state/maintenance-context.ts';
 import { inState } from '../state/node-entries.ts';
 import { advance, report } from '../status/report.ts';
 import { reasonsToStay, untilDeadline } from './busy-guests.ts';
-import { continueGiveUpTimer } from './give-up-timer.ts';
 import type { ReturnPlans } from './plan-return.ts';
 import { explainReturnObstacles } from './return-obstacle.ts';
 import type { ReturnState } from './return-state.ts';

@@ -6,16 +6,12 @@ import { indexCluster } from '../../balancing/rules/cluster-index.ts';
 import { minBy } from '../../lib/collections.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
-import {
-  type PolicySpec,
-  returnSettings,
-  stoppedReturnSettings,
-  withTermsOf,
-} from '../drain/inherited-settings.ts';
-import { planFor, policySpecOf } from '../drain/maintenance-migrations.ts';
-import { colocatedVms } from '../state/colocated-vms.ts';
-import { type AbsentGuest, type Homes, returningFirst } from '../state/guest-homes.ts';
+import { colocatedVms } from '../homes/colocated-vms.ts';
+import { type AbsentGuest, type Homes, returningFirst } from '../homes/guest-homes.ts';
+import { type PolicySpec, withTermsOf } from '../moves/inherited-settings.ts';
+import { planFor, policySpecOf } from '../moves/maintenance-migrations.ts';
 import type { MaintenanceContext } from '../state/maintenance-context.ts';
+import { returnSettings, stoppedReturnSettings } from './return-settings.ts';
 import { isAbsent, type ReturnState } from './return-state.ts';
 
 /** The plans of one step of a return. */

@@ -4,14 +4,14 @@ import type { Wait } from '../../api/wait.ts';
 import type { Cluster } from '../../balancing/model/cluster.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
-import { retryFailedGuests } from '../drain/failure-wait.ts';
-import { absentGuests, homesOf, homesOfAbsent, withHomes } from '../state/guest-homes.ts';
+import { absentGuests, homesOf, homesOfAbsent, withHomes } from '../homes/guest-homes.ts';
+import { describeStayingAway } from '../homes/unreturned-guests.ts';
+import { retryFailedGuests } from '../moves/failure-wait.ts';
+import { dropPendingMoves, stopGiveUpTimer } from '../moves/give-up-timer.ts';
 import { retryPhrase } from '../state/maintenance.ts';
 import { IDLE_POLL_MS, type MaintenanceContext } from '../state/maintenance-context.ts';
 import { entryOf, inState, withNode } from '../state/node-entries.ts';
 import { advance, report, reportWork } from '../status/report.ts';
-import { describeStayingAway } from '../status/unreturned-guests.ts';
-import { dropPendingMoves, stopGiveUpTimer } from './give-up-timer.ts';
 import { returnGuests } from './return-guests.ts';
 import { awaitNode, claimReturn, type ReturnWait } from './return-waits.ts';
 

@@ -7,10 +7,10 @@ import { indexCluster } from '../../balancing/rules/cluster-index.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
-import { whyAwaitingSecondAttempt } from '../drain/failure-wait.ts';
-import { startMigrations, whyNotStarted } from '../drain/maintenance-migrations.ts';
+import { whyAwaitingSecondAttempt } from '../moves/failure-wait.ts';
+import { takeGiveUpTimer } from '../moves/give-up-timer.ts';
+import { startMigrations, whyNotStarted } from '../moves/maintenance-migrations.ts';
 import { hasTimedOut, type ReturnPause, timerStart, withReturnTime } from '../state/drain-timer.ts';
-import { whyHarmed } from '../state/harm.ts';
 import {
   IDLE_POLL_MS,
   type MaintenanceContext,
@@ -19,10 +19,10 @@ import {
   WAITING_POLL_MS,
 } from '../state/maintenance-context.ts';
 import { withNode } from '../state/node-entries.ts';
+import { whyHarmed } from '../status/harm.ts';
 import { report } from '../status/report.ts';
 import { whyGuestsAwaited } from './busy-guests.ts';
 import { finishAfterGracePeriod, finishReturn } from './finish-return.ts';
-import { takeGiveUpTimer } from './give-up-timer.ts';
 import { planReturn, type ReturnPlans } from './plan-return.ts';
 import { statisticsWait, whyRunWaits } from './return-progress.ts';
 import { type ReturnCause, type ReturnState, returnStateOf } from './return-state.ts';

@@ -9,7 +9,7 @@ import type { Cluster, Guest, OnlineNode } from '../../balancing/model/cluster.t
 import type { BalanceSettings } from '../../balancing/model/plan.ts';
 import { acceptsNoGuestsFor } from '../../balancing/model/unavailable-targets.ts';
 import { type ClusterIndex, indexCluster } from '../../balancing/rules/cluster-index.ts';
-import type { AbsentGuest } from '../state/guest-homes.ts';
+import type { AbsentGuest } from '../homes/guest-homes.ts';
 
 /**
  * Returns a function that says why a guest's home does not take it back, as a phrase. A return and its preview ask this

@@ -6,7 +6,7 @@ import {
   guestsDueToReturn,
   type Homes,
   homesOf,
-} from '../state/guest-homes.ts';
+} from '../homes/guest-homes.ts';
 import type { MaintenanceContext } from '../state/maintenance-context.ts';
 
 /** `Request` means that a user has asked for the return of all guests, even if they are hard to migrate. */

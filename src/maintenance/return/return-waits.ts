@@ -6,17 +6,17 @@ import { TARGET_UPTIME_SECONDS } from '../../balancing/constraints/target-block.
 import { type Cluster, onlineNodes } from '../../balancing/model/cluster.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
+import { describeMaintenanceMode } from '../checks/obstacles.ts';
 import { whyPaused } from '../drain/node-facts.ts';
 import { claimCluster, whyPoliciesPending } from '../hold/claim-cluster.ts';
 import { holdLock, readForeignLock } from '../hold/reboot-lock.ts';
+import { type AbsentGuest, absentGuests, homesOf, withoutAway } from '../homes/guest-homes.ts';
 import { advise } from '../state/advice.ts';
-import { isOffline } from '../state/candidates.ts';
-import { type AbsentGuest, absentGuests, homesOf, withoutAway } from '../state/guest-homes.ts';
-import { whyHarmed } from '../state/harm.ts';
 import { type MaintenanceContext, REBOOT_POLL_MS, WAITING_POLL_MS } from '../state/maintenance-context.ts';
 import { mayBeDegraded } from '../state/node-defects.ts';
 import { entryOf } from '../state/node-entries.ts';
-import { describeMaintenanceMode } from '../state/obstacles.ts';
+import { isOffline } from '../state/offline-nodes.ts';
+import { whyHarmed } from '../status/harm.ts';
 import { advance, report } from '../status/report.ts';
 import type { ReturnState } from './return-state.ts';
 

@@ -1,7 +1,7 @@
 import type { GracePeriod } from '../../migrations/grace-period.ts';
 import type { MigrationRestrictions } from '../../migrations/record/migration-record.ts';
 import type { NodeKernels } from '../../proxmox/nodes/reboot.ts';
-import type { LeavingGuest } from './next-step.ts';
+import type { LeavingGuest } from './stuck-guests.ts';
 
 /** The nodes that a backup job has delayed in the current or last window. */
 export interface BackupDelay {

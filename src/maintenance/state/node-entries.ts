@@ -5,7 +5,7 @@ import { describeWait, type Wait } from '../../api/wait.ts';
 import { compareNames } from '../../balancing/model/order.ts';
 import { shorten, shortenMessage } from '../../lib/text/shortened-text.ts';
 import { formatTime } from '../../lib/timestamp.ts';
-import type { NodeFailure } from './next-step.ts';
+import type { NodeFailure } from './before-reboot.ts';
 
 /** Reads and updates the entries of a maintenance's `status.nodes`. */
 

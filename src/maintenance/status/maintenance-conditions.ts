@@ -14,6 +14,7 @@ import { asSentence } from '../../lib/text/sentence.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import { movedGuests } from '../../migrations/record/companions.ts';
 import { startCommand } from '../hold/foreign-lock.ts';
+import { describeUnreturnedGuests } from '../homes/unreturned-guests.ts';
 import { advise } from '../state/advice.ts';
 import { type Maintenance, type MaintenanceTerms, retryPhrase } from '../state/maintenance.ts';
 import { timeoutOf } from '../state/maintenance-context.ts';
@@ -21,7 +22,6 @@ import { describeKernels, whyDefective } from '../state/node-defects.ts';
 import { interruptedReturn, nodeIn } from '../state/node-entries.ts';
 import { gateCondition } from './gate-condition.ts';
 import { tableCells } from './table-cells.ts';
-import { describeUnreturnedGuests } from './unreturned-guests.ts';
 
 /** The wait reasons that are part of normal operation and keep `Ready` True. */
 export const EXPECTED_REASONS: readonly Reason[] = [

@@ -8,15 +8,15 @@ import { isSuspended } from '../../api/suspension.ts';
 import type { Wait } from '../../api/wait.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
 import { WITHOUT_LOCK } from '../hold/reboot-lock.ts';
-import { whyHarmed, whyNotFinished } from '../state/harm.ts';
+import type { NodeFailure } from '../state/before-reboot.ts';
 import {
   IMMEDIATE_REQUEUE_MS,
   type MaintenanceContext,
   REBOOT_POLL_MS,
 } from '../state/maintenance-context.ts';
-import type { NodeFailure } from '../state/next-step.ts';
 import { whyDefective } from '../state/node-defects.ts';
 import { inState, withNode } from '../state/node-entries.ts';
+import { whyHarmed, whyNotFinished } from './harm.ts';
 import { EXPECTED_REASONS, summarizeStatus } from './maintenance-conditions.ts';
 import { escalate, trackStall } from './stalled-wait.ts';
 

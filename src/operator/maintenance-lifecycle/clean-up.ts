@@ -10,7 +10,6 @@ import { howToRelease, type ReleaseFailure, releaseHold } from '../../maintenanc
 import { recoverFromLock } from '../../maintenance/hold/reboot-lock.ts';
 import { FAILED_POLL_MS, recoveryOf } from '../../maintenance/reboot/failed-node.ts';
 import { followReboot } from '../../maintenance/reboot/follow-reboot.ts';
-import { isOffline } from '../../maintenance/state/candidates.ts';
 import {
   IMMEDIATE_REQUEUE_MS,
   REBOOT_POLL_MS,
@@ -18,6 +17,7 @@ import {
   WAITING_POLL_MS,
 } from '../../maintenance/state/maintenance-context.ts';
 import { failedWithGuests, isRebootUnfinished, rebootingNode } from '../../maintenance/state/node-entries.ts';
+import { isOffline } from '../../maintenance/state/offline-nodes.ts';
 import { howToStart } from '../../maintenance/status/maintenance-conditions.ts';
 import { NO_CLUSTER } from '../../proxmox/nodes/reboot-lock.ts';
 import { clusterKeyOf, type StoredMaintenance } from '../../resources/kinds.ts';

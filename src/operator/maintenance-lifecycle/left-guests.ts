@@ -1,18 +1,18 @@
 import { rebootsNodes } from '../../api/maintenance-actions.ts';
 import { type Cluster, withExaminations } from '../../balancing/model/cluster.ts';
 import { isOperatorError, messageOf } from '../../lib/errors.ts';
-import { tiesIgnoredForGood } from '../../maintenance/drain/maintenance-migrations.ts';
-import { strandedGuests } from '../../maintenance/drain/stranded-guests.ts';
 import { hasOpenReboot } from '../../maintenance/hold/hold.ts';
 import { recoverFromLock } from '../../maintenance/hold/reboot-lock.ts';
-import { followTurn } from '../../maintenance/reboot/follow-turn.ts';
-import { homesOf } from '../../maintenance/state/guest-homes.ts';
-import { timeoutOf } from '../../maintenance/state/maintenance-context.ts';
+import { homesOf } from '../../maintenance/homes/guest-homes.ts';
 import {
   describeAbsentGuests,
   describeGuestsDown,
   type FinalReading,
-} from '../../maintenance/status/guests-left-behind.ts';
+} from '../../maintenance/homes/guests-left-behind.ts';
+import { strandedGuests } from '../../maintenance/homes/stranded-guests.ts';
+import { tiesIgnoredForGood } from '../../maintenance/moves/maintenance-migrations.ts';
+import { followTurn } from '../../maintenance/reboot/follow-turn.ts';
+import { timeoutOf } from '../../maintenance/state/maintenance-context.ts';
 import { examineIfFew } from '../../migrations/plan/examine-guests.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { clusterOfReboot } from './clean-up.ts';

@@ -3,15 +3,15 @@ import type { NodeMaintenanceSpec } from '../../../src/api/generated/node-mainte
 import type { Cluster } from '../../../src/balancing/model/cluster.ts';
 import type { KubernetesCluster } from '../../../src/balancing/outage/kubernetes.ts';
 import { makePlan } from '../../../src/balancing/planner.ts';
+import type { NodeSurvey } from '../../../src/maintenance/checks/obstacles.ts';
 import { type DrainDecision, decideDrain } from '../../../src/maintenance/drain/decide-drain.ts';
+import type { RoomQuestion } from '../../../src/maintenance/drain/room-shortage.ts';
 import {
   drainSettings,
   type PolicySpec,
   withOwnSettings,
-} from '../../../src/maintenance/drain/inherited-settings.ts';
-import type { RoomQuestion } from '../../../src/maintenance/drain/room-shortage.ts';
+} from '../../../src/maintenance/moves/inherited-settings.ts';
 import { NO_SHUTDOWN } from '../../../src/maintenance/state/kubernetes-shutdown.ts';
-import type { NodeSurvey } from '../../../src/maintenance/state/obstacles.ts';
 import { FIT_NODE } from '../../../src/proxmox/nodes/node-fitness.ts';
 import type { HaOnReboot } from '../../../src/proxmox/nodes/shutdown-impact.ts';
 import { examined } from '../balancing/cluster-model.ts';

@@ -2,7 +2,7 @@
 import { expect } from 'chai';
 import { findCondition } from '../../../src/api/condition-updates.ts';
 import { STOPPED } from '../../../src/api/resource.ts';
-import { describeAbsentGuests } from '../../../src/maintenance/status/guests-left-behind.ts';
+import { describeAbsentGuests } from '../../../src/maintenance/homes/guests-left-behind.ts';
 import { answerGate, gateOf } from '../../support/maintenance/gate-answers.ts';
 import { gatedMaintenance } from '../../support/maintenance/gated-maintenance.ts';
 import { addBoundGuest } from '../../support/maintenance/meddling-person.ts';

@@ -1,7 +1,7 @@
 // @extended: It is slow.
 import { expect } from 'chai';
 import { GATED_NODES } from '../../../src/api/resource.ts';
-import { whileSettling } from '../../../src/maintenance/state/next-step.ts';
+import { whileSettling } from '../../../src/maintenance/state/after-reboot.ts';
 import { answerGate, gateOf } from '../../support/maintenance/gate-answers.ts';
 import { addBoundGuest } from '../../support/maintenance/meddling-person.ts';
 import { isComplete, stateOf } from '../../support/policies/maintenance-assertions.ts';

@@ -5,7 +5,7 @@ import { isDraft } from '../../../api/suspension.ts';
 import { NEVER_ABORTED } from '../../../lib/abort.ts';
 import { invalidInput } from '../../../lib/errors.ts';
 import { abbreviateList } from '../../../lib/text/listing.ts';
-import { unfinishedReturn } from '../../../maintenance/state/guest-homes.ts';
+import { unfinishedReturn } from '../../../maintenance/homes/guest-homes.ts';
 import { isManagedByTool } from '../../../resources/deployment-tools.ts';
 import { NODE_MAINTENANCES, type StoredMaintenance } from '../../../resources/kinds.ts';
 import type { ExitCode } from '../../command.ts';

@@ -14,7 +14,7 @@ import {
 import { NEVER_ABORTED } from '../../../lib/abort.ts';
 import { invalidInput } from '../../../lib/errors.ts';
 import { formatTime } from '../../../lib/timestamp.ts';
-import { unfinishedReturn } from '../../../maintenance/state/guest-homes.ts';
+import { unfinishedReturn } from '../../../maintenance/homes/guest-homes.ts';
 import { isManagedByTool } from '../../../resources/deployment-tools.ts';
 import {
   BALANCE_POLICIES,

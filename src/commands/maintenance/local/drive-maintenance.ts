@@ -8,11 +8,11 @@ import { asSentence } from '../../../lib/text/sentence.ts';
 import { hasOpenReboot } from '../../../maintenance/hold/hold.ts';
 import { releaseHold } from '../../../maintenance/hold/hold-parts.ts';
 import { recoverFromLock } from '../../../maintenance/hold/reboot-lock.ts';
+import { dropPendingMoves } from '../../../maintenance/moves/give-up-timer.ts';
 import { recoveryOf, retryIfRequested } from '../../../maintenance/reboot/failed-node.ts';
 import { followReboot } from '../../../maintenance/reboot/follow-reboot.ts';
 import { followTurn, type TurnFinding } from '../../../maintenance/reboot/follow-turn.ts';
-import { takeMaintenanceSteps } from '../../../maintenance/reconcile-steps.ts';
-import { dropPendingMoves } from '../../../maintenance/return/give-up-timer.ts';
+import { takeMaintenanceSteps } from '../../../maintenance/reconcile.ts';
 import {
   IMMEDIATE_REQUEUE_MS,
   type MaintenanceContext,

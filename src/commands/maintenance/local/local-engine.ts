@@ -2,7 +2,7 @@ import type { BalancePolicySpec } from '../../../api/generated/balance-policy.ts
 import type { NodeMaintenanceSpec } from '../../../api/generated/node-maintenance.ts';
 import type { SettingTerms } from '../../../balancing/model/setting-terms.ts';
 import { NEVER_ABORTED } from '../../../lib/abort.ts';
-import { createMaintenanceContext } from '../../../maintenance/drain/maintenance-migrations.ts';
+import { createMaintenanceContext } from '../../../maintenance/moves/maintenance-migrations.ts';
 import { nodesHeldBy, nodesHeldByCommands } from '../../../maintenance/state/held-nodes.ts';
 import { createMaintenanceAnnouncer } from '../../../maintenance/state/maintenance-announcer.ts';
 import type {

@@ -1,7 +1,7 @@
 import type { NodeMaintenanceStatus } from '../../../api/generated/node-maintenance.ts';
 import { GROUP } from '../../../api/resource.ts';
 import { parseFields } from '../../../lib/fields.ts';
-import { homesOf, withHomes } from '../../../maintenance/state/guest-homes.ts';
+import { homesOf, withHomes } from '../../../maintenance/homes/guest-homes.ts';
 import { movedGuests } from '../../../migrations/record/companions.ts';
 
 /** Converts the guests' homes in the state files of releases that had no `status.homes`. This module does no I/O. */

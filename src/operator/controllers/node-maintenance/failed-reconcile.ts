@@ -9,7 +9,7 @@ import { isLongWait, LONG_POLL_MS } from '../../../lib/long-wait.ts';
 import { present } from '../../../lib/text/listing.ts';
 import { asSentence } from '../../../lib/text/sentence.ts';
 import { releaseHold } from '../../../maintenance/hold/hold-parts.ts';
-import { dropPendingMoves } from '../../../maintenance/return/give-up-timer.ts';
+import { dropPendingMoves } from '../../../maintenance/moves/give-up-timer.ts';
 import { REBOOT_POLL_MS, timeoutOf } from '../../../maintenance/state/maintenance-context.ts';
 import { activeNode, rebootingNode } from '../../../maintenance/state/node-entries.ts';
 import { howToStart } from '../../../maintenance/status/maintenance-conditions.ts';

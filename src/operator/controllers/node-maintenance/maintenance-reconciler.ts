@@ -8,7 +8,7 @@ import { isOperatorError, OperatorError } from '../../../lib/errors.ts';
 import { trackSpecChange } from '../../../maintenance/hold/claim-cluster.ts';
 import { hasOpenReboot, latestCopy, needsHold } from '../../../maintenance/hold/hold.ts';
 import { retryIfRequested } from '../../../maintenance/reboot/failed-node.ts';
-import { takeMaintenanceSteps } from '../../../maintenance/reconcile-steps.ts';
+import { takeMaintenanceSteps } from '../../../maintenance/reconcile.ts';
 import { rebootingNode } from '../../../maintenance/state/node-entries.ts';
 import { clusterKeyOf, NODE_MAINTENANCES, type StoredMaintenance } from '../../../resources/kinds.ts';
 import { findCluster, hasUnprobedClusters, REQUEUE_UNTIL_PROBED } from '../../coordination/find-cluster.ts';

@@ -3,7 +3,7 @@ import { POLICY_DEFAULTS } from '../../../../src/api/generated/balance-policy-de
 import type { Guest } from '../../../../src/balancing/model/cluster.ts';
 import { targetsOf } from '../../../../src/balancing/model/plan.ts';
 import { makePlan } from '../../../../src/balancing/planner.ts';
-import { returnSettings } from '../../../../src/maintenance/drain/inherited-settings.ts';
+import { returnSettings } from '../../../../src/maintenance/return/return-settings.ts';
 import { cluster, gib, guest, node } from '../../../support/balancing/cluster-model.ts';
 import { type OptimizeTraits, optimize, rule } from '../../../support/balancing/placement-settings.ts';
 

@@ -9,8 +9,8 @@ import {
   withLostWindow,
   withWindowOutlook,
 } from '../../../../src/maintenance/drain/backup-windows.ts';
+import type { NodeStep, PreRebootFacts } from '../../../../src/maintenance/state/before-reboot.ts';
 import type { BackupDelay } from '../../../../src/maintenance/state/maintenance-scratch.ts';
-import type { NodeStep, PreRebootFacts } from '../../../../src/maintenance/state/next-step.ts';
 import { closedWindowWait } from '../../../../src/policy/windows.ts';
 import { cluster, guest } from '../../../support/balancing/cluster-model.ts';
 import { manifestOf } from '../../../support/policies/maintenance-objects.ts';

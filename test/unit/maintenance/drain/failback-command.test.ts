@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import type { Guest } from '../../../../src/balancing/model/cluster.ts';
-import { adviseAgainstShutdown } from '../../../../src/maintenance/state/home-advice.ts';
+import { adviseAgainstShutdown } from '../../../../src/maintenance/state/ha-advice.ts';
 import { haService } from '../../../support/balancing/cluster-model.ts';
 import {
   adviceFor,

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { untilEvent, type Wait } from '../../../../src/api/wait.ts';
-import { finalStep } from '../../../../src/maintenance/state/next-step.ts';
+import { finalStep } from '../../../../src/maintenance/state/before-reboot.ts';
 
 describe('a drained node whose Kubernetes nodes have been cordoned for longer than timeouts.drain', () => {
   const node = { name: 'pve1', state: 'Drained', since: '2026-01-04T01:00:00Z' } as const;

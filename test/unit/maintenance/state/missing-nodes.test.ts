@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { describeMissingNodes } from '../../../../src/maintenance/state/obstacles.ts';
+import { describeMissingNodes } from '../../../../src/maintenance/checks/obstacles.ts';
 import { absentNode, cluster, node } from '../../../support/balancing/cluster-model.ts';
 import { drainQuestion } from '../../../support/maintenance/decided-drain.ts';
 

@@ -1,15 +1,17 @@
 import { expect } from 'chai';
 import type { MaintainedNode } from '../../../../src/api/generated/node-maintenance.ts';
 import {
-  type LeavingGuest,
-  type NodeStep,
-  nextStep,
   type PowerState,
-  type PreRebootFacts,
   type SettlingFacts,
   whileRebooting,
   whileSettling,
-} from '../../../../src/maintenance/state/next-step.ts';
+} from '../../../../src/maintenance/state/after-reboot.ts';
+import {
+  type NodeStep,
+  nextStep,
+  type PreRebootFacts,
+} from '../../../../src/maintenance/state/before-reboot.ts';
+import type { LeavingGuest } from '../../../../src/maintenance/state/stuck-guests.ts';
 
 const NOW = Date.parse('2026-01-01T12:00:00Z');
 const HOUR = 3_600_000;

@@ -10,18 +10,18 @@ import { ifNodeResponds } from '../../../../lib/local-error.ts';
 import { matchesAnyGlob } from '../../../../lib/text/glob.ts';
 import { abbreviateList, present } from '../../../../lib/text/listing.ts';
 import { formatTime } from '../../../../lib/timestamp.ts';
-import { forgetDeletedGuests } from '../../../../maintenance/drain/deleted-guests.ts';
-import { tiesIgnoredForGood } from '../../../../maintenance/drain/maintenance-migrations.ts';
-import { recordOutsideBoots } from '../../../../maintenance/reboot/early-boots.ts';
-import { readGuestsLeftDown } from '../../../../maintenance/reboot/interrupted-guests.ts';
-import { absentGuests, homesOf, withoutHomesOf } from '../../../../maintenance/state/guest-homes.ts';
-import { whyHarmed } from '../../../../maintenance/state/harm.ts';
-import { inState } from '../../../../maintenance/state/node-entries.ts';
-import { describeMaintenanceMode } from '../../../../maintenance/state/obstacles.ts';
+import { describeMaintenanceMode } from '../../../../maintenance/checks/obstacles.ts';
+import { forgetDeletedGuests } from '../../../../maintenance/homes/deleted-guests.ts';
+import { absentGuests, homesOf, withoutHomesOf } from '../../../../maintenance/homes/guest-homes.ts';
 import {
   describeGuestsDown,
   describeGuestsDownByNode,
-} from '../../../../maintenance/status/guests-left-behind.ts';
+} from '../../../../maintenance/homes/guests-left-behind.ts';
+import { tiesIgnoredForGood } from '../../../../maintenance/moves/maintenance-migrations.ts';
+import { recordOutsideBoots } from '../../../../maintenance/reboot/early-boots.ts';
+import { readGuestsLeftDown } from '../../../../maintenance/reboot/interrupted-guests.ts';
+import { inState } from '../../../../maintenance/state/node-entries.ts';
+import { whyHarmed } from '../../../../maintenance/status/harm.ts';
 import { describeBrokenTies, stillDisplaced } from '../../../../migrations/record/displaced.ts';
 import { describeMissingSteps } from '../../../../presentation/maintenance-progress.ts';
 import type { Inventory } from '../../../../proxmox/inventory/inventory.ts';

@@ -8,12 +8,11 @@ import type { PlannedMigration } from '../../../../balancing/model/plan.ts';
 import { partition, unique } from '../../../../lib/collections.ts';
 import { abbreviateList } from '../../../../lib/text/listing.ts';
 import { formatTime } from '../../../../lib/timestamp.ts';
-import { retryFailedGuests } from '../../../../maintenance/drain/failure-wait.ts';
+import { absentGuests, homesOf } from '../../../../maintenance/homes/guest-homes.ts';
+import { retryFailedGuests } from '../../../../maintenance/moves/failure-wait.ts';
 import { returnOnRequest } from '../../../../maintenance/return/requested-return.ts';
 import { whyRunWaits } from '../../../../maintenance/return/return-progress.ts';
 import { whyHomesNotReady } from '../../../../maintenance/return/return-waits.ts';
-import { absentGuests, homesOf } from '../../../../maintenance/state/guest-homes.ts';
-import { whyHarmed, whyNotFinished } from '../../../../maintenance/state/harm.ts';
 import {
   type MaintenanceContext,
   REBOOT_POLL_MS,
@@ -21,6 +20,7 @@ import {
   WAITING_POLL_MS,
 } from '../../../../maintenance/state/maintenance-context.ts';
 import { entryOf, inState, withNode } from '../../../../maintenance/state/node-entries.ts';
+import { whyHarmed, whyNotFinished } from '../../../../maintenance/status/harm.ts';
 import { describeMigrating } from '../../../../maintenance/status/maintenance-conditions.ts';
 import { followMigrations } from '../../../../migrations/follow-migrations.ts';
 import { readQuorateInventory } from '../../../../migrations/quorum.ts';

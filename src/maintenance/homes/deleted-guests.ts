@@ -1,0 +1,48 @@
+import { ifNodeResponds } from '../../lib/local-error.ts';
+import { movedGuests } from '../../migrations/record/companions.ts';
+import type { Inventory } from '../../proxmox/inventory/inventory.ts';
+import type { MaintenanceContext } from '../state/maintenance-context.ts';
+import { isOffline } from '../state/offline-nodes.ts';
+import { homesOf, withoutHomesOf } from './guest-homes.ts';
+
+/**
+ * Forgets the homes of deleted guests. Proxmox offers a free VMID for the next new guest, which a return would
+ * otherwise migrate to the deleted guest's home. It makes requests only if a guest is missing or looks different.
+ */
+export async function forgetDeletedGuests(context: MaintenanceContext, inventory: Inventory): Promise<void> {
+  const { cluster, quorate } = inventory;
+  const { record, proxmox, signal } = context;
+  const vmids = [...homesOf(record.status).keys()];
+  if (!quorate || vmids.length === 0) return;
+  const listed = new Set([...cluster.guests, ...cluster.unreadable].map(({ vmid }) => vmid));
+  const missing = vmids.filter((vmid) => !listed.has(vmid));
+  // A guest is also missing from the list if the credentials may not see it.
+  const gone = missing.length > 0 && (await proxmox.seesAllGuests(signal)) ? missing : [];
+  const deleted = [...gone, ...(await findReplaced(context, vmids, inventory))];
+  if (deleted.length > 0) await record.store((status) => withoutHomesOf(status, deleted));
+}
+
+/** Finds the VMIDs that were reused between two reads. Only a deletion's task tells a new guest from a renamed one. */
+async function findReplaced(
+  { record, proxmox, signal }: MaintenanceContext,
+  vmids: readonly number[],
+  inventory: Inventory,
+): Promise<readonly number[]> {
+  const lastMoves = new Map(
+    (record.status.history ?? [])
+      .toReversed()
+      .flatMap((entry) => movedGuests(entry).map((moved) => [moved.vmid, { entry, moved }] as const)),
+  );
+  const replaced: number[] = [];
+  // Proxmox lists a guest without its name while the guest's node sends no statistics.
+  const named = inventory.cluster.guests.filter(({ status }) => status !== 'unknown');
+  for (const { vmid, type, name } of named) {
+    const last = lastMoves.get(vmid);
+    if (!last || !vmids.includes(vmid) || (last.moved.type === type && last.moved.name === name)) continue;
+    const { target, endTime } = last.entry;
+    if (isOffline(target, inventory)) continue;
+    if (await ifNodeResponds(proxmox.wasDeleted({ vmid, type, node: target }, Date.parse(endTime), signal)))
+      replaced.push(vmid);
+  }
+  return replaced;
+}

@@ -1,0 +1,55 @@
+import type { WatchedGuest } from '../../api/generated/pve-cluster.ts';
+import type { Wait } from '../../api/wait.ts';
+import { isStartedByReboot } from '../../migrations/record/watch-cause.ts';
+import { openHarm, suspectedNode, unprovenGuests } from '../../migrations/record/watch-record.ts';
+import { guestsBeforeReboot, readWhyAwaited } from '../../migrations/watch/awaited-guests.ts';
+import type { Inventory } from '../../proxmox/inventory/inventory.ts';
+import { homesOf } from '../homes/guest-homes.ts';
+import type { MaintenanceContext } from '../state/maintenance-context.ts';
+import { describeKernels } from '../state/node-defects.ts';
+
+/** Decides what watched and harmed guests mean for a maintenance. */
+
+type HarmContext = Pick<MaintenanceContext, 'migrations' | 'record'>;
+
+/** Returns why nothing may start, if a guest has been harmed. After a reboot, the message names both kernels. */
+export function whyHarmed({ migrations: { guestWatch }, record }: HarmContext): Wait | undefined {
+  const harm = guestWatch.harmWait();
+  if (harm === undefined) return undefined;
+  const suspected = openHarm(guestWatch.lists()).map(suspectedNode);
+  const rebooted = record.status.nodes?.find(
+    ({ name, kernelAfter }) => kernelAfter && suspected.includes(name),
+  );
+  return { ...harm, details: rebooted && describeKernels(rebooted) };
+}
+
+/** Returns why the node does not reboot yet, if a watched guest is too new, in doubt or harmed. */
+export async function whyNotProven(
+  context: HarmContext,
+  node: string,
+  inventory: Inventory,
+): Promise<Wait | undefined> {
+  return await awaiting(context, guestsBeforeReboot(node, context.migrations.guestWatch.lists(), inventory));
+}
+
+/** Returns why a maintenance whose nodes are all done is not complete yet. */
+export async function whyNotFinished(context: HarmContext): Promise<Wait | undefined> {
+  const { migrations, record } = context;
+  const { history = [], nodes = [] } = record.status;
+  const isOwn = (guest: WatchedGuest) =>
+    isStartedByReboot(guest)
+      ? nodes.some(({ name }) => name === guest.target)
+      : history.some(({ id }) => id === guest.migration);
+  const wait = await awaiting(context, unprovenGuests(migrations.guestWatch.lists()).filter(isOwn));
+  // A return forgets the homes of the guests that are back.
+  const areAllHome = history.length > 0 && homesOf(record.status).size === 0;
+  return wait?.reason === 'Maintaining' && areAllHome
+    ? { ...wait, cause: `All guests are home. ${wait.cause}` }
+    : wait;
+}
+
+async function awaiting(context: HarmContext, guests: readonly WatchedGuest[]): Promise<Wait | undefined> {
+  const awaited = await readWhyAwaited(context.migrations, guests);
+  // The watch runs alongside. A guest that it has listed during the caller's reads is no longer in doubt.
+  return whyHarmed(context) ?? (awaited && { reason: 'Maintaining', ...awaited });
+}
