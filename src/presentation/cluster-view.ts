@@ -6,6 +6,7 @@ import type {
 } from '../api/generated/balance-policy.ts';
 import type { PastReboot } from '../api/generated/pve-cluster.ts';
 import type { LoadSeriesView } from './charts/load-chart.ts';
+import type { GuestHolds } from './guest-holds.ts';
 import type { JobEntry } from './stored-job.ts';
 import type { StrategyAdviceView } from './strategy-advice.ts';
 import type { PreviewView } from './view-preview.ts';
@@ -66,7 +67,7 @@ export interface ClusterView extends NodesView {
 }
 
 /** What the policy and the maintenances do with single guests, beyond the GuestReports. */
-export interface GuestWork {
+export interface GuestWork extends GuestHolds {
   /** The migrations in flight, each with the name of its maintenance if it has one. */
   readonly migrations: readonly (MigrationEntry & { readonly maintenance?: string })[];
   /** The migrations of the policy's plan, even while a maintenance holds it up. */

@@ -4,6 +4,7 @@ import { present } from '../lib/text/listing.ts';
 import { asSentence } from '../lib/text/sentence.ts';
 import { describeProgress } from '../migrations/record/downtime.ts';
 import type { ClusterView, GuestFate, GuestWork, PastMigration } from './cluster-view.ts';
+import { adviseOnBackoff, type BackoffAdvice, describeHarmFor } from './guest-holds.ts';
 import { isInFlight, movesGuest } from './guest-migrations.ts';
 import {
   concernsGuest,
@@ -44,6 +45,8 @@ export interface GuestFact {
 export interface GuestStory {
   /** The guest and its present node, such as `db (201) on pve2`. Undefined if the guest has no report. */
   readonly title: string | undefined;
+  /** Set while a harmed guest keeps every guest from migrating. */
+  readonly harm: string | undefined;
   /** What the guest does or waits for, most important first. */
   readonly facts: readonly GuestFact[];
   /** The policy's view of the guest's rules and targets. Undefined unless the guest's report still applies. */
@@ -52,6 +55,7 @@ export interface GuestStory {
   readonly past: readonly GuestFact[];
   /** Set if the strategy is why the guest stays, or why it keeps moving. */
   readonly strategyAdvice: StrategyAdviceView | undefined;
+  readonly backoff: BackoffAdvice | undefined;
   /** Whether anything says that the guest exists at present. */
   readonly isKnown: boolean;
 }
@@ -107,10 +111,12 @@ export function tellGuestStory(
   const isKnown = facts.length > 0 || isDone || hasMoved;
   return {
     title: report && `${guestLabel(report)} on ${node}`,
+    harm: describeHarmFor(vmid, work),
     facts,
     explanation,
     past: last ? pastFacts(vmid, last, sources, { isOpening: isKnown && facts.length === 0, now }) : [],
     strategyAdvice: report && concernsGuest(advice, report) ? advice : undefined,
+    backoff: adviseOnBackoff(vmid, work),
     isKnown,
   };
 }

@@ -28,6 +28,7 @@ import {
 } from './cluster-view.ts';
 import { currentNodes, offlineNames } from './current-nodes.ts';
 import { guestFates } from './guest-fates.ts';
+import { viewGuestHolds } from './guest-holds.ts';
 import { hasHistory, withMergedHistory } from './merged-history.ts';
 import { describeNextMigrations, planHeading } from './plan-heading.ts';
 import { maintenanceProblems } from './problems/condition-problems.ts';
@@ -117,9 +118,11 @@ export function viewCluster(facts: ClusterFacts, now: number): Omit<ClusterView,
   };
 }
 
-function viewGuestWork({ policy, maintenances }: ClusterFacts, now: number): GuestWork {
+function viewGuestWork(facts: ClusterFacts, now: number): GuestWork {
+  const { policy, maintenances } = facts;
   const { plan, migrations = [], cooldowns = [] } = policy?.status ?? {};
   return {
+    ...viewGuestHolds(facts, now),
     migrations: [
       ...migrations,
       ...maintenances.flatMap(({ metadata, status }) =>

@@ -1,19 +1,13 @@
-import { retryCommand } from '../../api/annotate-command.ts';
 import { findCondition } from '../../api/condition-updates.ts';
 import type { BalancePolicyStatus } from '../../api/generated/balance-policy.ts';
-import { objectKey } from '../../kubernetes/client/kubernetes-object.ts';
-import { descending } from '../../lib/collections.ts';
 import { invalidInput } from '../../lib/errors.ts';
 import { abbreviateList, listAlternatives, present } from '../../lib/text/listing.ts';
-import { avoidedUntil } from '../../migrations/record/failing-targets.ts';
-import { acceptHarmCommand, describeHarm } from '../../migrations/record/harm-messages.ts';
-import { openHarm } from '../../migrations/record/watch-record.ts';
 import { type ClusterFacts, factsOfPolicy } from '../../presentation/cluster-facts.ts';
 import type { ExplainedGuests, GuestExplanation, ReportedGuests } from '../../presentation/guest-reasons.ts';
 import { tellGuestStory } from '../../presentation/guest-story.ts';
 import type { StrategyAdviceView } from '../../presentation/strategy-advice.ts';
 import { viewCluster } from '../../presentation/view-cluster.ts';
-import { clusterKeyOf, PVE_CLUSTERS, type StoredCluster, type StoredPolicy } from '../../resources/kinds.ts';
+import { PVE_CLUSTERS, type StoredCluster } from '../../resources/kinds.ts';
 import { printable } from '../terminal/table.ts';
 import { findVmid, hasGuestReports, readGuestReports } from './shared/find-guest.ts';
 import { inContext } from './shared/kubernetes-options.ts';
@@ -54,16 +48,20 @@ export const why = policyCommand({
         factsAbout(vmid, factsOfPolicy(policy, { policies: selected, maintenances, clusters }), now, found),
       ]),
     );
-    if (isComplete && [...facts.values()].flat().every(({ kind }) => kind === 'NotNamed')) {
+    const guestFacts = [...facts.values()]
+      .flat()
+      .filter(({ kind }) => kind !== 'Harmed' && kind !== 'Backoff');
+    if (isComplete && guestFacts.every(({ kind }) => kind === 'NotNamed')) {
       throw invalidInput(`there is no guest ${vmid}, or the operator has not seen it yet.`);
     }
     const all = await withOtherPolicies(request, explained);
     return outputPerPolicy(selected, style, (policy) => {
-      const cluster = clusters.find((each) => objectKey(each) === clusterKeyOf(policy));
       const found = [
-        ...harmFacts(vmid, cluster),
-        ...(facts.get(policy) ?? []),
-        ...backoffFacts(vmid, policy, now, inContext(request, retryCommand('bpol', policy.metadata))),
+        ...(facts.get(policy) ?? []).map((fact) =>
+          fact.kind === 'Backoff' && fact.change
+            ? { ...fact, change: inContext(request, fact.change) }
+            : fact,
+        ),
         ...describeDisagreements(vmid, policy, all).map(
           (message): PrintedFact => ({ kind: 'ExclusionNotShared', message }),
         ),
@@ -87,29 +85,6 @@ interface PrintedFact {
   readonly change?: string;
 }
 
-/** Returns the harm that keeps every guest from migrating. If this guest is among the harmed, it is named first. */
-function harmFacts(vmid: number, cluster: StoredCluster | undefined): readonly PrintedFact[] {
-  const guests = openHarm(cluster?.status ?? {}).toSorted(descending((guest) => Number(guest.vmid === vmid)));
-  if (!cluster || guests.length === 0) return [];
-  return [{ kind: 'Harmed', message: describeHarm(guests, acceptHarmCommand(cluster.metadata, guests)) }];
-}
-
-/** Returns the way out if the guest, a target or the whole policy waits after failed migrations. */
-function backoffFacts(
-  vmid: number,
-  { status = {} }: StoredPolicy,
-  now: number,
-  retry: string,
-): readonly PrintedFact[] {
-  const { activity, cooldowns = [], failingTargets = [] } = status;
-  const isWaiting =
-    activity === 'MigrationsFailing' ||
-    cooldowns.some((each) => each.vmid === vmid && each.failures > 0 && Date.parse(each.until) > now) ||
-    failingTargets.some(({ node }) => avoidedUntil(failingTargets, node, now) !== undefined);
-  const message = 'Once the cause of the failed migrations is fixed, end their backoff with:';
-  return isWaiting ? [{ kind: 'Backoff', message, change: retry }] : [];
-}
-
 /** The maximum number of node names to print for each reason that rules out target nodes. The web UI lists all names. */
 const MAX_NODES = 5;
 
@@ -122,9 +97,10 @@ function factsAbout(
 ): readonly PrintedFact[] {
   const guest = reported.guests.find((each) => each.vmid === vmid) ?? { vmid };
   const story = tellGuestStory(guest, { ...viewCluster(cluster, now), ...reported }, now, MAX_NODES);
-  const { facts, explanation, past, strategyAdvice, isKnown } = story;
+  const { harm, facts, explanation, past, strategyAdvice, backoff, isKnown } = story;
   const rules = explanation?.rules.length ? ` Rules that apply to it: ${explanation.rules.join(', ')}.` : '';
   return [
+    ...(harm === undefined ? [] : [{ kind: 'Harmed', message: harm }]),
     ...(isKnown
       ? []
       : [{ kind: 'NotNamed', message: describeUnnamed(vmid, cluster.policy?.status ?? {}, reported) }]),
@@ -132,6 +108,7 @@ function factsAbout(
     ...(explanation ? [targetFact(explanation)] : []),
     ...past,
     ...(strategyAdvice ? [strategyFact(strategyAdvice)] : []),
+    ...(backoff ? [{ kind: 'Backoff', message: backoff.message, change: backoff.command }] : []),
   ];
 }
 

@@ -95,12 +95,14 @@ export function Story({
   readonly guest: ExplainedGuest;
   readonly sources: GuestSources;
 }) {
-  const { title, facts, explanation, past, strategyAdvice } = tellGuestStory(guest, sources, useNow());
+  const story = tellGuestStory(guest, sources, useNow());
+  const { title, harm, facts, explanation, past, strategyAdvice, backoff } = story;
   return (
     <div class="answer" role="status">
       <p class="said">
         <b>{title}</b>
       </p>
+      {harm && <Message text={harm} />}
       {facts.map(({ message }) => (
         <Message key={message} text={message} />
       ))}
@@ -109,6 +111,7 @@ export function Story({
       {past.map(({ message }) => (
         <Message key={message} text={message} />
       ))}
+      {backoff && <Message text={`${backoff.message} \`${backoff.command}\``} />}
     </div>
   );
 }

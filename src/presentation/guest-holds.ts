@@ -1,0 +1,55 @@
+import { retryCommand } from '../api/annotate-command.ts';
+import type { HarmedGuest } from '../api/generated/pve-cluster.ts';
+import { descending } from '../lib/collections.ts';
+import { avoidedUntil } from '../migrations/record/failing-targets.ts';
+import { acceptHarmCommand, describeHarm } from '../migrations/record/harm-messages.ts';
+import { openHarm } from '../migrations/record/watch-record.ts';
+import type { ClusterFacts } from './cluster-facts.ts';
+
+/** What holds guests in place until a user runs a command: harmed guests, and the backoffs after failed migrations. */
+export interface GuestHolds {
+  readonly harm?: { readonly guests: readonly HarmedGuest[]; readonly acceptCommand: string };
+  readonly backoff?: {
+    /** Undefined if a target or the whole policy waits, which concerns every guest. */
+    readonly vmids: readonly number[] | undefined;
+    readonly retryCommand: string;
+  };
+}
+
+export function viewGuestHolds({ cluster, policy }: ClusterFacts, now: number): GuestHolds {
+  const guests = openHarm(cluster?.status ?? {});
+  const { activity, cooldowns = [], failingTargets = [] } = policy?.status ?? {};
+  const holdsAll =
+    activity === 'MigrationsFailing' ||
+    failingTargets.some(({ node }) => avoidedUntil(failingTargets, node, now) !== undefined);
+  const vmids = cooldowns
+    .filter(({ failures, until }) => failures > 0 && Date.parse(until) > now)
+    .map(({ vmid }) => vmid);
+  const harm = cluster &&
+    guests.length > 0 && { guests, acceptCommand: acceptHarmCommand(cluster.metadata, guests) };
+  const backoff = policy?.metadata &&
+    (holdsAll || vmids.length > 0) && {
+      vmids: holdsAll ? undefined : vmids,
+      retryCommand: retryCommand('bpol', policy.metadata),
+    };
+  return { ...(harm && { harm }), ...(backoff && { backoff }) };
+}
+
+/** Describes the harm that keeps every guest from migrating. If this guest is among the harmed, it is named first. */
+export function describeHarmFor(vmid: number, { harm }: GuestHolds): string | undefined {
+  const isThisGuest = (guest: HarmedGuest) => Number(guest.vmid === vmid);
+  return harm && describeHarm(harm.guests.toSorted(descending(isThisGuest)), harm.acceptCommand);
+}
+
+/** The way out of a backoff. The message introduces the command. */
+export interface BackoffAdvice {
+  readonly message: string;
+  readonly command: string;
+}
+
+/** Returns the way out if the guest, a target or the whole policy waits after failed migrations. */
+export function adviseOnBackoff(vmid: number, { backoff }: GuestHolds): BackoffAdvice | undefined {
+  if (!backoff || backoff.vmids?.includes(vmid) === false) return undefined;
+  const message = 'Once the cause of the failed migrations is fixed, end their backoff with:';
+  return { message, command: backoff.retryCommand };
+}
