@@ -3,11 +3,13 @@ import type { SettingTerms } from '../balancing/model/setting-terms.ts';
 import { orAborted } from '../lib/abort.ts';
 import { messageOf } from '../lib/errors.ts';
 import { abbreviateList, countOf } from '../lib/text/listing.ts';
+import type { LivePlan } from '../migrations/plan/plan-migrations.ts';
 import { notQuorate } from '../migrations/quorum.ts';
 import { newestHarmTime } from '../migrations/record/harm-messages.ts';
 import { openHarm, unacceptedGuests, withAcceptance } from '../migrations/record/watch-record.ts';
 import { createReadOnlyUser } from '../proxmox/access/read-only-user.ts';
 import { createProxmoxCluster } from '../proxmox/proxmox-cluster.ts';
+import { bind } from '../proxmox/responses/reader.ts';
 import {
   BALANCE_OPTIONS,
   type BalanceOptions,
@@ -16,11 +18,12 @@ import {
   readBalanceOptions,
 } from './balance/balance-options.ts';
 import { createBalanceProgress } from './balance/balance-progress.ts';
-import { balanceReport, balanceResult, skippedReport } from './balance/balance-result.ts';
+import { skippedReport } from './balance/balance-result.ts';
 import { createBalanceScreen } from './balance/balance-screen.ts';
 import { balancePolicy } from './balance/balance-spec.ts';
 import { warnOfOverrides } from './balance/overridden-settings.ts';
 import { isRareRun } from './balance/previous-run.ts';
+import { reportResult } from './balance/report-result.ts';
 import { type BalanceRun, runBalance } from './balance/run-balance.ts';
 import { asksFirst, requireCluster } from './balance/run-consent.ts';
 import type { Command, CommandIo, ExitCode, TextSink } from './command.ts';
@@ -29,6 +32,7 @@ import { type LiveCluster, withLiveCluster } from './connection/live-cluster.ts'
 import { balanceTerms } from './files/advice-terms.ts';
 import { loadPolicyFile } from './files/policy-file.ts';
 import { withSetUpCluster } from './files/set-up.ts';
+import { createOwnGuestFinder, identifyMachine } from './maintenance/own-guest.ts';
 import { mergeOptions, outputFormat } from './option-table.ts';
 import { writeReport } from './plan/plan-report.ts';
 import type { RunLock } from './state/cluster-lock.ts';
@@ -45,7 +49,7 @@ import { canRedraw } from './terminal/live-screen.ts';
 import { tableViewOf } from './terminal/plan-lines.ts';
 import { createSearchProgress } from './terminal/progress.ts';
 import { plainStyle, styleFor } from './terminal/style.ts';
-import { printable, wrapText } from './terminal/table.ts';
+import { printable } from './terminal/table.ts';
 import { loggerFor } from './terminal/terminal-logger.ts';
 
 export const balance: Command = {
@@ -65,8 +69,8 @@ export const balance: Command = {
       'Balancing and cluster options can also be set in the file (max_migrations for --max-migrations) ' +
         'and in the environment (CSLB_MAX_MIGRATIONS). The command line overrides the environment, which ' +
         'overrides the file. If any source asks for a dry run, nothing is migrated.',
-      'Exit code: 0 done, 2 invalid input, 1 a failed migration, a harmed guest, a concurrent run or ' +
-        'any other error.',
+      'Exit code: 0 done, 2 invalid input, 3 a plan needs approval and there is no terminal, 1 a failed ' +
+        'migration, a harmed guest, a concurrent run or any other error.',
     ],
     examples: [
       'cslb balance',
@@ -204,10 +208,15 @@ async function balanceOnce(
   const screen = showsLiveTable(options, io) ? createBalanceScreen(record, io, style) : undefined;
   const progressOutput = screen?.stdout ?? progressSink(options, io);
   const warnings = screen?.stderr ?? io.stderr;
+  const needsApproval = record.policy.spec.mode === 'Approve';
+  const planTexts: string[] = [];
+  // A plan to approve goes where the question goes, even if stdout is redirected or silenced. Without a terminal, the
+  // run's result decides whether it is printed.
+  const question = io.canPrompt ? warnings : { write: (text: string) => planTexts.push(text) };
   const output = {
     info: progressOutput,
-    // A plan to approve goes where the question goes, even if stdout is redirected or silenced.
-    plans: record.policy.spec.mode === 'Approve' ? warnings : progressOutput,
+    plans: needsApproval ? question : progressOutput,
+    planWarnings: needsApproval ? question : warnings,
     states: screen ? undefined : progressOutput,
     warnings,
     view: tableViewOf(io, screen ? style : plainStyle),
@@ -216,8 +225,10 @@ async function balanceOnce(
   const signal = AbortSignal.any([io.stopSignal(), lock.lost]);
   let isSettling = false;
   let isWatching = false;
-  let needsAttention = false;
-  const isRare = isRareRun(record.status, io.clock.now());
+  let isHeldByBackup = false;
+  let livePlan: LivePlan | undefined;
+  const previous = record.status;
+  const startTime = io.clock.now();
   let misspelledEntries: readonly string[] = [];
   try {
     const readOnlyUser = createReadOnlyUser(cluster.client);
@@ -241,9 +252,13 @@ async function balanceOnce(
       checkPolicy,
       terms,
       wait: options.run['no-wait'] !== true,
-      seekApproval(plan) {
+      findOwnGuests: createOwnGuestFinder(identifyMachine(io), bind(readOnlyUser.reader, signal)),
+      async seekApproval(plan) {
         screen?.hide();
-        return askApproval(record, plan, io, signal);
+        return io.canPrompt && (await askApproval(record, plan, io, signal));
+      },
+      onEvaluated(plan) {
+        livePlan = plan;
       },
       onRetry: (message) => warnings.write(`cslb: ${message} Retrying.\n`),
       onForecast: options.run.output === 'json' ? progress.recordForecast : undefined,
@@ -259,7 +274,7 @@ async function balanceOnce(
       },
       onWait: (message) => progressOutput.write(`${printable(message)}\n`),
       onHeldByBackup(hold) {
-        needsAttention = hold === 'Unread' || isRare;
+        isHeldByBackup = hold === 'Unread' || isRareRun(previous, startTime);
       },
       onWatching(message) {
         if (!isWatching) progressOutput.write(`${printable(message)}\n`);
@@ -285,8 +300,9 @@ async function balanceOnce(
       `cslb: These exclusions match nothing now: ${printable(abbreviateList(misspelledEntries))}.\n`,
     );
   }
-  const resultOutput = options.run.quiet && needsAttention ? io.stderr : progressOutput;
-  return reportResult(record, progress, options, { io, progressOutput, resultOutput });
+  const unaskedPlan = planTexts.join('');
+  const finished = { record, progress, previous, startTime, livePlan, unaskedPlan, isHeldByBackup };
+  return await reportResult(finished, options, io, progressOutput);
 }
 
 /** Says that a run which ends early leaves its migrations running. */
@@ -295,36 +311,6 @@ function reportLeftMigrations(record: RunRecord, io: CommandIo): void {
   if (count === 0) return;
   const [subjectAndVerb, them] = count === 1 ? ['migration goes', 'it'] : ['migrations go', 'them'];
   io.stderr.write(`cslb: ${count} ${subjectAndVerb} on, and the next run follows ${them}.\n`);
-}
-
-interface ResultOutputs {
-  readonly io: CommandIo;
-  readonly progressOutput: TextSink;
-  /** Receives the result of a run that has not failed. */
-  readonly resultOutput: TextSink;
-}
-
-/** Prints the outcome of a finished run, and returns its exit code. */
-function reportResult(
-  record: RunRecord,
-  progress: ReturnType<typeof createBalanceProgress>,
-  options: BalanceOptions,
-  { io, progressOutput, resultOutput }: ResultOutputs,
-): ExitCode {
-  const unmatched = record.status.evaluation?.unmatchedExclusions;
-  if (unmatched && progress.plan === undefined) progressOutput.write(`Warning: ${printable(unmatched)}\n`);
-  const result = balanceResult(record, progress);
-  if (options.run.output === 'json') {
-    writeReport(balanceReport(record, progress, result), 'json', [], io);
-  } else {
-    // A log keeps the result on one line, where grep finds it.
-    const message = printable(result.message);
-    const lines = io.isTerminal ? wrapText(message, io.screenSize().columns - 1) : [message];
-    (result.isGood ? resultOutput : io.stderr).write(`${lines.join('\n')}\n`);
-    if (result.isGood && options.origin === 'Found' && record.policy.spec.mode === 'Approve')
-      progressOutput.write('\nTo check the balance again, run:\n  cslb plan\n');
-  }
-  return result.isGood ? 0 : 1;
 }
 
 /** Asks for the approval of the plan that was just printed. Anything but a yes is a no, also the end of input. */

@@ -74,10 +74,13 @@ async function showLive(
   // The view reads the cluster twice a minute, which is too often for every guest's history.
   const missingHistory = cluster.missingHistory ?? MISSING_HISTORY.view;
   const room = createCommitmentStore();
-  const read = () => readLiveCluster({ ...cluster, missingHistory }, logger, lifetime.signal, room);
+  const read = () => readLiveCluster({ ...cluster, missingHistory }, io, lifetime.signal, room);
   const first = await read();
   const examinationsOf = examineInBackground(first);
-  const explain = (loaded: LoadedCluster) => planPage(governed(loaded), examinationsOf(loaded));
+  // The first finder remembers the guests' addresses.
+  const { findOwnGuests } = first;
+  const explain = (loaded: LoadedCluster) =>
+    planPage(governed({ ...loaded, findOwnGuests }), examinationsOf(loaded));
   const feed = createPlanFeed(`Proxmox VE ${cluster.probe.version}`, await explain(first));
   cluster.endProgress();
   const follow = async () => {

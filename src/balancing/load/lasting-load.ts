@@ -12,7 +12,7 @@ export const QUIET_MS = 600_000;
 export const BUSY_MS = 300_000;
 
 /** How far below `relieveAbove` a load counts as low. A load that wavers around its threshold must not. */
-const QUIET_MARGIN = { cpu: 0.1, memory: 0.02 } as const;
+export const QUIET_MARGIN = { cpu: 0.1, memory: 0.02 } as const;
 
 /**
  * Whether a node's use of a resource is low now and in all samples. A guest counts on its present node. A node that

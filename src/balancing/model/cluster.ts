@@ -221,6 +221,8 @@ export interface Guest {
   readonly onlyTargets?: readonly string[];
   /** Set if the guest would start anew on its target after its node has failed, instead of migrating. */
   readonly isRecovered?: true;
+  /** Set for the container in which the planning command runs. Its migration would end that command. */
+  readonly runsCommand?: boolean;
   /** The Kubernetes node that runs in this guest, if the operator knows of one. */
   readonly kubernetesNode?: KubernetesNodeRole;
   /** Set if the guest does not exist yet. It then has no node whose CPU architecture would be its own. */

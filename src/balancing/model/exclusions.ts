@@ -50,6 +50,7 @@ export function exclusionOf(guest: Guest, settings: ExcludingSettings, style: Ta
 
 /** Describes the setting or tag that keeps the guest on its node even during a drain. */
 function bindingExclusionOf(guest: Guest, settings: ExcludingSettings, style: TagStyle): string | undefined {
+  if (guest.runsCommand) return 'this command, which runs in that container and would stop with it';
   if (hasTag(guest, IGNORE_TAG, style)) return `its tag ${IGNORE_TAG}`;
   return listedIn(bindingLists(settings.exclusions), guest, style) ?? proxlbExclusionOf(guest, settings);
 }

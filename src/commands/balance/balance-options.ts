@@ -155,7 +155,10 @@ export const RUN_OPTIONS = {
     help: 'use the nodes again that are often powered off, that somebody has emptied, or to which migrations failed',
   },
   output: { value: 'FORM', choices: ['text', 'json'], short: 'o', help: 'text (the default) or json' },
-  quiet: { short: 'q', help: 'print only warnings and errors' },
+  quiet: {
+    short: 'q',
+    help: 'print only warnings, errors, and at most daily a lasting overload or a plan to approve',
+  },
   'no-color': { help: 'no colours on a terminal; the variable NO_COLOR does the same' },
 } as const;
 

@@ -27,6 +27,8 @@ export type BalanceProgress = ReturnType<typeof createBalanceProgress>;
 interface ProgressOutput {
   readonly info: TextSink;
   readonly plans: TextSink;
+  /** Receives the warnings that come with a plan. */
+  readonly planWarnings: TextSink;
   /** Receives a line for each state of a migration. Undefined if a live table shows the states. */
   readonly states: TextSink | undefined;
   readonly warnings: TextSink;
@@ -38,7 +40,7 @@ interface ProgressOutput {
  * summary.
  */
 export function createBalanceProgress(
-  { info, plans, states, warnings, view }: ProgressOutput,
+  { info, plans, planWarnings, states, warnings, view }: ProgressOutput,
   logger: Logger,
   terms: SettingTerms,
 ) {
@@ -54,8 +56,8 @@ export function createBalanceProgress(
     planned(newPlan) {
       plan = newPlan;
       const unmatched = describeUnmatched(newPlan, terms);
-      if (unmatched) print(warnings, `Warning: ${unmatched}`);
-      for (const message of describeOtherWarnings(newPlan, terms)) print(warnings, `cslb: ${message}`);
+      if (unmatched) print(planWarnings, `Warning: ${unmatched}`);
+      for (const message of describeOtherWarnings(newPlan, terms)) print(planWarnings, `cslb: ${message}`);
       print(plans, `Plan, imbalance ${describeImbalanceChange(newPlan)}:`);
       for (const line of planLines(viewPlanned(newPlan.migrations), view)) plans.write(`${line}\n`);
       for (const line of noteLines(present([memoryOutlookOf(newPlan), describeEstimate(newPlan)])))

@@ -16,6 +16,7 @@ export type BalanceResult = ReturnType<typeof balanceResult>;
 export function balanceResult(
   { status, watch }: Pick<RunRecord, 'status' | 'watch'>,
   progress: BalanceProgress,
+  canPrompt: boolean,
 ) {
   const ended = endedMigrations(progress, watch).filter(
     (end, at, all) => !isRepeated(end, all.slice(at + 1)),
@@ -42,7 +43,12 @@ export function balanceResult(
     return result(hasStarted, !hasStarted && 'None of the planned migrations could be started.');
   }
   if (status.activity === 'AwaitingApproval')
-    return result(true, 'The plan was not approved, so none of its migrations started.');
+    return result(
+      true,
+      canPrompt
+        ? 'The plan was not approved, so none of its migrations started.'
+        : 'The plan needs your approval, so nothing was migrated.',
+    );
   const ready = findCondition(conditions, 'Ready');
   return result(ready?.status === 'True', ready?.message);
 }

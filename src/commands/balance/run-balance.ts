@@ -17,7 +17,7 @@ import { migrationPollMs } from '../../migrations/migration-poll.ts';
 import { createMigrationScratch } from '../../migrations/migration-scratch.ts';
 import { readStatisticsDelayMs } from '../../migrations/outcome/settled-statistics.ts';
 import { historyFrom, type MissingHistory } from '../../migrations/plan/history-source.ts';
-import { commandPlanning } from '../../migrations/plan/plan-migrations.ts';
+import { commandPlanning, type LivePlan } from '../../migrations/plan/plan-migrations.ts';
 import { withHarmfulNodes } from '../../migrations/record/node-trust.ts';
 import { unprovenGuests } from '../../migrations/record/watch-record.ts';
 import { isMigratingAgain } from '../../migrations/record/watched-migrations.ts';
@@ -34,6 +34,7 @@ import { migrationLimits } from '../../policy/settings.ts';
 import { specDigest } from '../../policy/spec-digest.ts';
 import { runStopReason } from '../../policy/stop-reason.ts';
 import { rejectMisspelledExclusions } from '../files/policy-file.ts';
+import { type OwnGuestFinder, withOwnContainers } from '../maintenance/own-guest.ts';
 import type { RunRecord } from '../state/run-record.ts';
 import { forecastRuns } from './later-runs.ts';
 import { wasBalanced } from './previous-run.ts';
@@ -61,6 +62,9 @@ export interface BalanceRun
    * the run starts no further migration.
    */
   readonly checkPolicy?: (() => string | undefined) | undefined;
+  readonly findOwnGuests?: OwnGuestFinder;
+  /** Receives the result of each evaluation. */
+  readonly onEvaluated?: (livePlan: LivePlan) => void;
   /** In mode Approve, asks for the plan's approval and records it. Resolves to false if it is denied. */
   readonly seekApproval?: (plan: PlanStatus) => Promise<boolean>;
   /** Called when a transient error is retried. Only the first of several consecutive errors is reported. */
@@ -285,7 +289,11 @@ export function standaloneContext(
       const read = await proxmox.readInventory(signal, until, unrecordedPeriodMs(record.policy, clock.now()));
       const inventory = withHarmfulNodes(read, record.watch.lists());
       lockedNode = await readLockedNode(proxmox, inventory, signal);
-      return { ...inventory, cluster: withoutHeldNodes(inventory.cluster, nodesHeldByCommands(inventory)) };
+      const cluster = withoutHeldNodes(inventory.cluster, nodesHeldByCommands(inventory));
+      return {
+        ...inventory,
+        cluster: await withOwnContainers(cluster, record.policy.spec, run.findOwnGuests),
+      };
     },
     nodeInMaintenance: () => lockedNode,
     limits: () => migrationLimits(record.policy.spec),
@@ -309,6 +317,7 @@ export function standaloneContext(
       notes: () => [],
       howToResume: () => "To resume, remove `suspend` from the policy's file.",
       async onProposed(live, inventory) {
+        run.onEvaluated?.(live);
         if (run.onForecast && live.plan.migrations.length > 0)
           run.onForecast(await forecastRuns(planning, inventory, live));
       },

@@ -1,5 +1,4 @@
 import { invalidInput, usageError } from '../../lib/errors.ts';
-import { present } from '../../lib/text/listing.ts';
 import { shellQuote } from '../../lib/text/shell-quote.ts';
 import type { CommandIo } from '../command.ts';
 import { findConfigFile } from '../files/config-directory.ts';
@@ -31,21 +30,13 @@ export function requireCluster({ origin }: BalanceOptions, program: BalanceProgr
 
 /**
  * Whether a run asks before it migrates. A set-up that was found asks, even if its policy is automatic.
- * @throws OperatorError `InvalidInput` if the run has to ask, and has no terminal
+ * @throws OperatorError `InvalidInput` if the set-up was found, and there is no terminal
  */
 export function asksFirst(options: BalanceOptions, policy: PolicyFile | undefined, io: CommandIo): boolean {
   const foundFile = options.origin === 'Found' ? options.configFile : undefined;
-  const asksByPolicy = policy?.object.spec.mode === 'Approve';
-  if (!asksByPolicy && foundFile === undefined) return false;
+  if (foundFile === undefined) return policy?.object.spec.mode === 'Approve';
   if (io.canPrompt) return true;
-  const cause = asksByPolicy
-    ? `${policy.file}: mode Approve needs a terminal or the operator`
-    : `${foundFile}: a set-up that you have not named needs a terminal`;
-  const changes = present([
-    asksByPolicy && 'set `mode: Automatic`',
-    foundFile !== undefined && `pass \`--config-file ${shellQuote(foundFile)}\``,
-  ]);
   throw invalidInput(
-    `${cause}, so nothing was migrated. Run this command on a terminal, add --dry-run, or ${changes.join(' and ')}.`,
+    `${foundFile}: a set-up that you have not named needs a terminal, so nothing was migrated. Run this command on a terminal, add --dry-run, or pass \`--config-file ${shellQuote(foundFile)}\`.`,
   );
 }

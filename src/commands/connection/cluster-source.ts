@@ -18,7 +18,6 @@ import {
 import type { OptionTable, OptionValues } from '../option-table.ts';
 import { createSearchProgress } from '../terminal/progress.ts';
 import { printable } from '../terminal/table.ts';
-import { loggerFor } from '../terminal/terminal-logger.ts';
 import { CONNECTION_OPTIONS, namesCluster } from './connection-options.ts';
 import { type LoadedCluster, readLiveCluster, readSnapshot, settingsOf } from './loaded-cluster.ts';
 
@@ -159,7 +158,7 @@ export async function withLoadedCluster<T>(
     use({ ...withPolicy(cluster, source, options), onSearching: createSearchProgress(io) });
   if (source.snapshot !== undefined) return useLoaded(await readSnapshot(source.snapshot, io));
   return withSetUpCluster(source, io, async (live) =>
-    useLoaded(await readLiveCluster(live, loggerFor(io), NEVER_ABORTED)),
+    useLoaded(await readLiveCluster(live, io, NEVER_ABORTED)),
   );
 }
 

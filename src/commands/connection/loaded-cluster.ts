@@ -46,6 +46,7 @@ import type { CommandIo } from '../command.ts';
 import { nameOf, readText } from '../files/manifest-file.ts';
 import { checkPolicy, defaultPolicy } from '../files/policy-file.ts';
 import { snapshotLimit } from '../files/snapshot-limit.ts';
+import { createOwnGuestFinder, identifyMachine, type OwnGuestFinder } from '../maintenance/own-guest.ts';
 import { loggerFor } from '../terminal/terminal-logger.ts';
 import type { LiveCluster } from './live-cluster.ts';
 
@@ -93,6 +94,8 @@ export interface LoadedCluster {
   unseen(): readonly string[];
   /** How advice names settings. The default is the spelling of a policy. */
   readonly terms?: SettingTerms;
+  /** Finds the guests that this machine may be. A snapshot has none. */
+  readonly findOwnGuests?: OwnGuestFinder | undefined;
   /** Is called often while a plan is searched for. */
   readonly onSearching?: () => void;
 }
@@ -120,7 +123,7 @@ export function readTimeOf({ inventory }: LoadedCluster): string {
 /** @param room Remembers the history of stopped guests, for a command that reads the cluster repeatedly. */
 export async function readLiveCluster(
   { name, client, probe, missingHistory }: LiveCluster,
-  logger: Logger,
+  io: CommandIo,
   signal: AbortSignal,
   room = createCommitmentStore(),
 ): Promise<LoadedCluster> {
@@ -134,7 +137,8 @@ export async function readLiveCluster(
     identity: probe.identity,
     user: client.user,
     historySource: missingHistory ?? historyFrom(() => readPastLoads(client, inventory, signal)),
-    logger,
+    logger: loggerFor(io),
+    findOwnGuests: createOwnGuestFinder(identifyMachine(io), bind(client, signal)),
     policy: defaultPolicy(),
     hasExamination: () => true,
     assumed: () => undefined,

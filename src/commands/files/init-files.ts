@@ -15,11 +15,15 @@ const POLICY_HEADER =
   '# The policy of cslb init. Settings in the configuration file, such as strategy, override it.\n';
 const POLICY_NAME = /(^|\.)policy(-\d+)?\.yaml$/;
 
-const MODE_LINES = `  # Approve: cslb balance asks before it migrates. A scheduled run needs Automatic. DryRun only shows the plan.
+const MODE_LINES = `  # Approve: cslb balance asks before it migrates. Automatic migrates unasked. DryRun only shows the plan.
   mode: Approve`;
-/** Policies with these lines are stored beside a configuration file that init wrote with `dry_run`. */
-const STORED_MODE_LINES = `  # Nothing migrates while the configuration file has dry_run. Approve asks before each plan.
-  mode: Automatic`;
+/** Stored policies of init may have these lines instead. */
+const STORED_MODE_LINES = [
+  `  # Approve: cslb balance asks before it migrates. A scheduled run needs Automatic. DryRun only shows the plan.
+  mode: Approve`,
+  `  # Nothing migrates while the configuration file has dry_run. Approve asks before each plan.
+  mode: Automatic`,
+];
 
 export function firstPolicyText(strategy: string, modeLines = MODE_LINES): string {
   return `${POLICY_HEADER}apiVersion: ${API_VERSION}
@@ -59,7 +63,7 @@ export async function policyContent(file: string): Promise<PolicyContent> {
   if (text === undefined) return 'Unreadable';
   if (!text.startsWith(POLICY_HEADER.trimEnd())) return 'Other';
   const writtenTexts = ['Cslb', 'Optimize'].flatMap((strategy) =>
-    [MODE_LINES, STORED_MODE_LINES].map((modeLines) => firstPolicyText(strategy, modeLines)),
+    [MODE_LINES, ...STORED_MODE_LINES].map((modeLines) => firstPolicyText(strategy, modeLines)),
   );
   return writtenTexts.includes(text) ? 'Untouched' : 'Edited';
 }

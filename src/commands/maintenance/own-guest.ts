@@ -1,6 +1,7 @@
 import { hostname, networkInterfaces } from 'node:os';
+import type { BalancePolicySpec } from '../../api/generated/balance-policy.ts';
 import type { PreviewStatus } from '../../api/generated/node-maintenance.ts';
-import type { Guest } from '../../balancing/model/cluster.ts';
+import type { Cluster, Guest } from '../../balancing/model/cluster.ts';
 import { vmidAndName } from '../../balancing/model/guest-name.ts';
 import { containerConfig, guestPath, vmConfig } from '../../proxmox/responses/guest-responses.ts';
 import { type BoundReader, ifReadable } from '../../proxmox/responses/reader.ts';
@@ -61,6 +62,22 @@ export function createOwnGuestFinder(machine: MachineIdentity, reader: BoundRead
     const byAddress = running.filter((_, position) => matches[position]);
     return byAddress.length > 0 ? byAddress : running.filter((guest) => hasHostName(guest, machine));
   };
+}
+
+export type OwnGuestFinder = ReturnType<typeof createOwnGuestFinder>;
+
+/** Marks the container in which the command runs, so that no plan restarts it. Only a policy that restarts containers needs that. */
+export async function withOwnContainers(
+  cluster: Cluster,
+  { migration }: BalancePolicySpec,
+  findOwnGuests: OwnGuestFinder | undefined,
+): Promise<Cluster> {
+  if (migration.containers !== 'Restart' || !findOwnGuests) return cluster;
+  const own = await findOwnGuests(cluster.guests.filter(({ type }) => type === 'lxc'));
+  const guests = cluster.guests.map((guest) =>
+    own.includes(guest) ? { ...guest, runsCommand: true } : guest,
+  );
+  return { ...cluster, guests };
 }
 
 /** Warns the user of `kubectl cslb`, which cannot read a guest's addresses, if a guest of this name goes down. */

@@ -27,6 +27,7 @@ import { describeUnmet, fieldOf, problemsBesideImpasse } from '../../policy/stat
 import { dataProblem, describePlanningTimeout } from '../../policy/status/policy-conditions.ts';
 import { summarizeMovability } from '../../presentation/movability-summary.ts';
 import type { Examinations, LoadedCluster } from '../connection/loaded-cluster.ts';
+import { withOwnContainers } from '../maintenance/own-guest.ts';
 import { planningFor } from './loaded-planning.ts';
 import { drainsIn, type MaintenancePreview, withoutDrainedNodes } from './maintenance-preview.ts';
 import { cannotFinish, describeMaintenance } from './maintenance-text.ts';
@@ -79,8 +80,11 @@ export async function previewPlan(
   compared?: ComparedExtent,
 ): Promise<PlanPreview> {
   const cluster = withoutDrainedNodes(loaded, maintenances);
-  const { inventory } = cluster;
   const { spec } = cluster.policy;
+  const inventory = {
+    ...cluster.inventory,
+    cluster: await withOwnContainers(cluster.inventory.cluster, spec, cluster.findOwnGuests),
+  };
   const examinations = new Map(earlier === 'ReadIfFew' ? [] : earlier);
   const status = withEndedMigrations({ spec, status: {}, inventory }, undefined, inventory.proxmoxTime);
   const planning = planningFor(cluster, (vmid, examination) => examinations.set(vmid, examination));

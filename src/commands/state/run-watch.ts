@@ -43,6 +43,10 @@ export function createRunWatch({ lists, store }: WatchStore, args: readonly stri
 }
 
 function acceptCommand(args: readonly string[], guests: readonly HarmedGuest[]): string {
-  const kept = withoutSecrets(args, CONNECTION_OPTIONS);
-  return ['cslb balance', ...kept.map(shellQuote), '--accept-harm', newestHarmTime(guests)].join(' ');
+  return `${balanceCommand(args)} --accept-harm ${newestHarmTime(guests)}`;
+}
+
+/** Returns `cslb balance` with these arguments, but without secrets. */
+export function balanceCommand(args: readonly string[]): string {
+  return ['cslb balance', ...withoutSecrets(args, CONNECTION_OPTIONS).map(shellQuote)].join(' ');
 }

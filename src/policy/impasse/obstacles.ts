@@ -185,6 +185,12 @@ export function explainObstacle(obstacle: StayingGroup, scope: StuckPlan): Impas
       };
     if (ties.length > 0) return { cause, remedy: adviseOnTies(guest, ties, scope.settings) };
   }
+  if (block === 'Excluded' && guest?.runsCommand)
+    return {
+      cause,
+      remedy:
+        'Run the command on another machine. If this machine only has the same name, put HOSTNAME=other before the command.',
+    };
   if (block === 'Excluded' && guest && optOutOf(guest, scope.settings, scope.cluster) === 'HaFlag')
     return {
       cause,

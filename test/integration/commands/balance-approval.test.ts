@@ -67,11 +67,11 @@ describe('cslb balance with a policy in mode Approve', () => {
     expect(migrations()).to.equal(1);
   });
 
-  it('exits with 2 without a terminal, migrates nothing, and says what to do', async () => {
+  it('exits with 3 without a terminal, migrates nothing, and prints the plan and its command', async () => {
     for (const flags of [[], ['--quiet'], ['--no-wait'], ['--output', 'json']]) {
       const { code, stderr } = await balance(undefined, ...flags);
-      expect(stderr).to.match(/mode Approve needs a terminal.*--dry-run.*mode: Automatic/s);
-      expect([code, migrations()]).to.deep.equal([2, 0]);
+      expect(stderr).to.match(/pve1 → pve\d.*run on a terminal:\n {2}cslb balance --policy /s);
+      expect([code, migrations()]).to.deep.equal([3, 0]);
     }
   });
 

@@ -17,7 +17,13 @@ const CHANGELOG = readFileSync(new URL('../../../CHANGELOG.md', import.meta.url)
 const PASSWORD = 'correct horse battery';
 
 /** What a command does. One that asks has started no migration before its question, and migrates after a yes. */
-type Outcome = 'asks' | 'migrates' | 'migrates on localhost' | 'only shows the plan' | 'refuses';
+type Outcome =
+  | 'asks'
+  | 'migrates'
+  | 'migrates on localhost'
+  | 'only shows the plan'
+  | 'refuses'
+  | 'exits with 3';
 
 /** What the home directory holds: nothing, the files of `init`, or those files after an edit. */
 type SetUp = 'none' | 'new' | 'automatic' | 'dry_run' | 'without a policy';
@@ -39,7 +45,11 @@ const ASKS = { withTerminal: 'asks', withoutTerminal: 'refuses' } as const;
 const FOUND = { upgradeStep: 'To balance localhost with a typed password' };
 const NEW_INIT = { upgradeStep: 'After a new `cslb init`, set `mode: Automatic`' };
 const NAME_FILE = 'add --dry-run, or pass `--config-file FILE`.';
-const SET_MODE = 'add --dry-run, or set `mode: Automatic`.';
+const AWAITS_APPROVAL = {
+  withTerminal: 'asks',
+  withoutTerminal: 'exits with 3',
+  advice: 'run on a terminal:\n  cslb balance --config-file FILE\n',
+} as const;
 const TOKEN = 'CSLB_TOKEN_ID=ID CSLB_TOKEN_SECRET=SECRET';
 
 const WAYS: readonly Way[] = [
@@ -55,7 +65,7 @@ const WAYS: readonly Way[] = [
     line: 'cslb balance',
     setUp: 'new',
     ...ASKS,
-    advice: 'set `mode: Automatic` and pass `--config-file FILE`.',
+    advice: NAME_FILE,
     ...FOUND,
   },
   { line: 'cslb balance', setUp: 'automatic', ...ASKS, advice: NAME_FILE, ...FOUND },
@@ -67,9 +77,9 @@ const WAYS: readonly Way[] = [
   { line: 'cslb balance', setUp: 'dry_run', ...always('only shows the plan'), ...FOUND },
   { line: 'cslb balance --dry-run', setUp: 'new', ...always('only shows the plan'), ...FOUND },
 
-  { line: 'cslb balance --config-file FILE', setUp: 'new', ...ASKS, advice: SET_MODE, ...NEW_INIT },
-  { line: 'CSLB_CONFIG_FILE=FILE cslb balance', setUp: 'new', ...ASKS, advice: SET_MODE, ...NEW_INIT },
-  { line: 'pve-cslb --config-file FILE', setUp: 'new', ...ASKS, advice: SET_MODE, ...NEW_INIT },
+  { line: 'cslb balance --config-file FILE', setUp: 'new', ...AWAITS_APPROVAL, ...NEW_INIT },
+  { line: 'CSLB_CONFIG_FILE=FILE cslb balance', setUp: 'new', ...AWAITS_APPROVAL, ...NEW_INIT },
+  { line: 'pve-cslb --config-file FILE', setUp: 'new', ...AWAITS_APPROVAL, ...NEW_INIT },
   {
     line: 'cslb balance --config-file FILE --policy OWN',
     setUp: 'new',
@@ -218,7 +228,7 @@ describe('the ways to name a cluster for cslb balance', function () {
           expect(run.questions).to.deep.equal([`\nStart ${migrations()} migrations? [y/N] `]);
           expect(migrations()).to.be.at.least(2);
         }
-        if (outcome === 'refuses' && advice)
+        if ((outcome === 'refuses' || outcome === 'exits with 3') && advice)
           expect(run.stderr.replaceAll(pathOf('config.yaml'), 'FILE')).to.include(advice);
       });
     }

@@ -250,10 +250,17 @@ describe("cslb balance --shared-state on several nodes, with the Debian package'
     expect([code, ...readdirSync(join(mountPoint, 'priv', 'lock'))]).to.deep.equal([2]);
   });
 
-  it('rejects mode Approve, a second state file and an unmounted file system', async () => {
-    const { runOn, mountPoint } = await startNodes('Approve');
+  it('prints a plan that needs approval on only one node a day', async () => {
+    const { runOn, advance } = await startNodes('Approve');
+    await runOn('pve3', ['--quiet']);
+    await advance(TIMER_INTERVAL_MS);
+    expect((await runOn('pve1', ['--quiet'])).code).to.equal(3);
+    expect(await runOn('pve2', ['--quiet'])).to.deep.equal({ code: 0, stdout: '', stderr: '' });
+  });
+
+  it('rejects a second state file and an unmounted file system', async () => {
+    const { runOn, mountPoint } = await startNodes();
     const errorOf = ({ code, stderr }: CslbRun) => `${code} ${stderr}`;
-    expect(errorOf(await runOn('pve1'))).to.match(/^2 .*Approve needs a terminal or the operator/);
     expect(errorOf(await runOn('pve1', ['--state', 'other.json']))).to.match(/^2 .*cannot be combined/);
     rmSync(join(mountPoint, '.members'));
     expect(errorOf(await runOn('pve1'))).to.match(/^2 .*is not mounted/);

@@ -110,6 +110,7 @@ export function createBalanceWorld({ flags, policy, emptyNodes }: BalanceWorldOp
       states: undefined,
       view: { columns: 80, style: plainStyle, isVerbose: false },
       warnings: { write: (text: string) => warnings.push(text) },
+      planWarnings: { write: (text: string) => warnings.push(text) },
     };
     const terms = balanceTerms({ hasPolicy: false, flags: { 'dry-run': true } });
     const progress = createBalanceProgress(output, silentLogger, terms);
@@ -134,7 +135,7 @@ export function createBalanceWorld({ flags, policy, emptyNodes }: BalanceWorldOp
       },
       ...wiring,
     });
-    return balanceResult(record, progress);
+    return balanceResult(record, progress, true);
   }
 
   return {
