@@ -78,7 +78,7 @@ export function copiedBytes(guests: readonly Guest[], index: PlanningIndex): Rea
 /** Like `copiedBytes`, but a disk of unknown size counts with its guess in a drain too. */
 export function likelyCopiedBytes(
   guests: readonly Guest[],
-  index: PlanningIndex,
+  index: StorageIndex,
 ): ReadonlyMap<string, number> {
   return sumByStorage(guests, index, (disk, guest) => likelyBytes(disk, guest, index));
 }
