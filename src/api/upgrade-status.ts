@@ -35,9 +35,9 @@ function withPastHistory(status: Fields): Fields {
   return { ...status, history: history.map((entry) => (isPresent(entry) ? asPast(fieldsOf(entry)) : entry)) };
 }
 
-/** Guests that are `away` without `awayFrom` have left the node whose turn it is. */
+/** Guests that are `away` without `awayFrom` and `homes` have left the node whose turn it is. */
 function withAwayFrom(status: Fields): Fields {
-  if (status.away === undefined || status.awayFrom !== undefined) return status;
+  if (status.away === undefined || status.awayFrom !== undefined || status.homes !== undefined) return status;
   // The cast is safe, because an unknown state counts as inactive.
   const active = listOf(status.nodes)
     .map(fieldsOf)

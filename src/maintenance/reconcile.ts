@@ -1,4 +1,5 @@
 import type { MaintainedNode } from '../api/generated/node-maintenance.ts';
+import { rebootsNodes } from '../api/maintenance-actions.ts';
 import { describeObstacle, type Wait } from '../api/wait.ts';
 import { followMigrations } from '../migrations/follow-migrations.ts';
 import { isBusy } from '../migrations/run/run.ts';
@@ -11,9 +12,10 @@ import { needsHold } from './hold/hold.ts';
 import { releaseHold } from './hold/hold-parts.ts';
 import { holdLock, isRenewalDue, recoverFromLock, whyUnfinished } from './hold/reboot-lock.ts';
 import { forgetDeletedGuests } from './homes/deleted-guests.ts';
-import { withColocatedVms } from './homes/guest-homes.ts';
+import { reportDisplacedGuests } from './homes/displaced-guests.ts';
+import { updateHomes } from './homes/guest-homes.ts';
 import { withGuestPlaces } from './homes/guest-places.ts';
-import { reportDisplacedGuests } from './homes/report-displaced.ts';
+import { withColocatedVms } from './homes/note-homes.ts';
 import { withoutLateReturns } from './homes/unreturned-guests.ts';
 import { dropPendingMoves } from './moves/give-up-timer.ts';
 import { recordOutsideBoots, reportInterruptedGuests } from './reboot/early-boots.ts';
@@ -29,7 +31,7 @@ import {
   REBOOT_POLL_MS,
   WAITING_POLL_MS,
 } from './state/maintenance-context.ts';
-import { inState, rebootingNode, withNode } from './state/node-entries.ts';
+import { activeNode, inState, rebootingNode, withNode } from './state/node-entries.ts';
 import { paceWait, REQUESTS_PER_NODE_HOUR } from './state/waiting-pace.ts';
 import { report } from './status/report.ts';
 import {
@@ -171,11 +173,12 @@ async function readClusterAndUpdateRecords(
   context.scratch.nodeCount = inventory.cluster.nodes.length;
   await recoverFromLock(context, inventory);
   await forgetDeletedGuests(context, inventory);
-  if (inventory.quorate && record.status.homes?.length)
-    await record.store((status) => withColocatedVms({ spec: record.object.spec, status }, inventory.cluster));
+  const { cluster, quorate } = inventory;
+  const node = activeNode(record.status);
+  if (quorate && node && rebootsNodes(record.object.spec.action))
+    await record.store(updateHomes((homes) => withColocatedVms(homes, node.name, cluster)));
   await reportDisplacedGuests(context, inventory);
   await reportInterruptedGuests(context, inventory);
-  const { cluster, quorate } = inventory;
   if (quorate && (record.status.history?.length || record.status.homes?.length))
     await record.store((status) =>
       withGuestPlaces(withoutLateReturns({ spec: record.object.spec, status }, cluster), cluster),

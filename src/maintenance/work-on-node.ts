@@ -1,6 +1,6 @@
 import { isGateAhead } from '../api/gates.ts';
 import type { MaintainedNode, NodeMaintenanceStatus } from '../api/generated/node-maintenance.ts';
-import { rebootsNodes } from '../api/maintenance-actions.ts';
+import { rebootsNodes, returnsAllGuests } from '../api/maintenance-actions.ts';
 import type { StatusUpdate } from '../api/status-store.ts';
 import { describeObstacle, describeWait, untilEvent, type Wait } from '../api/wait.ts';
 import { abbreviateList, present } from '../lib/text/listing.ts';
@@ -10,7 +10,6 @@ import { windowState } from '../policy/windows.ts';
 import type { Inventory } from '../proxmox/inventory/inventory.ts';
 import { describeLostWindow, nextBackupDelay, recoverBackupDelay } from './drain/backup-windows.ts';
 import { type NodeReading, readPreRebootFacts, whyPaused } from './drain/node-facts.ts';
-import { withLeavingGuests } from './drain/record-leaving-guests.ts';
 import { whyIdle, whyNotEvicted, whyUndone } from './drain/stuck-drain.ts';
 import { reachGate } from './gates/follow-gate.ts';
 import { hasPassExpired, withoutGate } from './gates/gate-outcome.ts';
@@ -19,10 +18,11 @@ import { needsHold } from './hold/hold.ts';
 import { acquireHold } from './hold/hold-parts.ts';
 import { holdLock, whyUnfinished } from './hold/reboot-lock.ts';
 import { lastingColocations } from './homes/displaced-guests.ts';
-import { withHomeOf, withoutAway } from './homes/guest-homes.ts';
+import { type Homes, updateHomes, withoutPromises } from './homes/guest-homes.ts';
 import { withoutLastRound } from './homes/last-round.ts';
+import { withLeavers, withPlannedMoves } from './homes/note-homes.ts';
 import { dropPendingMoves } from './moves/give-up-timer.ts';
-import { startMigrations } from './moves/maintenance-migrations.ts';
+import { startMigrations, tiesIgnoredForGood } from './moves/maintenance-migrations.ts';
 import { refreshPreview, renewBlockedPreview } from './preview/refresh-preview.ts';
 import { recordEarlyBoot, recordOutsideBoots } from './reboot/early-boots.ts';
 import { mayHaveBooted } from './reboot/follow-turn.ts';
@@ -75,9 +75,7 @@ export async function decide(
   const facts = await readPreRebootFacts(context, node, inventory);
   // A return also brings back the guests that a user or HA moves off the node, even before the drain starts.
   if (!rebootsNodes(facts.action))
-    await record.store((status) =>
-      withHomeOf(status, { node: node.name, leaving: facts.guests }, context.host.maxHomes),
-    );
+    await record.store(updateHomes((homes) => withLeavers(homes, node.name, facts.guests)));
   const wanted = nextStep(node, facts, clock.now());
   const affectsGuests = facts.guests.length + facts.shutDown.length > 0;
   const claim =
@@ -258,13 +256,20 @@ async function drain(
   const entry = inState(timed, 'Draining', now, { why, guests, notes });
   context.scratch.leaving = guests;
   context.scratch.drainNotes = notes;
+  function noteHomes(stored: Homes): Homes {
+    const { spec } = context.record.object;
+    const homes = starts && returnsAllGuests(spec) ? withLeavers(stored, name, guests) : stored;
+    return facts.drain
+      ? withPlannedMoves(homes, { spec, node: name }, facts.drain, tiesIgnoredForGood(context))
+      : homes;
+  }
   const message = `${name} is being drained, guests left: ${guests.length}.`;
   const requeueMs = await report(context, {
     node: name,
     // A backup may take hours, and must not stall the drain.
     why: facts.isBackupRunning && !why?.stalled ? undefined : why,
     entry,
-    change: ({ reboot: __, ...status }) => withLeavingGuests(context, status, node, facts),
+    change: ({ reboot: __, ...status }) => updateHomes(noteHomes)(status),
     event: starts ? [message, ...notes].join(' ') : undefined,
     requeueMs: why || facts.isBackupRunning ? pollDelayUntil(why?.until?.time, now) : REBOOT_POLL_MS,
   });
@@ -352,6 +357,8 @@ export async function abandonNode(
   change: StatusUpdate<NodeMaintenanceStatus>,
 ): Promise<number> {
   context.host.releaseCluster();
-  await context.record.store(({ reboot: _, ...status }) => change(withoutTurn(withoutAway(status))));
+  await context.record.store(({ reboot: _, ...status }) =>
+    change(withoutTurn(updateHomes(withoutPromises)(status))),
+  );
   return IMMEDIATE_REQUEUE_MS;
 }

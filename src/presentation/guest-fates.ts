@@ -103,8 +103,8 @@ function requestedReturns(maintenance: StoredMaintenance, node: MaintainedNode):
 }
 
 function byHome(homes: Homes) {
-  return [...Map.groupBy(homes, ([, home]) => home)].map(([to, guests]) => ({
+  return [...Map.groupBy(homes.values(), ({ home }) => home)].map(([to, guests]) => ({
     to,
-    vmids: guests.map(([vmid]) => vmid),
+    vmids: guests.map(({ vmid }) => vmid),
   }));
 }

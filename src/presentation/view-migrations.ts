@@ -164,16 +164,16 @@ function returnProgress(maintenance: StoredMaintenance, node: MaintainedNode | u
   if (node?.state !== 'Returning') return { migrations, unlisted: 0 };
   const homes = guestsDueToReturn(maintenance);
   const latest = latestAttempts(migrations, history);
-  const started = latest.filter((view) => isInFlight(view) || homes.get(view.vmid) === view.target);
+  const started = latest.filter((view) => isInFlight(view) || homes.get(view.vmid)?.home === view.target);
   const placeOf = (vmid: number) => places?.guests.find((guest) => guest.vmid === vmid)?.node;
   const isListedIn = (views: readonly MigrationView[], vmid: number) =>
     views.some((view) => movesGuest(vmid, view));
   const away = new Map(
-    [...homes].filter(([vmid, home]) => placeOf(vmid) !== home && !isListedIn(started, vmid)),
+    [...homes].filter(([vmid, { home }]) => placeOf(vmid) !== home && !isListedIn(started, vmid)),
   );
   const waiting = latest.flatMap(
     ({ vmid, type, name, memory, companions, target: lastTarget }): MigrationView[] => {
-      const target = away.get(vmid);
+      const target = away.get(vmid)?.home;
       if (target === undefined) return [];
       const details = { ...(memory && { memory }), ...(companions && { companions }) };
       return [

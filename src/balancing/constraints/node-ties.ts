@@ -181,7 +181,7 @@ export function tiesAgainst(
 }
 
 function returnsAfterReboot(vmid: number, { placement }: TieScope['settings']): boolean {
-  return placement?.returnsTiedGuests === true && !placement.oneWayVmids?.includes(vmid);
+  return placement?.roundTrips !== undefined && !placement.roundTrips.except.includes(vmid);
 }
 
 /**

@@ -20,10 +20,8 @@ export interface Placement {
   readonly drainNodes: readonly string[];
   /** Whether stopped guests may stay on a drained node, as they do if the node only reboots. */
   readonly leavesStoppedGuests?: boolean;
-  /** Whether the tied guests of a drained node come home afterwards, as they do after a reboot. */
-  readonly returnsTiedGuests?: boolean;
-  /** The tied guests for which `returnsTiedGuests` does not hold, because they could not return. */
-  readonly oneWayVmids?: readonly number[];
+  /** Set if the tied guests of a drained node come home after its reboot, except the VMIDs that could not return. */
+  readonly roundTrips?: { readonly except: readonly number[] } | undefined;
   /** The opt-outs that do not apply, because the plan is not for balancing. */
   readonly liftedOptOuts?: readonly OptOut[];
   /** Whether a drain waits if it would push other nodes above `relieveAbove`. */

@@ -4,6 +4,7 @@ import { rebootsNodes } from '../../api/maintenance-actions.ts';
 import { isWhollyRead, needsPerson } from '../../api/remedies.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
 import { formatTime } from '../../lib/timestamp.ts';
+import { guestsDueToReturn } from '../../maintenance/homes/guest-homes.ts';
 import { describePlaces } from '../../presentation/guest-places.ts';
 import { viewPreview } from '../../presentation/view-preview.ts';
 import { MAX_NODE_CLOCK_SKEW_MS } from '../../proxmox/responses/clock-skew.ts';
@@ -117,7 +118,9 @@ async function startRound(
   const reboots = rebootsNodes(spec.action);
   // A draft selects every named node, whatever the clocks say.
   const everyNode = reboots ? ({ onlyIf: 'Always' } as const) : {};
-  const hasMovedGuests = Boolean(earlier?.status?.history?.length || earlier?.status?.away?.length);
+  const hasMovedGuests = Boolean(
+    earlier?.status?.history?.length || (earlier && guestsDueToReturn(earlier).size),
+  );
   const { previewOf, ...permissions } = await backend.beginPreviews(spec);
   const wish = { spec, accepted: order.accepted, hasMovedGuests, ...permissions };
   const proposal = await proposeWithTies(wish, order.acceptedTies, (each) =>

@@ -148,7 +148,6 @@ async function turnsOf(
       policy: withOwnSettings(inherited, spec),
       inventory: cluster.inventory,
       // Only the operator's objects record them.
-      displaced: [],
       surveys: new Map(surveys),
     },
     {

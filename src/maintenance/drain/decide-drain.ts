@@ -113,7 +113,7 @@ function withOneWayTies(
   { settings, ...question }: RoomQuestion,
   oneWayVmids: readonly number[],
 ): RoomQuestion {
-  const placement = { ...settings.placement, oneWayVmids };
+  const placement = { ...settings.placement, roundTrips: { except: oneWayVmids } };
   return { ...question, settings: { ...settings, placement } };
 }
 

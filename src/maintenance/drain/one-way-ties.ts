@@ -11,7 +11,7 @@ import { predictAfterRun } from '../../balancing/prediction/predicted-cluster.ts
 import { indexCluster } from '../../balancing/rules/cluster-index.ts';
 import { ascending, descending } from '../../lib/collections.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
-import { movesOf } from '../homes/displaced-guests.ts';
+import { movesOf } from '../homes/note-homes.ts';
 import type { PlannedGuests } from './plan-guests.ts';
 
 /** The tied guests that a reboot could not bring home. `reason` is a sentence without its full stop. */
@@ -27,7 +27,7 @@ export interface OneWayGuests {
  */
 export function findOneWayGuests(home: string, { drain, leaving }: PlannedGuests): OneWayGuests | undefined {
   const { settings } = drain;
-  if (!settings.placement.returnsTiedGuests) return undefined;
+  if (!settings.placement.roundTrips) return undefined;
   const tiedGuests = movesOf(drain)
     .filter(({ ties }) => ties.some(({ kind }) => harmsWhileAway(kind)))
     .map(({ guest }) => guest)

@@ -3,7 +3,7 @@ import { movedGuests } from '../../migrations/record/companions.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import type { MaintenanceContext } from '../state/maintenance-context.ts';
 import { isOffline } from '../state/offline-nodes.ts';
-import { homesOf, withoutHomesOf } from './guest-homes.ts';
+import { filterHomes, homesOf, updateHomes } from './guest-homes.ts';
 
 /**
  * Forgets the homes of deleted guests. Proxmox offers a free VMID for the next new guest, which a return would
@@ -19,7 +19,8 @@ export async function forgetDeletedGuests(context: MaintenanceContext, inventory
   // A guest is also missing from the list if the credentials may not see it.
   const gone = missing.length > 0 && (await proxmox.seesAllGuests(signal)) ? missing : [];
   const deleted = [...gone, ...(await findReplaced(context, vmids, inventory))];
-  if (deleted.length > 0) await record.store((status) => withoutHomesOf(status, deleted));
+  if (deleted.length > 0)
+    await record.store(updateHomes((homes) => filterHomes(homes, ({ vmid }) => !deleted.includes(vmid))));
 }
 
 /** Finds the VMIDs that were reused between two reads. Only a deletion's task tells a new guest from a renamed one. */

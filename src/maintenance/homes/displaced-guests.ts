@@ -1,63 +1,24 @@
 import { type ConditionUpdate, findCondition, isComplete } from '../../api/condition-updates.ts';
-import type { NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
 import { MAINTENANCE_LIMITS } from '../../api/generated/status-limits.ts';
 import { rebootsNodes } from '../../api/maintenance-actions.ts';
-import { tiesAgainst } from '../../balancing/constraints/node-ties.ts';
 import type { Cluster } from '../../balancing/model/cluster.ts';
-import { type BalanceSettings, targetsOf } from '../../balancing/model/plan.ts';
-import { unique } from '../../lib/collections.ts';
-import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
+import type { BalanceSettings } from '../../balancing/model/plan.ts';
+import { SPEC_TERMS } from '../../balancing/model/setting-terms.ts';
 import { displacedCondition, stillDisplaced } from '../../migrations/record/displaced.ts';
 import type { Displacement } from '../../migrations/record/migration-record.ts';
+import type { Inventory } from '../../proxmox/inventory/inventory.ts';
+import { tiesIgnoredForGood } from '../moves/maintenance-migrations.ts';
 import type { Maintenance } from '../state/maintenance.ts';
+import type { MaintenanceContext } from '../state/maintenance-context.ts';
 import { activeNode } from '../state/node-entries.ts';
 import { colocatedVms } from './colocated-vms.ts';
-import { type Homes, homesOf } from './guest-homes.ts';
+import { type GuestHome, type Homes, homesOf, tiedGuests, toHomes, withHomes } from './guest-homes.ts';
+import { describeColocatedVms } from './guests-left-behind.ts';
 
-/** Keeps `status.displaced`, the guests that a drain moves despite a tie. This module does no I/O. */
-
-/** Returns the guests that a plan moves, each with the ties that its migration breaks. */
-export function movesOf({ plan, cluster, settings }: LivePlan, ignoredTies = settings.ignoredTies) {
-  const targets = targetsOf(plan.migrations);
-  return cluster.guests.flatMap((guest) => {
-    const target = targets.get(guest.vmid);
-    return target === undefined
-      ? []
-      : [{ guest, ties: tiesAgainst(guest, target, { cluster, settings: { ignoredTies } }) }];
-  });
-}
+/** Follows the ties that a maintenance has broken, and keeps the condition `GuestsDisplaced`. */
 
 /**
- * Adds the guests whose ties a drain's plan breaks. They are stored before they migrate, so that no crash
- * loses their home. A guest that is displaced already keeps its first home.
- */
-export function withPlannedGuests(
-  entries: readonly Displacement[],
-  drain: LivePlan,
-  ignoredTies = drain.settings.ignoredTies,
-): readonly Displacement[] {
-  const moves = movesOf(drain, ignoredTies);
-  const kept = entries.filter(
-    ({ vmid, home }) => !moves.some(({ guest }) => guest.vmid === vmid && guest.node === home),
-  );
-  const added = moves.flatMap(({ guest: { vmid, node, homeNode }, ties }): readonly Displacement[] => {
-    if (ties.length === 0 || kept.some((each) => each.vmid === vmid)) return [];
-    return [{ vmid, home: homeNode ?? node, ties: unique(ties.map(({ kind }) => kind)) }];
-  });
-  return [...kept, ...added];
-}
-
-export function withDisplacedGuests(
-  { displaced: _, ...status }: NodeMaintenanceStatus,
-  entries: readonly Displacement[],
-): NodeMaintenanceStatus {
-  return entries.length === 0
-    ? status
-    : { ...status, displaced: entries.slice(0, MAINTENANCE_LIMITS.displaced) };
-}
-
-/**
- * Compares the record with the cluster. It forgets the guests that are gone, or at home and not about to
+ * Compares the record with the cluster. It forgets the ties of guests that are gone, or at home and not about to
  * leave. The condition names the others, except those that return after the reboot that is under way, and those whose
  * ties the maintenance itself accepts.
  *
@@ -68,16 +29,20 @@ export function assessDisplacedGuests(
   cluster: Cluster,
   ignoredTies: BalanceSettings['ignoredTies'],
   terms?: BalanceSettings['terms'],
-): { readonly entries: readonly Displacement[]; readonly condition: ConditionUpdate } {
-  const { displaced = [] } = status;
+): { readonly homes: Homes; readonly condition: ConditionUpdate } {
+  const homes = homesOf(status);
+  const displaced = tiedGuests(homes);
   const active = activeNode(status);
   const away = stillDisplaced(displaced, cluster, ignoredTies);
   const isLeaving = ({ home }: Displacement) => active?.name === home && active.state === 'Draining';
   const staying = stillDisplaced(away, cluster, spec.migration?.ignoreTies).filter(
     ({ home }) => !rebootsNodes(spec.action) || home !== active?.name,
   );
+  const mended = displaced.filter((entry) => !away.includes(entry) && !isLeaving(entry));
+  const untie = (guest: GuestHome) =>
+    mended.some(({ vmid }) => vmid === guest.vmid) ? { ...guest, ties: [] } : guest;
   return {
-    entries: displaced.filter((entry) => away.includes(entry) || isLeaving(entry)),
+    homes: toHomes([...homes.values()].map(untie)),
     condition: displacedCondition(staying, cluster, displaced.length >= MAINTENANCE_LIMITS.displaced, {
       terms,
       ignoredTies: spec.migration?.ignoreTies ?? ignoredTies,
@@ -97,9 +62,30 @@ export function lastingColocations({ spec, status = {} }: Maintenance, cluster: 
 }
 
 /** Adds the message about colocated control-plane VMs, if any, to the condition about broken ties. */
-export function withControlPlanes(ties: ConditionUpdate, message: string | undefined): ConditionUpdate {
+function withControlPlanes(ties: ConditionUpdate, message: string | undefined): ConditionUpdate {
   if (message === undefined) return ties;
   return ties.status === 'True'
     ? { ...ties, message: `${message} ${ties.message}` }
     : { type: 'GuestsDisplaced', status: 'True', reason: 'ControlPlaneJoined', message };
+}
+
+/** Brings `status.displaced` and its condition up to date. The condition also names the colocated control-plane VMs. */
+export async function reportDisplacedGuests(
+  context: MaintenanceContext,
+  { cluster }: Inventory,
+): Promise<void> {
+  const { record, announce } = context;
+  const before = findCondition(record.status.conditions, 'GuestsDisplaced');
+  const colocated = describeColocatedVms(lastingColocations(record.object, cluster), cluster);
+  if (tiedGuests(homesOf(record.status)).length === 0 && !before && colocated === undefined) return;
+  const { homes, condition } = assessDisplacedGuests(record.object, cluster, tiesIgnoredForGood(context), {
+    ...SPEC_TERMS,
+    ...context.host.terms.settings,
+  });
+  await record.storeConditions([withControlPlanes(condition, colocated)], (status) =>
+    withHomes(status, homes),
+  );
+  if (before?.reason !== 'TieBroken' && condition.status === 'True') announce.displaced(condition.message);
+  const after = findCondition(record.status.conditions, 'GuestsDisplaced');
+  if (colocated !== undefined && after?.message !== before?.message) announce.colocatedVms(colocated);
 }

@@ -7,7 +7,14 @@ import { describeBrokenTies, stillDisplaced } from '../../migrations/record/disp
 import { startCommand } from '../hold/foreign-lock.ts';
 import type { Maintenance } from '../state/maintenance.ts';
 import { colocatedVms, controlPlanesIn } from './colocated-vms.ts';
-import { guestsDueToReturn, type Homes, homesOf } from './guest-homes.ts';
+import {
+  type GuestHome,
+  guestsDueToReturn,
+  type Homes,
+  homesOf,
+  tiedGuests,
+  toHomes,
+} from './guest-homes.ts';
 import { describeSharedHost } from './shared-hosts.ts';
 
 /** Names the guests that an ended maintenance leaves behind, with their commands. This module does no I/O. */
@@ -53,7 +60,7 @@ export function describeColocatedVms(colocated: Homes, cluster: Cluster): string
       .filter(([, vms]) => vms.length > 1 && vms.some(({ vmid }) => colocated.has(vmid)))
       .map(([host]) => `${describeSharedHost(host, plane)}.`),
   );
-  const moves = [...colocated].map(([vmid, home]) => {
+  const moves = [...colocated.values()].map(({ vmid, home }) => {
     const guest = cluster.guests.find((each) => each.vmid === vmid);
     return guest ? `run \`${returnCommand(guest, home)}\`` : `move ${vmid} to ${home}`;
   });
@@ -78,14 +85,11 @@ export function describeAbsentGuests(
   read: FinalReading | undefined,
 ): readonly string[] {
   const { spec, status = {} } = maintenance;
-  const { displaced = [] } = status;
+  const displaced = tiedGuests(homesOf(status));
   const tied = read ? stillDisplaced(displaced, read.cluster, read.ignoredTies) : displaced;
   const colocated: Homes = read ? colocatedVms(homesOf(status), read.cluster) : new Map();
-  const due = new Map([
-    ...tied.map(({ vmid, home }) => [vmid, home] as const),
-    ...guestsDueToReturn(maintenance),
-  ]);
-  const sentences = [...new Map([...due, ...(read?.stranded ?? [])])].flatMap(([vmid, home]) => {
+  const due = toHomes([...tied, ...guestsDueToReturn(maintenance).values()]);
+  const sentences = [...new Map([...due, ...(read?.stranded ?? [])]).values()].flatMap(({ vmid, home }) => {
     const guest = read?.cluster.guests.find((each) => each.vmid === vmid);
     const entry = tied.find((each) => each.vmid === vmid);
     if (guest?.node === home || (colocated.has(vmid) && !entry)) return [];
@@ -96,7 +100,9 @@ export function describeAbsentGuests(
   });
   const groups = Map.groupBy(sentences, (_, position) => Math.floor(position / GUESTS_PER_MESSAGE));
   const unread =
-    read || rebootsNodes(spec.action) ? [] : [...homesOf(status)].filter(([vmid]) => !due.has(vmid));
+    read || rebootsNodes(spec.action)
+      ? []
+      : [...homesOf(status).values()].filter(({ vmid }) => !due.has(vmid));
   return present([
     read && describeColocatedVms(colocated, read.cluster),
     ...[...groups.values()].map((group) => group.join(' ')),
@@ -110,9 +116,9 @@ function describeOutlook(guest: Guest): string {
     : 'balancing will not bring it back';
 }
 
-function describeUnreadGuests(homes: readonly (readonly [number, string])[]): string | undefined {
+function describeUnreadGuests(homes: readonly GuestHome[]): string | undefined {
   if (homes.length === 0) return undefined;
-  const names = homes.map(([vmid, home]) => `${vmid} (from ${home})`);
+  const names = homes.map(({ vmid, home }) => `${vmid} (from ${home})`);
   return `The cluster could not be read. Check which of the drained guests you have to move back: ${abbreviateList(names, MAX_NAMED_GUESTS)}.`;
 }
 

@@ -6,14 +6,25 @@ import { formatTime } from '../../lib/timestamp.ts';
 import { movedGuests } from '../../migrations/record/companions.ts';
 import type { Maintenance } from '../state/maintenance.ts';
 import { interruptedReturn } from '../state/node-entries.ts';
-import { absentGuests, type Homes, homesOf, MAX_AWAY_MS, withHomes, withoutAway } from './guest-homes.ts';
+import {
+  absentGuests,
+  filterHomes,
+  type GuestHome,
+  type Homes,
+  homesOf,
+  isTied,
+  MAX_AWAY_MS,
+  toHomes,
+  withHomes,
+  withoutPromises,
+} from './guest-homes.ts';
 
 /**
  * Forgets the guests of earlier turns if nodes need a reboot again after all were done, and notes the new round's start.
  * A round that has stood still for days forgets only the guests that a user or a policy may have placed since.
  *
  * @param waiting The nodes that need their turn now.
- * @param colocated The homes that stay known in any case, because these control-plane VMs still have to return.
+ * @param colocated The control-plane VMs that still have to return. Like tied guests, they keep their homes in any case.
  */
 export function withoutLastRound(
   { spec, status = {} }: Pick<Maintenance, 'spec' | 'status'>,
@@ -23,12 +34,23 @@ export function withoutLastRound(
 ): NodeMaintenanceStatus {
   if (!rebootsNodes(spec.action) || (waiting.length === 0 && !interruptedReturn(status))) return status;
   const { interrupted: _, ...rest } = status;
+  const homesWith = (isKept: (guest: GuestHome) => boolean) =>
+    withoutPromises(
+      filterHomes(homesOf(status), (guest) => isTied(guest) || colocated.has(guest.vmid) || isKept(guest)),
+    );
   if (areAllNodesDone(status))
-    return withHomes(withoutAway({ ...rest, roundTime: formatTime(now) }), colocated);
+    return withHomes(
+      { ...rest, roundTime: formatTime(now) },
+      homesWith(() => false),
+    );
   const times = [status.lastEvaluationTime ?? '', ...waiting.map(({ since }) => since)];
   const hasStoodStill = times.every((time) => now - Date.parse(time) > MAX_AWAY_MS);
   if (!hasStoodStill) return status;
-  return withHomes(withoutAway(status), new Map([...untouchedGuests(status, cluster), ...colocated]));
+  const untouched = untouchedGuests(status, cluster);
+  return withHomes(
+    status,
+    homesWith(({ vmid }) => untouched.has(vmid)),
+  );
 }
 
 /** Returns the homes of the absent guests, unless the history shows that somebody else has moved them on. */
@@ -38,7 +60,7 @@ function untouchedGuests(status: NodeMaintenanceStatus, cluster: Cluster): Homes
     const lastArrival = arrivals.find((entry) => movedGuests(entry).some((guest) => guest.vmid === vmid));
     return lastArrival === undefined || !node || lastArrival.target === node;
   });
-  return new Map(guests.map(({ vmid, home }) => [vmid, home]));
+  return toHomes(guests);
 }
 
 /** Whether the round is over, and no interrupted return is left of it. */

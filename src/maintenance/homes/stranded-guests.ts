@@ -4,7 +4,7 @@ import { isOpen } from '../../balancing/model/exclusions.ts';
 import { indexCluster } from '../../balancing/rules/cluster-index.ts';
 import { balanceSettings } from '../../policy/settings.ts';
 import type { PolicySpec } from '../moves/inherited-settings.ts';
-import { absentGuests, type Homes } from './guest-homes.ts';
+import { absentGuests, type Homes, toHomes } from './guest-homes.ts';
 
 /**
  * Returns the absent guests that no policy may ever move home, each with its home. Examples are a stopped guest, one with
@@ -22,5 +22,5 @@ export function strandedGuests(homes: Homes, cluster: Cluster, policies: readonl
         return guest && isOpen(home, index.settings) && lastingBlock(guest, index) === undefined;
       }),
   );
-  return new Map(stranded.map(({ vmid, home }) => [vmid, home]));
+  return toHomes(stranded);
 }

@@ -2,12 +2,19 @@ import { MAX_CONDITION_MESSAGE_LENGTH } from '../../api/condition-updates.ts';
 import type { MaintainedNode, NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
 import type { Cluster } from '../../balancing/model/cluster.ts';
 import { vmidAndName } from '../../balancing/model/guest-name.ts';
-import { ascending } from '../../lib/collections.ts';
+import { byVmid } from '../../balancing/model/order.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
 import { movedGuests } from '../../migrations/record/companions.ts';
 import type { Maintenance } from '../state/maintenance.ts';
 import { interruptedReturn } from '../state/node-entries.ts';
-import { type AbsentGuest, guestsDueToReturn, type Homes, withoutHomesOf } from './guest-homes.ts';
+import {
+  type AbsentGuest,
+  guestsDueToReturn,
+  type Homes,
+  homesOf,
+  withHomes,
+  withoutReturnedGuests,
+} from './guest-homes.ts';
 import { returnCommand } from './guests-left-behind.ts';
 import { isRoundOver } from './last-round.ts';
 
@@ -24,16 +31,16 @@ function unreturnedGuests(maintenance: StoredFacts): Homes {
 }
 
 /** Forgets the guests that a user or a policy has brought home since the last turn. */
-export function withoutLateReturns(maintenance: StoredFacts, { guests }: Cluster): NodeMaintenanceStatus {
-  const homes = unreturnedGuests(maintenance);
-  const returned = guests.filter(({ vmid, node }) => homes.get(vmid) === node).map(({ vmid }) => vmid);
-  return returned.length === 0 ? maintenance.status : withoutHomesOf(maintenance.status, returned);
+export function withoutLateReturns(maintenance: StoredFacts, cluster: Cluster): NodeMaintenanceStatus {
+  const { status } = maintenance;
+  if (unreturnedGuests(maintenance).size === 0) return status;
+  return withHomes(status, withoutReturnedGuests(homesOf(status), cluster));
 }
 
 /** Names the guests that are still away. The status has no name or place for a guest that has left its history. */
 export function describeUnreturnedGuests(maintenance: StoredFacts): string | undefined {
   const { history = [], places } = maintenance.status;
-  const named = [...unreturnedGuests(maintenance)].sort(ascending(([vmid]) => vmid)).map(([vmid, home]) => {
+  const named = [...unreturnedGuests(maintenance).values()].sort(byVmid).map(({ vmid, home }) => {
     const guest = history.flatMap(movedGuests).find((each) => each.vmid === vmid) ?? { vmid };
     const place = places?.guests.find((each) => each.vmid === vmid);
     return `${vmidAndName(guest)}${place ? ` on ${place.node}` : ''} (from ${home})`;

@@ -105,8 +105,9 @@ export function drainSettings(
   ]);
   const leavesStoppedGuests = !ACTIONS[action].movesStoppedGuests;
   // No guest returns to a node that a policy keeps empty.
-  const returnsTiedGuests = rebootsNodes(action) && !matchesAnyGlob(spec.placement.drainNodes, node);
-  return { ...settings, placement: { ...settings.placement, leavesStoppedGuests, returnsTiedGuests } };
+  const getsGuestsBack = rebootsNodes(action) && !matchesAnyGlob(spec.placement.drainNodes, node);
+  const roundTrips = getsGuestsBack ? { except: [] } : undefined;
+  return { ...settings, placement: { ...settings.placement, leavesStoppedGuests, roundTrips } };
 }
 
 /** Returns the settings without `overcommit.memory` if that has its default value, 100%. */

@@ -1,4 +1,4 @@
-import type { Cluster, Guest } from '../../balancing/model/cluster.ts';
+import type { Cluster } from '../../balancing/model/cluster.ts';
 import { vmidAndName } from '../../balancing/model/guest-name.ts';
 import { isReturnedByHa } from '../../balancing/model/high-availability.ts';
 import { relocate } from '../../balancing/prediction/predicted-cluster.ts';
@@ -6,6 +6,7 @@ import { abbreviateList } from '../../lib/text/listing.ts';
 import type { HaEvacuation } from '../drain/ha-evacuation.ts';
 import { type ControlPlaneVm, colocatedVms, controlPlanesIn } from '../homes/colocated-vms.ts';
 import type { Homes } from '../homes/guest-homes.ts';
+import { withLeavers } from '../homes/note-homes.ts';
 import { describeSharedHost, isSinglePointOfFailure } from '../homes/shared-hosts.ts';
 
 /** What is predicted to happen while a node is active. */
@@ -34,13 +35,15 @@ export function controlPlaneNotes(turn: PredictedTurn, { forecasts }: HaEvacuati
 /** Adds the moves that HA makes for the shutdown, and those that it makes afterwards. */
 function withHaMoves(turn: PredictedTurn, targets: PredictedTurn['targets']): PredictedTurn {
   const moved = turn.drained.guests.filter(({ vmid }) => targets.has(vmid));
-  const homesOf = (guests: readonly Guest[]) => guests.map(({ vmid }) => [vmid, turn.node] as const);
   return {
     ...turn,
     targets: new Map([...turn.targets, ...targets]),
     drained: relocate(turn.drained, targets),
-    homes: new Map([...turn.homes, ...homesOf(moved)]),
-    returns: new Map([...turn.returns, ...homesOf(moved.filter(isReturnedByHa))]),
+    homes: new Map([...turn.homes, ...withLeavers(new Map(), turn.node, moved)]),
+    returns: new Map([
+      ...turn.returns,
+      ...moved.filter(isReturnedByHa).map(({ vmid }) => [vmid, turn.node] as const),
+    ]),
   };
 }
 

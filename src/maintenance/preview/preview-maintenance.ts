@@ -3,7 +3,7 @@ import type {
   PreviewedGuest,
   PreviewStatus,
 } from '../../api/generated/node-maintenance.ts';
-import { rebootsNodes } from '../../api/maintenance-actions.ts';
+import { rebootsNodes, returnsAllGuests } from '../../api/maintenance-actions.ts';
 import type { Wait } from '../../api/wait.ts';
 import { diskCopyOf, isCopyTimeKnown } from '../../balancing/constraints/copy-time.ts';
 import { needsConsent, tiesAgainst, toolTiesOf } from '../../balancing/constraints/node-ties.ts';
@@ -25,7 +25,6 @@ import { formatPercent } from '../../lib/percent.ts';
 import { examinationsOf } from '../../migrations/plan/examine-guests.ts';
 import { type LivePlan, type Planning, planAroundBackups } from '../../migrations/plan/plan-migrations.ts';
 import { NO_HISTORY, type PlanSettings } from '../../migrations/plan/planning-input.ts';
-import type { Displacement } from '../../migrations/record/migration-record.ts';
 import { earliestOpenTime, windowProblem } from '../../policy/windows.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import type { NodeSurvey } from '../checks/obstacles.ts';
@@ -33,9 +32,10 @@ import { whyBackupIsAtRisk } from '../drain/backup-risk.ts';
 import { type DrainDecision, decideDrain } from '../drain/decide-drain.ts';
 import type { HaEvacuation } from '../drain/ha-evacuation.ts';
 import { colocatedVms } from '../homes/colocated-vms.ts';
-import { movesOf, withPlannedGuests } from '../homes/displaced-guests.ts';
-import { type Homes, returningFirst, returningGuests, withDeparture } from '../homes/guest-homes.ts';
+import { dueGuests, type Homes, tiedGuests, withoutPromises } from '../homes/guest-homes.ts';
+import { movesOf, withColocatedVms, withLeavers, withPlannedMoves } from '../homes/note-homes.ts';
 import { drainSettings, type PolicySpec, withTermsOf } from '../moves/inherited-settings.ts';
+import { urgentGuests } from '../return/plan-return.ts';
 import { returnSettings } from '../return/return-settings.ts';
 import { inTurnOrder } from '../select/candidates.ts';
 import { adviseAgainstShutdown } from '../state/ha-advice.ts';
@@ -54,9 +54,7 @@ export interface PreviewQuestion {
   /** How messages name those settings. */
   readonly terms?: MaintenanceTerms['settings'];
   readonly inventory: Inventory;
-  /** The guests that are already away from the node that they are tied to. */
-  readonly displaced: readonly Displacement[];
-  /** The homes of the guests that the maintenance has moved already. */
+  /** The homes of the guests that this maintenance has moved already, and of those that another one has displaced. */
   readonly homes?: Homes;
   /** The order of the nodes that the user has seen, if any. */
   readonly announcedOrder?: readonly string[];
@@ -97,7 +95,6 @@ export interface NodeTurn {
 /** What is predicted between two turns. */
 interface Projection {
   readonly cluster: Cluster;
-  readonly displaced: readonly Displacement[];
   readonly homes: Homes;
   readonly followsOtherTurns: boolean;
 }
@@ -117,7 +114,6 @@ export async function previewMaintenance(
   // A running backup is an obstacle of its node, so that node becomes active after the backup.
   let state: Projection = {
     cluster: afterBackupJobs(question.inventory.cluster),
-    displaced: question.displaced,
     homes: question.homes ?? new Map(),
     followsOtherTurns: false,
   };
@@ -173,16 +169,16 @@ async function previewNode(
   };
   const examine = (guest: Guest) => planning.proxmox.examineGuest(guest, planning.signal);
   const cluster = await withLeaversExamined(asked, before.cluster, examine);
-  const planIn = (known: Cluster, settings: PlanSettings, displaced: readonly Displacement[]) =>
+  const planIn = (known: Cluster, settings: PlanSettings, homes: Homes) =>
     planAroundBackups(planning, {
       inventory: { ...inventory, cluster: known },
       settings,
-      history: { ...NO_HISTORY, displaced },
+      history: { ...NO_HISTORY, displaced: tiedGuests(homes) },
       isRequested: false,
       followsBackups: true,
     });
   const decision = await decideDrain(asked, {
-    plan: (settings) => planIn(cluster, settings, before.displaced),
+    plan: (settings) => planIn(cluster, settings, before.homes),
     examine,
     checkShutdown: (bound) =>
       source.checkShutdown(
@@ -194,13 +190,12 @@ async function previewNode(
   const { migrations } = drain.plan;
   const targets = targetsOf(migrations);
   const drained = predictAfterRun(drain.cluster, targets);
-  const displaced = withPlannedGuests(before.displaced, drain);
-  const homes = withDeparture(before.homes, spec, { node, leaving, drain });
-  const colocated = colocatedVms(homes, drained, node);
-  const returning = returningGuests(spec, { homes, displaced, away: [...colocated.keys()] });
-  const urgent = returningFirst(returning, displaced, colocated);
+  const noted = returnsAllGuests(spec) ? withLeavers(before.homes, node, leaving) : before.homes;
+  const homes = withColocatedVms(withPlannedMoves(noted, asked, drain), node, drained);
+  const returning = dueGuests(spec, homes);
+  const urgent = urgentGuests(returning, colocatedVms(homes, drained, node));
   const back = await previewReturn(returning, urgent, drained, (guests, known) =>
-    planIn(known, returnSettings(policy, guests, { homes, displaced }, known), displaced),
+    planIn(known, returnSettings(policy, guests, homes, known), homes),
   );
   const returns = targetsOf(back?.plan.migrations ?? []);
   const returned = predictAfterRun(drained, returns);
@@ -244,7 +239,7 @@ async function previewNode(
       ...leftToHa.flatMap((guest) => tiesAtRiskByHa(guest, drain)),
     ],
   };
-  const after = { cluster: returned, displaced, homes, followsOtherTurns: true };
+  const after = { cluster: returned, homes: withoutPromises(homes), followsOtherTurns: true };
   return { turn, after, staysBlocked: isBlockedForGood(asked, stuck, drain.cluster) };
 }
 

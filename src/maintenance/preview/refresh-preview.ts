@@ -12,7 +12,7 @@ import { digestOf } from '../../policy/spec-digest.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { toReading } from '../../proxmox/responses/reader.ts';
 import { readShutdown, surveyNode, whyPaused } from '../drain/node-facts.ts';
-import { homesOf } from '../homes/guest-homes.ts';
+import { homesOf, toHomes } from '../homes/guest-homes.ts';
 import { policySpecOf } from '../moves/maintenance-migrations.ts';
 import type { Candidates } from '../select/candidates.ts';
 import type { NodeStep, PreRebootFacts } from '../state/before-reboot.ts';
@@ -140,8 +140,15 @@ async function readTurns(
       policy: policySpecOf(context),
       terms: context.host.terms.settings,
       inventory,
-      displaced: historyOf(context.record.status, context.migrations.others(), 'Maintenance').displaced,
-      homes: homesOf(context.record.status),
+      homes: toHomes([
+        ...homesOf(context.record.status).values(),
+        // Of two entries for a guest, the first one counts.
+        ...historyOf(
+          context.record.status,
+          context.migrations.others(),
+          'Maintenance',
+        ).displaced.toReversed(),
+      ]),
       announcedOrder: announcedOrder(context.record.object),
       surveys: new Map(surveys),
     },

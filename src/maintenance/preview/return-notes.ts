@@ -6,8 +6,8 @@ import { byVmid } from '../../balancing/model/order.ts';
 import { indexCluster } from '../../balancing/rules/cluster-index.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
-import { movesOf } from '../homes/displaced-guests.ts';
 import { absentGuests, type Homes } from '../homes/guest-homes.ts';
+import { movesOf } from '../homes/note-homes.ts';
 import { hasJustBooted } from '../reboot/reboot-progress.ts';
 import { explainReturnObstacles } from '../return/return-obstacle.ts';
 

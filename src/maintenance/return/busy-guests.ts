@@ -33,7 +33,7 @@ export function whyGuestsAwaited(
   const { away } = plans;
   const reasons = reasonsToStay(cluster.guests, plans);
   const isAwaited = (guest: Guest) =>
-    isBusyForNow(guest) || hasUnreadNode(cluster, [guest.node, homes.get(guest.vmid)]);
+    isBusyForNow(guest) || hasUnreadNode(cluster, [guest.node, homes.get(guest.vmid)?.home]);
   const unreadable = cluster.unreadable.filter((guest) => isAbsent(state, guest));
   const busy = [...away.filter(isAwaited), ...unreadable].sort(byVmid);
   const wayOut = startTime === undefined ? afterBackup(away) : untilDeadline(startTime + timeoutMs);

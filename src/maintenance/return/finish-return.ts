@@ -8,10 +8,9 @@ import type { GracePeriod } from '../../migrations/grace-period.ts';
 import {
   type AbsentGuest,
   type Homes,
-  homesOf,
-  homesOfAbsent,
-  withHomes,
-  withoutAway,
+  updateHomes,
+  withoutPromises,
+  withoutReturnedGuests,
 } from '../homes/guest-homes.ts';
 import { whyJustFailed } from '../moves/failure-wait.ts';
 import { continueGiveUpTimer } from '../moves/give-up-timer.ts';
@@ -60,7 +59,7 @@ export function finishReturn(
   { node, cause, returning, absent, inventory: { cluster } }: ReturnState,
   reasonOf: (guest: AbsentGuest) => string,
 ): Promise<number> {
-  const { record, clock, host } = context;
+  const { record, clock } = context;
   const staying = describeAbsent(absent, reasonOf, (guest) => `stays on ${guest.node || 'another node'}`);
   // After a reboot, the entry outlasts later moves of these guests, so it tells only what has happened in this turn.
   const note =
@@ -74,8 +73,11 @@ export function finishReturn(
       ? `All guests have returned to ${node.name}.`
       : `${node.name} is done, but ${staying}`;
   // A warning from the node's boot, such as an old kernel, belongs to the turn's last Event too.
-  return advance(context, entry, present([event, node.message]).join(' '), (status) =>
-    withHomes(withoutAway(status), homesOfAbsent(homesOf(status), cluster), host.maxHomes),
+  return advance(
+    context,
+    entry,
+    present([event, node.message]).join(' '),
+    updateHomes((homes) => withoutPromises(withoutReturnedGuests(homes, cluster))),
   );
 }
 
@@ -87,7 +89,7 @@ function describeReturnedStopped(
 ): string | undefined {
   const stopped = guests.filter(({ vmid, node, status }) => {
     const last = history.find((entry) => entry.vmid === vmid);
-    return status === 'stopped' && homes.get(vmid) === node && last?.target === node;
+    return status === 'stopped' && homes.get(vmid)?.home === node && last?.target === node;
   });
   return stopped.length === 0 ? undefined : `Back, but stopped: ${abbreviateList(stopped.map(vmidAndName))}.`;
 }

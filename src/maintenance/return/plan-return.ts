@@ -7,7 +7,7 @@ import { minBy } from '../../lib/collections.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { colocatedVms } from '../homes/colocated-vms.ts';
-import { type AbsentGuest, type Homes, returningFirst } from '../homes/guest-homes.ts';
+import { type AbsentGuest, filterHomes, type Homes, isTied, toHomes } from '../homes/guest-homes.ts';
 import { type PolicySpec, withTermsOf } from '../moves/inherited-settings.ts';
 import { planFor, policySpecOf } from '../moves/maintenance-migrations.ts';
 import type { MaintenanceContext } from '../state/maintenance-context.ts';
@@ -39,36 +39,44 @@ export async function planReturn(context: MaintenanceContext, state: ReturnState
 async function planRunning(context: MaintenanceContext, state: ReturnState): Promise<LivePlan> {
   const { node, cause, inventory, homes, returning } = state;
   const { cluster } = inventory;
-  const { displaced = [] } = context.record.status;
   const planGuests = (guests: Homes, newcomers?: readonly number[]) => {
     const settings = withTermsOf(
       context.host.terms.settings,
-      returnSettings(policySpecOf(context), guests, { homes, displaced }, cluster, newcomers),
+      returnSettings(policySpecOf(context), guests, homes, cluster, newcomers),
     );
     return planFor(context, { ...settings, movesHardGuests: cause === 'Request' }, inventory);
   };
   const withTrialFirst = async (live: LivePlan) => {
-    const trial = trialVmOf(live);
+    const trial = trialVmOf(live, homes);
     const alone = trial && (await planGuests(trial));
     return alone?.plan.migrations.length ? alone : live;
   };
-  const urgent = returningFirst(returning, displaced, colocatedVms(homes, cluster, node.name));
+  const urgent = urgentGuests(returning, colocatedVms(homes, cluster, node.name));
   const first = urgent && (await planGuests(urgent));
   if (first?.plan.migrations.length) return await withTrialFirst(first);
   const all = await planGuests(returning);
   if (all.plan.migrations.length > 0) return await withTrialFirst(all);
   const newcomers = newcomersOf(state, policySpecOf(context));
   if (newcomers.length === 0) return all;
-  const tiedHomes = new Map(state.absentTied.map(({ vmid, home }) => [vmid, home]));
+  const tiedHomes = toHomes(state.absentTied);
   const withRoom = await planGuests(tiedHomes, newcomers);
   return withRoom.plan.migrations.some(({ vmid }) => tiedHomes.has(vmid)) ? withRoom : all;
+}
+
+/**
+ * Returns the guests that get a plan of their own before the others return, if there are any. These are the tied guests and
+ * the control-plane VMs that are beside another one, because a full node may not get all of its guests back.
+ */
+export function urgentGuests(returning: Homes, colocated: Homes): Homes | undefined {
+  const urgent = filterHomes(returning, (guest) => isTied(guest) || colocated.has(guest.vmid));
+  return urgent.size > 0 && urgent.size < returning.size ? urgent : undefined;
 }
 
 /**
  * Returns the VM that goes ahead of a plan's containers to a node on which nothing runs yet. If that node starts no
  * guest, a VM goes on running on its source, whereas a container stays down.
  */
-function trialVmOf({ plan: { migrations }, cluster, settings }: LivePlan): Homes | undefined {
+function trialVmOf({ plan: { migrations }, cluster, settings }: LivePlan, homes: Homes): Homes | undefined {
   const isIdle = (name: string) =>
     !cluster.guests.some(({ node, status }) => node === name && status === 'running');
   const home = migrations.find(({ type, target }) => type === 'lxc' && isIdle(target))?.target;
@@ -79,7 +87,7 @@ function trialVmOf({ plan: { migrations }, cluster, settings }: LivePlan): Homes
     return diskCopyOf(guests, index)?.bytes ?? 0;
   };
   const vm = minBy(vms, copiedBytes);
-  return vm && new Map([[vm.vmid, vm.target]]);
+  return vm && toHomes([{ vmid: vm.vmid, ties: [], ...homes.get(vm.vmid), home: vm.target }]);
 }
 
 /** Returns the guests that may leave to make room for a tied guest: those on its home node that are neither excluded nor due there. */
@@ -88,7 +96,9 @@ function newcomersOf(
   policy: PolicySpec,
 ): readonly number[] {
   return cluster.guests
-    .filter(({ vmid, node }) => absentTied.some(({ home }) => home === node) && homes.get(vmid) !== node)
+    .filter(
+      ({ vmid, node }) => absentTied.some(({ home }) => home === node) && homes.get(vmid)?.home !== node,
+    )
     .filter((guest) => exclusionOf(guest, policy, cluster) === undefined)
     .map(({ vmid }) => vmid);
 }

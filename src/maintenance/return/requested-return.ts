@@ -4,7 +4,7 @@ import type { Wait } from '../../api/wait.ts';
 import type { Cluster } from '../../balancing/model/cluster.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
-import { absentGuests, homesOf, homesOfAbsent, withHomes } from '../homes/guest-homes.ts';
+import { absentGuests, homesOf, withHomes, withoutReturnedGuests } from '../homes/guest-homes.ts';
 import { describeStayingAway } from '../homes/unreturned-guests.ts';
 import { retryFailedGuests } from '../moves/failure-wait.ts';
 import { dropPendingMoves, stopGiveUpTimer } from '../moves/give-up-timer.ts';
@@ -78,7 +78,7 @@ function moveNothing(context: MaintenanceContext, node: MaintainedNode, cluster:
   const event = `This maintenance has no record of guests that a drain has moved off ${node.name}, so it moves nothing.`;
   const entry = inState(node, 'Done', context.clock.now(), { notes: [event] });
   return advance(context, entry, event, (status) => ({
-    ...withHomes(status, homesOfAbsent(homesOf(status), cluster)),
+    ...withHomes(status, withoutReturnedGuests(homesOf(status), cluster)),
     nodes: [entry],
   }));
 }

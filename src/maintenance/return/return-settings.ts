@@ -5,8 +5,7 @@ import type { PlacementRule } from '../../balancing/model/placement.ts';
 import { indexCluster } from '../../balancing/rules/cluster-index.ts';
 import { keepsTogether } from '../../balancing/rules/rule-types.ts';
 import type { PlanSettings } from '../../migrations/plan/planning-input.ts';
-import type { Displacement } from '../../migrations/record/migration-record.ts';
-import { type Homes, homesOfAbsent } from '../homes/guest-homes.ts';
+import { absentGuests, type GuestHome, type Homes, isTied } from '../homes/guest-homes.ts';
 import {
   drainSettings,
   maintenanceSettings,
@@ -27,27 +26,27 @@ function movingOnly(spec: PolicySpec, vmids: ReadonlySet<number>, { guests }: Cl
  * home has held its guests before.
  *
  * @param homes All known homes. An absent guest may follow a returning one, to which a rule binds it.
- * @param displaced The tied guests, which need only free memory at home.
  * @param newcomers The guests that may leave another guest's home to make room.
  */
 export function returnSettings(
   inherited: PolicySpec,
   returning: Homes,
-  { homes, displaced }: { readonly homes: Homes; readonly displaced: readonly Displacement[] },
+  homes: Homes,
   cluster: Cluster,
   newcomers: readonly number[] = [],
 ): PlanSettings {
   const { nodes } = cluster;
-  const absent = homesOfAbsent(new Map([...homes, ...returning]), cluster);
   const drawn = new Set(drawnByPreferences(inherited, cluster));
-  const movable = [...absent.keys()].filter((vmid) => returning.has(vmid) || !drawn.has(vmid));
+  const movable = absentGuests(homes, cluster)
+    .map(({ vmid }) => vmid)
+    .filter((vmid) => returning.has(vmid) || !drawn.has(vmid));
   const spec = movingOnly(inherited, new Set([...movable, ...newcomers]), cluster);
   const placement = { ...spec.placement, drainNodes: [] };
   const settings = maintenanceSettings(withoutDrainedTargets(spec, nodes), placement, [
     'Rules',
     'Preferences',
   ]);
-  const pinned = withReturnPins(withoutDefaultLimit(settings), homesOfAbsent(returning, cluster), displaced);
+  const pinned = withReturnPins(withoutDefaultLimit(settings), absentGuests(returning, cluster));
   return withoutOptOut(
     { ...pinned, placement: { ...pinned.placement, movesProxlbGroups: true } },
     'StayTag',
@@ -65,27 +64,18 @@ function drawnByPreferences(spec: PolicySpec, cluster: Cluster): readonly number
 }
 
 /** Adds the rules that draw guests to their homes. A tied guest's rule is required, so that no limit of its home stops it. */
-function withReturnPins(
-  settings: PlanSettings,
-  homes: Homes,
-  displaced: readonly Displacement[] = [],
-): PlanSettings {
-  const tiedVmids = new Set(displaced.map(({ vmid }) => vmid));
-  const pins = [...Map.groupBy(homes.keys(), (vmid) => homes.get(vmid) ?? '')]
-    .flatMap(([home, vmids]) =>
-      [...Map.groupBy(vmids, (vmid) => tiedVmids.has(vmid))].map(([isTied, guests]) => ({
-        home,
-        isTied,
-        guests,
-      })),
+function withReturnPins(settings: PlanSettings, absent: readonly GuestHome[]): PlanSettings {
+  const pins = [...Map.groupBy(absent, ({ home }) => home)]
+    .flatMap(([home, ofHome]) =>
+      [...Map.groupBy(ofHome, isTied)].map(([areTied, guests]) => ({ home, areTied, guests })),
     )
     .map(
-      ({ home, isTied, guests }, at): PlacementRule => ({
+      ({ home, areTied, guests }, at): PlacementRule => ({
         name: at === 0 ? 'return-after-reboot' : `return-after-reboot (${at + 1})`,
         type: 'Pin',
-        guests: { vmids: guests, tags: [], pools: [] },
+        guests: { vmids: guests.map(({ vmid }) => vmid), tags: [], pools: [] },
         nodes: [home],
-        enforcement: isTied ? 'Required' : 'Preferred',
+        enforcement: areTied ? 'Required' : 'Preferred',
         isReturn: true,
       }),
     );
@@ -102,5 +92,8 @@ export function stoppedReturnSettings(
   const others = cluster.nodes.map(({ name }) => name).filter((name) => name !== node && name !== home);
   const exclusions = { ...spec.exclusions, nodes: [...spec.exclusions.nodes, ...others] };
   const settings = drainSettings({ ...spec, exclusions }, node, 'Drain', cluster.nodes);
-  return withReturnPins(settings, new Map(vmids.map((vmid) => [vmid, home])));
+  return withReturnPins(
+    settings,
+    vmids.map((vmid) => ({ vmid, home, ties: [] })),
+  );
 }

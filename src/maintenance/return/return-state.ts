@@ -6,6 +6,7 @@ import {
   guestsDueToReturn,
   type Homes,
   homesOf,
+  isTied,
 } from '../homes/guest-homes.ts';
 import type { MaintenanceContext } from '../state/maintenance-context.ts';
 
@@ -39,8 +40,7 @@ export function returnStateOf(
   const homes = homesOf(record.status);
   const returning = cause === 'Request' ? homes : guestsDueToReturn(record.object);
   const absent = absentGuests(returning, inventory.cluster);
-  const displaced = cause === 'Reboot' ? (record.status.displaced ?? []) : [];
-  const absentTied = absent.filter(({ vmid }) => displaced.some((each) => each.vmid === vmid));
+  const absentTied = cause === 'Reboot' ? absent.filter(isTied) : [];
   return { node, cause, inventory, now: clock.now(), homes, returning, absent, absentTied };
 }
 

@@ -10,7 +10,7 @@ import { describeMaintenanceMode } from '../checks/obstacles.ts';
 import { whyPaused } from '../drain/node-facts.ts';
 import { claimCluster, whyPoliciesPending } from '../hold/claim-cluster.ts';
 import { holdLock, readForeignLock } from '../hold/reboot-lock.ts';
-import { type AbsentGuest, absentGuests, homesOf, withoutAway } from '../homes/guest-homes.ts';
+import { type AbsentGuest, absentGuests, homesOf } from '../homes/guest-homes.ts';
 import { advise } from '../state/advice.ts';
 import { type MaintenanceContext, REBOOT_POLL_MS, WAITING_POLL_MS } from '../state/maintenance-context.ts';
 import { mayBeDegraded } from '../state/node-defects.ts';
@@ -129,7 +129,7 @@ export function interruptReturn(
 ): Promise<number> {
   const entry: MaintainedNode = { ...node, state: 'Done', since: formatTime(context.clock.now()), reason };
   const event = `${node.name} is rebooted. Its guests return once the maintenance goes on.`;
-  return advance(context, entry, event, withoutAway);
+  return advance(context, entry, event);
 }
 
 /** Continues an interrupted return once nothing is in its way. */

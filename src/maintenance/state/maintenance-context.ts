@@ -34,8 +34,6 @@ export interface MaintenanceHost {
   /** The namespace whose turn in the planner the maintenance uses, if any. */
   readonly tenant?: string;
   readonly terms: MaintenanceTerms;
-  /** How many guests fit into `status.homes`. Absent if the host stores a status of any size. */
-  readonly maxHomes?: number;
   /** Returns the ID of the connection to the cluster. A successor with the same ID and key inherits the lock. */
   connectionId(): string | undefined;
   /** Called before anything is acquired, and after everything is released. The record must last in between. */

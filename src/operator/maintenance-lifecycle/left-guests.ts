@@ -80,7 +80,7 @@ async function readAbsentGuests(
   const homes = homesOf(record.status);
   const known = strandedGuests(homes, cluster, peers.policies);
   const doubtful = cluster.guests.filter(
-    ({ vmid, node }) => (homes.get(vmid) ?? node) !== node && !known.has(vmid),
+    ({ vmid, node }) => (homes.get(vmid)?.home ?? node) !== node && !known.has(vmid),
   );
   const examinations = await examineIfFew(doubtful, (guest) => proxmox.examineGuest(guest, signal));
   const examined = withExaminations(cluster, examinations);

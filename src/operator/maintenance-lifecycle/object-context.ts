@@ -6,7 +6,7 @@ import { objectKey } from '../../kubernetes/client/kubernetes-object.ts';
 import type { ReconcileContext } from '../../kubernetes/runtime/controller.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import { recoverHold } from '../../maintenance/hold/hold.ts';
-import { MAX_HOMES_IN_OBJECT } from '../../maintenance/homes/guest-homes.ts';
+import { withHomesForObject } from '../../maintenance/homes/guest-homes.ts';
 import { createMaintenanceContext } from '../../maintenance/moves/maintenance-migrations.ts';
 import { nodesHeldByCommands } from '../../maintenance/state/held-nodes.ts';
 import { createMaintenanceAnnouncer } from '../../maintenance/state/maintenance-announcer.ts';
@@ -40,7 +40,7 @@ export function objectContext(
   const record = createStatusRecord(services, context, {
     kind: NODE_MAINTENANCES,
     object,
-    beforeWrite: (status, current) => withSuspension(status, current, clock.now()),
+    beforeWrite: (status, current) => withSuspension(withHomesForObject(status), current, clock.now()),
     onWritten: (before, stored) => announceDecisions(before, stored, services.events, context.logger),
     scratch: {
       restore: (status: NodeMaintenanceStatus) =>
@@ -103,7 +103,6 @@ function hostOf(
   return {
     key: objectKey(record.object),
     tenant: metadata.namespace,
-    maxHomes: MAX_HOMES_IN_OBJECT,
     terms: objectTerms(record),
     connectionId: () => clusters.directory.get(clusterKeyOf(record.object))?.uid,
     async setHolding(isHolding) {

@@ -11,7 +11,7 @@ import { invalidInput, usageError } from '../../../lib/errors.ts';
 import { fieldsOf } from '../../../lib/fields.ts';
 import { matchesAnyGlob } from '../../../lib/text/glob.ts';
 import { formatTime } from '../../../lib/timestamp.ts';
-import { homesOf, MAX_AWAY_MS, withHomes } from '../../../maintenance/homes/guest-homes.ts';
+import { homesOf, MAX_AWAY_MS, withHomes, withoutPromises } from '../../../maintenance/homes/guest-homes.ts';
 import { withDrainTime } from '../../../maintenance/state/drain-timer.ts';
 import type { MaintenanceRecord } from '../../../maintenance/state/maintenance-context.ts';
 import { activeNode, withNode } from '../../../maintenance/state/node-entries.ts';
@@ -53,16 +53,12 @@ export function newMaintenance(name: string, spec: NewSpec, now: number): Stored
  * Proxmox. It also knows where guests belong, so that they return after their node's reboot.
  */
 export function inPlaceOf(earlier: StoredMaintenance, round: StoredMaintenance): StoredMaintenance {
-  const { homes, interrupted, displaced, away, awayFrom } = earlier.status ?? {};
+  const { status = {} } = earlier;
+  const { interrupted } = status;
   return {
     ...round,
     metadata: { ...round.metadata, uid: earlier.metadata.uid },
-    status: {
-      ...(homes && { homes }),
-      ...(interrupted && { interrupted }),
-      ...(displaced && { displaced }),
-      ...(away && awayFrom && { away, awayFrom }),
-    },
+    status: withHomes(interrupted ? { interrupted } : {}, homesOf(status)),
   };
 }
 
@@ -85,7 +81,7 @@ export function withEndedHomes(
     isDeepStrictEqual({ ...migration, ...endedSettings }, migration) &&
     endedTies.every((kind) => migration.ignoreTies?.includes(kind));
   if (!isRecent || !isTakenUp || !mayMoveThem) return maintenance;
-  return { ...maintenance, status: withHomes(maintenance.status ?? {}, homesOf(status)) };
+  return { ...maintenance, status: withHomes(maintenance.status ?? {}, withoutPromises(homesOf(status))) };
 }
 
 /** Restarts the timeout of a drain or a return, because no guest could move while no command ran. */

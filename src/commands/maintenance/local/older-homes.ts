@@ -1,7 +1,13 @@
 import type { NodeMaintenanceStatus } from '../../../api/generated/node-maintenance.ts';
 import { GROUP } from '../../../api/resource.ts';
 import { parseFields } from '../../../lib/fields.ts';
-import { homesOf, withHomes } from '../../../maintenance/homes/guest-homes.ts';
+import {
+  type GuestHome,
+  homesOf,
+  isTied,
+  toHomes,
+  withHomes,
+} from '../../../maintenance/homes/guest-homes.ts';
 import { movedGuests } from '../../../migrations/record/companions.ts';
 
 /** Converts the guests' homes in the state files of releases that had no `status.homes`. This module does no I/O. */
@@ -20,10 +26,13 @@ export function withConvertedHomes(stored: StoredParts): StoredParts {
   const { status } = stored;
   if (status.homes) return { annotations, status };
   const newestFirst = [...(status.migrations ?? []), ...(status.history ?? [])];
-  const homes = new Map([
-    ...newestFirst.flatMap((entry) => movedGuests(entry).map(({ vmid }) => [vmid, entry.source] as const)),
-    ...homesOf(status),
-    ...Object.entries(parseFields(annotated)).map(([vmid, home]) => [Number(vmid), String(home)] as const),
+  const known = homesOf(status);
+  const withHome = (vmid: number, home: string): GuestHome => ({ vmid, ties: [], ...known.get(vmid), home });
+  const homes = toHomes([
+    ...newestFirst.flatMap((entry) => movedGuests(entry).map(({ vmid }) => withHome(vmid, entry.source))),
+    ...known.values(),
+    ...Object.entries(parseFields(annotated)).map(([vmid, home]) => withHome(Number(vmid), String(home))),
+    ...[...known.values()].filter(isTied),
   ]);
   return { annotations, status: withHomes(status, homes) };
 }

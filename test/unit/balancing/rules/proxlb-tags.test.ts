@@ -3,6 +3,7 @@ import { POLICY_DEFAULTS } from '../../../../src/api/generated/balance-policy-de
 import type { Guest } from '../../../../src/balancing/model/cluster.ts';
 import { targetsOf } from '../../../../src/balancing/model/plan.ts';
 import { makePlan } from '../../../../src/balancing/planner.ts';
+import { toHomes } from '../../../../src/maintenance/homes/guest-homes.ts';
 import { returnSettings } from '../../../../src/maintenance/return/return-settings.ts';
 import { cluster, gib, guest, node } from '../../../support/balancing/cluster-model.ts';
 import { type OptimizeTraits, optimize, rule } from '../../../support/balancing/placement-settings.ts';
@@ -46,14 +47,11 @@ describe('the tags of ProxLB', () => {
 
   it('let an affinity group return to its node after a reboot', () => {
     const spec = { ...POLICY_DEFAULTS, placement: { ...POLICY_DEFAULTS.placement, proxlbTags: true } };
-    const homes = new Map([
-      [1, 'a'],
-      [2, 'a'],
-    ]);
+    const homes = toHomes([1, 2].map((vmid) => ({ vmid, home: 'a', ties: [] })));
     const { placement, goals } = returnSettings(
       spec,
       homes,
-      { homes, displaced: [] },
+      homes,
       cluster({ nodes: [], guests: [guest(1, 'b'), guest(2, 'b')] }),
     );
     expect(plan(Array(2).fill('b plb_affinity_shop'), { placement, goals }).places).to.deep.equal(['a', 'a']);

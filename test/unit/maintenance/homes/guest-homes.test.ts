@@ -7,14 +7,26 @@ import {
   newMaintenance,
   parseMaintenance,
 } from '../../../../src/commands/maintenance/local/filed-maintenance.ts';
-import { homesOf, MAX_HOMES_IN_OBJECT, withHomes } from '../../../../src/maintenance/homes/guest-homes.ts';
+import {
+  type GuestHome,
+  homesOf,
+  toHomes,
+  withHomes,
+  withHomesForObject,
+} from '../../../../src/maintenance/homes/guest-homes.ts';
 import { statusProblems } from '../../../support/crds/crd-status.ts';
 import { HOUR, MINUTE, outdatedWorld, runUntil } from '../../../support/maintenance/recovery-world.ts';
 import { guestsOn, isComplete, rebooted, stateOf } from '../../../support/policies/maintenance-assertions.ts';
 import type { PolicyWorld } from '../../../support/policies/policy-world.ts';
 
 const RETURN = { nodes: ['pve1'], afterwards: 'Return' };
-const MANY_HOMES = new Map(Array.from({ length: 2_000 }, (_, at) => [100 + at, `pve${1 + (at % 3)}`]));
+const MANY_HOMES = Array.from({ length: 2_000 }, (_, at) => ({
+  vmid: 100 + at,
+  home: `pve${1 + (at % 3)}`,
+  ties: [],
+}));
+const nodesOf = (homes: readonly GuestHome[]) =>
+  Object.fromEntries(homes.map(({ vmid, home }) => [vmid, home]));
 
 function editStatus(
   world: PolicyWorld,
@@ -42,19 +54,19 @@ describe("the homes of a maintenance's guests", () => {
     const world = outdatedWorld();
     world.maintain(RETURN);
     await runUntil(world, 'Settling');
-    expect(world.maintenance().status).to.deep.include({
-      homes: [{ node: 'pve1', guests: [100] }],
-      away: [100],
-      awayFrom: 'pve1',
-    });
-    editStatus(world, ({ homes: _, awayFrom: __, ...status }) => status);
+    expect(world.maintenance().status)
+      .to.deep.include({
+        homes: [{ node: 'pve1', guests: [100] }],
+      })
+      .and.not.have.any.keys('away', 'awayFrom');
+    editStatus(world, ({ homes: _, ...status }) => ({ ...status, away: [100] }));
     expect(await world.run(HOUR, () => isComplete(world))).to.equal(true);
     expect(guestsOn(world, 'pve1')).to.deep.equal([100]);
   });
 
   for (const [result, situation, seesAll, homes] of [
     ['are forgotten', 'a user has deleted', true, []],
-    ['are kept', 'the credentials may not see', false, [[100, 'pve1']]],
+    ['are kept', 'the credentials may not see', false, [{ vmid: 100, home: 'pve1', ties: [] }]],
   ] as const) {
     it(`${result} for a guest that ${situation}`, async () => {
       const world = outdatedWorld();
@@ -63,7 +75,7 @@ describe("the homes of a maintenance's guests", () => {
       world.proxmox.removeGuest(100);
       world.proxmox.seesAllGuests = async () => seesAll;
       await world.run(15 * MINUTE);
-      expect([...homesOf(world.maintenance().status ?? {})]).to.deep.equal(homes);
+      expect([...homesOf(world.maintenance().status ?? {}).values()]).to.deep.equal(homes);
     });
   }
 
@@ -92,7 +104,7 @@ describe("the homes of a maintenance's guests", () => {
   });
 
   it('are cut to what the CRD accepts in an object', () => {
-    const status = withHomes({}, MANY_HOMES, MAX_HOMES_IN_OBJECT);
+    const status = withHomesForObject(withHomes({}, toHomes(MANY_HOMES)));
     expect(statusProblems('NodeMaintenance', status)).to.deep.equal([]);
     expect(homesOf(status).size).to.equal(512);
   });
@@ -103,12 +115,12 @@ describe("the homes of a maintenance's guests", () => {
       { clusterRef: { name: 'lab' }, nodes: ['*'], action: 'Reboot' },
       0,
     );
-    const annotations = { 'pve-cslb.io/guest-homes': JSON.stringify(Object.fromEntries(MANY_HOMES)) };
+    const annotations = { 'pve-cslb.io/guest-homes': JSON.stringify(nodesOf(MANY_HOMES)) };
     // The annotation knows the first node, and `away` only the last.
     const status = { away: [100], awayFrom: 'pve2' };
     const older = { ...maintenance, metadata: { ...maintenance.metadata, annotations }, status };
     const reopened = parseMaintenance(parseMaintenance(older, 'state.json'), 'state.json');
     expect(reopened?.metadata.annotations).to.deep.equal({});
-    expect(Object.fromEntries(homesOf(reopened?.status ?? {}))).to.deep.equal(Object.fromEntries(MANY_HOMES));
+    expect(nodesOf([...homesOf(reopened?.status ?? {}).values()])).to.deep.equal(nodesOf(MANY_HOMES));
   });
 });

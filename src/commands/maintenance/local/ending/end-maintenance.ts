@@ -12,7 +12,14 @@ import { abbreviateList, present } from '../../../../lib/text/listing.ts';
 import { formatTime } from '../../../../lib/timestamp.ts';
 import { describeMaintenanceMode } from '../../../../maintenance/checks/obstacles.ts';
 import { forgetDeletedGuests } from '../../../../maintenance/homes/deleted-guests.ts';
-import { absentGuests, homesOf, withoutHomesOf } from '../../../../maintenance/homes/guest-homes.ts';
+import {
+  absentGuests,
+  guestsDueToReturn,
+  homesOf,
+  tiedGuests,
+  updateHomes,
+  withoutReturnedGuests,
+} from '../../../../maintenance/homes/guest-homes.ts';
 import {
   describeGuestsDown,
   describeGuestsDownByNode,
@@ -86,7 +93,7 @@ export async function closeCompleteReboot(
   io: CommandIo,
 ): Promise<void> {
   const { state, clock, proxmox, signal } = run;
-  if (!returnsAllGuests(complete.spec) && !complete.status?.displaced)
+  if (!returnsAllGuests(complete.spec) && guestsDueToReturn(complete).size === 0)
     return await state.storeMaintenance(undefined);
   const record = createFiledRecord(atRest(complete, clock.now()), state.storeEndedMaintenance, clock);
   const away = describeAway(createLocalEngine(run, record), (await proxmox.readInventory(signal)).cluster);
@@ -194,21 +201,15 @@ async function settleGuests(
   );
   say(...harm, ...modes);
   if (away.length > 0) {
-    await forgetReturnedGuests(engine, cluster);
+    // An overdue migration may yet move a guest that is at home.
+    if (!record.status.migrations?.length)
+      await record.store(updateHomes((homes) => withoutReturnedGuests(homes, cluster)));
     say(...withWayHome(run, ended, away));
     return returns || harm.length > 0;
   }
   if (returns && modes.length === 0) say('Every guest is back on its node.');
   if (!record.status.migrations?.length && harm.length === 0) await state.storeEndedMaintenance(undefined);
   return harm.length > 0;
-}
-
-/** A guest that is back may be moved by a user, and must then stay there. An overdue migration may yet move it. */
-async function forgetReturnedGuests({ record }: LocalEngine, { guests }: Cluster): Promise<void> {
-  if (record.status.migrations?.length) return;
-  const homes = homesOf(record.status);
-  const back = guests.filter(({ vmid, node }) => homes.get(vmid) === node).map(({ vmid }) => vmid);
-  if (back.length > 0) await record.store((status) => withoutHomesOf(status, back));
 }
 
 /** Names the harmed guests, and the stopped guests that the watch has yet to judge. */
@@ -223,7 +224,7 @@ function describeUnwell({ context }: LocalEngine, cluster: Cluster): readonly st
 
 /** Returns a sentence for each guest that is away from its node, with the ties that this breaks. */
 function describeAway({ record, context }: LocalEngine, cluster: Cluster): readonly string[] {
-  const displaced = stillDisplaced(record.status.displaced ?? [], cluster, tiesIgnoredForGood(context));
+  const displaced = stillDisplaced(tiedGuests(homesOf(record.status)), cluster, tiesIgnoredForGood(context));
   return absentGuests(homesOf(record.status), cluster).map(({ vmid, name, node, home }) => {
     const entry = displaced.find((each) => each.vmid === vmid);
     const harm = entry ? ` It ${describeBrokenTies(entry)}.` : '';
