@@ -1,5 +1,4 @@
 import type { MaintainedNode } from '../api/generated/node-maintenance.ts';
-import { rebootsNodes } from '../api/maintenance-actions.ts';
 import { describeObstacle, type Wait } from '../api/wait.ts';
 import { followMigrations } from '../migrations/follow-migrations.ts';
 import { isBusy } from '../migrations/run/run.ts';
@@ -13,10 +12,7 @@ import { releaseHold } from './hold/hold-parts.ts';
 import { holdLock, isRenewalDue, recoverFromLock, whyUnfinished } from './hold/reboot-lock.ts';
 import { forgetDeletedGuests } from './homes/deleted-guests.ts';
 import { reportDisplacedGuests } from './homes/displaced-guests.ts';
-import { updateHomes } from './homes/guest-homes.ts';
-import { withGuestPlaces } from './homes/guest-places.ts';
-import { withColocatedVms } from './homes/note-homes.ts';
-import { withoutLateReturns } from './homes/unreturned-guests.ts';
+import { withHomesInCluster } from './homes/guest-places.ts';
 import { dropPendingMoves } from './moves/give-up-timer.ts';
 import { recordOutsideBoots, reportInterruptedGuests } from './reboot/early-boots.ts';
 import { failedPollMs, recoveryOf } from './reboot/failed-node.ts';
@@ -31,17 +27,10 @@ import {
   REBOOT_POLL_MS,
   WAITING_POLL_MS,
 } from './state/maintenance-context.ts';
-import { activeNode, inState, rebootingNode, withNode } from './state/node-entries.ts';
+import { inState, rebootingNode } from './state/node-entries.ts';
 import { paceWait, REQUESTS_PER_NODE_HOUR } from './state/waiting-pace.ts';
 import { report } from './status/report.ts';
-import {
-  abandonNode,
-  awaitMigrations,
-  decide,
-  removeNode,
-  startNextNode,
-  takeNodeStep,
-} from './work-on-node.ts';
+import { abandonNode, awaitMigrations, decide, startNextNode, takeNodeStep } from './work-on-node.ts';
 
 /** Runs the steps of one reconcile and returns the requeue delay. Errors are left to the caller. */
 export async function takeMaintenanceSteps(
@@ -86,11 +75,9 @@ async function takeStep(context: MaintenanceContext, step: MaintenanceStep): Pro
     case 'Abort':
       throw step.error;
     case 'SkipOffline':
-      return await abandonNode(context, (status) =>
-        withNode(status, inState(step.node, 'Waiting', clock.now())),
-      );
+      return await abandonNode(context, step.node.name, inState(step.node, 'Waiting', clock.now()));
     case 'RemoveNode':
-      return await removeNode(context, step.node);
+      return await abandonNode(context, step.node.name);
     case 'StartNextNode':
       return await startNextNode(context, step.inventory);
     case 'ContinueNode':
@@ -151,9 +138,7 @@ async function trackAndStartMigrations(
   return isBusy(migrations) ? 'InFlight' : 'None';
 }
 
-/**
- * Renews the reboot lock during long migrations. Drops the plan if another maintenance has taken the lock.
- */
+/** Renews the reboot lock during long migrations. Drops the plan if another maintenance has taken the lock. */
 async function renewLock(context: MaintenanceContext, { name }: MaintainedNode): Promise<void> {
   if (!isRenewalDue(context) || !needsHold(context.record.object)) return;
   const inventory = await context.proxmox.readInventory(context.signal, context.ended);
@@ -173,16 +158,10 @@ async function readClusterAndUpdateRecords(
   context.scratch.nodeCount = inventory.cluster.nodes.length;
   await recoverFromLock(context, inventory);
   await forgetDeletedGuests(context, inventory);
-  const { cluster, quorate } = inventory;
-  const node = activeNode(record.status);
-  if (quorate && node && rebootsNodes(record.object.spec.action))
-    await record.store(updateHomes((homes) => withColocatedVms(homes, node.name, cluster)));
+  if (inventory.quorate)
+    await record.store((status) => withHomesInCluster({ ...record.object, status }, inventory.cluster));
   await reportDisplacedGuests(context, inventory);
   await reportInterruptedGuests(context, inventory);
-  if (quorate && (record.status.history?.length || record.status.homes?.length))
-    await record.store((status) =>
-      withGuestPlaces(withoutLateReturns({ spec: record.object.spec, status }, cluster), cluster),
-    );
   const turn = await followTurn(context, inventory);
   await findNodeDefects(context, inventory);
   return { inventory, turn };

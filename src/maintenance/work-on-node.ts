@@ -1,7 +1,6 @@
 import { isGateAhead } from '../api/gates.ts';
-import type { MaintainedNode, NodeMaintenanceStatus } from '../api/generated/node-maintenance.ts';
+import type { MaintainedNode } from '../api/generated/node-maintenance.ts';
 import { rebootsNodes, returnsAllGuests } from '../api/maintenance-actions.ts';
-import type { StatusUpdate } from '../api/status-store.ts';
 import { describeObstacle, describeWait, untilEvent, type Wait } from '../api/wait.ts';
 import { abbreviateList, present } from '../lib/text/listing.ts';
 import { migrationPollMs } from '../migrations/migration-poll.ts';
@@ -17,7 +16,6 @@ import { claimCluster, whyPoliciesPending } from './hold/claim-cluster.ts';
 import { needsHold } from './hold/hold.ts';
 import { acquireHold } from './hold/hold-parts.ts';
 import { holdLock, whyUnfinished } from './hold/reboot-lock.ts';
-import { lastingColocations } from './homes/displaced-guests.ts';
 import { type Homes, updateHomes, withoutPromises } from './homes/guest-homes.ts';
 import { withoutLastRound } from './homes/last-round.ts';
 import { withLeavers, withPlannedMoves } from './homes/note-homes.ts';
@@ -55,6 +53,11 @@ import { whyDefective, withoutDefectCheck } from './state/node-defects.ts';
 import { entryOf, guestsOf, inState, interruptedReturn, withNode } from './state/node-entries.ts';
 import { whyHarmed, whyNotProven } from './status/harm.ts';
 import { advance, failNode, report, reportWork } from './status/report.ts';
+
+/** How often the operator checks whether policies have ended their migrations. */
+const CLAIM_POLL_MS = 5_000;
+/** How often a maintenance reads the cluster while a guest is harmed. The end of the harm triggers a reconcile. */
+const HARMED_POLL_MS = 1_800_000;
 
 export interface Decision {
   readonly step: NodeStep;
@@ -107,12 +110,6 @@ function storeBackupDelay({ scratch, record, announce }: MaintenanceContext, del
   scratch.backupDelay = delay;
 }
 
-/** How often the operator checks whether policies have ended their migrations. */
-const CLAIM_POLL_MS = 5_000;
-
-/** How often a maintenance reads the cluster while a guest is harmed. The end of the harm triggers a reconcile. */
-const HARMED_POLL_MS = 1_800_000;
-
 /** Starts the maintenance of the first waiting node that is not blocked. */
 export async function startNextNode(context: MaintenanceContext, inventory: Inventory): Promise<number> {
   const { record, clock } = context;
@@ -122,7 +119,6 @@ export async function startNextNode(context: MaintenanceContext, inventory: Inve
   for (const node of record.status.nodes ?? [])
     if (node.state === 'Waiting' && entryOf(candidates, node.name)?.state === 'Done')
       await recordEarlyBoot(context, node, inventory);
-  const colocated = lastingColocations(record.object, inventory.cluster);
   const interrupted = interruptedReturn(candidates);
   const isOver = candidates.waiting.length === 0 && candidates.why === undefined && !interrupted;
   await record.store((stored) => {
@@ -130,7 +126,7 @@ export async function startNextNode(context: MaintenanceContext, inventory: Inve
     const status = interrupted ? stored : withoutGate(stored);
     const reading = { cluster: inventory.cluster, now: clock.now() };
     return {
-      ...withoutLastRound({ ...record.object, status }, candidates.waiting, reading, colocated),
+      ...withoutLastRound({ ...record.object, status }, candidates.waiting, reading),
       nodes: isOver ? candidates.nodes.map(withoutDefectCheck) : candidates.nodes,
     };
   });
@@ -231,7 +227,7 @@ export async function takeNodeStep(
     case 'RemoveNode':
       return (await mayHaveBooted(context, node, inventory))
         ? REBOOT_POLL_MS
-        : await removeNode(context, node);
+        : await abandonNode(context, name);
   }
 }
 
@@ -343,22 +339,20 @@ export async function awaitMigrations(
   return await reportWork(context, { node: node.name, entry, requeueMs });
 }
 
-/** Removes a node's entry from the status, once the maintenance no longer needs the node. */
-export async function removeNode(context: MaintenanceContext, { name }: MaintainedNode): Promise<number> {
-  return await abandonNode(context, ({ nodes = [], ...status }) => ({
-    ...status,
-    nodes: nodes.filter((each) => each.name !== name),
-  }));
-}
-
-/** Abandons the work on the current node, so that the maintenance continues with the others. */
+/**
+ * Abandons the work on a node, so that the maintenance continues with the others.
+ *
+ * @param entry The node's new entry. Without one, the node leaves the status.
+ */
 export async function abandonNode(
   context: MaintenanceContext,
-  change: StatusUpdate<NodeMaintenanceStatus>,
+  name: string,
+  entry?: MaintainedNode,
 ): Promise<number> {
   context.host.releaseCluster();
-  await context.record.store(({ reboot: _, ...status }) =>
-    change(withoutTurn(updateHomes(withoutPromises)(status))),
-  );
+  await context.record.store(({ reboot: _, nodes = [], ...stored }) => {
+    const status = { ...withoutTurn(stored), nodes: nodes.filter((node) => node.name !== name) };
+    return updateHomes(withoutPromises)(entry ? withNode(status, entry) : status);
+  });
   return IMMEDIATE_REQUEUE_MS;
 }

@@ -1,8 +1,7 @@
 import type { HistoryEntry } from '../api/generated/balance-policy.ts';
 import type { NodeMaintenanceStatus } from '../api/generated/node-maintenance.ts';
-import { vmidAndName } from '../balancing/model/guest-name.ts';
 import { ascending, partition } from '../lib/collections.ts';
-import { abbreviateList } from '../lib/text/listing.ts';
+import { describeAwayGuests } from '../maintenance/homes/away-guests.ts';
 import { movedGuests } from '../migrations/record/companions.ts';
 
 /** A guest that a maintenance has tried to move. */
@@ -17,8 +16,6 @@ interface GuestPlace {
   readonly hasMigrated: boolean;
 }
 
-const MAX_NAMED_GUESTS = 12;
-
 /**
  * Says in sentences where the guests of a maintenance's migrations are. Of a guest that has not been seen since its
  * last migration, it says only where that migration went.
@@ -31,10 +28,9 @@ export function describePlaces(
 ): readonly string[] {
   const places = placesOf(history, seen);
   const [away, atHome] = partition(places, ({ home, node }) => home !== node);
-  if (away.length > 0) {
-    const [found, assumed] = partition(away, ({ isSeen }) => isSeen);
-    return [...listByNode('Now on', found), ...listByNode('Migrated to', assumed)];
-  }
+  const [seenGuests, unseenGuests] = partition(away, ({ isSeen }) => isSeen);
+  if (away.length > 0)
+    return [...describeAwayGuests(seenGuests), ...describeAwayGuests(unseenGuests, 'Migrated')];
   const returned = atHome.filter(({ hasMigrated }) => hasMigrated);
   if (returned.length === 0) return [];
   return returned.every(({ isSeen }) => isSeen)
@@ -63,13 +59,4 @@ function placesOf(
       });
     }
   return [...places.values()].sort(ascending(({ vmid }) => vmid));
-}
-
-function listByNode(lead: string, places: readonly GuestPlace[]): readonly string[] {
-  return [...Map.groupBy(places, ({ node }) => node)]
-    .sort(([one], [other]) => one.localeCompare(other, 'en'))
-    .map(([node, guests]) => {
-      const named = guests.map(({ vmid, name, home }) => `${vmidAndName({ vmid, name })} (from ${home})`);
-      return `${lead} ${node}: ${abbreviateList(named, MAX_NAMED_GUESTS)}.`;
-    });
 }

@@ -1,11 +1,14 @@
 import { controlPlaneOf } from '../../balancing/constraints/control-planes.ts';
 import type { Cluster } from '../../balancing/model/cluster.ts';
+import { vmidAndName } from '../../balancing/model/guest-name.ts';
 import { byVmid } from '../../balancing/model/order.ts';
 import { descending } from '../../lib/collections.ts';
+import { abbreviateList } from '../../lib/text/listing.ts';
+import { returnCommand } from './away-guests.ts';
 import { type Homes, toHomes } from './guest-homes.ts';
 
 /**
- * Finds the control-plane VMs that a maintenance has put beside another one
+ * Finds and names the control-plane VMs that a maintenance has put beside another one
  * (docs/development/decisions/kubernetes-nodes.md#a-reboot-restores-the-spread). This module does no I/O.
  */
 
@@ -51,4 +54,35 @@ function returnsWithin(plane: readonly ControlPlaneVm[], homes: Homes, preferred
     returningVmids.push(next.vmid);
   }
   return returningVmids.flatMap((vmid) => homes.get(vmid) ?? []);
+}
+
+/** Whether the host runs several VMs, and etcd has no majority without them. Half of an even number is enough for that. */
+export function isSinglePointOfFailure(host: string, plane: readonly ControlPlaneVm[]): boolean {
+  const count = plane.filter(({ node }) => node === host).length;
+  return count > 1 && 2 * count >= plane.length;
+}
+
+/** Returns a clause with the host's share of the control plane. */
+export function describeSharedHost(host: string, plane: readonly ControlPlaneVm[]): string {
+  const vms = plane.filter(({ node }) => node === host);
+  const share = `${vms.length} of ${plane.length} VMs: ${abbreviateList(vms.map(vmidAndName), 3)}`;
+  const part = 2 * vms.length === plane.length ? 'half' : 'the majority';
+  return isSinglePointOfFailure(host, plane)
+    ? `${host} holds ${part} of a Kubernetes control plane (${share}), which fails if that host does`
+    : `${host} holds several VMs of a Kubernetes control plane (${share})`;
+}
+
+/** Names the hosts that these control-plane VMs share with others, and the commands that spread them. Undefined for no VMs. */
+export function describeColocatedVms(colocated: Homes, cluster: Cluster): string | undefined {
+  if (colocated.size === 0) return undefined;
+  const hosts = controlPlanesIn(cluster).flatMap((plane) =>
+    [...Map.groupBy(plane, ({ node }) => node)]
+      .filter(([, vms]) => vms.length > 1 && vms.some(({ vmid }) => colocated.has(vmid)))
+      .map(([host]) => `${describeSharedHost(host, plane)}.`),
+  );
+  const moves = [...colocated.values()].map(({ vmid, home }) => {
+    const guest = cluster.guests.find((each) => each.vmid === vmid);
+    return guest ? `run \`${returnCommand(guest, home)}\`` : `move ${vmid} to ${home}`;
+  });
+  return `${hosts.join(' ')} To spread the VMs, ${moves.join(', and then ')}.`;
 }

@@ -1,4 +1,4 @@
-import { type ConditionUpdate, findCondition, isComplete } from '../../api/condition-updates.ts';
+import { type ConditionUpdate, findCondition } from '../../api/condition-updates.ts';
 import { MAINTENANCE_LIMITS } from '../../api/generated/status-limits.ts';
 import { rebootsNodes } from '../../api/maintenance-actions.ts';
 import type { Cluster } from '../../balancing/model/cluster.ts';
@@ -11,9 +11,9 @@ import { tiesIgnoredForGood } from '../moves/maintenance-migrations.ts';
 import type { Maintenance } from '../state/maintenance.ts';
 import type { MaintenanceContext } from '../state/maintenance-context.ts';
 import { activeNode } from '../state/node-entries.ts';
-import { colocatedVms } from './colocated-vms.ts';
+import { describeColocatedVms } from './colocated-vms.ts';
 import { type GuestHome, type Homes, homesOf, tiedGuests, toHomes, withHomes } from './guest-homes.ts';
-import { describeColocatedVms } from './guests-left-behind.ts';
+import { lastingColocations } from './last-round.ts';
 
 /** Follows the ties that a maintenance has broken, and keeps the condition `GuestsDisplaced`. */
 
@@ -38,27 +38,14 @@ export function assessDisplacedGuests(
   const staying = stillDisplaced(away, cluster, spec.migration?.ignoreTies).filter(
     ({ home }) => !rebootsNodes(spec.action) || home !== active?.name,
   );
-  const mended = displaced.filter((entry) => !away.includes(entry) && !isLeaving(entry));
-  const untie = (guest: GuestHome) =>
-    mended.some(({ vmid }) => vmid === guest.vmid) ? { ...guest, ties: [] } : guest;
+  const hasTie = (guest: GuestHome) => isLeaving(guest) || away.some(({ vmid }) => vmid === guest.vmid);
   return {
-    homes: toHomes([...homes.values()].map(untie)),
+    homes: toHomes([...homes.values()].map((guest) => (hasTie(guest) ? guest : { ...guest, ties: [] }))),
     condition: displacedCondition(staying, cluster, displaced.length >= MAINTENANCE_LIMITS.displaced, {
       terms,
       ignoredTies: spec.migration?.ignoreTies ?? ignoredTies,
     }),
   };
-}
-
-/**
- * Returns the control-plane VMs that a reboot has left beside another one, while no node has its turn. If a reboot has
- * ended without such VMs, it is not to blame for any that share a host later.
- */
-export function lastingColocations({ spec, status = {} }: Maintenance, cluster: Cluster): Homes {
-  const hasEndedWell =
-    isComplete(status) && findCondition(status.conditions, 'GuestsDisplaced') === undefined;
-  if (!rebootsNodes(spec.action) || activeNode(status) || hasEndedWell) return new Map();
-  return colocatedVms(homesOf(status), cluster);
 }
 
 /** Adds the message about colocated control-plane VMs, if any, to the condition about broken ties. */
@@ -78,10 +65,13 @@ export async function reportDisplacedGuests(
   const before = findCondition(record.status.conditions, 'GuestsDisplaced');
   const colocated = describeColocatedVms(lastingColocations(record.object, cluster), cluster);
   if (tiedGuests(homesOf(record.status)).length === 0 && !before && colocated === undefined) return;
-  const { homes, condition } = assessDisplacedGuests(record.object, cluster, tiesIgnoredForGood(context), {
-    ...SPEC_TERMS,
-    ...context.host.terms.settings,
-  });
+  const terms = { ...SPEC_TERMS, ...context.host.terms.settings };
+  const { homes, condition } = assessDisplacedGuests(
+    record.object,
+    cluster,
+    tiesIgnoredForGood(context),
+    terms,
+  );
   await record.storeConditions([withControlPlanes(condition, colocated)], (status) =>
     withHomes(status, homes),
   );

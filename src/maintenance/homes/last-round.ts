@@ -1,3 +1,4 @@
+import { findCondition, isComplete } from '../../api/condition-updates.ts';
 import type { MaintainedNode, NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
 import { rebootsNodes } from '../../api/maintenance-actions.ts';
 import { entryState } from '../../api/node-states.ts';
@@ -5,16 +6,15 @@ import type { Cluster } from '../../balancing/model/cluster.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import { movedGuests } from '../../migrations/record/companions.ts';
 import type { Maintenance } from '../state/maintenance.ts';
-import { interruptedReturn } from '../state/node-entries.ts';
+import { activeNode, interruptedReturn } from '../state/node-entries.ts';
+import { colocatedVms } from './colocated-vms.ts';
 import {
   absentGuests,
   filterHomes,
-  type GuestHome,
   type Homes,
   homesOf,
   isTied,
   MAX_AWAY_MS,
-  toHomes,
   withHomes,
   withoutPromises,
 } from './guest-homes.ts';
@@ -22,45 +22,37 @@ import {
 /**
  * Forgets the guests of earlier turns if nodes need a reboot again after all were done, and notes the new round's start.
  * A round that has stood still for days forgets only the guests that a user or a policy may have placed since.
+ * Tied guests and colocated control-plane VMs keep their homes in any case.
  *
  * @param waiting The nodes that need their turn now.
- * @param colocated The control-plane VMs that still have to return. Like tied guests, they keep their homes in any case.
  */
 export function withoutLastRound(
-  { spec, status = {} }: Pick<Maintenance, 'spec' | 'status'>,
+  maintenance: Maintenance,
   waiting: readonly MaintainedNode[],
   { cluster, now }: { readonly cluster: Cluster; readonly now: number },
-  colocated: Homes,
 ): NodeMaintenanceStatus {
+  const { spec, status = {} } = maintenance;
   if (!rebootsNodes(spec.action) || (waiting.length === 0 && !interruptedReturn(status))) return status;
-  const { interrupted: _, ...rest } = status;
-  const homesWith = (isKept: (guest: GuestHome) => boolean) =>
-    withoutPromises(
-      filterHomes(homesOf(status), (guest) => isTied(guest) || colocated.has(guest.vmid) || isKept(guest)),
-    );
-  if (areAllNodesDone(status))
-    return withHomes(
-      { ...rest, roundTime: formatTime(now) },
-      homesWith(() => false),
-    );
+  const isNewRound = areAllNodesDone(status);
   const times = [status.lastEvaluationTime ?? '', ...waiting.map(({ since }) => since)];
-  const hasStoodStill = times.every((time) => now - Date.parse(time) > MAX_AWAY_MS);
-  if (!hasStoodStill) return status;
-  const untouched = untouchedGuests(status, cluster);
-  return withHomes(
-    status,
-    homesWith(({ vmid }) => untouched.has(vmid)),
+  if (!isNewRound && !times.every((time) => now - Date.parse(time) > MAX_AWAY_MS)) return status;
+  const colocated = lastingColocations(maintenance, cluster);
+  const keptVmids = new Set([...colocated.keys(), ...(isNewRound ? [] : untouchedVmids(status, cluster))]);
+  const homes = filterHomes(
+    withoutPromises(homesOf(status)),
+    (guest) => isTied(guest) || keptVmids.has(guest.vmid),
   );
+  const { interrupted: _, ...rest } = status;
+  return withHomes(isNewRound ? { ...rest, roundTime: formatTime(now) } : status, homes);
 }
 
-/** Returns the homes of the absent guests, unless the history shows that somebody else has moved them on. */
-function untouchedGuests(status: NodeMaintenanceStatus, cluster: Cluster): Homes {
+/** Returns the absent guests, unless the history shows that somebody else has moved them on. */
+function untouchedVmids(status: NodeMaintenanceStatus, cluster: Cluster): readonly number[] {
   const arrivals = (status.history ?? []).filter(({ outcome }) => outcome === 'Succeeded');
-  const guests = absentGuests(homesOf(status), cluster).filter(({ vmid, node }) => {
+  return absentGuests(homesOf(status), cluster).flatMap(({ vmid, node }) => {
     const lastArrival = arrivals.find((entry) => movedGuests(entry).some((guest) => guest.vmid === vmid));
-    return lastArrival === undefined || !node || lastArrival.target === node;
+    return lastArrival === undefined || !node || lastArrival.target === node ? vmid : [];
   });
-  return toHomes(guests);
 }
 
 /** Whether the round is over, and no interrupted return is left of it. */
@@ -73,4 +65,15 @@ export function isRoundOver({ nodes = [] }: NodeMaintenanceStatus): boolean {
   return (
     nodes.length > 0 && nodes.every((node) => node.state === 'Done' || entryState(node) === 'SkippedOffline')
   );
+}
+
+/**
+ * Returns the control-plane VMs that a reboot has left beside another one, while no node has its turn. If a reboot has
+ * ended without such VMs, it is not to blame for any that share a host later.
+ */
+export function lastingColocations({ spec, status = {} }: Maintenance, cluster: Cluster): Homes {
+  const hasEndedWell =
+    isComplete(status) && findCondition(status.conditions, 'GuestsDisplaced') === undefined;
+  if (!rebootsNodes(spec.action) || activeNode(status) || hasEndedWell) return new Map();
+  return colocatedVms(homesOf(status), cluster);
 }

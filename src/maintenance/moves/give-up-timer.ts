@@ -12,7 +12,7 @@ type TimerContext = Pick<MaintenanceContext, 'scratch'>;
 
 /** Stops the timer, and returns it if it was running for this maintenance, and not for an earlier one of its name. */
 export function takeGiveUpTimer({ scratch, record }: MaintenanceContext): GracePeriod | undefined {
-  const timer = scratch.giveUpTimer;
+  const timer = scratch.returnTimers.giveUp;
   stopGiveUpTimer({ scratch });
   return timer?.uid === record.object.metadata.uid ? timer.period : undefined;
 }
@@ -24,12 +24,12 @@ export function continueGiveUpTimer(
 ): number | undefined {
   const period = continueGracePeriod(earlier, GIVE_UP_MS, clock);
   if (period.hasEnded) return undefined;
-  scratch.giveUpTimer = { uid: record.object.metadata.uid, period };
+  scratch.returnTimers.giveUp = { uid: record.object.metadata.uid, period };
   return period.dueTime;
 }
 
 export function stopGiveUpTimer({ scratch }: TimerContext): void {
-  scratch.giveUpTimer = undefined;
+  scratch.returnTimers.giveUp = undefined;
 }
 
 /** Drops the migrations that have not started. What the return has found before such an event no longer counts. */

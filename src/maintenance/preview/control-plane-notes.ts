@@ -4,10 +4,15 @@ import { isReturnedByHa } from '../../balancing/model/high-availability.ts';
 import { relocate } from '../../balancing/prediction/predicted-cluster.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
 import type { HaEvacuation } from '../drain/ha-evacuation.ts';
-import { type ControlPlaneVm, colocatedVms, controlPlanesIn } from '../homes/colocated-vms.ts';
+import {
+  type ControlPlaneVm,
+  colocatedVms,
+  controlPlanesIn,
+  describeSharedHost,
+  isSinglePointOfFailure,
+} from '../homes/colocated-vms.ts';
 import type { Homes } from '../homes/guest-homes.ts';
 import { withLeavers } from '../homes/note-homes.ts';
-import { describeSharedHost, isSinglePointOfFailure } from '../homes/shared-hosts.ts';
 
 /** What is predicted to happen while a node is active. */
 interface PredictedTurn {

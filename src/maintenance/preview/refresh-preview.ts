@@ -131,6 +131,7 @@ async function readTurns(
   inventory: Inventory,
 ) {
   const { cluster } = inventory;
+  const { displaced } = historyOf(context.record.status, context.migrations.others(), 'Maintenance');
   const surveys = await Promise.all(
     waiting.map(async (node) => [node.name, await toReading(surveyNode(context, node, inventory))] as const),
   );
@@ -140,15 +141,8 @@ async function readTurns(
       policy: policySpecOf(context),
       terms: context.host.terms.settings,
       inventory,
-      homes: toHomes([
-        ...homesOf(context.record.status).values(),
-        // Of two entries for a guest, the first one counts.
-        ...historyOf(
-          context.record.status,
-          context.migrations.others(),
-          'Maintenance',
-        ).displaced.toReversed(),
-      ]),
+      // Of two entries for a displaced guest, the first one counts.
+      homes: toHomes([...homesOf(context.record.status).values(), ...displaced.toReversed()]),
       announcedOrder: announcedOrder(context.record.object),
       surveys: new Map(surveys),
     },

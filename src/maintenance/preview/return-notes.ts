@@ -6,6 +6,7 @@ import { byVmid } from '../../balancing/model/order.ts';
 import { indexCluster } from '../../balancing/rules/cluster-index.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
+import { describeAwayGuests } from '../homes/away-guests.ts';
 import { absentGuests, type Homes } from '../homes/guest-homes.ts';
 import { movesOf } from '../homes/note-homes.ts';
 import { hasJustBooted } from '../reboot/reboot-progress.ts';
@@ -65,12 +66,9 @@ function stayingGuests({ plan, settings }: LivePlan, returning: Homes, after: Cl
   );
   if (absent.length === 0) return [];
   const obstacleTo = explainReturnObstacles(after, settings);
-  const byReason = Map.groupBy(
-    absent,
-    (guest) => plan.skipped.find(({ vmid }) => vmid === guest.vmid)?.reason ?? obstacleTo(guest),
-  );
-  return [...byReason].map(
-    ([reason, guests]) =>
-      `${abbreviateList(guests.map(vmidAndName))} will probably not return after this reboot: ${reason}.`,
-  );
+  const staying = absent.map((guest) => ({
+    ...guest,
+    reason: plan.skipped.find(({ vmid }) => vmid === guest.vmid)?.reason ?? obstacleTo(guest),
+  }));
+  return describeAwayGuests(staying, 'Predicted');
 }

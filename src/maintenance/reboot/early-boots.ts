@@ -8,9 +8,9 @@ import { ifNodeResponds } from '../../lib/local-error.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import type { UnseenBoot } from '../../proxmox/nodes/shutdowns.ts';
 import { listedBootTime } from '../../proxmox/responses/node-status.ts';
-import { describeGuestsDownByNode } from '../homes/guests-left-behind.ts';
 import { isRoundOver } from '../homes/last-round.ts';
 import type { MaintenanceContext } from '../state/maintenance-context.ts';
+import { describeGuestsDownByNode } from './guests-down.ts';
 
 /**
  * Names the guests that stay down because somebody has rebooted a node outside its turn. The maintenance does not start

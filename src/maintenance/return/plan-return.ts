@@ -1,7 +1,7 @@
 import { diskCopyOf } from '../../balancing/constraints/copy-time.ts';
 import type { Guest } from '../../balancing/model/cluster.ts';
 import { exclusionOf } from '../../balancing/model/exclusions.ts';
-import type { PlannedMigration } from '../../balancing/model/plan.ts';
+import { targetsOf } from '../../balancing/model/plan.ts';
 import { indexCluster } from '../../balancing/rules/cluster-index.ts';
 import { minBy } from '../../lib/collections.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
@@ -35,32 +35,36 @@ export async function planReturn(context: MaintenanceContext, state: ReturnState
   return { running, next, away };
 }
 
-/** Plans for the running guests. Tied guests, and control-plane VMs that share a node, go first. */
+/**
+ * The one order of return. It returns the first of these plans that moves a guest:
+ * 1. One VM, if containers are about to return to a node on which nothing runs.
+ * 2. The urgent guests.
+ * 3. All running guests.
+ * 4. The tied guests, with room made for them.
+ */
 async function planRunning(context: MaintenanceContext, state: ReturnState): Promise<LivePlan> {
   const { node, cause, inventory, homes, returning } = state;
   const { cluster } = inventory;
+  const policy = policySpecOf(context);
   const planGuests = (guests: Homes, newcomers?: readonly number[]) => {
     const settings = withTermsOf(
       context.host.terms.settings,
-      returnSettings(policySpecOf(context), guests, homes, cluster, newcomers),
+      returnSettings(policy, guests, homes, cluster, newcomers),
     );
     return planFor(context, { ...settings, movesHardGuests: cause === 'Request' }, inventory);
   };
-  const withTrialFirst = async (live: LivePlan) => {
-    const trial = trialVmOf(live, homes);
-    const alone = trial && (await planGuests(trial));
-    return alone?.plan.migrations.length ? alone : live;
-  };
+  const fullPlan = await planGuests(returning);
   const urgent = urgentGuests(returning, colocatedVms(homes, cluster, node.name));
-  const first = urgent && (await planGuests(urgent));
-  if (first?.plan.migrations.length) return await withTrialFirst(first);
-  const all = await planGuests(returning);
-  if (all.plan.migrations.length > 0) return await withTrialFirst(all);
-  const newcomers = newcomersOf(state, policySpecOf(context));
-  if (newcomers.length === 0) return all;
+  const urgentPlan = urgent && (await planGuests(urgent));
+  const nextPlan = urgentPlan?.plan.migrations.length ? urgentPlan : fullPlan;
+  const trialVmid = trialVmOf(nextPlan, fullPlan);
+  const trialPlan = trialVmid && (await planGuests(filterHomes(homes, ({ vmid }) => vmid === trialVmid)));
+  if (trialPlan && trialPlan.plan.migrations.length > 0) return trialPlan;
+  const newcomers = newcomersOf(state, policy);
+  if (nextPlan.plan.migrations.length > 0 || newcomers.length === 0) return nextPlan;
   const tiedHomes = toHomes(state.absentTied);
   const withRoom = await planGuests(tiedHomes, newcomers);
-  return withRoom.plan.migrations.some(({ vmid }) => tiedHomes.has(vmid)) ? withRoom : all;
+  return withRoom.plan.migrations.some(({ vmid }) => tiedHomes.has(vmid)) ? withRoom : fullPlan;
 }
 
 /**
@@ -73,21 +77,23 @@ export function urgentGuests(returning: Homes, colocated: Homes): Homes | undefi
 }
 
 /**
- * Returns the VM that goes ahead of a plan's containers to a node on which nothing runs yet. If that node starts no
- * guest, a VM goes on running on its source, whereas a container stays down.
+ * Returns the VM that goes ahead of the next plan's containers to a node on which nothing runs yet. If that node starts no
+ * guest, a VM goes on running on its source, whereas a container stays down. A VM of the full plan serves too, unless it
+ * could take the room of an urgent guest.
  */
-function trialVmOf({ plan: { migrations }, cluster, settings }: LivePlan, homes: Homes): Homes | undefined {
+function trialVmOf(nextPlan: LivePlan, fullPlan: LivePlan): number | undefined {
+  const { migrations } = nextPlan.plan;
+  const { cluster, settings } = fullPlan;
   const isIdle = (name: string) =>
     !cluster.guests.some(({ node, status }) => node === name && status === 'running');
   const home = migrations.find(({ type, target }) => type === 'lxc' && isIdle(target))?.target;
-  const vms = migrations.filter(({ type, target }) => type === 'qemu' && target === home);
+  const allTargets = targetsOf(fullPlan.plan.migrations);
+  const targets = migrations.every(({ vmid }) => allTargets.has(vmid)) ? allTargets : targetsOf(migrations);
+  const vms = cluster.guests.filter(
+    ({ type, vmid }) => type === 'qemu' && home && targets.get(vmid) === home,
+  );
   const index = indexCluster(cluster, settings);
-  const copiedBytes = ({ vmid }: PlannedMigration) => {
-    const guests = cluster.guests.filter((guest) => guest.vmid === vmid);
-    return diskCopyOf(guests, index)?.bytes ?? 0;
-  };
-  const vm = minBy(vms, copiedBytes);
-  return vm && toHomes([{ vmid: vm.vmid, ties: [], ...homes.get(vm.vmid), home: vm.target }]);
+  return minBy(vms, (vm) => diskCopyOf([vm], index)?.bytes ?? 0)?.vmid;
 }
 
 /** Returns the guests that may leave to make room for a tied guest: those on its home node that are neither excluded nor due there. */
@@ -112,8 +118,12 @@ async function planStopped(
   const stopped = absent.filter(({ isStopped }) => isStopped);
   for (const [home, ofHome] of Map.groupBy(stopped, (guest) => guest.home))
     for (const [node = '', guests] of Map.groupBy(ofHome, (guest) => guest.node)) {
-      const move = { node, home, vmids: guests.map(({ vmid }) => vmid) };
-      const settings = stoppedReturnSettings(policySpecOf(context), move, inventory.cluster);
+      const settings = stoppedReturnSettings(
+        policySpecOf(context),
+        { node, home },
+        guests,
+        inventory.cluster,
+      );
       const live = await planFor(context, settings, inventory);
       if (live.plan.migrations.length > 0 || live.awaitedBackup) return live;
     }

@@ -1,14 +1,11 @@
 import type { MaintainedNode } from '../../api/generated/node-maintenance.ts';
-import { isSuspended } from '../../api/suspension.ts';
-import { needsMemoryRelief } from '../../balancing/constraints/headroom.ts';
-import { accountMemory } from '../../balancing/load/memory-account.ts';
-import { isHeldByBackup } from '../../balancing/model/guest-activity.ts';
-import { indexCluster } from '../../balancing/rules/cluster-index.ts';
+import type { Wait } from '../../api/wait.ts';
 import { formatTime } from '../../lib/timestamp.ts';
-import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
+import type { GracePeriod } from '../../migrations/grace-period.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
+import { summarizeAwayGuests } from '../homes/away-guests.ts';
 import { whyAwaitingSecondAttempt } from '../moves/failure-wait.ts';
-import { takeGiveUpTimer } from '../moves/give-up-timer.ts';
+import { continueGiveUpTimer, takeGiveUpTimer } from '../moves/give-up-timer.ts';
 import { startMigrations, whyNotStarted } from '../moves/maintenance-migrations.ts';
 import { hasTimedOut, type ReturnPause, timerStart, withReturnTime } from '../state/drain-timer.ts';
 import {
@@ -21,12 +18,13 @@ import {
 import { withNode } from '../state/node-entries.ts';
 import { whyHarmed } from '../status/harm.ts';
 import { report } from '../status/report.ts';
-import { whyGuestsAwaited } from './busy-guests.ts';
-import { finishAfterGracePeriod, finishReturn } from './finish-return.ts';
+import { untilDeadline } from './busy-guests.ts';
+import { explainAbsence, finishReturn } from './finish-return.ts';
 import { planReturn, type ReturnPlans } from './plan-return.ts';
 import { statisticsWait, whyRunWaits } from './return-progress.ts';
 import { type ReturnCause, type ReturnState, returnStateOf } from './return-state.ts';
-import { interruptReturn, whyInterrupted } from './return-waits.ts';
+import { awaitsBackup, nextReturnStep, type ReturnFacts, type ReturnStep } from './return-step.ts';
+import { interruptReturn } from './return-waits.ts';
 
 const RETURN_POLL_MS = 5_000;
 /** How often the lock is renewed while a guest is harmed. The end of the harm triggers a reconcile. */
@@ -43,61 +41,65 @@ export async function returnGuests(
   const state = returnStateOf(context, node, inventory, cause);
   // Only `finishAfterGracePeriod` continues this timer, so progress, a wait and an error all reset it.
   const giveUpTimer = takeGiveUpTimer(context);
-  const pausedMs = await pauseReturn(context, state);
-  if (pausedMs !== undefined) return pausedMs;
-  if (hasTimedOut(node, timeoutOf(context.record.object.spec, 'drain'), state.now))
-    return await finishReturn(context, state, () => 'the return took longer than timeouts.drain');
-  const plans = await planReturn(context, state);
-  const requeueMs = await migrateOrWait(context, state, plans);
-  return requeueMs ?? (await finishAfterGracePeriod(context, state, plans, giveUpTimer));
+  let facts: ReturnFacts = {
+    maintenance: context.record.object,
+    harm: whyHarmed(context),
+    secondAttempt: whyAwaitingSecondAttempt(context, state.absentTied),
+    waitingSources: context.peers.waitingSources,
+  };
+  for (;;) {
+    const step = nextReturnStep(state, facts);
+    switch (step.kind) {
+      case 'Plan': {
+        const plans = await planReturn(context, state);
+        const timerStartTime = await updateTimer(context, node, awaitsBackup(plans) && 'NodeBusy');
+        facts = { ...facts, plans, timerStartTime };
+        break;
+      }
+      case 'AwaitRepair':
+        await updateTimer(context, node, 'GuestHarmed');
+        return await report(context, { node: node.name, why: step.why, requeueMs: LOCK_POLL_MS });
+      case 'Interrupt':
+        return await interruptReturn(context, node, step.reason);
+      case 'GiveUp': {
+        const absent = state.absent.map((guest) => ({ ...guest, reason: step.reason }));
+        return await finishReturn(context, state, absent);
+      }
+      default:
+        return await followPlans(context, state, step, giveUpTimer);
+    }
+  }
 }
 
-/** Starts the planned migrations, or waits for busy and failed guests. Returns the requeue delay, or undefined if neither is left. */
-async function migrateOrWait(
+/** Takes a step that rests on plans, unless the statistics of those plans do not show the last migration yet. */
+async function followPlans(
   context: MaintenanceContext,
   state: ReturnState,
-  plans: ReturnPlans,
-): Promise<number | undefined> {
-  const { node, inventory, now } = state;
-  const timeoutMs = timeoutOf(context.record.object.spec, 'drain');
-  const hasMigrations = plans.next.plan.migrations.length > 0;
-  const isStoppedByBackup = !hasMigrations && plans.away.some(isHeldByBackup);
-  const startTime = await updateTimer(context, node, isStoppedByBackup && 'NodeBusy');
-  const waitsBeyondTimeout = isStoppedByBackup && now - Date.parse(node.since) > timeoutMs;
-  const full = waitsBeyondTimeout ? nodeAwaitingRelief(context, inventory, plans.running) : undefined;
-  if (full !== undefined) {
-    if (state.cause === 'Reboot') return await interruptReturn(context, node, 'NodeBusy');
-    const reason = `the wait for a backup job outlasted timeouts.drain, and ${full} needs a relief of memory`;
-    return await finishReturn(context, state, () => reason);
-  }
-  const isPlanCurrent = await startMigrations(context, inventory, plans.next);
+  step: Extract<ReturnStep, { readonly plans: ReturnPlans }>,
+  giveUpTimer: GracePeriod | undefined,
+): Promise<number> {
+  const { inventory, now } = state;
+  const node = state.node.name;
+  const isPlanCurrent = await startMigrations(context, inventory, step.plans.next);
   if (!isPlanCurrent)
-    return await report(context, {
-      node: node.name,
-      why: statisticsWait(state),
-      requeueMs: RETURN_POLL_MS,
-    });
-  if (hasMigrations) {
-    const obstacle = whyNotStarted(context, inventory);
-    const requeueMs = obstacle ? pollDelayUntil(obstacle.until?.time, now) : RETURN_POLL_MS;
-    return await report(context, { node: node.name, why: obstacle ?? whyRunWaits(context), requeueMs });
+    return await report(context, { node, why: statisticsWait(state), requeueMs: RETURN_POLL_MS });
+  switch (step.kind) {
+    case 'Migrate': {
+      const obstacle = whyNotStarted(context, inventory);
+      const requeueMs = obstacle ? pollDelayUntil(obstacle.until?.time, now) : RETURN_POLL_MS;
+      return await report(context, { node, why: obstacle ?? whyRunWaits(context), requeueMs });
+    }
+    case 'AwaitGuests':
+      return await report(context, { node, why: step.why, requeueMs: WAITING_POLL_MS });
+    case 'Finish': {
+      const absent = explainAbsence(context, state, step.plans);
+      const deadline = absent.length > 0 ? continueGiveUpTimer(context, giveUpTimer) : undefined;
+      if (deadline === undefined) return await finishReturn(context, state, absent);
+      const cause = summarizeAwayGuests(absent, 'Blocked');
+      const why: Wait = { reason: 'Maintaining', cause, ...untilDeadline(deadline) };
+      return await report(context, { node, why, requeueMs: pollDelayUntil(deadline, context.clock.now()) });
+    }
   }
-  const why =
-    whyGuestsAwaited(state, plans, startTime, timeoutMs) ??
-    whyAwaitingSecondAttempt(context, state.absentTied);
-  return why && (await report(context, { node: node.name, why, requeueMs: WAITING_POLL_MS }));
-}
-
-/** Pauses the return for a harmed guest or an interruption. Returns the requeue delay if it has. */
-async function pauseReturn(context: MaintenanceContext, state: ReturnState): Promise<number | undefined> {
-  const { node, cause } = state;
-  const harm = whyHarmed(context);
-  if (harm && !isSuspended(context.record.object)) {
-    await updateTimer(context, node, 'GuestHarmed');
-    return await report(context, { node: node.name, why: harm, requeueMs: LOCK_POLL_MS });
-  }
-  const interruption = cause === 'Reboot' ? whyInterrupted(context, state) : undefined;
-  return interruption === undefined ? undefined : await interruptReturn(context, node, interruption);
 }
 
 /** Starts the timer anew if a guest has come home, or if it has run out because an outage kept the return from working. */
@@ -105,9 +107,9 @@ async function renewTimer(
   { record, scratch, clock }: MaintenanceContext,
   node: MaintainedNode,
 ): Promise<MaintainedNode> {
-  const lastStep = scratch.returnStep;
+  const { lastStep } = scratch.returnTimers;
   const arrivalId = record.status.history?.find(({ outcome }) => outcome === 'Succeeded')?.id;
-  scratch.returnStep = { arrivalId, steppedAt: clock.monotonic() };
+  scratch.returnTimers.lastStep = { arrivalId, steppedAt: clock.monotonic() };
   const hasProgressed = lastStep !== undefined && lastStep.arrivalId !== arrivalId;
   const idleMs = clock.monotonic() - (lastStep?.steppedAt ?? Number.NEGATIVE_INFINITY);
   const hasMissedTimeout =
@@ -129,18 +131,8 @@ async function updateTimer(
 ): Promise<number | undefined> {
   const now = clock.now();
   const before = timerStart(node);
-  if (before !== undefined) scratch.usedReturnMs = now - before;
-  const timed = withReturnTime(node, pause, now - (scratch.usedReturnMs ?? 0));
+  if (before !== undefined) scratch.returnTimers.usedMs = now - before;
+  const timed = withReturnTime(node, pause, now - (scratch.returnTimers.usedMs ?? 0));
   if (timed.reason !== node.reason) await record.store((status) => withNode(status, timed));
   return timerStart(timed);
-}
-
-/** Returns a node that is out of memory, and whose planned relief the return holds up. */
-function nodeAwaitingRelief(
-  { peers }: MaintenanceContext,
-  { cluster }: Inventory,
-  { settings }: LivePlan,
-): string | undefined {
-  const index = indexCluster(accountMemory(cluster, settings), settings);
-  return peers.waitingSources.find((name) => needsMemoryRelief(name, index));
 }

@@ -85,15 +85,13 @@ function withReturnPins(settings: PlanSettings, absent: readonly GuestHome[]): P
 /** Returns the settings that move stopped guests from one node to their home. Only a drain moves a stopped guest. */
 export function stoppedReturnSettings(
   inherited: PolicySpec,
-  { node, home, vmids }: { readonly node: string; readonly home: string; readonly vmids: readonly number[] },
+  { node, home }: { readonly node: string; readonly home: string },
+  guests: readonly GuestHome[],
   cluster: Cluster,
 ): PlanSettings {
-  const spec = movingOnly(inherited, new Set(vmids), cluster);
+  const spec = movingOnly(inherited, new Set(guests.map(({ vmid }) => vmid)), cluster);
   const others = cluster.nodes.map(({ name }) => name).filter((name) => name !== node && name !== home);
   const exclusions = { ...spec.exclusions, nodes: [...spec.exclusions.nodes, ...others] };
   const settings = drainSettings({ ...spec, exclusions }, node, 'Drain', cluster.nodes);
-  return withReturnPins(
-    settings,
-    vmids.map((vmid) => ({ vmid, home, ties: [] })),
-  );
+  return withReturnPins(settings, guests);
 }

@@ -10,15 +10,11 @@ import { describeMaintenanceMode } from '../checks/obstacles.ts';
 import { whyPaused } from '../drain/node-facts.ts';
 import { claimCluster, whyPoliciesPending } from '../hold/claim-cluster.ts';
 import { holdLock, readForeignLock } from '../hold/reboot-lock.ts';
-import { type AbsentGuest, absentGuests, homesOf } from '../homes/guest-homes.ts';
+import { absentGuests, homesOf } from '../homes/guest-homes.ts';
 import { advise } from '../state/advice.ts';
 import { type MaintenanceContext, REBOOT_POLL_MS, WAITING_POLL_MS } from '../state/maintenance-context.ts';
-import { mayBeDegraded } from '../state/node-defects.ts';
-import { entryOf } from '../state/node-entries.ts';
-import { isOffline } from '../state/offline-nodes.ts';
 import { whyHarmed } from '../status/harm.ts';
 import { advance, report } from '../status/report.ts';
-import type { ReturnState } from './return-state.ts';
 
 /** Decides when a return may begin or go on. `returnGuests` gives up at these obstacles, so they are awaited first. */
 
@@ -105,20 +101,6 @@ function whyHeld({ peers, record }: MaintenanceContext, inventory: Inventory): W
   if (!held) return undefined;
   const until = untilEvent(`The guests return once ${held.name} is back in service.`);
   return { reason: 'ClusterHeld', cause: `${held.holder} has ${held.name}.`, until, advice: held.howToEnd };
-}
-
-/** Returns why a reboot's return has to stop for now: the maintenance is paused, or a home is defective or has gone off. */
-export function whyInterrupted(
-  { record: { object, status } }: MaintenanceContext,
-  { node, absent, inventory, now }: ReturnState,
-): Reason | undefined {
-  if (absent.length === 0) return undefined;
-  const pause = whyPaused(object, now);
-  if (pause) return pause.reason;
-  if (isOffline(node.name, inventory)) return 'NodeUnavailable';
-  const isDefective = ({ home }: AbsentGuest) =>
-    entryOf(status, home)?.defect && !mayBeDegraded(object.spec, home);
-  return absent.some(isDefective) ? 'NodeDegraded' : undefined;
 }
 
 /** Marks the active node as done, so that the lock is released and policies go on, and notes that its return is still to come. */

@@ -11,6 +11,16 @@ export interface BackupDelay {
   readonly hasWindowEnded?: true;
 }
 
+/** The timers of the return that is under way. */
+interface ReturnTimers {
+  /** How much of `timeouts.drain` the return had used when it began to wait for a backup job. */
+  usedMs?: number;
+  /** Set while the return finds that no further guest can return. `uid` is the maintenance's. */
+  giveUp?: { readonly uid: string; readonly period: GracePeriod } | undefined;
+  /** When the return last took a step, and the ID of the newest successful migration at that time. */
+  lastStep?: { readonly steppedAt: number; readonly arrivalId: string | undefined };
+}
+
 /** A maintenance's in-memory state between reconciles. It is lost when the operator restarts. */
 export interface MaintenanceScratch {
   /** Whether the Proxmox credentials may take the cluster-wide reboot lock. Undefined until checked. */
@@ -62,12 +72,7 @@ export interface MaintenanceScratch {
   leaving?: readonly LeavingGuest[];
   /** The notes about the node that is being drained, which its entry shows unless it waits. */
   drainNotes?: readonly string[];
-  /** How much of `timeouts.drain` the return had used when it began to wait for a backup job. */
-  usedReturnMs?: number;
-  /** Set while a return finds that no further guest can return (`return/give-up-timer.ts`). `uid` is the maintenance's. */
-  giveUpTimer?: { readonly uid: string; readonly period: GracePeriod } | undefined;
-  /** When a return last took a step, and the ID of the newest successful migration at that time. */
-  returnStep?: { readonly steppedAt: number; readonly arrivalId: string | undefined };
+  readonly returnTimers: ReturnTimers;
   /** Whether none of the latest plan's migrations could be requested. */
   hasStartedNothing?: boolean;
   /** The failures that were known at the last retry. `ids` are those of the maintenance's own history. */
@@ -83,5 +88,5 @@ export interface MaintenanceScratch {
 }
 
 export function createMaintenanceScratch(): MaintenanceScratch {
-  return { departures: [], kernels: new Map() };
+  return { departures: [], returnTimers: {}, kernels: new Map() };
 }

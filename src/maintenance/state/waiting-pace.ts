@@ -1,5 +1,6 @@
 import { findCondition } from '../../api/condition-updates.ts';
 import type { MaintainedNode, NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
+import { HOUR_MS } from '../../lib/duration.ts';
 import { isLongWait, overlongMs } from '../../lib/long-wait.ts';
 import { windowState } from '../../policy/windows.ts';
 import { timerStart } from './drain-timer.ts';
@@ -12,7 +13,6 @@ import { requiredWindowMs } from './required-window.ts';
 /** How many requests an hour a long wait may send for each node. A command has no probe and no policy beside it. */
 export const REQUESTS_PER_NODE_HOUR = { operator: 110, command: 300 } as const;
 
-const HOUR_MS = 3_600_000;
 /** A remedy is noticed within ten minutes, including the check itself. That also renews the lock in time. */
 const MAX_DELAY_MS = 9.75 * 60_000;
 

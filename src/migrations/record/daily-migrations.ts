@@ -1,6 +1,6 @@
 import { POLICY_LIMITS } from '../../api/generated/status-limits.ts';
 import { partition, sumBy } from '../../lib/collections.ts';
-import { DAY_MS } from '../../lib/duration.ts';
+import { DAY_MS, HOUR_MS } from '../../lib/duration.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import type { MigrationRecord } from './migration-record.ts';
 
@@ -9,8 +9,6 @@ import type { MigrationRecord } from './migration-record.ts';
  * per hour, and so has `status.exemptMigrations`. An entry expires 24 hours after the last migration that it
  * counts. Times use the operator's clock.
  */
-
-const HOUR_MS = 3_600_000;
 
 /** Returns the unexpired entries, newest first. Future times become `now`, in case the clock was set back. */
 export function liveCounts(entries: MigrationRecord['dailyMigrations'], now: number) {

@@ -3,6 +3,7 @@ import { POLICY_LIMITS } from '../../api/generated/status-limits.ts';
 import type { Cluster, ClusterNode } from '../../balancing/model/cluster.ts';
 import { withNoGuestsReason } from '../../balancing/model/unavailable-targets.ts';
 import { descending, indexBy, maxBy, unique } from '../../lib/collections.ts';
+import { HOUR_MS } from '../../lib/duration.ts';
 import { shorten } from '../../lib/text/shortened-text.ts';
 import { withoutBackticks } from '../../lib/text/untrusted-text.ts';
 import { formatTime } from '../../lib/timestamp.ts';
@@ -17,7 +18,6 @@ import { foreignMoves, type OwnWork } from './foreign-moves.ts';
  * (docs/development/decisions/other-actors.md#emptied-nodes). Times use the Proxmox clock.
  */
 
-const HOUR_MS = 3_600_000;
 /** A pause of this length ends a user's series of migrations off a node. */
 const PAUSE_MS = 2 * HOUR_MS;
 /** A longer series is taken for a tool's routine, unless the node still gets emptier. */

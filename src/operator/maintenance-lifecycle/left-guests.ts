@@ -4,20 +4,16 @@ import { isOperatorError, messageOf } from '../../lib/errors.ts';
 import { hasOpenReboot } from '../../maintenance/hold/hold.ts';
 import { recoverFromLock } from '../../maintenance/hold/reboot-lock.ts';
 import { homesOf } from '../../maintenance/homes/guest-homes.ts';
-import {
-  describeAbsentGuests,
-  describeGuestsDown,
-  type FinalReading,
-} from '../../maintenance/homes/guests-left-behind.ts';
-import { strandedGuests } from '../../maintenance/homes/stranded-guests.ts';
 import { tiesIgnoredForGood } from '../../maintenance/moves/maintenance-migrations.ts';
 import { followTurn } from '../../maintenance/reboot/follow-turn.ts';
+import { describeGuestsDown } from '../../maintenance/reboot/guests-down.ts';
 import { timeoutOf } from '../../maintenance/state/maintenance-context.ts';
 import { examineIfFew } from '../../migrations/plan/examine-guests.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { clusterOfReboot } from './clean-up.ts';
 import type { ConnectedObjectContext, ObjectContext } from './maintenance-services.ts';
 import { connectedContext } from './object-context.ts';
+import { type FinalReading, leftGuestMessages, strandedGuests } from './stranded-guests.ts';
 
 /** Looks after the guests of a deleted maintenance. A cluster that cannot be read never delays the deletion. */
 
@@ -62,7 +58,7 @@ export async function nameLeftGuests(context: ObjectContext, isInDoubt: boolean)
     ({ node }) => !isInDoubt || node !== status.turn?.node,
   );
   const stopped = down && describeGuestsDown(down.node, down.guests ?? [], { guests });
-  for (const message of [...(stopped ? [stopped] : []), ...describeAbsentGuests(object, read)]) {
+  for (const message of [...(stopped ? [stopped] : []), ...leftGuestMessages(object, read)]) {
     events.record(object, { type: 'Warning', reason: 'GuestsLeftBehind', action: 'Maintain', message });
     logger.warn({ detail: message }, 'A deleted maintenance leaves guests behind');
   }

@@ -1,6 +1,6 @@
 import { type Cluster, type OnlineNode, onlineNodes } from '../../balancing/model/cluster.ts';
 import { ascending, sumBy } from '../../lib/collections.ts';
-import { DAY_MS } from '../../lib/duration.ts';
+import { DAY_MS, HOUR_MS } from '../../lib/duration.ts';
 import { isOperatorError } from '../../lib/errors.ts';
 import { asPhrase } from '../../lib/text/sentence.ts';
 import type { TaskEntry } from '../responses/cluster.ts';
@@ -13,7 +13,6 @@ import { readWeekOfTasks } from '../tasks/week-of-tasks.ts';
  * (docs/development/decisions/other-actors.md#nodes-that-are-often-powered-off). Times use the Proxmox clock.
  */
 
-const HOUR_MS = 3_600_000;
 /** A reboot takes less than this, even with a firmware update. */
 const MIN_OFF_MS = 2 * HOUR_MS;
 /** A repair may well take two days. */

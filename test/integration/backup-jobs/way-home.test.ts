@@ -134,7 +134,7 @@ describe('the return after a reboot', () => {
     expect(site.maintenance().nodes?.[0]?.message).to.include(
       'could not return in this turn: the return took longer than timeouts.drain',
     );
-    expect(site.condition('Ready')?.message).to.include('100 vm-100 on pve2 (from pve1)');
+    expect(site.condition('Ready')?.message).to.include('100 vm-100 is on pve2, and was on pve1');
   });
 });
 

@@ -77,7 +77,9 @@ describe('cslb reboot --end and cslb drain --end', function () {
     await clock.advance(600_000);
     const early = await cslb('drain --end --return');
     expect(early.code, early.text).to.equal(3);
-    expect(early.text).to.include('pve2 is not available').and.include('101 vm-101 is on');
+    expect(early.text)
+      .to.include('pve2 is not available')
+      .and.match(/101 vm-101[^.]* (is|are) on pve[13]/);
     control.setNodeOnline('pve2');
     await clock.advance(180_000);
     const { code, text } = await cslb('drain --end --return');

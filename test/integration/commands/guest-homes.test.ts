@@ -115,7 +115,7 @@ describe('cslb reboot --return', function () {
     control.failNextMigration(202, 'migration aborted', "can't lock file - got timeout");
     const failed = await cslb('drain --end --return');
     expect([failed.code, absent()], failed.text).to.deep.equal([3, [202]]);
-    expect(failed.text).to.match(/media \(202\) stays on pve3: its migration has failed .*got timeout/);
+    expect(failed.text).to.match(/202 media stays on pve3: its migration has failed .*got timeout/);
     const { code, text } = await cslb('drain --end --return');
     expect([code, absent()], text).to.deep.equal([0, []]);
   });
@@ -175,8 +175,8 @@ describe('cslb reboot --return', function () {
     await clock.advance(300_000);
     const { text } = await cslb(words);
     expect(text)
-      .to.include('cloud (101) could not return in this turn: locked (suspended)')
-      .and.include('Now on pve2: 101 cloud')
+      .to.include('101 cloud could not return in this turn: locked (suspended)')
+      .and.include('101 cloud is on pve2')
       .and.not.include('cannot return yet');
   });
 

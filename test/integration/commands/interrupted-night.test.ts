@@ -158,7 +158,7 @@ describe('After an interruption,', function () {
     await run(`${NIGHT} --return`, isIn('Rebooting'));
     await clock.advance(13 * HOUR);
     const { code, text } = await run(`${NIGHT} --return`);
-    expect(text).to.include('105 vm-105 (from pve2)');
+    expect(text).to.match(/105 vm-105[^.]* on pve\d, and (was|were) on pve2/);
     expect([code, nodeOf(105), nodeOf(204)], text).to.deep.equal([0, 'pve2', 'pve2']);
   });
 

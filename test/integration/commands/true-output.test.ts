@@ -29,7 +29,7 @@ describe('after a guest was harmed,', function () {
     const stalled = await cslb('drain pve1 --yes');
     expect(stalled.code, stalled.text).to.equal(3);
     const target = guest(101)?.node;
-    expect(stalled.text).to.include('`qm reset 101`').and.include(`Now on ${target}: 101 `);
+    expect(stalled.text).to.include('`qm reset 101`').and.include(`101 vm-101 is on ${target},`);
 
     simulator.control.actAsUser(101, 'reset');
     await clock.advance(720_000);
@@ -39,7 +39,7 @@ describe('after a guest was harmed,', function () {
     const { code, text } = await cslb('drain pve1 --yes');
     expect(code, text).to.equal(0);
     expect(text).to.match(/Earlier, at \S+Z: The migration of 101 .* The guest was found frozen/);
-    expect(text).to.include(`Now on ${other}: 101 `).and.not.to.include('qm reset');
+    expect(text).to.include(`101 vm-101 is on ${other},`).and.not.to.include('qm reset');
   });
 
   it('cslb reboot says to wait with --accept-harm while it follows a reboot, and that command works afterwards', async () => {

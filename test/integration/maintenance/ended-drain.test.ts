@@ -47,7 +47,7 @@ describe('the deletion of a complete drain', function () {
     it(`gives the command for each guest that balancing never brings back, with ${title}`, async () => {
       const { text, named } = await (await drained(policy)).end();
       expect(named, text).to.deep.equal(vmids);
-      expect(text).to.include('and balancing will not bring it back.');
+      expect(text).to.include(': balancing will not bring it back.');
     });
 
   it('warns of nothing if balancing may move every guest', async () => {
@@ -66,8 +66,7 @@ describe('the deletion of a complete drain', function () {
     const site = await drained({}, GUESTS.slice(0, 2));
     site.failingPaths.push(/cluster\/resources/);
     expect((await site.end()).text)
-      .to.include('The cluster could not be read.')
-      .and.include('301 (from pve3)')
+      .to.include('301 may be away from pve3: the cluster could not be read.')
       .and.not.include('will not bring');
   });
 

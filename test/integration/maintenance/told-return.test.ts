@@ -51,7 +51,7 @@ describe('the preview of a reboot', function () {
     expect([code, away.length], text).to.deep.equal([0, 1]);
     expect(text)
       .to.include(`vm-${away[0]} will probably not return after this reboot: ${TOO_FULL}.`)
-      .and.include(`(${away[0]}) could not return in this turn: ${TOO_FULL}.`);
+      .and.include(`vm-${away[0]} could not return in this turn: ${TOO_FULL}.`);
   });
 
   it('is followed by a return that announces only the guests for which it has room', async () => {
@@ -139,7 +139,7 @@ describe('the status of a reboot', function () {
     await site.complete();
     const place = cluster.guests.get(300)?.node;
     expect(cluster.guests.get(200)?.node).to.equal('pve2');
-    expect(ready()).to.include(`not returned: 300 vm-300 on ${place} (from pve3).`);
+    expect(ready()).to.include(`not returned: 300 vm-300 is on ${place}, and was on pve3.`);
     expect(site.condition('Complete')?.message).to.equal(ready());
     expect(JSON.stringify(site.maintenance().nodes)).not.to.include('stays on');
 
@@ -147,7 +147,7 @@ describe('the status of a reboot', function () {
     control.moveGuest(300, other);
     site.restart();
     await site.pass(11);
-    expect(ready()).to.include(`300 vm-300 on ${other} (from pve3).`);
+    expect(ready()).to.include(`300 vm-300 is on ${other}, and was on pve3.`);
     for (const node of ['pve3', 'pve1']) {
       control.moveGuest(300, node);
       await site.pass(11);

@@ -2,7 +2,7 @@
 import { expect } from 'chai';
 import { findCondition } from '../../../src/api/condition-updates.ts';
 import { STOPPED } from '../../../src/api/resource.ts';
-import { describeAbsentGuests } from '../../../src/maintenance/homes/guests-left-behind.ts';
+import { leftGuestMessages } from '../../../src/operator/maintenance-lifecycle/stranded-guests.ts';
 import { answerGate, gateOf } from '../../support/maintenance/gate-answers.ts';
 import { gatedMaintenance } from '../../support/maintenance/gated-maintenance.ts';
 import { addBoundGuest } from '../../support/maintenance/meddling-person.ts';
@@ -150,8 +150,8 @@ describe('a deleted reboot', () => {
   it('names a broken tie although the cluster cannot be read', () => {
     const displaced = [{ vmid: 101, home: 'pve3', ties: ['BackupJob'] as const }];
     const { spec } = gatedMaintenance({}).maintenance;
-    expect(describeAbsentGuests({ spec, status: { displaced } }, undefined)).to.deep.equal([
-      '101 could not be read: check that it is on pve3. It may get no backups while away from pve3.',
+    expect(leftGuestMessages({ spec, status: { displaced } }, undefined)).to.deep.equal([
+      '101 may be away from pve3: the cluster could not be read. It may get no backups while away from pve3.',
     ]);
   });
 });

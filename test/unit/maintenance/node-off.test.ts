@@ -37,7 +37,7 @@ describe('a node that stays off', () => {
     expect(await world.run(6 * HOUR, () => isComplete(world))).to.equal(true);
     expect(maintenanceCondition(world, 'Ready')).to.equal('True Complete');
     expect(told(world)).to.match(
-      /^1 of 1 nodes are done\. Guests that have not returned: .*\(from pve3\).* pve3 is off, .* `pvecm delnode pve3`\.$/,
+      /^1 of 1 nodes are done\. Guests that have not returned: .* on pve3.* pve3 is off, .* `pvecm delnode pve3`\.$/,
     );
     expect(rebooted(world)).to.have.lengthOf(others.length + 2);
     power.broken.delete('pve3');

@@ -45,14 +45,14 @@ describe("summarizeMaintenance's last sentences", () => {
       'a harmed guest has arrived',
       [harmed],
       seen(harmed.id, { 101: 'pve2' }),
-      ['Now on pve2: 101 vm-101 (from pve1).'],
+      ['101 vm-101 is on pve2, and was on pve1.'],
     ],
     ['a failed migration has left its guest at home', [harmed], seen(harmed.id, { 101: 'pve1' }), []],
     [
       'an admin has moved a guest on',
       [moved],
       seen(moved.id, { 102: 'pve3' }),
-      ['Now on pve3: 102 vm-102 (from pve1).'],
+      ['102 vm-102 is on pve3, and was on pve1.'],
     ],
     [
       'an admin has moved a guest back',
@@ -60,7 +60,7 @@ describe("summarizeMaintenance's last sentences", () => {
       seen(moved.id, { 102: 'pve1' }),
       ['Every guest that was migrated is back on its node.'],
     ],
-    ['an older operator has stored no places', [moved], {}, ['Migrated to pve2: 102 vm-102 (from pve1).']],
+    ['an older operator has stored no places', [moved], {}, ['102 vm-102 was migrated from pve1 to pve2.']],
     [
       'a guest has returned since it was seen',
       [moved, returned],

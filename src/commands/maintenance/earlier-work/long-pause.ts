@@ -1,6 +1,6 @@
 import type { MaintainedNode } from '../../../api/generated/node-maintenance.ts';
 import { isBeforeReboot } from '../../../api/node-states.ts';
-import { DAY_MS } from '../../../lib/duration.ts';
+import { DAY_MS, HOUR_MS } from '../../../lib/duration.ts';
 import { abbreviateList, countOf, present } from '../../../lib/text/listing.ts';
 import { formatTime } from '../../../lib/timestamp.ts';
 import { MAX_PAUSE_MS } from '../../../maintenance/gates/gate-outcome.ts';
@@ -11,8 +11,6 @@ import { describeGuestsToStart } from '../../../presentation/maintenance-progres
  * Judges the age of an earlier command's reboot
  * (docs/development/decisions/maintenance-without-kubernetes.md#consent-expires). It does no I/O.
  */
-
-const HOUR_MS = 3_600_000;
 
 export interface LongPause {
   /** The last progress before the pause, in epoch milliseconds. */

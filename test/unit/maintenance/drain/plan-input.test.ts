@@ -27,7 +27,7 @@ describe('a maintenance', () => {
     expect(await world.run(2 * HOUR, () => isComplete(world))).to.equal(true);
     expect(world.proxmox.requests.filter(({ vmid }) => vmid === 100)).to.have.lengthOf(1);
     expect(maintainedNode(world, 'pve1')?.message).to.match(
-      /\(100\) could not return in this turn: .*migrat/,
+      /100 vm-100 could not return in this turn: .*migrat/,
     );
   });
 

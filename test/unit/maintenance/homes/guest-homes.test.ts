@@ -82,7 +82,9 @@ describe("the homes of a maintenance's guests", () => {
   it('make no guest leave its own node so that another can return', async () => {
     const world = await rebootWithoutRoom(['pve1']);
     expect(guestsOn(world, 'pve1')).to.deep.equal([900]);
-    expect(world.maintenance().status?.nodes?.[0]?.message).to.include('(100) could not return in this turn');
+    expect(world.maintenance().status?.nodes?.[0]?.message).to.include(
+      '100 vm-100 could not return in this turn',
+    );
   });
 
   it('bring a guest home after a later turn if it fits only then', async () => {

@@ -30,7 +30,7 @@ describe('cslb reboot --end --return', () => {
       node.defect = { kind: 'Reset', time: formatTime(reboot.clock.now()) };
     await reboot.store.write(JSON.stringify(state));
     await reboot.endWithReturn();
-    expect(reboot.output().replaceAll(/\s+/g, ' ')).to.match(/\(30\d\) stays on pve\d: /);
+    expect(reboot.output().replaceAll(/\s+/g, ' ')).to.match(/30\d \S+ stays? on pve\d: /);
   });
 });
 

@@ -90,7 +90,7 @@ describe("guests that were migrated away for a node's reboot", () => {
   it('are reported as staying away if they remain unreadable', async () => {
     const { world, home } = await rebootWithUnreadableGuest(9 * HOUR);
     expect(world.maintenance().status?.nodes?.[0]?.message).to.include(
-      `guest (${home[0]}) could not return in this turn`,
+      `${home[0]} guest could not return in this turn`,
     );
   });
 
@@ -111,9 +111,9 @@ describe("guests that were migrated away for a node's reboot", () => {
     await world.run(HOUR, () => stateOf(world, 'pve1') === 'Settling');
     Object.assign(world.proxmox.guests.get(100) ?? {}, { lock: 'backup' });
     expect(await world.run(4 * HOUR, () => stateOf(world, 'pve1') === 'Done')).to.equal(true);
-    const staying = `(100) stays on ${world.proxmox.guests.get(100)?.node}: ${reason}.`;
+    const staying = `100 vm-100 stays on ${world.proxmox.guests.get(100)?.node}: ${reason}.`;
     expect(world.maintenance().status?.nodes?.[0]?.message).to.include(
-      `(100) could not return in this turn: ${reason}.`,
+      `100 vm-100 could not return in this turn: ${reason}.`,
     );
     expect(world.events.findLast((event) => event.reason === 'NodeDone')?.message).to.include(staying);
   });

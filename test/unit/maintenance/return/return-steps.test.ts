@@ -146,7 +146,9 @@ describe("a reboot's return", () => {
       const site = returnWorld('Reboot');
       change(site);
       expect(await site.finishTurn()).to.be.within(minutes, minutes + 2.5);
-      expect(site.entry()?.message).to.include('(100) could not return in this turn').and.include(reason);
+      expect(site.entry()?.message)
+        .to.include('100 vm-100 could not return in this turn')
+        .and.include(reason);
       expect(site.entry()).to.not.have.property('guests');
       expect(site.events()).to.include('pve1 is done, but').and.include('stays on pve2');
     });

@@ -3,7 +3,6 @@ import { rebootsNodes, returnsAllGuests } from '../../../../api/maintenance-acti
 import { isInMaintenance } from '../../../../api/node-states.ts';
 import { describeWait } from '../../../../api/wait.ts';
 import type { Cluster } from '../../../../balancing/model/cluster.ts';
-import { vmidAndName } from '../../../../balancing/model/guest-name.ts';
 import { ascending, unique } from '../../../../lib/collections.ts';
 import { usageError } from '../../../../lib/errors.ts';
 import { ifNodeResponds } from '../../../../lib/local-error.ts';
@@ -11,6 +10,7 @@ import { matchesAnyGlob } from '../../../../lib/text/glob.ts';
 import { abbreviateList, present } from '../../../../lib/text/listing.ts';
 import { formatTime } from '../../../../lib/timestamp.ts';
 import { describeMaintenanceMode } from '../../../../maintenance/checks/obstacles.ts';
+import { describeAwayGuests } from '../../../../maintenance/homes/away-guests.ts';
 import { forgetDeletedGuests } from '../../../../maintenance/homes/deleted-guests.ts';
 import {
   absentGuests,
@@ -20,12 +20,9 @@ import {
   updateHomes,
   withoutReturnedGuests,
 } from '../../../../maintenance/homes/guest-homes.ts';
-import {
-  describeGuestsDown,
-  describeGuestsDownByNode,
-} from '../../../../maintenance/homes/guests-left-behind.ts';
 import { tiesIgnoredForGood } from '../../../../maintenance/moves/maintenance-migrations.ts';
 import { recordOutsideBoots } from '../../../../maintenance/reboot/early-boots.ts';
+import { describeGuestsDown, describeGuestsDownByNode } from '../../../../maintenance/reboot/guests-down.ts';
 import { readGuestsLeftDown } from '../../../../maintenance/reboot/interrupted-guests.ts';
 import { inState } from '../../../../maintenance/state/node-entries.ts';
 import { whyHarmed } from '../../../../maintenance/status/harm.ts';
@@ -222,14 +219,15 @@ function describeUnwell({ context }: LocalEngine, cluster: Cluster): readonly st
   return present([harm && describeWait(harm), ...describeGuestsDownByNode(stopped, cluster)]);
 }
 
-/** Returns a sentence for each guest that is away from its node, with the ties that this breaks. */
+/** Names the guests that are away from their node, with the ties that this breaks. */
 function describeAway({ record, context }: LocalEngine, cluster: Cluster): readonly string[] {
   const displaced = stillDisplaced(tiedGuests(homesOf(record.status)), cluster, tiesIgnoredForGood(context));
-  return absentGuests(homesOf(record.status), cluster).map(({ vmid, name, node, home }) => {
-    const entry = displaced.find((each) => each.vmid === vmid);
-    const harm = entry ? ` It ${describeBrokenTies(entry)}.` : '';
-    return `${vmidAndName({ vmid, name })} is on ${node || 'another node'}, and was on ${home}.${harm}`;
-  });
+  return describeAwayGuests(
+    absentGuests(homesOf(record.status), cluster).map((guest) => {
+      const entry = displaced.find(({ vmid }) => vmid === guest.vmid);
+      return { ...guest, risk: entry && describeBrokenTies(entry) };
+    }),
+  );
 }
 
 /**

@@ -1,7 +1,7 @@
 import type { Cluster } from '../../../../balancing/model/cluster.ts';
 import { present } from '../../../../lib/text/listing.ts';
 import { unlockCommands } from '../../../../maintenance/hold/foreign-lock.ts';
-import { describeGuestsDown } from '../../../../maintenance/homes/guests-left-behind.ts';
+import { describeGuestsDown } from '../../../../maintenance/reboot/guests-down.ts';
 import { holdPoolOf } from '../../../../proxmox/inventory/hold-pools.ts';
 import { parseLock, REBOOT_POOL } from '../../../../proxmox/nodes/reboot-lock.ts';
 

@@ -1,0 +1,100 @@
+import type { Reason } from '../../api/reasons.ts';
+import { isSuspended } from '../../api/suspension.ts';
+import type { Wait } from '../../api/wait.ts';
+import { needsMemoryRelief } from '../../balancing/constraints/headroom.ts';
+import { accountMemory } from '../../balancing/load/memory-account.ts';
+import { isHeldByBackup } from '../../balancing/model/guest-activity.ts';
+import { indexCluster } from '../../balancing/rules/cluster-index.ts';
+import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
+import { whyPaused } from '../drain/node-facts.ts';
+import type { AbsentGuest } from '../homes/guest-homes.ts';
+import { hasTimedOut } from '../state/drain-timer.ts';
+import type { Maintenance } from '../state/maintenance.ts';
+import { timeoutOf } from '../state/maintenance-context.ts';
+import { mayBeDegraded } from '../state/node-defects.ts';
+import { entryOf } from '../state/node-entries.ts';
+import { isOffline } from '../state/offline-nodes.ts';
+import { whyGuestsAwaited } from './busy-guests.ts';
+import type { ReturnPlans } from './plan-return.ts';
+import type { ReturnState } from './return-state.ts';
+
+/** The state machine of a return. It is pure: the next step depends only on what one reconcile has found out. */
+
+export type ReturnStep =
+  /** Nothing is decided without plans. The state machine is then asked again. */
+  | { readonly kind: 'Plan' }
+  /** The timer stands still, and the node stays active. */
+  | { readonly kind: 'AwaitRepair'; readonly why: Wait }
+  /** The lock is released, and the return goes on later. */
+  | { readonly kind: 'Interrupt'; readonly reason: Reason }
+  /** The guests that are away stay there. `reason` is a phrase. */
+  | { readonly kind: 'GiveUp'; readonly reason: string }
+  | { readonly kind: 'Migrate'; readonly plans: ReturnPlans }
+  | { readonly kind: 'AwaitGuests'; readonly plans: ReturnPlans; readonly why: Wait }
+  /** No further guest can return. The return ends if every reading says so for a while. */
+  | { readonly kind: 'Finish'; readonly plans: ReturnPlans };
+
+/** What decides a return's step, besides its state. */
+export interface ReturnFacts {
+  readonly maintenance: Maintenance;
+  /** Set while a guest is harmed. */
+  readonly harm: Wait | undefined;
+  /** Set while an absent guest waits for its second attempt. */
+  readonly secondAttempt: Wait | undefined;
+  /** The nodes that policies would relieve if the maintenance let them. */
+  readonly waitingSources: readonly string[];
+  /** Undefined until the step `Plan` has been taken. */
+  readonly plans?: ReturnPlans;
+  /** When the timer of `timeouts.drain` started. Undefined before the plans, and while it stands still for a backup job. */
+  readonly timerStartTime?: number | undefined;
+}
+
+export function nextReturnStep(state: ReturnState, facts: ReturnFacts): ReturnStep {
+  const { node, cause, now } = state;
+  const { maintenance, harm, plans } = facts;
+  const timeoutMs = timeoutOf(maintenance.spec, 'drain');
+  if (harm && !isSuspended(maintenance)) return { kind: 'AwaitRepair', why: harm };
+  const interruption = cause === 'Reboot' ? whyInterrupted(maintenance, state) : undefined;
+  if (interruption) return { kind: 'Interrupt', reason: interruption };
+  if (hasTimedOut(node, timeoutMs, now))
+    return { kind: 'GiveUp', reason: 'the return took longer than timeouts.drain' };
+  if (!plans) return { kind: 'Plan' };
+  if (plans.next.plan.migrations.length > 0) return { kind: 'Migrate', plans };
+  const waitsBeyondTimeout = awaitsBackup(plans) && now - Date.parse(node.since) > timeoutMs;
+  const fullNode = waitsBeyondTimeout ? nodeAwaitingRelief(state, facts, plans.running) : undefined;
+  if (fullNode !== undefined) {
+    const reason = `the wait for a backup job outlasted timeouts.drain, and ${fullNode} needs a relief of memory`;
+    return cause === 'Reboot' ? { kind: 'Interrupt', reason: 'NodeBusy' } : { kind: 'GiveUp', reason };
+  }
+  const why = whyGuestsAwaited(state, plans, facts.timerStartTime, timeoutMs) ?? facts.secondAttempt;
+  return why ? { kind: 'AwaitGuests', plans, why } : { kind: 'Finish', plans };
+}
+
+/** Whether nothing migrates, and an absent guest waits for a backup job. */
+export function awaitsBackup({ next, away }: ReturnPlans): boolean {
+  return next.plan.migrations.length === 0 && away.some(isHeldByBackup);
+}
+
+/** Returns why a reboot's return has to stop for now: the maintenance is paused, or a home is defective or has gone off. */
+function whyInterrupted(
+  maintenance: Maintenance,
+  { node, absent, inventory, now }: ReturnState,
+): Reason | undefined {
+  if (absent.length === 0) return undefined;
+  const pause = whyPaused(maintenance, now);
+  if (pause) return pause.reason;
+  if (isOffline(node.name, inventory)) return 'NodeUnavailable';
+  const { spec, status = {} } = maintenance;
+  const isDefective = ({ home }: AbsentGuest) => entryOf(status, home)?.defect && !mayBeDegraded(spec, home);
+  return absent.some(isDefective) ? 'NodeDegraded' : undefined;
+}
+
+/** Returns a node that is out of memory, and whose planned relief the return holds up. */
+function nodeAwaitingRelief(
+  { inventory }: ReturnState,
+  { waitingSources }: ReturnFacts,
+  { settings }: LivePlan,
+): string | undefined {
+  const index = indexCluster(accountMemory(inventory.cluster, settings), settings);
+  return waitingSources.find((name) => needsMemoryRelief(name, index));
+}
