@@ -23,6 +23,7 @@ import { assessEmptying, unavailableTargetsFor } from './awaited-targets.ts';
 import type { EvaluationContext } from './evaluation-context.ts';
 import { type CpuShortages, readCpuShortages } from './kept-relief.ts';
 import { assessOftenOffNodes } from './often-off-targets.ts';
+import { type RecentMove, recentMovesOf } from './outdated-plan.ts';
 import { planPolicy, withEndedMigrations } from './plan-policy.ts';
 
 /** A new plan, with the facts that were gathered for it. Nothing of it is stored yet. */
@@ -34,6 +35,7 @@ export interface Assessment {
   /** The recorded loads of the last `QUIET_MS`. A command has none. */
   readonly recentLoads: readonly LoadSample[];
   readonly cpuShortages: CpuShortages;
+  readonly recentMoves: readonly RecentMove[];
   /** The target nodes of this policy's failed migrations, excluding those recorded by other objects. */
   readonly failingTargets: readonly FailingTarget[];
   /** The nodes that somebody else may be emptying, and those that are switched off every day. */
@@ -96,6 +98,7 @@ export async function assessPolicy(context: EvaluationContext, inventory: Invent
   const recentLoads = proxmox.loadHistory().filter(({ time }) => time > proxmoxTime - QUIET_MS);
   return {
     recentLoads,
+    recentMoves: recentMovesOf(inventory, recordedUser, now),
     cpuShortages: await readCpuShortages(context, livePlan, proxmoxTime),
     inventory,
     before,

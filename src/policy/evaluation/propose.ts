@@ -66,7 +66,7 @@ export interface PlanDelay extends Pick<Objection, 'reason' | 'advice'> {
 }
 
 /** A new plan, with the history by which a waiting plan is judged. */
-type Evidence = Pick<Assessment, 'livePlan' | 'recentLoads' | 'cpuShortages'>;
+type Evidence = Pick<Assessment, 'livePlan' | 'recentLoads' | 'recentMoves' | 'cpuShortages'>;
 
 /**
  * Proposes the stored plan if it waits, and its review lets it go on waiting. Otherwise proposes the new plan.
@@ -77,12 +77,13 @@ export function propose(policy: Policy, evidence: Evidence, now: number, isAnswe
   const waitingPlan = pendingPlan(policy, now);
   if (!waitingPlan)
     return { ...newProposal(policy, evidence, now), whyReplaced: whyWindowWasMissed(policy, now) };
-  const { livePlan, recentLoads, cpuShortages } = evidence;
+  const { livePlan, recentLoads, recentMoves, cpuShortages } = evidence;
   const objection = reviewPlan({
     storedPlan: waitingPlan.plan,
     basis: presentBasis(waitingPlan.plan, livePlan, cpuShortages),
     livePlan,
     recentLoads,
+    recentMoves,
     cpuShortages,
     isCommitted: isCommitted(policy, waitingPlan.plan),
     isWindowClosed: windowState(policy.spec.windows, now).kind === 'Closed',

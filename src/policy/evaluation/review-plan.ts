@@ -28,6 +28,7 @@ import {
   LASTING_SHORTAGE_MS,
   nodesShortFor,
 } from './kept-relief.ts';
+import { isOutdatedByMoves, type RecentMove } from './outdated-plan.ts';
 import { replayPlan } from './replay-plan.ts';
 import { isSamePlan, unavailableTargetNames } from './waiting-plan.ts';
 
@@ -39,6 +40,7 @@ export interface Review {
   readonly livePlan: LivePlan;
   /** The loads of the last `QUIET_MS`, as far as they have been recorded. */
   readonly recentLoads: readonly LoadSample[];
+  readonly recentMoves: readonly RecentMove[];
   readonly cpuShortages: CpuShortages;
   /** Whether the plan starts without a further decision, because it is approved or kept for a window. */
   readonly isCommitted: boolean;
@@ -75,6 +77,7 @@ export function reviewPlan(review: Review): Objection | undefined {
   return (
     whyItHoldsUpRelief(review) ??
     whyItMissesNode(review) ??
+    whyItPredatesMoves(review) ??
     whyItCannotRun(review) ??
     whyItDoesNotHelp(review)
   );
@@ -160,6 +163,13 @@ function whyItMissesNode({ storedPlan, basis, livePlan, isCommitted }: Review): 
   );
   if (newTarget === undefined || !coversBasis(basisOf(livePlan), basis)) return undefined;
   return changeObjection(`${newTarget} is available again`, 0);
+}
+
+/** Was a plan on offer made while the guests were elsewhere, as during a maintenance? */
+function whyItPredatesMoves(review: Review): Objection | undefined {
+  return !review.isCommitted && isOutdatedByMoves(review)
+    ? changeObjection('guests have migrated since it was made', 0)
+    : undefined;
 }
 
 /** Can the plan run? */

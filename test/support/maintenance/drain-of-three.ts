@@ -23,30 +23,36 @@ export function sitesToDrain() {
     const site = await openSite([...OTHERS, ...own], { migrationBandwidth: '200Mi', ...changes });
     site.operate({ mode: 'DryRun' });
     await site.pass(2);
-    const objects = () => ({
-      policies: site.api.all<StoredPolicy>('BalancePolicy'),
-      clusters: site.api.all<StoredCluster>('PveCluster'),
-      maintenances: site.api.all<StoredMaintenance>('NodeMaintenance'),
-      reports: site.api.all<StoredReport>('GuestReport'),
-    });
-    const view = () => viewClusters(objects(), site.clock.now())[0] ?? expect.fail('There is no cluster.');
-    return {
-      ...site,
-      view,
-      stored: () => Object.values(objects()).flat(),
-      guestSources: () => ({ ...view(), ...reportedGuests(objects().reports) }),
-      /** Waits until this many migrations have started in all, and the status lists the last of them. */
-      untilStarted: (count: number) =>
-        site.until(
-          () =>
-            site.migrations.length >= count &&
-            site.maintenance().migrations?.[0]?.vmid === site.migrations.at(-1)?.vmid,
-        ),
-      /** Waits for the completion of the present spec. */
-      async finish(): Promise<void> {
-        await site.pass(0.5);
-        await site.complete();
-      },
-    };
+    return withViews(site);
+  };
+}
+
+/** Adds what the web UI would show of a site. */
+export function withViews(site: Awaited<ReturnType<ReturnType<typeof maintainedSites>>>) {
+  const objects = () => ({
+    policies: site.api.all<StoredPolicy>('BalancePolicy'),
+    clusters: site.api.all<StoredCluster>('PveCluster'),
+    maintenances: site.api.all<StoredMaintenance>('NodeMaintenance'),
+    reports: site.api.all<StoredReport>('GuestReport'),
+  });
+  const view = () => viewClusters(objects(), site.clock.now())[0] ?? expect.fail('There is no cluster.');
+  return {
+    ...site,
+    objects,
+    view,
+    stored: () => Object.values(objects()).flat(),
+    guestSources: () => ({ ...view(), ...reportedGuests(objects().reports) }),
+    /** Waits until this many migrations have started in all, and the status lists the last of them. */
+    untilStarted: (count: number) =>
+      site.until(
+        () =>
+          site.migrations.length >= count &&
+          site.maintenance().migrations?.[0]?.vmid === site.migrations.at(-1)?.vmid,
+      ),
+    /** Waits for the completion of the present spec. */
+    async finish(): Promise<void> {
+      await site.pass(0.5);
+      await site.complete();
+    },
   };
 }

@@ -37,6 +37,7 @@ export function verdict(before: Cluster, after: Cluster, { spec, own, ...more }:
   const live = livePlan(after, spec);
   const { cpuShortages = new Map() } = more;
   const objection = reviewPlan({
+    recentMoves: [],
     storedPlan: stored,
     basis: presentBasis(stored, live, cpuShortages),
     livePlan: live,
