@@ -30,6 +30,8 @@ import { publishState, type UiFeed } from './feed.ts';
  * How often to probe the API server. Probes are needed because a broken watch can go unnoticed for minutes.
  */
 const PROBE_INTERVAL_MS = 5_000;
+/** Watches are short, because a gateway may drop an idle connection while that of the probes goes on working. */
+const WATCH_SECONDS = { min: 30, max: 45 } as const;
 const LEASE_INTERVAL_MS = 30_000;
 /** The debounce delay, because several objects often change together. */
 const DEBOUNCE_MS = 50;
@@ -128,6 +130,7 @@ export async function createKubernetesFeed(
         if (signal.aborted) return;
         logIfUnexpected(logger, error);
         reportOutage(describeOutage(error));
+        caches.reconnect();
       }
     }
   }
@@ -170,7 +173,15 @@ async function cacheObjects(
   const startCache = <T extends KubernetesObject>(kind: ResourceKind) => {
     const scope = namespace === undefined ? {} : { namespace };
     const optional = kind !== BALANCE_POLICIES;
-    const reflector = createReflector<T>({ client, kind, ...scope, clock, logger, optional });
+    const reflector = createReflector<T>({
+      client,
+      kind,
+      ...scope,
+      clock,
+      logger,
+      optional,
+      watchSeconds: WATCH_SECONDS,
+    });
     reflector.start(signal);
     return { ...reflector, kind: kind.kind };
   };
@@ -197,6 +208,9 @@ async function cacheObjects(
     }),
     canReadReports: reports.hasSynced,
     isOutdated: () => all.some((reflector) => reflector.isOutdated()),
+    reconnect(): void {
+      for (const reflector of all) reflector.reconnect();
+    },
     onChange(listener: () => void): void {
       for (const reflector of all) reflector.onChange(listener);
     },

@@ -1,4 +1,4 @@
-import { orAborted } from '../../lib/abort.ts';
+import { orAborted, whenAborted } from '../../lib/abort.ts';
 import { exponentialBackoff, withJitter } from '../../lib/backoff.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { messageOf } from '../../lib/errors.ts';
@@ -22,6 +22,8 @@ export interface ReflectorOptions {
   readonly random?: () => number;
   /** Whether `waitForSync` also resolves if the kind is not installed (404) or is forbidden (403). */
   readonly optional?: boolean;
+  /** How long each watch lasts, which is also how long one on a dead connection can go unnoticed. */
+  readonly watchSeconds?: { readonly min: number; readonly max: number };
 }
 
 /** Pages are small, because an object can be a megabyte in size and a whole page is held in memory. */
@@ -55,6 +57,7 @@ export function createReflector<T extends KubernetesObject>(options: ReflectorOp
   // The `resourceVersion` that the next watch starts from, or undefined if the reflector must list first.
   // Watch events only move this version forward, but a new list may move it back.
   let version: string | undefined;
+  let currentAttempt: AbortController | undefined;
 
   function deliver(changes: readonly ObjectChange<T>[], to = handlers): void {
     for (const change of changes) {
@@ -82,7 +85,7 @@ export function createReflector<T extends KubernetesObject>(options: ReflectorOp
   }
 
   async function watch(from: string, signal: AbortSignal): Promise<void> {
-    const { min, max } = WATCH_SECONDS;
+    const { min, max } = options.watchSeconds ?? WATCH_SECONDS;
     // Random, so that the watches of many clients do not all restart at the same moment.
     const timeoutSeconds = Math.round(min + random() * (max - min));
     const watchOptions = { ...scope, resourceVersion: from, timeoutSeconds };
@@ -98,9 +101,12 @@ export function createReflector<T extends KubernetesObject>(options: ReflectorOp
 
   /** Lists if necessary, then watches. Returns true on failure. A closed stream or a 410 is not a failure. */
   async function listAndWatch(signal: AbortSignal): Promise<boolean> {
+    const attempt = new AbortController();
+    const removeListener = whenAborted(signal, () => attempt.abort(signal.reason));
+    currentAttempt = attempt;
     try {
-      version ??= await list(signal);
-      await watch(version, signal);
+      version ??= await list(attempt.signal);
+      await watch(version, attempt.signal);
       logger.debug({ ...fields, resourceVersion: version }, 'Watch ended');
       return false;
     } catch (error) {
@@ -116,6 +122,8 @@ export function createReflector<T extends KubernetesObject>(options: ReflectorOp
       }
       logger.warn({ ...fields, error: messageOf(error) }, 'Watch failed, trying again');
       return true;
+    } finally {
+      removeListener();
     }
   }
 
@@ -153,6 +161,9 @@ export function createReflector<T extends KubernetesObject>(options: ReflectorOp
 
     /** Whether a failure has left the cache behind, and no new list has replaced its objects yet. */
     isOutdated: () => hasSynced && version === undefined,
+
+    /** Gives up the present request and lists again, because a watch on a dead connection looks like a quiet one. */
+    reconnect: () => currentAttempt?.abort(new Error('the connection may be dead')),
 
     /** False while the API server returns 404, which means that the kind is not installed. */
     isServed: () => isServed,
