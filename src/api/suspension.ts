@@ -55,6 +55,11 @@ export function isSuspended(object: Suspendable): boolean {
   return object.spec.suspend || isStopped(object) || isDraft(object);
 }
 
+/** Whether the object has a stop or a suspension that a user can end. A draft never starts. */
+export function isResumable(object: Suspendable): boolean {
+  return isSuspended(object) && !isDraft(object);
+}
+
 /** Returns when the object was stopped, in epoch milliseconds, if its annotation has a UTC time. */
 export function stopTime({ metadata }: Pick<Suspendable, 'metadata'>): number | undefined {
   const value = metadata?.annotations?.[STOPPED] ?? '';

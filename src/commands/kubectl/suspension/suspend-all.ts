@@ -1,11 +1,11 @@
-import { hasEmergencyStop, isDraft, isSuspended } from '../../../api/suspension.ts';
+import { hasEmergencyStop, isDraft, isResumable, isSuspended } from '../../../api/suspension.ts';
 import { ApiError } from '../../../kubernetes/client/api-error.ts';
 import { type KubernetesObject, objectKey } from '../../../kubernetes/client/kubernetes-object.ts';
 import type { ResourceKind } from '../../../kubernetes/client/resource-kind.ts';
 import { exponentialBackoff } from '../../../lib/backoff.ts';
 import { indexBy } from '../../../lib/collections.ts';
 import { invalidInput, isOperatorError, messageOf, type OperatorError } from '../../../lib/errors.ts';
-import { abbreviateList } from '../../../lib/text/listing.ts';
+import { abbreviateList, present } from '../../../lib/text/listing.ts';
 import { createConcurrencyLimit } from '../../../proxmox/client/concurrency-limit.ts';
 import {
   BALANCE_POLICIES,
@@ -68,8 +68,9 @@ export async function setSuspendOnAll(
   const found = [...policies.found, ...maintenances.found];
   const isPartial = policies.isPartial || maintenances.isPartial;
   // An object that could not be listed would pass for a deleted one.
-  const deleted = suspend || errors.length > 0 ? [] : await resumeDeleted(request, found, retry, isPartial);
-  if (found.length + errors.length + deleted.length === 0)
+  const { deleted = [], warning } =
+    suspend || errors.length > 0 ? {} : await resumeDeleted(request, found, retry, isPartial);
+  if (found.length + errors.length + deleted.length === 0 && warning === undefined)
     throw invalidInput('there is no BalancePolicy and no NodeMaintenance.');
   const results = [...policies.results, ...maintenances.results];
   const objects = results.map(({ object }) => object);
@@ -97,7 +98,7 @@ export async function setSuspendOnAll(
       ...deleted.flatMap(({ title, error }) => (error === undefined ? `${title} is no longer stopped.` : [])),
       ...failed.flatMap(({ title, error }) => alarm(`${title} is NOT ${state}: ${error}`)),
       ...errors.flatMap((error) => alarm(`NOT everything is ${state}: ${error.message}`)),
-      ...(isPartial ? withLevel('warning', wrap(partial)) : []),
+      ...present([isPartial && partial, warning]).flatMap((text) => withLevel('warning', wrap(text))),
       ...(suspend
         ? [
             ...confirmationLines(changed, wrap),
@@ -120,13 +121,18 @@ async function resumeDeleted(
   liveObjects: readonly Pausable[],
   retry: Retry,
   isPartial: boolean,
-) {
-  const { found, error } = await findAll<StoredCluster>(request, PVE_CLUSTERS, retry, isPartial);
+): Promise<{ readonly deleted?: Awaited<ReturnType<typeof endDeletedStops>>; readonly warning?: string }> {
+  const clusters = await findAll<StoredCluster>(request, PVE_CLUSTERS, retry, isPartial);
+  const { found, error } = clusters;
   if (error && error.code !== 'Forbidden')
-    return [{ title: 'What was deleted during the stop', error: error.message }];
+    return { deleted: [{ title: 'What was deleted during the stop', error: error.message }] };
   const results = await Promise.all(found.map((cluster) => endDeletedStops(request, cluster, liveObjects)));
   // Each PveCluster of a namespace lists the same deleted objects.
-  return [...indexBy(results.flat(), ({ title, error }) => `${title} ${error}`).values()];
+  const deleted = [...indexBy(results.flat(), ({ title, error }) => `${title} ${error}`).values()];
+  if (!error && clusters.isPartial === isPartial) return { deleted };
+  const place = error ? '' : ` outside the namespace ${request.namespace}`;
+  const warning = `You may not list PveClusters${place}, so the stops of deleted objects stay in force, and an object that is created again inherits its stop. To end them, have somebody with that permission run this command too.`;
+  return { deleted, warning };
 }
 
 function resumeAdvice(suspended: readonly Pausable[], request: PolicyCommandInput): readonly string[] {
@@ -203,10 +209,6 @@ async function changeAll(
     return object ? { object, error: whyNotAsRequested(object, change) } : result;
   });
   return { ...listed, results };
-}
-
-function isResumable(object: Pausable): boolean {
-  return isSuspended(object) && !isDraft(object);
 }
 
 /** Returns a retry function whose requests share a five-minute deadline. It warns on the first retry. */

@@ -238,6 +238,24 @@ describe('a stop with kubectl cslb', () => {
       expect(text).to.include('The deleted NodeMaintenance proxmox/kernel is NOT resumed');
     });
 
+    for (const [scope, forbidden, warning] of [
+      ['any namespace', /^GET pveclusters/, 'You may not list PveClusters, so'],
+      [
+        'other namespaces',
+        /^GET pveclusters\/all/,
+        'You may not list PveClusters outside the namespace proxmox, so',
+      ],
+    ] as const) {
+      it(`is said to stay in force if resume --all may not list the PveClusters of ${scope}`, async () => {
+        expect((await run('resume --all')).text).to.not.include('stay in force');
+        put({ annotations: STOP });
+        server.forbid(forbidden);
+        const { code, text } = await run('resume --all');
+        expect([code, ...marks()]).to.deep.equal([0, false, undefined]);
+        expect(text).to.include(`${warning} the stops of deleted objects stay in force`);
+      });
+    }
+
     it('is left alone by resume --all if the maintenances cannot be listed', async () => {
       server.forbid(/^GET nodemaintenances/);
       expect((await run('resume --all')).text).to.not.include('deleted');
