@@ -446,8 +446,8 @@ spec:
                           message: must be a duration such as '2h' or '1h30m', at least 10m and at most 168h
                     reboot:
                       description: >-
-                        The time from the reboot until the node is usable, from 5m to 24h. Guests that were shut down
-                        get the same time again to start. Defaults to `20m`.
+                        The time from the reboot until the node is usable, from 5m to 24h. The time in which HA evacuates
+                        the node does not count. Guests that were shut down get the same time again to start. Defaults to `20m`.
                       type: string
                       default: 20m
                       maxLength: 20
@@ -494,6 +494,11 @@ spec:
                       maxLength: 4
                     since:
                       description: The time in the annotation, or else when the operator first saw the cause.
+                      type: string
+                      format: date-time
+                      maxLength: 20
+                    specSince:
+                      description: During a stop, when the operator first saw `spec.suspend`, if that is set too.
                       type: string
                       format: date-time
                       maxLength: 20
@@ -1214,6 +1219,13 @@ spec:
                       maxLength: 160
                     intentTime:
                       description: When the reboot was requested, or when somebody else's reboot began, by Proxmox's clock.
+                      type: string
+                      format: date-time
+                      maxLength: 20
+                    evacuationTime:
+                      description: >-
+                        When a migration off the node last made progress, by Proxmox's clock. It is set only if the
+                        reboot is slow, and `spec.timeouts.reboot` then counts from it.
                       type: string
                       format: date-time
                       maxLength: 20

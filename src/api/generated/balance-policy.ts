@@ -439,6 +439,10 @@ export interface BalancePolicyStatus {
      */
     readonly since: string;
     /**
+     * During a stop, when the operator first saw `spec.suspend`, if that is set too.
+     */
+    readonly specSince?: string;
+    /**
      * The same for people, with the way to resume.
      */
     readonly message: string;

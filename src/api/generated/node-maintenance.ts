@@ -188,7 +188,7 @@ export interface NodeMaintenanceSpec {
      */
     readonly drain: string;
     /**
-     * The time from the reboot until the node is usable, from 5m to 24h. Guests that were shut down get the same time again to start. Defaults to `20m`.
+     * The time from the reboot until the node is usable, from 5m to 24h. The time in which HA evacuates the node does not count. Guests that were shut down get the same time again to start. Defaults to `20m`.
      */
     readonly reboot: string;
     /**
@@ -221,6 +221,10 @@ export interface NodeMaintenanceStatus {
      * The time in the annotation, or else when the operator first saw the cause.
      */
     readonly since: string;
+    /**
+     * During a stop, when the operator first saw `spec.suspend`, if that is set too.
+     */
+    readonly specSince?: string;
     /**
      * The same for people, with the way to resume.
      */
@@ -825,6 +829,10 @@ export interface RebootIntent {
    * When the reboot was requested, or when somebody else's reboot began, by Proxmox's clock.
    */
   readonly intentTime: string;
+  /**
+   * When a migration off the node last made progress, by Proxmox's clock. It is set only if the reboot is slow, and `spec.timeouts.reboot` then counts from it.
+   */
+  readonly evacuationTime?: string;
   /**
    * The number of requests. A request is repeated only if Proxmox certainly did not receive it.
    */

@@ -72,6 +72,8 @@ function isAbandoned(
   const ageMs = proxmoxTime - Date.parse(time);
   const uptimeMs = (cluster.nodes.find(({ name }) => name === node)?.uptimeSeconds ?? 0) * 1_000;
   const settlingMs = rebootTimeoutMs + TARGET_UPTIME_SECONDS * 1_000;
+  const isEvacuating = cluster.guests.some((guest) => guest.node === node && guest.ha?.state === 'migrate');
+  if (isEvacuating && uptimeMs > ageMs) return false;
   return Math.min(ageMs, uptimeMs) > settlingMs || ageMs > MAX_REBOOT_TIMEOUTS * settlingMs;
 }
 

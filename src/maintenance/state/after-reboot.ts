@@ -1,9 +1,14 @@
-import type { MaintainedNode } from '../../api/generated/node-maintenance.ts';
+import type {
+  MaintainedNode,
+  NodeMaintenanceSpec,
+  RebootIntent,
+} from '../../api/generated/node-maintenance.ts';
 import { type Until, untilEvent, untilTime, type Wait } from '../../api/wait.ts';
 import { TARGET_UPTIME_SECONDS } from '../../balancing/constraints/target-block.ts';
 import { present } from '../../lib/text/listing.ts';
 import { advise, type MaintenanceProgram } from './advice.ts';
 import type { NodeFailure } from './before-reboot.ts';
+import { timeoutOf } from './maintenance-context.ts';
 
 /** The pure state machine of a node whose reboot has been requested: Rebooting → Settling, or Failed. */
 
@@ -71,6 +76,14 @@ const REQUEST_LOST_AFTER_MS = 300_000;
 
 const MAX_REQUESTS = 3;
 
+/** Returns how long a reboot may take from its request on. The time of a slow evacuation by HA is added. */
+export function rebootTimeoutOf(spec: NodeMaintenanceSpec, reboot: RebootIntent | undefined): number {
+  const evacuationMs = reboot?.evacuationTime
+    ? Date.parse(reboot.evacuationTime) - Date.parse(reboot.intentTime)
+    : 0;
+  return timeoutOf(spec, 'reboot') + Math.max(0, evacuationMs);
+}
+
 export function whileRebooting(node: MaintainedNode, facts: RebootingFacts, now: number): RebootStep {
   if (facts.power === 'Booted') return { kind: 'Booted' };
   const late = checkRebootTimeout(node, facts, now);
@@ -81,7 +94,8 @@ export function whileRebooting(node: MaintainedNode, facts: RebootingFacts, now:
         advise(facts.program, 'SkipOffNode'),
       ]).join(' '),
     );
-  if (late) return failure(`${late}: it has not gone down. Check its console.`);
+  if (late)
+    return failure(`${late}: it has not gone down. Check its tasks, \`ha-manager status\` and its console.`);
   if (facts.power !== 'Up' || facts.sinceRequestMs < REQUEST_LOST_AFTER_MS) return { kind: 'Follow' };
   if (facts.requests < MAX_REQUESTS) return { kind: 'NotReceived' };
   return failure(`${node.name} was asked to reboot ${facts.requests} times and did not: check its log.`);

@@ -16,8 +16,8 @@ import { movedGuests } from '../../migrations/record/companions.ts';
 import { startCommand } from '../hold/foreign-lock.ts';
 import { describeUnreturnedGuests } from '../homes/unreturned-guests.ts';
 import { advise } from '../state/advice.ts';
+import { rebootTimeoutOf } from '../state/after-reboot.ts';
 import { type Maintenance, type MaintenanceTerms, retryPhrase } from '../state/maintenance.ts';
-import { timeoutOf } from '../state/maintenance-context.ts';
 import { describeKernels, whyDefective } from '../state/node-defects.ts';
 import { interruptedReturn, nodeIn } from '../state/node-entries.ts';
 import { gateCondition } from './gate-condition.ts';
@@ -168,8 +168,9 @@ function describeWork(
     case 'Rebooting':
       return present([
         `${name} reboots.`,
+        status.reboot?.evacuationTime && 'HA has been slow to evacuate it, which extends the timeout.',
         rebootTime &&
-          `It has until ${formatTime(Date.parse(rebootTime) + timeoutOf(spec, 'reboot'))} to come back.`,
+          `It has until ${formatTime(Date.parse(rebootTime) + rebootTimeoutOf(spec, status.reboot))} to come back.`,
       ]).join(' ');
     case 'Settling':
       return `${name} has booted. ${message}`.trimEnd();

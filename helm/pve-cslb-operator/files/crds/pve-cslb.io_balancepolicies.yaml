@@ -938,6 +938,11 @@ spec:
                       type: string
                       format: date-time
                       maxLength: 20
+                    specSince:
+                      description: During a stop, when the operator first saw `spec.suspend`, if that is set too.
+                      type: string
+                      format: date-time
+                      maxLength: 20
                     message:
                       description: The same for people, with the way to resume.
                       type: string
