@@ -157,7 +157,8 @@ export function* explainOneByOne(
     const skip = skips.get(vmid);
     const block = skip ? completeSkip(skip, guest, index) : skipFromExamination(guest, index);
     const advice =
-      block?.block === 'TiedToNode' && adviseOnTools(toolTiesOf([guest], index.settings), index.settings);
+      block?.block === 'TiedToNode' &&
+      adviseOnTools([guest], toolTiesOf([guest], index.settings), index.settings);
     yield {
       vmid,
       type,

@@ -64,7 +64,7 @@ export function withFurtherSettings(
   const terms = termsOf(settings);
   const sentences = present([
     impasse.remedy,
-    staying[0]?.block !== 'TiedToNode' && adviseOnTools(toolTiesOf(guests, settings), settings),
+    staying[0]?.block !== 'TiedToNode' && adviseOnTools(guests, toolTiesOf(guests, settings), settings),
     permissions.length > 0 && `Then set ${listSettings(permissions, terms)}.`,
     needsNewPolicy(permissions, terms) && terms.addPolicy,
   ]);

@@ -121,6 +121,8 @@ export interface NodeTie {
   readonly detail: string;
   /** Set if the guest's network is neither a bridge nor a VNet that the Proxmox user can see. */
   readonly isUnseen?: true;
+  /** Set if a guest that no tool manages may have the same mark. */
+  readonly isAmbiguousMark?: true;
   /** What ends the tie, in sentences, if the usual remedy of its kind does not. */
   readonly remedy?: string;
   /** The guest's bridge or VNet, if it reaches only the guests on the same node. */

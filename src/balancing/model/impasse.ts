@@ -17,6 +17,8 @@ export interface Impasse {
   readonly backupHold?: BackupHold;
   /** The unavailable target that the cause describes, so that no note repeats it. */
   readonly awaitedTarget?: string;
+  /** Set if the guest that could help is in the backoff after a failed migration. */
+  readonly awaitsBackoff?: true;
   /** Set if the remedy is the advice about an unstated ZFS cache, so that no warning repeats it. */
   readonly isCacheDoubt?: true;
 }

@@ -163,7 +163,7 @@ export async function previewPlan(
     movability,
     boundGuests,
     remedy: remedyFor(boundGuests, settings),
-    toolAdvice: adviseOnTools(toolTiesOf(running, settings), settings),
+    toolAdvice: adviseOnTools(running, toolTiesOf(running, settings), settings),
     ...remarks,
     notes: [
       ...remarks.notes,

@@ -5,6 +5,7 @@ import { avoidedUntil, describeFailingTargets } from '../../migrations/record/fa
 import { describeFailedMigration, lastFailure } from '../../migrations/record/last-failure.ts';
 import type { MigrationRecord } from '../../migrations/record/migration-record.ts';
 import type { Activity } from '../status/activity.ts';
+import { describeImpasse } from '../status/empty-plan.ts';
 import type { Assessment } from './assess-policy.ts';
 import { retryPhraseOf } from './awaited-targets.ts';
 import type { EvaluationContext } from './evaluation-context.ts';
@@ -46,7 +47,8 @@ export function describeBackoff(
   const nodes = hasDeadline
     ? []
     : livePlan.cluster.nodes.filter(({ name }) => ownHold.backoffNodes.includes(name));
-  const wayOut = [...describeFailingTargets({ nodes }), ...advice].join(' ');
+  const guestWait = !hasDeadline && livePlan.plan.impasse?.awaitsBackoff && describeImpasse(livePlan.plan);
+  const wayOut = present([guestWait, ...describeFailingTargets({ nodes }), ...advice]).join(' ');
   return { ...failureField, wayOut, coveredNodes: ownHold.backoffNodes };
 }
 
@@ -68,7 +70,7 @@ function heldByBackoffs(
   const isExhausted = plan.result.kind === 'Exhausted';
   const isUnrelieved =
     !isExhausted && plan.migrations.length === 0 && (plan.relief ?? plan).unrelievedNodes?.length;
-  const lacksGuests = coolingUntil !== undefined || isUnrelieved;
+  const lacksGuests = coolingUntil !== undefined || isUnrelieved || plan.impasse?.awaitsBackoff;
   // No trial plan ends the backoffs of a guest and of its target together, so the impasse may name neither.
   const lacksTargets =
     isExhausted && (backoffVmids.length > 0 || backoffNodes.includes(plan.impasse?.awaitedTarget ?? ''));

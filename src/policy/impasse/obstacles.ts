@@ -167,7 +167,7 @@ function adviseOnTies(guest: Guest, ties: readonly NodeTie[], settings: BalanceS
     .map(({ kind, remedy }) => remedy ?? managedRemedies[kind] ?? TIE_REMEDIES[kind]);
   const kinds = ties.map(({ kind }) => kind);
   const furtherKinds = kinds.filter((kind) => kind in managedRemedies);
-  return present([...unique(remedies), adviseOnTools(kinds, settings, furtherKinds)]).join(' ');
+  return present([...unique(remedies), adviseOnTools([guest], kinds, settings, furtherKinds)]).join(' ');
 }
 
 /** Names an obstacle, and takes its remedy from the table of reasons. */
@@ -200,6 +200,8 @@ export function explainObstacle(obstacle: StayingGroup, scope: StuckPlan): Impas
     const remedy = termsOf(scope.settings).avoidBackupJob ?? BLOCK_REMEDIES[block];
     return { cause, remedy, backupHold: 'Job' };
   }
+  if (block === 'CoolingDown' && guest?.cooldownUntil && scope.settings.recentFailures?.guests.has(vmid))
+    return { cause, remedy: 'That is its backoff after a failed migration.', awaitsBackoff: true };
   if (block !== 'Locked') return { cause, remedy: adviseOnBlock(block, guest) };
   const place = `on ${node}${secondGuest ? ', and likewise for the other guests' : ''}`;
   // `pct mount` sets this lock without a task, and `pct unlock` would leave the volumes mounted.

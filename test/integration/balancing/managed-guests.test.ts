@@ -83,6 +83,24 @@ describe('guests that another tool manages', function () {
     expect(site.migrations).not.to.deep.equal([]);
   });
 
+  for (const [mark, traits, times] of [
+    ["only the provider's agent line", FROM_PROVIDER, 1],
+    ['a tag', TERRAFORM, 0],
+  ] as const) {
+    it(`${times ? 'are' : 'are not'} said by Ready and why to need only the setting without Terraform, if they have ${mark}`, async () => {
+      const site = await balance(crowded(traits));
+      const { guests, nodes } = reportedGuests(site.api.all<StoredReport>('GuestReport'));
+      const { why } = explainGuest(guests[0] ?? expect.fail('There is no report.'), nodes);
+      for (const text of [site.ready() ?? '', why]) {
+        expect(
+          count(text, `Without Terraform, the setting \`${POLICY_LINE}\` alone is enough.`),
+          text,
+        ).to.equal(times);
+        expect(text).to.include(TOOL_LINE);
+      }
+    });
+  }
+
   for (const [what, placement] of Object.entries({
     drainNodes: { drainNodes: ['pve1'] },
     'a required Pin rule': {

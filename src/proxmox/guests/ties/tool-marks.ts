@@ -78,14 +78,17 @@ const PROVIDER_AGENT =
 
 /** Returns the tie of a guest that has a tool's mark. */
 export function toolTies(type: GuestType, config: GuestConfig, nodes: readonly string[]): readonly NodeTie[] {
-  const tie = (kind: TieKind, detail: string) => [{ kind, harm: 'Later', detail, nodes } as const];
+  const tie = (kind: TieKind, detail: string) => ({ kind, harm: 'Later', detail, nodes }) as const;
   const marks = [findMark('tags', config.tags), findMark('description', config.description)];
   const [mark] = TOOLS.flatMap((tool) => marks.find((each) => each?.tool === tool) ?? []);
-  if (mark === undefined) return isProviderAgent(config.agent) ? tie('OtherTool', PROVIDER_AGENT) : [];
+  if (mark === undefined)
+    return isProviderAgent(config.agent)
+      ? [{ ...tie('OtherTool', PROVIDER_AGENT), isAmbiguousMark: true }]
+      : [];
   const { tool, option, text } = mark;
   const evidence = `its ${MARKED_OPTIONS[option]} contain "${text}", and ${tool.name}`;
-  if (type === 'lxc') return tie('NodeBoundTool', `${evidence} may look for a container only on its node`);
+  if (type === 'lxc') return [tie('NodeBoundTool', `${evidence} may look for a container only on its node`)];
   return tool.canFollowVms
-    ? tie('OtherTool', `${evidence} expects it on its node`)
-    : tie('NodeBoundTool', `${evidence} looks for it only on its node`);
+    ? [tie('OtherTool', `${evidence} expects it on its node`)]
+    : [tie('NodeBoundTool', `${evidence} looks for it only on its node`)];
 }
