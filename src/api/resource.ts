@@ -63,6 +63,12 @@ export const POLICY_LABEL = `${GROUP}/policy`;
  */
 export const REPORT_VMIDS = `${GROUP}/vmids`;
 
+/**
+ * The annotation with the time at which the cluster was read for a GuestReport, by Proxmox's clock. An evaluation that
+ * changes nothing in a report leaves its time too.
+ */
+export const REPORT_READ_TIME = `${GROUP}/read-time`;
+
 function defineKind<const K extends string, const P extends string>(kind: K, plural: P) {
   return { group: GROUP, version: VERSION, plural, kind } as const;
 }

@@ -1,6 +1,7 @@
 import { findCondition } from '../api/condition-updates.ts';
 import { endsDrain } from '../api/maintenance-actions.ts';
-import { isSuspended } from '../api/suspension.ts';
+import { isRebooting } from '../api/node-states.ts';
+import { hasEmergencyStop, isDraft, isSuspended } from '../api/suspension.ts';
 import type { StrategyFault } from '../balancing/model/strategy-advice.ts';
 import { countOf, present } from '../lib/text/listing.ts';
 import type { StoredMaintenance } from '../resources/kinds.ts';
@@ -84,12 +85,24 @@ export function summarizeCluster(
   }
   return {
     indicator: SEVERITY_INDICATORS[worst.severity],
-    headline: `${facts.name}: ${worst.title}.`,
+    headline: `${describeStop(facts) ?? `${facts.name}:`} ${worst.title}.`,
     why: isHidden ? '' : present([worst.severity === 'Warning' && open?.headline, activity.why]).join(' '),
     movability: summary && !isHidden ? movabilityText(summary) : undefined,
     problems,
     warnings,
   };
+}
+
+/** Says that an emergency stop holds the policy and every maintenance, once the operator has confirmed that for each. */
+export function describeStop(facts: ClusterFacts): string | undefined {
+  const { name, policy, maintenances, unreadableKinds = [] } = facts;
+  const owners = [...(policy ? [policy] : []), ...maintenances.filter((each) => !isDraft(each))];
+  const isHeld = owners.every((each) => hasEmergencyStop(each) && each.status?.suspension?.cause === 'Stop');
+  if (owners.length === 0 || !isHeld || unreadableKinds.includes('NodeMaintenance')) return undefined;
+  const isInFlight =
+    owners.some(({ status }) => status?.migrations?.length) ||
+    maintenances.some(({ status }) => status?.nodes?.some(isRebooting));
+  return `All work in ${name} is stopped${isInFlight ? ', except for what is in flight' : ''}.`;
 }
 
 /** Opens the headline with the maintenances. The policy's part follows, unless it has nothing to report. */

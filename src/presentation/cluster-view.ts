@@ -285,7 +285,7 @@ export interface MaintenanceView {
   readonly isIdle?: boolean;
   /** The migrations for the node that has its turn. */
   readonly plan?: PlanView | undefined;
-  /** Whether it has no work left that a user could suspend. */
+  /** Whether it has no work left that a user could suspend, and no suspension or stop that a user could end. */
   readonly isFinished?: boolean;
   /** Which node has its turn, such as `node 2 of 3`. */
   readonly position?: string | undefined;

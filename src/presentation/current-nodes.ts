@@ -1,18 +1,22 @@
 import { findCondition } from '../api/condition-updates.ts';
 import type { NodeEntry } from '../api/generated/balance-policy.ts';
 import type { MaintainedNode } from '../api/generated/node-maintenance.ts';
-import { isInMaintenance, traitsOfState } from '../api/node-states.ts';
+import { isInMaintenance, isRebooting, traitsOfState } from '../api/node-states.ts';
+import { addTo } from '../lib/collections.ts';
+import { movedGuests } from '../migrations/record/companions.ts';
+import { wasRunning } from '../migrations/record/migration-record.ts';
 import type { StoredMaintenance } from '../resources/kinds.ts';
 import type { ClusterFacts } from './cluster-facts.ts';
+import { mergedMigrations } from './merged-history.ts';
 import { nodesOfJob } from './stored-job.ts';
 
-/** A node of `status.nodes`. It has no numbers if it has changed since they were read. */
+/** A node of `status.nodes`. It has no loads if it has changed since they were read. */
 export interface CurrentNode extends Omit<NodeEntry, 'guests'> {
   readonly guests?: number;
 }
 
 /**
- * Returns the policy's nodes, corrected by what the probe and the maintenances have found since. The policy's
+ * Returns the policy's nodes, corrected by what the probe, the maintenances and the histories have recorded since. The policy's
  * status lags behind them while guests migrate, and until the statistics have settled.
  */
 export function currentNodes(facts: ClusterFacts): readonly CurrentNode[] {
@@ -23,13 +27,37 @@ export function currentNodes(facts: ClusterFacts): readonly CurrentNode[] {
     const movesGuests = name === status?.node && traitsOfState(node).work === 'MovingGuests';
     return isInMaintenance(node) && (movesGuests || Date.parse(since) > Date.parse(lastEvaluationTime));
   });
+  const down = maintainedNames(facts, (node) => isRebooting(node) || node.state === 'Failed');
+  const arrivals = netArrivals(facts);
   return nodesOfJob(facts.policy?.status).map((node): CurrentNode => {
     const { name, role } = node;
+    const guests = Math.max(0, node.guests + (arrivals.get(name) ?? 0));
     if (offline?.includes(name)) return { name, role: 'Offline' };
     if (role === 'Offline' && offline === undefined) return node;
-    if (changed.includes(name)) return { name, role: 'Maintenance' };
-    return role === 'Offline' ? { name, role: 'Unknown' } : node;
+    if (changed.includes(name))
+      return { name, role: 'Maintenance', ...(role !== 'Offline' && !down.includes(name) && { guests }) };
+    return role === 'Offline' ? { name, role: 'Unknown' } : { ...node, guests };
   });
+}
+
+/** Returns how many running guests each node has gained by the migrations since the last evaluation. A loss is negative. */
+function netArrivals(facts: ClusterFacts): ReadonlyMap<string, number> {
+  const evaluationTime = Date.parse(facts.policy?.status?.lastEvaluationTime ?? '');
+  const moves = mergedMigrations(facts)
+    .filter((entry) => entry.outcome === 'Succeeded' && wasRunning(entry))
+    .filter(({ endTime }) => Date.parse(endTime) > evaluationTime)
+    .flatMap((entry) => movedGuests(entry).map(({ vmid }) => ({ ...entry, vmid })));
+  const arrivals = new Map<string, number>();
+  const reported = (facts.reports ?? []).flatMap(({ guests }) => guests);
+  for (const [vmid, [newest, ...earlier]] of Map.groupBy(moves, (move) => move.vmid)) {
+    if (!newest) continue;
+    // A guest is on its target before its migration ends, so the evaluation may have counted it there already.
+    const countedOn =
+      reported.find((guest) => guest.vmid === vmid)?.node ?? (earlier.at(-1) ?? newest).source;
+    addTo(arrivals, countedOn, -1);
+    addTo(arrivals, newest.target, 1);
+  }
+  return arrivals;
 }
 
 /** Returns the offline nodes if a probe has named them since the policy last read the cluster. */

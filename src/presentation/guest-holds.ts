@@ -53,3 +53,8 @@ export function adviseOnBackoff(vmid: number, { backoff }: GuestHolds): BackoffA
   const message = 'Once the cause of the failed migrations is fixed, end their backoff with:';
   return { message, command: backoff.retryCommand };
 }
+
+/** Returns the advice as one sentence, with the command in backquotes. */
+export function describeBackoffAdvice({ message, command }: BackoffAdvice): string {
+  return `${message} \`${command}\`.`;
+}

@@ -1,4 +1,5 @@
 import { meaningOf } from '../api/block-reasons.ts';
+import { REPORT_READ_TIME } from '../api/resource.ts';
 import type { ExplainedGuest, ExplainedGuests } from '../balancing/diagnostics/explained-guests.ts';
 import { compareNames } from '../balancing/model/order.ts';
 import { abbreviateList, present } from '../lib/text/listing.ts';
@@ -14,10 +15,15 @@ export type { ReportContents } from '../resources/report-contents.ts';
 export interface ReportedGuests extends ExplainedGuests {
   /** Whether no report is missing. Otherwise the cluster may have more guests. */
   readonly isComplete: boolean;
+  /** When the cluster was read for each guest's report, by VMID. A plan without Kubernetes has no such times. */
+  readonly readTimes?: ReadonlyMap<number, string | undefined>;
 }
 
 export function reportedGuests(reports: readonly ReportFacts[]): ReportedGuests {
-  return { ...readReports(reports), isComplete: coverAllVmids(reports) };
+  const readTimes = reports.flatMap(({ metadata, guests }) =>
+    guests.map(({ vmid }) => [vmid, metadata?.annotations?.[REPORT_READ_TIME]] as const),
+  );
+  return { ...readReports(reports), isComplete: coverAllVmids(reports), readTimes: new Map(readTimes) };
 }
 
 /** A human-readable explanation of why a guest stays on its node. */

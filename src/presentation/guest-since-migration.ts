@@ -8,9 +8,9 @@ import type { ReportedGuests } from './guest-reasons.ts';
 
 /** Compares a history entry with the GuestReports, because users migrate, rename and delete guests, and reuse VMIDs. */
 
-/** A policy's reports, with the time and the plan of the evaluation that they describe. */
-export type LastEvaluation = Pick<ClusterView, 'evaluated' | 'plan'> &
-  Pick<ReportedGuests, 'guests' | 'isComplete'>;
+/** A policy's reports, with the time and the plan of the last evaluation, and the cluster's history. */
+export type LastEvaluation = Pick<ClusterView, 'evaluated' | 'plan' | 'history'> &
+  Pick<ReportedGuests, 'guests' | 'isComplete' | 'readTimes'>;
 
 export interface WayBack {
   /** The node on which the undo command must run. Undefined if there is nothing to migrate back. */
@@ -21,20 +21,26 @@ export interface WayBack {
 
 const TYPE_NAMES = { qemu: 'VM', lxc: 'container' } as const;
 
-/** Whether the guest's report was made after the migration. */
-export function isReportedSince(
-  vmid: number,
-  entry: HistoryEntry,
-  { evaluated = '', plan, guests }: LastEvaluation,
-): boolean {
+/** Whether the guest's report describes the time after the migration. */
+export function isReportedSince(vmid: number, entry: HistoryEntry, evaluation: LastEvaluation): boolean {
+  const { evaluated = '', guests, readTimes } = evaluation;
   const guest = guests.find((each) => each.vmid === vmid);
-  // The times come from two clocks, and reports are written after the status. So a report that announces this very
-  // migration is outdated, unless the policy has planned the migration again.
+  const isAfterEnd = (time: string) => Date.parse(time) > Date.parse(entry.endTime);
   const isAnnounced = guest?.node === entry.source && guest.target === entry.target;
-  const isPlanned = (plan?.migrations ?? []).some(
-    (each) => each.state === 'Waiting' && movesGuest(vmid, each),
-  );
-  return Date.parse(evaluated) > Date.parse(entry.endTime) && (!isAnnounced || isPlanned);
+  // If the guest was moved back and is planned again, its report is unchanged, and so keeps its earlier time.
+  if (isAnnounced && isRepeated(vmid, entry, evaluation)) return isAfterEnd(evaluated);
+  // Reports are written after the status, so the time of the last evaluation may be too late for them.
+  const readTime = readTimes?.get(vmid);
+  return readTime === undefined ? isAfterEnd(evaluated) && !isAnnounced : isAfterEnd(readTime);
+}
+
+/** Whether a later migration of the guest from the same source is planned, is in flight, or has ended. */
+function isRepeated(vmid: number, entry: HistoryEntry, { plan, history }: LastEvaluation): boolean {
+  const laterMigrations = [
+    ...(plan?.migrations ?? []).filter(({ state }) => state !== 'Succeeded'),
+    ...(history?.entries ?? []).filter(({ endTime }) => Date.parse(endTime) > Date.parse(entry.endTime)),
+  ];
+  return laterMigrations.some((each) => each.source === entry.source && movesGuest(vmid, each));
 }
 
 /** Returns a warning if the VMID belongs, or may belong, to another guest than at the time of the migration. */

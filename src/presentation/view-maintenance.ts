@@ -14,7 +14,7 @@ import {
 } from '../api/maintenance-actions.ts';
 import { entryState, isInMaintenance, isInProgress } from '../api/node-states.ts';
 import { needsPerson, outlastsWait } from '../api/remedies.ts';
-import { isDraft, isSuspended } from '../api/suspension.ts';
+import { isDraft, isResumable, isSuspended } from '../api/suspension.ts';
 import { unique } from '../lib/collections.ts';
 import { countOf } from '../lib/text/listing.ts';
 import { areAllNodesDone } from '../maintenance/homes/last-round.ts';
@@ -63,7 +63,7 @@ export function viewMaintenance(maintenance: StoredMaintenance): MaintenanceView
       down: downGuests(maintenance),
       plan: maintenancePlan(maintenance),
     }),
-    ...(isFinished(maintenance) && { isFinished: true }),
+    ...(isFinished(maintenance) && !isResumable(maintenance) && { isFinished: true }),
     ...(rebootsNodes(spec.action) && !isOpen(maintenance) && { isIdle: true }),
   };
 }
@@ -191,7 +191,14 @@ function viewNode(node: MaintainedNode, spec: NodeMaintenanceSpec): MaintainedNo
       since,
     };
   if (endsDrain(spec.action))
-    return { ...view, state: STATES[state].label, done: 0, stages: 1, isActive: isInProgress(node), since };
+    return {
+      ...view,
+      state: STATES[state].label,
+      done: 0,
+      stages: 1,
+      isActive: isInProgress(node),
+      ...(state !== 'Waiting' && { since }),
+    };
   if (state === 'Done' && doneTime === undefined)
     return { ...view, state: 'needs no reboot', done: 0, stages: 0 };
   const stages = stageCount(spec);

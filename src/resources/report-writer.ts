@@ -1,6 +1,12 @@
 import { createHash } from 'node:crypto';
 import { setImmediate as yieldToEventLoop } from 'node:timers/promises';
-import { API_VERSION, BALANCE_POLICY, POLICY_LABEL, REPORT_VMIDS } from '../api/resource.ts';
+import {
+  API_VERSION,
+  BALANCE_POLICY,
+  POLICY_LABEL,
+  REPORT_READ_TIME,
+  REPORT_VMIDS,
+} from '../api/resource.ts';
 import { kindSchema } from '../api/validation/crd-schema.ts';
 import { fitToSchema } from '../api/validation/fit.ts';
 import {
@@ -16,6 +22,7 @@ import type { NewKubernetesObject, ObjectMeta } from '../kubernetes/client/kuber
 import type { Clock } from '../lib/clock.ts';
 import { isOperatorError, messageOf } from '../lib/errors.ts';
 import { type Logger, logIfUnexpected } from '../lib/logger.ts';
+import { formatTime } from '../lib/timestamp.ts';
 import type { ControllerClient } from './controller-client.ts';
 import { GUEST_REPORTS, type StoredPolicy } from './kinds.ts';
 import { type ReportContents, reportContents } from './report-contents.ts';
@@ -30,6 +37,8 @@ interface ReportInput {
   readonly cluster: Cluster;
   readonly plan: GuestDecisions;
   readonly settings: BalanceSettings;
+  /** When the cluster was read, in epoch milliseconds on the Proxmox clock. */
+  readonly readTime: number;
 }
 
 /** Cached metadata of one policy's reports. Caching their contents would take too much memory. */
@@ -170,7 +179,7 @@ async function storeChanges(
     const known = stored.get(report.name);
     unwanted.delete(report.name);
     if (known?.digest !== report.digest) {
-      const object = reportObject(report, job.policy);
+      const object = reportObject(report, job);
       const version = known && { ...object.metadata, ...versionOf(known) };
       const { metadata } = version
         ? await client.update(GUEST_REPORTS, { ...object, metadata: version }, signal)
@@ -226,7 +235,7 @@ function* reportsOf({ policy, found, scratch }: Job, guests: readonly ExplainedG
  */
 function reportObject(
   { name, vmids, contents }: Report,
-  { apiVersion, metadata }: StoredPolicy,
+  { policy: { apiVersion, metadata }, found }: Job,
 ): NewKubernetesObject {
   const owner = { apiVersion, kind: BALANCE_POLICY.kind, name: metadata.name, uid: metadata.uid };
   return {
@@ -236,7 +245,7 @@ function reportObject(
       name,
       namespace: metadata.namespace,
       labels: { [POLICY_LABEL]: policyLabel(metadata.name) },
-      annotations: { [REPORT_VMIDS]: vmids },
+      annotations: { [REPORT_VMIDS]: vmids, [REPORT_READ_TIME]: formatTime(found.readTime) },
       ownerReferences: [{ ...owner, controller: true }],
     },
     ...Object(fitToSchema(kindSchema('GuestReport'), contents)),

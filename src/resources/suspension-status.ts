@@ -38,8 +38,10 @@ export function suspensionOf(
   const cause = suspensionCause(current);
   if (cause === undefined) return undefined;
   const stoppedAt = stopTime(object);
-  const since =
-    stoppedAt === undefined && before?.cause === cause ? before.since : formatTime(stoppedAt ?? now);
+  const specSince = (before?.cause === 'Spec' ? before.since : before?.specSince) ?? formatTime(now);
+  const stopSince =
+    stoppedAt === undefined && before?.cause === 'Stop' ? before.since : formatTime(stoppedAt ?? now);
+  const since = cause === 'Stop' ? stopSince : specSince;
   const by = stoppedBy(current);
   const origin = { cause, ...(by && { stoppedBy: by }) };
   // A new stop replaces an inherited stop, but no inherited suspension.
@@ -47,7 +49,14 @@ export function suspensionOf(
   const inheritedFrom = hasInheritedStop(current) && !isReplaced && before?.inheritedFrom;
   const state = `${decisionOf(origin)} since ${since}`;
   const message = `${state}${inheritedFrom ? ', before it was created again' : ''}. ${howToResume(current)}`;
-  return { ...origin, since, message, ...(inheritedFrom && { inheritedFrom }) };
+  const isAlsoInSpec = cause === 'Stop' && object.spec.suspend;
+  return {
+    ...origin,
+    since,
+    ...(isAlsoInSpec && { specSince }),
+    message,
+    ...(inheritedFrom && { inheritedFrom }),
+  };
 }
 
 /** Returns what the user has done. The suspension of a tool's object has the cause `Stop` too. */

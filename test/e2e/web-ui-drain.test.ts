@@ -3,20 +3,24 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { expect } from 'chai';
 import type { Browser, Page } from 'playwright-core';
+import { STOPPED } from '../../src/api/resource.ts';
 import { KUBECTL_COMMANDS } from '../../src/commands/kubectl/kubectl-commands.ts';
 import { systemClock } from '../../src/lib/clock.ts';
+import { formatTime } from '../../src/lib/timestamp.ts';
 import { suspensionCause } from '../../src/resources/suspension-status.ts';
 import { accessibilityViolations, startBrowser } from '../support/browser/browser.ts';
 import { startWebUi } from '../support/browser/shown-page.ts';
 import { type Stored, startPolicyServer } from '../support/kubernetes/policy-server.ts';
 import { DRAIN, sitesToDrain } from '../support/maintenance/drain-of-three.ts';
 import { vm } from '../support/maintenance/ordinary-clusters.ts';
+import { playgroundSites } from '../support/maintenance/playground-site.ts';
 
 const LAPTOP = { width: 1280, height: 800 };
 
 describe('the web UI in a real browser, beside the operator,', function () {
   this.timeout(300_000);
   const openSite = sitesToDrain();
+  const openPlayground = playgroundSites();
   type Site = Awaited<ReturnType<typeof openSite>>;
   const cleanups: (() => Promise<unknown>)[] = [];
   let browser: Browser;
@@ -232,6 +236,75 @@ describe('the web UI in a real browser, beside the operator,', function () {
         .and.not.include('/apis/');
       await button('Close').click();
     }
+  });
+
+  it("shows a guest's real node and the retry command after it was moved back by hand, and then failed to migrate", async () => {
+    const site = await openPlayground();
+    const { vmid, source } = await site.failAfterMoveBack();
+    await open(site);
+    await sees('7 guests');
+    expect(await search(vmid))
+      .to.include(`(${vmid}) on ${source}`)
+      .and.match(/end their backoff with: kubectl annotate .*retry-nodes/);
+    for (const summary of await page.locator('.past li > details > summary').all()) await summary.click();
+    expect(await page.locator('.past').innerText())
+      .to.include(`guest ${vmid} was already back on ${source}`)
+      .and.not.include(`qm migrate ${vmid}`);
+  });
+
+  it('ends the stop of a finished return with a button, and then offers none', async () => {
+    const site = await openSite();
+    site.addMaintenance(DRAIN);
+    await site.finish();
+    site.change({ action: 'Return' });
+    await site.finish();
+    site.change({}, { [STOPPED]: formatTime(site.clock.now()) });
+    await site.pass(1);
+    const { server } = await open(site);
+    await button('Resume maintenance soak').click();
+    await sees('Resume maintenance soak: done');
+    expect(server.readMaintenance('lab/soak')?.metadata.annotations).to.deep.equal({});
+    await button(/maintenance/).waitFor({ state: 'detached' });
+  });
+
+  it('keeps a drained guest on its target while its report lags behind an evaluation', async () => {
+    const site = await openSite([vm(200, 'pve2', 4)]);
+    site.addMaintenance(DRAIN);
+    await site.untilStarted(1);
+    const isReport = ({ kind }: Stored) => kind === 'GuestReport';
+    const oldReports = site.stored().filter(isReport);
+    await site.finish();
+    await site.pass(6);
+    await open(site, [...site.stored().filter((each) => !isReport(each)), ...oldReports]);
+    await sees('3 guests');
+    expect(await search(200)).to.include(`(200) on ${site.nodeOf(200)}`);
+  });
+
+  it('gives no time for a return that waits, and shows no backquotes in a notice', async () => {
+    const site = await openSite();
+    site.addMaintenance(DRAIN);
+    await site.finish();
+    site.change({ action: 'Return' });
+    await site.until(() => site.maintenance().nodes?.[0]?.state !== 'Drained');
+    const objects = site.stored().map((each) =>
+      each.kind === 'NodeMaintenance'
+        ? {
+            ...each,
+            status: {
+              ...each.status,
+              nodes: [{ name: 'pve2', state: 'Waiting', since: formatTime(site.clock.now()) } as const],
+            },
+          }
+        : each,
+    );
+    await open(site, objects);
+    expect(await page.locator('.maintenance li').innerText()).to.match(/^pve2\s+is waiting$/);
+    await page.route('**/actions', (route) => route.abort());
+    await button('Evaluate now').click();
+    await sees('outcome unknown');
+    expect(await page.locator('.notice pre').innerText())
+      .to.include('The connection to kubectl cslb ui failed.')
+      .and.not.include('`');
   });
 
   it('says that the guests are loading until the first reports arrive', async () => {

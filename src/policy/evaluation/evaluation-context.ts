@@ -49,8 +49,8 @@ export interface PolicyRunner {
   howToResume(): string;
   /** Is given the proposed plan after each evaluation, before any of its migrations starts. */
   onProposed?(livePlan: LivePlan, inventory: Inventory): Promise<void>;
-  /** Publishes why each guest moves or stays. */
-  reportGuests(livePlan: LivePlan, plan: GuestDecisions): void;
+  /** Publishes why each guest moves or stays, as of `readTime` on the Proxmox clock. */
+  reportGuests(livePlan: LivePlan, plan: GuestDecisions, readTime: number): void;
 }
 
 /** The in-memory state of a policy between evaluations. It may be lost at any moment. */

@@ -143,8 +143,9 @@ function storedActivity({ kind }: Activity): string {
 
 /** Publishes why each guest moves or stays, and reports what is new. Call it once the findings are stored. */
 export function publishFindings(context: EvaluationContext, findings: Findings, now: number): void {
-  const { livePlan, proposal, before } = findings;
-  context.runner.reportGuests(livePlan, wholeJob({ ...proposal.shownPlan, migrations: proposal.migrations }));
+  const { livePlan, proposal, before, inventory } = findings;
+  const decisions = wholeJob({ ...proposal.shownPlan, migrations: proposal.migrations });
+  context.runner.reportGuests(livePlan, decisions, inventory.proxmoxTime);
   announceUnmatchedExclusions(context, findings);
   announceDiscardedApproval(context, findings);
   announceDiscardedRelief(context, before.plan, proposal);

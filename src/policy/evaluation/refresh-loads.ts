@@ -37,11 +37,12 @@ export async function refreshLoads(context: EvaluationContext): Promise<readonly
   await record.store((status) =>
     withoutPlan({
       ...recordLoads(context, livePlan, now)(status),
-      ...propose(policy, { livePlan, recentLoads: [], cpuShortages: new Map() }, now).statusFields,
+      ...propose(policy, { livePlan, recentLoads: [], recentMoves: [], cpuShortages: new Map() }, now)
+        .statusFields,
       ...(request !== undefined && { lastHandledReconcileAt: request }),
     }),
   );
-  runner.reportGuests(livePlan, livePlan.plan);
+  runner.reportGuests(livePlan, livePlan.plan, inventory.proxmoxTime);
   return livePlan.plan.fullNodes
     .filter(({ resource, isContended }) => resource === 'memory' && !isContended)
     .map(({ name }) => name);

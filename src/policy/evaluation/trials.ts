@@ -97,7 +97,7 @@ export async function runTrials(livePlan: LivePlan, sources: AdviceSources): Pro
     monotonicTime: clock.monotonic(),
   };
   const cachedTrials = cache.trials;
-  if (cachedTrials && !request.isRequested && areTrialsCurrent(cachedTrials, fingerprint)) {
+  if (cachedTrials && !request.isRequested && areTrialsCurrent(cachedTrials, fingerprint, livePlan)) {
     const { comparison, time } = cachedTrials;
     return {
       ...cachedTrials,
@@ -123,6 +123,7 @@ type CachedTrials = NonNullable<AdviceCache['trials']>;
 function areTrialsCurrent(
   cachedTrials: CachedTrials,
   fingerprint: Omit<CachedTrials, keyof Trials>,
+  { cluster }: LivePlan,
 ): boolean {
   const ageMs = fingerprint.monotonicTime - cachedTrials.monotonicTime;
   if (cachedTrials.specDigest !== fingerprint.specDigest || ageMs >= cachedTrials.maxAgeMs) return false;
@@ -130,6 +131,8 @@ function areTrialsCurrent(
   const verdict = cachedTrials.comparison?.verdict;
   // These two verdicts name no remedy that a change of the loads could outdate.
   if (verdict === 'Helps' || verdict === 'Failed') return true;
+  // An impasse may name a time that follows from a node's last boot.
+  if (onlineNodes(cluster).some(({ uptimeSeconds }) => uptimeSeconds * 1_000 < ageMs)) return false;
   // If the memory usage has changed, a user may have followed the remedy, which must then not be advised again.
   const hasDrifted = fingerprint.memoryShares.some(
     (share, at) => Math.abs(share - (cachedTrials.memoryShares[at] ?? 0)) > MEMORY_DRIFT,

@@ -1,6 +1,7 @@
 import type { HistoryEntry } from '../../api/generated/balance-policy.ts';
 import { guestLabel } from '../../balancing/model/guest-name.ts';
-import { abbreviateList, countOf } from '../../lib/text/listing.ts';
+import { sumBy } from '../../lib/collections.ts';
+import { abbreviateList, countOf, present } from '../../lib/text/listing.ts';
 import { asPhrase } from '../../lib/text/sentence.ts';
 import {
   acceptHarmCommand,
@@ -12,7 +13,8 @@ import { belongsToPlan } from '../../migrations/record/migration-record.ts';
 import { openHarm } from '../../migrations/record/watch-record.ts';
 import { balancingPausedUntil } from '../../migrations/watch/awaited-guests.ts';
 import type { ClusterFacts } from '../cluster-facts.ts';
-import type { ProblemView } from '../cluster-view.ts';
+import type { PastMigration, ProblemView } from '../cluster-view.ts';
+import { adviseOnBackoff, describeBackoffAdvice, viewGuestHolds } from '../guest-holds.ts';
 import { movesGuest } from '../guest-migrations.ts';
 import { clusterHistory, statusesOf } from '../view-migrations.ts';
 
@@ -72,14 +74,40 @@ function recentFailures(facts: ClusterFacts, now: number): readonly ProblemView[
     .filter((entry) => entry.outcome !== 'Succeeded' && entry.outcome !== 'Superseded' && isCurrent(entry))
     .filter((entry) => history.find((other) => movesGuest(entry.vmid, other)) === entry);
   if (failed.length === 0) return [];
-  const errors = [...Map.groupBy(failed, ({ message, outcome }) => message ?? outcome)].map(
-    ([error, entries]) => `${abbreviateList(entries.map(describeMove), 3)}: ${asPhrase(error)}`,
-  );
   const verb = failed.some(({ outcome }) => outcome === 'Unknown') ? 'may have failed' : 'failed';
   const title = `${countOf(failed.length, 'migration')} ${verb}`;
-  return [
-    { kind: 'MigrationFailed', severity: 'Warning', title, message: `${abbreviateList(errors, 2, '; ')}.` },
-  ];
+  const message = present([...describeErrors(failed), adviseOnFailures(failed, facts, now)]).join(' ');
+  return [{ kind: 'MigrationFailed', severity: 'Warning', title, message }];
+}
+
+const MAX_DESCRIBED_ERRORS = 2;
+
+/** Returns a sentence for each of the first errors, and one that counts the other migrations. */
+function describeErrors(failed: readonly HistoryEntry[]): readonly string[] {
+  const groups = [...Map.groupBy(failed, ({ message, outcome }) => message ?? outcome)];
+  const otherCount = sumBy(groups.slice(MAX_DESCRIBED_ERRORS), ([, entries]) => entries.length);
+  return present([
+    ...groups
+      .slice(0, MAX_DESCRIBED_ERRORS)
+      .map(([error, entries]) => `${abbreviateList(entries.map(describeMove), 3)}: ${asPhrase(error)}.`),
+    otherCount > 0 && `The history has the cause for ${countOf(otherCount, 'more migration')}.`,
+  ]);
+}
+
+/** Says how to end the policy's backoff. While that backoff is what the policy waits for, its own message says so. */
+function adviseOnFailures(
+  failed: readonly PastMigration[],
+  facts: ClusterFacts,
+  now: number,
+): string | undefined {
+  const { activity } = facts.policy?.status ?? {};
+  if (activity === 'CoolingDown' || activity === 'MigrationsFailing') return undefined;
+  const holds = viewGuestHolds(facts, now);
+  const advice = failed
+    .filter(({ maintenance, otherPolicy }) => (maintenance ?? otherPolicy) === undefined)
+    .map(({ vmid }) => adviseOnBackoff(vmid, holds))
+    .find(Boolean);
+  return advice && describeBackoffAdvice(advice);
 }
 
 function slowMigrations(facts: ClusterFacts): readonly ProblemView[] {

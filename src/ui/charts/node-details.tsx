@@ -5,7 +5,7 @@ import { layOutTreemap } from '../../presentation/charts/treemap.ts';
 import type { ClusterView, NodeView } from '../../presentation/cluster-view.ts';
 import type { ReportedGuests } from '../../presentation/guest-reasons.ts';
 import { guestsOfNode, type NodeGuest, type ShownMobility } from '../../presentation/node-guests.ts';
-import { QuotedCode } from '../components/quoted-code.tsx';
+import { Message, QuotedCode } from '../components/quoted-code.tsx';
 import type { Source } from '../data/source.ts';
 import { useGuests } from '../data/use-guests.ts';
 import { Story } from '../sections/guest-search.tsx';
@@ -39,7 +39,7 @@ export function NodeDetails({ node: { name, state, failover }, cluster, source, 
           <b>Can I lose it?</b> <Verdict {...failover} /> <QuotedCode text={failover.message} />
         </p>
       )}
-      {error && <p class="finding tone-bad">The guests could not be refreshed: {error}</p>}
+      {error && <Message class="finding tone-bad" text={`The guests could not be refreshed: ${error}`} />}
       {found && <Guests node={name} reports={found} cluster={cluster} />}
       {!found && !error && <p class="finding">Reading the guests …</p>}
     </section>

@@ -18,7 +18,7 @@ export function QuotedCode({ text }: { readonly text: string }) {
 }
 
 interface MessageProps {
-  readonly as?: 'p' | 'li' | 'dt' | 'dd';
+  readonly as?: 'p' | 'li' | 'dt' | 'dd' | 'strong';
   readonly class?: string;
   readonly text: string;
 }

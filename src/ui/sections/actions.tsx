@@ -7,6 +7,7 @@ import {
   type UiAction,
   type UiState,
 } from '../../presentation/ui-data.ts';
+import { Message, QuotedCode } from '../components/quoted-code.tsx';
 import { shortTime } from '../components/times.tsx';
 import type { Source } from '../data/source.ts';
 
@@ -149,7 +150,11 @@ function NoticeBox({ action, outcome, lines, endedAt, close }: Notice & { readon
         <>
           <pre>
             {lines.map(({ level, text }) =>
-              level === 'info' ? `${text}\n` : <strong key={text}>{`${text}\n`}</strong>,
+              level === 'info' ? (
+                <QuotedCode key={text} text={`${text}\n`} />
+              ) : (
+                <Message as="strong" key={text} text={`${text}\n`} />
+              ),
             )}
           </pre>
           <button type="button" onClick={close}>

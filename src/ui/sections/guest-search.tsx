@@ -1,6 +1,7 @@
 import { useMemo, useState } from 'preact/hooks';
 import { abbreviateList, countOf, listAlternatives } from '../../lib/text/listing.ts';
 import type { ClusterView } from '../../presentation/cluster-view.ts';
+import { describeBackoffAdvice } from '../../presentation/guest-holds.ts';
 import { type ExplainedGuest, type GuestExplanation, meaningOf } from '../../presentation/guest-reasons.ts';
 import { type GuestSources, presentNode, tellGuestStory } from '../../presentation/guest-story.ts';
 import { Message, QuotedCode } from '../components/quoted-code.tsx';
@@ -36,7 +37,7 @@ export function GuestSearch({ source, blocked = [], ...cluster }: GuestSearchPro
         Why does a guest stay?{' '}
         {guests.length > 1 && <small>{guests.length.toLocaleString('en')} guests</small>}
       </h2>
-      {error && <p class="quiet failed">The guests could not be refreshed: {error}</p>}
+      {error && <Message class="quiet failed" text={`The guests could not be refreshed: ${error}`} />}
       {found?.guests.length === 0 ? (
         <p class="quiet">
           {found.isComplete
@@ -111,7 +112,7 @@ export function Story({
       {past.map(({ message }) => (
         <Message key={message} text={message} />
       ))}
-      {backoff && <Message text={`${backoff.message} \`${backoff.command}\``} />}
+      {backoff && <Message text={describeBackoffAdvice(backoff)} />}
     </div>
   );
 }

@@ -18,7 +18,7 @@ interface HistoryProps extends HistoryView {
 /** Lists the recorded migrations and reboots, newest first. */
 export function History({ entries, reboots, droppedCount, cluster, source }: HistoryProps) {
   const { found = { guests: [], isComplete: false } } = useGuests(source, cluster);
-  const evaluation = { ...found, evaluated: cluster.evaluated, plan: cluster.plan };
+  const evaluation = { ...cluster, ...found };
   const items = [...entries, ...reboots].sort(descending(({ endTime }) => Date.parse(endTime)));
   const oldest = items.at(-1);
   if (oldest === undefined) {

@@ -91,8 +91,9 @@ function Node(node: MaintainedNodeView & Pick<MaintenanceView, 'plan'>) {
         {state}
         {since && (
           <>
-            {isActive ? ', started ' : ', '}
-            <Ago time={since} />
+            {' ('}
+            {isActive ? 'started ' : 'last change '}
+            <Ago time={since} />)
           </>
         )}
       </span>

@@ -65,7 +65,11 @@ describe('the reports of why each guest stays', () => {
   async function evaluate(found: readonly Guest[], of = policy()): Promise<readonly string[]> {
     const before = client.calls.length;
     const model = cluster({ nodes: NODES, guests: found });
-    writer.write(of, { cluster: model, plan: makePlan(model, WANTED), settings: WANTED }, memory);
+    writer.write(
+      of,
+      { cluster: model, plan: makePlan(model, WANTED), settings: WANTED, readTime: clock.now() },
+      memory,
+    );
     await writer.untilIdle();
     return client.calls.slice(before).flatMap(({ call, key }) => (call === 'list' ? [] : [`${call} ${key}`]));
   }

@@ -1,5 +1,6 @@
+import { present } from '../../../lib/text/listing.ts';
 import type { ClusterFacts } from '../../../presentation/cluster-facts.ts';
-import { summarizeCluster } from '../../../presentation/cluster-headline.ts';
+import { describeStop, summarizeCluster } from '../../../presentation/cluster-headline.ts';
 import { isOutdated, type ProblemView } from '../../../presentation/cluster-view.ts';
 import { readyMessage } from '../../../presentation/readiness.ts';
 import { lastingSince, nextEvaluation } from '../../../presentation/relative-time.ts';
@@ -34,8 +35,11 @@ export function verdictLines(facts: ClusterFacts, request: PolicyCommandInput, m
     isStale,
     /** The problems, and the policy's warnings. */
     warnings,
-    /** The warnings. Without a problem, they follow whether the cluster is balanced. */
-    verdict: [...(problems.length === 0 ? wrap(headline) : []), ...warnings],
+    /** The warnings. Without a problem, they follow whether the cluster is balanced, and otherwise a stop. */
+    verdict: [
+      ...present([problems.length === 0 ? headline : describeStop(facts)]).flatMap(wrap),
+      ...warnings,
+    ],
     movability: result === 'Exhausted' ? [] : movabilityLines,
     /** What the policy does or waits for. */
     activity: [

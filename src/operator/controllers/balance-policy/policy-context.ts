@@ -114,7 +114,8 @@ export function createPolicyContext(
         annotateCommand({ resource: 'bpol', namespace, names: [name] }, { set: APPROVE, value: planId }),
       retryCommand: retry,
       howToResume: () => howToResume(record.object),
-      reportGuests: (livePlan, plan) => reports.write(record.object, { ...livePlan, plan }, scratch.reports),
+      reportGuests: (livePlan, plan, readTime) =>
+        reports.write(record.object, { ...livePlan, plan, readTime }, scratch.reports),
     },
   };
 }
