@@ -1,4 +1,5 @@
 import { type Fields, fieldsOf, listOf } from '../lib/fields.ts';
+import { matchesAnyGlob } from '../lib/text/glob.ts';
 import { DRAFT, DRAFT_NODES, GATED_NODES } from './resource.ts';
 
 /**
@@ -48,15 +49,30 @@ export function isDisposableDraft({
 
 interface Work {
   readonly metadata: { readonly namespace: string; readonly annotations?: Readonly<Record<string, string>> };
-  readonly spec: { readonly action: string; readonly nodes: readonly string[] };
+  readonly spec: { readonly action: string; readonly nodes: readonly string[]; readonly onlyIf?: string };
+}
+
+/**
+ * Whether a stored spec has the wanted action on the wanted nodes. A round for outdated kernels stores only the nodes
+ * that had one.
+ */
+export function isSameWork(stored: Work['spec'], wanted: Work['spec']): boolean {
+  if (stored.action !== wanted.action) return false;
+  if (stored.nodes.toSorted().join() === wanted.nodes.toSorted().join()) return true;
+  return (
+    wanted.onlyIf === 'KernelOutdated' && stored.nodes.every((node) => matchesAnyGlob(wanted.nodes, node))
+  );
 }
 
 /** Whether a command's draft previews the round that would take the place of another command's maintenance. */
 export function previewsNewRound(draft: Work, other: Work): boolean {
-  const workOf = ({ metadata, spec }: Work) =>
-    [metadata.namespace, spec.action, ...spec.nodes.toSorted()].join();
   const isGated = other.metadata.annotations?.[GATED_NODES] !== undefined;
-  return isDisposableDraft(draft) && isGated && workOf(draft) === workOf(other);
+  return (
+    isDisposableDraft(draft) &&
+    isGated &&
+    draft.metadata.namespace === other.metadata.namespace &&
+    isSameWork(other.spec, draft.spec)
+  );
 }
 
 /** Returns a maintenance from the API server with the nodes of its annotation in `spec.nodes`, if they apply. */

@@ -125,10 +125,22 @@ describe('the recipes of the patch night guide @root', function () {
     return stdout;
   }
 
-  it('update each node over SSH with the opening command, and print what the guide shows', async () => {
+  it('update all nodes over SSH, and then reboot only the node that has got a kernel', async () => {
+    world = await openQuickCommandWorld(CLUSTER);
+    await runCommand('sh', ['-c', COMMANDS.updateAll], user.env);
+    expect(calls()).to.deep.equal(
+      NODES.flatMap((node) => [`${node} apt-get update`, `${node} apt-get -y dist-upgrade`]),
+    );
+    world.simulator().control.installKernel('pve2', '7.0.9-1-pve');
+    const cslb = standaloneCommand(world.simulator(), folder, world.pass);
+    const { code } = await cslb(await argumentsOf(COMMANDS.rebootOutdated), { typed: ['y'] });
+    expect([code, rebooted()]).to.deep.equal([0, ['pve2']]);
+  });
+
+  it('update each drained node over SSH, and print what the guide shows', async () => {
     world = await openQuickCommandWorld(CLUSTER);
     const cslb = standaloneCommand(world.simulator(), folder, world.pass);
-    const { code, stdout, stderr } = await cslb(await argumentsOf(COMMANDS.opening), {
+    const { code, stdout, stderr } = await cslb(await argumentsOf(COMMANDS.updateDrained), {
       env: user.env,
       typed: ['y'],
     });

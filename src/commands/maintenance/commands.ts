@@ -12,42 +12,26 @@ import { backendOf, CONNECTION_OPTIONS, namesCluster } from '../connection/conne
 import type { LiveCluster } from '../connection/live-cluster.ts';
 import { readingTerms } from '../files/advice-terms.ts';
 import { defaultPolicy, readPolicyFile } from '../files/policy-file.ts';
-import { readSetUp, SET_UP_OPTION, warnOfIgnored, withSetUpCluster } from '../files/set-up.ts';
+import { readSetUp, warnOfIgnored, withSetUpCluster } from '../files/set-up.ts';
 import {
   isTrueText,
   type OptionTable,
   type OptionValues,
   parseOptions,
   variableText,
-  withoutSecrets,
 } from '../option-table.ts';
+import { PLACE_OPTIONS, placeArguments, stateLocationOf } from '../state/place-options.ts';
 import { createRunRecord } from '../state/run-record.ts';
-import { NO_LOCK, openRunState, stateLocation, takeSharedLock } from '../state/run-state.ts';
+import { NO_LOCK, openRunState, takeSharedLock } from '../state/run-state.ts';
 import { printable } from '../terminal/table.ts';
 import { loggerFor } from '../terminal/terminal-logger.ts';
 import { endLocally } from './local/ending/end-maintenance.ts';
 import { type LocalWish, maintainLocally } from './local/file-backend.ts';
 import type { LocalRun } from './local/local-engine.ts';
 import { findOwnNode } from './local/own-node.ts';
+import { wordsOf } from './maintenance-backend.ts';
 import { SHARED_DRAIN_OPTIONS, SHARED_REBOOT_OPTIONS, wishOf } from './maintenance-options.ts';
 import { createOwnGuestFinder, identifyMachine } from './own-guest.ts';
-
-/** The options that select the policy and the state. Printed commands repeat them. */
-const PLACE_OPTIONS = {
-  ...SET_UP_OPTION,
-  policy: {
-    value: 'FILE',
-    help: 'YAML or JSON with the BalancePolicy whose exclusions, rules and migration settings apply; default: that of the configuration file',
-  },
-  state: {
-    value: 'FILE',
-    help: 'the state file, which `cslb balance` shares; default: a file for each cluster in ~/.local/state/cslb',
-  },
-  'shared-state': {
-    value: 'DIR',
-    help: "/etc/pve on a node: share the state and the lock with all nodes and the package's timer",
-  },
-} as const;
 
 const OWN_OPTIONS = {
   retry: { help: 'continue, and retry failed migrations and nodes now' },
@@ -112,6 +96,7 @@ export const reboot: Command = {
     ],
     examples: [
       'cslb reboot --dry-run',
+      'cslb reboot --only-if KernelOutdated',
       'cslb reboot pve1 pve2 --yes --restart-containers --shut-down-guests',
       'cslb reboot --end',
     ],
@@ -142,16 +127,12 @@ async function maintain(
     );
   const policy =
     values.policy === undefined ? setUp.configuredPolicy : await readPolicyFile(values.policy, io);
-  const mountPoint =
-    values['shared-state'] ??
-    (values.state === undefined
-      ? (setUp.variables.sharedState ?? setUp.fileSettings?.['shared-state'])
-      : undefined);
-  const location = stateLocation(values.state, mountPoint);
+  const location = stateLocationOf(values, setUp);
+  const mountPoint = location.kind === 'Shared' ? location.mountPoint : '/etc/pve';
   const isDryRun = wish !== undefined && wish.goal !== 'Follow';
   if (wish && !isDryRun && isTrueText(variableText(io.env, 'CSLB_DRY_RUN')))
     warnOfIgnored(['CSLB_DRY_RUN'], 'and migrates guests: for a preview, give --dry-run', io);
-  const placeArgs = argumentsOf(values);
+  const placeArgs = placeArguments(values);
   const commandFor = (words: readonly string[]) =>
     ['cslb', ...[...words, ...placeArgs].map(shellQuote)].join(' ');
 
@@ -165,7 +146,7 @@ async function maintain(
     if (wish && rebootsNodes(action) && !isDryRun) {
       const machine = {
         usesLocalBackend: backendOf(setUp.connection) === 'local',
-        mountPoint: mountPoint ?? '/etc/pve',
+        mountPoint,
       };
       rejectOwnNode(await findOwnNode(client, machine, stop), wish, commandFor);
     }
@@ -185,7 +166,7 @@ async function maintain(
         // Probe the cluster first, because planning needs the ZFS cache sizes that the probe reads.
         await proxmox.probe(signal);
         // The printed `cslb balance` commands name the file, because they may also name a login.
-        const args = argumentsOf({ ...values, 'config-file': setUp.configFile });
+        const args = placeArguments({ ...values, 'config-file': setUp.configFile });
         const warn = (message: string) => io.stderr.write(`${printable(message)}\n`);
         const run: LocalRun = {
           proxmox,
@@ -243,7 +224,7 @@ function rejectConflicts(action: MaintenanceAction, values: Values): void {
     throw usageError(
       '--no-wait needs an operator that goes on with the work: run this command in tmux or with nohup, or use `kubectl cslb`.',
     );
-  const other = (['dry-run', 'export', 'retry', 'ignore-tie', 'no-return'] as const).find(
+  const other = (['dry-run', 'export', 'retry', 'ignore-tie', 'no-return', 'only-if'] as const).find(
     (name) => values[name],
   );
   if (values.end && other)
@@ -259,8 +240,8 @@ function rejectOwnNode(
   if (own === undefined || !matchesAnyGlob(spec.nodes, own)) return;
   const others = names.filter((name) => name !== own && matchesAnyGlob(spec.nodes, name));
   const instructions = present([
-    others.length > 0 && `run \`${commandFor(['reboot', ...others])}\` here`,
-    `run \`${commandFor(['reboot', own])}\` on another node or machine`,
+    others.length > 0 && `run \`${commandFor(wordsOf({ ...spec, nodes: others }))}\` here`,
+    `run \`${commandFor(wordsOf({ ...spec, nodes: [own] }))}\` on another node or machine`,
   ]);
   // Without the user's hooks, these commands would reboot nodes that have not been updated.
   const reminder = hooks.size > 0 ? ' Add your other options to each command.' : '';
@@ -272,17 +253,4 @@ function rejectOwnNode(
 function reportLocked(io: CommandIo): ExitCode {
   io.stderr.write('cslb: Another run of cslb is in progress on this cluster: try again when it has ended.\n');
   return 1;
-}
-
-/** Returns the arguments that select the cluster, the policy and the state, without secrets. */
-function argumentsOf(values: Values): readonly string[] {
-  const table = { ...PLACE_OPTIONS, ...CONNECTION_OPTIONS };
-  const args = Object.entries(values)
-    .filter(([name]) => Object.hasOwn(table, name))
-    .flatMap(([name, given]) =>
-      [given ?? []]
-        .flat()
-        .flatMap((value) => (typeof value === 'string' ? [`--${name}`, value] : [`--${name}`])),
-    );
-  return withoutSecrets(args, table);
 }

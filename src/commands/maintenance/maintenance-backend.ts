@@ -1,6 +1,6 @@
-import { isDeepStrictEqual } from 'node:util';
 import type { NodeMaintenanceSpec, PreviewStatus } from '../../api/generated/node-maintenance.ts';
 import type { MovePermission } from '../../balancing/model/permissions.ts';
+import { formatTime } from '../../lib/timestamp.ts';
 import type { StoredMaintenance } from '../../resources/kinds.ts';
 import type { CommandIo } from '../command.ts';
 
@@ -93,9 +93,19 @@ export interface BackendWording {
   readonly keepsCompleteReboot: boolean;
 }
 
-/** Whether two specs ask for the same action on the same nodes. */
-export function isSameWork(one: NewSpec, other: NewSpec): boolean {
-  return one.action === other.action && isDeepStrictEqual(one.nodes.toSorted(), other.nodes.toSorted());
+/** Returns the words of the command that selects this work. */
+export function wordsOf({
+  action,
+  nodes,
+  onlyIf,
+}: Pick<NewSpec, 'action' | 'nodes' | 'onlyIf'>): readonly string[] {
+  const condition = onlyIf === 'KernelOutdated' ? ['--only-if', onlyIf] : [];
+  return [action.toLowerCase(), ...(nodes.join() === '*' ? [] : nodes), ...condition];
+}
+
+/** Returns the preview of a reboot that no node needs. */
+export function emptyPreview(now: number): PreviewStatus {
+  return { observedGeneration: 0, time: formatTime(now), nodes: [], guests: [], blockers: [], notes: [] };
 }
 
 /** Returns the name of a drain's object. All drains of a node have the same name, so a new drain finds the last return. */

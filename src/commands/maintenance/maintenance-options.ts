@@ -39,6 +39,11 @@ export const SHARED_DRAIN_OPTIONS = {
 /** The options of `reboot` that mean the same with and without Kubernetes. */
 export const SHARED_REBOOT_OPTIONS = {
   ...MIGRATION_OPTIONS,
+  'only-if': {
+    value: 'CONDITION',
+    ...oneOf('KernelOutdated'),
+    help: 'KernelOutdated: reboot only the nodes that have a newer kernel installed. If none has, exit with 0',
+  },
   'shut-down-guests': { help: 'accept that guests that cannot move go down with their node' },
   'shut-down-ha-guests': { help: 'accept the same for guests that Proxmox HA manages' },
   'shut-down-to-fit': { help: 'accept that VMs that could migrate go down if the other nodes lack room' },
@@ -85,6 +90,7 @@ export function wishOf(
   const spec = {
     nodes: positionals.length > 0 ? [...new Set(positionals)] : ['*'],
     action,
+    ...(values['only-if'] !== undefined && ({ onlyIf: 'KernelOutdated' } as const)),
     ...(storagesThatMayBeOff && { storagesThatMayBeOff }),
     ...(values.return && ({ afterwards: 'Return' } as const)),
     ...(values['no-return'] && ({ afterwards: 'Stay' } as const)),

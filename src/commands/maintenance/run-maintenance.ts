@@ -116,17 +116,18 @@ async function startRound(
   const { io, backend } = session;
   const { spec, goal } = order;
   const reboots = rebootsNodes(spec.action);
-  // A draft selects every named node, whatever the clocks say.
-  const everyNode = reboots ? ({ onlyIf: 'Always' } as const) : {};
+  // Without a condition, a draft selects every named node, whatever the clocks say.
+  const selection = reboots ? { onlyIf: spec.onlyIf ?? 'Always' } : {};
   const hasMovedGuests = Boolean(
     earlier?.status?.history?.length || (earlier && guestsDueToReturn(earlier).size),
   );
   const { previewOf, ...permissions } = await backend.beginPreviews(spec);
   const wish = { spec, accepted: order.accepted, hasMovedGuests, ...permissions };
   const proposal = await proposeWithTies(wish, order.acceptedTies, (each) =>
-    previewOf({ ...each, ...everyNode }),
+    previewOf({ ...each, ...selection }),
   );
   const { preview } = proposal;
+  if (reboots && preview.nodes.length === 0) return reportNoNeed(session, order, earlier);
   const newName = reboots ? rebootName(spec, preview.time) : drainName(spec);
   const wording = backend.wordingFor(newName);
   const sink = goal === 'Export' ? io.stderr : io.stdout;
@@ -153,14 +154,15 @@ async function startRound(
     ]),
     isBlocked ? noteLines(describeRefusal(proposal, order)) : [],
   ]);
-  const once = reboots ? oneRound(preview.time) : {};
+  const turnOrder = preview.nodes.map((node) => node.name);
+  // The round names the nodes that met the condition, so that no later kernel reboots another one.
+  const once = reboots ? { ...oneRound(preview.time), ...(spec.onlyIf && { nodes: turnOrder }) } : {};
   const complete = { ...spec, ...once, ...proposal.settings };
   if (goal === 'Export')
     io.stdout.write(stringify(backend.manifestOf(newName, complete), { version: '1.1' }));
   if (isBlocked) return 3;
   if (goal === 'Preview' || goal === 'Export') return 0;
   await obtainConsent(session, proposal, order);
-  const turnOrder = preview.nodes.map((node) => node.name);
   if (!earlier) await backend.create(newName, complete, turnOrder);
   const name = earlier ? await backend.renew(earlier, newName, complete, turnOrder) : newName;
   write(io.stdout, [noteLines([earlier ? backend.wordingFor(name).renewed : wording.created])]);
@@ -170,6 +172,19 @@ async function startRound(
     order,
     goal === 'Follow' ? await followMaintenance(session, name, order.hooks) : STARTED,
   );
+}
+
+/** Says that no node meets `--only-if`. An earlier round that no new one replaces still needs its end. */
+function reportNoNeed(
+  { io, backend }: MaintenanceSession,
+  { goal }: MaintenanceOrder,
+  earlier: StoredMaintenance | undefined,
+): ExitCode {
+  const sink = goal === 'Export' ? io.stderr : io.stdout;
+  write(sink, [['No selected node has a new kernel, so nothing reboots.']]);
+  if (!earlier) return 0;
+  write(sink, [['To end the earlier round:', `  ${backend.wordingFor(earlier.metadata.name).endCommand}`]]);
+  return 3;
 }
 
 /** Says why nothing was started, and which flags `--yes` will need once the blockers are gone. */

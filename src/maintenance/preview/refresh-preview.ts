@@ -20,6 +20,7 @@ import type { MaintenanceContext } from '../state/maintenance-context.ts';
 import { whyDefective } from '../state/node-defects.ts';
 import { hasWaitedLong } from '../state/waiting-pace.ts';
 import { whyHarmed } from '../status/harm.ts';
+import { readKernelNotes } from './kernel-notes.ts';
 import { previewMaintenance } from './preview-maintenance.ts';
 import { fitPreview, type PreviewSummary, summarizePreview } from './summarize-preview.ts';
 
@@ -117,7 +118,12 @@ async function previewOrFailure(
     const unmatched = findUnmatchedExclusions(inventory.cluster, policySpecOf(context).exclusions).map(
       ({ subject, reason }) => ({ node, message: `In the exclusions, ${subject} ${reason}.` }),
     );
-    return { ...summary, notes: [...unmatched, ...summary.notes] };
+    const kernels = await readKernelNotes(context, waiting);
+    return {
+      ...summary,
+      blockers: [...kernels.blockers, ...summary.blockers],
+      notes: [...unmatched, ...kernels.notes, ...summary.notes],
+    };
   } catch (error) {
     if (context.signal.aborted || !isOperatorError(error)) throw error;
     const blockers = [{ remedy: 'ReadAgain', message: `The preview failed: ${error.message}` }];

@@ -114,7 +114,8 @@ describe('the previews of one proposal', function () {
       const healthy = await cslb('reboot --dry-run');
       const disturbed = await cslb('reboot --dry-run', { failingOnce: path });
 
-      expect(disturbed.readsOf(path)).to.equal(2);
+      // The inventory and the note about a new kernel each read a node's status.
+      expect(disturbed.readsOf(path)).to.equal(path.endsWith('pve2/status') ? 3 : 2);
       expect(disturbed.stdout).to.equal(healthy.stdout);
     });
   }

@@ -2,7 +2,9 @@ export const PATCH_NIGHT = 'docs/guides/patch-night.md';
 
 /** The commands that test/e2e/patch-night.test.ts runs. A quick test checks that the guide has exactly these. */
 export const PATCH_NIGHT_COMMANDS = {
-  opening: `cslb reboot --before-reboot 'ssh root@$CSLB_NODE "apt-get update && apt-get -y dist-upgrade"'`,
+  updateAll: `for node in pve1 pve2 pve3; do ssh root@$node 'apt-get update && apt-get -y dist-upgrade' || break; done`,
+  rebootOutdated: 'cslb reboot --only-if KernelOutdated',
+  updateDrained: `cslb reboot --before-reboot 'ssh root@$CSLB_NODE "apt-get update && apt-get -y dist-upgrade"'`,
   listLeftGuests: 'kubectl get events -n pve-cslb-system --field-selector reason=GuestsLeftBehind',
   unattended: 'cslb reboot --yes --before-reboot ./update.sh',
   withNoout: `cslb reboot --yes --before-reboot './update.sh && ./noout.sh set' --after-reboot './noout.sh unset'`,

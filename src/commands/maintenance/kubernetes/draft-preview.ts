@@ -7,7 +7,7 @@ import { NEVER_ABORTED } from '../../../lib/abort.ts';
 import { invalidInput, isOperatorError, OperatorError } from '../../../lib/errors.ts';
 import { formatTime } from '../../../lib/timestamp.ts';
 import { NODE_MAINTENANCES, type StoredMaintenance } from '../../../resources/kinds.ts';
-import type { NewSpec } from '../maintenance-backend.ts';
+import { emptyPreview, type NewSpec } from '../maintenance-backend.ts';
 import { createMaintenance, type PluginSession } from './session.ts';
 
 /**
@@ -72,6 +72,9 @@ async function awaitPreview(
     if (status?.preview) return status.preview;
     const ready = findCondition(status?.conditions, 'Ready');
     if (ready?.status === 'False') throw invalidInput(`there is no preview. ${ready.message}`);
+    const { nodes = [] } = status ?? {};
+    const isCurrent = nodes.length > 0 && nodes.every(({ state }) => state === 'Done');
+    if (ready?.status === 'True' && isCurrent) return emptyPreview(io.clock.now());
     if (io.clock.monotonic() > endsAt)
       throw new OperatorError(
         'DeadlineExceeded',

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { isComplete } from '../../../api/condition-updates.ts';
-import { gatedAnnotation } from '../../../api/draft.ts';
+import { gatedAnnotation, isSameWork } from '../../../api/draft.ts';
 import { endsDrain, rebootsNodes } from '../../../api/maintenance-actions.ts';
 import { GATED_NODES, STOPPED } from '../../../api/resource.ts';
 import { isDraft, isStopped } from '../../../api/suspension.ts';
@@ -27,7 +27,7 @@ import {
 import { describeVersionSkew } from '../../../resources/operator-version.ts';
 import { inContext } from '../../kubectl/shared/kubernetes-options.ts';
 import { annotate, listIfPermitted, listObjects } from '../../kubectl/shared/objects.ts';
-import { drainName, isSameWork, type MaintenanceBackend, type NewSpec } from '../maintenance-backend.ts';
+import { drainName, type MaintenanceBackend, type NewSpec } from '../maintenance-backend.ts';
 import { describeOwnDowntime, identifyMachine } from '../own-guest.ts';
 import { createPreviewer, deleteAbandonedDrafts } from './draft-preview.ts';
 import { awaitFreshStatus } from './fresh-status.ts';

@@ -1,4 +1,5 @@
 import { isComplete } from '../../../api/condition-updates.ts';
+import { isSameWork } from '../../../api/draft.ts';
 import type { PreviewStatus } from '../../../api/generated/node-maintenance.ts';
 import { rebootsNodes } from '../../../api/maintenance-actions.ts';
 import { RETRY_NODES, STOPPED } from '../../../api/resource.ts';
@@ -22,7 +23,7 @@ import type { CommandIo, ExitCode } from '../../command.ts';
 import { rejectMisspelledExclusions } from '../../files/policy-file.ts';
 import { noteLines, paragraphs } from '../../terminal/table.ts';
 import { argumentsOfHooks, describeHookFlags } from '../gates/gate-options.ts';
-import { isSameWork, type MaintenanceBackend, type NewSpec } from '../maintenance-backend.ts';
+import { emptyPreview, type MaintenanceBackend, type NewSpec, wordsOf } from '../maintenance-backend.ts';
 import { type MaintenanceWish, runWish } from '../maintenance-options.ts';
 import { createDriver, type MaintenanceDriver } from './drive-maintenance.ts';
 import { closeCompleteReboot } from './ending/end-maintenance.ts';
@@ -37,7 +38,7 @@ import {
   withRestartedTimeout,
   withTurnOrder,
 } from './filed-maintenance.ts';
-import { createLocalEngine, type LocalRun, wordsOf } from './local-engine.ts';
+import { createLocalEngine, type LocalRun } from './local-engine.ts';
 
 const MAX_NAMED_GUESTS = 24;
 const NO_EVICTION =
@@ -218,6 +219,7 @@ async function previewOf(
   const candidates = await findCandidates(context, inventory);
   await refreshPreview(context, candidates, inventory);
   const { preview } = record.status;
+  if (!preview && !candidates.why && spec.onlyIf === 'KernelOutdated') return emptyPreview(clock.now());
   if (!preview)
     throw invalidInput(
       `there is no preview. ${candidates.why ? describeWait(candidates.why) : 'No node needs it.'}`,

@@ -20,6 +20,7 @@ import type { NodeHolds } from '../../../proxmox/nodes/node-holds.ts';
 import { isLockOf } from '../../../proxmox/nodes/reboot-lock.ts';
 import type { RunRecord } from '../../state/run-record.ts';
 import { describeHookFlags } from '../gates/gate-options.ts';
+import { wordsOf } from '../maintenance-backend.ts';
 import type { FiledRecord } from './filed-maintenance.ts';
 
 /** What a maintenance needs in order to run in this process. */
@@ -42,14 +43,6 @@ export interface LocalRun
 }
 
 export type LocalEngine = ReturnType<typeof createLocalEngine>;
-
-/** Returns the words with which the maintenance was started, without any option. */
-export function wordsOf({
-  action,
-  nodes,
-}: Pick<FiledRecord['object']['spec'], 'action' | 'nodes'>): readonly string[] {
-  return [action.toLowerCase(), ...(nodes.join() === '*' ? [] : nodes)];
-}
 
 /** Returns the command that brings the guests of an ended maintenance back. */
 export function returnCommand({ commandFor }: LocalRun, { action }: NodeMaintenanceSpec): string {

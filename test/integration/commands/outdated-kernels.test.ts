@@ -1,0 +1,101 @@
+// @extended: It is slow.
+import { expect } from 'chai';
+import { parse } from 'yaml';
+import { liveLabs } from '../../support/commands/live-lab.ts';
+import { guestsOn, NODES, openScheduledSite } from '../../support/commands/scheduled-site.ts';
+import { openQuickCommandWorld } from '../../support/maintenance/command-world.ts';
+import { ordinaryCluster, vm } from '../../support/maintenance/ordinary-clusters.ts';
+
+const KERNEL = '7.0.9-1-pve';
+const ONLY_IF = ['--only-if', 'KernelOutdated'];
+
+describe('cslb reboot --only-if KernelOutdated', () => {
+  const labs = liveLabs();
+
+  async function open(...outdated: readonly string[]) {
+    const site = await openScheduledSite(labs, {
+      nodes: NODES.map((node) => ({ ...node, ...(outdated.includes(node.name) && { newKernel: KERNEL }) })),
+      guests: NODES.flatMap(({ name }, at) => guestsOn(name, 100 + at, [2])),
+    });
+    const rebooted = () =>
+      site.simulator
+        .requests()
+        .flatMap(
+          ({ method, path }) => (method === 'POST' && /^\/nodes\/(\w+)\/status$/.exec(path)?.[1]) || [],
+        );
+    return { ...site, rebooted };
+  }
+
+  it('reboots only the node with a new kernel, and then says that none has one and exits with 0', async () => {
+    const site = await open('pve2');
+    expect((await site.run(['reboot', ...ONLY_IF, '--yes'])).code).to.equal(0);
+    const again = await site.run(['reboot', ...ONLY_IF, '--yes']);
+    expect([again.code, again.stdout]).to.deep.equal([
+      0,
+      '\nNo selected node has a new kernel, so nothing reboots.\n',
+    ]);
+    expect(site.rebooted()).to.deep.equal(['pve2']);
+  });
+
+  it('continues its round with the same command, and leaves out a kernel that has arrived since', async () => {
+    const site = await open('pve1', 'pve2');
+    const command = (step: string) => site.run(['reboot', ...ONLY_IF, '--yes', '--before-reboot', step]);
+    expect((await command('false')).code).to.equal(3);
+    site.simulator.control.installKernel('pve3', KERNEL);
+    const continued = await command('true');
+    expect(continued.stdout).to.include('Continuing the maintenance');
+    expect([continued.code, site.rebooted().toSorted()]).to.deep.equal([0, ['pve1', 'pve2']]);
+  });
+
+  it('starts nothing if the kernels of a node cannot be read', async () => {
+    const site = await open('pve2');
+    site.simulator.control.addFault({
+      matches: { path: /pve3\/apt\/versions/ },
+      effect: { kind: 'answer', status: 500, reason: 'apt is broken', body: undefined },
+      times: Number.POSITIVE_INFINITY,
+    });
+    const { code, stdout } = await site.run(['reboot', ...ONLY_IF, '--yes']);
+    expect(stdout).to.include('Could not read whether pve3 has a new kernel');
+    expect([code, site.rebooted()]).to.deep.equal([3, []]);
+  });
+
+  it('exports one round of the outdated nodes, and rejects a node that does not exist', async () => {
+    const site = await open('pve2');
+    const { spec } = parse((await site.run(['reboot', ...ONLY_IF, '--export'])).stdout);
+    expect(spec).to.deep.include({ nodes: ['pve2'], onlyIf: 'BootedBefore' });
+    expect((await site.run(['reboot', 'pve1', 'pve9', ...ONLY_IF, '--yes'])).code).to.equal(2);
+  });
+
+  it('is not the default: the preview then has every node, and says which one has a new kernel', async () => {
+    const { stdout } = await (await open('pve2')).run(['reboot', '--dry-run']);
+    expect(stdout.match(/^\d\. pve\d/gm)).to.have.length(3);
+    expect(stdout.match(/pve\d has a new kernel: \S+/g)).to.deep.equal([`pve2 has a new kernel: ${KERNEL}`]);
+  });
+});
+
+describe('kubectl cslb reboot --only-if KernelOutdated', () => {
+  it('reboots only the node with a new kernel, and its maintenance ignores a later kernel', async () => {
+    const world = await openQuickCommandWorld(ordinaryCluster([vm(100, 'pve1', 4)]));
+    try {
+      const { control, cluster } = world.simulator();
+      const reboot = (...flags: readonly string[]) => world.run(['reboot', ...flags]);
+      const idle = await reboot(...ONLY_IF, '--yes');
+      expect([idle.code, idle.stdout.trim()]).to.deep.equal([
+        0,
+        'No selected node has a new kernel, so nothing reboots.',
+      ]);
+
+      control.installKernel('pve2', KERNEL);
+      expect((await reboot('--dry-run')).stdout.match(/pve\d has a new kernel/g)).to.deep.equal([
+        'pve2 has a new kernel',
+      ]);
+      expect((await reboot(...ONLY_IF, '--yes')).code).to.equal(0);
+      for (const node of ['pve2', 'pve3']) control.installKernel(node, '7.1.0-1-pve');
+      await world.pass(3_600_000);
+      const rebooted = cluster.tasks().flatMap(({ type, node }) => (type === 'stopall' ? [node] : []));
+      expect(rebooted).to.deep.equal(['pve2']);
+    } finally {
+      await world.close();
+    }
+  });
+});
