@@ -48,7 +48,7 @@ export function createHarmControl({ cluster, settle, nodeOf, guestOf }: ClusterA
     addBootFault(fault: BootFaultDocument): void {
       nodeOf(fault.node).nextBootFault = BOOT_FAULT.fill(fault);
     },
-    /** Brings the node's bridge and OSDs back, lets guests start there, and cancels a pending reset. */
+    /** Brings the node's bridge, storage and OSDs back, lets guests start there, and cancels a pending reset. */
     repairNode(name: string): void {
       const node = nodeOf(name);
       if (node.bootFault?.osdsDown) node.osdsRepairedAt = cluster.now();

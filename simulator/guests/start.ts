@@ -10,7 +10,7 @@ import { lacksBoundPath, withPendingChanges } from './container-start.ts';
 import { localDevices, missingDevices } from './devices.ts';
 import { harmNewProcess } from './harm.ts';
 import { missingHardware, snippetError } from './missing-on-node.ts';
-import { missingVolume } from './volumes.ts';
+import { inactiveStorageError, missingVolume } from './volumes.ts';
 
 /** The output lines of a failed guest start. The last line becomes the start task's exit status. */
 export type StartFailure = readonly string[];
@@ -104,7 +104,11 @@ function missingDevice(cluster: Cluster, guest: Guest): string | undefined {
 
 /** Why the guest cannot start on the node; undefined when it can. */
 export function startFailure(cluster: Cluster, guest: Guest, node: Node): StartFailure | undefined {
-  const fault = node.startFaults.find(({ vmid }) => vmid === undefined || vmid === guest.vmid);
+  const storage = inactiveStorageError(node, guest.disks);
+  if (storage !== undefined) return [storage];
+  const fault = node.startFaults.find(
+    ({ vmid = guest.vmid, type = guest.type }) => vmid === guest.vmid && type === guest.type,
+  );
   if (fault?.reason !== undefined) return [fault.reason];
   if (fault && guest.type === 'lxc') return containerWithoutMount(guest);
   const hookscript = snippetError(cluster, guest, node.name, 'hookscript');

@@ -1,6 +1,6 @@
 import { localDevices, missingDevices } from './devices.ts';
 import type { MigrationContext } from './migration.ts';
-import { localDisks, missingVolume, storageError, volumeError } from './volumes.ts';
+import { inactiveStorageError, localDisks, missingVolume, storageError, volumeError } from './volumes.ts';
 
 // Storages that can send a volume together with its snapshots.
 const SENDS_SNAPSHOTS = ['zfspool', 'dir', 'nfs', 'btrfs'];
@@ -36,7 +36,9 @@ export function checkVm(work: MigrationContext): void {
 /** Unlike the preconditions and the request, the task of a VM or a container also checks unused disks. */
 export function checkStorages({ cluster, guest, target, options, log }: MigrationContext): void {
   const nodes = options.targetStorage === undefined ? [guest.node, target.name] : [guest.node];
-  const error = storageError(cluster, guest.disks, nodes);
+  const error =
+    storageError(cluster, guest.disks, nodes) ??
+    nodes.map((name) => inactiveStorageError(cluster.node(name), localDisks(cluster, guest))).find(Boolean);
   if (error !== undefined) throw log.aborted(error);
 }
 

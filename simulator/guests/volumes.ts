@@ -1,6 +1,7 @@
 import type { DiskSpecification } from '../scenario/disks.ts';
 import type { Cluster } from '../world/cluster.ts';
 import type { Guest } from '../world/guest.ts';
+import { lacksStorage, type Node } from '../world/node.ts';
 
 export function isShared(cluster: Cluster, storage: string): boolean {
   return cluster.scenario.storages.find((each) => each.name === storage)?.shared ?? false;
@@ -73,6 +74,12 @@ export function storageError(
     if (lacking !== undefined) return `storage '${name}' is not available on node '${lacking}'`;
   }
   return undefined;
+}
+
+/** Returns PVE's error if the storage of one of the disks is down on the node. */
+export function inactiveStorageError(node: Node, disks: readonly DiskSpecification[]): string | undefined {
+  const disk = disks.find(({ storage }) => lacksStorage(node, storage));
+  return disk && `could not activate storage '${disk.storage}'`;
 }
 
 /**

@@ -99,6 +99,7 @@ function applyBootFault(cluster: Cluster, node: Node): void {
   node.nextBootFault = undefined;
   node.bootFault = fault;
   if (fault.failStarts) node.startFaults = [{ vmid: undefined, reason: undefined }];
+  if (fault.failContainerStarts) node.startFaults = [{ vmid: undefined, type: 'lxc', reason: undefined }];
   if (fault.resetAfterMs === undefined) return;
   cluster.timeline.after(fault.resetAfterMs, () => {
     if (node.online && node.boots === boots && node.bootFault === fault) panic(cluster, node);

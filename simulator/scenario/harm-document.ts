@@ -42,6 +42,9 @@ export const BOOT_FAULT = record(
     missingCpuFlag: NAME,
     osdsDown: or(FLAG, false),
     failStarts: or(FLAG, false),
+    failContainerStarts: or(FLAG, false),
+    /** A storage that stays configured, but is not active on this node. */
+    missingStorage: NAME,
     /** How long the node runs before it resets itself, which it does once. */
     resetAfter: TIME,
   },

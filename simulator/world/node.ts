@@ -51,7 +51,7 @@ export interface Node extends NodeSpecification {
   installedKernels: readonly string[];
   /** The release of a kernel whose installation has failed halfway. */
   halfInstalledKernel: string | undefined;
-  /** When the node went offline. Meaningless while it is online. */
+  /** When the node last went offline. */
   offlineSince: number;
   /** The 1, 5 and 15 minute load averages, as of `loadTime`. */
   loadAverage: readonly [number, number, number];
@@ -65,6 +65,8 @@ export interface Node extends NodeSpecification {
 export interface StartFault {
   /** The affected guest, or undefined for all guests. */
   readonly vmid: number | undefined;
+  /** Set if only the guests of one type are affected. */
+  readonly type?: 'qemu' | 'lxc';
   /** The error message of the failed start. By default a VM lacks a bridge, and a container a mount. */
   readonly reason: string | undefined;
 }
@@ -156,6 +158,11 @@ export function nextKernel({ kernel, installedKernels, pinnedKernel }: Node): st
 
 export function newestFirst(releases: readonly string[]): readonly string[] {
   return [...releases].sort((left, right) => right.localeCompare(left, 'en', { numeric: true }));
+}
+
+/** Whether the node's last boot has left this storage down. */
+export function lacksStorage({ bootFault }: Node, storage: string): boolean {
+  return bootFault?.missingStorage === storage;
 }
 
 /** Returns the CPU flags that the running kernel offers. */

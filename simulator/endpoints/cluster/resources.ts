@@ -1,10 +1,10 @@
 import { usesHa } from '../../ha/service.ts';
 import type { StorageSpecification } from '../../scenario/document.ts';
 import type { Cluster } from '../../world/cluster.ts';
-import type { Node } from '../../world/node.ts';
+import { lacksStorage, type Node } from '../../world/node.ts';
 import { usedBytesOn } from '../../world/storage-use.ts';
 import { guestEntry, lockAndTags, visibleGuests } from '../common/guest-entry.ts';
-import { hasStatistics, knownNodes, nodeEntry } from '../common/node-entry.ts';
+import { EXPIRY_MS, hasStatistics, knownNodes, nodeEntry } from '../common/node-entry.ts';
 import { type Call, get, type Route } from '../common/route.ts';
 import { zoneStatuses } from '../nodes/sdn-status.ts';
 
@@ -77,7 +77,9 @@ function storages(call: Call) {
 }
 
 export function storageEntry(cluster: Cluster, node: Node, storage: StorageSpecification) {
-  const isAvailable = node.online && !storage.unreachable;
+  // The cluster keeps a storage's last report, even across its node's reboot (docs/development/proxmox-api.md §4.3).
+  const isReported = node.online && !lacksStorage(node, storage.name);
+  const isAvailable = !storage.unreachable && (isReported || cluster.now() - node.offlineSince <= EXPIRY_MS);
   return {
     id: `storage/${node.name}/${storage.name}`,
     storage: storage.name,

@@ -3,7 +3,7 @@ import { type Node, ROOT_DISK_BYTES } from '../../world/node.ts';
 import type { Call } from './route.ts';
 
 /** The age at which the cluster discards statistics from pvestatd (docs/development/proxmox-api.md §4.3). */
-const EXPIRY_MS = 300_000;
+export const EXPIRY_MS = 300_000;
 
 /**
  * Returns a node's entry in /nodes and /cluster/resources. Its statistics come from pvestatd's last update

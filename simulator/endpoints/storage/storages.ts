@@ -1,4 +1,5 @@
 import type { StorageSpecification } from '../../scenario/document.ts';
+import { lacksStorage } from '../../world/node.ts';
 import { usedBytesOn } from '../../world/storage-use.ts';
 import { serverError } from '../common/api-error.ts';
 import { digestOf } from '../common/digest.ts';
@@ -61,7 +62,7 @@ function nodeStorages(call: Call) {
         type: storage.type,
         content: storage.content,
         enabled: storage.disabled ? 0 : 1,
-        active: storage.disabled || storage.unreachable ? 0 : 1,
+        active: storage.disabled || storage.unreachable || lacksStorage(call.node, storage.name) ? 0 : 1,
         shared: storage.shared ? 1 : 0,
         total,
         used,
