@@ -74,14 +74,8 @@ async function followSettling(
     const { toStart, unfinished, started } = await readStopped(context, reboot, inventory);
     // Guests start as soon as the node can run them, but its daemons and networks get more time to come up.
     const isSettled = facts.unfinished.length === 0;
-    const { handedOver } = context.scratch;
-    const known = handedOver?.intentTime === reboot.intentTime ? handedOver.vmids : [];
-    // The watch releases a guest that a user has stopped, which would otherwise be handed over in every reconcile.
-    const newlyDown = started.filter((vmid) => !known.includes(vmid));
-    const down = isSettled ? started : newlyDown;
     // A node that cannot start its guests is a reason for a drain, and must not stop it.
-    await watchStartedGuests(context, reboot, inventory, rebootsNodes(spec.action) ? down : []);
-    context.scratch.handedOver = { intentTime: reboot.intentTime, vmids: started };
+    await watchStartedGuests(context, reboot, inventory, rebootsNodes(spec.action) ? started : []);
     const losses = isSettled ? await readLosses(context, reboot, inventory.cluster) : [];
     const isAccepted = losses.length > 0 && mayBeDegraded(spec, node.name);
     if (isAccepted || (isSettled && hasLostCpuFlags(reboot, inventory.cluster)))
@@ -141,6 +135,7 @@ async function takeRebootStep(
       await recordInterruptedGuests(context);
       context.scratch.timedOutNode = undefined;
       context.scratch.bridgeNames = undefined;
+      context.scratch.handovers = [];
       const booted = inState(await asBooted(context, node), 'Settling', now);
       return await advance(context, booted, `${name} has booted.`);
     }

@@ -3,7 +3,9 @@ import type {
   NodeMaintenanceStatus,
   RebootIntent,
 } from '../../api/generated/node-maintenance.ts';
+import { isSuspended } from '../../api/suspension.ts';
 import type { Guest } from '../../balancing/model/cluster.ts';
+import { partition } from '../../lib/collections.ts';
 import { ifNodeResponds } from '../../lib/local-error.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
 import { formatTime } from '../../lib/timestamp.ts';
@@ -25,6 +27,19 @@ import { REQUEST_TIMEOUT_MS } from './request-reboot.ts';
  */
 const REQUEST_LOST_AFTER_MS = 120_000;
 
+/**
+ * How long after a request a failed start is repeated. In a node's first five minutes, the cluster may list its storages
+ * as they were before the boot, so an early failure is never final (docs/development/decisions/late-starts.md).
+ */
+const REPEAT_AFTER_MS = { early: 60_000, late: 300_000 } as const;
+
+/** The last request to start guests. */
+interface StartRequest {
+  readonly ageMs: number;
+  /** Whether it was sent in the node's first five minutes. */
+  readonly wasEarly: boolean;
+}
+
 type Restarts = Pick<SettlingFacts, 'unfinished' | 'toStart'>;
 
 /**
@@ -32,7 +47,7 @@ type Restarts = Pick<SettlingFacts, 'unfinished' | 'toStart'>;
  * Call it only once the node can run guests.
  */
 export async function readStopped(
-  { proxmox, signal }: MaintenanceContext,
+  { proxmox, signal, record, migrations }: MaintenanceContext,
   { node, guests = [], intentTime, startTime }: RebootIntent,
   { cluster, proxmoxTime }: Inventory,
 ): Promise<Restarts & { readonly started: readonly number[] }> {
@@ -53,9 +68,14 @@ export async function readStopped(
   const since = Date.parse(intentTime) - MAX_NODE_CLOCK_SKEW_MS;
   const mayAwaitOnboot = hasJustBooted(node, cluster);
   const restarts = await proxmox.readRestarts({ node, guests: own, since, mayAwaitOnboot }, signal);
-  const sinceRequestMs = startTime === undefined ? undefined : proxmoxTime - Date.parse(startTime);
-  const { unfinished, toStart } = evaluateRestarts(restarts, sinceRequestMs);
-  const isFinal = sinceRequestMs !== undefined && sinceRequestMs > REQUEST_LOST_AFTER_MS;
+  const ageMs = startTime === undefined ? undefined : proxmoxTime - Date.parse(startTime);
+  const request = ageMs === undefined ? undefined : { ageMs, wasEarly: hasJustBooted(node, cluster, ageMs) };
+  // A user who has stopped the work, or has accepted that a guest is down, may be repairing that guest.
+  const { harmedGuests = [] } = migrations.guestWatch.lists();
+  const isLeftToUser = (vmid: number) =>
+    isSuspended(record.object) || harmedGuests.some((guest) => guest.vmid === vmid && guest.acceptedTime);
+  const { unfinished, toStart } = evaluateRestarts(restarts, request, isLeftToUser);
+  const isFinal = request !== undefined && !request.wasEarly && request.ageMs > REPEAT_AFTER_MS.early;
   const started = [...restarts].flatMap(([vmid, { kind }]) =>
     kind === 'LeftAlone' || (kind === 'Failed' && isFinal) ? [vmid] : [],
   );
@@ -86,35 +106,41 @@ async function isDeleted(
 }
 
 /**
- * Decides which guests to start. A guest that failed to start on boot is retried once, because its storage
- * may have become available late.
+ * Decides which guests to start. A failed start is repeated, because a storage or a device may be late.
  *
- * @param sinceRequestMs The time since the operator's start request; undefined if it has sent none.
+ * @param request Undefined if the maintenance has sent none.
+ * @param isLeftToUser Whether a guest's start is no longer repeated after the node's first five minutes.
  */
 export function evaluateRestarts(
   restarts: ReadonlyMap<number, Restart>,
-  sinceRequestMs: number | undefined,
+  request: StartRequest | undefined,
+  isLeftToUser: (vmid: number) => boolean,
 ): Restarts {
   const all = [...restarts];
   const starting = all.filter(([, { kind }]) => kind === 'Starting');
   const down = all.filter(([, { kind }]) => kind === 'Down' || kind === 'Failed');
   const vmidsOf = (some: typeof all) => some.map(([vmid]) => vmid);
-  if (sinceRequestMs === undefined)
+  if (request === undefined || (request.wasEarly && request.ageMs > REPEAT_AFTER_MS.early))
     return {
       unfinished: describeGuests('are starting', vmidsOf(starting)),
       toStart: starting.length > 0 ? [] : vmidsOf(down),
     };
-  if (sinceRequestMs <= REQUEST_LOST_AFTER_MS)
-    return { unfinished: describeGuests('are starting', vmidsOf([...starting, ...down])), toStart: [] };
-  const named = down.map(([vmid, restart]) =>
+  const isLost = request.ageMs > REQUEST_LOST_AFTER_MS;
+  const [unstarted, requested] = partition(down, ([, { kind }]) => kind === 'Failed' || isLost);
+  const named = unstarted.map(([vmid, restart]) =>
     restart.kind === 'Failed' ? `${vmid} (${restart.message})` : vmid,
   );
+  const isDue = ([vmid, { kind }]: (typeof all)[number]) =>
+    kind === 'Down' || (request.ageMs > REPEAT_AFTER_MS.late && !isLeftToUser(vmid));
   return {
     unfinished: [
-      ...describeGuests('did not start again', named),
-      ...describeGuests('are starting', vmidsOf(starting)),
+      ...describeGuests(
+        request.wasEarly ? 'did not start, and are tried again' : 'did not start again',
+        named,
+      ),
+      ...describeGuests('are starting', vmidsOf([...starting, ...requested])),
     ],
-    toStart: vmidsOf(down.filter(([, { kind }]) => kind === 'Down')),
+    toStart: vmidsOf(unstarted.filter(isDue)),
   };
 }
 

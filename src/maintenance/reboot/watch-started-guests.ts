@@ -1,41 +1,114 @@
-import type { RebootIntent } from '../../api/generated/node-maintenance.ts';
+import type { MaintainedNode, RebootIntent } from '../../api/generated/node-maintenance.ts';
 import type { WatchedGuest } from '../../api/generated/pve-cluster.ts';
 import { formatTime } from '../../lib/timestamp.ts';
-import { isGuestListed, WATCH_MS, withWatched } from '../../migrations/record/watch-record.ts';
+import { movedGuests } from '../../migrations/record/companions.ts';
+import { allEntriesInFlight } from '../../migrations/record/in-flight.ts';
+import {
+  isGuestListed,
+  isHarmed,
+  listedGuests,
+  WATCH_MS,
+  withWatched,
+} from '../../migrations/record/watch-record.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { MAX_NODE_CLOCK_SKEW_MS } from '../../proxmox/responses/clock-skew.ts';
+import type { FailedStart } from '../../proxmox/tasks/failed-start.ts';
 import type { MaintenanceContext } from '../state/maintenance-context.ts';
 import { restartTimeOf } from './running-guests.ts';
 
+/** Hands the guests that have started on a rebooted node, or have failed to, over to the cluster's watch. */
+
+interface Handover {
+  readonly guest: WatchedGuest;
+  /** Identifies the start for which the guest is watched. */
+  readonly occasion: string;
+}
+
 /**
- * Hands the guests that a reboot has shut down over to the cluster's watch, each once it has been started. The same
- * goes for the guests that HA brings back to the node by itself.
+ * Hands over the guests that a reboot has shut down, each once it has been started. The same goes for the guests that
+ * HA brings back to the node by itself.
  *
  * @param down The guests that were started, and may be down again. The watch finds out whether a user stopped them.
  */
 export async function watchStartedGuests(
-  { migrations: { guestWatch } }: MaintenanceContext,
+  context: MaintenanceContext,
   reboot: RebootIntent,
   { cluster, proxmoxTime }: Inventory,
   down: readonly number[],
 ): Promise<void> {
   const { node: target, guests = [], heartbeats = [], intentTime } = reboot;
   const startTime = formatTime(Date.parse(intentTime) - MAX_NODE_CLOCK_SKEW_MS);
-  const lists = guestWatch.lists();
-  const started = cluster.guests
+  const lists = context.migrations.guestWatch.lists();
+  const handovers = cluster.guests
     .filter(
       ({ vmid, node, ha }) =>
         (guests.includes(vmid) || ha !== undefined) && node === target && !isGuestListed(lists, vmid),
     )
-    .flatMap((guest): readonly WatchedGuest[] => {
-      const { vmid, type, name, node } = guest;
+    .flatMap((guest): readonly Handover[] => {
+      const { vmid, type, name, node, status } = guest;
       const restartTime = restartTimeOf(guest, reboot, proxmoxTime);
       const since = restartTime ?? proxmoxTime;
       const isNew = restartTime === undefined ? down.includes(vmid) : proxmoxTime - since < WATCH_MS;
       const heartbeat = heartbeats.includes(vmid) && { heartbeat: true };
-      return isNew
-        ? [{ vmid, type, name, node, target, startTime, since: formatTime(since), ...heartbeat }]
-        : [];
+      const entry = { vmid, type, name, node, target, startTime, since: formatTime(since), ...heartbeat };
+      return isNew ? [{ guest: entry, occasion: `${status} after ${reboot.startTime ?? intentTime}` }] : [];
     });
-  if (started.length > 0) await guestWatch.store((record) => withWatched(record, started));
+  await handOverOnce(context, handovers);
+}
+
+/**
+ * Hands over HA's guests whose last start on a rebooted node has failed, wherever they are now. HA relocates such a
+ * guest within seconds, so only the node's tasks show the failure. Returns the time of the newest one, if there is any.
+ */
+export async function watchFailedHaStarts(
+  context: MaintenanceContext,
+  { name: target, watchTime = '' }: MaintainedNode,
+  { cluster, failedStarts, proxmoxTime }: Inventory,
+): Promise<number | undefined> {
+  const { reboot } = context.record.status;
+  // HA may have tried its guests before the node was seen to run again.
+  const since =
+    reboot?.node === target ? Date.parse(reboot.intentTime) - MAX_NODE_CLOCK_SKEW_MS : Date.parse(watchTime);
+  const failures = failedStarts
+    .filter((start) => start.node === target && start.time > since && !isOwnArrival(context, start))
+    .flatMap(({ vmid, time }) => {
+      const guest = cluster.guests.find((each) => each.vmid === vmid && each.ha !== undefined);
+      return guest ? [{ ...guest, time }] : [];
+    });
+  const coveredGuests = listedGuests(context.migrations.guestWatch.lists()).filter(
+    (guest) => isHarmed(guest) || guest.target === target,
+  );
+  const handovers = failures
+    .filter(({ vmid }) => !coveredGuests.some((guest) => guest.vmid === vmid))
+    .map(({ vmid, type, name, time }): Handover => {
+      const times = { startTime: formatTime(time), since: formatTime(proxmoxTime) };
+      return { guest: { vmid, type, name, node: target, target, ...times }, occasion: `failed at ${time}` };
+    });
+  await handOverOnce(context, handovers);
+  return failures.length === 0 ? undefined : Math.max(...failures.map(({ time }) => time));
+}
+
+/** Whether the start belongs to one of our migrations, which reports its own failure. */
+function isOwnArrival({ migrations }: MaintenanceContext, { vmid, node, time }: FailedStart): boolean {
+  const { status } = migrations.record;
+  const others = migrations.others();
+  const endedEntries = [...(status.history ?? []), ...others.history].filter(
+    ({ endTime }) => Date.parse(endTime) > time - MAX_NODE_CLOCK_SKEW_MS,
+  );
+  return [...allEntriesInFlight(status, others), ...endedEntries].some(
+    (entry) => entry.target === node && movedGuests(entry).some((guest) => guest.vmid === vmid),
+  );
+}
+
+/** The watch releases a guest that a user has stopped. Handing it over again would trigger one reconcile after another. */
+async function handOverOnce(
+  { migrations, scratch }: MaintenanceContext,
+  handovers: readonly Handover[],
+): Promise<void> {
+  const keyOf = ({ guest, occasion }: Handover) => `${guest.vmid} ${occasion}`;
+  const newHandovers = handovers.filter((handover) => !scratch.handovers?.includes(keyOf(handover)));
+  if (newHandovers.length === 0) return;
+  const guests = newHandovers.map(({ guest }) => guest);
+  await migrations.guestWatch.store((record) => withWatched(record, guests));
+  scratch.handovers = [...(scratch.handovers ?? []), ...newHandovers.map(keyOf)];
 }

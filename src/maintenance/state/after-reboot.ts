@@ -103,9 +103,7 @@ export function whileRebooting(node: MaintainedNode, facts: RebootingFacts, now:
 
 export function whileSettling(node: MaintainedNode, facts: SettlingFacts, now: number): RebootStep {
   const { missing, unfinished, losses, toStart, rebootTimeoutMs } = facts;
-  // Allow extra time after the node is back: the minimum uptime, plus a second reboot timeout for its guests
-  // to start.
-  const laterTimeoutMs = 2 * rebootTimeoutMs + TARGET_UPTIME_SECONDS * 1_000;
+  const laterTimeoutMs = guestStartTimeoutMs(rebootTimeoutMs);
   // Losses do not fail the node while guests are starting, because nothing would start the others.
   const hasOnlyLosses = losses.length > 0 && unfinished.length + toStart.length === 0;
   // After a pause, the guests' start is requested when the reboot's own time is long over.
@@ -126,6 +124,11 @@ export function whileSettling(node: MaintainedNode, facts: SettlingFacts, now: n
   if (now - Date.parse(node.since) < USUAL_SETTLING_MS) return { kind: 'Follow', notes };
   const until = untilStall(node, lacksService ? rebootTimeoutMs : laterTimeoutMs, now);
   return { kind: 'Follow', why: { reason: 'Maintaining', cause: notes.join(' '), until } };
+}
+
+/** Returns how long after the reboot request its guests have to run: the minimum uptime, and a second reboot timeout. */
+export function guestStartTimeoutMs(rebootTimeoutMs: number): number {
+  return 2 * rebootTimeoutMs + TARGET_UPTIME_SECONDS * 1_000;
 }
 
 const USUAL_SETTLING_MS = (TARGET_UPTIME_SECONDS + 60) * 1_000;

@@ -36,8 +36,8 @@ export interface MaintenanceScratch {
   lockCheckedAt?: number;
   /** The reboot being tracked, identified by its `intentTime`, and when this process started tracking it. */
   following?: { readonly intentTime: string; readonly since: number };
-  /** The stopped guests that the watch has been given after the reboot with this `intentTime`. */
-  handedOver?: { readonly intentTime: string; readonly vmids: readonly number[] };
+  /** The guests that the watch has been given since the last boot, each with the start for which it was. */
+  handovers?: readonly string[];
   /** When a changed spec was seen, while the maintenance waits for policies of the same commit. */
   specChangedAt?: number | undefined;
   /** When releasing the lock or a cordon first failed. */

@@ -6,7 +6,7 @@ import { isMigrateTask, parseUpid } from '../responses/upid.ts';
 import { failureCause } from '../tasks/failure-cause.ts';
 import { POWER_OFF_TASK_TYPES, POWER_ON_TASK_TYPES } from '../tasks/power-tasks.ts';
 import { readLogTail } from '../tasks/task-log.ts';
-import { readTaskList, succeeded } from '../tasks/tasks.ts';
+import { hasFailed, readTaskList, succeeded } from '../tasks/tasks.ts';
 
 /** Why a guest is stopped or paused on its node. */
 export type DownCause =
@@ -164,8 +164,4 @@ export async function readHandoverTime(
 async function readTasksSince(reader: BoundReader, guest: GuestOnNode, since: number) {
   const { entries } = await readTaskList(reader, guest);
   return entries.filter((entry) => entry.id === String(guest.vmid) && entry.starttime * 1_000 >= since);
-}
-
-function hasFailed(exitStatus: string | undefined): boolean {
-  return exitStatus !== undefined && exitStatus !== 'RUNNING' && !succeeded(exitStatus);
 }

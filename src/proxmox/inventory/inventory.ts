@@ -9,6 +9,7 @@ import { isGuest } from '../responses/cluster-resources.ts';
 import { listedBootTime } from '../responses/node-status.ts';
 import { bind, ifReadable, type ProxmoxReader, type ProxmoxResponse } from '../responses/reader.ts';
 import { type BulkShutdown, findBulkShutdown } from '../tasks/bulk-shutdown.ts';
+import { type FailedStart, listFailedStarts } from '../tasks/failed-start.ts';
 import { type NodeBulkTask, nodeBulkTasks } from '../tasks/node-bulk-tasks.ts';
 import { isShutdownTask } from '../tasks/power-tasks.ts';
 import { createTargetCache, type TargetCache } from '../tasks/task-log.ts';
@@ -40,6 +41,7 @@ export interface Inventory extends ClusterStatus {
   /** The busy nodes for which `listedMigrations` may be incomplete. */
   readonly taskReadFailures: DroppedTasks['failures'];
   readonly nodeBulkTasks: readonly NodeBulkTask[];
+  readonly failedStarts: readonly FailedStart[];
   /** No migration may start while this is set. */
   readonly bulkShutdown?: BulkShutdown;
   readonly apiCalls: number;
@@ -129,6 +131,7 @@ export async function readInventory(
     reads.resourcesTime,
     lookBackMs,
   );
+  const recentTasks = [...reads.tasks, ...dropped.tasks];
   const zones = zonesOf(reads.resources);
   // Pool names appear both in the pools' own entries and in guest entries.
   const pools = unique(reads.resources.flatMap(({ pool }) => (typeof pool === 'string' ? [pool] : [])));
@@ -150,9 +153,10 @@ export async function readInventory(
     corosync,
     proxmoxTime,
     runningMigrations: migrations,
-    listedMigrations: listMigrations([...reads.tasks, ...dropped.tasks], guestFacts(reads, ha), proxmoxTime),
+    listedMigrations: listMigrations(recentTasks, guestFacts(reads, ha), proxmoxTime),
     taskReadFailures: dropped.failures,
     nodeBulkTasks: nodeBulkTasks(running),
+    failedStarts: listFailedStarts(recentTasks),
     ...(bulkShutdown && { bulkShutdown }),
     apiCalls,
   };

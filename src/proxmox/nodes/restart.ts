@@ -40,7 +40,7 @@ export type Restart =
   | { readonly kind: 'Starting' }
   /**
    * The guest must not be started. Either it has already been started since the shutdown, or a user stopped
-   * it before the shutdown.
+   * it before the shutdown or after a failed start.
    */
   | { readonly kind: 'LeftAlone' }
   /** The start failed. `message` is the task's exit status. */
@@ -89,12 +89,13 @@ export async function readRestarts(
  */
 function restartOf(tasks: readonly TaskEntry[], shutdownTime: number | undefined, since: number): Restart {
   const [start] = newestFirst(tasks, POWER_ON_TASK_TYPES, shutdownTime ?? since);
+  const [stop] = newestFirst(tasks, POWER_OFF_TASK_TYPES, since);
   if (start) {
     if (isRunning(start)) return { kind: 'Starting' };
     const status = start.status ?? 'unexpected status';
-    return succeeded(status) ? { kind: 'LeftAlone' } : { kind: 'Failed', message: status };
+    const isStoppedSince = stop !== undefined && stop.starttime > start.starttime;
+    return succeeded(status) || isStoppedSince ? { kind: 'LeftAlone' } : { kind: 'Failed', message: status };
   }
-  const [stop] = newestFirst(tasks, POWER_OFF_TASK_TYPES, since);
   // Without a successful stop task, the guest was still running when the node rebooted, so it needs a start.
   if (!stop || !succeeded(stop.status ?? '')) return { kind: 'Down' };
   const stoppedBefore = stop.starttime * 1_000 < (shutdownTime ?? Number.POSITIVE_INFINITY);

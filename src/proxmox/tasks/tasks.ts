@@ -184,3 +184,8 @@ export const INCONCLUSIVE_EXIT_STATUSES: readonly string[] = ['migration problem
 export function succeeded(exitStatus: string | undefined): boolean {
   return exitStatus === 'OK' || /^WARNINGS: \d+$/.test(exitStatus ?? '');
 }
+
+/** Whether a listed task has ended without success. */
+export function hasFailed(exitStatus: string | undefined): boolean {
+  return exitStatus !== undefined && exitStatus !== 'RUNNING' && !succeeded(exitStatus);
+}

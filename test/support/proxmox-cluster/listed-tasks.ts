@@ -6,11 +6,12 @@ import type { FakeTask } from './fake-task.ts';
 export function listedTasks(
   listed: readonly FakeTask[],
   now: number,
-): Pick<Inventory, 'listedMigrations' | 'taskReadFailures' | 'nodeBulkTasks'> {
+): Pick<Inventory, 'listedMigrations' | 'taskReadFailures' | 'nodeBulkTasks' | 'failedStarts'> {
   return {
     listedMigrations: listedMigrations(listed, now),
     taskReadFailures: new Map(),
     nodeBulkTasks: [],
+    failedStarts: [],
   };
 }
 

@@ -8,8 +8,16 @@ const STARTING: Restart = { kind: 'Starting' };
 const LEFT_ALONE: Restart = { kind: 'LeftAlone' };
 const FAILED: Restart = { kind: 'Failed', message: 'no device' };
 
-const judge = (restarts: readonly Restart[], sinceRequestMs?: number) =>
-  evaluateRestarts(new Map(restarts.map((restart, index) => [900 + index, restart])), sinceRequestMs);
+const judge = (
+  restarts: readonly Restart[],
+  ageMs?: number,
+  { wasEarly = false, isLeftToUser = false } = {},
+) =>
+  evaluateRestarts(
+    new Map(restarts.map((restart, index) => [900 + index, restart])),
+    ageMs === undefined ? undefined : { ageMs, wasEarly },
+    () => isLeftToUser,
+  );
 
 describe('guests that a reboot has shut down', () => {
   it('are started unless they already run, even if their start at boot failed', () => {
@@ -22,12 +30,25 @@ describe('guests that a reboot has shut down', () => {
       toStart: [],
     });
     expect(judge([DOWN, FAILED], MINUTE)).to.deep.equal({
-      unfinished: ['Guests are starting: 900, 901.'],
+      unfinished: ['Guests did not start again: 901 (no device).', 'Guests are starting: 900.'],
       toStart: [],
     });
   });
 
-  it('get a second start request if the first left no task, but not if their start failed', () => {
+  it("are started again a minute after a start that failed in the node's first five minutes", () => {
+    expect(judge([FAILED], MINUTE, { wasEarly: true })).to.deep.equal({
+      unfinished: ['Guests did not start, and are tried again: 900 (no device).'],
+      toStart: [],
+    });
+    expect(judge([FAILED], MINUTE + 1, { wasEarly: true })).to.deep.equal({ unfinished: [], toStart: [900] });
+  });
+
+  it('are started again five minutes after a later failure, unless they are left to the user', () => {
+    expect(judge([FAILED], 6 * MINUTE).toStart).to.deep.equal([900]);
+    expect(judge([FAILED], 6 * MINUTE, { isLeftToUser: true }).toStart).to.deep.equal([]);
+  });
+
+  it('get a second start request if the first left no task, but not yet if their start failed', () => {
     expect(judge([DOWN, FAILED, LEFT_ALONE], 3 * MINUTE)).to.deep.equal({
       unfinished: ['Guests did not start again: 900, 901 (no device).'],
       toStart: [900],
