@@ -9,6 +9,7 @@ import { createBugAlarm, isBug, ProcessEnded } from '../commands/bugs.ts';
 import { createRecordingLogger, type RecordingLogger } from '../commands/recording-logger.ts';
 import { cachingPlanner } from '../policies/remembering-planner.ts';
 import { createDirectTransport } from '../simulator/direct-reads.ts';
+import { withBusyLoopAlarm } from './busy-loop-alarm.ts';
 import { createPausableClock } from './pausable-clock.ts';
 import type { Traffic } from './traffic.ts';
 import type { VirtualClock } from './virtual-clock.ts';
@@ -95,7 +96,7 @@ export function startOperatorRun(options: OperatorRunOptions): OperatorRun {
     ...(options.looksForNodes && { nodeLabels: { namespaces: [namespace], zone: undefined } }),
     clock,
     random,
-    logger,
+    logger: withBusyLoopAlarm(logger, options.clock, () => killed.abort(new ProcessEnded('a busy loop'))),
     signal: AbortSignal.any([stopping.signal, killed.signal]),
     graceSignal: killed.signal,
   });

@@ -17,6 +17,7 @@ import { createProxmoxCluster } from '../../../../src/proxmox/proxmox-cluster.ts
 import { ProcessEnded } from '../../commands/bugs.ts';
 import type { FakeApiClient } from '../../kubernetes/fake-api-client.ts';
 import { OPERATOR_TOKEN } from '../../lab/balance-scenario.ts';
+import { withBusyLoopAlarm } from '../../virtual-time/busy-loop-alarm.ts';
 import { mortal, noOtherCluster } from '../../virtual-time/operator-run.ts';
 import { createPausableClock } from '../../virtual-time/pausable-clock.ts';
 import { createApiLink } from '../api-link.ts';
@@ -66,7 +67,8 @@ export function startSiteOperator(
   function start() {
     const [stopping, killed] = [new AbortController(), new AbortController()];
     const operator = createOperator({
-      ...{ clock, random, logger },
+      ...{ clock, random },
+      logger: withBusyLoopAlarm(logger, trueClock, () => kill()),
       client: mortal(link.over(api), killed.signal),
       openProxmox(connection) {
         const backoff = createLoginBackoff(clock, random);
