@@ -1,7 +1,10 @@
 import type { MaintainedNode } from '../api/generated/node-maintenance.ts';
 import { describeObstacle, type Wait } from '../api/wait.ts';
 import { followMigrations } from '../migrations/follow-migrations.ts';
+import { isBeforeRetreat } from '../migrations/record/retreats.ts';
+import { openHarm } from '../migrations/record/watch-record.ts';
 import { isBusy } from '../migrations/run/run.ts';
+import { awaitsRetreat } from '../migrations/run/start-retreats.ts';
 import { followHarm } from '../migrations/watch/follow-harm.ts';
 import type { Inventory } from '../proxmox/inventory/inventory.ts';
 import { type MaintenanceStep, nextMaintenanceStep, type Observations } from './choose-step.ts';
@@ -106,8 +109,8 @@ async function takeStep(context: MaintenanceContext, step: MaintenanceStep): Pro
  * This work has effects: it may start a plan's next migrations, write the status, and release the lock and the cordons.
  */
 async function prepareStep(context: MaintenanceContext): Promise<MaintenanceStep> {
-  const { record, migrations, notReady } = context;
-  let seen: Observations = { notReady, migrations: isBusy(migrations) ? 'Unchecked' : 'None' };
+  const { record, notReady } = context;
+  let seen: Observations = { notReady, migrations: isMigrating(context) ? 'Unchecked' : 'None' };
   for (;;) {
     const step = nextMaintenanceStep(record.object, seen);
     switch (step.kind) {
@@ -135,7 +138,12 @@ async function trackAndStartMigrations(
   if (node && !notReady) await renewLock(context, node);
   await followMigrations(migrations, notReady);
   if (node) await countDepartures(context, node.name, history);
-  return isBusy(migrations) ? 'InFlight' : 'None';
+  return isMigrating(context) ? 'InFlight' : 'None';
+}
+
+/** A container that is about to retreat counts, because it has neither left its node nor come home. */
+function isMigrating({ migrations }: MaintenanceContext): boolean {
+  return isBusy(migrations) || awaitsRetreat(migrations);
 }
 
 /** Renews the reboot lock during long migrations. Drops the plan if another maintenance has taken the lock. */
@@ -158,9 +166,12 @@ async function readClusterAndUpdateRecords(
   context.scratch.nodeCount = inventory.cluster.nodes.length;
   await recoverFromLock(context, inventory);
   await forgetDeletedGuests(context, inventory);
-  if (inventory.quorate)
-    await record.store((status) => withHomesInCluster({ ...record.object, status }, inventory.cluster));
-  await reportDisplacedGuests(context, inventory);
+  // A container that may yet retreat has not come home, so it keeps its home and its ties.
+  if (!openHarm(migrations.guestWatch.lists()).some(isBeforeRetreat)) {
+    if (inventory.quorate)
+      await record.store((status) => withHomesInCluster({ ...record.object, status }, inventory.cluster));
+    await reportDisplacedGuests(context, inventory);
+  }
   await reportInterruptedGuests(context, inventory);
   const turn = await followTurn(context, inventory);
   await findNodeDefects(context, inventory);

@@ -3,6 +3,7 @@ import type { MigrationContext } from './migration-context.ts';
 import { settleMigrations } from './outcome/settle-migrations.ts';
 import { continueRun } from './run/continue-run.ts';
 import { endRunIfStopped, isBusy } from './run/run.ts';
+import { startRetreats } from './run/start-retreats.ts';
 import { followHarm } from './watch/follow-harm.ts';
 
 /**
@@ -16,6 +17,7 @@ export async function followMigrations(context: MigrationContext, notReady?: Ope
   if (notReady) throw notReady;
   await followHarm(context);
   endRunIfStopped(context);
+  await startRetreats(context);
   await continueRun(context);
   if (!isBusy(context)) context.scratch.run = undefined;
 }

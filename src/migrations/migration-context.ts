@@ -38,6 +38,8 @@ export interface MigrationContext extends ClusterIdentity {
   others(): OtherMigrations;
   /** Returns why no more migrations of the plan being executed may start, or undefined if they may. */
   stopReason(run: Run): string | undefined;
+  /** Whether the owner may migrate nothing at all: it is stopped, suspended, being deleted or a dry run. */
+  isHalted(): boolean;
   readonly leadership: Leadership;
   readonly clock: Clock;
   readonly logger: Logger;

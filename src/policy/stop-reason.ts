@@ -1,5 +1,5 @@
 import type { MigrationWindow } from '../api/generated/balance-policy.ts';
-import { isStopped, type Suspendable } from '../api/suspension.ts';
+import { isStopped, isSuspended, type Suspendable } from '../api/suspension.ts';
 import type { Run } from '../migrations/migration-scratch.ts';
 import { windowState } from './windows.ts';
 
@@ -8,6 +8,13 @@ interface RunOwner {
   readonly metadata?: Suspendable['metadata'] & { readonly deletionTimestamp?: string };
   readonly spec: { readonly suspend: boolean; readonly windows: readonly MigrationWindow[] };
   readonly status?: Suspendable['status'] & { readonly lastEvaluationTime?: string };
+}
+
+/** Whether the object may migrate nothing at all. A closed window holds back only plans. */
+export function isOwnerHalted(owner: RunOwner & { readonly spec: { readonly mode?: string } }): boolean {
+  return (
+    isSuspended(owner) || owner.metadata?.deletionTimestamp !== undefined || owner.spec.mode === 'DryRun'
+  );
 }
 
 /**

@@ -526,6 +526,10 @@ export interface HarmedGuest {
    */
   readonly wasStopped?: boolean;
   /**
+   * How far a container that did not start on its target has got on its way back to its source. Blocked means that the source is offline or lacks room, and Forbidden that the credentials lack VM.PowerMgmt.
+   */
+  readonly retreat?: 'Due' | 'Blocked' | 'Forbidden' | 'Arrived' | 'Starting' | 'Ended';
+  /**
    * The VMID of the guest that came to harm before this one. Set if that makes this guest count as harmed.
    */
   readonly follows?: number;
@@ -697,7 +701,7 @@ export interface WatchedGuest {
    */
   readonly disturbed?: boolean;
   /**
-   * Set for a container whose migration failed. Allowed means that it is started if it stops on its source, and Requested that this has been done.
+   * Set for a container whose migration failed. Allowed means that it is started on its source if it stays down, and Requested that this has been done.
    */
   readonly restart?: 'Allowed' | 'Requested';
 }

@@ -23,6 +23,7 @@ import { unprovenGuests } from '../../migrations/record/watch-record.ts';
 import { isMigratingAgain } from '../../migrations/record/watched-migrations.ts';
 import { continueRun } from '../../migrations/run/continue-run.ts';
 import { dropRun, errorDeadline, isBusy } from '../../migrations/run/run.ts';
+import { awaitsRetreat } from '../../migrations/run/start-retreats.ts';
 import { readWhyAwaited } from '../../migrations/watch/awaited-guests.ts';
 import { type WatchAnnouncer, type WatchContext, watchGuests } from '../../migrations/watch/watch-guests.ts';
 import { createBlockingPlanner, type Planner } from '../../plan-worker/planner.ts';
@@ -32,7 +33,7 @@ import { unrecordedPeriodMs } from '../../policy/evaluation/schedule.ts';
 import type { PolicyStore } from '../../policy/policy.ts';
 import { migrationLimits } from '../../policy/settings.ts';
 import { specDigest } from '../../policy/spec-digest.ts';
-import { runStopReason } from '../../policy/stop-reason.ts';
+import { isOwnerHalted, runStopReason } from '../../policy/stop-reason.ts';
 import { rejectMisspelledExclusions } from '../files/policy-file.ts';
 import { type OwnGuestFinder, withOwnContainers } from '../maintenance/own-guest.ts';
 import type { RunRecord } from '../state/run-record.ts';
@@ -110,8 +111,10 @@ export async function runBalance(run: BalanceRun): Promise<void> {
     let delayMs: number;
     try {
       const { isHarmed } = await advanceRun(context, run, watching);
-      if (hasLeftMigrations(context, run.wait)) return;
-      const isIdle = (record.status.migrations ?? []).length === 0 && (isHarmed || hasEvaluated(record));
+      const isRetreating = awaitsRetreat(context);
+      if (!isRetreating && hasLeftMigrations(context, run.wait)) return;
+      const isWorking = isRetreating || (record.status.migrations ?? []).length > 0;
+      const isIdle = !isWorking && (isHarmed || hasEvaluated(record));
       idleSince = isIdle ? (idleSince ?? clock.monotonic()) : undefined;
       if (idleSince !== undefined && (await isFinished(context, run, { isHarmed, idleSince }))) return;
       failures = 0;
@@ -156,7 +159,7 @@ async function advanceRun(
   if (hasFoundHarm) dropRun(context, 'a guest may have been harmed');
   await followMigrations(context);
   const isHarmed = hasFoundHarm || record.watch.harmWait() !== undefined;
-  if (!isBusy(context) && !hasEvaluated(record) && !isHarmed) {
+  if (!isBusy(context) && !awaitsRetreat(context) && !hasEvaluated(record) && !isHarmed) {
     if ((await readStatisticsDelayMs(context)) > 0) run.onSettling();
     else await continueRun(context, await evaluate(context, run));
   }
@@ -298,6 +301,7 @@ export function standaloneContext(
     nodeInMaintenance: () => lockedNode,
     limits: () => migrationLimits(record.policy.spec),
     others: () => NO_OTHER_MIGRATIONS,
+    isHalted: () => isOwnerHalted(record.policy) || run.checkPolicy?.() !== undefined,
     stopReason(started) {
       const { policy } = record;
       return (

@@ -21,7 +21,7 @@ import { continueRun } from '../../migrations/run/continue-run.ts';
 import { describeNothingStarted, isBusy, planId, startRun } from '../../migrations/run/run.ts';
 import { migrationLimits } from '../../policy/settings.ts';
 import { digestOf } from '../../policy/spec-digest.ts';
-import { runStopReason } from '../../policy/stop-reason.ts';
+import { isOwnerHalted, runStopReason } from '../../policy/stop-reason.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { advise } from '../state/advice.ts';
 import { retryPhrase } from '../state/maintenance.ts';
@@ -85,6 +85,7 @@ export function createMaintenanceContext(
         historyLimit: MAINTENANCE_HISTORY_LIMIT,
       }),
     others: () => withoutForgiven(peers.migrations(), base.scratch),
+    isHalted: () => isOwnerHalted(record.object),
     stopReason(run) {
       const specDigest = settingsDigest(context);
       return runStopReason(record.object, run, { identity, specDigest }, clock.now());

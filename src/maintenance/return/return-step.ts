@@ -53,7 +53,10 @@ export function nextReturnStep(state: ReturnState, facts: ReturnFacts): ReturnSt
   const { node, cause, now } = state;
   const { maintenance, harm, plans } = facts;
   const timeoutMs = timeoutOf(maintenance.spec, 'drain');
-  if (harm && !isSuspended(maintenance)) return { kind: 'AwaitRepair', why: harm };
+  // No return ends while a guest is harmed, because a container that is at home may yet retreat.
+  if (harm && cause === 'Reboot' && isSuspended(maintenance))
+    return { kind: 'Interrupt', reason: 'Suspended' };
+  if (harm) return { kind: 'AwaitRepair', why: harm };
   const interruption = cause === 'Reboot' ? whyInterrupted(maintenance, state) : undefined;
   if (interruption) return { kind: 'Interrupt', reason: interruption };
   if (hasTimedOut(node, timeoutMs, now))

@@ -17,6 +17,7 @@ import {
   withEnd,
   withEntry,
 } from '../record/migration-record.ts';
+import { isRetreat, withEndedRetreat } from '../record/retreats.ts';
 import { withWatched } from '../record/watch-record.ts';
 import { watchedAfter } from '../record/watched-migrations.ts';
 import type { CopyProgress } from './copy-progress.ts';
@@ -85,6 +86,7 @@ export async function recordEnd(
   const { historyLimit, cooldownMs } = limits();
   // The watch is stored first, because a crash after the outcome's write would otherwise lose it.
   const guests = watchedAfter(entry, end, purpose, scratch.entries.get(entry.id)?.arrivals);
+  if (isRetreat(entry)) await guestWatch.store((lists) => withEndedRetreat(lists, entry, end));
   if (guestWatch.history) await guestWatch.history.addEnded(toHistoryEntry(entry, end), guests);
   else if (guests.length > 0) await guestWatch.store((lists) => withWatched(lists, guests));
   await record.storeWithRetry((status) => {

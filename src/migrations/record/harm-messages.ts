@@ -3,7 +3,7 @@ import type { HarmedGuest, WatchedGuest } from '../../api/generated/pve-cluster.
 import { ACCEPT_HARM } from '../../api/resource.ts';
 import { describeWait, type Wait } from '../../api/wait.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
-import { isStartedByReboot } from './watch-cause.ts';
+import { hasStartedElsewhere, isStartedByReboot } from './watch-cause.ts';
 
 /** Describes harmed guests, and the commands that help them. Conditions, Events and views share these texts. */
 
@@ -111,7 +111,9 @@ function describeFate(guest: HarmedGuest): string {
   const { vmid, name, source, target } = guest;
   const from = source === undefined ? '' : ` from ${source}`;
   const cause = isStartedByReboot(guest) ? `the reboot of ${target}` : `its migration${from} to ${target}`;
-  return `Guest ${vmid} (${name}) ${describeHarmState(guest)} after ${cause}.`;
+  return hasStartedElsewhere(guest)
+    ? `Guest ${vmid} (${name}) did not start after ${cause} (${guest.detail}), and runs on ${guest.node} instead.`
+    : `Guest ${vmid} (${name}) ${describeHarmState(guest)} after ${cause}.`;
 }
 
 /** A guest cannot lock itself, so a lock rules out that it has powered itself off. */
@@ -141,6 +143,7 @@ function describeLostTarget(guest: HarmedGuest): string {
 export function describeHarmedGuest(guest: HarmedGuest): string {
   if (guest.lostTarget) return describeLostTarget(guest);
   const { target, state, locked, detail, nodeWentDown, follows } = guest;
+  if (hasStartedElsewhere(guest)) return `${describeFate(guest)} Look for the cause on ${target}.`;
   const command = repairCommand(guest);
   const doubt = nodeWentDown
     ? `${target} went down with it: \`journalctl -b -1 -e\` there may show why.`
@@ -149,8 +152,35 @@ export function describeHarmedGuest(guest: HarmedGuest): string {
     describeFate(guest),
     detail === undefined ? doubt : `It did not start (${detail}).`,
     follows !== undefined && `Guest ${follows} came to harm before it, which points to a common cause.`,
-    command ? repairAdvice(guest, command) : `Look for the cause on ${target}.`,
+    describeRetreat(guest) ?? (command ? repairAdvice(guest, command) : `Look for the cause on ${target}.`),
   ]).join(' ');
+}
+
+/** Says how a container that is stopped on its target gets back to its source. Undefined if it has no such way. */
+function describeRetreat({
+  vmid,
+  node,
+  source,
+  target,
+  state,
+  locked,
+  retreat,
+}: HarmedGuest): string | undefined {
+  if (retreat === 'Arrived' || retreat === 'Starting')
+    return `It is back on ${source}, and is being started.`;
+  if (retreat === undefined || node !== target || state !== 'Stopped' || locked) return undefined;
+  const commands = `run \`pct migrate ${vmid} ${source}\` on ${target}, and then \`pct start ${vmid}\` on ${source}`;
+  const repair = `Or repair the cause, then run \`pct start ${vmid}\` on ${target}.`;
+  switch (retreat) {
+    case 'Due':
+      return `It is migrated back to ${source} and started there, unless its policy or maintenance is stopped or deleted. In that case, ${commands}.`;
+    case 'Blocked':
+      return `It is migrated back once ${source} is online and has room for its disks. ${repair}`;
+    case 'Forbidden':
+      return `It is not migrated back, because the credentials lack VM.PowerMgmt: ${commands}. ${repair}`;
+    case 'Ended':
+      return `If ${source} has room for its disks, ${commands}. ${repair}`;
+  }
 }
 
 /**

@@ -7,7 +7,7 @@ import { formatTime } from '../../lib/timestamp.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { listedBootTime } from '../../proxmox/responses/node-status.ts';
 import { FAILURE_RETENTION_MS, isFailingRepeatedly } from './failing-targets.ts';
-import { isStartedByReboot } from './watch-cause.ts';
+import { hasStartedElsewhere, isStartedByReboot } from './watch-cause.ts';
 import { openHarm, suspectedNode, WATCH_MS, type WatchRecord } from './watch-record.ts';
 
 /**
@@ -100,7 +100,8 @@ export function withoutProof(record: WatchRecord, node: string): WatchRecord {
 /** Lets the nodes that have harmed guests accept guests again. Each keeps its last incident, so that its next guest goes alone. */
 export function withRetriedNodes(record: WatchRecord): WatchRecord {
   const byNode = new Map((record.incidents ?? []).map(({ nodeWentDown: _, ...rest }) => [rest.node, rest]));
-  return { ...record, harmedGuests: openHarm(record), incidents: [...byNode.values()] };
+  const harmedGuests = openHarm(record).filter((guest) => !hasStartedElsewhere(guest));
+  return { ...record, harmedGuests, incidents: [...byNode.values()] };
 }
 
 /**

@@ -1,4 +1,4 @@
-import type { WatchedGuest } from '../../api/generated/pve-cluster.ts';
+import type { HarmedGuest, WatchedGuest } from '../../api/generated/pve-cluster.ts';
 import { MAX_NODE_CLOCK_SKEW_MS } from '../../proxmox/responses/clock-skew.ts';
 
 /** Whether a watched or harmed guest is listed because a node's reboot has started it, and not for a migration. */
@@ -12,6 +12,11 @@ export function isStartedByReboot({ migration }: Pick<WatchedGuest, 'migration'>
  */
 export function hasNeverArrived({ node, source, disturbed, startTime, since }: WatchedGuest): boolean {
   return node === source && !disturbed && startTime !== since;
+}
+
+/** Whether the guest has failed to start on its target, and runs on another node. Only that target needs a repair. */
+export function hasStartedElsewhere({ state, detail, node, target }: HarmedGuest): boolean {
+  return state === 'Restarted' && detail !== undefined && node !== target;
 }
 
 /** Whether the watch spans the guest's arrival or boot on its node, which has left a start task there. */

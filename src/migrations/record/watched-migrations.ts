@@ -54,10 +54,7 @@ export function watchedAfter(
     // A migration succeeds only if its guests have been seen running on the target, or have had time to run unseen.
     ...(purpose === 'Balancing' && outcome === 'Succeeded' && { hasRun: true }),
     ...(entry.heartbeat && guest.vmid === entry.vmid && { heartbeat: true }),
-    ...(hasFailed &&
-      !wasStopped &&
-      guest.type === 'lxc' &&
-      !isOnTarget(guest.vmid) && { restart: 'Allowed' as const }),
+    ...(hasFailed && !wasStopped && guest.type === 'lxc' && { restart: 'Allowed' as const }),
   }));
 }
 

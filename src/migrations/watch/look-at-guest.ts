@@ -160,8 +160,11 @@ async function readRestart(
   guest: ListedGuest,
   reading: PresentGuest,
 ): Promise<RestartCause> {
-  // A guest that has stayed on its source was never meant to start there.
-  const arrivalTime = guest.node === guest.target ? Date.parse(guest.since) : Date.parse(guest.startTime);
+  // A guest that has stayed on its source was never meant to start there. A user's migration sets a later `startTime`.
+  const arrivalTime = Math.max(
+    Date.parse(guest.startTime),
+    guest.node === guest.target ? Date.parse(guest.since) : 0,
+  );
   // The watch of an HA guest begins well after its start, and HA restarts it within seconds.
   const watchedSince = reading.haManaged ? arrivalTime : arrivalTime + ARRIVAL_MARGIN_MS;
   const handoverTime = (await readLiveArrival(context, guest)) ?? arrivalTime;
@@ -204,8 +207,11 @@ async function readHasBooted(
 function hasCrashed(guest: ListedGuest, { haManaged }: PresentGuest, restart: RestartCause): boolean {
   // A container that its failed migration has shut down has to be started, and no task shows that shutdown.
   if (!isHarmed(guest)) return restart === 'Crash' && (haManaged || guest.restart === undefined);
-  // A guest that has crashed already, or that HA has taken off a dead node, stays harmed until a user restarts it.
-  const wasRecovered = guest.nodeWentDown === true && guest.node !== guest.target;
+  // A guest that has failed to start on its target, and runs there now, shows that the node is repaired.
+  if (guest.detail !== undefined && guest.node === guest.target && !guest.nodeWentDown) return false;
+  // A guest that has crashed already, or that was taken off a broken node, stays harmed until a user restarts it.
+  const wasRecovered =
+    (guest.nodeWentDown === true || guest.retreat !== undefined) && guest.node !== guest.target;
   if (guest.state === 'Restarted' || wasRecovered) return restart !== 'User';
   // Starting a harmed guest is its repair, unless HA or the node's boot does it. Only a user ends HA's error state.
   return restart === 'Crash' && (haManaged || guest.nodeWentDown === true) && guest.state !== 'HaError';

@@ -6,6 +6,7 @@ import { formatTime } from '../../lib/timestamp.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { type Sightings, sightingIn } from '../guest-watch.ts';
 import type { MigrationContext } from '../migration-context.ts';
+import { isAfterRetreat, withRetreat } from '../record/retreats.ts';
 import {
   isHarmed,
   type ListedGuest,
@@ -16,8 +17,9 @@ import {
   withWatched,
 } from '../record/watch-record.ts';
 import { sendOnce } from '../send-once.ts';
+import { checkRetreat } from './check-retreat.ts';
 import type { Look, LookContext } from './guest-finding.ts';
-import { afterLook, type JudgedLook, mayRestart, suspicionAfter } from './judge-look.ts';
+import { afterLook, type JudgedLook, mayRestart, retreatStep, suspicionAfter } from './judge-look.ts';
 import { lookAtGuest } from './look-at-guest.ts';
 
 /** Looks after the guests of one watch record. The operator does so for each PveCluster, and `cslb balance` itself. */
@@ -59,11 +61,17 @@ const POLL_MS = {
 const NEW_HARM_MS = 180_000;
 const REQUEST_TIMEOUT_MS = 60_000;
 
+/** Which guests to look at. `All` includes those that are not due yet. */
+export type LookScope = 'Due' | 'All';
+
 /**
  * Looks at the guests that are due, and stores what has changed. Returns the milliseconds until the next look, or
  * undefined if no guest is listed.
  */
-export async function watchGuests(context: WatchContext): Promise<number | undefined> {
+export async function watchGuests(
+  context: WatchContext,
+  scope: LookScope = 'Due',
+): Promise<number | undefined> {
   const { proxmox, signal, sightings, clock, isMigrating } = context;
   const dueInMs = (guest: ListedGuest) =>
     isMigrating(guest)
@@ -76,11 +84,13 @@ export async function watchGuests(context: WatchContext): Promise<number | undef
     readInventory: () => (inventory ??= proxmox.readInventory(signal)),
   };
   async function lookAtDueGuests() {
-    const dueGuests = listedGuests(context.lists()).filter((guest) => dueInMs(guest) === 0);
+    const dueGuests = listedGuests(context.lists()).filter((guest) =>
+      scope === 'All' ? !isMigrating(guest) : dueInMs(guest) === 0,
+    );
     const looks = await Promise.all(
       dueGuests.map(async (guest) => ({ guest, look: await tryLook(lookContext, context, guest) })),
     );
-    await storeLooks(context, looks);
+    await storeLooks(context, lookContext, looks);
     return looks;
   }
   // A guest that has moved is judged on its new node before the caller starts anything.
@@ -110,6 +120,7 @@ async function tryLook(
 
 async function storeLooks(
   context: WatchContext,
+  lookContext: LookContext,
   looks: readonly { readonly guest: ListedGuest; readonly look: Look }[],
 ): Promise<void> {
   const { sightings, clock } = context;
@@ -118,8 +129,10 @@ async function storeLooks(
   for (const { guest, look } of looks) {
     const suspectSince = suspicionAfter(look, sightingIn(sightings, guest)?.suspectSince);
     const judgedLook = { ...look, suspectSince, isMaintaining: context.isMaintaining() };
-    const isRestarted =
-      !isHarmed(guest) && mayRestart(guest, judgedLook) && (await requestRestart(context, guest));
+    const step = retreatStep(guest, judgedLook);
+    const retreat = step === 'Check' ? await checkRetreat(lookContext, guest) : undefined;
+    const isStartDue = isHarmed(guest) ? step === 'Start' : mayRestart(guest, judgedLook);
+    const isRestarted = isStartDue && (await requestRestart(context, guest));
     sightings.set(guest.vmid, {
       startTime: guest.startTime,
       nextLookAt: nextLookTime(pollMsOf(oldLists, guest, judgedLook), clock.monotonic()),
@@ -131,7 +144,7 @@ async function storeLooks(
     });
     // Nothing is known about the guest on its new node, so it is due at once.
     if (look.finding.kind === 'Moved') sightings.delete(guest.vmid);
-    if (!isRestarted) changes.push((record) => afterLook(record, guest, judgedLook));
+    if (!isRestarted) changes.push((record) => afterLook(record, guest, { ...judgedLook, retreat }));
   }
   await context.store((record) => changes.reduce((lists, change) => change(lists), record));
   announceChanges(context.announce, oldLists, context.lists());
@@ -163,6 +176,7 @@ function pollMsOf(record: WatchRecord, guest: ListedGuest, look: JudgedLook): nu
       return LONG_POLL_MS.unreadableGuest;
     return guest.proven && look.suspectSince === undefined ? POLL_MS.proven : POLL_MS.awaited;
   }
+  if (isAfterRetreat(guest)) return POLL_MS.awaited;
   if (guest.acceptedTime !== undefined) return POLL_MS.rare;
   const ageMs = look.proxmoxTime - Date.parse(guest.harmTime);
   if (ageMs < NEW_HARM_MS) return POLL_MS.newHarm;
@@ -173,7 +187,7 @@ function pollMsOf(record: WatchRecord, guest: ListedGuest, look: JudgedLook): nu
 }
 
 /** Starts a container once, if the credentials may. Returns whether a request was made. */
-async function requestRestart(context: WatchContext, guest: WatchedGuest): Promise<boolean> {
+async function requestRestart(context: WatchContext, guest: ListedGuest): Promise<boolean> {
   const { proxmox, signal, announce } = context;
   const { vmid, node } = guest;
   if (!context.mayStartContainers || !(await ifNodeResponds(proxmox.mayStartGuest(vmid, signal))))
@@ -181,6 +195,7 @@ async function requestRestart(context: WatchContext, guest: WatchedGuest): Promi
   const response = await sendOnce(context, {
     timeoutMs: REQUEST_TIMEOUT_MS,
     async storeIntent() {
+      if (isHarmed(guest)) return await context.store((record) => withRetreat(record, vmid, 'Starting'));
       const since = formatTime(await proxmox.readTime(signal));
       const { proven: _, ...entry } = guest;
       await context.store((record) => withWatched(record, [{ ...entry, since, restart: 'Requested' }]));

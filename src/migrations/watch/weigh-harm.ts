@@ -22,6 +22,7 @@ export interface FoundHarm {
   readonly nodeWentDown: boolean;
   /** Whether the target went down before the guest arrived. */
   readonly lostTarget?: boolean | undefined;
+  readonly retreat?: HarmedGuest['retreat'];
   /** On the Proxmox clock. */
   readonly time: number;
   /** Whether a maintenance is working on a node of the cluster. Its next step may be a reboot. */
@@ -91,14 +92,19 @@ function incidentsInARow(record: WatchRecord, { node, vmid, type, time }: Incide
 
 function toHarmedGuest(
   guest: WatchedGuest,
-  { harm, node, nodeWentDown, lostTarget, time }: FoundHarm,
+  { harm, node, nodeWentDown, lostTarget, retreat, time }: FoundHarm,
 ): HarmedGuest {
   const { proven: _, restart: _1, balancing: _2, hasRun: _3, disturbed: _4, ...keptFields } = guest;
   // HA may have recovered the guest on its source, where our migration's tasks would explain that start.
   const startTime = node !== guest.node && node === guest.source ? guest.since : guest.startTime;
   const entry = { ...keptFields, node, startTime, state: harm.state, harmTime: formatTime(time) };
   return withState(
-    { ...entry, ...(nodeWentDown && { nodeWentDown }), ...(lostTarget && { lostTarget }) },
+    {
+      ...entry,
+      ...(nodeWentDown && { nodeWentDown }),
+      ...(lostTarget && { lostTarget }),
+      ...(retreat && { retreat }),
+    },
     harm,
   );
 }

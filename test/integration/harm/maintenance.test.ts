@@ -87,7 +87,8 @@ describe('a rolling reboot into a kernel that harms guests', () => {
     world.control.addBootFault({ node: 'pve1', failStarts: true });
     await expectNeverComplete(world, 25);
     expect(world.rebooted()).to.deep.equal(['pve1']);
-    expect(world.down()).to.have.lengthOf(1);
+    expect(world.harmed()).to.have.lengthOf(1);
+    expect(world.down()).to.deep.equal([]);
   });
 
   it('stays stalled after the harm is accepted, but lets another maintenance drain the broken node', async () => {

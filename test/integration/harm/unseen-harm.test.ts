@@ -43,7 +43,9 @@ describe('a policy whose target fails before the end of a migration is recorded'
       if (!isSeen) await missFirstArrival(world);
       await world.minutes(5);
       expect(arrivals(world)).to.have.lengthOf(1);
-      expect(world.policyStalled()?.message).to.contain('It did not start');
+      expect(world.policyStalled()?.message).to.match(
+        /did not start after its migration .* and runs on pve[12] instead/,
+      );
     });
   }
 });

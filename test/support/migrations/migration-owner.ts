@@ -86,6 +86,7 @@ export function createOwner(traits: Partial<MigrationContext> = {}) {
       historyLimit: 10,
     }),
     others: () => NO_OTHER_MIGRATIONS,
+    isHalted: () => false,
     stopReason: ignore,
     leadership: SOLE_LEADERSHIP,
     logger: createRecordingLogger(),

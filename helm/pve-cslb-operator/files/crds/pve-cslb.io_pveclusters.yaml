@@ -727,6 +727,14 @@ spec:
                         description: >-
                           Operator's bookkeeping. Whether the guest was stopped before its migration.
                         type: boolean
+                      retreat:
+                        description: >-
+                          How far a container that did not start on its target has got on its way back to
+                          its source. Blocked means that the source is offline or lacks room, and Forbidden
+                          that the credentials lack VM.PowerMgmt.
+                        type: string
+                        enum: [Due, Blocked, Forbidden, Arrived, Starting, Ended]
+                        maxLength: 9
                       follows:
                         description: >-
                           The VMID of the guest that came to harm before this one. Set if that makes
@@ -966,7 +974,7 @@ spec:
                       restart:
                         description: >-
                           Set for a container whose migration failed. Allowed means that it is started
-                          if it stops on its source, and Requested that this has been done.
+                          on its source if it stays down, and Requested that this has been done.
                         type: string
                         enum: [Allowed, Requested]
                         maxLength: 9

@@ -5,6 +5,7 @@ import { describeWait, untilTime } from '../../../api/wait.ts';
 import { statusEquals } from '../../../kubernetes/runtime/status-writer.ts';
 import { isTransient, messageOf } from '../../../lib/errors.ts';
 import { asSentence } from '../../../lib/text/sentence.ts';
+import { formatTime } from '../../../lib/timestamp.ts';
 import { hasOpenReboot } from '../../../maintenance/hold/hold.ts';
 import { releaseHold } from '../../../maintenance/hold/hold-parts.ts';
 import { recoverFromLock } from '../../../maintenance/hold/reboot-lock.ts';
@@ -13,6 +14,7 @@ import { recoveryOf, retryIfRequested } from '../../../maintenance/reboot/failed
 import { followReboot } from '../../../maintenance/reboot/follow-reboot.ts';
 import { followTurn, type TurnFinding } from '../../../maintenance/reboot/follow-turn.ts';
 import { takeMaintenanceSteps } from '../../../maintenance/reconcile.ts';
+import { guestStartTimeoutMs } from '../../../maintenance/state/after-reboot.ts';
 import {
   IMMEDIATE_REQUEUE_MS,
   type MaintenanceContext,
@@ -22,6 +24,8 @@ import {
 import { failedWithGuests, nodeIn, rebootingNode } from '../../../maintenance/state/node-entries.ts';
 import { REQUESTS_PER_NODE_HOUR } from '../../../maintenance/state/waiting-pace.ts';
 import { followMigrations } from '../../../migrations/follow-migrations.ts';
+import { awaitsRetreat } from '../../../migrations/run/start-retreats.ts';
+import type { LookScope } from '../../../migrations/watch/watch-guests.ts';
 import type { StoredMaintenance } from '../../../resources/kinds.ts';
 import type { LocalEngine } from './local-engine.ts';
 
@@ -38,6 +42,13 @@ export function createDriver(engine: LocalEngine) {
   /** Whether the last step has left nothing that needs this process. */
   let isAtRest = false;
 
+  /** Looks at these guests, and returns whether that has changed the list of harmed ones. */
+  async function hasHarmChanged(guests: LookScope): Promise<boolean> {
+    const { harmedGuests } = migrations.guestWatch.lists();
+    await engine.watchGuests(guests);
+    return !statusEquals(harmedGuests, migrations.guestWatch.lists().harmedGuests);
+  }
+
   async function reconcile(): Promise<void> {
     isAtRest = false;
     const wasComplete = isComplete(record.status);
@@ -48,7 +59,7 @@ export function createDriver(engine: LocalEngine) {
     await engine.markNodes();
     // One more step after the last one reports the guests that stay away from their node.
     const isNewlyComplete = !wasComplete && isComplete(record.status);
-    isAtRest = !isNewlyComplete && requeueMs > IMMEDIATE_REQUEUE_MS && !needsFollowing(record.object);
+    isAtRest = !isNewlyComplete && requeueMs > IMMEDIATE_REQUEUE_MS && !needsFollowing(context);
     dueAt = clock.monotonic() + (isNewlyComplete ? 0 : requeueMs);
   }
 
@@ -64,10 +75,11 @@ export function createDriver(engine: LocalEngine) {
      */
     async advance(): Promise<StoredMaintenance> {
       const hasSucceeded = await retryOrThrow(async () => {
-        const { harmedGuests } = migrations.guestWatch.lists();
-        await engine.watchGuests();
-        const hasNewHarm = !statusEquals(harmedGuests, migrations.guestWatch.lists().harmedGuests);
-        if (hasNewHarm || clock.monotonic() >= dueAt) await reconcile();
+        const { reboot } = record.status;
+        if ((await hasHarmChanged('Due')) || clock.monotonic() >= dueAt) await reconcile();
+        // A harmed guest is read rarely, and the command's next lines must not call a repaired one stopped.
+        const hasNews = isAtRest || !statusEquals(reboot, record.status.reboot);
+        if (hasNews && migrations.guestWatch.harmWait() && (await hasHarmChanged('All'))) await reconcile();
       });
       return withWholeMessages(hasSucceeded && isAtRest ? record.object : withoutEnd(record.object), engine);
     },
@@ -103,7 +115,7 @@ export async function windDown(
     if (turn?.kind === 'ShuttingDown') onWait(describeWait(turn.why));
     await clock.sleep(REBOOT_POLL_MS, signal);
   }
-  while (needsFollowing(record.object)) {
+  while (needsFollowing(context)) {
     const node = rebootingNode(record.status);
     onWait(
       node
@@ -114,7 +126,7 @@ export async function windDown(
       await engine.watchGuests();
       await (node ? followReboot(context, node) : followMigrations(migrations));
     });
-    if (needsFollowing(record.object)) await clock.sleep(REBOOT_POLL_MS, signal);
+    if (needsFollowing(context)) await clock.sleep(REBOOT_POLL_MS, signal);
   }
   await engine.markNodes([]);
   const failure = await releaseHold(context, proxmox, await proxmox.readInventory(signal));
@@ -137,10 +149,14 @@ async function findBoot(context: MaintenanceContext): Promise<TurnFinding> {
   return turn;
 }
 
-/** Whether a reboot or a migration is under way whose end has to be recorded. An overdue migration may never end. */
-function needsFollowing({ status = {} }: StoredMaintenance): boolean {
+/** Whether a reboot, a migration or a retreat is under way whose end has to be recorded. An overdue migration may never end. */
+function needsFollowing({ record: { status }, migrations }: MaintenanceContext): boolean {
   const isMigrating = status.migrations?.some(({ state }) => state !== 'Overdue') === true;
-  return rebootingNode(status) !== undefined || (isMigrating && !nodeIn(status, 'Failed'));
+  return (
+    rebootingNode(status) !== undefined ||
+    (isMigrating && !nodeIn(status, 'Failed')) ||
+    awaitsRetreat(migrations)
+  );
 }
 
 /**
@@ -182,9 +198,14 @@ export function createRetryOrThrow({
   };
 }
 
-/** The commands in a stall's message need the lock of the state, which this process holds. */
-const WAIT_FOR_EXIT =
-  'This command ends by itself once no migration or reboot is under way: wait for that before you run cslb again.';
+/** Says when a stalled command ends. The commands in the stall's message need the lock of the state, which it holds. */
+function describeExit({ spec, status = {} }: StoredMaintenance): string {
+  const { name, state, rebootTime } = rebootingNode(status) ?? {};
+  if (state !== 'Settling' || rebootTime === undefined)
+    return 'This command ends by itself once no migration or reboot is under way: wait for that before you run cslb again.';
+  const deadline = formatTime(Date.parse(rebootTime) + guestStartTimeoutMs(timeoutOf(spec, 'reboot')));
+  return `This command waits for the guests of ${name} until about ${deadline}, and goes on once they run. Press Ctrl-C before you run cslb again.`;
+}
 
 function withWholeMessages(
   maintenance: StoredMaintenance,
@@ -203,7 +224,9 @@ function withoutEnd(maintenance: StoredMaintenance): StoredMaintenance {
   const conditions = (status.conditions ?? [])
     .filter(({ type }) => type !== 'Complete' && type !== 'Stalled')
     .map((each) =>
-      each.type === 'Ready' && isStalled ? { ...each, message: `${each.message} ${WAIT_FOR_EXIT}` } : each,
+      each.type === 'Ready' && isStalled
+        ? { ...each, message: `${each.message} ${describeExit(maintenance)}` }
+        : each,
     );
   return { ...maintenance, status: { ...status, conditions } };
 }

@@ -14,7 +14,7 @@ import { createMaintenanceScratch } from '../../../maintenance/state/maintenance
 import { type MigrationContext, NO_OTHER_MIGRATIONS } from '../../../migrations/migration-context.ts';
 import { createMigrationScratch } from '../../../migrations/migration-scratch.ts';
 import { isMigratingAgain } from '../../../migrations/record/watched-migrations.ts';
-import { type WatchAnnouncer, watchGuests } from '../../../migrations/watch/watch-guests.ts';
+import { type LookScope, type WatchAnnouncer, watchGuests } from '../../../migrations/watch/watch-guests.ts';
 import { blockingPlanner } from '../../../plan-worker/planner.ts';
 import type { NodeHolds } from '../../../proxmox/nodes/node-holds.ts';
 import { isLockOf } from '../../../proxmox/nodes/reboot-lock.ts';
@@ -139,21 +139,23 @@ export function createLocalEngine(run: LocalRun, record: FiledRecord, stage: 'Op
     context,
     failureMessages,
 
-    /** Looks at the watched guests that are due. */
-    watchGuests: () =>
-      watchGuests({
-        proxmox,
-        leadership,
-        clock,
-        logger,
-        signal,
-        ...state.watch,
-        graceSignal: NEVER_ABORTED,
-        announce: run.announceWatch,
-        isMigrating: (guest) => isMigratingAgain(guest, record.status.migrations ?? []),
-        isMaintaining: () => true,
-        mayStartContainers: true,
-      }),
+    watchGuests: (scope?: LookScope) =>
+      watchGuests(
+        {
+          proxmox,
+          leadership,
+          clock,
+          logger,
+          signal,
+          ...state.watch,
+          graceSignal: NEVER_ABORTED,
+          announce: run.announceWatch,
+          isMigrating: (guest) => isMigratingAgain(guest, record.status.migrations ?? []),
+          isMaintaining: () => true,
+          mayStartContainers: true,
+        },
+        scope,
+      ),
 
     /** Marks exactly these nodes as held in Proxmox. The marks of other maintenances are left alone. */
     async markNodes(wanted = nodesHeldBy(record.object)): Promise<void> {

@@ -10,7 +10,7 @@ import { unrecordedPeriodMs } from '../../../policy/evaluation/schedule.ts';
 import { migrationLimits } from '../../../policy/settings.ts';
 import { specDigest } from '../../../policy/spec-digest.ts';
 import { describeControlPlanesTogether } from '../../../policy/status/control-plane-notes.ts';
-import { runStopReason } from '../../../policy/stop-reason.ts';
+import { isOwnerHalted, runStopReason } from '../../../policy/stop-reason.ts';
 import { clusterKeyOf } from '../../../resources/kinds.ts';
 import { describeOwnerless } from '../../../resources/ownerless-rules.ts';
 import { howToResume } from '../../../resources/suspension-status.ts';
@@ -100,6 +100,7 @@ export function createPolicyContext(
       const node = nodeBeingMaintained();
       return reason ?? (node && `NodeMaintenance '${node.by}' is about to work on ${node.name}`);
     },
+    isHalted: () => isOwnerHalted(record.object),
     nodeInMaintenance: nodeBeingMaintained,
     runner: {
       kind: 'Operator',

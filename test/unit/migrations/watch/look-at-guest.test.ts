@@ -189,10 +189,16 @@ describe('lookAtGuest for a running guest', () => {
     ['ignores the handover of a disturbed VM', watched({ disturbed: true }), EARLY, WELL],
     ['ignores the handover of a harmed VM', harmed(), { ...EARLY, startedAt: -9, reading: HA }, WELL],
     [
-      'keeps the error of a failed start',
-      harmed({ state: 'Restarted', detail: 'no bridge' }),
+      'keeps the error of a failed start while the guest runs on another node',
+      harmed({ state: 'Restarted', detail: 'no bridge', node: 'pve3' }),
       {},
       crashed('no bridge'),
+    ],
+    [
+      'finds a guest well that runs on the node on which its start had failed',
+      harmed({ state: 'Restarted', detail: 'no bridge' }),
+      {},
+      WELL,
     ],
     [
       'takes a recovery from a dead node for no repair',

@@ -42,7 +42,12 @@ describe('watchedAfter', () => {
       { outcome: 'Failed' },
       [watched({ ...LXC, ...ON_SOURCE, restart: 'Allowed' })],
     ],
-    ['allows no start on the target', LXC, { outcome: 'Failed', arrived: [101] }, [watched(LXC)]],
+    [
+      'allows the retreat of a container that has failed on the target',
+      LXC,
+      { outcome: 'Failed', arrived: [101] },
+      [watched({ ...LXC, restart: 'Allowed' })],
+    ],
     [
       'allows no start after an unknown outcome',
       LXC,

@@ -26,6 +26,7 @@ import { followMigrations } from '../../../../migrations/follow-migrations.ts';
 import { readQuorateInventory } from '../../../../migrations/quorum.ts';
 import { movedGuests } from '../../../../migrations/record/companions.ts';
 import { isBusy } from '../../../../migrations/run/run.ts';
+import { awaitsRetreat } from '../../../../migrations/run/start-retreats.ts';
 import { createRetryOrThrow } from '../drive-maintenance.ts';
 import type { LocalEngine } from '../local-engine.ts';
 
@@ -124,6 +125,7 @@ async function repeatUntil(
       await followMigrations(migrations);
       const { migrations: inFlight = [] } = record.status;
       if (inFlight.length > 0) isOver = inFlight.every(({ state }) => state === 'Overdue');
+      else if (awaitsRetreat(migrations)) isOver = false;
       else if (whyHarmed(context) || clock.monotonic() > endsAt) isOver = true;
       else if (migrations.scratch.run === undefined) isOver = await step();
     });

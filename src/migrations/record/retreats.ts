@@ -1,0 +1,49 @@
+import type { MigrationEntry } from '../../api/generated/balance-policy.ts';
+import type { HarmedGuest } from '../../api/generated/pve-cluster.ts';
+import { formatTime } from '../../lib/timestamp.ts';
+import { belongsToPlan, type MigrationEnd } from './migration-record.ts';
+import { type WatchRecord, withChangedEntry } from './watch-record.ts';
+
+/**
+ * Keeps the stage of each retreat in the list of harmed guests. A retreat takes a container that did not start on its
+ * target back to its source (docs/development/decisions/retreats.md). This file does no I/O.
+ */
+
+export type RetreatStage = NonNullable<HarmedGuest['retreat']>;
+
+/** Stands in for the ID of a plan, because a retreat's migration has none. */
+export const RETREAT_PLAN_ID = 'retreat';
+
+export function isRetreat(entry: MigrationEntry): boolean {
+  return belongsToPlan(entry, RETREAT_PLAN_ID);
+}
+
+/** Whether the container may still be migrated back, or that migration is in flight. */
+export function isBeforeRetreat({ retreat }: HarmedGuest): boolean {
+  return retreat === 'Due' || retreat === 'Blocked' || retreat === 'Forbidden';
+}
+
+/** Whether the container has been migrated back, and is not known to run yet. */
+export function isAfterRetreat({ retreat }: HarmedGuest): boolean {
+  return retreat === 'Arrived' || retreat === 'Starting';
+}
+
+export function withRetreat(record: WatchRecord, vmid: number, retreat: RetreatStage): WatchRecord {
+  const guest = record.harmedGuests?.find((each) => each.vmid === vmid);
+  return guest ? withChangedEntry(record, { ...guest, retreat }) : record;
+}
+
+/** Notes the end of a retreat's migration. Only one that has never started is requested again. */
+export function withEndedRetreat(
+  record: WatchRecord,
+  { vmid, target }: MigrationEntry,
+  { outcome, endTime }: MigrationEnd,
+): WatchRecord {
+  const guest = record.harmedGuests?.find((each) => each.vmid === vmid);
+  if (!guest || outcome === 'NotStarted') return record;
+  const arrival = { retreat: 'Arrived', node: target, startTime: formatTime(endTime) } as const;
+  return withChangedEntry(record, {
+    ...guest,
+    ...(outcome === 'Succeeded' ? arrival : { retreat: 'Ended' }),
+  });
+}

@@ -1,0 +1,34 @@
+import { likelyCopiedBytes } from '../../balancing/constraints/volumes.ts';
+import { type Cluster, onlineNodes } from '../../balancing/model/cluster.ts';
+import { ifNodeResponds } from '../../lib/local-error.ts';
+import type { RetreatStage } from '../record/retreats.ts';
+import type { ListedGuest } from '../record/watch-record.ts';
+import type { LookContext } from './guest-finding.ts';
+
+/** Reads whether a container that is stopped on its target could be migrated back to its source, and started there. */
+export async function checkRetreat(context: LookContext, guest: ListedGuest): Promise<RetreatStage> {
+  const mayStart = await ifNodeResponds(context.proxmox.mayStartGuest(guest.vmid, context.signal));
+  if (mayStart === false) return 'Forbidden';
+  return mayStart && (await ifNodeResponds(readHasRoom(context, guest))) ? 'Due' : 'Blocked';
+}
+
+/** Whether the source is online and has room. No margin stays free, because the disks were there a moment ago. */
+async function readHasRoom(
+  { proxmox, signal, readInventory }: LookContext,
+  { vmid, type, node, source = '' }: ListedGuest,
+): Promise<boolean> {
+  const { cluster, quorate } = await readInventory();
+  const guest = cluster.guests.find((each) => each.vmid === vmid);
+  if (!guest || !quorate || !onlineNodes(cluster).some(({ name }) => name === source)) return false;
+  const examination = await proxmox.examineGuest({ vmid, type, node, target: source }, signal);
+  if (examination.kind !== 'Examined') return false;
+  const storage = (name: string) => cluster.storages.find((each) => each.name === name);
+  const copies = likelyCopiedBytes([{ ...guest, examination }], { storage });
+  return [...copies].every(([name, bytes]) => bytes <= freeBytes(storage(name), source));
+}
+
+/** Returns 0 for a storage that the node does not report. */
+function freeBytes(storage: Cluster['storages'][number] | undefined, node: string): number {
+  const fill = storage?.fills?.find((each) => each.node === node);
+  return fill ? fill.totalBytes - fill.usedBytes : 0;
+}

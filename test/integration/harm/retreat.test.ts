@@ -1,0 +1,270 @@
+// @extended: It runs many variants on the simulator.
+
+import { expect } from 'chai';
+import type { ScenarioDocument } from '../../../simulator/scenario/document.ts';
+import { RETRY_NODES, STOPPED } from '../../../src/api/resource.ts';
+import { badBootSites } from '../../support/maintenance/bad-boot-site.ts';
+import {
+  container,
+  HA,
+  MAINTENANCE_PRIVILEGES,
+  ON_ZFS,
+  ordinaryCluster,
+  vm,
+} from '../../support/maintenance/ordinary-clusters.ts';
+
+const RESTART = { migration: { containers: 'Restart', localDisks: true } };
+const REBOOT = { action: 'Reboot', nodes: ['pve1'], onlyIf: 'Always', ...RESTART };
+const DRAIN = { action: 'Drain', nodes: ['pve1'], ...RESTART };
+const OTHERS = [vm(201, 'pve2', 4), vm(301, 'pve3', 8)];
+
+type Site = Awaited<ReturnType<ReturnType<typeof badBootSites>>>;
+
+const movesOf = (site: Site, vmid: number) =>
+  site.migrations.filter((move) => move.vmid === vmid).map(({ source, target }) => `${source}>${target}`);
+const untilDownOn = (site: Site, vmid: number, node: string) =>
+  site.until(() => site.nodeOf(vmid) === node && site.failedStarts(vmid) > 0);
+
+describe('a container that does not start at home after a reboot', () => {
+  const open = badBootSites();
+
+  async function failAtHome(guests = [container(101, 'pve1', 2)], changes: Partial<ScenarioDocument> = {}) {
+    const site = await open([...guests, ...OTHERS], changes);
+    site.control.addBootFault({ node: 'pve1', failContainerStarts: true });
+    site.maintain(REBOOT);
+    await untilDownOn(site, 101, 'pve1');
+    return site;
+  }
+
+  for (const [lab, guests] of Object.entries({
+    'only containers return': [container(101, 'pve1', 2), container(102, 'pve1', 1)],
+    'it has a tie, and a VM returns too': [
+      container(101, 'pve1', 2, { tags: ['opentofu'] }),
+      vm(103, 'pve1', 2),
+    ],
+    'it has a local disk': [container(101, 'pve1', 2, ON_ZFS)],
+  }))
+    it(`runs on its last node within two minutes if ${lab}, and returns after a repair and a retry`, async () => {
+      const site = await open([...guests, ...OTHERS]);
+      site.control.addBootFault({ node: 'pve1', failContainerStarts: true });
+      site.maintain(REBOOT);
+      await site.until(() => site.failedStarts(101) + site.failedStarts(102) > 0);
+      const [vmid = 0] = site.down();
+      const { source } = site.migrations.at(-1) ?? {};
+      await site.pass(2);
+      expect(site.down()).to.deep.equal([]);
+      await site.pass(120);
+      expect(movesOf(site, vmid)).to.deep.equal([`pve1>${source}`, `${source}>pve1`, `pve1>${source}`]);
+      expect(site.condition('Stalled')?.message).to.contain(
+        `did not start after its migration from ${source} to pve1 (startup for container '${vmid}' failed), and runs on ${source} instead.`,
+      );
+      expect(
+        site
+          .maintenance()
+          .history?.slice(0, 2)
+          .map(({ outcome, purpose }) => [outcome, purpose])[0],
+      ).to.deep.equal(['Succeeded', 'It did not start on pve1, so it goes back to where it ran.']);
+      const tiedVmids = guests.flatMap((guest) => (guest.tags ? guest.vmid : []));
+      expect(site.maintenance().displaced?.map((guest) => guest.vmid) ?? []).to.deep.equal(tiedVmids);
+
+      site.control.repairNode('pve1');
+      site.change({}, { [RETRY_NODES]: 'once' });
+      await site.complete();
+      expect(guests.map((guest) => site.nodeOf(guest.vmid))).to.deep.equal(guests.map(() => 'pve1'));
+      expect(site.down()).to.deep.equal([]);
+    });
+
+  it('is not sent home again by an acceptance alone', async () => {
+    const site = await failAtHome();
+    await site.pass(5);
+    site.accept();
+    await site.pass(60);
+    expect(site.condition('Stalled')).to.include({ reason: 'NodeDegraded' });
+    expect(site.failedStarts(101)).to.equal(1);
+    expect(site.down()).to.deep.equal([]);
+  });
+
+  it('stays where it is during a stop, keeps its tie, and goes back once the stop ends', async () => {
+    const site = await failAtHome([container(101, 'pve1', 2, { tags: ['opentofu'] })]);
+    site.change({}, { [STOPPED]: 'now' });
+    await site.pass(60);
+    expect(movesOf(site, 101)).to.have.lengthOf(2);
+    expect(site.warnings('GuestHarmed').join()).to.contain('`pct migrate 101 pve2` on pve1');
+    site.change({}, {});
+    await site.pass(2);
+    expect([site.nodeOf(101), site.down()]).to.deep.equal(['pve2', []]);
+    expect(site.maintenance().displaced).to.have.lengthOf(1);
+    site.control.repairNode('pve1');
+    site.change({}, { [RETRY_NODES]: 'once' });
+    await site.complete();
+    expect(site.nodeOf(101)).to.equal('pve1');
+  });
+
+  it('waits while its last node is offline, and says so', async () => {
+    const site = await failAtHome();
+    site.control.setNodeOffline('pve2');
+    await site.pass(10);
+    expect(movesOf(site, 101)).to.have.lengthOf(2);
+    expect(site.condition('Stalled')?.message).to.contain('It is migrated back once pve2 is online');
+    site.control.setNodeOnline('pve2');
+    await site.pass(6);
+    expect(site.nodeOf(101)).to.equal('pve2');
+    expect(site.down()).not.to.include(101);
+  });
+
+  it('is not copied to a pool that has no room for it any more', async () => {
+    const { storages = [] } = ordinaryCluster([]);
+    const small = storages.map((storage) =>
+      storage.name === 'zfs' ? { ...storage, size: '60Gi' } : storage,
+    );
+    const filler = vm(302, 'pve3', 1, { status: 'stopped', ...ON_ZFS });
+    const site = await failAtHome([container(101, 'pve1', 2, ON_ZFS), filler], { storages: small });
+    site.change({}, { [STOPPED]: 'now' });
+    site.control.bulkMigrate('pve3', [302], 'pve2');
+    await site.pass(3);
+    site.change({}, {});
+    await site.pass(10);
+    expect(site.nodeOf(302)).to.equal('pve2');
+    expect(movesOf(site, 101)).to.have.lengthOf(2);
+    expect(site.condition('Stalled')?.message).to.contain('has room for its disks');
+  });
+
+  it('is migrated back only once if that migration fails, or the container does not start there either', async () => {
+    for (const fault of ['migration', 'start']) {
+      const site = await failAtHome();
+      if (fault === 'start') site.control.failStarts('pve2', { reason: 'no luck' });
+      else site.control.failNextMigration(101, 'migration aborted');
+      await site.pass(5);
+      site.restart();
+      await site.pass(60);
+      expect(movesOf(site, 101), fault).to.have.lengthOf(3);
+      expect(site.failedStarts(101), fault).to.equal(fault === 'start' ? 2 : 1);
+      expect(site.condition('Stalled')?.message, fault).to.contain(
+        `\`pct start 101\` on ${site.nodeOf(101)}`,
+      );
+    }
+  });
+
+  it('stays at home if its owner repairs the node and starts it first', async () => {
+    const site = await failAtHome();
+    site.control.repairNode('pve1');
+    await site.pass(0.2);
+    site.control.actAsUser(101, 'start');
+    await site.pass(20);
+    expect(movesOf(site, 101)).to.have.lengthOf(2);
+    expect(site.warnings('GuestHarmed')).to.deep.equal([]);
+  });
+
+  it('is not started if its owner has migrated it back', async () => {
+    const site = await failAtHome();
+    site.change({}, { [STOPPED]: 'now' });
+    await site.pass(2);
+    site.control.bulkMigrate('pve1', [101], 'pve2');
+    site.change({}, {});
+    await site.pass(20);
+    expect([site.nodeOf(101), site.down()]).to.deep.equal(['pve2', [101]]);
+    expect(movesOf(site, 101)).to.have.lengthOf(3);
+  });
+
+  it('is started although its harm is accepted during the copy back', async () => {
+    const site = await failAtHome([container(101, 'pve1', 2, ON_ZFS)]);
+    await site.until(() => movesOf(site, 101).length === 3);
+    site.accept();
+    await site.pass(3);
+    expect([site.nodeOf(101), site.down()]).to.deep.equal(['pve2', []]);
+  });
+
+  it('is migrated back once, whenever the operator is killed', async () => {
+    for (let seconds = 0; seconds <= 50; seconds += 5) {
+      const site = await failAtHome();
+      await site.pass(seconds / 60);
+      site.restart();
+      await site.pass(4);
+      expect([movesOf(site, 101).length, site.down()], `after ${seconds} s`).to.deep.equal([3, []]);
+      site.operators.at(-1)?.kill();
+    }
+  });
+
+  it("is left to HA if it is one of HA's guests", async () => {
+    const site = await failAtHome([container(101, 'pve1', 2, HA)]);
+    await site.pass(15);
+    expect(site.maintenance().history).to.have.lengthOf(2);
+    expect(site.down()).to.deep.equal([]);
+    expect(site.condition('Stalled')).to.include({ status: 'True' });
+  });
+});
+
+describe('a container that does not start on the target of a drain', () => {
+  const open = badBootSites();
+
+  it('runs on the drained node again, which never counts as drained', async () => {
+    const site = await open([container(101, 'pve1', 2), ...OTHERS]);
+    site.control.failStarts('pve2');
+    site.maintain(DRAIN);
+    for (let second = 0; second < 600; second += 2) {
+      await site.pass(2 / 60);
+      expect(site.maintenance().nodes?.[0]?.state).not.to.equal('Drained');
+    }
+    expect([site.nodeOf(101), site.down()]).to.deep.equal(['pve1', []]);
+    expect(site.condition('Stalled')).to.include({ reason: 'GuestHarmed' });
+    site.accept();
+    await site.complete();
+    expect(movesOf(site, 101)).to.deep.equal(['pve1>pve2', 'pve2>pve1', 'pve1>pve3']);
+  });
+
+  it('stays there without VM.PowerMgmt, and the message has the two commands', async () => {
+    const privileges = MAINTENANCE_PRIVILEGES.filter((privilege) => privilege !== 'VM.PowerMgmt');
+    const { users = [] } = ordinaryCluster([], {}, privileges);
+    const site = await open([container(101, 'pve1', 2), ...OTHERS], { users });
+    site.control.failStarts('pve2');
+    site.maintain(DRAIN);
+    await site.pass(15);
+    expect(movesOf(site, 101)).to.deep.equal(['pve1>pve2']);
+    expect(site.condition('Stalled')?.message).to.contain(
+      'lack VM.PowerMgmt: run `pct migrate 101 pve1` on pve2, and then `pct start 101` on pve1.',
+    );
+    site.control.bulkMigrate('pve2', [101], 'pve1');
+    await site.pass(1);
+    site.control.actAsUser(101, 'start');
+    await site.pass(60);
+    expect(site.condition('Stalled')?.message).to.contain(
+      'and runs on pve1 instead. Look for the cause on pve2.',
+    );
+    expect(site.down()).to.deep.equal([]);
+  });
+});
+
+describe('a container that does not start on the target of a policy', () => {
+  const open = badBootSites();
+  const busy = { demand: { cpu: 0.1, memory: '7Gi' } };
+  const CROWD = [1, 2, 3, 4, 5, 6].map((id) => container(100 + id, 'pve1', 8, busy));
+
+  for (const historyLimit of [20, 0])
+    it(`runs on its source again with a historyLimit of ${historyLimit}, and the node gets no further guest`, async () => {
+      const site = await open(CROWD);
+      for (const node of ['pve2', 'pve3']) site.control.failStarts(node);
+      site.operate({ historyLimit, ...RESTART });
+      await site.until(() => site.down().length > 0);
+      await site.pass(2);
+      expect(site.down()).to.deep.equal([]);
+      const { target } = site.migrations[0] ?? {};
+      await site.pass(60);
+      expect(site.migrations).to.have.lengthOf(2);
+      expect(site.ready()).to.contain(`Look for the cause on ${target}.`);
+      site.accept();
+      await site.pass(180);
+      expect(site.migrations.filter((move) => move.target === target)).to.have.lengthOf(1);
+      expect(site.down()).to.deep.equal([]);
+    });
+
+  for (const fields of [{ suspend: true }, { mode: 'DryRun' }])
+    it(`is not migrated back while the policy has ${JSON.stringify(fields)}`, async () => {
+      const site = await open(CROWD);
+      for (const node of ['pve2', 'pve3']) site.control.failStarts(node);
+      site.operate(RESTART);
+      await site.until(() => site.down().length > 0);
+      site.edit(fields);
+      await site.pass(30);
+      expect(site.migrations).to.have.lengthOf(1);
+    });
+});
