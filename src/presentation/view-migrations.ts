@@ -210,8 +210,9 @@ function summarize(views: readonly MigrationView[], count: number, forecast?: st
 }
 
 /** Adds to a policy's reports what shows how recent they are. */
-export function lastEvaluationOf(owners: Owners, reported: ReportedGuests): LastEvaluation {
-  return { ...reported, evaluated: owners.policy?.status?.lastEvaluationTime, plan: viewPlan(owners) };
+export function lastEvaluationOf(owners: HistorySources, reported: ReportedGuests): LastEvaluation {
+  const evaluated = owners.policy?.status?.lastEvaluationTime;
+  return { ...reported, evaluated, plan: viewPlan(owners), history: viewHistory(owners) };
 }
 
 /** Counts the migrations that a policy's totals include, but its history no longer does. */

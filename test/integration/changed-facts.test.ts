@@ -64,7 +64,7 @@ describe('what the views say after things have changed', () => {
     expect(await countRetries(site)).to.deep.equal([0, 0]);
   });
 
-  it("names a failed guest's backoff and the retry, and not guestCooldown, while a node is off", async () => {
+  it("names a failed guest's backoff and the retry, and not guestCooldown, while its target is off", async () => {
     const site = await open({ strategy: 'Optimize' });
     const { vmid, target } = site.firstMove();
     site.fail(vmid);
@@ -78,6 +78,26 @@ describe('what the views say after things have changed', () => {
       .and.include('backoff')
       .and.include(RETRY_NODES);
     expect(findCondition(site.status().conditions, 'Balanced')?.message).to.not.include('guestCooldown');
+  });
+
+  it("names a failed guest's backoff and the retry, and not guestCooldown, while another node is off", async () => {
+    const site = await openToDrain([
+      vm(101, 'pve1', 40),
+      vm(102, 'pve1', 28),
+      vm(200, 'pve2', 10),
+      vm(301, 'pve3', 16, HA),
+    ]);
+    site.proxmox.control.failNextMigration(101, 'migration aborted', 'No bridge vmbr7');
+    site.edit({
+      mode: 'Automatic',
+      exclusions: { vmids: [100, 102, 200, 300, 301], names: [], tags: [], nodes: [] },
+    });
+    await site.until(() => site.status().history?.[0]?.outcome === 'Failed');
+    expect(site.migrations.map(({ target }) => target)).to.deep.equal(['pve2']);
+    site.proxmox.control.setNodeOffline('pve3');
+    await site.pass(20);
+    expect(site.ready()).to.not.include('guestCooldown');
+    expect(site.ready()).to.include('That is its backoff').and.include(RETRY_NODES);
   });
 
   it('names the time from which a node may receive guests by its latest boot', async () => {

@@ -1,6 +1,7 @@
 import { expect } from 'chai';
-import { unlockCommands } from '../../../../src/maintenance/hold/foreign-lock.ts';
-import { cluster, guest } from '../../../support/balancing/cluster-model.ts';
+import { assessLock, unlockCommands } from '../../../../src/maintenance/hold/foreign-lock.ts';
+import { describeLock } from '../../../../src/proxmox/nodes/reboot-lock.ts';
+import { cluster, guest, haService, node } from '../../../support/balancing/cluster-model.ts';
 import { addTenant } from '../../../support/maintenance/recovery-world.ts';
 import {
   expectNoHarm,
@@ -51,6 +52,33 @@ describe('the reboot lock of a cluster', () => {
       '`pvesh set /pools/pve-cslb-reboot --delete 1 --vms 101`, then `pvesh delete /pools/pve-cslb-reboot`',
     );
   });
+
+  for (const [state, isAbandoned] of [
+    ['migrate', false],
+    ['started', true],
+  ] as const) {
+    it(`counts as ${isAbandoned ? 'abandoned' : 'in use'} half an hour after its request if the node is still up, with an HA guest in the state ${state}`, () => {
+      const time = '2026-01-01T00:00:00Z';
+      const lock = describeLock({
+        id: 'uid',
+        name: 'rack/kernel',
+        cluster: 'uid',
+        node: 'pve1',
+        time,
+        guests: [],
+      });
+      const model = cluster({
+        nodes: [node('pve1')],
+        guests: [guest(101, 'pve1', { ha: haService({ state }) })],
+      });
+      const wait = assessLock(
+        lock,
+        { cluster: model, proxmoxTime: Date.parse(time) + 30 * MINUTE },
+        20 * MINUTE,
+      );
+      expect(wait.stalled === true).to.equal(isAbandoned);
+    });
+  }
 
   it('keeps the drain from starting if another operator takes the lock first', async () => {
     const world = createPolicyWorld();

@@ -342,3 +342,27 @@ describe("a waiting plan's delay", () => {
     });
   }
 });
+
+describe('the review of a waiting plan after migrations', () => {
+  const OUTDATED = 'Change 0: guests have migrated since it was made';
+  const movedAt = (minutes: number, isForeign: boolean) => ({
+    recentMoves: [{ endTime: PLAN_TIME + minutes * MINUTE_MS, isForeign }],
+  });
+  const spec = { mode: 'Approve', strategy: 'Optimize' };
+  const withThirdAt = (gibibytes: number) =>
+    steadyNodes([...vmsOn(1, 8, 10), ...vmsOn(2, 8, 1), ...vmsOn(3, 8, gibibytes)]);
+  const [similar, changed] = [withThirdAt(1.5), withThirdAt(4.5)];
+
+  for (const [situation, after, circumstances, result] of [
+    ['a maintenance has moved guests, and the latest plan differs', similar, movedAt(1, false), OUTDATED],
+    ['a user has moved guests, and it now misses the tolerance', changed, movedAt(1, true), OUTDATED],
+    ['a user has moved a guest, and it still reaches the tolerance', similar, movedAt(1, true), 'waits on'],
+    ['the latest plan is the same', UNEVEN, movedAt(1, false), 'waits on'],
+    ['the guests had moved before it was made', changed, movedAt(-1, false), 'waits on'],
+    ['it is kept for a window', changed, { ...KEPT, ...movedAt(1, false) }, 'waits on'],
+  ] as const) {
+    it(`${result === OUTDATED ? 'replaces' : 'keeps'} the plan if ${situation}`, () => {
+      expect(verdict(UNEVEN, after, { spec, ...circumstances })).to.equal(result);
+    });
+  }
+});
