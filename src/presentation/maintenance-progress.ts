@@ -80,7 +80,7 @@ export function summarizeMaintenance(
     rebootsNodes(spec.action) && describeGuestsAtStake(status),
     ...describeDowntime(rebooted, history, status.haRestartTime),
     // The condition `Complete` of a drain's return says where its guests are.
-    ...(endsDrain(spec.action) && isComplete(status) ? [] : describePlaces(history, status.places)),
+    ...(endsDrain(spec.action) && isComplete(status) ? [] : describePlaces(status, history)),
   ]);
 }
 

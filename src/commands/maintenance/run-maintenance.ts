@@ -97,8 +97,7 @@ async function replaceRound(
   if (order.goal === 'Preview') return await startRound(session, order, earlier);
   const end = await settleMaintenance(session, earlier, order.hooks);
   if (end.kind !== 'Settled') return finish(session, earlier.metadata.name, order, end);
-  const { history = [], places } = end.maintenance.status ?? {};
-  const moved = describePlaces(history.toReversed(), places);
+  const moved = describePlaces(end.maintenance.status ?? {});
   if (moved.length > 0) write(session.io.stdout, [noteLines(moved)]);
   return await startRound(session, order, end.maintenance);
 }

@@ -1,8 +1,9 @@
+import type { HistoryEntry } from '../../api/generated/balance-policy.ts';
 import type { NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
 import { MAINTENANCE_LIMITS } from '../../api/generated/status-limits.ts';
 import { rebootsNodes } from '../../api/maintenance-actions.ts';
 import type { Cluster } from '../../balancing/model/cluster.ts';
-import { ascending } from '../../lib/collections.ts';
+import { byVmid } from '../../balancing/model/order.ts';
 import { movedGuests } from '../../migrations/record/companions.ts';
 import type { Maintenance } from '../state/maintenance.ts';
 import { activeNode } from '../state/node-entries.ts';
@@ -40,6 +41,58 @@ function withGuestPlaces(status: NodeMaintenanceStatus, cluster: Cluster): NodeM
   );
   const guests = [...cluster.guests, ...cluster.unreadable]
     .flatMap(({ vmid, node }) => (vmids.has(vmid) && node ? [{ vmid, node }] : []))
-    .sort(ascending(({ vmid }) => vmid));
+    .sort(byVmid);
   return { ...status, places: { afterMigration: newest.id, guests } };
+}
+
+/** A guest that a maintenance has tried to move. */
+interface GuestPlace {
+  readonly vmid: number;
+  readonly name: string;
+  readonly home: string;
+  readonly node: string;
+  /** Whether the cluster has shown the guest on `node`. Otherwise, its last successful migration went there. */
+  readonly isSeen: boolean;
+  readonly hasMigrated: boolean;
+}
+
+/**
+ * Returns the place and the home of each guest in the history.
+ *
+ * @param history The migrations, oldest first. A command that follows a maintenance may know more than the status.
+ */
+export function placesOf(
+  status: NodeMaintenanceStatus,
+  history: readonly HistoryEntry[] = status.history?.toReversed() ?? [],
+): readonly GuestPlace[] {
+  const { places, roundTime = '' } = status;
+  const homes = homesOf(status);
+  const seenAt = history.findIndex(({ id }) => id === places?.afterMigration);
+  const moves = history
+    .flatMap((entry, at) =>
+      movedGuests(entry).map(({ vmid, name }) => ({ ...entry, vmid, name, isSeen: at <= seenAt })),
+    )
+    .filter(({ vmid, endTime }) => endTime >= roundTime || homes.has(vmid));
+  return [...Map.groupBy(moves, ({ vmid }) => vmid).values()]
+    .flatMap((own) => {
+      const [first, last] = [own[0], own.at(-1)];
+      if (!first || !last) return [];
+      const { vmid, name } = last;
+      const leftOn = last.outcome === 'Succeeded' ? last.target : last.source;
+      const seenOn = last.isSeen ? places?.guests.find((guest) => guest.vmid === vmid)?.node : undefined;
+      const node = seenOn ?? leftOn;
+      // The history may begin with a guest's return. A guest whose home is forgotten is back, unless somebody has moved it on.
+      const isBack =
+        status.homes !== undefined && (node === leftOn || own.some(({ source }) => source === node));
+      const home = homes.get(vmid)?.home ?? (isBack ? node : first.source);
+      const hasMigrated = own.some(({ outcome }) => outcome === 'Succeeded');
+      return { vmid, name, home, node, isSeen: seenOn !== undefined, hasMigrated };
+    })
+    .sort(byVmid);
+}
+
+/** Whether a guest is away whose home the record has forgotten, as it does after a standstill. */
+export function hasForgottenAbsentGuest(status: NodeMaintenanceStatus): boolean {
+  const homes = homesOf(status);
+  return placesOf(status).some(({ vmid, home, node }) => home !== node && !homes.has(vmid));
 }

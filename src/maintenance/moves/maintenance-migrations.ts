@@ -1,6 +1,6 @@
 import { POLICY_DEFAULTS } from '../../api/generated/balance-policy-defaults.ts';
 import type { MaintainedNode, NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
-import { rebootsNodes } from '../../api/maintenance-actions.ts';
+import { rebootsNodes, returnsAllGuests } from '../../api/maintenance-actions.ts';
 import { untilEvent, type Wait } from '../../api/wait.ts';
 import { harmsWhileAway } from '../../balancing/constraints/node-ties.ts';
 import type { Cluster } from '../../balancing/model/cluster.ts';
@@ -132,8 +132,8 @@ export function settingsFor(
 function settingsDigest(context: SettingsContext): string {
   const node = activeNode(context.record.status);
   const { drainNodes } = inheritedSpec(context.peers.policies).placement;
-  const isReturning = node?.state === 'Returning';
-  return digestOf({ ...(node && settingsFor(context, node, [])), drainNodes, isReturning });
+  const returnsAll = node?.state === 'Returning' ? returnsAllGuests(context.record.object.spec) : undefined;
+  return digestOf({ ...(node && settingsFor(context, node, [])), drainNodes, returnsAll });
 }
 
 /**

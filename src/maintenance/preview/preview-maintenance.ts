@@ -10,7 +10,7 @@ import { needsConsent, tiesAgainst, toolTiesOf } from '../../balancing/constrain
 import { migrationReplicaNotes } from '../../balancing/constraints/replica-notes.ts';
 import { replicaFault } from '../../balancing/constraints/unknown-copies.ts';
 import { knownBytes, localDisks } from '../../balancing/constraints/volumes.ts';
-import { type Cluster, examined, type Guest, withExaminations } from '../../balancing/model/cluster.ts';
+import { type Cluster, examined, type Guest } from '../../balancing/model/cluster.ts';
 import { afterBackupJobs } from '../../balancing/model/guest-activity.ts';
 import type { NodeTie } from '../../balancing/model/guest-examination.ts';
 import { vmidAndName } from '../../balancing/model/guest-name.ts';
@@ -22,7 +22,6 @@ import { predictAfterRun } from '../../balancing/prediction/predicted-cluster.ts
 import { type ClusterIndex, indexCluster } from '../../balancing/rules/cluster-index.ts';
 import { ascending, descending, indexBy, sumBy, unique } from '../../lib/collections.ts';
 import { formatPercent } from '../../lib/percent.ts';
-import { examinationsOf } from '../../migrations/plan/examine-guests.ts';
 import { type LivePlan, type Planning, planAroundBackups } from '../../migrations/plan/plan-migrations.ts';
 import { NO_HISTORY, type PlanSettings } from '../../migrations/plan/planning-input.ts';
 import { earliestOpenTime, windowProblem } from '../../policy/windows.ts';
@@ -35,7 +34,7 @@ import { colocatedVms } from '../homes/colocated-vms.ts';
 import { dueGuests, type Homes, tiedGuests, withoutPromises } from '../homes/guest-homes.ts';
 import { movesOf, withColocatedVms, withLeavers, withPlannedMoves } from '../homes/note-homes.ts';
 import { drainSettings, type PolicySpec, withTermsOf } from '../moves/inherited-settings.ts';
-import { urgentGuests } from '../return/plan-return.ts';
+import { priorityGroups } from '../return/plan-return.ts';
 import { returnSettings } from '../return/return-settings.ts';
 import { inTurnOrder } from '../select/candidates.ts';
 import { adviseAgainstShutdown } from '../state/ha-advice.ts';
@@ -193,9 +192,12 @@ async function previewNode(
   const noted = returnsAllGuests(spec) ? withLeavers(before.homes, node, leaving) : before.homes;
   const homes = withColocatedVms(withPlannedMoves(noted, asked, drain), node, drained);
   const returning = dueGuests(spec, homes);
-  const urgent = urgentGuests(returning, colocatedVms(homes, drained, node));
-  const back = await previewReturn(returning, urgent, drained, (guests, known) =>
-    planIn(known, returnSettings(policy, guests, homes, known), homes),
+  const back = await previewReturn(
+    returning,
+    colocatedVms(homes, drained, node),
+    policy,
+    drained,
+    (guests, known) => planIn(known, returnSettings(policy, guests, homes, known), homes),
   );
   const returns = targetsOf(back?.plan.migrations ?? []);
   const returned = predictAfterRun(drained, returns);
@@ -246,20 +248,22 @@ async function previewNode(
 /** Returns all migrations after a node's reboot as one plan, or undefined if no guest is to return. */
 async function previewReturn(
   returning: Homes,
-  urgent: Homes | undefined,
+  colocated: Homes,
+  policy: PolicySpec,
   drained: Cluster,
   plan: (guests: Homes, cluster: Cluster) => Promise<LivePlan>,
 ): Promise<LivePlan | undefined> {
   if (returning.size === 0) return undefined;
-  if (!urgent) return await plan(returning, drained);
-  const { plan: first, cluster } = await plan(urgent, drained);
-  const rest = await plan(returning, predictAfterRun(cluster, targetsOf(first.migrations)));
-  const migrations = [...first.migrations, ...rest.plan.migrations];
-  const known = withExaminations(
-    cluster,
-    examinationsOf(rest.cluster.guests.filter(({ vmid }) => !urgent.has(vmid))),
-  );
-  return { ...rest, cluster: known, plan: { ...rest.plan, migrations } };
+  const fullPlan = await plan(returning, drained);
+  const groups = priorityGroups(returning, colocated, fullPlan, policy);
+  if (groups.length === 0) return fullPlan;
+  const migrations: PlannedMigration[] = [];
+  let lastPlan = fullPlan;
+  for (const guests of [...groups, returning]) {
+    lastPlan = await plan(guests, predictAfterRun(fullPlan.cluster, targetsOf(migrations)));
+    migrations.push(...lastPlan.plan.migrations);
+  }
+  return { ...lastPlan, cluster: fullPlan.cluster, plan: { ...lastPlan.plan, migrations } };
 }
 
 /**

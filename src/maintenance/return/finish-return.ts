@@ -42,7 +42,7 @@ export function explainAbsence(
 /** Marks the node as done, and keeps the homes of the guests that stay away. */
 export function finishReturn(
   context: MaintenanceContext,
-  { node, cause, returning, inventory: { cluster } }: ReturnState,
+  { node, cause, returning, areAllHome, inventory: { cluster } }: ReturnState,
   absent: readonly StayingGuest[],
 ): Promise<number> {
   const { record, clock } = context;
@@ -53,10 +53,9 @@ export function finishReturn(
   const guests =
     cause === 'Request' ? absent.map((guest) => ({ ...guest, why: { message: guest.reason } })) : [];
   const entry = inState(node, 'Done', clock.now(), { guests, notes: present([node.message, note, stopped]) });
+  const result = areAllHome ? `All guests have returned to ${node.name}.` : `${node.name} is done.`;
   const event =
-    absent.length === 0
-      ? `All guests have returned to ${node.name}.`
-      : `${node.name} is done, but ${summarizeAwayGuests(absent, 'Staying')}`;
+    absent.length === 0 ? result : `${node.name} is done, but ${summarizeAwayGuests(absent, 'Staying')}`;
   // A warning from the node's boot, such as an old kernel, belongs to the turn's last Event too.
   return advance(
     context,

@@ -1,13 +1,22 @@
 import { diskCopyOf } from '../../balancing/constraints/copy-time.ts';
+import { copiedDisks } from '../../balancing/constraints/volumes.ts';
 import type { Guest } from '../../balancing/model/cluster.ts';
 import { exclusionOf } from '../../balancing/model/exclusions.ts';
 import { targetsOf } from '../../balancing/model/plan.ts';
 import { indexCluster } from '../../balancing/rules/cluster-index.ts';
-import { minBy } from '../../lib/collections.ts';
+import { ascending, minBy, unique } from '../../lib/collections.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { colocatedVms } from '../homes/colocated-vms.ts';
-import { type AbsentGuest, filterHomes, type Homes, isTied, toHomes } from '../homes/guest-homes.ts';
+import {
+  type AbsentGuest,
+  absentGuests,
+  filterHomes,
+  type GuestHome,
+  type Homes,
+  isTied,
+  toHomes,
+} from '../homes/guest-homes.ts';
 import { type PolicySpec, withTermsOf } from '../moves/inherited-settings.ts';
 import { planFor, policySpecOf } from '../moves/maintenance-migrations.ts';
 import type { MaintenanceContext } from '../state/maintenance-context.ts';
@@ -38,7 +47,7 @@ export async function planReturn(context: MaintenanceContext, state: ReturnState
 /**
  * The one order of return. It returns the first of these plans that moves a guest:
  * 1. One VM, if containers are about to return to a node on which nothing runs.
- * 2. The urgent guests.
+ * 2. Each of the `priorityGroups`.
  * 3. All running guests.
  * 4. The tied guests, with room made for them.
  */
@@ -54,32 +63,57 @@ async function planRunning(context: MaintenanceContext, state: ReturnState): Pro
     return planFor(context, { ...settings, movesHardGuests: cause === 'Request' }, inventory);
   };
   const fullPlan = await planGuests(returning);
-  const urgent = urgentGuests(returning, colocatedVms(homes, cluster, node.name));
-  const urgentPlan = urgent && (await planGuests(urgent));
-  const nextPlan = urgentPlan?.plan.migrations.length ? urgentPlan : fullPlan;
+  let nextPlan = fullPlan;
+  for (const guests of priorityGroups(returning, colocatedVms(homes, cluster, node.name), fullPlan, policy)) {
+    const groupPlan = await planGuests(guests);
+    if (groupPlan.plan.migrations.length === 0) continue;
+    nextPlan = groupPlan;
+    break;
+  }
   const trialVmid = trialVmOf(nextPlan, fullPlan);
   const trialPlan = trialVmid && (await planGuests(filterHomes(homes, ({ vmid }) => vmid === trialVmid)));
   if (trialPlan && trialPlan.plan.migrations.length > 0) return trialPlan;
-  const newcomers = newcomersOf(state, policy);
+  // A reboot has moved its tied guests without consent, on the promise of a return.
+  const absentTied = cause === 'Reboot' ? state.absent.filter(isTied) : [];
+  const newcomers = newcomersOf(state, absentTied, policy);
   if (nextPlan.plan.migrations.length > 0 || newcomers.length === 0) return nextPlan;
-  const tiedHomes = toHomes(state.absentTied);
+  const tiedHomes = toHomes(absentTied);
   const withRoom = await planGuests(tiedHomes, newcomers);
   return withRoom.plan.migrations.some(({ vmid }) => tiedHomes.has(vmid)) ? withRoom : fullPlan;
 }
 
 /**
- * Returns the guests that get a plan of their own before the others return, if there are any. These are the tied guests and
- * the control-plane VMs that are beside another one, because a full node may not get all of its guests back.
+ * Returns the groups of guests that get a plan of their own before the others return. Tied guests and colocated control-plane
+ * VMs always go first. If a home cannot take all its guests back, those follow that balancing would not bring home later:
+ * the excluded guests, and then containers and guests with local disks.
  */
-export function urgentGuests(returning: Homes, colocated: Homes): Homes | undefined {
-  const urgent = filterHomes(returning, (guest) => isTied(guest) || colocated.has(guest.vmid));
-  return urgent.size > 0 && urgent.size < returning.size ? urgent : undefined;
+export function priorityGroups(
+  returning: Homes,
+  colocated: Homes,
+  fullPlan: LivePlan,
+  policy: PolicySpec,
+): readonly Homes[] {
+  const { cluster, settings, plan } = fullPlan;
+  const index = indexCluster(cluster, settings);
+  const targets = targetsOf(plan.migrations);
+  const absent = absentGuests(returning, cluster).filter(({ isStopped }) => !isStopped);
+  const leavesGuestAway = absent.some(({ vmid }) => !targets.has(vmid));
+  function rankOf(entry: GuestHome): number {
+    const guest = index.guest(entry.vmid);
+    if (isTied(entry) || colocated.has(entry.vmid)) return 0;
+    if (!guest || !leavesGuestAway) return 3;
+    if (exclusionOf(guest, policy, cluster) !== undefined) return 1;
+    return guest.type === 'lxc' || copiedDisks(guest, index).length > 0 ? 2 : 3;
+  }
+  const ranks = unique(absent.map(rankOf)).sort(ascending((rank) => rank));
+  // The last group would have all guests.
+  return ranks.slice(0, -1).map((rank) => filterHomes(returning, (guest) => rankOf(guest) <= rank));
 }
 
 /**
  * Returns the VM that goes ahead of the next plan's containers to a node on which nothing runs yet. If that node starts no
  * guest, a VM goes on running on its source, whereas a container stays down. A VM of the full plan serves too, unless it
- * could take the room of an urgent guest.
+ * could take the room of a guest with priority.
  */
 function trialVmOf(nextPlan: LivePlan, fullPlan: LivePlan): number | undefined {
   const { migrations } = nextPlan.plan;
@@ -98,7 +132,8 @@ function trialVmOf(nextPlan: LivePlan, fullPlan: LivePlan): number | undefined {
 
 /** Returns the guests that may leave to make room for a tied guest: those on its home node that are neither excluded nor due there. */
 function newcomersOf(
-  { absentTied, homes, inventory: { cluster } }: ReturnState,
+  { homes, inventory: { cluster } }: ReturnState,
+  absentTied: readonly AbsentGuest[],
   policy: PolicySpec,
 ): readonly number[] {
   return cluster.guests

@@ -44,7 +44,7 @@ export async function returnGuests(
   let facts: ReturnFacts = {
     maintenance: context.record.object,
     harm: whyHarmed(context),
-    secondAttempt: whyAwaitingSecondAttempt(context, state.absentTied),
+    secondAttempt: whyAwaitingSecondAttempt(context, state.absent),
     waitingSources: context.peers.waitingSources,
   };
   for (;;) {

@@ -1,7 +1,7 @@
 import { settingOf } from '../../balancing/constraints/budget.ts';
 import { createLimitCheck } from '../../balancing/constraints/limit-check.ts';
 import { tieBlock } from '../../balancing/constraints/node-ties.ts';
-import { targetBlock, whyNotATarget } from '../../balancing/constraints/target-block.ts';
+import { capacityBlock, targetBlock, whyNotATarget } from '../../balancing/constraints/target-block.ts';
 import { memoryDemandBytes } from '../../balancing/load/load.ts';
 import { accountMemory } from '../../balancing/load/memory-account.ts';
 import { describeTargetBlock, type TargetBlock } from '../../balancing/model/block.ts';
@@ -9,7 +9,7 @@ import type { Cluster, Guest, OnlineNode } from '../../balancing/model/cluster.t
 import type { BalanceSettings } from '../../balancing/model/plan.ts';
 import { acceptsNoGuestsFor } from '../../balancing/model/unavailable-targets.ts';
 import { type ClusterIndex, indexCluster } from '../../balancing/rules/cluster-index.ts';
-import type { AbsentGuest } from '../homes/guest-homes.ts';
+import { type AbsentGuest, isTied } from '../homes/guest-homes.ts';
 
 /**
  * Returns a function that says why a guest's home does not take it back, as a phrase. A return and its preview ask this
@@ -49,9 +49,23 @@ export function explainReturnObstacles(
 function blockAtHome(guest: Guest, home: OnlineNode, index: ClusterIndex): TargetBlock | undefined {
   if (guest.status === 'stopped') return targetBlock(guest, home, index);
   const block = tieBlock(guest, home.name, index) ?? targetBlock(guest, home, index);
-  if (block) return block;
+  return block ?? fullHomeBlock(guest, home, index);
+}
+
+function fullHomeBlock(guest: Guest, { stats }: OnlineNode, index: ClusterIndex): TargetBlock | undefined {
   const limit = index.settings.relieveAbove.memory;
-  const { memoryUsedBytes, memoryTotalBytes } = home.stats;
-  const isTooFull = memoryUsedBytes + memoryDemandBytes(guest) > limit * memoryTotalBytes;
+  const isTooFull = stats.memoryUsedBytes + memoryDemandBytes(guest) > limit * stats.memoryTotalBytes;
   return isTooFull ? { kind: 'NoRoom', limit } : undefined;
+}
+
+/** Returns a function that says why a guest cannot fit on its home, even alone. It returns undefined if the guest may fit. */
+export function explainLackOfRoom(cluster: Cluster, settings: BalanceSettings) {
+  const index = indexCluster(accountMemory(cluster, settings), settings);
+  return (absent: AbsentGuest): string | undefined => {
+    const [guest, node] = [index.guest(absent.vmid), index.node(absent.home)];
+    if (!guest || absent.isStopped || node?.availability !== 'Online') return undefined;
+    const hasLimit = !isTied(absent) && settings.placement.waitsForCapacity;
+    const block = capacityBlock([guest], node, index) ?? (hasLimit && fullHomeBlock(guest, node, index));
+    return block ? describeTargetBlock(block, absent.home) : undefined;
+  };
 }

@@ -40,13 +40,11 @@ export function whyRunWaits({ record, migrations }: MaintenanceContext): Wait | 
 }
 
 /** Returns the wait for statistics that show the last migration, without which nothing is decided. */
-export function statisticsWait({ absent }: ReturnState): Wait {
+export function statisticsWait({ absent, areAllHome }: ReturnState): Wait {
+  const result = areAllHome ? 'All guests are home.' : 'No further guest has to return.';
   return {
     reason: 'Maintaining',
-    cause:
-      absent.length === 0
-        ? 'All guests are home.'
-        : `The return has ${countOf(absent.length, 'guest')} left.`,
+    cause: absent.length === 0 ? result : `The return has ${countOf(absent.length, 'guest')} left.`,
     until: untilEvent("The maintenance goes on once the cluster's statistics show the last migration."),
   };
 }

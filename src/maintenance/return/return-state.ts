@@ -6,8 +6,8 @@ import {
   guestsDueToReturn,
   type Homes,
   homesOf,
-  isTied,
 } from '../homes/guest-homes.ts';
+import { hasForgottenAbsentGuest } from '../homes/guest-places.ts';
 import type { MaintenanceContext } from '../state/maintenance-context.ts';
 
 /** `Request` means that a user has asked for the return of all guests, even if they are hard to migrate. */
@@ -27,8 +27,8 @@ export interface ReturnState {
   readonly returning: Homes;
   /** The guests that are due to return, and are not at home. */
   readonly absent: readonly AbsentGuest[];
-  /** The absent guests that a reboot has moved despite their ties, on the promise of a return. */
-  readonly absentTied: readonly AbsentGuest[];
+  /** Whether no guest of the maintenance is away, including those that are not due to return. */
+  readonly areAllHome: boolean;
 }
 
 export function returnStateOf(
@@ -40,8 +40,9 @@ export function returnStateOf(
   const homes = homesOf(record.status);
   const returning = cause === 'Request' ? homes : guestsDueToReturn(record.object);
   const absent = absentGuests(returning, inventory.cluster);
-  const absentTied = cause === 'Reboot' ? absent.filter(isTied) : [];
-  return { node, cause, inventory, now: clock.now(), homes, returning, absent, absentTied };
+  const areAllHome =
+    absentGuests(homes, inventory.cluster).length === 0 && !hasForgottenAbsentGuest(record.status);
+  return { node, cause, inventory, now: clock.now(), homes, returning, absent, areAllHome };
 }
 
 export function isAbsent({ absent }: ReturnState, { vmid }: { readonly vmid: number }): boolean {

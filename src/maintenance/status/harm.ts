@@ -5,6 +5,7 @@ import { openHarm, suspectedNode, unprovenGuests } from '../../migrations/record
 import { guestsBeforeReboot, readWhyAwaited } from '../../migrations/watch/awaited-guests.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { homesOf } from '../homes/guest-homes.ts';
+import { hasForgottenAbsentGuest } from '../homes/guest-places.ts';
 import type { MaintenanceContext } from '../state/maintenance-context.ts';
 import { describeKernels } from '../state/node-defects.ts';
 
@@ -42,7 +43,8 @@ export async function whyNotFinished(context: HarmContext): Promise<Wait | undef
       : history.some(({ id }) => id === guest.migration);
   const wait = await awaiting(context, unprovenGuests(migrations.guestWatch.lists()).filter(isOwn));
   // A return forgets the homes of the guests that are back.
-  const areAllHome = history.length > 0 && homesOf(record.status).size === 0;
+  const areAllHome =
+    history.length > 0 && homesOf(record.status).size === 0 && !hasForgottenAbsentGuest(record.status);
   return wait?.reason === 'Maintaining' && areAllHome
     ? { ...wait, cause: `All guests are home. ${wait.cause}` }
     : wait;

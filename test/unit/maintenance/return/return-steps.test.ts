@@ -182,17 +182,17 @@ describe("a reboot's return", () => {
   const DISPLACED = { status: { displaced: [{ vmid: 100, home: 'pve1', ties: ['BackupJob'] }] } };
   const OTHER_DISPLACED = { status: { displaced: [{ vmid: 101, home: 'pve1', ties: ['BackupJob'] }] } };
 
-  for (const [action, subject, options, attempts] of [
-    ['Reboot', 'a tied guest', DISPLACED, 2],
-    ['Reboot', 'a guest without a tie', OTHER_DISPLACED, 1],
-    ['Return', "a drain's tied guest", DISPLACED, 1],
+  for (const [action, subject, options] of [
+    ['Reboot', 'a tied guest', DISPLACED],
+    ['Reboot', 'a guest without a tie', OTHER_DISPLACED],
+    ['Return', "a drain's tied guest", DISPLACED],
   ] as const) {
-    it(`makes ${attempts === 1 ? 'one attempt' : 'two attempts'} for ${subject} whose migrations fail`, async () => {
+    it(`makes two attempts for ${subject} whose migrations fail`, async () => {
       const site = returnWorld(action, options);
       site.proxmox.addGuest(101, 'pve3', { lock: 'suspended' });
       site.proxmox.course(100, { exitStatus: 'migration aborted' });
       await site.finishTurn();
-      expect(site.world.maintenance().status?.history).to.have.lengthOf(attempts);
+      expect(site.world.maintenance().status?.history).to.have.lengthOf(2);
     });
   }
 

@@ -3,6 +3,7 @@ import { rebootsNodes, returnsAllGuests } from '../../../../api/maintenance-acti
 import { isInMaintenance } from '../../../../api/node-states.ts';
 import { describeWait } from '../../../../api/wait.ts';
 import type { Cluster } from '../../../../balancing/model/cluster.ts';
+import { vmidAndName } from '../../../../balancing/model/guest-name.ts';
 import { ascending, unique } from '../../../../lib/collections.ts';
 import { usageError } from '../../../../lib/errors.ts';
 import { ifNodeResponds } from '../../../../lib/local-error.ts';
@@ -20,10 +21,12 @@ import {
   updateHomes,
   withoutReturnedGuests,
 } from '../../../../maintenance/homes/guest-homes.ts';
-import { tiesIgnoredForGood } from '../../../../maintenance/moves/maintenance-migrations.ts';
+import { policySpecOf, tiesIgnoredForGood } from '../../../../maintenance/moves/maintenance-migrations.ts';
 import { recordOutsideBoots } from '../../../../maintenance/reboot/early-boots.ts';
 import { describeGuestsDown, describeGuestsDownByNode } from '../../../../maintenance/reboot/guests-down.ts';
 import { readGuestsLeftDown } from '../../../../maintenance/reboot/interrupted-guests.ts';
+import { explainLackOfRoom } from '../../../../maintenance/return/return-obstacle.ts';
+import { returnSettings } from '../../../../maintenance/return/return-settings.ts';
 import { inState } from '../../../../maintenance/state/node-entries.ts';
 import { whyHarmed } from '../../../../maintenance/status/harm.ts';
 import { describeBrokenTies, stillDisplaced } from '../../../../migrations/record/displaced.ts';
@@ -93,15 +96,14 @@ export async function closeCompleteReboot(
   if (!returnsAllGuests(complete.spec) && guestsDueToReturn(complete).size === 0)
     return await state.storeMaintenance(undefined);
   const record = createFiledRecord(atRest(complete, clock.now()), state.storeEndedMaintenance, clock);
-  const away = describeAway(createLocalEngine(run, record), (await proxmox.readInventory(signal)).cluster);
+  const away = describeAway(
+    run,
+    createLocalEngine(run, record),
+    (await proxmox.readInventory(signal)).cluster,
+  );
   if (away.length === 0) return await state.storeMaintenance(undefined);
-  io.stdout.write(`\n${paragraphs([noteLines(withWayHome(run, complete, away))])}`);
+  io.stdout.write(`\n${paragraphs([noteLines(away)])}`);
   await state.storeEndedMaintenance(record.object);
-}
-
-function withWayHome(run: LocalRun, { spec }: StoredMaintenance, away: readonly string[]): readonly string[] {
-  const command = returnCommand(run, spec);
-  return ['These guests are away from their node:', ...away, `To move them back: \`${command}\`.`];
 }
 
 /** Reads what other maintenances have left. Their lock names guests only for a reboot that they have requested. */
@@ -190,7 +192,7 @@ async function settleGuests(
   await forgetDeletedGuests(engine.context, before);
   await (returns ? returnHome(engine, say) : engine.watchGuests());
   const { cluster } = await proxmox.readInventory(signal);
-  const away = describeAway(engine, cluster);
+  const away = describeAway(run, engine, cluster);
   const harm = describeUnwell(engine, cluster);
   // The record does not know the guests that HA has moved for its maintenance mode.
   const modes = present(
@@ -201,7 +203,7 @@ async function settleGuests(
     // An overdue migration may yet move a guest that is at home.
     if (!record.status.migrations?.length)
       await record.store(updateHomes((homes) => withoutReturnedGuests(homes, cluster)));
-    say(...withWayHome(run, ended, away));
+    say(...away);
     return returns || harm.length > 0;
   }
   if (returns && modes.length === 0) say('Every guest is back on its node.');
@@ -219,15 +221,26 @@ function describeUnwell({ context }: LocalEngine, cluster: Cluster): readonly st
   return present([harm && describeWait(harm), ...describeGuestsDownByNode(stopped, cluster)]);
 }
 
-/** Names the guests that are away from their node, with the ties that this breaks. */
-function describeAway({ record, context }: LocalEngine, cluster: Cluster): readonly string[] {
-  const displaced = stillDisplaced(tiedGuests(homesOf(record.status)), cluster, tiesIgnoredForGood(context));
-  return describeAwayGuests(
-    absentGuests(homesOf(record.status), cluster).map((guest) => {
-      const entry = displaced.find(({ vmid }) => vmid === guest.vmid);
-      return { ...guest, risk: entry && describeBrokenTies(entry) };
-    }),
+/** Names the guests that are away from their node, with the ties that this breaks, and the way home. Empty if none is away. */
+function describeAway(run: LocalRun, { record, context }: LocalEngine, cluster: Cluster): readonly string[] {
+  const homes = homesOf(record.status);
+  const displaced = stillDisplaced(tiedGuests(homes), cluster, tiesIgnoredForGood(context));
+  const lackOfRoomFor = explainLackOfRoom(
+    cluster,
+    returnSettings(policySpecOf(context), homes, homes, cluster),
   );
+  const away = absentGuests(homes, cluster).map((guest) => {
+    const entry = displaced.find(({ vmid }) => vmid === guest.vmid);
+    return { ...guest, risk: entry && describeBrokenTies(entry), reason: lackOfRoomFor(guest) };
+  });
+  if (away.length === 0) return [];
+  const fitting = away.filter(({ reason }) => reason === undefined);
+  const subject = fitting.length === away.length ? 'them' : abbreviateList(fitting.map(vmidAndName));
+  const advice =
+    fitting.length === 0
+      ? 'Make room on their nodes, and then migrate them back.'
+      : `To move ${subject} back: \`${returnCommand(run, record.object.spec)}\`.`;
+  return ['These guests are away from their node:', ...describeAwayGuests(away), advice];
 }
 
 /**
