@@ -1,6 +1,8 @@
 import { examined, type Guest } from '../model/cluster.ts';
+import { isDrained } from '../model/exclusions.ts';
+import { onlyRepairs } from '../model/goals.ts';
 import type { ClusterIndex } from '../rules/cluster-index.ts';
-import { copiedDisks, guessedDiskBytes, isVolumeUsed, movesForDrain } from './volumes.ts';
+import { copiedDisks, guessedDiskBytes, isVolumeUsed } from './volumes.ts';
 
 /** Finds the migrations whose disk copy has no estimate (docs/development/decisions/cslb.md#unknown-copies). */
 
@@ -32,5 +34,6 @@ export function hasAvoidableCopy(guest: Guest, target: string, index: ClusterInd
   const hasWorkingReplica = (guest.replicationTargets ?? []).some(
     (node) => !hasUnknownCopy(guest, node, index),
   );
-  return hasWorkingReplica || !movesForDrain(guest, index.settings);
+  const hasToMove = onlyRepairs(index.settings) || isDrained(guest.node, index.settings.placement);
+  return hasWorkingReplica || !hasToMove;
 }

@@ -1,9 +1,6 @@
 import { addTo, sumBy } from '../../lib/collections.ts';
 import { examined, type Guest } from '../model/cluster.ts';
-import { isDrained } from '../model/exclusions.ts';
-import { onlyRepairs } from '../model/goals.ts';
 import type { ExaminedGuest, GuestVolume } from '../model/guest-examination.ts';
-import type { BalanceSettings } from '../model/plan.ts';
 import type { ClusterIndex } from '../rules/cluster-index.ts';
 
 type StorageIndex = Pick<ClusterIndex, 'storage'>;
@@ -55,27 +52,21 @@ export function guessedDiskBytes(guest: Guest): number | undefined {
   return sizes.length > 0 ? Math.max(...sizes) : undefined;
 }
 
-/** Whether a migration of the guest would serve a drain or a maintenance, which a guess must not stall. */
-export function movesForDrain(guest: Guest, settings: BalanceSettings): boolean {
-  return onlyRepairs(settings) || isDrained(guest.node, settings.placement);
-}
-
 /**
  * Returns the disk bytes that migrating the guests would copy, by storage. A disk of unknown size counts with its guess,
- * except in a drain (docs/development/decisions/cslb.md#unknown-copies).
+ * except on its way back to a home that has held it (docs/development/decisions/cslb.md#unknown-copies).
  */
 export function copiedBytes(guests: readonly Guest[], index: PlanningIndex): ReadonlyMap<string, number> {
-  const { settings } = index;
-  const isGuessed = (guest: Guest) =>
-    settings.unknownCopies === undefined
-      ? !movesForDrain(guest, settings)
-      : settings.unknownCopies === 'Avoid';
+  const { unknownCopies, placement } = index.settings;
+  const isReturning = ({ vmid }: Guest) =>
+    placement.rules.some((rule) => rule.isReturn && rule.guests.vmids.includes(vmid));
+  const isGuessed = (guest: Guest) => unknownCopies !== 'Ignore' && !isReturning(guest);
   return sumByStorage(guests, index, (disk, guest) =>
-    isGuessed(guest) ? likelyBytes(disk, guest, index) : knownBytes(disk),
+    disk.bytes === 'Unknown' && isGuessed(guest) ? likelyBytes(disk, guest, index) : knownBytes(disk),
   );
 }
 
-/** Like `copiedBytes`, but a disk of unknown size counts with its guess in a drain too. */
+/** Like `copiedBytes`, but every disk of unknown size counts with its guess. */
 export function likelyCopiedBytes(
   guests: readonly Guest[],
   index: StorageIndex,
@@ -138,4 +129,11 @@ export function fullStorage(
 ): string | undefined {
   const copies = [...copiedBytes(guests, index)];
   return copies.find(([storage, bytes]) => bytes > availableDiskBytes(storage, node, index))?.[0];
+}
+
+/** Whether the node lacks space for the guests' disks, although those with a known size would fit. */
+export function lacksSpaceByGuess(guests: readonly Guest[], node: string, index: PlanningIndex): boolean {
+  const storage = fullStorage(guests, node, index);
+  if (storage === undefined) return false;
+  return (knownCopiedBytes(guests, index).get(storage) ?? 0) <= availableDiskBytes(storage, node, index);
 }

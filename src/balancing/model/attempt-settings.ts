@@ -12,8 +12,8 @@ export interface AttemptSettings {
   /** The guests that stay in this attempt, because others are tried first. */
   readonly sparedVmids?: readonly number[];
   /**
-   * Overrides where a guess about a disk copy counts. By default, it counts unless the guest has to move.
-   * - `Avoid`: it counts for every guest, and Optimize makes no copy of unknown length that has an alternative.
+   * Overrides how a disk copy of unknown size counts. By default, it counts with a guess.
+   * - `Avoid`: Optimize also makes no copy of unknown length that has an alternative.
    * - `Ignore`: only known sizes count.
    */
   readonly unknownCopies?: 'Avoid' | 'Ignore';

@@ -1,9 +1,9 @@
 import { sumBy, unique } from '../../lib/collections.ts';
-import { rankOfRestart } from '../constraints/copy-time.ts';
+import { hasUnsizedCopy, rankOfRestart } from '../constraints/copy-time.ts';
 import { hasAvoidableCopy, replicaFault } from '../constraints/unknown-copies.ts';
-import { fullStorage } from '../constraints/volumes.ts';
 import { COMPARABLE_GAIN } from '../load/minimum-gain.ts';
-import type { Cluster } from '../model/cluster.ts';
+import { withSpared } from '../model/attempt-settings.ts';
+import type { Cluster, Guest } from '../model/cluster.ts';
 import { isDrained } from '../model/exclusions.ts';
 import { onlyRepairs } from '../model/goals.ts';
 import { type BalanceSettings, type Plan, type Resource, targetsOf } from '../model/plan.ts';
@@ -13,14 +13,16 @@ import { type ClusterIndex, indexCluster } from '../rules/cluster-index.ts';
 import type { PlanFor } from './after-failures.ts';
 
 /**
- * Makes a plan of Optimize. If it has a copy of unknown length, or one that may not fit on its target, this plans again
+ * Makes a plan of Optimize. If it has a copy of unknown length, this plans again
  * without such copies, and returns the second plan if that does the job (docs/development/decisions/cslb.md#unknown-copies).
  */
 export function preferKnownCopies(cluster: Cluster, settings: BalanceSettings, planFor: PlanFor): Plan {
-  const plan = planFor(settings);
-  if (plan.migrations.length === 0 || !(settings.localDisks || settings.replicatedDisks)) return plan;
+  if (!(settings.localDisks || settings.replicatedDisks)) return planFor(settings);
+  const plan = withoutRestartsForGuess(cluster, settings, planFor);
+  if (plan.migrations.length === 0) return plan;
   const index = indexCluster(cluster, { ...settings, unknownCopies: 'Avoid' as const });
-  if (!takesAvoidableRisk(plan, index)) return plan;
+  if (!guestsWithTargets(plan, index).some(({ guest, target }) => hasAvoidableCopy(guest, target, index)))
+    return plan;
   const cautiousPlan = planFor(index.settings);
   return isPreferable(cautiousPlan, plan, index) ? cautiousPlan : plan;
 }
@@ -32,12 +34,28 @@ function guestsWithTargets({ migrations }: Plan, index: ClusterIndex) {
   });
 }
 
-function takesAvoidableRisk(plan: Plan, index: ClusterIndex): boolean {
-  return [...Map.groupBy(guestsWithTargets(plan, index), ({ target }) => target)].some(([target, moves]) => {
-    const guests = moves.map(({ guest }) => guest);
-    const mayNotFit = fullStorage(guests, target, index) !== undefined;
-    return mayNotFit || guests.some((guest) => hasAvoidableCopy(guest, target, index));
-  });
+/** Makes a plan that restarts no container of another node only to make room where a drained guest's guessed disk fits. */
+function withoutRestartsForGuess(cluster: Cluster, settings: BalanceSettings, planFor: PlanFor): Plan {
+  const plan = planFor(settings);
+  const index = indexCluster(cluster, settings);
+  const isLeaving = ({ node }: Guest) => isDrained(node, settings.placement);
+  const isBystander = (guest: Guest) => mustRestart(guest) && !isLeaving(guest);
+  const movedIn = (each: Plan) => guestsWithTargets(each, index).map(({ guest }) => guest);
+  const restartedGuests = movedIn(plan).filter(isBystander);
+  if (
+    restartedGuests.length === 0 ||
+    !movedIn(plan).some((guest) => isLeaving(guest) && hasUnsizedCopy(guest, index))
+  )
+    return plan;
+  const neededGuests = movedIn(planFor({ ...settings, unknownCopies: 'Ignore' }));
+  if (restartedGuests.every((guest) => neededGuests.includes(guest))) return plan;
+  const sparedGuests = cluster.guests.filter((guest) => isBystander(guest) && !neededGuests.includes(guest));
+  return planFor(
+    withSpared(
+      settings,
+      sparedGuests.map(({ vmid }) => vmid),
+    ),
+  );
 }
 
 /** Whether the cautious plan takes a target above `relieveAbove`, and further than the first plan does. */

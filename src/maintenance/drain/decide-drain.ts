@@ -12,6 +12,7 @@ import type { PreRebootFacts } from '../state/before-reboot.ts';
 import type { HomeWays } from '../state/ha-advice.ts';
 import type { KubernetesShutdown } from '../state/kubernetes-shutdown.ts';
 import type { LeavingGuest } from '../state/stuck-guests.ts';
+import { withGuessAdvice } from './guessed-disks.ts';
 import { waysAroundShutdown, withWaysFromHome } from './ha-ways-out.ts';
 import type { ShutdownCandidate } from './leaving-guests.ts';
 import { findOneWayGuests } from './one-way-ties.ts';
@@ -86,7 +87,7 @@ export async function decideDrain(question: RoomQuestion, source: DrainSource): 
     kubernetesAdvice,
   });
   return {
-    guests: [...leaving.map((guest) => withOwnReason(guest, ownGuests)), ...spared]
+    guests: [...leaving.map((guest) => withOwnReason(withGuessAdvice(guest, drain), ownGuests)), ...spared]
       .filter(leaves)
       .sort(ascending(({ vmid }) => vmid)),
     shutDown,

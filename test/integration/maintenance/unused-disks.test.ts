@@ -4,8 +4,9 @@ import { expect } from 'chai';
 import { findCondition } from '../../../src/api/condition-updates.ts';
 import type { StoredMaintenance } from '../../../src/resources/kinds.ts';
 import { sitesWithPast } from '../../support/closed-loop/site-with-past.ts';
+import { maintainedSites } from '../../support/maintenance/maintained-site.ts';
 import { FAULTS, HIDING_TOKENS, withOldDisk } from '../../support/maintenance/old-storage.ts';
-import { HA } from '../../support/maintenance/ordinary-clusters.ts';
+import { HA, vm } from '../../support/maintenance/ordinary-clusters.ts';
 
 const DRAIN = { action: 'Drain', nodes: ['pve1'], migration: { containers: 'Restart' } };
 const REBOOT = { ...DRAIN, action: 'Reboot', onlyIf: 'Always', guestsThatCannotMove: 'Shutdown' };
@@ -177,4 +178,40 @@ describe('a guest with a disk on an old storage', function () {
       expect(site.moved()).to.deep.equal([101]);
     });
   }
+});
+
+describe('a VM whose moved disk of 400 GiB has left its original on a thin pool', function () {
+  this.timeout(120_000);
+  const openSite = maintainedSites();
+  const SHARED = { storage: 'ceph', size: '400Gi' };
+  const COPYING = { nodes: ['pve1'], migration: { localDisks: true } };
+  const open = (unusedSize: string, used: string) =>
+    openSite(
+      [vm(100, 'pve1', 2, { disks: [SHARED, { storage: 'thin', size: unusedSize, kind: 'unused' }] })],
+      {
+        storages: [
+          { name: 'ceph', type: 'rbd', content: 'images', shared: true, size: '9Ti' },
+          { name: 'thin', type: 'lvmthin', content: 'images', size: '800Gi', used },
+        ],
+      },
+    );
+
+  it('blocks a drain if no pool has that much space, until the user has migrated it as advised', async () => {
+    const site = await open('400Gi', '500Gi');
+    const ready = site.maintain({ ...COPYING, action: 'Drain' });
+    await site.pass(15);
+    expect(site.migrations).to.deep.equal([]);
+    expect(site.condition('Stalled')?.status).to.equal('True');
+    expect(ready()).to.include('unused0, which may fill the storage of pve2, pve3: remove that disk');
+    expect(site.maintenance().preview?.blockers[0]?.message).to.include('remove that disk');
+    site.proxmox.control.moveGuest(100, 'pve2');
+    await site.complete();
+  });
+
+  it('migrates if a pool has the space', async () => {
+    const site = await open('20Gi', '100Gi');
+    site.maintain({ ...COPYING, action: 'Drain' });
+    await site.complete();
+    expect(site.nodeOf(100)).to.not.equal('pve1');
+  });
 });

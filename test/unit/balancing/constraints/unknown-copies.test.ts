@@ -177,9 +177,12 @@ describe('a guessed disk size', () => {
   const withFullPoolOnPve3 = (...guests: readonly Guest[]) =>
     withLittleSpace(steadyNodes([...guests, ballast(300, 10)], STORAGES), 'pve3');
 
-  it('makes a maintenance restart no container of another node', async () => {
+  it('blocks a maintenance instead of restarting a container of another node', async () => {
     const cluster = withFullPoolOnPve3(vm(100, 20, 0, UNUSED), ballast(200, 60), container(201, 20, 8));
-    expect(await rebootTargets(cluster)).to.deep.equal(['pve3']);
+    const { drain, guests } = await decidedDrain(cluster, { spec: { migration: MOVES } });
+    expect(drain.plan.migrations).to.deep.equal([]);
+    expect(guests[0]?.why).to.include({ stalled: true });
+    expect(guests[0]?.why?.message).to.include('its unused0, which may fill the storage of pve3');
   });
 
   it('is unlike a failing replication, for which a maintenance makes room at the working replica', async () => {
@@ -191,12 +194,12 @@ describe('a guessed disk size', () => {
     ]);
   });
 
-  it('steers a maintenance to no target that lacks the CPUs', async () => {
+  it('steers a maintenance to a target that lacks the CPUs, rather than to one that lacks the space', async () => {
     const cluster = withFullPoolOnPve3(vm(100, 10, 16, UNUSED), ballast(200, 20, 24));
-    expect(await rebootTargets(cluster)).to.deep.equal(['pve3']);
+    expect(await rebootTargets(cluster)).to.deep.equal(['pve2']);
   });
 
-  it('steers the guests of an Affinity rule only together', async () => {
+  it('steers the guests of an Affinity rule together, and separates them only if no target takes both', async () => {
     const rules = [
       { name: 'pair', type: 'Affinity', enforcement: 'Required', guests: { vmids: [100, 101] } },
     ];
@@ -204,7 +207,7 @@ describe('a guessed disk size', () => {
       rebootTargets(withFullPoolOnPve3(vm(100, 20, 0, UNUSED), vm(101, 20), ballast(200, usedGib)), {
         rules,
       });
-    expect(await targetsAt(60)).to.deep.equal(['pve3', 'pve3']);
+    expect(await targetsAt(60)).to.have.members(['pve2', 'pve3']);
     expect(await targetsAt(30)).to.deep.equal(['pve2', 'pve2']);
   });
 
@@ -213,11 +216,13 @@ describe('a guessed disk size', () => {
     expect(await rebootTargets(cluster)).to.deep.equal(['pve3', 'pve2']);
   });
 
-  it('neither stalls a drain nor shuts a guest down if no target has the space', async () => {
+  it('blocks a maintenance and `drainNodes` if no target has the space', async () => {
     const cluster = withLittleSpace(alone(UNUSED), 'pve2', 'pve3');
-    expect(await rebootTargets(cluster)).to.deep.equal(['pve3']);
+    const { drain, guests } = await decidedDrain(cluster, { spec: { action: 'Drain', migration: MOVES } });
+    expect(drain.plan.migrations).to.deep.equal([]);
+    expect(guests[0]?.why).to.deep.include({ stalled: true, remedies: ['ActOnGuests'] });
     const spec = { ...COPIES, strategy: 'Optimize', placement: { drainNodes: ['pve1'] } };
-    expect(planWith(cluster, spec).moves).to.deep.equal(['100 pve3']);
+    expect(planWith(cluster, spec).moves).to.deep.equal([]);
   });
 
   for (const [work, spec] of [

@@ -1,0 +1,25 @@
+import { copiedDisks, lacksSpaceByGuess } from '../../balancing/constraints/volumes.ts';
+import { onlineNodes } from '../../balancing/model/cluster.ts';
+import { indexCluster } from '../../balancing/rules/cluster-index.ts';
+import { abbreviateList } from '../../lib/text/listing.ts';
+import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
+import type { LeavingGuest } from '../state/stuck-guests.ts';
+/** Says how to go on if a guest lacks room because of a disk whose size is a guess. This module does no I/O. */
+export function withGuessAdvice(leaving: LeavingGuest, { cluster, settings }: LivePlan): LeavingGuest {
+  const { vmid, why } = leaving;
+  if (why?.reason !== 'NoRoom') return leaving;
+  const index = indexCluster(cluster, settings);
+  const guest = index.guest(vmid);
+  if (!guest) return leaving;
+  const others = onlineNodes(cluster)
+    .map(({ name }) => name)
+    .filter((name) => name !== guest.node);
+  const targets = others.filter((name) => lacksSpaceByGuess([guest], name, index));
+  if (targets.length === 0) return leaving;
+  const keys = copiedDisks(guest, index).flatMap(({ key, bytes }) => (bytes === 'Unknown' ? key : []));
+  const advice = `Proxmox reports no size for its ${abbreviateList(keys)}, which may fill the storage of ${abbreviateList(targets)}: remove that disk, free space there, or check its size and migrate the guest yourself`;
+  if (targets.length < others.length)
+    return { ...leaving, why: { ...why, message: `${why.message}, and ${advice}` } };
+  const remedies = why.remedies.map((remedy) => (remedy === 'FreeCapacity' ? 'ActOnGuests' : remedy));
+  return { ...leaving, why: { ...why, message: advice, remedies } };
+}
