@@ -110,14 +110,16 @@ describe('cslb reboot --return', function () {
   });
 
   it('with --end brings a guest back at once whose return has just failed', async () => {
-    const { cslb, absent, control } = await open(FULL_UNTIL_ROOM_IS_MADE);
+    const { cslb, absent, control, clock } = await open(FULL_UNTIL_ROOM_IS_MADE);
     await cslb(['drain', 'pve1', ...CONSENT]);
     control.failNextMigration(202, 'migration aborted', "can't lock file - got timeout");
-    const failed = await cslb('drain --end --return');
-    expect([failed.code, absent()], failed.text).to.deep.equal([3, [202]]);
-    expect(failed.text).to.match(/202 media stays on pve3: its migration has failed .*got timeout/);
+    const stopTime = clock.now() + 240_000;
+    const failed = await cslb('drain --end --return', { stopsWhen: () => clock.now() > stopTime });
+    expect(absent(), failed.text).to.deep.equal([202]);
+    expect(failed.text).to.match(/202 media to pve2 has failed.*got timeout.*To retry now, press Ctrl-C/);
     const { code, text } = await cslb('drain --end --return');
     expect([code, absent()], text).to.deep.equal([0, []]);
+    expect(text).to.not.include('The next attempt');
   });
 
   it('with --end advises itself during a backoff, and not a retry that would drain the node again', async () => {
