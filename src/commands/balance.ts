@@ -30,7 +30,7 @@ import type { Command, CommandIo, ExitCode, TextSink } from './command.ts';
 import { CONNECTION_OPTIONS } from './connection/connection-options.ts';
 import { type LiveCluster, withLiveCluster } from './connection/live-cluster.ts';
 import { balanceTerms } from './files/advice-terms.ts';
-import { loadPolicyFile } from './files/policy-file.ts';
+import { editableFile, loadPolicyFile } from './files/policy-file.ts';
 import { withSetUpCluster } from './files/set-up.ts';
 import { createOwnGuestFinder, identifyMachine } from './maintenance/own-guest.ts';
 import { mergeOptions, outputFormat } from './option-table.ts';
@@ -100,6 +100,7 @@ async function balanceAs(program: BalanceProgram, args: readonly string[], io: C
   const terms = balanceTerms({
     ...options.places,
     hasPolicy: policy !== undefined,
+    policyFile: editableFile(file),
     isPolicyDryRun: policy?.spec.mode === 'DryRun',
   });
   const { 'accept-harm': acceptedUntil } = options.run;

@@ -132,11 +132,16 @@ async function readRequest(values: OptionValues<typeof OPTIONS>, io: CommandIo) 
   if (compare === '-' && (snapshot === '-' || policy === '-'))
     throw usageError('only one of --snapshot, --policy and --compare can be read from standard input.');
   const strategy = values.strategy === undefined ? undefined : strategyOf(values.strategy);
-  const input = policy === undefined ? { policy, maintenances: [] } : await readPlanInput(policy, io);
+  const input: PlanInput =
+    policy === undefined ? { policy, maintenances: [] } : await readPlanInput(policy, io);
   const needsPolicy = compare !== undefined || input.maintenances.length === 0;
   if (policy !== undefined && input.policy === undefined && needsPolicy) throw policyCountError(policy, 0);
   const earlier = compare === undefined ? undefined : await readPlanInput(compare, io);
-  return { input, earlier, options: { policy: input.policy, strategy, proxlbTags } };
+  return {
+    input,
+    earlier,
+    options: { policy: input.policy, policyFile: input.policyFile, strategy, proxlbTags },
+  };
 }
 
 async function print(

@@ -62,9 +62,13 @@ function problemOf(error: ErrorObject, root: StructuralSchema, document: unknown
   const schema = error.parentSchema as StructuralSchema;
   if (error.keyword === 'additionalProperties') {
     const fields = Object.keys(schema.properties ?? {}).join(', ');
+    const name = String(error.params.additionalProperty);
+    // Messages and the manual name a field by its path, which users paste as a key.
+    const [, parent = '', child] = /^(\w+)\.(\w+)$/.exec(name) ?? [];
+    const isPath = Object.hasOwn(schema.properties ?? {}, parent);
     return {
-      path: formatPath([...segments, String(error.params.additionalProperty)]),
-      message: `is not a known field; the known fields are ${fields}`,
+      path: formatPath([...segments, name]),
+      message: `is not a known field; ${isPath ? `write \`${child}\` on its own, indented line below \`${parent}:\`` : `the known fields are ${fields}`}`,
     };
   }
   if (error.keyword === 'required') {

@@ -44,9 +44,12 @@ export function describeRemedy(
   { permissions, guests, isCertain, mayNeedCopies }: PermissionRemedy,
   terms: SettingTerms,
 ): string {
+  const copySetting = namesFile(permissions, terms)
+    ? assignmentOf('CopyLocalDisks')
+    : PERMISSIONS.CopyLocalDisks.field;
   return present([
     `To let ${isCertain ? countOf(guests, 'guest') : 'more guests'} move, set ${listSettings(permissions, terms)}.`,
-    mayNeedCopies && `Containers on local disks also need \`${PERMISSIONS.CopyLocalDisks.field}\`.`,
+    mayNeedCopies && `Containers on local disks also need \`${copySetting}\`.`,
     (needsNewPolicy(permissions, terms) || mayNeedCopies) && terms.addPolicy,
   ]).join(' ');
 }
@@ -73,6 +76,10 @@ export function withFurtherSettings(
 
 /** Names each permission's setting with its cost. */
 function listSettings(permissions: readonly MovePermission[], terms: SettingTerms): string {
+  if (namesFile(permissions, terms)) {
+    const fields = permissions.map((each) => `\`${assignmentOf(each)}\` (${PERMISSIONS[each].costPerMove})`);
+    return `${fields.join(' and ')} under \`spec.migration\` in ${terms.policyFile}`;
+  }
   const isNew = needsNewPolicy(permissions, terms);
   const settings = permissions.map((each) => {
     const { field, costPerMove } = PERMISSIONS[each];
@@ -80,4 +87,17 @@ function listSettings(permissions: readonly MovePermission[], terms: SettingTerm
     return `${isInPolicy ? `\`${field}\`` : permissionTerm(each, terms)} (${costPerMove})`;
   });
   return settings.join(' and ');
+}
+
+/** Whether all of the permissions take effect in a policy whose file is known. */
+function namesFile(permissions: readonly MovePermission[], terms: SettingTerms): boolean {
+  return (
+    terms.policyFile !== undefined &&
+    !(terms.overridesContainers && permissions.includes('RestartContainers'))
+  );
+}
+
+/** Returns the permission as a line of `spec.migration`. */
+function assignmentOf(permission: MovePermission): string {
+  return Object.entries(PERMISSIONS[permission].granted).flat().join(': ');
 }

@@ -28,6 +28,8 @@ export interface SettingTerms {
   readonly cooldowns: string;
   /** A sentence that says how to use a policy, for advice that needs one. Undefined if the user has a policy. */
   readonly addPolicy?: string | undefined;
+  /** The file of a command's policy, if advice can name it. */
+  readonly policyFile?: string | undefined;
   /** The remedy for a single run that a backup job leaves nothing to do. Undefined if balancing goes on by itself. */
   readonly avoidBackupJob?: string | undefined;
 }

@@ -7,7 +7,12 @@ import { usageError } from '../../lib/errors.ts';
 import { strategyOf } from '../balance/balance-spec.ts';
 import type { CommandIo, Help } from '../command.ts';
 import { readingTerms } from '../files/advice-terms.ts';
-import { PROXLB_OPTION, readPolicyFile, rejectMisspelledExclusions } from '../files/policy-file.ts';
+import {
+  editableFile,
+  PROXLB_OPTION,
+  readPolicyFile,
+  rejectMisspelledExclusions,
+} from '../files/policy-file.ts';
 import {
   readSetUp,
   SET_UP_OPTION,
@@ -66,6 +71,7 @@ export function describeClusterOptions(own: OptionTable): Help['body'] {
  * Resolves the options that select a cluster and a policy. `snapshot` is undefined for a live cluster.
  * @param command The command's name, for error messages.
  * @param hasOwnPolicy As for `readSetUp`.
+ * @param alternatives What the user may give instead of a set-up, for error messages.
  * @throws OperatorError `Usage` unless the options select exactly one cluster
  */
 export async function clusterSource(
@@ -73,13 +79,12 @@ export async function clusterSource(
   options: SetUpOptions & OptionValues<typeof PROXLB_OPTION>,
   io: CommandIo,
   hasOwnPolicy?: boolean,
+  alternatives = '--proxmox-node HOST or --snapshot FILE',
 ) {
   const { snapshot, policy } = options;
   const setUp = await readSetUp(options, io, hasOwnPolicy);
   if (snapshot === undefined && setUp.configFile === undefined && !namesCluster(options, io.env)) {
-    throw usageError(
-      `${command} needs a cluster: run \`cslb init HOST\` once, or give --proxmox-node HOST or --snapshot FILE.`,
-    );
+    throw usageError(`${command} needs a cluster: run \`cslb init HOST\` once, or give ${alternatives}.`);
   }
   const live = (['proxmox-node', 'proxmox-backend'] as const).find((name) => options[name] !== undefined);
   if (snapshot !== undefined && live !== undefined) {
@@ -100,6 +105,8 @@ export function rejectSharedStdin({ snapshot, policy }: SetUpOptions): void {
 export interface PolicyOptions {
   /** Replaces the policy of the configuration file or the snapshot. */
   readonly policy?: BalancePolicy | undefined;
+  /** The file that `policy` was read from. */
+  readonly policyFile?: string | undefined;
   readonly strategy?: StrategyName | undefined;
   readonly proxlbTags?: boolean | undefined;
 }
@@ -111,6 +118,7 @@ export async function readPolicyOptions(
 ): Promise<PolicyOptions> {
   return {
     proxlbTags,
+    policyFile: policy,
     strategy: strategy === undefined ? undefined : strategyOf(strategy),
     policy: policy === undefined ? undefined : await readPolicyFile(policy, io),
   };
@@ -123,17 +131,20 @@ export async function readPolicyOptions(
  */
 export function withPolicy(
   cluster: LoadedCluster,
-  { configuredPolicy, configuredSources }: SetUp,
+  { configuredPolicy, configuredSources, policySource }: SetUp,
   options: PolicyOptions,
 ): LoadedCluster {
   const given = options.policy ?? configuredPolicy;
   if (given) rejectMisspelledExclusions(cluster.inventory.cluster, given.spec.exclusions);
   const policy = withFlags(given ?? cluster.policy, options);
   // `--policy` replaces all that the configuration file says about balancing.
-  const sources = options.policy ? { hasPolicy: true } : configuredSources;
+  const sources = options.policy
+    ? { hasPolicy: true, policyFile: editableFile(options.policyFile) }
+    : configuredSources;
   return {
     ...cluster,
     policy,
+    policySource,
     terms: readingTerms(sources ?? { hasPolicy: false }),
   };
 }

@@ -44,7 +44,7 @@ import { type BoundReader, bind, ifRecorded, type ProxmoxReader } from '../../pr
 import { createSnapshotReader } from '../../proxmox/snapshots/snapshot.ts';
 import type { CommandIo } from '../command.ts';
 import { nameOf, readText } from '../files/manifest-file.ts';
-import { checkPolicy, defaultPolicy } from '../files/policy-file.ts';
+import { checkPolicy, defaultPolicy, type PolicyFile } from '../files/policy-file.ts';
 import { snapshotLimit } from '../files/snapshot-limit.ts';
 import { createOwnGuestFinder, identifyMachine, type OwnGuestFinder } from '../maintenance/own-guest.ts';
 import { loggerFor } from '../terminal/terminal-logger.ts';
@@ -61,6 +61,8 @@ export interface LoadedCluster {
   readonly user?: string | undefined;
   /** The policy in force: that of the options, the configuration file or the snapshot, or else the default one. */
   readonly policy: BalancePolicy;
+  /** The file of the set-up's policy, if that is the policy in force. */
+  readonly policySource?: PolicyFile | undefined;
   /** Cancels the reads below, and the search for a plan. */
   readonly signal: AbortSignal;
   /** Gets the programming errors after which the command goes on. */

@@ -7,6 +7,8 @@ import type { BalanceValues } from '../balance/balance-options.ts';
 /** The places from which a command takes its settings. A later place overrides an earlier one. */
 export interface SettingSources {
   readonly hasPolicy: boolean;
+  /** The file that the policy was read from, unless that is standard input. */
+  readonly policyFile?: string | undefined;
   readonly isPolicyDryRun?: boolean;
   /** The settings of the configuration file. Undefined if no such file is in use. */
   readonly file?: BalanceValues | undefined;
@@ -14,13 +16,12 @@ export interface SettingSources {
   readonly flags?: BalanceValues;
 }
 
-type Place = 'Policy' | 'File' | 'Environment' | 'Flag';
+type Place = 'File' | 'Environment' | 'Flag';
 
 const IN_FILE = 'in the configuration file';
 
-/** The terms of each place. A policy has those of the operator. */
+/** The terms of each place other than a policy. */
 const TERMS = {
-  Policy: SPEC_TERMS,
   File: {
     chooseOptimize: `set \`strategy: Optimize\` ${IN_FILE}`,
     honourProxlbTags: `set \`proxlb_tags: true\` ${IN_FILE}`,
@@ -57,13 +58,23 @@ function overridingPlace({ file, environment, flags }: SettingSources, name: key
 /** Returns the terms of the place where an option is set, or else where this user keeps settings. */
 function termsFor(sources: SettingSources, name: keyof BalanceValues) {
   const usual = sources.file === undefined ? 'Flag' : 'File';
-  return TERMS[overridingPlace(sources, name) ?? (sources.hasPolicy ? 'Policy' : usual)];
+  const place = overridingPlace(sources, name);
+  return place === undefined && sources.hasPolicy ? policyTerms(sources) : TERMS[place ?? usual];
+}
+
+/** Returns the terms of a policy. If its file is known, the advice for a strategy names that file. */
+function policyTerms({ policyFile }: SettingSources): SettingTerms {
+  if (policyFile === undefined) return SPEC_TERMS;
+  return {
+    ...SPEC_TERMS,
+    chooseOptimize: `set \`strategy: Optimize\` under \`spec\` in ${policyFile}`,
+  };
 }
 
 /** The ties of a policy and of the options add up. So a user who types `--policy` may edit either. */
 function tieTerms(sources: SettingSources): Pick<SettingTerms, 'ignoreTie' | 'kindSeparator'> {
   if (sources.flags?.policy === undefined) return termsFor(sources, 'ignore-tie');
-  return { ...TERMS.Flag, ignoreTie: `${TERMS.Policy.ignoreTie} or ${TERMS.Flag.ignoreTie}` };
+  return { ...TERMS.Flag, ignoreTie: `${SPEC_TERMS.ignoreTie} or ${TERMS.Flag.ignoreTie}` };
 }
 
 /** Returns how `cslb balance` names settings. */
@@ -85,6 +96,7 @@ export function balanceTerms(sources: SettingSources): SettingTerms {
     honourProxlbTags: termsFor(sources, 'proxlb-tags').honourProxlbTags,
     enableMigrations: howToEndDryRun(sources),
     exclusions: 'the exclusions',
+    policyFile: sources.policyFile,
     cooldowns: '`cooldowns` in the file of --state',
     avoidBackupJob:
       'This run migrates nothing because of the backup job: schedule it at another time, unless later runs follow.',

@@ -13,6 +13,8 @@ import { checkPolicy, policyCountError } from './policy-file.ts';
 /** The objects in a file or directory that decide which guests migrate. */
 export interface PlanInput {
   readonly policy: (BalancePolicy & Suspendable) | undefined;
+  /** The file that has the policy. */
+  readonly policyFile?: string | undefined;
   readonly maintenances: readonly InputMaintenance[];
 }
 
@@ -37,7 +39,7 @@ export interface ManifestName {
 
 /** What a plan needs of one document. */
 type Kept =
-  | { readonly kind: 'BalancePolicy'; readonly policy: BalancePolicy }
+  | { readonly kind: 'BalancePolicy'; readonly policy: BalancePolicy; readonly file: string }
   | { readonly kind: 'PveCluster'; readonly cluster: ManifestName }
   | ({ readonly kind: 'NodeMaintenance' } & Pick<InputMaintenance, 'name' | 'object'>);
 
@@ -69,7 +71,8 @@ export async function readPlanInput(path: string, io: CommandIo): Promise<PlanIn
         known.length > 0 &&
         !known.some((each) => maybeSame(each, referenceOf(object))),
     }));
-  return { policy: policies[0], maintenances };
+  const policyFile = kept.find((each) => each.kind === 'BalancePolicy')?.file;
+  return { policy: policies[0], policyFile, maintenances };
 }
 
 /** Returns a copy of what a plan needs, because a parsed string can keep the whole text of its file in memory. */
@@ -83,7 +86,7 @@ function keep(file: string, document: ManifestDocument): Kept {
   const { name, namespace } = fieldsOf(manifest.metadata);
   switch (manifest.kind) {
     case 'BalancePolicy':
-      return { kind: 'BalancePolicy', policy: checkPolicy(nameOf(file), manifest) };
+      return { kind: 'BalancePolicy', policy: checkPolicy(nameOf(file), manifest), file };
     case 'PveCluster':
       return { kind: 'PveCluster', cluster: { name, namespace } };
     case 'NodeMaintenance': {

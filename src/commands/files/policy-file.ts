@@ -50,6 +50,11 @@ export async function loadPolicyFile(file: string, io: CommandIo): Promise<Polic
   return { file, text, object: checkPolicy(nameOf(file), manifest), statedSpec: fieldsOf(manifest).spec };
 }
 
+/** Returns the name under which advice refers to a policy's file. Nobody can edit standard input or a pipe. */
+export function editableFile(file: string | undefined): string | undefined {
+  return file === '-' || file?.startsWith('/dev/') ? undefined : file;
+}
+
 function onlyPolicyIn(file: string, text: string, io: Pick<CommandIo, 'stderr'>): unknown {
   const values = parseManifests(file, text).map(({ value }) => value);
   const policies = values.filter((value) => fieldsOf(value).kind === 'BalancePolicy');

@@ -26,7 +26,7 @@ import { fitTerminal } from '../terminal/fit-terminal.ts';
 import type { SettingSources } from './advice-terms.ts';
 import { configFileOf, findConfigFile } from './config-directory.ts';
 import { nameOf } from './manifest-file.ts';
-import { defaultPolicy, loadPolicyFile } from './policy-file.ts';
+import { defaultPolicy, editableFile, loadPolicyFile, type PolicyFile } from './policy-file.ts';
 
 /** The option with which a command that only reads selects a configuration file. */
 export const SET_UP_OPTION = {
@@ -59,6 +59,8 @@ export interface SetUp {
   readonly configuredPolicy: BalancePolicy | undefined;
   /** Where the settings of `configuredPolicy` come from. */
   readonly configuredSources?: SettingSources;
+  /** The file of `configuredPolicy`, if it has one. */
+  readonly policySource?: PolicyFile | undefined;
 }
 
 /**
@@ -148,6 +150,7 @@ async function withConfiguredPolicy(setUp: SetUp, { strategy }: SetUpOptions, io
   const base = policy === undefined ? undefined : await loadPolicyFile(policy, io);
   const configuredSources = {
     hasPolicy: base !== undefined,
+    policyFile: editableFile(policy),
     isPolicyDryRun: base?.object.spec.mode === 'DryRun',
     file,
     environment,
@@ -157,7 +160,7 @@ async function withConfiguredPolicy(setUp: SetUp, { strategy }: SetUpOptions, io
   const configuredPolicy = balancePolicy({ sources }, (base?.object ?? defaults)?.spec);
   const flags = strategy === undefined ? {} : { strategy };
   warnOfOverrides(base, configuredPolicy.spec, { configFile, file, environment, flags }, io);
-  return { ...setUp, configuredPolicy, configuredSources };
+  return { ...setUp, configuredPolicy, configuredSources, policySource: base };
 }
 
 /** Drops the secret of a token that `tokenId` replaces. */

@@ -1,3 +1,4 @@
+import { stringify } from 'yaml';
 import { BLOCK_REASONS } from '../../api/block-reasons.ts';
 import { API_VERSION } from '../../api/resource.ts';
 import type { Movability } from '../../balancing/diagnostics/movability.ts';
@@ -7,6 +8,7 @@ import { type MovePermission, needsNewPolicy, withPermissions } from '../../bala
 import type { SkippedGuest } from '../../balancing/model/plan.ts';
 import { termsOf } from '../../balancing/model/setting-terms.ts';
 import { indexBy } from '../../lib/collections.ts';
+import { fieldsOf } from '../../lib/fields.ts';
 import { countOf, describeAlike, present } from '../../lib/text/listing.ts';
 import { type MovabilitySummary, summarizeMovability } from '../../presentation/movability-summary.ts';
 import type { TableView } from '../terminal/plan-lines.ts';
@@ -83,12 +85,34 @@ export function adviceLines(preview: PlanPreview): readonly string[] {
   if (plan.impasse?.permissions === undefined) return noteLines([impasse]);
   const { cause, remedy, permissions } = plan.impasse;
   const terms = termsOf(cluster);
-  if (!needsNewPolicy(permissions, terms) || terms.overridesContainers)
-    return noteLines(present([cause, remedy]));
+  if (terms.overridesContainers) return noteLines(present([cause, remedy]));
+  if (!needsNewPolicy(permissions, terms))
+    return [...noteLines(present([cause, remedy])), ...migrationLines(permissions, cluster)];
   return [
     ...noteLines(present([cause, `${remedy} This policy is enough:`])),
     '',
     ...firstPolicy(permissions, preview).map((line) => `  ${line}`),
+  ];
+}
+
+/** Returns the policy's `migration` with the permissions, indented as in its file. A spec in flow style takes no lines. */
+function migrationLines(
+  permissions: readonly MovePermission[],
+  { policySource }: PlanPreview['cluster'],
+): readonly string[] {
+  const [, indent] = /^spec:.*\n(?:\s*#.*\n|\s*\n)*( +)\w/m.exec(policySource?.text ?? '') ?? [];
+  if (indent === undefined) return [];
+  const { migration } = fieldsOf(policySource?.statedSpec);
+  const text = stringify({ migration: withPermissions(fieldsOf(migration), permissions) });
+  return [
+    migration === undefined
+      ? 'To do that, add these lines to `spec`:'
+      : 'To do that, replace `migration` with these lines:',
+    '',
+    ...text
+      .trimEnd()
+      .split('\n')
+      .map((line) => indent + line),
   ];
 }
 

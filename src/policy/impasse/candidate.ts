@@ -22,6 +22,8 @@ export interface ExplainedImpasse extends Impasse {
   readonly isSideIssue?: boolean;
   /** Set if the remedy is worth naming only if it balances the cluster. */
   readonly mustCure?: boolean;
+  /** Set if further permissions would free more guests of the same node. */
+  readonly isPartialGrant?: boolean;
 }
 
 /** A change that might give an exhausted plan a migration. */

@@ -268,20 +268,29 @@ function grantFewerPermissions(
         part.length < bound.length &&
         part.some(({ needed }) => needed.some((each) => each !== 'RestartContainers')),
     )
-    .map((part) => grantPermissions(stuckPlan, part));
+    .map((part) => grantPermissions(stuckPlan, part, bound));
 }
 
-function grantPermissions(stuckPlan: StuckPlan, bound: BoundGuests): CandidateRemedy | undefined {
+/** @param allBound All bound guests, if `bound` is only a part of them. */
+function grantPermissions(
+  stuckPlan: StuckPlan,
+  bound: BoundGuests,
+  allBound = bound,
+): CandidateRemedy | undefined {
   const { cluster, settings } = stuckPlan;
   const remedy = remedyFor(bound, settings);
   if (remedy === undefined) return undefined;
   const { permissions } = remedy;
   const reasons = new Map(bound.map(({ vmid, reason }) => [vmid, reason]));
+  const withheld = new Set(
+    allBound.flatMap(({ vmid, needed }) => (needed.length > 0 && !reasons.has(vmid) ? vmid : [])),
+  );
   const knowsAllGuests = cluster.guests.every(
     ({ vmid, status, examination }) => status !== 'running' || examination || reasons.has(vmid),
   );
   return {
-    change: (each) => withPermissions(each, permissions),
+    // Only the whole job shows whether these permissions are enough.
+    change: (each) => ({ ...withPermissions(each, permissions), repeatsRounds: true }),
     explain(migration) {
       const freedGuests = findStaying(migration, cluster, settings).flatMap((guest) => {
         const reason = reasons.get(guest.vmid);
@@ -297,6 +306,9 @@ function grantPermissions(stuckPlan: StuckPlan, bound: BoundGuests): CandidateRe
             describeRemedy({ ...remedy, isCertain: remedy.isCertain && knowsAllGuests }, termsOf(settings)),
           ]).join(' '),
           permissions,
+          isPartialGrant: cluster.guests.some(
+            ({ vmid, node }) => node === migration.source && withheld.has(vmid),
+          ),
           freed: freedGuests,
         }
       );

@@ -72,8 +72,10 @@ export async function findImpasse(
         const trial = await compute(stuckPlan.cluster, change(settings));
         if (ifBalanced && stuckPlan === ownPlan && trial.result.kind === 'Balanced') return ifBalanced;
         lastTrials.set(stuckPlan, trial);
-        remedies = withRemedy(remedies, weighTrial(trial, stuckPlan, { explain, needsOptimize }));
+        const remedy = weighTrial(trial, stuckPlan, { explain, needsOptimize });
+        remedies = withRemedy(remedies, remedy);
         if (remedies.some(isDecisive) || trial.cutShort) return bestRemedy(remedies) ?? TIMED_OUT;
+        if (remedy?.fallsShort) break;
         needsOptimize = findReliefs({ ...stuckPlan, plan: trial }).length === 0;
       }
     }

@@ -6,6 +6,7 @@ import {
   relievedShare,
   relievesFullNode,
 } from '../../balancing/diagnostics/relief.ts';
+import { isPartialPlan } from '../../balancing/model/forecast.ts';
 import type { Impasse } from '../../balancing/model/impasse.ts';
 import type { Plan } from '../../balancing/model/plan.ts';
 import { termsOf } from '../../balancing/model/setting-terms.ts';
@@ -25,6 +26,10 @@ export interface TriedRemedy {
   readonly loadShare: number;
   /** Whether it removes a lock that no task holds. */
   readonly removesLock?: boolean;
+  /** The imbalance after the trial plan. */
+  readonly imbalance?: number;
+  /** Set if a part of the permissions misses the tolerance, so that more of them may be the better advice. */
+  readonly fallsShort?: boolean;
 }
 
 /** An exchange may need the change only for its second migration. Later ones are not worth the time. */
@@ -53,7 +58,7 @@ export function weighTrial(
     .map(explain)
     .find(Boolean);
   if (explanation === undefined) return undefined;
-  const { freed, effort = 'Setting', isSideIssue, mustCure, ...baseImpasse } = explanation;
+  const { freed, effort = 'Setting', isSideIssue, mustCure, isPartialGrant, ...baseImpasse } = explanation;
   if (mustCure && !isCure(trial)) return undefined;
   const impasse = needsOptimize ? withOptimize(baseImpasse, stuckPlan) : baseImpasse;
   if (freed === undefined)
@@ -61,7 +66,18 @@ export function weighTrial(
   const freedOnBusy = freed.filter(({ node }) => busyNames.includes(node));
   const loadShare = isCure(trial) ? 1 : loadShareOf(freedOnBusy, stuckPlan.cluster);
   const removesLock = freedOnBusy.some(({ block }) => block === 'Locked');
-  const remedy = { impasse, effort, freedCount: freedOnBusy.length, loadShare, removesLock };
+  const { value: imbalance = 0, tolerance } = trial.predicted;
+  const fallsShort =
+    isPartialGrant === true && imbalance > tolerance && !isCure(trial) && !isPartialPlan(trial);
+  const remedy = {
+    impasse,
+    effort,
+    freedCount: freedOnBusy.length,
+    loadShare,
+    removesLock,
+    imbalance,
+    fallsShort,
+  };
   return isSideIssue && !isDecisive(remedy) && !relievesFullNode(trial) ? undefined : remedy;
 }
 
@@ -75,8 +91,8 @@ export function weighOptimize(optimize: StuckPlan): TriedRemedy | undefined {
 }
 
 /** Whether a remedy matters so much that no further one is tried. */
-export function isDecisive({ loadShare }: TriedRemedy): boolean {
-  return loadShare >= DECISIVE_LOAD_SHARE;
+export function isDecisive({ loadShare, fallsShort }: TriedRemedy): boolean {
+  return loadShare >= DECISIVE_LOAD_SHARE && !fallsShort;
 }
 
 /**
@@ -91,7 +107,16 @@ export function withRemedy(
   const isPreferable = ({ effort, freedCount, removesLock }: TriedRemedy) =>
     EFFORTS.indexOf(effort) < EFFORTS.indexOf(remedy.effort) &&
     (removesLock || freedCount >= remedy.freedCount);
-  return remedies.some(isPreferable) ? remedies : [...remedies, remedy];
+  if (remedies.some(isPreferable)) return remedies;
+  // Further permissions have a price, so they are advised only if they balance the cluster better.
+  const { imbalance = 0, impasse } = remedy;
+  const isAsGood = (each: TriedRemedy) => each.fallsShort && (each.imbalance ?? 0) <= imbalance;
+  const cheaper = impasse.permissions && remedies.find(isAsGood);
+  const others = impasse.permissions ? remedies.filter(({ fallsShort }) => !fallsShort) : remedies;
+  return [
+    ...others,
+    cheaper ? { ...remedy, impasse: cheaper.impasse, imbalance: cheaper.imbalance ?? 0 } : remedy,
+  ];
 }
 
 /** Returns the remedy that frees most load, and the earliest of equal ones. */

@@ -66,10 +66,15 @@ describe('the advice of cslb', () => {
         config.set(key, value);
     writeFileSync(configFile(), config.toString());
 
-    const inPolicy = [...advice.matchAll(/(?<!forbids \()\b(migration\.\w+): (\[.*?\]|\w+)/g)];
+    const [, underMigration = ''] =
+      / set (`.*?) under `spec\.migration` in \S+policy\.yaml/.exec(advice) ?? [];
+    const inPolicy = [
+      ...advice.matchAll(/(?<!forbids \()\bmigration\.(\w+): (\[.*?\]|\w+)/g),
+      ...underMigration.matchAll(/`(\w+): (\w+)`/g),
+    ];
     const policy = parseDocument(readFileSync(policyFile(), 'utf8'));
-    for (const [, path = '', value = ''] of inPolicy)
-      policy.setIn(['spec', ...path.split('.')], parse(value));
+    for (const [, field = '', value = ''] of inPolicy)
+      policy.setIn(['spec', 'migration', field], parse(value));
     writeFileSync(policyFile(), policy.toString());
     expect([...inFile, ...inPolicy], advice).to.not.have.length(0);
   }
@@ -114,7 +119,9 @@ describe('the advice of cslb', () => {
   it("names only the policy's spelling to a user of the Debian package", async () => {
     const cslb = await setUp(LOCAL_CONTAINERS, `policy: ${policyFile()}\n`);
     const advice = `${await cslb('plan')} ${await cslb('balance')}`;
-    expect(advice).to.include('`migration.containers: Restart`');
+    expect(advice)
+      .to.include('`containers: Restart`')
+      .and.include(`under \`spec.migration\` in ${policyFile()}`);
     expect(advice).to.not.match(/containers: restart|--containers|a policy with|dry_run|--dry-run/);
   });
 
@@ -202,7 +209,7 @@ describe('the advice of cslb', () => {
   });
 
   for (const name of ['why', 'status', 'history']) {
-    it(`sends a user who runs \`cslb ${name}\` to the kubectl plugin`, async () => {
+    it(`sends a user who runs \`cslb ${name}\` without a set-up to the kubectl plugin`, async () => {
       const { code, stderr } = await runCslb([name]);
       expect(code).to.equal(2);
       expect(stderr).to.include(`run \`kubectl cslb ${name}\``);

@@ -63,13 +63,13 @@ describe(PAGE, function () {
       ...['--ca-file', labs.save('ca.pem', simulator.caCertificate)],
     ];
     expect(await type('cslb init "$PVE_NODE"', login))
-      .to.include('To let 4 guests move, set `migration.localDisks: true`')
+      .to.include('To let 4 guests move, set `localDisks: true`')
       .and.include(policyFile)
       .and.match(/\n {2}cslb plan\n$/)
       .and.not.match(/cslb balance|containers: restart|no room/);
     expectShown(await type('cslb plan'), stuck);
     expect(await type('cslb balance'))
-      .to.include('migration.localDisks: true')
+      .to.include('`localDisks: true`')
       .and.not.include('[y/N]');
 
     appendFileSync(policyFile, policy);

@@ -1,4 +1,4 @@
-import { mkdtempSync, writeFileSync } from 'node:fs';
+import { mkdtempSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Simulator } from '../../../simulator/simulator.ts';
 import { findCondition } from '../../../src/api/condition-updates.ts';
@@ -56,17 +56,16 @@ export async function withOperator<T>(site: Site, use: (world: AdviceWorld) => P
   }
 }
 
-/** Runs a command of `cslb` with the site's policy. */
+/** Runs a command of `cslb` with the site's policy. It has no file, so advice is worded as the operator's. */
 export async function runOnSite(site: Site, folder: string, args: readonly string[]) {
   const time = createVirtualClock(Date.UTC(2026, 0, 5, 12));
   const simulator = await startDirectSimulator({ scenario: scenarioOf(site), clock: time });
   try {
     const own = mkdtempSync(join(folder, 'run-'));
-    const policy = join(own, 'policy.json');
-    writeFileSync(policy, JSON.stringify(balancePolicy({ name: 'lab', namespace: 'lab' }, site.spec)));
+    const stdin = JSON.stringify(balancePolicy({ name: 'lab', namespace: 'lab' }, site.spec));
     const { env } = openLiveLab(simulator, own, time, MAINTAINER_TOKEN);
     const clock = commandClock(time, (milliseconds) => time.advance(Math.max(milliseconds, 16_000)));
-    const result = await runCslb([...args, '--policy', policy], { env, clock });
+    const result = await runCslb([...args, '--policy', '-'], { env, clock, stdin });
     return { ...result, moves: movesOf(simulator) };
   } finally {
     await simulator.stop();

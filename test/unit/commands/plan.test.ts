@@ -18,7 +18,11 @@ describe('cslb plan', () => {
 
   it('prints a table that ends with the result', async () => {
     const { code, stdout, stderr } = await folder.planOf({});
-    expect(stdout).to.equal(`NODE   ROLE    SCORE    CPU  MEMORY  GUESTS
+    // The length of the file's path decides where the advice is wrapped.
+    const unwrapped = (text: string) =>
+      text.replace(/^To let .*?\n\n/ms, (advice) => advice.replaceAll(/\s+/g, ' '));
+    expect(unwrapped(stdout)).to.equal(
+      unwrapped(`NODE   ROLE    SCORE    CPU  MEMORY  GUESTS
 pve01  Source    280  77.3%   71.8%       8
 pve02  Target    122  11.5%   24.3%       6
 pve03  Target    141  21.2%   37.8%       6
@@ -41,8 +45,9 @@ Up to 12 of 20 running guests can move. 12 were not examined. These cannot:
   7  ct-103 (103): it is a container and would have to restart. The same goes
      for ct-105 (105), ct-106 (106) and 4 more.
   1  vm-107 (107): excluded by VMID
-To let more guests move, set \`migration.containers: Restart\` (a restart per
-move). Containers on local disks also need \`migration.localDisks: true\`.
+To let more guests move, set \`containers: Restart\` (a restart per move) under
+\`spec.migration\` in ${folder.path}/policy.yaml. Containers on local disks
+also need \`localDisks: true\`.
 
 Not in the snapshot and assumed to be harmless: /cluster/replication.
 Each guest's own configuration and preconditions were not examined and are
@@ -50,7 +55,8 @@ assumed to be harmless.
 
 Not balanced: imbalance 47.7%, tolerance 20%; 4 migrations would bring it to
 18.7%.
-`);
+`),
+    );
     expect([code, stderr]).to.deep.equal([0, '']);
   });
 
@@ -67,14 +73,15 @@ Not balanced: imbalance 47.7%, tolerance 20%; 4 migrations would bring it to
       'Balanced: imbalance 0.6%, tolerance 20%; nothing would be migrated.',
     );
     const exhausted = await lastLines('quiet-1008', '0.5%');
-    expect(exhausted.slice(-6)).to.deep.equal([
-      'The best plan would bring the imbalance from 1.6% to 1.2%, which gains less than',
-      'stabilization.minimumGain (1.0%). Optimize would take the spread from 6 to 4',
-      'points with 5 migrations in its first run: try --strategy Optimize; to keep it,',
-      'set spec.strategy: Optimize.',
-      '',
+    expect(exhausted.at(-1)).to.equal(
       'Not balanced: imbalance 1.6%, tolerance 0.5%; nothing would be migrated.',
-    ]);
+    );
+    expect(exhausted.slice(exhausted.lastIndexOf('', -3) + 1, -2).join(' ')).to.equal(
+      'The best plan would bring the imbalance from 1.6% to 1.2%, which gains less than ' +
+        'stabilization.minimumGain (1.0%). Optimize would take the spread from 6 to 4 ' +
+        'points with 5 migrations in its first run: try --strategy Optimize; to keep it, ' +
+        `set \`strategy: Optimize\` under \`spec\` in ${folder.path}/policy.yaml.`,
+    );
   });
 
   it('plans with the strategy that an option names, whatever the policy says', async () => {
