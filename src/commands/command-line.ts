@@ -16,15 +16,12 @@ export interface Program {
   readonly purpose: string;
   /** The last paragraph of the help. */
   readonly seeAlso?: string;
-  /** The subcommands that users may look for here, and that only `kubectl cslb` has. */
-  readonly pluginCommands?: readonly string[];
 }
 
 export const CSLB: Program = {
   name: 'cslb',
   purpose: 'keeps Proxmox VE clusters balanced',
   seeAlso: 'To set up and control the operator in Kubernetes, see `kubectl cslb --help`.',
-  pluginCommands: ['why', 'status', 'history'],
 };
 
 /** The hidden subcommand that prints completions. It has Cobra's name, which other tools expect of a plugin. */
@@ -61,8 +58,6 @@ export async function runCommandLine(
     }
     if (name.startsWith('-'))
       return await runCommandLine(await withCommandFirst(args, commands), io, commands, program);
-    if (program.pluginCommands?.includes(name))
-      throw usageError(`'${name}' shows what the operator knows: run \`kubectl cslb ${name}\`.`);
     const command = await find(name, commands).load();
     if (hasFlag(rest, '--help', '-h')) {
       io.stdout.write(paragraphs(helpSections(command.help, helpWidth(io))));

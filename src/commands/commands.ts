@@ -18,6 +18,10 @@ export const COMMANDS: readonly CommandEntry[] = commandEntries({
     summary: 'moves all guests off a node and keeps it empty, without Kubernetes',
     load: async () => (await import('./maintenance/commands.ts')).drain,
   },
+  history: {
+    summary: 'lists finished migrations and reboots, and says whether they helped',
+    load: async () => (await import('./views.ts')).history,
+  },
   init: {
     summary: 'creates a Proxmox token and a configuration file, and shows the first plan',
     load: async () => (await import('./init.ts')).init,
@@ -46,6 +50,10 @@ export const COMMANDS: readonly CommandEntry[] = commandEntries({
     summary: 'records a cluster for `cslb plan`',
     load: async () => (await import('./snapshot.ts')).snapshot,
   },
+  status: {
+    summary: 'shows problems, node loads and the result of the last run',
+    load: async () => (await import('./views.ts')).status,
+  },
   ui: {
     summary: 'shows a live or a recorded cluster, and what would be migrated, in a browser',
     load: async () => (await import('./ui.ts')).ui,
@@ -53,6 +61,10 @@ export const COMMANDS: readonly CommandEntry[] = commandEntries({
   validate: {
     summary: 'checks manifests against the CRDs, offline',
     load: async () => (await import('./validate.ts')).validate,
+  },
+  why: {
+    summary: 'explains why a guest would be migrated, or why it stays',
+    load: async () => (await import('./views.ts')).why,
   },
 });
 

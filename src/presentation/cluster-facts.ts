@@ -1,4 +1,5 @@
 import { isDisposableDraft } from '../api/draft.ts';
+import type { HarmedGuest } from '../api/generated/pve-cluster.ts';
 import { objectKey, parseKey } from '../kubernetes/client/kubernetes-object.ts';
 import type { StoredCluster, StoredMaintenance, StoredPolicy, StoredReport } from '../resources/kinds.ts';
 import { clusterKeyOf } from '../resources/kinds.ts';
@@ -7,23 +8,33 @@ import type { ReportFacts } from '../resources/report-coverage.ts';
 /** A policy's spec and status. The metadata is missing if the plan was made without Kubernetes. */
 export type PolicyFacts = Pick<StoredPolicy, 'spec' | 'status'> & Partial<Pick<StoredPolicy, 'metadata'>>;
 
+/** A PveCluster without its connection, which no view shows. */
+type RecordedCluster = Omit<StoredCluster, 'spec'>;
+
 /** What the leader election Lease shows about the operator. */
 export type OperatorLease =
   | { readonly kind: 'Live' }
   | { readonly kind: 'Unknown' }
   | { readonly kind: 'Expired'; readonly renewTime: string };
 
+interface StateCommands {
+  acceptHarm(guests: readonly HarmedGuest[]): string;
+  readonly retry: string;
+}
+
 /** Everything that is known about one cluster. Views and problems are derived from these facts alone. */
 export interface ClusterFacts {
   readonly name: string;
   readonly policy?: PolicyFacts | undefined;
-  readonly cluster?: StoredCluster | undefined;
+  readonly cluster?: RecordedCluster | undefined;
   readonly maintenances: readonly StoredMaintenance[];
   readonly reports?: readonly ReportFacts[];
   /** The kinds that the user may not list, such as `NodeMaintenance`. */
   readonly unreadableKinds?: readonly string[] | undefined;
   /** The state of the operator's Lease. Undefined if there is none, as without leader election. */
   readonly lease?: OperatorLease | undefined;
+  /** Set if the facts come from a state file. These commands then take the place of the operator's annotations. */
+  readonly commands?: StateCommands | undefined;
   /** When a watch last saw the policy's status change, in milliseconds since the epoch. */
   readonly statusChangedAt?: number | undefined;
 }
@@ -37,9 +48,9 @@ export interface StoredClusterFacts extends ClusterFacts {
 }
 
 /** The objects that the user may read. */
-export interface VisibleObjects extends Pick<ClusterFacts, 'unreadableKinds' | 'lease'> {
+export interface VisibleObjects extends Pick<ClusterFacts, 'unreadableKinds' | 'lease' | 'commands'> {
   readonly policies: readonly StoredPolicy[];
-  readonly clusters: readonly StoredCluster[];
+  readonly clusters: readonly RecordedCluster[];
   readonly maintenances: readonly StoredMaintenance[];
   readonly reports?: readonly StoredReport[];
   /** The `statusChangedAt` of each policy, by object key. */
@@ -73,7 +84,7 @@ export function factsOfPolicy(policy: StoredPolicy, objects: VisibleObjects): St
 
 function factsOfCluster(
   key: string,
-  { clusters, maintenances, unreadableKinds, lease }: VisibleObjects,
+  { clusters, maintenances, unreadableKinds, lease, commands }: VisibleObjects,
 ): StoredClusterFacts {
   return {
     id: `cluster/${key}`,
@@ -86,5 +97,6 @@ function factsOfCluster(
     reports: [],
     unreadableKinds,
     lease,
+    commands,
   };
 }

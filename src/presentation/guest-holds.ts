@@ -16,7 +16,7 @@ export interface GuestHolds {
   };
 }
 
-export function viewGuestHolds({ cluster, policy }: ClusterFacts, now: number): GuestHolds {
+export function viewGuestHolds({ cluster, policy, commands }: ClusterFacts, now: number): GuestHolds {
   const guests = openHarm(cluster?.status ?? {});
   const { activity, cooldowns = [], failingTargets = [] } = policy?.status ?? {};
   const holdsAll =
@@ -26,13 +26,26 @@ export function viewGuestHolds({ cluster, policy }: ClusterFacts, now: number): 
     .filter(({ failures, until }) => failures > 0 && Date.parse(until) > now)
     .map(({ vmid }) => vmid);
   const harm = cluster &&
-    guests.length > 0 && { guests, acceptCommand: acceptHarmCommand(cluster.metadata, guests) };
+    guests.length > 0 && {
+      guests,
+      acceptCommand: acceptCommandFor(guests, cluster, commands),
+    };
+  // The retry of a command ends no single guest's backoff, because it may run on a timer.
   const backoff = policy?.metadata &&
-    (holdsAll || vmids.length > 0) && {
+    (holdsAll || (vmids.length > 0 && !commands)) && {
       vmids: holdsAll ? undefined : vmids,
-      retryCommand: retryCommand('bpol', policy.metadata),
+      retryCommand: commands?.retry ?? retryCommand('bpol', policy.metadata),
     };
   return { ...(harm && { harm }), ...(backoff && { backoff }) };
+}
+
+/** Returns the command that accepts the harm of these guests. */
+export function acceptCommandFor(
+  guests: readonly HarmedGuest[],
+  { metadata }: NonNullable<ClusterFacts['cluster']>,
+  commands: ClusterFacts['commands'],
+): string {
+  return commands?.acceptHarm(guests) ?? acceptHarmCommand(metadata, guests);
 }
 
 /** Describes the harm that keeps every guest from migrating. If this guest is among the harmed, it is named first. */

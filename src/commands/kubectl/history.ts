@@ -9,6 +9,7 @@ import { countOf, present } from '../../lib/text/listing.ts';
 import { mergeMigrations } from '../../migrations/record/cluster-history.ts';
 import { MAINTENANCE_HISTORY_LIMIT } from '../../migrations/record/migration-record.ts';
 import type { ClusterFacts, StoredClusterFacts } from '../../presentation/cluster-facts.ts';
+import { describeTotals, totalHistory } from '../../presentation/history-totals.ts';
 import {
   isOfPolicy,
   mergedMigrations,
@@ -22,58 +23,80 @@ import { outcomeOf } from '../terminal/guest-columns.ts';
 import { explainedLines, type TableView, tableViewOf } from '../terminal/plan-lines.ts';
 import type { Style } from '../terminal/style.ts';
 import { printable, tableOf } from '../terminal/table.ts';
-import { joinSections, policyCommand, reportOf } from './shared/policy-command.ts';
+import {
+  type CommandOutput,
+  joinSections,
+  policyCommand,
+  reportOf,
+  type ViewInput,
+} from './shared/policy-command.ts';
 import { selectedClusters, unreadableNotes } from './shared/selection.ts';
 
 type Ended = Pick<HistoryEntry, 'endTime'>;
 
 const ENDED = { title: 'ENDED', cell: ({ endTime }: Ended) => endTime.slice(0, 16).replace('T', ' ') };
 
+export const HISTORY_OPTIONS = {
+  since: { value: 'DURATION', help: 'only those that ended in this time, such as 7d or 12h; default: all' },
+} as const;
+
 export const history = policyCommand({
   name: 'history',
   about: [
     'Lists the finished migrations and reboots of each cluster, newest last, including those of deleted policies ' +
-      'and maintenances. Times are in UTC.',
+      'and maintenances, and totals them. The tables have times in UTC.',
   ],
-  options: {
-    since: { value: 'DURATION', help: 'only those that ended in this time, such as 7d or 12h; default: all' },
-  },
+  options: HISTORY_OPTIONS,
   examples: ['history --since 7d', 'history lab --output json'],
-  async execute(request) {
-    const { values, io, style, wrap } = request;
-    const since = values.since === undefined ? 0 : io.clock.now() - parseSince(values.since);
-    const all = await selectedClusters(request);
-    const isWanted = ({ endTime }: Ended) => Date.parse(endTime) >= since;
-    const report = (object: StoredPolicy | StoredMaintenance) =>
-      reportOf(object, {
-        history: (object.status?.history ?? []).filter(isWanted),
-        warning: describeGap(object, since),
-      });
-    const clusters = [...Map.groupBy(all, ({ clusterKey }) => clusterKey)].map(([key, entries]) => {
-      const history = mergeMigrations(entries.map(mergedMigrations)).filter(isWanted);
-      const reboots = entries.slice(0, 1).flatMap(mergedReboots).filter(isWanted);
-      const gaps = [...new Set(entries.flatMap((facts) => describeGaps(facts, since)))];
-      const tables = [
-        history.length === 0
-          ? emptyHistoryLines(entries, gaps)
-          : historyLines(history, entries, tableViewOf(io, style)),
-        reboots.length === 0 ? [] : ['', ...rebootLines(reboots, style)],
-      ];
-      const metadata = parseKey(key);
-      return {
-        title: `PveCluster ${metadata.name} in namespace ${metadata.namespace}`,
-        lines: [...tables.flat(), ...gaps.flatMap(wrap)],
-        report: { ...metadata, history, reboots, ...(gaps.length > 0 && { warning: gaps.join(' ') }) },
-      };
-    });
-    return {
-      lines: [...joinSections(clusters, style), ...unreadableNotes(all)],
-      reports: all.flatMap(({ policy }) => policy ?? []).map(report),
-      maintenances: [...new Set(all.flatMap(({ maintenances }) => maintenances))].map(report),
-      clusters: clusters.map((each) => each.report),
-    };
-  },
+  execute: async (request) => showHistory(await selectedClusters(request), request.values.since, request),
 });
+
+/** @param period The value of `--since`. */
+export function showHistory(
+  all: readonly StoredClusterFacts[],
+  period: string | undefined,
+  { io, style, wrap }: ViewInput,
+): CommandOutput {
+  const since = period === undefined ? 0 : io.clock.now() - parseSince(period);
+  const isWanted = ({ endTime }: Ended) => Date.parse(endTime) >= since;
+  const report = (object: StoredPolicy | StoredMaintenance) =>
+    reportOf(object, {
+      history: (object.status?.history ?? []).filter(isWanted),
+      warning: describeGap(object, since),
+    });
+  const clusters = [...Map.groupBy(all, ({ clusterKey }) => clusterKey)].map(([key, entries]) => {
+    const recorded = mergeMigrations(entries.map(mergedMigrations));
+    const history = recorded.filter(isWanted);
+    const totals = totalHistory(recorded, entries, since, io.clock.now());
+    const reboots = entries.slice(0, 1).flatMap(mergedReboots).filter(isWanted);
+    const gaps = [...new Set(entries.flatMap((facts) => describeGaps(facts, since)))];
+    // A gap already says that the record is incomplete.
+    const notes = describeTotals(gaps.length > 0 ? { ...totals, recordedSince: null } : totals);
+    const tables = [
+      history.length === 0
+        ? emptyHistoryLines(entries, gaps)
+        : historyLines(history, entries, tableViewOf(io, style)),
+      reboots.length === 0 ? [] : ['', ...rebootLines(reboots, style)],
+    ];
+    const metadata = parseKey(key);
+    return {
+      title: `PveCluster ${metadata.name} in namespace ${metadata.namespace}`,
+      lines: [
+        ...tables.flat(),
+        ...gaps.flatMap(wrap),
+        ...(history.length > 0 ? [''] : []),
+        ...notes.flatMap(wrap),
+      ],
+      report: { ...metadata, history, reboots, totals, ...(gaps.length > 0 && { warning: gaps.join(' ') }) },
+    };
+  });
+  return {
+    lines: [...joinSections(clusters, style), ...unreadableNotes(all)],
+    reports: all.flatMap(({ policy }) => policy ?? []).map(report),
+    maintenances: [...new Set(all.flatMap(({ maintenances }) => maintenances))].map(report),
+    clusters: clusters.map((each) => each.report),
+  };
+}
 
 /** Whether a list, newest first, reaches back beyond `since`, in epoch milliseconds. */
 function reachesBack(entries: readonly Ended[], since: number): boolean {
@@ -82,19 +105,20 @@ function reachesBack(entries: readonly Ended[], since: number): boolean {
 
 /** Returns the warnings about what the merged history may lack of the time after `since`. */
 function describeGaps(facts: StoredClusterFacts, since: number): readonly string[] {
-  const { policy, maintenances, cluster, name } = facts;
+  const { policy, maintenances, cluster, name, commands } = facts;
   const { history = [], reboots = [] } = cluster?.status ?? {};
   const keepsOnly = (entries: readonly Ended[], limit: number, noun: string) =>
     entries.length >= limit &&
     !reachesBack(entries, since) &&
-    `PveCluster ${name} keeps only its last ${countOf(limit, noun)}.`;
+    `${commands ? 'The state file' : `PveCluster ${name}`} keeps only its last ${countOf(limit, noun)}.`;
   const ownerGaps = [
     policy && describeGap(policy, since, withMergedHistory(facts).history),
     ...(history.length > 0 ? [] : maintenances).map((each) => describeGap(each, since)),
   ];
   return present([
     keepsOnly(history, CLUSTER_LIMITS.history, 'migration'),
-    ...(reachesBack(history, since) ? [] : ownerGaps),
+    // A state file's cluster has only the migrations of maintenances.
+    ...(reachesBack(history, since) && !commands ? [] : ownerGaps),
     keepsOnly(reboots, CLUSTER_LIMITS.reboots, 'reboot'),
   ]);
 }

@@ -25,6 +25,7 @@ import {
   policyCommand,
   reportOf,
   titleOf,
+  type ViewInput,
 } from './shared/policy-command.ts';
 import { readVisibleObjects } from './shared/selection.ts';
 import { problemLines, verdictLines } from './shared/verdict-lines.ts';
@@ -39,11 +40,11 @@ export const status = policyCommand({
   ],
   options: { watch: { short: 'w', help: 'keep the screen up to date until Ctrl-C' } },
   examples: ['status', 'status lab --watch', 'status --all-namespaces'],
-  execute: (request) => (request.values.watch ? follow(request) : read(request)),
+  execute: async (request) =>
+    request.values.watch ? follow(request) : showStatus(await readObjects(request), request),
 });
 
-async function read(request: PolicyCommandInput): Promise<CommandOutput> {
-  const objects = await readObjects(request);
+export function showStatus(objects: VisibleObjects, request: ViewInput): CommandOutput {
   const size = request.io.screenSize();
   const lines = render(objects, undefined, request, size);
   const hasScrolled = request.io.isTerminal && lines.length >= size.rows;
@@ -61,7 +62,7 @@ function readObjects(request: PolicyCommandInput): Promise<VisibleObjects> {
  * Returns the JSON report for each policy. If there is no policy, prints an error and returns exit code 2,
  * which scripts rely on.
  */
-function finish(objects: VisibleObjects, { io }: PolicyCommandInput): Omit<CommandOutput, 'lines'> {
+function finish(objects: VisibleObjects, { io }: ViewInput): Omit<CommandOutput, 'lines'> {
   const reports = objects.policies.map((policy) => statusReport(policy, objects, io.clock.now()));
   if (reports.length > 0) return { reports };
   const only = objects.maintenances.length > 0 ? ', only NodeMaintenances' : '';
@@ -73,7 +74,7 @@ function finish(objects: VisibleObjects, { io }: PolicyCommandInput): Omit<Comma
  * Returns the problem lines to print again at the end of long output, where they stay visible. Returns no
  * lines unless exactly one policy is shown.
  */
-function repeatedProblems(objects: VisibleObjects, request: PolicyCommandInput): readonly string[] {
+function repeatedProblems(objects: VisibleObjects, request: ViewInput): readonly string[] {
   const [policy, ...others] = objects.policies;
   if (!policy || others.length > 0) return [];
   return problemLines(findProblems(factsOfPolicy(policy, objects), request.io.clock.now()), request);
@@ -117,7 +118,7 @@ async function follow(request: PolicyCommandInput): Promise<CommandOutput> {
 function render(
   objects: VisibleObjects,
   observation: Observation | undefined,
-  request: PolicyCommandInput,
+  request: ViewInput,
   size: ScreenSize,
 ): readonly string[] {
   const [policy] = objects.policies;
@@ -147,7 +148,7 @@ function statusWithAllMigrations(policy: StoredPolicy, objects: VisibleObjects) 
  * Lists the problems and maintenances of clusters that have no policy. Returns no lines if the command line
  * names a policy.
  */
-function clustersWithoutPolicy(objects: VisibleObjects, request: PolicyCommandInput): readonly string[] {
+function clustersWithoutPolicy(objects: VisibleObjects, request: ViewInput): readonly string[] {
   if (request.policyName !== undefined) return [];
   return groupByCluster(objects).flatMap((facts) => {
     if (facts.policy) return [];
@@ -167,7 +168,7 @@ function onePolicy(
   policy: StoredPolicy,
   facts: ClusterFacts,
   observation: Observation,
-  request: PolicyCommandInput,
+  request: ViewInput,
   { columns, rows }: ScreenSize,
 ): readonly string[] {
   const { io, style, commandFor } = request;
@@ -200,14 +201,14 @@ function onePolicy(
 /** Draws the maintenances that are working on a node, which matter more than anything but a problem. */
 function maintenanceLines(
   { maintenances }: ClusterFacts,
-  { io, style }: PolicyCommandInput,
+  { io, style }: ViewInput,
   size: ScreenSize,
 ): readonly string[] {
   const view = { ...size, style, now: io.clock.now() };
   return maintenances.filter(isRunning).flatMap((maintenance) => maintenancePicture(maintenance, view));
 }
 
-function policyTable(objects: VisibleObjects, request: PolicyCommandInput): readonly string[] {
+function policyTable(objects: VisibleObjects, request: ViewInput): readonly string[] {
   const { io, style } = request;
   const { policies } = objects;
   const problems = new Map(

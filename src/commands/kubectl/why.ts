@@ -2,8 +2,13 @@ import { findCondition } from '../../api/condition-updates.ts';
 import type { BalancePolicyStatus } from '../../api/generated/balance-policy.ts';
 import { invalidInput } from '../../lib/errors.ts';
 import { abbreviateList, listAlternatives, present } from '../../lib/text/listing.ts';
-import { type ClusterFacts, factsOfPolicy } from '../../presentation/cluster-facts.ts';
-import type { ExplainedGuests, GuestExplanation, ReportedGuests } from '../../presentation/guest-reasons.ts';
+import { type ClusterFacts, factsOfPolicy, type VisibleObjects } from '../../presentation/cluster-facts.ts';
+import {
+  type ExplainedGuests,
+  type GuestExplanation,
+  type ReportedGuests,
+  reportedGuests,
+} from '../../presentation/guest-reasons.ts';
 import { tellGuestStory } from '../../presentation/guest-story.ts';
 import type { StrategyAdviceView } from '../../presentation/strategy-advice.ts';
 import { viewCluster } from '../../presentation/view-cluster.ts';
@@ -13,7 +18,12 @@ import { findVmid, hasGuestReports, readGuestReports } from './shared/find-guest
 import { inContext } from './shared/kubernetes-options.ts';
 import { listIfPermitted } from './shared/objects.ts';
 import { describeDisagreements, withOtherPolicies } from './shared/other-policies.ts';
-import { outputPerPolicy, policyCommand } from './shared/policy-command.ts';
+import {
+  type CommandOutput,
+  outputPerPolicy,
+  policyCommand,
+  type ViewInput,
+} from './shared/policy-command.ts';
 import { readPoliciesAndMaintenances } from './shared/selection.ts';
 
 export const why = policyCommand({
@@ -25,7 +35,7 @@ export const why = policyCommand({
   ],
   examples: ['why 104', 'why web-1 lab --namespace proxmox'],
   async execute(request) {
-    const { guest = '', io, style, wrap } = request;
+    const { guest = '', io, style } = request;
     const { policies: selected, maintenances } = await readPoliciesAndMaintenances(request);
     const explained = new Map(
       await Promise.all(
@@ -48,12 +58,8 @@ export const why = policyCommand({
         factsAbout(vmid, factsOfPolicy(policy, { policies: selected, maintenances, clusters }), now, found),
       ]),
     );
-    const guestFacts = [...facts.values()]
-      .flat()
-      .filter(({ kind }) => kind !== 'Harmed' && kind !== 'Backoff');
-    if (isComplete && guestFacts.every(({ kind }) => kind === 'NotNamed')) {
+    if (isComplete && isUnknown([...facts.values()].flat()))
       throw invalidInput(`there is no guest ${vmid}, or the operator has not seen it yet.`);
-    }
     const all = await withOtherPolicies(request, explained);
     return outputPerPolicy(selected, style, (policy) => {
       const found = [
@@ -66,16 +72,33 @@ export const why = policyCommand({
           (message): PrintedFact => ({ kind: 'ExclusionNotShared', message }),
         ),
       ];
-      return {
-        lines: found.flatMap(({ message, change }) => [
-          ...wrap(message),
-          ...(change ? [`  ${printable(change)}`] : []),
-        ]),
-        report: { vmid, facts: found },
-      };
+      return printedFacts(vmid, found, request);
     });
   },
 });
+
+/** Explains a guest from objects that have one policy and all of its reports. */
+export function showGuest(vmid: number, objects: VisibleObjects, view: ViewInput): CommandOutput {
+  return outputPerPolicy(objects.policies, view.style, (policy) => {
+    const cluster = factsOfPolicy(policy, objects);
+    const found = factsAbout(vmid, cluster, view.io.clock.now(), reportedGuests(cluster.reports));
+    if (isUnknown(found)) throw invalidInput(`there is no guest ${vmid}.`);
+    return printedFacts(vmid, found, view);
+  });
+}
+
+/** Whether nothing is known about the guest itself. Harm and backoffs concern every guest. */
+function isUnknown(facts: readonly PrintedFact[]): boolean {
+  return facts.every(({ kind }) => ['NotNamed', 'Harmed', 'Backoff'].includes(kind));
+}
+
+function printedFacts(vmid: number, facts: readonly PrintedFact[], { wrap }: ViewInput) {
+  const lines = facts.flatMap(({ message, change }) => [
+    ...wrap(message),
+    ...(change ? [`  ${printable(change)}`] : []),
+  ]);
+  return { lines, report: { vmid, facts } };
+}
 
 /** One statement about a guest, taken from a policy's status or reports. */
 interface PrintedFact {

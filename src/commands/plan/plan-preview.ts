@@ -16,11 +16,11 @@ import { bulkShutdownWait } from '../../migrations/bulk-shutdown.ts';
 import { NO_OTHER_MIGRATIONS } from '../../migrations/migration-context.ts';
 import { examineIfFew } from '../../migrations/plan/examine-guests.ts';
 import { forecastRounds } from '../../migrations/plan/forecast-rounds.ts';
-import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
+import type { LivePlan, Planning } from '../../migrations/plan/plan-migrations.ts';
 import { findEmptying } from '../../migrations/record/emptied-nodes.ts';
 import { unavailableTargetsFor } from '../../policy/evaluation/awaited-targets.ts';
 import { oftenOffQuery, oftenOffTargets } from '../../policy/evaluation/often-off-targets.ts';
-import { planPolicy, withEndedMigrations } from '../../policy/evaluation/plan-policy.ts';
+import { type PolicyRequest, planPolicy, withEndedMigrations } from '../../policy/evaluation/plan-policy.ts';
 import { describeExemptPlan } from '../../policy/status/daily-limit-notes.ts';
 import { describeImpasse } from '../../policy/status/empty-plan.ts';
 import { describeUnmet, fieldOf, problemsBesideImpasse } from '../../policy/status/placement-messages.ts';
@@ -80,42 +80,22 @@ export async function previewPlan(
   compared?: ComparedExtent,
 ): Promise<PlanPreview> {
   const cluster = withoutDrainedNodes(loaded, maintenances);
-  const { spec } = cluster.policy;
-  const inventory = {
-    ...cluster.inventory,
-    cluster: await withOwnContainers(cluster.inventory.cluster, spec, cluster.findOwnGuests),
-  };
   const examinations = new Map(earlier === 'ReadIfFew' ? [] : earlier);
-  const status = withEndedMigrations({ spec, status: {}, inventory }, undefined, inventory.proxmoxTime);
   const planning = planningFor(cluster, (vmid, examination) => examinations.set(vmid, examination));
   let others: Promise<Examinations> | undefined;
   // These examinations are kept apart, because they have no bearing on the plan or on `--strict`.
   const examineOthers = () => {
-    const unread = inventory.cluster.guests.filter(
+    const unread = cluster.inventory.cluster.guests.filter(
       (each) => !examinations.has(each.vmid) && cluster.hasExamination(each),
     );
     others ??=
       earlier === 'ReadIfFew' ? examineIfFew(unread, cluster.examine) : Promise.resolve(examinations);
     return others;
   };
-  const own = { user: cluster.user, status: {}, others: NO_OTHER_MIGRATIONS, now: inventory.proxmoxTime };
-  const oftenOffNodes = await cluster.oftenOffNodes(oftenOffQuery(spec, inventory));
-  const unavailableTargets = [
-    ...unavailableTargetsFor(spec, findEmptying(inventory, own)),
-    ...oftenOffTargets(oftenOffNodes),
-  ];
-  const livePlan = await planPolicy(
-    { ...planning, examineOthers, terms: cluster.terms, historySource: cluster.historySource },
-    {
-      inventory,
-      spec,
-      status,
-      others: NO_OTHER_MIGRATIONS,
-      unavailableTargets,
-      isRequested: false,
-      ignoresWaits: compared !== undefined,
-    },
-    {},
+  const { livePlan, inventory, unavailableTargets } = await planLoadedCluster(
+    cluster,
+    { ...planning, examineOthers },
+    { status: {}, ignoresWaits: compared !== undefined },
   );
   const { settings, clusterWithCooldowns } = livePlan;
   // The doubts come first, because what is read from here on has no bearing on the plan.
@@ -171,6 +151,31 @@ export async function previewPlan(
     ],
     impasse: describeImpasse(plan),
   };
+}
+
+/** Makes the policy's next plan. It also returns the inventory and the unavailable targets that went into it. */
+export async function planLoadedCluster(
+  { policy: { spec }, user, terms, historySource, ...cluster }: LoadedCluster,
+  planning: Planning,
+  request: Pick<PolicyRequest, 'status' | 'ignoresWaits' | 'skipsAdvice'>,
+) {
+  const inventory = {
+    ...cluster.inventory,
+    cluster: await withOwnContainers(cluster.inventory.cluster, spec, cluster.findOwnGuests),
+  };
+  const now = inventory.proxmoxTime;
+  const others = NO_OTHER_MIGRATIONS;
+  const status = withEndedMigrations({ spec, status: request.status, inventory }, undefined, now);
+  const unavailableTargets = [
+    ...unavailableTargetsFor(spec, findEmptying(inventory, { user, status: request.status, others, now })),
+    ...oftenOffTargets(await cluster.oftenOffNodes(oftenOffQuery(spec, inventory))),
+  ];
+  const livePlan = await planPolicy(
+    { ...planning, terms, historySource },
+    { ...request, inventory, spec, status, others, unavailableTargets, isRequested: false },
+    {},
+  );
+  return { livePlan, inventory, unavailableTargets };
 }
 
 /** Prepares a forecast over many plans. It gets all examinations at once, because each surprise repeats every round. */

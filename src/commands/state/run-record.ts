@@ -4,10 +4,12 @@ import { readStatus } from '../../api/validation/validate-manifest.ts';
 import { statusEquals } from '../../kubernetes/runtime/status-writer.ts';
 import { invalidInput } from '../../lib/errors.ts';
 import { parseFields } from '../../lib/fields.ts';
+import { withPastWork } from '../../maintenance/status/owner-histories.ts';
+import { historyRecordOf } from '../../migrations/record/cluster-history.ts';
 import { withRootDepartures } from '../../migrations/record/foreign-moves.ts';
-import type { MigrationRecord } from '../../migrations/record/migration-record.ts';
 import { type WatchRecord, watchRecordOf } from '../../migrations/record/watch-record.ts';
 import { type Policy, type PolicyStore, withInFlightCount } from '../../policy/policy.ts';
+import type { StoredMaintenance } from '../../resources/kinds.ts';
 import { createRunWatch, type RunWatch } from './run-watch.ts';
 
 /** Storage for the state that `cslb balance` keeps between runs. */
@@ -33,11 +35,6 @@ interface RunRecordOptions extends Pick<Policy, 'statedMode'> {
   readonly retriesNodes?: boolean;
 }
 
-/** The part of a stored maintenance that concerns `cslb balance`. */
-interface MigratingObject {
-  readonly status?: MigrationRecord;
-}
-
 export interface RunRecord extends PolicyStore {
   /** Approves a plan, as the annotation of a BalancePolicy does. */
   approve(planId: string): void;
@@ -45,11 +42,11 @@ export interface RunRecord extends PolicyStore {
   /** What `cslb drain` or `cslb reboot` has stored. `cslb balance` keeps it as it is. */
   readonly maintenance: unknown;
   /** Replaces `maintenance`, or removes it if given undefined. It removes `endedMaintenance`. */
-  storeMaintenance(maintenance: MigratingObject | undefined): Promise<void>;
+  storeMaintenance(maintenance: StoredMaintenance | undefined): Promise<void>;
   /** A maintenance that `--end` has ended while guests were away from their nodes. */
   readonly endedMaintenance: unknown;
   /** Replaces `endedMaintenance`, or removes it if given undefined. It removes `maintenance`. */
-  storeEndedMaintenance(endedMaintenance: MigratingObject | undefined): Promise<void>;
+  storeEndedMaintenance(endedMaintenance: StoredMaintenance | undefined): Promise<void>;
 }
 
 /**
@@ -66,15 +63,7 @@ export async function createRunRecord({
   retriesNodes = false,
   statedMode,
 }: RunRecordOptions): Promise<RunRecord> {
-  const before = parseStateFile(await store.read(), store.name);
-  const { migrations = [] } = before?.status ?? {};
-  const work = migrations.length > 0 ? 'migrations' : before?.maintenance !== undefined && 'a maintenance';
-  if (before && before.identity !== identity && work) {
-    throw invalidInput(
-      `${store.name}: has ${work} of another cluster, ${before.identity}: give each cluster its own --state.`,
-    );
-  }
-  const known = before?.identity === identity ? before : undefined;
+  const known = await readStoredState(store, identity);
   const runs = (known?.runs ?? 0) + 1;
   const uid = known?.uid ?? randomUUID();
   const { plan, migrations: inFlight, ...last } = known?.status ?? {};
@@ -89,28 +78,44 @@ export async function createRunRecord({
   let policy: Policy = { uid, generation: runs, spec, status, requests, statedMode };
 
   let lists = known?.watch ?? {};
+  let pastWork = known?.pastWork ?? {};
   let filed: Partial<Pick<RunRecord, 'maintenance' | 'endedMaintenance'>> = {
     maintenance: known?.maintenance,
     endedMaintenance: known?.endedMaintenance,
   };
 
-  async function save(status: Policy['status'], watch: WatchRecord, next = filed): Promise<void> {
+  async function save(
+    status: Policy['status'],
+    watch: WatchRecord,
+    next = filed,
+    past = pastWork,
+  ): Promise<void> {
     if (statusEquals(status, policy.status) && statusEquals(watch, lists) && statusEquals(next, filed))
       return;
+    // This key has the form of a PveCluster's status, and so also keeps what the maintenances have done.
+    const clusterStatus = { ...watch, ...past };
     const stored = {
       version: 1,
       identity,
       uid,
       runs,
       status,
-      ...(!statusEquals(watch, {}) && { watch }),
+      ...(!statusEquals(clusterStatus, {}) && { watch: clusterStatus }),
       ...next,
     };
     await store.write(`${JSON.stringify(stored, undefined, 1)}\n`);
     policy = { ...policy, status };
     lists = watch;
     filed = next;
+    pastWork = past;
   }
+  const saveMaintenance = (key: keyof typeof filed, next: StoredMaintenance | undefined) =>
+    save(
+      withRootDepartures(policy.status, next?.status),
+      lists,
+      { [key]: next },
+      withPastWork(pastWork, next),
+    );
   const write: PolicyStore['store'] = (change) => save(withInFlightCount(change(policy.status)), lists);
 
   return {
@@ -129,17 +134,33 @@ export async function createRunRecord({
     get maintenance() {
       return filed.maintenance;
     },
-    storeMaintenance: (next) =>
-      save(withRootDepartures(policy.status, next?.status), lists, { maintenance: next }),
+    storeMaintenance: (next) => saveMaintenance('maintenance', next),
     get endedMaintenance() {
       return filed.endedMaintenance;
     },
-    storeEndedMaintenance: (next) =>
-      save(withRootDepartures(policy.status, next?.status), lists, { endedMaintenance: next }),
+    storeEndedMaintenance: (next) => saveMaintenance('endedMaintenance', next),
     approve(approval) {
       policy = { ...policy, requests: { approval } };
     },
   };
+}
+
+export type StoredState = NonNullable<ReturnType<typeof parseStateFile>>;
+
+/**
+ * Returns what earlier runs have stored about the cluster, if anything.
+ * @throws OperatorError `InvalidInput` if the stored state is invalid or has another cluster's migrations
+ */
+export async function readStoredState(store: StateFile, identity: string): Promise<StoredState | undefined> {
+  const before = parseStateFile(await store.read(), store.name);
+  const { migrations = [] } = before?.status ?? {};
+  const work = migrations.length > 0 ? 'migrations' : before?.maintenance !== undefined && 'a maintenance';
+  if (before && before.identity !== identity && work) {
+    throw invalidInput(
+      `${store.name}: has ${work} of another cluster, ${before.identity}: give each cluster its own --state.`,
+    );
+  }
+  return before?.identity === identity ? before : undefined;
 }
 
 /** Parses a cluster's state file. `runs` counts the runs so far. */
@@ -166,6 +187,7 @@ function parseStateFile(text: string | undefined, name: string) {
       runs,
       status,
       watch: watchRecordOf(watch),
+      pastWork: historyRecordOf(watch),
       maintenance,
       endedMaintenance,
     };

@@ -67,10 +67,7 @@ export async function openRunState(
   sharedLock: RunLock,
   env: CommandIo['env'],
 ): Promise<RunState | undefined> {
-  const file =
-    location.kind === 'Shared'
-      ? join(location.mountPoint, 'priv', 'cslb', fileNameOf(identity))
-      : (location.file ?? join(stateDirectory(env), fileNameOf(identity)));
+  const file = stateFileOf(location, identity, env);
   const store = recordFile(file, isDryRun);
   const lock = { ...sharedLock, release: NO_LOCK.release };
   if (isDryRun) return { store, lock };
@@ -78,6 +75,12 @@ export async function openRunState(
   await makeParentDirectory(file);
   const fileLock = takeFileLock(file);
   return fileLock && { store, lock: { ...NO_LOCK, ...fileLock } };
+}
+
+export function stateFileOf(location: StateLocation, identity: string, env: CommandIo['env']): string {
+  return location.kind === 'Shared'
+    ? join(location.mountPoint, 'priv', 'cslb', fileNameOf(identity))
+    : (location.file ?? join(stateDirectory(env), fileNameOf(identity)));
 }
 
 /** Returns the state file's name for a cluster identity, such as `balance-lab-0a1b2c3d.json`. */

@@ -42,7 +42,7 @@ export function createRunWatch({ lists, store }: WatchStore, args: readonly stri
   };
 }
 
-function acceptCommand(args: readonly string[], guests: readonly HarmedGuest[]): string {
+export function acceptCommand(args: readonly string[], guests: readonly HarmedGuest[]): string {
   return `${balanceCommand(args)} --accept-harm ${newestHarmTime(guests)}`;
 }
 

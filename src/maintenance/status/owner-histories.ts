@@ -5,6 +5,7 @@ import { CLUSTER_LIMITS } from '../../api/generated/status-limits.ts';
 import { descending } from '../../lib/collections.ts';
 import {
   type HistoryRecord,
+  historyRecordOf,
   isInHistory,
   isInRun,
   mergeMigrations,
@@ -74,6 +75,19 @@ export function withOwners(record: HistoryRecord, owners: readonly Owner[]): His
     ...(earlier.length > 0 && { history: earlier }),
     reboots: mergeReboots(record, owners).slice(0, CLUSTER_LIMITS.reboots),
   };
+}
+
+/** Adds all that a command's maintenance has done so far, because a state file forgets a maintenance at its end. */
+export function withPastWork(record: HistoryRecord, object: Owner | undefined): HistoryRecord {
+  if (!object) return record;
+  const history = mergeMigrations([
+    ownedMigrations(runOwnerOf(object).owner, object.status),
+    record.history ?? [],
+  ]);
+  return historyRecordOf({
+    ...(history.length > 0 && { history: history.slice(0, CLUSTER_LIMITS.history) }),
+    reboots: mergeReboots(record, [object]).slice(0, CLUSTER_LIMITS.reboots),
+  });
 }
 
 function withEndsOfRun(record: HistoryRecord, object: Owner): HistoryRecord {

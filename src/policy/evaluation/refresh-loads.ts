@@ -51,8 +51,6 @@ export async function refreshLoads(context: EvaluationContext): Promise<readonly
 /** Records when the cluster was read, the loads that the plan started from, and how many guests can move. */
 export function recordLoads(context: EvaluationContext, livePlan: LivePlan, now: number): PolicyUpdate {
   const lastEvaluationTime = formatTime(now);
-  // Only the operator's views read the other fields, so omit them from the state file of `cslb balance`.
-  if (context.runner.kind === 'Command') return (status) => ({ ...status, lastEvaluationTime });
   const { spec, status: storedStatus } = context.record.policy;
   const loadSeries = appendLoadSample(storedStatus.loadSeries ?? [], {
     timeMs: now,
@@ -61,6 +59,8 @@ export function recordLoads(context: EvaluationContext, livePlan: LivePlan, now:
     intervalMs: specDuration(spec.interval, 'spec.interval'),
     migrated: storedStatus.totals?.succeeded ?? 0,
   });
+  // A command has not examined enough guests to say how many can move.
+  if (context.runner.kind === 'Command') return (status) => ({ ...status, lastEvaluationTime, loadSeries });
   const movability = assessMovability(livePlan.cluster, livePlan.settings);
   return (status) => ({ ...status, lastEvaluationTime, loadSeries, movability });
 }

@@ -26,9 +26,9 @@ function rankOf({ severity, kind }: ProblemView): number {
   return (severity === 'Critical' ? 0 : PROBLEM_KINDS.length) + PROBLEM_KINDS.indexOf(kind);
 }
 
-/** A PveCluster without a status has no operator yet, which is another problem. */
-function versionProblems({ cluster }: ClusterFacts): readonly ProblemView[] {
-  const message = cluster?.status && describeVersionSkew(cluster);
+/** A PveCluster without a status has no operator yet, which is another problem. A state file needs none. */
+function versionProblems({ cluster, commands }: ClusterFacts): readonly ProblemView[] {
+  const message = !commands && cluster?.status && describeVersionSkew(cluster);
   const title = 'The operator has another version';
   return message ? [{ kind: 'VersionSkew', severity: 'Warning', title, message }] : [];
 }

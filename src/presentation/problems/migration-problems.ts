@@ -4,7 +4,6 @@ import { sumBy } from '../../lib/collections.ts';
 import { abbreviateList, countOf, present } from '../../lib/text/listing.ts';
 import { asPhrase } from '../../lib/text/sentence.ts';
 import {
-  acceptHarmCommand,
   describeHarm,
   describePossiblyHarmed,
   summarizeHarm,
@@ -14,7 +13,7 @@ import { openHarm } from '../../migrations/record/watch-record.ts';
 import { balancingPausedUntil } from '../../migrations/watch/awaited-guests.ts';
 import type { ClusterFacts } from '../cluster-facts.ts';
 import type { PastMigration, ProblemView } from '../cluster-view.ts';
-import { adviseOnBackoff, describeBackoffAdvice, viewGuestHolds } from '../guest-holds.ts';
+import { acceptCommandFor, adviseOnBackoff, describeBackoffAdvice, viewGuestHolds } from '../guest-holds.ts';
 import { movesGuest } from '../guest-migrations.ts';
 import { clusterHistory, statusesOf } from '../view-migrations.ts';
 
@@ -31,18 +30,18 @@ export function migrationProblems(facts: ClusterFacts, now: number): readonly Pr
   ];
 }
 
-function harmedGuests({ cluster }: ClusterFacts): readonly ProblemView[] {
+function harmedGuests({ cluster, commands }: ClusterFacts): readonly ProblemView[] {
   const guests = openHarm(cluster?.status ?? {});
   const [first] = guests;
   if (!cluster || !first) return [];
   const harmed =
     guests.length === 1 ? `Guest ${guestLabel(first)} was harmed` : `${guests.length} guests were harmed`;
   const title = first.lostTarget ? summarizeHarm(first) : harmed;
-  const message = describeHarm(guests, acceptHarmCommand(cluster.metadata, guests));
+  const message = describeHarm(guests, acceptCommandFor(guests, cluster, commands));
   return [{ kind: 'GuestHarmed', severity: 'Critical', title, message, since: first.harmTime }];
 }
 
-function possiblyHarmedGuests({ cluster, policy }: ClusterFacts): readonly ProblemView[] {
+function possiblyHarmedGuests({ cluster, policy, commands }: ClusterFacts): readonly ProblemView[] {
   const guests = cluster?.status?.possiblyHarmedGuests ?? [];
   const newest = guests.at(-1);
   if (!cluster || !newest) return [];
@@ -50,7 +49,7 @@ function possiblyHarmedGuests({ cluster, policy }: ClusterFacts): readonly Probl
   const outlook = balancingPausedUntil(cluster.status ?? {}) === undefined ? 'GoesOn' : 'Pauses';
   // A policy that has seen the pause says itself how long that lasts.
   const isSaid = policy?.status?.activity === 'Watching';
-  const message = `${describePossiblyHarmed(guests, isSaid ? 'Omitted' : outlook)} To dismiss this: \`${acceptHarmCommand(cluster.metadata, guests)}\`.`;
+  const message = `${describePossiblyHarmed(guests, isSaid ? 'Omitted' : outlook)} To dismiss this: \`${acceptCommandFor(guests, cluster, commands)}\`.`;
   const title = `${subject} may have been harmed`;
   return [{ kind: 'GuestPossiblyHarmed', severity: 'Warning', title, message, since: newest.harmTime }];
 }

@@ -241,13 +241,3 @@ describe('cslb drain and cslb reboot, without Kubernetes,', function () {
     expect(stderr).to.include('tmux');
   });
 });
-
-describe('a command that only the plugin has', () => {
-  for (const name of ['why', 'status', 'history']) {
-    it(`is suggested as \`kubectl cslb ${name}\` when a user runs \`cslb ${name}\``, async () => {
-      const { code, stderr } = await runCslb([name]);
-      expect(code).to.equal(2);
-      expect(stderr).to.include(`\`kubectl cslb ${name}\``);
-    });
-  }
-});

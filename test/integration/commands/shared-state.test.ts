@@ -258,6 +258,16 @@ describe("cslb balance --shared-state on several nodes, with the Debian package'
     expect(await runOn('pve2', ['--quiet'])).to.deep.equal({ code: 0, stdout: '', stderr: '' });
   });
 
+  it("shows one node's migrations in cslb history on another node, by the package's configuration file", async () => {
+    const { runOn, envOf, clock, migrated, mountPoint, policy } = await startStabilized();
+    await runOn('pve1');
+    const config = labs.save('cslb.yaml', `shared_state: ${mountPoint}\npolicy: ${policy}\n`);
+    const args = ['history', '--config-file', config, '--output', 'json'];
+    const { stdout } = await runCslb(args, { env: envOf('pve2'), clock: clock() });
+    const [{ history }] = JSON.parse(stdout).clusters;
+    expect(history.map(({ vmid }: { vmid: number }) => vmid)).to.have.members(migrated()).and.not.be.empty;
+  });
+
   it('rejects a second state file and an unmounted file system', async () => {
     const { runOn, mountPoint } = await startNodes();
     const errorOf = ({ code, stderr }: CslbRun) => `${code} ${stderr}`;

@@ -20,17 +20,22 @@ import type { Selection } from './selection.ts';
 
 const FORMATS = ['text', 'json'] as const;
 
-/** The options of every subcommand. */
-export const SHARED_OPTIONS = {
+export const OUTPUT_OPTION = {
   output: { value: 'FORM', short: 'o', choices: FORMATS, help: 'text (the default) or json' },
-  ...KUBERNETES_OPTIONS,
 } as const;
 
+/** The options of every subcommand. */
+export const SHARED_OPTIONS = { ...OUTPUT_OPTION, ...KUBERNETES_OPTIONS } as const;
+
 /** The input of a subcommand of `kubectl cslb`. */
-export interface PolicyCommandInput<T extends OptionTable = OptionTable> extends Selection {
+export interface PolicyCommandInput<T extends OptionTable = OptionTable> extends Selection, ViewInput {
   /** The GUEST argument, if the subcommand takes one. */
   readonly guest: string | undefined;
   readonly values: OptionValues<T> & KubernetesValues;
+}
+
+/** What a view needs besides its objects, whether those come from Kubernetes or from a state file. */
+export interface ViewInput extends Pick<Selection, 'io' | 'policyName'> {
   readonly style: Style;
   /** Sanitizes untrusted text, renders its timestamps in local time, and wraps it to the terminal's width. */
   wrap(text: string): readonly string[];
@@ -105,8 +110,7 @@ export function policyCommand<const T extends OptionTable>(definition: Definitio
         policyName,
         guest: given[words.indexOf('GUEST')],
         values,
-        style: styleFor(io),
-        wrap: (text) => wrapText(withLocalTimes(printable(text), readerAt(io)), io.screenSize().columns - 1),
+        ...viewInputOf(io),
         commandFor: (subcommand, object) => inContext(session, pluginCommand(subcommand, object)),
       });
     });
@@ -122,16 +126,33 @@ export function policyCommand<const T extends OptionTable>(definition: Definitio
     options,
     perform,
     async run(args, io) {
-      const { format, lines, reports, maintenances, clusters, exitCode = 0 } = await perform(args, io);
-      const style = styleFor(io);
-      const printed =
-        format === 'json'
-          ? [JSON.stringify({ policies: reports, maintenances, clusters }, undefined, 2)]
-          : lines.map(leveled).map(({ level, text }) => (level === 'error' ? style('red', text) : text));
-      io.stdout.write(printed.map((line) => `${line}\n`).join(''));
-      return exitCode;
+      const { format, ...output } = await perform(args, io);
+      return printOutput(output, format, io);
     },
   };
+}
+
+export function viewInputOf(io: CommandIo): Pick<ViewInput, 'io' | 'style' | 'wrap'> {
+  return {
+    io,
+    style: styleFor(io),
+    wrap: (text) => wrapText(withLocalTimes(printable(text), readerAt(io)), io.screenSize().columns - 1),
+  };
+}
+
+/** Prints a command's output, and returns its exit code. */
+export function printOutput(
+  { lines, reports, maintenances, clusters, exitCode = 0 }: CommandOutput,
+  format: (typeof FORMATS)[number],
+  io: CommandIo,
+): ExitCode {
+  const style = styleFor(io);
+  const printed =
+    format === 'json'
+      ? [JSON.stringify({ policies: reports, maintenances, clusters }, undefined, 2)]
+      : lines.map(leveled).map(({ level, text }) => (level === 'error' ? style('red', text) : text));
+  io.stdout.write(printed.map((line) => `${line}\n`).join(''));
+  return exitCode;
 }
 
 export function leveled(line: OutputLine): ActionLine {
@@ -168,5 +189,7 @@ export function reportOf({ metadata }: Pick<KubernetesObject, 'metadata'>, repor
 }
 
 export function titleOf({ kind, metadata }: Pick<KubernetesObject, 'kind' | 'metadata'>): string {
-  return `${kind} ${metadata.name} in namespace ${metadata.namespace}`;
+  return metadata.namespace
+    ? `${kind} ${metadata.name} in namespace ${metadata.namespace}`
+    : `${kind} of ${metadata.name}`;
 }

@@ -7,10 +7,10 @@ import { lastingSince, nextEvaluation } from '../../../presentation/relative-tim
 import { viewStrategyAdvice } from '../../../presentation/strategy-advice.ts';
 import { isMaintaining } from '../../../presentation/view-maintenance.ts';
 import { printable } from '../../terminal/table.ts';
-import type { PolicyCommandInput } from './policy-command.ts';
+import type { ViewInput } from './policy-command.ts';
 
 /** Returns what `status` and `plan` both say of a cluster. */
-export function verdictLines(facts: ClusterFacts, request: PolicyCommandInput, messageOf = readyMessage) {
+export function verdictLines(facts: ClusterFacts, request: ViewInput, messageOf = readyMessage) {
   const { io, style, wrap } = request;
   const now = io.clock.now();
   // Settings that restart containers or copy disks have a cost, which a cluster that needs no migration is spared. The
@@ -55,7 +55,7 @@ export function verdictLines(facts: ClusterFacts, request: PolicyCommandInput, m
 
 export function problemLines(
   problems: readonly ProblemView[],
-  { io, style, wrap }: PolicyCommandInput,
+  { io, style, wrap }: ViewInput,
 ): readonly string[] {
   return problems.flatMap(({ severity, title, message, since }) => {
     const age = since === undefined ? '' : ` (${lastingSince(since, io.clock.now())})`;

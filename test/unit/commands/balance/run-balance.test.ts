@@ -5,11 +5,11 @@ import { createBalanceWorld } from '../../../support/commands/balance-world.ts';
 const HOUR_MS = 3_600_000;
 
 describe('a run of cslb balance', () => {
-  it('stores no load series in its state file', async () => {
+  it('stores a sample of the loads for cslb history', async () => {
     const world = createBalanceWorld();
     await world.run();
 
-    expect(world.status).to.include.keys('nodes').and.not.to.have.property('loadSeries');
+    expect(world.status).to.include.keys('nodes').and.to.have.property('loadSeries').with.lengthOf(1);
   });
 
   it('reports a migration that failed, and executes the others', async () => {

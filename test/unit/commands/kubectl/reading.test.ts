@@ -296,7 +296,9 @@ describe('kubectl cslb', () => {
     const recent = await run('history', '--since', '7d');
     const all = await run('history');
 
-    expect(recent.stdout).to.match(/2026-01-07 22:00 +qemu\/121 .*Failed\n +No bridge vmbr7\.\n$/);
+    expect(recent.stdout).to.match(
+      /2026-01-07 22:00 +qemu\/121 .*Failed\n +No bridge vmbr7\.\n\nTotal: 1 migration, 1 failed, /,
+    );
     expect(recent.stdout).to.not.include('qemu/120');
     expect(all.stdout).to.match(/qemu\/120 .*\n.*qemu\/121 /);
     expect(await run('history', '--since', 'week')).to.include({ code: 2, stdout: '' });
