@@ -78,8 +78,14 @@ export function readStatus<K extends keyof Statuses>(kind: K, value: unknown): S
   const schema = kindSchema(kind).properties?.status;
   if (schema === undefined) throw new Error(`The CRD of ${kind} has no status.`);
   const status = withoutUnknownFields(schema, upgradeStatus(value));
+  // Compiling the whole schema would add a seventh to a command's time, and a status has few of its optional fields.
+  const fits =
+    isRecord(status) &&
+    Object.entries(schema.properties ?? {}).every(
+      ([key, field]) => !(key in status) || fitsSchema(field, status[key]),
+    );
   // Safe: the type is generated from the schema.
-  return fitsSchema(schema, status) ? (status as Statuses[K]) : undefined;
+  return fits ? (status as Statuses[K]) : undefined;
 }
 
 interface Statuses {
