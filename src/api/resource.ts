@@ -69,6 +69,9 @@ export const REPORT_VMIDS = `${GROUP}/vmids`;
  */
 export const REPORT_READ_TIME = `${GROUP}/read-time`;
 
+/** The annotation with the digest of a GuestReport's contents, by which a new operator process keeps its time. */
+export const REPORT_DIGEST = `${GROUP}/digest`;
+
 function defineKind<const K extends string, const P extends string>(kind: K, plural: P) {
   return { group: GROUP, version: VERSION, plural, kind } as const;
 }

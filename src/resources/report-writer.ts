@@ -4,6 +4,7 @@ import {
   API_VERSION,
   BALANCE_POLICY,
   POLICY_LABEL,
+  REPORT_DIGEST,
   REPORT_READ_TIME,
   REPORT_VMIDS,
 } from '../api/resource.ts';
@@ -51,7 +52,7 @@ export interface ReportCache {
   readonly stored: Map<string, StoredVersion>;
 }
 
-interface StoredVersion extends Pick<ObjectMeta, 'uid' | 'resourceVersion'> {
+interface StoredVersion extends Pick<ObjectMeta, 'uid' | 'resourceVersion' | 'annotations'> {
   readonly digest?: string;
 }
 
@@ -179,8 +180,8 @@ async function storeChanges(
     const known = stored.get(report.name);
     unwanted.delete(report.name);
     if (known?.digest !== report.digest) {
-      const object = reportObject(report, job);
-      const version = known && { ...object.metadata, ...versionOf(known) };
+      const object = reportObject(report, job.policy, readTimeOf(report, known, job));
+      const version = known && { ...versionOf(known), ...object.metadata };
       const { metadata } = version
         ? await client.update(GUEST_REPORTS, { ...object, metadata: version }, signal)
         : await client.create(GUEST_REPORTS, object, signal);
@@ -234,8 +235,9 @@ function* reportsOf({ policy, found, scratch }: Job, guests: readonly ExplainedG
  * requires permission on the policy's finalizers.
  */
 function reportObject(
-  { name, vmids, contents }: Report,
-  { policy: { apiVersion, metadata }, found }: Job,
+  { name, vmids, contents, digest }: Report,
+  { apiVersion, metadata }: StoredPolicy,
+  readTime: string,
 ): NewKubernetesObject {
   const owner = { apiVersion, kind: BALANCE_POLICY.kind, name: metadata.name, uid: metadata.uid };
   return {
@@ -245,13 +247,19 @@ function reportObject(
       name,
       namespace: metadata.namespace,
       labels: { [POLICY_LABEL]: policyLabel(metadata.name) },
-      annotations: { [REPORT_VMIDS]: vmids, [REPORT_READ_TIME]: formatTime(found.readTime) },
+      annotations: { [REPORT_VMIDS]: vmids, [REPORT_DIGEST]: digest, [REPORT_READ_TIME]: readTime },
       ownerReferences: [{ ...owner, controller: true }],
     },
     ...Object(fitToSchema(kindSchema('GuestReport'), contents)),
   };
 }
 
-function versionOf({ uid, resourceVersion }: StoredVersion): StoredVersion {
-  return { uid, resourceVersion };
+/** A report that is only sent again keeps its time, so that a restart of the operator changes nothing in etcd. */
+function readTimeOf({ digest }: Report, known: StoredVersion | undefined, { found }: Job): string {
+  const { [REPORT_DIGEST]: storedDigest, [REPORT_READ_TIME]: storedTime } = known?.annotations ?? {};
+  return storedDigest === digest && storedTime ? storedTime : formatTime(found.readTime);
+}
+
+function versionOf({ uid, resourceVersion, annotations }: StoredVersion): StoredVersion {
+  return { uid, resourceVersion, ...(annotations && { annotations }) };
 }
