@@ -1,9 +1,14 @@
+import { findCondition } from '../api/condition-updates.ts';
 import type { HistoryEntry } from '../api/generated/balance-policy.ts';
 import type { NodeMaintenanceStatus } from '../api/generated/node-maintenance.ts';
 import { partition } from '../lib/collections.ts';
 import { describeAwayGuests } from '../maintenance/homes/away-guests.ts';
 import { homesOf } from '../maintenance/homes/guest-homes.ts';
 import { placesOf } from '../maintenance/homes/guest-places.ts';
+
+export function isStalledByHarm({ conditions }: NodeMaintenanceStatus): boolean {
+  return findCondition(conditions, 'Ready')?.reason === 'GuestHarmed';
+}
 
 /**
  * Says in sentences where the guests of a maintenance's migrations are. Of a guest that has not been seen since its
@@ -29,7 +34,8 @@ export function describePlaces(
   if (away.length > 0)
     return [...describeAwayGuests(seenGuests), ...describeAwayGuests(unseenGuests, 'Migrated')];
   const returned = atHome.filter(({ hasMigrated }) => hasMigrated);
-  if (returned.length === 0) return [];
+  // Beside a harmed guest, these sentences would sound like a success.
+  if (returned.length === 0 || isStalledByHarm(status)) return [];
   return returned.every(({ isSeen }) => isSeen)
     ? ['Every guest that was migrated is back on its node.']
     : ['Every guest that was migrated away has been migrated back.'];

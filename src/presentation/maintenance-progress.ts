@@ -4,13 +4,13 @@ import type { MaintainedNode, NodeMaintenanceStatus } from '../api/generated/nod
 import { endsDrain, rebootsNodes } from '../api/maintenance-actions.ts';
 import { isInMaintenance, traitsOfState } from '../api/node-states.ts';
 import { vmidAndName } from '../balancing/model/guest-name.ts';
-import { maxBy } from '../lib/collections.ts';
+import { maxBy, unique } from '../lib/collections.ts';
 import { formatDuration, parseDuration } from '../lib/duration.ts';
 import { abbreviateList, present } from '../lib/text/listing.ts';
 import { movedGuests } from '../migrations/record/companions.ts';
 import { wasRunning } from '../migrations/record/migration-record.ts';
 import type { StoredMaintenance } from '../resources/kinds.ts';
-import { describePlaces } from './guest-places.ts';
+import { describePlaces, isStalledByHarm } from './guest-places.ts';
 
 /** Says how far a maintenance has come, and what it has done. The commands and the web UI share these texts. */
 
@@ -74,11 +74,13 @@ export function summarizeMaintenance(
   history: readonly HistoryEntry[],
 ): readonly string[] {
   const rebooted = (status.nodes ?? []).filter(({ doneTime }) => doneTime !== undefined);
+  // While a guest is down, no downtime is known to be the longest.
+  const mayBeDown = isStalledByHarm(status) || shutDownVmids({ spec, status }).length > 0;
   return present([
     ...rebooted.map((node) => `Kernel of ${node.name}: ${describeKernelChange(node) ?? 'unknown'}.`),
     spec.gates !== undefined && describeMissingSteps(status),
     rebootsNodes(spec.action) && describeGuestsAtStake(status),
-    ...describeDowntime(rebooted, history, status.haRestartTime),
+    ...(mayBeDown ? [] : describeDowntime(rebooted, history, status.haRestartTime)),
     // The condition `Complete` of a drain's return says where its guests are.
     ...(endsDrain(spec.action) && isComplete(status) ? [] : describePlaces(status, history)),
   ]);
@@ -133,19 +135,27 @@ function describeGuestsAtStake(status: NodeMaintenanceStatus): string | undefine
   return `${lead}: ${abbreviateList(named, MAX_NAMED_GUESTS)}. ${restart}`;
 }
 
-/** HA's own migrations are in no history, so the downtime of the containers that it has moved is unknown. */
+/** The downtime of a container is unknown if its migration has failed, or was HA's own, which is in no history. */
 function describeDowntime(
   rebooted: readonly MaintainedNode[],
   history: readonly HistoryEntry[],
   haRestartTime: string | undefined,
 ): readonly string[] {
-  const longest = describeLongestDowntime(rebooted, history);
-  if (haRestartTime === undefined || !rebooted.some(({ rebootTime }) => rebootTime === haRestartTime))
-    return present([longest && `Longest downtime: ${longest}.`]);
-  return present([
-    'HA has restarted containers to move them, and their downtime was not measured.',
-    longest && `Of the other guests, the longest was ${longest}.`,
+  const failedEntries = history.filter(
+    (entry) => entry.type === 'lxc' && entry.outcome === 'Failed' && wasRunning(entry),
+  );
+  const failedGuests = unique(failedEntries.map(vmidAndName));
+  const otherEntries = history.filter((entry) => !failedGuests.includes(vmidAndName(entry)));
+  const longest = describeLongestDowntime(rebooted, otherEntries);
+  const gaps = present([
+    haRestartTime !== undefined &&
+      rebooted.some(({ rebootTime }) => rebootTime === haRestartTime) &&
+      'HA has restarted containers to move them, and their downtime was not measured.',
+    failedGuests.length > 0 &&
+      `The downtime of ${abbreviateList(failedGuests)} in a failed migration was not measured.`,
   ]);
+  const lead = gaps.length === 0 ? 'Longest downtime:' : 'Of the other guests, the longest was';
+  return present([...gaps, longest && `${lead} ${longest}.`]);
 }
 
 function describeLongestDowntime(nodes: readonly MaintainedNode[], history: readonly HistoryEntry[]) {

@@ -112,7 +112,7 @@ function describeFate(guest: HarmedGuest): string {
   const from = source === undefined ? '' : ` from ${source}`;
   const cause = isStartedByReboot(guest) ? `the reboot of ${target}` : `its migration${from} to ${target}`;
   return hasStartedElsewhere(guest)
-    ? `Guest ${vmid} (${name}) did not start after ${cause} (${guest.detail}), and runs on ${guest.node} instead.`
+    ? `Guest ${vmid} (${name}) failed to start on ${target} (${guest.detail}) after ${cause}, and runs on ${guest.node} instead.`
     : `Guest ${vmid} (${name}) ${describeHarmState(guest)} after ${cause}.`;
 }
 

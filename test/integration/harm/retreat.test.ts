@@ -56,7 +56,7 @@ describe('a container that does not start at home after a reboot', () => {
       await site.pass(120);
       expect(movesOf(site, vmid)).to.deep.equal([`pve1>${source}`, `${source}>pve1`, `pve1>${source}`]);
       expect(site.condition('Stalled')?.message).to.contain(
-        `did not start after its migration from ${source} to pve1 (startup for container '${vmid}' failed), and runs on ${source} instead.`,
+        `failed to start on pve1 (startup for container '${vmid}' failed) after its migration from ${source} to pve1, and runs on ${source} instead.`,
       );
       expect(
         site

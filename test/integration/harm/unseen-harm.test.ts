@@ -44,7 +44,7 @@ describe('a policy whose target fails before the end of a migration is recorded'
       await world.minutes(5);
       expect(arrivals(world)).to.have.lengthOf(1);
       expect(world.policyStalled()?.message).to.match(
-        /did not start after its migration .* and runs on pve[12] instead/,
+        /failed to start on pve3 .* and runs on pve[12] instead/,
       );
     });
   }
