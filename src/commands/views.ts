@@ -5,6 +5,7 @@ import { usageError } from '../lib/errors.ts';
 import { present } from '../lib/text/listing.ts';
 import { formatTime } from '../lib/timestamp.ts';
 import { nodesHeldByCommands, withoutHeldNodes } from '../maintenance/state/held-nodes.ts';
+import { notQuorate } from '../migrations/quorum.ts';
 import { planStatusFields } from '../policy/status/plan-status.ts';
 import { groupByCluster } from '../presentation/cluster-facts.ts';
 import type { Command } from './command.ts';
@@ -92,12 +93,16 @@ export const why = viewCommand({
     'Explains why a guest would be migrated now, or why it stays, and where else it could go. GUEST is its VMID or its name.',
   examples: ['cslb why 104', 'cslb why web-1'],
   async show(filed, view, _, guest) {
+    // Without quorum, the empty plan would read as if no guest had to move.
+    if (!filed.cluster.inventory.quorate) throw notQuorate();
     const vmid = findVmid(guest, filed.cluster.inventory.cluster.guests, true);
     const now = view.io.clock.now();
     const { plan, guests } = await planGuest(filed.cluster, filed.state?.status ?? {}, vmid);
     const { plan: __, ...stored } = withPresentLoads(filed, plan, now);
     const status = { ...stored, ...planStatusFields(plan, 'present', formatTime(now)) };
-    return showGuest(vmid, stateObjects(filed, status, guests), view);
+    const output = showGuest(vmid, stateObjects(filed, status, guests), view);
+    const note = filed.cluster.policy.spec.suspend && 'The policy is suspended, so no plan runs.';
+    return { ...output, lines: [...output.lines, ...present([note])] };
   },
 });
 

@@ -75,7 +75,9 @@ describe('kubectl cslb, with an operator running,', () => {
     ]);
     expect(await answer('viewer', 'plan')).to.match(/qemu\/101 +guest-101 +pve1 → pve2/);
     expect(await answer('viewer', 'why 101')).to.include('The plan migrates guest 101 from pve1 to pve2');
-    expect(await answer('viewer', 'history --since 7d')).to.equal('No migration has ended in this time.\n');
+    expect(await answer('viewer', 'history --since 7d')).to.match(
+      /^No migration has ended in this time\.\nThe record is shorter than this period: /,
+    );
     const refusal = `you may not change the BalancePolicies of namespace '${lab.namespace}': for that you need the role edit there.`;
     for (const words of ['approve', 'run', 'suspend', 'resume']) {
       const refused = { code: 2, stdout: '', stderr: `kubectl cslb: ${refusal}\n` };

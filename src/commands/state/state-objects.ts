@@ -5,6 +5,7 @@ import type { ExplainedGuests } from '../../balancing/diagnostics/explained-gues
 import { describeShortage } from '../../balancing/load/load-messages.ts';
 import { type Plan, withoutMigrations } from '../../balancing/model/plan.ts';
 import { present } from '../../lib/text/listing.ts';
+import { asSentence } from '../../lib/text/sentence.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import { withPastWork } from '../../maintenance/status/owner-histories.ts';
 import { notQuorate } from '../../migrations/quorum.ts';
@@ -130,7 +131,12 @@ function presentConditions({ cluster }: FiledCluster, measured: Plan, now: numbe
   const updates = [
     quorate
       ? ({ type: 'Ready', status: 'True', reason, message } as const)
-      : ({ type: 'Ready', status: 'False', reason: 'NotQuorate', message: notQuorate().message } as const),
+      : ({
+          type: 'Ready',
+          status: 'False',
+          reason: 'NotQuorate',
+          message: asSentence(notQuorate().message),
+        } as const),
     { type: 'Balanced', status: balanced, reason, message },
   ] as const;
   return withConditions([], updates, 0, now);

@@ -112,6 +112,16 @@ describe('cslb status, history and why', () => {
     expect(await site.run(['why'])).to.include({ code: 2 });
   });
 
+  it('say in why that a suspended policy runs no plan, and give no reason without quorum', async () => {
+    const site = await openScheduledSite(labs, { guests: UNEVEN });
+    site.addToSpec('suspend: true');
+    expect(await text(site, 'why', '100')).to.include('The policy is suspended');
+    site.simulator.control.setQuorate(false);
+    await site.advance(60_000);
+    expect(await site.run(['why', '100'])).to.include({ code: 1, stdout: '' });
+    expect(await text(site, 'status')).to.include('The cluster has no quorum');
+  });
+
   it('change nothing, and work while another run holds the lock', async () => {
     const site = await openScheduledSite(labs, { guests: UNEVEN });
     await site.run(['balance'], ['y']);

@@ -47,6 +47,17 @@ describe("a PveCluster's history", function () {
     expect(clusters[0].history).to.deep.equal(site.clusterStatus().history);
   });
 
+  it('lets history total a period, with the spread before and after, and say that the record is shorter', async () => {
+    const site = await openSite(SKEWED, {});
+    await site.pass(60);
+    const { totals } = JSON.parse(await site.command('history --since 7d --output json')).clusters[0];
+    expect(totals).to.include({ migrations: site.migrations.length, failures: 0 });
+    expect(totals.imbalance.after.memory).to.be.below(totals.imbalance.before.memory);
+    expect(await site.command('history --since 7d')).to.match(
+      /record is shorter.*before and after.*\nTotal: /s,
+    );
+  });
+
   it("has a policy's migrations even with a historyLimit of 0, and history then warns of no gap", async () => {
     const site = await openSite(SKEWED, { historyLimit: 0 });
     await site.pass(30);
