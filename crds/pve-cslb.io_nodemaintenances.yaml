@@ -387,7 +387,7 @@ spec:
                 windows:
                   description: >-
                     When nodes may be drained and rebooted. Defaults to any time. When a window closes, work
-                    in flight finishes and a half-drained node is released.
+                    in flight finishes and a half-drained node is released. A reboot's tied guests and VMs still return.
                   type: array
                   default: []
                   maxItems: 32
@@ -852,7 +852,7 @@ spec:
                         required: [remedy, message]
                         properties:
                           remedy:
-                            description: What removes it, such as `RestartContainers`. `Wait` needs nobody.
+                            description: What removes it, such as `RestartContainers`. `Wait` and `ExtendWindow` need nobody.
                             type: string
                             maxLength: 24
                           message:
@@ -1032,7 +1032,7 @@ spec:
                     maximum: 999999999
                 away:
                   description: >-
-                    Operator's bookkeeping. The VMIDs of guests that return home after the reboot of `awayFrom`.
+                    Operator's bookkeeping. The VMIDs of guests that return in this turn, even with `afterwards: Stay`.
                   type: array
                   maxItems: 256
                   x-kubernetes-list-type: atomic
@@ -1101,7 +1101,7 @@ spec:
                             maxLength: 63
                 awayFrom:
                   description: >-
-                    Operator's bookkeeping. The node in whose turn the guests in `away` return.
+                    Operator's bookkeeping. The home of the guests in `away`, as earlier versions stored it.
                   type: string
                   maxLength: 63
                 haRestartTime:

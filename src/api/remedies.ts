@@ -27,6 +27,8 @@ export const REMEDIES = {
   CopyLocalDisks: 'Set `migration.localDisks: true` in the maintenance.',
   ShutDownGuests: 'Set `guestsThatCannotMove: Shutdown` in the maintenance.',
   ShutDownHaGuests: 'Set `haGuestsThatCannotMove: Shutdown` in the maintenance.',
+  ExtendWindow:
+    'Such a turn takes several windows, or its return outlasts one. To avoid that, extend the window.',
   Wait: 'The maintenance waits until this has passed.',
 } as const satisfies Readonly<Record<string, string>>;
 
@@ -44,7 +46,7 @@ export function isWhollyRead(blockers: readonly { readonly remedy: string }[]): 
 
 /** Whether a blocker stays until a person acts. */
 export function needsPerson({ remedy }: { readonly remedy: string }): boolean {
-  return remedy !== 'Wait';
+  return remedy !== 'Wait' && remedy !== 'ExtendWindow';
 }
 
 /** Whether a blocker will still be there when a window opens, unless a person acts. A failed read is tried again. */

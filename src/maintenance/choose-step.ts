@@ -9,7 +9,7 @@ import type { Inventory } from '../proxmox/inventory/inventory.ts';
 import { needsHold } from './hold/hold.ts';
 import type { TurnFinding } from './reboot/follow-turn.ts';
 import type { Maintenance } from './state/maintenance.ts';
-import { activeNode, awaitsGuests, nodeIn } from './state/node-entries.ts';
+import { activeNode, awaitsGuests, isBeingReleased, nodeIn } from './state/node-entries.ts';
 import { isAllowedOffline } from './state/offline-nodes.ts';
 
 /** The state machine of a whole maintenance. It is pure, and leaves one node's states to `state/before-reboot.ts`. */
@@ -157,7 +157,7 @@ function stepOfActiveNode(
   const isDropped = isBeforeReboot(node) && !matchesAnyGlob(maintenance.spec.nodes, node.name);
   if (gate && !isDropped) return { kind: 'FollowGate', gate, node, inventory };
   if (node.state !== 'Returning') return { kind: 'ContinueNode', node, inventory };
-  return isGateAhead(maintenance, 'AfterReboot', node.name)
+  return isGateAhead(maintenance, 'AfterReboot', node.name) && !isBeingReleased(maintenance, node)
     ? { kind: 'ReachGate', name: 'AfterReboot', node, inventory }
     : { kind: 'ReturnGuests', node, inventory };
 }

@@ -24,6 +24,7 @@ import { followReboot } from './reboot/follow-reboot.ts';
 import { followTurn } from './reboot/follow-turn.ts';
 import { followReturnAction, revertReturn, startReturn } from './return/requested-return.ts';
 import { returnGuests } from './return/return-guests.ts';
+import { startNextNode } from './start-next-node.ts';
 import {
   IMMEDIATE_REQUEUE_MS,
   type MaintenanceContext,
@@ -33,7 +34,7 @@ import {
 import { inState, rebootingNode } from './state/node-entries.ts';
 import { paceWait, REQUESTS_PER_NODE_HOUR } from './state/waiting-pace.ts';
 import { report } from './status/report.ts';
-import { abandonNode, awaitMigrations, decide, startNextNode, takeNodeStep } from './work-on-node.ts';
+import { abandonNode, awaitMigrations, decide, takeNodeStep } from './work-on-node.ts';
 
 /** Runs the steps of one reconcile and returns the requeue delay. Errors are left to the caller. */
 export async function takeMaintenanceSteps(

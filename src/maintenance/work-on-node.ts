@@ -11,24 +11,26 @@ import { describeLostWindow, nextBackupDelay, recoverBackupDelay } from './drain
 import { type NodeReading, readPreRebootFacts, whyPaused } from './drain/node-facts.ts';
 import { whyIdle, whyNotEvicted, whyUndone } from './drain/stuck-drain.ts';
 import { reachGate } from './gates/follow-gate.ts';
-import { hasPassExpired, withoutGate } from './gates/gate-outcome.ts';
+import { hasPassExpired } from './gates/gate-outcome.ts';
 import { claimCluster, whyPoliciesPending } from './hold/claim-cluster.ts';
 import { needsHold } from './hold/hold.ts';
 import { acquireHold } from './hold/hold-parts.ts';
-import { holdLock, whyUnfinished } from './hold/reboot-lock.ts';
-import { type Homes, updateHomes, withoutPromises } from './homes/guest-homes.ts';
-import { withoutLastRound } from './homes/last-round.ts';
+import { holdLock } from './hold/reboot-lock.ts';
+import {
+  type Homes,
+  hasAbsentTiedGuests,
+  homesOf,
+  updateHomes,
+  withoutPromises,
+} from './homes/guest-homes.ts';
 import { withLeavers, withPlannedMoves } from './homes/note-homes.ts';
 import { dropPendingMoves } from './moves/give-up-timer.ts';
 import { startMigrations, tiesIgnoredForGood } from './moves/maintenance-migrations.ts';
-import { refreshPreview, renewBlockedPreview } from './preview/refresh-preview.ts';
-import { recordEarlyBoot, recordOutsideBoots } from './reboot/early-boots.ts';
+import { recordEarlyBoot } from './reboot/early-boots.ts';
 import { mayHaveBooted } from './reboot/follow-turn.ts';
 import { requestReboot } from './reboot/request-reboot.ts';
 import { beginTurn, withoutTurn } from './reboot/turn-record.ts';
 import { whyMigrationHangs, whyRunWaits } from './return/return-progress.ts';
-import { resumeReturn } from './return/return-waits.ts';
-import { findCandidates } from './select/candidates.ts';
 import {
   checkDrainTimeout,
   finalStep,
@@ -49,8 +51,7 @@ import {
   WAITING_POLL_MS,
 } from './state/maintenance-context.ts';
 import type { BackupDelay } from './state/maintenance-scratch.ts';
-import { whyDefective, withoutDefectCheck } from './state/node-defects.ts';
-import { entryOf, guestsOf, inState, interruptedReturn, withNode } from './state/node-entries.ts';
+import { guestsOf, inState, withNode } from './state/node-entries.ts';
 import { whyHarmed, whyNotProven } from './status/harm.ts';
 import { advance, failNode, report, reportWork } from './status/report.ts';
 
@@ -110,65 +111,8 @@ function storeBackupDelay({ scratch, record, announce }: MaintenanceContext, del
   scratch.backupDelay = delay;
 }
 
-/** Starts the maintenance of the first waiting node that is not blocked. */
-export async function startNextNode(context: MaintenanceContext, inventory: Inventory): Promise<number> {
-  const { record, clock } = context;
-  context.scratch.departures = [];
-  context.scratch.mayLock = await context.proxmox.mayLockReboots(context.signal);
-  const candidates = await findCandidates(context, inventory);
-  for (const node of record.status.nodes ?? [])
-    if (node.state === 'Waiting' && entryOf(candidates, node.name)?.state === 'Done')
-      await recordEarlyBoot(context, node, inventory);
-  const interrupted = interruptedReturn(candidates);
-  const isOver = candidates.waiting.length === 0 && candidates.why === undefined && !interrupted;
-  await record.store((stored) => {
-    // A passed gate counts only for its turn, which an interrupted return continues.
-    const status = interrupted ? stored : withoutGate(stored);
-    const reading = { cluster: inventory.cluster, now: clock.now() };
-    return {
-      ...withoutLastRound({ ...record.object, status }, candidates.waiting, reading),
-      nodes: isOver ? candidates.nodes.map(withoutDefectCheck) : candidates.nodes,
-    };
-  });
-  await recordOutsideBoots(context, inventory);
-  await refreshPreview(context, candidates, inventory);
-  const unfinished = await whyUnfinished(context, inventory);
-  let first = unfinished ?? candidates.why ?? whyDefective(record.object, context.host.terms);
-  if (interrupted && !first) {
-    const pause = whyPaused(record.object, clock.now());
-    if (pause) return await report(context, { why: pause, requeueMs: requeueDelayFor(context, pause) });
-    return await resumeReturn(context, interrupted, inventory);
-  }
-  for (const node of candidates.waiting) {
-    const decision = await decide(context, node, inventory);
-    await renewBlockedPreview(context, candidates, node, decision, inventory);
-    const { step, facts } = decision;
-    if (step.kind !== 'Wait') return await takeNodeStep(context, node, decision);
-    const { why } = step;
-    const entry = inState(node, 'Waiting', clock.now(), { why, guests: facts.guests });
-    await record.store((status) => withNode(status, entry));
-    if (!first || (why.stalled && !first.stalled)) first = why;
-    if (facts.unreadable === undefined && !NODE_SPECIFIC_REASONS.includes(why.reason)) break;
-  }
-  if (unfinished) return await report(context, { why: first, requeueMs: WAITING_POLL_MS });
-  const requeueMs = candidates.waiting.length > 0 || first ? requeueDelayFor(context, first) : IDLE_POLL_MS;
-  return await report(context, { why: first, requeueMs });
-}
-
-/** The wait reasons that are specific to one node, so that another node may be able to start. */
-const NODE_SPECIFIC_REASONS: readonly Wait['reason'][] = [
-  'GuestsLeft',
-  'NoRoom',
-  'HaTakesBack',
-  'NodeBusy',
-  'CephUnhealthy',
-  'UpgradeUnfinished',
-  'ServesStorage',
-  'NodeDegraded',
-];
-
 /** Returns the requeue delay for a wait. It is longer outside the windows, and if the wait's end triggers a reconcile. */
-function requeueDelayFor(context: MaintenanceContext, why: Wait | undefined): number {
+export function requeueDelayFor(context: MaintenanceContext, why: Wait | undefined): number {
   const { record, clock } = context;
   // A complete drain keeps its warning against a power-off up to date.
   if (whyHarmed(context) && why?.reason !== 'Drained') return HARMED_POLL_MS;
@@ -205,7 +149,18 @@ export async function takeNodeStep(
     case 'ReturnToService': {
       const { why } = step;
       dropPendingMoves(context, describeObstacle(why));
-      const entry = inState(withDrainTime(node, false, now), 'Waiting', now, { why });
+      const untimed = withDrainTime(node, false, now);
+      if (
+        why.reason === 'OutsideWindow' &&
+        record.status.turn?.node === name &&
+        hasAbsentTiedGuests(homesOf(record.status), name, inventory.cluster)
+      )
+        return await advance(
+          context,
+          inState(untimed, 'Returning', now),
+          `${why.cause} The tied guests of ${name} return to it.`,
+        );
+      const entry = inState(untimed, 'Waiting', now, { why });
       const event = `${name} is released${why.reason === 'OutsideWindow' ? ' until the next window' : ''}. ${describeWait(why)}`;
       return await report(context, { why, entry, event, requeueMs: requeueDelayFor(context, why) });
     }

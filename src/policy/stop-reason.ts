@@ -21,12 +21,17 @@ export function isOwnerHalted(owner: RunOwner & { readonly spec: { readonly mode
  * Returns why a run may start no more migrations, or undefined if it may continue.
  *
  * @param presentState The current Proxmox cluster identity and spec digest. The run stops if either has changed
- *   since the plan was made. The identity is absent while the cluster cannot be reached.
+ *   since the plan was made. The identity is absent while the cluster cannot be reached. With `outlastsWindow`, the
+ *   run goes on after its window has closed.
  */
 export function runStopReason(
   { metadata, spec, status }: RunOwner,
   run: Run,
-  presentState: { readonly identity?: string; readonly specDigest: string },
+  presentState: {
+    readonly identity?: string;
+    readonly specDigest: string;
+    readonly outlastsWindow?: boolean;
+  },
   now: number,
 ): string | undefined {
   if (metadata?.deletionTimestamp !== undefined) return 'the object is being deleted';
@@ -35,7 +40,8 @@ export function runStopReason(
   if (run.specDigest !== presentState.specDigest) return 'the spec was changed';
   if (presentState.identity !== undefined && run.identity !== presentState.identity)
     return 'the PveCluster now points to another physical cluster';
-  if (windowState(spec.windows, now).kind === 'Closed') return 'the window has closed';
+  if (!presentState.outlastsWindow && windowState(spec.windows, now).kind === 'Closed')
+    return 'the window has closed';
   // Planning always sets `lastEvaluationTime`. If it is missing, the status was wiped, including the
   // in-flight entries that enforce the concurrency limits.
   if (status?.lastEvaluationTime === undefined) return 'the status was wiped';

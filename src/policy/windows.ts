@@ -92,6 +92,12 @@ export function nextGap(
   return undefined;
 }
 
+/** Returns the length of the longest window. If the open one is joined to others, they count as one. */
+export function longestWindowMs(windows: readonly MigrationWindow[], now: number): number {
+  const openMs = (nextGap(windows, now)?.closes ?? now) - (lastOpening(windows, now) ?? now);
+  return Math.max(openMs, ...windows.map(parseWindow).map(({ durationMs }) => durationMs));
+}
+
 /** The early part of a window is its first half, but at most this long. */
 const MAX_EARLY_MS = 3_600_000;
 

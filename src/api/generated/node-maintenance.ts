@@ -176,7 +176,7 @@ export interface NodeMaintenanceSpec {
    */
   readonly ignoredCephWarnings?: readonly string[];
   /**
-   * When nodes may be drained and rebooted. Defaults to any time. When a window closes, work in flight finishes and a half-drained node is released.
+   * When nodes may be drained and rebooted. Defaults to any time. When a window closes, work in flight finishes and a half-drained node is released. A reboot's tied guests and VMs still return.
    */
   readonly windows: readonly MigrationWindow[];
   /**
@@ -324,7 +324,7 @@ export interface NodeMaintenanceStatus {
    */
   readonly interrupted?: readonly number[];
   /**
-   * Operator's bookkeeping. The VMIDs of guests that return home after the reboot of `awayFrom`.
+   * Operator's bookkeeping. The VMIDs of guests that return in this turn, even with `afterwards: Stay`.
    *
    * Items: A VMID.
    */
@@ -384,7 +384,7 @@ export interface NodeMaintenanceStatus {
     }[];
   };
   /**
-   * Operator's bookkeeping. The node in whose turn the guests in `away` return.
+   * Operator's bookkeeping. The home of the guests in `away`, as earlier versions stored it.
    */
   readonly awayFrom?: string;
   /**
@@ -607,7 +607,7 @@ export interface PreviewStatus {
    */
   readonly blockers: {
     /**
-     * What removes it, such as `RestartContainers`. `Wait` needs nobody.
+     * What removes it, such as `RestartContainers`. `Wait` and `ExtendWindow` need nobody.
      */
     readonly remedy: string;
     /**

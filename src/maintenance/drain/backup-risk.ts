@@ -16,18 +16,16 @@ import { toReading } from '../../proxmox/responses/reader.ts';
 import { SKIP_BACKUP_WAIT } from '../state/advice.ts';
 import { timeoutOf } from '../state/maintenance-context.ts';
 import { withWindowOutlook } from './backup-windows.ts';
-import type { DrainDecision } from './decide-drain.ts';
+import type { TurnQuestion } from './turn-time.ts';
+import type { TimedTurn } from './turn-window.ts';
 
 /** Decides whether the active node waits for a backup job that is about to start, for a maintenance and its preview. */
 
-interface BackupQuestion {
-  readonly node: string;
-  readonly spec: NodeMaintenanceSpec;
-  readonly decision: DrainDecision;
-  /** Whether the node's drain has begun, so that its other guests are away during a wait. */
-  readonly hasTurnBegun: boolean;
+interface BackupQuestion extends Omit<TurnQuestion, 'homes' | 'pace'> {
   /** When the turn would go on, by the Proxmox clock. */
   readonly time: number;
+  /** Absent for a drain, which has no way back. */
+  readonly reboot: TimedTurn | undefined;
 }
 
 /** A guest that a turn keeps from being backed up, by a migration or by the node's downtime. */
@@ -65,13 +63,32 @@ function interruptionsOf(question: BackupQuestion): readonly Interruption[] {
     const isHeldBack = guest.dueBackup !== undefined && leaving.some(({ vmid }) => vmid === guest.vmid);
     if (targets.has(guest.vmid) || isHeldBack) {
       const move = { guest, target: targets.get(guest.vmid), neededMs: neededMsOf(guest, index) };
-      return [{ guest, findBackup: (schedule) => findBackupBefore(move, index, schedule) }];
+      const findBackup = (schedule: BackupSchedule) =>
+        findBackupInTurn(guest, question, schedule) ?? findBackupBefore(move, index, schedule);
+      return [{ guest, findBackup }];
     }
     if (!group.includes(guest)) return [];
     return [
       { guest, findBackup: (schedule) => findDueBackup(guest, downtimeOf(question.spec), schedule, group) },
     ];
   });
+}
+
+/**
+ * Returns the job that a guest would miss because only its own node saves it, and so needs the turn to be over. Once a tied
+ * guest has left, a wait would only keep that guest away for longer.
+ */
+function findBackupInTurn(
+  guest: Guest,
+  { reboot, spec }: BackupQuestion,
+  schedule: BackupSchedule,
+): DueBackup | undefined {
+  if (!reboot || reboot.turn.hasAbsentTied || reboot.fit.holdsTiedGuestsBack) return undefined;
+  const isSavedOnlyHere = reboot.turn.leavingTied.some(
+    ({ vmid, ties }) => vmid === guest.vmid && ties.includes('BackupJob'),
+  );
+  const neededMs = reboot.fit.turnMs - timeoutOf(spec, 'reboot') + downtimeOf(spec);
+  return isSavedOnlyHere ? findDueBackup(guest, neededMs, schedule) : undefined;
 }
 
 /**
@@ -114,7 +131,8 @@ function whyJobIsDue(
     until: untilEvent('The maintenance goes on after the job.'),
     advice: SKIP_BACKUP_WAIT,
   };
-  return withWindowOutlook(wait, question, (time) => {
+  const neededMs = question.reboot?.fit.requiredMs ?? 0;
+  return withWindowOutlook(wait, { ...question, neededMs }, (time) => {
     const later = scheduleAt(schedule, time);
     return interruptions.flatMap(({ findBackup }) => findBackup(later) ?? []);
   });

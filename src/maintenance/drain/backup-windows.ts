@@ -3,7 +3,6 @@ import type {
   NodeMaintenanceSpec,
   NodeMaintenanceStatus,
 } from '../../api/generated/node-maintenance.ts';
-import { rebootsNodes } from '../../api/maintenance-actions.ts';
 import { untilEvent, type Wait } from '../../api/wait.ts';
 import type { Cluster } from '../../balancing/model/cluster.ts';
 import { isHeldByBackup } from '../../balancing/model/guest-activity.ts';
@@ -12,7 +11,6 @@ import { abbreviateList, present } from '../../lib/text/listing.ts';
 import type { DueBackup } from '../../migrations/due-backups.ts';
 import { nextGap } from '../../policy/windows.ts';
 import { hasBackupDelay, type NodeStep, type PreRebootFacts } from '../state/before-reboot.ts';
-import { timeoutOf } from '../state/maintenance-context.ts';
 import type { BackupDelay } from '../state/maintenance-scratch.ts';
 
 /** Says when the wait for a backup job takes a maintenance's whole window. */
@@ -22,15 +20,19 @@ const LOOK_AHEAD_MS = 7 * DAY_MS;
 
 /**
  * Adds that the window ends during the wait, if it does. The wait needs a person if every window does.
+ * `neededMs` is how much of a window the node needs after the job.
  *
  * @param dueAt Returns the jobs that the node would wait for at a time.
  */
 export function withWindowOutlook(
   wait: Wait,
-  { spec, time }: { readonly spec: NodeMaintenanceSpec; readonly time: number },
+  {
+    spec,
+    time,
+    neededMs,
+  }: { readonly spec: NodeMaintenanceSpec; readonly time: number; readonly neededMs: number },
   dueAt: (time: number) => readonly DueBackup[],
 ): Wait {
-  const neededMs = rebootsNodes(spec.action) ? timeoutOf(spec, 'reboot') : 0;
   for (let start = time; ; ) {
     const gap = nextGap(spec.windows, start);
     if (!gap || !dueAt(start).some(({ endTime }) => endTime + neededMs > gap.closes)) {

@@ -6,6 +6,7 @@ import { scheduleWarning } from '../../api/validation/schedule-warnings.ts';
 import { untilEvent, type Wait } from '../../api/wait.ts';
 import type { Guest } from '../../balancing/model/cluster.ts';
 import { isStoppedAtRest } from '../../balancing/model/guest-activity.ts';
+import { formatDuration } from '../../lib/duration.ts';
 import { isLocalError } from '../../lib/local-error.ts';
 import { matchesAnyGlob } from '../../lib/text/glob.ts';
 import { asSentence } from '../../lib/text/sentence.ts';
@@ -19,8 +20,10 @@ import { describeNetworkChanges, fitnessScope } from '../checks/fitness.ts';
 import { assessObstacles, describeStayingTemplates, type NodeSurvey } from '../checks/obstacles.ts';
 import { warnOfPowerOff } from '../checks/power-off.ts';
 import { readForeignLock } from '../hold/reboot-lock.ts';
+import { homesOf } from '../homes/guest-homes.ts';
 import { whyAwaitingAttempt } from '../moves/failure-wait.ts';
 import { planFor, settingsFor } from '../moves/maintenance-migrations.ts';
+import { readPace } from '../moves/migration-pace.ts';
 import { isDue } from '../select/candidates.ts';
 import { advise } from '../state/advice.ts';
 import type { PreRebootFacts } from '../state/before-reboot.ts';
@@ -33,7 +36,6 @@ import type { Maintenance } from '../state/maintenance.ts';
 import { type MaintenanceContext, timeoutOf } from '../state/maintenance-context.ts';
 import { whyDefective } from '../state/node-defects.ts';
 import { isOffline } from '../state/offline-nodes.ts';
-import { requiredWindowMs } from '../state/required-window.ts';
 import { hasWaitedLong } from '../state/waiting-pace.ts';
 import { whyHarmed } from '../status/harm.ts';
 import { whyBackupIsAtRisk } from './backup-risk.ts';
@@ -41,6 +43,7 @@ import { describeLostWindow, withLostWindow } from './backup-windows.ts';
 import { type DrainDecision, decideDrain } from './decide-drain.ts';
 import { readingGuestsOnce, rereadGuests, withCachedGuests } from './guest-reads.ts';
 import { mayShutDown, mayStartGuests } from './shutdown-consent.ts';
+import { timeTurn, withoutTiedMoves } from './turn-window.ts';
 
 /**
  * Returns why work that takes `milliseconds` must not start now. Either the maintenance is suspended, or its
@@ -59,12 +62,13 @@ export function whyPaused(maintenance: Maintenance, now: number, milliseconds = 
       .map((warning) => `Check spec.windows: ${warning}`);
     return { ...closedWindowWait(window.opens), ...(warnings.length > 0 && { details: warnings.join(' ') }) };
   }
-  if (window.closes === undefined || window.closes - now >= milliseconds) return undefined;
-  const gap = nextGap(windows, now);
+  const gap = milliseconds > 0 ? nextGap(windows, now) : undefined;
+  if (gap === undefined || gap.closes - now >= milliseconds) return undefined;
+  const duration = formatDuration(Math.ceil(milliseconds / 60_000) * 60_000);
   return {
     reason: 'OutsideWindow',
-    cause: `The window closes at ${formatTime(window.closes)}, and a reboot may take longer.`,
-    until: gap ? untilNextWindow(gap.opens) : untilEvent('The maintenance waits for the next window.'),
+    cause: `The window closes at ${formatTime(gap.closes)}, and a reboot may take longer: about ${duration}.`,
+    until: untilNextWindow(gap.opens),
   };
 }
 
@@ -86,6 +90,7 @@ export async function readPreRebootFacts(
   const { spec } = object;
   const isKeptEmpty = node.state === ACTIONS[spec.action].finalState;
   const lostWindow = describeLostWindow(context.scratch.backupDelay, context.record.status);
+  const requiredMs = rebootsNodes(spec.action) ? timeoutOf(spec, 'reboot') : 0;
   const place = { node: node.name, cluster: inventory.cluster, spec };
   const facts = {
     action: spec.action,
@@ -97,7 +102,7 @@ export async function readPreRebootFacts(
       ? undefined
       : (whyHarmed(context) ??
         whyDefective(object, context.host.terms, node.name) ??
-        withLostWindow(whyPaused(object, context.clock.now(), requiredWindowMs(object, node)), lostWindow)),
+        withLostWindow(whyPaused(object, context.clock.now(), requiredMs), lostWindow)),
     drainTimeoutMs: timeoutOf(spec, 'drain'),
     obstacle: undefined,
     powerOffWarning: warnOfPowerOff(place, undefined),
@@ -284,17 +289,21 @@ async function evaluateNode(
       },
     },
   );
-  const backupRisk = await whyBackupIsAtRisk(context, {
-    node,
-    spec,
-    decision,
-    hasTurnBegun,
-    time: inventory.proxmoxTime,
-  });
+  const pace = await readPace(context, decision.drain.cluster);
+  const question = { node, spec, decision, hasTurnBegun, homes: homesOf(record.status), pace };
+  const now = context.clock.now();
+  const reboot = timeTurn(question, now);
+  const backupRisk = await whyBackupIsAtRisk(context, { ...question, reboot, time: inventory.proxmoxTime });
+  const { requiredMs, shortage, holdsTiedGuestsBack } = reboot?.fit ?? {};
+  context.scratch.requiredWindowMs = requiredMs;
+  // Tied guests do not leave only to wait on other nodes.
+  const keepsTiedGuests = reboot && (holdsTiedGuestsBack || (backupRisk && !reboot.turn.hasAbsentTied));
+  const pause = reboot && whyPaused(record.object, now, requiredMs);
   return {
-    ...decision,
+    ...(keepsTiedGuests ? withoutTiedMoves(decision, reboot.turn) : decision),
     backupRisk,
-    obstacle: decision.obstacles[0],
+    pause: withLostWindow(pause, describeLostWindow(context.scratch.backupDelay, record.status)),
+    obstacle: decision.obstacles[0] ?? (shortage?.stalled ? shortage : undefined),
     nextAttempt: whyAwaitingAttempt(context, node, decision, inventory.proxmoxTime),
     networkNotes: describeNetworkChanges(node, survey.fitness),
     isBackupRunning: impact.backup === 'Running',

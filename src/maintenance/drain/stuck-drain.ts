@@ -83,7 +83,7 @@ export function whyIdle(
     // A guest that makes room on another node stays in the plan, and only its preflight check waits for a job.
     return why?.reason === 'GuestsLeft' ? (facts.backupRisk ?? why) : why;
   }
-  if (facts.guests.some(({ why }) => why === undefined)) return undefined;
+  if (facts.guests.some(({ why }) => why === undefined)) return facts.backupRisk;
   const hasJustMigrated = scratch.departures.some(({ at }) => clock.monotonic() - at < SETTLE_MS);
   return hasJustMigrated ? facts.nextAttempt : whyGuestsStay(node, facts);
 }

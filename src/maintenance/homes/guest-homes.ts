@@ -47,6 +47,10 @@ export function isTied({ ties }: GuestHome): boolean {
   return ties.length > 0;
 }
 
+export function isTiedGuest(homes: Homes, vmid: number): boolean {
+  return (homes.get(vmid)?.ties.length ?? 0) > 0;
+}
+
 export function tiedGuests(homes: Homes): readonly Displacement[] {
   return [...homes.values()].filter(isTied).map(({ vmid, home, ties }) => ({ vmid, home, ties }));
 }
@@ -147,4 +151,9 @@ export function withoutReturnedGuests(homes: Homes, { guests, unreadable }: Clus
 /** Ends the promises of a turn. The next turn makes its own. */
 export function withoutPromises(homes: Homes): Homes {
   return toHomes([...homes.values()].map(({ isPromised: _, ...guest }) => guest));
+}
+
+/** Whether the node's tied guests are away, so that they have to return if it is not rebooted in this window. */
+export function hasAbsentTiedGuests(homes: Homes, node: string, cluster: Cluster): boolean {
+  return absentGuests(homes, cluster).some((guest) => isTied(guest) && guest.home === node);
 }

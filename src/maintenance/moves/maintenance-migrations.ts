@@ -8,11 +8,12 @@ import type { TieKind } from '../../balancing/model/guest-examination.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import { bulkShutdownWait } from '../../migrations/bulk-shutdown.ts';
 import type { MigrationContext, RecordChange } from '../../migrations/migration-context.ts';
-import type { MigrationScratch } from '../../migrations/migration-scratch.ts';
+import type { MigrationScratch, Run } from '../../migrations/migration-scratch.ts';
 import { adoptUntrackedMigrations } from '../../migrations/outcome/adoption.ts';
 import { readStatisticsDelayMs } from '../../migrations/outcome/settled-statistics.ts';
 import { type LivePlan, operatorPlanning, planAroundBackups } from '../../migrations/plan/plan-migrations.ts';
 import { historyOf, type PlanSettings } from '../../migrations/plan/planning-input.ts';
+import { movedGuests } from '../../migrations/record/companions.ts';
 import { liveCooldowns, MAX_COOLDOWNS } from '../../migrations/record/cooldowns.ts';
 import { untrackedMigrations, untrackedWait } from '../../migrations/record/in-flight.ts';
 import { MAINTENANCE_HISTORY_LIMIT, type MigrationRecord } from '../../migrations/record/migration-record.ts';
@@ -24,7 +25,7 @@ import { digestOf } from '../../policy/spec-digest.ts';
 import { isOwnerHalted, runStopReason } from '../../policy/stop-reason.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { advise } from '../state/advice.ts';
-import { retryPhrase } from '../state/maintenance.ts';
+import { type Maintenance, retryPhrase } from '../state/maintenance.ts';
 import type {
   BaseMaintenanceContext,
   MaintainedCluster,
@@ -88,10 +89,21 @@ export function createMaintenanceContext(
     isHalted: () => isOwnerHalted(record.object),
     stopReason(run) {
       const specDigest = settingsDigest(context);
-      return runStopReason(record.object, run, { identity, specDigest }, clock.now());
+      const outlastsWindow = mayOutlastWindow(record.object, run);
+      return runStopReason(record.object, run, { identity, specDigest, outlastsWindow }, clock.now());
     },
   };
   return { ...context, migrations };
+}
+
+/** Whether the run belongs to a reboot's return, and restarts no untied container. */
+function mayOutlastWindow({ spec, status = {} }: Maintenance, { planned, settings }: Run): boolean {
+  if (!rebootsNodes(spec.action) || activeNode(status)?.state !== 'Returning') return false;
+  // The rules of a return are required exactly for its tied guests.
+  const tiedVmids = settings.placement.rules.flatMap(({ isReturn, enforcement, guests }) =>
+    isReturn && enforcement === 'Required' ? guests.vmids : [],
+  );
+  return planned.flatMap(movedGuests).every(({ vmid, type }) => type === 'qemu' || tiedVmids.includes(vmid));
 }
 
 /** Wraps a status update so that it drops the fields that only a BalancePolicy's status has. */

@@ -5,12 +5,9 @@ import type {
 } from '../../api/generated/node-maintenance.ts';
 import { rebootsNodes, returnsAllGuests } from '../../api/maintenance-actions.ts';
 import type { Wait } from '../../api/wait.ts';
-import { diskCopyOf, isCopyTimeKnown } from '../../balancing/constraints/copy-time.ts';
 import { needsConsent, tiesAgainst, toolTiesOf } from '../../balancing/constraints/node-ties.ts';
 import { migrationReplicaNotes } from '../../balancing/constraints/replica-notes.ts';
-import { replicaFault } from '../../balancing/constraints/unknown-copies.ts';
-import { knownBytes, localDisks } from '../../balancing/constraints/volumes.ts';
-import { type Cluster, examined, type Guest } from '../../balancing/model/cluster.ts';
+import type { Cluster, Guest } from '../../balancing/model/cluster.ts';
 import { afterBackupJobs } from '../../balancing/model/guest-activity.ts';
 import type { NodeTie } from '../../balancing/model/guest-examination.ts';
 import { vmidAndName } from '../../balancing/model/guest-name.ts';
@@ -19,8 +16,7 @@ import { type PlannedMigration, targetsOf } from '../../balancing/model/plan.ts'
 import { describeToolRisks } from '../../balancing/model/tool-ties.ts';
 import type { Reading } from '../../balancing/outage/outage.ts';
 import { predictAfterRun } from '../../balancing/prediction/predicted-cluster.ts';
-import { type ClusterIndex, indexCluster } from '../../balancing/rules/cluster-index.ts';
-import { ascending, descending, indexBy, sumBy, unique } from '../../lib/collections.ts';
+import { ascending, descending, indexBy, unique } from '../../lib/collections.ts';
 import { formatPercent } from '../../lib/percent.ts';
 import { type LivePlan, type Planning, planAroundBackups } from '../../migrations/plan/plan-migrations.ts';
 import { NO_HISTORY, type PlanSettings } from '../../migrations/plan/planning-input.ts';
@@ -28,12 +24,15 @@ import { earliestOpenTime, windowProblem } from '../../policy/windows.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import type { NodeSurvey } from '../checks/obstacles.ts';
 import { whyBackupIsAtRisk } from '../drain/backup-risk.ts';
-import { type DrainDecision, decideDrain } from '../drain/decide-drain.ts';
+import { decideDrain } from '../drain/decide-drain.ts';
 import type { HaEvacuation } from '../drain/ha-evacuation.ts';
+import type { TurnQuestion } from '../drain/turn-time.ts';
+import { timeTurn } from '../drain/turn-window.ts';
 import { colocatedVms } from '../homes/colocated-vms.ts';
 import { dueGuests, type Homes, tiedGuests, withoutPromises } from '../homes/guest-homes.ts';
 import { movesOf, withColocatedVms, withLeavers, withPlannedMoves } from '../homes/note-homes.ts';
 import { drainSettings, type PolicySpec, withTermsOf } from '../moves/inherited-settings.ts';
+import { type MigrationPace, UNKNOWN_PACE } from '../moves/migration-pace.ts';
 import { priorityGroups } from '../return/plan-return.ts';
 import { returnSettings } from '../return/return-settings.ts';
 import { inTurnOrder } from '../select/candidates.ts';
@@ -43,6 +42,7 @@ import type { MaintenanceTerms } from '../state/maintenance.ts';
 import type { LeavingGuest } from '../state/stuck-guests.ts';
 import { controlPlaneNotes } from './control-plane-notes.ts';
 import { explainOtherMoves } from './move-purposes.ts';
+import { previewMove, previewMoves, previewShutdown } from './previewed-guests.ts';
 import { returnNotes } from './return-notes.ts';
 import { isBlockedForGood, withLeaversExamined } from './saved-plans.ts';
 
@@ -55,6 +55,7 @@ export interface PreviewQuestion {
   readonly inventory: Inventory;
   /** The homes of the guests that this maintenance has moved already, and of those that another one has displaced. */
   readonly homes?: Homes;
+  readonly pace?: MigrationPace;
   /** The order of the nodes that the user has seen, if any. */
   readonly announcedOrder?: readonly string[];
   /** The nodes that need the maintenance, by name. */
@@ -203,18 +204,18 @@ async function previewNode(
   const returned = predictAfterRun(drained, returns);
   const stuck = leaving.filter(({ why }) => why !== undefined);
   const guests: PreviewedGuest[] = [
-    ...(back ? movedGuests(node, back, () => 'to return to its home after the reboot') : []),
-    ...movedGuests(node, drain, explainOtherMoves(drain)),
-    ...leftToHa.map((guest) => ({ ...moved(node, guest), via: 'HA' as const })),
+    ...(back ? previewMoves(node, back, () => 'to return to its home after the reboot') : []),
+    ...previewMoves(node, drain, explainOtherMoves(drain)),
+    ...leftToHa.map((guest) => ({ ...previewMove(node, guest), via: 'HA' as const })),
     ...cluster.guests
       .filter(({ vmid }) => shutDown.includes(vmid))
-      .map((guest) => shutDownWith(node, guest, decision.shutDownReasons.get(guest.vmid))),
+      .map((guest) => previewShutdown(node, guest, decision.shutDownReasons.get(guest.vmid))),
     ...stuck.map(({ vmid, name }) => ({ vmid, name, node, outcome: 'Blocked' as const })),
   ];
   const broken = brokenTies(drain, spec);
-  const backupRisk = before.followsOtherTurns
-    ? undefined
-    : await whyFirstTurnWaits(node, decision, question, planning);
+  const { pace = UNKNOWN_PACE } = question;
+  const turnQuestion = { node, spec, decision, hasTurnBegun: false, homes: before.homes, pace };
+  const waits = await waitsOfTurn(turnQuestion, before, inventory, planning);
   const turn: NodeTurn = {
     node,
     migrations,
@@ -223,7 +224,7 @@ async function previewNode(
     stuck,
     proposed: decision.proposed,
     targets: filledTargets(node, drain, evacuation),
-    obstacles: obstacles.concat(backupRisk ?? []),
+    obstacles: [...obstacles, ...waits],
     brokenTies: broken,
     ignoredTies: asked.settings.ignoredTies,
     returnsHome: broken.every(({ vmid }) => returns.get(vmid) === node),
@@ -267,20 +268,26 @@ async function previewReturn(
 }
 
 /**
- * Names the backup job before the first turn, which is the only turn whose time is known. Its plan stays the one after
- * the job, because the user consents to what happens to each guest.
+ * Says if the turn fits no window, and names the backup job before the first turn, which is the only turn whose time is known.
+ * Its plan stays the one after the job, because the user consents to what happens to each guest.
  */
-async function whyFirstTurnWaits(
-  node: string,
-  decision: DrainDecision,
-  { spec, inventory }: PreviewQuestion,
+async function waitsOfTurn(
+  question: TurnQuestion,
+  { followsOtherTurns }: Projection,
+  { proxmoxTime }: Inventory,
   planning: Planning,
-): Promise<Wait | undefined> {
-  if (windowProblem(spec.windows) !== undefined) return undefined;
-  const time = earliestOpenTime(spec.windows, inventory.proxmoxTime);
-  const why = await whyBackupIsAtRisk(planning, { node, spec, decision, hasTurnBegun: false, time });
+): Promise<readonly Wait[]> {
+  const { windows } = question.spec;
+  if (windowProblem(windows) !== undefined) return [];
+  const time = earliestOpenTime(windows, proxmoxTime);
+  const reboot = timeTurn(question, time);
+  const risk = followsOtherTurns
+    ? undefined
+    : await whyBackupIsAtRisk(planning, { ...question, reboot, time });
   // Until the window opens, guests and jobs may change, so the preview names the conflict without failing a check.
-  return why?.stalled ? { ...why, stalled: false } : why;
+  return [reboot?.fit.shortage, risk?.stalled ? { ...risk, stalled: false } : risk].filter(
+    (why) => why !== undefined,
+  );
 }
 
 function unreadTurn(node: string, detail: string): NodeTurn {
@@ -299,37 +306,6 @@ function unreadTurn(node: string, detail: string): NodeTurn {
   };
 }
 
-/** @param purposeOf Says why a guest moves that is on another node than the one whose turn it is. */
-function movedGuests(
-  node: string,
-  plan: LivePlan,
-  purposeOf: (guest: Guest) => string,
-): readonly PreviewedGuest[] {
-  const index = indexCluster(plan.cluster, plan.settings);
-  const targets = targetsOf(plan.plan.migrations);
-  return movesOf(plan).map(({ guest }) => ({
-    ...moved(node, guest),
-    ...(guest.node !== node && { reason: `it is on ${guest.node}, and moves ${purposeOf(guest)}` }),
-    ...disksOf(guest, targets.get(guest.vmid) ?? guest.node, index),
-  }));
-}
-
-function moved(node: string, { vmid, name, type, status }: Guest): PreviewedGuest {
-  if (status === 'stopped') return { vmid, name, node, outcome: 'Offline' };
-  return { vmid, name, node, outcome: type === 'lxc' ? 'Restart' : 'Live' };
-}
-
-function shutDownWith(node: string, { vmid, name, ha }: Guest, reason: string | undefined): PreviewedGuest {
-  return {
-    vmid,
-    name,
-    node,
-    outcome: 'Shutdown',
-    ...(ha && { via: 'HA' }),
-    ...(reason !== undefined && { reason }),
-  };
-}
-
 /** HA moves its guests last, so its forecasts include the plan's migrations. */
 function filledTargets(node: string, { plan }: LivePlan, { forecasts }: HaEvacuation): NodeTurn['targets'] {
   const names = new Set(plan.migrations.map(({ target }) => target));
@@ -343,25 +319,6 @@ function filledTargets(node: string, { plan }: LivePlan, { forecasts }: HaEvacua
   return [...shares]
     .sort(descending(([, share]) => share ?? 0))
     .map(([name, share]) => ({ node, name, memory: formatPercent(share) }));
-}
-
-function disksOf(
-  guest: Guest,
-  target: string,
-  index: ClusterIndex,
-): Pick<PreviewedGuest, 'via' | 'copiedBytes' | 'copySeconds'> {
-  const examination = examined(guest);
-  const disks = examination ? localDisks(examination, index) : [];
-  if (disks.length === 0) return {};
-  const isReplicated = guest.replicationTargets !== undefined && disks.every(({ replicated }) => replicated);
-  if (isReplicated) {
-    const copiesAll = replicaFault(guest, target) === 'NeverSynced';
-    return { via: 'Replica', ...(copiesAll && { copiedBytes: sumBy(disks, knownBytes) }) };
-  }
-  const copy = diskCopyOf([guest], index);
-  if (copy === undefined) return { via: 'Copy' };
-  const hasTime = isCopyTimeKnown(guest, target, index);
-  return { via: 'Copy', copiedBytes: copy.bytes, ...(hasTime && { copySeconds: copy.seconds }) };
 }
 
 function replicaNotes(drain: LivePlan, leftToHa: readonly Guest[]): readonly string[] {

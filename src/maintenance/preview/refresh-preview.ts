@@ -14,6 +14,7 @@ import { toReading } from '../../proxmox/responses/reader.ts';
 import { readShutdown, surveyNode, whyPaused } from '../drain/node-facts.ts';
 import { homesOf, toHomes } from '../homes/guest-homes.ts';
 import { policySpecOf } from '../moves/maintenance-migrations.ts';
+import { readPace } from '../moves/migration-pace.ts';
 import type { Candidates } from '../select/candidates.ts';
 import type { NodeStep, PreRebootFacts } from '../state/before-reboot.ts';
 import type { MaintenanceContext } from '../state/maintenance-context.ts';
@@ -149,6 +150,7 @@ async function readTurns(
       inventory,
       // Of two entries for a displaced guest, the first one counts.
       homes: toHomes([...homesOf(context.record.status).values(), ...displaced.toReversed()]),
+      pace: await readPace(context, cluster),
       announcedOrder: announcedOrder(context.record.object),
       surveys: new Map(surveys),
     },

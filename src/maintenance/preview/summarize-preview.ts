@@ -71,6 +71,7 @@ function waysOf(turns: readonly NodeTurn[]): readonly HomeWays[] {
 
 function remedyOf({ reason, stalled, isDenied }: Wait): Remedy {
   if (reason === 'Forbidden' && !isDenied) return 'GrantPrivileges';
+  if (reason === 'OutsideWindow') return 'ExtendWindow';
   return stalled ? 'FixCluster' : 'Wait';
 }
 

@@ -1,9 +1,11 @@
-import type { NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
+import type { MaintainedNode, NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
 import { endsDrain } from '../../api/maintenance-actions.ts';
+import type { Reason } from '../../api/reasons.ts';
 import type { Guest } from '../../balancing/model/cluster.ts';
 import { vmidAndName } from '../../balancing/model/guest-name.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
-import { summarizeAwayGuests } from '../homes/away-guests.ts';
+import { formatTime } from '../../lib/timestamp.ts';
+import { type AwayGuest, describeAwayGuests, summarizeAwayGuests } from '../homes/away-guests.ts';
 import {
   type AbsentGuest,
   type Homes,
@@ -39,13 +41,22 @@ export function explainAbsence(
   }));
 }
 
-/** Marks the node as done, and keeps the homes of the guests that stay away. */
+/** Marks the node as done, and keeps the homes of the guests that stay away. If work is left for the next window, it only interrupts the return. */
 export function finishReturn(
   context: MaintenanceContext,
-  { node, cause, returning, areAllHome, inventory: { cluster } }: ReturnState,
+  state: ReturnState,
   absent: readonly StayingGuest[],
 ): Promise<number> {
   const { record, clock } = context;
+  const {
+    node,
+    cause,
+    returning,
+    areAllHome,
+    inventory: { cluster },
+  } = state;
+  if (cause === 'Release' || state.awaitsWindow)
+    return interruptReturn(context, state, 'OutsideWindow', absent);
   // After a reboot, the entry outlasts later moves of these guests, so it tells only what has happened in this turn.
   const note =
     absent.length > 0 && summarizeAwayGuests(absent, cause === 'Reboot' ? 'LeftInTurn' : 'Staying');
@@ -76,4 +87,30 @@ function describeReturnedStopped(
     return status === 'stopped' && homes.get(vmid)?.home === node && last?.target === node;
   });
   return stopped.length === 0 ? undefined : `Back, but stopped: ${abbreviateList(stopped.map(vmidAndName))}.`;
+}
+
+/**
+ * Releases the lock, so that policies go on. A rebooted node is marked as done, with the reason why its return is still to
+ * come. A half-drained node waits for its next turn.
+ *
+ * @param staying The guests that were free to return, but could not.
+ */
+export function interruptReturn(
+  context: MaintenanceContext,
+  { node, cause }: ReturnState,
+  reason: Reason,
+  staying: readonly AwayGuest[] = [],
+): Promise<number> {
+  context.scratch.returnTimers.isOverUntilWindow = reason === 'OutsideWindow';
+  const isRebooted = cause === 'Reboot';
+  const entry: MaintainedNode = {
+    ...node,
+    state: isRebooted ? 'Done' : 'Waiting',
+    since: formatTime(context.clock.now()),
+    reason,
+  };
+  const event = isRebooted
+    ? `${node.name} is rebooted. Its guests return once the maintenance goes on.`
+    : `${node.name} is released until the maintenance goes on.`;
+  return advance(context, entry, [event, ...describeAwayGuests(staying, 'Unreturned')].join(' '));
 }

@@ -58,7 +58,7 @@ async function planRunning(context: MaintenanceContext, state: ReturnState): Pro
   const planGuests = (guests: Homes, newcomers?: readonly number[]) => {
     const settings = withTermsOf(
       context.host.terms.settings,
-      returnSettings(policy, guests, homes, cluster, newcomers),
+      returnSettings(policy, guests, filterHomes(homes, state.mayMigrate), cluster, newcomers),
     );
     return planFor(context, { ...settings, movesHardGuests: cause === 'Request' }, inventory);
   };
@@ -74,7 +74,7 @@ async function planRunning(context: MaintenanceContext, state: ReturnState): Pro
   const trialPlan = trialVmid && (await planGuests(filterHomes(homes, ({ vmid }) => vmid === trialVmid)));
   if (trialPlan && trialPlan.plan.migrations.length > 0) return trialPlan;
   // A reboot has moved its tied guests without consent, on the promise of a return.
-  const absentTied = cause === 'Reboot' ? state.absent.filter(isTied) : [];
+  const absentTied = cause === 'Request' ? [] : state.absent.filter(isTied);
   const newcomers = newcomersOf(state, absentTied, policy);
   if (nextPlan.plan.migrations.length > 0 || newcomers.length === 0) return nextPlan;
   const tiedHomes = toHomes(absentTied);
@@ -132,7 +132,7 @@ function trialVmOf(nextPlan: LivePlan, fullPlan: LivePlan): number | undefined {
 
 /** Returns the guests that may leave to make room for a tied guest: those on its home node that are neither excluded nor due there. */
 function newcomersOf(
-  { homes, inventory: { cluster } }: ReturnState,
+  { homes, mayMigrate, inventory: { cluster } }: ReturnState,
   absentTied: readonly AbsentGuest[],
   policy: PolicySpec,
 ): readonly number[] {
@@ -140,7 +140,7 @@ function newcomersOf(
     .filter(
       ({ vmid, node }) => absentTied.some(({ home }) => home === node) && homes.get(vmid)?.home !== node,
     )
-    .filter((guest) => exclusionOf(guest, policy, cluster) === undefined)
+    .filter((guest) => mayMigrate(guest) && exclusionOf(guest, policy, cluster) === undefined)
     .map(({ vmid }) => vmid);
 }
 

@@ -15,16 +15,15 @@ import {
   timeoutOf,
   WAITING_POLL_MS,
 } from '../state/maintenance-context.ts';
-import { withNode } from '../state/node-entries.ts';
+import { isBeingReleased, withNode } from '../state/node-entries.ts';
 import { whyHarmed } from '../status/harm.ts';
 import { report } from '../status/report.ts';
 import { untilDeadline } from './busy-guests.ts';
-import { explainAbsence, finishReturn } from './finish-return.ts';
+import { explainAbsence, finishReturn, interruptReturn } from './finish-return.ts';
 import { planReturn, type ReturnPlans } from './plan-return.ts';
 import { statisticsWait, whyRunWaits } from './return-progress.ts';
 import { type ReturnCause, type ReturnState, returnStateOf } from './return-state.ts';
 import { awaitsBackup, nextReturnStep, type ReturnFacts, type ReturnStep } from './return-step.ts';
-import { interruptReturn } from './return-waits.ts';
 
 const RETURN_POLL_MS = 5_000;
 /** How often the lock is renewed while a guest is harmed. The end of the harm triggers a reconcile. */
@@ -35,7 +34,7 @@ export async function returnGuests(
   context: MaintenanceContext,
   stored: MaintainedNode,
   inventory: Inventory,
-  cause: ReturnCause = 'Reboot',
+  cause: ReturnCause = isBeingReleased(context.record.object, stored) ? 'Release' : 'Reboot',
 ): Promise<number> {
   const node = await renewTimer(context, stored);
   const state = returnStateOf(context, node, inventory, cause);
@@ -60,7 +59,7 @@ export async function returnGuests(
         await updateTimer(context, node, 'GuestHarmed');
         return await report(context, { node: node.name, why: step.why, requeueMs: LOCK_POLL_MS });
       case 'Interrupt':
-        return await interruptReturn(context, node, step.reason);
+        return await interruptReturn(context, state, step.reason);
       case 'GiveUp': {
         const absent = state.absent.map((guest) => ({ ...guest, reason: step.reason }));
         return await finishReturn(context, state, absent);

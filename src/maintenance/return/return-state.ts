@@ -1,17 +1,26 @@
 import type { MaintainedNode } from '../../api/generated/node-maintenance.ts';
+import { windowState } from '../../policy/windows.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import {
   type AbsentGuest,
   absentGuests,
+  filterHomes,
   guestsDueToReturn,
   type Homes,
   homesOf,
+  isTied,
+  isTiedGuest,
 } from '../homes/guest-homes.ts';
 import { hasForgottenAbsentGuest } from '../homes/guest-places.ts';
 import type { MaintenanceContext } from '../state/maintenance-context.ts';
 
-/** `Request` means that a user has asked for the return of all guests, even if they are hard to migrate. */
-export type ReturnCause = 'Reboot' | 'Request';
+/**
+ * Why guests return.
+ * - `Reboot`: their node is back.
+ * - `Release`: the window has no time left for the reboot of a half-drained node. Only tied guests return.
+ * - `Request`: a user has asked for the return of all guests, even if they are hard to migrate.
+ */
+export type ReturnCause = 'Reboot' | 'Release' | 'Request';
 
 /** How far a return has come, at the start of one step. */
 export interface ReturnState {
@@ -27,6 +36,10 @@ export interface ReturnState {
   readonly returning: Homes;
   /** The guests that are due to return, and are not at home. */
   readonly absent: readonly AbsentGuest[];
+  /** Whether further guests are due, but wait for the next window. */
+  readonly awaitsWindow: boolean;
+  /** Whether the window lets a guest migrate now, be it to its home or to make room. */
+  mayMigrate(guest: { readonly vmid: number }): boolean;
   /** Whether no guest of the maintenance is away, including those that are not due to return. */
   readonly areAllHome: boolean;
 }
@@ -37,12 +50,28 @@ export function returnStateOf(
   inventory: Inventory,
   cause: ReturnCause,
 ): ReturnState {
+  const { cluster } = inventory;
+  const now = clock.now();
   const homes = homesOf(record.status);
-  const returning = cause === 'Request' ? homes : guestsDueToReturn(record.object);
-  const absent = absentGuests(returning, inventory.cluster);
-  const areAllHome =
-    absentGuests(homes, inventory.cluster).length === 0 && !hasForgottenAbsentGuest(record.status);
-  return { node, cause, inventory, now: clock.now(), homes, returning, absent, areAllHome };
+  const isWindowClosed =
+    cause !== 'Request' && windowState(record.object.spec.windows, now).kind === 'Closed';
+  const liveVmids = new Set(
+    cluster.guests
+      .filter(({ type, status }) => type === 'qemu' && status !== 'stopped')
+      .map(({ vmid }) => vmid),
+  );
+  const mayMigrate = ({ vmid }: { readonly vmid: number }) =>
+    !isWindowClosed || liveVmids.has(vmid) || isTiedGuest(homes, vmid);
+  const due = {
+    Reboot: guestsDueToReturn(record.object),
+    Release: filterHomes(homes, isTied),
+    Request: homes,
+  }[cause];
+  const returning = filterHomes(due, mayMigrate);
+  const absent = absentGuests(returning, cluster);
+  const awaitsWindow = absentGuests(due, cluster).length > absent.length;
+  const areAllHome = absentGuests(homes, cluster).length === 0 && !hasForgottenAbsentGuest(record.status);
+  return { node, cause, inventory, now, homes, returning, absent, awaitsWindow, mayMigrate, areAllHome };
 }
 
 export function isAbsent({ absent }: ReturnState, { vmid }: { readonly vmid: number }): boolean {

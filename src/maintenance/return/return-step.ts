@@ -6,7 +6,6 @@ import { accountMemory } from '../../balancing/load/memory-account.ts';
 import { isHeldByBackup } from '../../balancing/model/guest-activity.ts';
 import { indexCluster } from '../../balancing/rules/cluster-index.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
-import { whyPaused } from '../drain/node-facts.ts';
 import type { AbsentGuest } from '../homes/guest-homes.ts';
 import { hasTimedOut } from '../state/drain-timer.ts';
 import type { Maintenance } from '../state/maintenance.ts';
@@ -54,10 +53,10 @@ export function nextReturnStep(state: ReturnState, facts: ReturnFacts): ReturnSt
   const { maintenance, harm, plans } = facts;
   const timeoutMs = timeoutOf(maintenance.spec, 'drain');
   // No return ends while a guest is harmed, because a container that is at home may yet retreat.
-  if (harm && cause === 'Reboot' && isSuspended(maintenance))
+  if (harm && cause !== 'Request' && isSuspended(maintenance))
     return { kind: 'Interrupt', reason: 'Suspended' };
   if (harm) return { kind: 'AwaitRepair', why: harm };
-  const interruption = cause === 'Reboot' ? whyInterrupted(maintenance, state) : undefined;
+  const interruption = cause === 'Request' ? undefined : whyInterrupted(maintenance, state);
   if (interruption) return { kind: 'Interrupt', reason: interruption };
   if (hasTimedOut(node, timeoutMs, now))
     return { kind: 'GiveUp', reason: 'the return took longer than timeouts.drain' };
@@ -67,7 +66,7 @@ export function nextReturnStep(state: ReturnState, facts: ReturnFacts): ReturnSt
   const fullNode = waitsBeyondTimeout ? nodeAwaitingRelief(state, facts, plans.running) : undefined;
   if (fullNode !== undefined) {
     const reason = `the wait for a backup job outlasted timeouts.drain, and ${fullNode} needs a relief of memory`;
-    return cause === 'Reboot' ? { kind: 'Interrupt', reason: 'NodeBusy' } : { kind: 'GiveUp', reason };
+    return cause === 'Request' ? { kind: 'GiveUp', reason } : { kind: 'Interrupt', reason: 'NodeBusy' };
   }
   const why = whyGuestsAwaited(state, plans, facts.timerStartTime, timeoutMs) ?? facts.secondAttempt;
   return why ? { kind: 'AwaitGuests', plans, why } : { kind: 'Finish', plans };
@@ -78,14 +77,13 @@ export function awaitsBackup({ next, away }: ReturnPlans): boolean {
   return next.plan.migrations.length === 0 && away.some(isHeldByBackup);
 }
 
-/** Returns why a reboot's return has to stop for now: the maintenance is paused, or a home is defective or has gone off. */
+/** Returns why a reboot's return has to stop for now: the maintenance is suspended, or a home is defective or has gone off. */
 function whyInterrupted(
   maintenance: Maintenance,
-  { node, absent, inventory, now }: ReturnState,
+  { node, absent, inventory }: ReturnState,
 ): Reason | undefined {
   if (absent.length === 0) return undefined;
-  const pause = whyPaused(maintenance, now);
-  if (pause) return pause.reason;
+  if (isSuspended(maintenance)) return 'Suspended';
   if (isOffline(node.name, inventory)) return 'NodeUnavailable';
   const { spec, status = {} } = maintenance;
   const isDefective = ({ home }: AbsentGuest) => entryOf(status, home)?.defect && !mayBeDegraded(spec, home);

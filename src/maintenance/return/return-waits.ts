@@ -1,10 +1,7 @@
-import type { MaintainedNode } from '../../api/generated/node-maintenance.ts';
-import { endsDrain } from '../../api/maintenance-actions.ts';
-import type { Reason } from '../../api/reasons.ts';
-import { untilEvent, untilTime, type Wait } from '../../api/wait.ts';
+import { endsDrain, rebootsNodes } from '../../api/maintenance-actions.ts';
+import { untilEvent, type Wait } from '../../api/wait.ts';
 import { TARGET_UPTIME_SECONDS } from '../../balancing/constraints/target-block.ts';
 import { type Cluster, onlineNodes } from '../../balancing/model/cluster.ts';
-import { formatTime } from '../../lib/timestamp.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { describeMaintenanceMode } from '../checks/obstacles.ts';
 import { whyPaused } from '../drain/node-facts.ts';
@@ -14,7 +11,6 @@ import { absentGuests, homesOf } from '../homes/guest-homes.ts';
 import { advise } from '../state/advice.ts';
 import { type MaintenanceContext, REBOOT_POLL_MS, WAITING_POLL_MS } from '../state/maintenance-context.ts';
 import { whyHarmed } from '../status/harm.ts';
-import { advance, report } from '../status/report.ts';
 
 /** Decides when a return may begin or go on. `returnGuests` gives up at these obstacles, so they are awaited first. */
 
@@ -25,11 +21,9 @@ export interface ReturnWait {
   readonly requeueMs: number;
 }
 
-/** How long policies may migrate once a return has given way to the relief of a node. */
-const RELIEF_MS = 900_000;
 const ONCE_UP = untilEvent('Its guests return once it has been up for five minutes.');
 
-/** Returns the wait for a harmed guest, a pause, or a home that has just booted. */
+/** Returns the wait for a harmed guest, a pause, or a home that has just booted. A reboot's return needs no window. */
 export function whyHomesNotReady(
   context: MaintenanceContext,
   { cluster }: Inventory,
@@ -39,9 +33,10 @@ export function whyHomesNotReady(
   const booted = onlineNodes(cluster).find(
     ({ name, uptimeSeconds }) => homes.includes(name) && uptimeSeconds < TARGET_UPTIME_SECONDS,
   );
+  const pause = whyPaused(record.object, clock.now());
   const why: Wait | undefined =
     whyHarmed(context) ??
-    whyPaused(record.object, clock.now()) ??
+    (pause?.reason === 'OutsideWindow' && rebootsNodes(record.object.spec.action) ? undefined : pause) ??
     (booted && { reason: 'AwaitingNode', cause: `${booted.name} has just booted.`, until: ONCE_UP });
   return why && { why, requeueMs: why.reason === 'AwaitingNode' ? REBOOT_POLL_MS : WAITING_POLL_MS };
 }
@@ -101,36 +96,4 @@ function whyHeld({ peers, record }: MaintenanceContext, inventory: Inventory): W
   if (!held) return undefined;
   const until = untilEvent(`The guests return once ${held.name} is back in service.`);
   return { reason: 'ClusterHeld', cause: `${held.holder} has ${held.name}.`, until, advice: held.howToEnd };
-}
-
-/** Marks the active node as done, so that the lock is released and policies go on, and notes that its return is still to come. */
-export function interruptReturn(
-  context: MaintenanceContext,
-  node: MaintainedNode,
-  reason: Reason,
-): Promise<number> {
-  const entry: MaintainedNode = { ...node, state: 'Done', since: formatTime(context.clock.now()), reason };
-  const event = `${node.name} is rebooted. Its guests return once the maintenance goes on.`;
-  return advance(context, entry, event);
-}
-
-/** Continues an interrupted return once nothing is in its way. */
-export async function resumeReturn(
-  context: MaintenanceContext,
-  { reason, ...node }: MaintainedNode,
-  inventory: Inventory,
-): Promise<number> {
-  const reliefEnd = Date.parse(node.since) + RELIEF_MS;
-  if (reason === 'NodeBusy' && context.clock.now() < reliefEnd) {
-    const why: Wait = {
-      reason,
-      cause: 'The return has long waited for a backup job, so policies may first relieve a full node.',
-      until: untilTime(reliefEnd, (time) => `The return goes on at ${time}.`),
-    };
-    return await report(context, { why, requeueMs: WAITING_POLL_MS });
-  }
-  const wait = await claimReturn(context, node.name, inventory);
-  if (wait) return await report(context, wait);
-  const entry: MaintainedNode = { ...node, state: 'Returning', since: formatTime(context.clock.now()) };
-  return await advance(context, entry, `The return to ${node.name} goes on.`);
 }

@@ -17,6 +17,8 @@ interface ReturnTimers {
   usedMs?: number;
   /** Set while the return finds that no further guest can return. `uid` is the maintenance's. */
   giveUp?: { readonly uid: string; readonly period: GracePeriod } | undefined;
+  /** Whether the return has done all that it may do outside a window. */
+  isOverUntilWindow?: boolean;
   /** When the return last took a step, and the ID of the newest successful migration at that time. */
   lastStep?: { readonly steppedAt: number; readonly arrivalId: string | undefined };
 }
@@ -62,6 +64,8 @@ export interface MaintenanceScratch {
   };
   /** When the reported wait ends by itself, on the wall clock. */
   waitEndTime?: number | undefined;
+  /** How much of a window must be left for the node whose turn was last estimated. */
+  requiredWindowMs?: number | undefined;
   /** How many nodes the cluster had when it was last read. */
   nodeCount?: number;
   /** When `status.preview` was made, and a digest of the settings that it was made with. */

@@ -1,11 +1,13 @@
 import type { MaintainedNode, NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
 import { MAINTENANCE_LIMITS } from '../../api/generated/status-limits.ts';
+import { rebootsNodes } from '../../api/maintenance-actions.ts';
 import { entryState, isActiveNode, isRebooting } from '../../api/node-states.ts';
 import { describeWait, type Wait } from '../../api/wait.ts';
 import { compareNames } from '../../balancing/model/order.ts';
 import { shorten, shortenMessage } from '../../lib/text/shortened-text.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import type { NodeFailure } from './before-reboot.ts';
+import type { Maintenance } from './maintenance.ts';
 
 /** Reads and updates the entries of a maintenance's `status.nodes`. */
 
@@ -69,6 +71,15 @@ export function interruptedReturn({
   nodes = [],
 }: Pick<NodeMaintenanceStatus, 'nodes'>): MaintainedNode | undefined {
   return nodes.find((node) => entryState(node) === 'Interrupted');
+}
+
+/** Whether a reboot brings tied guests back to a node that it has drained in part, and could not reboot in the window. */
+export function isBeingReleased(
+  { spec, status = {} }: Pick<Maintenance, 'spec' | 'status'>,
+  { name, state }: MaintainedNode,
+): boolean {
+  const { turn } = status;
+  return rebootsNodes(spec.action) && state === 'Returning' && turn?.node === name && !turn.hasBooted;
 }
 
 /** Returns the status with the node's entry added or replaced. */

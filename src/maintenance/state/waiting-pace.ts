@@ -5,8 +5,7 @@ import { isLongWait, overlongMs } from '../../lib/long-wait.ts';
 import { windowState } from '../../policy/windows.ts';
 import { timerStart } from './drain-timer.ts';
 import { type BaseMaintenanceContext, timeoutOf, WAITING_POLL_MS } from './maintenance-context.ts';
-import { activeNode, nodeIn } from './node-entries.ts';
-import { requiredWindowMs } from './required-window.ts';
+import { activeNode } from './node-entries.ts';
 
 /** Spaces the checks of a long wait by what they cost (docs/development/decisions/waiting-cost.md). */
 
@@ -74,12 +73,11 @@ function deadlinesOf({ record: { object, status }, scratch }: PaceContext, now: 
   const closes = window.kind === 'Closed' ? undefined : window.closes;
   const active = activeNode(status);
   const drainStart = active?.state === 'Draining' ? timerStart(active) : undefined;
-  const next = active ?? nodeIn(status, 'Waiting');
   return [
     scratch.waitEndTime,
     drainStart && drainStart + timeoutOf(object.spec, 'drain'),
     window.kind === 'Closed' ? window.opens : closes,
-    closes && next && closes - requiredWindowMs(object, next),
+    closes && closes - (scratch.requiredWindowMs ?? 0),
   ].filter((time) => time !== undefined);
 }
 

@@ -4,7 +4,7 @@ import type { MaintainedNode, NodeMaintenanceStatus } from '../../api/generated/
 import { ACTIONS } from '../../api/maintenance-actions.ts';
 import { entryState, isRebooting } from '../../api/node-states.ts';
 import type { Reason } from '../../api/reasons.ts';
-import { outlastsWait, type Remedy } from '../../api/remedies.ts';
+import { outlastsWait, REMEDIES, type Remedy } from '../../api/remedies.ts';
 import { describeObstacle, describeWait, type Wait } from '../../api/wait.ts';
 import { vmidAndName } from '../../balancing/model/guest-name.ts';
 import { partition } from '../../lib/collections.ts';
@@ -19,7 +19,7 @@ import { advise } from '../state/advice.ts';
 import { rebootTimeoutOf } from '../state/after-reboot.ts';
 import { type Maintenance, type MaintenanceTerms, retryPhrase } from '../state/maintenance.ts';
 import { describeKernels, whyDefective } from '../state/node-defects.ts';
-import { interruptedReturn, nodeIn } from '../state/node-entries.ts';
+import { interruptedReturn, isBeingReleased, nodeIn } from '../state/node-entries.ts';
 import { gateCondition } from './gate-condition.ts';
 import { tableCells } from './table-cells.ts';
 
@@ -175,7 +175,12 @@ function describeWork(
     case 'Settling':
       return `${name} has booted. ${message}`.trimEnd();
     case 'Returning':
-      return present([`${name} is back, and its guests return to it.`, describeMigrating(status)]).join(' ');
+      return present([
+        isBeingReleased({ spec, status }, node)
+          ? `${name} is not rebooted in this window, so its tied guests return to it.`
+          : `${name} is back, and its guests return to it.`,
+        describeMigrating(status),
+      ]).join(' ');
     case 'Done':
       return `${name} is done.`;
     case 'Drained':
@@ -206,7 +211,9 @@ function describeAhead(
   const guests = preview.guests
     .filter(({ node, outcome }) => ofGuests.length > 0 && outcome === 'Blocked' && isWaiting(node))
     .map((guest) => `${vmidAndName(guest)} on ${guest.node}`);
-  if (guests.length + ofCluster.length === 0) return undefined;
+  const longTurn = preview.blockers.find(({ remedy }) => remedy === 'ExtendWindow');
+  if (guests.length + ofCluster.length === 0)
+    return longTurn && `${longTurn.message} ${REMEDIES.ExtendWindow}`;
   return present([
     `As of ${preview.time}, the maintenance cannot finish without help.`,
     guests.length > 0 && `It will be blocked by ${abbreviateList(guests, 3)}.`,

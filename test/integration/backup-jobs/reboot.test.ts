@@ -41,9 +41,9 @@ describe('the reboot of a node on which a guest stays', () => {
 
   for (const restarts of [false, true]) {
     it(`does not keep a running VM from its node's job for the sake of a stopped guest${restarts ? ', across a restart' : ''}`, async () => {
-      const site = await sites([{ ...BOUND, status: 'stopped' }, vm(101, 'pve1', 8)], {
+      const site = await sites([{ ...BOUND, status: 'stopped' }, vm(101, 'pve1', 1)], {
         backupJobs: [{ ...NIGHTLY, node: 'pve1' }],
-        minutesBefore: 16,
+        minutesBefore: 17,
         savingMinutes: 1,
         migrationBandwidth: '112Mi',
       });
@@ -125,13 +125,13 @@ describe('cslb reboot, on a node with a stopped guest', () => {
 
   it("brings the running VM home before the node's job, which has come near during the drain", async () => {
     const { cslb, clock, nodeOf, reboots } = await openLab(
-      ordinaryCluster([{ ...BOUND, status: 'stopped' }, vm(101, 'pve1', 8)], {
+      ordinaryCluster([{ ...BOUND, status: 'stopped' }, vm(101, 'pve1', 1)], {
         backupJobs: [{ id: 'midnight', schedule: '00:00', node: 'pve1' }],
         migrationBandwidth: '112Mi',
       }),
     );
     const jobTime = Math.ceil(clock.now() / DAY_MS) * DAY_MS;
-    await clock.advance(jobTime - 16 * 60_000 - clock.now());
+    await clock.advance(jobTime - 17 * 60_000 - clock.now());
     const { code, text } = await cslb('reboot pve1 --yes');
     expect([code, reboots(), nodeOf(101)], text).to.deep.equal([0, ['pve1'], 'pve1']);
     expect(clock.now()).to.be.below(jobTime);

@@ -37,11 +37,10 @@ describe('the return after a reboot', () => {
     expect(site.condition('Complete')?.status).to.equal('True');
   });
 
-  it('is interrupted by the end of the window, and is not complete meanwhile', async () => {
+  it('brings a VM home after the job, although the window has closed meanwhile', async () => {
     const site = await awaitJob({ windows: [{ schedule: '0 0 * * *', duration: '55m' }] });
-    await site.pass(5);
-    expect(site.condition('Ready')?.reason).to.equal('OutsideWindow');
-    expect(site.condition('Complete')?.message).to.include('They return once the maintenance goes on.');
+    await site.pass(55);
+    expect([site.nodeOf(100), site.condition('Complete')?.status]).to.deep.equal(['pve1', 'True']);
   });
 
   for (const [situation, policy, state] of [

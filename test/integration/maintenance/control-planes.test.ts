@@ -102,7 +102,7 @@ describe('a control plane in a NodeMaintenance', function () {
     const site = await openSite(PLANE);
     site.maintain(REBOOT);
     await untilDown(site);
-    site.proxmox.control.failNextMigration(101, 'migration aborted');
+    await site.failTwice(101);
     await site.complete();
     site.restart();
     await site.pass(11);
@@ -120,14 +120,14 @@ describe('a control plane in a NodeMaintenance', function () {
     const site = await openSite([...PLANE, vm(202, 'pve2', 2), vm(203, 'pve3', 4)]);
     site.maintain({ ...REBOOT, nodes: ['*'] });
     await untilDown(site);
-    site.proxmox.control.failNextMigration(101, 'migration aborted');
+    await site.failTwice(101);
     await site.until(() => site.warnings('ControlPlaneJoined').length > 0);
     await site.complete();
     expect(PLANE.map(({ vmid }) => site.nodeOf(vmid))).to.have.members(['pve1', 'pve2', 'pve3']);
     expect(site.condition('GuestsDisplaced')).to.equal(undefined);
   });
 
-  it('has a warning if the window closes before the return, and gets its VM back in the next window', async () => {
+  it('gets its VM back although the window closes before the return', async () => {
     const site = await openSite(PLANE);
     const windows = [{ schedule: '20 0 * * *', duration: '30m' }];
     site.maintain({ ...REBOOT, windows, timeouts: { drain: '15m', reboot: '15m' } });
@@ -135,9 +135,6 @@ describe('a control plane in a NodeMaintenance', function () {
     site.operators.at(-1)?.kill();
     await site.pass(30);
     site.restart();
-    await site.pass(10);
-    expect(site.warnings('ControlPlaneJoined').join()).to.include(spreadCommand(site.nodeOf(101)));
-    await site.passWithoutOperator(23 * 60);
     await site.complete();
     expect(site.nodeOf(101)).to.equal('pve1');
   });

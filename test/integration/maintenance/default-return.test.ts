@@ -170,16 +170,11 @@ for (const afterwards of [undefined, 'Stay']) {
       await site.expectReturn();
     });
 
-    it('return in the window of the next week, and no container restarts before', async () => {
+    it('return although their window has closed', async () => {
       const site = await reach('Settling', WEEKLY_WINDOW);
       for (const vmid of [100, 101]) site.control.lockGuest(vmid, 'snapshot');
       await site.passWithoutOperator(40);
       for (const vmid of [100, 101]) site.control.unlockGuest(vmid);
-      await site.pass(10);
-      expect(site.condition('Ready')).to.include({ status: 'True', reason: 'OutsideWindow' });
-      await site.passWithoutOperator(WEEK_MINUTES - 120);
-      await site.pass(10);
-      expect([site.away(), site.condition('Complete')?.status]).to.deep.equal([[100, 101], 'False']);
       await site.expectReturn();
     });
 

@@ -64,16 +64,16 @@ describe('a long wait whose cause ends 90 seconds before a deadline', function (
   this.timeout(120_000);
 
   for (const minutes of [115, 118]) {
-    it(`lets a reboot use its window of ${minutes + 40} minutes`, async () => {
+    it(`lets a reboot use its window of ${minutes + 58} minutes`, async () => {
       const site = await openSite(thirtyVms(0.5), { ceph: {} });
       site.proxmox.control.setCephWarning('OSD_NEARFULL');
-      // It is 00:20, and the last 20 minutes of a window are too short for a reboot.
-      const windows = [{ schedule: '0 0 * * *', duration: `${minutes + 40}m` }];
+      // It is 00:20, and the last 37 minutes of a window are too short for this turn.
+      const windows = [{ schedule: '0 0 * * *', duration: `${minutes + 58}m` }];
       site.maintain({ ...REBOOT, windows, timeouts: { drain: '2h' } });
       await site.pass(minutes - 1.5);
       site.proxmox.control.setCephWarning(undefined);
       await site.pass(2);
-      expect(site.migrations).to.not.deep.equal([]);
+      expect(site.migrations, site.condition('Ready')?.message).to.not.deep.equal([]);
     });
 
     it(`lets a locked guest return before a timeout of ${minutes} minutes`, async () => {

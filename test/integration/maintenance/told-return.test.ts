@@ -134,14 +134,7 @@ describe('the status of a reboot', function () {
     const ready = site.maintain({ ...REBOOT, nodes: ['pve2', 'pve3'] });
     for (const number of [2, 3]) {
       await site.until(() => cluster.nodes.get(`pve${number}`)?.online === false);
-      const failures = () =>
-        site
-          .maintenance()
-          .history?.filter(({ vmid, outcome }) => vmid === 100 * number && outcome === 'Failed');
-      for (const count of [1, 2]) {
-        control.failNextMigration(100 * number, 'migration aborted');
-        await site.until(() => failures()?.length === count);
-      }
+      await site.failTwice(100 * number);
     }
     await site.complete();
     const place = cluster.guests.get(300)?.node;

@@ -60,6 +60,15 @@ export function maintainedSites() {
         await site.pass(minutes);
         site.restart();
       },
+      /** Lets the guest's next two migrations fail, after which a return gives up on it. */
+      async failTwice(vmid: number): Promise<void> {
+        const failures = () =>
+          maintenance().history?.filter((entry) => entry.vmid === vmid && entry.outcome === 'Failed');
+        for (const count of [1, 2]) {
+          site.proxmox.control.failNextMigration(vmid, 'migration aborted');
+          await until(() => failures()?.length === count);
+        }
+      },
       maintenance,
       condition,
       until,

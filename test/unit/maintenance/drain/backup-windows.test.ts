@@ -26,7 +26,8 @@ describe('the wait for a backup job, in a nightly window of 180 minutes,', () =>
 
   function outlook({ action = 'Reboot', jobMinutes = 161, nights = 99, windows = NIGHTLY }): Wait {
     const { spec } = manifestOf('kernel', { clusterRef: { name: 'lab' }, nodes: ['pve1'], action, windows });
-    return withWindowOutlook(BUSY, { spec, time: OPENING }, (startTime) => {
+    const neededMs = action === 'Reboot' ? 20 * 60_000 : 0;
+    return withWindowOutlook(BUSY, { spec, time: OPENING, neededMs }, (startTime) => {
       const job = { job: 'nightly', startTime, endTime: startTime + jobMinutes * 60_000, nextStartTime: 0 };
       return startTime < OPENING + nights * DAY_MS ? [job] : [];
     });

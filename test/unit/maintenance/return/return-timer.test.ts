@@ -152,8 +152,9 @@ describe("an interruption of a reboot's return", () => {
     ['a lock', { lock: 'snapshot' }],
     ['a backup job', IN_BACKUP],
   ] as const) {
-    it(`comes with the end of the window during ${obstacle}, and lasts until the next window`, async () => {
-      const site = returnWorld('Reboot', { spec: WINDOW });
+    it(`comes for a container with the end of the window during ${obstacle}, and lasts until the next window`, async () => {
+      const site = returnWorld('Reboot', { spec: { ...WINDOW, migration: { containers: 'Restart' } } });
+      changeGuest(site.proxmox, 100, { type: 'lxc' });
       site.shown.set(100, traits);
       expect(await site.finishTurn()).to.be.below(12);
       expect(site.entry()?.reason).to.equal('OutsideWindow');
