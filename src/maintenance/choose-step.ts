@@ -87,43 +87,43 @@ export function nextMaintenanceStep(
   if (migrations === 'Unchecked') return { kind: 'FollowMigrations', node };
   if (migrations === 'InFlight') return { kind: 'AwaitMigrations', node };
 
-  const failed = nodeIn(status, 'Failed');
+  const failedNode = nodeIn(status, 'Failed');
   // The guests of a node that failed during its reboot may still be down. The node therefore stays listed,
   // and goes before a pending release: Kubernetes nodes among them stay cordoned until they run again.
-  const hasFailedReboot = failed !== undefined && status.reboot?.node === failed.name;
+  const hasFailedReboot = failedNode !== undefined && status.reboot?.node === failedNode.name;
   const awaitRecovery = (each: MaintainedNode): MaintenanceStep =>
     hasFailedReboot || matchesAnyGlob(spec.nodes, each.name)
       ? { kind: 'AwaitRecovery', why: release?.failure }
       : { kind: 'RemoveNode', node: each };
   const abort = (error: Error): MaintenanceStep =>
-    failed ? awaitRecovery(failed) : { kind: 'Abort', error };
+    failedNode ? awaitRecovery(failedNode) : { kind: 'Abort', error };
   if (notReady) return abort(notReady);
   if (!inventory) return { kind: 'ReadCluster' };
   if (!release && !needsHold(maintenance)) return { kind: 'ReleaseHold', inventory };
   if (release?.failure && !hasFailedReboot) return { kind: 'AwaitRelease', why: release.failure };
   if (!inventory.quorate) return abort(notQuorate());
 
-  const started = node ?? failed;
-  if (!started || endsDrain(spec.action)) return stepWithoutTurn(maintenance, turn, inventory);
+  const startedNode = node ?? failedNode;
+  if (!startedNode || endsDrain(spec.action)) return stepWithoutTurn(maintenance, turn, inventory);
   const isMember = ({ name }: MaintainedNode) => inventory.cluster.nodes.some((each) => each.name === name);
-  if (isAllowedOffline(spec, started.name, inventory) && !awaitsGuests(status, started))
-    return { kind: 'SkipOffline', node: started };
-  if (failed && isMember(failed))
-    return { kind: 'Recover', node: failed, inventory, otherwise: awaitRecovery(failed) };
-  if (!isMember(started)) return { kind: 'RemoveNode', node: started };
-  return awaitBoot(maintenance, turn) ?? stepOfActiveNode(maintenance, started, inventory);
+  if (isAllowedOffline(spec, startedNode.name, inventory) && !awaitsGuests(status, startedNode))
+    return { kind: 'SkipOffline', node: startedNode };
+  if (failedNode && isMember(failedNode))
+    return { kind: 'Recover', node: failedNode, inventory, otherwise: awaitRecovery(failedNode) };
+  if (!isMember(startedNode)) return { kind: 'RemoveNode', node: startedNode };
+  return awaitBoot(maintenance, turn) ?? stepOfActiveNode(maintenance, startedNode, inventory);
 }
 
 /** Returns the step that follows a change of the action from `Drain` to `Return`, or back. */
 function stepOfChangedAction({ spec, status = {} }: Maintenance): MaintenanceStep | undefined {
   if (rebootsNodes(spec.action)) return undefined;
   if (endsDrain(spec.action)) {
-    const drained = status.nodes?.find(isBeforeReboot) ?? nodeIn(status, 'Failed');
-    return drained && { kind: 'StartReturn', node: drained };
+    const drainedNode = status.nodes?.find(isBeforeReboot) ?? nodeIn(status, 'Failed');
+    return drainedNode && { kind: 'StartReturn', node: drainedNode };
   }
-  const awaited = status.nodes?.find(({ reason }) => reason === 'AwaitingNode');
-  const returned = nodeIn(status, 'Returning') ?? nodeIn(status, 'Done') ?? awaited;
-  return returned && { kind: 'RevertReturn', node: returned };
+  const awaitedNode = status.nodes?.find(({ reason }) => reason === 'AwaitingNode');
+  const returnedNode = nodeIn(status, 'Returning') ?? nodeIn(status, 'Done') ?? awaitedNode;
+  return returnedNode && { kind: 'RevertReturn', node: returnedNode };
 }
 
 /** Starts no further node, and returns no guest, while a node is shutting down. */

@@ -111,18 +111,18 @@ async function takeStep(context: MaintenanceContext, step: MaintenanceStep): Pro
  */
 async function prepareStep(context: MaintenanceContext): Promise<MaintenanceStep> {
   const { record, notReady } = context;
-  let seen: Observations = { notReady, migrations: isMigrating(context) ? 'Unchecked' : 'None' };
+  let findings: Observations = { notReady, migrations: isMigrating(context) ? 'Unchecked' : 'None' };
   for (;;) {
-    const step = nextMaintenanceStep(record.object, seen);
+    const step = nextMaintenanceStep(record.object, findings);
     switch (step.kind) {
       case 'FollowMigrations':
-        seen = { ...seen, migrations: await trackAndStartMigrations(context, step.node) };
+        findings = { ...findings, migrations: await trackAndStartMigrations(context, step.node) };
         break;
       case 'ReadCluster':
-        seen = { ...seen, ...(await readClusterAndUpdateRecords(context)) };
+        findings = { ...findings, ...(await readClusterAndUpdateRecords(context)) };
         break;
       case 'ReleaseHold':
-        seen = { ...seen, release: { failure: await releaseUnusedHold(context, step.inventory) } };
+        findings = { ...findings, release: { failure: await releaseUnusedHold(context, step.inventory) } };
         break;
       default:
         return step;

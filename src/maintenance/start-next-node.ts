@@ -36,11 +36,11 @@ export async function startNextNode(context: MaintenanceContext, inventory: Inve
   for (const node of record.status.nodes ?? [])
     if (node.state === 'Waiting' && entryOf(candidates, node.name)?.state === 'Done')
       await recordEarlyBoot(context, node, inventory);
-  const interrupted = interruptedReturn(candidates);
-  const isOver = candidates.waiting.length === 0 && candidates.why === undefined && !interrupted;
+  const returnNode = interruptedReturn(candidates);
+  const isOver = candidates.waiting.length === 0 && candidates.why === undefined && !returnNode;
   await record.store((stored) => {
     // A passed gate counts only for its turn, which an interrupted return continues.
-    const status = interrupted ? stored : withoutGate(stored);
+    const status = returnNode ? stored : withoutGate(stored);
     const reading = { cluster: inventory.cluster, now: clock.now() };
     return {
       ...withoutLastRound({ ...record.object, status }, candidates.waiting, reading),
@@ -49,9 +49,9 @@ export async function startNextNode(context: MaintenanceContext, inventory: Inve
   });
   await recordOutsideBoots(context, inventory);
   await refreshPreview(context, candidates, inventory);
-  const unfinished = await whyUnfinished(context, inventory);
-  let first = unfinished ?? candidates.why ?? whyDefective(record.object, context.host.terms);
-  const resumeMs = first ? undefined : await continueReturn(context, candidates, inventory);
+  const lockWait = await whyUnfinished(context, inventory);
+  let firstWait = lockWait ?? candidates.why ?? whyDefective(record.object, context.host.terms);
+  const resumeMs = firstWait ? undefined : await continueReturn(context, candidates, inventory);
   if (resumeMs !== undefined) return resumeMs;
   for (const node of candidates.waiting) {
     const decision = await decide(context, node, inventory);
@@ -61,15 +61,16 @@ export async function startNextNode(context: MaintenanceContext, inventory: Inve
     const { why } = step;
     const entry = inState(node, 'Waiting', clock.now(), { why, guests: facts.guests });
     await record.store((status) => withNode(status, entry));
-    if (!first || (why.stalled && !first.stalled)) first = why;
+    if (!firstWait || (why.stalled && !firstWait.stalled)) firstWait = why;
     // A shorter turn may still fit into the window. The drain was planned only if the window is open.
     const isTurnTooLong = why.reason === 'OutsideWindow' && facts.drain !== undefined;
     if (facts.unreadable === undefined && !isTurnTooLong && !NODE_SPECIFIC_REASONS.includes(why.reason))
       break;
   }
-  if (unfinished) return await report(context, { why: first, requeueMs: WAITING_POLL_MS });
-  const requeueMs = candidates.waiting.length > 0 || first ? requeueDelayFor(context, first) : IDLE_POLL_MS;
-  return await report(context, { why: first, requeueMs });
+  if (lockWait) return await report(context, { why: firstWait, requeueMs: WAITING_POLL_MS });
+  const requeueMs =
+    candidates.waiting.length > 0 || firstWait ? requeueDelayFor(context, firstWait) : IDLE_POLL_MS;
+  return await report(context, { why: firstWait, requeueMs });
 }
 
 /** Continues the return that has to end before another turn begins, if there is one. Returns the requeue delay then. */
@@ -81,14 +82,14 @@ async function continueReturn(
   const { record, clock, scratch } = context;
   const { spec } = record.object;
   if (!rebootsNodes(spec.action)) return undefined;
-  const interrupted = interruptedReturn(candidates);
-  const pause = whyPaused(record.object, clock.now(), interrupted ? 0 : timeoutOf(spec, 'reboot'));
+  const returnNode = interruptedReturn(candidates);
+  const pause = whyPaused(record.object, clock.now(), returnNode ? 0 : timeoutOf(spec, 'reboot'));
   if (!pause) scratch.returnTimers.isOverUntilWindow = false;
   const outsideWindow =
     pause?.reason === 'OutsideWindow' && nodeReturningOutsideWindow(context, candidates, inventory);
-  const node = pause ? outsideWindow : interrupted;
+  const node = pause ? outsideWindow : returnNode;
   if (node) return await resumeReturn(context, node, inventory);
-  return interrupted && (await report(context, { why: pause, requeueMs: requeueDelayFor(context, pause) }));
+  return returnNode && (await report(context, { why: pause, requeueMs: requeueDelayFor(context, pause) }));
 }
 
 /** The wait reasons that are specific to one node, so that another node may be able to start. */
@@ -116,9 +117,9 @@ function nodeReturningOutsideWindow(
   inventory: Inventory,
 ): MaintainedNode | undefined {
   if (context.scratch.returnTimers.isOverUntilWindow) return undefined;
-  const interrupted = interruptedReturn(candidates);
-  if (interrupted && returnStateOf(context, interrupted, inventory, 'Reboot').absent.length > 0)
-    return interrupted;
+  const returnNode = interruptedReturn(candidates);
+  if (returnNode && returnStateOf(context, returnNode, inventory, 'Reboot').absent.length > 0)
+    return returnNode;
   return candidates.waiting.find(({ name }) =>
     hasAbsentTiedGuests(homesOf(context.record.status), name, inventory.cluster),
   );

@@ -80,34 +80,34 @@ export async function decide(
   // A return also brings back the guests that a user or HA moves off the node, even before the drain starts.
   if (!rebootsNodes(facts.action))
     await record.store(updateHomes((homes) => withLeavers(homes, node.name, facts.guests)));
-  const wanted = nextStep(node, facts, clock.now());
+  const wantedStep = nextStep(node, facts, clock.now());
   const affectsGuests = facts.guests.length + facts.shutDown.length > 0;
   const claim =
-    (isDisruptive(wanted)
+    (isDisruptive(wantedStep)
       ? (whyPoliciesPending(context, affectsGuests) ?? claimCluster(context))
       : undefined) ??
-    (wanted.kind === 'Reboot' ? await whyNotProven(context, node.name, inventory) : undefined);
-  const claimed: NodeStep = claim ? { kind: 'Claim', why: claim } : wanted;
-  const lock = needsLock(claimed, facts, needsHold(record.object))
+    (wantedStep.kind === 'Reboot' ? await whyNotProven(context, node.name, inventory) : undefined);
+  const claimedStep: NodeStep = claim ? { kind: 'Claim', why: claim } : wantedStep;
+  const lock = needsLock(claimedStep, facts, needsHold(record.object))
     ? await holdLock(context, node.name, inventory)
     : undefined;
-  const step = finalStep(node, claimed, {
+  const step = finalStep(node, claimedStep, {
     action: facts.action,
     lock,
     undone: whyUndone(context, node.name, facts.guests),
     isKubernetesDrainLate: context.workloads?.isDrainLate() ?? false,
     hasBackupDelay: hasBackupDelay(facts),
   });
-  const decided = { name: node.name, step, facts, readTime: inventory.proxmoxTime };
-  storeBackupDelay(context, nextBackupDelay(scratch.backupDelay, decided));
+  const outcome = { name: node.name, step, facts, readTime: inventory.proxmoxTime };
+  storeBackupDelay(context, nextBackupDelay(scratch.backupDelay, outcome));
   return { step, facts, inventory, lockTime: lock?.kind === 'Taken' ? lock.time : undefined };
 }
 
 /** Keeps the delay, and warns once when a window ends that was lost to a backup job. */
 function storeBackupDelay({ scratch, record, announce }: MaintenanceContext, delay: BackupDelay): void {
   const endsWindow = delay.hasWindowEnded && !scratch.backupDelay?.hasWindowEnded;
-  const lost = endsWindow && describeLostWindow(delay, record.status);
-  if (lost) announce.lostWindow(lost);
+  const warning = endsWindow && describeLostWindow(delay, record.status);
+  if (warning) announce.lostWindow(warning);
   scratch.backupDelay = delay;
 }
 
@@ -135,13 +135,13 @@ export async function takeNodeStep(
     case 'Wait': {
       const { why } = step;
       // The drain timeout keeps running while the node does not respond.
-      const timed = withDrainTime(node, facts.unreadable !== undefined && state === 'Draining', now);
+      const timedNode = withDrainTime(node, facts.unreadable !== undefined && state === 'Draining', now);
       const wasRead = facts.unreadable === undefined && facts.pause === undefined;
       // A risk leaves a drain complete and ready, so only the entry's reason tells a command to warn.
       const warning = why.reason === 'Drained' ? facts.powerOffWarning : undefined;
       if (warning && warning.reason !== node.reason) context.announce.unsafePowerOff(warning);
       const entry = {
-        ...inState(timed, state, now, { why: warning ?? why, guests, notes }),
+        ...inState(timedNode, state, now, { why: warning ?? why, guests, notes }),
         ...(!wasRead && guestsOf(node)),
       };
       return await report(context, { why, entry, requeueMs: requeueDelayFor(context, why) });
@@ -149,7 +149,7 @@ export async function takeNodeStep(
     case 'ReturnToService': {
       const { why } = step;
       dropPendingMoves(context, describeObstacle(why));
-      const untimed = withDrainTime(node, false, now);
+      const restingNode = withDrainTime(node, false, now);
       if (
         why.reason === 'OutsideWindow' &&
         record.status.turn?.node === name &&
@@ -157,10 +157,10 @@ export async function takeNodeStep(
       )
         return await advance(
           context,
-          inState(untimed, 'Returning', now),
+          inState(restingNode, 'Returning', now),
           `${why.cause} The tied guests of ${name} return to it.`,
         );
-      const entry = inState(untimed, 'Waiting', now, { why });
+      const entry = inState(restingNode, 'Waiting', now, { why });
       const event = `${name} is released${why.reason === 'OutsideWindow' ? ' until the next window' : ''}. ${describeWait(why)}`;
       return await report(context, { why, entry, event, requeueMs: requeueDelayFor(context, why) });
     }
@@ -202,9 +202,9 @@ async function drain(
   if (starts) dropPendingMoves(context, 'another node is being drained');
   const { drainTime: _, ...reset } = node;
   // The drain timer is cleared during a backup, because guests cannot migrate then.
-  const timed = withDrainTime(starts ? reset : node, !hasBackupDelay(facts), now);
+  const timedNode = withDrainTime(starts ? reset : node, !hasBackupDelay(facts), now);
   const why = whyIdle(context, name, facts, inventory);
-  const entry = inState(timed, 'Draining', now, { why, guests, notes });
+  const entry = inState(timedNode, 'Draining', now, { why, guests, notes });
   context.scratch.leaving = guests;
   context.scratch.drainNotes = notes;
   function noteHomes(stored: Homes): Homes {
@@ -237,7 +237,7 @@ async function reboot(
   const drainWait = await acquireHold(context, facts);
   if (drainWait?.isLate)
     return await failNode(context, node, whyNotEvicted(context, node.name, drainWait.why));
-  const postponed = drainWait
+  const delay = drainWait
     ? { why: drainWait.why, requeueMs: REBOOT_POLL_MS }
     : await requestReboot(context, {
         node,
@@ -247,8 +247,8 @@ async function reboot(
         networkNotes: facts.networkNotes ?? [],
         lockTime,
       });
-  if (!postponed) return await reportWork(context, { node: node.name, requeueMs: REBOOT_POLL_MS });
-  const { why, requeueMs } = postponed;
+  if (!delay) return await reportWork(context, { node: node.name, requeueMs: REBOOT_POLL_MS });
+  const { why, requeueMs } = delay;
   const entry = inState(node, node.state, context.clock.now(), { why });
   return await report(context, { node: node.name, why, entry, requeueMs });
 }
@@ -274,13 +274,13 @@ export async function awaitMigrations(
   const { migrations = [] } = context.record.status;
   const now = context.clock.now();
   // Only time inside the maintenance windows counts towards the drain timeout.
-  const draining = withDrainTime(node, !whyPaused(context.record.object, now), now);
-  const late = checkDrainTimeout(draining, timeoutOf(spec, 'drain'), now);
-  if (late) {
-    dropPendingMoves(context, late.message);
+  const timedNode = withDrainTime(node, !whyPaused(context.record.object, now), now);
+  const timeout = checkDrainTimeout(timedNode, timeoutOf(spec, 'drain'), now);
+  if (timeout) {
+    dropPendingMoves(context, timeout.message);
     const vmids = migrations.map(({ vmid }) => vmid);
-    const inFlight = vmids.length > 0 ? ` Migrations in flight: ${abbreviateList(vmids)}.` : '';
-    return await failNode(context, node, { ...late, message: late.message + inFlight });
+    const flightNote = vmids.length > 0 ? ` Migrations in flight: ${abbreviateList(vmids)}.` : '';
+    return await failNode(context, node, { ...timeout, message: timeout.message + flightNote });
   }
   // After a restart, the last count stands until the next plan.
   const { leaving: guests, drainNotes } = context.scratch;
@@ -288,7 +288,7 @@ export async function awaitMigrations(
   const wait = migrations.length === 0 ? context.migrations.scratch.run?.wait : undefined;
   const why: Wait | undefined = wait && { ...wait, reason: 'Maintaining' };
   const entry = {
-    ...inState(draining, 'Draining', now, { ...(guests && { guests }), why, notes }),
+    ...inState(timedNode, 'Draining', now, { ...(guests && { guests }), why, notes }),
     ...(!guests && guestsOf(node)),
   };
   return await reportWork(context, { node: node.name, entry, requeueMs });

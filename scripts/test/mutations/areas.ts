@@ -168,6 +168,7 @@ export const AREAS: Readonly<Record<string, MutationScope>> = {
       'src/maintenance/return/plan-return.ts',
       'src/maintenance/return/return-guests.ts',
       'src/maintenance/return/return-state.ts',
+      'src/maintenance/return/return-step.ts',
       'src/maintenance/return/finish-return.ts',
       'src/maintenance/return/requested-return.ts',
       'src/maintenance/return/return-waits.ts',

@@ -38,7 +38,7 @@ export const HARMLESS_AFTER_FAILURES: readonly HarmlessMutants[] = [
   },
   {
     file: 'src/maintenance/moves/failure-wait.ts',
-    mutants: ['whyBackingOff: !last -> false'],
+    mutants: ['whyBackingOff: !failure -> false'],
     reason: 'It narrows a type. A backoff needs three failures, so it has a last one.',
   },
 ];

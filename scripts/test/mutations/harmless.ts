@@ -22,7 +22,7 @@ export const HARMLESS: readonly HarmlessMutants[] = [
   },
   {
     file: 'src/maintenance/return/return-guests.ts',
-    mutants: ['updateTimer: timed.reason !== node.reason -> true'],
+    mutants: ['updateTimer: entry.reason !== node.reason -> true'],
     reason: 'It saves work. With the same reason, the entry is unchanged.',
   },
   {
@@ -42,7 +42,7 @@ export const HARMLESS: readonly HarmlessMutants[] = [
   },
   {
     file: 'src/maintenance/drain/ha-ways-out.ts',
-    mutants: ['withoutFailback: changed.has(guest.vmid) -> true'],
+    mutants: ['withoutFailback: vmids.has(guest.vmid) -> true'],
     reason:
       "Only the node's own guests are assessed, and the failback of its other guests is not in the way.",
   },

@@ -27,15 +27,18 @@ export function assessFitness(
 ): { readonly obstacles: readonly Wait[]; readonly notes: readonly string[] } {
   const mustStayOn = ({ name }: { readonly name: string }) =>
     rebootsNodes(action) && !matchesAnyGlob(storagesThatMayBeOff, name);
-  const [used, unused] = partition(fitness.servedStorages, ({ guests }) => guests.length > 0);
-  const [needed, accepted] = partition(used, mustStayOn);
-  const doubtful = unused.filter((storage) => mustStayOn(storage) && storage.unreadVmids.length > 0);
-  const describe = ({ name, guests }: (typeof needed)[number]) =>
+  const [usedStorages, unusedStorages] = partition(fitness.servedStorages, ({ guests }) => guests.length > 0);
+  const [neededStorages, acceptedStorages] = partition(usedStorages, mustStayOn);
+  const doubtful = unusedStorages.filter((storage) => mustStayOn(storage) && storage.unreadVmids.length > 0);
+  const describe = ({ name, guests }: (typeof neededStorages)[number]) =>
     `${node} serves the storage ${name}, so its guests hang while ${node} is down: ${nameGuests(guests)}.`;
   const acceptOff = (name: string) => advise(program, 'AcceptStorageOff', name);
-  const [stranded, moving] = partition(fitness.recoveredGuests, ({ hasLocalVolumes }) => hasLocalVolumes);
+  const [strandedGuests, movingGuests] = partition(
+    fitness.recoveredGuests,
+    ({ hasLocalVolumes }) => hasLocalVolumes,
+  );
   const obstacles: readonly (Wait | undefined)[] = [
-    ...needed.map((storage) => ({
+    ...neededStorages.map((storage) => ({
       reason: 'ServesStorage' as const,
       cause: describe(storage),
       advice: `Stop these guests or move their disks, or ${acceptOff(storage.name)}.`,
@@ -48,7 +51,7 @@ export function assessFitness(
     })),
     whyStranded(
       node,
-      stranded.map(({ guest }) => guest),
+      strandedGuests.map(({ guest }) => guest),
     ),
     whyUpgrading(node, fitness),
   ];
@@ -58,9 +61,9 @@ export function assessFitness(
       ...describeNetworkChanges(node, fitness),
       fitness.doubtfulKernelPackage !== undefined &&
         `${node} does not list ${fitness.doubtfulKernelPackage} as installed, so its newest kernel may be half installed: check \`dpkg --audit\` there.`,
-      ...accepted.map(describe),
-      moving.length > 0 &&
-        `With shutdown_policy=failover, HA gives the stopped guests of ${node} to other nodes during the reboot: ${nameGuests(moving.map(({ guest }) => guest))}.`,
+      ...acceptedStorages.map(describe),
+      movingGuests.length > 0 &&
+        `With shutdown_policy=failover, HA gives the stopped guests of ${node} to other nodes during the reboot: ${nameGuests(movingGuests.map(({ guest }) => guest))}.`,
     ]),
   };
 }
@@ -71,10 +74,10 @@ export function nameGuests(guests: readonly Guest[]): string {
 }
 
 function whyStranded(node: string, guests: readonly Guest[]): Wait | undefined {
-  const [first] = guests;
-  if (!first) return undefined;
+  const [firstGuest] = guests;
+  if (!firstGuest) return undefined;
   const cause = `With shutdown_policy=failover, HA would give stopped guests of ${node} to other nodes, without their local disks: ${nameGuests(guests)}.`;
-  const advice = `Migrate them, or keep each in place: \`ha-manager set ${serviceId(first)} --state disabled\`.`;
+  const advice = `Migrate them, or keep each in place: \`ha-manager set ${serviceId(firstGuest)} --state disabled\`.`;
   return { reason: 'GuestsLeft', cause, advice, stalled: true };
 }
 

@@ -133,9 +133,9 @@ function outageObstacles(
   { program, impact, kubernetesAdvice }: RebootPreconditions,
 ): readonly Wait[] {
   return [...Map.groupBy(objections, ({ subject }) => subject)].map(([subject, findings]) => {
-    const shown = findingsToShow(findings);
-    const { message, remedy } = shown.at(-1) ?? {};
-    const earlier = shown.slice(0, -1).map(describeFinding);
+    const shownFindings = findingsToShow(findings);
+    const { message, remedy } = shownFindings.at(-1) ?? {};
+    const earlierTexts = shownFindings.slice(0, -1).map(describeFinding);
     const isPermanent = findings.some((finding) => finding.isPermanent);
     const advice = present([
       remedy && `${remedy}.`,
@@ -144,7 +144,7 @@ function outageObstacles(
       subject === 'Quorum' && impact.isQDeviceUnknown && advise(program, 'DenyQDevice'),
     ]).join(' ');
     const reason = OUTAGE_REASONS[subject];
-    const cause = [...earlier, `${message}${remedy ? ':' : '.'}`].join(' ');
+    const cause = [...earlierTexts, `${message}${remedy ? ':' : '.'}`].join(' ');
     const wait: Wait =
       remedy || (isPermanent && advice)
         ? { reason, cause, advice }
@@ -196,10 +196,10 @@ function missingPrivileges({
   deniedPaths,
   program,
 }: RebootPreconditions): Found {
-  const missing = present([...missingPrivileges, !seesAllGuests && !deniedPaths && 'VM.Audit on /vms']);
-  if (missing.length === 0) return undefined;
+  const privileges = present([...missingPrivileges, !seesAllGuests && !deniedPaths && 'VM.Audit on /vms']);
+  if (privileges.length === 0) return undefined;
   return {
-    cause: `The credentials lack ${missing.join(', ')}:`,
+    cause: `The credentials lack ${privileges.join(', ')}:`,
     advice: `run \`${program} init HOST --maintenance\`, or see ${manualUrl('docs/guides/maintenance.md')} for a token of your own.`,
     stalled: true,
   };
@@ -226,11 +226,11 @@ function otherMaintenance({ othersNodes: [other], lock }: RebootPreconditions): 
 }
 
 function absentNodes(preconditions: RebootPreconditions): Found {
-  const absent = unavailableNodes(preconditions).filter(({ mayBeOff }) => !mayBeOff);
-  if (absent.length === 0) return false;
-  const cause = describeUnavailable(absent);
+  const absentNodes = unavailableNodes(preconditions).filter(({ mayBeOff }) => !mayBeOff);
+  if (absentNodes.length === 0) return false;
+  const cause = describeUnavailable(absentNodes);
   // A node whose statistics are stale is up, and its detail says what to check.
-  return absent.every(({ isStale }) => isStale)
+  return absentNodes.every(({ isStale }) => isStale)
     ? { cause, until: UNTIL_IT_HAS_PASSED }
     : { cause, advice: advise(preconditions.program, 'BringNodeBack') };
 }
@@ -245,16 +245,16 @@ function describeUnavailable(nodes: ReturnType<typeof unavailableNodes>): string
  */
 export function describeMissingNodes(facts: NodeInCluster): string | undefined {
   const { node, cluster } = facts;
-  const missing = unavailableNodes(facts).filter(({ name }) => name !== node);
+  const missingNodes = unavailableNodes(facts).filter(({ name }) => name !== node);
   const isOff = cluster.nodes.some(({ name, availability }) => name === node && availability === 'Offline');
-  const remainingCount = cluster.nodes.length - missing.length - 1;
+  const remainingCount = cluster.nodes.length - missingNodes.length - 1;
   const keepsMajority = 2 * remainingCount > cluster.nodes.length;
-  const named = missing.filter(({ mayBeOff }) => !mayBeOff || !keepsMajority);
-  if (named.length === 0) return undefined;
+  const namedNodes = missingNodes.filter(({ mayBeOff }) => !mayBeOff || !keepsMajority);
+  if (namedNodes.length === 0) return undefined;
   const advice = keepsMajority
     ? `Before you power ${node} off, check that the cluster can spare a further node.`
     : `Do not power ${node} off meanwhile, because the cluster could lose its quorum.`;
-  return present([describeUnavailable(named), !isOff && advice]).join(' ');
+  return present([describeUnavailable(namedNodes), !isOff && advice]).join(' ');
 }
 
 /** Names the templates on a node that is kept empty. A reboot is too short for them to matter. */
@@ -306,54 +306,55 @@ function recentlyBootedNodes({ node, cluster }: RebootPreconditions): Found {
 }
 
 function busyHa({ cluster: { guests, ha } }: RebootPreconditions): Found {
-  const managed = guests.filter((guest) => guest.ha !== undefined);
+  const haGuests = guests.filter((guest) => guest.ha !== undefined);
   // The HA state `error` does not count as busy, because HA leaves such a guest alone until a user acts.
-  const busy = managed
+  const busyGuests = haGuests
     .filter((guest) => !HA_IDLE_STATES.includes(guest.ha?.state) && guest.ha?.state !== 'error')
     .sort(ascending(({ vmid }) => vmid))
     .map((guest) => `${guest.vmid} (${guest.ha?.state})`);
   const until = UNTIL_IT_HAS_PASSED;
-  if (busy.length > 0) return { cause: `Proxmox HA is busy with guests: ${abbreviateList(busy)}.`, until };
-  if (managed.length === 0 || ha.hold === undefined) return undefined;
+  if (busyGuests.length > 0)
+    return { cause: `Proxmox HA is busy with guests: ${abbreviateList(busyGuests)}.`, until };
+  if (haGuests.length === 0 || ha.hold === undefined) return undefined;
   return { cause: `Proxmox HA cannot move guests now: ${ha.hold}.`, until };
 }
 
 function tasks({ node, impact, foreignMigrations }: RebootPreconditions): Found {
-  const [old] = impact.oldTasks;
+  const [oldTasks] = impact.oldTasks;
   const cause = present([
     impact.tasks.length > 0 && `Tasks run on ${node}: ${abbreviateList(impact.tasks)}.`,
     foreignMigrations.length > 0 &&
       `Another client is migrating guests: ${withoutBackticks(abbreviateList(foreignMigrations))}.`,
-    old && `${old.name} has run for more than a day.`,
+    oldTasks && `${oldTasks.name} has run for more than a day.`,
   ]).join(' ');
-  if (!old)
+  if (!oldTasks)
     return cause !== '' && { cause, until: untilEvent('The maintenance waits until they have ended.') };
-  const advice = `If it hangs, stop it: \`pvesh delete ${shellQuote(`/nodes/${node}/tasks/${old.upid}`)}\`.`;
+  const advice = `If it hangs, stop it: \`pvesh delete ${shellQuote(`/nodes/${node}/tasks/${oldTasks.upid}`)}\`.`;
   return { cause, advice, stalled: true };
 }
 
 function unwantedStarts({ node, wouldStart, spec }: RebootPreconditions): Found {
-  const [first] = wouldStart;
-  if (!first || spec.stoppedGuestsWithOnboot !== 'Wait') return undefined;
-  const command = `${first.type === 'qemu' ? 'qm' : 'pct'} set ${first.vmid} --onboot 0`;
+  const [firstGuest] = wouldStart;
+  if (!firstGuest || spec.stoppedGuestsWithOnboot !== 'Wait') return undefined;
+  const command = `${firstGuest.type === 'qemu' ? 'qm' : 'pct'} set ${firstGuest.vmid} --onboot 0`;
   const cause = `The reboot of ${node} would start guests that are stopped: ${nameGuests(wouldStart)}.`;
   return { cause, advice: `Clear their onboot: \`${command}\`.`, stalled: true };
 }
 
 function notesOf(preconditions: RebootPreconditions, outage: OutageAssessment): readonly string[] {
   const { node, wouldStart, cluster } = preconditions;
-  const off = unavailableNodes(preconditions).filter(({ mayBeOff }) => mayBeOff);
+  const offNodes = unavailableNodes(preconditions).filter(({ mayBeOff }) => mayBeOff);
   const inErrorState = cluster.guests.filter(({ ha }) => ha?.state === 'error');
-  const [first] = inErrorState;
+  const [firstGuest] = inErrorState;
   return present([
     wouldStart.length > 0 &&
       `The reboot of ${node} starts guests that are stopped now: ${nameGuests(wouldStart)}.`,
     describeStayingTemplates(preconditions),
     describeMaintenanceMode(cluster.nodes.find(({ name }) => name === node)),
-    off.length > 0 && `May be off: ${abbreviateList(off.map(({ name }) => name))}.`,
+    offNodes.length > 0 && `May be off: ${abbreviateList(offNodes.map(({ name }) => name))}.`,
     ...outage.notes.map(describeFinding),
-    first &&
-      `Guests are in the HA error state: ${abbreviateList(inErrorState.map(({ vmid }) => vmid))}. For ${first.vmid}, ${haErrorCommands(first)}.`,
+    firstGuest &&
+      `Guests are in the HA error state: ${abbreviateList(inErrorState.map(({ vmid }) => vmid))}. For ${firstGuest.vmid}, ${haErrorCommands(firstGuest)}.`,
   ]);
 }
 

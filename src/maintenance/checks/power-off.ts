@@ -26,11 +26,11 @@ export function warnOfPowerOff(
   place: NodeInCluster,
   survey: Reading<NodeSurvey> | undefined,
 ): Wait | undefined {
-  const missing = describeMissingNodes(place);
+  const missingNodes = describeMissingNodes(place);
   const risks = survey ? risksOf(place, survey) : [];
-  const reason = missing === undefined ? risks[0]?.reason : 'NodeUnavailable';
+  const reason = missingNodes === undefined ? risks[0]?.reason : 'NodeUnavailable';
   if (reason === undefined) return undefined;
-  const lead = missing ?? `Do not power ${place.node} off now, because other guests could stop.`;
+  const lead = missingNodes ?? `Do not power ${place.node} off now, because other guests could stop.`;
   // A command prints the node's entry, which must have room for every risk.
   const room = MAINTENANCE_LIMITS['nodes[].message'] - `${lead} ${STAYS_COMPLETE}`.length;
   const share = Math.max(1, Math.floor(room / risks.length) - 1);
@@ -61,14 +61,14 @@ function risksOf(place: NodeInCluster, survey: Reading<NodeSurvey>): readonly Ri
 function describeServedStorages({ node, spec }: NodeInCluster, fitness: NodeFitness): string {
   if (fitness.storageFailure !== undefined)
     return asSentence(`The storages that ${node} may serve could not be read: ${fitness.storageFailure}`);
-  const needed = fitness.servedStorages
+  const neededStorages = fitness.servedStorages
     .filter(({ name }) => !matchesAnyGlob(spec.storagesThatMayBeOff ?? [], name))
     .filter(({ guests, unreadVmids }) => guests.length + unreadVmids.length > 0);
-  if (needed.length === 0) return '';
-  const users = unique(needed.flatMap(({ guests }) => guests));
-  const unread = unique(needed.flatMap(({ unreadVmids }) => unreadVmids));
+  if (neededStorages.length === 0) return '';
+  const users = unique(neededStorages.flatMap(({ guests }) => guests));
+  const unread = unique(neededStorages.flatMap(({ unreadVmids }) => unreadVmids));
   return present([
-    `${node} serves the storage ${abbreviateList(needed.map(({ name }) => name))}.`,
+    `${node} serves the storage ${abbreviateList(neededStorages.map(({ name }) => name))}.`,
     users.length > 0 && `These guests would hang: ${nameGuests(users)}.`,
     unread.length > 0 && `Guests that could not be read may use it: ${abbreviateList(unread)}.`,
   ]).join(' ');

@@ -118,23 +118,25 @@ function whyJobIsDue(
   interruptions: readonly Interruption[],
   schedule: BackupSchedule,
 ): Wait | undefined {
-  const met = interruptions.flatMap(({ guest, findBackup }) => {
+  const conflicts = interruptions.flatMap(({ guest, findBackup }) => {
     const backup = findBackup(schedule) ?? guest.dueBackup;
     return backup ? [{ guest, backup }] : [];
   });
-  const first = minBy(met, ({ backup }) => backup.startTime)?.backup;
-  if (first === undefined) return undefined;
-  const names = met.filter(({ backup }) => backup.job === first.job).map(({ guest }) => vmidAndName(guest));
+  const firstBackup = minBy(conflicts, ({ backup }) => backup.startTime)?.backup;
+  if (firstBackup === undefined) return undefined;
+  const names = conflicts
+    .filter(({ backup }) => backup.job === firstBackup.job)
+    .map(({ guest }) => vmidAndName(guest));
   const wait: Wait = {
     reason: 'NodeBusy',
-    cause: `${question.node} waits because ${describeDueBackup(first)}, and ${abbreviateList(names, 3)} could miss that backup.`,
+    cause: `${question.node} waits because ${describeDueBackup(firstBackup)}, and ${abbreviateList(names, 3)} could miss that backup.`,
     until: untilEvent('The maintenance goes on after the job.'),
     advice: SKIP_BACKUP_WAIT,
   };
   const neededMs = question.reboot?.fit.requiredMs ?? 0;
   return withWindowOutlook(wait, { ...question, neededMs }, (time) => {
-    const later = scheduleAt(schedule, time);
-    return interruptions.flatMap(({ findBackup }) => findBackup(later) ?? []);
+    const laterSchedule = scheduleAt(schedule, time);
+    return interruptions.flatMap(({ findBackup }) => findBackup(laterSchedule) ?? []);
   });
 }
 

@@ -75,11 +75,11 @@ export function nextBackupDelay(
   { name, step, facts, readTime }: DecidedNode,
 ): BackupDelay {
   if (facts.pause?.reason === 'OutsideWindow') return { ...delay, hasWindowEnded: true };
-  const earlier = delay.hasWindowEnded ? [] : delay.nodes;
-  const others = delay.readTime === readTime ? earlier : [];
-  if (hasBackupDelay(facts)) return { nodes: [...others, name], readTime };
+  const earlierNodes = delay.hasWindowEnded ? [] : delay.nodes;
+  const otherNodes = delay.readTime === readTime ? earlierNodes : [];
+  if (hasBackupDelay(facts)) return { nodes: [...otherNodes, name], readTime };
   const isDraining = step.kind === 'Claim' || step.kind === 'Drain' || step.kind === 'Drained';
-  return isDraining ? { nodes: earlier } : { nodes: others, readTime };
+  return isDraining ? { nodes: earlierNodes } : { nodes: otherNodes, readTime };
 }
 
 /** Says that the window was lost to a job, if the job has delayed a node that is still not done. */

@@ -56,19 +56,19 @@ export async function decideDrain(question: RoomQuestion, source: DrainSource): 
   const roundTrip = { ...question, settings: leavingInPlace(question.settings, ownContainers(ownGuests)) };
   const roundTripPlan = await planWithKubernetes(roundTrip, source, ownVmids);
   const oneWay = findOneWayGuests(node, roundTripPlan);
-  const asked = oneWay ? withOneWayTies(roundTrip, oneWay.vmids) : roundTrip;
-  const planned = oneWay ? await planWithKubernetes(asked, source, ownVmids) : roundTripPlan;
-  const { bound, leftToHa, evacuation, drain, proposed, kubernetes } = planned;
-  const leaving = withWaysFromHome(asked, planned);
-  const ways = waysAroundShutdown(asked, planned);
+  const finalQuestion = oneWay ? withOneWayTies(roundTrip, oneWay.vmids) : roundTrip;
+  const guestPlan = oneWay ? await planWithKubernetes(finalQuestion, source, ownVmids) : roundTripPlan;
+  const { bound, leftToHa, evacuation, drain, proposed, kubernetes } = guestPlan;
+  const leavers = withWaysFromHome(finalQuestion, guestPlan);
+  const ways = waysAroundShutdown(finalQuestion, guestPlan);
   const { cluster, plan } = drain;
   const mayLackMemory =
-    planned.lacksMemory || ways !== undefined || leaving.some(({ why }) => why?.ways?.canHaMove === false);
+    guestPlan.lacksMemory || ways !== undefined || leavers.some(({ why }) => why?.ways?.canHaMove === false);
   const cacheAdvice = mayLackMemory ? doubtZfsCache(cluster, question.settings)?.advice : undefined;
   const shutDown = kubernetes.vmids.toSorted((one, other) => one - other).slice(0, MAX_SHUT_DOWN);
   const leaves = ({ vmid }: Pick<Guest, 'vmid'>) => !shutDown.includes(vmid);
   // A bound guest that may not go down keeps its node waiting.
-  const spared = bound.map(({ guest: { vmid, name }, why, permissions }): LeavingGuest => {
+  const sparedGuests = bound.map(({ guest: { vmid, name }, why, permissions }): LeavingGuest => {
     const cause = kubernetes.kept.get(vmid) ?? `a reboot shuts down at most ${MAX_SHUT_DOWN} guests`;
     const message = `${cause}, and ${why.message}`;
     return { vmid, name, why: { ...why, message, stalled: true, remedies: permissions ?? ['ActOnGuests'] } };
@@ -87,7 +87,10 @@ export async function decideDrain(question: RoomQuestion, source: DrainSource): 
     kubernetesAdvice,
   });
   return {
-    guests: [...leaving.map((guest) => withOwnReason(withGuessAdvice(guest, drain), ownGuests)), ...spared]
+    guests: [
+      ...leavers.map((guest) => withOwnReason(withGuessAdvice(guest, drain), ownGuests)),
+      ...sparedGuests,
+    ]
       .filter(leaves)
       .sort(ascending(({ vmid }) => vmid)),
     shutDown,
@@ -123,11 +126,11 @@ function adviseMigration(
   down: readonly ShutdownCandidate[],
   program: NodeSurvey['program'],
 ): string | undefined {
-  const movable = down.filter(({ guest, permissions }) => guest.kubernetesNode && permissions);
-  if (movable.length === 0) return undefined;
-  const names = abbreviateList(movable.map(({ guest }) => vmidAndName(guest)));
-  const needed = unique(movable.flatMap(({ permissions = [] }) => permissions));
-  return `Or let ${names} migrate: ${needed.map((each) => adviseRemedy(program, each)).join(' ')}`;
+  const movableGuests = down.filter(({ guest, permissions }) => guest.kubernetesNode && permissions);
+  if (movableGuests.length === 0) return undefined;
+  const names = abbreviateList(movableGuests.map(({ guest }) => vmidAndName(guest)));
+  const remedies = unique(movableGuests.flatMap(({ permissions = [] }) => permissions));
+  return `Or let ${names} migrate: ${remedies.map((each) => adviseRemedy(program, each)).join(' ')}`;
 }
 
 /**
@@ -142,18 +145,18 @@ async function planWithKubernetes(
 ): Promise<PlannedGuests & { readonly kubernetes: KubernetesShutdown }> {
   const { spec, survey } = question;
   const settings = withCopyLimit(question.settings, { spec, haOnReboot: survey.impact.haOnReboot }, spared);
-  const planned = await planGuests({ ...question, settings }, source, spared);
-  const checked = await source.checkShutdown(
-    planned.bound.map(({ guest }) => guest),
-    planned.drain.cluster,
+  const guestPlan = await planGuests({ ...question, settings }, source, spared);
+  const shutdown = await source.checkShutdown(
+    guestPlan.bound.map(({ guest }) => guest),
+    guestPlan.drain.cluster,
   );
-  const kubernetes = withoutOwnShutdown(checked, question.survey.ownGuests ?? []);
-  const refused = planned.bound
+  const kubernetes = withoutOwnShutdown(shutdown, question.survey.ownGuests ?? []);
+  const refusedVmids = guestPlan.bound
     .filter(
       ({ guest, why }) => why.reason === 'NoRoom' || (settings.containerCopyLimit && guest.type === 'lxc'),
     )
     .map(({ guest }) => guest.vmid)
     .filter((vmid) => kubernetes.kept.has(vmid) && !spared.includes(vmid));
-  if (refused.length === 0 || choicesLeft === 1) return { ...planned, kubernetes };
-  return await planWithKubernetes(question, source, [...spared, ...refused], choicesLeft - 1);
+  if (refusedVmids.length === 0 || choicesLeft === 1) return { ...guestPlan, kubernetes };
+  return await planWithKubernetes(question, source, [...spared, ...refusedVmids], choicesLeft - 1);
 }

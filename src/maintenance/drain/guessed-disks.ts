@@ -11,14 +11,14 @@ export function withGuessAdvice(leaving: LeavingGuest, { cluster, settings }: Li
   const index = indexCluster(cluster, settings);
   const guest = index.guest(vmid);
   if (!guest) return leaving;
-  const others = onlineNodes(cluster)
+  const otherNodes = onlineNodes(cluster)
     .map(({ name }) => name)
     .filter((name) => name !== guest.node);
-  const targets = others.filter((name) => lacksSpaceByGuess([guest], name, index));
+  const targets = otherNodes.filter((name) => lacksSpaceByGuess([guest], name, index));
   if (targets.length === 0) return leaving;
   const keys = copiedDisks(guest, index).flatMap(({ key, bytes }) => (bytes === 'Unknown' ? key : []));
   const advice = `Proxmox reports no size for its ${abbreviateList(keys)}, which may fill the storage of ${abbreviateList(targets)}: remove that disk, free space there, or check its size and migrate the guest yourself`;
-  if (targets.length < others.length)
+  if (targets.length < otherNodes.length)
     return { ...leaving, why: { ...why, message: `${why.message}, and ${advice}` } };
   const remedies = why.remedies.map((remedy) => (remedy === 'FreeCapacity' ? 'ActOnGuests' : remedy));
   return { ...leaving, why: { ...why, message: advice, remedies } };

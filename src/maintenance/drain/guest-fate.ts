@@ -60,14 +60,14 @@ export function fateOf(
   const mobility = mobilityOf(guest, scope.index, horizonOf(scope.spec));
   const lacksRoom = isAboutCapacity(skipped.block);
   const lacksTarget = lacksRoom || mobility.nature === 'Lasting' || mobility.nature === 'Capacity';
-  const lost = lacksTarget ? lostTarget(guest, scope.index, scope.degradedNodes) : undefined;
-  if (lost !== undefined) {
-    const phrase = `${lost} cannot take it since its reboot, and neither can another node: repair ${lost}`;
+  const lostNode = lacksTarget ? lostTarget(guest, scope.index, scope.degradedNodes) : undefined;
+  if (lostNode !== undefined) {
+    const phrase = `${lostNode} cannot take it since its reboot, and neither can another node: repair ${lostNode}`;
     return { kind: 'Stays', stay: { reason: 'NodeDegraded', phrase, remedies: ['ActOnGuests'] } };
   }
   const outage = mobility.nature === 'Passing' ? undefined : whyNotStartable(guest);
   if (outage) return { kind: 'Stays', stay: stayFor(['ActOnGuests'], outage) };
-  const bound = (stay: Stay): Fate =>
+  const boundFate = (stay: Stay): Fate =>
     guest.status === 'running' && mayShutDown(guest, scope.spec, scope.haOnReboot)
       ? shutdownIfRead(guest, stay)
       : { kind: 'Stays', stay };
@@ -91,11 +91,11 @@ export function fateOf(
       return { kind: 'Stays', stay: stayFor(['ActOnGuests'], describeExclusion(guest, mobility, scope)) };
     case 'Lasting': {
       const ties = tiesToBreak(guest, scope);
-      return bound(ties.length > 0 ? tiedStay(guest, ties, scope) : lastingStay(guest, mobility, scope));
+      return boundFate(ties.length > 0 ? tiedStay(guest, ties, scope) : lastingStay(guest, mobility, scope));
     }
     case 'LeftToHa': {
-      if (!rebootsNodes(scope.spec.action)) return bound(haStay(mobility, 'UseHaMaintenance'));
-      if (scope.haOnReboot !== 'Migrate') return bound(haStay(mobility, 'LetHaMigrate'));
+      if (!rebootsNodes(scope.spec.action)) return boundFate(haStay(mobility, 'UseHaMaintenance'));
+      if (scope.haOnReboot !== 'Migrate') return boundFate(haStay(mobility, 'LetHaMigrate'));
       return { kind: 'LeftToHa' };
     }
   }
@@ -183,12 +183,12 @@ function stayUntilChanged(guest: Guest, mobility: Mobility, { index }: FateScope
 function tiedStay(guest: Guest, ties: readonly NodeTie[], scope: FateScope): Stay {
   const kinds = ties.map(({ kind }) => kind);
   const settings = ignoring(scope.index.settings, kinds);
-  const untied = { ...scope, index: { ...scope.index, settings } };
-  const mobility = mobilityOf(guest, untied.index, horizonOf(scope.spec));
-  const rest = mobility.nature === 'Lasting' ? lastingStay(guest, mobility, untied) : undefined;
+  const untiedScope = { ...scope, index: { ...scope.index, settings } };
+  const mobility = mobilityOf(guest, untiedScope.index, horizonOf(scope.spec));
+  const otherStay = mobility.nature === 'Lasting' ? lastingStay(guest, mobility, untiedScope) : undefined;
   const risk = describeGuestBlock(blockOfTies(ties, settings));
-  const remedies = cheapShutdown(guest, scope) ?? ['IgnoreTies' as const, ...(rest?.remedies ?? [])];
-  const stay = stayFor(remedies, present([risk, rest?.phrase]).join(', and '));
+  const remedies = cheapShutdown(guest, scope) ?? ['IgnoreTies' as const, ...(otherStay?.remedies ?? [])];
+  const stay = stayFor(remedies, present([risk, otherStay?.phrase]).join(', and '));
   return { ...stay, ignoreTies: settings.ignoredTies, ties: kinds };
 }
 

@@ -17,12 +17,12 @@ function readingWith(
 
 /** Returns a context for one decision, whose many plans would each read the node's guests again. */
 export function readingGuestsOnce(context: MaintenanceContext): MaintenanceContext {
-  const known = new Map<string, Promise<GuestExamination>>();
+  const reads = new Map<string, Promise<GuestExamination>>();
   return readingWith(context, {
     examineGuest(guest, signal, when = 'Always') {
       const key = [guest.vmid, guest.target, when].join();
-      const examination = known.get(key) ?? context.proxmox.examineGuest(guest, signal, when);
-      known.set(key, examination);
+      const examination = reads.get(key) ?? context.proxmox.examineGuest(guest, signal, when);
+      reads.set(key, examination);
       return examination;
     },
   });
@@ -37,8 +37,10 @@ export function withCachedGuests(context: MaintenanceContext): MaintenanceContex
   let schedule: ReturnType<typeof proxmox.readBackupSchedule> | undefined;
   return readingWith(context, {
     async examineGuest(guest, ...rest) {
-      const cached = proxmox.cachedExaminations().get(guest.vmid);
-      return cached && !cached.isRoutine ? cached.examination : await proxmox.examineGuest(guest, ...rest);
+      const cacheEntry = proxmox.cachedExaminations().get(guest.vmid);
+      return cacheEntry && !cacheEntry.isRoutine
+        ? cacheEntry.examination
+        : await proxmox.examineGuest(guest, ...rest);
     },
     readBackupSchedule(signal) {
       schedule ??= proxmox.readBackupSchedule(signal);
@@ -53,10 +55,10 @@ export async function rereadGuests(
   vmids: readonly number[],
   { guests }: Cluster,
 ): Promise<void> {
-  const listed = vmids.slice(0, MAX_REREAD_GUESTS);
+  const rereadVmids = vmids.slice(0, MAX_REREAD_GUESTS);
   await Promise.all(
     guests
-      .filter(({ vmid }) => listed.includes(vmid))
+      .filter(({ vmid }) => rereadVmids.includes(vmid))
       .map((guest) =>
         proxmox.examineGuest(guest, signal, guest.vmid === vmids[0] ? 'Always' : 'IfConfigChanged'),
       ),

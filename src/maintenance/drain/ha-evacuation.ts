@@ -77,11 +77,11 @@ function evacuate(question: EvacuationQuestion, counting: HaCounting, certainty:
   const { node: source, guests, index } = question;
   const { scheduler = 'basic' } = index.ha;
   const residents = Map.groupBy(index.cluster.guests, ({ node }) => node);
-  const usable = index.nodes
+  const usableNodes = index.nodes
     .filter(isUp)
     .sort(byName)
     .map((node) => toHaNode(node, residents.get(node.name) ?? [], scheduler, counting));
-  const { candidatesFor, assign } = createHaChoice(index, scheduler, usable, [source]);
+  const { candidatesFor, assign } = createHaChoice(index, scheduler, usableNodes, [source]);
   const choices = inHaOrder(guests).map((guest) => {
     const candidates = candidatesFor(guest);
     return { guest, candidates, target: assign(guest) };
@@ -89,8 +89,8 @@ function evacuate(question: EvacuationQuestion, counting: HaCounting, certainty:
   const targets = new Map(choices.flatMap(({ guest, target }) => (target ? [[guest.vmid, target]] : [])));
   const memoryShares = new Map(
     onlineNodes(index).flatMap((node) => {
-      const arriving = guests.filter(({ vmid }) => targets.get(vmid) === node.name);
-      return arriving.length === 0 ? [] : [[node.name, memoryShareWith(arriving, node, index)]];
+      const newGuests = guests.filter(({ vmid }) => targets.get(vmid) === node.name);
+      return newGuests.length === 0 ? [] : [[node.name, memoryShareWith(newGuests, node, index)]];
     }),
   );
 
@@ -102,23 +102,24 @@ function evacuate(question: EvacuationQuestion, counting: HaCounting, certainty:
       refusals.set(guest.vmid, { reason: 'GuestsLeft', phrase, remedies: ['ActOnGuests'] });
       continue;
     }
-    const earlier = getOrCreate(arrivals, target, () => []);
+    const earlierGuests = getOrCreate(arrivals, target, () => []);
     const refusal =
       candidates.map((name) => whyUnfit(guest, name, index)).find(Boolean) ??
-      whyTooFull([...earlier, guest], target, memoryShares.get(target) ?? 0, question, certainty) ??
+      whyTooFull([...earlierGuests, guest], target, memoryShares.get(target) ?? 0, question, certainty) ??
       candidates.map((name) => whyTooLarge(guest, name, index)).find(Boolean);
     if (refusal) refusals.set(guest.vmid, refusal);
-    earlier.push(guest);
+    earlierGuests.push(guest);
   }
   const loads = unique(choices.flatMap(({ candidates }) => candidates)).map((node): ExpectedLoad => {
-    const arriving = arrivals.get(node) ?? [];
+    const newGuests = arrivals.get(node) ?? [];
     const possible = choices.flatMap(({ guest, candidates }) => (candidates.includes(node) ? guest : []));
     return {
       node,
-      busyCpus: sumBy(arriving, (guest) => comparedLoad(guest).busyCpus) * cpuSpeedOf(source, index.settings),
-      memoryBytes: sumBy(arriving, memoryDemandBytes),
+      busyCpus:
+        sumBy(newGuests, (guest) => comparedLoad(guest).busyCpus) * cpuSpeedOf(source, index.settings),
+      memoryBytes: sumBy(newGuests, memoryDemandBytes),
       freeBytes: Math.max(
-        ...arriving.map((_, last) => bytesToAdmit(arriving.slice(0, last + 1))),
+        ...newGuests.map((_, last) => bytesToAdmit(newGuests.slice(0, last + 1))),
         ...possible.map(requiredMemoryBytes),
       ),
     };

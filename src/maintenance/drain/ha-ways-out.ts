@@ -29,26 +29,26 @@ function findWaysFromHome(question: DrainQuestion, planned: PlannedGuests): Home
   const reboots = rebootsNodes(spec.action);
   const isLeftToHa = reboots && haOnReboot === 'Migrate';
   const { before, after } = indexAroundDrain(planned.cluster, planned.drain.plan, settings);
-  const selected = before.cluster.guests.filter(
+  const haGuests = before.cluster.guests.filter(
     (guest) => guest.ha && matchesAnyGlob(spec.nodes, guest.node) && (!reboots || guest.status !== 'stopped'),
   );
-  const running = selected.filter(({ status }) => status !== 'stopped');
+  const runningGuests = haGuests.filter(({ status }) => status !== 'stopped');
   // A guest that lacks a permission today is left to HA once it has that permission.
-  const left = guestsOn(question, after.cluster).filter(
+  const guestsLeft = guestsOn(question, after.cluster).filter(
     (guest) =>
       guest.status !== 'stopped' &&
       mobilityWith(ALL_PERMISSIONS, guest, after, horizonOf(spec)).nature === 'LeftToHa',
   );
   // A shutdown policy holds for every node. The maintenance mode moves all HA guests of this node, stuck or not.
-  const further = reboots ? running.filter((guest) => isHomebound(guest, before)) : running;
+  const furtherGuests = reboots ? runningGuests.filter((guest) => isHomebound(guest, before)) : runningGuests;
   const fitsUnder = (limit: TargetLimit) =>
-    canEvacuate(left, after, limit) && canEvacuate(further, before, limit);
+    canEvacuate(guestsLeft, after, limit) && canEvacuate(furtherGuests, before, limit);
   // HA cannot leave a guest behind, and a node does not go down until the last one has left.
   const mayAllLeave =
     !planned.bound.some(({ guest }) => guest.ha) &&
     !guestsOn(question, after.cluster).some((guest) => guest.ha && isBound(guest, after, question));
   const memoryLimit = memoryLimitForHa(before, hasTurnBegun);
-  const failingBack = selected.filter((guest) => failsBack(guest, before)).sort(byVmid);
+  const failingBack = haGuests.filter((guest) => failsBack(guest, before)).sort(byVmid);
   const shortage = assessRoom(question, withoutFailback(planned.cluster, failingBack), []);
   return {
     node,
@@ -100,11 +100,11 @@ function failsBack(guest: Guest, index: ClusterIndex): boolean {
 }
 
 function withoutFailback(cluster: Cluster, guests: readonly Guest[]): Cluster {
-  const changed = new Set(guests.map(({ vmid }) => vmid));
+  const vmids = new Set(guests.map(({ vmid }) => vmid));
   return {
     ...cluster,
     guests: cluster.guests.map((guest) =>
-      guest.ha && changed.has(guest.vmid)
+      guest.ha && vmids.has(guest.vmid)
         ? { ...withoutHaRefusals(guest), ha: { ...guest.ha, failback: false } }
         : guest,
     ),
@@ -131,13 +131,13 @@ export function waysAroundShutdown(question: DrainQuestion, planned: PlannedGues
   const { bound, cluster, evacuation } = planned;
   // A command shuts containers down instead of restarting them if that leaves room for HA's guests.
   const permissions = unique(bound.flatMap((each) => each.permissions ?? []));
-  const permitted = { ...question, settings: withPermissions(question.settings, permissions) };
+  const widerQuestion = { ...question, settings: withPermissions(question.settings, permissions) };
   const takesRoom = ({ targets }: HaForecast) =>
-    assessRoom(permitted, predictAfterRun(cluster, targets), []).staying.length > 0;
+    assessRoom(widerQuestion, predictAfterRun(cluster, targets), []).staying.length > 0;
   const isForHa =
     bound.some(({ why }) => why.reason === 'HaTakesBack') ||
     (bound.length > 0 && evacuation.forecasts.some(takesRoom));
   if (!isForHa) return undefined;
-  const ways = findWaysFromHome(evacuation.forecasts.length > 0 ? permitted : question, planned);
+  const ways = findWaysFromHome(evacuation.forecasts.length > 0 ? widerQuestion : question, planned);
   return ways.failingBack.length > 0 && !ways.needsShutdown ? ways : undefined;
 }

@@ -59,23 +59,23 @@ export function sortGuests(question: DrainQuestion, cluster: Cluster, plan: Plan
   const { node } = question;
   const targets = targetsOf(plan.migrations);
   const onNode = guestsOn(question, cluster);
-  const [moving, unplanned] = partition(onNode, ({ vmid }) => targets.has(vmid));
-  const { stuck, ...others } = sortUnplanned(unplanned, question, cluster, plan);
-  const planned = moving.map(({ vmid, name }) => ({ vmid, name, why: undefined }));
-  const unreadable = cluster.unreadable
+  const [movingGuests, unplannedGuests] = partition(onNode, ({ vmid }) => targets.has(vmid));
+  const { stuck, ...others } = sortUnplanned(unplannedGuests, question, cluster, plan);
+  const plannedGuests = movingGuests.map(({ vmid, name }) => ({ vmid, name, why: undefined }));
+  const unreadGuests = cluster.unreadable
     .filter((guest) => guest.node === node || guest.node === '')
     .map(({ vmid, detail }): LeavingGuest => {
       const message = `it could not be read: ${detail}`;
       return { vmid, name: '', why: { reason: 'DataIncomplete', message, remedies: ['Wait'] } };
     });
-  const arriving = cluster.incoming
+  const arrivals = cluster.incoming
     .filter((guest) => guest.node === node && !onNode.some(({ vmid }) => vmid === guest.vmid))
     .map(({ vmid }) => ({
       vmid,
       name: cluster.guests.find((guest) => guest.vmid === vmid)?.name ?? '',
       why: undefined,
     }));
-  return { ...others, leaving: [...planned, ...stuck, ...unreadable, ...arriving] };
+  return { ...others, leaving: [...plannedGuests, ...stuck, ...unreadGuests, ...arrivals] };
 }
 
 /**
@@ -84,8 +84,11 @@ export function sortGuests(question: DrainQuestion, cluster: Cluster, plan: Plan
  */
 export function indexAroundDrain(cluster: Cluster, plan: Plan, settings: PlanSettings) {
   const before = indexCluster(accountMemory(cluster, settings), settings);
-  const drained = withHiddenMemoryMoved(predictAfterRun(before.cluster, targetsOf(plan.migrations)), before);
-  return { before, after: indexCluster(drained, settings) };
+  const drainedCluster = withHiddenMemoryMoved(
+    predictAfterRun(before.cluster, targetsOf(plan.migrations)),
+    before,
+  );
+  return { before, after: indexCluster(drainedCluster, settings) };
 }
 
 function sortUnplanned(unplanned: readonly Guest[], question: DrainQuestion, cluster: Cluster, plan: Plan) {
@@ -101,14 +104,14 @@ function sortUnplanned(unplanned: readonly Guest[], question: DrainQuestion, clu
     index: after,
     degradedNodes: survey.degradedNodes,
   };
-  const skipped = indexBy(plan.skipped, ({ vmid }) => vmid);
-  const unexplained = {
+  const skippedGuests = indexBy(plan.skipped, ({ vmid }) => vmid);
+  const defaultSkip = {
     block: 'TargetUnavailable',
     reason: 'reason' in plan.result ? plan.result.reason : 'no other node may take it',
   } as const;
   const fates = unplanned.map((guest) => ({
     guest,
-    fate: fateOf(guest, skipped.get(guest.vmid) ?? unexplained, scope),
+    fate: fateOf(guest, skippedGuests.get(guest.vmid) ?? defaultSkip, scope),
   }));
   const evacuation = predictHaEvacuation({
     node,

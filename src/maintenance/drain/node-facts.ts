@@ -161,10 +161,10 @@ async function stoppedWithOnboot(
   node: string,
   { cluster }: Inventory,
 ): Promise<readonly Guest[]> {
-  const stopped = cluster.guests.filter((guest) => guest.node === node && startsOnlyByOnboot(guest));
-  if (stopped.length === 0) return [];
-  const vmids = await proxmox.startingWithNode(stopped, signal);
-  return stopped.filter(({ vmid }) => vmids.includes(vmid));
+  const stoppedGuests = cluster.guests.filter((guest) => guest.node === node && startsOnlyByOnboot(guest));
+  if (stoppedGuests.length === 0) return [];
+  const vmids = await proxmox.startingWithNode(stoppedGuests, signal);
+  return stoppedGuests.filter(({ vmid }) => vmids.includes(vmid));
 }
 
 /** A node may be kept empty for weeks, and a system report costs a node nine CPU seconds. */
@@ -237,12 +237,12 @@ async function evaluateCheaply(
   // No plan can start while an obstacle lasts.
   const [obstacle] = assessObstacles({ ...survey, ...place, kubernetes: undefined }).obstacles;
   if (obstacle) return { obstacle, isBackupRunning: survey.impact.backup === 'Running' };
-  const cached = withCachedGuests(context);
-  const stuck = (await evaluate(cached)).guests.filter(({ why }) => why).map(({ vmid }) => vmid);
-  await rereadGuests(context, stuck, inventory.cluster);
-  const facts = await evaluate(cached);
+  const cachedContext = withCachedGuests(context);
+  const stuckVmids = (await evaluate(cachedContext)).guests.filter(({ why }) => why).map(({ vmid }) => vmid);
+  await rereadGuests(context, stuckVmids, inventory.cluster);
+  const facts = await evaluate(cachedContext);
   // One stuck guest blocks the node. If the first is free, the cache may be outdated for the others too.
-  const isBlocked = facts.guests.some(({ vmid, why }) => why && vmid === stuck[0]);
+  const isBlocked = facts.guests.some(({ vmid, why }) => why && vmid === stuckVmids[0]);
   return isBlocked ? facts : await evaluate(readingGuestsOnce(context));
 }
 

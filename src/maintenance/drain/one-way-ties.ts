@@ -41,7 +41,7 @@ export function findOneWayGuests(home: string, { drain, leaving }: PlannedGuests
   // The guests that cannot leave yet will have left by the reboot, and only their home is judged here.
   const departures = new Map([...leaving.map(({ vmid }) => [vmid, anyTarget] as const), ...targets]);
   let cluster = predictAfterRun(accountMemory(drain.cluster, settings), departures);
-  const blocked = new Map<Guest, string>();
+  const reasons = new Map<Guest, string>();
   for (const tiedGuest of tiedGuests) {
     const { vmid } = tiedGuest;
     const index = indexCluster(cluster, settings);
@@ -54,11 +54,11 @@ export function findOneWayGuests(home: string, { drain, leaving }: PlannedGuests
     const why =
       block && `${vmidAndName(guest)} could not return after the reboot: ${describeTargetBlock(block, home)}`;
     if (why && !ownBlock) return oneWayGuests(tiedGuests, why);
-    if (why) blocked.set(tiedGuest, why);
+    if (why) reasons.set(tiedGuest, why);
     cluster = predictAfterRun(cluster, new Map(group.map((each) => [each.vmid, home])));
   }
-  const [firstReason] = blocked.values();
-  return firstReason === undefined ? undefined : oneWayGuests([...blocked.keys()], firstReason);
+  const [firstReason] = reasons.values();
+  return firstReason === undefined ? undefined : oneWayGuests([...reasons.keys()], firstReason);
 }
 
 function oneWayGuests(guests: readonly Guest[], why: string): OneWayGuests {

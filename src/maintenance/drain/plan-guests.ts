@@ -68,17 +68,17 @@ export async function planGuests(
   source: PlanSource,
   spared: readonly number[],
 ): Promise<PlannedGuests> {
-  const first = await decideOwnGuests(question, source, spared);
-  if (!needsRoomForHa(first, question)) return first;
-  let forecasts = loadsToTry([], first.evacuation);
+  const firstPlan = await decideOwnGuests(question, source, spared);
+  if (!needsRoomForHa(firstPlan, question)) return firstPlan;
+  let forecasts = loadsToTry([], firstPlan.evacuation);
   for (let position = 0; position < Math.min(forecasts.length, MAX_FORECASTS); position += 1) {
     const settings = { ...question.settings, expectedLoads: forecasts[position] ?? [] };
-    const next = await decideOwnGuests({ ...question, settings }, source, spared);
-    if (isBetterForHa(next, first, question)) return withHaGuestsLeaving(next, question);
-    forecasts = loadsToTry(forecasts, next.evacuation);
+    const nextPlan = await decideOwnGuests({ ...question, settings }, source, spared);
+    if (isBetterForHa(nextPlan, firstPlan, question)) return withHaGuestsLeaving(nextPlan, question);
+    forecasts = loadsToTry(forecasts, nextPlan.evacuation);
   }
   // Before its turn, the node is blocked: a wait would start the maintenance although the busy guest may not be enough.
-  return question.hasTurnBegun ? withWaitForRoom(first, question) : first;
+  return question.hasTurnBegun ? withWaitForRoom(firstPlan, question) : firstPlan;
 }
 
 /**
@@ -100,26 +100,27 @@ async function decideOwnGuests(
   const { spec, settings } = question;
   const attempt: Attempter = (staying) =>
     planWith(question, source, leavingInPlace(settings, staying), staying);
-  const whole = await attempt([]);
-  const fits = hasRoomForRest(whole);
+  const fullAttempt = await attempt([]);
+  const fits = hasRoomForRest(fullAttempt);
   // A busy guest is in no plan, and must still find room after the others have left.
-  const mayNeedRoomLater = allowsShutdown(spec) && ownLeaving(whole).some(({ why }) => why !== undefined);
-  if (fits && !mayNeedRoomLater) return { ...whole, proposed: [] };
-  const shortage = assessRoom(question, whole.cluster, spared);
-  if (fits && (shortage.staying.length === 0 || !shortage.isAllowed)) return { ...whole, proposed: [] };
-  const loose = shortage.staying.length === 0 ? whole : await attempt(shortage.staying);
+  const mayNeedRoomLater =
+    allowsShutdown(spec) && ownLeaving(fullAttempt).some(({ why }) => why !== undefined);
+  if (fits && !mayNeedRoomLater) return { ...fullAttempt, proposed: [] };
+  const shortage = assessRoom(question, fullAttempt.cluster, spared);
+  if (fits && (shortage.staying.length === 0 || !shortage.isAllowed)) return { ...fullAttempt, proposed: [] };
+  const loose = shortage.staying.length === 0 ? fullAttempt : await attempt(shortage.staying);
   // The planner also weighs CPU and ties, so it may miss the only way in which the guests fit.
-  const packed = hasRoomForRest(loose)
+  const packedAttempt = hasRoomForRest(loose)
     ? loose
     : await planWith(
         question,
         source,
-        packedSettings(settings, shortage.targets, whole.cluster),
+        packedSettings(settings, shortage.targets, fullAttempt.cluster),
         shortage.staying,
       );
-  const chosen = hasRoomForRest(packed) ? packed : loose;
-  const fewer = await smallestAlternative(alternativesTo(chosen, shortage, question), attempt);
-  return explained(fewer ?? chosen, shortage, question);
+  const chosenAttempt = hasRoomForRest(packedAttempt) ? packedAttempt : loose;
+  const fewer = await smallestAlternative(alternativesTo(chosenAttempt, shortage, question), attempt);
+  return explained(fewer ?? chosenAttempt, shortage, question);
 }
 
 /** Returns the leaving guests without those that HA could not move. */
@@ -130,8 +131,8 @@ function ownLeaving({ leaving, evacuation }: Attempt): Attempt['leaving'] {
 /** Whether no guest lacks room, apart from HA's and those that the plan was told to leave behind. */
 function hasRoomForRest(attempt: Attempt): boolean {
   const { bound, staying } = attempt;
-  const all = [...ownLeaving(attempt), ...bound.map(({ guest, why }) => ({ vmid: guest.vmid, why }))];
-  return all.every(({ vmid, why }) => !lacksRoom(why) || staying.some((guest) => guest.vmid === vmid));
+  const allGuests = [...ownLeaving(attempt), ...bound.map(({ guest, why }) => ({ vmid: guest.vmid, why }))];
+  return allGuests.every(({ vmid, why }) => !lacksRoom(why) || staying.some((guest) => guest.vmid === vmid));
 }
 
 function lacksRoom(why: StayReason | undefined): boolean {
@@ -154,15 +155,15 @@ async function smallestAlternative(
   sets: RoomShortage['alternatives'],
   attempt: Attempter,
 ): Promise<Attempt | undefined> {
-  let best: Attempt | undefined;
-  let [failing, working] = [-1, sets.length];
-  while (working - failing > 1) {
-    const position = best ? Math.floor((failing + working) / 2) : sets.length - 1;
-    const tried = await attempt(sets[position] ?? []);
-    if (hasRoomForRest(tried)) [best, working] = [tried, position];
-    else failing = position;
+  let bestAttempt: Attempt | undefined;
+  let [failingAt, workingAt] = [-1, sets.length];
+  while (workingAt - failingAt > 1) {
+    const position = bestAttempt ? Math.floor((failingAt + workingAt) / 2) : sets.length - 1;
+    const trial = await attempt(sets[position] ?? []);
+    if (hasRoomForRest(trial)) [bestAttempt, workingAt] = [trial, position];
+    else failingAt = position;
   }
-  return best;
+  return bestAttempt;
 }
 
 /** Gives the guests that stay for lack of room their common reason. None goes down while more room may come. */
@@ -171,21 +172,22 @@ function explained(attempt: Attempt, shortage: RoomShortage, question: DrainQues
   const isChosen = (vmid: number, why: StayReason | undefined) =>
     lacksRoom(why) && staying.some((guest) => guest.vmid === vmid);
   const waits = shortage.awaited !== undefined;
-  const [forRoom, others] = partition(attempt.bound, ({ guest, why }) => isChosen(guest.vmid, why));
-  const [short, rest] = partition(
+  const [forRoom, otherGuests] = partition(attempt.bound, ({ guest, why }) => isChosen(guest.vmid, why));
+  const [shortGuests, otherLeavers] = partition(
     leaving,
     ({ vmid, why }) => isChosen(vmid, why) && (waits || why?.stalled === true),
   );
-  const stuck = staying.filter(
+  const stuckGuests = staying.filter(
     ({ vmid }) =>
-      short.some((each) => each.vmid === vmid) || (waits && forRoom.some(({ guest }) => guest.vmid === vmid)),
+      shortGuests.some((each) => each.vmid === vmid) ||
+      (waits && forRoom.some(({ guest }) => guest.vmid === vmid)),
   );
-  const { why, proposed } = shortageReason(shortage, stuck, question);
-  const down = forRoom.map((each) => ({ ...each, why: { ...each.why, message: shortage.lack } }));
+  const { why, proposed } = shortageReason(shortage, stuckGuests, question);
+  const downGuests = forRoom.map((each) => ({ ...each, why: { ...each.why, message: shortage.lack } }));
   return {
     ...attempt,
-    leaving: [...rest, ...stuck.map(({ vmid, name }) => ({ vmid, name, why }))],
-    bound: waits ? others : [...others, ...down],
+    leaving: [...otherLeavers, ...stuckGuests.map(({ vmid, name }) => ({ vmid, name, why }))],
+    bound: waits ? otherGuests : [...otherGuests, ...downGuests],
     proposed,
     lacksMemory: shortage.lacksMemory,
   };
@@ -222,20 +224,20 @@ async function planSparingOtherNodes(
   source: PlanSource,
   settings: PlanSettings,
 ): Promise<LivePlan> {
-  const limited = await source.plan(settings);
-  const quick = quicklyMovedVms(node, limited);
-  const others = limited.cluster.guests.filter((guest) => guest.node !== node && !quick.has(guest));
-  const moved = targetsOf(limited.plan.migrations);
+  const limitedPlan = await source.plan(settings);
+  const quick = quicklyMovedVms(node, limitedPlan);
+  const otherGuests = limitedPlan.cluster.guests.filter((guest) => guest.node !== node && !quick.has(guest));
+  const targets = targetsOf(limitedPlan.plan.migrations);
   const hasSoftLimits = limitsMemoryToNodeSize(settings.placement) || settings.expectedLoads !== undefined;
-  if (!hasSoftLimits || !others.some(({ vmid }) => moved.has(vmid))) return limited;
+  if (!hasSoftLimits || !otherGuests.some(({ vmid }) => targets.has(vmid))) return limitedPlan;
   const expectedLoads = settings.expectedLoads?.map((load) => ({ ...load, busyCpus: 0 }));
-  const unlimited = await source.plan({ ...withoutDefaultLimit(settings), expectedLoads });
-  const needed = targetsOf(unlimited.plan.migrations);
-  const spared = others.filter(({ vmid }) => !needed.has(vmid));
-  const leavesMoreBehind = unlimited.plan.unmet.after > limited.plan.unmet.after;
-  if (leavesMoreBehind || !spared.some(({ vmid }) => moved.has(vmid))) return limited;
-  const sparing = await source.plan(leavingInPlace(settings, spared));
-  return movesAsMany(sparing.plan, unlimited.plan) ? sparing : unlimited;
+  const unlimitedPlan = await source.plan({ ...withoutDefaultLimit(settings), expectedLoads });
+  const neededMoves = targetsOf(unlimitedPlan.plan.migrations);
+  const sparedGuests = otherGuests.filter(({ vmid }) => !neededMoves.has(vmid));
+  const leavesMoreBehind = unlimitedPlan.plan.unmet.after > limitedPlan.plan.unmet.after;
+  if (leavesMoreBehind || !sparedGuests.some(({ vmid }) => targets.has(vmid))) return limitedPlan;
+  const sparingPlan = await source.plan(leavingInPlace(settings, sparedGuests));
+  return movesAsMany(sparingPlan.plan, unlimitedPlan.plan) ? sparingPlan : unlimitedPlan;
 }
 
 /** Returns the VMs of other nodes that a plan moves, unless their disks together take long to copy. */
@@ -286,18 +288,18 @@ async function withExamined(
 ): Promise<Cluster> {
   const { settings } = question;
   const targets = targetsOf(plan.migrations);
-  const unexamined = guestsOn(question, cluster).filter(
+  const unreadGuests = guestsOn(question, cluster).filter(
     ({ vmid, examination }) => !targets.has(vmid) && examination === undefined,
   );
-  if (unexamined.length === 0) return cluster;
+  if (unreadGuests.length === 0) return cluster;
   const index = indexCluster(cluster, settings);
-  const needed = unexamined.filter(({ kubernetesNode: _, ...guest }) => {
+  const guestsToRead = unreadGuests.filter(({ kubernetesNode: _, ...guest }) => {
     const block = guestBlock(guest, index);
     return block === undefined || !['Passing', 'Excluded'].includes(traitsOfGuestBlock(block).nature);
   });
   // Examine the guests concurrently. Doing it sequentially would exceed the reconcile timeout.
   const examinations = await Promise.all(
-    needed.map(async (guest) => [guest.vmid, await examine(guest)] as const),
+    guestsToRead.map(async (guest) => [guest.vmid, await examine(guest)] as const),
   );
   return withExaminations(cluster, new Map(examinations));
 }

@@ -18,9 +18,9 @@ interface Decided extends NodeGuests {
 
 /** Whether HA needs another decision than the first, because it lacks room or the plan fills one of its targets. */
 export function needsRoomForHa(first: Decided, question: DrainQuestion): boolean {
-  const full = question.settings.placement.waitsForCapacity ? filledByHa(first, question) : [];
+  const fullNodes = question.settings.placement.waitsForCapacity ? filledByHa(first, question) : [];
   return (
-    leavesHaWithoutRoom(first) || first.drain.plan.migrations.some(({ target }) => full.includes(target))
+    leavesHaWithoutRoom(first) || first.drain.plan.migrations.some(({ target }) => fullNodes.includes(target))
   );
 }
 
@@ -32,8 +32,12 @@ export function isBetterForHa(next: Decided, first: Decided, question: DrainQues
   if (leavesHaWithoutRoom(first)) return true;
   // A begun turn tolerates a node just above the limit. That margin is for wavering use, so other targets are
   // worth trying, but no further migration or shutdown.
-  const [before, after] = [first.drain.plan, next.drain.plan];
-  return movesAsMany(after, before) && movesAsMany(before, after) && filledByHa(next, question).length === 0;
+  const [planBefore, planAfter] = [first.drain.plan, next.drain.plan];
+  return (
+    movesAsMany(planAfter, planBefore) &&
+    movesAsMany(planBefore, planAfter) &&
+    filledByHa(next, question).length === 0
+  );
 }
 
 function leavesHaWithoutRoom(decided: Decided): boolean {
@@ -70,22 +74,22 @@ export function loadsToTry(known: readonly Loads[], { forecasts }: HaEvacuation)
 /** Counts HA's guests as leaving while guests of other nodes make room, or the node would be drained without that room. */
 export function withHaGuestsLeaving<D extends Decided>(decided: D, { node }: DrainQuestion): D {
   if (decided.drain.plan.migrations.every(({ source }) => source === node)) return decided;
-  const waiting = decided.leftToHa.map(({ vmid, name }) => ({ vmid, name, why: undefined }));
-  return { ...decided, leaving: [...decided.leaving, ...waiting] };
+  const waitingGuests = decided.leftToHa.map(({ vmid, name }) => ({ vmid, name, why: undefined }));
+  return { ...decided, leaving: [...decided.leaving, ...waitingGuests] };
 }
 
 /** Lets HA's guests wait instead of stalling the maintenance, while a guest that may make room for them is busy or cooling down. */
 export function withWaitForRoom<D extends Decided>(decided: D, question: DrainQuestion): D {
   const { settings, spec } = question;
   const index = indexCluster(decided.drain.clusterWithCooldowns, settings);
-  const full = filledByHa(decided, question);
-  const held = index.cluster.guests
-    .filter(({ node, status }) => full.includes(node) && status === 'running')
+  const fullNodes = filledByHa(decided, question);
+  const heldGuests = index.cluster.guests
+    .filter(({ node, status }) => fullNodes.includes(node) && status === 'running')
     .filter((guest) => mobilityOf(guest, index, { kind: 'InGeneral' }).nature === 'Free')
     .map((guest) => ({ guest, ...mobilityOf(guest, index, horizonOf(spec)) }))
     .find(({ nature }) => nature === 'Passing');
-  if (!held) return decided;
-  const cause = `${vmidAndName(held.guest)} may make room later: ${held.reason}`;
+  if (!heldGuests) return decided;
+  const cause = `${vmidAndName(heldGuests.guest)} may make room later: ${heldGuests.reason}`;
   const leaving = decided.leaving.map((guest): LeavingGuest => {
     if (!lacksRoomByHa(guest, decided)) return guest;
     return {

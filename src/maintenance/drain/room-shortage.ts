@@ -113,13 +113,13 @@ export function assessRoom(
     amountCount > 0 &&
     amountCount <= MAX_AMOUNTS &&
     fitsAfterFreeing(shortfalls, index.cluster, settings, guests);
-  const scarce = shortfalls.map((each) =>
+  const scarcities = shortfalls.map((each) =>
     namesAmounts ? describeShortfall(each) : describeScarcity(each.scarcity),
   );
   const lacks = (kind: Scarcity['kind']) => shortfalls.some(({ scarcity }) => scarcity.kind === kind);
-  const hidden = lacks('FreeMemory') ? hiddenMemoriesOf(guests, index) : [];
+  const hiddenMemories = lacks('FreeMemory') ? hiddenMemoriesOf(guests, index) : [];
   const condition = present([
-    hidden.length > 0 && ` with the pages in ${describeHidingPlaces(hidden)}`,
+    hiddenMemories.length > 0 && ` with the pages in ${describeHidingPlaces(hiddenMemories)}`,
     lacks('MemoryBelowThreshold') && ' without getting too full (see relieveAbove)',
   ]).join('');
   return {
@@ -127,7 +127,7 @@ export function assessRoom(
     targets: targetsIn(room, choice.packing),
     isAllowed: staying.every(isGiven),
     alternatives: alternativesIn(room, isGiven),
-    lack: describeLack(scarce, condition, staying, question),
+    lack: describeLack(scarcities, condition, staying, question),
     lacksDiskSpace: lacks('Storage'),
     lacksMemory: shortfalls.some(({ scarcity }) => scarcity.kind !== 'Storage'),
     awaited: firstAwaited(guests, question, index),
@@ -172,11 +172,11 @@ function priceOf(
 }
 
 function alternativesIn(room: Room, mayGoDown: (guest: Guest) => boolean): readonly (readonly Guest[])[] {
-  const allowed = room.units.filter((unit) => guestsIn(room, [unit]).every(mayGoDown));
-  return allowed.flatMap((_, last) => {
-    const staying = allowed.slice(0, last + 1);
-    const leaving = room.units.filter((unit) => !staying.includes(unit));
-    return excessBytes(room, leaving).some((bytes) => bytes > 0) ? [] : [guestsIn(room, staying)];
+  const allowedUnits = room.units.filter((unit) => guestsIn(room, [unit]).every(mayGoDown));
+  return allowedUnits.flatMap((_, last) => {
+    const stayingUnits = allowedUnits.slice(0, last + 1);
+    const leavingUnits = room.units.filter((unit) => !stayingUnits.includes(unit));
+    return excessBytes(room, leavingUnits).some((bytes) => bytes > 0) ? [] : [guestsIn(room, stayingUnits)];
   });
 }
 

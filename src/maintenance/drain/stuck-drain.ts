@@ -28,17 +28,18 @@ export async function countDepartures(
   before: readonly HistoryEntry[],
 ): Promise<void> {
   const { record, scratch, clock } = context;
-  const ended = (record.status.history ?? []).filter(
+  const endedMoves = (record.status.history ?? []).filter(
     ({ id, source, outcome }) =>
       source === node && outcome === 'Succeeded' && !before.some((each) => each.id === id),
   );
-  const added = ended.map(({ vmid }) => ({ vmid, at: clock.monotonic() }));
-  scratch.departures = [...recentDepartures(context), ...added];
-  const gone = ended.flatMap(movedGuests).map(({ vmid }) => vmid);
-  if (scratch.leaving) scratch.leaving = scratch.leaving.filter(({ vmid }) => !gone.includes(vmid));
+  const departures = endedMoves.map(({ vmid }) => ({ vmid, at: clock.monotonic() }));
+  scratch.departures = [...recentDepartures(context), ...departures];
+  const goneVmids = endedMoves.flatMap(movedGuests).map(({ vmid }) => vmid);
+  if (scratch.leaving) scratch.leaving = scratch.leaving.filter(({ vmid }) => !goneVmids.includes(vmid));
   // A drain that goes on reports `scratch.leaving` in its next write. A paused or restarted one repeats the stored list.
   const isReported = scratch.leaving !== undefined && !whyPaused(record.object, clock.now());
-  if (gone.length > 0 && !isReported) await record.store((status) => withoutDeparted(status, node, gone));
+  if (goneVmids.length > 0 && !isReported)
+    await record.store((status) => withoutDeparted(status, node, goneVmids));
 }
 
 function withoutDeparted(
@@ -49,9 +50,9 @@ function withoutDeparted(
   const entry = entryOf(status, node);
   if (entry?.state !== 'Draining') return status;
   const { guests = [], guestsLeft = 0, ...rest } = entry;
-  const remaining = guests.filter(({ vmid }) => !gone.includes(vmid));
-  const count = Math.max(remaining.length, guestsLeft - gone.length);
-  return withNode(status, count === 0 ? rest : { ...rest, guests: remaining, guestsLeft: count });
+  const otherGuests = guests.filter(({ vmid }) => !gone.includes(vmid));
+  const count = Math.max(otherGuests.length, guestsLeft - gone.length);
+  return withNode(status, count === 0 ? rest : { ...rest, guests: otherGuests, guestsLeft: count });
 }
 
 /** Why the drain has to stop; undefined if no guest has come back too often. */
@@ -61,9 +62,9 @@ export function whyUndone(
   guests: readonly LeavingGuest[],
 ): NodeFailure | undefined {
   const byGuest = Map.groupBy(recentDepartures(context), ({ vmid }) => vmid);
-  const back = guests.filter(({ vmid }) => (byGuest.get(vmid)?.length ?? 0) >= MAX_DEPARTURES);
-  if (back.length === 0) return undefined;
-  const message = `Guests keep coming back to ${node}: ${abbreviateList(back.map(({ vmid }) => vmid))}. Stop whatever migrates them there: \`pvesh get /cluster/tasks\` shows its user.`;
+  const backGuests = guests.filter(({ vmid }) => (byGuest.get(vmid)?.length ?? 0) >= MAX_DEPARTURES);
+  if (backGuests.length === 0) return undefined;
+  const message = `Guests keep coming back to ${node}: ${abbreviateList(backGuests.map(({ vmid }) => vmid))}. Stop whatever migrates them there: \`pvesh get /cluster/tasks\` shows its user.`;
   return { reason: 'NodeFailed', message };
 }
 

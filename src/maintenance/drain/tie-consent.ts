@@ -36,13 +36,13 @@ export function fewestTies(
   isEnough: (kinds: readonly TieKind[]) => boolean,
 ): readonly NodeTie[] {
   const suffice = (ties: readonly NodeTie[]) => isEnough(ties.map(({ kind }) => kind));
-  let needed = limitingTies(guests, index);
-  if (needed.length === 0 || !suffice(needed)) return [];
-  for (const tie of needed) {
-    const others = needed.filter((each) => each !== tie);
-    if (suffice(others)) needed = others;
+  let neededTies = limitingTies(guests, index);
+  if (neededTies.length === 0 || !suffice(neededTies)) return [];
+  for (const tie of neededTies) {
+    const otherTies = neededTies.filter((each) => each !== tie);
+    if (suffice(otherTies)) neededTies = otherTies;
   }
-  return needed;
+  return neededTies;
 }
 
 /**
@@ -50,12 +50,15 @@ export function fewestTies(
  * them while a device or a volume binds the guest, whereas a reboot shuts such a guest down.
  */
 export function tiesToBreak(guest: Guest, { index, spec }: ConsentScope): readonly NodeTie[] {
-  const untied = (kinds: readonly TieKind[]) => ({ ...index, settings: ignoring(index.settings, kinds) });
+  const indexWithout = (kinds: readonly TieKind[]) => ({
+    ...index,
+    settings: ignoring(index.settings, kinds),
+  });
   const examination = examined(guest);
   const [bond] = examination && !rebootsNodes(spec.action) ? bondsOf(examination, guest, index) : [];
   return fewestTies([guest], index, (kinds) =>
     bond === undefined
-      ? permissionsToMove(guest, untied(kinds), horizonOf(spec)).needed !== undefined
-      : tieBlockEverywhere(guest, untied(kinds)) === undefined,
+      ? permissionsToMove(guest, indexWithout(kinds), horizonOf(spec)).needed !== undefined
+      : tieBlockEverywhere(guest, indexWithout(kinds)) === undefined,
   );
 }

@@ -50,16 +50,16 @@ export function estimateTurn({ node, spec, decision, homes, pace }: TurnQuestion
   const leavingTied = moves.flatMap(({ guest, ties }) =>
     ties.length === 0 ? [] : { ...guest, ties: ties.map(({ kind }) => kind) },
   );
-  const absent = absentGuests(homes, cluster);
-  const absentTied = absent.filter((guest) => isTied(guest) && guest.home === node);
-  const leaving = [...vmidsOf(moves.map(({ guest }) => guest)), ...vmidsOf(decision.guests)];
-  const tied = vmidsOf([...leavingTied, ...absentTied]);
-  const returning = returnsAllGuests(spec) ? [...leaving, ...vmidsOf(absent)] : tied;
+  const awayGuests = absentGuests(homes, cluster);
+  const absentTied = awayGuests.filter((guest) => isTied(guest) && guest.home === node);
+  const leavingVmids = [...vmidsOf(moves.map(({ guest }) => guest)), ...vmidsOf(decision.guests)];
+  const tiedVmids = vmidsOf([...leavingTied, ...absentTied]);
+  const returningVmids = returnsAllGuests(spec) ? [...leavingVmids, ...vmidsOf(awayGuests)] : tiedVmids;
   const rebootMs = timeoutOf(spec, 'reboot');
   return {
-    totalMs: timeOf(leaving) + rebootMs + timeOf(returning),
-    untilTiedReturnMs: timeOf(leaving) + rebootMs + timeOf(tied),
-    tiedMs: timeOf(vmidsOf(leavingTied)) + rebootMs + timeOf(tied),
+    totalMs: timeOf(leavingVmids) + rebootMs + timeOf(returningVmids),
+    untilTiedReturnMs: timeOf(leavingVmids) + rebootMs + timeOf(tiedVmids),
+    tiedMs: timeOf(vmidsOf(leavingTied)) + rebootMs + timeOf(tiedVmids),
     leavingTied,
     hasAbsentTied: absentTied.length > 0,
   };

@@ -32,8 +32,9 @@ export async function reachGate(
 ): Promise<number> {
   const { record, clock, announce, proxmox } = context;
   await holdLock(context, node.name, inventory);
-  const cordoned = GATES[name].releasesCordons && (await releaseCordons(context, proxmox, inventory));
-  if (cordoned) return await report(context, { node: node.name, why: cordoned, requeueMs: REBOOT_POLL_MS });
+  const cordonWait = GATES[name].releasesCordons && (await releaseCordons(context, proxmox, inventory));
+  if (cordonWait)
+    return await report(context, { node: node.name, why: cordonWait, requeueMs: REBOOT_POLL_MS });
   const now = clock.now();
   const address = inventory.corosync.nodes.find((each) => each.name === node.name)?.ip ?? '';
   const gate: GateStatus = {

@@ -53,12 +53,13 @@ export function assessLock(
       stalled: true,
     };
   }
-  const down = holder.guests.filter(
+  const downVmids = holder.guests.filter(
     (vmid) => !cluster.guests.some((guest) => guest.vmid === vmid && guest.status === 'running'),
   );
   const cause = `The maintenance '${holder.name}' did not finish the reboot of ${holder.node} that it requested at ${holder.time}.`;
   const advice = present([
-    down.length > 0 && `Guests are still down. Start them first: ${startCommand(holder.node, down)}.`,
+    downVmids.length > 0 &&
+      `Guests are still down. Start them first: ${startCommand(holder.node, downVmids)}.`,
     `Remove its lock: ${unlockCommands(cluster)}.`,
   ]).join(' ');
   return { reason, cause, advice, stalled: true };
@@ -78,16 +79,16 @@ function isAbandoned(
 }
 
 export function startCommand(node: string, vmids: readonly number[]): string {
-  const named = vmids.slice(0, MAX_GUESTS_IN_COMMAND);
-  const more = vmids.length > named.length ? ` (and ${vmids.length - named.length} more)` : '';
-  return `\`pvesh create /nodes/${node}/startall --force 1 --vms ${named.join(',')}\`${more}`;
+  const namedVmids = vmids.slice(0, MAX_GUESTS_IN_COMMAND);
+  const more = vmids.length > namedVmids.length ? ` (and ${vmids.length - namedVmids.length} more)` : '';
+  return `\`pvesh create /nodes/${node}/startall --force 1 --vms ${namedVmids.join(',')}\`${more}`;
 }
 
 export function unlockCommands({ guests }: Pick<Cluster, 'guests'>): string {
   const path = `/pools/${REBOOT_POOL}`;
   const members = guests.filter(({ pool }) => pool === REBOOT_POOL).map(({ vmid }) => vmid);
   // Remove any guests from the pool first, because Proxmox deletes only empty pools.
-  const empty =
+  const emptyCommand =
     members.length === 0 ? '' : `\`pvesh set ${path} --delete 1 --vms ${members.join(',')}\`, then `;
-  return `${empty}\`pvesh delete ${path}\``;
+  return `${emptyCommand}\`pvesh delete ${path}\``;
 }

@@ -85,10 +85,10 @@ export async function releaseHold(
     const why = await release(context, proxmox, inventory);
     if (why) failures.push({ ...why, name });
   }
-  const [first, ...others] = failures;
-  if (first) {
+  const [firstFailure, ...others] = failures;
+  if (firstFailure) {
     const stalled = isReleaseOverdue(context) || failures.some((why) => why.stalled);
-    const wait = withOthers(first, others);
+    const wait = withOthers(firstFailure, others);
     return {
       ...(stalled ? asStalled(wait) : wait),
       isLockOnly: failures.every(({ name }) => name === 'Lock'),
@@ -119,20 +119,20 @@ async function releaseLock(
 ): Promise<Wait | undefined> {
   const { record, signal } = context;
   if (!record.status.hold && !inventory?.pools.includes(REBOOT_POOL)) return undefined;
-  const failed = (cause: string): Wait => ({
+  const failureWait = (cause: string): Wait => ({
     reason: 'ClusterHeld',
     cause: MAY_BE_LOCKED,
     advice: howToUnlock(inventory),
     details: asSentence(cause),
   });
-  if (!proxmox) return failed('There is no connection to the cluster');
+  if (!proxmox) return failureWait('There is no connection to the cluster');
   try {
     const id = ownLockId(context, (await proxmox.readRebootLock(signal)) ?? '');
     if (id === undefined || (await proxmox.releaseRebootLock(id, signal))) return undefined;
-    return failed('Proxmox refused to delete it');
+    return failureWait('Proxmox refused to delete it');
   } catch (error) {
     if (!isOperatorError(error)) throw error;
-    return failed(error.message);
+    return failureWait(error.message);
   }
 }
 

@@ -63,8 +63,8 @@ export function recoverHold(
   copies: HoldCopies,
 ): NodeMaintenanceStatus {
   const copy = status.nodes === undefined ? latestCopy(uid, copies) : undefined;
-  const known = copy ? withCopy(status, copy.status ?? {}, copy.metadata.uid !== uid) : status;
-  return copies.lock ? withLock(known, copies.lock) : known;
+  const knownStatus = copy ? withCopy(status, copy.status ?? {}, copy.metadata.uid !== uid) : status;
+  return copies.lock ? withLock(knownStatus, copies.lock) : knownStatus;
 }
 
 /**
@@ -147,19 +147,19 @@ function withLock(
   status: NodeMaintenanceStatus,
   { id, holder, identity, readAt }: LockCopy,
 ): NodeMaintenanceStatus {
-  const holding = (node: string) => ({ ...status.hold, node, lockId: id });
-  const rebooting = rebootingNode(status);
+  const holdOf = (node: string) => ({ ...status.hold, node, lockId: id });
+  const downNode = rebootingNode(status);
   // `status.hold` is missing for example if the reboot resumes after a failure.
-  if (rebooting)
-    return status.hold?.node === rebooting.name ? status : { ...status, hold: holding(rebooting.name) };
+  if (downNode)
+    return status.hold?.node === downNode.name ? status : { ...status, hold: holdOf(downNode.name) };
   if (!holder || holder.isLease || knowsReboot(status, holder)) return status;
   const { node, time: intentTime, guests } = holder;
   const previous = activeNode(status);
-  const idle = previous ? withNode(status, inState(previous, 'Waiting', readAt)) : status;
+  const idleStatus = previous ? withNode(status, inState(previous, 'Waiting', readAt)) : status;
   const since = formatTime(readAt);
   const entry: MaintainedNode = { name: node, state: 'Rebooting', since, rebootTime: since };
   const reboot = { node, identity, intentTime, requests: 1, storages: [], guests };
-  return withNode({ ...idle, node, hold: holding(node), reboot }, entry);
+  return withNode({ ...idleStatus, node, hold: holdOf(node), reboot }, entry);
 }
 
 function knowsReboot({ nodes, hold, reboot }: NodeMaintenanceStatus, { node, time }: RebootHolder): boolean {

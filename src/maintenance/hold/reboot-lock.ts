@@ -53,15 +53,15 @@ export function ownLockId({ record, host }: BaseMaintenanceContext, comment: str
  */
 export async function recoverFromLock(context: MaintenanceContext, inventory?: Inventory): Promise<void> {
   const { record, proxmox, signal, scratch, identity, clock } = context;
-  const rebooting = rebootingNode(record.status);
+  const downNode = rebootingNode(record.status);
   if (
-    rebooting ? record.status.hold?.node === rebooting.name : inventory?.pools.includes(REBOOT_POOL) === false
+    downNode ? record.status.hold?.node === downNode.name : inventory?.pools.includes(REBOOT_POOL) === false
   )
     return;
   const comment = (await proxmox.readRebootLock(signal)) ?? '';
   const id = ownLockId(context, comment);
-  const found = id === undefined ? undefined : parseLock(comment);
-  const holder = found?.time === scratch.unsentIntentTime ? undefined : found;
+  const foundLock = id === undefined ? undefined : parseLock(comment);
+  const holder = foundLock?.time === scratch.unsentIntentTime ? undefined : foundLock;
   const lock = { id: id ?? record.object.metadata.uid, holder, identity, readAt: clock.now() };
   const status = recoverHold(record.object, { lock });
   if (status.hold !== record.status.hold) await record.store(() => status);
@@ -84,18 +84,18 @@ export async function holdLock(
   const { proxmoxTime } = inventory;
   const heldBy = (by: string) => ({ kind: 'Held', why: assess(context, by, inventory) }) as const;
   const comment = await proxmox.readRebootLock(signal);
-  const found = parseLock(comment ?? '');
+  const foundLock = parseLock(comment ?? '');
   const ownId = ownLockId(context, comment ?? '');
   if (comment !== undefined && ownId === undefined) {
-    if (!found || !isExpired(found, proxmoxTime)) return heldBy(comment);
-    await proxmox.releaseRebootLock(found.id, signal);
+    if (!foundLock || !isExpired(foundLock, proxmoxTime)) return heldBy(comment);
+    await proxmox.releaseRebootLock(foundLock.id, signal);
   }
   const id = ownId ?? record.object.metadata.uid;
   await host.setHolding(true);
   await record.store((status) => ({ ...status, hold: { ...status.hold, node, lockId: id } }));
   scratch.lockCheckedAt = clock.monotonic();
-  if (!reboot && found?.isLease && found.id === id && found.node === node) {
-    const time = Date.parse(found.time);
+  if (!reboot && foundLock?.isLease && foundLock.id === id && foundLock.node === node) {
+    const time = Date.parse(foundLock.time);
     if (proxmoxTime - time < RENEW_INTERVAL_MS) return { kind: 'Taken', time };
   }
   const holder: RebootHolder = {

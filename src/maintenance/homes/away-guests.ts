@@ -43,11 +43,13 @@ export function describeAwayGuests(guests: readonly AwayGuest[], fact: AwayFact 
     return present([`${statement}.`, risk && `${isOne ? 'It' : 'They'} ${risk}.`]).join(' ');
   }
   return [...Map.groupBy(guests, (guest) => describe(guest, true))].map(([single, group]) => {
-    const [first, second] = group;
+    const [firstGuest, secondGuest] = group;
     const names = abbreviateList(group.map(vmidAndName), MAX_NAMED_GUESTS);
     const commands = group.flatMap(({ command }) => (command ? `\`${command}\`` : []));
     const wayBack = commands.length > 0 && `To move back: ${commands.join(', ')}.`;
-    return present([names, first && second ? describe(first, false) : single, wayBack]).join(' ');
+    return present([names, firstGuest && secondGuest ? describe(firstGuest, false) : single, wayBack]).join(
+      ' ',
+    );
   });
 }
 
@@ -56,8 +58,8 @@ const MAX_SUMMARY_MESSAGES = 3;
 /** Like `describeAwayGuests`, as one text that is short enough for a condition or a node's entry. */
 export function summarizeAwayGuests(guests: readonly AwayGuest[], fact?: AwayFact): string {
   const messages = describeAwayGuests(guests, fact);
-  const rest = messages.length > MAX_SUMMARY_MESSAGES && `In all, ${guests.length} guests are away.`;
-  return present([...messages.slice(0, MAX_SUMMARY_MESSAGES), rest]).join(' ');
+  const total = messages.length > MAX_SUMMARY_MESSAGES && `In all, ${guests.length} guests are away.`;
+  return present([...messages.slice(0, MAX_SUMMARY_MESSAGES), total]).join(' ');
 }
 
 /** Returns a command that works on any node. */

@@ -42,16 +42,16 @@ function returnsWithin(plane: readonly ControlPlaneVm[], homes: Homes, preferred
     .sort(descending(({ home }) => Number(home === preferredHome)));
   function mustReturn({ node, home }: (typeof vms)[number]): boolean {
     if (node === home) return false;
-    const here = vms.filter((vm) => vm.node === node);
+    const neighbours = vms.filter((vm) => vm.node === node);
     const atHome = vms.filter((vm) => vm.node === home && vm.home === home);
     // A return that would crowd the home more than the present host does harm.
-    return here.some((vm) => vm.home !== home) && atHome.length < here.length;
+    return neighbours.some((vm) => vm.home !== home) && atHome.length < neighbours.length;
   }
   const returningVmids: number[] = [];
   // A VM that returns may land beside a third one, which then has to go home too.
-  for (let next = vms.find(mustReturn); next; next = vms.find(mustReturn)) {
-    next.node = next.home;
-    returningVmids.push(next.vmid);
+  for (let nextVm = vms.find(mustReturn); nextVm; nextVm = vms.find(mustReturn)) {
+    nextVm.node = nextVm.home;
+    returningVmids.push(nextVm.vmid);
   }
   return returningVmids.flatMap((vmid) => homes.get(vmid) ?? []);
 }

@@ -14,13 +14,15 @@ export async function forgetDeletedGuests(context: MaintenanceContext, inventory
   const { record, proxmox, signal } = context;
   const vmids = [...homesOf(record.status).keys()];
   if (!quorate || vmids.length === 0) return;
-  const listed = new Set([...cluster.guests, ...cluster.unreadable].map(({ vmid }) => vmid));
-  const missing = vmids.filter((vmid) => !listed.has(vmid));
+  const listedVmids = new Set([...cluster.guests, ...cluster.unreadable].map(({ vmid }) => vmid));
+  const missingVmids = vmids.filter((vmid) => !listedVmids.has(vmid));
   // A guest is also missing from the list if the credentials may not see it.
-  const gone = missing.length > 0 && (await proxmox.seesAllGuests(signal)) ? missing : [];
-  const deleted = [...gone, ...(await findReplaced(context, vmids, inventory))];
-  if (deleted.length > 0)
-    await record.store(updateHomes((homes) => filterHomes(homes, ({ vmid }) => !deleted.includes(vmid))));
+  const goneVmids = missingVmids.length > 0 && (await proxmox.seesAllGuests(signal)) ? missingVmids : [];
+  const deletedVmids = [...goneVmids, ...(await findReplaced(context, vmids, inventory))];
+  if (deletedVmids.length > 0)
+    await record.store(
+      updateHomes((homes) => filterHomes(homes, ({ vmid }) => !deletedVmids.includes(vmid))),
+    );
 }
 
 /** Finds the VMIDs that were reused between two reads. Only a deletion's task tells a new guest from a renamed one. */
@@ -34,16 +36,17 @@ async function findReplaced(
       .toReversed()
       .flatMap((entry) => movedGuests(entry).map((moved) => [moved.vmid, { entry, moved }] as const)),
   );
-  const replaced: number[] = [];
+  const replacedVmids: number[] = [];
   // Proxmox lists a guest without its name while the guest's node sends no statistics.
-  const named = inventory.cluster.guests.filter(({ status }) => status !== 'unknown');
-  for (const { vmid, type, name } of named) {
-    const last = lastMoves.get(vmid);
-    if (!last || !vmids.includes(vmid) || (last.moved.type === type && last.moved.name === name)) continue;
-    const { target, endTime } = last.entry;
+  const namedGuests = inventory.cluster.guests.filter(({ status }) => status !== 'unknown');
+  for (const { vmid, type, name } of namedGuests) {
+    const lastMove = lastMoves.get(vmid);
+    if (!lastMove || !vmids.includes(vmid) || (lastMove.moved.type === type && lastMove.moved.name === name))
+      continue;
+    const { target, endTime } = lastMove.entry;
     if (isOffline(target, inventory)) continue;
     if (await ifNodeResponds(proxmox.wasDeleted({ vmid, type, node: target }, Date.parse(endTime), signal)))
-      replaced.push(vmid);
+      replacedVmids.push(vmid);
   }
-  return replaced;
+  return replacedVmids;
 }

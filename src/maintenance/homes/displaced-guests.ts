@@ -31,17 +31,17 @@ export function assessDisplacedGuests(
   terms?: BalanceSettings['terms'],
 ): { readonly homes: Homes; readonly condition: ConditionUpdate } {
   const homes = homesOf(status);
-  const displaced = tiedGuests(homes);
-  const active = activeNode(status);
-  const away = stillDisplaced(displaced, cluster, ignoredTies);
-  const isLeaving = ({ home }: Displacement) => active?.name === home && active.state === 'Draining';
-  const staying = stillDisplaced(away, cluster, spec.migration?.ignoreTies).filter(
-    ({ home }) => !rebootsNodes(spec.action) || home !== active?.name,
+  const entries = tiedGuests(homes);
+  const node = activeNode(status);
+  const awayGuests = stillDisplaced(entries, cluster, ignoredTies);
+  const isLeaving = ({ home }: Displacement) => node?.name === home && node.state === 'Draining';
+  const stayingGuests = stillDisplaced(awayGuests, cluster, spec.migration?.ignoreTies).filter(
+    ({ home }) => !rebootsNodes(spec.action) || home !== node?.name,
   );
-  const hasTie = (guest: GuestHome) => isLeaving(guest) || away.some(({ vmid }) => vmid === guest.vmid);
+  const hasTie = (guest: GuestHome) => isLeaving(guest) || awayGuests.some(({ vmid }) => vmid === guest.vmid);
   return {
     homes: toHomes([...homes.values()].map((guest) => (hasTie(guest) ? guest : { ...guest, ties: [] }))),
-    condition: displacedCondition(staying, cluster, displaced.length >= MAINTENANCE_LIMITS.displaced, {
+    condition: displacedCondition(stayingGuests, cluster, entries.length >= MAINTENANCE_LIMITS.displaced, {
       terms,
       ignoredTies: spec.migration?.ignoreTies ?? ignoredTies,
     }),
@@ -62,9 +62,9 @@ export async function reportDisplacedGuests(
   { cluster }: Inventory,
 ): Promise<void> {
   const { record, announce } = context;
-  const before = findCondition(record.status.conditions, 'GuestsDisplaced');
-  const colocated = describeColocatedVms(lastingColocations(record.object, cluster), cluster);
-  if (tiedGuests(homesOf(record.status)).length === 0 && !before && colocated === undefined) return;
+  const oldCondition = findCondition(record.status.conditions, 'GuestsDisplaced');
+  const vmMessage = describeColocatedVms(lastingColocations(record.object, cluster), cluster);
+  if (tiedGuests(homesOf(record.status)).length === 0 && !oldCondition && vmMessage === undefined) return;
   const terms = { ...SPEC_TERMS, ...context.host.terms.settings };
   const { homes, condition } = assessDisplacedGuests(
     record.object,
@@ -72,10 +72,12 @@ export async function reportDisplacedGuests(
     tiesIgnoredForGood(context),
     terms,
   );
-  await record.storeConditions([withControlPlanes(condition, colocated)], (status) =>
+  await record.storeConditions([withControlPlanes(condition, vmMessage)], (status) =>
     withHomes(status, homes),
   );
-  if (before?.reason !== 'TieBroken' && condition.status === 'True') announce.displaced(condition.message);
-  const after = findCondition(record.status.conditions, 'GuestsDisplaced');
-  if (colocated !== undefined && after?.message !== before?.message) announce.colocatedVms(colocated);
+  if (oldCondition?.reason !== 'TieBroken' && condition.status === 'True')
+    announce.displaced(condition.message);
+  const newCondition = findCondition(record.status.conditions, 'GuestsDisplaced');
+  if (vmMessage !== undefined && newCondition?.message !== oldCondition?.message)
+    announce.colocatedVms(vmMessage);
 }

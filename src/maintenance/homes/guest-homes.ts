@@ -59,9 +59,11 @@ export function tiedGuests(homes: Homes): readonly Displacement[] {
 export function homesOf(status: NodeMaintenanceStatus): Homes {
   const { homes = [], away = [], awayFrom, displaced = [] } = status;
   const lists = awayFrom === undefined ? homes : [{ node: awayFrom, guests: away }, ...homes];
-  const untied = lists.flatMap(({ node, guests }) => guests.map((vmid) => ({ vmid, home: node, ties: [] })));
+  const untiedGuests = lists.flatMap(({ node, guests }) =>
+    guests.map((vmid) => ({ vmid, home: node, ties: [] })),
+  );
   return toHomes(
-    [...untied, ...displaced].map((guest) =>
+    [...untiedGuests, ...displaced].map((guest) =>
       away.includes(guest.vmid) ? { ...guest, isPromised: true } : guest,
     ),
   );

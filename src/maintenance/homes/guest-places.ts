@@ -34,15 +34,15 @@ export function withHomesInCluster(maintenance: Maintenance, cluster: Cluster): 
  */
 function withGuestPlaces(status: NodeMaintenanceStatus, cluster: Cluster): NodeMaintenanceStatus {
   const { history = [] } = status;
-  const [newest] = history;
-  if (!newest) return status;
+  const [newestEntry] = history;
+  if (!newestEntry) return status;
   const vmids = new Set(
     [...history.flatMap(movedGuests).map(({ vmid }) => vmid), ...homesOf(status).keys()].slice(0, MAX_PLACES),
   );
   const guests = [...cluster.guests, ...cluster.unreadable]
     .flatMap(({ vmid, node }) => (vmids.has(vmid) && node ? [{ vmid, node }] : []))
     .sort(byVmid);
-  return { ...status, places: { afterMigration: newest.id, guests } };
+  return { ...status, places: { afterMigration: newestEntry.id, guests } };
 }
 
 /** A guest that a maintenance has tried to move. */
@@ -75,16 +75,16 @@ export function placesOf(
     .filter(({ vmid, endTime }) => endTime >= roundTime || homes.has(vmid));
   return [...Map.groupBy(moves, ({ vmid }) => vmid).values()]
     .flatMap((own) => {
-      const [first, last] = [own[0], own.at(-1)];
-      if (!first || !last) return [];
-      const { vmid, name } = last;
-      const leftOn = last.outcome === 'Succeeded' ? last.target : last.source;
-      const seenOn = last.isSeen ? places?.guests.find((guest) => guest.vmid === vmid)?.node : undefined;
+      const [firstMove, lastMove] = [own[0], own.at(-1)];
+      if (!firstMove || !lastMove) return [];
+      const { vmid, name } = lastMove;
+      const leftOn = lastMove.outcome === 'Succeeded' ? lastMove.target : lastMove.source;
+      const seenOn = lastMove.isSeen ? places?.guests.find((guest) => guest.vmid === vmid)?.node : undefined;
       const node = seenOn ?? leftOn;
       // The history may begin with a guest's return. A guest whose home is forgotten is back, unless somebody has moved it on.
       const isBack =
         status.homes !== undefined && (node === leftOn || own.some(({ source }) => source === node));
-      const home = homes.get(vmid)?.home ?? (isBack ? node : first.source);
+      const home = homes.get(vmid)?.home ?? (isBack ? node : firstMove.source);
       const hasMigrated = own.some(({ outcome }) => outcome === 'Succeeded');
       return { vmid, name, home, node, isSeen: seenOn !== undefined, hasMigrated };
     })

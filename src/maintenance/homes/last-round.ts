@@ -36,8 +36,8 @@ export function withoutLastRound(
   const isNewRound = areAllNodesDone(status);
   const times = [status.lastEvaluationTime ?? '', ...waiting.map(({ since }) => since)];
   if (!isNewRound && !times.every((time) => now - Date.parse(time) > MAX_AWAY_MS)) return status;
-  const colocated = lastingColocations(maintenance, cluster);
-  const keptVmids = new Set([...colocated.keys(), ...(isNewRound ? [] : untouchedVmids(status, cluster))]);
+  const vms = lastingColocations(maintenance, cluster);
+  const keptVmids = new Set([...vms.keys(), ...(isNewRound ? [] : untouchedVmids(status, cluster))]);
   const homes = filterHomes(
     withoutPromises(homesOf(status)),
     (guest) => isTied(guest) || keptVmids.has(guest.vmid),

@@ -30,8 +30,8 @@ export function withLeavers(
   node: string,
   leaving: readonly { readonly vmid: number }[],
 ): Homes {
-  const added = leaving.filter(({ vmid }) => !homes.has(vmid));
-  return toHomes([...homes.values(), ...added.map(({ vmid }) => ({ vmid, home: node, ties: [] }))]);
+  const newGuests = leaving.filter(({ vmid }) => !homes.has(vmid));
+  return toHomes([...homes.values(), ...newGuests.map(({ vmid }) => ({ vmid, home: node, ties: [] }))]);
 }
 
 /**
@@ -45,27 +45,27 @@ export function withPlannedMoves(
   ignoredTies = drain.settings.ignoredTies,
 ): Homes {
   const leavesGuestsAway = rebootsNodes(spec.action) && !returnsAllGuests(spec);
-  const planned = movesOf(drain, ignoredTies).map(({ guest, ties }): GuestHome => {
+  const newHomes = movesOf(drain, ignoredTies).map(({ guest, ties }): GuestHome => {
     const { vmid, homeNode = guest.node } = guest;
-    const known = homes.get(vmid);
-    if (known && isTied(known) && known.home !== guest.node) return known;
-    if (ties.length === 0) return { vmid, home: guest.node, ...known, ties: [] };
+    const entry = homes.get(vmid);
+    if (entry && isTied(entry) && entry.home !== guest.node) return entry;
+    if (ties.length === 0) return { vmid, home: guest.node, ...entry, ties: [] };
     return { vmid, home: homeNode, ties: unique(ties.map(({ kind }) => kind)), isPromised: leavesGuestsAway };
   });
-  const all = toHomes([...homes.values(), ...planned]);
-  if (!leavesGuestsAway) return all;
+  const allHomes = toHomes([...homes.values(), ...newHomes]);
+  if (!leavesGuestsAway) return allHomes;
   // A control-plane VM that an earlier turn has left apart belongs where it is, because its first home may be taken.
-  const colocated = colocatedVms(homes, drain.cluster);
+  const joinedVms = colocatedVms(homes, drain.cluster);
   const spreadVms = controlPlanesIn(drain.cluster)
     .flat()
-    .filter((vm) => vm.node === node && !colocated.has(vm.vmid))
-    .flatMap(({ vmid }) => all.get(vmid) ?? [])
+    .filter((vm) => vm.node === node && !joinedVms.has(vm.vmid))
+    .flatMap(({ vmid }) => allHomes.get(vmid) ?? [])
     .filter((vm) => !isTied(vm));
-  return toHomes([...all.values(), ...spreadVms.map((vm) => ({ ...vm, home: node }))]);
+  return toHomes([...allHomes.values(), ...spreadVms.map((vm) => ({ ...vm, home: node }))]);
 }
 
 /** Promises a return, at the end of the node's turn, to the control-plane VMs that are beside another one. */
 export function withColocatedVms(homes: Homes, node: string, cluster: Cluster): Homes {
-  const colocated = [...colocatedVms(homes, cluster, node).values()];
-  return toHomes([...homes.values(), ...colocated.map((vm) => ({ ...vm, isPromised: true }))]);
+  const vms = [...colocatedVms(homes, cluster, node).values()];
+  return toHomes([...homes.values(), ...vms.map((vm) => ({ ...vm, isPromised: true }))]);
 }

@@ -21,17 +21,17 @@ export function describeUnreturnedGuests(
 ): string | undefined {
   const { history = [], places } = maintenance.status;
   // Each return forgets the guests that are back, so the remaining homes are those of absent guests.
-  const away = [...guestsDueToReturn(maintenance).values()].sort(byVmid).map(({ vmid, home }) => ({
+  const guests = [...guestsDueToReturn(maintenance).values()].sort(byVmid).map(({ vmid, home }) => ({
     vmid,
     home,
     name: history.flatMap(movedGuests).find((each) => each.vmid === vmid)?.name,
     node: places?.guests.find((each) => each.vmid === vmid)?.node,
   }));
-  if (away.length === 0 || !isRoundOver(maintenance.status)) return undefined;
+  if (guests.length === 0 || !isRoundOver(maintenance.status)) return undefined;
   const outlook = interruptedReturn(maintenance.status)
     ? 'They return once the maintenance goes on.'
     : 'To have them back, migrate them yourself.';
-  return `Guests that have not returned: ${summarizeAwayGuests(away)} ${outlook}`;
+  return `Guests that have not returned: ${summarizeAwayGuests(guests)} ${outlook}`;
 }
 
 /**
@@ -46,19 +46,20 @@ export function describeStayingAway(
   cluster: Cluster,
   retry: string,
 ): string {
-  const away = absent.map((each): AwayGuest => {
+  const guests = absent.map((each): AwayGuest => {
     const guest = cluster.guests.find(({ vmid }) => vmid === each.vmid);
     const reason = entry.guests?.find(({ vmid }) => vmid === each.vmid)?.reason;
     return { ...each, reason, command: guest && returnCommand(guest, each.home) };
   });
   for (let count = Math.min(absent.length, MAX_NAMED_GUESTS); ; count -= 1) {
-    const groups = describeAwayGuests(away.slice(0, count), 'Unreturned');
-    const others = abbreviateList(
+    const groups = describeAwayGuests(guests.slice(0, count), 'Unreturned');
+    const otherVmids = abbreviateList(
       absent.slice(count).map(({ vmid }) => vmid),
       MAX_LISTED_VMIDS,
     );
-    const rest = others && `Also away: ${others}. Their commands follow here once the guests above are back.`;
-    const message = present([...groups, rest, `To try again after a repair: ${retry}.`]).join(' ');
+    const restNote =
+      otherVmids && `Also away: ${otherVmids}. Their commands follow here once the guests above are back.`;
+    const message = present([...groups, restNote, `To try again after a repair: ${retry}.`]).join(' ');
     if (message.length <= MAX_CONDITION_MESSAGE_LENGTH || count <= 1) return message;
   }
 }

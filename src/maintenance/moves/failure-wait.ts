@@ -25,9 +25,9 @@ export function whyBackingOff(context: MaintenanceContext, proxmoxTime: number):
   const { record, scratch } = context;
   const history = (record.status.history ?? []).filter(({ id }) => !scratch.retried?.ids.includes(id));
   const backoff = failureBackoff({ ...record.status, history }, proxmoxTime);
-  const last = lastFailure(history);
-  if (!backoff || !last) return undefined;
-  const cause = `${backoff.failures} migrations have failed. ${describeFailedMigration(last)}`;
+  const failure = lastFailure(history);
+  if (!backoff || !failure) return undefined;
+  const cause = `${backoff.failures} migrations have failed. ${describeFailedMigration(failure)}`;
   return waitForAttempt(context, cause, backoff.until);
 }
 
@@ -53,16 +53,17 @@ export function whyAwaitingAttempt(
     const cooldownEnd = cooldownEnds.get(vmid);
     if (cooldownEnd !== undefined)
       return backoffEnds.includes(undefined) ? cooldownEnd : Math.max(cooldownEnd, firstEnd ?? 0);
-    const skipped = drain.plan.skipped.find((guest) => guest.vmid === vmid);
-    return skipped && isAboutTarget(skipped.block) ? firstEnd : undefined;
+    const skip = drain.plan.skipped.find((guest) => guest.vmid === vmid);
+    return skip && isAboutTarget(skip.block) ? firstEnd : undefined;
   }
 
   const attempts = guests.flatMap((guest) => attemptOf(guest) ?? []);
   if (attempts.length === 0) return undefined;
-  const last = lastFailure(history.ended);
+  const failure = lastFailure(history.ended);
   const backoff = whyBackingOff(context, proxmoxTime);
   const time = Math.max(Math.min(...attempts), backoff?.until?.time ?? 0);
-  const cause = backoff?.cause ?? (last ? describeFailedMigration(last) : 'Earlier migrations have failed.');
+  const cause =
+    backoff?.cause ?? (failure ? describeFailedMigration(failure) : 'Earlier migrations have failed.');
   const otherwiseStuck = guests.filter((guest) => attemptOf(guest) === undefined);
   const details = stuckGuests(node, otherwiseStuck, host.terms.program)?.cause;
   return { ...waitForAttempt(context, cause, time), details };
@@ -71,9 +72,9 @@ export function whyAwaitingAttempt(
 /** Returns the failure of the guest's last migration as a phrase, for as long as it delays the next attempt. */
 export function whyJustFailed({ record, clock }: MaintenanceContext, vmid: number): string | undefined {
   const { cooldowns = [], history = [] } = record.status;
-  const last = lastFailure(history.filter((entry) => entry.vmid === vmid));
-  if (!last || !cooldownEndTimes(cooldowns, clock.now()).has(vmid)) return undefined;
-  return present(['its migration has failed', last.message && `(${asPhrase(last.message)})`]).join(' ');
+  const failure = lastFailure(history.filter((entry) => entry.vmid === vmid));
+  if (!failure || !cooldownEndTimes(cooldowns, clock.now()).has(vmid)) return undefined;
+  return present(['its migration has failed', failure.message && `(${asPhrase(failure.message)})`]).join(' ');
 }
 
 /** Returns the wait for a second attempt of these guests. A guest that has failed twice gets no further one. */
@@ -86,8 +87,8 @@ export function whyAwaitingSecondAttempt(
     ({ vmid, failures }) => failures === 1 && guests.some((guest) => guest.vmid === vmid),
   );
   const attempts = cooldownEndTimes(failedOnce, context.clock.now());
-  const last = lastFailure(history.filter(({ vmid }) => attempts.has(vmid)));
-  return last && waitForAttempt(context, describeFailedMigration(last), Math.min(...attempts.values()));
+  const failure = lastFailure(history.filter(({ vmid }) => attempts.has(vmid)));
+  return failure && waitForAttempt(context, describeFailedMigration(failure), Math.min(...attempts.values()));
 }
 
 function waitForAttempt({ host: { terms }, record }: MaintenanceContext, cause: string, time: number): Wait {

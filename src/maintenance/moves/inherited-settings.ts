@@ -83,10 +83,10 @@ function withRequiredRules(
  * passed on as `drainNodes`, or the maintenance would migrate their guests too.
  */
 export function withoutDrainedTargets(spec: PolicySpec, targets: Cluster['nodes']): PolicySpec {
-  const drained = targets
+  const drainedNodes = targets
     .map(({ name }) => name)
     .filter((name) => matchesAnyGlob(spec.placement.drainNodes, name));
-  return { ...spec, exclusions: { ...spec.exclusions, nodes: [...spec.exclusions.nodes, ...drained] } };
+  return { ...spec, exclusions: { ...spec.exclusions, nodes: [...spec.exclusions.nodes, ...drainedNodes] } };
 }
 
 /** Returns the settings that empty a node. */

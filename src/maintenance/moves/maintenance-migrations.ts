@@ -126,8 +126,8 @@ export function policySpecOf({ peers, record }: SpecContext): PolicySpec {
 export function tiesIgnoredForGood(context: SpecContext): readonly TieKind[] {
   const { ignoreTies = [] } = policySpecOf(context).migration;
   if (rebootsNodes(context.record.object.spec.action)) return ignoreTies;
-  const inherited = inheritedSpec(context.peers.policies).migration.ignoreTies ?? [];
-  return ignoreTies.filter((kind) => inherited.includes(kind) || !harmsWhileAway(kind));
+  const policyTies = inheritedSpec(context.peers.policies).migration.ignoreTies ?? [];
+  return ignoreTies.filter((kind) => policyTies.includes(kind) || !harmsWhileAway(kind));
 }
 
 /** Returns the settings for the node's drain. */
@@ -159,12 +159,12 @@ export async function planFor(
 ): Promise<LivePlan> {
   const cluster = withDefects(inventory.cluster, context.record.status.nodes);
   const markedInventory = { ...inventory, cluster };
-  const averaged = await planWithHistory(context, settings, markedInventory);
-  const excess = presentExcess(averaged);
-  if (excess === 0) return averaged;
+  const averagePlan = await planWithHistory(context, settings, markedInventory);
+  const excess = presentExcess(averagePlan);
+  if (excess === 0) return averagePlan;
   // The averages hide that a target has filled up, so the present loads get a plan too.
-  const current = await planWithHistory(context, { ...settings, loadWindowMs: 0 }, markedInventory);
-  return excess > MEMORY_WAVER || movesAsMany(current.plan, averaged.plan) ? current : averaged;
+  const presentPlan = await planWithHistory(context, { ...settings, loadWindowMs: 0 }, markedInventory);
+  return excess > MEMORY_WAVER || movesAsMany(presentPlan.plan, averagePlan.plan) ? presentPlan : averagePlan;
 }
 
 async function planWithHistory(
@@ -220,8 +220,8 @@ export function whyNotStarted(context: MaintenanceContext, inventory: Inventory)
   const { scratch, migrations, record } = context;
   // Before its first plan, a maintenance adopts the migrations that no status lists.
   if (isBusy(migrations) || record.status.lastEvaluationTime === undefined) return undefined;
-  const barred = whyNoneMayStart(context, inventory);
-  if (barred || !scratch.hasStartedNothing) return barred;
+  const wait = whyNoneMayStart(context, inventory);
+  if (wait || !scratch.hasStartedNothing) return wait;
   const until = untilEvent('The maintenance keeps planning again.');
   return { reason: 'GuestsLeft', cause: describeNothingStarted(migrations.scratch), until };
 }
@@ -243,6 +243,6 @@ function whyNoneMayStart(
     const cause = `The migrations of ${MAX_COOLDOWNS} guests have failed, so nothing migrates.`;
     return { reason: 'CooldownsFull', cause, advice: advise(terms.program, 'RetryNow', retryPhrase(terms)) };
   }
-  const untracked = untrackedMigrations(others().entries, runningMigrations, proxmox.user, scratch.ended);
-  return untracked.length === 0 ? undefined : untrackedWait(untracked, proxmox.user, 'maintenance');
+  const tasks = untrackedMigrations(others().entries, runningMigrations, proxmox.user, scratch.ended);
+  return tasks.length === 0 ? undefined : untrackedWait(tasks, proxmox.user, 'maintenance');
 }

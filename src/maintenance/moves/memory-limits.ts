@@ -64,8 +64,8 @@ export function memoryLimitForHa(
 
 /** Returns how far the plan fills a target above `relieveAbove.memory`, as a fraction of that target's memory, or 0. */
 export function presentExcess(live: LivePlan): number {
-  const filling = limitedArrivals(live).filter(({ fillsTarget }) => fillsTarget);
-  return Math.max(0, ...filling.map(({ finalShare }) => finalShare - live.settings.relieveAbove.memory));
+  const arrivals = limitedArrivals(live).filter(({ fillsTarget }) => fillsTarget);
+  return Math.max(0, ...arrivals.map(({ finalShare }) => finalShare - live.settings.relieveAbove.memory));
 }
 
 /** Predicts the arrivals from the present memory use, which the preflight check reads too. A plan may use averages. */

@@ -50,12 +50,12 @@ export async function readPace(
       .sort(ascending(({ end }) => end))
       .map(({ vmid, start, end }) => [vmid, (end - start) / Math.max(1, countAt((start + end) / 2))]),
   );
-  const slowest = guests
+  const slowGuests = guests
     .filter(({ vmid }) => lastMs.get(vmid))
     .sort(descending(({ vmid }) => lastMs.get(vmid) ?? 0))
     .slice(0, SAMPLE_COUNT);
   const samples = await Promise.all(
-    slowest.map(async (guest) =>
+    slowGuests.map(async (guest) =>
       guest.examination || !mayRead
         ? guest
         : { ...guest, examination: await proxmox.examineGuest(guest, signal) },

@@ -39,29 +39,29 @@ export function controlPlaneNotes(turn: PredictedTurn, { forecasts }: HaEvacuati
 
 /** Adds the moves that HA makes for the shutdown, and those that it makes afterwards. */
 function withHaMoves(turn: PredictedTurn, targets: PredictedTurn['targets']): PredictedTurn {
-  const moved = turn.drained.guests.filter(({ vmid }) => targets.has(vmid));
+  const haGuests = turn.drained.guests.filter(({ vmid }) => targets.has(vmid));
   return {
     ...turn,
     targets: new Map([...turn.targets, ...targets]),
     drained: relocate(turn.drained, targets),
-    homes: new Map([...turn.homes, ...withLeavers(new Map(), turn.node, moved)]),
+    homes: new Map([...turn.homes, ...withLeavers(new Map(), turn.node, haGuests)]),
     returns: new Map([
       ...turn.returns,
-      ...moved.filter(isReturnedByHa).map(({ vmid }) => [vmid, turn.node] as const),
+      ...haGuests.filter(isReturnedByHa).map(({ vmid }) => [vmid, turn.node] as const),
     ]),
   };
 }
 
 function describeSharedHosts(turn: PredictedTurn): readonly string[] {
   const { node, targets, drained, homes } = turn;
-  const colocated = colocatedVms(homes, drained, node);
+  const joinedVms = colocatedVms(homes, drained, node);
   return controlPlanesIn(drained).flatMap((plane) =>
     [...Map.groupBy(plane, (vm) => vm.node)].flatMap(([host, vms]) => {
       const isNew = vms.some(({ vmid }) => targets.has(vmid));
-      const isRisky = vms.some(({ vmid }) => colocated.has(vmid)) || isSinglePointOfFailure(host, plane);
+      const isRisky = vms.some(({ vmid }) => joinedVms.has(vmid)) || isSinglePointOfFailure(host, plane);
       if (!isNew || !isRisky) return [];
       return [
-        `While ${node} ${turn.reboots ? 'reboots' : 'is drained'}, ${describeSharedHost(host, plane)}. ${describeEnd(vms, colocated, turn)}`.trim(),
+        `While ${node} ${turn.reboots ? 'reboots' : 'is drained'}, ${describeSharedHost(host, plane)}. ${describeEnd(vms, joinedVms, turn)}`.trim(),
       ];
     }),
   );
@@ -72,10 +72,11 @@ function describeEnd(
   colocated: Homes,
   { reboots, returns }: PredictedTurn,
 ): string {
-  const named = (some: readonly ControlPlaneVm[]) => abbreviateList(some.map(vmidAndName), 3);
-  const due = vms.filter(({ vmid }) => colocated.has(vmid));
-  if (!reboots) return due.length === 0 ? '' : `To bring ${named(due)} back, end the drain with --return.`;
-  const returning = vms.filter(({ vmid }) => returns.has(vmid));
-  if (returning.length === 0) return due.length === 0 ? '' : 'That will probably outlast the reboot.';
-  return `${named(returning)} ${returning.length === 1 ? 'returns' : 'return'} after the reboot.`;
+  const namesOf = (some: readonly ControlPlaneVm[]) => abbreviateList(some.map(vmidAndName), 3);
+  const dueVms = vms.filter(({ vmid }) => colocated.has(vmid));
+  if (!reboots)
+    return dueVms.length === 0 ? '' : `To bring ${namesOf(dueVms)} back, end the drain with --return.`;
+  const homingVms = vms.filter(({ vmid }) => returns.has(vmid));
+  if (homingVms.length === 0) return dueVms.length === 0 ? '' : 'That will probably outlast the reboot.';
+  return `${namesOf(homingVms)} ${homingVms.length === 1 ? 'returns' : 'return'} after the reboot.`;
 }

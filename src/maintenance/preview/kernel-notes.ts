@@ -24,10 +24,10 @@ export async function readKernelNotes(
       return [{ node, message: `${node} has a new kernel: ${newest} replaces ${running}.` }];
     }),
   );
-  const unread = onlyIf === 'KernelOutdated' ? names.filter((_, at) => !notesByNode[at]?.length) : [];
+  const unreadNodes = onlyIf === 'KernelOutdated' ? names.filter((_, at) => !notesByNode[at]?.length) : [];
   return {
     notes: notesByNode.flat(),
-    blockers: unread.map((node) => ({
+    blockers: unreadNodes.map((node) => ({
       remedy: 'ReadAgain',
       message: `Could not read whether ${node} has a new kernel: check \`pvesh get /nodes/${node}/apt/versions\`.`,
     })),

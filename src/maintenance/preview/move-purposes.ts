@@ -15,14 +15,14 @@ export function explainOtherMoves({ plan: { migrations }, cluster, settings }: L
   return ({ vmid, node, homeNode }: Guest): string => {
     if (targets.get(vmid) === homeNode) return 'back to the node that it is tied to';
     if (expectedLoadOn(node, settings)?.memoryBytes) return 'to make room there for the guests that HA moves';
-    const arriving = cluster.guests.filter((guest) => targets.get(guest.vmid) === node);
+    const newGuests = cluster.guests.filter((guest) => targets.get(guest.vmid) === node);
     const host = index.node(node);
-    if (host?.availability === 'Online' && limitBlock(arriving, host, ['Overcommit']))
+    if (host?.availability === 'Online' && limitBlock(newGuests, host, ['Overcommit']))
       return `to make room there within ${settingOf('Overcommit').name}`;
-    const own = migrations.findIndex((migration) => targetsOf([migration]).has(vmid));
-    const precedesArrival = migrations.slice(own + 1).some(({ target }) => target === node);
+    const position = migrations.findIndex((migration) => targetsOf([migration]).has(vmid));
+    const precedesArrival = migrations.slice(position + 1).some(({ target }) => target === node);
     const hasRule = index.hasRules(vmid) || index.placementRules.some(({ vmids }) => vmids.includes(vmid));
     if (hasRule && !precedesArrival) return 'because of a placement rule or an HA rule';
-    return arriving.length > 0 ? 'to make room there for another guest' : 'along with the other guests';
+    return newGuests.length > 0 ? 'to make room there for another guest' : 'along with the other guests';
   };
 }

@@ -117,28 +117,30 @@ export async function previewMaintenance(
     homes: question.homes ?? new Map(),
     followsOtherTurns: false,
   };
-  let waiting = [...question.surveys.keys()].map((name) => ({ name }));
+  let waitingNodes = [...question.surveys.keys()].map((name) => ({ name }));
   // These nodes are not tried again before every turn, which would take a plan for each pair of nodes.
   const blockedForGood = new Set<string>();
-  const blocked = new Map<string, NodeTurn>();
+  const blockedTurns = new Map<string, NodeTurn>();
   for (;;) {
-    const order = inTurnOrder(waiting, state.cluster, question.announcedOrder ?? []).map(({ name }) => name);
-    const next = order.find((name) => !blockedForGood.has(name) && !blocked.has(name));
-    if (next === undefined) {
+    const order = inTurnOrder(waitingNodes, state.cluster, question.announcedOrder ?? []).map(
+      ({ name }) => name,
+    );
+    const nextNode = order.find((name) => !blockedForGood.has(name) && !blockedTurns.has(name));
+    if (nextNode === undefined) {
       for (const name of order)
-        turns.push(blocked.get(name) ?? (await previewNode(name, state, question, source)).turn);
+        turns.push(blockedTurns.get(name) ?? (await previewNode(name, state, question, source)).turn);
       return turns;
     }
-    const { turn, after, staysBlocked } = await previewNode(next, state, question, source);
-    if (staysBlocked) blockedForGood.add(next);
+    const { turn, after, staysBlocked } = await previewNode(nextNode, state, question, source);
+    if (staysBlocked) blockedForGood.add(nextNode);
     if (turn.stuck.some(({ why }) => why?.stalled)) {
-      blocked.set(next, turn);
+      blockedTurns.set(nextNode, turn);
       continue;
     }
     turns.push(turn);
     state = after;
-    waiting = waiting.filter(({ name }) => name !== next);
-    blocked.clear();
+    waitingNodes = waitingNodes.filter(({ name }) => name !== nextNode);
+    blockedTurns.clear();
   }
 }
 
@@ -160,7 +162,7 @@ async function previewNode(
   if (survey?.kind !== 'Read')
     return { turn: unreadTurn(node, survey?.detail ?? ''), after: before, staysBlocked: false };
   const { planning } = source;
-  const asked = {
+  const drainQuestion = {
     node,
     spec,
     survey: survey.value,
@@ -168,7 +170,7 @@ async function previewNode(
     settings: withTermsOf(question.terms, drainSettings(policy, node, spec.action, before.cluster.nodes)),
   };
   const examine = (guest: Guest) => planning.proxmox.examineGuest(guest, planning.signal);
-  const cluster = await withLeaversExamined(asked, before.cluster, examine);
+  const cluster = await withLeaversExamined(drainQuestion, before.cluster, examine);
   const planIn = (known: Cluster, settings: PlanSettings, homes: Homes) =>
     planAroundBackups(planning, {
       inventory: { ...inventory, cluster: known },
@@ -177,7 +179,7 @@ async function previewNode(
       isRequested: false,
       followsBackups: true,
     });
-  const decision = await decideDrain(asked, {
+  const decision = await decideDrain(drainQuestion, {
     plan: (settings) => planIn(cluster, settings, before.homes),
     examine,
     checkShutdown: (bound) =>
@@ -190,21 +192,21 @@ async function previewNode(
   const { migrations } = drain.plan;
   const targets = targetsOf(migrations);
   const drained = predictAfterRun(drain.cluster, targets);
-  const noted = returnsAllGuests(spec) ? withLeavers(before.homes, node, leaving) : before.homes;
-  const homes = withColocatedVms(withPlannedMoves(noted, asked, drain), node, drained);
-  const returning = dueGuests(spec, homes);
-  const back = await previewReturn(
-    returning,
+  const knownHomes = returnsAllGuests(spec) ? withLeavers(before.homes, node, leaving) : before.homes;
+  const homes = withColocatedVms(withPlannedMoves(knownHomes, drainQuestion, drain), node, drained);
+  const dueHomes = dueGuests(spec, homes);
+  const returnPlan = await previewReturn(
+    dueHomes,
     colocatedVms(homes, drained, node),
     policy,
     drained,
     (guests, known) => planIn(known, returnSettings(policy, guests, homes, known), homes),
   );
-  const returns = targetsOf(back?.plan.migrations ?? []);
-  const returned = predictAfterRun(drained, returns);
+  const returns = targetsOf(returnPlan?.plan.migrations ?? []);
+  const finalCluster = predictAfterRun(drained, returns);
   const stuck = leaving.filter(({ why }) => why !== undefined);
   const guests: PreviewedGuest[] = [
-    ...(back ? previewMoves(node, back, () => 'to return to its home after the reboot') : []),
+    ...(returnPlan ? previewMoves(node, returnPlan, () => 'to return to its home after the reboot') : []),
     ...previewMoves(node, drain, explainOtherMoves(drain)),
     ...leftToHa.map((guest) => ({ ...previewMove(node, guest), via: 'HA' as const })),
     ...cluster.guests
@@ -212,7 +214,7 @@ async function previewNode(
       .map((guest) => previewShutdown(node, guest, decision.shutDownReasons.get(guest.vmid))),
     ...stuck.map(({ vmid, name }) => ({ vmid, name, node, outcome: 'Blocked' as const })),
   ];
-  const broken = brokenTies(drain, spec);
+  const tieBreaks = brokenTies(drain, spec);
   const { pace = UNKNOWN_PACE } = question;
   const turnQuestion = { node, spec, decision, hasTurnBegun: false, homes: before.homes, pace };
   const waits = await waitsOfTurn(turnQuestion, before, inventory, planning);
@@ -225,25 +227,25 @@ async function previewNode(
     proposed: decision.proposed,
     targets: filledTargets(node, drain, evacuation),
     obstacles: [...obstacles, ...waits],
-    brokenTies: broken,
-    ignoredTies: asked.settings.ignoredTies,
-    returnsHome: broken.every(({ vmid }) => returns.get(vmid) === node),
+    brokenTies: tieBreaks,
+    ignoredTies: drainQuestion.settings.ignoredTies,
+    returnsHome: tieBreaks.every(({ vmid }) => returns.get(vmid) === node),
     notes: [
       ...(decision.cacheAdvice ?? []),
       ...controlPlaneNotes(
         { node, reboots: rebootsNodes(spec.action), targets, drained, homes, returns },
         evacuation,
       ),
-      ...describeToolRisks([...broken.map(({ kind }) => kind), ...toolTiesOf(leftToHa, drain.settings)]),
+      ...describeToolRisks([...tieBreaks.map(({ kind }) => kind), ...toolTiesOf(leftToHa, drain.settings)]),
       ...replicaNotes(drain, leftToHa),
       ...decision.notes,
       ...(decision.waysAroundShutdown ? [adviseAgainstShutdown(decision.waysAroundShutdown)] : []),
-      ...returnNotes(back, returning, returned, leftToHa),
+      ...returnNotes(returnPlan, dueHomes, finalCluster, leftToHa),
       ...leftToHa.flatMap((guest) => tiesAtRiskByHa(guest, drain)),
     ],
   };
-  const after = { cluster: returned, homes: withoutPromises(homes), followsOtherTurns: true };
-  return { turn, after, staysBlocked: isBlockedForGood(asked, stuck, drain.cluster) };
+  const after = { cluster: finalCluster, homes: withoutPromises(homes), followsOtherTurns: true };
+  return { turn, after, staysBlocked: isBlockedForGood(drainQuestion, stuck, drain.cluster) };
 }
 
 /** Returns all migrations after a node's reboot as one plan, or undefined if no guest is to return. */
@@ -323,8 +325,8 @@ function filledTargets(node: string, { plan }: LivePlan, { forecasts }: HaEvacua
 
 function replicaNotes(drain: LivePlan, leftToHa: readonly Guest[]): readonly string[] {
   const targets = targetsOf(drain.plan.migrations);
-  const leaving = [...movesOf(drain).map(({ guest }) => guest), ...leftToHa];
-  return migrationReplicaNotes(leaving.map((guest) => ({ guest, target: targets.get(guest.vmid) })));
+  const leavers = [...movesOf(drain).map(({ guest }) => guest), ...leftToHa];
+  return migrationReplicaNotes(leavers.map((guest) => ({ guest, target: targets.get(guest.vmid) })));
 }
 
 /** HA knows no ties, and chooses the target itself. */

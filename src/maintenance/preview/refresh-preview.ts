@@ -116,14 +116,14 @@ async function previewOrFailure(
       ),
     );
     const node = turns[0]?.node ?? '';
-    const unmatched = findUnmatchedExclusions(inventory.cluster, policySpecOf(context).exclusions).map(
+    const exclusionNotes = findUnmatchedExclusions(inventory.cluster, policySpecOf(context).exclusions).map(
       ({ subject, reason }) => ({ node, message: `In the exclusions, ${subject} ${reason}.` }),
     );
     const kernels = await readKernelNotes(context, waiting);
     return {
       ...summary,
       blockers: [...kernels.blockers, ...summary.blockers],
-      notes: [...unmatched, ...kernels.notes, ...summary.notes],
+      notes: [...exclusionNotes, ...kernels.notes, ...summary.notes],
     };
   } catch (error) {
     if (context.signal.aborted || !isOperatorError(error)) throw error;
@@ -166,14 +166,14 @@ async function readTurns(
 
 /** Returns a way to plan that reads each guest at most once. */
 function previewPlanning({ proxmox, planner, clock, host, logger, signal }: MaintenanceContext): Planning {
-  const cached = proxmox.cachedExaminations();
-  const known = new Map<number, Promise<GuestExamination>>();
+  const cache = proxmox.cachedExaminations();
+  const reads = new Map<number, Promise<GuestExamination>>();
   const source: Planning['proxmox'] = {
     examineGuest(guest) {
-      const old = known.size < MAX_REREADS ? undefined : cached.get(guest.vmid)?.examination;
+      const oldEntry = reads.size < MAX_REREADS ? undefined : cache.get(guest.vmid)?.examination;
       const examination =
-        known.get(guest.vmid) ?? (old ? Promise.resolve(old) : proxmox.examineGuest(guest, signal));
-      known.set(guest.vmid, examination);
+        reads.get(guest.vmid) ?? (oldEntry ? Promise.resolve(oldEntry) : proxmox.examineGuest(guest, signal));
+      reads.set(guest.vmid, examination);
       return examination;
     },
     examineDeparture: (...call) => proxmox.examineDeparture(...call),

@@ -27,10 +27,10 @@ export function returnNotes(
 ): readonly string[] {
   const returnedByHa = leftToHa.filter(isReturnedByHa);
   if (!back) return secondOutages(returnedByHa);
-  const moved = movesOf(back).map(({ guest }) => guest);
+  const guests = movesOf(back).map(({ guest }) => guest);
   return [
-    ...secondOutages([...moved, ...returnedByHa]),
-    ...secondCopies(moved, back),
+    ...secondOutages([...guests, ...returnedByHa]),
+    ...secondCopies(guests, back),
     ...stayingGuests(back, returning, after),
   ];
 }
@@ -46,12 +46,12 @@ function secondCopies(returning: readonly Guest[], { cluster, settings }: LivePl
 }
 
 function secondOutages(returning: readonly Guest[]): readonly string[] {
-  const restarted = returning
+  const containers = returning
     .filter(({ type, status }) => type === 'lxc' && status !== 'stopped')
     .sort(byVmid);
-  if (restarted.length === 0) return [];
+  if (containers.length === 0) return [];
   return [
-    `Containers are down a second time when they return, for about as long: ${abbreviateList(restarted.map(vmidAndName))}.`,
+    `Containers are down a second time when they return, for about as long: ${abbreviateList(containers.map(vmidAndName))}.`,
   ];
 }
 
@@ -61,14 +61,14 @@ function stayingGuests({ plan, settings }: LivePlan, returning: Homes, after: Cl
     !hasJustBooted(home, after) &&
     after.nodes.find(({ name }) => name === home)?.noGuestsReason === undefined;
   // Stopped guests have plans of their own.
-  const absent = absentGuests(returning, after).filter(
+  const awayGuests = absentGuests(returning, after).filter(
     ({ isStopped, home }) => !isStopped && isOpenNow(home),
   );
-  if (absent.length === 0) return [];
+  if (awayGuests.length === 0) return [];
   const obstacleTo = explainReturnObstacles(after, settings);
-  const staying = absent.map((guest) => ({
+  const stayingGuests = awayGuests.map((guest) => ({
     ...guest,
     reason: plan.skipped.find(({ vmid }) => vmid === guest.vmid)?.reason ?? obstacleTo(guest),
   }));
-  return describeAwayGuests(staying, 'Predicted');
+  return describeAwayGuests(stayingGuests, 'Predicted');
 }

@@ -38,8 +38,11 @@ export function summarizePreview(turns: readonly NodeTurn[], general: readonly W
         `A tie breaks for ${namesOf(guests, 10)}: ${harm}.${returnsHome ? ' That ends with the return after the reboot.' : ''}`,
     );
     // A note about the whole cluster is shown with the first node only.
-    const earlier = turns.slice(0, at).flatMap((turn) => turn.notes);
-    return [...ties, ...own.filter((note) => !earlier.includes(note))].map((message) => ({ node, message }));
+    const earlierNotes = turns.slice(0, at).flatMap((turn) => turn.notes);
+    return [...ties, ...own.filter((note) => !earlierNotes.includes(note))].map((message) => ({
+      node,
+      message,
+    }));
   });
   const targets = turns.flatMap((turn) => turn.targets);
   const advice = adviseOnHomes(waysOf(turns), 'Preview');
@@ -61,11 +64,11 @@ export function summarizePreview(turns: readonly NodeTurn[], general: readonly W
 
 /** Under `shutdown_policy=migrate` no HA guest can go down, so one that has to rules that way out for every node. */
 function waysOf(turns: readonly NodeTurn[]): readonly HomeWays[] {
-  const stuck = turns.flatMap((turn) => turn.stuck);
+  const stuckGuests = turns.flatMap((turn) => turn.stuck);
   const stopsHaGuests =
-    stuck.some(({ why }) => why?.remedies.includes('ShutDownHaGuests')) ||
+    stuckGuests.some(({ why }) => why?.remedies.includes('ShutDownHaGuests')) ||
     turns.some(({ guests }) => guests.some(({ outcome, via }) => outcome === 'Shutdown' && via === 'HA'));
-  const ways = stuck.flatMap(({ why }) => why?.ways ?? []);
+  const ways = stuckGuests.flatMap(({ why }) => why?.ways ?? []);
   return ways.map((each) => ({ ...each, canHaMove: each.canHaMove && !stopsHaGuests }));
 }
 
@@ -121,7 +124,7 @@ export function fitPreview({
   ...ties
 }: PreviewSummary): PreviewSummary {
   const hasDowntime = ({ outcome }: PreviewedGuest) => outcome !== 'Live' && outcome !== 'Offline';
-  const kept = firstOf(
+  const keptGuests = firstOf(
     guests,
     LIMITS['preview.guests'],
     ({ outcome, via }) => `${outcome} ${via}`,
@@ -130,12 +133,12 @@ export function fitPreview({
   return {
     ...ties,
     nodes: nodes.map(({ name }) => {
-      const [all = 0, shown = 0] = [guests, kept].map(
+      const [all = 0, shown = 0] = [guests, keptGuests].map(
         (some) => some.filter(({ node }) => node === name).length,
       );
       return { name, ...(all > shown && { omitted: all - shown }) };
     }),
-    guests: kept.map(({ reason, ...guest }) => ({
+    guests: keptGuests.map(({ reason, ...guest }) => ({
       ...guest,
       name: shorten(guest.name, LIMITS['preview.guests[].name']),
       ...(reason !== undefined && { reason: shorten(reason, LIMITS['preview.guests[].reason']) }),
@@ -166,6 +169,6 @@ function firstOf<T>(
   isImportant = (_: T) => false,
 ): T[] {
   const firsts = [...Map.groupBy(items, kindOf).values()].flatMap((some) => some.slice(0, 1));
-  const kept = new Set(unique([...firsts, ...items.filter(isImportant), ...items]).slice(0, count));
-  return items.filter((item) => kept.has(item));
+  const keptItems = new Set(unique([...firsts, ...items.filter(isImportant), ...items]).slice(0, count));
+  return items.filter((item) => keptItems.has(item));
 }

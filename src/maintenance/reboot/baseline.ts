@@ -28,7 +28,7 @@ export async function readBaseline(
   cluster: Cluster,
 ): Promise<Baseline> {
   const { proxmox, signal } = context;
-  const [physical, active, sdn, ceph, heartbeats] = await Promise.all([
+  const [physical, activeBridges, sdn, ceph, heartbeats] = await Promise.all([
     proxmox.readInterfaces(node, signal),
     bridgeNames(context, node, cluster).then((names) => proxmox.readActiveBridges(node, names, signal)),
     proxmox.readZoneStates(node, signal),
@@ -36,7 +36,7 @@ export async function readBaseline(
     readHeartbeats(context, node, cluster),
   ]);
   const interfaces = fitting(physical.present, 'interfaces');
-  const bridges = fitting(active, 'bridges');
+  const bridges = fitting(activeBridges, 'bridges');
   const zones = fitting(sdn.up, 'zones');
   const cephDaemons = fitting(ceph?.up ?? [], 'cephDaemons');
   const cpuFlags = cpuFlagsOf(node, cluster).join(' ');
@@ -63,13 +63,13 @@ async function readHeartbeats(
   const vms = guests
     .filter((guest) => guest.node === node && guest.type === 'qemu' && guest.status === 'running')
     .slice(0, LIMITS['reboot.guests']);
-  const found = await Promise.all(
+  const results = await Promise.all(
     vms.map(async (vm) => {
       const reading = await proxmox.readGuest(vm, signal);
       return reading.kind === 'Present' && sendsHeartbeats(reading) ? [vm.vmid] : [];
     }),
   );
-  return found.flat();
+  return results.flat();
 }
 
 /** Copies the baseline out of a record that has more fields. */
@@ -111,9 +111,11 @@ function cpuFlagsOf(name: string, cluster: Cluster): readonly string[] {
  * purpose, so this is no fault, but VMs that use such a flag can no longer migrate there.
  */
 export function hasLostCpuFlags({ node, cpuFlags }: RebootIntent, cluster: Cluster): boolean {
-  const present = cpuFlagsOf(node, cluster);
+  const presentFlags = cpuFlagsOf(node, cluster);
   return (
-    cpuFlags !== undefined && present.length > 0 && lackingFlags(cpuFlags.split(' '), present).length > 0
+    cpuFlags !== undefined &&
+    presentFlags.length > 0 &&
+    lackingFlags(cpuFlags.split(' '), presentFlags).length > 0
   );
 }
 
@@ -128,10 +130,12 @@ async function bridgeNames(
   { guests }: Cluster,
 ): Promise<readonly string[]> {
   if (scratch.bridgeNames?.node === node) return scratch.bridgeNames.names;
-  const moved = (record.status.history ?? []).filter(({ source }) => source === node).map(({ vmid }) => vmid);
+  const departures = (record.status.history ?? [])
+    .filter(({ source }) => source === node)
+    .map(({ vmid }) => vmid);
   const sample = guests
     .filter(({ status }) => status !== 'stopped' && status !== 'unknown')
-    .sort(descending((guest) => Number(guest.node === node || moved.includes(guest.vmid))))
+    .sort(descending((guest) => Number(guest.node === node || departures.includes(guest.vmid))))
     .slice(0, MAX_GUESTS);
   const names = await proxmox.readBridgeNames(node, sample, signal);
   scratch.bridgeNames = { node, names };
@@ -156,8 +160,8 @@ export async function readLosses(
       subject: 'bridges',
       before: bridges,
       async readDown() {
-        const active = await proxmox.readActiveBridges(node, bridges, signal);
-        return bridges.filter((name) => !active.includes(name));
+        const activeBridges = await proxmox.readActiveBridges(node, bridges, signal);
+        return bridges.filter((name) => !activeBridges.includes(name));
       },
       describe: (lost) => `Bridges are not active on ${node}: ${lost}. Run \`ifreload -a\` there.`,
     },
@@ -189,8 +193,9 @@ interface LossCheck {
 
 async function readLoss(node: string, { subject, before, readDown, describe }: LossCheck) {
   if (before.length === 0) return undefined;
-  const down = await toReading(readDown());
-  if (down.kind === 'Unreadable') return `The ${subject} of ${node} could not be read: ${down.detail}.`;
-  const lost = before.filter((name) => down.value.includes(name));
-  return lost.length > 0 && describe(abbreviateList(lost));
+  const downReading = await toReading(readDown());
+  if (downReading.kind === 'Unreadable')
+    return `The ${subject} of ${node} could not be read: ${downReading.detail}.`;
+  const lostNames = before.filter((name) => downReading.value.includes(name));
+  return lostNames.length > 0 && describe(abbreviateList(lostNames));
 }

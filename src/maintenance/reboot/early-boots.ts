@@ -32,16 +32,18 @@ export async function recordEarlyBoot(
   const startTime = bootsCountFrom(record.status, node);
   if (guests.length === 0 || startTime === undefined) return;
   const since = proxmoxTime - (clock.now() - startTime);
-  const running = (record.status.preview?.guests ?? [])
+  const runningVmids = (record.status.preview?.guests ?? [])
     .filter(({ vmid, outcome }) => outcome !== 'Offline' && guests.some((guest) => guest.vmid === vmid))
     .map(({ vmid }) => vmid);
   const { uptimeSeconds = 0 } = cluster.nodes.find(({ name }) => name === node.name) ?? {};
   const bootTime = listedBootTime(uptimeSeconds, proxmoxTime) ?? proxmoxTime;
   // If the node's tasks cannot be read, each guest that ran at the preview counts, unless it runs now.
-  const presumedDown = bootTime > since ? running : [];
-  const leftDown = await ifNodeResponds(readLeftDown(context, node.name, { guests, running, since }));
-  const found = leftDown ?? presumedDown;
-  if (found.length > 0) await reportInterruptedGuests(context, inventory, found);
+  const presumedDown = bootTime > since ? runningVmids : [];
+  const leftDown = await ifNodeResponds(
+    readLeftDown(context, node.name, { guests, running: runningVmids, since }),
+  );
+  const foundVmids = leftDown ?? presumedDown;
+  if (foundVmids.length > 0) await reportInterruptedGuests(context, inventory, foundVmids);
 }
 
 /** Like `recordEarlyBoot`, for all nodes that await their turn or have had it. It asks only nodes that have booted since. */
@@ -79,15 +81,17 @@ async function readLeftDown(
   const { bootTime, shutdowns } = await proxmox.readPower(node, since, signal);
   if (bootTime <= since) return [];
   const vmids = await proxmox.readInterruptedGuests({ guests, running, since, shutdowns, bootTime }, signal);
-  const interrupted = guests.filter(({ vmid }) => vmids.includes(vmid));
-  const stopped = { node, guests: interrupted, since: bootTime, mayAwaitOnboot: true };
-  const restarts = await proxmox.readRestarts(stopped, signal);
+  const hitGuests = guests.filter(({ vmid }) => vmids.includes(vmid));
+  const shutdown = { node, guests: hitGuests, since: bootTime, mayAwaitOnboot: true };
+  const restarts = await proxmox.readRestarts(shutdown, signal);
   const stateOf = ({ vmid }: Pick<Guest, 'vmid'>) => restarts.get(vmid)?.kind;
   // Just after its boot, the node has yet to start the guests that have `onboot`.
-  const starting = interrupted.filter((guest) => stateOf(guest) === 'Starting');
-  const queued = await proxmox.startingWithNode(starting, signal);
-  const down = interrupted.filter((guest) => stateOf(guest) !== 'LeftAlone' && !queued.includes(guest.vmid));
-  return down.map(({ vmid }) => vmid);
+  const startingGuests = hitGuests.filter((guest) => stateOf(guest) === 'Starting');
+  const queuedVmids = await proxmox.startingWithNode(startingGuests, signal);
+  const downGuests = hitGuests.filter(
+    (guest) => stateOf(guest) !== 'LeftAlone' && !queuedVmids.includes(guest.vmid),
+  );
+  return downGuests.map(({ vmid }) => vmid);
 }
 
 /**
@@ -108,22 +112,24 @@ export async function reportInterruptedGuests(
   // Just after a boot, the statistics of a node's guests may still be those from before.
   const isStale = ({ node }: Guest) =>
     cluster.nodes.some(({ name, availability }) => name === node && availability === 'Unknown');
-  const listed = cluster.guests
+  const listedGuests = cluster.guests
     .filter(({ vmid }) => known.includes(vmid) || found.includes(vmid))
     .sort(ascending(({ vmid }) => vmid));
-  const down = listed.filter((guest) => guest.status !== 'running' || isStale(guest));
-  const descriptions = describeGuestsDownByNode(down, { guests: down.filter((guest) => !isStale(guest)) });
+  const downGuests = listedGuests.filter((guest) => guest.status !== 'running' || isStale(guest));
+  const descriptions = describeGuestsDownByNode(downGuests, {
+    guests: downGuests.filter((guest) => !isStale(guest)),
+  });
   const message = ['A boot outside this maintenance has stopped guests.', ...descriptions].join(' ');
-  const unreadable = cluster.unreadable.filter(({ vmid }) => known.includes(vmid));
-  const vmids = unique([...down, ...unreadable].map(({ vmid }) => vmid));
+  const unreadGuests = cluster.unreadable.filter(({ vmid }) => known.includes(vmid));
+  const vmids = unique([...downGuests, ...unreadGuests].map(({ vmid }) => vmid));
   const interrupted = vmids.slice(0, MAINTENANCE_LIMITS.interrupted);
   const condition: ConditionUpdate =
-    down.length === 0
+    downGuests.length === 0
       ? { type: 'GuestsInterrupted', status: 'Absent' }
       : { type: 'GuestsInterrupted', status: 'True', reason: 'NodeUnavailable', message };
   await record.storeConditions([condition], ({ interrupted: _, ...status }) =>
     interrupted.length === 0 ? status : { ...status, interrupted },
   );
-  const hasNewGuest = down.some(({ vmid }) => !known.includes(vmid));
+  const hasNewGuest = downGuests.some(({ vmid }) => !known.includes(vmid));
   if (hasNewGuest) announce.leftDown(message);
 }

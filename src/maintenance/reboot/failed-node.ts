@@ -46,22 +46,22 @@ export async function recoveryOf(
   if (failedGate(context.record.status)) return undefined;
   const { reboot } = context.record.status;
   const now = context.clock.now();
-  const waiting = inState(failed, 'Waiting', now);
-  const reset = ({ reboot: _, ...status }: NodeMaintenanceStatus) => withNode(status, waiting);
+  const waitingEntry = inState(failed, 'Waiting', now);
+  const reset = ({ reboot: _, ...status }: NodeMaintenanceStatus) => withNode(status, waitingEntry);
   if (reboot?.node !== failed.name) {
     // This drain failed because guests kept migrating back to the node, or pods repeatedly did not leave. The
     // operator cannot check whether the cause is fixed, so it waits until the next scheduled retry.
     if (failed.reason === 'NodeFailed' && !isRetryDue(context, failed)) return undefined;
-    const facts = await readPreRebootFacts(context, waiting, inventory);
+    const facts = await readPreRebootFacts(context, waitingEntry, inventory);
     // The node has recovered if nothing blocks its drain any more.
-    return nextStep(waiting, facts, context.clock.now()).kind === 'Wait' ? undefined : reset;
+    return nextStep(waitingEntry, facts, context.clock.now()).kind === 'Wait' ? undefined : reset;
   }
   const { power, sinceRequestMs } = await readRebooting(context, failed, reboot);
   if (power === 'Up') return isRetryDue(context, failed) ? reset : undefined;
   if (power !== 'Booted') return undefined;
-  const resumed = inState({ ...failed, rebootTime: formatTime(now) }, 'Settling', now);
+  const resumedEntry = inState({ ...failed, rebootTime: formatTime(now) }, 'Settling', now);
   // The failure says that the node has not booted, which is no longer true. It gets a new timeout to settle.
-  if (failed.watchTime === undefined) return (status) => withNode(status, resumed);
+  if (failed.watchTime === undefined) return (status) => withNode(status, resumedEntry);
   const { missing, unfinished } = readSettling(context, failed, reboot, inventory);
   if (missing.length + unfinished.length > 0) return undefined;
   const guests = await ifNodeResponds(readStopped(context, reboot, inventory));
@@ -80,7 +80,7 @@ export async function recoveryOf(
     { node: failed.name, sinceRequestMs },
     'A failed node is back; resuming its maintenance',
   );
-  return (status) => withNode(status, resumed);
+  return (status) => withNode(status, resumedEntry);
 }
 
 const DAY_MS = 86_400_000;
@@ -93,9 +93,9 @@ function isRetryDue({ record, clock }: MaintenanceContext, { since }: Maintained
   const { spec } = record.object;
   const now = clock.now();
   if (whyPaused(record.object, now, timeoutOf(spec, 'reboot'))) return false;
-  const then = Date.parse(since);
-  const window = windowState(spec.windows, then);
-  return now >= (window.kind === 'Closed' ? window.opens : (window.closes ?? then + DAY_MS));
+  const failureTime = Date.parse(since);
+  const window = windowState(spec.windows, failureTime);
+  return now >= (window.kind === 'Closed' ? window.opens : (window.closes ?? failureTime + DAY_MS));
 }
 
 /** Retries the failed node, the failed migrations and an unfinished return if a user has set the retry annotation. */
@@ -105,15 +105,16 @@ export async function retryIfRequested(context: MaintenanceContext): Promise<voi
   if (lastHandledRetry === undefined || lastHandledRetry === record.status.lastHandledRetry) return;
   const now = clock.now();
   // The retry of a gate accepts no defect, because the user has only been told of the gate.
-  const retried = withGateRetried(record.status, now);
-  if (retried) return await record.storeConditions(RETRIED_GATE, () => ({ ...retried, lastHandledRetry }));
+  const retriedStatus = withGateRetried(record.status, now);
+  if (retriedStatus)
+    return await record.storeConditions(RETRIED_GATE, () => ({ ...retriedStatus, lastHandledRetry }));
   forgiveFailures(context);
   context.proxmox.forgetExaminations(homesOf(context.record.status).keys());
   await migrations.guestWatch.store(withRetriedNodes);
-  const returned = unfinishedReturn(record.object);
-  await record.storeConditions(returned ? REPEATED_RETURN : [], (status) => {
-    const failed = nodeIn(status, 'Failed');
-    const handled = {
+  const returnNode = unfinishedReturn(record.object);
+  await record.storeConditions(returnNode ? REPEATED_RETURN : [], (status) => {
+    const failedNode = nodeIn(status, 'Failed');
+    const handledStatus = {
       // Forget the recorded cordons if no node is in progress. By requesting a retry, the user confirms that
       // any Kubernetes Nodes that the operator cannot reach were uncordoned manually.
       ...(activeNode(status) || status.reboot ? status : withoutCordons(status)),
@@ -122,15 +123,17 @@ export async function retryIfRequested(context: MaintenanceContext): Promise<voi
       ...(status.cooldowns && { cooldowns: [] }),
       ...(status.nodes && { nodes: status.nodes.map(withoutKernels).map(withoutDefect) }),
     };
-    if (returned) return withNode(handled, inState(returned, 'Waiting', now));
-    if (!failed) return handled;
-    if (status.reboot?.node !== failed.name) return withNode(handled, inState(failed, 'Waiting', now));
-    if (awaitsGuests(status, failed)) return withNode(handled, { ...failed, reason: 'NodeFailed' });
+    if (returnNode) return withNode(handledStatus, inState(returnNode, 'Waiting', now));
+    if (!failedNode) return handledStatus;
+    if (status.reboot?.node !== failedNode.name)
+      return withNode(handledStatus, inState(failedNode, 'Waiting', now));
+    if (awaitsGuests(status, failedNode))
+      return withNode(handledStatus, { ...failedNode, reason: 'NodeFailed' });
     // Resume tracking the existing reboot, because the node may have come back long ago. Another reboot
     // request is sent only if the first request never arrived.
-    const followed = inState({ ...failed, rebootTime: formatTime(now) }, 'Rebooting', now);
+    const rebootEntry = inState({ ...failedNode, rebootTime: formatTime(now) }, 'Rebooting', now);
     const { startTime: _, ...reboot } = status.reboot;
-    return withNode({ ...handled, reboot: { ...reboot, requests: 1 } }, followed);
+    return withNode({ ...handledStatus, reboot: { ...reboot, requests: 1 } }, rebootEntry);
   });
 }
 

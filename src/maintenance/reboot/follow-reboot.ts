@@ -65,9 +65,9 @@ async function followSettling(
   // A node that had failed before its boot gets here without the step `Booted`.
   let node = stored.watchTime === undefined ? await asBooted(context, stored) : stored;
   if (reboot) {
-    const seen = withRunningGuests(node, reboot, inventory);
-    node = seen.node;
-    await record.store((status) => ({ ...withNode(status, seen.node), reboot: seen.reboot }));
+    const seenReboot = withRunningGuests(node, reboot, inventory);
+    node = seenReboot.node;
+    await record.store((status) => ({ ...withNode(status, seenReboot.node), reboot: seenReboot.reboot }));
   }
   let facts = readSettling(context, node, reboot, inventory);
   if (facts.missing.length === 0 && reboot) {
@@ -136,8 +136,8 @@ async function takeRebootStep(
       context.scratch.timedOutNode = undefined;
       context.scratch.bridgeNames = undefined;
       context.scratch.handovers = [];
-      const booted = inState(await asBooted(context, node), 'Settling', now);
-      return await advance(context, booted, `${name} has booted.`);
+      const entry = inState(await asBooted(context, node), 'Settling', now);
+      return await advance(context, entry, `${name} has booted.`);
     }
     case 'StartGuests': {
       const refusal = await requestStart(context, node, step.vmids);
@@ -147,20 +147,20 @@ async function takeRebootStep(
     }
     case 'Finish': {
       if (isDrain) return await resumeDrain(context, node, 'They have stopped again.');
-      const done = { ...(await withKernelAfter(context, node)), doneTime: formatTime(now) };
-      const { kernelAfter } = done;
+      const doneEntry = { ...(await withKernelAfter(context, node)), doneTime: formatTime(now) };
+      const { kernelAfter } = doneEntry;
       const notes = present([
-        bootedOldKernel(done) && describeOldKernel(done, context.host.terms.program),
-        done.isDegraded &&
+        bootedOldKernel(doneEntry) && describeOldKernel(doneEntry, context.host.terms.program),
+        doneEntry.isDegraded &&
           'It has lost CPU flags, or something else whose loss you have accepted, so some guests may be unable to migrate to it.',
       ]);
       const hasMoreSteps =
         guestsDueToReturn(record.object).size > 0 || isGateAhead(record.object, 'AfterReboot', name);
       const state = hasMoreSteps ? 'Returning' : 'Done';
-      const back = `${name} is back${kernelAfter ? `, with the kernel ${kernelAfter}` : ''}.`;
-      const finished = inState(done, state, now, { notes });
-      return await advance(context, finished, [back, ...notes].join(' '), ({ reboot, ...status }) =>
-        reboot && done.watchTime ? withTurn(status, turnAfter(reboot, done.watchTime)) : status,
+      const backMessage = `${name} is back${kernelAfter ? `, with the kernel ${kernelAfter}` : ''}.`;
+      const entry = inState(doneEntry, state, now, { notes });
+      return await advance(context, entry, [backMessage, ...notes].join(' '), ({ reboot, ...status }) =>
+        reboot && doneEntry.watchTime ? withTurn(status, turnAfter(reboot, doneEntry.watchTime)) : status,
       );
     }
     case 'Fail':

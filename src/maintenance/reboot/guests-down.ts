@@ -12,12 +12,12 @@ export function describeGuestsDown(
   vmids: readonly number[],
   { guests }: Pick<Cluster, 'guests'>,
 ): string | undefined {
-  const known = (vmid: number) => guests.find((guest) => guest.vmid === vmid);
-  const down = vmids.filter((vmid) => known(vmid)?.status !== 'running');
-  if (down.length === 0) return undefined;
-  const names = down.map((vmid) => vmidAndName(known(vmid) ?? { vmid }));
-  const fact = down.every((vmid) => known(vmid)?.status === 'stopped') ? 'are down' : 'may be down';
-  return `Guests of ${node} ${fact}: ${abbreviateList(names, MAX_NAMED_GUESTS)}. Start them once ${node} is up: ${startCommand(node, down)}.`;
+  const guestOf = (vmid: number) => guests.find((guest) => guest.vmid === vmid);
+  const downVmids = vmids.filter((vmid) => guestOf(vmid)?.status !== 'running');
+  if (downVmids.length === 0) return undefined;
+  const names = downVmids.map((vmid) => vmidAndName(guestOf(vmid) ?? { vmid }));
+  const fact = downVmids.every((vmid) => guestOf(vmid)?.status === 'stopped') ? 'are down' : 'may be down';
+  return `Guests of ${node} ${fact}: ${abbreviateList(names, MAX_NAMED_GUESTS)}. Start them once ${node} is up: ${startCommand(node, downVmids)}.`;
 }
 
 /** Like `describeGuestsDown`, for guests of any nodes. */

@@ -260,14 +260,14 @@ async function preflight(
   reboot: RebootIntent,
 ): Promise<Wait | undefined> {
   const { node, shutDown, lockTime } = request;
-  const changed: Wait = {
+  const changeWait: Wait = {
     reason: 'Maintaining',
     cause: `${node.name} is checked again, because something changed just before its reboot.`,
     until: untilEvent('That takes a few seconds.'),
   };
   if (lockTime !== undefined) {
     const lock = await holdLock(context, node.name, request.inventory, reboot);
-    if (lock.kind !== 'Taken') return lock.kind === 'Forbidden' ? changed : lock.why;
+    if (lock.kind !== 'Taken') return lock.kind === 'Forbidden' ? changeWait : lock.why;
   }
   const inventory = await context.migrations.readInventory(context.signal, context.ended);
   if (inventory.proxmoxTime < Date.parse(reboot.intentTime) - CLOCK_TOLERANCE_MS) {
@@ -280,15 +280,15 @@ async function preflight(
   }
   const facts = await readPreRebootFacts(context, node, inventory);
   const step = nextStep(node, facts, context.clock.now());
-  if (step.kind !== 'Reboot') return step.kind === 'Wait' ? step.why : changed;
-  if (!facts.shutDown.every((vmid) => shutDown.includes(vmid))) return changed;
-  if (facts.networkNotes?.some((note) => !request.networkNotes.includes(note))) return changed;
+  if (step.kind !== 'Reboot') return step.kind === 'Wait' ? step.why : changeWait;
+  if (!facts.shutDown.every((vmid) => shutDown.includes(vmid))) return changeWait;
+  if (facts.networkNotes?.some((note) => !request.networkNotes.includes(note))) return changeWait;
   const unproven = await whyNotProven(context, node.name, inventory);
-  const moved = movedByHa(node.name, facts.shutDown, inventory.cluster).map(({ vmid }) => vmid);
+  const movedVmids = movedByHa(node.name, facts.shutDown, inventory.cluster).map(({ vmid }) => vmid);
   return (
     unproven ??
     (await acquireHold(context, facts))?.why ??
-    (await whyNotEmpty(context, node.name, [...facts.shutDown, ...moved]))
+    (await whyNotEmpty(context, node.name, [...facts.shutDown, ...movedVmids]))
   );
 }
 
@@ -303,11 +303,13 @@ async function whyNotEmpty(
   expected: readonly number[],
 ): Promise<Wait | undefined> {
   try {
-    const others = (await proxmox.readRunningGuests(node, signal)).filter((vmid) => !expected.includes(vmid));
-    if (others.length === 0) return undefined;
+    const otherVmids = (await proxmox.readRunningGuests(node, signal)).filter(
+      (vmid) => !expected.includes(vmid),
+    );
+    if (otherVmids.length === 0) return undefined;
     return {
       reason: 'Maintaining',
-      cause: `${node} runs guests that the cluster's statistics do not show yet: ${abbreviateList(others)}.`,
+      cause: `${node} runs guests that the cluster's statistics do not show yet: ${abbreviateList(otherVmids)}.`,
       until: untilEvent('Its drain goes on once they do.'),
     };
   } catch (error) {
@@ -331,11 +333,11 @@ function movedByHa(node: string, shutDown: readonly number[], { guests }: Cluste
 
 /** Describes a reboot, including the guests that it shuts down and those that HA evacuates first. */
 export function describeReboot(node: string, shutDown: readonly number[], cluster: Cluster): string {
-  const moved = movedByHa(node, shutDown, cluster);
+  const movedGuests = movedByHa(node, shutDown, cluster);
   const more = present([
     shutDown.length > 0 && `shuts down guests that cannot leave: ${abbreviateList(shutDown)}`,
-    moved.length > 0 &&
-      `relies on HA to move guests away first: ${abbreviateList(moved.map(({ vmid }) => vmid))}`,
+    movedGuests.length > 0 &&
+      `relies on HA to move guests away first: ${abbreviateList(movedGuests.map(({ vmid }) => vmid))}`,
   ]);
   return more.length === 0 ? `${node} is empty and reboots.` : `${node} reboots, and ${more.join('; it ')}.`;
 }

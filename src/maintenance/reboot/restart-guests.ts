@@ -58,16 +58,16 @@ export async function readStopped(
   }
   if (unreadable.length > 0)
     return { unfinished: describeGuests('could not be read', unreadable), toStart: [], started: [] };
-  const stopped = cluster.guests.filter(
+  const stoppedGuests = cluster.guests.filter(
     (guest) => guests.includes(guest.vmid) && guest.node === node && guest.status === 'stopped',
   );
-  const awaited = awaitedFromHa(stopped);
-  const own = stopped.filter(({ ha }) => ha === undefined);
-  const inError = stopped.flatMap(({ vmid, ha }) => (ha?.state === 'error' ? [vmid] : []));
-  if (own.length === 0) return { unfinished: awaited, toStart: [], started: inError };
+  const haGuests = awaitedFromHa(stoppedGuests);
+  const ownGuests = stoppedGuests.filter(({ ha }) => ha === undefined);
+  const inError = stoppedGuests.flatMap(({ vmid, ha }) => (ha?.state === 'error' ? [vmid] : []));
+  if (ownGuests.length === 0) return { unfinished: haGuests, toStart: [], started: inError };
   const since = Date.parse(intentTime) - MAX_NODE_CLOCK_SKEW_MS;
   const mayAwaitOnboot = hasJustBooted(node, cluster);
-  const restarts = await proxmox.readRestarts({ node, guests: own, since, mayAwaitOnboot }, signal);
+  const restarts = await proxmox.readRestarts({ node, guests: ownGuests, since, mayAwaitOnboot }, signal);
   const ageMs = startTime === undefined ? undefined : proxmoxTime - Date.parse(startTime);
   const request = ageMs === undefined ? undefined : { ageMs, wasEarly: hasJustBooted(node, cluster, ageMs) };
   // A user who has stopped the work, or has accepted that a guest is down, may be repairing that guest.
@@ -79,15 +79,17 @@ export async function readStopped(
   const started = [...restarts].flatMap(([vmid, { kind }]) =>
     kind === 'LeftAlone' || (kind === 'Failed' && isFinal) ? [vmid] : [],
   );
-  return { unfinished: [...unfinished, ...awaited], toStart, started: [...started, ...inError] };
+  return { unfinished: [...unfinished, ...haGuests], toStart, started: [...started, ...inError] };
 }
 
 /** Names the stopped guests that HA has yet to start. Only HA starts them, unless a user has stopped them. */
 function awaitedFromHa(stopped: readonly Guest[]): readonly string[] {
-  const awaited = stopped
+  const haGuests = stopped
     .filter(({ ha }) => ha !== undefined && ha.state !== 'stopped')
     .map(({ vmid, ha }) => `${vmid} (${ha?.state ?? 'no state'})`);
-  return awaited.length === 0 ? [] : [`Proxmox HA has not started guests again: ${abbreviateList(awaited)}.`];
+  return haGuests.length === 0
+    ? []
+    : [`Proxmox HA has not started guests again: ${abbreviateList(haGuests)}.`];
 }
 
 /**
@@ -116,31 +118,31 @@ export function evaluateRestarts(
   request: StartRequest | undefined,
   isLeftToUser: (vmid: number) => boolean,
 ): Restarts {
-  const all = [...restarts];
-  const starting = all.filter(([, { kind }]) => kind === 'Starting');
-  const down = all.filter(([, { kind }]) => kind === 'Down' || kind === 'Failed');
-  const vmidsOf = (some: typeof all) => some.map(([vmid]) => vmid);
+  const allRestarts = [...restarts];
+  const runningStarts = allRestarts.filter(([, { kind }]) => kind === 'Starting');
+  const downGuests = allRestarts.filter(([, { kind }]) => kind === 'Down' || kind === 'Failed');
+  const vmidsOf = (some: typeof allRestarts) => some.map(([vmid]) => vmid);
   if (request === undefined || (request.wasEarly && request.ageMs > REPEAT_AFTER_MS.early))
     return {
-      unfinished: describeGuests('are starting', vmidsOf(starting)),
-      toStart: starting.length > 0 ? [] : vmidsOf(down),
+      unfinished: describeGuests('are starting', vmidsOf(runningStarts)),
+      toStart: runningStarts.length > 0 ? [] : vmidsOf(downGuests),
     };
   const isLost = request.ageMs > REQUEST_LOST_AFTER_MS;
-  const [unstarted, requested] = partition(down, ([, { kind }]) => kind === 'Failed' || isLost);
-  const named = unstarted.map(([vmid, restart]) =>
+  const [failedStarts, openStarts] = partition(downGuests, ([, { kind }]) => kind === 'Failed' || isLost);
+  const names = failedStarts.map(([vmid, restart]) =>
     restart.kind === 'Failed' ? `${vmid} (${restart.message})` : vmid,
   );
-  const isDue = ([vmid, { kind }]: (typeof all)[number]) =>
+  const isDue = ([vmid, { kind }]: (typeof allRestarts)[number]) =>
     kind === 'Down' || (request.ageMs > REPEAT_AFTER_MS.late && !isLeftToUser(vmid));
   return {
     unfinished: [
       ...describeGuests(
         request.wasEarly ? 'did not start, and are tried again' : 'did not start again',
-        named,
+        names,
       ),
-      ...describeGuests('are starting', vmidsOf([...starting, ...requested])),
+      ...describeGuests('are starting', vmidsOf([...runningStarts, ...openStarts])),
     ],
-    toStart: vmidsOf(unstarted.filter(isDue)),
+    toStart: vmidsOf(failedStarts.filter(isDue)),
   };
 }
 

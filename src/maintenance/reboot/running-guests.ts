@@ -25,18 +25,21 @@ export function withRunningGuests(
   const hasStopped = (vmid: number) =>
     cluster.guests.some((guest) => guest.vmid === vmid && guest.status === 'stopped');
   const running = (reboot.running ?? []).filter((vmid) => !hasStopped(vmid));
-  const started = cluster.guests
+  const startedGuests = cluster.guests
     .filter(({ vmid }) => guests.includes(vmid) && !running.includes(vmid))
     .flatMap((guest) => {
       const time = restartTimeOf(guest, reboot, proxmoxTime);
       return time === undefined ? [] : [{ vmid: guest.vmid, downMs: time - Date.parse(intentTime) }];
     });
   // Until a guest runs again, the entry's downtime is that of an earlier reboot.
-  if (started.length + running.length === 0)
+  if (startedGuests.length + running.length === 0)
     return { node, reboot: { ...reboot, ...(reboot.running && { running }) } };
   const earlierMs = running.length === 0 ? 0 : (parseDuration(known ?? '') ?? 0);
   return {
-    node: { ...node, downtime: formatDuration(Math.max(earlierMs, ...started.map(({ downMs }) => downMs))) },
-    reboot: { ...reboot, running: [...running, ...started.map(({ vmid }) => vmid)] },
+    node: {
+      ...node,
+      downtime: formatDuration(Math.max(earlierMs, ...startedGuests.map(({ downMs }) => downMs))),
+    },
+    reboot: { ...reboot, running: [...running, ...startedGuests.map(({ vmid }) => vmid)] },
   };
 }

@@ -27,15 +27,15 @@ export function explainShutdowns(
     preview?.guests.some(
       (each) => each.vmid === vmid && each.node === node && ['Live', 'Restart'].includes(each.outcome),
     ) === true;
-  const down = guests
+  const downGuests = guests
     .filter(({ vmid }) => reasons.has(vmid))
     .sort(byVmid)
     .sort(descending(({ vmid }) => Number(wasToMove(vmid))));
-  if (down.length === 0) return undefined;
-  const causes = [...Map.groupBy(down, ({ vmid }) => reasons.get(vmid))].map(
+  if (downGuests.length === 0) return undefined;
+  const causes = [...Map.groupBy(downGuests, ({ vmid }) => reasons.get(vmid))].map(
     ([reason, some]) => `${abbreviateList(some.map(vmidAndName))} (${reason})`,
   );
-  const unexpected = down.filter(({ vmid }) => wasToMove(vmid)).map(vmidAndName);
-  const lead = unexpected.length > 0 ? `The preview had ${abbreviateList(unexpected)} migrating. ` : '';
+  const surprises = downGuests.filter(({ vmid }) => wasToMove(vmid)).map(vmidAndName);
+  const lead = surprises.length > 0 ? `The preview had ${abbreviateList(surprises)} migrating. ` : '';
   return `${lead}Guests that go down with ${node}: ${abbreviateList(causes, MAX_REASONS, '; ')}.`;
 }

@@ -67,12 +67,12 @@ async function readTurn(
 /** Returns the record with the guests that run on the node now. A guest in an unknown state stays as recorded. */
 export function withPresentGuests(turn: TurnRecord, { cluster, proxmoxTime }: Inventory): TurnRecord {
   const { node, guests: known = [] } = turn;
-  const running = cluster.guests.filter(
+  const runningGuests = cluster.guests.filter(
     (guest) =>
       guest.node === node &&
       (guest.status === 'unknown' ? known.includes(guest.vmid) : guest.status !== 'stopped'),
   );
-  const guests = [...running, ...cluster.unreadable.filter(({ vmid }) => known.includes(vmid))]
+  const guests = [...runningGuests, ...cluster.unreadable.filter(({ vmid }) => known.includes(vmid))]
     .map(({ vmid }) => vmid)
     .sort((one, other) => one - other)
     .slice(0, MAINTENANCE_LIMITS['reboot.guests']);

@@ -34,12 +34,12 @@ export function whyGuestsAwaited(
   const reasons = reasonsToStay(cluster.guests, plans);
   const isAwaited = (guest: Guest) =>
     isBusyForNow(guest) || hasUnreadNode(cluster, [guest.node, homes.get(guest.vmid)?.home]);
-  const unreadable = cluster.unreadable.filter((guest) => isAbsent(state, guest));
-  const busy = [...away.filter(isAwaited), ...unreadable].sort(byVmid);
+  const unreadGuests = cluster.unreadable.filter((guest) => isAbsent(state, guest));
+  const busyGuests = [...away.filter(isAwaited), ...unreadGuests].sort(byVmid);
   const wayOut = startTime === undefined ? afterBackup(away) : untilDeadline(startTime + timeoutMs);
   const memberDeadline = (startTime ?? now) + Math.min(timeoutMs, CONTROL_PLANE_WAIT_MS);
   const members = now < memberDeadline ? away.filter(awaitsControlPlane).sort(byVmid) : [];
-  return whyBusy(busy, reasons, wayOut) ?? whyBusy(members, reasons, untilDeadline(memberDeadline));
+  return whyBusy(busyGuests, reasons, wayOut) ?? whyBusy(members, reasons, untilDeadline(memberDeadline));
 }
 
 /** Returns why guests cannot return now, by VMID. A later entry is more exact, and replaces an earlier entry. */
@@ -103,7 +103,7 @@ function whyBusy(
   wayOut: WayOut,
 ): Wait | undefined {
   if (guests.length === 0) return undefined;
-  const known = guests.flatMap((guest) => {
+  const details = guests.flatMap((guest) => {
     const reason = reasons.get(guest.vmid);
     return reason === undefined ? [] : [`${vmidAndName(guest)}: ${reason}`];
   });
@@ -111,6 +111,6 @@ function whyBusy(
     reason: 'NodeBusy',
     cause: `Guests cannot return yet, because they are busy or unreadable: ${abbreviateList(guests.map(({ vmid }) => vmid))}.`,
     ...wayOut,
-    details: known.length === 0 ? undefined : asSentence(abbreviateList(known, 3, '; ')),
+    details: details.length === 0 ? undefined : asSentence(abbreviateList(details, 3, '; ')),
   };
 }

@@ -60,10 +60,13 @@ export function finishReturn(
   // After a reboot, the entry outlasts later moves of these guests, so it tells only what has happened in this turn.
   const note =
     absent.length > 0 && summarizeAwayGuests(absent, cause === 'Reboot' ? 'LeftInTurn' : 'Staying');
-  const stopped = cause === 'Reboot' && describeReturnedStopped(record.status, returning, cluster.guests);
+  const stopNote = cause === 'Reboot' && describeReturnedStopped(record.status, returning, cluster.guests);
   const guests =
     cause === 'Request' ? absent.map((guest) => ({ ...guest, why: { message: guest.reason } })) : [];
-  const entry = inState(node, 'Done', clock.now(), { guests, notes: present([node.message, note, stopped]) });
+  const entry = inState(node, 'Done', clock.now(), {
+    guests,
+    notes: present([node.message, note, stopNote]),
+  });
   const result = areAllHome ? `All guests have returned to ${node.name}.` : `${node.name} is done.`;
   const event =
     absent.length === 0 ? result : `${node.name} is done, but ${summarizeAwayGuests(absent, 'Staying')}`;
@@ -82,11 +85,13 @@ function describeReturnedStopped(
   homes: Homes,
   guests: readonly Guest[],
 ): string | undefined {
-  const stopped = guests.filter(({ vmid, node, status }) => {
-    const last = history.find((entry) => entry.vmid === vmid);
-    return status === 'stopped' && homes.get(vmid)?.home === node && last?.target === node;
+  const stoppedGuests = guests.filter(({ vmid, node, status }) => {
+    const lastMove = history.find((entry) => entry.vmid === vmid);
+    return status === 'stopped' && homes.get(vmid)?.home === node && lastMove?.target === node;
   });
-  return stopped.length === 0 ? undefined : `Back, but stopped: ${abbreviateList(stopped.map(vmidAndName))}.`;
+  return stoppedGuests.length === 0
+    ? undefined
+    : `Back, but stopped: ${abbreviateList(stoppedGuests.map(vmidAndName))}.`;
 }
 
 /**

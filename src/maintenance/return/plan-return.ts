@@ -38,8 +38,8 @@ export async function planReturn(context: MaintenanceContext, state: ReturnState
   const { absent, inventory } = state;
   const running = await planRunning(context, state);
   const areStoppedNext = running.plan.migrations.length === 0;
-  const stopped = areStoppedNext ? await planStopped(context, absent, inventory) : undefined;
-  const next = stopped ?? running;
+  const stoppedPlan = areStoppedNext ? await planStopped(context, absent, inventory) : undefined;
+  const next = stoppedPlan ?? running;
   const away = next.cluster.guests.filter((guest) => isAbsent(state, guest));
   return { running, next, away };
 }
@@ -96,8 +96,8 @@ export function priorityGroups(
   const { cluster, settings, plan } = fullPlan;
   const index = indexCluster(cluster, settings);
   const targets = targetsOf(plan.migrations);
-  const absent = absentGuests(returning, cluster).filter(({ isStopped }) => !isStopped);
-  const leavesGuestAway = absent.some(({ vmid }) => !targets.has(vmid));
+  const awayGuests = absentGuests(returning, cluster).filter(({ isStopped }) => !isStopped);
+  const leavesGuestAway = awayGuests.some(({ vmid }) => !targets.has(vmid));
   function rankOf(entry: GuestHome): number {
     const guest = index.guest(entry.vmid);
     if (isTied(entry) || colocated.has(entry.vmid)) return 0;
@@ -105,7 +105,7 @@ export function priorityGroups(
     if (exclusionOf(guest, policy, cluster) !== undefined) return 1;
     return guest.type === 'lxc' || copiedDisks(guest, index).length > 0 ? 2 : 3;
   }
-  const ranks = unique(absent.map(rankOf)).sort(ascending((rank) => rank));
+  const ranks = unique(awayGuests.map(rankOf)).sort(ascending((rank) => rank));
   // The last group would have all guests.
   return ranks.slice(0, -1).map((rank) => filterHomes(returning, (guest) => rankOf(guest) <= rank));
 }
@@ -150,8 +150,8 @@ async function planStopped(
   absent: readonly AbsentGuest[],
   inventory: Inventory,
 ): Promise<LivePlan | undefined> {
-  const stopped = absent.filter(({ isStopped }) => isStopped);
-  for (const [home, ofHome] of Map.groupBy(stopped, (guest) => guest.home))
+  const stoppedGuests = absent.filter(({ isStopped }) => isStopped);
+  for (const [home, ofHome] of Map.groupBy(stoppedGuests, (guest) => guest.home))
     for (const [node = '', guests] of Map.groupBy(ofHome, (guest) => guest.node)) {
       const settings = stoppedReturnSettings(
         policySpecOf(context),
@@ -159,8 +159,8 @@ async function planStopped(
         guests,
         inventory.cluster,
       );
-      const live = await planFor(context, settings, inventory);
-      if (live.plan.migrations.length > 0 || live.awaitedBackup) return live;
+      const pairPlan = await planFor(context, settings, inventory);
+      if (pairPlan.plan.migrations.length > 0 || pairPlan.awaitedBackup) return pairPlan;
     }
   return undefined;
 }

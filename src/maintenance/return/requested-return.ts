@@ -114,14 +114,14 @@ function reportResult(
   node: MaintainedNode,
   { cluster }: Inventory,
 ): Promise<number> {
-  const absent = absentGuests(homesOf(context.record.status), cluster);
-  const cameBackLater = absent.length === 0 && node.guestsLeft !== undefined;
+  const awayGuests = absentGuests(homesOf(context.record.status), cluster);
+  const cameBackLater = awayGuests.length === 0 && node.guestsLeft !== undefined;
   const entry = cameBackLater
     ? inState(node, 'Done', context.clock.now())
-    : { ...node, ...(absent.length > 0 && { guestsLeft: absent.length }) };
+    : { ...node, ...(awayGuests.length > 0 && { guestsLeft: awayGuests.length }) };
   const result =
-    absent.length > 0
-      ? describeStayingAway(absent, entry, cluster, retryPhrase(context.host.terms))
+    awayGuests.length > 0
+      ? describeStayingAway(awayGuests, entry, cluster, retryPhrase(context.host.terms))
       : (entry.message ?? 'Every guest is back on its node.');
   return reportWork(context, { entry, result, requeueMs: IDLE_POLL_MS });
 }

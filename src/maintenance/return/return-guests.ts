@@ -61,8 +61,8 @@ export async function returnGuests(
       case 'Interrupt':
         return await interruptReturn(context, state, step.reason);
       case 'GiveUp': {
-        const absent = state.absent.map((guest) => ({ ...guest, reason: step.reason }));
-        return await finishReturn(context, state, absent);
+        const guests = state.absent.map((guest) => ({ ...guest, reason: step.reason }));
+        return await finishReturn(context, state, guests);
       }
       default:
         return await followPlans(context, state, step, giveUpTimer);
@@ -91,10 +91,10 @@ async function followPlans(
     case 'AwaitGuests':
       return await report(context, { node, why: step.why, requeueMs: WAITING_POLL_MS });
     case 'Finish': {
-      const absent = explainAbsence(context, state, step.plans);
-      const deadline = absent.length > 0 ? continueGiveUpTimer(context, giveUpTimer) : undefined;
-      if (deadline === undefined) return await finishReturn(context, state, absent);
-      const cause = summarizeAwayGuests(absent, 'Blocked');
+      const guests = explainAbsence(context, state, step.plans);
+      const deadline = guests.length > 0 ? continueGiveUpTimer(context, giveUpTimer) : undefined;
+      if (deadline === undefined) return await finishReturn(context, state, guests);
+      const cause = summarizeAwayGuests(guests, 'Blocked');
       const why: Wait = { reason: 'Maintaining', cause, ...untilDeadline(deadline) };
       return await report(context, { node, why, requeueMs: pollDelayUntil(deadline, context.clock.now()) });
     }
@@ -129,9 +129,9 @@ async function updateTimer(
   pause: ReturnPause | false,
 ): Promise<number | undefined> {
   const now = clock.now();
-  const before = timerStart(node);
-  if (before !== undefined) scratch.returnTimers.usedMs = now - before;
-  const timed = withReturnTime(node, pause, now - (scratch.returnTimers.usedMs ?? 0));
-  if (timed.reason !== node.reason) await record.store((status) => withNode(status, timed));
-  return timerStart(timed);
+  const startTime = timerStart(node);
+  if (startTime !== undefined) scratch.returnTimers.usedMs = now - startTime;
+  const entry = withReturnTime(node, pause, now - (scratch.returnTimers.usedMs ?? 0));
+  if (entry.reason !== node.reason) await record.store((status) => withNode(status, entry));
+  return timerStart(entry);
 }

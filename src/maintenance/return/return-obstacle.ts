@@ -35,9 +35,9 @@ export function explainReturnObstacles(
     const block = guest && blockAtHome(guest, node, index);
     if (block) return describeTargetBlock(block, home);
     const hasRule = index.placementRules.some((rule) => !rule.isReturn && rule.vmids.includes(vmid));
-    const exceeded = guest && limitBlock([guest], node, ['Overcommit']);
-    if (exceeded) {
-      const cause = `${describeTargetBlock(exceeded, home)} (see ${settingOf('Overcommit').name})`;
+    const limit = guest && limitBlock([guest], node, ['Overcommit']);
+    if (limit) {
+      const cause = `${describeTargetBlock(limit, home)} (see ${settingOf('Overcommit').name})`;
       return hasRule ? `${cause}, and a rule may keep it away too` : cause;
     }
     return hasRule

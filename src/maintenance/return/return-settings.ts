@@ -16,8 +16,8 @@ import {
 
 /** Returns the spec under which no other guests move than these. */
 function movingOnly(spec: PolicySpec, vmids: ReadonlySet<number>, { guests }: Cluster): PolicySpec {
-  const others = guests.map(({ vmid }) => vmid).filter((vmid) => !vmids.has(vmid));
-  return { ...spec, exclusions: mergeExclusions(spec.exclusions, [{ vmids: others }]) };
+  const otherVmids = guests.map(({ vmid }) => vmid).filter((vmid) => !vmids.has(vmid));
+  return { ...spec, exclusions: mergeExclusions(spec.exclusions, [{ vmids: otherVmids }]) };
 }
 
 /**
@@ -36,19 +36,19 @@ export function returnSettings(
   newcomers: readonly number[] = [],
 ): PlanSettings {
   const { nodes } = cluster;
-  const drawn = new Set(drawnByPreferences(inherited, cluster));
-  const movable = absentGuests(homes, cluster)
+  const drawnVmids = new Set(drawnByPreferences(inherited, cluster));
+  const movableVmids = absentGuests(homes, cluster)
     .map(({ vmid }) => vmid)
-    .filter((vmid) => returning.has(vmid) || !drawn.has(vmid));
-  const spec = movingOnly(inherited, new Set([...movable, ...newcomers]), cluster);
+    .filter((vmid) => returning.has(vmid) || !drawnVmids.has(vmid));
+  const spec = movingOnly(inherited, new Set([...movableVmids, ...newcomers]), cluster);
   const placement = { ...spec.placement, drainNodes: [] };
   const settings = maintenanceSettings(withoutDrainedTargets(spec, nodes), placement, [
     'Rules',
     'Preferences',
   ]);
-  const pinned = withReturnPins(withoutDefaultLimit(settings), absentGuests(returning, cluster));
+  const pinSettings = withReturnPins(withoutDefaultLimit(settings), absentGuests(returning, cluster));
   return withoutOptOut(
-    { ...pinned, placement: { ...pinned.placement, movesProxlbGroups: true } },
+    { ...pinSettings, placement: { ...pinSettings.placement, movesProxlbGroups: true } },
     'StayTag',
     'Exclusion',
   );
@@ -57,10 +57,10 @@ export function returnSettings(
 /** Returns the guests that a preferred rule could move by themselves, and that follow no other guest. */
 function drawnByPreferences(spec: PolicySpec, cluster: Cluster): readonly number[] {
   const { placementRules, partnersOf } = indexCluster(cluster, maintenanceSettings(spec, spec.placement, []));
-  const bound = new Set(placementRules.filter(keepsTogether).flatMap(({ vmids }) => vmids));
+  const boundVmids = new Set(placementRules.filter(keepsTogether).flatMap(({ vmids }) => vmids));
   return placementRules
     .flatMap(({ enforcement, vmids }) => (enforcement === 'Preferred' ? vmids : []))
-    .filter((vmid) => !bound.has(vmid) && partnersOf(vmid).length === 0);
+    .filter((vmid) => !boundVmids.has(vmid) && partnersOf(vmid).length === 0);
 }
 
 /** Adds the rules that draw guests to their homes. A tied guest's rule is required, so that no limit of its home stops it. */
@@ -90,8 +90,8 @@ export function stoppedReturnSettings(
   cluster: Cluster,
 ): PlanSettings {
   const spec = movingOnly(inherited, new Set(guests.map(({ vmid }) => vmid)), cluster);
-  const others = cluster.nodes.map(({ name }) => name).filter((name) => name !== node && name !== home);
-  const exclusions = { ...spec.exclusions, nodes: [...spec.exclusions.nodes, ...others] };
+  const otherNodes = cluster.nodes.map(({ name }) => name).filter((name) => name !== node && name !== home);
+  const exclusions = { ...spec.exclusions, nodes: [...spec.exclusions.nodes, ...otherNodes] };
   const settings = drainSettings({ ...spec, exclusions }, node, 'Drain', cluster.nodes);
   return withReturnPins(settings, guests);
 }

@@ -62,14 +62,14 @@ export function returnStateOf(
   );
   const mayMigrate = ({ vmid }: { readonly vmid: number }) =>
     !isWindowClosed || liveVmids.has(vmid) || isTiedGuest(homes, vmid);
-  const due = {
+  const dueHomes = {
     Reboot: guestsDueToReturn(record.object),
     Release: filterHomes(homes, isTied),
     Request: homes,
   }[cause];
-  const returning = filterHomes(due, mayMigrate);
+  const returning = filterHomes(dueHomes, mayMigrate);
   const absent = absentGuests(returning, cluster);
-  const awaitsWindow = absentGuests(due, cluster).length > absent.length;
+  const awaitsWindow = absentGuests(dueHomes, cluster).length > absent.length;
   const areAllHome = absentGuests(homes, cluster).length === 0 && !hasForgottenAbsentGuest(record.status);
   return { node, cause, inventory, now, homes, returning, absent, awaitsWindow, mayMigrate, areAllHome };
 }

@@ -30,14 +30,14 @@ export function whyHomesNotReady(
 ): ReturnWait | undefined {
   const { record, clock } = context;
   const homes = absentGuests(homesOf(record.status), cluster).map(({ home }) => home);
-  const booted = onlineNodes(cluster).find(
+  const bootedNode = onlineNodes(cluster).find(
     ({ name, uptimeSeconds }) => homes.includes(name) && uptimeSeconds < TARGET_UPTIME_SECONDS,
   );
   const pause = whyPaused(record.object, clock.now());
   const why: Wait | undefined =
     whyHarmed(context) ??
     (pause?.reason === 'OutsideWindow' && rebootsNodes(record.object.spec.action) ? undefined : pause) ??
-    (booted && { reason: 'AwaitingNode', cause: `${booted.name} has just booted.`, until: ONCE_UP });
+    (bootedNode && { reason: 'AwaitingNode', cause: `${bootedNode.name} has just booted.`, until: ONCE_UP });
   return why && { why, requeueMs: why.reason === 'AwaitingNode' ? REBOOT_POLL_MS : WAITING_POLL_MS };
 }
 
@@ -91,9 +91,16 @@ function whyUnavailable(
 
 /** Waits for another maintenance that has a guest's home out of service. Without a lock, nothing else shows that. */
 function whyHeld({ peers, record }: MaintenanceContext, inventory: Inventory): Wait | undefined {
-  const absent = absentGuests(homesOf(record.status), inventory.cluster);
-  const held = peers.heldNodes(inventory).find(({ name }) => absent.some(({ home }) => home === name));
-  if (!held) return undefined;
-  const until = untilEvent(`The guests return once ${held.name} is back in service.`);
-  return { reason: 'ClusterHeld', cause: `${held.holder} has ${held.name}.`, until, advice: held.howToEnd };
+  const awayGuests = absentGuests(homesOf(record.status), inventory.cluster);
+  const heldNode = peers
+    .heldNodes(inventory)
+    .find(({ name }) => awayGuests.some(({ home }) => home === name));
+  if (!heldNode) return undefined;
+  const until = untilEvent(`The guests return once ${heldNode.name} is back in service.`);
+  return {
+    reason: 'ClusterHeld',
+    cause: `${heldNode.holder} has ${heldNode.name}.`,
+    until,
+    advice: heldNode.howToEnd,
+  };
 }

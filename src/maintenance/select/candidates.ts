@@ -40,28 +40,29 @@ export async function findCandidates(context: MaintenanceContext, inventory: Inv
   const { record, clock } = context;
   const { spec, status = {} } = record.object;
   const names = inventory.cluster.nodes.map(({ name }) => name).sort(compareNames);
-  const selected = names.filter((name) => matchesAnyGlob(spec.nodes, name));
-  const named = selected.slice(0, MAX_NODES);
+  const selectedNames = names.filter((name) => matchesAnyGlob(spec.nodes, name));
+  const keptNames = selectedNames.slice(0, MAX_NODES);
   const now = clock.now();
-  const unknown: string[] = [];
+  const unreadNames: string[] = [];
   const awaitedHomes = isComplete(status)
     ? []
     : absentGuests(guestsDueToReturn(record.object), inventory.cluster).map(({ home }) => home);
   const entries = await Promise.all(
-    named.map(async (name): Promise<MaintainedNode> => {
-      const stored: MaintainedNode = entryOf(status, name) ?? {
+    keptNames.map(async (name): Promise<MaintainedNode> => {
+      const storedEntry: MaintainedNode = entryOf(status, name) ?? {
         name,
         state: 'Waiting',
         since: formatTime(now),
       };
       // Clear the message of a node that was skipped as offline, because the node may be back online.
-      const entry = entryState(stored) === 'SkippedOffline' ? inState(stored, 'Waiting', now) : stored;
+      const entry =
+        entryState(storedEntry) === 'SkippedOffline' ? inState(storedEntry, 'Waiting', now) : storedEntry;
       if (entry.state !== 'Waiting' && entry.state !== 'Done') return entry;
       if (isAllowedOffline(spec, name, inventory))
         return inState(entry, 'Waiting', now, { notes: [describeOff(name)] });
       const needsAction = await ifNodeResponds(isDue(context, entry, inventory));
       if (needsAction === undefined) {
-        if (mayBeDueAgain(spec, entry, inventory)) unknown.push(name);
+        if (mayBeDueAgain(spec, entry, inventory)) unreadNames.push(name);
         return entry;
       }
       const state = needsAction ? 'Waiting' : 'Done';
@@ -72,18 +73,18 @@ export async function findCandidates(context: MaintenanceContext, inventory: Inv
     }),
   );
   // Keep finished nodes that `spec.nodes` no longer selects, because a later edit may select them again.
-  const deselected = (status.nodes ?? []).filter(
-    ({ name, state }) => state === 'Done' && names.includes(name) && !named.includes(name),
+  const formerNodes = (status.nodes ?? []).filter(
+    ({ name, state }) => state === 'Done' && names.includes(name) && !keptNames.includes(name),
   );
-  const waiting = entries.filter((entry) => entryState(entry) === 'Waiting');
+  const waitingNodes = entries.filter((entry) => entryState(entry) === 'Waiting');
   const source = nodesSourceOf(context.host.terms.program, record.object);
   return {
-    waiting: inTurnOrder(waiting, inventory.cluster, announcedOrder(record.object)),
-    nodes: [...entries, ...deselected].slice(0, MAX_NODES),
+    waiting: inTurnOrder(waitingNodes, inventory.cluster, announcedOrder(record.object)),
+    nodes: [...entries, ...formerNodes].slice(0, MAX_NODES),
     why:
       whyNoNode(spec.nodes, names, source) ??
-      whyTooMany(selected, source) ??
-      (waiting.length > 0 || isSuspended(record.object) ? undefined : whyUnknown(unknown)),
+      whyTooMany(selectedNames, source) ??
+      (waitingNodes.length > 0 || isSuspended(record.object) ? undefined : whyUnknown(unreadNames)),
   };
 }
 
@@ -151,8 +152,11 @@ export async function isDue(
     case 'EachWindow': {
       const now = context.clock.now();
       // Use the node's boot time too, so that a manual reboot in this maintenance window counts as done.
-      const done = Math.max(Date.parse(node.doneTime ?? '') || 0, listedBootTime(uptimeSeconds, now) ?? 0);
-      return done < (lastOpening(windows, now) ?? 0);
+      const doneTime = Math.max(
+        Date.parse(node.doneTime ?? '') || 0,
+        listedBootTime(uptimeSeconds, now) ?? 0,
+      );
+      return doneTime < (lastOpening(windows, now) ?? 0);
     }
     case 'KernelOutdated': {
       const kernels = await readKernels(context, node.name, uptimeSeconds);
@@ -193,12 +197,12 @@ async function readKernels(
   node: string,
   uptimeSeconds: number,
 ): Promise<NodeKernels> {
-  const known = scratch.kernels.get(node);
-  if (known) {
-    const ageMs = clock.monotonic() - known.readAt;
+  const cacheEntry = scratch.kernels.get(node);
+  if (cacheEntry) {
+    const ageMs = clock.monotonic() - cacheEntry.readAt;
     // Bypass the cache if the node has rebooted since the last read. An uptime of 0 only means offline.
     const hasRebooted = uptimeSeconds > 0 && uptimeSeconds * 1_000 < ageMs;
-    if (ageMs < MAX_KERNEL_CACHE_AGE_MS && !hasRebooted) return known.kernels;
+    if (ageMs < MAX_KERNEL_CACHE_AGE_MS && !hasRebooted) return cacheEntry.kernels;
   }
   const kernels = await proxmox.readKernels(node, signal);
   scratch.kernels.set(node, { kernels, readAt: clock.monotonic() });
@@ -222,13 +226,13 @@ export function whyNoNode(
   names: readonly string[],
   source: NodesSource,
 ): Wait | undefined {
-  const missing = unmatched(globs, names);
-  const isWrong = missing.some(isLiteralGlob) || missing.length === globs.length;
+  const missingNames = unmatched(globs, names);
+  const isWrong = missingNames.some(isLiteralGlob) || missingNames.length === globs.length;
   if (!isWrong) return undefined;
   return {
     reason: 'NodeNotFound',
     stalled: true,
-    cause: `The cluster has no node ${abbreviateList(missing)}:`,
+    cause: `The cluster has no node ${abbreviateList(missingNames)}:`,
     advice: `${adviseOnNodes(source, 'CorrectNodes')}.`,
   };
 }

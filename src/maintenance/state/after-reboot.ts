@@ -86,16 +86,18 @@ export function rebootTimeoutOf(spec: NodeMaintenanceSpec, reboot: RebootIntent 
 
 export function whileRebooting(node: MaintainedNode, facts: RebootingFacts, now: number): RebootStep {
   if (facts.power === 'Booted') return { kind: 'Booted' };
-  const late = checkRebootTimeout(node, facts, now);
-  if (late && facts.power === 'Down')
+  const timeout = checkRebootTimeout(node, facts, now);
+  if (timeout && facts.power === 'Down')
     return failure(
       present([
-        `${late}: it does not respond. Check its console.`,
+        `${timeout}: it does not respond. Check its console.`,
         advise(facts.program, 'SkipOffNode'),
       ]).join(' '),
     );
-  if (late)
-    return failure(`${late}: it has not gone down. Check its tasks, \`ha-manager status\` and its console.`);
+  if (timeout)
+    return failure(
+      `${timeout}: it has not gone down. Check its tasks, \`ha-manager status\` and its console.`,
+    );
   if (facts.power !== 'Up' || facts.sinceRequestMs < REQUEST_LOST_AFTER_MS) return { kind: 'Follow' };
   if (facts.requests < MAX_REQUESTS) return { kind: 'NotReceived' };
   return failure(`${node.name} was asked to reboot ${facts.requests} times and did not: check its log.`);
@@ -112,13 +114,13 @@ export function whileSettling(node: MaintainedNode, facts: SettlingFacts, now: n
     facts.sinceStartMs !== undefined &&
     Math.abs(facts.sinceStartMs) < rebootTimeoutMs;
   const lacksService = missing.length > 0 || hasOnlyLosses;
-  const late =
+  const timeout =
     (lacksService ? checkRebootTimeout(node, facts, now) : undefined) ??
     (unfinished.length > 0 && !isStartRecent
       ? checkRebootTimeout(node, { ...facts, rebootTimeoutMs: laterTimeoutMs }, now)
       : undefined);
   const notes = [...missing, ...unfinished, ...losses];
-  if (late) return failure(`${late}: ${notes.join(' ')}`);
+  if (timeout) return failure(`${timeout}: ${notes.join(' ')}`);
   if (toStart.length > 0) return { kind: 'StartGuests', vmids: toStart };
   if (notes.length === 0) return { kind: 'Finish' };
   if (now - Date.parse(node.since) < USUAL_SETTLING_MS) return { kind: 'Follow', notes };

@@ -152,15 +152,17 @@ export function finalStep({ state }: MaintainedNode, wanted: NodeStep, facts: Tu
 function continueDrain(node: MaintainedNode, facts: PreRebootFacts, now: number): NodeStep {
   const { unreadable, guests, program, cacheAdvice } = facts;
   if (unreadable === undefined && guests.length === 0) return { kind: 'Drained' };
-  const found = unreadable ?? stuckGuests(node.name, guests, program, cacheAdvice) ?? facts.backupRisk;
-  const late = hasBackupDelay(facts)
+  const obstacle = unreadable ?? stuckGuests(node.name, guests, program, cacheAdvice) ?? facts.backupRisk;
+  const timeout = hasBackupDelay(facts)
     ? undefined
     : checkDrainTimeout(node, facts.drainTimeoutMs, now, unreadable ? undefined : guests.length);
-  if (late) {
-    const message = present([late.message, facts.nextAttempt?.cause, found && describeObstacle(found)]).join(
-      ' ',
-    );
-    return { kind: 'Fail', why: { ...late, message } };
+  if (timeout) {
+    const message = present([
+      timeout.message,
+      facts.nextAttempt?.cause,
+      obstacle && describeObstacle(obstacle),
+    ]).join(' ');
+    return { kind: 'Fail', why: { ...timeout, message } };
   }
   return unreadable ? { kind: 'Wait', why: unreadable } : { kind: 'Drain' };
 }
@@ -178,9 +180,9 @@ export function checkDrainTimeout(
   guestsLeft?: number,
 ): NodeFailure | undefined {
   if (!hasTimedOut(node, drainTimeoutMs, now)) return undefined;
-  const left =
+  const countText =
     guestsLeft === undefined ? '' : `, ${guestsLeft === 1 ? '1 guest is' : `${guestsLeft} guests are`} left`;
-  return { reason: 'GuestsLeft', message: `${node.name} was not drained in time${left}.` };
+  return { reason: 'GuestsLeft', message: `${node.name} was not drained in time${countText}.` };
 }
 
 /** Like `stuckGuests`, but names a backup job, or the next attempt after failed migrations, unless a guest needs a person. */
@@ -188,6 +190,6 @@ export function whyGuestsStay(
   node: string,
   { guests, program, nextAttempt, backupRisk, cacheAdvice }: PreRebootFacts,
 ): Wait | undefined {
-  const stuck = stuckGuests(node, guests, program, cacheAdvice);
-  return stuck?.stalled ? stuck : (backupRisk ?? nextAttempt ?? stuck);
+  const stuckWait = stuckGuests(node, guests, program, cacheAdvice);
+  return stuckWait?.stalled ? stuckWait : (backupRisk ?? nextAttempt ?? stuckWait);
 }

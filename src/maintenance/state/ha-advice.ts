@@ -46,10 +46,10 @@ export function adviseOnHomes(
   all: readonly HomeWays[],
   occasion: Occasion,
 ): { readonly remedy: Remedy; readonly message: string } | undefined {
-  const [first] = all;
-  if (!first) return undefined;
+  const [firstWays] = all;
+  if (!firstWays) return undefined;
   const ways: HomeWays = {
-    ...first,
+    ...firstWays,
     canHaMove: all.every(({ canHaMove }) => canHaMove),
     helpsOverfill: all.every(({ helpsOverfill }) => helpsOverfill),
     needsShutdown: all.some(({ needsShutdown }) => needsShutdown),
@@ -110,9 +110,9 @@ function describeFailbackWay(ways: HomeWays, verb: 'Turn' | 'Or turn'): string {
 export function adviseAgainstShutdown(ways: HomeWays): string {
   const { change, undo } = failbackSteps(ways);
   const way = "Fewer guests go down if you turn HA's failback off first";
-  const whole = `${way}: ${change} ${undo}`;
-  return whole.length <= MAINTENANCE_LIMITS['preview.notes[].message']
-    ? whole
+  const fullText = `${way}: ${change} ${undo}`;
+  return fullText.length <= MAINTENANCE_LIMITS['preview.notes[].message']
+    ? fullText
     : `${way}: see ${manualUrl('docs/guides/maintenance.md#ha-guests-with-a-home-node')}`;
 }
 

@@ -42,14 +42,14 @@ export function whyDefective(
   terms: MaintenanceTerms,
   next?: string,
 ): Wait | undefined {
-  const [first, ...others] = (status?.nodes ?? [])
+  const [defectiveNode, ...others] = (status?.nodes ?? [])
     .filter(
       (node) =>
         node.name !== next && entryState(node) !== 'SkippedOffline' && !mayBeDegraded(spec, node.name),
     )
     .flatMap((node) => (node.defect ? [{ node, ...node.defect }] : []));
-  if (!first) return undefined;
-  const { node, kind, vmid } = first;
+  if (!defectiveNode) return undefined;
+  const { node, kind, vmid } = defectiveNode;
   const cause = present([
     `${node.name} ${DEFECT_PHRASES[kind]}${vmid === undefined ? '' : ` (guest ${vmid})`}, so no further node starts.`,
     describeKernels(node),

@@ -51,8 +51,8 @@ export function failedWithGuests(status: NodeMaintenanceStatus): MaintainedNode 
 
 /** Whether a node is still rebooting, or its guests still have to be started. */
 export function isRebootUnfinished(status: NodeMaintenanceStatus, now: number): boolean {
-  const failed = failedWithGuests(status);
-  if (failed) return now - Date.parse(failed.since) < MAX_FAILED_NODE_WAIT_MS;
+  const failedNode = failedWithGuests(status);
+  if (failedNode) return now - Date.parse(failedNode.since) < MAX_FAILED_NODE_WAIT_MS;
   return status.reboot !== undefined && rebootingNode(status)?.name === status.reboot.node;
 }
 
@@ -84,9 +84,9 @@ export function isBeingReleased(
 
 /** Returns the status with the node's entry added or replaced. */
 export function withNode(status: NodeMaintenanceStatus, node: MaintainedNode): NodeMaintenanceStatus {
-  const others = (status.nodes ?? []).filter(({ name }) => name !== node.name);
+  const otherNodes = (status.nodes ?? []).filter(({ name }) => name !== node.name);
   // If the list is full, drop another entry, so that the updated node is always kept.
-  const nodes = [node, ...others.slice(0, MAX_NODES - 1)];
+  const nodes = [node, ...otherNodes.slice(0, MAX_NODES - 1)];
   return { ...status, nodes: nodes.sort((one, other) => compareNames(one.name, other.name)) };
 }
 

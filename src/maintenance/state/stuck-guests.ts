@@ -48,26 +48,26 @@ export function stuckGuests(
   program: MaintenanceProgram,
   firstAdvice: readonly string[] = [],
 ): Wait | undefined {
-  const stuck = guests.flatMap(({ vmid, name, why }) => (why ? [{ vmid, name, why }] : []));
+  const blockedGuests = guests.flatMap(({ vmid, name, why }) => (why ? [{ vmid, name, why }] : []));
   // The message names only a few guests, so the guests that need user action come first.
-  stuck.sort(descending(({ why }) => Number(why.stalled ?? false)));
-  const [first] = stuck;
-  if (!first) return undefined;
-  const named = [...Map.groupBy(stuck, ({ why }) => why.message)].map(
+  blockedGuests.sort(descending(({ why }) => Number(why.stalled ?? false)));
+  const [firstGuest] = blockedGuests;
+  if (!firstGuest) return undefined;
+  const names = [...Map.groupBy(blockedGuests, ({ why }) => why.message)].map(
     ([cause, some]) => `${abbreviateList(some.map(vmidAndName))} (${cause})`,
   );
-  const remedies = unique(stuck.flatMap(({ why }) => (why.stalled && why.remedies) || []));
-  const { reason, stalled } = first.why;
-  const cause = `Guests that cannot leave ${node}: ${abbreviateList(named, 3, '; ')}.`;
+  const remedies = unique(blockedGuests.flatMap(({ why }) => (why.stalled && why.remedies) || []));
+  const { reason, stalled } = firstGuest.why;
+  const cause = `Guests that cannot leave ${node}: ${abbreviateList(names, 3, '; ')}.`;
   if (!stalled) return { reason, cause, until: untilEvent(REMEDIES.Wait) };
-  const own = adviseOnHomes(
-    stuck.flatMap(({ why }) => why.ways ?? []),
+  const haAdvice = adviseOnHomes(
+    blockedGuests.flatMap(({ why }) => why.ways ?? []),
     'Stall',
   );
   const ways = remedies
     .filter((remedy) => remedy !== 'IgnoreTies')
-    .map((remedy) => (remedy === own?.remedy ? own.message : adviseRemedy(program, remedy)));
-  const reasons = stuck.map(({ why }) => why);
+    .map((remedy) => (remedy === haAdvice?.remedy ? haAdvice.message : adviseRemedy(program, remedy)));
+  const reasons = blockedGuests.map(({ why }) => why);
   const consent = askForConsent(program, reasons, remedies.includes('IgnoreTies'));
   const advice = [...firstAdvice, ...ways, ...consent].join(' ');
   // A condition is cut at its end, where the advice has its undo. The node's entry lists the guests too.

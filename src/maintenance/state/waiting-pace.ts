@@ -48,10 +48,11 @@ export function hasWaitedLong(context: PaceContext): boolean {
 export function paceWait(context: PaceContext, requests: number, requestsPerNodeHour: number): number {
   const { record, scratch, clock } = context;
   const key = progressKey(context);
-  const last = scratch.pace?.key === key ? scratch.pace : undefined;
+  const lastPace = scratch.pace?.key === key ? scratch.pace : undefined;
   const checkedAt = clock.monotonic();
-  const waitedMs = new Map(last?.waitedMs);
-  if (last) waitedMs.set(last.reason, (waitedMs.get(last.reason) ?? 0) + checkedAt - last.checkedAt);
+  const waitedMs = new Map(lastPace?.waitedMs);
+  if (lastPace)
+    waitedMs.set(lastPace.reason, (waitedMs.get(lastPace.reason) ?? 0) + checkedAt - lastPace.checkedAt);
   scratch.pace = { key, reason: reasonOf(context), checkedAt, waitedMs };
   // Migrations in flight have their own pace.
   if (!hasWaitedLong(context) || record.status.migrations?.length) return 0;
@@ -71,8 +72,8 @@ export function paceWait(context: PaceContext, requests: number, requestsPerNode
 function deadlinesOf({ record: { object, status }, scratch }: PaceContext, now: number): readonly number[] {
   const window = windowState(object.spec.windows, now);
   const closes = window.kind === 'Closed' ? undefined : window.closes;
-  const active = activeNode(status);
-  const drainStart = active?.state === 'Draining' ? timerStart(active) : undefined;
+  const node = activeNode(status);
+  const drainStart = node?.state === 'Draining' ? timerStart(node) : undefined;
   return [
     scratch.waitEndTime,
     drainStart && drainStart + timeoutOf(object.spec, 'drain'),

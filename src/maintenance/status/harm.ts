@@ -17,11 +17,11 @@ type HarmContext = Pick<MaintenanceContext, 'migrations' | 'record'>;
 export function whyHarmed({ migrations: { guestWatch }, record }: HarmContext): Wait | undefined {
   const harm = guestWatch.harmWait();
   if (harm === undefined) return undefined;
-  const suspected = openHarm(guestWatch.lists()).map(suspectedNode);
-  const rebooted = record.status.nodes?.find(
-    ({ name, kernelAfter }) => kernelAfter && suspected.includes(name),
+  const suspects = openHarm(guestWatch.lists()).map(suspectedNode);
+  const rebootedNode = record.status.nodes?.find(
+    ({ name, kernelAfter }) => kernelAfter && suspects.includes(name),
   );
-  return { ...harm, details: rebooted && describeKernels(rebooted) };
+  return { ...harm, details: rebootedNode && describeKernels(rebootedNode) };
 }
 
 /** Returns why the node does not reboot yet, if a watched guest is too new, in doubt or harmed. */
@@ -51,7 +51,7 @@ export async function whyNotFinished(context: HarmContext): Promise<Wait | undef
 }
 
 async function awaiting(context: HarmContext, guests: readonly WatchedGuest[]): Promise<Wait | undefined> {
-  const awaited = await readWhyAwaited(context.migrations, guests);
+  const wait = await readWhyAwaited(context.migrations, guests);
   // The watch runs alongside. A guest that it has listed during the caller's reads is no longer in doubt.
-  return whyHarmed(context) ?? (awaited && { reason: 'Maintaining', ...awaited });
+  return whyHarmed(context) ?? (wait && { reason: 'Maintaining', ...wait });
 }

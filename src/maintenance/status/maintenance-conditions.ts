@@ -58,58 +58,58 @@ export function summarizeStatus(
 } {
   const { node, preview } = status;
   const { finalState, completeReason } = ACTIONS[spec.action];
-  const [off, listed] = partition(status.nodes ?? [], (node) => entryState(node) === 'SkippedOffline');
+  const [offNodes, onNodes] = partition(status.nodes ?? [], (node) => entryState(node) === 'SkippedOffline');
   // Skipped nodes do not count, nor do finished ones that the spec no longer selects.
-  const nodes = listed.filter(({ name, state }) => state !== 'Done' || matchesAnyGlob(spec.nodes, name));
-  const stalled =
+  const nodes = onNodes.filter(({ name, state }) => state !== 'Done' || matchesAnyGlob(spec.nodes, name));
+  const stall =
     (why?.reason === 'GuestHarmed' ? why : undefined) ??
     whyFailed(terms, status, why) ??
     whyDefective({ spec, status }, terms) ??
     (why?.stalled ? why : undefined);
-  const working = nodes.find(({ name }) => name === node);
-  const interrupted = interruptedReturn(status);
-  const done = nodes.filter((each) => each.state === finalState && each !== interrupted).length;
+  const workNode = nodes.find(({ name }) => name === node);
+  const returnNode = interruptedReturn(status);
+  const doneCount = nodes.filter((each) => each.state === finalState && each !== returnNode).length;
   const message =
     result ??
     present([
-      `${done} of ${nodes.length} nodes are done.`,
+      `${doneCount} of ${nodes.length} nodes are done.`,
       describeMissedGates(nodes),
       describeUnreturnedGuests({ spec, status }),
     ]).join(' ');
-  const ready: { readonly reason: Reason; readonly message: string } = working
+  const readyState: { readonly reason: Reason; readonly message: string } = workNode
     ? {
         reason: 'Maintaining',
-        message: present([describeWork(working, spec, status), describeAhead(preview, nodes, terms)]).join(
+        message: present([describeWork(workNode, spec, status), describeAhead(preview, nodes, terms)]).join(
           ' ',
         ),
       }
-    : { reason: 'Complete', message: [message, ...off.map((each) => each.message)].join(' ') };
-  const isReady = !stalled && (!why || EXPECTED_REASONS.includes(why.reason));
-  const wait = stalled ?? why;
-  const current = wait ? { reason: wait.reason, message: describeWait(wait) } : ready;
+    : { reason: 'Complete', message: [message, ...offNodes.map((each) => each.message)].join(' ') };
+  const isReady = !stall && (!why || EXPECTED_REASONS.includes(why.reason));
+  const wait = stall ?? why;
+  const current = wait ? { reason: wait.reason, message: describeWait(wait) } : readyState;
   // This advice comes last, because it ends with a command that can be pasted.
   const wayBack = current.reason === 'Drained' && terms.howToReturn?.();
   const resume = current.reason === 'Suspended' && terms.howToResume?.();
-  const ahead = current.reason === 'OutsideWindow' && describeAhead(preview, nodes, terms);
-  const halt = isSuspended && current.reason !== 'Suspended' && describeHalt(working, status);
-  const shown = {
+  const outlook = current.reason === 'OutsideWindow' && describeAhead(preview, nodes, terms);
+  const halt = isSuspended && current.reason !== 'Suspended' && describeHalt(workNode, status);
+  const shownState = {
     reason: current.reason,
-    message: present([halt, current.message, ahead, warning, resume, wayBack]).join(' '),
+    message: present([halt, current.message, outlook, warning, resume, wayBack]).join(' '),
   };
   // The maintenance is not complete while `status.node` is set, because the operator has yet to check whether
   // more nodes need maintenance.
   const isWorking = node !== undefined || why?.reason === 'Maintaining';
-  const isComplete = isReady && !isWorking && nodes.length > 0 && done === nodes.length;
+  const isComplete = isReady && !isWorking && nodes.length > 0 && doneCount === nodes.length;
   const conditions: readonly ConditionUpdate[] = [
-    { type: 'Ready', status: isReady ? 'True' : 'False', ...shown },
+    { type: 'Ready', status: isReady ? 'True' : 'False', ...shownState },
     { type: 'Reconciling', status: 'Absent' },
-    stalled ? { type: 'Stalled', status: 'True', ...shown } : { type: 'Stalled', status: 'Absent' },
+    stall ? { type: 'Stalled', status: 'True', ...shownState } : { type: 'Stalled', status: 'Absent' },
     isComplete
       ? { type: 'Complete', status: 'True', reason: completeReason, message }
       : { type: 'Complete', status: 'False', reason: 'NodesLeft', message },
     gateCondition({ spec, status }),
   ];
-  return { ...tableCells({ node, nodes, done, isComplete }), conditions };
+  return { ...tableCells({ node, nodes, done: doneCount, isComplete }), conditions };
 }
 
 /** Says that a stopped or suspended maintenance only finishes what it has requested, if anything is unfinished. */
@@ -134,20 +134,25 @@ function whyFailed(
   status: NodeMaintenanceStatus,
   why: Wait | undefined,
 ): Wait | undefined {
-  const failed = nodeIn(status, 'Failed');
-  if (!failed) return undefined;
+  const failedNode = nodeIn(status, 'Failed');
+  if (!failedNode) return undefined;
   const retry = failedGate(status)
     ? `It stays as it is, and no other node starts. To wait at that gate again: ${retryPhrase(terms)}.`
     : `No other node starts until it has recovered. To retry now: ${retryPhrase(terms)}.`;
-  const hasBooted = status.reboot?.node === failed.name && failed.watchTime !== undefined;
+  const hasBooted = status.reboot?.node === failedNode.name && failedNode.watchTime !== undefined;
   const advice = present([
     howToStart(status.reboot),
-    hasBooted && describeKernels(failed),
+    hasBooted && describeKernels(failedNode),
     why && describeObstacle(why),
     retry,
     hasBooted && advise(terms.program, 'AcceptLosses'),
   ]).join(' ');
-  return { reason: 'NodeFailed', cause: asSentence(failed.message ?? failed.name), advice, stalled: true };
+  return {
+    reason: 'NodeFailed',
+    cause: asSentence(failedNode.message ?? failedNode.name),
+    advice,
+    stalled: true,
+  };
 }
 
 /** Explains how to start the guests that a reboot has shut down. Undefined if there are none. */
@@ -205,8 +210,8 @@ function describeAhead(
   { program }: MaintenanceTerms,
 ): string | undefined {
   if (!preview) return undefined;
-  const lasting = preview.blockers.filter(outlastsWait);
-  const [ofCluster, ofGuests] = partition(lasting, ({ remedy }) => CLUSTER_REMEDIES.includes(remedy));
+  const blockers = preview.blockers.filter(outlastsWait);
+  const [ofCluster, ofGuests] = partition(blockers, ({ remedy }) => CLUSTER_REMEDIES.includes(remedy));
   const isWaiting = (name: string) => nodes.some((each) => each.name === name && each.state === 'Waiting');
   const guests = preview.guests
     .filter(({ node, outcome }) => ofGuests.length > 0 && outcome === 'Blocked' && isWaiting(node))

@@ -39,12 +39,17 @@ export function rebootsOf(object: Owner): readonly PastReboot[] {
   return nodes.flatMap(
     ({ name: node, state, since, rebootTime, doneTime, kernelAfter }): readonly PastReboot[] => {
       if (rebootTime === undefined) return [];
-      const started = { node, maintenance: object.metadata.name, startTime: rebootTime };
+      const startEntry = { node, maintenance: object.metadata.name, startTime: rebootTime };
       if (reboot?.node === node)
-        return state === 'Failed' ? [{ ...started, outcome: 'Failed', endTime: since }] : [];
+        return state === 'Failed' ? [{ ...startEntry, outcome: 'Failed', endTime: since }] : [];
       if (doneTime === undefined || Date.parse(doneTime) < Date.parse(rebootTime)) return [];
       return [
-        { ...started, outcome: 'Succeeded', endTime: doneTime, ...(kernelAfter && { kernel: kernelAfter }) },
+        {
+          ...startEntry,
+          outcome: 'Succeeded',
+          endTime: doneTime,
+          ...(kernelAfter && { kernel: kernelAfter }),
+        },
       ];
     },
   );
@@ -55,8 +60,8 @@ export function mergeReboots(
   { reboots = [] }: HistoryRecord,
   owners: readonly Owner[],
 ): readonly PastReboot[] {
-  const all = [...reboots, ...owners.flatMap(rebootsOf)];
-  const unique = new Map(all.map((each) => [`${each.node} ${each.startTime}`, each]));
+  const allReboots = [...reboots, ...owners.flatMap(rebootsOf)];
+  const unique = new Map(allReboots.map((each) => [`${each.node} ${each.startTime}`, each]));
   return [...unique.values()].sort(descending(({ endTime }) => Date.parse(endTime)));
 }
 
@@ -68,11 +73,11 @@ export function withOwners(record: HistoryRecord, owners: readonly Owner[]): His
   const lists = record.history
     ? []
     : owners.map((each) => ownedMigrations(runOwnerOf(each).owner, each.status));
-  const earlier = mergeMigrations(lists).slice(0, CLUSTER_LIMITS.history);
-  const completed = owners.reduce(withEndsOfRun, record);
+  const oldHistory = mergeMigrations(lists).slice(0, CLUSTER_LIMITS.history);
+  const fullRecord = owners.reduce(withEndsOfRun, record);
   return {
-    ...completed,
-    ...(earlier.length > 0 && { history: earlier }),
+    ...fullRecord,
+    ...(oldHistory.length > 0 && { history: oldHistory }),
     reboots: mergeReboots(record, owners).slice(0, CLUSTER_LIMITS.reboots),
   };
 }

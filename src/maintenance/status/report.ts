@@ -45,15 +45,15 @@ export async function report(
 ): Promise<number> {
   const { record, clock, host, announce } = context;
   const { spec, metadata } = record.object;
-  const changed = (stored: NodeMaintenanceStatus) => {
+  const withOutcome = (stored: NodeMaintenanceStatus) => {
     const { node: _, currentNode: __, ...rest } = change(entry ? withNode(stored, entry) : stored);
     return { ...rest, ...(node === undefined ? {} : { node }) };
   };
-  const stopped = whyHarmed(context) ?? wait;
-  const unfinished = completes(context, changed(record.status), stopped)
+  const stopWait = whyHarmed(context) ?? wait;
+  const finishWait = completes(context, withOutcome(record.status), stopWait)
     ? await whyNotFinished(context)
     : undefined;
-  const why = escalate(context, unfinished ?? stopped);
+  const why = escalate(context, finishWait ?? stopWait);
   context.scratch.waitEndTime = why?.until?.time;
   const warning = context.scratch.mayLock === false && rebootsNodes(spec.action) ? WITHOUT_LOCK : undefined;
   const { generation = 0 } = metadata;
@@ -62,10 +62,10 @@ export async function report(
     (['Ready', 'Stalled'] as const)
       .map((type) => findCondition(record.status.conditions, type)?.message)
       .join();
-  const before = messages();
+  const oldMessages = messages();
   const stallBefore = findCondition(record.status.conditions, 'Stalled')?.reason;
   await record.store((stored) => {
-    const status = changed(stored);
+    const status = withOutcome(stored);
     const { conditions: updates, ...cells } = summarizeStatus(
       { spec: record.object.spec, terms: host.terms, result, isSuspended: isSuspended(record.object) },
       status,
@@ -81,10 +81,10 @@ export async function report(
     why && !EXPECTED_REASONS.includes(why.reason) ? why : whyDefective(record.object, host.terms);
   // The message of a stall may have figures that change with each reading, so a stall is announced only once.
   const isKnownStall = obstacle?.stalled === true && obstacle.reason === stallBefore;
-  if (obstacle && !isKnownStall && messages() !== before) announce.waiting(obstacle);
+  if (obstacle && !isKnownStall && messages() !== oldMessages) announce.waiting(obstacle);
   // A step that has acted, or that works on a node, keeps its own pace.
   const stallPollMs = trackStall(context, wait && node === undefined ? why : undefined);
-  return unfinished ? Math.min(requeueMs, REBOOT_POLL_MS) : Math.max(requeueMs, stallPollMs);
+  return finishWait ? Math.min(requeueMs, REBOOT_POLL_MS) : Math.max(requeueMs, stallPollMs);
 }
 
 /** Like `report`, for a step that has acted, or that follows a migration or a reboot. */
@@ -139,7 +139,7 @@ export async function storeRefusal(
   message: string,
   change: Outcome['change'] = (status) => status,
 ): Promise<void> {
-  const failed = inState(node, 'Failed', clock.now(), { why: { reason: 'NodeFailed', message } });
-  await record.storeWithRetry((status) => withNode(change(status), failed));
+  const entry = inState(node, 'Failed', clock.now(), { why: { reason: 'NodeFailed', message } });
+  await record.storeWithRetry((status) => withNode(change(status), entry));
   announce.reached(node.name, 'Failed', message);
 }

@@ -23,15 +23,15 @@ export function escalate(
 ): Wait | undefined {
   const now = clock.monotonic();
   // A wait that was stalled before an operator restart stays stalled, so that its alert keeps firing.
-  const last = scratch.wait ?? {
+  const lastWait = scratch.wait ?? {
     reason: findCondition(record.status.conditions, 'Stalled')?.reason,
     reportedAt: why?.stalled ? now : Number.NEGATIVE_INFINITY,
     waitedMs: [],
     earlierMs: [],
   };
-  const waitedMs = new Map(last.waitedMs);
-  waitedMs.set(last.reason, (waitedMs.get(last.reason) ?? 0) + now - last.reportedAt);
-  const earlierMs = new Map(isSameAttempt(record.status, why) ? last.earlierMs : []);
+  const waitedMs = new Map(lastWait.waitedMs);
+  waitedMs.set(lastWait.reason, (waitedMs.get(lastWait.reason) ?? 0) + now - lastWait.reportedAt);
+  const earlierMs = new Map(isSameAttempt(record.status, why) ? lastWait.earlierMs : []);
   if (why?.reason === 'OutsideWindow')
     for (const [reason, milliseconds] of waitedMs)
       earlierMs.set(reason, (earlierMs.get(reason) ?? 0) + milliseconds);
