@@ -20,7 +20,7 @@ const LAPTOP = { width: 1280, height: 800 };
 describe('the web UI in a real browser, beside the operator,', function () {
   this.timeout(300_000);
   const openSite = sitesToDrain();
-  const openPlayground = playgroundSites();
+  const openPlaygroundSite = playgroundSites();
   type Site = Awaited<ReturnType<typeof openSite>>;
   const cleanups: (() => Promise<unknown>)[] = [];
   let browser: Browser;
@@ -239,7 +239,7 @@ describe('the web UI in a real browser, beside the operator,', function () {
   });
 
   it("shows a guest's real node and the retry command after it was moved back by hand, and then failed to migrate", async () => {
-    const site = await openPlayground();
+    const site = await openPlaygroundSite();
     const { vmid, source } = await site.failAfterMoveBack();
     await open(site);
     await sees('7 guests');
