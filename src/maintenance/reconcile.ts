@@ -168,11 +168,12 @@ async function readClusterAndUpdateRecords(
   await recoverFromLock(context, inventory);
   await forgetDeletedGuests(context, inventory);
   // A container that may yet retreat has not come home, so it keeps its home and its ties.
-  if (!openHarm(migrations.guestWatch.lists()).some(isBeforeRetreat)) {
-    if (inventory.quorate)
-      await record.store((status) => withHomesInCluster({ ...record.object, status }, inventory.cluster));
-    await reportDisplacedGuests(context, inventory);
-  }
+  const keepsHomes = openHarm(migrations.guestWatch.lists()).some(isBeforeRetreat);
+  if (inventory.quorate)
+    await record.store((status) =>
+      withHomesInCluster({ ...record.object, status }, inventory.cluster, keepsHomes),
+    );
+  if (!keepsHomes) await reportDisplacedGuests(context, inventory);
   await reportInterruptedGuests(context, inventory);
   const turn = await followTurn(context, inventory);
   await findNodeDefects(context, inventory);

@@ -16,12 +16,18 @@ const MAX_PLACES = MAINTENANCE_LIMITS['places.guests'];
 /**
  * Brings the record up to date with the cluster. During a reboot's turn, colocated control-plane VMs are promised a return.
  * After the last turn, the guests that a user or a policy has brought home are forgotten.
+ *
+ * @param keepsHomes Set while a guest that is at home may yet have to leave again.
  */
-export function withHomesInCluster(maintenance: Maintenance, cluster: Cluster): NodeMaintenanceStatus {
+export function withHomesInCluster(
+  maintenance: Maintenance,
+  cluster: Cluster,
+  keepsHomes: boolean,
+): NodeMaintenanceStatus {
   const { spec, status = {} } = maintenance;
   const node = rebootsNodes(spec.action) ? activeNode(status) : undefined;
   const homes = node ? withColocatedVms(homesOf(status), node.name, cluster) : homesOf(status);
-  const awaitsLateReturns = isRoundOver(status) && guestsDueToReturn(maintenance).size > 0;
+  const awaitsLateReturns = !keepsHomes && isRoundOver(status) && guestsDueToReturn(maintenance).size > 0;
   return withGuestPlaces(
     withHomes(status, awaitsLateReturns ? withoutReturnedGuests(homes, cluster) : homes),
     cluster,

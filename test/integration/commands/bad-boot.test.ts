@@ -64,7 +64,7 @@ describe('cslb on a node that cannot start containers', function () {
     const { code, text } = await cslb('reboot pve1 --yes --restart-containers');
     expect([code, down()], text).to.deep.equal([3, [101]]);
     expect(text).to.match(/`pct migrate 101 pve\d` on pve1, and then `pct start 101` on pve\d/);
-    expect(text).to.not.match(/Every guest|Longest downtime/);
+    expect(text).to.not.match(/Every guest|Longest downtime|was migrated from/);
   });
 
   it('says until when a reboot waits for a guest that is down, and completes once its owner has started it', async () => {

@@ -26,7 +26,7 @@ describe('the ending of cslb reboot', function () {
     const { cslb, control } = await open(FULL_WITH_CONTAINERS);
     for (const node of ['pve2', 'pve3']) control.failStarts(node);
     const { code, text } = await cslb(['reboot', 'pve1', ...CONSENT]);
-    expect([code, text.match(/Repair the cause/g)?.length], text).to.deep.equal([3, 1]);
+    expect([code, text.match(/Look for the cause/g)?.length], text).to.deep.equal([3, 1]);
   });
 
   /** Pauses a reboot of pve1 and pve2 in the turn of pve1. */
