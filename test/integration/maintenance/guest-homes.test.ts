@@ -107,6 +107,34 @@ describe('the return after a reboot', function () {
   });
 });
 
+describe('a status that lists every returning guest in `away`, beside `awayFrom`,', function () {
+  this.timeout(180_000);
+  const openSite = maintainedSites();
+  const GUESTS = [vm(100, 'pve1', 4, TERRAFORM), container(101, 'pve1', 2), vm(102, 'pve1', 4)];
+
+  for (const [afterwards, away] of [
+    [undefined, [100, 101, 102]],
+    ['Stay', [100]],
+  ] as const)
+    for (const [state, migrationCount] of [
+      ['Draining', 2],
+      ['Returning', 4],
+    ] as const)
+      it(`is completed from the state ${state}${afterwards ? ', with `afterwards: Stay`' : ''}`, async () => {
+        const site = await openSite(GUESTS);
+        site.maintain({ ...REBOOT, afterwards });
+        await site.until(() => site.migrations.length >= migrationCount);
+        expect(site.maintenance().nodes?.[0]?.state).to.equal(state);
+        site.operators.at(-1)?.kill();
+        for (const object of site.api.all('NodeMaintenance'))
+          site.api.put({ ...object, ...{ status: { ...site.maintenance(), away, awayFrom: 'pve1' } } });
+        site.restart();
+        await site.complete();
+        expect([100, 101, 102].filter((vmid) => site.nodeOf(vmid) === 'pve1')).to.deep.equal(away);
+        expect(site.maintenance()).to.not.have.any.keys('away', 'awayFrom', 'displaced');
+      });
+});
+
 describe('cslb reboot', function () {
   this.timeout(300_000);
   const openLab = patchNightLabs();

@@ -170,6 +170,21 @@ describe('a reboot with a window', function () {
       expect(site.away()).to.deep.equal(stillAway);
     });
 
+  it('brings tied guests home at once whose return an earlier release has left for the next window', async () => {
+    const site = await open(MIXED, {});
+    await site.until(() => site.entry()?.state === 'Settling');
+    site.closeWindow({ [STOPPED]: formatTime(site.clock.now()) });
+    await site.pass(20);
+    site.operators.at(-1)?.kill();
+    const nodes = [{ ...site.entry(), state: 'Done', reason: 'OutsideWindow' }];
+    for (const object of site.api.all('NodeMaintenance'))
+      site.api.put({ ...object, ...{ status: { ...site.maintenance(), nodes } } });
+    site.change({});
+    site.restart();
+    await site.pass(20);
+    expect(site.away()).to.deep.equal([103]);
+  });
+
   it('does not go on trying outside the window if a tied guest cannot return', async () => {
     const site = await open(MIXED, {});
     await site.until(() => site.entry()?.state === 'Settling');
