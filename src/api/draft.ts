@@ -1,5 +1,5 @@
 import { type Fields, fieldsOf, listOf } from '../lib/fields.ts';
-import { matchesAnyGlob } from '../lib/text/glob.ts';
+import { isLiteralGlob, matchesAnyGlob } from '../lib/text/glob.ts';
 import { DRAFT, DRAFT_NODES, GATED_NODES } from './resource.ts';
 
 /**
@@ -54,14 +54,13 @@ interface Work {
 
 /**
  * Whether a stored spec has the wanted action on the wanted nodes. A round for outdated kernels stores only the nodes
- * that had one.
+ * that had one, so a stored pattern belongs to a round that also reboots the other nodes.
  */
 export function isSameWork(stored: Work['spec'], wanted: Work['spec']): boolean {
   if (stored.action !== wanted.action) return false;
-  if (stored.nodes.toSorted().join() === wanted.nodes.toSorted().join()) return true;
-  return (
-    wanted.onlyIf === 'KernelOutdated' && stored.nodes.every((node) => matchesAnyGlob(wanted.nodes, node))
-  );
+  return wanted.onlyIf === 'KernelOutdated'
+    ? stored.nodes.every((node) => isLiteralGlob(node) && matchesAnyGlob(wanted.nodes, node))
+    : stored.nodes.toSorted().join() === wanted.nodes.toSorted().join();
 }
 
 /** Whether a command's draft previews the round that would take the place of another command's maintenance. */

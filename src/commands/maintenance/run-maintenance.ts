@@ -48,8 +48,6 @@ const BLOCKED =
 const UNREAD = 'The preview is incomplete, so nothing was started. See why above, and try again.';
 const UNCONFIRMED =
   'The operator has not confirmed the status, which may be outdated: check the operator with `kubectl cslb status`.';
-const NEW_ROUND =
-  'That is too long ago to count for tonight. This command finishes a reboot that is open. It then shows a new preview, and with new consent it starts over with all named nodes.';
 const STARTED = { kind: 'Started' } as const;
 
 /** Starts the maintenance that a command line asks for, or goes on with that of an earlier command. */
@@ -68,7 +66,10 @@ export async function runMaintenance(
   const pause = isKeptEmpty ? undefined : findLongPause(begun, consentTime, now);
   const age = pause ? [describePause(name, pause, now), ...(reboots ? describeRound(begun) : [])] : [];
   if (reboots && pause && consentTime !== undefined) {
-    write(io.stdout, [noteLines([...age, NEW_ROUND]), noteLines([howToLeaveOut(session, name)])]);
+    write(io.stdout, [
+      noteLines([...age, describeNewRound(order.spec)]),
+      noteLines([howToLeaveOut(session, name)]),
+    ]);
     return await replaceRound(session, order, begun);
   }
   const notes = matchGates(session, order.hooks, begun);
@@ -82,6 +83,11 @@ export async function runMaintenance(
   }
   write(io.stdout, [noteLines([backend.wordingFor(name).resumed, ...age, ...notes])]);
   return await followAgain(session, begun, order, reboots ? pause : undefined);
+}
+
+function describeNewRound({ onlyIf }: NewSpec): string {
+  const nodes = onlyIf === 'KernelOutdated' ? 'the nodes that still have a new kernel' : 'all named nodes';
+  return `That is too long ago to count for tonight. This command finishes a reboot that is open. It then shows a new preview, and with new consent it starts over with ${nodes}.`;
 }
 
 function howToLeaveOut({ backend }: MaintenanceSession, name: string): string {
@@ -175,15 +181,13 @@ async function startRound(
 
 /** Says that no node meets `--only-if`. An earlier round that no new one replaces still needs its end. */
 function reportNoNeed(
-  { io, backend }: MaintenanceSession,
-  { goal }: MaintenanceOrder,
+  session: MaintenanceSession,
+  order: MaintenanceOrder,
   earlier: StoredMaintenance | undefined,
 ): ExitCode {
-  const sink = goal === 'Export' ? io.stderr : io.stdout;
+  const sink = order.goal === 'Export' ? session.io.stderr : session.io.stdout;
   write(sink, [['No selected node has a new kernel, so nothing reboots.']]);
-  if (!earlier) return 0;
-  write(sink, [['To end the earlier round:', `  ${backend.wordingFor(earlier.metadata.name).endCommand}`]]);
-  return 3;
+  return earlier ? finish(session, earlier.metadata.name, order, { kind: 'NotReplaced' }) : 0;
 }
 
 /** Says why nothing was started, and which flags `--yes` will need once the blockers are gone. */
@@ -273,7 +277,7 @@ function finish(
   session: MaintenanceSession,
   name: string,
   { spec }: MaintenanceOrder,
-  end: FollowEnd | { readonly kind: 'Started' | 'Unconfirmed' },
+  end: FollowEnd | { readonly kind: 'Started' | 'Unconfirmed' | 'NotReplaced' },
 ): ExitCode {
   const { io, backend } = session;
   const reboots = rebootsNodes(spec.action);
@@ -308,6 +312,10 @@ function finish(
     case 'Started':
       howToEnd(ending);
       return 0;
+    case 'NotReplaced':
+      howToEnd('To end the earlier round:');
+      howToList();
+      return 3;
     case 'Unconfirmed':
       say(
         'It is not known whether the maintenance is still complete: run this command again once the operator runs.',

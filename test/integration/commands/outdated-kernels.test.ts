@@ -2,7 +2,7 @@
 import { expect } from 'chai';
 import { parse } from 'yaml';
 import { liveLabs } from '../../support/commands/live-lab.ts';
-import { guestsOn, NODES, openScheduledSite } from '../../support/commands/scheduled-site.ts';
+import { guestsOn, HOUR_MS, NODES, openScheduledSite } from '../../support/commands/scheduled-site.ts';
 import { openQuickCommandWorld } from '../../support/maintenance/command-world.ts';
 import { ordinaryCluster, vm } from '../../support/maintenance/ordinary-clusters.ts';
 
@@ -45,6 +45,29 @@ describe('cslb reboot --only-if KernelOutdated', () => {
     const continued = await command('true');
     expect(continued.stdout).to.include('Continuing the maintenance');
     expect([continued.code, site.rebooted().toSorted()]).to.deep.equal([0, ['pve1', 'pve2']]);
+  });
+
+  it('does not continue an interrupted reboot of all nodes, and says how to end that reboot', async () => {
+    const site = await open('pve2');
+    await site.runUntil(['reboot', '--yes'], () => site.rebooted().length > 0);
+    const { code, stderr } = await site.run(['reboot', ...ONLY_IF, '--yes']);
+    expect([code, site.rebooted().length]).to.deep.equal([2, 1]);
+    expect(stderr).to.include('end it with `cslb reboot --end`');
+  });
+
+  it('prints the command that brings guests home if it is repeated a day after its last reboot', async () => {
+    const site = await open('pve2');
+    const args = ['reboot', ...ONLY_IF, '--yes'];
+    await site.runUntil(args, () => site.rebooted().length > 0);
+    await site.advance(24 * HOUR_MS);
+    const { code, stdout } = await site.run(args);
+    expect(code).to.equal(3);
+    expect(stdout.replaceAll(/\s+/g, ' ')).to.not.include('all named nodes');
+    const [, command = ''] = /move guests back:\n {2}cslb (.*)/.exec(stdout) ?? [];
+    expect(command).to.equal('reboot --end --return');
+    expect((await site.run(command.split(' '))).code).to.equal(0);
+    expect(site.simulator.cluster.nodeOf(101)).to.equal('pve2');
+    expect([(await site.run(args)).code, site.rebooted()]).to.deep.equal([0, ['pve2']]);
   });
 
   it('starts nothing if the kernels of a node cannot be read', async () => {

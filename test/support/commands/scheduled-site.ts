@@ -63,6 +63,15 @@ export async function openScheduledSite(labs: LiveLabs, scenario: Partial<Scenar
     env,
     run,
     cron,
+    /** Runs a command, and interrupts it as Ctrl-C does once `isDue` holds. */
+    runUntil(args: readonly string[], isDue: () => boolean) {
+      const stop = new AbortController();
+      const clock = lab.clock(async (milliseconds) => {
+        await lab.advance(milliseconds);
+        if (isDue()) stop.abort(new Error('interrupted'));
+      });
+      return runCslb(args, { env, clock, signal: stop.signal });
+    },
     policyFile,
     setMode: (mode: string) =>
       writeFileSync(
