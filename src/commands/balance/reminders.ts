@@ -5,7 +5,6 @@ import { DAY_MS } from '../../lib/duration.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
-import { absentNodes } from '../../policy/impasse/obstacles.ts';
 
 /**
  * Decides when a run with `--quiet` speaks although nothing has failed
@@ -68,7 +67,7 @@ function findReminder(
   overloadedSince = startTime,
   lastTime = 0,
 ): Reminder | undefined {
-  const offlineNodes = absentNodes(livePlan);
+  const offlineNodes = livePlan.plan.nodes.filter(({ role }) => role === 'Offline').map(({ name }) => name);
   const after = present([
     evaluation?.result === 'Balanced' &&
       'Stop guests, or add memory, CPUs or a node. To accept this load, raise relieveAbove in the policy.',

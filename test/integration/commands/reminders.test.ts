@@ -72,6 +72,13 @@ describe("the home lab guide's crontab line", () => {
         }
       });
 
+    it('does not call a drained node offline while the other nodes are full', async () => {
+      const site = await open([...guestsOn('pve1', 100, FULL), ...guestsOn('pve2', 200, FULL)]);
+      expect((await site.run(['drain', 'pve3', '--yes'])).code).to.equal(0);
+      const [mail] = await site.mailsDuring(30, 6);
+      expect(mail?.stderr).to.include('which now affects pve1').and.not.include('back online');
+    });
+
     it('stays silent on a healthy cluster', async () => {
       const site = await open([...guestsOn('pve1', 100, [2]), ...OTHERS]);
       expect(await site.mailsDuring(60, 6)).to.deep.equal([]);
