@@ -28,7 +28,6 @@ import {
 } from './kubectl/shared/policy-command.ts';
 import { showStatus } from './kubectl/status.ts';
 import { showGuest } from './kubectl/why.ts';
-import { wordsOf } from './maintenance/maintenance-backend.ts';
 import { type OptionTable, type OptionValues, outputFormat, parseOptions } from './option-table.ts';
 import { planningFor } from './plan/loaded-planning.ts';
 import { planGuest } from './plan/plan-guest.ts';
@@ -56,19 +55,24 @@ export const status = viewCommand({
     const objects = stateObjects(filed, withPresentLoads(filed, plan, view.io.clock.now()), guests);
     const output = showStatus(objects, view);
     const lastRunTime = filed.state?.status.lastEvaluationTime;
-    const notes = [
-      lastRunTime === undefined
-        ? `No run of cslb balance is recorded in ${filed.stateName}. A dry run records nothing.`
-        : `cslb balance last looked at the cluster at ${lastRunTime}.`,
-      ...objects.maintenances
-        .filter(({ status }) => !isComplete(status))
-        .map(
-          ({ metadata, spec }) =>
-            `The maintenance ${metadata.name} goes on only while \`cslb ${wordsOf(spec).join(' ')}\` runs.`,
+    // The file does not say whether its command still runs, so this comes before a state that may be old.
+    const caveats = objects.maintenances
+      .filter(({ status }) => !isComplete(status))
+      .flatMap(({ metadata, spec }) => [
+        ...view.wrap(
+          `The maintenance ${metadata.name} goes on only while your \`cslb ${spec.action.toLowerCase()}\` runs. If that command has ended, repeat it with the same arguments.`,
         ),
-    ];
+        '',
+      ]);
+    const lastRun =
+      lastRunTime === undefined ? describeNoRun(filed) : `cslb balance last planned at ${lastRunTime}.`;
     return {
-      lines: [...output.lines, ...(output.lines.at(-1) === '' ? [] : ['']), ...notes.flatMap(view.wrap)],
+      lines: [
+        ...caveats,
+        ...output.lines,
+        ...(output.lines.at(-1) === '' ? [] : ['']),
+        ...view.wrap(lastRun),
+      ],
       reports: output.reports.map((report) => ({ ...report, lastRunTime: lastRunTime ?? null })),
     };
   },
@@ -82,7 +86,8 @@ export const history = viewCommand({
   examples: ['cslb history --since 7d'],
   async show(filed, view, { since }) {
     const status = withPresentLoads(filed, await measure(filed), view.io.clock.now());
-    return showHistory(groupByCluster(stateObjects(filed, status)), since, view);
+    const output = showHistory(groupByCluster(stateObjects(filed, status)), since, view);
+    return filed.state ? output : { ...output, lines: view.wrap(describeNoRun(filed)) };
   },
 });
 
@@ -105,6 +110,11 @@ export const why = viewCommand({
     return { ...output, lines: [...output.lines, ...present([note])] };
   },
 });
+
+/** Names the file, because the runs may be those of another user or machine. */
+function describeNoRun({ stateName }: FiledCluster): string {
+  return `No run of cslb balance is recorded in ${stateName}. A dry run records nothing.`;
+}
 
 /** Assesses the present loads. It searches for no migration, and so reads no guest. */
 function measure({ cluster }: FiledCluster): Promise<Plan> {

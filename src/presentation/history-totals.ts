@@ -80,21 +80,22 @@ function spreadsOf({ timeMs, memory, cpu }: SeriesSample): Spreads {
 }
 
 /** Returns one paragraph for each finding. The totals come last. */
-export function describeTotals(totals: HistoryTotals): readonly string[] {
+export function describeTotals(totals: HistoryTotals, hasReboots: boolean): readonly string[] {
   const { migrations, failures, downtimeSeconds, unknownDowntimes, imbalance, recordedSince } = totals;
-  const downtime = (downtimeSeconds < 60 ? formatDowntime : formatDuration)(downtimeSeconds * 1_000);
-  const figures = [
+  const downtime = (downtimeSeconds < 1 ? formatDowntime : formatDuration)(downtimeSeconds * 1_000);
+  const figures = present([
     countOf(migrations, 'migration'),
     `${failures} failed`,
     `${unknownDowntimes > 0 ? 'at least ' : ''}${downtime} of downtime`,
-    `${formatBytes(totals.copiedMemoryBytes)} of memory copied`,
-  ];
+    totals.copiedMemoryBytes > 0 && `${formatBytes(totals.copiedMemoryBytes)} of memory copied`,
+  ]);
+  const omissions = `copied disks${hasReboots ? ', and guests that went down with their node' : ''}`;
   const change = (resource: 'memory' | 'cpu') =>
     `from ${imbalance?.before[resource]}% to ${imbalance?.after[resource]}%`;
   return present([
     recordedSince !== null && `The record is shorter than this period: it begins at ${recordedSince}.`,
     imbalance !== null &&
       `Imbalance before and after: the spread of memory went ${change('memory')}, and that of CPU ${change('cpu')}.`,
-    migrations > 0 && `Total: ${figures.join(', ')}. Copied disks are not recorded.`,
+    migrations > 0 && `Total: ${figures.join(', ')}. This leaves out ${omissions}.`,
   ]);
 }

@@ -71,7 +71,10 @@ export function showHistory(
     const reboots = entries.slice(0, 1).flatMap(mergedReboots).filter(isWanted);
     const gaps = [...new Set(entries.flatMap((facts) => describeGaps(facts, since)))];
     // A gap already says that the record is incomplete.
-    const notes = describeTotals(gaps.length > 0 ? { ...totals, recordedSince: null } : totals);
+    const notes = describeTotals(
+      gaps.length > 0 ? { ...totals, recordedSince: null } : totals,
+      reboots.length > 0,
+    );
     const tables = [
       history.length === 0
         ? emptyHistoryLines(entries, gaps)

@@ -24,7 +24,8 @@ export async function planGuest(
   const { livePlan, inventory } = await planLoadedCluster(cluster, planning, { status, skipsAdvice: true });
   const plan = wholeJob(await forecastRounds(planning, { inventory, isRequested: false }, livePlan));
   const guest = inventory.cluster.guests.find((each) => each.vmid === vmid);
-  if (guest && guest.status === 'running' && !examinations.has(vmid))
+  const node = inventory.cluster.nodes.find(({ name }) => name === guest?.node);
+  if (guest && node?.availability !== 'Offline' && !examinations.has(vmid))
     examinations.set(vmid, await cluster.examine(guest));
   const known = withExaminations(livePlan.clusterWithCooldowns, examinations);
   const { nodes, guests } = explainGuests(known, plan, livePlan.settings);

@@ -82,17 +82,19 @@ export function withPresentLoads(filed: FiledCluster, measured: Plan, now: numbe
   const { spec } = filed.cluster.policy;
   const { nextEvaluationTime: _, evaluation, plan, conditions = [], ...stored } = filed.state?.status ?? {};
   const { plan: __, ...loads } = planStatusFields(withoutMigrations(measured), '', formatTime(now));
+  const presentSample = appendLoadSample([], {
+    timeMs: now,
+    nodes: measured.nodes,
+    drainNodes: spec.placement.drainNodes,
+    intervalMs: specDuration(spec.interval, 'spec.interval'),
+    migrated: stored.totals?.succeeded ?? 0,
+  });
   const status = {
     ...stored,
     ...loads,
     lastEvaluationTime: formatTime(filed.cluster.inventory.proxmoxTime),
-    loadSeries: appendLoadSample(stored.loadSeries ?? [], {
-      timeMs: now,
-      nodes: measured.nodes,
-      drainNodes: spec.placement.drainNodes,
-      intervalMs: specDuration(spec.interval, 'spec.interval'),
-      migrated: stored.totals?.succeeded ?? 0,
-    }),
+    // No stored sample expires here, because the interval of a `--policy` is not that of the runs.
+    loadSeries: [...(stored.loadSeries ?? []), ...presentSample],
   };
   if (!holdsStill(filed, measured))
     return { ...status, activity: 'Idle', conditions: presentConditions(filed, measured, now) };

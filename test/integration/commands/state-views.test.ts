@@ -160,6 +160,45 @@ describe('cslb status, history and why', () => {
     expect(await text(site, 'status')).to.not.include('--accept-harm');
   });
 
+  it('say first that an interrupted reboot waits for its command, and advise no other reboot', async () => {
+    const site = await openScheduledSite(labs, { guests: guestsOn('pve1', 100, [2]) });
+    site.simulator.control.installKernel('pve1', '7.0.9-1-pve');
+    const args = ['reboot', '--only-if', 'KernelOutdated', '--yes'];
+    await site.runUntil(args, () => site.simulator.cluster.nodeOf(100) !== 'pve1');
+    expect(await text(site, 'status'))
+      .to.match(/^The maintenance \S+ goes on only while your `cslb reboot` runs.*repeat it/)
+      .and.not.include('cslb reboot pve1');
+    expect((await site.run(args)).code).to.equal(0);
+    expect(await text(site, 'status')).to.not.include('goes on only');
+  });
+
+  it('call the record short only if the first run was within the period', async () => {
+    const guests = NODES.flatMap(({ name }, at) => guestsOn(name, 100 + at, [2]));
+    const site = await openScheduledSite(labs, { guests });
+    expect(await text(site, 'history', '--since', '30d')).to.include('No run of cslb balance is recorded in');
+    await site.mailsDuring(8 * 24, 24);
+    for (const options of [[], ['--policy', site.policyFile]]) {
+      const history = (period: string) => text(site, 'history', '--since', period, ...options);
+      expect(await history('6d')).to.equal('No migration has ended in this time. ');
+      expect(await history('9d')).to.include('The record is shorter');
+    }
+  });
+
+  it('say what the totals leave out after a reboot with containers on local disks', async () => {
+    const site = await openScheduledSite(labs, { guests: guestsOn('pve1', 100, [2], LOCAL_CONTAINER) });
+    await site.run(['reboot', 'pve1', '--yes', '--restart-containers', '--copy-local-disks']);
+    expect(await text(site, 'history')).to.match(
+      /Total: 2 migrations, 0 failed, \d+s of downtime\. This leaves out copied disks, and guests that went down with their node\. $/,
+    );
+  });
+
+  it('say in why where a stopped guest could go', async () => {
+    const site = await openScheduledSite(labs, { guests: guestsOn('pve1', 100, [2], { status: 'stopped' }) });
+    expect(await text(site, 'why', '100'))
+      .to.match(/it is stopped.*could go to pve2 or pve3/)
+      .and.not.include('has not been read');
+  });
+
   // On a large cluster, `cslb plan` examines no guest that it does not move, but `why` has to examine its guest.
   for (const [count, examinationRequests] of [
     [30, 0],
