@@ -22,6 +22,7 @@ import { isAllowedOffline } from '../state/offline-nodes.ts';
 import { advance, failNode, report, reportWork, storeRefusal } from '../status/report.ts';
 import { hasLostCpuFlags, readLosses } from './baseline.ts';
 import { reportUnstarted } from './drain-boot.ts';
+import { newFailedStarts, withFailedStarts } from './failed-starts.ts';
 import { findNodeDefects } from './find-defects.ts';
 import { followTurn } from './follow-turn.ts';
 import { recordInterruptedGuests } from './interrupted-guests.ts';
@@ -91,6 +92,7 @@ async function followSettling(
     };
   } else if (reboot) await watchStartedGuests(context, reboot, inventory, []);
   const step = whileSettling(node, facts, clock.now());
+  if (step.kind === 'Finish') node = withFailedStarts(node, newFailedStarts(context, node, inventory));
   const isOff = isAllowedOffline(spec, node.name, inventory);
   return await takeRebootStep(context, node, isOff ? keepingGuests(context, node, step) : step);
 }

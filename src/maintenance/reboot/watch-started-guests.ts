@@ -1,8 +1,6 @@
-import type { MaintainedNode, RebootIntent } from '../../api/generated/node-maintenance.ts';
+import type { RebootIntent } from '../../api/generated/node-maintenance.ts';
 import type { WatchedGuest } from '../../api/generated/pve-cluster.ts';
 import { formatTime } from '../../lib/timestamp.ts';
-import { movedGuests } from '../../migrations/record/companions.ts';
-import { allEntriesInFlight } from '../../migrations/record/in-flight.ts';
 import {
   isGuestListed,
   isHarmed,
@@ -56,48 +54,24 @@ export async function watchStartedGuests(
   await handOverOnce(context, handovers);
 }
 
-/**
- * Hands over HA's guests whose last start on a rebooted node has failed, wherever they are now. HA relocates such a
- * guest within seconds, so only the node's tasks show the failure. Returns the time of the newest one, if there is any.
- */
+/** Hands over HA's guests whose start on a rebooted node has failed, wherever they are now. */
 export async function watchFailedHaStarts(
   context: MaintenanceContext,
-  { name: target, watchTime = '' }: MaintainedNode,
-  { cluster, failedStarts, proxmoxTime }: Inventory,
-): Promise<number | undefined> {
-  const { reboot } = context.record.status;
-  // HA may have tried its guests before the node was seen to run again.
-  const since =
-    reboot?.node === target ? Date.parse(reboot.intentTime) - MAX_NODE_CLOCK_SKEW_MS : Date.parse(watchTime);
-  const failures = failedStarts
-    .filter((start) => start.node === target && start.time > since && !isOwnArrival(context, start))
-    .flatMap(({ vmid, time }) => {
-      const guest = cluster.guests.find((each) => each.vmid === vmid && each.ha !== undefined);
-      return guest ? [{ ...guest, time }] : [];
-    });
-  const coveredGuests = listedGuests(context.migrations.guestWatch.lists()).filter(
-    (guest) => isHarmed(guest) || guest.target === target,
-  );
-  const handovers = failures
-    .filter(({ vmid }) => !coveredGuests.some((guest) => guest.vmid === vmid))
-    .map(({ vmid, type, name, time }): Handover => {
-      const times = { startTime: formatTime(time), since: formatTime(proxmoxTime) };
-      return { guest: { vmid, type, name, node: target, target, ...times }, occasion: `failed at ${time}` };
-    });
+  failures: readonly FailedStart[],
+  { cluster, proxmoxTime }: Inventory,
+): Promise<void> {
+  const entries = listedGuests(context.migrations.guestWatch.lists());
+  const handovers = failures.flatMap(({ vmid, node, time }): readonly Handover[] => {
+    const guest = cluster.guests.find((each) => each.vmid === vmid && each.ha !== undefined);
+    const isCovered = entries.some(
+      (entry) => entry.vmid === vmid && (isHarmed(entry) || entry.target === node),
+    );
+    if (!guest || isCovered) return [];
+    const { type, name } = guest;
+    const times = { startTime: formatTime(time), since: formatTime(proxmoxTime) };
+    return [{ guest: { vmid, type, name, node, target: node, ...times }, occasion: `failed at ${time}` }];
+  });
   await handOverOnce(context, handovers);
-  return failures.length === 0 ? undefined : Math.max(...failures.map(({ time }) => time));
-}
-
-/** Whether the start belongs to one of our migrations, which reports its own failure. */
-function isOwnArrival({ migrations }: MaintenanceContext, { vmid, node, time }: FailedStart): boolean {
-  const { status } = migrations.record;
-  const others = migrations.others();
-  const endedEntries = [...(status.history ?? []), ...others.history].filter(
-    ({ endTime }) => Date.parse(endTime) > time - MAX_NODE_CLOCK_SKEW_MS,
-  );
-  return [...allEntriesInFlight(status, others), ...endedEntries].some(
-    (entry) => entry.target === node && movedGuests(entry).some((guest) => guest.vmid === vmid),
-  );
 }
 
 /** The watch releases a guest that a user has stopped. Handing it over again would trigger one reconcile after another. */

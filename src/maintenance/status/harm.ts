@@ -1,27 +1,32 @@
 import type { WatchedGuest } from '../../api/generated/pve-cluster.ts';
 import type { Wait } from '../../api/wait.ts';
-import { isStartedByReboot } from '../../migrations/record/watch-cause.ts';
+import { present } from '../../lib/text/listing.ts';
+import { hasStartedElsewhere, isStartedByReboot } from '../../migrations/record/watch-cause.ts';
 import { openHarm, suspectedNode, unprovenGuests } from '../../migrations/record/watch-record.ts';
 import { guestsBeforeReboot, readWhyAwaited } from '../../migrations/watch/awaited-guests.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { homesOf } from '../homes/guest-homes.ts';
 import { hasForgottenAbsentGuest } from '../homes/guest-places.ts';
+import { retryPhrase } from '../state/maintenance.ts';
 import type { MaintenanceContext } from '../state/maintenance-context.ts';
 import { describeKernels } from '../state/node-defects.ts';
 
 /** Decides what watched and harmed guests mean for a maintenance. */
 
-type HarmContext = Pick<MaintenanceContext, 'migrations' | 'record'>;
+type HarmContext = Pick<MaintenanceContext, 'migrations' | 'record' | 'host'>;
 
 /** Returns why nothing may start, if a guest has been harmed. After a reboot, the message names both kernels. */
-export function whyHarmed({ migrations: { guestWatch }, record }: HarmContext): Wait | undefined {
+export function whyHarmed({ migrations: { guestWatch }, record, host }: HarmContext): Wait | undefined {
   const harm = guestWatch.harmWait();
   if (harm === undefined) return undefined;
-  const suspects = openHarm(guestWatch.lists()).map(suspectedNode);
+  const guests = openHarm(guestWatch.lists());
+  const suspects = guests.map(suspectedNode);
   const rebootedNode = record.status.nodes?.find(
     ({ name, kernelAfter }) => kernelAfter && suspects.includes(name),
   );
-  return { ...harm, details: rebootedNode && describeKernels(rebootedNode) };
+  const retry = guests.every(hasStartedElsewhere) && `After the repair, run ${retryPhrase(host.terms)}.`;
+  const advice = present([retry, harm.advice]).join(' ');
+  return { ...harm, advice, details: rebootedNode && describeKernels(rebootedNode) };
 }
 
 /** Returns why the node does not reboot yet, if a watched guest is too new, in doubt or harmed. */

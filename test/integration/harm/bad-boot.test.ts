@@ -76,6 +76,31 @@ describe("a rolling reboot whose first node cannot start HA's guests", () => {
     expect(site.condition('Stalled')?.message).to.contain('Guest 110');
   });
 
+  it('names the retry, and stays stalled if the owner reboots the relocated guest', async () => {
+    const site = await relocate();
+    expect(site.condition('Stalled')?.message).to.match(
+      /After the repair, run `kubectl annotate [^`]*retry-nodes/,
+    );
+    site.control.actAsUser(110, 'reboot');
+    await site.pass(30);
+    expect(site.condition('Stalled')).to.include({ reason: 'NodeDegraded' });
+    expect(site.rebooted()).to.deep.equal(['pve1']);
+  });
+
+  it('reboots no third node if the fault shows only when HA evacuates the second, and HA then takes the guest home', async () => {
+    const guests = [container(202, 'pve2', 1, HA), container(302, 'pve3', 1, HA)];
+    const site = await open([...guests, ...VMS], {
+      ha: { rules: homeRules(guests) },
+      ...MIGRATE_ON_SHUTDOWN,
+    });
+    site.control.addBootFault({ node: 'pve1', failContainerStarts: true });
+    site.maintain({ ...REBOOT, migration: { containers: 'Restart' } });
+    await site.pass(60);
+    expect(site.failedStarts(202)).to.be.above(0);
+    expect(site.rebooted()).to.deep.equal(['pve1', 'pve2']);
+    expect(site.condition('Stalled')).to.include({ status: 'True' });
+  });
+
   it("goes on without a warning if HA's second start works", async () => {
     const site = await open([withDevice, ...VMS]);
     site.maintain({ ...SHUT_DOWN, nodes: ['pve1'] });
@@ -158,6 +183,21 @@ describe('the guests that went down with a node whose storage is late', () => {
       expect(site.down()).to.deep.equal([201, 202]);
     });
 
+  it('keep the next node from rebooting if their owner starts them on another node', async () => {
+    const site = await open([container(101, 'pve1', 1), ...VMS]);
+    site.control.addBootFault({ node: 'pve1', failContainerStarts: true });
+    site.maintain({ ...REBOOT, guestsThatCannotMove: 'Shutdown' });
+    await site.until(() => site.condition('Stalled') !== undefined);
+    site.control.bulkMigrate('pve1', [101], 'pve3');
+    await site.pass(0.5);
+    site.control.actAsUser(101, 'start');
+    await site.pass(30);
+    expect([site.rebooted(), site.down()]).to.deep.equal([['pve1'], []]);
+    expect(site.condition('Stalled')?.message).to.contain(
+      'pve1 has failed to start a guest since its reboot (guest 101)',
+    );
+  });
+
   it('do not include a VM that its owner has stopped after its failed start', async () => {
     const site = await open([vm(201, 'pve2', 1, ON_ZFS)]);
     site.control.addBootFault({ node: 'pve2', failStarts: true });
@@ -166,8 +206,9 @@ describe('the guests that went down with a node whose storage is late', () => {
     await site.pass(0.1);
     site.control.actAsUser(201, 'stop');
     site.control.repairNode('pve2');
-    await site.complete();
+    await site.pass(30);
     expect(site.down()).to.deep.equal([201]);
+    expect(site.condition('Stalled')).to.include({ reason: 'NodeDegraded' });
   });
 });
 
