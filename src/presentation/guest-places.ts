@@ -1,6 +1,7 @@
 import { findCondition } from '../api/condition-updates.ts';
 import type { HistoryEntry } from '../api/generated/balance-policy.ts';
 import type { NodeMaintenanceStatus } from '../api/generated/node-maintenance.ts';
+import { vmidAndName } from '../balancing/model/guest-name.ts';
 import { partition } from '../lib/collections.ts';
 import { describeAwayGuests } from '../maintenance/homes/away-guests.ts';
 import { homesOf } from '../maintenance/homes/guest-homes.ts';
@@ -20,7 +21,14 @@ export function describePlaces(
   status: NodeMaintenanceStatus,
   history?: readonly HistoryEntry[],
 ): readonly string[] {
-  const places = placesOf(status, history);
+  // A container whose migration has failed may be on either node, and down.
+  const [lostGuests, places] = partition(
+    placesOf(status, history),
+    ({ unseenFailure }) => unseenFailure !== undefined,
+  );
+  const failures = lostGuests.map(
+    (guest) => `The last migration of ${vmidAndName(guest)} has failed. ${guest.unseenFailure}`,
+  );
   const [migratedAway, atHome] = partition(places, ({ home, node }) => home !== node);
   // A guest may have left the history, or have been moved by an earlier maintenance.
   const olderAway = [...homesOf(status).values()].flatMap(({ vmid, home }) => {
@@ -31,8 +39,8 @@ export function describePlaces(
   });
   const away = [...migratedAway, ...olderAway];
   const [seenGuests, unseenGuests] = partition(away, ({ isSeen }) => isSeen);
-  if (away.length > 0)
-    return [...describeAwayGuests(seenGuests), ...describeAwayGuests(unseenGuests, 'Migrated')];
+  if (away.length + failures.length > 0)
+    return [...describeAwayGuests(seenGuests), ...describeAwayGuests(unseenGuests, 'Migrated'), ...failures];
   const returned = atHome.filter(({ hasMigrated }) => hasMigrated);
   // Beside a harmed guest, these sentences would sound like a success.
   if (returned.length === 0 || isStalledByHarm(status)) return [];

@@ -60,6 +60,8 @@ interface GuestPlace {
   /** Whether the cluster has shown the guest on `node`. Otherwise, its last successful migration went there. */
   readonly isSeen: boolean;
   readonly hasMigrated: boolean;
+  /** The message of a container's last migration, if that has failed and the container has not been seen since. */
+  readonly unseenFailure: string | undefined;
 }
 
 /**
@@ -92,7 +94,17 @@ export function placesOf(
         status.homes !== undefined && (node === leftOn || own.some(({ source }) => source === node));
       const home = homes.get(vmid)?.home ?? (isBack ? node : firstMove.source);
       const hasMigrated = own.some(({ outcome }) => outcome === 'Succeeded');
-      return { vmid, name, home, node, isSeen: seenOn !== undefined, hasMigrated };
+      const isSeen = seenOn !== undefined;
+      const mayBeDown = !isSeen && lastMove.type === 'lxc' && lastMove.outcome === 'Failed';
+      return {
+        vmid,
+        name,
+        home,
+        node,
+        isSeen,
+        hasMigrated,
+        unseenFailure: mayBeDown ? lastMove.message : undefined,
+      };
     })
     .sort(byVmid);
 }

@@ -67,6 +67,24 @@ describe('cslb on a node that cannot start containers', function () {
     expect(text).to.not.match(/Every guest|Longest downtime|was migrated from/);
   });
 
+  it('says that the container was found stopped if it is interrupted just then', async () => {
+    const { cslb, control, guest } = await open(ordinaryCluster(RETURNING));
+    control.addBootFault({ node: 'pve1', failContainerStarts: true });
+    let hasLeft = false;
+    let waitsAtHome = 0;
+    const stopsWhen = () => {
+      hasLeft ||= guest(101)?.node !== 'pve1';
+      waitsAtHome += Number(hasLeft && guest(101)?.node === 'pve1');
+      return waitsAtHome > 1;
+    };
+    const { code, text } = await cslb('reboot pve1 --yes --restart-containers', { stopsWhen });
+    expect([code, guest(101)?.status], text).to.deep.equal([1, 'stopped']);
+    expect(text).to.include(
+      'The last migration of 101 ct-101 has failed. The guest was found stopped on pve1.',
+    );
+    expect(text).to.not.include('was migrated from');
+  });
+
   it('says until when a reboot waits for a guest that is down, and completes once its owner has started it', async () => {
     const { cslb, control, clock, down } = await open(
       ordinaryCluster([container(105, 'pve1', 1, ON_ZFS), ...OTHERS]),
