@@ -632,6 +632,10 @@ export interface Incident {
    */
   readonly lostTarget?: boolean;
   /**
+   * Whether the guest is a container that did not start there, and has not run there since.
+   */
+  readonly failedStart?: boolean;
+  /**
    * Whether a later guest of the other type has run there for ten minutes. The incident then counts only for guests of its own type.
    */
   readonly otherTypePassed?: boolean;

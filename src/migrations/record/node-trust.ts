@@ -93,13 +93,27 @@ export function withIncident(record: WatchRecord, incident: Incident): WatchReco
   return { ...record, incidents: [...otherIncidents, incident].slice(-CLUSTER_LIMITS.incidents) };
 }
 
+/** Notes that a guest runs on its node, which therefore accepts guests again if it had failed to start this one. */
+export function withRepairedStart(
+  record: WatchRecord,
+  { vmid, node }: Pick<WatchedGuest, 'vmid' | 'node'>,
+): WatchRecord {
+  const incidents = record.incidents?.map((incident) => {
+    const { failedStart: _, ...rest } = incident;
+    return incident.vmid === vmid && incident.node === node ? rest : incident;
+  });
+  return incidents ? { ...record, incidents } : record;
+}
+
 export function withoutProof(record: WatchRecord, node: string): WatchRecord {
   return { ...record, provenNodes: (record.provenNodes ?? []).filter(({ name }) => name !== node) };
 }
 
 /** Lets the nodes that have harmed guests accept guests again. Each keeps its last incident, so that its next guest goes alone. */
 export function withRetriedNodes(record: WatchRecord): WatchRecord {
-  const byNode = new Map((record.incidents ?? []).map(({ nodeWentDown: _, ...rest }) => [rest.node, rest]));
+  const byNode = new Map(
+    (record.incidents ?? []).map(({ nodeWentDown: _, failedStart: __, ...rest }) => [rest.node, rest]),
+  );
   const harmedGuests = openHarm(record).filter((guest) => !hasStartedElsewhere(guest));
   return { ...record, harmedGuests, incidents: [...byNode.values()] };
 }
@@ -143,6 +157,8 @@ function noGuestsReasonOf(record: WatchRecord, node: BootedNode, now: number): N
   const series = incidents.filter((incident) => lastIncident && countsAgainst(incident, lastIncident.type));
   if (isFailingRepeatedly({ failures: series.length }))
     return { cause: `guests were harmed there in a row (${vmidsOf(series)})`, remedy };
+  const failedStart = incidents.findLast((incident) => incident.failedStart);
+  if (failedStart) return { cause: `container ${failedStart.vmid} did not start there`, remedy };
   const guest = record.harmedGuests?.find(
     (each) => suspectedNode(each) === node.name && !hasBootedSince(node, Date.parse(each.harmTime), now),
   );

@@ -1,5 +1,5 @@
 import { likelyCopiedBytes } from '../../balancing/constraints/volumes.ts';
-import { type Cluster, onlineNodes } from '../../balancing/model/cluster.ts';
+import { type Cluster, isInRequestedMaintenance } from '../../balancing/model/cluster.ts';
 import { ifNodeResponds } from '../../lib/local-error.ts';
 import type { RetreatStage } from '../record/retreats.ts';
 import type { ListedGuest } from '../record/watch-record.ts';
@@ -19,7 +19,10 @@ async function readHasRoom(
 ): Promise<boolean> {
   const { cluster, quorate } = await readInventory();
   const guest = cluster.guests.find((each) => each.vmid === vmid);
-  if (!guest || !quorate || !onlineNodes(cluster).some(({ name }) => name === source)) return false;
+  const sourceNode = cluster.nodes.find(({ name }) => name === source);
+  // HA's maintenance mode concerns only HA's guests.
+  const isOnline = sourceNode?.availability === 'Online' || isInRequestedMaintenance(sourceNode);
+  if (!guest || !quorate || !isOnline) return false;
   const examination = await proxmox.examineGuest({ vmid, type, node, target: source }, signal);
   if (examination.kind !== 'Examined') return false;
   const storage = (name: string) => cluster.storages.find((each) => each.name === name);

@@ -19,7 +19,14 @@ import {
 import { sendOnce } from '../send-once.ts';
 import { checkRetreat } from './check-retreat.ts';
 import type { Look, LookContext } from './guest-finding.ts';
-import { afterLook, type JudgedLook, mayRestart, retreatStep, suspicionAfter } from './judge-look.ts';
+import {
+  afterLook,
+  isRetreatLate,
+  type JudgedLook,
+  mayRestart,
+  retreatStep,
+  suspicionAfter,
+} from './judge-look.ts';
 import { lookAtGuest } from './look-at-guest.ts';
 
 /** Looks after the guests of one watch record. The operator does so for each PveCluster, and `cslb balance` itself. */
@@ -132,7 +139,7 @@ async function storeLooks(
     const step = retreatStep(guest, judgedLook);
     const retreat = step === 'Check' ? await checkRetreat(lookContext, guest) : undefined;
     const isStartDue = isHarmed(guest) ? step === 'Start' : mayRestart(guest, judgedLook);
-    const isRestarted = isStartDue && (await requestRestart(context, guest));
+    const isRestarted = isStartDue && (await requestRestart(context, guest, look));
     sightings.set(guest.vmid, {
       startTime: guest.startTime,
       nextLookAt: nextLookTime(pollMsOf(oldLists, guest, judgedLook), clock.monotonic()),
@@ -176,7 +183,7 @@ function pollMsOf(record: WatchRecord, guest: ListedGuest, look: JudgedLook): nu
       return LONG_POLL_MS.unreadableGuest;
     return guest.proven && look.suspectSince === undefined ? POLL_MS.proven : POLL_MS.awaited;
   }
-  if (isAfterRetreat(guest)) return POLL_MS.awaited;
+  if (isAfterRetreat(guest)) return POLL_MS.newHarm;
   if (guest.acceptedTime !== undefined) return POLL_MS.rare;
   const ageMs = look.proxmoxTime - Date.parse(guest.harmTime);
   if (ageMs < NEW_HARM_MS) return POLL_MS.newHarm;
@@ -187,7 +194,11 @@ function pollMsOf(record: WatchRecord, guest: ListedGuest, look: JudgedLook): nu
 }
 
 /** Starts a container once, if the credentials may. Returns whether a request was made. */
-async function requestRestart(context: WatchContext, guest: ListedGuest): Promise<boolean> {
+async function requestRestart(
+  context: WatchContext,
+  guest: ListedGuest,
+  { proxmoxTime }: Look,
+): Promise<boolean> {
   const { proxmox, signal, announce } = context;
   const { vmid, node } = guest;
   if (!context.mayStartContainers || !(await ifNodeResponds(proxmox.mayStartGuest(vmid, signal))))
@@ -205,5 +216,8 @@ async function requestRestart(context: WatchContext, guest: ListedGuest): Promis
   if (response.kind === 'Refused')
     context.logger.warn({ vmid, detail: response.message }, 'Could not start a container again');
   else announce.restarted(guest);
+  // Only this request ends a retreat, so it is repeated for a while unless Proxmox has taken it.
+  if (response.kind !== 'Accepted' && isHarmed(guest) && !isRetreatLate(guest, proxmoxTime))
+    await context.store((record) => withRetreat(record, vmid, 'Arrived'));
   return true;
 }

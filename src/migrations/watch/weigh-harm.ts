@@ -74,6 +74,7 @@ function incidentOf(guest: WatchedGuest, finding: FoundHarm): Incident | undefin
     time: formatTime(finding.time),
     ...(finding.nodeWentDown && { nodeWentDown: true }),
     ...(finding.lostTarget && { lostTarget: true }),
+    ...(finding.retreat && { failedStart: true }),
   };
 }
 

@@ -145,6 +145,25 @@ describe('a container that does not start at home after a reboot', () => {
     }
   });
 
+  it('is started by a second request if the first does not reach its node', async () => {
+    const site = await failAtHome();
+    const { transport } = site.proxmox;
+    const { send } = transport;
+    let requests = 0;
+    transport.send = async (request, signal) => {
+      requests += Number(request.path.endsWith('/startall'));
+      const isLost = request.path.endsWith('/startall') && requests === 1;
+      const result = await send(isLost ? { ...request, method: 'GET', path: '/version' } : request, signal);
+      if (!isLost || result.kind !== 'Answered') return result;
+      return {
+        ...result,
+        response: { ...result.response, status: 595, reason: 'No route to host', body: '' },
+      };
+    };
+    await site.pass(3);
+    expect([requests, site.down()]).to.deep.equal([2, []]);
+  });
+
   it('stays at home if its owner repairs the node and starts it first', async () => {
     const site = await failAtHome();
     site.control.repairNode('pve1');
@@ -210,6 +229,28 @@ describe('a container that does not start on the target of a drain', () => {
     site.accept();
     await site.complete();
     expect(movesOf(site, 101)).to.deep.equal(['pve1>pve2', 'pve2>pve1', 'pve1>pve3']);
+  });
+
+  it('is sent to each broken node once, although the harm is accepted each time', async () => {
+    const site = await open([container(101, 'pve1', 2), ...OTHERS]);
+    for (const node of ['pve2', 'pve3']) site.control.failStarts(node);
+    site.maintain(DRAIN);
+    for (let round = 0; round < 4; round += 1) {
+      await site.pass(20);
+      site.accept();
+    }
+    expect(movesOf(site, 101)).to.deep.equal(['pve1>pve2', 'pve2>pve1', 'pve1>pve3', 'pve3>pve1']);
+    expect(site.condition('Ready')?.message).to.contain('container 101 did not start there');
+  });
+
+  it("goes back to a node in HA's maintenance mode", async () => {
+    const site = await open([container(101, 'pve1', 2), vm(302, 'pve3', 1, HA), ...OTHERS]);
+    site.control.failStarts('pve2');
+    site.maintain(DRAIN);
+    await site.until(() => site.migrations.length > 0);
+    site.control.setMaintenance('pve1', true);
+    await site.pass(5);
+    expect([movesOf(site, 101).length, site.down()]).to.deep.equal([2, []]);
   });
 
   it('stays there without VM.PowerMgmt, and the message has the two commands', async () => {

@@ -880,6 +880,9 @@ spec:
                         description: >-
                           Whether the node went down before the guest arrived.
                         type: boolean
+                      failedStart:
+                        description: Whether the guest is a container that did not start there, and has not run there since.
+                        type: boolean
                       otherTypePassed:
                         description: >-
                           Whether a later guest of the other type has run there for ten minutes. The
