@@ -1,6 +1,7 @@
 import type { HarmlessMutants } from './compare-survivors.ts';
 import { HARMLESS_IN_CSLB } from './harmless-cslb.ts';
 import { HARMLESS_AFTER_FAILURES } from './harmless-failures.ts';
+import { HARMLESS_IN_RETURNS } from './harmless-returns.ts';
 
 const COMPARES_UNDEFINED = 'It narrows a type. The comparison that follows is false for a missing value.';
 const NARROWS = 'It narrows a type. The other case cannot occur here, or lacks the field that is compared.';
@@ -10,20 +11,11 @@ const STORES_UNDEFINED = 'It narrows a type. A field that is undefined is not st
 export const HARMLESS: readonly HarmlessMutants[] = [
   ...HARMLESS_IN_CSLB,
   ...HARMLESS_AFTER_FAILURES,
+  ...HARMLESS_IN_RETURNS,
   {
     file: 'src/maintenance/drain/guest-fate.ts',
     mutants: ['stayUntilChanged: block -> true'],
     reason: NARROWS,
-  },
-  {
-    file: 'src/maintenance/return/plan-return.ts',
-    mutants: ['planRunning: newcomers.length === 0 -> false'],
-    reason: 'It saves work. Without newcomers, a further plan brings no tied guest home either.',
-  },
-  {
-    file: 'src/maintenance/return/return-guests.ts',
-    mutants: ['updateTimer: entry.reason !== node.reason -> true'],
-    reason: 'It saves work. With the same reason, the entry is unchanged.',
   },
   {
     file: 'src/policy/evaluation/assess-policy.ts',

@@ -71,8 +71,10 @@ async function planRunning(context: MaintenanceContext, state: ReturnState): Pro
     break;
   }
   const trialVmid = trialVmOf(nextPlan, fullPlan);
-  const trialPlan = trialVmid && (await planGuests(filterHomes(homes, ({ vmid }) => vmid === trialVmid)));
-  if (trialPlan && trialPlan.plan.migrations.length > 0) return trialPlan;
+  const trialPlan = trialVmid
+    ? await planGuests(filterHomes(homes, ({ vmid }) => vmid === trialVmid))
+    : undefined;
+  if (trialPlan?.plan.migrations.length) return trialPlan;
   // A reboot has moved its tied guests without consent, on the promise of a return.
   const absentTied = cause === 'Request' ? [] : state.absent.filter(isTied);
   const newcomers = newcomersOf(state, absentTied, policy);

@@ -62,7 +62,8 @@ export function nextReturnStep(state: ReturnState, facts: ReturnFacts): ReturnSt
     return { kind: 'GiveUp', reason: 'the return took longer than timeouts.drain' };
   if (!plans) return { kind: 'Plan' };
   if (plans.next.plan.migrations.length > 0) return { kind: 'Migrate', plans };
-  const waitsBeyondTimeout = awaitsBackup(plans) && now - Date.parse(node.since) > timeoutMs;
+  // Only the wait for a backup job, during which the timer stands still, can last beyond the timeout.
+  const waitsBeyondTimeout = now - (facts.timerStartTime ?? Date.parse(node.since)) > timeoutMs;
   const fullNode = waitsBeyondTimeout ? nodeAwaitingRelief(state, facts, plans.running) : undefined;
   if (fullNode !== undefined) {
     const reason = `the wait for a backup job outlasted timeouts.drain, and ${fullNode} needs a relief of memory`;
