@@ -173,7 +173,7 @@ function describeWork(
     case 'Rebooting':
       return present([
         `${name} reboots.`,
-        status.reboot?.evacuationTime && 'HA has been slow to evacuate it, which extends the timeout.',
+        status.reboot?.evacuationTime && "The timeout does not include HA's evacuation of the node.",
         rebootTime &&
           `It has until ${formatTime(Date.parse(rebootTime) + rebootTimeoutOf(spec, status.reboot))} to come back.`,
       ]).join(' ');

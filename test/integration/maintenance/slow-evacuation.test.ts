@@ -26,7 +26,7 @@ describe('the reboot of a node that HA evacuates', () => {
     await site.pass(25);
     expect([site.state(), site.nodeOf(100)]).to.deep.equal(['Rebooting', 'pve1']);
     const message = site.condition('Ready')?.message ?? '';
-    expect(message).to.include('HA has been slow to evacuate it');
+    expect(message).to.include("The timeout does not include HA's evacuation of the node.");
     expect(Date.parse(/until (\S+) to/.exec(message)?.[1] ?? '')).to.be.above(site.clock.now());
     site.restart();
     await site.until(() => site.state() === 'Returning' || site.state() === 'Done');
@@ -51,10 +51,18 @@ describe('the reboot of a node that HA evacuates', () => {
     expect(site.condition('Ready')?.message).to.include('it has not gone down. Check its tasks');
   });
 
+  it('does not blame a quick evacuation for a node that does not boot', async () => {
+    const site = await reboot('1000Mi');
+    site.proxmox.control.failBoot('pve1');
+    await site.pass(15);
+    expect([site.state(), site.nodeOf(100) === 'pve1']).to.deep.equal(['Rebooting', false]);
+    expect(site.condition('Ready')?.message).to.include('to come back').and.not.include('slow');
+  });
+
   it('says nothing of an evacuation that is quick', async () => {
     const site = await reboot('1000Mi');
     await site.until(() => {
-      expect(site.condition('Ready')?.message).to.not.include('slow');
+      expect(site.condition('Ready')?.message).to.not.include('evacuation');
       return site.state() !== 'Rebooting';
     });
   });
