@@ -61,6 +61,26 @@ describe('Ready after failed migrations', () => {
       .and.not.include(NO_GUESTS);
   });
 
+  describe('if the guest that could help is in its backoff,', () => {
+    const impasse = {
+      cause: 'Guest 100 waits.',
+      remedy: 'That is its backoff.',
+      awaitsBackoff: true,
+    } as const;
+    const guestWait = { plan: { impasse }, before: { ...RESTING, failingTargets: [] } };
+
+    it('has the failure, that wait and the retry', () => {
+      expect(afterFailures(guestWait).ready).to.include(
+        `${FAILURE} Guest 100 waits. That is its backoff. ${RETRY}`,
+      );
+    });
+
+    it('leaves out that wait while the policy pauses', () => {
+      const { ready } = afterFailures({ ...guestWait, activity: PAUSED });
+      expect(ready).to.include(`${FAILURE} ${PAUSE} ${RETRY}`).and.not.include('Guest 100 waits');
+    });
+  });
+
   it('still names a full node and an unfinished drain', () => {
     const fullNodes = [{ name: 'pve1', resource: 'memory', usedShare: 0.96, relieveAbove: 0.92 }] as const;
     const unmet = { ...EXHAUSTED.plan.unmet, before: 1, after: 1 };

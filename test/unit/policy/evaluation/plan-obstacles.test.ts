@@ -11,7 +11,13 @@ import {
   UNEVEN,
   verdict,
 } from '../../../support/policies/plan-verdicts.ts';
-import { livePlan, storedPlan, vmsOn, withGuest } from '../../../support/policies/waiting-plans.ts';
+import {
+  livePlan,
+  PLAN_TIME,
+  storedPlan,
+  vmsOn,
+  withGuest,
+} from '../../../support/policies/waiting-plans.ts';
 
 function withUnread(cluster: Cluster, ...names: readonly string[]): Cluster {
   const unread = { availability: 'Unknown', detail: 'no response', uptimeSeconds: 9e5 } as const;
@@ -259,5 +265,34 @@ describe('the review of whether a waiting plan can run', () => {
     it('replaces it if a shorter plan exceeds the limit by less', () => {
       expect(verdict(sized(10, 10), sized(99, 99))).to.match(/^Change 0/);
     });
+  });
+});
+
+describe('the review of a plan after other guests have migrated', () => {
+  const REPLACED = 'Change 0: guests have migrated since it was made';
+  const movedAt = (seconds: number, isForeign = false) => ({
+    recentMoves: [{ endTime: PLAN_TIME + seconds * 1_000, isForeign }],
+  });
+  /** Guests have left pve3, so the stored plan still helps, but the latest plan has other targets. */
+  const before = steadyNodes([...vmsOn(1, 8, 10), ...vmsOn(2, 8, 1), ...vmsOn(3, 8, 7)]);
+  const after = steadyNodes([...vmsOn(1, 8, 10), ...vmsOn(2, 8, 6), ...vmsOn(3, 8, 2)]);
+
+  for (const [situation, circumstances, result] of [
+    ['replaces a plan on offer after a migration of the operator', movedAt(60), REPLACED],
+    ['replaces a plan whose statistics did not show a migration yet', movedAt(-10), REPLACED],
+    ["replaces a plan that misses the tolerance after another user's migration", movedAt(60, true), REPLACED],
+    ['keeps a plan that was made well after the migration', movedAt(-60), 'waits on'],
+    ['keeps an approved plan', { ...movedAt(60), ...APPROVED }, 'waits on'],
+    [
+      "keeps a plan that still reaches the tolerance after another user's migration",
+      { ...movedAt(60, true), spec: { tolerance: '45%' } },
+      'waits on',
+    ],
+  ] as const) {
+    it(situation, () => expect(verdict(before, after, circumstances)).to.equal(result));
+  }
+
+  it('keeps a plan that the planner makes again', () => {
+    expect(verdict(before, before, movedAt(60))).to.equal('waits on');
   });
 });
