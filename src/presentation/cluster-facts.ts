@@ -26,6 +26,8 @@ interface StateCommands {
 export interface ClusterFacts {
   readonly name: string;
   readonly policy?: PolicyFacts | undefined;
+  /** The cluster's other policies. */
+  readonly otherPolicies?: readonly StoredPolicy[];
   readonly cluster?: RecordedCluster | undefined;
   readonly maintenances: readonly StoredMaintenance[];
   readonly reports?: readonly ReportFacts[];
@@ -50,6 +52,8 @@ export interface StoredClusterFacts extends ClusterFacts {
 /** The objects that the user may read. */
 export interface VisibleObjects extends Pick<ClusterFacts, 'unreadableKinds' | 'lease' | 'commands'> {
   readonly policies: readonly StoredPolicy[];
+  /** Set if `policies` has only those that a command line has selected. */
+  readonly allPolicies?: readonly StoredPolicy[];
   readonly clusters: readonly RecordedCluster[];
   readonly maintenances: readonly StoredMaintenance[];
   readonly reports?: readonly StoredReport[];
@@ -72,11 +76,14 @@ export function groupByCluster(objects: VisibleObjects): readonly StoredClusterF
 
 export function factsOfPolicy(policy: StoredPolicy, objects: VisibleObjects): StoredClusterFacts {
   const { namespace, name } = policy.metadata;
-  const { reports = [], statusChanges } = objects;
+  const { policies, allPolicies = policies, reports = [], statusChanges } = objects;
   return {
     ...factsOfCluster(clusterKeyOf(policy), objects),
     id: `policy/${objectKey(policy)}`,
     policy,
+    otherPolicies: allPolicies.filter(
+      (other) => clusterKeyOf(other) === clusterKeyOf(policy) && objectKey(other) !== objectKey(policy),
+    ),
     reports: reports.filter((report) => report.metadata.namespace === namespace && report.policy === name),
     statusChangedAt: statusChanges?.get(objectKey(policy)),
   };

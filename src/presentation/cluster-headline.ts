@@ -93,10 +93,14 @@ export function summarizeCluster(
   };
 }
 
-/** Says that an emergency stop holds the policy and every maintenance, once the operator has confirmed that for each. */
+/** Says that an emergency stop holds every policy and maintenance, once the operator has confirmed that for each. */
 export function describeStop(facts: ClusterFacts): string | undefined {
-  const { name, policy, maintenances, unreadableKinds = [] } = facts;
-  const owners = [...(policy ? [policy] : []), ...maintenances.filter((each) => !isDraft(each))];
+  const { name, policy, otherPolicies = [], maintenances, unreadableKinds = [] } = facts;
+  const owners = [
+    ...(policy ? [policy] : []),
+    ...otherPolicies,
+    ...maintenances.filter((each) => !isDraft(each)),
+  ];
   const isHeld = owners.every((each) => hasEmergencyStop(each) && each.status?.suspension?.cause === 'Stop');
   if (owners.length === 0 || !isHeld || unreadableKinds.includes('NodeMaintenance')) return undefined;
   const isInFlight =

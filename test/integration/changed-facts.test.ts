@@ -25,7 +25,7 @@ describe('what the views say after things have changed', () => {
     const server = await startPolicyServer();
     try {
       server.put(...site.stored());
-      const { stdout } = await runKubectlCslb(server, ['status', '--namespace', 'lab'], {
+      const { stdout } = await runKubectlCslb(server, ['status', 'soak', '--namespace', 'lab'], {
         clock: site.clock,
       });
       return [
@@ -181,6 +181,27 @@ describe('what the views say after things have changed', () => {
     expect((await textsOf(site))[1]).to.include('All work in soak is stopped. Warning: 1 migration failed.');
     site.addMaintenance({ action: 'Drain', nodes: ['pve3'] });
     expect(site.view().headline).to.not.include('stopped');
+  });
+
+  it("does not say that all work is stopped while another of the cluster's policies may migrate", async () => {
+    const site = await open();
+    site.fail(site.firstMove().vmid);
+    await site.approve();
+    const [policy = expect.fail('No policy.')] = site.objects().policies;
+    site.annotate({ [STOPPED]: formatTime(site.clock.now()) });
+    await site.pass(1);
+    const metadata = { ...policy.metadata, name: 'the-night', uid: 'night', annotations: {} };
+    site.api.put({ ...policy, metadata });
+    await site.pass(1);
+    for (const text of await textsOf(site))
+      expect(text).to.include('1 migration failed').and.not.include('All work');
+
+    site.api.put({
+      ...policy,
+      metadata: { ...metadata, annotations: { [STOPPED]: formatTime(site.clock.now()) } },
+    });
+    await site.pass(1);
+    for (const text of await textsOf(site)) expect(text).to.include('All work');
   });
 
   it('describes three failures with different errors in whole sentences', async () => {

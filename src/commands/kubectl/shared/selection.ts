@@ -34,12 +34,16 @@ export interface Selection extends KubernetesSession {
   readonly policyName: string | undefined;
 }
 
+function listPolicies({ client, scope }: Selection): Promise<readonly StoredPolicy[]> {
+  return listObjects<StoredPolicy>(client, BALANCE_POLICIES, scope);
+}
+
 /** @throws OperatorError `InvalidInput` if there are none, unless `mayBeEmpty` is set and no policy is named */
-async function selectedPolicies(
-  { client, scope, policyName }: Selection,
+function selectPolicies(
+  policies: readonly StoredPolicy[],
+  { scope, policyName }: Selection,
   { mayBeEmpty = false } = {},
-): Promise<readonly StoredPolicy[]> {
-  const policies = await listObjects<StoredPolicy>(client, BALANCE_POLICIES, scope);
+): readonly StoredPolicy[] {
   const named = policies.filter(({ metadata }) => policyName === undefined || metadata.name === policyName);
   if (named.length > 0 || (mayBeEmpty && policyName === undefined)) return named;
   if (policies.length > 0) {
@@ -53,7 +57,7 @@ async function selectedPolicies(
 
 /** @throws OperatorError `InvalidInput` unless there is exactly one */
 export async function selectedPolicy(selection: Selection): Promise<StoredPolicy> {
-  const policies = await selectedPolicies(selection);
+  const policies = selectPolicies(await listPolicies(selection), selection);
   const [policy] = policies;
   if (policy && policies.length === 1) return policy;
   throw invalidInput(
@@ -134,10 +138,17 @@ export async function readPoliciesAndMaintenances(
     selection.scope,
   );
   const maintenances = listed ?? [];
-  const policies = await selectedPolicies(selection, {
+  const allPolicies = await listPolicies(selection);
+  const policies = selectPolicies(allPolicies, selection, {
     mayBeEmpty: mayBeEmpty || (orMaintenances && maintenances.length > 0),
   });
-  return { policies, maintenances, clusters: [], unreadableKinds: listed ? [] : [NODE_MAINTENANCES.kind] };
+  return {
+    policies,
+    allPolicies,
+    maintenances,
+    clusters: [],
+    unreadableKinds: listed ? [] : [NODE_MAINTENANCES.kind],
+  };
 }
 
 /**
