@@ -13,9 +13,11 @@ maintenances: {kernel: {}}
 steps:
   - wait: {within: 30m, maintenance: kernel, nodes: {pve2: Rebooting}}
   - pve: {failNextMigration: {vmid: 201, exitStatus: migration aborted}}
+  - wait: {within: 30m, maintenance: kernel, message: The next attempt is at}
+  - pve: {failNextMigration: {vmid: 201, exitStatus: migration aborted}}
   - wait: {within: 1h, maintenance: kernel, conditions: {GuestsDisplaced: True ControlPlaneJoined}}
 expect:
-  tasks: [201 pve2 pve3 OK, 201 pve3 pve2 migration aborted]
-  history: [201 Succeeded, 201 Failed]
+  tasks: [201 pve2 pve3 OK, 201 pve3 pve2 migration aborted, 201 pve3 pve2 migration aborted]
+  history: [201 Succeeded, 201 Failed, 201 Failed]
   reboots: [pve2]
   events: [ControlPlaneJoined]
