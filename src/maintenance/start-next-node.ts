@@ -59,6 +59,8 @@ export async function startNextNode(context: MaintenanceContext, inventory: Inve
     const { step, facts } = decision;
     if (step.kind !== 'Wait') return await takeNodeStep(context, node, decision);
     const { why } = step;
+    if (releasesTiedGuests(context, node, why, inventory))
+      return await resumeReturn(context, node, inventory);
     const entry = inState(node, 'Waiting', clock.now(), { why, guests: facts.guests });
     await record.store((status) => withNode(status, entry));
     if (!firstWait || (why.stalled && !firstWait.stalled)) firstWait = why;
@@ -71,6 +73,21 @@ export async function startNextNode(context: MaintenanceContext, inventory: Inve
   const requeueMs =
     candidates.waiting.length > 0 || firstWait ? requeueDelayFor(context, firstWait) : IDLE_POLL_MS;
   return await report(context, { why: firstWait, requeueMs });
+}
+
+/** Whether an interrupted drain has just turned out not to fit the rest of the window, so that its tied guests return now. */
+function releasesTiedGuests(
+  { record }: MaintenanceContext,
+  { name, reason }: MaintainedNode,
+  why: Wait,
+  { cluster }: Inventory,
+): boolean {
+  return (
+    rebootsNodes(record.object.spec.action) &&
+    why.reason === 'OutsideWindow' &&
+    reason !== 'OutsideWindow' &&
+    hasAbsentTiedGuests(homesOf(record.status), name, cluster)
+  );
 }
 
 /** Continues the return that has to end before another turn begins, if there is one. Returns the requeue delay then. */

@@ -20,7 +20,7 @@ import { describeNetworkChanges, fitnessScope } from '../checks/fitness.ts';
 import { assessObstacles, describeStayingTemplates, type NodeSurvey } from '../checks/obstacles.ts';
 import { warnOfPowerOff } from '../checks/power-off.ts';
 import { readForeignLock } from '../hold/reboot-lock.ts';
-import { homesOf } from '../homes/guest-homes.ts';
+import { absentGuests, homesOf } from '../homes/guest-homes.ts';
 import { whyAwaitingAttempt } from '../moves/failure-wait.ts';
 import { planFor, settingsFor } from '../moves/maintenance-migrations.ts';
 import { readPace } from '../moves/migration-pace.ts';
@@ -65,9 +65,11 @@ export function whyPaused(maintenance: Maintenance, now: number, milliseconds = 
   const gap = milliseconds > 0 ? nextGap(windows, now) : undefined;
   if (gap === undefined || gap.closes - now >= milliseconds) return undefined;
   const duration = formatDuration(Math.ceil(milliseconds / 60_000) * 60_000);
+  // The timeout alone says nothing about the length of a turn.
+  const estimate = milliseconds > timeoutOf(maintenance.spec, 'reboot') ? `: about ${duration}` : '';
   return {
     reason: 'OutsideWindow',
-    cause: `The window closes at ${formatTime(gap.closes)}, and a reboot may take longer: about ${duration}.`,
+    cause: `The window closes at ${formatTime(gap.closes)}, and a reboot may take longer${estimate}.`,
     until: untilNextWindow(gap.opens),
   };
 }
@@ -290,7 +292,11 @@ async function evaluateNode(
     },
   );
   const pace = await readPace(context, decision.drain.cluster);
-  const question = { node, spec, decision, hasTurnBegun, homes: homesOf(record.status), pace };
+  const homes = homesOf(record.status);
+  const { turn } = record.status;
+  const hasGuestsAway = absentGuests(homes, inventory.cluster).some(({ home }) => home === node);
+  const isInterrupted = turn?.node === node && !turn.hasBooted && hasGuestsAway;
+  const question = { node, spec, decision, hasTurnBegun, isInterrupted, homes, pace };
   const now = context.clock.now();
   const reboot = timeTurn(question, now);
   const backupRisk = await whyBackupIsAtRisk(context, { ...question, reboot, time: inventory.proxmoxTime });

@@ -31,6 +31,8 @@ export interface TurnQuestion {
   readonly decision: DrainDecision;
   /** Whether the node's drain has begun, so that its other guests are away during a wait. */
   readonly hasTurnBegun: boolean;
+  /** Whether the node waits with guests away, because its drain was interrupted. */
+  readonly isInterrupted?: boolean;
   /** The homes of the guests that have moved so far. */
   readonly homes: Homes;
   readonly pace: MigrationPace;

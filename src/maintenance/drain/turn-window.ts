@@ -47,7 +47,7 @@ export function timeTurn(question: TurnQuestion, now: number): TimedTurn | undef
 
 function fitTurn(
   turn: TurnTime,
-  { node, spec, decision, hasTurnBegun }: TurnQuestion,
+  { node, spec, decision, hasTurnBegun, isInterrupted }: TurnQuestion,
   now: number,
 ): WindowFit {
   const { totalMs, untilTiedReturnMs, tiedMs, leavingTied } = turn;
@@ -57,15 +57,14 @@ function fitTurn(
   const restMs = closeTime - now;
   const holdsTiedGuestsBack = leavingTied.length > 0 && untilTiedReturnMs > restMs;
   const fit = { holdsTiedGuestsBack, turnMs: totalMs > restMs ? untilTiedReturnMs : totalMs };
-  if (hasTurnBegun) {
-    const areOnlyTiedLeft = decision.guests.every(({ vmid }) =>
-      leavingTied.some((guest) => guest.vmid === vmid),
-    );
-    return { ...fit, requiredMs: holdsTiedGuestsBack && areOnlyTiedLeft ? untilTiedReturnMs : rebootMs };
-  }
+  const areOnlyTiedLeft = decision.guests.every(({ vmid }) =>
+    leavingTied.some((guest) => guest.vmid === vmid),
+  );
+  const goOnMs = holdsTiedGuestsBack && areOnlyTiedLeft ? untilTiedReturnMs : rebootMs;
+  if (hasTurnBegun) return { ...fit, requiredMs: goOnMs };
   const longestMs = longestWindowMs(spec.windows, now);
   const isTooLong = (ms: number) => ms + START_SLACK_MS > longestMs;
-  if (!isTooLong(totalMs)) return { ...fit, requiredMs: totalMs };
+  if (!isTooLong(totalMs)) return { ...fit, requiredMs: isInterrupted ? goOnMs : totalMs };
   const lengthFor = (ms: number) =>
     formatDuration(Math.ceil((ms + START_SLACK_MS) / START_SLACK_MS) * START_SLACK_MS);
   const cause = `The turn of ${node} needs a window of about ${lengthFor(totalMs)}, but the longest lasts ${formatDuration(longestMs)}.`;
@@ -73,7 +72,7 @@ function fitTurn(
     const until = untilEvent('It will probably take several windows, or its return will outlast one.');
     return {
       ...fit,
-      requiredMs: Math.max(tiedMs, longestMs / 2),
+      requiredMs: isInterrupted ? goOnMs : Math.max(tiedMs, longestMs / 2),
       shortage: { reason: 'OutsideWindow', cause, until },
     };
   }

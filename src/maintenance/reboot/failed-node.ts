@@ -11,7 +11,7 @@ import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { readPreRebootFacts, whyPaused } from '../drain/node-facts.ts';
 import { RETRIED_GATE, withGateRetried } from '../gates/gate-outcome.ts';
 import { withoutCordons } from '../hold/hold-parts.ts';
-import { homesOf, unfinishedReturn } from '../homes/guest-homes.ts';
+import { hasAbsentTiedGuests, homesOf, unfinishedReturn } from '../homes/guest-homes.ts';
 import { forgiveFailures } from '../moves/failure-wait.ts';
 import { REPEATED_RETURN } from '../return/requested-return.ts';
 import { bootedOldKernel } from '../select/candidates.ts';
@@ -53,8 +53,12 @@ export async function recoveryOf(
     // operator cannot check whether the cause is fixed, so it waits until the next scheduled retry.
     if (failed.reason === 'NodeFailed' && !isRetryDue(context, failed)) return undefined;
     const facts = await readPreRebootFacts(context, waitingEntry, inventory);
+    const step = nextStep(waitingEntry, facts, context.clock.now());
     // The node has recovered if nothing blocks its drain any more.
-    return nextStep(waitingEntry, facts, context.clock.now()).kind === 'Wait' ? undefined : reset;
+    if (step.kind !== 'Wait') return reset;
+    // Tied guests return only to a node that waits, and no window may keep them away.
+    const hasTiedAway = hasAbsentTiedGuests(homesOf(context.record.status), failed.name, inventory.cluster);
+    return step.why.reason === 'OutsideWindow' && hasTiedAway ? reset : undefined;
   }
   const { power, sinceRequestMs } = await readRebooting(context, failed, reboot);
   if (power === 'Up') return isRetryDue(context, failed) ? reset : undefined;

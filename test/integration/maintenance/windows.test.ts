@@ -54,6 +54,8 @@ describe('a reboot with a window', function () {
     await site.passUntilMinute(45);
     expect([site.movesOf(100), site.entry('pve2')?.state]).to.deep.equal([0, 'Done']);
     expect(site.ready()).to.match(/The window closes at \S+, and a reboot may take longer: about 1h1\dm/);
+    await site.passUntilMinute(80);
+    expect(site.ready()).to.match(/The window closes at \S+, and a reboot may take longer\. /);
     await site.skipToMinute(DAY_MINUTES - 5);
     await site.passUntilMinute(DAY_MINUTES + 85);
     expect([site.condition('Complete')?.status, site.away()]).to.deep.equal(['True', []]);
@@ -169,6 +171,38 @@ describe('a reboot with a window', function () {
       await site.pass(20);
       expect(site.away()).to.deep.equal(stillAway);
     });
+
+  it('reboots a drained node after a suspension, although the return of its untied guest outlasts the window', async () => {
+    const site = await open([vm(100, 'pve1', 2, disk(100))], daily('90m'));
+    await site.until(() => site.migrations.length === 1);
+    site.change({ suspend: true });
+    await site.passUntilMinute(60);
+    expect([site.away(), site.entry()?.state]).to.deep.equal([[100], 'Waiting']);
+    site.change({ suspend: false });
+    await site.passUntilMinute(95);
+    expect([site.condition('Complete')?.status, site.away()]).to.deep.equal(['True', []]);
+  });
+
+  it('brings a tied guest home at once if a suspension has left too little of the window for its turn', async () => {
+    const guests = [100, 101].map((vmid) => vm(vmid, 'pve1', 2, { ...TIE, ...disk(80) }));
+    const site = await open(guests, daily('100m'));
+    await site.until(() => site.migrations.length === 1);
+    site.change({ suspend: true });
+    await site.passUntilMinute(50);
+    expect(site.away()).to.have.lengthOf(1);
+    site.change({ suspend: false });
+    await site.passUntilMinute(75);
+    expect([site.away(), site.migrations.length, site.entry()?.state]).to.deep.equal([[], 2, 'Waiting']);
+  });
+
+  it('brings a tied guest home if the drain times out, and its last migration outlasts the window', async () => {
+    const guests = [100, 101].map((vmid) => vm(vmid, 'pve1', 2, { ...TIE, ...disk(80) }));
+    const site = await open(guests, { timeouts: { drain: '10m' } });
+    await site.until(() => site.entry()?.state === 'Failed');
+    site.closeWindow();
+    await site.pass(30);
+    expect([site.away(), site.migrations.length, site.entry()?.state]).to.deep.equal([[], 2, 'Waiting']);
+  });
 
   it('brings tied guests home at once whose return an earlier release has left for the next window', async () => {
     const site = await open(MIXED, {});
