@@ -252,8 +252,18 @@ export const HARMLESS: readonly HarmlessMutants[] = [
   },
   {
     file: 'src/migrations/watch/watch-guests.ts',
-    mutants: ['storeLooks: !isHarmed(guest) -> true'],
-    reason: 'It narrows a type. A harmed guest has no `restart`.',
+    mutants: ['requestRestart: isHarmed(guest) -> true'],
+    reason: 'It narrows a type. Only the entry of a harmed guest gets a stage.',
+  },
+  {
+    file: 'src/migrations/watch/judge-look.ts',
+    mutants: ['retreatStep: isHarmed(guest) -> true'],
+    reason: NARROWS,
+  },
+  {
+    file: 'src/migrations/record/node-trust.ts',
+    mutants: ['withRepairedStart: incidents -> true'],
+    reason: 'A list that is undefined counts as absent.',
   },
   {
     file: 'src/migrations/watch/watch-guests.ts',

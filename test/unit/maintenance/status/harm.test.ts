@@ -83,9 +83,22 @@ describe('whyNotFinished', () => {
       const wait = await whyNotFinished(contextWith(lists, { ...status, nodes: [{ name: 'pve2' }] }));
       expect(wait?.cause).to.match(saysHome ? /^All guests are home\. Waiting/ : /^Waiting/);
     });
+
+  it('does not say that all guests are home if the home of an absent guest is forgotten', async () => {
+    const move = { id: 'm1', vmid: 101, source: 'pve1', target: 'pve2', outcome: 'Succeeded', endTime: TIME };
+    const lists = { watchedGuests: [watched()] };
+    const wait = await whyNotFinished(contextWith(lists, { history: [move] }));
+    expect(wait?.cause).to.match(/^Waiting/);
+  });
 });
 
 describe('whyHarmed', () => {
+  it('names the retry if the guest runs on another node after a failed start', () => {
+    const guest: HarmedGuest = { ...HARMED, state: 'Restarted', detail: 'no bridge', node: 'pve3' };
+    const context = { ...contextWith({ harmedGuests: [guest] }), host: { terms: { retryCommand: 'retry' } } };
+    expect(whyHarmed(context as MaintenanceContext)?.advice).to.equal('After the repair, run `retry`. Act.');
+  });
+
   for (const [title, node, message] of [
     [
       "names the kernels of the guest's node",

@@ -244,6 +244,12 @@ describe('afterLook at a harmed guest', () => {
       lookAt(90, STOPPED),
       stays({ detail: 'no bridge' }),
     ],
+    [
+      "keeps the error of a failed start in HA's error state",
+      { detail: 'no bridge' },
+      lookAt(90, suspect({ state: 'HaError' })),
+      stays({ state: 'HaError', detail: 'no bridge' }),
+    ],
     ['follows a guest that was moved', {}, lookAt(90, MOVED), stays({ node: 'pve3', startTime: timeAt(90) })],
     [
       'keeps the tasks that show its recovery from a dead node',

@@ -195,6 +195,18 @@ describe('lookAtGuest for a running guest', () => {
       crashed('no bridge'),
     ],
     [
+      'keeps a container listed that runs on its source after a retreat',
+      harmed({ detail: 'no bridge', node: 'pve1', retreat: 'Starting' }),
+      {},
+      crashed('no bridge'),
+    ],
+    [
+      'keeps a guest listed whose node went down, even if it runs there after a failed start',
+      harmed({ state: 'Restarted', detail: 'no bridge', nodeWentDown: true }),
+      {},
+      crashed('no bridge'),
+    ],
+    [
       'finds a guest well that runs on the node on which its start had failed',
       harmed({ state: 'Restarted', detail: 'no bridge' }),
       {},

@@ -2,7 +2,11 @@ import { expect } from 'chai';
 import { OperatorError } from '../../../../src/lib/errors.ts';
 import type { Sighting } from '../../../../src/migrations/guest-watch.ts';
 import type { ListedGuest, WatchRecord } from '../../../../src/migrations/record/watch-record.ts';
-import { type WatchContext, watchGuests } from '../../../../src/migrations/watch/watch-guests.ts';
+import {
+  type LookScope,
+  type WatchContext,
+  watchGuests,
+} from '../../../../src/migrations/watch/watch-guests.ts';
 import { guest } from '../../../support/balancing/cluster-model.ts';
 import { type Answers, lookContext, readingAt, UNREACHABLE } from '../../../support/policies/look-context.ts';
 import { balanced, harmed, msAt, timeAt, watched } from '../../../support/policies/watch-entries.ts';
@@ -13,11 +17,12 @@ interface Situation {
   /** The last look at guest 101. */
   readonly last?: Partial<Sighting>;
   readonly proxmox?: object;
+  readonly scope?: LookScope;
   readonly context?: Partial<WatchContext>;
 }
 
 /** Runs one round of the watch. `events` has its requests, announcements and warnings. */
-async function round(before: WatchRecord, { answers = {}, last, proxmox, context }: Situation = {}) {
+async function round(before: WatchRecord, { answers = {}, last, proxmox, context, scope }: Situation = {}) {
   let lists = before;
   const events: string[] = [];
   const note =
@@ -30,23 +35,26 @@ async function round(before: WatchRecord, { answers = {}, last, proxmox, context
     events.push(`start when ${lists.watchedGuests?.[0]?.restart}`);
     return { kind: 'Accepted' };
   }
-  const nextMs = await watchGuests({
-    ...{ signal, graceSignal: signal, sightings, clock: createVirtualClock() },
-    proxmox: { ...reads, mayStartGuest: async () => true, startGuests, ...proxmox },
-    leadership: { isCertain: () => true },
-    logger: { debug: () => undefined, warn: note('warning') },
-    announce: Object.fromEntries(
-      ['harmed', 'possiblyHarmed', 'recovered', 'restarted'].map((event) => [event, note(event)]),
-    ),
-    lists: () => lists,
-    async store(change: (record: WatchRecord) => WatchRecord) {
-      lists = change(lists);
-    },
-    isMigrating: () => false,
-    isMaintaining: () => false,
-    mayStartContainers: true,
-    ...context,
-  } as unknown as WatchContext);
+  const nextMs = await watchGuests(
+    {
+      ...{ signal, graceSignal: signal, sightings, clock: createVirtualClock() },
+      proxmox: { ...reads, mayStartGuest: async () => true, startGuests, ...proxmox },
+      leadership: { isCertain: () => true },
+      logger: { debug: () => undefined, warn: note('warning') },
+      announce: Object.fromEntries(
+        ['harmed', 'possiblyHarmed', 'recovered', 'restarted'].map((event) => [event, note(event)]),
+      ),
+      lists: () => lists,
+      async store(change: (record: WatchRecord) => WatchRecord) {
+        lists = change(lists);
+      },
+      isMigrating: () => false,
+      isMaintaining: () => false,
+      mayStartContainers: true,
+      ...context,
+    } as unknown as WatchContext,
+    scope,
+  );
   return { nextMs, lists, events, sightings };
 }
 
@@ -183,4 +191,40 @@ describe('watchGuests', () => {
     expect(await round(WATCHED, { answers: { reading: new Error('no endpoint') } }).catch(String)).to.include(
       'no endpoint',
     ));
+});
+
+describe('watchGuests with a container that retreats', () => {
+  const BACK = { harmedGuests: [harmed({ type: 'lxc', node: 'pve1', retreat: 'Arrived' })] };
+  const refusal = { startGuests: async () => ({ kind: 'Refused', message: 'no route' }) };
+
+  it('lists a container that has failed to start with the result of the check', async () => {
+    const record = { watchedGuests: [watched({ type: 'lxc', restart: 'Allowed' })] };
+    const proxmox = {
+      mayStartGuest: async () => false,
+      readDownCause: async () => ({ kind: 'StartFailed', errorText: 'no bridge' }),
+    };
+    const { lists } = await round(record, { ...CONFIRMED, proxmox });
+    expect(lists.harmedGuests?.[0]?.retreat).to.equal('Forbidden');
+  });
+
+  for (const [title, seconds, proxmox, stage] of [
+    ['Proxmox has taken the start', 300, {}, 'Starting'],
+    ['Proxmox has refused the start', 300, refusal, 'Arrived'],
+    ['Proxmox has refused the start for over ten minutes', 601, refusal, 'Starting'],
+  ] as const)
+    it(`looks again soon, in the stage ${stage}, if ${title}`, async () => {
+      const { lists, nextMs } = await round(BACK, { ...stoppedAt(seconds), proxmox });
+      expect([lists.harmedGuests?.[0]?.retreat, nextMs]).to.deep.equal([stage, 15_000]);
+    });
+});
+
+describe('watchGuests for all guests', () => {
+  for (const [title, isMigrating, events] of [
+    ['looks at a harmed guest that is not due', false, ['recovered 101']],
+    ['leaves out a guest that migrates', true, []],
+  ] as const)
+    it(title, async () => {
+      const situation = { last: { nextLookAt: 60_000 }, context: { isMigrating: () => isMigrating } };
+      expect((await round(HARMED, { ...situation, scope: 'All' })).events).to.deep.equal(events);
+    });
 });

@@ -1,0 +1,135 @@
+import { expect } from 'chai';
+import {
+  withHarmfulNodes,
+  withRepairedStart,
+  withRetriedNodes,
+} from '../../../../src/migrations/record/node-trust.ts';
+import {
+  type ListedGuest,
+  suspectedNode,
+  type WatchRecord,
+} from '../../../../src/migrations/record/watch-record.ts';
+import { afterLook, type JudgedLook, retreatStep } from '../../../../src/migrations/watch/judge-look.ts';
+import {
+  harmed,
+  incident,
+  inventoryAt,
+  msAt,
+  timeAt,
+  watched,
+} from '../../../support/policies/watch-entries.ts';
+
+const HOURS_3 = 10_800;
+const FAILED_START = { state: 'Stopped', detail: 'no bridge' };
+const STOPPED = { state: 'Stopped' };
+
+/** Returns a look at this second, at a container that has looked like this for `suspectFor` seconds. */
+function lookAt(seconds: number, harm: object, { suspectFor = 20, ...more }: Record<string, unknown> = {}) {
+  return {
+    finding: { kind: 'Suspect', harm, confirmMs: 20_000, isHaManaged: false, ...more },
+    proxmoxTime: msAt(seconds),
+    suspectSince: msAt(seconds - Number(suspectFor)),
+  } as JudgedLook;
+}
+
+const ARRIVED = watched({ type: 'lxc', restart: 'Allowed' });
+const inStage = (retreat: string, changes: object = {}) => harmed({ type: 'lxc', retreat, ...changes });
+const backIn = (retreat: string) => inStage(retreat, { node: 'pve1', startTime: timeAt(100) });
+const DOWN = lookAt(60, FAILED_START);
+
+describe('the next step of a retreat', () => {
+  const CASES: readonly (readonly [string, ListedGuest, JudgedLook, string | undefined])[] = [
+    ['a container that has failed to start on its target', ARRIVED, DOWN, 'Check'],
+    ['a failure that is not confirmed yet', ARRIVED, lookAt(60, FAILED_START, { suspectFor: 19 }), undefined],
+    ['a container that has started, and has then stopped', ARRIVED, lookAt(60, STOPPED), undefined],
+    ['a container whose migration has succeeded', watched({ type: 'lxc' }), DOWN, undefined],
+    ['a container that has run on its target', { ...ARRIVED, proven: true }, DOWN, undefined],
+    ['a container on its source', { ...ARRIVED, node: 'pve1' }, DOWN, undefined],
+    ["one of HA's containers", ARRIVED, lookAt(60, FAILED_START, { isHaManaged: true }), undefined],
+    [
+      'a container whose node went down',
+      ARRIVED,
+      lookAt(60, FAILED_START, { nodeWentDown: true }),
+      undefined,
+    ],
+    ['a locked container', ARRIVED, lookAt(60, { ...FAILED_START, locked: true }), undefined],
+    ['a container that runs again', ARRIVED, lookAt(60, { ...FAILED_START, state: 'Restarted' }), undefined],
+    [
+      'a retreat that has been blocked for three hours',
+      inStage('Blocked'),
+      lookAt(HOURS_3, FAILED_START),
+      'Check',
+    ],
+    [
+      'a retreat that has been blocked for longer',
+      inStage('Blocked'),
+      lookAt(HOURS_3 + 1, FAILED_START),
+      undefined,
+    ],
+    ['a retreat that has ended', inStage('Ended'), DOWN, undefined],
+    ['a container whose harm is accepted', inStage('Due', { acceptedTime: timeAt(60) }), DOWN, undefined],
+    ['a container that is back', backIn('Arrived'), lookAt(100, STOPPED, { suspectFor: 0 }), 'Start'],
+    [
+      'a container that is back, where a start has failed too',
+      backIn('Arrived'),
+      lookAt(120, FAILED_START),
+      undefined,
+    ],
+    ['a container whose start has been requested', backIn('Starting'), lookAt(120, STOPPED), undefined],
+  ];
+  for (const [title, guest, look, step] of CASES)
+    it(`is ${step ?? 'none'} for ${title}`, () => expect(retreatStep(guest, look)).to.equal(step));
+});
+
+describe('the stage of a retreat after a look', () => {
+  const found = (seconds: number, finding: object) =>
+    ({ ...lookAt(seconds, STOPPED), finding }) as JudgedLook;
+  const UNREADABLE = { kind: 'Unreadable' };
+  const CASES: readonly (readonly [string, ListedGuest, JudgedLook, string])[] = [
+    ['the check has found an obstacle', inStage('Due'), { ...DOWN, retreat: 'Blocked' }, 'Blocked'],
+    ['the container cannot be read for an hour', inStage('Blocked'), found(3_600, UNREADABLE), 'Blocked'],
+    ['a user has moved the container', inStage('Due'), found(90, { kind: 'Moved', node: 'pve3' }), 'Ended'],
+    [
+      'the start has just been requested',
+      backIn('Starting'),
+      lookAt(105, STOPPED, { suspectFor: 5 }),
+      'Starting',
+    ],
+    ['the container stays stopped after its start', backIn('Starting'), lookAt(120, STOPPED), 'Ended'],
+    ['its source has been silent for ten minutes', backIn('Arrived'), found(700, UNREADABLE), 'Arrived'],
+    ['its source has been silent for longer', backIn('Arrived'), found(701, UNREADABLE), 'Ended'],
+  ];
+  for (const [title, guest, look, stage] of CASES)
+    it(`is ${stage} if ${title}`, () => {
+      const { harmedGuests } = afterLook({ harmedGuests: [guest as ReturnType<typeof harmed>] }, guest, look);
+      expect(harmedGuests?.[0]?.retreat).to.equal(stage);
+    });
+});
+
+describe('a node that has failed to start a container', () => {
+  const ELSEWHERE = harmed({ state: 'Restarted', detail: 'no bridge', node: 'pve1' });
+  const RECORD = { incidents: [incident({ vmid: 101, type: 'lxc', failedStart: true })] };
+  const reasonOf = (record: WatchRecord) =>
+    withHarmfulNodes(inventoryAt(60, { pve2: 86_400 }), record).cluster.nodes[0]?.noGuestsReason;
+
+  it('is the suspect, whether the container is on its way back or runs elsewhere', () => {
+    const guests = [backIn('Arrived'), ELSEWHERE, harmed({ node: 'pve1' })];
+    expect(guests.map(suspectedNode)).to.deep.equal(['pve2', 'pve2', undefined]);
+  });
+
+  it('accepts no guests until that container runs there', () => {
+    expect(reasonOf(RECORD)).to.contain('because container 101 did not start there');
+    expect(reasonOf(withRepairedStart(RECORD, { vmid: 101, node: 'pve1' }))).to.equal(reasonOf(RECORD));
+    expect(reasonOf(withRepairedStart(RECORD, { vmid: 102, node: 'pve2' }))).to.equal(reasonOf(RECORD));
+    expect(reasonOf(withRepairedStart(RECORD, { vmid: 101, node: 'pve2' }))).to.equal(undefined);
+  });
+
+  it('is cleared by a retry, which keeps only the guests listed that still need a repair', () => {
+    const record = withRetriedNodes({
+      ...RECORD,
+      harmedGuests: [ELSEWHERE, harmed({ vmid: 102, node: 'pve1' })],
+    });
+    expect(record.harmedGuests?.map(({ vmid }) => vmid)).to.deep.equal([102]);
+    expect(reasonOf(record)).to.equal(undefined);
+  });
+});
