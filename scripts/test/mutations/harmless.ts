@@ -320,7 +320,7 @@ export const HARMLESS: readonly HarmlessMutants[] = [
     mutants: [
       'decideOwnGuests: allowsShutdown(spec) -> true',
       'decideOwnGuests: shortage.staying.length === 0 -> false',
-      'withExamined: unexamined.length === 0 -> false',
+      'withExamined: unreadGuests.length === 0 -> false',
     ],
     reason: 'They are shortcuts. With no guest to shut down or to examine, the rest gives the same result.',
   },

@@ -14,6 +14,11 @@ describe('nextMaintenanceStep with spec.gates', () => {
     ['at BeforeReboot if the node has left spec.nodes', DROPPED, 'ContinueNode'],
     ['after BeforeReboot', PASSED, 'ContinueNode'],
     ['after the reboot', { ...AFTER, ...PASSED }, 'ReachGate'],
+    [
+      'if tied guests return to a node that has not rebooted',
+      { ...AFTER, ...PASSED, status: { turn: { node: 'pve1' } } },
+      'ReturnGuests',
+    ],
     ['at AfterReboot, even if the node has left spec.nodes', { ...AFTER, ...DROPPED }, 'FollowGate'],
     ['after both gates', PASSED_BOTH, 'ReturnGuests'],
     ['if the node shuts down as it passes BeforeReboot', { pass: 'g1' }, 'FollowGate', 'ShuttingDown'],
