@@ -100,7 +100,10 @@ function migrationLines(
   permissions: readonly MovePermission[],
   { policySource }: PlanPreview['cluster'],
 ): readonly string[] {
-  const [, indent] = /^spec:.*\n(?:\s*#.*\n|\s*\n)*( +)\w/m.exec(policySource?.text ?? '') ?? [];
+  const lines = (policySource?.text ?? '').split(/\r?\n/);
+  const specAt = lines.findIndex((line) => line.startsWith('spec:'));
+  const firstField = lines.find((line, at) => specAt >= 0 && at > specAt && !/^\s*(?:#|$)/.test(line));
+  const [, indent] = /^( +)\w/.exec(firstField ?? '') ?? [];
   if (indent === undefined) return [];
   const { migration } = fieldsOf(policySource?.statedSpec);
   const text = stringify({ migration: withPermissions(fieldsOf(migration), permissions) });
