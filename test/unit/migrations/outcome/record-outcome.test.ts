@@ -1,9 +1,11 @@
 import { expect } from 'chai';
 import type { HistoryWriter } from '../../../../src/migrations/guest-watch.ts';
 import { recordEnd, recordProgress } from '../../../../src/migrations/outcome/record-outcome.ts';
-import type { OutcomeName } from '../../../../src/migrations/record/migration-record.ts';
+import { entryId, type OutcomeName } from '../../../../src/migrations/record/migration-record.ts';
+import { RETREAT_PLAN_ID } from '../../../../src/migrations/record/retreats.ts';
 import { failingTarget } from '../../../support/guards/earlier-work.ts';
 import { createOwner, type Owner, planned } from '../../../support/migrations/migration-owner.ts';
+import { harmed } from '../../../support/policies/watch-entries.ts';
 
 /** Requests a migration, and returns its entry and a function that records its end. */
 async function begin({ context, proxmox, request }: Owner, memoryGib = 4) {
@@ -100,4 +102,20 @@ describe('the progress of a migration', () => {
       .to.include({ notConverging: true })
       .and.not.have.property('progress');
   });
+});
+
+describe("the end of a retreat's migration", () => {
+  for (const [outcome, stage, node] of [
+    ['Succeeded', 'Arrived', 'pve1'],
+    ['Failed', 'Ended', 'pve2'],
+    ['NotStarted', 'Due', 'pve2'],
+  ] as const)
+    it(`leaves the container on ${node} in the stage ${stage} if the outcome is ${outcome}`, async () => {
+      const { context, stored, proxmox, request } = createOwner();
+      stored.watch = { harmedGuests: [harmed({ type: 'lxc', retreat: 'Due' })] };
+      const entry = (await request(planned('101 pve2 pve1', 0))) ?? expect.fail('There is no entry.');
+      const id = entryId(RETREAT_PLAN_ID, 101, 'a');
+      await recordEnd(context, { ...entry, id }, { outcome, message: '', endTime: proxmox.now() });
+      expect(stored.watch.harmedGuests?.[0]).to.include({ retreat: stage, node });
+    });
 });
