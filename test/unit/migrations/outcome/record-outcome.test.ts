@@ -106,14 +106,16 @@ describe('the progress of a migration', () => {
 
 describe("the end of a retreat's migration", () => {
   for (const [outcome, stage, node] of [
-    ['Succeeded', 'Arrived', 'pve1'],
-    ['Failed', 'Ended', 'pve2'],
-    ['NotStarted', 'Due', 'pve2'],
+    ['Succeeded', 'Arrived', 'pve2'],
+    ['Failed', 'Ended', 'pve1'],
+    ['NotStarted', 'Due', 'pve1'],
   ] as const)
     it(`leaves the container on ${node} in the stage ${stage} if the outcome is ${outcome}`, async () => {
       const { context, stored, proxmox, request } = createOwner();
-      stored.watch = { harmedGuests: [harmed({ type: 'lxc', retreat: 'Due' })] };
-      const entry = (await request(planned('101 pve2 pve1', 0))) ?? expect.fail('There is no entry.');
+      stored.watch = {
+        harmedGuests: [harmed({ type: 'lxc', retreat: 'Due', node: 'pve1', source: 'pve2', target: 'pve1' })],
+      };
+      const entry = (await request(planned('101 pve1 pve2', 0))) ?? expect.fail('There is no entry.');
       const id = entryId(RETREAT_PLAN_ID, 101, 'a');
       await recordEnd(context, { ...entry, id }, { outcome, message: '', endTime: proxmox.now() });
       expect(stored.watch.harmedGuests?.[0]).to.include({ retreat: stage, node });
