@@ -55,8 +55,7 @@ type Values = OptionValues<typeof REBOOT_OPTIONS & typeof CONNECTION_OPTIONS>;
 
 const ABOUT = [
   'It needs no Kubernetes. It shows what happens to each guest, proposes the settings that this ' +
-    'needs, and asks once. If it is stopped or killed, the same command continues. It cannot evict ' +
-    'pods from guests that it shuts down.',
+    'needs, and asks once. If it is stopped or killed, the same command continues.',
   'Exit code: 0 done, 3 blocked or stalled, 2 declined or invalid, 1 anything else.',
 ];
 
@@ -90,7 +89,8 @@ export const reboot: Command = {
   help: {
     usage: ['cslb reboot [NODE...] [OPTIONS]', 'cslb reboot --end [--return]'],
     body: [
-      'Drains and reboots the named nodes, or else all nodes, one at a time.',
+      'Drains and reboots the named nodes, or else all nodes, one at a time. It cannot evict pods from ' +
+        'guests that it shuts down.',
       ...ABOUT,
       ...describeAll(REBOOT_OPTIONS),
     ],
