@@ -73,13 +73,16 @@ describe('what the documentation installs', () => {
   });
 });
 
-describe('the values for grafana-operator in docs/reference/metrics.md', () => {
+describe('the values for grafana-operator in helm/pve-cslb-operator/README.md', () => {
   const chart = 'pve-cslb-operator';
   const namespace = 'balancing';
 
   for (const release of [chart, 'balancer'])
     it(`refer to the ConfigMap and key of the dashboard, in a release named ${release}`, async () => {
-      const [shown = ''] = blocksOf('docs/reference/metrics.md', 'yaml');
+      const shown =
+        blocksOf('helm/pve-cslb-operator/README.md', 'yaml').find((block) =>
+          block.includes('GrafanaDashboard'),
+        ) ?? '';
       const objects = await renderChart({ chart, release, namespace, values: parse(shown) });
       const { metadata, spec } = objectOf(objects, 'GrafanaDashboard');
       const { name, key } = (spec as { configMapRef: { name: string; key: string } }).configMapRef;

@@ -8,14 +8,14 @@ import { PLANNING_CPU_MS } from '../../../src/plan-worker/planning-time.ts';
 import { MAX_CLUSTER_BYTES } from '../../../src/proxmox/responses/memory-budget.ts';
 
 const PAGE = readFileSync(
-  new URL('../../../docs/operations/operator.md', import.meta.url),
+  new URL('../../../helm/pve-cslb-operator/README.md', import.meta.url),
   'utf8',
 ).replaceAll(/\s+/g, ' ');
 
 /** Returns the pattern's first capture group in the page. */
 function said(pattern: RegExp): string {
   const [, found] = pattern.exec(PAGE) ?? [];
-  if (found === undefined) throw new Error(`docs/operations/operator.md does not say ${pattern}.`);
+  if (found === undefined) throw new Error(`helm/pve-cslb-operator/README.md does not say ${pattern}.`);
   return found;
 }
 
@@ -32,7 +32,7 @@ async function healthStatus(lagMs: number, renewalAgeMs: number): Promise<number
   return (await pages['/healthz']?.())?.status;
 }
 
-describe('docs/operations/operator.md', () => {
+describe('helm/pve-cslb-operator/README.md', () => {
   it('has the defaults of the leader election', () => {
     const defaultOf = (flag: string) =>
       parseDuration(said(new RegExp(`\`--leader-election-${flag}\` \\| (\\w+) `)));
