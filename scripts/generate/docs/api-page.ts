@@ -6,12 +6,14 @@ import {
   NODE_MAINTENANCE,
   PVE_CLUSTER,
 } from '../../../src/api/resource.ts';
+import { present } from '../../../src/lib/text/listing.ts';
 import type { GeneratedFile } from '../generated-file.ts';
 import { readDefinition } from '../kind-definition.ts';
 import { type Field, fieldsOf, fieldTable } from './field.ts';
 import { kindPage } from './kind-page.ts';
 import { ANNOTATIONS, SECRET_KEYS, SECRET_RULES } from './other-names.ts';
 import { outlineOf } from './outline.ts';
+import { REASON_REMEDIES } from './reason-remedies.ts';
 import { linkSharedTypes, type SharedType, sharedTypesOf } from './shared-types.ts';
 import { code, table } from './table.ts';
 
@@ -52,7 +54,7 @@ function overview(types: readonly SharedType[]): readonly string[] {
     NOTATION,
     '## Condition reasons',
     'The reasons [why guests stay](status.md#why-guests-stay) have their own table.',
-    meaningTable('Reason', { ...REASONS, ...MAINTENANCE_REASONS }),
+    reasonTable(),
     '## Annotations',
     meaningTable('Annotation', ANNOTATIONS),
     '## Credentials Secret',
@@ -70,6 +72,17 @@ function typeSection({ name, listPath, fields }: SharedType): readonly string[] 
   ]);
   const entryRows = rows.map((field) => ({ ...field, path: field.path.replace(`${listPath}[].`, '') }));
   return [`### ${name}`, fieldTable(entryRows), ...(list?.description ? [list.description.trim()] : [])];
+}
+
+function reasonTable(): string {
+  const remedies = new Map(Object.entries(REASON_REMEDIES));
+  return table(
+    ['Reason', 'Meaning and remedy'],
+    Object.entries({ ...REASONS, ...MAINTENANCE_REASONS }).map(([reason, meaning]) => [
+      code(reason),
+      present([meaning, remedies.get(reason)]).join(' '),
+    ]),
+  );
 }
 
 function meaningTable(title: string, meanings: Readonly<Record<string, string>>): string {
