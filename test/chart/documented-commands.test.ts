@@ -20,6 +20,7 @@ function read(page: string): string {
 }
 
 const PAGE = 'docs/guides/install.md';
+const CONNECTION_PAGE = 'docs/guides/proxmox.md';
 const guide = (heading: string) => blocksBelow(PAGE, heading);
 
 describe(`the commands of ${PAGE} for a clone, on an empty cluster,`, () => {
@@ -37,7 +38,7 @@ describe(`the commands of ${PAGE} for a clone, on an empty cluster,`, () => {
     path = `${directory}:${await ensureControlPlane(process.env)}:${helm}:${process.env.PATH}`;
     const { authority } = await createIdentity('lab', [], Date.now());
     writeFileSync(join(directory, 'pve-root-ca.pem'), authority.certificate);
-    const [, values = ''] = /^```yaml values\n(.*?)^```$/ms.exec(read(PAGE)) ?? [];
+    const [, values = ''] = /^```yaml values\n(.*?)^```$/ms.exec(read(CONNECTION_PAGE)) ?? [];
     writeFileSync(join(directory, 'lab.yaml'), values);
     for (const folder of ['helm', 'crds'])
       symlinkSync(fileURLToPath(new URL(folder, ROOT)), join(directory, folder));
@@ -99,7 +100,7 @@ describe(`the commands of ${PAGE} for a clone, on an empty cluster,`, () => {
   };
 
   it('install', async () => {
-    await succeeds([install, ...guide('Connect a cluster with Helm')]);
+    await succeeds([install, ...blocksBelow(CONNECTION_PAGE, 'Connect a cluster with Helm')]);
     expect(await names('deployments', 'pve', 'bpol', 'secrets')).to.include.members([
       'deployment.apps/pve-cslb-operator',
       'pvecluster.pve-cslb.io/lab',

@@ -13,11 +13,13 @@ import { blocksOf } from '../support/documentation/documented-blocks.ts';
 import { DOCUMENTED_VALUES } from '../support/documentation/documented-values.ts';
 
 const ROOT = new URL('../../', import.meta.url);
-const PAGE = 'docs/guides/install.md';
+const PAGES = ['docs/guides/install.md', 'docs/guides/proxmox.md'];
 
 /** The words of each `helm` command in a block of shell. */
 function helmCommands(): readonly (readonly string[])[] {
-  const text = readFileSync(new URL(PAGE, ROOT), 'utf8').replaceAll(/ *\\\n */g, ' ');
+  const text = PAGES.map((page) => readFileSync(new URL(page, ROOT), 'utf8'))
+    .join('')
+    .replaceAll(/ *\\\n */g, ' ');
   return [...text.matchAll(/^ *helm ((?:install|upgrade) .*)$/gm)].map(({ 1: rest = '' }) => rest.split(' '));
 }
 
@@ -26,7 +28,7 @@ describe('what the documentation installs', () => {
     const places = DOCUMENTED_VALUES.map(({ place, chart }) => `${place.split(',')[0]}: ${chart}`);
     expect(places).to.deep.equal([
       'docs/guides/gitops.md: pve-cslb-policies',
-      'docs/guides/install.md: pve-cslb-policies',
+      'docs/guides/proxmox.md: pve-cslb-policies',
       'examples/argocd/applications.yaml: pve-cslb-operator',
       'examples/flux/operator.yaml: pve-cslb-operator',
       'examples/flux/policies.yaml: pve-cslb-policies',

@@ -40,7 +40,7 @@ export const ANNOTATIONS: Readonly<Record<string, string>> = {
     'Any value ends the stop that an object has [inherited](../guides/gitops.md#emergency-stop) from a deleted one. On a PveCluster, `kubectl cslb resume --all` lists the UIDs of the deleted objects whose stops it has ended. Keep it out of Git.',
 };
 
-export const SECRET_RULES = `The [Secret](../guides/connection.md) has the type \`${SECRET_TYPE}\`, and holds either a token or a password.
+export const SECRET_RULES = `The [Secret](../guides/proxmox.md#connect-a-cluster-with-helm) has the type \`${SECRET_TYPE}\`, and holds either a token or a password.
 If it has \`ca.crt\` or \`fingerprints\`, \`insecureSkipVerify\` is rejected.`;
 
 export const SECRET_KEYS: Readonly<Record<string, string>> = {

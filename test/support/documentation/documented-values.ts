@@ -10,7 +10,7 @@ export interface DocumentedValues {
   readonly values: object;
 }
 
-const PAGES = ['docs/guides/gitops.md', 'docs/guides/install.md'];
+const PAGES = ['docs/guides/gitops.md', 'docs/guides/proxmox.md'];
 
 /** The values from blocks marked as values, and from the Flux and Argo CD examples. */
 export const DOCUMENTED_VALUES: readonly DocumentedValues[] = [
