@@ -11,8 +11,10 @@ import type { DrainDecision } from './decide-drain.ts';
 
 /** Estimates how long a reboot's turn takes (docs/development/decisions/reboot-windows.md). This module does no I/O. */
 
-/** What is left of a node's turn. Every time includes `timeouts.reboot`. */
+/** What is left of a node's turn. Every time but `drainMs` includes `timeouts.reboot`. */
 export interface TurnTime {
+  /** The way out. */
+  readonly drainMs: number;
   /** The whole turn, with both ways. */
   readonly totalMs: number;
   /** The time until the tied guests are home again, which return first. */
@@ -58,9 +60,11 @@ export function estimateTurn({ node, spec, decision, homes, pace }: TurnQuestion
   const tiedVmids = vmidsOf([...leavingTied, ...absentTied]);
   const returningVmids = returnsAllGuests(spec) ? [...leavingVmids, ...vmidsOf(awayGuests)] : tiedVmids;
   const rebootMs = timeoutOf(spec, 'reboot');
+  const drainMs = timeOf(leavingVmids);
   return {
-    totalMs: timeOf(leavingVmids) + rebootMs + timeOf(returningVmids),
-    untilTiedReturnMs: timeOf(leavingVmids) + rebootMs + timeOf(tiedVmids),
+    drainMs,
+    totalMs: drainMs + rebootMs + timeOf(returningVmids),
+    untilTiedReturnMs: drainMs + rebootMs + timeOf(tiedVmids),
     tiedMs: timeOf(vmidsOf(leavingTied)) + rebootMs + timeOf(tiedVmids),
     leavingTied,
     hasAbsentTied: absentTied.length > 0,

@@ -50,7 +50,7 @@ function fitTurn(
   { node, spec, decision, hasTurnBegun, isInterrupted }: TurnQuestion,
   now: number,
 ): WindowFit {
-  const { totalMs, untilTiedReturnMs, tiedMs, leavingTied } = turn;
+  const { drainMs, totalMs, untilTiedReturnMs, tiedMs, leavingTied } = turn;
   const rebootMs = timeoutOf(spec, 'reboot');
   const closeTime = nextGap(spec.windows, now)?.closes;
   if (closeTime === undefined) return { requiredMs: rebootMs, holdsTiedGuestsBack: false, turnMs: totalMs };
@@ -77,7 +77,9 @@ function fitTurn(
     };
   }
   const names = abbreviateList(leavingTied.map(vmidAndName), 3);
-  const advice = `It does not begin, because its tied guests alone need ${lengthFor(tiedMs)}: ${names}. Extend the window, or remove their ties.`;
+  const longerTimeout =
+    drainMs > timeoutOf(spec, 'drain') ? `, and timeouts.drain to ${lengthFor(drainMs)}` : '';
+  const advice = `It does not begin, because its tied guests alone need ${lengthFor(tiedMs)}: ${names}. Extend the window${longerTimeout}, or remove their ties.`;
   return { ...fit, requiredMs: rebootMs, shortage: { reason: 'GuestsLeft', cause, advice, stalled: true } };
 }
 

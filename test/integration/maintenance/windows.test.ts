@@ -100,6 +100,21 @@ describe('a reboot with a window', function () {
     expect([site.condition('Complete')?.status, site.away()]).to.deep.equal(['True', []]);
   });
 
+  it('asks for a longer timeouts.drain too if the way out needs it, and completes with both', async () => {
+    const windows = [{ schedule: '0 1 * * *', duration: '1h' }];
+    const site = await open([vm(100, 'pve1', 2, { ...TIE, ...disk(300) })], { ...daily('1h'), windows });
+    await site.pass(2);
+    expect(site.ready()).to.match(
+      /window of about 2h20m.*Extend the window, and timeouts.drain to 1h10m, or remove their ties/,
+    );
+    site.change({
+      windows: [{ schedule: '0 1 * * *', duration: '2h20m' }],
+      timeouts: { drain: '1h10m', reboot: '20m' },
+    });
+    await site.passUntilMinute(200);
+    expect([site.condition('Complete')?.status, site.away()]).to.deep.equal(['True', []]);
+  });
+
   it('learns that the network is slow, and does not move a tied guest back and forth again', async () => {
     const site = await open([vm(100, 'pve1', 2, { ...TIE, ...disk(20) })], daily('1h'), {
       migrationBandwidth: '12Mi',
