@@ -112,6 +112,17 @@ describe('a container that does not start at home after a reboot', () => {
     expect(site.down()).not.to.include(101);
   });
 
+  it('waits while its configuration cannot be read, and names that cause too', async () => {
+    const site = await failAtHome();
+    site.failingPaths.push(/\/lxc\/101\/(config|pending|migrate)/);
+    await site.pass(10);
+    expect(movesOf(site, 101)).to.have.lengthOf(2);
+    expect(site.condition('Stalled')?.message).to.contain('and Proxmox reports its configuration');
+    site.failingPaths.length = 0;
+    await site.pass(12);
+    expect(site.down()).not.to.include(101);
+  });
+
   it('is not copied to a pool that has no room for it any more', async () => {
     const { storages = [] } = ordinaryCluster([]);
     const small = storages.map((storage) =>
