@@ -43,6 +43,8 @@ export interface NodeSurvey extends GuestVisibility {
   readonly fitness: NodeFitness;
   /** The rebooted nodes that have lost a network, or may have. */
   readonly degradedNodes: readonly string[];
+  /** Set if a rebooted node could not be checked for defects. */
+  readonly unknownDefect?: Wait | undefined;
   /** The nodes that other maintenances have taken out of service. */
   readonly othersNodes: readonly HeldNode[];
   /**
@@ -102,6 +104,7 @@ export function assessObstacles(facts: RebootPreconditions) {
     // Report unavailable nodes first, because they are the root cause of most of the problems below.
     obstacle('NodeUnavailable', absentNodes(facts)),
     obstacle('NodeUnavailable', recentlyBootedNodes(facts)),
+    facts.unknownDefect,
     facts.bulkShutdown && bulkShutdownWait(facts.bulkShutdown),
     obstacle('HaBusy', busyHa(facts)),
     ...services,

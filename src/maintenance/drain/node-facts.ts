@@ -34,7 +34,7 @@ import {
 } from '../state/kubernetes-shutdown.ts';
 import type { Maintenance } from '../state/maintenance.ts';
 import { type MaintenanceContext, timeoutOf } from '../state/maintenance-context.ts';
-import { whyDefective } from '../state/node-defects.ts';
+import { whyDefectIsUnknown, whyDefective } from '../state/node-defects.ts';
 import { isOffline } from '../state/offline-nodes.ts';
 import { hasWaitedLong } from '../state/waiting-pace.ts';
 import { whyHarmed } from '../status/harm.ts';
@@ -200,6 +200,7 @@ export async function surveyNode(
     degradedNodes: (record.status.nodes ?? [])
       .filter(({ isDegraded, defect }) => isDegraded ?? defect)
       .map(({ name }) => name),
+    unknownDefect: whyDefectIsUnknown(record.object, inventory, node),
     missingPrivileges: rebootsNodes(action)
       ? await proxmox.missingPowerPrivileges(signal, mayStartGuests(record.object.spec))
       : [],

@@ -8,6 +8,7 @@ import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { MAX_NODE_CLOCK_SKEW_MS } from '../../proxmox/responses/clock-skew.ts';
 import type { FailedStart } from '../../proxmox/tasks/failed-start.ts';
 import type { MaintenanceContext } from '../state/maintenance-context.ts';
+import { withDefect } from '../state/node-defects.ts';
 
 /**
  * Finds the starts that a rebooted node has failed. HA or an owner may take such a guest away within seconds, so only
@@ -40,11 +41,7 @@ export function withFailedStarts(node: MaintainedNode, failures: readonly Failed
   if (!failure) return node;
   const { vmid, time } = failure;
   const watchTime = formatTime(Math.max(time, Date.parse(node.watchTime ?? '')));
-  const defect =
-    node.defect?.kind === 'Reset'
-      ? node.defect
-      : ({ kind: 'StartsFail', time: formatTime(time), vmid } as const);
-  return { ...node, watchTime, defect };
+  return withDefect(node, { kind: 'StartsFail', time: formatTime(time), vmid }, watchTime);
 }
 
 /** Whether the start belongs to one of our migrations, which reports its own failure. */

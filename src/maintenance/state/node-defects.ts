@@ -1,10 +1,11 @@
 import type { MaintainedNode, NodeMaintenanceSpec } from '../../api/generated/node-maintenance.ts';
 import { entryState } from '../../api/node-states.ts';
-import type { Wait } from '../../api/wait.ts';
+import { untilEvent, type Wait } from '../../api/wait.ts';
 import type { Cluster } from '../../balancing/model/cluster.ts';
 import { withNoGuestsReason } from '../../balancing/model/unavailable-targets.ts';
 import { matchesAnyGlob } from '../../lib/text/glob.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
+import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { advise } from './advice.ts';
 import { type Maintenance, type MaintenanceTerms, retryPhrase } from './maintenance.ts';
 
@@ -61,6 +62,30 @@ export function whyDefective(
     advise(terms.program, 'AcceptDefect'),
   ]).join(' ');
   return { reason: 'NodeDegraded', cause, advice, stalled: true };
+}
+
+/** Returns why no further node may go down, if a rebooted node's failed starts may be hidden in tasks that are unread. */
+export function whyDefectIsUnknown(
+  { spec, status }: Pick<Maintenance, 'spec' | 'status'>,
+  { taskReadFailures }: Pick<Inventory, 'taskReadFailures'>,
+  next: string,
+): Wait | undefined {
+  const unreadNode = status?.nodes?.find(
+    ({ name, watchTime }) =>
+      name !== next && watchTime !== undefined && taskReadFailures.has(name) && !mayBeDegraded(spec, name),
+  );
+  if (!unreadNode) return undefined;
+  const { name } = unreadNode;
+  return {
+    reason: 'NodeUnavailable',
+    cause: `The tasks of ${name} could not be read, and may show that it fails to start guests: ${taskReadFailures.get(name)}.`,
+    until: untilEvent('The maintenance waits until they can be read.'),
+  };
+}
+
+/** Returns the entry with a new defect. A reset stays the defect, because a guest's start does not end it. */
+export function withDefect(node: MaintainedNode, defect: Defect, watchTime = defect.time): MaintainedNode {
+  return { ...node, watchTime, defect: node.defect?.kind === 'Reset' ? node.defect : defect };
 }
 
 /** Returns the cluster in which no guest is sent to a node with a defect, even an accepted one. */

@@ -76,6 +76,28 @@ describe("a rolling reboot whose first node cannot start HA's guests", () => {
     expect(site.condition('Stalled')?.message).to.contain('Guest 110');
   });
 
+  it("reboots no further node while the first node's older tasks cannot be read, and then finds the failed starts", async () => {
+    const site = await open([withDevice, ...VMS]);
+    site.maintain(SHUT_DOWN);
+    await site.until(() => site.maintenance().nodes?.[0]?.state === 'Done');
+    site.operators.at(-1)?.kill();
+    site.control.failStarts('pve1', { vmid: 110 });
+    site.control.setGuestStatus(110, 'stopped');
+    await site.pass(12);
+    for (let count = 0; count < 25; count += 1)
+      site.control.runTask({ node: 'pve1', type: 'vncshell', id: '', user: 'root@pam', durationMs: 1_000 });
+    await site.pass(1);
+    site.failingPaths.push(/pve1\/tasks$/);
+    site.restart();
+    await site.pass(20);
+    expect(site.rebooted()).to.deep.equal(['pve1']);
+    expect(site.condition('Ready')?.message).to.contain('The tasks of pve1 could not be read');
+    site.failingPaths.length = 0;
+    await site.pass(10);
+    expect(site.rebooted()).to.deep.equal(['pve1']);
+    expect(site.condition('Stalled')?.message).to.contain('Guest 110');
+  });
+
   it('names the retry, and stays stalled if the owner reboots the relocated guest', async () => {
     const site = await relocate();
     expect(site.condition('Stalled')?.message).to.match(
