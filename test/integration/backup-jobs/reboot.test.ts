@@ -28,6 +28,16 @@ describe('the reboot of a node on which a guest stays', () => {
     });
   }
 
+  it("still waits two minutes after the job's time, because the node's clock may be behind", async () => {
+    const site = await sites([BOUND], { minutesBefore: -2 });
+    site.maintain(REBOOT);
+    await site.pass(1);
+    expect(site.hasRebooted()).to.equal(false);
+    expect(site.condition('Ready')?.message).to.include(NAMED);
+    await site.pass(10);
+    expect(site.hasRebooted()).to.equal(true);
+  });
+
   it('waits for a job that has come near during the drain', async () => {
     const site = await sites([BOUND, vm(101, 'pve1', 32)], {
       minutesBefore: 17,

@@ -246,6 +246,16 @@ describe('cslb reboot --return', function () {
     });
   }
 
+  it('takes over no homes from a drain that ignored a tie, if the new maintenance ignores none', async () => {
+    const guests = [vm(100, 'pve1', 4, { tags: ['terraform'] }), vm(101, 'pve1', 4)];
+    const { cslb, absent, clock } = await open(ordinaryCluster(guests));
+    await cslb('drain pve1 --yes --ignore-tie OtherTool');
+    await cslb('drain --end');
+    await clock.advance(600_000);
+    const { code, text } = await cslb('reboot pve1 --return --yes');
+    expect([code, absent()], text).to.deep.equal([0, [100, 101]]);
+  });
+
   it('keeps the homes of a drain that is ended, and started again to ignore a further tie', async () => {
     const guests = [vm(100, 'pve1', 4, { tags: ['terraform'] }), vm(101, 'pve1', 4)];
     const { cslb, absent, control, clock } = await open(ordinaryCluster(guests));

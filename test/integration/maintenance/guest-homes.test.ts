@@ -89,6 +89,26 @@ describe('the return after a reboot', function () {
     expect(site.migrations.slice(2).map(({ vmid }) => vmid)).to.deep.equal([101, 100]);
   });
 
+  it('brings a guest home after days of standstill if the drain has migrated it twice, to different nodes', async () => {
+    const site = await openSite([vm(100, 'pve1', 4), vm(101, 'pve1', 4), vm(300, 'pve3', 24)]);
+    const { control } = site.proxmox;
+    site.maintain({ ...REBOOT, migration: { concurrency: { total: 1 } } });
+    await site.until(() => site.migrations.length === 2);
+    const { vmid = 0 } = site.migrations[0] ?? {};
+    control.moveGuest(vmid, 'pve1');
+    control.moveGuest(300, 'pve2');
+    await site.until(() => site.maintenance().nodes?.[0]?.state === 'Settling');
+    const targets = site.migrations.filter((each) => each.vmid === vmid).map(({ target }) => target);
+    expect(targets).to.deep.equal(['pve2', 'pve3']);
+    site.change({}, { [STOPPED]: formatTime(site.clock.now()) });
+    await site.pass(15);
+    await site.passWithoutOperator(3 * 24 * 60);
+    await site.pass(5);
+    site.change({});
+    await site.complete();
+    expect([100, 101].map(site.nodeOf)).to.deep.equal(['pve1', 'pve1']);
+  });
+
   it('does not say that all guests are home if it has left one where a user put it during a standstill', async () => {
     const site = await openSite([vm(100, 'pve1', 4), vm(101, 'pve1', 4)]);
     const ready = site.maintain(REBOOT);

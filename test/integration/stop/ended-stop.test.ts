@@ -146,6 +146,22 @@ describe('a new reboot with the name of one that was pruned during a stop', func
     expect(await runsAfterCommit(world)).to.equal(false);
   });
 
+  it('inherits the stop a day later if only one of two policies was resumed', async () => {
+    const world = await pruned('stop --all');
+    const { client, namespace } = world;
+    const spec = { mode: 'DryRun', interval: '1h' };
+    await client.create(
+      POLICY_WORK.kind,
+      POLICY_WORK.manifest({ namespace, name: 'trial' }, spec),
+      NEVER_ABORTED,
+    );
+    await world.passMinutes(1);
+    await world.type('stop --all');
+    await world.type('resume trial');
+    await world.passMinutes(OVER_A_DAY_MINUTES);
+    expect(await runsAfterCommit(world)).to.equal(false);
+  });
+
   it('inherits the stop a day later if every other object was pruned too', async () => {
     const world = await pruned('stop --all');
     await removePolicy(world);
