@@ -7,39 +7,53 @@ import type { ClusterIndex } from '../rules/cluster-index.ts';
 import { availableMemoryBytes } from './target-block.ts';
 
 /**
- * How full the strategy Cslb lets a target's memory become (docs/development/decisions/cslb.md#memory). Cslb's weights
- * leave out swap, as those of pve-cslb do, so it is added here.
+ * How full each strategy lets a target's memory become (docs/development/decisions/cslb.md#memory). Cslb's weights
+ * leave out swap, as those of pve-cslb do, so its limit adds it.
  */
 
-/**
- * Returns a block if the guests would take the target above its limit, and make it fuller than their source is without
- * them. The plan and the preflight check both ask this. Optimize gets a block only for `memoryCeiling`.
- */
+/** Returns a block if the guests would fill the target too far. The plan and the preflight check both ask this. */
 export function headroomBlock(
   guests: readonly Guest[],
   target: OnlineNode,
   index: ClusterIndex,
 ): TargetBlock | undefined {
-  const {
-    strategy,
-    relieveAbove,
-    targetMemoryLimit = relieveAbove.memory,
-    memoryCeiling = 1,
-  } = index.settings;
-  const limit = strategy === 'Cslb' ? targetMemoryLimit : memoryCeiling;
+  const blockOf = index.settings.strategy === 'Cslb' ? memoryLimitBlock : memoryCeilingBlock;
+  return blockOf(guests, target, index);
+}
+
+/** Cslb lets a target exceed its limit only if it stays at most as full as the source is without the guests. */
+function memoryLimitBlock(
+  guests: readonly Guest[],
+  target: OnlineNode,
+  index: ClusterIndex,
+): TargetBlock | undefined {
+  const { relieveAbove, targetMemoryLimit: limit = relieveAbove.memory } = index.settings;
   if (limit >= 1) return undefined;
   const { memoryTotalBytes, swappedBytes = 0 } = target.stats;
   const guestBytes = sumBy(guests, requiredMemoryBytes);
-  const takenBytes = memoryTotalBytes - availableMemoryBytes(target, index, NO_PLACEMENT);
-  const filledShare = (takenBytes + guestBytes) / memoryTotalBytes;
-  if (strategy !== 'Cslb') return filledShare <= limit ? undefined : { kind: 'NoRoom', limit };
   const source = guests[0] && index.node(guests[0].node);
   const sourceShareAfter =
     source?.availability === 'Online'
       ? remainingMemoryShare(source, index) - shareOfMemory(guestBytes, source)
       : 0;
-  const targetShareAfter = (takenBytes + swappedBytes + guestBytes) / memoryTotalBytes;
+  const targetShareAfter = (takenBytes(target, index) + swappedBytes + guestBytes) / memoryTotalBytes;
   return targetShareAfter <= Math.max(limit, sourceShareAfter) ? undefined : { kind: 'NoRoom', limit };
+}
+
+/** Optimize has a limit only if `memoryCeiling` is set, and that limit ignores the source. */
+function memoryCeilingBlock(
+  guests: readonly Guest[],
+  target: OnlineNode,
+  index: ClusterIndex,
+): TargetBlock | undefined {
+  const { memoryCeiling: limit = 1 } = index.settings;
+  if (limit >= 1) return undefined;
+  const filledBytes = takenBytes(target, index) + sumBy(guests, requiredMemoryBytes);
+  return filledBytes / target.stats.memoryTotalBytes <= limit ? undefined : { kind: 'NoRoom', limit };
+}
+
+function takenBytes(node: OnlineNode, index: ClusterIndex): number {
+  return node.stats.memoryTotalBytes - availableMemoryBytes(node, index, NO_PLACEMENT);
 }
 
 /** Returns the fraction of its memory that a node uses once the guests that are migrating off it have left. */
