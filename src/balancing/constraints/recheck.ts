@@ -1,10 +1,10 @@
 import { matchesShortened } from '../../lib/text/shortened-text.ts';
 import { accountMemory } from '../load/memory-account.ts';
 import { describeGuestBlock, describeTargetBlock } from '../model/block.ts';
-import { type Cluster, examined as examinedGuest, type Guest, hasHugepages } from '../model/cluster.ts';
+import type { Cluster, Guest } from '../model/cluster.ts';
 import { isDrained } from '../model/exclusions.ts';
 import { hasTaskLock, unlockCommand } from '../model/guest-activity.ts';
-import type { BalanceSettings, Companion, Plan, PlannedMigration } from '../model/plan.ts';
+import type { BalanceSettings, Companion, PlannedMigration } from '../model/plan.ts';
 import { type ClusterIndex, indexCluster } from '../rules/cluster-index.ts';
 import { controlPlaneBlock } from './control-planes.ts';
 import { companionsOf, guestBlock, taskBlock, visibleTaskBlock } from './guest-block.ts';
@@ -12,10 +12,8 @@ import { needsMemoryRelief } from './headroom.ts';
 import { createLimitCheck } from './limit-check.ts';
 import { recentStartBlock } from './movable-guests.ts';
 import { saturatedNodes } from './saturated-nodes.ts';
-import { hiddenMemoryBlock, ownTargetBlock, targetBlock } from './target-block.ts';
+import { targetBlock } from './target-block.ts';
 import { limitsThatHold, type MovePurpose, purposeOf, type TargetLimit } from './target-limits.ts';
-import { replicaFault } from './unknown-copies.ts';
-import { copiedBytes } from './volumes.ts';
 
 /**
  * What keeps a planned migration from starting. `reason` is a phrase. Nothing shows that a `Lasting` obstacle will end,
@@ -141,60 +139,4 @@ function isSameGroup(companions: readonly Guest[], migration: PlannedMigration):
 function isSameGuest({ type, name, isNameUnknown }: Guest, plannedGuest: Companion): boolean {
   // Proxmox forgets the name of a guest whose node is offline. That guest's block names the node instead.
   return plannedGuest.type === type && (isNameUnknown === true || matchesShortened(plannedGuest.name, name));
-}
-
-/**
- * Counts the examined guests whose configurations, now that they have been read, invalidate the plan. Planning
- * assumed that these guests can migrate, have no ties, no local disks to copy, no faulty replication, no inflated balloon and no
- * undetected hugepages. Only the planned targets are checked. `besidesCopies` leaves out the guests that only have disks to copy.
- */
-export function countRefutingGuests(
-  plan: Plan,
-  examinedVmids: ReadonlySet<number>,
-  cluster: Cluster,
-  settings: BalanceSettings,
-): { readonly total: number; readonly besidesCopies: number } {
-  const migrations = [...plan.migrations, ...(plan.nextRound ?? [])];
-  const index = indexCluster(cluster, settings);
-  const findsBalloon = cluster.guests.some(
-    (guest) => examinedVmids.has(guest.vmid) && examinedGuest(guest)?.balloonedBytes,
-  );
-  const lacksRoomForBalloons = findsBalloon && !fitsHiddenMemory(migrations, cluster, settings);
-  const isAsAssumed = (vmid: number, { source, target }: PlannedMigration) => {
-    const [guest, node] = [index.guest(vmid), index.node(target)];
-    return (
-      guest !== undefined &&
-      node?.availability === 'Online' &&
-      guestBlock(guest, index) === undefined &&
-      ownTargetBlock({ ...guest, node: source }, node, index) === undefined &&
-      replicaFault(guest, target) === undefined &&
-      !(isDrained(source, settings.placement) && examinedGuest(guest)?.ties) &&
-      !(lacksRoomForBalloons && examinedGuest(guest)?.balloonedBytes) &&
-      hasHugepages(guest) === hasHugepages({ ...guest, examination: undefined })
-    );
-  };
-  const refuters = migrations.flatMap((migration) =>
-    [migration, ...migration.companions]
-      .filter(({ vmid }) => examinedVmids.has(vmid) && !isAsAssumed(vmid, migration))
-      .map(({ vmid }) => vmid),
-  );
-  const copiers = cluster.guests
-    .filter((guest) => examinedVmids.has(guest.vmid) && copiedBytes([guest], index).size > 0)
-    .map(({ vmid }) => vmid);
-  return { total: new Set([...refuters, ...copiers]).size, besidesCopies: new Set(refuters).size };
-}
-
-/** Whether each target has room for the hidden memory of its arrivals, even if no guest leaves it. */
-function fitsHiddenMemory(
-  migrations: readonly PlannedMigration[],
-  cluster: Cluster,
-  settings: BalanceSettings,
-): boolean {
-  const index = indexCluster(accountMemory(cluster, settings), settings);
-  return [...Map.groupBy(migrations, ({ target }) => index.node(target))].every(([node, arrivals]) => {
-    const guests = arrivals
-      .flatMap((each) => [each, ...each.companions])
-      .flatMap(({ vmid }) => index.guest(vmid) ?? []);
-    return node?.availability === 'Online' && hiddenMemoryBlock(guests, node, index) === undefined;
-  });
 }

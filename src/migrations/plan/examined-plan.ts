@@ -1,4 +1,4 @@
-import { countRefutingGuests } from '../../balancing/constraints/recheck.ts';
+import { countRefutingGuests } from '../../balancing/constraints/refuting-guests.ts';
 import { weighsCopies } from '../../balancing/cslb/copy-cost.ts';
 import { mayHideHugepages } from '../../balancing/load/vm-memory.ts';
 import type { Cluster, Guest } from '../../balancing/model/cluster.ts';
