@@ -5,6 +5,7 @@ import type { EvaluationContext } from './evaluation-context.ts';
 import { evaluationOf, publishFindings, reportFindings } from './findings.ts';
 import { committedProposal, propose, showProposal } from './propose.ts';
 import { recordLoads } from './refresh-loads.ts';
+import type { Evaluation } from './verdict.ts';
 
 /**
  * Brings the loads, the conditions and the plan up to date between two evaluations. A refresh starts no run,
@@ -19,12 +20,13 @@ export async function refreshStatus(context: EvaluationContext, nextEvaluationTi
   const now = clock.now();
   const proposal =
     committedProposal(record.policy, assessment, now) ?? propose(record.policy, assessment, now);
-  const { imbalancedSince: _, ...newEvaluation } = evaluationOf(proposal.shownPlan, before.evaluation, now);
-  // Only an evaluation starts a stabilization window. A refresh ends it if it finds the cluster balanced.
-  const since = newEvaluation.result === 'Balanced' ? undefined : before.evaluation?.imbalancedSince;
-  const evaluation = { ...newEvaluation, ...(since !== undefined && { imbalancedSince: since }) };
-  const imbalancedSince = since === undefined ? nextEvaluationTime : Date.parse(since);
-  const decision = decideActivity(context, assessment, proposal, imbalancedSince);
+  const evaluation = withoutNewWindow(
+    evaluationOf(proposal.shownPlan, before.evaluation, now),
+    before.evaluation,
+  );
+  const stabilizationStart =
+    evaluation.imbalancedSince === undefined ? nextEvaluationTime : Date.parse(evaluation.imbalancedSince);
+  const decision = decideActivity(context, assessment, proposal, stabilizationStart);
   runner.releaseCluster();
   const isDeferred = decision.kind === 'Acting' && proposal.migrations.length > 0;
   const activity = isDeferred ? ({ kind: 'AwaitingEvaluation', due: nextEvaluationTime } as const) : decision;
@@ -38,4 +40,13 @@ export async function refreshStatus(context: EvaluationContext, nextEvaluationTi
   ];
   await record.store(() => updates.reduce((status, update) => update(status), baseStatus));
   publishFindings(context, findings, now);
+}
+
+/** Only an evaluation starts a stabilization window. A refresh keeps the last one, unless it finds the cluster balanced. */
+function withoutNewWindow(
+  { imbalancedSince: _, ...evaluation }: Evaluation,
+  { imbalancedSince }: Partial<Evaluation> = {},
+): Evaluation {
+  const keepsWindow = imbalancedSince !== undefined && evaluation.result !== 'Balanced';
+  return keepsWindow ? { ...evaluation, imbalancedSince } : evaluation;
 }
