@@ -1,5 +1,11 @@
 # The operator, and the manifests in apps/proxmox. A failed sync, as before the CRDs exist, is retried
-# with the newest commit (Argo CD 3.2 or newer).
+# with the newest commit (Argo CD 3.2 or newer). Argo CD never rolls a commit back by itself.
+# - For a published release, remove the line `image:`.
+# - If you deploy the CRDs separately, put them into an earlier sync wave than the operator.
+# - Use no sync waves or sync hooks in the Application of the policies, because a suspended or unhealthy object
+#   would block every later step.
+# - A new or changed maintenance waits only 10 seconds for a policy's exclusions, so commit the policy first if it
+#   is in another Application.
 apiVersion: argoproj.io/v1alpha1
 kind: Application
 metadata:

@@ -1,4 +1,6 @@
 # Health checks and actions. Merge these keys into your argocd-cm; do not replace it.
+# The action `approve` needs the reviewed `status.plan.id` as `planId`. Argo CD's web UI and API can pass it, but
+# `argocd app actions run` cannot, so in a terminal use `kubectl cslb approve --plan ID`.
 apiVersion: v1
 kind: ConfigMap
 metadata: {name: argocd-cm, namespace: argocd}

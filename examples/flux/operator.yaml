@@ -1,4 +1,5 @@
-# Installs the operator. Put this file into infrastructure/pve-cslb.
+# Installs the operator. Put this file into infrastructure/pve-cslb. For a published release, remove the line `image:`.
+# If you deploy the CRDs separately, let the operator's Kustomization depend on theirs.
 apiVersion: v1
 kind: Namespace
 metadata:
