@@ -13,6 +13,7 @@ import {
   type Block,
   blocksBelow,
   blocksOf,
+  commandsOf,
   expectShown,
   transcriptIn,
 } from '../support/documentation/documented-blocks.ts';
@@ -39,6 +40,8 @@ const WITHOUT_KUBERNETES = BLOCKS.slice(AFTER_STEPS);
 const RUN_ELSEWHERE = [
   // test/e2e/demo.test.ts, and the suite itself.
   ...['npm run demo', 'npm test'],
+  // test/e2e/packaging/npm-package.test.ts installs that package. The playground has `cslb` already.
+  ...commandsOf(README).filter((command) => command.includes('npm pack')),
   // `openPlayground`
   START_PLAYGROUND,
 ];

@@ -17,7 +17,10 @@ describe('CONTRIBUTING.md', () => {
 
   it('has every command of package.json, and no other', () => {
     const { scripts } = JSON.parse(read('package.json'));
-    const named = `${page}${read('README.md')}`.matchAll(/npm (?:run )?([a-z]+(?::[a-z0-9]+)*)/g);
+    // `npm pack` and `npm install` are npm's own commands.
+    const named = `${page}${read('README.md')}`.matchAll(
+      /npm (?!pack |install )(?:run )?([a-z]+(?::[a-z0-9]+)*)/g,
+    );
     const commands = [...named]
       .map(([, name]) => name)
       .filter((name) => name !== 'run' && name !== 'packages');
