@@ -13,6 +13,7 @@ import { blocksOf, expectShown, transcriptsOf } from '../support/documentation/d
 import {
   PATCH_NIGHT_COMMANDS as COMMANDS,
   PATCH_NIGHT,
+  PATCH_NIGHT_RECIPES,
 } from '../support/documentation/patch-night-commands.ts';
 import {
   type CommandWorld,
@@ -215,7 +216,7 @@ describe('the recipes of the patch night guide @root', function () {
       const { adminKubeconfig } = await sharedControlPlane();
       const tools = await ensureControlPlane(process.env);
       const inventory = join(folder, 'inventory.ini');
-      writeFileSync(inventory, blocksOf(PATCH_NIGHT, 'ini')[0] ?? '');
+      writeFileSync(inventory, blocksOf(PATCH_NIGHT_RECIPES, 'ini')[0] ?? '');
       const files: Readonly<Record<string, string>> = {
         'inventory.ini': inventory,
         'playbook.yml': join(RECIPES, 'playbook.yml'),

@@ -4,6 +4,7 @@ import { parse } from 'yaml';
 import { POLICY_DEFAULTS } from '../../../src/api/generated/balance-policy-defaults.ts';
 import { balanceSettings } from '../../../src/policy/settings.ts';
 import { CRD_FILES } from '../../support/crds/crd-files.ts';
+import { blocksBelow, blocksOf } from '../../support/documentation/documented-blocks.ts';
 
 const ROOT = new URL('../../../', import.meta.url);
 const MANUAL = globSync(['README.md', 'docs/**/*.md'], { cwd: ROOT });
@@ -23,6 +24,17 @@ function matchesOf(pattern: RegExp): readonly { readonly page: string; readonly 
 }
 
 describe('the manual', () => {
+  it('has at most 50,000 words for users, as `wc -w` counts them', () => {
+    const pages = MANUAL.filter((page) => /^docs\/(?!development\/)/.test(page));
+    expect(pages).to.include('docs/reference/api.md');
+    expect(pages.flatMap((page) => read(page).match(/\S+/g) ?? []).length).to.be.at.most(50_000);
+  });
+
+  it("installs cslb in the README with the installation guide's command", () => {
+    const [command] = blocksBelow('docs/guides/install.md', 'npm package, for macOS and Linux');
+    expect(blocksOf('README.md', 'sh')).to.include(command);
+  });
+
   it('uses the namespace pve-cslb-system for everything but the Machines of Cluster API', () => {
     const commands = matchesOf(/(kubectl|helm) [^`\n]*(--namespace| -n)[ =][a-z].*/g);
     const others = commands.filter(({ text }) => !/[ =]pve-cslb-system\b|machines\.cluster/.test(text));
@@ -47,7 +59,7 @@ describe('the manual', () => {
     expect(blocks.filter(({ text }) => /\s# /.test(text))).to.deep.equal([]);
   });
 
-  it('has the commands that install the plugin, and the operator with its image, only on the pages on installing and releasing', () => {
+  it('has the other commands that install the plugin, and the operator with its image, only on the pages on installing and releasing', () => {
     const commands =
       /^(npm pack|npm install|docker build|apt install|helm .*--install pve-cslb-operator).*/gm;
     const pages = matchesOf(commands).map(({ page }) => page);

@@ -52,7 +52,7 @@ function deadLinksOf(page: string): readonly string[] {
 
 describe('the documentation', () => {
   for (const page of [
-    ...globSync(['*.md', '{bench,examples,helm/*,simulator/**,test}/README.md'], { cwd: ROOT }),
+    ...globSync(['*.md', '{bench,examples/**,helm/*,simulator/**,test}/README.md'], { cwd: ROOT }),
     ...PAGES,
   ]) {
     it(`has no dead link: ${page}`, () => {

@@ -12,7 +12,11 @@ import {
   inlineCommandsOf,
   transcriptsOf,
 } from '../../support/documentation/documented-blocks.ts';
-import { PATCH_NIGHT, PATCH_NIGHT_COMMANDS } from '../../support/documentation/patch-night-commands.ts';
+import {
+  PATCH_NIGHT,
+  PATCH_NIGHT_COMMANDS,
+  PATCH_NIGHT_RECIPES,
+} from '../../support/documentation/patch-night-commands.ts';
 
 const ROOT = fileURLToPath(new URL('../../../', import.meta.url));
 const GUIDES = globSync(['docs/{guides,operations}/*.md', 'docs/{concepts,runbook}.md'], {
@@ -101,7 +105,10 @@ describe('the output that the guides show', () => {
 
 describe(PATCH_NIGHT, () => {
   it('has exactly the commands that its end-to-end test runs', () => {
-    const shown = [...commandsOf(PATCH_NIGHT), ...inlineCommandsOf(PATCH_NIGHT)];
+    const shown = [PATCH_NIGHT, PATCH_NIGHT_RECIPES].flatMap((page) => [
+      ...commandsOf(page),
+      ...inlineCommandsOf(page),
+    ]);
     expect(shown).to.have.members(Object.values(PATCH_NIGHT_COMMANDS));
   });
 });

@@ -1,4 +1,5 @@
 export const PATCH_NIGHT = 'docs/guides/patch-night.md';
+export const PATCH_NIGHT_RECIPES = 'examples/patch-night/README.md';
 
 /** The commands that test/e2e/patch-night.test.ts runs. A quick test checks that the guide has exactly these. */
 export const PATCH_NIGHT_COMMANDS = {
