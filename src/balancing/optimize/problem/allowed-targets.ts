@@ -16,7 +16,7 @@ import { type Unit, unitGuests } from './unit.ts';
 /**
  * The nodes to which each unit may move. The allowed nodes depend on HA
  * node affinities, required Pin rules, storages and hardware. A large cluster has a million unit-node pairs,
- * so results are computed lazily and cached. The methods create no closures, which would allocate memory in each call.
+ * so results are computed lazily and cached.
  */
 export interface AllowedTargets {
   /** Whether the unit may move from its current node to `node`. */
@@ -63,9 +63,9 @@ export function findAllowedTargets(
     const [moved, source, target] = [units[unit], nodes[from], nodes[node]];
     if (moved === undefined || source === undefined || target === undefined) return false;
     if (moved.guest.node === source.name) return true;
-    for (const guest of placedOn(source.name, unitGuests(moved)))
-      if (ownTargetBlock(guest, target, index) !== undefined) return false;
-    return true;
+    return placedOn(source.name, unitGuests(moved)).every(
+      (guest) => ownTargetBlock(guest, target, index) === undefined,
+    );
   }
 
   const controlPlanes = new Map(

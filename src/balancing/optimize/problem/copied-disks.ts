@@ -45,13 +45,12 @@ export function hasDiskSpace(
 ): boolean {
   const own = bytes.get(unit);
   if (own === undefined || target === at(home, unit)) return true;
-  for (const [storage, needed] of own) {
+  return [...own].every(([storage, needed]) => {
     let arriving = needed;
-    for (const other of bytes.keys()) {
+    for (const [other, copied] of bytes) {
       const arrives = other !== unit && at(place, other) === target && at(home, other) !== target;
-      if (arrives) arriving += bytes.get(other)?.get(storage) ?? 0;
+      if (arrives) arriving += copied.get(storage) ?? 0;
     }
-    if (arriving > availableBytes(storage, target)) return false;
-  }
-  return true;
+    return arriving <= availableBytes(storage, target);
+  });
 }

@@ -149,16 +149,11 @@ function swap(walk: Walk, unit: number): boolean {
   let missing = random() < GROUP_SWAP_PROBABILITY ? (sizes[unit] ?? 0) / 2 - (sizes[other] ?? 0) : 0;
   for (let draw = 0; draw < MAX_DRAWS && missing > 0; draw += 1) {
     const next = drawFrom(units, random);
-    if ((place[next] ?? 0) !== target || includesUnit(moves, next)) continue;
+    if ((place[next] ?? 0) !== target || moves.some((move) => move.unit === next)) continue;
     moves.push({ unit: next, source: target, target: source });
     missing -= sizes[next] ?? 0;
   }
   return moveTogether(walk, moves);
-}
-
-/** This is a function of its own, because a closure in the loop of `swap` would allocate memory for each draw. */
-function includesUnit(moves: readonly UnitMove[], unit: number): boolean {
-  return moves.some((move) => move.unit === unit);
 }
 
 /** Applies all of the moves, or none if one is forbidden or their total price is rejected. */

@@ -120,14 +120,13 @@ function leavesRoom(
   target: number,
   exceptions?: readonly TargetLimit[],
 ): boolean {
-  for (let position = 0; position < problem.budgets.length; position += 1) {
-    const budget = problem.budgets[position];
-    if (budget === undefined || exceptions?.includes(budget.limit)) continue;
+  return problem.budgets.every((budget, position) => {
     const amount = spentOn(problem, budget, unit, target);
     const left = (room[position]?.[target] ?? 0) + (at(place, unit) === target ? amount : 0);
-    if (exceeds(amount, left) && problem.limits.includes(budget.limit)) return false;
-  }
-  return true;
+    return (
+      !exceeds(amount, left) || !problem.limits.includes(budget.limit) || exceptions?.includes(budget.limit)
+    );
+  });
 }
 
 /** Whether the unit meets the soft constraints that do not depend on what else the target runs. */
