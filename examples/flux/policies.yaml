@@ -6,7 +6,7 @@
 #   `helm.sh/resource-policy=keep` until the takeover has succeeded. Otherwise a rollback deletes it, with its history.
 # - Add a new policy as a dry run first, because a commit's valid objects are in force until the rollback.
 # - Remove or rename a policy in a commit of its own, because Helm cannot roll such a commit back. If it is
-#   rejected, revert it, and look for leftover fields (docs/guides/gitops.md#removing-leftover-fields).
+#   rejected, revert it, and look for leftover fields (helm/pve-cslb-policies/README.md#removing-leftover-fields).
 #
 # Flux retries a failed first installation every five minutes, but a failed upgrade only after a change. If the
 # cause was outside your commit, such as an outdated CRD, retry by hand:

@@ -201,7 +201,10 @@ describe('a policy that has moved from kubectl into Git', () => {
     });
 
     it("shows and loses its leftover fields with the guide's commands, and keeps an emergency stop", async () => {
-      const [compare = '', replace = ''] = blocksBelow('docs/guides/gitops.md', 'Removing leftover fields');
+      const [compare = '', replace = ''] = blocksBelow(
+        'helm/pve-cslb-policies/README.md',
+        'Removing leftover fields',
+      );
       await commitBoth(DEFAULT_RELEASE);
       await upgradeRelease(lab, EXAMPLE, valuesOf(LAST_COMMIT));
       await lab.kubectl(['annotate', 'bpol/lab', SCOPE, 'pve-cslb.io/stopped=2026-01-05T00:00:00Z']);
