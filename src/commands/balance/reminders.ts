@@ -1,6 +1,7 @@
 import type { BalancePolicyStatus } from '../../api/generated/balance-policy.ts';
 import type { Condition } from '../../api/generated/condition.ts';
 import { QUIET_MARGIN } from '../../balancing/load/lasting-load.ts';
+import { termsOf } from '../../balancing/model/setting-terms.ts';
 import { DAY_MS } from '../../lib/duration.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
 import { formatTime } from '../../lib/timestamp.ts';
@@ -68,9 +69,11 @@ function findReminder(
   lastTime = 0,
 ): Reminder | undefined {
   const offlineNodes = livePlan.plan.nodes.filter(({ role }) => role === 'Offline').map(({ name }) => name);
+  const isEven = evaluation?.result === 'Balanced';
   const after = present([
-    evaluation?.result === 'Balanced' &&
+    isEven &&
       'Stop guests, or add memory, CPUs or a node. To accept this load, raise relieveAbove in the policy.',
+    isEven && termsOf(livePlan.settings).addPolicy,
     activity === 'OutsideWindow' && 'Check that a scheduled run starts within a window.',
     offlineNodes.length > 0 &&
       `Bring ${abbreviateList(offlineNodes)} back online, so that guests can move there.`,
