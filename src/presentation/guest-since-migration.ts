@@ -2,6 +2,7 @@ import type { HistoryEntry } from '../api/generated/balance-policy.ts';
 import { present } from '../lib/text/listing.ts';
 import { matchesShortened } from '../lib/text/shortened-text.ts';
 import { movedGuests } from '../migrations/record/companions.ts';
+import { isRetreat } from '../migrations/record/retreats.ts';
 import type { ClusterView } from './cluster-view.ts';
 import { movesGuest } from './guest-migrations.ts';
 import type { ReportedGuests } from './guest-reasons.ts';
@@ -69,6 +70,10 @@ export function findIdentityChange(
 
 /** Says whether, and from which node, a guest can return to the source of its last successful migration. */
 export function findWayBack(vmid: number, entry: HistoryEntry, evaluation: LastEvaluation): WayBack {
+  if (isRetreat(entry)) {
+    const warning = `That migration took guest ${vmid} back, because it did not start on ${entry.source}.`;
+    return { node: undefined, warnings: [warning] };
+  }
   const unchanged = { node: entry.target, warnings: [] };
   if (!isReportedSince(vmid, entry, evaluation)) return unchanged;
   const node = evaluation.guests.find((each) => each.vmid === vmid)?.node;

@@ -63,6 +63,13 @@ describe('kubectl cslb, asked about past migrations:', () => {
         .and.include('"command": ""');
     });
 
+  it('undo prints no command that takes a container to the node on which it did not start', async () => {
+    put({ type: 'lxc' }, migrated({ id: 'retreat-104-0a1b2c3d', type: 'lxc' }));
+    expect(await output('undo 104'))
+      .to.include('That migration took guest 104 back, because it did not start on pve1.')
+      .and.not.include('migrate 104');
+  });
+
   it('undo requests a companion itself if the guest that it followed is deleted', async () => {
     const companion = { vmid: 105, type: 'lxc', name: 'log' } as const;
     put(companion, migrated({ companions: [companion] }));
