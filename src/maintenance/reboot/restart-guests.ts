@@ -3,13 +3,13 @@ import type {
   NodeMaintenanceStatus,
   RebootIntent,
 } from '../../api/generated/node-maintenance.ts';
-import { isSuspended } from '../../api/suspension.ts';
 import type { Guest } from '../../balancing/model/cluster.ts';
 import { partition } from '../../lib/collections.ts';
 import { ifNodeResponds } from '../../lib/local-error.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import { sendOnce } from '../../migrations/send-once.ts';
+import { isOwnerHalted } from '../../policy/stop-reason.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import type { Restart } from '../../proxmox/nodes/restart.ts';
 import type { ProxmoxCluster } from '../../proxmox/proxmox-cluster.ts';
@@ -70,10 +70,10 @@ export async function readStopped(
   const restarts = await proxmox.readRestarts({ node, guests: ownGuests, since, mayAwaitOnboot }, signal);
   const ageMs = startTime === undefined ? undefined : proxmoxTime - Date.parse(startTime);
   const request = ageMs === undefined ? undefined : { ageMs, wasEarly: hasJustBooted(node, cluster, ageMs) };
-  // A user who has stopped the work, or has accepted that a guest is down, may be repairing that guest.
+  // A user who has stopped or ended the work, or has accepted that a guest is down, may be repairing that guest.
   const { harmedGuests = [] } = migrations.guestWatch.lists();
   const isLeftToUser = (vmid: number) =>
-    isSuspended(record.object) || harmedGuests.some((guest) => guest.vmid === vmid && guest.acceptedTime);
+    isOwnerHalted(record.object) || harmedGuests.some((guest) => guest.vmid === vmid && guest.acceptedTime);
   const { unfinished, toStart } = evaluateRestarts(restarts, request, isLeftToUser);
   const isFinal = request !== undefined && !request.wasEarly && request.ageMs > REPEAT_AFTER_MS.early;
   const started = [...restarts].flatMap(([vmid, { kind }]) =>

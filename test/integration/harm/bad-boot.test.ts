@@ -193,12 +193,13 @@ describe('the guests that went down with a node whose storage is late', () => {
     expect(site.failedStarts(202)).to.equal(attempts).and.be.below(15);
   });
 
-  for (const action of ['accepted the harm', 'stopped the maintenance'])
+  for (const action of ['accepted the harm', 'stopped the maintenance', 'deleted the maintenance'])
     it(`stay down after the repair if a user has ${action}`, async () => {
       const site = await boot({ failStarts: true });
       await site.until(() => site.condition('Stalled') !== undefined);
       await site.pass(0.5);
       if (action === 'accepted the harm') site.accept();
+      else if (action === 'deleted the maintenance') site.remove('NodeMaintenance');
       else site.change({}, { [STOPPED]: 'now' });
       site.control.repairNode('pve2');
       await site.pass(15);
