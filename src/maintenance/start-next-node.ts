@@ -6,7 +6,7 @@ import type { Inventory } from '../proxmox/inventory/inventory.ts';
 import { whyPaused } from './drain/node-facts.ts';
 import { withoutGate } from './gates/gate-outcome.ts';
 import { whyUnfinished } from './hold/reboot-lock.ts';
-import { hasAbsentTiedGuests, homesOf } from './homes/guest-homes.ts';
+import { filterHomes, type GuestHome, hasAbsentTiedGuests, homesOf } from './homes/guest-homes.ts';
 import { withoutLastRound } from './homes/last-round.ts';
 import { refreshPreview, renewBlockedPreview } from './preview/refresh-preview.ts';
 import { recordEarlyBoot, recordOutsideBoots } from './reboot/early-boots.ts';
@@ -134,12 +134,15 @@ function nodeReturningOutsideWindow(
   inventory: Inventory,
 ): MaintainedNode | undefined {
   if (context.scratch.returnTimers.isOverUntilWindow) return undefined;
+  const { status } = context.record;
+  // A new process does not know that the return is over, and each further attempt would restart a container.
+  const hasAttemptLeft = ({ vmid }: GuestHome) =>
+    !status.cooldowns?.some((cooldown) => cooldown.vmid === vmid && cooldown.failures > 1);
   const returnNode = interruptedReturn(candidates);
-  if (returnNode && returnStateOf(context, returnNode, inventory, 'Reboot').absent.length > 0)
+  if (returnNode && returnStateOf(context, returnNode, inventory, 'Reboot').absent.some(hasAttemptLeft))
     return returnNode;
-  return candidates.waiting.find(({ name }) =>
-    hasAbsentTiedGuests(homesOf(context.record.status), name, inventory.cluster),
-  );
+  const homes = filterHomes(homesOf(status), hasAttemptLeft);
+  return candidates.waiting.find(({ name }) => hasAbsentTiedGuests(homes, name, inventory.cluster));
 }
 
 /** Continues an interrupted return, or begins that of a half-drained node's tied guests, once nothing is in its way. */

@@ -234,6 +234,17 @@ describe('a reboot with a window', function () {
     expect(site.away()).to.deep.equal([103]);
   });
 
+  it('lets no new operator restart a tied container outside the window once its return has failed twice', async () => {
+    const site = await open([container(102, 'pve1', 2, TIE), container(103, 'pve1', 2)], {});
+    await site.until(() => site.entry()?.state === 'Settling');
+    site.closeWindow();
+    await site.failTwice(102);
+    await site.pass(10);
+    await site.passWithoutOperator(30);
+    await site.pass(10);
+    expect([site.movesOf(102), site.away()]).to.deep.equal([3, [102, 103]]);
+  });
+
   it('does not go on trying outside the window if a tied guest cannot return', async () => {
     const site = await open(MIXED, {});
     await site.until(() => site.entry()?.state === 'Settling');
