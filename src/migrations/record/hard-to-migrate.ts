@@ -36,20 +36,14 @@ export function withHardToMigrateGuests<S extends MigrationRecord>(
   return mergeHardToMigrate(status, entries, now);
 }
 
-/** Adds the guests that came to harm after a migration. A lock, a failed start or a node that went down is not the guest's weakness. */
+/** Adds the guests that came to harm after a migration. A lock, or a node that went down, is not the guest's weakness. */
 export function withHarmedAsHardToMigrate<S extends MigrationRecord>(
   status: S,
   harmedGuests: readonly HarmedGuest[],
   now: number,
 ): S {
   const entries = harmedGuests
-    .filter(
-      (guest) =>
-        !isStartedByReboot(guest) &&
-        guest.state !== 'Locked' &&
-        !guest.nodeWentDown &&
-        guest.detail === undefined,
-    )
+    .filter((guest) => !isStartedByReboot(guest) && guest.state !== 'Locked' && !guest.nodeWentDown)
     .map(({ vmid, harmTime }) => ({
       vmid,
       until: formatTime(Date.parse(harmTime) + HARD_TO_MIGRATE_DAYS * DAY_MS),

@@ -1,8 +1,8 @@
 import type { MigrationEntry } from '../../api/generated/balance-policy.ts';
 import type { HarmedGuest } from '../../api/generated/pve-cluster.ts';
 import { formatTime } from '../../lib/timestamp.ts';
-import { belongsToPlan, type MigrationEnd } from './migration-record.ts';
-import { type WatchRecord, withChangedEntry } from './watch-record.ts';
+import { belongsToPlan, type MigrationEnd, type MigrationRecord } from './migration-record.ts';
+import { type ListedGuest, type WatchRecord, withChangedEntry } from './watch-record.ts';
 
 /**
  * Keeps the stage of each retreat in the list of harmed guests. A retreat takes a container that did not start on its
@@ -14,8 +14,19 @@ export type RetreatStage = NonNullable<HarmedGuest['retreat']>;
 /** Stands in for the ID of a plan, because a retreat's migration has none. */
 export const RETREAT_PLAN_ID = 'retreat';
 
-export function isRetreat(entry: MigrationEntry): boolean {
+export function isRetreat(entry: Pick<MigrationEntry, 'id'>): boolean {
   return belongsToPlan(entry, RETREAT_PLAN_ID);
+}
+
+/** Whether the guest's failed migration is in this record. A policy may keep no history, but it has the guest's backoff. */
+export function isOwnFailure(
+  { history = [], cooldowns = [] }: MigrationRecord,
+  { vmid, migration }: ListedGuest,
+): boolean {
+  return (
+    history.some(({ id }) => id === migration) ||
+    cooldowns.some((cooldown) => cooldown.vmid === vmid && cooldown.failures > 0)
+  );
 }
 
 /** Whether the container may still be migrated back, or that migration is in flight. */

@@ -1,12 +1,13 @@
 import type { HarmedGuest } from '../../api/generated/pve-cluster.ts';
 import { ifNodeResponds } from '../../lib/local-error.ts';
+import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import type { MigrateTasks } from '../../proxmox/tasks/tasks.ts';
 import type { MigrationContext } from '../migration-context.ts';
 import { readGuestState } from '../outcome/guest-state.ts';
 import { allEntriesInFlight } from '../record/in-flight.ts';
-import { isAfterRetreat, RETREAT_PLAN_ID, withRetreat } from '../record/retreats.ts';
+import { isAfterRetreat, isOwnFailure, RETREAT_PLAN_ID, withRetreat } from '../record/retreats.ts';
 import { tasksCountFrom } from '../record/watch-cause.ts';
-import { type ListedGuest, openHarm } from '../record/watch-record.ts';
+import { openHarm } from '../record/watch-record.ts';
 import { checkRetreat } from '../watch/check-retreat.ts';
 import { checkTasks, whyReplaced } from './preflight.ts';
 import { requestMigration } from './request-migration.ts';
@@ -19,7 +20,8 @@ export async function startRetreats(context: MigrationContext): Promise<void> {
   for (const guest of dueRetreats(context)) {
     const { vmid, type, name, target: source, source: target = '' } = guest;
     if (allEntriesInFlight(record.status, context.others()).some((entry) => entry.vmid === vmid)) continue;
-    const readInventory = () => proxmox.readInventory(signal);
+    let inventory: Promise<Inventory> | undefined;
+    const readInventory = () => (inventory ??= proxmox.readInventory(signal));
     const stage = await checkRetreat({ proxmox, signal, readInventory }, guest);
     const before = stage === 'Due' ? await ifNodeResponds(readTasksIfUntouched(context, guest)) : undefined;
     // A user may have stopped the work, or have accepted the harm, during these reads.
@@ -54,23 +56,14 @@ export function awaitsRetreat(context: MigrationContext): boolean {
   const isOverdue = record.status.migrations?.some(({ state }) => state === 'Overdue');
   return (
     (!isOverdue && dueRetreats(context).length > 0) ||
-    doubtedGuests.some((guest) => isOwnGuest(context, guest)) ||
+    doubtedGuests.some((guest) => isOwnFailure(record.status, guest)) ||
     harmedGuests.some(isAfterRetreat)
   );
 }
 
 function dueRetreats(context: MigrationContext): readonly HarmedGuest[] {
   return openHarm(context.guestWatch.lists()).filter(
-    (guest) => guest.retreat === 'Due' && isOwnGuest(context, guest) && !context.isHalted(),
-  );
-}
-
-/** Whether the failed migration was the owner's. A policy may keep no history, but it has the guest's backoff. */
-function isOwnGuest({ record: { status } }: MigrationContext, { vmid, migration }: ListedGuest): boolean {
-  const { history = [], cooldowns = [] } = status;
-  return (
-    history.some(({ id }) => id === migration) ||
-    cooldowns.some((cooldown) => cooldown.vmid === vmid && cooldown.failures > 0)
+    (guest) => guest.retreat === 'Due' && isOwnFailure(context.record.status, guest) && !context.isHalted(),
   );
 }
 

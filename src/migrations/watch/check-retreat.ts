@@ -7,6 +7,8 @@ import type { LookContext } from './guest-finding.ts';
 
 /** Reads whether a container that is stopped on its target could be migrated back to its source, and started there. */
 export async function checkRetreat(context: LookContext, guest: ListedGuest): Promise<RetreatStage> {
+  // After a Bulk Shutdown, somebody relies on guests staying down.
+  if ((await ifNodeResponds(context.readInventory()))?.bulkShutdown) return 'Ended';
   const mayStart = await ifNodeResponds(context.proxmox.mayStartGuest(guest.vmid, context.signal));
   if (mayStart === false) return 'Forbidden';
   return mayStart && (await ifNodeResponds(readHasRoom(context, guest))) ? 'Due' : 'Blocked';

@@ -3,20 +3,22 @@ import type { WatchedGuest } from '../../api/generated/pve-cluster.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import type { MigrationContext, RecordChange } from '../migration-context.ts';
 import { withHarmedAsHardToMigrate } from '../record/hard-to-migrate.ts';
+import { isOwnFailure } from '../record/retreats.ts';
 import { withWatched } from '../record/watch-record.ts';
 import { withHarmInHistory } from '../record/watched-migrations.ts';
 
 /** Copies what the cluster's watch has found into an owner's record. It writes only if that changes the record. */
 export async function followHarm(context: MigrationContext): Promise<void> {
-  const { record, guestWatch, clock } = context;
+  const { record, guestWatch, clock, purpose } = context;
   await adoptDownGuests(context);
   const { harmedGuests = [], possiblyHarmedGuests = [] } = guestWatch.lists();
+  // A maintenance blames a failed start on the node, so that the guest returns after the repair. A policy would try
+  // the guest on one node after another, every day.
+  const fragileGuests = [...harmedGuests, ...possiblyHarmedGuests].filter(
+    (guest) => guest.detail === undefined || (purpose === 'Balancing' && isOwnFailure(record.status, guest)),
+  );
   const withListedHarm: RecordChange = (status) =>
-    withHarmedAsHardToMigrate(
-      withHarmInHistory(status, harmedGuests),
-      [...harmedGuests, ...possiblyHarmedGuests],
-      clock.now(),
-    );
+    withHarmedAsHardToMigrate(withHarmInHistory(status, harmedGuests), fragileGuests, clock.now());
   if (!isDeepStrictEqual(withListedHarm(record.status), record.status)) await record.store(withListedHarm);
 }
 

@@ -175,6 +175,15 @@ describe('a container that does not start at home after a reboot', () => {
     expect([requests, site.down()]).to.deep.equal([2, []]);
   });
 
+  it("is neither migrated nor started if the datacenter's Bulk Shutdown begins first", async () => {
+    const site = await failAtHome();
+    const task = { node: 'pve2', type: 'bulk-shutdown', id: '', user: 'root@pam', durationMs: 300_000 };
+    site.control.runTask(task);
+    await site.pass(30);
+    expect([movesOf(site, 101).length, site.down()]).to.deep.equal([2, [101]]);
+    expect(site.condition('Stalled')?.message).to.contain('run `pct migrate 101 pve2` on pve1');
+  });
+
   it('stays at home if its owner repairs the node and starts it first', async () => {
     const site = await failAtHome();
     site.control.repairNode('pve1');
@@ -308,6 +317,18 @@ describe('a container that does not start on the target of a policy', () => {
       expect(site.migrations.filter((move) => move.target === target)).to.have.lengthOf(1);
       expect(site.down()).to.deep.equal([]);
     });
+
+  it('is not tried on the next node once its harm is accepted', async () => {
+    const localVms = [102, 103].map((vmid) => vm(vmid, 'pve1', 24, ON_ZFS));
+    const site = await open([container(101, 'pve1', 8, busy), ...localVms]);
+    for (const node of ['pve2', 'pve3']) site.control.failStarts(node, { vmid: 101 });
+    site.operate({ migration: { containers: 'Restart' } });
+    await site.until(() => site.down().length > 0);
+    await site.pass(5);
+    site.accept();
+    await site.pass(180);
+    expect([site.failedStarts(101), site.down()]).to.deep.equal([1, []]);
+  });
 
   for (const fields of [{ suspend: true }, { mode: 'DryRun' }])
     it(`is not migrated back while the policy has ${JSON.stringify(fields)}`, async () => {
