@@ -72,7 +72,7 @@ function findReminder(
   const isEven = evaluation?.result === 'Balanced';
   const after = present([
     isEven &&
-      'Stop guests, or add memory, CPUs or a node. To accept this load, raise relieveAbove in the policy.',
+      'Stop guests, or add memory, CPUs or a node. To accept this load, raise relieveAbove in the policy (for CPU, with the strategy Optimize).',
     isEven && termsOf(livePlan.settings).addPolicy,
     activity === 'OutsideWindow' && 'Check that a scheduled run starts within a window.',
     offlineNodes.length > 0 &&

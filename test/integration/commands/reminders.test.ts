@@ -59,7 +59,7 @@ describe("the home lab guide's crontab line", () => {
       'nodes that are evenly full': [
         ['pve1', 'pve2', 'pve3'].flatMap((node, at) => guestsOn(node, 100 * (at + 1), FULL)),
         () => undefined,
-        /Stop guests, or add memory.*raise relieveAbove in the policy\.$/m,
+        /Stop guests, or add memory.*raise relieveAbove in the policy \(for CPU, with the strategy Optimize\)\.$/m,
       ],
       'evenly full nodes without a policy': [
         ['pve1', 'pve2', 'pve3'].flatMap((node, at) => guestsOn(node, 100 * (at + 1), FULL)),
@@ -67,7 +67,7 @@ describe("the home lab guide's crontab line", () => {
           const configFile = join(labs.folder, '.config/cslb/config.yaml');
           writeFileSync(configFile, readFileSync(configFile, 'utf8').replace(/^policy:.*\n/m, ''));
         },
-        /raise relieveAbove in the policy\. To use a policy, write its absolute path as `policy: FILE`/,
+        /raise relieveAbove in the policy [^.]*\. To use a policy, write its absolute path as `policy: FILE`/,
       ],
     };
     for (const [cause, [guests, prepare, remedy]] of Object.entries(CAUSES))
