@@ -175,7 +175,7 @@ function describeRetreat({
     case 'Due':
       return `It is migrated back to ${source} and started there, unless its policy or maintenance is stopped or deleted. In that case, ${commands}.`;
     case 'Blocked':
-      return `It is migrated back once ${source} is online and has room for its disks, and Proxmox reports its configuration. ${repair}`;
+      return `It is migrated back once ${source} is online and has room for its disks and its memory, and Proxmox reports its configuration. ${repair}`;
     case 'Forbidden':
       return `It is not migrated back, because the credentials lack VM.PowerMgmt: ${commands}. ${repair}`;
     case 'Ended':

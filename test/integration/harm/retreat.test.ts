@@ -8,6 +8,7 @@ import {
   container,
   HA,
   MAINTENANCE_PRIVILEGES,
+  nodes,
   ON_ZFS,
   ordinaryCluster,
   vm,
@@ -138,6 +139,28 @@ describe('a container that does not start at home after a reboot', () => {
     expect(site.nodeOf(302)).to.equal('pve2');
     expect(movesOf(site, 101)).to.have.lengthOf(2);
     expect(site.condition('Stalled')?.message).to.contain('has room for its disks');
+  });
+
+  it('waits while a guest that has arrived on its last node leaves too little memory, and then runs there', async () => {
+    const arrival = vm(302, 'pve3', 22, { demand: { cpu: 0.1, memory: '21Gi' } });
+    const site = await failAtHome([container(101, 'pve1', 8), arrival], { nodes: nodes(3, 16, '32Gi') });
+    site.change({}, { [STOPPED]: 'now' });
+    site.control.bulkMigrate('pve3', [302], 'pve2');
+    await site.pass(3);
+    site.change({}, {});
+    await site.pass(10);
+    expect([site.nodeOf(302), site.nodeOf(101)]).to.deep.equal(['pve2', 'pve1']);
+    expect(site.condition('Stalled')?.message).to.contain('has room for its disks and its memory');
+    site.control.bulkMigrate('pve2', [302], 'pve3');
+    await site.pass(12);
+    expect([site.nodeOf(101), site.down()]).to.deep.equal(['pve2', []]);
+  });
+
+  it('goes back to a full node if only its memory limit exceeds the free memory there', async () => {
+    const idle = container(101, 'pve1', 30, { demand: { cpu: 0.1, memory: '1Gi' } });
+    const site = await failAtHome([idle], { nodes: nodes(3, 16, '32Gi') });
+    await site.pass(5);
+    expect([site.nodeOf(101), site.down()]).to.deep.equal(['pve2', []]);
   });
 
   it('is migrated back only once if that migration fails, or the container does not start there either', async () => {
