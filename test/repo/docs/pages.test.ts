@@ -10,14 +10,6 @@ import { PROBLEM_KINDS } from '../../../src/presentation/cluster-view.ts';
 const ROOT = new URL('../../../', import.meta.url);
 const PAGES = globSync('docs/**/*.md', { cwd: ROOT }).toSorted();
 
-/** The reasons why guests stay whose row implies the remedy, such as a paused guest that has to be resumed. */
-const WITH_IMPLIED_REMEDY = `Excluded NodeExcluded Template NotRunning BusyWithTask Settling
-  KubernetesNode NodeUnavailable HaRebalancing HaUnclear OthersFollow HaNodeAffinity
-  HaResourceAffinity PinnedElsewhere BreaksPreferredRule RuleUncertain StorageDisabled LocalSnapshot
-  StorageUnavailable NotReplicated ReleaseTooOld TooFewCpus TooLittleMemory TargetUnavailable
-  NoRoom LeftLately StorageFull NoGain Overcommitted HardToMigrate
-  MovedBack`.split(/\s+/);
-
 function read(page: string): string {
   return readFileSync(new URL(page, ROOT), 'utf8');
 }
@@ -89,21 +81,13 @@ describe('docs/guides/node-ties.md', () => {
 describe('docs/reference/status.md', () => {
   const page = read('docs/reference/status.md');
 
-  const [, table = ''] = page.split('| Reason | Meaning for the guest, and remedy |\n| --- | --- |\n');
-  const rows = [...(table.split('\n\n')[0] ?? '').matchAll(/^\| `(\w+)` \| (.+) \|$/gm)];
-  const cells = new Map(rows.map(([, reason, text = '']) => [reason, text.replaceAll(/\[|\]\(.*?\)/g, '')]));
-
-  it('explains each reason why guests stay as its source does', () => {
-    expect([...cells.keys()]).to.deep.equal(Object.keys(BLOCK_REASONS));
-    for (const [reason, meaning] of Object.entries(BLOCK_REASONS))
-      expect(cells.get(reason)?.slice(0, meaning.length), reason).to.equal(meaning);
-  });
-
-  it('has the remedy that a message gives for each reason, unless the row implies it', () => {
-    const lacking = Object.entries(BLOCK_REMEDIES).filter(
-      ([reason, remedy]) => !cells.get(reason)?.includes(remedy),
-    );
-    expect(lacking.map(([reason]) => reason)).to.have.members(WITH_IMPLIED_REMEDY);
+  it('explains each reason why guests stay as its source does, and says what can be done about it', () => {
+    const [, table = ''] = page.split('| Reason | Meaning for the guest | Remedy |\n| --- | --- | --- |\n');
+    const rows = [...(table.split('\n\n')[0] ?? '').matchAll(/^\| `(\w+)` \| (.+) \| (\S.*) \|$/gm)];
+    const meanings = rows.map(([, reason, meaning]) => [reason, meaning]);
+    expect(meanings).to.deep.equal(Object.entries(BLOCK_REASONS));
+    for (const [, reason, , remedy = ''] of rows)
+      expect(remedy.replaceAll(/\[|\]\(.*?\)/g, ''), reason).to.include(Object(BLOCK_REMEDIES)[reason ?? '']);
   });
 
   it('lists every kind of problem, in the order in which they are shown', () => {
