@@ -26,6 +26,11 @@ export function isStoppedAtRest(guest: Guest): boolean {
   return status === 'stopped' && activeTask === undefined && !settling && !hasTaskLock(guest);
 }
 
+/** Whether the guest is stopped, and its `onboot` decides whether a boot starts it. HA guests ignore `onboot`. */
+export function startsOnlyByOnboot(guest: Guest): boolean {
+  return isStoppedAtRest(guest) && !guest.template && !guest.ha;
+}
+
 /**
  * How long after a migration's end the guest's uptime may seem to begin. An uptime lags by up to 10 s, and HA
  * starts a container in a task of its own after the migration.

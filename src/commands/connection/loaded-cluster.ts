@@ -7,6 +7,7 @@ import {
   withExaminations,
 } from '../../balancing/model/cluster.ts';
 import type { Commitments } from '../../balancing/model/commitments.ts';
+import { startsOnlyByOnboot } from '../../balancing/model/guest-activity.ts';
 import type { GuestExamination } from '../../balancing/model/guest-examination.ts';
 import { byVmid } from '../../balancing/model/order.ts';
 import type { BalanceSettings } from '../../balancing/model/plan.ts';
@@ -15,7 +16,6 @@ import { NEVER_ABORTED } from '../../lib/abort.ts';
 import { getOrCreate } from '../../lib/collections.ts';
 import { invalidInput, isOperatorError, orInvalidInput } from '../../lib/errors.ts';
 import type { Logger } from '../../lib/logger.ts';
-import { startsOnlyByOnboot } from '../../maintenance/drain/node-facts.ts';
 import { type HistorySource, historyFrom, MISSING_HISTORY } from '../../migrations/plan/history-source.ts';
 import { balanceSettings } from '../../policy/settings.ts';
 import { type Permissions, readPermissions } from '../../proxmox/access/missing-privileges.ts';

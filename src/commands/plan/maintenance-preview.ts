@@ -6,20 +6,14 @@ import { describeWait } from '../../api/wait.ts';
 import type { PlannedMigration } from '../../balancing/model/plan.ts';
 import { fieldsOf } from '../../lib/fields.ts';
 import { matchesAnyGlob } from '../../lib/text/glob.ts';
-import type { NodeSurvey } from '../../maintenance/checks/obstacles.ts';
 import { mayStartGuests } from '../../maintenance/drain/shutdown-consent.ts';
-import { inheritedSpec, withOwnSettings } from '../../maintenance/moves/inherited-settings.ts';
-import { type NodeTurn, previewMaintenance } from '../../maintenance/preview/preview-maintenance.ts';
 import { type PreviewSummary, summarizePreview } from '../../maintenance/preview/summarize-preview.ts';
 import { whyNoNode, whyTooMany } from '../../maintenance/select/candidates.ts';
 import { withoutHeldNodes } from '../../maintenance/state/held-nodes.ts';
-import { shutdownWithoutKubernetes } from '../../maintenance/state/kubernetes-shutdown.ts';
 import { isAllowedOffline } from '../../maintenance/state/offline-nodes.ts';
 import { missingPowerPrivileges } from '../../proxmox/access/missing-privileges.ts';
-import { toReading } from '../../proxmox/responses/reader.ts';
 import type { LoadedCluster } from '../connection/loaded-cluster.ts';
 import type { InputMaintenance } from '../files/plan-input.ts';
-import { failoverFactsOf, planningFor } from './loaded-planning.ts';
 
 /** What `cslb plan` can say about a NodeMaintenance in its input. */
 export type MaintenancePreview = DrainPreview | RebootPreview | LeftOutMaintenance;
@@ -114,6 +108,8 @@ async function previewManifest(
     return leftOut('Suspended', `It is suspended, and starts nothing.${held}`);
   }
   const due = selected.filter((each) => !isAllowedOffline(spec, each, cluster.inventory));
+  // Most plans have no maintenance, and save the memory of this code.
+  const { turnsOf } = await import('./maintenance-turns.ts');
   const turns = await turnsOf(spec, due, scope);
   const shown = { name, spec, summary: summarizePreview(turns) };
   if (rebootsNodes(spec.action)) {
@@ -130,65 +126,6 @@ async function previewManifest(
     node,
     migrations: turns.flatMap(({ migrations }) => migrations),
     staying,
-  };
-}
-
-async function turnsOf(
-  spec: NodeMaintenanceSpec,
-  nodes: readonly string[],
-  { cluster, policy }: MaintenanceScope,
-): Promise<readonly NodeTurn[]> {
-  const inherited = inheritedSpec(policy === undefined ? [] : [policy.spec]);
-  const surveys = await Promise.all(
-    nodes.map(async (node) => [node, await toReading(surveyOf(node, spec, cluster))] as const),
-  );
-  const turns = await previewMaintenance(
-    {
-      spec,
-      policy: withOwnSettings(inherited, spec),
-      inventory: cluster.inventory,
-      // Only the operator's objects record them.
-      surveys: new Map(surveys),
-    },
-    {
-      planning: planningFor(cluster),
-      checkShutdown: async (_, vmids) => shutdownWithoutKubernetes(vmids),
-    },
-  );
-  // Ceph's ok-to-stop is asked only for the active node, so only its permanent objections are known.
-  return turns.map((turn) => ({
-    ...turn,
-    obstacles: turn.obstacles.filter(({ reason, stalled }) => stalled || reason !== 'CephUnhealthy'),
-  }));
-}
-
-/**
- * A manifest is applied later and by other credentials, so today's tasks, locks and privileges do not count.
- * Only a backup job of several guests does, because it holds the lock of one of the node's guests.
- */
-async function surveyOf(
-  node: string,
-  { action }: NodeMaintenanceSpec,
-  cluster: LoadedCluster,
-): Promise<NodeSurvey> {
-  const [{ quorum, ceph, seesAllGuests, deniedPaths }, { haOnReboot, wouldStart, fitness }] =
-    await Promise.all([failoverFactsOf(cluster), cluster.rebootFacts()]);
-  const isInBackup = cluster.inventory.cluster.guests.some(
-    (guest) => guest.node === node && guest.backup === 'Running' && guest.activeTask !== 'vzdump',
-  );
-  const job = isInBackup && ({ tasks: ['vzdump'], backup: 'Running' } as const);
-  return {
-    impact: { quorum, ceph, haOnReboot, tasks: [], oldTasks: [], ...job },
-    fitness: await fitness(node, rebootsNodes(action) ? 'All' : 'Storages'),
-    degradedNodes: [],
-    seesAllGuests,
-    deniedPaths,
-    wouldStart: rebootsNodes(action) ? await wouldStart(node) : [],
-    othersNodes: [],
-    lock: undefined,
-    foreignMigrations: [],
-    missingPrivileges: [],
-    program: 'kubectl cslb',
   };
 }
 

@@ -5,7 +5,7 @@ import { specInForce } from '../../api/suspension.ts';
 import { scheduleWarning } from '../../api/validation/schedule-warnings.ts';
 import { untilEvent, type Wait } from '../../api/wait.ts';
 import type { Guest } from '../../balancing/model/cluster.ts';
-import { isStoppedAtRest } from '../../balancing/model/guest-activity.ts';
+import { startsOnlyByOnboot } from '../../balancing/model/guest-activity.ts';
 import { formatDuration } from '../../lib/duration.ts';
 import { isLocalError } from '../../lib/local-error.ts';
 import { matchesAnyGlob } from '../../lib/text/glob.ts';
@@ -147,11 +147,6 @@ export async function readPreRebootFacts(
 export function hasGuests(name: string, { cluster }: Inventory): boolean {
   const guests = cluster.guests.filter(({ template }) => !template);
   return [...guests, ...cluster.unreadable, ...cluster.incoming].some(({ node }) => node === name);
-}
-
-/** Whether the guest is stopped, and its `onboot` decides whether a boot starts it. HA guests ignore `onboot`. */
-export function startsOnlyByOnboot(guest: Guest): boolean {
-  return isStoppedAtRest(guest) && !guest.template && !guest.ha;
 }
 
 /**
