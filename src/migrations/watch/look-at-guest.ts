@@ -1,3 +1,4 @@
+import type { WatchedGuest } from '../../api/generated/pve-cluster.ts';
 import { isRecent } from '../../lib/clock.ts';
 import { ifNodeResponds } from '../../lib/local-error.ts';
 import type { RestartCause } from '../../proxmox/guests/down-cause.ts';
@@ -205,8 +206,7 @@ async function readHasBooted(
 
 /** Whether a running guest has crashed, and no user has dealt with it since. */
 function hasCrashed(guest: ListedGuest, { haManaged }: PresentGuest, restart: RestartCause): boolean {
-  // A container that its failed migration has shut down has to be started, and no task shows that shutdown.
-  if (!isHarmed(guest)) return restart === 'Crash' && (haManaged || guest.restart === undefined);
+  if (!isHarmed(guest)) return restart === 'Crash' && (haManaged || !mayHaveBeenDown(guest));
   // A guest that has failed to start on its target, and runs there now, shows that the node is repaired.
   if (guest.detail !== undefined && guest.node === guest.target && !guest.nodeWentDown) return false;
   // A guest that has crashed already, or that was taken off a broken node, stays harmed until a user restarts it.
@@ -215,6 +215,14 @@ function hasCrashed(guest: ListedGuest, { haManaged }: PresentGuest, restart: Re
   if (guest.state === 'Restarted' || wasRecovered) return restart !== 'User';
   // Starting a harmed guest is its repair, unless HA or the node's boot does it. Only a user ends HA's error state.
   return restart === 'Crash' && (haManaged || guest.nodeWentDown === true) && guest.state !== 'HaError';
+}
+
+/**
+ * Whether the guest may need a start although no task shows that it went down. A failed migration shuts a container
+ * down, and a user may take a guest that did not start off its rebooted node.
+ */
+function mayHaveBeenDown(guest: WatchedGuest): boolean {
+  return guest.restart !== undefined || (isStartedByReboot(guest) && guest.node !== guest.target);
 }
 
 /** Whether a VM that has reported before has a harmless reason to be silent. */

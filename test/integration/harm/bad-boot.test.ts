@@ -221,6 +221,22 @@ describe('the guests that went down with a node whose storage is late', () => {
     );
   });
 
+  it('have not crashed if their owner starts them on another node just as their watch begins', async () => {
+    const site = await open([vm(101, 'pve1', 1, ON_ZFS), ...VMS]);
+    site.control.addBootFault({ node: 'pve1', failStarts: true });
+    site.maintain({ ...REBOOT, guestsThatCannotMove: 'Shutdown' });
+    await site.until(() => site.watched().some(({ vmid, target }) => vmid === 101 && target === 'pve1'));
+    site.control.bulkMigrate('pve1', [101], 'pve3');
+    await site.until(() => site.nodeOf(101) === 'pve3');
+    await site.pass(0.25);
+    site.control.actAsUser(101, 'start');
+    await site.pass(30);
+    expect([site.rebooted(), site.down(), site.harmed()]).to.deep.equal([['pve1'], [], []]);
+    expect(site.condition('Stalled')?.message).to.contain(
+      'pve1 has failed to start a guest since its reboot',
+    );
+  });
+
   it('do not include a VM that its owner has stopped after its failed start', async () => {
     const site = await open([vm(201, 'pve2', 1, ON_ZFS)]);
     site.control.addBootFault({ node: 'pve2', failStarts: true });

@@ -40,6 +40,7 @@ export function badBootSites() {
       failedStarts: (vmid: number) =>
         starts.filter(({ id, exitStatus = 'OK' }) => id === String(vmid) && exitStatus !== 'OK').length,
       harmed: () => pveCluster().status?.harmedGuests ?? [],
+      watched: () => pveCluster().status?.watchedGuests ?? [],
       /** Accepts all harm so far. */
       accept(): void {
         const annotations = { [ACCEPT_HARM]: formatTime(site.clock.now()) };
