@@ -3,7 +3,9 @@ import type { MaintainedNode, NodeMaintenanceSpec } from '../../../../src/api/ge
 import { describeWait } from '../../../../src/api/wait.ts';
 import {
   describeKernels,
+  whyDefectIsUnknown,
   whyDefective,
+  withDefect,
   withDefects,
   withoutDefectCheck,
 } from '../../../../src/maintenance/state/node-defects.ts';
@@ -45,6 +47,37 @@ describe('whyDefective before the turn of pve3', () => {
       const wait = why(nodes);
       expect(wait && describeWait(wait)).to.include(phrase);
     });
+});
+
+describe('whyDefectIsUnknown before the turn of pve3', () => {
+  const spec = { nodesThatMayBeDegraded: ['old*'] } as unknown as NodeMaintenanceSpec;
+  const taskReadFailures = new Map(['pve1', 'pve3', 'old1'].map((name) => [name, 'it timed out']));
+  const rebooted = (name: string) => entry({ name, watchTime: timeAt(0) });
+  const why = (each: MaintainedNode) =>
+    whyDefectIsUnknown({ spec, status: { nodes: [each] } }, { taskReadFailures }, 'pve3');
+
+  it('waits for the unread tasks of a rebooted node, and names the error', () =>
+    expect(why(rebooted('pve1'))?.cause).to.match(/^The tasks of pve1 could not be read.*: it timed out\.$/));
+
+  for (const [title, each] of [
+    ['a rebooted node whose tasks were read', rebooted('pve2')],
+    ['a node that has not rebooted', entry()],
+    ['pve3 itself', rebooted('pve3')],
+    ['a node in nodesThatMayBeDegraded', rebooted('old1')],
+  ] as const)
+    it(`ignores ${title}`, () => expect(why(each)).to.equal(undefined));
+});
+
+describe('withDefect', () => {
+  const failedStart = { kind: 'StartsFail', time: timeAt(5), vmid: 101 } as const;
+
+  it('replaces an earlier failure, and goes on checking from the new one', () =>
+    expect(withDefect(entry({ defect: { kind: 'MigrationsFail' } }), failedStart)).to.deep.equal(
+      entry({ defect: failedStart, watchTime: timeAt(5) }),
+    ));
+
+  it("keeps a reset, which no guest's start would end", () =>
+    expect(withDefect(reset(), failedStart).defect).to.deep.equal({ kind: 'Reset' }));
 });
 
 describe('describeKernels', () => {
