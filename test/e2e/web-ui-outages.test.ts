@@ -104,7 +104,12 @@ describe('the web UI in a real browser, when it loses the API server,', function
     const counts = ['pve1', 'pve2', 'pve3', 'pve4'].map(
       (name) => `${guests().filter(({ node, status }) => node === name && status === 'running').length}`,
     );
-    expect(await page.locator('td.count').allInnerTexts()).to.deep.equal(counts);
+    // The counts combine the policy's status with its GuestReports, which the operator writes a moment later.
+    await waitFor(
+      `the counts ${counts}`,
+      () => page.locator('td.count').allInnerTexts(),
+      (shownCounts) => shownCounts.join() === counts.join(),
+    );
     expect(await page.locator('.past li').count()).to.equal(1);
   });
 });
