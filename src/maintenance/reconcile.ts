@@ -1,11 +1,11 @@
 import type { MaintainedNode } from '../api/generated/node-maintenance.ts';
 import { describeObstacle, type Wait } from '../api/wait.ts';
 import { followMigrations } from '../migrations/follow-migrations.ts';
-import { isBeforeRetreat } from '../migrations/record/retreats.ts';
-import { openHarm } from '../migrations/record/watch-record.ts';
 import { isBusy } from '../migrations/run/run.ts';
 import { awaitsRetreat } from '../migrations/run/start-retreats.ts';
 import { followHarm } from '../migrations/watch/follow-harm.ts';
+import { isBeforeRetreat } from '../migrations/watch/retreats.ts';
+import { openHarm } from '../migrations/watch/watch-record.ts';
 import type { Inventory } from '../proxmox/inventory/inventory.ts';
 import { type MaintenanceStep, nextMaintenanceStep, type Observations } from './choose-step.ts';
 import { countDepartures } from './drain/stuck-drain.ts';

@@ -3,7 +3,7 @@ import type { WatchedGuest } from '../api/generated/pve-cluster.ts';
 import type { StatusUpdate } from '../api/status-store.ts';
 import type { Wait } from '../api/wait.ts';
 import type { GuestMove } from './record/companions.ts';
-import type { WatchRecord } from './record/watch-record.ts';
+import type { WatchRecord } from './watch/watch-record.ts';
 
 /** How the owner of a plan uses the watch of its physical cluster. */
 export interface GuestWatch {

@@ -2,8 +2,8 @@ import { retryCommand } from '../api/annotate-command.ts';
 import type { HarmedGuest } from '../api/generated/pve-cluster.ts';
 import { descending } from '../lib/collections.ts';
 import { avoidedUntil } from '../migrations/record/failing-targets.ts';
-import { acceptHarmCommand, describeHarm } from '../migrations/record/harm-messages.ts';
-import { openHarm } from '../migrations/record/watch-record.ts';
+import { acceptHarmCommand, describeHarm } from '../migrations/watch/harm-messages.ts';
+import { openHarm } from '../migrations/watch/watch-record.ts';
 import type { ClusterFacts } from './cluster-facts.ts';
 
 /** What holds guests in place until a user runs a command: harmed guests, and the backoffs after failed migrations. */

@@ -2,7 +2,7 @@ import type { HistoryEntry } from '../api/generated/balance-policy.ts';
 import { present } from '../lib/text/listing.ts';
 import { matchesShortened } from '../lib/text/shortened-text.ts';
 import { movedGuests } from '../migrations/record/companions.ts';
-import { isRetreat } from '../migrations/record/retreats.ts';
+import { isRetreat } from '../migrations/watch/retreats.ts';
 import type { ClusterView } from './cluster-view.ts';
 import { movesGuest } from './guest-migrations.ts';
 import type { ReportedGuests } from './guest-reasons.ts';

@@ -34,6 +34,18 @@ const KEPT_PACKAGES = {
   scripts: ['mocha'],
 };
 
+/** The files of the watch that only read and change its record. Outcomes are recorded with them. */
+const WATCH_RECORD = [
+  'node-trust',
+  'retreats',
+  'watched-migrations',
+  'watch-record',
+  'own-doing',
+  'harm-messages',
+]
+  .map((name) => `watch/${name}.ts`)
+  .join(' ');
+
 /**
  * The layers of each layered directory, from top to bottom. A layer imports only those after it. `.` stands
  * for the directory's own files. A file that is named is a layer by itself.
@@ -48,7 +60,7 @@ const LAYERS: Readonly<Record<string, string>> = {
   kubernetes: 'runtime leader events client kubeconfig',
   'operator/kubernetes-nodes': 'drain discovery access model',
   maintenance: '. preview reboot gates return drain select status homes moves checks hold state',
-  migrations: 'follow-migrations.ts run plan watch outcome . record',
+  migrations: `follow-migrations.ts run plan watch outcome . ${WATCH_RECORD} record watch/watch-state.ts`,
   policy: 'evaluation impasse status .',
   proxmox: '. snapshots nodes access loads inventory guests tasks pvesh client responses',
   ui: '. charts sections components data',

@@ -81,9 +81,9 @@ export const AREAS: Readonly<Record<string, MutationScope>> = {
   watch: {
     sources: [
       'src/migrations/outcome/guest-state.ts',
-      'src/migrations/record/own-doing.ts',
-      'src/migrations/record/watch-record.ts',
-      'src/migrations/record/watched-migrations.ts',
+      'src/migrations/watch/own-doing.ts',
+      'src/migrations/watch/watch-record.ts',
+      'src/migrations/watch/watched-migrations.ts',
       'src/migrations/watch/judge-look.ts',
       'src/migrations/watch/locate-guest.ts',
       'src/migrations/watch/look-at-guest.ts',
@@ -108,7 +108,7 @@ export const AREAS: Readonly<Record<string, MutationScope>> = {
   canary: {
     sources: [
       'src/maintenance/status/harm.ts',
-      'src/migrations/record/node-trust.ts',
+      'src/migrations/watch/node-trust.ts',
       'src/migrations/watch/awaited-guests.ts',
     ],
     tests: ['test/unit/migrations/watch/*.test.ts', 'test/unit/maintenance/status/harm.test.ts'],

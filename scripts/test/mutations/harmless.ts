@@ -215,7 +215,7 @@ export const HARMLESS: readonly HarmlessMutants[] = [
     reason: COMPARES_UNDEFINED,
   },
   {
-    file: 'src/migrations/record/watch-record.ts',
+    file: 'src/migrations/watch/watch-record.ts',
     mutants: ['hasAcceptanceExpired: acceptedTime !== undefined -> true'],
     reason: COMPARES_UNDEFINED,
   },
@@ -261,7 +261,7 @@ export const HARMLESS: readonly HarmlessMutants[] = [
     reason: NARROWS,
   },
   {
-    file: 'src/migrations/record/node-trust.ts',
+    file: 'src/migrations/watch/node-trust.ts',
     mutants: ['withRepairedStart: incidents -> true'],
     reason: 'A list that is undefined counts as absent.',
   },
@@ -286,12 +286,12 @@ export const HARMLESS: readonly HarmlessMutants[] = [
     reason: 'It narrows a type. A task that has succeeded has an end.',
   },
   {
-    file: 'src/migrations/record/node-trust.ts',
+    file: 'src/migrations/watch/node-trust.ts',
     mutants: ['hasBootedSince: bootTime !== undefined -> true'],
     reason: COMPARES_UNDEFINED,
   },
   {
-    file: 'src/migrations/record/node-trust.ts',
+    file: 'src/migrations/watch/node-trust.ts',
     mutants: ['noGuestsReasonOf: lastIncident -> true'],
     reason: 'It narrows a type. A list with an entry has a last one.',
   },

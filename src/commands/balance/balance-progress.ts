@@ -6,8 +6,8 @@ import type { SettingTerms } from '../../balancing/model/setting-terms.ts';
 import type { Logger } from '../../lib/logger.ts';
 import { present } from '../../lib/text/listing.ts';
 import { describeNotConverging } from '../../migrations/record/downtime.ts';
-import { describeRecovery, describeRestart } from '../../migrations/record/harm-messages.ts';
 import type { MigrationEnd } from '../../migrations/record/migration-record.ts';
+import { describeRecovery, describeRestart } from '../../migrations/watch/harm-messages.ts';
 import type { WatchAnnouncer } from '../../migrations/watch/watch-guests.ts';
 import {
   createPolicyAnnouncer,

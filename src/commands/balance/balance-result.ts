@@ -4,7 +4,7 @@ import { describeWait } from '../../api/wait.ts';
 import { countOf, present } from '../../lib/text/listing.ts';
 import type { GuestWatch } from '../../migrations/guest-watch.ts';
 import { belongsToPlan } from '../../migrations/record/migration-record.ts';
-import { correctedOutcome } from '../../migrations/record/watched-migrations.ts';
+import { correctedOutcome } from '../../migrations/watch/watched-migrations.ts';
 import { planReport } from '../plan/plan-report.ts';
 import type { RunRecord } from '../state/run-record.ts';
 import type { BalanceProgress } from './balance-progress.ts';

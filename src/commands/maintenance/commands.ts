@@ -3,7 +3,7 @@ import { usageError } from '../../lib/errors.ts';
 import { matchesAnyGlob } from '../../lib/text/glob.ts';
 import { present } from '../../lib/text/listing.ts';
 import { shellQuote } from '../../lib/text/shell-quote.ts';
-import { describeRecovery, describeRestart } from '../../migrations/record/harm-messages.ts';
+import { describeRecovery, describeRestart } from '../../migrations/watch/harm-messages.ts';
 import { createNodeHolds } from '../../proxmox/nodes/node-holds.ts';
 import { createProxmoxCluster } from '../../proxmox/proxmox-cluster.ts';
 import { bind } from '../../proxmox/responses/reader.ts';

@@ -7,7 +7,7 @@ import { parseFields } from '../../lib/fields.ts';
 import { withPastWork } from '../../maintenance/status/owner-histories.ts';
 import { historyRecordOf } from '../../migrations/record/cluster-history.ts';
 import { withRootDepartures } from '../../migrations/record/foreign-moves.ts';
-import { type WatchRecord, watchRecordOf } from '../../migrations/record/watch-record.ts';
+import { type WatchRecord, watchRecordOf } from '../../migrations/watch/watch-record.ts';
 import { type Policy, type PolicyStore, withInFlightCount } from '../../policy/policy.ts';
 import type { StoredMaintenance } from '../../resources/kinds.ts';
 import { createRunWatch, type RunWatch } from './run-watch.ts';

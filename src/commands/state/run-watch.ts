@@ -2,8 +2,8 @@ import type { HarmedGuest } from '../../api/generated/pve-cluster.ts';
 import type { StatusUpdate } from '../../api/status-store.ts';
 import { shellQuote } from '../../lib/text/shell-quote.ts';
 import { type GuestWatch, type Sightings, sightingIn } from '../../migrations/guest-watch.ts';
-import { describePossiblyHarmed, harmWait, newestHarmTime } from '../../migrations/record/harm-messages.ts';
-import { openHarm, type WatchRecord } from '../../migrations/record/watch-record.ts';
+import { describePossiblyHarmed, harmWait, newestHarmTime } from '../../migrations/watch/harm-messages.ts';
+import { openHarm, type WatchRecord } from '../../migrations/watch/watch-record.ts';
 import { CONNECTION_OPTIONS } from '../connection/connection-options.ts';
 import { withoutSecrets } from '../option-table.ts';
 

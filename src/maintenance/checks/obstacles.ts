@@ -28,7 +28,7 @@ import { abbreviateList, present } from '../../lib/text/listing.ts';
 import { shellQuote } from '../../lib/text/shell-quote.ts';
 import { withoutBackticks } from '../../lib/text/untrusted-text.ts';
 import { bulkShutdownWait } from '../../migrations/bulk-shutdown.ts';
-import { haResetCommands } from '../../migrations/record/harm-messages.ts';
+import { haResetCommands } from '../../migrations/watch/harm-messages.ts';
 import type { NodeFitness } from '../../proxmox/nodes/node-fitness.ts';
 import type { ShutdownImpact } from '../../proxmox/nodes/shutdown-impact.ts';
 import type { BulkShutdown } from '../../proxmox/tasks/bulk-shutdown.ts';

@@ -5,7 +5,7 @@ import { RETRY_NODES } from '../../api/resource.ts';
 import type { StatusUpdate } from '../../api/status-store.ts';
 import { ifNodeResponds } from '../../lib/local-error.ts';
 import { formatTime } from '../../lib/timestamp.ts';
-import { withRetriedNodes } from '../../migrations/record/node-trust.ts';
+import { withRetriedNodes } from '../../migrations/watch/node-trust.ts';
 import { windowState } from '../../policy/windows.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { readPreRebootFacts, whyPaused } from '../drain/node-facts.ts';

@@ -7,7 +7,7 @@ import {
   listedGuests,
   WATCH_MS,
   withWatched,
-} from '../../migrations/record/watch-record.ts';
+} from '../../migrations/watch/watch-record.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { MAX_NODE_CLOCK_SKEW_MS } from '../../proxmox/responses/clock-skew.ts';
 import type { FailedStart } from '../../proxmox/tasks/failed-start.ts';

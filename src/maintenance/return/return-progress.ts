@@ -1,7 +1,7 @@
 import { untilEvent, type Wait } from '../../api/wait.ts';
 import { countOf } from '../../lib/text/listing.ts';
 import { formatTime } from '../../lib/timestamp.ts';
-import { PROOF_MS } from '../../migrations/record/watch-record.ts';
+import { PROOF_MS } from '../../migrations/watch/watch-record.ts';
 import { type MaintenanceContext, timeoutOf } from '../state/maintenance-context.ts';
 import type { ReturnState } from './return-state.ts';
 

@@ -1,9 +1,9 @@
 import type { WatchedGuest } from '../../api/generated/pve-cluster.ts';
 import type { Wait } from '../../api/wait.ts';
 import { present } from '../../lib/text/listing.ts';
-import { hasStartedElsewhere, isStartedByReboot } from '../../migrations/record/watch-cause.ts';
-import { openHarm, suspectedNode, unprovenGuests } from '../../migrations/record/watch-record.ts';
 import { guestsBeforeReboot, readWhyAwaited } from '../../migrations/watch/awaited-guests.ts';
+import { openHarm, suspectedNode, unprovenGuests } from '../../migrations/watch/watch-record.ts';
+import { hasStartedElsewhere, isStartedByReboot } from '../../migrations/watch/watch-state.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { homesOf } from '../homes/guest-homes.ts';
 import { hasForgottenAbsentGuest } from '../homes/guest-places.ts';

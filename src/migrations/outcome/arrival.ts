@@ -1,7 +1,7 @@
 import { getOrCreate } from '../../lib/collections.ts';
 import type { GuestOnNode } from '../../proxmox/responses/guest-responses.ts';
 import type { MigrationContext } from '../migration-context.ts';
-import { describeOutcome, type GuestHarm } from '../record/harm-messages.ts';
+import { describeOutcome, type GuestHarm } from '../watch/harm-messages.ts';
 import { harmIn, type PresentGuest, readGuestState } from './guest-state.ts';
 
 /**

@@ -1,7 +1,7 @@
 import type { GuestReading } from '../../proxmox/guests/guest.ts';
 import type { GuestOnNode } from '../../proxmox/responses/guest-responses.ts';
 import type { MigrationContext } from '../migration-context.ts';
-import type { GuestHarm } from '../record/harm-messages.ts';
+import type { GuestHarm } from '../watch/harm-messages.ts';
 
 export type PresentGuest = GuestReading & { readonly kind: 'Present' };
 

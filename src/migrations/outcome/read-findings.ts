@@ -5,7 +5,7 @@ import type { TrackingContext } from '../migration-context.ts';
 import { entryScratch } from '../migration-scratch.ts';
 import { type MovedGuest, movedGuests, onSource } from '../record/companions.ts';
 import { migrationStartTime, wasRunning } from '../record/migration-record.ts';
-import { mayBeOwnDoing } from '../record/own-doing.ts';
+import { mayBeOwnDoing } from '../watch/own-doing.ts';
 import { readArrival } from './arrival.ts';
 import type { GuestFindings, HaRequest, RequestEnd } from './evaluate-guest.ts';
 

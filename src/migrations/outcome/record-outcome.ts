@@ -17,9 +17,9 @@ import {
   withEnd,
   withEntry,
 } from '../record/migration-record.ts';
-import { isRetreat, withEndedRetreat } from '../record/retreats.ts';
-import { withWatched } from '../record/watch-record.ts';
-import { watchedAfter } from '../record/watched-migrations.ts';
+import { isRetreat, withEndedRetreat } from '../watch/retreats.ts';
+import { withWatched } from '../watch/watch-record.ts';
+import { watchedAfter } from '../watch/watched-migrations.ts';
 import type { CopyProgress } from './copy-progress.ts';
 
 /**

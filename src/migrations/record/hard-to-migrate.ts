@@ -5,10 +5,10 @@ import type { Cluster } from '../../balancing/model/cluster.ts';
 import { descending } from '../../lib/collections.ts';
 import { DAY_MS } from '../../lib/duration.ts';
 import { formatTime } from '../../lib/timestamp.ts';
+import { isStartedByReboot } from '../watch/watch-state.ts';
 import { movedGuests } from './companions.ts';
 import { isLongDowntime } from './downtime.ts';
 import type { MigrationEnd, MigrationRecord, MigrationRestrictions } from './migration-record.ts';
-import { isStartedByReboot } from './watch-cause.ts';
 
 /**
  * Maintains `status.hardToMigrate`, which lists the guests that load balancing must not move. A guest is listed if

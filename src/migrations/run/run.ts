@@ -6,9 +6,9 @@ import { isOperatorError, isTransient } from '../../lib/errors.ts';
 import { continueGracePeriod } from '../grace-period.ts';
 import type { MigrationContext } from '../migration-context.ts';
 import type { MigrationScratch, Run } from '../migration-scratch.ts';
-import { summarizeHarm } from '../record/harm-messages.ts';
-import { openHarm } from '../record/watch-record.ts';
 import { balancingPausedUntil } from '../watch/awaited-guests.ts';
+import { summarizeHarm } from '../watch/harm-messages.ts';
+import { openHarm } from '../watch/watch-record.ts';
 import { whyStuckHalfway } from './unfinished-exchange.ts';
 
 /**

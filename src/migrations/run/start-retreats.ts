@@ -5,10 +5,10 @@ import type { MigrateTasks } from '../../proxmox/tasks/tasks.ts';
 import type { MigrationContext } from '../migration-context.ts';
 import { readGuestState } from '../outcome/guest-state.ts';
 import { allEntriesInFlight } from '../record/in-flight.ts';
-import { isAfterRetreat, isOwnFailure, RETREAT_PLAN_ID, withRetreat } from '../record/retreats.ts';
-import { tasksCountFrom } from '../record/watch-cause.ts';
-import { openHarm } from '../record/watch-record.ts';
 import { checkRetreat } from '../watch/check-retreat.ts';
+import { isAfterRetreat, isOwnFailure, RETREAT_PLAN_ID, withRetreat } from '../watch/retreats.ts';
+import { openHarm } from '../watch/watch-record.ts';
+import { tasksCountFrom } from '../watch/watch-state.ts';
 import { checkTasks, whyReplaced } from './preflight.ts';
 import { requestMigration } from './request-migration.ts';
 

@@ -13,11 +13,11 @@ import { evidentState } from '../outcome/guest-state.ts';
 import { movedBytes, movedGuests } from '../record/companions.ts';
 import { allEntriesInFlight } from '../record/in-flight.ts';
 import { wasRunning } from '../record/migration-record.ts';
-import { isUndisturbedArrival, trustIn } from '../record/node-trust.ts';
-import { hasNeverArrived, isStartedByReboot } from '../record/watch-cause.ts';
-import { PROOF_MS, unprovenGuests, WATCH_MS, type WatchRecord } from '../record/watch-record.ts';
-import { isMigratingAgain } from '../record/watched-migrations.ts';
 import { readTargetLoss } from './lost-target.ts';
+import { isUndisturbedArrival, trustIn } from './node-trust.ts';
+import { PROOF_MS, unprovenGuests, WATCH_MS, type WatchRecord } from './watch-record.ts';
+import { hasNeverArrived, isStartedByReboot } from './watch-state.ts';
+import { isMigratingAgain } from './watched-migrations.ts';
 
 /** Decides which watched guests a migration or a reboot has to wait for. */
 

@@ -6,9 +6,9 @@ import {
   onlineNodes,
 } from '../../balancing/model/cluster.ts';
 import { ifNodeResponds } from '../../lib/local-error.ts';
-import type { RetreatStage } from '../record/retreats.ts';
-import type { ListedGuest } from '../record/watch-record.ts';
 import type { LookContext } from './guest-finding.ts';
+import type { RetreatStage } from './retreats.ts';
+import type { ListedGuest } from './watch-record.ts';
 
 /** Reads whether a container that is stopped on its target could be migrated back to its source, and started there. */
 export async function checkRetreat(context: LookContext, guest: ListedGuest): Promise<RetreatStage> {

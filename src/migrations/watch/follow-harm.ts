@@ -3,9 +3,9 @@ import type { WatchedGuest } from '../../api/generated/pve-cluster.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import type { MigrationContext, RecordChange } from '../migration-context.ts';
 import { withHarmedAsHardToMigrate } from '../record/hard-to-migrate.ts';
-import { isOwnFailure } from '../record/retreats.ts';
-import { withWatched } from '../record/watch-record.ts';
-import { withHarmInHistory } from '../record/watched-migrations.ts';
+import { isOwnFailure } from './retreats.ts';
+import { withWatched } from './watch-record.ts';
+import { withHarmInHistory } from './watched-migrations.ts';
 
 /** Copies what the cluster's watch has found into an owner's record. It writes only if that changes the record. */
 export async function followHarm(context: MigrationContext): Promise<void> {

@@ -1,6 +1,6 @@
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import type { MigrationContext } from '../migration-context.ts';
-import type { GuestHarm } from '../record/harm-messages.ts';
+import type { GuestHarm } from './harm-messages.ts';
 
 /** What one look at a listed guest needs, and what it can find. All times are on the Proxmox clock. */
 

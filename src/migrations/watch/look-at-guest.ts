@@ -7,13 +7,13 @@ import { isMigrateTask } from '../../proxmox/responses/upid.ts';
 import type { Sighting } from '../guest-watch.ts';
 import { awaitsHa, STARTUP_TIMEOUT_MS } from '../outcome/arrival.ts';
 import { harmIn, type PresentGuest, readGuestState } from '../outcome/guest-state.ts';
-import type { GuestHarm } from '../record/harm-messages.ts';
-import { isUndisturbedArrival } from '../record/node-trust.ts';
-import { isStartedByReboot, spansStart, tasksCountFrom } from '../record/watch-cause.ts';
-import { isHarmed, type ListedGuest } from '../record/watch-record.ts';
 import { CONFIRM_MS, type GuestFinding, type Look, type LookContext } from './guest-finding.ts';
+import type { GuestHarm } from './harm-messages.ts';
 import { locateGuest, readHasFailedOnTarget, readNodeFate } from './locate-guest.ts';
 import { checkLostTarget } from './lost-target.ts';
+import { isUndisturbedArrival } from './node-trust.ts';
+import { isHarmed, type ListedGuest } from './watch-record.ts';
+import { isStartedByReboot, spansStart, tasksCountFrom } from './watch-state.ts';
 
 /** Takes one look at a watched or harmed guest. All times are on the Proxmox clock. */
 

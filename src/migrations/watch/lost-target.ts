@@ -1,9 +1,9 @@
 import type { WatchedGuest } from '../../api/generated/pve-cluster.ts';
 import type { Sighting } from '../guest-watch.ts';
-import { ONLY_TARGET_HARMED } from '../record/harm-messages.ts';
-import { hasNeverArrived } from '../record/watch-cause.ts';
 import { CONFIRM_MS, type GuestFinding, type Look, type LookContext } from './guest-finding.ts';
+import { ONLY_TARGET_HARMED } from './harm-messages.ts';
 import { readTargetFate } from './locate-guest.ts';
+import { hasNeverArrived } from './watch-state.ts';
 
 /**
  * Finds out whether the target of a failed migration has gone down during it

@@ -6,16 +6,6 @@ import { formatTime } from '../../lib/timestamp.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { type Sightings, sightingIn } from '../guest-watch.ts';
 import type { MigrationContext } from '../migration-context.ts';
-import { isAfterRetreat, withRetreat } from '../record/retreats.ts';
-import {
-  isHarmed,
-  type ListedGuest,
-  listedGuests,
-  openHarm,
-  unacceptedGuests,
-  type WatchRecord,
-  withWatched,
-} from '../record/watch-record.ts';
 import { sendOnce } from '../send-once.ts';
 import { checkRetreat } from './check-retreat.ts';
 import type { Look, LookContext } from './guest-finding.ts';
@@ -28,6 +18,16 @@ import {
   suspicionAfter,
 } from './judge-look.ts';
 import { lookAtGuest } from './look-at-guest.ts';
+import { isAfterRetreat, withRetreat } from './retreats.ts';
+import {
+  isHarmed,
+  type ListedGuest,
+  listedGuests,
+  openHarm,
+  unacceptedGuests,
+  type WatchRecord,
+  withWatched,
+} from './watch-record.ts';
 
 /** Looks after the guests of one watch record. The operator does so for each PveCluster, and `cslb balance` itself. */
 

@@ -3,11 +3,11 @@ import { CLUSTER_LIMITS } from '../../api/generated/status-limits.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import { isFailingRepeatedly } from '../record/failing-targets.ts';
 import { FAILURE_THRESHOLD as CLUSTER_THRESHOLD } from '../record/failure-backoff.ts';
-import type { GuestHarm } from '../record/harm-messages.ts';
-import { countsAgainst, liveIncidents, withIncident, withoutProof } from '../record/node-trust.ts';
-import { mayBeOwnDoing } from '../record/own-doing.ts';
-import { isStartedByReboot } from '../record/watch-cause.ts';
-import { openHarm, WATCH_MS, type WatchRecord, withoutGuests, withState } from '../record/watch-record.ts';
+import type { GuestHarm } from './harm-messages.ts';
+import { countsAgainst, liveIncidents, withIncident, withoutProof } from './node-trust.ts';
+import { mayBeOwnDoing } from './own-doing.ts';
+import { openHarm, WATCH_MS, type WatchRecord, withoutGuests, withState } from './watch-record.ts';
+import { isStartedByReboot } from './watch-state.ts';
 
 /**
  * Decides whether a guest that is unwell is only listed as possibly harmed, or counts as harmed, which stalls the

@@ -22,7 +22,7 @@ import {
   withHistoryRecord,
   withRun,
 } from '../../migrations/record/cluster-history.ts';
-import { acceptHarmCommand, harmWait } from '../../migrations/record/harm-messages.ts';
+import { acceptHarmCommand, harmWait } from '../../migrations/watch/harm-messages.ts';
 import {
   combinedRecord,
   openHarm,
@@ -31,8 +31,8 @@ import {
   watchRecordOf,
   withWatched,
   withWatchRecord,
-} from '../../migrations/record/watch-record.ts';
-import { withHarmInHistory } from '../../migrations/record/watched-migrations.ts';
+} from '../../migrations/watch/watch-record.ts';
+import { withHarmInHistory } from '../../migrations/watch/watched-migrations.ts';
 import type { ClusterIdentity } from '../../proxmox/access/identity.ts';
 import { clusterKeyOf, FIELD_MANAGER, PVE_CLUSTERS, type StoredCluster } from '../../resources/kinds.ts';
 import { fitStatus, type RecordServices } from '../../resources/status-record.ts';

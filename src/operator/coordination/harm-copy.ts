@@ -8,7 +8,7 @@ import {
   unacceptedGuests,
   type WatchRecord,
   watchRecordOf,
-} from '../../migrations/record/watch-record.ts';
+} from '../../migrations/watch/watch-record.ts';
 import type { StoredCluster } from '../../resources/kinds.ts';
 
 /** What a PveCluster has listed about harm, kept outside that object. This file does no I/O. */

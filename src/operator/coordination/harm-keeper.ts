@@ -1,13 +1,13 @@
 import { CLUSTER_LIMITS } from '../../api/generated/status-limits.ts';
 import type { StatusStore } from '../../api/status-store.ts';
 import { objectKey } from '../../kubernetes/client/kubernetes-object.ts';
+import { type WatchContext, watchGuests } from '../../migrations/watch/watch-guests.ts';
 import {
   combinedRecord,
   isGuestListed,
   unacceptedGuests,
   type WatchRecord,
-} from '../../migrations/record/watch-record.ts';
-import { type WatchContext, watchGuests } from '../../migrations/watch/watch-guests.ts';
+} from '../../migrations/watch/watch-record.ts';
 import type { StoredCluster } from '../../resources/kinds.ts';
 import type { ReachableCluster } from './cluster-directory.ts';
 import type { GuestWatches } from './guest-watches.ts';

@@ -12,7 +12,7 @@ import type { PveClusterStatus } from '../../api/generated/pve-cluster.ts';
 import type { BlockKind } from '../../balancing/model/block.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { stillFailing } from '../../migrations/record/failing-targets.ts';
-import { guestsStillDown, openHarm } from '../../migrations/record/watch-record.ts';
+import { guestsStillDown, openHarm } from '../../migrations/watch/watch-record.ts';
 import type { Sample, StatusGauges } from './read-gauge.ts';
 
 const KSTATUS = ['Ready', 'Reconciling', 'Stalled'] as const;

@@ -4,7 +4,7 @@ import { isBooting } from '../../api/node-states.ts';
 import type { Reason } from '../../api/reasons.ts';
 import { matchesAnyGlob } from '../../lib/text/glob.ts';
 import { abbreviateList, countOf, present } from '../../lib/text/listing.ts';
-import { openHarm } from '../../migrations/record/watch-record.ts';
+import { openHarm } from '../../migrations/watch/watch-record.ts';
 import type { StoredMaintenance } from '../../resources/kinds.ts';
 import type { ClusterFacts, PolicyFacts } from '../cluster-facts.ts';
 import type { ProblemView } from '../cluster-view.ts';

@@ -3,14 +3,10 @@ import { guestLabel } from '../../balancing/model/guest-name.ts';
 import { sumBy } from '../../lib/collections.ts';
 import { abbreviateList, countOf, present } from '../../lib/text/listing.ts';
 import { asPhrase } from '../../lib/text/sentence.ts';
-import {
-  describeHarm,
-  describePossiblyHarmed,
-  summarizeHarm,
-} from '../../migrations/record/harm-messages.ts';
 import { belongsToPlan } from '../../migrations/record/migration-record.ts';
-import { openHarm } from '../../migrations/record/watch-record.ts';
 import { balancingPausedUntil } from '../../migrations/watch/awaited-guests.ts';
+import { describeHarm, describePossiblyHarmed, summarizeHarm } from '../../migrations/watch/harm-messages.ts';
+import { openHarm } from '../../migrations/watch/watch-record.ts';
 import type { ClusterFacts } from '../cluster-facts.ts';
 import type { PastMigration, ProblemView } from '../cluster-view.ts';
 import { acceptCommandFor, adviseOnBackoff, describeBackoffAdvice, viewGuestHolds } from '../guest-holds.ts';

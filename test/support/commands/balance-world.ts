@@ -12,7 +12,7 @@ import { balanceTerms } from '../../../src/commands/files/advice-terms.ts';
 import { createRunRecord, type StateFile } from '../../../src/commands/state/run-record.ts';
 import { plainStyle } from '../../../src/commands/terminal/style.ts';
 import { silentLogger } from '../../../src/lib/logger.ts';
-import type { WatchRecord } from '../../../src/migrations/record/watch-record.ts';
+import type { WatchRecord } from '../../../src/migrations/watch/watch-record.ts';
 import type { ProxmoxCluster } from '../../../src/proxmox/proxmox-cluster.ts';
 import { createKillableCalls, type KillableCalls } from '../policies/killable-calls.ts';
 import { PROXMOX_CALLS } from '../policies/proxmox-calls.ts';

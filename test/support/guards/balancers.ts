@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import type { BalancePolicyStatus } from '../../../src/api/generated/balance-policy.ts';
 import type { NodeMaintenanceStatus } from '../../../src/api/generated/node-maintenance.ts';
-import type { WatchRecord } from '../../../src/migrations/record/watch-record.ts';
+import type { WatchRecord } from '../../../src/migrations/watch/watch-record.ts';
 import type { StoredCluster, StoredPolicy } from '../../../src/resources/kinds.ts';
 import { createBalanceWorld } from '../commands/balance-world.ts';
 import { appliedPolicy } from '../policies/applied-policy.ts';

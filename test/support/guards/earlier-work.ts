@@ -5,7 +5,7 @@ import type {
 } from '../../../src/api/generated/balance-policy.ts';
 import { formatTime } from '../../../src/lib/timestamp.ts';
 import { MAX_COOLDOWNS } from '../../../src/migrations/record/cooldowns.ts';
-import type { WatchRecord } from '../../../src/migrations/record/watch-record.ts';
+import type { WatchRecord } from '../../../src/migrations/watch/watch-record.ts';
 import { holdPoolOf } from '../../../src/proxmox/inventory/hold-pools.ts';
 import { describeLock } from '../../../src/proxmox/nodes/reboot-lock.ts';
 import type { FakeProxmoxCluster } from '../proxmox-cluster/fake-proxmox-cluster.ts';

@@ -2,7 +2,7 @@ import type { ScenarioDocument } from '../../../simulator/scenario/document.ts';
 import type { GuestDocument } from '../../../simulator/scenario/guest-document.ts';
 import { findCondition } from '../../../src/api/condition-updates.ts';
 import { API_VERSION } from '../../../src/api/resource.ts';
-import { unacceptedGuests } from '../../../src/migrations/record/watch-record.ts';
+import { unacceptedGuests } from '../../../src/migrations/watch/watch-record.ts';
 import { groupByCluster } from '../../../src/presentation/cluster-facts.ts';
 import { summarizeCluster } from '../../../src/presentation/cluster-headline.ts';
 import type { StoredCluster, StoredMaintenance, StoredPolicy } from '../../../src/resources/kinds.ts';

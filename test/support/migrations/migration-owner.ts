@@ -8,8 +8,8 @@ import {
 import { createMigrationScratch, type Run } from '../../../src/migrations/migration-scratch.ts';
 import { settleMigrations } from '../../../src/migrations/outcome/settle-migrations.ts';
 import type { MigrationRecord } from '../../../src/migrations/record/migration-record.ts';
-import type { WatchRecord } from '../../../src/migrations/record/watch-record.ts';
 import { requestMigration } from '../../../src/migrations/run/request-migration.ts';
+import type { WatchRecord } from '../../../src/migrations/watch/watch-record.ts';
 import { gib } from '../balancing/cluster-model.ts';
 import { optimize } from '../balancing/placement-settings.ts';
 import { createRecordingLogger } from '../commands/recording-logger.ts';

@@ -3,7 +3,7 @@ import { ApiError } from '../../../kubernetes/client/api-error.ts';
 import { NEVER_ABORTED } from '../../../lib/abort.ts';
 import { invalidInput } from '../../../lib/errors.ts';
 import { present } from '../../../lib/text/listing.ts';
-import { openHarm } from '../../../migrations/record/watch-record.ts';
+import { openHarm } from '../../../migrations/watch/watch-record.ts';
 import {
   groupByCluster,
   type StoredClusterFacts,

@@ -13,8 +13,8 @@ import type {
 import { createMaintenanceScratch } from '../../../maintenance/state/maintenance-scratch.ts';
 import { type MigrationContext, NO_OTHER_MIGRATIONS } from '../../../migrations/migration-context.ts';
 import { createMigrationScratch } from '../../../migrations/migration-scratch.ts';
-import { isMigratingAgain } from '../../../migrations/record/watched-migrations.ts';
 import { type LookScope, type WatchAnnouncer, watchGuests } from '../../../migrations/watch/watch-guests.ts';
+import { isMigratingAgain } from '../../../migrations/watch/watched-migrations.ts';
 import { blockingPlanner } from '../../../plan-worker/planner.ts';
 import type { NodeHolds } from '../../../proxmox/nodes/node-holds.ts';
 import { isLockOf } from '../../../proxmox/nodes/reboot-lock.ts';

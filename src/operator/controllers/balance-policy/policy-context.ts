@@ -4,7 +4,7 @@ import { APPROVE } from '../../../api/resource.ts';
 import { type LockedNode, readLockedNode } from '../../../maintenance/hold/locked-node.ts';
 import { nodesHeldByCommands, withoutHeldNodes } from '../../../maintenance/state/held-nodes.ts';
 import { operatorPlanning } from '../../../migrations/plan/plan-migrations.ts';
-import { withHarmfulNodes } from '../../../migrations/record/node-trust.ts';
+import { withHarmfulNodes } from '../../../migrations/watch/node-trust.ts';
 import type { EvaluationContext } from '../../../policy/evaluation/evaluation-context.ts';
 import { unrecordedPeriodMs } from '../../../policy/evaluation/schedule.ts';
 import { migrationLimits } from '../../../policy/settings.ts';

@@ -17,9 +17,9 @@ import {
   withoutRun,
 } from '../../../migrations/record/cluster-history.ts';
 import type { MigrationPurpose, MigrationRecord } from '../../../migrations/record/migration-record.ts';
-import { withWatched } from '../../../migrations/record/watch-record.ts';
-import { watchedAfter } from '../../../migrations/record/watched-migrations.ts';
 import type { WatchContext } from '../../../migrations/watch/watch-guests.ts';
+import { withWatched } from '../../../migrations/watch/watch-record.ts';
+import { watchedAfter } from '../../../migrations/watch/watched-migrations.ts';
 import { createPolicyAnnouncer } from '../../../policy/policy-announcer.ts';
 import type { ClusterIdentity } from '../../../proxmox/access/identity.ts';
 import { clusterKeyOf } from '../../../resources/kinds.ts';

@@ -7,14 +7,14 @@ import {
   describePossibleHarm,
   describeRecovery,
   describeRestart,
-} from '../../../migrations/record/harm-messages.ts';
-import { isAcceptedBy, unacceptedGuests, withAcceptance } from '../../../migrations/record/watch-record.ts';
-import { isMigratingAgain } from '../../../migrations/record/watched-migrations.ts';
+} from '../../../migrations/watch/harm-messages.ts';
 import {
   type WatchAnnouncer,
   type WatchContext,
   watchGuests,
 } from '../../../migrations/watch/watch-guests.ts';
+import { isAcceptedBy, unacceptedGuests, withAcceptance } from '../../../migrations/watch/watch-record.ts';
+import { isMigratingAgain } from '../../../migrations/watch/watched-migrations.ts';
 import { clusterKeyOf, type StoredCluster } from '../../../resources/kinds.ts';
 import { activeMaintenanceNode } from '../../coordination/held-nodes.ts';
 import type { Services } from '../shared/services.ts';

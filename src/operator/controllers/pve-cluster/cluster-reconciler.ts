@@ -20,7 +20,7 @@ import type { Logger } from '../../../lib/logger.ts';
 import { isLongWait } from '../../../lib/long-wait.ts';
 import { formatTime } from '../../../lib/timestamp.ts';
 import { CLEARED_HISTORY, withHistoryRecord } from '../../../migrations/record/cluster-history.ts';
-import { withWatchRecord } from '../../../migrations/record/watch-record.ts';
+import { withWatchRecord } from '../../../migrations/watch/watch-record.ts';
 import { MissingPrivilegesError } from '../../../proxmox/access/missing-privileges.ts';
 import { readConnection } from '../../../resources/credentials.ts';
 import { PVE_CLUSTERS, type StoredCluster } from '../../../resources/kinds.ts';

@@ -4,7 +4,7 @@ import { describeWait } from '../../../../src/api/wait.ts';
 import { createRunWatch } from '../../../../src/commands/state/run-watch.ts';
 import type { MaintenanceContext } from '../../../../src/maintenance/state/maintenance-context.ts';
 import { whyHarmed, whyNotFinished, whyNotProven } from '../../../../src/maintenance/status/harm.ts';
-import type { WatchRecord } from '../../../../src/migrations/record/watch-record.ts';
+import type { WatchRecord } from '../../../../src/migrations/watch/watch-record.ts';
 import { lookContext } from '../../../support/policies/look-context.ts';
 import { inventoryAt, watched } from '../../../support/policies/watch-entries.ts';
 

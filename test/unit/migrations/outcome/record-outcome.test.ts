@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import type { HistoryWriter } from '../../../../src/migrations/guest-watch.ts';
 import { recordEnd, recordProgress } from '../../../../src/migrations/outcome/record-outcome.ts';
 import { entryId, type OutcomeName } from '../../../../src/migrations/record/migration-record.ts';
-import { RETREAT_PLAN_ID } from '../../../../src/migrations/record/retreats.ts';
+import { RETREAT_PLAN_ID } from '../../../../src/migrations/watch/retreats.ts';
 import { failingTarget } from '../../../support/guards/earlier-work.ts';
 import { createOwner, type Owner, planned } from '../../../support/migrations/migration-owner.ts';
 import { harmed } from '../../../support/policies/watch-entries.ts';

@@ -2,7 +2,6 @@ import { expect } from 'chai';
 import type { MigrationEntry } from '../../../../src/api/generated/balance-policy.ts';
 import { describeWait } from '../../../../src/api/wait.ts';
 import type { PlannedMigration } from '../../../../src/balancing/model/plan.ts';
-import type { WatchRecord } from '../../../../src/migrations/record/watch-record.ts';
 import {
   balancingPausedUntil,
   describeFirstGuest,
@@ -11,6 +10,7 @@ import {
   readDoubt,
   readWhyAwaited,
 } from '../../../../src/migrations/watch/awaited-guests.ts';
+import type { WatchRecord } from '../../../../src/migrations/watch/watch-record.ts';
 import { absentNode, cluster } from '../../../support/balancing/cluster-model.ts';
 import { lookContext, UNREACHABLE } from '../../../support/policies/look-context.ts';
 import {

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { describeHarmedGuest } from '../../../../src/migrations/record/harm-messages.ts';
+import { describeHarmedGuest } from '../../../../src/migrations/watch/harm-messages.ts';
 import { harmed } from '../../../support/policies/watch-entries.ts';
 
 describe('describeHarmedGuest', () => {

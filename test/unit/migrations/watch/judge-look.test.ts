@@ -1,12 +1,12 @@
 import { expect } from 'chai';
-import type { GuestHarm } from '../../../../src/migrations/record/harm-messages.ts';
+import type { GuestFinding } from '../../../../src/migrations/watch/guest-finding.ts';
+import type { GuestHarm } from '../../../../src/migrations/watch/harm-messages.ts';
+import { afterLook, mayRestart, suspicionAfter } from '../../../../src/migrations/watch/judge-look.ts';
 import {
   type ListedGuest,
   type WatchRecord,
   watchRecordOf,
-} from '../../../../src/migrations/record/watch-record.ts';
-import type { GuestFinding } from '../../../../src/migrations/watch/guest-finding.ts';
-import { afterLook, mayRestart, suspicionAfter } from '../../../../src/migrations/watch/judge-look.ts';
+} from '../../../../src/migrations/watch/watch-record.ts';
 import {
   balanced,
   harmed,

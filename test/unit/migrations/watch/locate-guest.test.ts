@@ -1,6 +1,6 @@
 import { expect } from 'chai';
-import type { ListedGuest } from '../../../../src/migrations/record/watch-record.ts';
 import { locateGuest, readNodeFate } from '../../../../src/migrations/watch/locate-guest.ts';
+import type { ListedGuest } from '../../../../src/migrations/watch/watch-record.ts';
 import { absentNode, guest, haService, node } from '../../../support/balancing/cluster-model.ts';
 import { type Answers, lookContext } from '../../../support/policies/look-context.ts';
 import { harmed, msAt, watched } from '../../../support/policies/watch-entries.ts';

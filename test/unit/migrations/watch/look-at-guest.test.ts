@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import type { Sighting } from '../../../../src/migrations/guest-watch.ts';
-import type { ListedGuest } from '../../../../src/migrations/record/watch-record.ts';
 import { lookAtGuest } from '../../../../src/migrations/watch/look-at-guest.ts';
+import type { ListedGuest } from '../../../../src/migrations/watch/watch-record.ts';
 import { guest } from '../../../support/balancing/cluster-model.ts';
 import { type Answers, lookContext, UNREACHABLE } from '../../../support/policies/look-context.ts';
 import { harmed, msAt, timeAt, watched } from '../../../support/policies/watch-entries.ts';

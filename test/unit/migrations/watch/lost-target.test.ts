@@ -1,10 +1,10 @@
 import { expect } from 'chai';
 import type { Sighting } from '../../../../src/migrations/guest-watch.ts';
-import { describeHarmedGuest } from '../../../../src/migrations/record/harm-messages.ts';
-import { withHarmfulNodes } from '../../../../src/migrations/record/node-trust.ts';
+import { describeHarmedGuest } from '../../../../src/migrations/watch/harm-messages.ts';
 import { afterLook } from '../../../../src/migrations/watch/judge-look.ts';
 import { lookAtGuest } from '../../../../src/migrations/watch/look-at-guest.ts';
 import { readTargetLoss } from '../../../../src/migrations/watch/lost-target.ts';
+import { withHarmfulNodes } from '../../../../src/migrations/watch/node-trust.ts';
 import { absentNode, guest, node } from '../../../support/balancing/cluster-model.ts';
 import { type Answers, lookContext } from '../../../support/policies/look-context.ts';
 import {

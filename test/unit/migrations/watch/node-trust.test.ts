@@ -6,8 +6,8 @@ import {
   withPassedWatch,
   withProof,
   withRetriedNodes,
-} from '../../../../src/migrations/record/node-trust.ts';
-import type { WatchRecord } from '../../../../src/migrations/record/watch-record.ts';
+} from '../../../../src/migrations/watch/node-trust.ts';
+import type { WatchRecord } from '../../../../src/migrations/watch/watch-record.ts';
 import {
   harmed,
   incident,

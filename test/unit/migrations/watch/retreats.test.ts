@@ -1,15 +1,15 @@
 import { expect } from 'chai';
+import { afterLook, type JudgedLook, retreatStep } from '../../../../src/migrations/watch/judge-look.ts';
 import {
   withHarmfulNodes,
   withRepairedStart,
   withRetriedNodes,
-} from '../../../../src/migrations/record/node-trust.ts';
+} from '../../../../src/migrations/watch/node-trust.ts';
 import {
   type ListedGuest,
   suspectedNode,
   type WatchRecord,
-} from '../../../../src/migrations/record/watch-record.ts';
-import { afterLook, type JudgedLook, retreatStep } from '../../../../src/migrations/watch/judge-look.ts';
+} from '../../../../src/migrations/watch/watch-record.ts';
 import {
   harmed,
   incident,

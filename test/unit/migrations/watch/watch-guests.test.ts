@@ -1,12 +1,12 @@
 import { expect } from 'chai';
 import { OperatorError } from '../../../../src/lib/errors.ts';
 import type { Sighting } from '../../../../src/migrations/guest-watch.ts';
-import type { ListedGuest, WatchRecord } from '../../../../src/migrations/record/watch-record.ts';
 import {
   type LookScope,
   type WatchContext,
   watchGuests,
 } from '../../../../src/migrations/watch/watch-guests.ts';
+import type { ListedGuest, WatchRecord } from '../../../../src/migrations/watch/watch-record.ts';
 import { guest } from '../../../support/balancing/cluster-model.ts';
 import { type Answers, lookContext, readingAt, UNREACHABLE } from '../../../support/policies/look-context.ts';
 import { balanced, harmed, msAt, timeAt, watched } from '../../../support/policies/watch-entries.ts';

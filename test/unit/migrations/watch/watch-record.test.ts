@@ -11,7 +11,7 @@ import {
   withAcceptance,
   withWatched,
   withWatchRecord,
-} from '../../../../src/migrations/record/watch-record.ts';
+} from '../../../../src/migrations/watch/watch-record.ts';
 import { harmed, incident, msAt, timeAt, watched } from '../../../support/policies/watch-entries.ts';
 
 const vmidsOf = (list: readonly { readonly vmid: number }[] = []) => list.map(({ vmid }) => vmid);

@@ -5,7 +5,7 @@ import {
   isMigratingAgain,
   watchedAfter,
   withHarmInHistory,
-} from '../../../../src/migrations/record/watched-migrations.ts';
+} from '../../../../src/migrations/watch/watched-migrations.ts';
 import { balanced, harmed, msAt, timeAt, watched } from '../../../support/policies/watch-entries.ts';
 
 const migration = (changes: object = {}) =>

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { CLUSTER_LIMITS } from '../../../../src/api/generated/status-limits.ts';
-import type { WatchRecord } from '../../../../src/migrations/record/watch-record.ts';
+import type { WatchRecord } from '../../../../src/migrations/watch/watch-record.ts';
 import { type FoundHarm, withHarm } from '../../../../src/migrations/watch/weigh-harm.ts';
 import { balanced, harmed, incident, msAt, timeAt } from '../../../support/policies/watch-entries.ts';
 

@@ -6,9 +6,9 @@ import { abbreviateList, present } from '../../lib/text/listing.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { listedBootTime } from '../../proxmox/responses/node-status.ts';
-import { FAILURE_RETENTION_MS, isFailingRepeatedly } from './failing-targets.ts';
-import { hasStartedElsewhere, isStartedByReboot } from './watch-cause.ts';
+import { FAILURE_RETENTION_MS, isFailingRepeatedly } from '../record/failing-targets.ts';
 import { openHarm, suspectedNode, WATCH_MS, type WatchRecord } from './watch-record.ts';
+import { hasStartedElsewhere, isStartedByReboot } from './watch-state.ts';
 
 /**
  * Decides how many guests a node may receive, from what has become of the guests that it has received. The

@@ -5,7 +5,7 @@ import { shorten } from '../../lib/text/shortened-text.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import { MAX_NODE_CLOCK_SKEW_MS } from '../../proxmox/responses/clock-skew.ts';
 import type { GuestHarm } from './harm-messages.ts';
-import { hasStartedElsewhere } from './watch-cause.ts';
+import { hasStartedElsewhere } from './watch-state.ts';
 
 const LISTS = ['harmedGuests', 'possiblyHarmedGuests', 'watchedGuests', 'provenNodes', 'incidents'] as const;
 

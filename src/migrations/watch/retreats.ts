@@ -1,7 +1,7 @@
 import type { MigrationEntry } from '../../api/generated/balance-policy.ts';
 import type { HarmedGuest } from '../../api/generated/pve-cluster.ts';
 import { formatTime } from '../../lib/timestamp.ts';
-import { belongsToPlan, type MigrationEnd, type MigrationRecord } from './migration-record.ts';
+import { belongsToPlan, type MigrationEnd, type MigrationRecord } from '../record/migration-record.ts';
 import { type ListedGuest, type WatchRecord, withChangedEntry } from './watch-record.ts';
 
 /**

@@ -3,7 +3,7 @@ import type { HarmedGuest, WatchedGuest } from '../../api/generated/pve-cluster.
 import { ACCEPT_HARM } from '../../api/resource.ts';
 import { describeWait, type Wait } from '../../api/wait.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
-import { hasStartedElsewhere, isStartedByReboot } from './watch-cause.ts';
+import { hasStartedElsewhere, isStartedByReboot } from './watch-state.ts';
 
 /** Describes harmed guests, and the commands that help them. Conditions, Events and views share these texts. */
 

@@ -3,15 +3,15 @@ import type { HarmedGuest, WatchedGuest } from '../../api/generated/pve-cluster.
 import { POLICY_LIMITS } from '../../api/generated/status-limits.ts';
 import { shorten } from '../../lib/text/shortened-text.ts';
 import { formatTime } from '../../lib/timestamp.ts';
-import { movedGuests } from './companions.ts';
-import { describeOutcome } from './harm-messages.ts';
+import { movedGuests } from '../record/companions.ts';
 import {
   type MigrationEnd,
   type MigrationPurpose,
   type MigrationRecord,
   migrationStartTime,
   wasRunning,
-} from './migration-record.ts';
+} from '../record/migration-record.ts';
+import { describeOutcome } from './harm-messages.ts';
 
 /** Connects an owner's migrations with the watch of the cluster. This file does no I/O. */
 
