@@ -1,4 +1,5 @@
 import type { Accounts } from './access/accounts.ts';
+import type { ClusterCertificates } from './access/cluster-certificates.ts';
 import type { Tickets } from './access/tickets.ts';
 import { type ClusterAccess, createClusterAccess } from './cluster-access.ts';
 import { startBulkMigration } from './ha/bulk-migrate.ts';
@@ -10,6 +11,7 @@ import { constantDemand } from './scenario/demand.ts';
 import type { StateAfterFailure } from './scenario/event-document.ts';
 import { resourceInState } from './scenario/guests.ts';
 import type { OptionsDocument } from './scenario/values.ts';
+import { createUpdateControl } from './update-control.ts';
 import type { Ceph } from './world/ceph.ts';
 import { type MuteOptions, muteCheck } from './world/ceph-health.ts';
 import type { Cluster, Corosync } from './world/cluster.ts';
@@ -33,9 +35,11 @@ export interface ControlDependencies {
   readonly accounts: Accounts;
   readonly tickets: Tickets;
   readonly faults: Faults;
+  readonly certificates: ClusterCertificates;
   /** Advances the simulation to the current time. */
   readonly settle: () => void;
   readonly setListening: (node: string, listening: boolean) => void;
+  readonly restartProxies: () => Promise<void>;
 }
 
 export function createControl(dependencies: ControlDependencies) {
@@ -46,6 +50,7 @@ export function createControl(dependencies: ControlDependencies) {
     ...createBulkControl(access),
     ...createHarmControl(access),
     ...createClusterControl(access),
+    ...createUpdateControl(access, dependencies.certificates, dependencies.restartProxies),
     ...createApiControl(dependencies),
   };
 }

@@ -12,6 +12,8 @@ export interface Listeners {
   open(port: number): Promise<ReadonlyMap<string, number>>;
   set(node: string, wanted: boolean): void;
   powered(node: string, online: boolean): void;
+  /** Closes all ports and connections, and opens the ports that were open again. */
+  restart(): Promise<void>;
   /** Resolves when the ports reflect all earlier calls to `set` and `powered`. */
   settled(): Promise<void>;
   close(): Promise<void>;
@@ -66,6 +68,13 @@ export function createListeners(
     },
     set: (node, wanted) => change(node, { wanted }),
     powered: (node, powered) => change(node, { powered }),
+    async restart() {
+      for (const [node, { server }] of listeners) {
+        pending = pending.then(() => server.close());
+        change(node, {});
+      }
+      await pending;
+    },
     settled: () => pending.then(() => undefined),
     close,
   };

@@ -3,7 +3,8 @@ import { type Clock, systemClock } from '../src/lib/clock.ts';
 import { type Logger, silentLogger } from '../src/lib/logger.ts';
 import { createRandom } from '../src/lib/random.ts';
 import { createAccounts } from './access/accounts.ts';
-import { type ClusterIdentity, createIdentity, type KeyPair } from './access/certificates.ts';
+import type { ClusterIdentity } from './access/certificates.ts';
+import { type ClusterCertificates, createClusterCertificates } from './access/cluster-certificates.ts';
 import { createPermissions } from './access/permissions.ts';
 import { createTickets } from './access/tickets.ts';
 import { createUserConfig, type UserConfig } from './access/user-config.ts';
@@ -53,9 +54,12 @@ export interface Simulator {
   readonly port: number;
   /** The URLs by node name. Only the first node has one, unless the scenario has `listen: perNode`. */
   readonly urls: Readonly<Record<string, string>>;
-  /** PEM of the cluster's root CA. */
+  /** PEM of the cluster's root CA at the start. */
   readonly caCertificate: string;
+  /** The certificates at the start. */
   readonly identity: ClusterIdentity;
+  /** Returns the present certificates, which differ from `identity` after a renewal or rotation of the CA. */
+  currentIdentity(): ClusterIdentity;
   /** The simulated time. */
   readonly clock: Clock;
   readonly cluster: ClusterView;
@@ -91,10 +95,11 @@ export async function startSimulator(options: SimulatorOptions): Promise<Simulat
   const faults = createFaults(createRandom(scenario.seed));
   const requests = createRequestLog();
   const host = options.host ?? '127.0.0.1';
-  const identity = options.identity ?? (await identityOf(cluster, host, clock.now()));
+  const certificates = await createClusterCertificates(cluster, host, options.identity);
+  const identity = certificates.current();
 
   const nodes = [...cluster.nodes.values()];
-  const context = { accounts, tickets, ...contextOf(cluster, identity, userConfig) };
+  const context = { accounts, tickets, ...contextOf(cluster, certificates, userConfig) };
   const listening = scenario.listen === 'perNode' ? nodes : nodes.slice(0, 1);
   const hostOf = (node: string) => options.nodeHosts?.[node] ?? host;
   const servers = listening.map((node) => ({
@@ -102,7 +107,7 @@ export async function startSimulator(options: SimulatorOptions): Promise<Simulat
     host: hostOf(node.name),
     server: createApiServer({
       context: { ...context, localNode: node },
-      certificate: identity.custom?.[node.name] ?? certificateOf(identity, node.name),
+      certificate: () => certificates.servedBy(node.name),
       clock,
       faults,
       requests,
@@ -118,7 +123,9 @@ export async function startSimulator(options: SimulatorOptions): Promise<Simulat
     tickets,
     faults,
     settle,
+    certificates,
     setListening: (node, open) => listeners.set(node, open),
+    restartProxies: () => listeners.restart(),
   });
   for (const event of scenario.events) {
     cluster.timeline.after(event.atMs, () => applyEvent(control, event));
@@ -136,6 +143,7 @@ export async function startSimulator(options: SimulatorOptions): Promise<Simulat
     urls,
     caCertificate: identity.authority.certificate,
     identity,
+    currentIdentity: certificates.current,
     clock,
     cluster: createClusterView(cluster, settle),
     control,
@@ -156,35 +164,17 @@ export async function startSimulator(options: SimulatorOptions): Promise<Simulat
   };
 }
 
-function contextOf(cluster: Cluster, identity: ClusterIdentity, userConfig: UserConfig) {
+function contextOf(cluster: Cluster, certificates: ClusterCertificates, userConfig: UserConfig) {
   const { seed } = cluster.scenario;
   return {
     cluster,
     userConfig,
     permissions: createPermissions(userConfig, (vmid) => cluster.guests.get(vmid)?.pool),
     random: createRandom(seed),
-    certificates: {
-      authority: identity.authority.certificate,
-      ofNode: (node: string) => certificateOf(identity, node).certificate,
-      customOf: (node: string) => identity.custom?.[node]?.certificate,
-    },
+    certificates,
   };
 }
 
 function urlOf(host: string, port: number): string {
   return `https://${isIP(host) === 6 ? `[${host}]` : host}:${port}`;
-}
-
-function identityOf(cluster: Cluster, host: string, now: number): Promise<ClusterIdentity> {
-  const nodes = [...cluster.nodes.values()].map((node) => ({
-    name: node.name,
-    addresses: host === '0.0.0.0' || host === '::' ? [node.ip] : [node.ip, host],
-  }));
-  return createIdentity(cluster.scenario.cluster.name, nodes, now);
-}
-
-function certificateOf(identity: ClusterIdentity, node: string): KeyPair {
-  const certificate = identity.nodes[node];
-  if (!certificate) throw new Error(`the identity has no certificate for node ${node}`);
-  return certificate;
 }

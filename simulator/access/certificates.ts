@@ -23,14 +23,6 @@ export interface ClusterIdentity {
   readonly custom?: Readonly<Record<string, KeyPair>>;
 }
 
-export interface CertificateInformation {
-  readonly authority: string;
-  /** Returns a node's certificate as PEM. */
-  ofNode(node: string): string;
-  /** Returns a node's custom certificate as PEM, if it has one. */
-  customOf(node: string): string | undefined;
-}
-
 const ALGORITHM = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' } as const;
 const DAY_MS = 86_400_000;
 
@@ -62,25 +54,44 @@ export async function createIdentity(
   nodes: readonly NamedNode[],
   now: number,
 ): Promise<ClusterIdentity> {
-  const validity = {
-    earliest: Math.min(now, Date.now()) - DAY_MS,
-    latest: Math.max(now, Date.now()),
-  };
-  const authority = await createAuthority(clusterName, validity);
+  const validity = validityAt(now);
+  const subject = [
+    { CN: ['Proxmox Virtual Environment'] },
+    { OU: [webcrypto.randomUUID()] },
+    { O: [`PVE Cluster ${clusterName}`] },
+  ];
+  const authority = await createAuthority(subject, await generateKeys(), validity);
   const certificates: Record<string, KeyPair> = {};
   for (const node of nodes) certificates[node.name] = await createNodeCertificate(node, authority, validity);
   return { authority: await toPem(authority.certificate, authority.keys), nodes: certificates };
 }
 
-async function createAuthority(clusterName: string, { earliest, latest }: Validity): Promise<Authority> {
-  const keys = await generateKeys();
+/** Returns a new certificate for the key and subject of a CA that `createIdentity` has made. */
+export async function renewAuthority({ certificate, key }: KeyPair, now: number): Promise<KeyPair> {
+  const { subjectName, publicKey } = new x509.X509Certificate(certificate);
+  const { subtle } = webcrypto;
+  const keys = {
+    publicKey: await subtle.importKey('spki', publicKey.rawData, ALGORITHM, true, ['verify']),
+    privateKey: await subtle.importKey('pkcs8', x509.PemConverter.decodeFirst(key), ALGORITHM, true, [
+      'sign',
+    ]),
+  };
+  const renewal = await createAuthority(subjectName, keys, validityAt(now));
+  return toPem(renewal.certificate, keys);
+}
+
+function validityAt(now: number): Validity {
+  return { earliest: Math.min(now, Date.now()) - DAY_MS, latest: Math.max(now, Date.now()) };
+}
+
+async function createAuthority(
+  name: x509.X509CertificateCreateParamsName,
+  keys: webcrypto.CryptoKeyPair,
+  { earliest, latest }: Validity,
+): Promise<Authority> {
   const certificate = await x509.X509CertificateGenerator.createSelfSigned({
     serialNumber: serialNumber(),
-    name: [
-      { CN: ['Proxmox Virtual Environment'] },
-      { OU: [webcrypto.randomUUID()] },
-      { O: [`PVE Cluster ${clusterName}`] },
-    ],
+    name,
     notBefore: new Date(earliest),
     notAfter: new Date(latest + 3650 * DAY_MS),
     signingAlgorithm: ALGORITHM,

@@ -7,7 +7,8 @@ import { answerDirectly, createHandler, type DirectRead, type HandlerOptions } f
 import type { ApiResponse } from './response.ts';
 
 export interface ServerOptions extends HandlerOptions {
-  readonly certificate: KeyPair;
+  /** Returns the certificate to serve. It is read whenever the port opens. */
+  readonly certificate: () => KeyPair;
 }
 
 /** The HTTPS server of one node. The same port redirects plain HTTP to HTTPS. */
@@ -59,10 +60,11 @@ function start(options: ServerOptions): RunningServer {
   const stopped = new AbortController();
   const sockets = new Set<Socket>();
   const handle = createHandler(options, stopped.signal);
+  const { key, certificate } = options.certificate();
   const secure = createSecureServer(
     {
-      key: options.certificate.key,
-      cert: options.certificate.certificate,
+      key,
+      cert: certificate,
       maxHeaderSize: MAX_HEADER_BYTES,
       // PVE closes idle connections after 5 s without notice (docs/development/proxmox-api.md §1.8).
       keepAliveTimeout: IDLE_MS,

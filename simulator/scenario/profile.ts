@@ -72,6 +72,8 @@ export type Feature =
   | 'tokenPolicy'
   /** Guests have an identity, and may not migrate to a node that would drop it (§6.1). */
   | 'guestIdentity'
+  /** The update renews the certificate of an older CA (§1.17). */
+  | 'caRenewal'
   /** A node's `cpuinfo` includes `vendor` and `family` (§4.5). */
   | 'cpuVendor';
 
@@ -119,9 +121,9 @@ export const PROFILES: readonly Profile[] = [
   // Only the token policy and the guest identity of 9.3 are confirmed. Everything else, also its kernel and QEMU, is that of 9.2.
   {
     ...PVE_9_2,
-    version: '9.3.0',
+    version: '9.3.1',
     release: '9.3',
-    features: new Set([...PVE_9_2.features, 'tokenPolicy', 'guestIdentity']),
+    features: new Set([...PVE_9_2.features, 'tokenPolicy', 'guestIdentity', 'caRenewal']),
   },
 ];
 

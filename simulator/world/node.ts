@@ -1,4 +1,5 @@
 import type { BootFault } from '../scenario/harm-document.ts';
+import type { Profile } from '../scenario/profile.ts';
 import type { NodeSpecification } from '../scenario/scenario.ts';
 import type { RunningProcess } from './engine/process.ts';
 
@@ -7,6 +8,8 @@ export interface Node extends NodeSpecification {
   /** The node's position in the scenario, starting at 1. */
   readonly number: number;
   readonly ip: string;
+  /** The installed release, which an update changes. */
+  profile: Profile;
   online: boolean;
   /** Whether maintenance was requested. HA's manager acts on it in its next round. */
   maintenanceMode: boolean;

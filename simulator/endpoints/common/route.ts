@@ -1,5 +1,5 @@
 import type { Accounts } from '../../access/accounts.ts';
-import type { CertificateInformation } from '../../access/certificates.ts';
+import type { ClusterCertificates } from '../../access/cluster-certificates.ts';
 import type { Caller, Permissions } from '../../access/permissions.ts';
 import type { Tickets } from '../../access/tickets.ts';
 import type { UserConfig } from '../../access/user-config.ts';
@@ -80,7 +80,7 @@ export interface Call {
   readonly node: Node;
   /** Whether the URL's `{node}` is `localhost`. PVE passes that literal name on to the API method. */
   readonly isLocalhost: boolean;
-  readonly certificates: CertificateInformation;
+  readonly certificates: ClusterCertificates;
   /** Puts a list into random order, because PVE's lists have no order either. */
   shuffle<T>(list: readonly T[]): T[];
   hasPrivilege(path: string, ...anyOf: readonly string[]): boolean;

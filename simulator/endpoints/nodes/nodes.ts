@@ -16,7 +16,7 @@ function list(call: Call) {
   return call.shuffle(
     [...call.cluster.nodes.values()].map((node) => ({
       ...nodeEntry(call, node),
-      ssl_fingerprint: fingerprintOf(call.certificates.ofNode(node.name)),
+      ssl_fingerprint: fingerprintOf(call.certificates.ofNode(node.name).certificate),
     })),
   );
 }
@@ -74,14 +74,15 @@ function status(call: Call) {
 }
 
 function certificates(call: Call) {
-  const authority = describe('pve-root-ca.pem', call.certificates.authority);
+  const identity = call.certificates.current();
+  const authority = describe('pve-root-ca.pem', identity.authority.certificate);
   // For the node name `localhost`, return only the CA. PVE looks for the node's certificates in
   // /etc/pve/nodes/localhost, which does not exist.
   if (call.isLocalhost) return [authority];
-  const custom = call.certificates.customOf(call.node.name);
+  const custom = identity.custom?.[call.node.name]?.certificate;
   return [
     authority,
-    describe('pve-ssl.pem', call.certificates.ofNode(call.node.name)),
+    describe('pve-ssl.pem', call.certificates.ofNode(call.node.name).certificate),
     ...(custom === undefined ? [] : [describe('pveproxy-ssl.pem', custom)]),
   ];
 }

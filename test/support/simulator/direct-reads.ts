@@ -41,6 +41,13 @@ export async function startDirectSimulator(options: SimulatorOptions): Promise<S
   };
 }
 
+/** An endpoint's last response over HTTPS, the simulator that gave it, and its node certificates at that time. */
+interface TrustedEndpoint {
+  readonly simulator: Simulator;
+  readonly response: HttpResponse;
+  readonly certificates: ClusterIdentity['nodes'];
+}
+
 /**
  * Creates a transport that hands GET requests to a simulator of `startDirectSimulator`. The first request to each
  * endpoint still uses HTTPS, so that trust is checked. So do writes, and all requests through a proxy. While an endpoint's
@@ -49,8 +56,7 @@ export async function startDirectSimulator(options: SimulatorOptions): Promise<S
 export const createDirectTransport: typeof createHttpsTransport = (options, clean) => {
   const https = createHttpsTransport(options, clean);
   if (options.proxy !== undefined) return https;
-  /** By endpoint, the last response over HTTPS and the simulator that gave it. */
-  const trusted = new Map<string, { readonly simulator: Simulator; readonly response: HttpResponse }>();
+  const trusted = new Map<string, TrustedEndpoint>();
   /** By URL, how a GET request has failed on a new connection to a node that was off. */
   const outages = new Map<string, Exchange>();
 
@@ -62,6 +68,7 @@ export const createDirectTransport: typeof createHttpsTransport = (options, clea
     const known = trusted.get(endpoint);
     const node = known?.simulator.directReaders.get(endpoint);
     if (!known || !node || method !== 'GET') return undefined;
+    if (known.certificates !== known.simulator.currentIdentity().nodes) return undefined;
     signal.throwIfAborted();
     const parameters = new URLSearchParams(
       Object.entries(query).map(([name, value]): [string, string] => [name, String(value)]),
@@ -88,7 +95,11 @@ export const createDirectTransport: typeof createHttpsTransport = (options, clea
         outages.set(url, exchange);
       const simulator = simulators.get(request.endpoint);
       if (simulator && exchange.kind === 'Answered')
-        trusted.set(request.endpoint, { simulator, response: exchange.response });
+        trusted.set(request.endpoint, {
+          simulator,
+          response: exchange.response,
+          certificates: simulator.currentIdentity().nodes,
+        });
       else trusted.delete(request.endpoint);
       return exchange;
     },

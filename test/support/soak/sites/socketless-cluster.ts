@@ -1,6 +1,6 @@
 import { X509Certificate } from 'node:crypto';
 import { createAccounts } from '../../../../simulator/access/accounts.ts';
-import { createIdentity } from '../../../../simulator/access/certificates.ts';
+import { createClusterCertificates } from '../../../../simulator/access/cluster-certificates.ts';
 import { createPermissions } from '../../../../simulator/access/permissions.ts';
 import { createTickets } from '../../../../simulator/access/tickets.ts';
 import { createUserConfig } from '../../../../simulator/access/user-config.ts';
@@ -36,22 +36,24 @@ export async function startSocketlessCluster(document: ScenarioDocument, clock: 
   const tickets = createTickets();
   const random = createRandom(scenario.seed);
   const nodes = [...cluster.nodes.values()];
-  const addressed = nodes.map(({ name, ip }) => ({ name, addresses: [ip, '127.0.0.1'] }));
-  const { authority, nodes: keyPairs } = await createIdentity(scenario.cluster.name, addressed, clock.now());
-  const ofNode = (name: string) => keyPairs[name]?.certificate ?? '';
+  const certificates = await createClusterCertificates(cluster, '127.0.0.1');
+  const parseCertificates = () =>
+    new Map(
+      nodes
+        .slice(0, ENDPOINT_COUNT)
+        .map(({ name }) => [name, new X509Certificate(certificates.servedBy(name).certificate)]),
+    );
+  let servedCertificates = parseCertificates();
   const shared = {
     ...{ cluster, accounts, tickets, userConfig, random },
     permissions: createPermissions(userConfig, (vmid) => cluster.guests.get(vmid)?.pool),
-    certificates: { authority: authority.certificate, ofNode, customOf: () => undefined },
+    certificates,
   };
   // The URLs are only keys. No socket is opened.
   const endpoints = new Map(
     nodes
       .slice(0, ENDPOINT_COUNT)
-      .map((localNode, position) => [
-        `https://127.0.0.1:${8006 + position}`,
-        { context: { ...shared, localNode }, certificate: new X509Certificate(ofNode(localNode.name)) },
-      ]),
+      .map((localNode, position) => [`https://127.0.0.1:${8006 + position}`, { ...shared, localNode }]),
   );
   /** The nodes whose pveproxy refuses connections. */
   const stoppedProxies = new Set<string>();
@@ -81,9 +83,8 @@ export async function startSocketlessCluster(document: ScenarioDocument, clock: 
       settle();
       requestCount += 1;
       const { endpoint, method, path } = request;
-      const found = endpoints.get(endpoint);
-      if (!found) throw new Error(`${endpoint} is no endpoint of the simulated cluster`);
-      const { context, certificate } = found;
+      const context = endpoints.get(endpoint);
+      if (!context) throw new Error(`${endpoint} is no endpoint of the simulated cluster`);
       const { name, online } = context.localNode;
       if (!online) await clock.sleep(UNREACHABLE_MS, signal);
       if (!online || stoppedProxies.has(name)) {
@@ -94,6 +95,7 @@ export async function startSocketlessCluster(document: ScenarioDocument, clock: 
       if (delayMs > 0) await clock.sleep(delayMs, signal);
       const { status, reason, contentType, body = '' } = reply;
       const date = Math.floor(clockOf(context.localNode, clock.now()) / 1_000) * 1_000;
+      const certificate = servedCertificates.get(name);
       const head = { server: 'pve-api-daemon/3.0', date };
       const response = { endpoint, method, path, status, reason, contentType, body, certificate, ...head };
       return { kind: 'Answered', response };
@@ -103,9 +105,16 @@ export async function startSocketlessCluster(document: ScenarioDocument, clock: 
   return {
     ...{ scenario, cluster, settle, transport, stoppedProxies },
     permissions: shared.permissions,
-    control: createControl({ cluster, accounts, tickets, faults, settle, setListening: () => undefined }),
+    control: createControl({
+      ...{ cluster, accounts, tickets, faults, certificates, settle },
+      setListening: () => undefined,
+      async restartProxies() {
+        servedCertificates = parseCertificates();
+      },
+    }),
     urls: [...endpoints.keys()],
-    caCertificate: authority.certificate,
+    caCertificate: certificates.current().authority.certificate,
+    currentIdentity: certificates.current,
     requestCount: () => requestCount,
   };
 }
