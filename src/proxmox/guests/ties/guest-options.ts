@@ -96,7 +96,7 @@ export const NODE_DEPENDENCIES: Readonly<Record<GuestType | 'rawLxc' | 'cluster'
     // These options are only upper limits, so a container also starts on a node with fewer resources.
     ['None', 'cores cpulimit cpuunits swap'],
     ['None', 'cmode console debug features hostname nameserver ostype searchdomain'],
-    ['None', 'digest lock onboot protection snaptime startup template timezone tty unprivileged'],
+    ['None', 'digest lock meta onboot protection snaptime startup template timezone tty unprivileged'],
     ['NodeBoundTool', 'description tags'],
   ],
   // The API schema does not list raw LXC keys. Keys that are not listed here act only inside the container.
