@@ -18,7 +18,7 @@ import type { Cluster, Corosync } from './world/cluster.ts';
 import { corosyncOutage } from './world/corosync-outage.ts';
 import { delay, type Process } from './world/engine/process.ts';
 import { createGuest, type Guest } from './world/guest.ts';
-import { addGuest, moveGuest, removeGuest, setStatus } from './world/guest-changes.ts';
+import { addGuest, moveGuest, noteConfigWrite, removeGuest, setStatus } from './world/guest-changes.ts';
 import { updateLoadAverage } from './world/load.ts';
 import type { Node, StartFault } from './world/node.ts';
 import { createService } from './world/service.ts';
@@ -201,6 +201,7 @@ function createGuestControl({ cluster, nodeOf, guestOf }: ClusterAccess) {
       guest.config = Object.fromEntries(
         merged.flatMap(([key, value]) => (value === undefined ? [] : [[key, value]])),
       );
+      noteConfigWrite(cluster, guest);
     },
     /** Changes the state of a storage on all nodes. */
     configureStorage(
@@ -224,6 +225,7 @@ function createGuestControl({ cluster, nodeOf, guestOf }: ClusterAccess) {
     moveGuest(vmid: number, target: string): void {
       const guest = guestOf(vmid);
       moveGuest(cluster, guest, nodeOf(target).name);
+      noteConfigWrite(cluster, guest);
       guest.startTime = cluster.now();
     },
     removeGuest: (vmid: number) => removeGuest(cluster, guestOf(vmid)),

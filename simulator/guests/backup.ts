@@ -2,7 +2,7 @@ import type { BackupMode } from '../scenario/harm-document.ts';
 import type { Cluster } from '../world/cluster.ts';
 import { delay, type Process } from '../world/engine/process.ts';
 import { configFileOf, type Guest } from '../world/guest.ts';
-import { setStatus } from '../world/guest-changes.ts';
+import { noteConfigWrite, setStatus } from '../world/guest-changes.ts';
 import type { Node } from '../world/node.ts';
 import { type Task, TaskFailure } from '../world/tasks/task.ts';
 import { START_MS, startGuest } from './start.ts';
@@ -74,6 +74,7 @@ function refusalOf(cluster: Cluster, guest: Guest, { node, mode }: Backup): stri
 function* save(cluster: Cluster, task: Task, guest: Guest, { mode, durationMs }: Backup): Process {
   const isStopped = mode === 'stop' && guest.status !== 'stopped';
   guest.lock = 'backup';
+  noteConfigWrite(cluster, guest);
   if (guest.type === 'qemu' && guest.status === 'stopped') setStatus(cluster, guest, 'prelaunch');
   try {
     if (isStopped) {

@@ -1,5 +1,5 @@
 import { delay, type Process } from '../world/engine/process.ts';
-import { moveGuest } from '../world/guest-changes.ts';
+import { moveGuest, noteConfigWrite } from '../world/guest-changes.ts';
 import { isRunning, TaskFailure } from '../world/tasks/task.ts';
 import { writeConfig } from './config-write.ts';
 import { failCopy } from './failed-copy.ts';
@@ -73,6 +73,7 @@ export function* migrateContainer(work: MigrationContext): Process {
     throw error;
   } finally {
     if (!keepLock || task.stopsGracefully) guest.lock = undefined;
+    if (guest.lock === undefined) noteConfigWrite(cluster, guest);
   }
   log.line('start final cleanup');
   if (running) yield* startOnTarget(work);

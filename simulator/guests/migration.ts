@@ -66,12 +66,18 @@ export function* takeMigrationLock({ cluster, task, guest }: MigrationContext): 
 }
 
 /** Simulates the SSH connection to the target, which fails if the target is offline. */
-export function* connect({ cluster, log, target }: MigrationContext): Process {
+export function* connect({ cluster, guest, log, target }: MigrationContext): Process {
   yield delay(cluster.timeline, target.online ? CONNECT_MS : CONNECT_TIMEOUT_MS);
-  if (target.online) return;
-  log.line(`# ${sshCommand(target, '/bin/true')}`);
-  log.line(noRouteTo(target));
-  throw log.aborted("Can't connect to destination address using public key");
+  if (!target.online) {
+    log.line(`# ${sshCommand(target, '/bin/true')}`);
+    log.line(noRouteTo(target));
+    throw log.aborted("Can't connect to destination address using public key");
+  }
+  if (
+    cluster.node(guest.node).profile.features.has('configCheck') &&
+    !target.profile.features.has('configCheck')
+  )
+    log.line('skipping config check - target pve-manager version < 9.2.31');
 }
 
 /** Throws the guest's injected failure if it belongs to this phase of the migration. */

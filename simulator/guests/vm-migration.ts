@@ -1,7 +1,7 @@
 import type { Cluster } from '../world/cluster.ts';
 import { delay, firstOf, type Process } from '../world/engine/process.ts';
 import { cpuTypeOf, type Guest, hostMemoryBytes, MEMORY_ON_ARRIVAL } from '../world/guest.ts';
-import { moveGuest, setStatus } from '../world/guest-changes.ts';
+import { moveGuest, noteConfigWrite, setStatus } from '../world/guest-changes.ts';
 import { runsMachine } from '../world/machine.ts';
 import { cpuFlagsOf, type Node, nextPid } from '../world/node.ts';
 import { TaskFailure } from '../world/tasks/task.ts';
@@ -70,6 +70,7 @@ export function* migrateVm(work: MigrationContext): Process {
     throw error;
   } finally {
     if (!keepLock || task.stopsGracefully) guest.lock = undefined;
+    if (guest.lock === undefined) noteConfigWrite(cluster, guest);
     if (guest.node === target.name && guest.status !== 'stopped')
       harmNewProcess(cluster, guest, 'LiveMigration');
   }

@@ -1,3 +1,4 @@
+import { unsupportedIdentity } from '../guests/identity.ts';
 import { runStartTask } from '../guests/start.ts';
 import { startWorker } from '../guests/start-worker.ts';
 import { requestStop, shutDown } from '../guests/stop.ts';
@@ -7,7 +8,7 @@ import type { Guest } from '../world/guest.ts';
 import type { Node } from '../world/node.ts';
 import type { Service } from '../world/service.ts';
 import { isRunning, type Task, TaskFailure } from '../world/tasks/task.ts';
-import { activeGuests, haGuests, hasExhaustedRestarts } from './service.ts';
+import { activeGuests, enterState, haGuests, hasExhaustedRestarts } from './service.ts';
 
 const MAX_WORKERS = 4;
 // The delay between a decision of the cluster's HA manager and the moment a node's HA agent reads it.
@@ -84,6 +85,11 @@ function stop(cluster: Cluster, guest: Guest, service: Service): void {
 function move(cluster: Cluster, guest: Guest, service: Service): void {
   const { target } = service;
   if (target === undefined) return;
+  // The agent refuses such a target before it stops the guest, and leaves no task.
+  if (unsupportedIdentity(guest, cluster.node(guest.node), cluster.node(target))) {
+    enterState(cluster, service, guest.status === 'stopped' ? 'request_stop' : 'started');
+    return;
+  }
   if (guest.type === 'qemu' || guest.status === 'stopped') {
     service.worker = migrate(cluster, guest, target);
     return;

@@ -4,7 +4,7 @@ import type { UserAction } from '../scenario/harm-document.ts';
 import type { Cluster } from '../world/cluster.ts';
 import { delay, type Process } from '../world/engine/process.ts';
 import { type Guest, kindOf } from '../world/guest.ts';
-import { removeGuest, setStatus } from '../world/guest-changes.ts';
+import { noteConfigWrite, removeGuest, setStatus } from '../world/guest-changes.ts';
 import { type Task, TaskFailure } from '../world/tasks/task.ts';
 import { requestHaState } from './requests.ts';
 import { isHaManaged } from './service.ts';
@@ -62,6 +62,7 @@ export function actAsUser(cluster: Cluster, guest: Guest, action: UserAction): T
 export function takeSnapshot(cluster: Cluster, guest: Guest, durationMs: number): Task {
   return startTask(cluster, guest, 'snapshot', function* () {
     guest.lock = 'snapshot';
+    noteConfigWrite(cluster, guest);
     guest.isInSnapshot = true;
     try {
       yield delay(cluster.timeline, durationMs);

@@ -128,6 +128,8 @@ const STORAGE = derived(
       server: TEXT,
       portal: TEXT,
       base: TEXT,
+      /** The comma-separated portals of an `nvmeof` storage. */
+      portals: TEXT,
       /** The mount point. It defaults to /mnt/pve/NAME for a network file system, and to /NAME for a ZFS pool. */
       path: TEXT,
       size: or(SIZE, '1000Gi'),

@@ -35,6 +35,10 @@ const MACHINE_VERSIONS = [
   '10.0+pve1',
   '10.1',
   '10.2',
+  '11.0',
+  '11.0+pve1',
+  '11.0+pve2',
+  '11.1',
 ] as const;
 export type MachineVersion = (typeof MACHINE_VERSIONS)[number];
 
@@ -74,6 +78,18 @@ export type Feature =
   | 'guestIdentity'
   /** The update renews the certificate of an older CA (§1.17). */
   | 'caRenewal'
+  /** /cluster/status includes the `cluster-id` (§4.2). */
+  | 'clusterId'
+  /** A migration's target parses the guest's configuration first (§6.6). */
+  | 'configCheck'
+  /** A container's fractional `cpus` is a number (§4.6). */
+  | 'numericCpus'
+  /** A node's status has its real `idle` time (§4.5). */
+  | 'idleTime'
+  /** A node's version includes `ui-version` (§4.1). */
+  | 'uiVersion'
+  /** Each of Ceph's health checks has `blocks-restart` (§14.5). */
+  | 'cephRestartVerdicts'
   /** A node's `cpuinfo` includes `vendor` and `family` (§4.5). */
   | 'cpuVendor';
 
@@ -118,12 +134,25 @@ export const PROFILES: readonly Profile[] = [
     features: new Set(PVE_9_FEATURES),
   },
   PVE_9_2,
-  // Only the token policy and the guest identity of 9.3 are confirmed. Everything else, also its kernel and QEMU, is that of 9.2.
   {
-    ...PVE_9_2,
     version: '9.3.1',
     release: '9.3',
-    features: new Set([...PVE_9_2.features, 'tokenPolicy', 'guestIdentity', 'caRenewal']),
+    repositoryId: 'facade0123456789',
+    kernel: '7.0.14-1-pve',
+    qemu: '11.1.3',
+    machine: '11.1',
+    features: new Set([
+      ...PVE_9_2.features,
+      'tokenPolicy',
+      'guestIdentity',
+      'caRenewal',
+      'clusterId',
+      'configCheck',
+      'numericCpus',
+      'idleTime',
+      'uiVersion',
+      'cephRestartVerdicts',
+    ]),
   },
 ];
 

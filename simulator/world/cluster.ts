@@ -67,6 +67,8 @@ export interface Corosync {
   stoppedOn?: readonly string[];
   /** The `config_version`, which every change to corosync.conf increases. */
   version: number;
+  /** Whether a node has created the file /etc/pve/cluster-id. */
+  hasClusterId?: boolean;
 }
 
 export interface Arrival {

@@ -1,10 +1,16 @@
 import type { Cluster } from './cluster.ts';
 import { type Guest, MEMORY_ON_ARRIVAL } from './guest.ts';
+import { identityAfterWrite } from './guest-identity.ts';
 import { updateLoadAverage } from './load.ts';
 import { machineOf } from './machine.ts';
 import { inheritedMtus } from './network-cards.ts';
 
-// These functions change a node's load, so each one updates the node's load averages first.
+/** Records that the guest's node has written the guest's configuration. Setting or removing a lock is a write too. */
+export function noteConfigWrite(cluster: Cluster, guest: Guest): void {
+  guest.identity = identityAfterWrite(guest, cluster.node(guest.node), cluster.now());
+}
+
+// The following functions change a node's load, so each one updates the node's load averages first.
 
 export function moveGuest(cluster: Cluster, guest: Guest, target: string): void {
   cluster.replication.catchUp(guest.vmid, guest.node);

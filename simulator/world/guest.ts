@@ -1,5 +1,6 @@
 import { type Demand, demandAt, noiseAt } from '../scenario/demand.ts';
 import type { GuestSpecification } from '../scenario/guests.ts';
+import { type GuestUid, identityAfterWrite } from './guest-identity.ts';
 import { machineOf } from './machine.ts';
 import type { Node } from './node.ts';
 import { createService, type Service } from './service.ts';
@@ -40,6 +41,8 @@ export interface Guest
   isInSnapshot?: boolean;
   config: Readonly<Record<string, string | number>>;
   pending: GuestSpecification['pending'];
+  /** Undefined until a node with 9.3 has written the guest's configuration. */
+  identity: GuestUid | undefined;
   /** The HA service. Undefined if HA does not manage the guest. */
   service: Service | undefined;
   /**
@@ -112,6 +115,7 @@ export function createGuest(specification: GuestSpecification, node: Node, start
     hanging: undefined,
     haltedSince: specification.status === 'paused' ? start : undefined,
     lastRanOn: specification.node,
+    identity: identityAfterWrite(specification, node, start - specification.uptimeMs),
     service: ha && createService(ha, haState, specification.node),
     startTime: start - specification.uptimeMs,
     bootTime: start - specification.uptimeMs,

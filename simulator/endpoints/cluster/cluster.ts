@@ -1,3 +1,4 @@
+import { uidFrom } from '../../world/guest-identity.ts';
 import { knownNodes, seesQuorum } from '../common/node-entry.ts';
 import { AUDIT, AUDIT_NODE, type Call, get, type Route } from '../common/route.ts';
 
@@ -18,7 +19,7 @@ function status(call: Call) {
     local: node === call.localNode ? 1 : 0,
     level: '',
   }));
-  if (nodes.length === 1) return entries;
+  if (nodes.length === 1) return entries.map((entry) => ({ ...entry, ...clusterId(call) }));
   return call.shuffle([
     {
       type: 'cluster',
@@ -27,9 +28,18 @@ function status(call: Call) {
       version: cluster.corosync.version,
       nodes: nodes.length,
       quorate: seesQuorum(call) ? 1 : 0,
+      ...clusterId(call),
     },
     ...entries,
   ]);
+}
+
+/** The online node with the lowest ID creates the cluster's ID, and only an updated node reports it (§4.2). */
+function clusterId({ cluster, profile }: Call) {
+  const leader = [...cluster.nodes.values()].find(({ online }) => online);
+  if (cluster.quorate && leader?.profile.features.has('clusterId')) cluster.corosync.hasClusterId = true;
+  if (!cluster.corosync.hasClusterId || !profile.features.has('clusterId')) return {};
+  return { 'cluster-id': uidFrom(`${cluster.scenario.cluster.name} ${cluster.scenario.seed}`) };
 }
 
 /** GET /cluster/config/nodes: the nodes in corosync.conf. All values are strings. */

@@ -3,7 +3,13 @@ import { type Call, get, type Route } from '../common/route.ts';
 
 // The only sub-options that PVE returns as numbers. Other numeric values are strings
 // (docs/development/proxmox-api.md §4.13).
-const FLAGS = ['ha-rebalance-on-start', 'ha-auto-rebalance', 'case-sensitive'];
+const FLAGS = [
+  'ha-rebalance-on-start',
+  'ha-auto-rebalance',
+  'case-sensitive',
+  'require-expiry',
+  'require-privilege-separation',
+];
 const LISTS = ['registered-tags', 'user-allow-list'];
 // The options that are visible without Sys.Audit.
 const PUBLIC = ['console', 'tag-style', 'allowed-tags'];
@@ -23,7 +29,8 @@ function options(call: Call) {
     'allowed-tags': [...tags].sort(),
   };
   if (call.hasPrivilege('/', 'Sys.Audit')) return all;
-  return Object.fromEntries(Object.entries(all).filter(([name]) => PUBLIC.includes(name)));
+  const visible = call.profile.features.has('tokenPolicy') ? [...PUBLIC, 'token-policy'] : PUBLIC;
+  return Object.fromEntries(Object.entries(all).filter(([name]) => visible.includes(name)));
 }
 
 function toWireFormat(name: string, value: unknown): unknown {

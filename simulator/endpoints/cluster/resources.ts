@@ -27,6 +27,7 @@ function guests(call: Call) {
       ...guestEntry(call, guest),
       pool: poolVisible ? guest.pool : undefined,
       ...lockAndTags(guest),
+      ...(call.profile.features.has('guestIdentity') && guest.identity),
       hastate: guest.service?.state,
     };
   });

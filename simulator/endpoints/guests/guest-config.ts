@@ -27,9 +27,17 @@ function linesOf(guest: Guest, architecture: string) {
     ...(guest.type === 'qemu' ? vmConfig(guest, architecture) : containerConfig(guest)),
     ...disks(guest),
     ...configuredOptions(guest),
+    ...metaOf(guest),
     ...(guest.template ? { template: 1 } : {}),
     ...lockAndTags(guest),
   };
+}
+
+/** Adds the guest's identity to the other members of `meta`. */
+function metaOf({ config, identity }: Guest) {
+  if (identity === undefined) return {};
+  const members = [config.meta ?? [], `rtime=${identity.rtime}`, `uid=${identity.uid}`];
+  return { meta: members.flat().join(',') };
 }
 
 /** Proxmox lists a container's raw `lxc.*` lines under `lxc`, as pairs of key and value. */

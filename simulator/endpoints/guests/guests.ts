@@ -77,8 +77,11 @@ function describe(call: Call, guest: Guest, full: boolean) {
   if (guest.type === 'lxc') {
     return {
       ...common,
-      // A fractional CPU count comes from `cpulimit`, which PVE reports as a string.
-      cpus: Number.isInteger(guest.cpus) ? guest.cpus : String(guest.cpus),
+      // A fractional CPU count comes from `cpulimit`, which PVE reports as a string before 9.3.
+      cpus:
+        Number.isInteger(guest.cpus) || call.profile.features.has('numericCpus')
+          ? guest.cpus
+          : String(guest.cpus),
       type: 'lxc',
       mem: statistics.memoryBytes,
       swap: 0,

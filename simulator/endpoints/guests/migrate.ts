@@ -48,7 +48,7 @@ function migrate(call: Call, type: GuestType): string {
   if (type === 'qemu') checkRootOnly(call);
   const storage = checkTargetStorage(call, type === 'qemu' ? 'targetstorage' : 'target-storage');
   const guest = guestOf(call, type);
-  checkIdentity(call.node, target);
+  checkIdentity(guest, call.node, target);
   if (type === 'qemu') checkVm(call, guest, target, storage);
   else checkContainer(call, guest);
   const options = {
@@ -71,8 +71,8 @@ export function checkLock(guest: Guest): void {
   if (guest.lock !== undefined) throw serverError(`${kindOf(guest)} is locked (${guest.lock})`);
 }
 
-function checkIdentity(source: Node, target: Node): void {
-  const versions = unsupportedIdentity(source, target);
+function checkIdentity(guest: Guest, source: Node, target: Node): void {
+  const versions = unsupportedIdentity(guest, source, target);
   if (versions === undefined) return;
   throw serverError(
     `node '${target.name}' runs Proxmox VE ${versions.version}, keeping the guest identity requires ${versions['required-version']} or newer - upgrade the node first`,

@@ -34,7 +34,7 @@ function vmPreconditions(call: Call) {
       ...(storages.length === 0 ? {} : { unavailable_storages: storages }),
       ...(resources.length === 0 ? {} : { 'unavailable-resources': resources }),
       ...blockedByHa(call, guest, node),
-      ...tooOld(call, node),
+      ...tooOld(call, guest, node),
     };
     return [node, reason] as const;
   });
@@ -65,7 +65,7 @@ function containerPreconditions(call: Call) {
   const guest = guestOf(call, 'lxc');
   checkLock(guest);
   const reasons = otherNodes(call).map(
-    (node) => [node, { ...blockedByHa(call, guest, node), ...tooOld(call, node) }] as const,
+    (node) => [node, { ...blockedByHa(call, guest, node), ...tooOld(call, guest, node) }] as const,
   );
   const refused = reasons.filter(([, reason]) => Object.keys(reason).length > 0);
   const refusedNodes = refused.map(([node]) => node);
@@ -88,8 +88,8 @@ function blockedByHa(call: Call, guest: Guest, node: string) {
   return blocking.length === 0 ? {} : { 'blocking-ha-resources': blocking };
 }
 
-function tooOld({ cluster, node: source }: Call, node: string) {
-  const versions = unsupportedIdentity(source, cluster.node(node));
+function tooOld({ cluster, node: source }: Call, guest: Guest, node: string) {
+  const versions = unsupportedIdentity(guest, source, cluster.node(node));
   return versions ? { 'guest-identity-unsupported': versions } : {};
 }
 

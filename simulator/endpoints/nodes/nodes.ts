@@ -28,9 +28,10 @@ function status(call: Call) {
   const load = nodeLoad(cluster, node);
   const available = node.memoryBytes - load.memoryUsedBytes;
   const kernelVersion = `#1 SMP PREEMPT_DYNAMIC PMX ${node.kernel} (2025-10-21T11:55Z)`;
+  const uptime = uptimeSeconds(node.bootTime, cluster.now());
   return {
-    uptime: uptimeSeconds(node.bootTime, cluster.now()),
-    idle: 0,
+    uptime,
+    idle: profile.features.has('idleTime') ? Math.round(uptime * node.cpus * Math.max(0, 1 - load.cpu)) : 0,
     cpu: load.cpu,
     // Report an I/O wait of 0, like a freshly started PVE API worker. Each worker measures I/O wait since the
     // previous request that it served.
@@ -128,9 +129,17 @@ function version({ profile: { version: full, release, repositoryId } }: Call) {
   return { version: full, release, repoid: repositoryId };
 }
 
+function nodeVersion(call: Call) {
+  const { features, version: full, repositoryId } = call.profile;
+  return {
+    ...version(call),
+    'ui-version': features.has('uiVersion') ? `${full}/${repositoryId}-5.2.0` : undefined,
+  };
+}
+
 export const nodeRoutes: readonly Route[] = [
   get('/version', version),
-  get('/nodes/{node}/version', version),
+  get('/nodes/{node}/version', nodeVersion),
   get('/nodes', list),
   get('/nodes/{node}/status', status, { permission: AUDIT_NODE }),
   get('/nodes/{node}/certificates/info', certificates),

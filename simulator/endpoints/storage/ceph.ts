@@ -1,10 +1,25 @@
-import { blockedPools, countHosts, OSDS_PER_NODE } from '../../world/ceph.ts';
+import { blockedPools, type Ceph, countHosts, OSDS_PER_NODE } from '../../world/ceph.ts';
 import { healthChecks } from '../../world/ceph-health.ts';
 import { type Call, get, type Route } from '../common/route.ts';
 import { AUDIT_CEPH, cephDaemonRoutes, cephOf, cephWithManager } from './ceph-daemons.ts';
 
 const PGS_PER_POOL = 32;
 const OSD_BYTES = 2 * 1024 ** 4;
+
+/** The checks and flags that Proxmox's own rolling restart ignores (docs/development/proxmox-api.md §14.5). */
+const HARMLESS_CHECKS =
+  /^(?:AUTH_INSECURE_.*|MON_CLOCK_SKEW|RECENT_CRASH|TELEMETRY_CHANGED|LARGE_OMAP_OBJECTS|PG_NOT_(?:DEEP_)?SCRUBBED|BLUESTORE_(?:BLUEFS_OVERSIZED|DISK_SIZE_MISMATCH|SLOW_OP_ALERT))$/;
+const HARMLESS_FLAGS = ['noout', 'noscrub', 'nodeep-scrub', 'nosnaptrim', 'noautoscale', 'notieragent'];
+
+/** Says for each type of daemon whether a health check stops Proxmox's own rolling restart. */
+function blockedRestarts({ flags, mutes }: Ceph, check: string) {
+  const blocksOsds =
+    check === 'OSDMAP_FLAGS'
+      ? flags.some((flag) => !HARMLESS_FLAGS.includes(flag))
+      : !HARMLESS_CHECKS.test(check) && !mutes.has(check);
+  const others = Number(blocksOsds && check !== 'OSDMAP_FLAGS' && check !== 'MGR_DOWN');
+  return { osd: Number(blocksOsds), mon: others, mgr: others, mds: others };
+}
 
 function status(call: Call) {
   const ceph = cephOf(call);
@@ -31,6 +46,9 @@ function status(call: Call) {
             summary: { message, count },
             detail: hasDetail ? [{ message }] : [],
             muted: mutes.has(name),
+            'blocks-restart': call.profile.features.has('cephRestartVerdicts')
+              ? blockedRestarts(ceph, name)
+              : undefined,
           },
         ]),
       ),

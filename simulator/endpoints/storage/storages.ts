@@ -27,6 +27,7 @@ function configuration(call: Call) {
       nodes: storage.nodes?.join(','),
       server: storage.server,
       portal: storage.portal,
+      portals: storage.portals,
       base: storage.base,
       ...(storage.type === 'zfspool'
         ? { pool: storage.name, mountpoint: storage.path }
@@ -93,7 +94,7 @@ function snippets(call: Call) {
 }
 
 const STORAGE_TYPES =
-  'btrfs,cephfs,cifs,dir,esxi,iscsi,iscsidirect,lvm,lvmthin,nfs,pbs,rbd,zfs,zfspool'.split(',');
+  'btrfs,cephfs,cifs,dir,esxi,iscsi,iscsidirect,lvm,lvmthin,nfs,nvmeof,pbs,rbd,zfs,zfspool'.split(',');
 
 export const storageRoutes: readonly Route[] = [
   get('/nodes/{node}/storage/{storage}/content', snippets, {

@@ -14,29 +14,34 @@ const DIFFERENCES: readonly {
   readonly has: RegExp;
   readonly on: readonly Release[];
 }[] = [
-  { path: '/cluster/resources', has: /^\[qemu\]\.memhost:/, on: ['9.1', '9.2'] },
-  { path: '/cluster/resources', has: /^\[network\]/, on: ['9.1', '9.2'] },
+  { path: '/cluster/resources', has: /^\[qemu\]\.memhost:/, on: ['9.1', '9.2', '9.3'] },
+  { path: '/cluster/resources', has: /^\[network\]/, on: ['9.1', '9.2', '9.3'] },
   { path: '/cluster/resources', has: /^\[sdn\]/, on: ['8.4'] },
-  { path: '/cluster/resources?type=node', has: /^\[node\]\.hastate:/, on: ['8.4', '9.1', '9.2'] },
-  { path: '/nodes/pve1/qemu', has: /memhost|pressure/, on: ['9.1', '9.2'] },
-  { path: '/nodes/pve1/lxc', has: /pressurecpusome: string/, on: ['9.1', '9.2'] },
-  { path: '/nodes/pve1/lxc', has: /vmid: number/, on: ['8.4', '9.1', '9.2'] },
-  { path: '/nodes/pve1/qemu/100/status/current', has: /memhost|pressure/, on: ['9.1', '9.2'] },
-  { path: '/nodes/pve1/qemu/100/config', has: /^\.memory: string/, on: ['8.4', '9.1', '9.2'] },
-  { path: '/nodes/pve1/qemu/102/migrate', has: /has-dbus-vmstate/, on: ['9.1', '9.2'] },
-  { path: '/nodes/pve1/qemu/102/migrate', has: /allowed_nodes\[\]/, on: ['8.4', '9.1', '9.2'] },
-  { path: '/nodes/pve1/qemu/100/migrate', has: /blocking-ha-resources/, on: ['9.1', '9.2'] },
-  { path: '/nodes/pve1/qemu/100/rrddata?timeframe=hour', has: /memhost|pressure/, on: ['9.1', '9.2'] },
-  { path: '/nodes/pve1/rrddata?timeframe=hour', has: /memavailable|pressure/, on: ['9.1', '9.2'] },
-  { path: '/nodes/pve1/status', has: /^\.memory\.available/, on: ['9.1', '9.2'] },
-  { path: '/nodes/pve1/status', has: /^\.cpuinfo\.vendor/, on: ['9.2'] },
+  { path: '/cluster/resources?type=node', has: /^\[node\]\.hastate:/, on: ['8.4', '9.1', '9.2', '9.3'] },
+  { path: '/nodes/pve1/qemu', has: /memhost|pressure/, on: ['9.1', '9.2', '9.3'] },
+  { path: '/nodes/pve1/lxc', has: /pressurecpusome: string/, on: ['9.1', '9.2', '9.3'] },
+  { path: '/nodes/pve1/lxc', has: /vmid: number/, on: ['8.4', '9.1', '9.2', '9.3'] },
+  { path: '/nodes/pve1/qemu/100/status/current', has: /memhost|pressure/, on: ['9.1', '9.2', '9.3'] },
+  { path: '/nodes/pve1/qemu/100/config', has: /^\.memory: string/, on: ['8.4', '9.1', '9.2', '9.3'] },
+  { path: '/nodes/pve1/qemu/102/migrate', has: /has-dbus-vmstate/, on: ['9.1', '9.2', '9.3'] },
+  { path: '/nodes/pve1/qemu/102/migrate', has: /allowed_nodes\[\]/, on: ['8.4', '9.1', '9.2', '9.3'] },
+  { path: '/nodes/pve1/qemu/100/migrate', has: /blocking-ha-resources/, on: ['9.1', '9.2', '9.3'] },
+  { path: '/nodes/pve1/qemu/100/rrddata?timeframe=hour', has: /memhost|pressure/, on: ['9.1', '9.2', '9.3'] },
+  { path: '/nodes/pve1/rrddata?timeframe=hour', has: /memavailable|pressure/, on: ['9.1', '9.2', '9.3'] },
+  { path: '/nodes/pve1/status', has: /^\.memory\.available/, on: ['9.1', '9.2', '9.3'] },
+  { path: '/nodes/pve1/status', has: /^\.cpuinfo\.vendor/, on: ['9.2', '9.3'] },
   { path: '/nodes/pve1/status', has: /pressure/, on: [] },
-  { path: '/cluster/ha/resources', has: /failback/, on: ['9.1', '9.2'] },
-  { path: '/cluster/ha/resources', has: /auto-rebalance/, on: ['9.2'] },
+  { path: '/cluster/ha/resources', has: /failback/, on: ['9.1', '9.2', '9.3'] },
+  { path: '/cluster/ha/resources', has: /auto-rebalance/, on: ['9.2', '9.3'] },
   { path: '/cluster/ha/resources', has: /group/, on: ['8.4'] },
   { path: '/cluster/ha/status/current', has: /^\[service\]\.group/, on: ['8.4'] },
-  { path: '/cluster/ha/status/current', has: /^\[service\]\.failback/, on: ['9.1', '9.2'] },
-  { path: '/cluster/ha/status/current', has: /^\[fencing\]/, on: ['9.2'] },
+  { path: '/cluster/ha/status/current', has: /^\[service\]\.failback/, on: ['9.1', '9.2', '9.3'] },
+  { path: '/cluster/ha/status/current', has: /^\[fencing\]/, on: ['9.2', '9.3'] },
+  { path: '/cluster/status', has: /^\[cluster\]\.cluster-id: string/, on: ['9.3'] },
+  { path: '/cluster/resources', has: /^\[lxc\]\.uid: string/, on: ['9.3'] },
+  { path: '/cluster/resources', has: /^\[qemu\]\.rtime: number/, on: ['9.3'] },
+  { path: '/nodes/pve1/lxc/201/config', has: /^\.meta: string/, on: ['9.3'] },
+  { path: '/nodes/pve1/version', has: /ui-version/, on: ['9.3'] },
 ];
 
 /** Endpoints that some releases lack. */
@@ -57,7 +62,7 @@ describe('the releases that are simulated', () => {
   const start = (release: Release, changes: object = {}): Promise<Simulator> =>
     running.start({ ...fixtureScenario(release), ...changes });
 
-  for (const release of ['8.4', '9.1', '9.2'] as const) {
+  for (const release of ['8.4', '9.1', '9.2', '9.3'] as const) {
     it(`differ where PVE ${release} does`, async () => {
       const simulator = await start(release);
       for (const { path, has, on } of DIFFERENCES) {

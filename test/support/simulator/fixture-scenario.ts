@@ -17,7 +17,7 @@ function guests(release: Release): GuestDocument[] {
       memory: '8Gi',
       pool: 'prod',
       tags: ['plb_affinity_web', 'prod'],
-      ha: { ...ha, ...(release === '9.2' ? { autoRebalance: false } : {}), state: 'started' },
+      ha: { ...ha, ...(['9.2', '9.3'].includes(release) ? { autoRebalance: false } : {}), state: 'started' },
       disks: SHARED,
       config: {
         onboot: 1,
@@ -191,17 +191,16 @@ export function fixtureScenario(release: Release): ScenarioDocument {
     options: {
       max_workers: 4,
       migration: { type: 'secure', network: '198.51.100.0/24' },
-      crs:
-        release === '9.2'
-          ? {
-              ha: 'dynamic',
-              'ha-auto-rebalance': 1,
-              'ha-auto-rebalance-threshold': 25,
-              'ha-auto-rebalance-method': 'topsis',
-              'ha-auto-rebalance-hold-duration': 4,
-              'ha-auto-rebalance-margin': 10,
-            }
-          : { ha: 'static', 'ha-rebalance-on-start': true },
+      crs: ['9.2', '9.3'].includes(release)
+        ? {
+            ha: 'dynamic',
+            'ha-auto-rebalance': 1,
+            'ha-auto-rebalance-threshold': 25,
+            'ha-auto-rebalance-method': 'topsis',
+            'ha-auto-rebalance-hold-duration': 4,
+            'ha-auto-rebalance-margin': 10,
+          }
+        : { ha: 'static', 'ha-rebalance-on-start': true },
       ha: { shutdown_policy: 'migrate' },
       bwlimit: 'migration=102400',
       'tag-style': { shape: 'full', ordering: 'alphabetical', 'case-sensitive': false },
