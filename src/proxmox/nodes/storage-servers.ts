@@ -7,7 +7,7 @@ import { fieldsOf } from '../../lib/fields.ts';
 import type { Inventory } from '../inventory/inventory.ts';
 import { isSet } from '../responses/lenient.ts';
 import { apiPath, type BoundReader, ifRecorded, toReading, unlessError } from '../responses/reader.ts';
-import { ANYTHING, type Infer, list, record } from '../responses/schema.ts';
+import { ANYTHING, list, record } from '../responses/schema.ts';
 import { storageConfigs } from '../responses/storage-responses.ts';
 import { readInterface } from './node-services.ts';
 
@@ -16,8 +16,8 @@ import { readInterface } from './node-services.ts';
 /** GET /nodes/{node}/network and /cluster/config/nodes */
 const entries = list(record(ANYTHING));
 
-/** Matches the kinds of content that a running guest may have open. */
-const GUEST_CONTENT = /\b(?:images|rootdir|iso)\b/;
+/** Matches the kinds of content that a guest may have open. From 9.3, a storage may allow only some kinds of volume. */
+const GUEST_CONTENT = /\b(?:images|rootdir|vm-vol|vm-state|ct-vol|iso)\b/;
 
 /** A node hides its bridges from a user without SDN privileges, but answers for a bridge by name. */
 export const USUAL_BRIDGES = ['vmbr0', 'vmbr1', 'vmbr2', 'vmbr3', 'vmbr4'];
@@ -40,14 +40,16 @@ export async function readServedStorages(
   if (servers.kind === 'Unreadable') return nodes.map((node) => ({ node, storages: servers }));
   const mainKeys = new Map(corosync.nodes.map(({ name, ip }) => [name, [name, ip ?? name].map(hostKey)]));
   const known = [...mainKeys.values()].flat();
-  const hasOtherServers = servers.value.some(({ host }) => !known.includes(host));
+  const hasOtherServers = servers.value.some(({ hosts }) => hosts.some((host) => !known.includes(host)));
   const offline = cluster.nodes
     .filter(({ availability }) => availability === 'Offline')
     .map(({ name }) => name);
   const storagesOf = async (node: string) => {
     const others = hasOtherServers && !offline.includes(node) ? await addressesOf(reader, node) : [];
     const keys = [...(mainKeys.get(node) ?? []), ...others];
-    return servers.value.filter(({ host }) => keys.includes(host)).map(({ storage }) => storage);
+    // A storage survives the loss of the node if one of its addresses belongs to another host.
+    const served = servers.value.filter(({ hosts }) => hosts.every((host) => keys.includes(host)));
+    return served.map(({ storage }) => storage);
   };
   const found = await Promise.all(
     nodes.map(async (node) => ({ node, storages: await toReading(storagesOf(node)) })),
@@ -55,24 +57,25 @@ export async function readServedStorages(
   return found.filter(({ storages }) => storages.kind === 'Unreadable' || storages.value.length > 0);
 }
 
-/** Returns the server of each storage that can hold a guest's volumes, sorted by storage. */
+/** Returns the server addresses of each storage that can hold a guest's volumes, sorted by storage. */
 async function readServers(reader: BoundReader, { storages }: Cluster) {
   if (storages.every(({ shared, isCeph }) => !shared || isCeph)) return [];
   const configs = (await unlessError(reader.read(storageConfigs, '/storage'), 'Forbidden'))?.data ?? [];
   return configs
     .filter(({ disable, content = 'images' }) => !isSet(disable) && GUEST_CONTENT.test(content))
     .flatMap((config) => {
-      // LVM on iSCSI names its iSCSI storage in `base`, as in `san:0.0.0.scsi-1`.
+      // LVM on iSCSI or NVMe names that storage in `base`, as in `san:0.0.0.scsi-1`.
       const base = configs.find(({ storage }) => storage === config.base?.split(':')[0]);
-      const server = serverOf(base ?? config);
-      return server ? [{ storage: config.storage, host: hostKey(server) }] : [];
+      const { server, server2, portal, portals } = base ?? config;
+      const hosts = [server, server2, portal, portals].flatMap((addresses = '') => hostKeys(addresses));
+      return hosts.length > 0 ? [{ storage: config.storage, hosts }] : [];
     })
     .sort((one, other) => compareNames(one.storage, other.storage));
 }
 
-/** A GlusterFS storage with a second server survives the loss of the first. */
-function serverOf({ server, server2, portal }: Infer<typeof storageConfigs>[number]): string | undefined {
-  return server2 === undefined ? (server ?? portal) : undefined;
+/** Returns the `hostKey` of each entry in a list such as `192.0.2.1:4420,[fd00::1]`. */
+export function hostKeys(addresses: string): readonly string[] {
+  return (addresses.match(/[^,;\s]+/g) ?? []).map(hostKey);
 }
 
 /**

@@ -15,6 +15,7 @@ export const storageConfigs = list(
       server: text(),
       server2: text(),
       portal: text(),
+      portals: text(),
       base: text(),
       disable: ANYTHING,
     },

@@ -7,6 +7,7 @@ import type { HaManagerStatus } from '../inventory/ha-state.ts';
 import type { vmList } from '../inventory/host-memory.ts';
 import type { usageRows } from '../loads/last-run.ts';
 import type { NodeMinute } from '../loads/node-history.ts';
+import { hostKeys } from '../nodes/storage-servers.ts';
 import { migrationLimitKib } from '../responses/bandwidth-limit.ts';
 import type { clusterStatus, DatacenterOptions, replicationJobs, TaskEntry } from '../responses/cluster.ts';
 import type {
@@ -152,6 +153,11 @@ const storageConfig = record<Infer<typeof storageConfigs>>({
   server: hostAddress,
   server2: hostAddress,
   portal: hostAddress,
+  portals: text((addresses, rename) =>
+    hostKeys(addresses)
+      .map((host) => rename('host', host))
+      .join(','),
+  ),
   base: text((volume, rename) => rename('storage', volume.split(':')[0] ?? '')),
 });
 

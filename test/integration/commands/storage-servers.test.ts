@@ -39,6 +39,13 @@ describe('a storage that a node of the cluster serves', () => {
       { name: 'san', type: 'iscsi', content: 'none', shared: true, portal: '192.0.2.11:3260' },
       { ...TANK, type: 'lvm', base: 'san:0.0.0.scsi-1' },
     ],
+    'its name, with the content vm-vol': [{ ...TANK, content: 'vm-vol', server: 'pve1' }],
+    'its name, with the content ct-vol': [{ ...TANK, content: 'backup,ct-vol', server: 'pve1' }],
+    'its only NVMe portal': [{ ...TANK, type: 'nvmeof', portals: '192.0.2.11:4420' }],
+    'two NVMe portals below an LVM': [
+      { name: 'san', type: 'nvmeof', content: 'none', shared: true, portals: '192.0.2.11,10.9.0.1:4421' },
+      { ...TANK, type: 'lvm', base: 'san:nvme-eui.0025385' },
+    ],
   };
 
   for (const [way, storages] of Object.entries(SERVERS)) {
@@ -71,6 +78,11 @@ describe('a storage that a node of the cluster serves', () => {
       { ...TANK, server: '192.0.2.111' },
       { ...TANK, name: 'other', server: 'pve10' },
     );
+    expect((await runCslb(['check'], { env })).code).to.equal(0);
+  });
+
+  it('survives the loss of a node if another host has an NVMe portal too', async () => {
+    const { env } = await start({ ...TANK, type: 'nvmeof', portals: '192.0.2.11,[fd00::99]:4420' });
     expect((await runCslb(['check'], { env })).code).to.equal(0);
   });
 
