@@ -1,4 +1,4 @@
-import type { Plan, PlannedMigration, Resource } from './plan.ts';
+import type { BalanceSettings, Plan, PlannedMigration, Resource } from './plan.ts';
 
 /** Which plans cannot wait. They skip the stabilization window, and may use up failover capacity. */
 
@@ -17,6 +17,23 @@ export function hasUrgentNeed(plan: Plan): boolean {
 /** Returns the names of the nodes that have run out of CPU or memory. Only Cslb reports any. */
 export function overloadedNodes({ nodes }: Plan): readonly string[] {
   return nodes.filter(({ role }) => role === 'Overloaded').map(({ name }) => name);
+}
+
+/** Returns the names of the nodes above `relieveAbove` less the margin, or above a limit for their pressure, under any strategy. */
+export function nodesAboveLimits(
+  { plan, settings: { relieveAbove } }: { readonly plan: Plan; readonly settings: BalanceSettings },
+  margin: Readonly<Record<Resource, number>> = { cpu: 0, memory: 0 },
+): readonly string[] {
+  const { fullNodes } = plan.relief ?? plan;
+  return plan.nodes
+    .filter(
+      ({ name, role, cpuUsedShare = 0, memoryUsedShare = 0 }) =>
+        role !== 'Excluded' &&
+        (cpuUsedShare > relieveAbove.cpu - margin.cpu ||
+          memoryUsedShare > relieveAbove.memory - margin.memory ||
+          fullNodes.some((node) => node.name === name && node.pressure !== undefined)),
+    )
+    .map(({ name }) => name);
 }
 
 /** Returns the names of the nodes that use more memory than `relieveAbove` allows. */

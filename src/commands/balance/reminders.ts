@@ -2,6 +2,7 @@ import type { BalancePolicyStatus } from '../../api/generated/balance-policy.ts'
 import type { Condition } from '../../api/generated/condition.ts';
 import { QUIET_MARGIN } from '../../balancing/load/lasting-load.ts';
 import { termsOf } from '../../balancing/model/setting-terms.ts';
+import { nodesAboveLimits } from '../../balancing/model/urgency.ts';
 import { DAY_MS } from '../../lib/duration.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
 import { formatTime } from '../../lib/timestamp.ts';
@@ -49,9 +50,9 @@ export function decideReminder(run: EndedRun): {
   };
   // A load that wavers around its threshold does not start the day anew.
   const storedSince = storedTime('Overloaded');
-  const margin = storedSince === undefined ? NO_MARGIN : QUIET_MARGIN;
+  const margin = storedSince === undefined ? undefined : QUIET_MARGIN;
   const overloadedSince =
-    overloadedNames(livePlan, margin).length > 0 ? (storedSince ?? startTime) : undefined;
+    nodesAboveLimits(livePlan, margin).length > 0 ? (storedSince ?? startTime) : undefined;
   const lastTime = storedTime('Reminded');
   const mayRemind = wouldBeSilent && (lastTime === undefined || startTime - lastTime >= REMINDER_INTERVAL_MS);
   const reminder = mayRemind ? findReminder(run, overloadedSince, lastTime) : undefined;
@@ -78,7 +79,7 @@ function findReminder(
     offlineNodes.length > 0 &&
       `Bring ${abbreviateList(offlineNodes)} back online, so that guests can move there.`,
   ]);
-  const names = overloadedNames(livePlan, NO_MARGIN);
+  const names = nodesAboveLimits(livePlan);
   if (names.length > 0 && startTime - overloadedSince >= REMINDER_INTERVAL_MS) {
     const overload = `Balancing has not ended an overload since ${formatTime(overloadedSince)}`;
     return { before: [`${overload}, which now affects ${abbreviateList(names)}.`], after };
@@ -90,25 +91,6 @@ function findReminder(
     before: [`The cluster has not been balanced since ${evaluation?.imbalancedSince}.`],
     after: [...after, 'This is not repeated unless a node stays overloaded.'],
   };
-}
-
-const NO_MARGIN = { cpu: 0, memory: 0 } as const;
-
-/** Names the nodes above `relieveAbove` less the margin, or above a limit for their pressure. */
-function overloadedNames(
-  { plan, settings: { relieveAbove } }: LivePlan,
-  margin: Readonly<Record<'cpu' | 'memory', number>>,
-): readonly string[] {
-  const { fullNodes } = plan.relief ?? plan;
-  return plan.nodes
-    .filter(
-      ({ name, role, cpuUsedShare = 0, memoryUsedShare = 0 }) =>
-        role !== 'Excluded' &&
-        (cpuUsedShare > relieveAbove.cpu - margin.cpu ||
-          memoryUsedShare > relieveAbove.memory - margin.memory ||
-          fullNodes.some((node) => node.name === name && node.pressure !== undefined)),
-    )
-    .map(({ name }) => name);
 }
 
 function conditionSince(
