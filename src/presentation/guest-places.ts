@@ -29,7 +29,7 @@ export function describePlaces(
   const failures = lostGuests.map(
     (guest) => `The last migration of ${vmidAndName(guest)} has failed. ${guest.unseenFailure}`,
   );
-  const [migratedAway, atHome] = partition(places, ({ home, node }) => home !== node);
+  const [migratedAway, atHome] = partition(places, ({ origin, node }) => origin !== node);
   // A guest may have left the history, or have been moved by an earlier maintenance.
   const olderAway = [...homesOf(status).values()].flatMap(({ vmid, home }) => {
     const node = status.places?.guests.find((guest) => guest.vmid === vmid)?.node ?? home;
@@ -37,7 +37,7 @@ export function describePlaces(
       ? []
       : [{ vmid, home, node, isSeen: true }];
   });
-  const away = [...migratedAway, ...olderAway];
+  const away = [...migratedAway.map((guest) => ({ ...guest, home: guest.origin })), ...olderAway];
   const [seenGuests, unseenGuests] = partition(away, ({ isSeen }) => isSeen);
   if (away.length + failures.length > 0)
     return [...describeAwayGuests(seenGuests), ...describeAwayGuests(unseenGuests, 'Migrated'), ...failures];

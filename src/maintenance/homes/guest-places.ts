@@ -55,7 +55,8 @@ function withGuestPlaces(status: NodeMaintenanceStatus, cluster: Cluster): NodeM
 interface GuestPlace {
   readonly vmid: number;
   readonly name: string;
-  readonly home: string;
+  /** The guest's home, or what the history suggests if the record has forgotten that home. */
+  readonly origin: string;
   readonly node: string;
   /** Whether the cluster has shown the guest on `node`. Otherwise, its last successful migration went there. */
   readonly isSeen: boolean;
@@ -65,7 +66,7 @@ interface GuestPlace {
 }
 
 /**
- * Returns the place and the home of each guest in the history.
+ * Returns the place and the origin of each guest in the history.
  *
  * @param history The migrations, oldest first. A command that follows a maintenance may know more than the status.
  */
@@ -92,14 +93,14 @@ export function placesOf(
       // The history may begin with a guest's return. A guest whose home is forgotten is back, unless somebody has moved it on.
       const isBack =
         status.homes !== undefined && (node === leftOn || own.some(({ source }) => source === node));
-      const home = homes.get(vmid)?.home ?? (isBack ? node : firstMove.source);
+      const origin = homes.get(vmid)?.home ?? (isBack ? node : firstMove.source);
       const hasMigrated = own.some(({ outcome }) => outcome === 'Succeeded');
       const isSeen = seenOn !== undefined;
       const mayBeDown = !isSeen && lastMove.type === 'lxc' && lastMove.outcome === 'Failed';
       return {
         vmid,
         name,
-        home,
+        origin,
         node,
         isSeen,
         hasMigrated,
@@ -112,5 +113,5 @@ export function placesOf(
 /** Whether a guest is away whose home the record has forgotten, as it does after a standstill. */
 export function hasForgottenAbsentGuest(status: NodeMaintenanceStatus): boolean {
   const homes = homesOf(status);
-  return placesOf(status).some(({ vmid, home, node }) => home !== node && !homes.has(vmid));
+  return placesOf(status).some(({ vmid, origin, node }) => origin !== node && !homes.has(vmid));
 }
