@@ -72,12 +72,25 @@ export function rankOfRestart(guest: Guest, target: string, index: ClusterIndex)
   return STOP_AND_START_SECONDS + Math.ceil(copySeconds);
 }
 
+/** Returns what the migration of these guests probably copies: their disks, and `memoryOf` each running VM. */
+export function migrationBytes(
+  guests: readonly Guest[],
+  index: ClusterIndex,
+  memoryOf: (vm: Guest) => number,
+): number {
+  const vms = guests.filter(({ type, status }) => type === 'qemu' && status !== 'stopped');
+  return sumBy(vms, memoryOf) + sum(likelyCopiedBytes(guests, index).values());
+}
+
+/** Returns the time of a migration. Each estimate chooses its speed, in bytes per second, and its margin. */
+export function migrationMs(bytes: number, speed: number, overheadMs: number): number {
+  return overheadMs + (1_000 * bytes) / speed;
+}
+
 /** Returns how long the migration of these guests may take, by a cautious estimate. */
 export function longestMigrationMs(guests: readonly Guest[], index: ClusterIndex): number {
-  const vms = guests.filter(({ type, status }) => type === 'qemu' && status !== 'stopped');
-  const bytes =
-    MEMORY_COPIES * sumBy(vms, requiredMemoryBytes) + sum(likelyCopiedBytes(guests, index).values());
-  return MAX_OVERHEAD_MS + (1_000 * bytes) / migrationSpeed(index);
+  const bytes = migrationBytes(guests, index, (vm) => MEMORY_COPIES * requiredMemoryBytes(vm));
+  return migrationMs(bytes, migrationSpeed(index), MAX_OVERHEAD_MS);
 }
 
 /** Says how long a container is down in all, if its disks take this long to copy at each move, such as `about 26m`. */

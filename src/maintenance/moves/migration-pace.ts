@@ -1,10 +1,14 @@
 import { rebootsNodes } from '../../api/maintenance-actions.ts';
-import { ASSUMED_BYTES_PER_SECOND, migrationSpeed } from '../../balancing/constraints/copy-time.ts';
-import { likelyCopiedBytes } from '../../balancing/constraints/volumes.ts';
+import {
+  ASSUMED_BYTES_PER_SECOND,
+  migrationBytes,
+  migrationMs,
+  migrationSpeed,
+} from '../../balancing/constraints/copy-time.ts';
 import { memoryDemandBytes } from '../../balancing/load/load.ts';
 import { type Cluster, examined, type Guest } from '../../balancing/model/cluster.ts';
 import type { ClusterIndex } from '../../balancing/rules/cluster-index.ts';
-import { ascending, descending, sum } from '../../lib/collections.ts';
+import { ascending, descending } from '../../lib/collections.ts';
 import { historyOf } from '../../migrations/plan/planning-input.ts';
 import type { MaintenanceContext } from '../state/maintenance-context.ts';
 
@@ -69,9 +73,7 @@ export function createMigrationTimer(
   index: ClusterIndex,
   { lastMs, samples }: MigrationPace,
 ): (guest: Guest) => number {
-  const bytesOf = (guest: Guest) =>
-    (guest.type === 'qemu' && guest.status !== 'stopped' ? memoryDemandBytes(guest) : 0) +
-    sum(likelyCopiedBytes([guest], index).values());
+  const bytesOf = (guest: Guest) => migrationBytes([guest], index, memoryDemandBytes);
   const speeds = samples.flatMap((guest) => {
     const [bytes, ms = 0] = [bytesOf(guest), lastMs.get(guest.vmid)];
     return bytes < MIN_MEASURED_BYTES ? [] : (1_000 * bytes) / Math.max(ms - OVERHEAD_MS, ms / 2);
@@ -85,5 +87,5 @@ export function createMigrationTimer(
       ? Math.max(OVERHEAD_MS, Math.min(...lastMs.values()))
       : OVERHEAD_MS;
   return (guest) =>
-    Math.max(OVERHEAD_MS, lastMs.get(guest.vmid) ?? overheadMs + (1_000 * bytesOf(guest)) / speed);
+    Math.max(OVERHEAD_MS, lastMs.get(guest.vmid) ?? migrationMs(bytesOf(guest), speed, overheadMs));
 }

@@ -1,5 +1,5 @@
 import type { BalancePolicySpec } from '../../api/generated/balance-policy.ts';
-import { migrationSpeed } from '../../balancing/constraints/copy-time.ts';
+import { migrationMs, migrationSpeed } from '../../balancing/constraints/copy-time.ts';
 import { copiedBytes } from '../../balancing/constraints/volumes.ts';
 import { currentLoad } from '../../balancing/load/load.ts';
 import type { Cluster } from '../../balancing/model/cluster.ts';
@@ -39,9 +39,8 @@ export function exchangeDeadlines(
   const gap = exchanges.length === 0 ? undefined : nextGap(spec.windows, now);
   if (gap === undefined) return new Map();
   const index = indexCluster(cluster, settings);
-  const speed = migrationSpeed(index);
   const durationMs = (migration: PlannedMigration) =>
-    MIGRATION_OVERHEAD_MS + (1_000 * bytesToCopy(migration, index)) / speed;
+    migrationMs(bytesToCopy(migration, index), migrationSpeed(index), MIGRATION_OVERHEAD_MS);
   const deadlines = exchanges.map(
     (each) => [each.first, gap.closes - sumBy(each.migrations, durationMs)] as const,
   );
