@@ -1,4 +1,4 @@
-import { findCondition, withConditions } from '../../api/condition-updates.ts';
+import { type ConditionUpdate, findCondition, withConditions } from '../../api/condition-updates.ts';
 import type { BalancePolicyStatus } from '../../api/generated/balance-policy.ts';
 import { API_VERSION, REPORT_READ_TIME, REPORT_VMIDS } from '../../api/resource.ts';
 import type { ExplainedGuests } from '../../balancing/diagnostics/explained-guests.ts';
@@ -12,6 +12,7 @@ import { notQuorate } from '../../migrations/quorum.ts';
 import { specDuration } from '../../policy/settings.ts';
 import { appendLoadSample } from '../../policy/status/load-series.ts';
 import { planStatusFields } from '../../policy/status/plan-status.ts';
+import { balancedStatus } from '../../policy/status/policy-conditions.ts';
 import type { VisibleObjects } from '../../presentation/cluster-facts.ts';
 import { reportContents } from '../../resources/report-contents.ts';
 import { formatVmidRange } from '../../resources/report-coverage.ts';
@@ -97,7 +98,11 @@ export function withPresentLoads(filed: FiledCluster, measured: Plan, now: numbe
     loadSeries: [...(stored.loadSeries ?? []), ...presentSample],
   };
   if (!holdsStill(filed, measured))
-    return { ...status, activity: 'Idle', conditions: presentConditions(filed, measured, now) };
+    return {
+      ...status,
+      activity: 'Idle',
+      conditions: withConditions([], presentConditions(filed, measured), 0, now),
+    };
   const ready = findCondition(conditions, 'Ready');
   return {
     ...status,
@@ -120,26 +125,18 @@ function holdsStill({ state, cluster }: FiledCluster, { result }: Plan): boolean
   return isSameBalance && (activity === 'Suspended') === cluster.policy.spec.suspend;
 }
 
-function presentConditions({ cluster }: FiledCluster, measured: Plan, now: number) {
+/** A command words these conditions itself, because it has only measured the loads, and has searched for no plan. */
+function presentConditions({ cluster }: FiledCluster, measured: Plan): readonly ConditionUpdate[] {
   const { quorate } = cluster.inventory;
-  const kind = quorate ? measured.result.kind : 'Undecided';
+  const isEven = quorate && measured.result.kind === 'Balanced';
   const shortage = describeShortage(measured);
-  const message = present([
-    shortage && `${shortage}.`,
-    kind !== 'Balanced' && '`cslb plan` shows what a run would do now.',
-  ]).join(' ');
-  const reason = kind === 'Balanced' ? 'Balanced' : 'Imbalanced';
-  const balanced = kind === 'Undecided' ? 'Unknown' : kind === 'Balanced' ? 'True' : 'False';
-  const updates = [
+  const advice = !isEven && '`cslb plan` shows what a run would do now.';
+  const message = present([shortage && `${shortage}.`, advice]).join(' ');
+  const reason = isEven ? 'Balanced' : 'Imbalanced';
+  return [
     quorate
-      ? ({ type: 'Ready', status: 'True', reason, message } as const)
-      : ({
-          type: 'Ready',
-          status: 'False',
-          reason: 'NotQuorate',
-          message: asSentence(notQuorate().message),
-        } as const),
-    { type: 'Balanced', status: balanced, reason, message },
-  ] as const;
-  return withConditions([], updates, 0, now);
+      ? { type: 'Ready', status: 'True', reason, message }
+      : { type: 'Ready', status: 'False', reason: 'NotQuorate', message: asSentence(notQuorate().message) },
+    { type: 'Balanced', status: quorate ? balancedStatus(measured.result) : 'Unknown', reason, message },
+  ];
 }

@@ -192,19 +192,24 @@ function balancedCondition(
   relief: string | undefined,
 ): ConditionUpdate {
   if (problem && !isWithheld(plan.result)) return { type: 'Balanced', status: 'Unknown', ...problem };
+  const status = awaitsCpuHistory(plan) ? 'Unknown' : balancedStatus(plan.result);
   if (plan.result.kind === 'Undecided') {
     const { reason } = undecidedWait(plan.result);
-    return { type: 'Balanced', status: 'Unknown', reason, message: describeLoad(plan) };
+    return { type: 'Balanced', status, reason, message: describeLoad(plan) };
   }
   const message = present([relief, summarize(plan)]).join(' ');
-  if (plan.result.kind === 'Balanced') {
-    const status = awaitsCpuHistory(plan) ? 'Unknown' : 'True';
+  if (plan.result.kind === 'Balanced')
     return { type: 'Balanced', status, reason: balancedReason(plan), message };
-  }
   const outlook = activity.kind === 'Acting' ? 'Migrating' : 'Imbalanced';
   const cause = plan.result.kind === 'Exhausted' ? 'StrategyExhausted' : outlook;
   const reason = activity.kind === 'CoolingDown' ? 'CoolingDown' : cause;
-  return { type: 'Balanced', status: 'False', reason, message };
+  return { type: 'Balanced', status, reason, message };
+}
+
+/** Returns the status of the condition `Balanced` for a plan's result. */
+export function balancedStatus({ kind }: Plan['result']): 'True' | 'False' | 'Unknown' {
+  if (kind === 'Undecided') return 'Unknown';
+  return kind === 'Balanced' ? 'True' : 'False';
 }
 
 /** Whether more CPU history is needed to decide if the cluster is balanced. */
