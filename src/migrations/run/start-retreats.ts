@@ -36,7 +36,7 @@ export async function startRetreats(context: MigrationContext): Promise<void> {
       context,
       RETREAT_PLAN_ID,
       { vmid, type, name, source, target, memoryBytes: 0, companions: [], purpose: reason, reason },
-      { kind: 'Clear', before, withLocalDisks: false, diskBytesToCopy: 0, hasHeartbeat: false, warnings: [] },
+      { kind: 'Retreat', before },
     );
   }
 }
