@@ -264,6 +264,10 @@ export const AREAS: Readonly<Record<string, MutationScope>> = {
     sources: ['src/maintenance/reboot/early-boots.ts'],
     tests: ['test/unit/maintenance/reboot/outside-boots.test.ts'],
   },
+  'tried-kernels': {
+    sources: ['src/maintenance/select/tried-kernels.ts'],
+    tests: ['test/unit/maintenance/tried-kernels.test.ts'],
+  },
   'daily-limit': {
     sources: ['src/balancing/stages/daily-limit.ts', 'src/migrations/record/daily-migrations.ts'],
     tests: [

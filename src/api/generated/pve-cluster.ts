@@ -411,6 +411,10 @@ export interface PastReboot {
    * The kernel after a successful reboot.
    */
   readonly kernel?: string;
+  /**
+   * The newest installed kernel then. `reboot --only-if` does not reboot for it again.
+   */
+  readonly kernelInstalled?: string;
 }
 /**
  * A plan that is being executed.

@@ -1,6 +1,11 @@
-import type { NodeMaintenanceSpec, PreviewStatus } from '../../api/generated/node-maintenance.ts';
+import type {
+  MaintainedNode,
+  NodeMaintenanceSpec,
+  PreviewStatus,
+} from '../../api/generated/node-maintenance.ts';
 import type { MovePermission } from '../../balancing/model/permissions.ts';
 import { formatTime } from '../../lib/timestamp.ts';
+import { skippedKernelNotes } from '../../maintenance/preview/kernel-notes.ts';
 import type { StoredMaintenance } from '../../resources/kinds.ts';
 import type { CommandIo } from '../command.ts';
 
@@ -104,8 +109,9 @@ export function wordsOf({
 }
 
 /** Returns the preview of a reboot that no node needs. */
-export function emptyPreview(now: number): PreviewStatus {
-  return { observedGeneration: 0, time: formatTime(now), nodes: [], guests: [], blockers: [], notes: [] };
+export function emptyPreview(now: number, nodes: readonly MaintainedNode[]): PreviewStatus {
+  const notes = skippedKernelNotes(nodes);
+  return { observedGeneration: 0, time: formatTime(now), nodes: [], guests: [], blockers: [], notes };
 }
 
 /** Returns the name of a drain's object. All drains of a node have the same name, so a new drain finds the last return. */

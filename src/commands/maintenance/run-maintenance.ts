@@ -1,5 +1,6 @@
 import { stringify } from 'yaml';
 import { isComplete } from '../../api/condition-updates.ts';
+import type { PreviewStatus } from '../../api/generated/node-maintenance.ts';
 import { rebootsNodes } from '../../api/maintenance-actions.ts';
 import { isWhollyRead, needsPerson } from '../../api/remedies.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
@@ -132,7 +133,7 @@ async function startRound(
     previewOf({ ...each, ...selection }),
   );
   const { preview } = proposal;
-  if (reboots && preview.nodes.length === 0) return reportNoNeed(session, order, earlier);
+  if (reboots && preview.nodes.length === 0) return reportNoNeed(session, order, preview, earlier);
   const newName = reboots ? rebootName(spec, preview.time) : drainName(spec);
   const wording = backend.wordingFor(newName);
   const sink = goal === 'Export' ? io.stderr : io.stdout;
@@ -183,10 +184,14 @@ async function startRound(
 function reportNoNeed(
   session: MaintenanceSession,
   order: MaintenanceOrder,
+  { notes }: PreviewStatus,
   earlier: StoredMaintenance | undefined,
 ): ExitCode {
   const sink = order.goal === 'Export' ? session.io.stderr : session.io.stdout;
-  write(sink, [['No selected node has a new kernel, so nothing reboots.']]);
+  const subject = notes.length > 0 ? 'No other selected node' : 'No selected node';
+  write(sink, [
+    noteLines([...notes.map(({ message }) => message), `${subject} has a new kernel, so nothing reboots.`]),
+  ]);
   return earlier ? finish(session, earlier.metadata.name, order, { kind: 'NotReplaced' }) : 0;
 }
 

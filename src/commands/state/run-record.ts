@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import type { BalancePolicySpec } from '../../api/generated/balance-policy.ts';
+import type { PastReboot } from '../../api/generated/pve-cluster.ts';
 import { readStatus } from '../../api/validation/validate-manifest.ts';
 import { statusEquals } from '../../kubernetes/runtime/status-writer.ts';
 import { invalidInput } from '../../lib/errors.ts';
@@ -39,6 +40,8 @@ export interface RunRecord extends PolicyStore {
   /** Approves a plan, as the annotation of a BalancePolicy does. */
   approve(planId: string): void;
   readonly watch: RunWatch;
+  /** Returns the reboots that `cslb reboot` has finished, newest first. */
+  reboots(): readonly PastReboot[];
   /** What `cslb drain` or `cslb reboot` has stored. `cslb balance` keeps it as it is. */
   readonly maintenance: unknown;
   /** Replaces `maintenance`, or removes it if given undefined. It removes `endedMaintenance`. */
@@ -131,6 +134,7 @@ export async function createRunRecord({
       { lists: () => lists, store: (change) => save(policy.status, watchRecordOf(change(lists))) },
       args,
     ),
+    reboots: () => pastWork.reboots ?? [],
     get maintenance() {
       return filed.maintenance;
     },

@@ -36,9 +36,10 @@ const MAX_REREADS = 100;
 
 export async function refreshPreview(
   context: MaintenanceContext,
-  { waiting, why }: Candidates,
+  candidates: Candidates,
   inventory: Inventory,
 ): Promise<void> {
+  const { waiting } = candidates;
   const { record, scratch, clock } = context;
   if (waiting.length === 0) return await record.store(({ preview: _, ...status }) => status);
   const { generation = 0, uid } = record.object.metadata;
@@ -51,7 +52,7 @@ export async function refreshPreview(
     harm: whyHarmed(context),
   });
   if (isCurrent(context, digest, waiting)) return;
-  const summary = await previewOrFailure(context, waiting, inventory, why);
+  const summary = await previewOrFailure(context, candidates, inventory);
   scratch.preview = { digest, madeAt: clock.monotonic() };
   const { gates } = record.object.spec;
   const preview: PreviewStatus = {
@@ -94,10 +95,10 @@ function isCurrent(context: MaintenanceContext, digest: string, waiting: readonl
 
 async function previewOrFailure(
   context: MaintenanceContext,
-  waiting: readonly MaintainedNode[],
+  candidates: Candidates,
   inventory: Inventory,
-  why: Candidates['why'],
 ): Promise<PreviewSummary> {
+  const { waiting, why } = candidates;
   const advice = `${waiting.length > 1 ? 'Name fewer nodes at a time' : 'Try again'}, or connect over a faster link.`;
   const reason = new OperatorError(
     'DeadlineExceeded',
@@ -119,7 +120,7 @@ async function previewOrFailure(
     const exclusionNotes = findUnmatchedExclusions(inventory.cluster, policySpecOf(context).exclusions).map(
       ({ subject, reason }) => ({ node, message: `In the exclusions, ${subject} ${reason}.` }),
     );
-    const kernels = await readKernelNotes(context, waiting);
+    const kernels = await readKernelNotes(context, candidates);
     return {
       ...summary,
       blockers: [...kernels.blockers, ...summary.blockers],

@@ -1,5 +1,5 @@
 import { isGateAhead } from '../../api/gates.ts';
-import type { MaintainedNode } from '../../api/generated/node-maintenance.ts';
+import type { MaintainedNode, NodeMaintenanceSpec } from '../../api/generated/node-maintenance.ts';
 import { endsDrain, rebootsNodes } from '../../api/maintenance-actions.ts';
 import { ifNodeResponds } from '../../lib/local-error.ts';
 import { matchesAnyGlob } from '../../lib/text/glob.ts';
@@ -9,7 +9,7 @@ import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { holdLock, recoverFromLock } from '../hold/reboot-lock.ts';
 import { guestsDueToReturn } from '../homes/guest-homes.ts';
 import { bootedOldKernel } from '../select/candidates.ts';
-import { advise, type MaintenanceProgram } from '../state/advice.ts';
+import { adviseOnOldKernel } from '../select/tried-kernels.ts';
 import { type RebootStep, whileRebooting, whileSettling } from '../state/after-reboot.ts';
 import {
   IMMEDIATE_REQUEUE_MS,
@@ -152,7 +152,7 @@ async function takeRebootStep(
       const doneEntry = { ...(await withKernelAfter(context, node)), doneTime: formatTime(now) };
       const { kernelAfter } = doneEntry;
       const notes = present([
-        bootedOldKernel(doneEntry) && describeOldKernel(doneEntry, context.host.terms.program),
+        bootedOldKernel(doneEntry) && describeOldKernel(doneEntry, record.object.spec),
         doneEntry.isDegraded &&
           'It has lost CPU flags, or something else whose loss you have accepted, so some guests may be unable to migrate to it.',
       ]);
@@ -216,7 +216,11 @@ async function withKernelAfter(
 
 function describeOldKernel(
   { name, kernelAfter, kernelInstalled }: MaintainedNode,
-  program: MaintenanceProgram,
+  { onlyIf }: NodeMaintenanceSpec,
 ): string {
-  return `It booted ${kernelAfter} again although ${kernelInstalled} is installed, so this maintenance stops rebooting it for new kernels. If the old kernel is pinned, run \`proxmox-boot-tool kernel unpin\` on ${name}; otherwise \`proxmox-boot-tool refresh\` says what is wrong. ${advise(program, 'RebootAgain')}`;
+  const fact = `It booted ${kernelAfter} again although ${kernelInstalled} is installed`;
+  // A command stores its round with `BootedBefore`.
+  if (onlyIf === 'BootedBefore')
+    return `${fact}. ${adviseOnOldKernel(name)} Then reboot that node without --only-if.`;
+  return `${fact}, so this maintenance stops rebooting it for new kernels. ${adviseOnOldKernel(name)} Then reboot it yourself or set the annotation pve-cslb.io/retry-nodes.`;
 }

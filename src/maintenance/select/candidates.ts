@@ -1,4 +1,5 @@
 import { isComplete } from '../../api/condition-updates.ts';
+import { isDisposableDraft } from '../../api/draft.ts';
 import type { MaintainedNode, NodeMaintenanceSpec } from '../../api/generated/node-maintenance.ts';
 import { rebootsNodes } from '../../api/maintenance-actions.ts';
 import { entryState } from '../../api/node-states.ts';
@@ -23,6 +24,7 @@ import { adviseOnNodes, type NodesSource, nodesSourceOf } from '../state/advice.
 import type { MaintenanceContext } from '../state/maintenance-context.ts';
 import { entryOf, inState, MAX_NODES } from '../state/node-entries.ts';
 import { isAllowedOffline } from '../state/offline-nodes.ts';
+import { describeTriedKernel, hasTriedKernel } from './tried-kernels.ts';
 
 /** The result of checking which nodes still need maintenance. */
 export interface Candidates {
@@ -65,6 +67,8 @@ export async function findCandidates(context: MaintenanceContext, inventory: Inv
         if (mayBeDueAgain(spec, entry, inventory)) unreadNames.push(name);
         return entry;
       }
+      const note = describeSkippedKernel(context, name);
+      if (note !== undefined) return inState(entry, 'Done', now, { notes: [note] });
       const state = needsAction ? 'Waiting' : 'Done';
       if (entry.state === state) return entry;
       // Somebody else may have rebooted a half-drained node, whose guests then have yet to return.
@@ -86,6 +90,19 @@ export async function findCandidates(context: MaintenanceContext, inventory: Inv
       whyTooMany(selectedNames, source) ??
       (waitingNodes.length > 0 || isSuspended(record.object) ? undefined : whyUnknown(unreadNames)),
   };
+}
+
+/** Whether the maintenance only previews a command's round. Such a draft has no record of earlier reboots. */
+export function isCommandDraft({ record, host }: MaintenanceContext): boolean {
+  return isDisposableDraft(record.object) || host.terms.program === 'cslb';
+}
+
+/** Says why `--only-if KernelOutdated` skips a node whose kernels `isDue` has just read. Undefined if it does not. */
+function describeSkippedKernel(context: MaintenanceContext, node: string): string | undefined {
+  const kernels = context.scratch.kernels.get(node)?.kernels;
+  const isSkipped =
+    kernels && isCommandDraft(context) && hasTriedKernel(context.peers.reboots(), node, kernels);
+  return isSkipped ? describeTriedKernel(node, kernels) : undefined;
 }
 
 /**

@@ -80,10 +80,6 @@ const ADVICE = {
     manifest: () => 'split spec.nodes over several maintenances',
     flags: () => 'name fewer nodes',
   },
-  RebootAgain: {
-    manifest: () => 'Then reboot it yourself or set the annotation pve-cslb.io/retry-nodes.',
-    flags: () => 'Then reboot it again.',
-  },
   SeeBlockers: {
     manifest: () => "The maintenance's preview says why, in the web UI and in the object's status.",
     flags: undefined,

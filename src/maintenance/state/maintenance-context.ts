@@ -1,6 +1,7 @@
 import type { ConditionUpdate } from '../../api/condition-updates.ts';
 import type { BalancePolicySpec } from '../../api/generated/balance-policy.ts';
 import type { NodeMaintenanceSpec, NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
+import type { PastReboot } from '../../api/generated/pve-cluster.ts';
 import type { StatusStore, StatusUpdate } from '../../api/status-store.ts';
 import type { Wait } from '../../api/wait.ts';
 import type { Cluster, Guest } from '../../balancing/model/cluster.ts';
@@ -78,6 +79,8 @@ export interface OtherOwners {
   readonly waitingSources: readonly string[];
   heldNodes(inventory: Inventory): readonly HeldNode[];
   migrations(): OtherMigrations;
+  /** Returns the reboots that maintenances have finished, newest first. */
+  reboots(): readonly PastReboot[];
   /** Reserves the cluster. Returns the owner that still migrates guests, if any. */
   acquireCluster(): string | undefined;
 }

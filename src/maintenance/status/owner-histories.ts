@@ -13,6 +13,7 @@ import {
   runOf,
   withEnded,
 } from '../../migrations/record/cluster-history.ts';
+import { keptReboots } from '../select/tried-kernels.ts';
 
 /** Reads what policies and maintenances have done, in the form of a PveCluster's history. */
 
@@ -37,7 +38,15 @@ export function rebootsOf(object: Owner): readonly PastReboot[] {
   if (object.kind !== 'NodeMaintenance') return [];
   const { nodes = [], reboot } = object.status ?? {};
   return nodes.flatMap(
-    ({ name: node, state, since, rebootTime, doneTime, kernelAfter }): readonly PastReboot[] => {
+    ({
+      name: node,
+      state,
+      since,
+      rebootTime,
+      doneTime,
+      kernelAfter,
+      kernelInstalled,
+    }): readonly PastReboot[] => {
       if (rebootTime === undefined) return [];
       const startEntry = { node, maintenance: object.metadata.name, startTime: rebootTime };
       if (reboot?.node === node)
@@ -49,6 +58,7 @@ export function rebootsOf(object: Owner): readonly PastReboot[] {
           outcome: 'Succeeded',
           endTime: doneTime,
           ...(kernelAfter && { kernel: kernelAfter }),
+          ...(kernelInstalled && { kernelInstalled }),
         },
       ];
     },
@@ -78,7 +88,7 @@ export function withOwners(record: HistoryRecord, owners: readonly Owner[]): His
   return {
     ...fullRecord,
     ...(oldHistory.length > 0 && { history: oldHistory }),
-    reboots: mergeReboots(record, owners).slice(0, CLUSTER_LIMITS.reboots),
+    reboots: keptReboots(mergeReboots(record, owners), CLUSTER_LIMITS.reboots),
   };
 }
 
@@ -91,7 +101,7 @@ export function withPastWork(record: HistoryRecord, object: Owner | undefined): 
   ]);
   return historyRecordOf({
     ...(history.length > 0 && { history: history.slice(0, CLUSTER_LIMITS.history) }),
-    reboots: mergeReboots(record, [object]).slice(0, CLUSTER_LIMITS.reboots),
+    reboots: keptReboots(mergeReboots(record, [object]), CLUSTER_LIMITS.reboots),
   });
 }
 

@@ -11,6 +11,7 @@ import { createMaintenanceContext } from '../../maintenance/moves/maintenance-mi
 import { nodesHeldByCommands } from '../../maintenance/state/held-nodes.ts';
 import { createMaintenanceAnnouncer } from '../../maintenance/state/maintenance-announcer.ts';
 import type { MaintenanceHost, OtherOwners, Workloads } from '../../maintenance/state/maintenance-context.ts';
+import { mergeReboots } from '../../maintenance/status/owner-histories.ts';
 import { restoreRemovedEntries } from '../../migrations/record/migration-record.ts';
 import { clusterKeyOf, NODE_MAINTENANCES, type StoredMaintenance } from '../../resources/kinds.ts';
 import { createStatusRecord, recordOf } from '../../resources/status-record.ts';
@@ -140,6 +141,8 @@ export function connectedContext(
       ...nodesHeldByCommands(inventory),
     ],
     migrations: () => migrationsOf(found, scratches.lastEnd),
+    reboots: () =>
+      mergeReboots(guestWatches.recordOf(clusterKey, cluster.identity).history, found.maintenances),
     acquireCluster: () => clusterLocks.acquire(cluster.identity, record.object, found.all, clock.now())?.by,
   };
   const workloads: Workloads = {

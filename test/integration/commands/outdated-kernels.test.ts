@@ -1,20 +1,33 @@
 // @extended: It is slow.
 import { expect } from 'chai';
 import { parse } from 'yaml';
+import { NEVER_ABORTED } from '../../../src/lib/abort.ts';
+import { NODE_MAINTENANCES } from '../../../src/resources/kinds.ts';
 import { liveLabs } from '../../support/commands/live-lab.ts';
 import { guestsOn, HOUR_MS, NODES, openScheduledSite } from '../../support/commands/scheduled-site.ts';
+import { blocksOf } from '../../support/documentation/documented-blocks.ts';
+import { PATCH_NIGHT } from '../../support/documentation/patch-night-commands.ts';
 import { openQuickCommandWorld } from '../../support/maintenance/command-world.ts';
 import { ordinaryCluster, vm } from '../../support/maintenance/ordinary-clusters.ts';
 
 const KERNEL = '7.0.9-1-pve';
 const ONLY_IF = ['--only-if', 'KernelOutdated'];
 
+const SKIPPED = /pve2 runs \S+, although it has already rebooted for 7.0.9-1-pve, so it is skipped/;
+
+const withPinnedPve2 = <T extends { readonly name: string }>(nodes: readonly T[]) =>
+  nodes.map((node) => (node.name === 'pve2' ? { ...node, newKernel: KERNEL, pinnedKernel: true } : node));
+const unwrapped = (text: string) => text.replaceAll(/\s+/g, ' ');
+
 describe('cslb reboot --only-if KernelOutdated', () => {
   const labs = liveLabs();
 
-  async function open(...outdated: readonly string[]) {
+  const open = (...outdated: readonly string[]) =>
+    openWith(NODES.map((node) => ({ ...node, ...(outdated.includes(node.name) && { newKernel: KERNEL }) })));
+
+  async function openWith(nodes: typeof NODES) {
     const site = await openScheduledSite(labs, {
-      nodes: NODES.map((node) => ({ ...node, ...(outdated.includes(node.name) && { newKernel: KERNEL }) })),
+      nodes,
       guests: NODES.flatMap(({ name }, at) => guestsOn(name, 100 + at, [2])),
     });
     const rebooted = () =>
@@ -35,6 +48,50 @@ describe('cslb reboot --only-if KernelOutdated', () => {
       '\nNo selected node has a new kernel, so nothing reboots.\n',
     ]);
     expect(site.rebooted()).to.deep.equal(['pve2']);
+  });
+
+  it('reboots a node with a pinned kernel once, and says why it skips that node until a newer kernel arrives', async () => {
+    const site = await openWith(withPinnedPve2(NODES));
+    async function runNight() {
+      await site.advance(HOUR_MS);
+      const { code, stdout } = await site.run(['reboot', ...ONLY_IF, '--yes']);
+      expect(code).to.equal(0);
+      return unwrapped(stdout);
+    }
+    expect(await runNight())
+      .to.include('Then reboot that node without --only-if.')
+      .and.not.match(SKIPPED);
+    expect(await runNight())
+      .to.match(SKIPPED)
+      .and.include('No other selected node has a new kernel');
+    site.simulator.control.installKernel('pve1', KERNEL);
+    expect(await runNight()).to.match(SKIPPED);
+    expect(await runNight())
+      .to.match(SKIPPED)
+      .and.not.include('pve1 runs');
+    expect(site.rebooted()).to.deep.equal(['pve2', 'pve1']);
+
+    site.simulator.control.installKernel('pve2', '7.1.0-1-pve');
+    await runNight();
+    await runNight();
+    expect(site.rebooted()).to.deep.equal(['pve2', 'pve1', 'pve2']);
+  });
+
+  it('reboots a skipped node if the user names it without --only-if', async () => {
+    const site = await openWith(withPinnedPve2(NODES));
+    await site.run(['reboot', ...ONLY_IF, '--yes']);
+    await site.advance(HOUR_MS);
+    expect((await site.run(['reboot', 'pve2', '--yes'])).code).to.equal(0);
+    expect(site.rebooted()).to.deep.equal(['pve2', 'pve2']);
+  });
+
+  it("runs as the guide's crontab line, which starts in none of the minutes of the guides' balancing", async () => {
+    const crontab = blocksOf(PATCH_NIGHT, 'crontab').join();
+    const [, minute = '', line = ''] = /^(\d+) \d+ \* \* \* cslb (.*)$/m.exec(crontab) ?? [];
+    const [, step] = /^\*\/(\d+) /m.exec(blocksOf('docs/guides/home-lab.md', 'crontab').join()) ?? [];
+    expect(Number(minute) % Number(step)).to.be.above(0);
+    const site = await open('pve2');
+    expect([(await site.run(line.split(' '))).code, site.rebooted()]).to.deep.equal([0, ['pve2']]);
   });
 
   it('continues its round with the same command, and leaves out a kernel that has arrived since', async () => {
@@ -117,6 +174,29 @@ describe('kubectl cslb reboot --only-if KernelOutdated', () => {
       await world.pass(3_600_000);
       const rebooted = cluster.tasks().flatMap(({ type, node }) => (type === 'stopall' ? [node] : []));
       expect(rebooted).to.deep.equal(['pve2']);
+    } finally {
+      await world.close();
+    }
+  });
+
+  it('reboots a node with a pinned kernel once, even if the complete maintenance is deleted', async () => {
+    const scenario = ordinaryCluster([vm(100, 'pve1', 4)]);
+    const world = await openQuickCommandWorld({ ...scenario, nodes: withPinnedPve2(scenario.nodes) });
+    try {
+      const { control, cluster } = world.simulator();
+      const reboot = async () => unwrapped((await world.run(['reboot', ...ONLY_IF, '--yes'])).stdout);
+      const rebooted = () => cluster.tasks().flatMap(({ type, node }) => (type === 'stopall' ? [node] : []));
+      const [, name = ''] = /kubectl delete nmaint (\S+)/.exec(await reboot()) ?? [];
+      await world.pass(HOUR_MS);
+      expect(await reboot()).to.match(SKIPPED);
+      await world.client.delete(NODE_MAINTENANCES, { namespace: world.namespace, name }, NEVER_ABORTED);
+      await world.pass(HOUR_MS);
+      expect(await reboot()).to.match(SKIPPED);
+      expect(rebooted()).to.deep.equal(['pve2']);
+
+      control.installKernel('pve2', '7.1.0-1-pve');
+      await reboot();
+      expect(rebooted()).to.deep.equal(['pve2', 'pve2']);
     } finally {
       await world.close();
     }

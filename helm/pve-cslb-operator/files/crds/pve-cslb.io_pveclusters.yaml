@@ -575,6 +575,10 @@ spec:
                         description: The kernel after a successful reboot.
                         type: string
                         maxLength: 64
+                      kernelInstalled:
+                        description: The newest installed kernel then. `reboot --only-if` does not reboot for it again.
+                        type: string
+                        maxLength: 64
                 runs:
                   description: >-
                     Operator's bookkeeping. The migrations that a policy or maintenance is about to make, until they are in

@@ -74,7 +74,7 @@ async function awaitPreview(
     if (ready?.status === 'False') throw invalidInput(`there is no preview. ${ready.message}`);
     const { nodes = [] } = status ?? {};
     const isCurrent = nodes.length > 0 && nodes.every(({ state }) => state === 'Done');
-    if (ready?.status === 'True' && isCurrent) return emptyPreview(io.clock.now());
+    if (ready?.status === 'True' && isCurrent) return emptyPreview(io.clock.now(), nodes);
     if (io.clock.monotonic() > endsAt)
       throw new OperatorError(
         'DeadlineExceeded',

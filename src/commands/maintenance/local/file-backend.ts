@@ -219,7 +219,8 @@ async function previewOf(
   const candidates = await findCandidates(context, inventory);
   await refreshPreview(context, candidates, inventory);
   const { preview } = record.status;
-  if (!preview && !candidates.why && spec.onlyIf === 'KernelOutdated') return emptyPreview(clock.now());
+  if (!preview && !candidates.why && spec.onlyIf === 'KernelOutdated')
+    return emptyPreview(clock.now(), candidates.nodes);
   if (!preview)
     throw invalidInput(
       `there is no preview. ${candidates.why ? describeWait(candidates.why) : 'No node needs it.'}`,

@@ -108,6 +108,7 @@ export function createLocalEngine(run: LocalRun, record: FiledRecord, stage: 'Op
     waitingSources: [],
     heldNodes: (inventory) => nodesHeldByCommands(inventory).filter((node) => !marked.includes(node.name)),
     migrations: () => ({ ...NO_OTHER_MIGRATIONS, failingTargets, hardToMigrate }),
+    reboots: state.reboots,
     // The lock of the state excludes `cslb balance`.
     acquireCluster: () => undefined,
   };
