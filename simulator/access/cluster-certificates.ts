@@ -1,7 +1,7 @@
 import type { Cluster } from '../world/cluster.ts';
 import { type ClusterIdentity, createIdentity, type KeyPair, renewAuthority } from './certificates.ts';
 
-/** The certificates that a running cluster has now (docs/development/proxmox-api.md §1.17). */
+/** The certificates that a running cluster has now (docs/development/proxmox-api.md §1.16 to §1.19). */
 export interface ClusterCertificates {
   current(): ClusterIdentity;
   /** Returns the certificate that the cluster's CA has issued to a node. */

@@ -76,7 +76,7 @@ export type Feature =
   | 'tokenPolicy'
   /** Guests have an identity, and may not migrate to a node that would drop it (§6.1). */
   | 'guestIdentity'
-  /** The update renews the certificate of an older CA (§1.17). */
+  /** The update renews the certificate of an older CA (§1.18). */
   | 'caRenewal'
   /** /cluster/status includes the `cluster-id` (§4.2). */
   | 'clusterId'
