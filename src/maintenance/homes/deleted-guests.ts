@@ -1,4 +1,5 @@
 import { ifNodeResponds } from '../../lib/local-error.ts';
+import { readIsDeleted } from '../../migrations/deleted-guest.ts';
 import { movedGuests } from '../../migrations/record/companions.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import type { MaintenanceContext } from '../state/maintenance-context.ts';
@@ -10,15 +11,11 @@ import { filterHomes, homesOf, updateHomes } from './guest-homes.ts';
  * otherwise migrate to the deleted guest's home. It makes requests only if a guest is missing or looks different.
  */
 export async function forgetDeletedGuests(context: MaintenanceContext, inventory: Inventory): Promise<void> {
-  const { cluster, quorate } = inventory;
-  const { record, proxmox, signal } = context;
+  const { record } = context;
   const vmids = [...homesOf(record.status).keys()];
-  if (!quorate || vmids.length === 0) return;
-  const listedVmids = new Set([...cluster.guests, ...cluster.unreadable].map(({ vmid }) => vmid));
-  const missingVmids = vmids.filter((vmid) => !listedVmids.has(vmid));
-  // A guest is also missing from the list if the credentials may not see it.
-  const goneVmids = missingVmids.length > 0 && (await proxmox.seesAllGuests(signal)) ? missingVmids : [];
-  const deletedVmids = [...goneVmids, ...(await findReplaced(context, vmids, inventory))];
+  if (!inventory.quorate || vmids.length === 0) return;
+  const deletedVmids = [...(await findReplaced(context, vmids, inventory))];
+  for (const vmid of vmids) if (await readIsDeleted(context, inventory, vmid)) deletedVmids.push(vmid);
   if (deletedVmids.length > 0)
     await record.store(
       updateHomes((homes) => filterHomes(homes, ({ vmid }) => !deletedVmids.includes(vmid))),

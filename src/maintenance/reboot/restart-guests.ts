@@ -5,14 +5,13 @@ import type {
 } from '../../api/generated/node-maintenance.ts';
 import type { Guest } from '../../balancing/model/cluster.ts';
 import { partition } from '../../lib/collections.ts';
-import { ifNodeResponds } from '../../lib/local-error.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
 import { formatTime } from '../../lib/timestamp.ts';
+import { readIsDeleted } from '../../migrations/deleted-guest.ts';
 import { sendOnce } from '../../migrations/send-once.ts';
 import { isOwnerHalted } from '../../policy/stop-reason.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import type { Restart } from '../../proxmox/nodes/restart.ts';
-import type { ProxmoxCluster } from '../../proxmox/proxmox-cluster.ts';
 import { MAX_NODE_CLOCK_SKEW_MS } from '../../proxmox/responses/clock-skew.ts';
 import type { SettlingFacts } from '../state/after-reboot.ts';
 import type { MaintenanceContext } from '../state/maintenance-context.ts';
@@ -49,13 +48,12 @@ type Restarts = Pick<SettlingFacts, 'unfinished' | 'toStart'>;
 export async function readStopped(
   { proxmox, signal, record, migrations }: MaintenanceContext,
   { node, guests = [], intentTime, startTime }: RebootIntent,
-  { cluster, proxmoxTime }: Inventory,
+  inventory: Inventory,
 ): Promise<Restarts & { readonly started: readonly number[] }> {
+  const { cluster, proxmoxTime } = inventory;
   const unreadable: number[] = [];
-  for (const vmid of guests.filter((each) => !cluster.guests.some((guest) => guest.vmid === each))) {
-    const isListed = cluster.unreadable.some((guest) => guest.vmid === vmid);
-    if (isListed || !(await isDeleted(proxmox, { vmid, node }, signal))) unreadable.push(vmid);
-  }
+  for (const vmid of guests.filter((each) => !cluster.guests.some((guest) => guest.vmid === each)))
+    if (!(await readIsDeleted({ proxmox, signal }, inventory, vmid))) unreadable.push(vmid);
   if (unreadable.length > 0)
     return { unfinished: describeGuests('could not be read', unreadable), toStart: [], started: [] };
   const stoppedGuests = cluster.guests.filter(
@@ -90,21 +88,6 @@ function awaitedFromHa(stopped: readonly Guest[]): readonly string[] {
   return haGuests.length === 0
     ? []
     : [`Proxmox HA has not started guests again: ${abbreviateList(haGuests)}.`];
-}
-
-/**
- * Whether the node confirms that a guest is deleted. The inventory alone cannot prove that, because it also
- * omits guests that the token cannot see.
- */
-async function isDeleted(
-  proxmox: ProxmoxCluster,
-  guest: { readonly vmid: number; readonly node: string },
-  signal: AbortSignal,
-): Promise<boolean> {
-  const readings = await Promise.all(
-    (['qemu', 'lxc'] as const).map((type) => ifNodeResponds(proxmox.readGuest({ ...guest, type }, signal))),
-  );
-  return readings.every((reading) => reading?.kind === 'Absent');
 }
 
 /**
