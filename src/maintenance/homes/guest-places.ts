@@ -5,6 +5,7 @@ import { rebootsNodes } from '../../api/maintenance-actions.ts';
 import type { Cluster } from '../../balancing/model/cluster.ts';
 import { byVmid } from '../../balancing/model/order.ts';
 import { movedGuests } from '../../migrations/record/companions.ts';
+import { nodeAfter } from '../../migrations/record/foreign-moves.ts';
 import type { Maintenance } from '../state/maintenance.ts';
 import { activeNode } from '../state/node-entries.ts';
 import { guestsDueToReturn, homesOf, withHomes, withoutReturnedGuests } from './guest-homes.ts';
@@ -87,7 +88,7 @@ export function placesOf(
       const [firstMove, lastMove] = [own[0], own.at(-1)];
       if (!firstMove || !lastMove) return [];
       const { vmid, name } = lastMove;
-      const leftOn = lastMove.outcome === 'Succeeded' ? lastMove.target : lastMove.source;
+      const leftOn = nodeAfter(lastMove);
       const seenOn = lastMove.isSeen ? places?.guests.find((guest) => guest.vmid === vmid)?.node : undefined;
       const node = seenOn ?? leftOn;
       // The history may begin with a guest's return. A guest whose home is forgotten is back, unless somebody has moved it on.

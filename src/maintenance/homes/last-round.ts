@@ -5,6 +5,7 @@ import { entryState } from '../../api/node-states.ts';
 import type { Cluster } from '../../balancing/model/cluster.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import { movedGuests } from '../../migrations/record/companions.ts';
+import { nodeAfter } from '../../migrations/record/foreign-moves.ts';
 import type { Maintenance } from '../state/maintenance.ts';
 import { activeNode, interruptedReturn } from '../state/node-entries.ts';
 import { colocatedVms } from './colocated-vms.ts';
@@ -51,7 +52,7 @@ function untouchedVmids(status: NodeMaintenanceStatus, cluster: Cluster): readon
   const arrivals = (status.history ?? []).filter(({ outcome }) => outcome === 'Succeeded');
   return absentGuests(homesOf(status), cluster).flatMap(({ vmid, node }) => {
     const lastArrival = arrivals.find((entry) => movedGuests(entry).some((guest) => guest.vmid === vmid));
-    return lastArrival === undefined || !node || lastArrival.target === node ? vmid : [];
+    return lastArrival === undefined || !node || nodeAfter(lastArrival) === node ? vmid : [];
   });
 }
 

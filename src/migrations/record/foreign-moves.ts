@@ -50,6 +50,11 @@ export function foreignMoves(
   );
 }
 
+/** Returns the node on which our migration has left its guest. Somebody else has moved a guest that is elsewhere. */
+export function nodeAfter({ outcome, source, target }: HistoryEntry): string {
+  return outcome === 'Succeeded' ? target : source;
+}
+
 /**
  * Records what a command's maintenance has migrated as root, so that it counts as ours once the maintenance is gone.
  * Such a command usually runs on a node, so Proxmox's times stand in for its own.
