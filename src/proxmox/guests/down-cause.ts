@@ -4,7 +4,7 @@ import type { GuestOnNode } from '../responses/guest-responses.ts';
 import type { BoundReader } from '../responses/reader.ts';
 import { isMigrateTask, parseUpid } from '../responses/upid.ts';
 import { failureCause } from '../tasks/failure-cause.ts';
-import { POWER_OFF_TASK_TYPES, POWER_ON_TASK_TYPES } from '../tasks/power-tasks.ts';
+import { DOWN_TASK_TYPES, POWER_ON_TASK_TYPES } from '../tasks/power-tasks.ts';
 import { readLogTail } from '../tasks/task-log.ts';
 import { hasFailed, readTaskList, succeeded } from '../tasks/tasks.ts';
 
@@ -23,20 +23,6 @@ export type DownCause =
 
 /** The tasks after which a guest runs. */
 const UP_TASK_TYPES = [...POWER_ON_TASK_TYPES, 'qmresume', 'vzresume', 'qmreboot', 'vzreboot'];
-/** The tasks that explain why a guest is stopped or paused. */
-const DOWN_TASK_TYPES = [
-  ...POWER_OFF_TASK_TYPES,
-  'qmpause',
-  'qmsuspend',
-  'vzsuspend',
-  'hastop',
-  'qmrollback',
-  'vzrollback',
-  'qmrestore',
-  'vzrestore',
-  'qmdestroy',
-  'vzdestroy',
-];
 /** The exit statuses of a shutdown task that gave up waiting, for a VM and for a container. */
 const SHUTDOWN_TIMEOUT = /^(?:VM quit\/powerdown failed|container did not stop)/;
 
