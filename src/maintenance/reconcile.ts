@@ -4,8 +4,8 @@ import { followMigrations } from '../migrations/follow-migrations.ts';
 import { isBusy } from '../migrations/run/run.ts';
 import { awaitsRetreat } from '../migrations/run/start-retreats.ts';
 import { followHarm } from '../migrations/watch/follow-harm.ts';
-import { isBeforeRetreat } from '../migrations/watch/retreats.ts';
 import { openHarm } from '../migrations/watch/watch-record.ts';
+import { harmStateOf } from '../migrations/watch/watch-state.ts';
 import type { Inventory } from '../proxmox/inventory/inventory.ts';
 import { type MaintenanceStep, nextMaintenanceStep, type Observations } from './choose-step.ts';
 import { countDepartures } from './drain/stuck-drain.ts';
@@ -168,7 +168,7 @@ async function readClusterAndUpdateRecords(
   await recoverFromLock(context, inventory);
   await forgetDeletedGuests(context, inventory);
   // A container that may yet retreat has not come home, so it keeps its home and its ties.
-  const keepsHomes = openHarm(migrations.guestWatch.lists()).some(isBeforeRetreat);
+  const keepsHomes = openHarm(migrations.guestWatch.lists()).map(harmStateOf).includes('Retreating');
   if (inventory.quorate)
     await record.store((status) =>
       withHomesInCluster({ ...record.object, status }, inventory.cluster, keepsHomes),

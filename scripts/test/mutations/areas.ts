@@ -83,6 +83,7 @@ export const AREAS: Readonly<Record<string, MutationScope>> = {
       'src/migrations/outcome/guest-state.ts',
       'src/migrations/watch/own-doing.ts',
       'src/migrations/watch/watch-record.ts',
+      'src/migrations/watch/watch-state.ts',
       'src/migrations/watch/watched-migrations.ts',
       'src/migrations/watch/judge-look.ts',
       'src/migrations/watch/locate-guest.ts',

@@ -2,8 +2,8 @@ import type { WatchedGuest } from '../../api/generated/pve-cluster.ts';
 import type { Wait } from '../../api/wait.ts';
 import { present } from '../../lib/text/listing.ts';
 import { guestsBeforeReboot, readWhyAwaited } from '../../migrations/watch/awaited-guests.ts';
-import { openHarm, suspectedNode, unprovenGuests } from '../../migrations/watch/watch-record.ts';
-import { hasStartedElsewhere, isStartedByReboot } from '../../migrations/watch/watch-state.ts';
+import { openHarm, unprovenGuests } from '../../migrations/watch/watch-record.ts';
+import { causeOf, harmStateOf, suspectedNode } from '../../migrations/watch/watch-state.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { homesOf } from '../homes/guest-homes.ts';
 import { hasForgottenAbsentGuest } from '../homes/guest-places.ts';
@@ -24,7 +24,9 @@ export function whyHarmed({ migrations: { guestWatch }, record, host }: HarmCont
   const rebootedNode = record.status.nodes?.find(
     ({ name, kernelAfter }) => kernelAfter && suspects.includes(name),
   );
-  const retry = guests.every(hasStartedElsewhere) && `After the repair, run ${retryPhrase(host.terms)}.`;
+  const retry =
+    guests.every((guest) => harmStateOf(guest) === 'RunsElsewhere') &&
+    `After the repair, run ${retryPhrase(host.terms)}.`;
   const advice = present([retry, harm.advice]).join(' ');
   return { ...harm, advice, details: rebootedNode && describeKernels(rebootedNode) };
 }
@@ -43,7 +45,7 @@ export async function whyNotFinished(context: HarmContext): Promise<Wait | undef
   const { migrations, record } = context;
   const { history = [], nodes = [] } = record.status;
   const isOwn = (guest: WatchedGuest) =>
-    isStartedByReboot(guest)
+    causeOf(guest) === 'Reboot'
       ? nodes.some(({ name }) => name === guest.target)
       : history.some(({ id }) => id === guest.migration);
   const wait = await awaiting(context, unprovenGuests(migrations.guestWatch.lists()).filter(isOwn));

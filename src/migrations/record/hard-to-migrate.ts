@@ -5,7 +5,7 @@ import type { Cluster } from '../../balancing/model/cluster.ts';
 import { descending } from '../../lib/collections.ts';
 import { DAY_MS } from '../../lib/duration.ts';
 import { formatTime } from '../../lib/timestamp.ts';
-import { isStartedByReboot } from '../watch/watch-state.ts';
+import { causeOf } from '../watch/watch-state.ts';
 import { movedGuests } from './companions.ts';
 import { isLongDowntime } from './downtime.ts';
 import type { MigrationEnd, MigrationRecord, MigrationRestrictions } from './migration-record.ts';
@@ -43,7 +43,7 @@ export function withHarmedAsHardToMigrate<S extends MigrationRecord>(
   now: number,
 ): S {
   const entries = harmedGuests
-    .filter((guest) => !isStartedByReboot(guest) && guest.state !== 'Locked' && !guest.nodeWentDown)
+    .filter((guest) => causeOf(guest) !== 'Reboot' && guest.state !== 'Locked' && !guest.nodeWentDown)
     .map(({ vmid, harmTime }) => ({
       vmid,
       until: formatTime(Date.parse(harmTime) + HARD_TO_MIGRATE_DAYS * DAY_MS),

@@ -1,14 +1,14 @@
 import type { HarmedGuest } from '../../api/generated/pve-cluster.ts';
 import { ifNodeResponds } from '../../lib/local-error.ts';
-import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import type { MigrateTasks } from '../../proxmox/tasks/tasks.ts';
 import type { MigrationContext } from '../migration-context.ts';
 import { readGuestState } from '../outcome/guest-state.ts';
 import { allEntriesInFlight } from '../record/in-flight.ts';
 import { checkRetreat } from '../watch/check-retreat.ts';
-import { isAfterRetreat, isOwnFailure, RETREAT_PLAN_ID, withRetreat } from '../watch/retreats.ts';
+import { createLookContext } from '../watch/guest-finding.ts';
+import { isOwnFailure, RETREAT_PLAN_ID, withRetreat } from '../watch/retreats.ts';
 import { openHarm } from '../watch/watch-record.ts';
-import { tasksCountFrom } from '../watch/watch-state.ts';
+import { isAfterRetreat, mayRetreat, tasksCountFrom } from '../watch/watch-state.ts';
 import { checkTasks, whyReplaced } from './preflight.ts';
 import { requestMigration } from './request-migration.ts';
 
@@ -16,13 +16,11 @@ import { requestMigration } from './request-migration.ts';
 
 /** Requests the retreats that the watch has found due, after checking each again. */
 export async function startRetreats(context: MigrationContext): Promise<void> {
-  const { proxmox, signal, record, guestWatch } = context;
+  const { record, guestWatch } = context;
   for (const guest of dueRetreats(context)) {
     const { vmid, type, name, target: source, source: target = '' } = guest;
     if (allEntriesInFlight(record.status, context.others()).some((entry) => entry.vmid === vmid)) continue;
-    let inventory: Promise<Inventory> | undefined;
-    const readInventory = () => (inventory ??= proxmox.readInventory(signal));
-    const stage = await checkRetreat({ proxmox, signal, readInventory }, guest);
+    const stage = await checkRetreat(createLookContext(context), guest);
     const before = stage === 'Due' ? await ifNodeResponds(readTasksIfUntouched(context, guest)) : undefined;
     // A user may have stopped the work, or have accepted the harm, during these reads.
     if (!dueRetreats(context).some((each) => each.vmid === vmid)) continue;
@@ -51,7 +49,7 @@ export function awaitsRetreat(context: MigrationContext): boolean {
   const doubtedGuests = watchedGuests.filter((guest) => {
     const sighting = guestWatch.sightingOf(guest);
     const looksDown = sighting === undefined || sighting.suspectSince !== undefined;
-    return guest.restart === 'Allowed' && guest.node === guest.target && !guest.proven && looksDown;
+    return mayRetreat(guest) && looksDown;
   });
   const isOverdue = record.status.migrations?.some(({ state }) => state === 'Overdue');
   return (

@@ -14,9 +14,9 @@ import { movedBytes, movedGuests } from '../record/companions.ts';
 import { allEntriesInFlight } from '../record/in-flight.ts';
 import { wasRunning } from '../record/migration-record.ts';
 import { readTargetLoss } from './lost-target.ts';
-import { isUndisturbedArrival, trustIn } from './node-trust.ts';
+import { trustIn } from './node-trust.ts';
 import { PROOF_MS, unprovenGuests, WATCH_MS, type WatchRecord } from './watch-record.ts';
-import { hasNeverArrived, isStartedByReboot } from './watch-state.ts';
+import { causeOf } from './watch-state.ts';
 import { isMigratingAgain } from './watched-migrations.ts';
 
 /** Decides which watched guests a migration or a reboot has to wait for. */
@@ -63,7 +63,7 @@ function describeDoubtedTarget({ vmid, target }: Pick<WatchedGuest, 'vmid' | 'ta
 
 /** Asks the target of a failed migration, which the watch has not looked at yet. */
 async function readIsTargetInDoubt({ proxmox, signal }: DoubtContext, guest: WatchedGuest): Promise<boolean> {
-  if (!hasNeverArrived(guest)) return false;
+  if (causeOf(guest) !== 'FailedMigration') return false;
   const lookContext = { proxmox, signal, readInventory: () => proxmox.readInventory(signal) };
   return (await readTargetLoss(lookContext, guest, await proxmox.readTime(signal))) !== undefined;
 }
@@ -117,11 +117,12 @@ export function firstGuestBefore(
   // A guest that has left the node at once may have failed there, so it is awaited too.
   const arrivedGuests = (lists.watchedGuests ?? []).filter(
     (guest) =>
-      !isStartedByReboot(guest) &&
+      causeOf(guest) !== 'Reboot' &&
       guest.target === node.name &&
       (guest.node === node.name || guest.disturbed),
   );
-  const trialGuest = [...arrivingGuests, ...arrivedGuests.filter(isUndisturbedArrival)].find(isOnTrial);
+  const undisturbedGuests = arrivedGuests.filter((guest) => causeOf(guest) === 'Arrival');
+  const trialGuest = [...arrivingGuests, ...undisturbedGuests].find(isOnTrial);
   if (trialGuest) return { vmid: trialGuest.vmid, isOnTrial: true };
   const firstGuest = [...arrivingGuests, ...arrivedGuests.filter(({ proven }) => !proven)].find(
     (guest) => trustFor(guest) !== 'Proven',
@@ -174,7 +175,7 @@ export async function readWhyAwaited(
   guests: readonly WatchedGuest[],
 ): Promise<Explanation | undefined> {
   const guestList = abbreviateList(guests.map(({ vmid, node }) => `${vmid} on ${node}`));
-  const isBooting = guests.some((guest) => isStartedByReboot(guest) && guest.heartbeat);
+  const isBooting = guests.some((guest) => causeOf(guest) === 'Reboot' && guest.heartbeat);
   const balloonClause = isBooting ? ', and their balloon drivers report' : '';
   if (guests.length > 0)
     return {

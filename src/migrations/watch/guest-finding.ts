@@ -9,6 +9,11 @@ export interface LookContext extends Pick<MigrationContext, 'proxmox' | 'signal'
   readInventory(): Promise<Inventory>;
 }
 
+export function createLookContext({ proxmox, signal }: Omit<LookContext, 'readInventory'>): LookContext {
+  let inventory: Promise<Inventory> | undefined;
+  return { proxmox, signal, readInventory: () => (inventory ??= proxmox.readInventory(signal)) };
+}
+
 export type GuestFinding =
   /** `hasHeartbeat` says that the VM's balloon driver reports, and `wasRestarted` that a user has restarted the guest. */
   | { readonly kind: 'Well'; readonly hasHeartbeat: boolean; readonly wasRestarted: boolean }
@@ -19,18 +24,20 @@ export type GuestFinding =
   /** Another task or HA is working on the guest, or it is still booting. */
   | { readonly kind: 'Busy' }
   | { readonly kind: 'Unreadable' }
-  /** It is harm once the guest has looked like this for `confirmMs`. */
-  | {
-      readonly kind: 'Suspect';
-      readonly harm: GuestHarm;
-      readonly confirmMs: number;
-      readonly isHaManaged: boolean;
-      readonly nodeWentDown?: boolean;
-      /** Whether the node in question is a target that the guest has not reached. */
-      readonly lostTarget?: boolean;
-      /** The node on which HA has recovered the guest, if it has. */
-      readonly node?: string;
-    };
+  | SuspectFinding;
+
+/** It is harm once the guest has looked like this for `confirmMs`. */
+export interface SuspectFinding {
+  readonly kind: 'Suspect';
+  readonly harm: GuestHarm;
+  readonly confirmMs: number;
+  readonly isHaManaged: boolean;
+  readonly nodeWentDown?: boolean;
+  /** Whether the node in question is a target that the guest has not reached. */
+  readonly lostTarget?: boolean;
+  /** The node on which HA has recovered the guest, if it has. */
+  readonly node?: string;
+}
 
 export interface Look {
   readonly finding: GuestFinding;

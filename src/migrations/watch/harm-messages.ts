@@ -3,7 +3,7 @@ import type { HarmedGuest, WatchedGuest } from '../../api/generated/pve-cluster.
 import { ACCEPT_HARM } from '../../api/resource.ts';
 import { describeWait, type Wait } from '../../api/wait.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
-import { hasStartedElsewhere, isStartedByReboot } from './watch-state.ts';
+import { causeOf, harmStateOf } from './watch-state.ts';
 
 /** Describes harmed guests, and the commands that help them. Conditions, Events and views share these texts. */
 
@@ -110,8 +110,8 @@ export function describeOutcome(guest: HarmOnNode): string {
 function describeFate(guest: HarmedGuest): string {
   const { vmid, name, source, target } = guest;
   const from = source === undefined ? '' : ` from ${source}`;
-  const cause = isStartedByReboot(guest) ? `the reboot of ${target}` : `its migration${from} to ${target}`;
-  return hasStartedElsewhere(guest)
+  const cause = causeOf(guest) === 'Reboot' ? `the reboot of ${target}` : `its migration${from} to ${target}`;
+  return harmStateOf(guest) === 'RunsElsewhere'
     ? `Guest ${vmid} (${name}) failed to start on ${target} (${guest.detail}) after ${cause}, and runs on ${guest.node} instead.`
     : `Guest ${vmid} (${name}) ${describeHarmState(guest)} after ${cause}.`;
 }
@@ -143,7 +143,8 @@ function describeLostTarget(guest: HarmedGuest): string {
 export function describeHarmedGuest(guest: HarmedGuest): string {
   if (guest.lostTarget) return describeLostTarget(guest);
   const { target, state, locked, detail, nodeWentDown, follows } = guest;
-  if (hasStartedElsewhere(guest)) return `${describeFate(guest)} Look for the cause on ${target}.`;
+  if (harmStateOf(guest) === 'RunsElsewhere')
+    return `${describeFate(guest)} Look for the cause on ${target}.`;
   const command = repairCommand(guest);
   const doubt = nodeWentDown
     ? `${target} went down with it: \`journalctl -b -1 -e\` there may show why.`
@@ -157,15 +158,8 @@ export function describeHarmedGuest(guest: HarmedGuest): string {
 }
 
 /** Says how a container that is stopped on its target gets back to its source. Undefined if it has no such way. */
-function describeRetreat({
-  vmid,
-  node,
-  source,
-  target,
-  state,
-  locked,
-  retreat,
-}: HarmedGuest): string | undefined {
+function describeRetreat(guest: HarmedGuest): string | undefined {
+  const { vmid, node, source, target, state, locked, retreat } = guest;
   if (retreat === 'Arrived' || retreat === 'Starting')
     return `It is back on ${source}, and is being started.`;
   if (retreat === undefined || node !== target || state !== 'Stopped' || locked) return undefined;

@@ -11,9 +11,8 @@ import { CONFIRM_MS, type GuestFinding, type Look, type LookContext } from './gu
 import type { GuestHarm } from './harm-messages.ts';
 import { locateGuest, readHasFailedOnTarget, readNodeFate } from './locate-guest.ts';
 import { checkLostTarget } from './lost-target.ts';
-import { isUndisturbedArrival } from './node-trust.ts';
 import { isHarmed, type ListedGuest } from './watch-record.ts';
-import { isStartedByReboot, spansStart, tasksCountFrom } from './watch-state.ts';
+import { causeOf, spansStart, tasksCountFrom } from './watch-state.ts';
 
 /** Takes one look at a watched or harmed guest. All times are on the Proxmox clock. */
 
@@ -185,7 +184,7 @@ async function readLiveArrival(
 ): Promise<number | undefined> {
   const { type, source, startTime } = guest;
   if (type !== 'qemu' || source === undefined) return undefined;
-  if (isHarmed(guest) || guest.proven || !isUndisturbedArrival(guest)) return undefined;
+  if (isHarmed(guest) || guest.proven || causeOf(guest) !== 'Arrival') return undefined;
   return await ifNodeResponds(
     proxmox.readHandoverTime({ ...guest, node: source }, Date.parse(startTime), signal),
   );
@@ -222,7 +221,7 @@ function hasCrashed(guest: ListedGuest, { haManaged }: PresentGuest, restart: Re
  * down, and a user may take a guest that did not start off its rebooted node.
  */
 function mayHaveBeenDown(guest: WatchedGuest): boolean {
-  return guest.restart !== undefined || (isStartedByReboot(guest) && guest.node !== guest.target);
+  return guest.restart !== undefined || (causeOf(guest) === 'Reboot' && guest.node !== guest.target);
 }
 
 /** Whether a VM that has reported before has a harmless reason to be silent. */
@@ -234,7 +233,7 @@ function isSilenceExplained(
   // QEMU answers nothing while it works on a large snapshot.
   if (reading.lock !== undefined && reading.lock !== 'migrate') return true;
   const ageMs = reading.proxmoxTime - Date.parse(guest.since);
-  if (isStartedByReboot(guest) && reading.heartbeatTime === undefined) return ageMs < MAX_BOOT_MS;
+  if (causeOf(guest) === 'Reboot' && reading.heartbeatTime === undefined) return ageMs < MAX_BOOT_MS;
   // The first heartbeat on a target takes a few seconds.
   return !sighting && ageMs < MAX_HEARTBEAT_AGE_MS;
 }

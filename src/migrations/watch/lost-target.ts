@@ -3,7 +3,7 @@ import type { Sighting } from '../guest-watch.ts';
 import { CONFIRM_MS, type GuestFinding, type Look, type LookContext } from './guest-finding.ts';
 import { ONLY_TARGET_HARMED } from './harm-messages.ts';
 import { readTargetFate } from './locate-guest.ts';
-import { hasNeverArrived } from './watch-state.ts';
+import { causeOf } from './watch-state.ts';
 
 /**
  * Finds out whether the target of a failed migration has gone down during it
@@ -50,7 +50,7 @@ export async function checkLostTarget(
   { finding, proxmoxTime }: Look,
   sighting: Sighting | undefined,
 ): Promise<GuestFinding> {
-  if (!hasNeverArrived(guest)) return finding;
+  if (causeOf(guest) !== 'FailedMigration') return finding;
   if (finding.kind === 'Moved' && finding.node === guest.target) return finding;
   const loss = await readTargetLoss(context, guest, proxmoxTime, sighting);
   if (loss === undefined) return finding;

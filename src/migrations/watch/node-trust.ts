@@ -7,8 +7,8 @@ import { formatTime } from '../../lib/timestamp.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { listedBootTime } from '../../proxmox/responses/node-status.ts';
 import { FAILURE_RETENTION_MS, isFailingRepeatedly } from '../record/failing-targets.ts';
-import { openHarm, suspectedNode, WATCH_MS, type WatchRecord } from './watch-record.ts';
-import { hasStartedElsewhere, isStartedByReboot } from './watch-state.ts';
+import { openHarm, WATCH_MS, type WatchRecord } from './watch-record.ts';
+import { causeOf, harmStateOf, suspectedNode } from './watch-state.ts';
 
 /**
  * Decides how many guests a node may receive, from what has become of the guests that it has received. The
@@ -42,14 +42,9 @@ export function trustIn(record: WatchRecord, node: BootedNode, type: GuestType, 
   return isProven ? 'Proven' : 'Unproven';
 }
 
-/** Whether the guest has come to its node by our migration, and nobody has started, reset or moved it since. */
-export function isUndisturbedArrival(guest: WatchedGuest): boolean {
-  return !isStartedByReboot(guest) && guest.node === guest.target && !guest.disturbed;
-}
-
 /** Notes that a guest had run for `PROOF_MS` at this time, which proves its node if it is an undisturbed arrival. */
 export function withProof(record: WatchRecord, guest: WatchedGuest, time: number): WatchRecord {
-  if (!isUndisturbedArrival(guest)) return record;
+  if (causeOf(guest) !== 'Arrival') return record;
   const { node: name, type } = guest;
   const proofs = (record.provenNodes ?? []).filter(
     (proof) => !(proof.name === name && proof.type === type) && isTimeWithinSpan(proof.time, WATCH_MS, time),
@@ -66,7 +61,7 @@ export function withPassedWatch(record: WatchRecord, guest: WatchedGuest): Watch
   const { incidents = [] } = record;
   const isEarlier = ({ node, time }: Incident) =>
     node === guest.node && Date.parse(time) < Date.parse(guest.since);
-  if (!isUndisturbedArrival(guest) || !incidents.some(isEarlier)) return record;
+  if (causeOf(guest) !== 'Arrival' || !incidents.some(isEarlier)) return record;
   const keptIncidents = incidents.flatMap((incident) => {
     if (!isEarlier(incident)) return [incident];
     return incident.type === guest.type ? [] : [{ ...incident, otherTypePassed: true }];
@@ -114,7 +109,7 @@ export function withRetriedNodes(record: WatchRecord): WatchRecord {
   const byNode = new Map(
     (record.incidents ?? []).map(({ nodeWentDown: _, failedStart: __, ...rest }) => [rest.node, rest]),
   );
-  const harmedGuests = openHarm(record).filter((guest) => !hasStartedElsewhere(guest));
+  const harmedGuests = openHarm(record).filter((guest) => harmStateOf(guest) !== 'RunsElsewhere');
   return { ...record, harmedGuests, incidents: [...byNode.values()] };
 }
 

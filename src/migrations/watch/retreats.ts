@@ -29,16 +29,6 @@ export function isOwnFailure(
   );
 }
 
-/** Whether the container may still be migrated back, or that migration is in flight. */
-export function isBeforeRetreat({ retreat }: HarmedGuest): boolean {
-  return retreat === 'Due' || retreat === 'Blocked' || retreat === 'Forbidden';
-}
-
-/** Whether the container has been migrated back, and is not known to run yet. */
-export function isAfterRetreat({ retreat }: HarmedGuest): boolean {
-  return retreat === 'Arrived' || retreat === 'Starting';
-}
-
 export function withRetreat(record: WatchRecord, vmid: number, retreat: RetreatStage): WatchRecord {
   const guest = record.harmedGuests?.find((each) => each.vmid === vmid);
   return guest ? withChangedEntry(record, { ...guest, retreat }) : record;

@@ -3,12 +3,11 @@ import type { StatusUpdate } from '../../api/status-store.ts';
 import { ifNodeResponds, isLocalOrForbidden } from '../../lib/local-error.ts';
 import { isLongWait, LONG_POLL_MS } from '../../lib/long-wait.ts';
 import { formatTime } from '../../lib/timestamp.ts';
-import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { type Sightings, sightingIn } from '../guest-watch.ts';
 import type { MigrationContext } from '../migration-context.ts';
 import { sendOnce } from '../send-once.ts';
 import { checkRetreat } from './check-retreat.ts';
-import type { Look, LookContext } from './guest-finding.ts';
+import { createLookContext, type Look, type LookContext } from './guest-finding.ts';
 import {
   afterLook,
   isRetreatLate,
@@ -18,7 +17,7 @@ import {
   suspicionAfter,
 } from './judge-look.ts';
 import { lookAtGuest } from './look-at-guest.ts';
-import { isAfterRetreat, withRetreat } from './retreats.ts';
+import { withRetreat } from './retreats.ts';
 import {
   isHarmed,
   type ListedGuest,
@@ -28,6 +27,7 @@ import {
   type WatchRecord,
   withWatched,
 } from './watch-record.ts';
+import { harmStateOf, isAfterRetreat } from './watch-state.ts';
 
 /** Looks after the guests of one watch record. The operator does so for each PveCluster, and `cslb balance` itself. */
 
@@ -79,17 +79,12 @@ export async function watchGuests(
   context: WatchContext,
   scope: LookScope = 'Due',
 ): Promise<number | undefined> {
-  const { proxmox, signal, sightings, clock, isMigrating } = context;
+  const { sightings, clock, isMigrating } = context;
   const dueInMs = (guest: ListedGuest) =>
     isMigrating(guest)
       ? POLL_MS.awaited
       : Math.max(0, (sightingIn(sightings, guest)?.nextLookAt ?? 0) - clock.monotonic());
-  let inventory: Promise<Inventory> | undefined;
-  const lookContext: LookContext = {
-    proxmox,
-    signal,
-    readInventory: () => (inventory ??= proxmox.readInventory(signal)),
-  };
+  const lookContext = createLookContext(context);
   async function lookAtDueGuests() {
     const dueGuests = listedGuests(context.lists()).filter((guest) =>
       scope === 'All' ? !isMigrating(guest) : dueInMs(guest) === 0,
@@ -184,7 +179,7 @@ function pollMsOf(record: WatchRecord, guest: ListedGuest, look: JudgedLook): nu
     return guest.proven && look.suspectSince === undefined ? POLL_MS.proven : POLL_MS.awaited;
   }
   if (isAfterRetreat(guest)) return POLL_MS.newHarm;
-  if (guest.acceptedTime !== undefined) return POLL_MS.rare;
+  if (harmStateOf(guest) === 'Accepted') return POLL_MS.rare;
   const ageMs = look.proxmoxTime - Date.parse(guest.harmTime);
   if (ageMs < NEW_HARM_MS) return POLL_MS.newHarm;
   const entries = openHarm(record);

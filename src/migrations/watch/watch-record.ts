@@ -5,7 +5,7 @@ import { shorten } from '../../lib/text/shortened-text.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import { MAX_NODE_CLOCK_SKEW_MS } from '../../proxmox/responses/clock-skew.ts';
 import type { GuestHarm } from './harm-messages.ts';
-import { hasStartedElsewhere } from './watch-state.ts';
+import { harmStateOf, suspectedNode } from './watch-state.ts';
 
 const LISTS = ['harmedGuests', 'possiblyHarmedGuests', 'watchedGuests', 'provenNodes', 'incidents'] as const;
 
@@ -49,7 +49,7 @@ export function isHarmed(guest: ListedGuest): guest is HarmedGuest {
 
 /** Returns the harmed guests that stop all work, oldest first. */
 export function openHarm({ harmedGuests = [] }: WatchRecord): readonly HarmedGuest[] {
-  return harmedGuests.filter(({ acceptedTime }) => acceptedTime === undefined);
+  return harmedGuests.filter((guest) => harmStateOf(guest) !== 'Accepted');
 }
 
 /** Returns the possibly harmed guests that have not been started again. */
@@ -125,14 +125,6 @@ export function withState({ locked: _, detail: __, ...guest }: HarmedGuest, harm
   };
 }
 
-/** Returns the node that may have harmed the guest. A lock, or harm on the source, says nothing about a target. */
-export function suspectedNode(guest: HarmedGuest): string | undefined {
-  const { node, target, state, retreat } = guest;
-  return (node === target && state !== 'Locked') || retreat || hasStartedElsewhere(guest)
-    ? target
-    : undefined;
-}
-
 /**
  * Accepts the harm that was listed until a time. Later harm stays open, because the user has not seen it. An
  * entry is kept only so that its node accepts no guests.
@@ -141,7 +133,7 @@ export function withAcceptance(record: WatchRecord, cutoffTime: number, now: num
   // A time in the future would accept harm before it happens.
   if (cutoffTime > now + MAX_NODE_CLOCK_SKEW_MS) return record;
   const harmedGuests = (record.harmedGuests ?? []).flatMap((guest) => {
-    if (guest.acceptedTime !== undefined || !isAcceptedBy(guest, cutoffTime)) return [guest];
+    if (harmStateOf(guest) === 'Accepted' || !isAcceptedBy(guest, cutoffTime)) return [guest];
     return suspectedNode(guest) === undefined ? [] : [{ ...guest, acceptedTime: formatTime(now) }];
   });
   const possiblyHarmedGuests = (record.possiblyHarmedGuests ?? []).filter(

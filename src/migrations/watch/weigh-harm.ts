@@ -3,11 +3,11 @@ import { CLUSTER_LIMITS } from '../../api/generated/status-limits.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import { isFailingRepeatedly } from '../record/failing-targets.ts';
 import { FAILURE_THRESHOLD as CLUSTER_THRESHOLD } from '../record/failure-backoff.ts';
-import type { GuestHarm } from './harm-messages.ts';
+import type { SuspectFinding } from './guest-finding.ts';
 import { countsAgainst, liveIncidents, withIncident, withoutProof } from './node-trust.ts';
 import { mayBeOwnDoing } from './own-doing.ts';
 import { openHarm, WATCH_MS, type WatchRecord, withoutGuests, withState } from './watch-record.ts';
-import { isStartedByReboot } from './watch-state.ts';
+import { causeOf } from './watch-state.ts';
 
 /**
  * Decides whether a guest that is unwell is only listed as possibly harmed, or counts as harmed, which stalls the
@@ -15,13 +15,9 @@ import { isStartedByReboot } from './watch-state.ts';
  */
 
 /** What was found about a watched guest. */
-export interface FoundHarm {
-  readonly harm: GuestHarm;
+export interface FoundHarm extends Pick<SuspectFinding, 'harm' | 'nodeWentDown' | 'lostTarget'> {
   /** Where the guest is now. */
   readonly node: string;
-  readonly nodeWentDown: boolean;
-  /** Whether the target went down before the guest arrived. */
-  readonly lostTarget?: boolean | undefined;
   readonly retreat?: HarmedGuest['retreat'];
   /** On the Proxmox clock. */
   readonly time: number;
@@ -66,7 +62,7 @@ function isBlamedOnTarget(
 
 function incidentOf(guest: WatchedGuest, finding: FoundHarm): Incident | undefined {
   const { target: node, vmid, type } = guest;
-  if (isStartedByReboot(guest) || !isBlamedOnTarget(guest, finding)) return undefined;
+  if (causeOf(guest) === 'Reboot' || !isBlamedOnTarget(guest, finding)) return undefined;
   return {
     node,
     vmid,

@@ -1,3 +1,4 @@
+import type { WatchedGuest } from '../../../api/generated/pve-cluster.ts';
 import { ACCEPT_HARM } from '../../../api/resource.ts';
 import type { ReconcileContext, ReconcileResult } from '../../../kubernetes/runtime/controller.ts';
 import { isOperatorError } from '../../../lib/errors.ts';
@@ -104,17 +105,14 @@ function createWatchAnnouncer(
     [...clusters.policies(), ...clusters.maintenances()].find(
       (owner) => clusterKeyOf(owner) === key && owner.status?.history?.some(({ id }) => id === migration),
     ) ?? cluster;
+  const reportStop = ({ migration }: WatchedGuest, message: string) =>
+    events.record(ownerOf(migration), { type: 'Warning', reason: 'ContainerStopped', action, message });
   return {
     harmed(guest) {
       const message = describeHarmedGuest(guest);
       events.record(cluster, { type: 'Warning', reason: 'GuestHarmed', action, message });
       if (guest.type === 'lxc' && guest.state === 'Stopped' && guest.node === guest.source)
-        events.record(ownerOf(guest.migration), {
-          type: 'Warning',
-          reason: 'ContainerStopped',
-          action,
-          message,
-        });
+        reportStop(guest, message);
       logger.warn({ guest, detail: message }, 'Guest was harmed');
     },
     possiblyHarmed(guest) {
@@ -129,13 +127,7 @@ function createWatchAnnouncer(
       logger.info({ guest }, 'Guest is no longer listed as harmed');
     },
     restarted(guest) {
-      const message = describeRestart(guest);
-      events.record(ownerOf(guest.migration), {
-        type: 'Warning',
-        reason: 'ContainerStopped',
-        action,
-        message,
-      });
+      reportStop(guest, describeRestart(guest));
       logger.warn({ guest }, 'Started a container again after its migration failed');
     },
   };

@@ -5,11 +5,8 @@ import {
   withRepairedStart,
   withRetriedNodes,
 } from '../../../../src/migrations/watch/node-trust.ts';
-import {
-  type ListedGuest,
-  suspectedNode,
-  type WatchRecord,
-} from '../../../../src/migrations/watch/watch-record.ts';
+import type { ListedGuest, WatchRecord } from '../../../../src/migrations/watch/watch-record.ts';
+import { suspectedNode } from '../../../../src/migrations/watch/watch-state.ts';
 import {
   harmed,
   incident,
