@@ -190,3 +190,9 @@ function blockedEntries(skippedGuests: readonly SkippedGuest[]): BlockedEntry[] 
       })),
     }));
 }
+
+/** Returns the status of the condition `Balanced` for a plan's result. */
+export function balancedStatus({ kind }: Plan['result']): 'True' | 'False' | 'Unknown' {
+  if (kind === 'Undecided') return 'Unknown';
+  return kind === 'Balanced' ? 'True' : 'False';
+}

@@ -26,6 +26,7 @@ import {
   describeViolations,
   ruleConflictIn,
 } from './placement-messages.ts';
+import { balancedStatus } from './plan-status.ts';
 
 /** Builds the status conditions of a BalancePolicy. */
 
@@ -204,12 +205,6 @@ function balancedCondition(
   const cause = plan.result.kind === 'Exhausted' ? 'StrategyExhausted' : outlook;
   const reason = activity.kind === 'CoolingDown' ? 'CoolingDown' : cause;
   return { type: 'Balanced', status, reason, message };
-}
-
-/** Returns the status of the condition `Balanced` for a plan's result. */
-export function balancedStatus({ kind }: Plan['result']): 'True' | 'False' | 'Unknown' {
-  if (kind === 'Undecided') return 'Unknown';
-  return kind === 'Balanced' ? 'True' : 'False';
 }
 
 /** Whether more CPU history is needed to decide if the cluster is balanced. */
