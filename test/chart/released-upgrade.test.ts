@@ -1,12 +1,11 @@
 // @extended: It is slow.
 
-import { cp, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
 import { expect } from 'chai';
 import { NEVER_ABORTED } from '../../src/lib/abort.ts';
 import { BALANCE_POLICIES, NODE_MAINTENANCES, PVE_CLUSTERS } from '../../src/resources/kinds.ts';
 import { type ChartLab, openChartLab } from '../support/chart/chart-lab.ts';
 import { chartFolder } from '../support/chart/helm.ts';
+import { chartWithCrds } from '../support/chart/released-chart.ts';
 import { untilPublished } from '../support/crds/install-crds.ts';
 import { type Connection, connectAsAdmin } from '../support/crds/widget-crd.ts';
 import { migrationViews } from '../support/lab/lab-cluster.ts';
@@ -43,22 +42,11 @@ describe('a Helm upgrade from 4f16b8b whose CRDs arrive a minute after the opera
     return (status?.history ?? []).map(({ id }) => id);
   }
 
-  /** Returns the folder of this checkout's chart with the release's CRDs. */
-  async function releasedChart(): Promise<string> {
-    const folder = join(lab.directory, 'released');
-    await cp(chartFolder(OPERATOR), folder, { recursive: true });
-    for (const crd of RELEASE.crds) {
-      const file = join(folder, 'files/crds', `pve-cslb.io_${crd.spec.names.plural}.yaml`);
-      await writeFile(file, JSON.stringify(crd));
-    }
-    return folder;
-  }
-
   before(async () => {
     lab = await openChartLab();
     const { controlPlane } = lab;
     connection = connectAsAdmin(controlPlane);
-    await lab.helm(['install', OPERATOR, await releasedChart()]);
+    await lab.helm(['install', OPERATOR, await chartWithCrds(lab.directory, RELEASE.crds)]);
     await untilPublished(controlPlane, RELEASE.crds);
     for (const [namespace, name] of Object.entries(SITUATIONS)) {
       await lab.kubectl(['create', 'namespace', namespace]);
