@@ -64,7 +64,7 @@ export const REASONS = {
   // Configuration
   ClusterNotFound: 'The referenced PveCluster does not exist.',
   ClusterNotReady: 'The referenced PveCluster is not Ready.',
-  ClusterChanged: 'The PveCluster was pointed at another cluster during a migration or reboot.',
+  ClusterChanged: 'The cluster has another name or CA than before.',
   ClusterHeld: 'Another BalancePolicy or NodeMaintenance controls this physical cluster.',
   DuplicateCluster: 'An older PveCluster points to the same physical cluster.',
   RuleConflict:

@@ -23,6 +23,10 @@ export const APPROVE = `${GROUP}/approve`;
 export const RETRY_NODES = `${GROUP}/retry-nodes`;
 /** Setting this annotation on a PveCluster to a `harmTime` accepts the guests that were harmed until then. */
 export const ACCEPT_HARM = `${GROUP}/accept-harm`;
+/** Setting this annotation on a PveCluster to a change of its identity confirms that the cluster is still the same. */
+export const SAME_CLUSTER = `${GROUP}/same-cluster`;
+/** Setting this annotation on a PveCluster to a change of its identity discards the records of the former cluster. */
+export const OTHER_CLUSTER = `${GROUP}/other-cluster`;
 /**
  * While a policy or maintenance has this annotation, it is suspended, whatever `spec.suspend` says. GitOps
  * tools leave it alone, because no manifest contains it. Its value is the time of the stop.

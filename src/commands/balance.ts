@@ -7,6 +7,7 @@ import type { LivePlan } from '../migrations/plan/plan-migrations.ts';
 import { notQuorate } from '../migrations/quorum.ts';
 import { newestHarmTime } from '../migrations/watch/harm-messages.ts';
 import { openHarm, unacceptedGuests, withAcceptance } from '../migrations/watch/watch-record.ts';
+import { withConfirmedChange } from '../proxmox/access/identity.ts';
 import { createReadOnlyUser } from '../proxmox/access/read-only-user.ts';
 import { createProxmoxCluster } from '../proxmox/proxmox-cluster.ts';
 import { bind } from '../proxmox/responses/reader.ts';
@@ -103,9 +104,9 @@ async function balanceAs(program: BalanceProgram, args: readonly string[], io: C
     policyFile: editableFile(file),
     isPolicyDryRun: policy?.spec.mode === 'DryRun',
   });
-  const { 'accept-harm': acceptedUntil } = options.run;
-  const isDryRun = given.mode === 'DryRun' && acceptedUntil === undefined;
-  const needsApproval = !isDryRun && acceptedUntil === undefined && asksFirst(options, source, io);
+  const { 'accept-harm': acceptedUntil, 'same-cluster': confirmedChange } = options.run;
+  const isDryRun = given.mode === 'DryRun' && !storesOnly(options);
+  const needsApproval = !isDryRun && !storesOnly(options) && asksFirst(options, source, io);
   // Whoever reads a plan may exclude one of its guests before answering.
   const watchesPolicy = needsApproval || location.kind === 'Shared';
   const checkPolicy = source && watchesPolicy ? detectPolicyChange(source.file, source.text) : undefined;
@@ -118,9 +119,9 @@ async function balanceAs(program: BalanceProgram, args: readonly string[], io: C
   const skip = () => reportLocked(location, options, isDryRun, io);
   if (sharedLock === undefined) return skip();
   const balanceNow = async (cluster: LiveCluster): Promise<ExitCode> => {
-    const { identity, quorate } = cluster.probe;
+    const { identity, formerIdentities, quorate } = withConfirmedChange(cluster.probe, confirmedChange);
     if (location.kind === 'Shared' && !quorate) throw notQuorate();
-    const state = await openRunState(location, { identity, isDryRun }, sharedLock, io.env);
+    const state = await openRunState(location, { cluster: cluster.probe, isDryRun }, sharedLock, io.env);
     if (state === undefined) return skip();
     try {
       const retriesNodes = options.run['retry-nodes'] === true;
@@ -128,11 +129,13 @@ async function balanceAs(program: BalanceProgram, args: readonly string[], io: C
         store: state.store,
         spec,
         identity,
+        formerIdentities,
         args: options.repeatedArgs,
         isDryRun,
         retriesNodes,
         statedMode: policy?.spec.mode === 'DryRun' ? undefined : (policy?.spec.mode ?? 'Automatic'),
       });
+      if (confirmedChange !== undefined) return await confirmCluster(record, io);
       if (acceptedUntil !== undefined)
         return await acceptHarm(record, Date.parse(acceptedUntil), cluster.probe.proxmoxTime, io);
       return await balanceOnce(cluster, options, { record, checkPolicy, terms }, state.lock, io);
@@ -148,6 +151,18 @@ async function balanceAs(program: BalanceProgram, args: readonly string[], io: C
     ? withSetUpCluster(options, io, balanceNow, live)
     : withLiveCluster(options.connection, io, balanceNow, live);
   return await finished.finally(sharedLock.release);
+}
+
+/** Whether the run only stores a user's answer, and balances nothing. */
+function storesOnly({ run }: BalanceOptions): boolean {
+  return run['accept-harm'] !== undefined || run['same-cluster'] !== undefined;
+}
+
+/** Stores the cluster's present identity, as each write of the record does. */
+async function confirmCluster(record: RunRecord, io: CommandIo): Promise<ExitCode> {
+  await record.store((status) => status);
+  io.stdout.write('The state file now belongs to this cluster. Run your command again.\n');
+  return 0;
 }
 
 /** Accepts the guests that were found harmed until a time. Exits with 1 if later harm still stops the runs. */
@@ -180,7 +195,7 @@ function reportLocked(
   io: CommandIo,
 ): ExitCode {
   const message = 'Another run of cslb is in progress on this cluster.';
-  if (options.run['accept-harm'] !== undefined) {
+  if (storesOnly(options)) {
     io.stderr.write(`cslb: ${message} Nothing was accepted: repeat the command when that run has ended.\n`);
     return 1;
   }

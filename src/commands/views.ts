@@ -32,9 +32,8 @@ import { type OptionTable, type OptionValues, outputFormat, parseOptions } from 
 import { planningFor } from './plan/loaded-planning.ts';
 import { planGuest } from './plan/plan-guest.ts';
 import { PLACE_OPTIONS, placeArguments, stateLocationOf } from './state/place-options.ts';
-import { recordFile } from './state/record-file.ts';
 import { readStoredState } from './state/run-record.ts';
-import { stateFileOf } from './state/run-state.ts';
+import { readOnlyState } from './state/run-state.ts';
 import { balanceCommand } from './state/run-watch.ts';
 import { type FiledCluster, stateObjects, withPresentLoads } from './state/state-objects.ts';
 
@@ -168,12 +167,12 @@ function viewCommand<const T extends OptionTable>(definition: ViewDefinition<T>)
         await readPolicyOptions(values, io),
         io,
         async (loaded) => {
-          const { identity = '', inventory } = loaded;
-          const store = recordFile(stateFileOf(location, identity, io.env), true);
+          const { identity = { identity: '' }, inventory } = loaded;
+          const store = await readOnlyState(location, identity, io.env);
           const cluster = withoutHeldNodes(inventory.cluster, nodesHeldByCommands(inventory));
           const filed = {
             cluster: { ...loaded, inventory: { ...inventory, cluster } },
-            state: await readStoredState(store, identity),
+            state: await readStoredState(store, identity, placeArgs),
             stateName: store.name,
             args: placeArgs,
           };

@@ -39,7 +39,7 @@ export function runStopReason(
   if (isStopped({ metadata, status })) return 'a user has stopped it';
   if (run.specDigest !== presentState.specDigest) return 'the spec was changed';
   if (presentState.identity !== undefined && run.identity !== presentState.identity)
-    return 'the PveCluster now points to another physical cluster';
+    return 'the cluster has another name or CA now';
   if (!presentState.outlastsWindow && windowState(spec.windows, now).kind === 'Closed')
     return 'the window has closed';
   // Planning always sets `lastEvaluationTime`. If it is missing, the status was wiped, including the

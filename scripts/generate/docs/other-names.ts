@@ -5,10 +5,12 @@ import {
   DRAFT_NODES,
   FAIL_GATE,
   GATED_NODES,
+  OTHER_CLUSTER,
   PASS_GATE,
   REQUESTED_AT,
   RESUMED,
   RETRY_NODES,
+  SAME_CLUSTER,
   STOPPED,
   STOPPED_BY,
   TURN_ORDER,
@@ -23,6 +25,10 @@ export const ANNOTATIONS: Readonly<Record<string, string>> = {
     "Any new value ends a BalancePolicy's backoffs, and lets it use the nodes that are often powered off or that somebody has emptied. On a NodeMaintenance, it retries a failed node, failed migrations, and a `Return` that has left guests away.",
   [ACCEPT_HARM]:
     'On a PveCluster, [accepts](../guides/harmed-guests.md#accepting-harm) the guests whose `harmTime` is not after this time, such as `2026-01-08T03:00:00Z`. A time in the future is ignored.',
+  [SAME_CLUSTER]:
+    'On a PveCluster with the reason `ClusterChanged`, confirms that it is [the same cluster](../guides/proxmox.md#a-new-ca-or-another-cluster). The message has the value.',
+  [OTHER_CLUSTER]:
+    'Says that it is another cluster instead, which discards the history and the harmed guests.',
   [DRAFT]:
     'A NodeMaintenance with it is only previewed, and cannot be resumed. `kubectl cslb` creates such objects as `draft-…`, and the operator deletes those after two minutes.',
   [DRAFT_NODES]: 'The nodes that a draft previews instead of `spec.nodes`, as a JSON list.',

@@ -114,7 +114,7 @@ export interface PveClusterStatus {
    */
   readonly conditions?: readonly Condition[];
   /**
-   * The cluster's name and the fingerprint of its root CA, or else of its node certificates. Of two PveClusters with one identity, the older is used.
+   * The cluster's name and a digest of its root CA's key. Of two PveClusters with one identity, the older is used.
    */
   readonly identity?: string;
   /**

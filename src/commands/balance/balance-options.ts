@@ -151,6 +151,10 @@ export const RUN_OPTIONS = {
     form: TIME,
     help: 'accept the guests that were found harmed until this time, so that later runs migrate again; balances nothing',
   },
+  'same-cluster': {
+    value: 'CHANGE',
+    help: 'keep the state file for a cluster that has a new CA; the error message has the value; balances nothing',
+  },
   'retry-nodes': {
     help: 'use the nodes again that are often powered off, that somebody has emptied, or to which migrations failed',
   },

@@ -5,6 +5,7 @@ import { systemClock } from '../../lib/clock.ts';
 import { invalidInput, isOperatorError, OperatorError } from '../../lib/errors.ts';
 import { fieldsOf } from '../../lib/fields.ts';
 import { MISSING_HISTORY, type MissingHistory } from '../../migrations/plan/history-source.ts';
+import { nameIn } from '../../proxmox/access/identity.ts';
 import { MissingPrivilegesError } from '../../proxmox/access/missing-privileges.ts';
 import { type ClusterProbe, probe } from '../../proxmox/access/probe.ts';
 import {
@@ -77,7 +78,7 @@ export async function withLiveCluster<T>(
       (name) => purpose === 'Migrate' || !name.startsWith('VM.Migrate '),
     );
     if (missing.length > 0) throw new MissingPrivilegesError(missing);
-    const [name = ''] = probed.identity.split('/');
+    const name = nameIn(probed.identity);
     const missingHistory = connection ? undefined : MISSING_HISTORY.pvesh;
     return await use({ name, client, probe: probed, missingHistory, endProgress: progress.end });
   } catch (error) {

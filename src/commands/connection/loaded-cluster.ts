@@ -47,6 +47,7 @@ import { nameOf, readText } from '../files/manifest-file.ts';
 import { checkPolicy, defaultPolicy, type PolicyFile } from '../files/policy-file.ts';
 import { snapshotLimit } from '../files/snapshot-limit.ts';
 import { createOwnGuestFinder, identifyMachine, type OwnGuestFinder } from '../maintenance/own-guest.ts';
+import type { StateCluster } from '../state/find-state-file.ts';
 import { loggerFor } from '../terminal/terminal-logger.ts';
 import type { LiveCluster } from './live-cluster.ts';
 
@@ -55,7 +56,7 @@ export interface LoadedCluster {
   /** The cluster's name, or the name of the snapshot file. */
   readonly name: string;
   /** The identity of a live cluster, which selects its state file. */
-  readonly identity?: string;
+  readonly identity?: StateCluster;
   readonly inventory: Inventory;
   /** The Proxmox user that has read the cluster. A snapshot may not name it. */
   readonly user?: string | undefined;
@@ -136,7 +137,7 @@ export async function readLiveCluster(
   return {
     ...readsOf(inventory, client, signal, room),
     name,
-    identity: probe.identity,
+    identity: probe,
     user: client.user,
     historySource: missingHistory ?? historyFrom(() => readPastLoads(client, inventory, signal)),
     logger: loggerFor(io),

@@ -37,7 +37,7 @@ export async function openConfigFile(
   strategy: ChosenStrategy,
 ): Promise<Destination> {
   await rejectPackageConfig(file);
-  const existing = await readOwnFile(file, cluster, '--config-file');
+  const existing = await readOwnFile(file, cluster, { flag: '--config-file', caIn });
   const document = existing?.document ?? parseDocument(fileHeader(cluster.identity) + SETTINGS_NOTE);
   const stored = existing && (await accessIn(existing.document, file));
   const set = (key: string, value: unknown) =>
@@ -123,6 +123,11 @@ async function saveCa(configFile: string, ca: string): Promise<string> {
   return file;
 }
 
+async function caIn(settings: unknown): Promise<string | undefined> {
+  const caFile = textOf(fieldsOf(settings).ca_file);
+  return caFile ? await readOptionalFile(caFile) : undefined;
+}
+
 async function accessIn(document: Document, file: string): Promise<ClusterAccess> {
   const settings = fieldsOf(document.toJS());
   const tokenId = textOf(settings.token_id);
@@ -131,9 +136,8 @@ async function accessIn(document: Document, file: string): Promise<ClusterAccess
     throw invalidInput(
       `${file} no longer has token_id and token_secret: choose another file with --config-file.`,
     );
-  const caFile = textOf(settings.ca_file);
-  const ca = caFile ? await readOptionalFile(caFile) : undefined;
-  const isCaLost = Boolean(caFile) && ca === undefined;
+  const ca = await caIn(settings);
+  const isCaLost = Boolean(textOf(settings.ca_file)) && ca === undefined;
   return {
     tokenId,
     tokenSecret,

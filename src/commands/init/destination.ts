@@ -1,3 +1,13 @@
+import { present } from '../../lib/text/listing.ts';
+import {
+  isIdentityOf,
+  type KnownCluster,
+  keyIn,
+  keyOfAuthority,
+  nameIn,
+  parseAuthority,
+} from '../../proxmox/access/identity.ts';
+
 /**
  * The placeholder that is stored as the token's secret until the token has been created. Omitting the secret
  * would be ambiguous, because it could also mean that the user moved the secret elsewhere. See
@@ -14,17 +24,34 @@ export interface ClusterAccess {
   readonly ca: string | undefined;
 }
 
-export interface ClusterName {
+export interface ClusterName extends KnownCluster {
   readonly name: string;
-  /** The same value as a PveCluster's `status.identity`. */
-  readonly identity: string;
-  /** The identities that the cluster may have had as a single node: `pvecm create` keeps the CA. */
-  readonly formerIdentities: readonly string[];
 }
 
-/** Whether init recorded this identity for the cluster, now or when it was a single node. */
-export function isSameCluster(recorded: string | undefined, cluster: ClusterName): boolean {
-  return [cluster.identity, ...cluster.formerIdentities].some((identity) => identity === recorded);
+/**
+ * Whether init created a file or an object for the cluster, now or when it was a single node.
+ * @param recorded The identity that init has recorded there.
+ * @param known What the set-up connects to today. Its key outranks the recorded one, which a new CA outdates.
+ */
+export function isCreatedFor(
+  recorded: string | undefined,
+  cluster: ClusterName,
+  known: { readonly ca?: string | undefined; readonly identity?: string | undefined },
+): boolean {
+  if (recorded === undefined) return false;
+  const storedKeys = keysOfProxmoxCas(known.ca ?? '');
+  const keys = storedKeys.length > 0 ? storedKeys : present([keyIn(known.identity ?? '')]);
+  const identities = keys.length > 0 ? keys.map((key) => `${nameIn(recorded)}/${key}`) : [recorded];
+  return identities.some((identity) => isIdentityOf(identity, cluster));
+}
+
+/** Returns the keys of a bundle's cluster CAs. A company's CA is left out, because it may serve many clusters. */
+function keysOfProxmoxCas(bundle: string): readonly string[] {
+  return bundle
+    .split('-----END CERTIFICATE-----')
+    .flatMap((pem) => parseAuthority(pem) ?? [])
+    .filter(({ subject }) => subject.startsWith('CN=Proxmox Virtual Environment'))
+    .map(keyOfAuthority);
 }
 
 /** The place where init stores its result: Kubernetes, exported manifests or a configuration file. */

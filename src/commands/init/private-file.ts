@@ -6,11 +6,12 @@ import type { Environment } from '../../lib/environment.ts';
 import { invalidInput, orInvalidInput, usageError } from '../../lib/errors.ts';
 import { fieldsOf } from '../../lib/fields.ts';
 import { editableYaml } from '../../lib/limited-yaml.ts';
+import { nameIn } from '../../proxmox/access/identity.ts';
 import { SETTINGS_YAML } from '../balance/config-file.ts';
 import { userFile } from '../files/config-directory.ts';
 import { INIT_HEADER } from '../files/init-files.ts';
 import { makePrivateDirectory, readIfPresent } from '../files/state-directory.ts';
-import type { ClusterName } from './destination.ts';
+import { type ClusterName, isCreatedFor } from './destination.ts';
 
 /**
  * Returns the path of a file in the user's configuration directory.
@@ -41,31 +42,41 @@ export function fileHeader(identity: string): string {
   return `${INIT_HEADER}${identity}\n`;
 }
 
+interface OwnFileFormat {
+  /** The option that selects another file. */
+  readonly flag: string;
+  /** What follows the identity in the header. */
+  readonly suffix?: string;
+  /** Returns the CA certificates that the file's content stores. */
+  caIn(content: unknown): Promise<string | undefined> | string | undefined;
+}
+
 /**
  * Reads a YAML file that an earlier run of init wrote. Returns undefined if the file does not exist. The
  * document's header has the cluster's present identity.
- * @param suffix What follows the identity in the header.
  * @throws OperatorError `InvalidInput` if init did not create the file for this cluster
  */
 export async function readOwnFile(
   file: string,
-  { identity, formerIdentities }: ClusterName,
-  flag: string,
-  suffix = '',
+  cluster: ClusterName,
+  { flag, suffix = '', caIn }: OwnFileFormat,
 ): Promise<{ readonly document: Document; readonly wasSingleNode: boolean } | undefined> {
   const text = await readOptionalFile(file);
   if (text === undefined) return undefined;
-  const current = fileHeader(identity + suffix);
-  const header = [current, ...formerIdentities.map((each) => fileHeader(each + suffix))].find((each) =>
-    text.includes(each),
+  const foreignFile = invalidInput(
+    `${file} was not created by init for this cluster: choose another file with ${flag}.`,
   );
-  if (header === undefined) {
-    throw invalidInput(`${file} was not created by init for this cluster: choose another file with ${flag}.`);
-  }
-  const document = await parseSettings(file, text.replace(header, current));
+  const [mark] = text.split(INIT_HEADER)[1]?.split('\n') ?? [];
+  if (!mark?.endsWith(suffix)) throw foreignFile;
+  const recorded = mark.slice(0, mark.length - suffix.length);
+  const document = await parseSettings(
+    file,
+    text.replace(fileHeader(mark), () => fileHeader(cluster.identity + suffix)),
+  );
   // Do not print the parser's errors, because they quote the file, which contains a secret.
   if (!document) throw invalidInput(`${file} is not valid YAML: fix or delete it.`);
-  return { document, wasSingleNode: header !== current };
+  if (!isCreatedFor(recorded, cluster, { ca: await caIn(document.toJS()) })) throw foreignFile;
+  return { document, wasSingleNode: nameIn(recorded) !== cluster.name };
 }
 
 /** Follows symbolic links, even to a file that does not exist yet. It throws if the links form a loop. */

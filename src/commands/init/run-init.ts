@@ -78,8 +78,7 @@ async function readCluster(reader: BoundReader) {
       `The cluster ${name} has no quorum: bring its nodes back (see \`pvecm status\`), and run the command again.`,
     );
   }
-  const { identity } = await readIdentity(reader, name, []);
-  const formerIdentities = nodes.map((node) => `${node.name}${identity.slice(name.length)}`);
+  const { identity, formerIdentities } = await readIdentity(reader, corosync, []);
   return { name, identity, formerIdentities, nodes };
 }
 

@@ -137,10 +137,8 @@ async function maintain(
     ['cslb', ...[...words, ...placeArgs].map(shellQuote)].join(' ');
 
   async function runOn(cluster: LiveCluster): Promise<ExitCode> {
-    const {
-      client,
-      probe: { identity },
-    } = cluster;
+    const { client, probe } = cluster;
+    const { identity, formerIdentities } = probe;
     cluster.endProgress();
     const stop = io.stopSignal();
     if (wish && rebootsNodes(action) && !isDryRun) {
@@ -154,7 +152,7 @@ async function maintain(
       location.kind === 'Shared' && !isDryRun ? await takeSharedLock(location.mountPoint) : NO_LOCK;
     if (sharedLock === undefined) return reportLocked(io);
     try {
-      const opened = await openRunState(location, { identity, isDryRun }, sharedLock, io.env);
+      const opened = await openRunState(location, { cluster: probe, isDryRun }, sharedLock, io.env);
       if (opened === undefined) return reportLocked(io);
       const { store, lock } = opened;
       const signal = AbortSignal.any([stop, lock.lost]);
@@ -184,6 +182,7 @@ async function maintain(
             store,
             spec: (policy ?? defaultPolicy()).spec,
             identity,
+            formerIdentities,
             args,
             isDryRun,
           }),

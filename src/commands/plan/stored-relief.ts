@@ -6,7 +6,7 @@ import { earliestOpenTime } from '../../policy/windows.ts';
 import type { CommandIo } from '../command.ts';
 import type { SetUp } from '../files/set-up.ts';
 import { createRunRecord } from '../state/run-record.ts';
-import { NO_LOCK, openRunState, stateLocation } from '../state/run-state.ts';
+import { readOnlyState, stateLocation } from '../state/run-state.ts';
 import type { PlanPreview } from './plan-preview.ts';
 
 const SEE_NEXT_RUN = '`cslb balance --dry-run` shows the plan of the next run.';
@@ -46,9 +46,9 @@ async function readKeptPlan(
   const { spec } = policy;
   if (identity === undefined || spec.windows.length === 0 || spec.suspend) return undefined;
   const location = stateLocation(undefined, variables.sharedState ?? fileSettings?.['shared-state']);
-  const state = await openRunState(location, { identity, isDryRun: true }, NO_LOCK, env);
-  const record = state && (await createRunRecord({ store: state.store, spec, identity, isDryRun: true }));
-  const plan = record?.status.plan;
+  const store = await readOnlyState(location, identity, env);
+  const record = await createRunRecord({ ...identity, store, spec, isDryRun: true });
+  const plan = record.status.plan;
   const isAhead = Date.parse(plan?.keptUntil ?? '') > earliestOpenTime(spec.windows, inventory.proxmoxTime);
   return isAhead ? plan : undefined;
 }

@@ -10,24 +10,31 @@ import { historyRecordOf } from '../../migrations/record/cluster-history.ts';
 import { withRootDepartures } from '../../migrations/record/foreign-moves.ts';
 import { type WatchRecord, watchRecordOf } from '../../migrations/watch/watch-record.ts';
 import { type Policy, type PolicyStore, withInFlightCount } from '../../policy/policy.ts';
+import {
+  changeOfIdentity,
+  describeChangeOfIdentity,
+  isIdentityOf,
+  type KnownCluster,
+} from '../../proxmox/access/identity.ts';
+import { commandLine } from '../../proxmox/pvesh/node-shell.ts';
 import type { StoredMaintenance } from '../../resources/kinds.ts';
-import { createRunWatch, type RunWatch } from './run-watch.ts';
+import { balanceCommand, createRunWatch, type RunWatch } from './run-watch.ts';
 
 /** Storage for the state that `cslb balance` keeps between runs. */
 export interface StateFile {
   /** The store's name in messages. */
   readonly name: string;
+  /** The file that the cluster would get, if this file was found under another cluster's name. */
+  readonly unusedName?: string;
   /** Returns the stored text, or undefined before the first write. */
   read(): Promise<string | undefined>;
   /** Replaces the stored text atomically and durably. */
   write(text: string): Promise<void>;
 }
 
-interface RunRecordOptions extends Pick<Policy, 'statedMode'> {
+interface RunRecordOptions extends Pick<Policy, 'statedMode'>, KnownCluster {
   readonly store: StateFile;
   readonly spec: BalancePolicySpec;
-  /** The identity of the Proxmox cluster, as in a PveCluster's `status.identity`. */
-  readonly identity: string;
   /** The run's command line. */
   readonly args?: readonly string[];
   /** Whether the run stores nothing. By default, the spec's mode decides. */
@@ -55,18 +62,21 @@ export interface RunRecord extends PolicyStore {
 /**
  * Creates the policy store for one run, starting from the status that the previous run saved. Every run
  * increments the policy's generation, which forces a new evaluation of the cluster.
- * @throws OperatorError `InvalidInput` if the stored state is invalid or has another cluster's migrations
+ * @throws OperatorError `InvalidInput` if the stored state is invalid or about another cluster
  */
 export async function createRunRecord({
   store,
   spec,
   identity,
+  formerIdentities,
   args = [],
   isDryRun = spec.mode === 'DryRun',
   retriesNodes = false,
   statedMode,
 }: RunRecordOptions): Promise<RunRecord> {
-  const known = await readStoredState(store, identity);
+  const known = await readStoredState(store, { identity, formerIdentities }, args);
+  const firstIdentity = known?.identity ?? identity;
+  let storedIdentity = known?.latestIdentity ?? identity;
   const runs = (known?.runs ?? 0) + 1;
   const uid = known?.uid ?? randomUUID();
   const { plan, migrations: inFlight, ...last } = known?.status ?? {};
@@ -93,13 +103,15 @@ export async function createRunRecord({
     next = filed,
     past = pastWork,
   ): Promise<void> {
-    if (statusEquals(status, policy.status) && statusEquals(watch, lists) && statusEquals(next, filed))
-      return;
+    const isStored =
+      statusEquals(status, policy.status) && statusEquals(watch, lists) && statusEquals(next, filed);
+    if (isStored && storedIdentity === identity) return;
     // This key has the form of a PveCluster's status, and so also keeps what the maintenances have done.
     const clusterStatus = { ...watch, ...past };
     const stored = {
       version: 1,
-      identity,
+      identity: firstIdentity,
+      ...(identity !== firstIdentity && { latestIdentity: identity }),
       uid,
       runs,
       status,
@@ -108,6 +120,7 @@ export async function createRunRecord({
     };
     await store.write(`${JSON.stringify(stored, undefined, 1)}\n`);
     policy = { ...policy, status };
+    storedIdentity = identity;
     lists = watch;
     filed = next;
     pastWork = past;
@@ -153,26 +166,40 @@ export type StoredState = NonNullable<ReturnType<typeof parseStateFile>>;
 
 /**
  * Returns what earlier runs have stored about the cluster, if anything.
- * @throws OperatorError `InvalidInput` if the stored state is invalid or has another cluster's migrations
+ * @param args The arguments with which `cslb balance` reaches the cluster and the file.
+ * @throws OperatorError `InvalidInput` if the stored state is invalid or about another cluster
  */
-export async function readStoredState(store: StateFile, identity: string): Promise<StoredState | undefined> {
-  const before = parseStateFile(await store.read(), store.name);
-  const { migrations = [] } = before?.status ?? {};
-  const work = migrations.length > 0 ? 'migrations' : before?.maintenance !== undefined && 'a maintenance';
-  if (before && before.identity !== identity && work) {
-    throw invalidInput(
-      `${store.name}: has ${work} of another cluster, ${before.identity}: give each cluster its own --state.`,
-    );
-  }
-  return before?.identity === identity ? before : undefined;
+export async function readStoredState(
+  { name, unusedName, read }: StateFile,
+  cluster: KnownCluster,
+  args: readonly string[],
+): Promise<StoredState | undefined> {
+  const state = parseStateFile(await read(), name);
+  if (!state || isIdentityOf(state.latestIdentity, cluster)) return state;
+  const confirm = balanceCommand([
+    ...args,
+    '--same-cluster',
+    changeOfIdentity(state.latestIdentity, cluster.identity),
+  ]);
+  const startAfresh = unusedName
+    ? `give it a state file of its own with \`${commandLine('touch', unusedName)}\``
+    : `give it its own --state, or set this file aside with \`${commandLine('mv', name, `${name}.${state.uid}`)}\``;
+  throw invalidInput(
+    `${describeChangeOfIdentity(state.latestIdentity, cluster.identity)}, so ${name} may be another cluster's state, and nothing migrates. ` +
+      `If it is the same cluster, with a new CA, run \`${confirm}\`. If it is another cluster, ${startAfresh}.`,
+  );
 }
 
-/** Parses a cluster's state file. `runs` counts the runs so far. */
+/**
+ * Parses a cluster's state file. `runs` counts the runs so far. `identity` is what the file was created for and named
+ * after, and `latestIdentity` is what the cluster has reported last.
+ */
 function parseStateFile(text: string | undefined, name: string) {
   if (!text) return undefined;
   const {
     version,
     identity,
+    latestIdentity = identity,
     uid,
     runs,
     status: stored,
@@ -183,10 +210,11 @@ function parseStateFile(text: string | undefined, name: string) {
   const watch = readStatus('PveCluster', lists);
   const status = readStatus('BalancePolicy', stored);
   const isRecord = version === 1 && typeof identity === 'string' && typeof uid === 'string';
-  if (isRecord && typeof runs === 'number' && status && watch)
+  if (isRecord && typeof latestIdentity === 'string' && typeof runs === 'number' && status && watch)
     return {
       version,
       identity,
+      latestIdentity,
       uid,
       runs,
       status,

@@ -1,13 +1,13 @@
-import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import { systemClock } from '../../lib/clock.ts';
-import { invalidInput, usageError } from '../../lib/errors.ts';
+import { invalidInput, orInvalidInput, usageError } from '../../lib/errors.ts';
 import { SOLE_LEADERSHIP } from '../../migrations/migration-context.ts';
 import { notQuorate } from '../../migrations/quorum.ts';
 import type { CommandIo } from '../command.ts';
 import { stateDirectory } from '../files/state-directory.ts';
 import { type RunLock, takeClusterLock } from './cluster-lock.ts';
 import { takeFileLock } from './file-lock.ts';
+import { fileNameOf, findStateFile, type StateCluster } from './find-state-file.ts';
 import { makeParentDirectory, recordFile } from './record-file.ts';
 import type { StateFile } from './run-record.ts';
 import { isMounted, lacksQuorum, sharedRecordFile } from './shared-state.ts';
@@ -63,29 +63,37 @@ export async function takeSharedLock(mountPoint: string): Promise<RunLock | unde
  */
 export async function openRunState(
   location: StateLocation,
-  { identity, isDryRun }: { readonly identity: string; readonly isDryRun: boolean },
+  { cluster, isDryRun }: { readonly cluster: StateCluster; readonly isDryRun: boolean },
   sharedLock: RunLock,
   env: CommandIo['env'],
 ): Promise<RunState | undefined> {
-  const file = stateFileOf(location, identity, env);
-  const store = recordFile(file, isDryRun);
+  const store = await readOnlyState(location, cluster, env);
+  const { name: file } = store;
   const lock = { ...sharedLock, release: NO_LOCK.release };
   if (isDryRun) return { store, lock };
-  if (location.kind === 'Shared') return { store: sharedRecordFile(location.mountPoint, file, lock), lock };
+  if (location.kind === 'Shared')
+    return { store: { ...store, ...sharedRecordFile(location.mountPoint, file, lock) }, lock };
   await makeParentDirectory(file);
   const fileLock = takeFileLock(file);
-  return fileLock && { store, lock: { ...NO_LOCK, ...fileLock } };
+  return fileLock && { store: { ...store, ...recordFile(file, false) }, lock: { ...NO_LOCK, ...fileLock } };
 }
 
-export function stateFileOf(location: StateLocation, identity: string, env: CommandIo['env']): string {
-  return location.kind === 'Shared'
-    ? join(location.mountPoint, 'priv', 'cslb', fileNameOf(identity))
-    : (location.file ?? join(stateDirectory(env), fileNameOf(identity)));
-}
-
-/** Returns the state file's name for a cluster identity, such as `balance-lab-0a1b2c3d.json`. */
-function fileNameOf(identity: string): string {
-  const [name = ''] = identity.split('/');
-  const digest = createHash('sha256').update(identity).digest('hex').slice(0, 8);
-  return `balance-${name.replace(/[^\w-]/g, '_')}-${digest}.json`;
+/**
+ * Returns the cluster's state file, which ignores writes.
+ * @throws OperatorError `InvalidInput`
+ */
+export async function readOnlyState(
+  location: StateLocation,
+  cluster: StateCluster,
+  env: CommandIo['env'],
+): Promise<StateFile> {
+  if (location.kind === 'Local' && location.file !== undefined) return recordFile(location.file, true);
+  const directory =
+    location.kind === 'Shared' ? join(location.mountPoint, 'priv', 'cslb') : stateDirectory(env);
+  const file = await orInvalidInput(
+    findStateFile(directory, cluster),
+    (why) => `${directory}: cannot be read: ${why}.`,
+  );
+  const ownFile = join(directory, fileNameOf(cluster.identity));
+  return { ...recordFile(file, true), ...(file !== ownFile && { unusedName: ownFile }) };
 }

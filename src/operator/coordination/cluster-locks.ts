@@ -2,6 +2,7 @@ import type { BalancePolicyStatus } from '../../api/generated/balance-policy.ts'
 import { isSuspended } from '../../api/suspension.ts';
 import type { ObjectMeta } from '../../kubernetes/client/kubernetes-object.ts';
 import { windowState } from '../../policy/windows.ts';
+import { isIdentityOf, type KnownCluster } from '../../proxmox/access/identity.ts';
 import type { StoredPolicy } from '../../resources/kinds.ts';
 import { type Peer, peerKey } from './peers.ts';
 
@@ -20,11 +21,11 @@ export function createClusterLocks() {
    * there is none, a maintenance gets the lock at once, and a policy only if no older policy could start a
    * migration. All peers therefore agree on the holder.
    */
-  function findHolder(identity: string, own: Peer, others: readonly Peer[], now: number) {
+  function findHolder(cluster: KnownCluster, own: Peer, others: readonly Peer[], now: number) {
     const byAge = [own, ...others].sort((one, other) => compareAge(one.metadata, other.metadata));
     const isMigrating = (peer: Peer) =>
-      held.get(peerKey(peer)) === identity ||
-      peer.status?.migrations?.some((entry) => entry.identity === identity);
+      isIdentityOf(held.get(peerKey(peer)), cluster) ||
+      peer.status?.migrations?.some((entry) => isIdentityOf(entry.identity, cluster));
     const isRival = (peer: Peer) =>
       own.kind === 'BalancePolicy' && peer.kind === 'BalancePolicy' && couldStart(peer, now);
     // Skip `couldStart` for `own`, because the caller has already checked it.
@@ -36,9 +37,9 @@ export function createClusterLocks() {
   return {
     findHolder,
     /** Acquires the lock for `own`. If another peer holds the lock, returns that peer instead. */
-    acquire(identity: string, own: Peer, others: readonly Peer[], now: number) {
-      const holder = findHolder(identity, own, others, now);
-      if (holder === undefined) held.set(peerKey(own), identity);
+    acquire(cluster: KnownCluster, own: Peer, others: readonly Peer[], now: number) {
+      const holder = findHolder(cluster, own, others, now);
+      if (holder === undefined) held.set(peerKey(own), cluster.identity);
       return holder;
     },
     /** Releases the cluster held by the peer with this key. */

@@ -2,6 +2,7 @@ import type { ReconcileResult } from '../../kubernetes/runtime/controller.ts';
 import { OperatorError } from '../../lib/errors.ts';
 import type { StoredCluster, StoredMaintenance, StoredPolicy } from '../../resources/kinds.ts';
 import { clusterKeyOf } from '../../resources/kinds.ts';
+import { rejectForeignWork } from './cluster-change.ts';
 import type { ClusterDirectory, ReachableCluster } from './cluster-directory.ts';
 
 /** Finds the Proxmox cluster that a BalancePolicy or a NodeMaintenance refers to. */
@@ -48,7 +49,7 @@ export function hasUnprobedClusters({ metadata }: StoredMaintenance, source: Clu
  * cached PveCluster have different generations. Throws:
  * - `ClusterNotFound` if the PveCluster does not exist;
  * - `ClusterNotReady` if the PveCluster is being deleted or its last probe failed;
- * - `ClusterChanged` if the object has migrations in flight on a different Proxmox cluster.
+ * - `ClusterChanged` if the PveCluster's records or the object's migrations are about another Proxmox cluster.
  */
 export function findCluster(
   object: StoredPolicy | StoredMaintenance,
@@ -79,19 +80,13 @@ export function findCluster(
     state.kind === 'Ready'
       ? undefined
       : new OperatorError(
-          'ClusterNotReady',
+          state.reason === 'ClusterChanged' ? state.reason : 'ClusterNotReady',
           `PveCluster '${name}' is not ready (${state.reason}): ${state.message}`,
         );
   const reachable = state.kind === 'Ready' ? state : state.reachable;
   if (!reachable) throw notReady;
-  const { identity, identityProven, proxmox } = reachable;
-  // A migration can only be tracked on the physical cluster where it started.
-  const mismatched = object.status?.migrations?.find((entry) => entry.identity !== identity);
-  if (mismatched) {
-    throw new OperatorError(
-      'ClusterChanged',
-      `PveCluster '${name}' now points to ${identity}, but guest ${mismatched.vmid} is migrating on ${mismatched.identity}: point it back there, or delete this ${noun} and create it again`,
-    );
-  }
-  return { identity, identityProven, proxmox, notReady };
+  for (const { identity, vmid } of object.status?.migrations ?? [])
+    rejectForeignWork(object, { identity, clause: `guest ${vmid} is migrating` }, reachable);
+  const { identity, identityProven, formerIdentities, proxmox } = reachable;
+  return { identity, identityProven, formerIdentities, proxmox, notReady };
 }

@@ -13,7 +13,6 @@ import {
   sightingIn,
 } from '../../migrations/guest-watch.ts';
 import {
-  CLEARED_HISTORY,
   type HistoryRecord,
   historyRecordOf,
   isInRun,
@@ -89,7 +88,7 @@ export function createGuestWatches(options: GuestWatchOptions) {
 
   function recordOf(key: string, identity: string): ClusterRecord {
     const scratch = scratches.get(key);
-    return (scratch?.identity === identity && scratch.written) || recordIn(cached.get(key)?.status, identity);
+    return (scratch?.identity === identity && scratch.written) || recordIn(cached.get(key)?.status);
   }
 
   function withOwnersOf(key: string, history: HistoryRecord): HistoryRecord {
@@ -109,7 +108,7 @@ export function createGuestWatches(options: GuestWatchOptions) {
       return fitStatus(PVE_CLUSTERS, withHarmInHistory(wholeStatus, wholeStatus.harmedGuests ?? []));
     };
     let status = nextStatus(object?.status, oldRecord);
-    const isStored = (record: ClusterRecord) => statusEquals(record, recordIn(object?.status, identity));
+    const isStored = (record: ClusterRecord) => statusEquals(record, recordIn(object?.status));
     if (isStored(oldRecord) && isStored(recordIn(status))) return;
     if (object) {
       await persistStatusChange({
@@ -122,7 +121,7 @@ export function createGuestWatches(options: GuestWatchOptions) {
         fieldManager: FIELD_MANAGER,
         signal: graceSignal,
         change(currentObject) {
-          const { lists, history } = recordIn(currentObject.status, identity);
+          const { lists, history } = recordIn(currentObject.status);
           // A part is empty if a user has removed the status, or has created the object again.
           status = nextStatus(currentObject.status, {
             lists: statusEquals(lists, {}) ? oldRecord.lists : lists,
@@ -231,9 +230,6 @@ function mattersToOwners(oldLists: WatchRecord, newLists: WatchRecord): boolean 
   );
 }
 
-/** Returns the record in a status. It is empty if the status is about another physical cluster than `identity`. */
-function recordIn(status: PveClusterStatus = {}, identity = status.identity): ClusterRecord {
-  return (status.identity ?? identity) === identity
-    ? { lists: watchRecordOf(status), history: historyRecordOf(status) }
-    : { lists: {}, history: CLEARED_HISTORY };
+function recordIn(status: PveClusterStatus = {}): ClusterRecord {
+  return { lists: watchRecordOf(status), history: historyRecordOf(status) };
 }

@@ -9,6 +9,7 @@ import {
   type WatchRecord,
   watchRecordOf,
 } from '../../migrations/watch/watch-record.ts';
+import { isIdentityOf, type KnownCluster } from '../../proxmox/access/identity.ts';
 import type { StoredCluster } from '../../resources/kinds.ts';
 
 /** What a PveCluster has listed about harm, kept outside that object. This file does no I/O. */
@@ -64,9 +65,9 @@ export function parseHarmCopy(text: string | undefined): HarmCopy | undefined {
 export function lostHarm(
   copy: HarmCopy | undefined,
   { metadata }: Pick<StoredCluster, 'metadata'>,
-  identity: string,
+  physical: KnownCluster,
 ): WatchRecord {
-  if (!copy || copy.clusterUid === metadata.uid || copy.identity !== identity) return {};
+  if (!copy || copy.clusterUid === metadata.uid || !isIdentityOf(copy.identity, physical)) return {};
   const acceptedUntil = Date.parse(metadata.annotations?.[ACCEPT_HARM] ?? '');
   return selectHarm(copy.lists, (guest) => !isAcceptedBy(guest, acceptedUntil));
 }

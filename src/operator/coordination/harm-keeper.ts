@@ -8,8 +8,9 @@ import {
   unacceptedGuests,
   type WatchRecord,
 } from '../../migrations/watch/watch-record.ts';
-import type { StoredCluster } from '../../resources/kinds.ts';
+import { clusterKeyOf, type StoredCluster } from '../../resources/kinds.ts';
 import type { ReachableCluster } from './cluster-directory.ts';
+import type { ClusterSource } from './find-cluster.ts';
 import type { GuestWatches } from './guest-watches.ts';
 import { formatHarmCopy, type HarmCopy, lostHarm, parseHarmCopy, selectHarm } from './harm-copy.ts';
 
@@ -21,11 +22,11 @@ import { formatHarmCopy, type HarmCopy, lostHarm, parseHarmCopy, selectHarm } fr
 export type HarmKeeper = ReturnType<typeof createHarmKeeper>;
 
 type KeeperContext = Pick<WatchContext, 'leadership' | 'clock' | 'logger' | 'signal' | 'graceSignal'> &
-  Pick<ReachableCluster, 'identity' | 'proxmox'>;
+  Pick<ReachableCluster, 'identity' | 'formerIdentities' | 'proxmox'>;
 
 export function createHarmKeeper(
   watches: GuestWatches,
-  cachedCluster: (key: string) => StoredCluster | undefined,
+  { cluster: cachedCluster, policies, maintenances }: Omit<ClusterSource, 'directory'>,
 ) {
   /** The harm of the deleted PveClusters, by their keys. */
   const remembered = new Map<string, HarmCopy>();
@@ -37,7 +38,7 @@ export function createHarmKeeper(
   ): Promise<void> {
     const { identity } = context;
     const key = objectKey(cluster);
-    const lost = missingFrom(watches.recordOf(key, identity).lists, lostHarm(copy, cluster, identity));
+    const lost = missingFrom(watches.recordOf(key, identity).lists, lostHarm(copy, cluster, context));
     if (unacceptedGuests(lost).length === 0) return;
     const harm = await afterOneLook(context, lost);
     await watches.store(key, identity, {
@@ -57,6 +58,13 @@ export function createHarmKeeper(
 
   return {
     restoreRemembered,
+
+    /** Returns the physical cluster that the copies of a PveCluster's harm are about, if there are any. */
+    identityOfCopies(key: string): string | undefined {
+      const owners = [...policies(), ...maintenances()].filter((owner) => clusterKeyOf(owner) === key);
+      const copies = [remembered.get(key), ...owners.map(({ status }) => parseHarmCopy(status?.harmCopy))];
+      return copies.find((copy) => copy !== undefined)?.identity;
+    },
 
     rememberDeleted(cluster: StoredCluster): void {
       const { status = {}, metadata } = cluster;

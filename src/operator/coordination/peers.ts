@@ -3,7 +3,7 @@ import { type ObjectMeta, objectKey } from '../../kubernetes/client/kubernetes-o
 import type { OtherMigrations } from '../../migrations/migration-context.ts';
 import { outlivingEntries } from '../../migrations/record/displaced.ts';
 import type { MigrationRecord } from '../../migrations/record/migration-record.ts';
-import type { ClusterIdentity } from '../../proxmox/access/identity.ts';
+import { type ClusterIdentity, isIdentityOf } from '../../proxmox/access/identity.ts';
 import { clusterKeyOf, type StoredMaintenance, type StoredPolicy } from '../../resources/kinds.ts';
 import type { ClusterSource } from './find-cluster.ts';
 
@@ -44,18 +44,14 @@ interface ClusterInNamespace {
  * Whether two objects work on the same Proxmox cluster. An endpoint can claim to be any cluster. An object in
  * another namespace therefore counts only if both PveClusters have `IdentityProven`.
  */
-export function isSameCluster(own: ClusterInNamespace, other: ClusterInNamespace): boolean {
-  const isProven = own.identityProven === true && other.identityProven === true;
-  return other.identity === own.identity && (other.namespace === own.namespace || isProven);
+export function isSameCluster(own: ClusterInNamespace & ClusterIdentity, other: ClusterInNamespace): boolean {
+  if (other.namespace === own.namespace) return isIdentityOf(other.identity, own);
+  return other.identity === own.identity && own.identityProven && other.identityProven === true;
 }
 
 /** Returns the other policies and maintenances on the same Proxmox cluster as `own`. */
 export function peersOf(own: Peer, physical: ClusterIdentity, source: ClusterSource): Peers {
-  const home = {
-    namespace: own.metadata.namespace,
-    identity: physical.identity,
-    identityProven: physical.identityProven,
-  };
+  const home = { ...physical, namespace: own.metadata.namespace };
   const isHome = ({ namespace }: ObjectMeta, { identity, identityProven }: Partial<ClusterIdentity>) =>
     isSameCluster(home, { namespace, identity, identityProven });
   const entriesOf = ({ metadata, status }: Peer) =>

@@ -19,6 +19,7 @@ import {
 import { failedWithGuests, isRebootUnfinished, rebootingNode } from '../../maintenance/state/node-entries.ts';
 import { isOffline } from '../../maintenance/state/offline-nodes.ts';
 import { howToStart } from '../../maintenance/status/maintenance-conditions.ts';
+import { isIdentityOf } from '../../proxmox/access/identity.ts';
 import { NO_CLUSTER } from '../../proxmox/nodes/reboot-lock.ts';
 import { clusterKeyOf, type StoredMaintenance } from '../../resources/kinds.ts';
 import type { ClusterSource, FoundCluster } from '../coordination/find-cluster.ts';
@@ -200,7 +201,7 @@ export function clusterOfReboot(
   const state = directory.get(clusterKeyOf(maintenance));
   const connection = state?.kind === 'Ready' ? state : state?.reachable;
   const reboot = maintenance.status?.reboot;
-  if (!connection || (reboot && connection.identity !== reboot.identity)) return undefined;
-  const { identity, identityProven, proxmox } = connection;
-  return { identity, identityProven, proxmox, notReady: undefined };
+  if (!connection || (reboot && !isIdentityOf(reboot.identity, connection))) return undefined;
+  const { identity, identityProven, formerIdentities, proxmox } = connection;
+  return { identity, identityProven, formerIdentities, proxmox, notReady: undefined };
 }

@@ -143,7 +143,7 @@ export function connectedContext(
     migrations: () => migrationsOf(found, scratches.lastEnd),
     reboots: () =>
       mergeReboots(guestWatches.recordOf(clusterKey, cluster.identity).history, found.maintenances),
-    acquireCluster: () => clusterLocks.acquire(cluster.identity, record.object, found.all, clock.now())?.by,
+    acquireCluster: () => clusterLocks.acquire(cluster, record.object, found.all, clock.now())?.by,
   };
   const workloads: Workloads = {
     identify: (model) => withKubernetesNodes(model, kubernetesNodes.get(clusterKey)),

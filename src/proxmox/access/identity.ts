@@ -1,20 +1,22 @@
-import { createHash, X509Certificate } from 'node:crypto';
+import { hash, X509Certificate } from 'node:crypto';
+import type { Corosync } from '../responses/cluster.ts';
 import { type BoundReader, type ProxmoxResponse, unlessError } from '../responses/reader.ts';
-import { list, object, partial, text } from '../responses/schema.ts';
+import { list, partial, text } from '../responses/schema.ts';
 
-const FINGERPRINT = text({ pattern: '^([A-Fa-f0-9]{2}:){31}[A-Fa-f0-9]{2}$' });
+/** Says which physical cluster an endpoint leads to (docs/development/decisions/cluster-identity.md). */
+
 /** GET /nodes/{node}/certificates/info. */
-export const certificates = list(partial({ filename: text(), fingerprint: FINGERPRINT, pem: text() }));
-/** GET /nodes (docs/development/proxmox-api.md §4.4). */
-const nodeList = list(object({ node: text() }, { ssl_fingerprint: FINGERPRINT }), { minItems: 1 });
+export const certificates = list(partial({ filename: text(), pem: text() }));
 
 const MAX_PEM_LENGTH = 16 * 1024;
+/** 128 bits resist a forged key, and keep the commands that name two identities short. */
+const KEY_DIGITS = 32;
 
 export interface ClusterIdentity {
   /**
-   * Identifies the physical Proxmox cluster, whichever endpoint or PveCluster is used to reach it. The value
-   * consists of the cluster name and the root CA's fingerprint. If Proxmox does not report that fingerprint,
-   * a digest of the nodes' certificate fingerprints takes its place.
+   * Identifies the physical Proxmox cluster, whichever endpoint or PveCluster is used to reach it. The value is the
+   * cluster's name and a digest of its root CA's public key, which a renewal of the CA keeps. If Proxmox does not
+   * report the CA, it is the name alone.
    */
   readonly identity: string;
   /**
@@ -23,10 +25,20 @@ export interface ClusterIdentity {
    * certificates the PveCluster trusts.
    */
   readonly identityProven: boolean;
+  /** The identities that the cluster may have had as a single node, and one that a user has confirmed. None is proven. */
+  readonly formerIdentities?: readonly string[] | undefined;
+}
+
+/** What decides whether a stored record is about a cluster. */
+export type KnownCluster = Pick<ClusterIdentity, 'identity' | 'formerIdentities'>;
+
+export interface ProbedIdentity extends ClusterIdentity {
+  /** The fingerprint of the root CA's present certificate. */
+  readonly caFingerprint?: string | undefined;
 }
 
 /**
- * Reads the cluster's identity. Throws if a request fails, because a fallback identity would make a network
+ * Reads the cluster's identity. Throws if the request fails, because a fallback identity would make a network
  * error look like a different cluster.
  *
  * @param responses The probe's other responses. The identity is proven only if all of them came from this
@@ -34,44 +46,92 @@ export interface ClusterIdentity {
  */
 export async function readIdentity(
   reader: BoundReader,
-  name: string,
+  { name, nodes }: Pick<Corosync, 'name' | 'nodes'>,
   responses: readonly Pick<ProxmoxResponse, 'certificate'>[],
-): Promise<ClusterIdentity> {
+): Promise<ProbedIdentity> {
   const response = await unlessError(
     reader.read(certificates, '/nodes/localhost/certificates/info'),
     'NotImplemented',
     'Forbidden',
   );
-  const root = response?.data.find(({ filename }) => filename === 'pve-root-ca.pem');
-  if (response === undefined || root?.fingerprint === undefined) {
-    return { identity: `${name}/${await nodesDigest(reader)}`, identityProven: false };
-  }
-  const fingerprint = root.fingerprint.toUpperCase();
+  const authority = parseAuthority(
+    response?.data.find(({ filename }) => filename === 'pve-root-ca.pem')?.pem,
+  );
+  if (response === undefined || authority === undefined) return { identity: name, identityProven: false };
+  const key = keyOfAuthority(authority);
   const presented = new Set([...responses, response].map(({ certificate }) => certificate));
   return {
-    identity: `${name}/${fingerprint}`,
-    identityProven: [...presented].every((certificate) => isSignedBy(root.pem, fingerprint, certificate)),
+    identity: `${name}/${key}`,
+    identityProven: [...presented].every((certificate) => isSignedBy(authority, certificate)),
+    // A single node goes by its own name, and `pvecm create` keeps its CA.
+    formerIdentities: nodes.map((node) => `${node.name}/${key}`),
+    caFingerprint: authority.fingerprint256,
   };
 }
 
 /**
- * Whether the CA with this fingerprint signed the responding endpoint's certificate. The Proxmox CA signs
- * node certificates directly. Expiry is ignored: a pinned certificate still works after it expires, and the
- * cluster is still the same.
+ * Whether a record with this identity is about the cluster. An identity without a key matches by its name. Never use
+ * this across namespaces, where only equal and proven identities count.
  */
-function isSignedBy(pem: string | undefined, fingerprint: string, certificate?: X509Certificate): boolean {
-  if (!certificate || pem === undefined || pem.length > MAX_PEM_LENGTH) return false;
+export function isIdentityOf(stored: string | undefined, cluster: KnownCluster): boolean {
+  if (stored === undefined) return false;
+  const identities = [cluster.identity, ...(cluster.formerIdentities ?? [])];
+  return keyIn(stored) === undefined
+    ? identities.some((identity) => nameIn(identity) === nameIn(stored))
+    : identities.includes(stored);
+}
+
+/** Returns the value with which a user confirms a change of identity. It names both, so it covers no later change. */
+export function changeOfIdentity(stored: string, identity: string): string {
+  return `${stored},${identity}`;
+}
+
+/** Adds the former identity of a `changeOfIdentity` that ends in the cluster's present identity. */
+export function withConfirmedChange<T extends KnownCluster>(cluster: T, change: string | undefined): T {
+  const ending = changeOfIdentity('', cluster.identity);
+  if (!change?.endsWith(ending)) return cluster;
+  const formerIdentities = [...(cluster.formerIdentities ?? []), change.slice(0, -ending.length)];
+  return { ...cluster, formerIdentities };
+}
+
+/** Returns a clause that says how a cluster differs from the stored one. */
+export function describeChangeOfIdentity(stored: string, identity: string): string {
+  const name = nameIn(identity);
+  if (name !== nameIn(stored)) return `The cluster is named '${name}', but was '${nameIn(stored)}'`;
+  return `The cluster '${name}' ${keyIn(identity) ? 'has another CA than before' : 'no longer reports its CA'}`;
+}
+
+export function nameIn(identity: string): string {
+  return identity.split('/')[0] ?? '';
+}
+
+export function keyIn(identity: string): string | undefined {
+  return /\/(key:\w+)$/.exec(identity)?.[1];
+}
+
+/** Returns the part of an identity that stands for a CA. */
+export function keyOfAuthority({ publicKey }: X509Certificate): string {
+  return `key:${hash('sha256', publicKey.export({ type: 'spki', format: 'der' })).slice(0, KEY_DIGITS)}`;
+}
+
+/** Returns undefined unless the text is a certificate, because an endpoint that is not Proxmox may send anything. */
+export function parseAuthority(pem: string | undefined): X509Certificate | undefined {
   try {
-    const authority = parsePem(pem);
-    return (
-      authority.fingerprint256 === fingerprint &&
-      certificate.checkIssued(authority) &&
-      certificate.verify(authority.publicKey)
-    );
+    const authority = pem === undefined || pem.length > MAX_PEM_LENGTH ? undefined : parsePem(pem);
+    // This getter throws if the key is damaged.
+    return authority?.publicKey && authority;
   } catch {
-    // An endpoint that is not Proxmox may send anything.
-    return false;
+    return undefined;
   }
+}
+
+/**
+ * Whether the CA signed the responding endpoint's certificate. The Proxmox CA signs node certificates directly.
+ * Expiry is ignored: a pinned certificate still works after it expires, and the cluster is still the same.
+ */
+function isSignedBy(authority: X509Certificate, certificate: X509Certificate | undefined): boolean {
+  if (!certificate) return false;
+  return certificate.checkIssued(authority) && certificate.verify(authority.publicKey);
 }
 
 /**
@@ -79,10 +139,4 @@ function isSignedBy(pem: string | undefined, fingerprint: string, certificate?: 
  */
 export function parsePem(pem: string): X509Certificate {
   return new X509Certificate(Buffer.from(pem.replace(/-----[A-Z ]+-----/g, ''), 'base64'));
-}
-
-async function nodesDigest(reader: BoundReader): Promise<string> {
-  const { data } = await reader.read(nodeList, '/nodes');
-  const fingerprints = data.map(({ node, ssl_fingerprint }) => ssl_fingerprint?.toUpperCase() ?? node).sort();
-  return `sha256:${createHash('sha256').update(fingerprints.join('\n')).digest('hex')}`;
 }

@@ -41,7 +41,7 @@ function isJustBooted(uptimeSeconds: number): boolean {
 }
 
 /**
- * Reads a cluster's identity and health in five or six requests. Throws `MissingPrivilegesError` if the
+ * Reads a cluster's identity and health in five requests. Throws `MissingPrivilegesError` if the
  * credentials cannot read the cluster status.
  */
 export async function probe(reader: ProxmoxReader, signal: AbortSignal, sampling?: HostMemorySampling) {
@@ -64,7 +64,7 @@ export async function probe(reader: ProxmoxReader, signal: AbortSignal, sampling
     bound.read(clusterResources, '/cluster/resources'),
   ]);
   const { data: resources } = resourcesResponse;
-  const { name, nodes } = status.corosync;
+  const { nodes } = status.corosync;
   const online = nodes.filter((node) => node.isOnline).map((node) => node.name);
   const guests = resources.filter((entry) => isGuest(entry) && !entry.template);
   const bootedNodes = resources
@@ -72,7 +72,7 @@ export async function probe(reader: ProxmoxReader, signal: AbortSignal, sampling
     .map(({ node }) => String(node))
     .toSorted();
   const responses = [versionResponse, permissionsResponse, status, resourcesResponse];
-  const identity = await readIdentity(bound, name, responses);
+  const identity = await readIdentity(bound, status.corosync, responses);
   if (sampling?.hostMemory.isNew()) {
     // Read the VMs' host memory use once, because the first load sample needs it. Later, `readInventory`
     // keeps these values up to date.

@@ -65,6 +65,28 @@ describe("the files of a release's init", () => {
     expect(cluster.tokens()).to.have.length(1);
   });
 
+  it('are still the files of their cluster after a renewal of its CA @extended', async () => {
+    const cluster = await start();
+    await runCslb(initArguments(cluster), options());
+    restore('config.yaml', cluster);
+    await cluster.simulator.control.renewCa();
+    const again = await runCslb(initArguments(cluster), options());
+
+    expect(again.stderr).to.include('everything is already set up');
+    expect(cluster.tokens()).to.have.length(1);
+  });
+
+  it('are refused for another cluster of the same name @extended', async () => {
+    const [cluster, namesake] = await Promise.all([start(), start()]);
+    await runCslb(initArguments(cluster), options());
+    const text = restore('config.yaml', cluster);
+    const refused = await runCslb(initArguments(namesake), options());
+
+    expect(refused.stderr).to.include('was not created by init for this cluster');
+    expect(readFileSync(pathOf('config.yaml'), 'utf8')).to.equal(text);
+    expect(namesake.writes()).to.deep.equal([]);
+  });
+
   it('remain a dry run for a bare cslb balance, and cslb plan says how to end that @extended', async () => {
     const cluster = await start();
     await runCslb(initArguments(cluster), options());

@@ -52,6 +52,16 @@ describe('the identity of a cluster', () => {
     }
   });
 
+  it('stays the same and proven after a renewal of the CA, and changes with its key', async () => {
+    const simulator = await simulators.start();
+    const read = () => probe([simulator.url], { insecureSkipVerify: true });
+    const { identity } = await read();
+    await simulator.control.renewCa();
+    expect(await read()).to.include({ identity, identityProven: true });
+    await simulator.control.rotateCa();
+    expect((await read()).identity).to.not.equal(identity);
+  });
+
   it('is only a claim of an endpoint that shows another certificate', async () => {
     const simulator = await simulators.start();
     const impostor = await impostorOf(simulator);

@@ -118,6 +118,7 @@ export async function openAdviceWorld(scenario: ScenarioDocument, hasElection = 
       api.read<StoredCluster | StoredPolicy | StoredMaintenance>(kind, `${NAMESPACE}/${name}`),
 
     startOperator,
+    killOperator: () => operator?.kill(),
     /** Advances time like the site. An operator that ends is started again, as a Deployment would do. */
     pass,
 

@@ -156,8 +156,22 @@ export const changedCluster = operatorSituation(
   },
   {
     'once it points back'(user, world) {
-      user.reads(/point it back/i);
+      user.reads(/Correct the endpoints/);
       return pointAt(world, world.simulator());
     },
   },
+);
+
+export const rotatedCa = operatorSituation(
+  'a policy whose cluster has got a CA with a new key',
+  {
+    proxmox: { ...TWO_HOT_NODES, migrationBandwidth: '64Mi' },
+    policy: { migration: { concurrency: { total: 1 } } },
+    async provoke(world, control) {
+      await world.pass(5_000);
+      await world.editSecret({ 'ca.crt': await control.rotateCa() });
+    },
+    withinMinutes: 4,
+  },
+  { 'once it is confirmed as the same cluster': (user) => user.runs('same-cluster') },
 );

@@ -130,7 +130,7 @@ function maintenanceOf({ api }: AdviceWorld): StoredMaintenance['status'] {
 }
 
 /** Returns a reader who has `kubectl`, and edits the object that shows the message. */
-function kubernetesUser(message: string, world: AdviceWorld, target: Target) {
+export function kubernetesUser(message: string, world: AdviceWorld, target: Target) {
   const reader = readerOf(message, world);
 
   function patchSpec(path: string, value: unknown) {

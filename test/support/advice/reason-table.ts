@@ -65,7 +65,7 @@ export const ADVICE_BY_REASON: Readonly<Record<Reason, Row>> = {
   Forbidden: [connection.readOnlyToken, maintenance.balancingToken],
   ClusterNotFound: [connection.missingCluster],
   ClusterNotReady: [connection.policyWithoutQuorum],
-  ClusterChanged: [connection.changedCluster],
+  ClusterChanged: [connection.changedCluster, connection.rotatedCa],
   DuplicateCluster: [connection.duplicateCluster],
 
   NodeNotFound: [maintenance.misspelledNode],

@@ -305,7 +305,7 @@ spec:
                         maxLength: 1024
                 identity:
                   description: >-
-                    The cluster's name and the fingerprint of its root CA, or else of its node certificates.
+                    The cluster's name and a digest of its root CA's key.
                     Of two PveClusters with one identity, the older is used.
                   type: string
                   maxLength: 160

@@ -6,6 +6,7 @@ import type { ResourceKind } from '../../../kubernetes/client/resource-kind.ts';
 import { NEVER_ABORTED } from '../../../lib/abort.ts';
 import { invalidInput } from '../../../lib/errors.ts';
 import { present } from '../../../lib/text/listing.ts';
+import { isIdentityOf, nameIn } from '../../../proxmox/access/identity.ts';
 import { commandLine } from '../../../proxmox/pvesh/node-shell.ts';
 import {
   BALANCE_POLICIES,
@@ -16,11 +17,11 @@ import {
   type StoredPolicy,
 } from '../../../resources/kinds.ts';
 import { currentPlan } from '../../kubectl/plan.ts';
-import { type ClusterAccess, type ClusterName, type Destination, isSameCluster } from '../destination.ts';
+import { type ClusterAccess, type ClusterName, type Destination, isCreatedFor } from '../destination.ts';
 import { printSection, report } from '../progress.ts';
 import { type ChosenStrategy, warnOfKeptStrategy } from '../strategy.ts';
 import { handOver, leavePolicyToKubectl } from './hand-over.ts';
-import { accessInSecret, CREATED_FOR, manifestsFor, requireValid } from './manifests.ts';
+import { accessInSecret, CREATED_FOR, caInSecret, manifestsFor, requireValid } from './manifests.ts';
 import { type KubernetesTarget, orForbidden } from './preflight.ts';
 import { awaitsLoadHistory, waitForCluster, waitForPlan } from './readiness.ts';
 
@@ -44,36 +45,41 @@ export async function openKubernetes(cluster: ClusterName, options: KubernetesOp
   const flags = ['--namespace', namespace, ...options.contextFlags];
   const scope = commandLine(...flags);
 
-  async function readOwn<T extends KubernetesObject>(kind: ResourceKind, objectName: string) {
+  async function read<T extends KubernetesObject>(kind: ResourceKind, objectName: string) {
     const object = await client.get<T>(kind, namespace, objectName, NEVER_ABORTED);
     if (object?.metadata.deletionTimestamp !== undefined) {
       throw invalidInput(
         `${kind.kind} ${namespace}/${objectName} is being deleted: run the command again once it is gone.`,
       );
     }
-    if (!object || isCreatedFor(object, cluster)) return object;
-    throw invalidInput(
-      `${kind.kind} ${namespace}/${objectName} was not created by init for this cluster: choose another --name or --namespace.`,
-    );
+    return object;
   }
 
   const duplicate = await findDuplicate(cluster, name, options);
   if (duplicate) {
     const earlier = { name: duplicate.metadata.name, namespace: duplicate.metadata.namespace };
-    const isOwn = isCreatedFor(duplicate, cluster);
+    const isOwn = isOwnPveCluster(duplicate, cluster);
     if (isOwn && options.findsEarlier)
       return openKubernetes(cluster, { ...options, ...earlier, findsEarlier: false });
     const place = `--name ${earlier.name}${earlier.namespace === namespace ? '' : ` --namespace ${earlier.namespace}`}`;
     const advice = isOwn ? `add ${place}` : 'use it, or delete it first';
     throw invalidInput(`PveCluster ${objectKey(duplicate)} already connects this cluster: ${advice}.`);
   }
-  let secret = await readOwn(SECRETS, secretName);
-  const pveCluster = await readOwn<StoredCluster>(PVE_CLUSTERS, name);
-  const policy = await readOwn<StoredPolicy>(BALANCE_POLICIES, name);
+  let secret = await read(SECRETS, secretName);
+  const pveCluster = await read<StoredCluster>(PVE_CLUSTERS, name);
+  const policy = await read<StoredPolicy>(BALANCE_POLICIES, name);
+  const known = { ca: caInSecret(secret), identity: pveCluster?.status?.identity };
+  const foreign = [secret, pveCluster, policy].find(
+    (each) => each && !isCreatedFor(markOf(each), cluster, known),
+  );
+  if (foreign) {
+    throw invalidInput(
+      `${foreign.kind} ${objectKey(foreign)} was not created by init for this cluster: choose another --name or --namespace.`,
+    );
+  }
   if (policy)
     warnOfKeptStrategy(io, `BalancePolicy ${namespace}/${name}`, policy.spec.strategy, options.strategy);
-  const wasSingleNode =
-    secret !== undefined && secret.metadata.annotations?.[CREATED_FOR] !== cluster.identity;
+  const wasSingleNode = secret !== undefined && nameIn(markOf(secret) ?? '') !== cluster.name;
   const hasOtherEndpoints = ({ endpoints }: ClusterAccess) =>
     pveCluster !== undefined &&
     (options.replacesEndpoints || wasSingleNode) &&
@@ -170,8 +176,13 @@ function missingSettings({ status }: StoredPolicy): object | undefined {
   return evaluation?.result === 'Exhausted' ? withPermissions({}, permissions) : undefined;
 }
 
-function isCreatedFor({ metadata }: KubernetesObject, cluster: ClusterName): boolean {
-  return isSameCluster(metadata.annotations?.[CREATED_FOR], cluster);
+/** Returns the identity that init has recorded in an object. */
+function markOf({ metadata }: KubernetesObject): string | undefined {
+  return metadata.annotations?.[CREATED_FOR];
+}
+
+function isOwnPveCluster(pveCluster: StoredCluster, cluster: ClusterName): boolean {
+  return isCreatedFor(markOf(pveCluster), cluster, { identity: pveCluster.status?.identity });
 }
 
 /**
@@ -187,11 +198,11 @@ async function findDuplicate(
   const { items } =
     all === 'Forbidden' ? await client.list<StoredCluster>(PVE_CLUSTERS, { namespace }, NEVER_ABORTED) : all;
   const { identity } = cluster;
-  const isOwn = (item: StoredCluster) => isCreatedFor(item, cluster);
+  const isOwn = (item: StoredCluster) => isOwnPveCluster(item, cluster);
   if (items.some((item) => isOwn(item) && objectKey(item) === `${namespace}/${name}`)) return undefined;
   return items.find((item) =>
     item.metadata.namespace === namespace
-      ? item.status?.identity === identity || isOwn(item)
+      ? isIdentityOf(item.status?.identity, cluster) || isOwn(item)
       : item.status?.identity === identity && isInUse(item),
   );
 }

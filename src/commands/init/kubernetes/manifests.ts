@@ -77,14 +77,27 @@ export function requireValid(pveCluster: object): void {
 
 /** Reads the settings from a Secret that an earlier run created. */
 export function accessInSecret(secret: unknown): ClusterAccess {
-  const read = (key: string) => decodeSecretValue(textOf(fieldsOf(fieldsOf(secret).data)[key]));
+  const read = (key: string) => valueInSecret(secret, key);
   const tokenId = read('tokenId');
   const tokenSecret = read('tokenSecret');
   if (!tokenId || !tokenSecret)
     throw invalidInput(
       'The Secret that init created no longer holds a token: delete the Secret to get a new one.',
     );
-  return { tokenId, tokenSecret, endpoints: read('endpoints')?.match(/[^\s,]+/g) ?? [], ca: read('ca.crt') };
+  return {
+    tokenId,
+    tokenSecret,
+    endpoints: read('endpoints')?.match(/[^\s,]+/g) ?? [],
+    ca: caInSecret(secret),
+  };
+}
+
+export function caInSecret(secret: unknown): string | undefined {
+  return valueInSecret(secret, 'ca.crt');
+}
+
+function valueInSecret(secret: unknown, key: string): string | undefined {
+  return decodeSecretValue(textOf(fieldsOf(fieldsOf(secret).data)[key]));
 }
 
 function encode(text: string | undefined): string | undefined {

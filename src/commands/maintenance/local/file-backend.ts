@@ -17,6 +17,7 @@ import { nodeIn } from '../../../maintenance/state/node-entries.ts';
 import { isOffline } from '../../../maintenance/state/offline-nodes.ts';
 import { notQuorate } from '../../../migrations/quorum.ts';
 import { shutDownGuests } from '../../../presentation/maintenance-progress.ts';
+import { nameIn } from '../../../proxmox/access/identity.ts';
 import { withRememberedReads } from '../../../proxmox/proxmox-cluster.ts';
 import type { StoredMaintenance } from '../../../resources/kinds.ts';
 import type { CommandIo, ExitCode } from '../../command.ts';
@@ -57,7 +58,7 @@ export interface LocalWish extends MaintenanceWish {
 /** Starts the maintenance that a command line asks for, or continues it if the state has it already. */
 export async function maintainLocally(run: LocalRun, wish: LocalWish, io: CommandIo): Promise<ExitCode> {
   const { state, stateName, identity, signal } = run;
-  const [cluster = ''] = identity.split('/');
+  const cluster = nameIn(identity);
   const code = await runWish(
     { io, stop: signal, backend: fileBackend(run, wish, io) },
     wish,

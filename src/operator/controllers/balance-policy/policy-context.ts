@@ -90,7 +90,7 @@ export function createPolicyContext(
       };
     },
     hasHolderChanged() {
-      const holder = clusterLocks.findHolder(identity, record.object, peers().all, clock.now());
+      const holder = clusterLocks.findHolder(cluster, record.object, peers().all, clock.now());
       return holder === undefined || !isDeepStrictEqual(holder, scratch.holder);
     },
     stopReason(run) {
@@ -105,7 +105,7 @@ export function createPolicyContext(
     runner: {
       kind: 'Operator',
       acquireCluster() {
-        scratch.holder = clusterLocks.acquire(identity, record.object, peers().all, clock.now());
+        scratch.holder = clusterLocks.acquire(cluster, record.object, peers().all, clock.now());
         return scratch.holder;
       },
       releaseCluster: () => clusterLocks.release(peerKey(record.object)),

@@ -21,7 +21,7 @@ import type { WatchContext } from '../../../migrations/watch/watch-guests.ts';
 import { withWatched } from '../../../migrations/watch/watch-record.ts';
 import { watchedAfter } from '../../../migrations/watch/watched-migrations.ts';
 import { createPolicyAnnouncer } from '../../../policy/policy-announcer.ts';
-import type { ClusterIdentity } from '../../../proxmox/access/identity.ts';
+import { type ClusterIdentity, isIdentityOf } from '../../../proxmox/access/identity.ts';
 import { clusterKeyOf } from '../../../resources/kinds.ts';
 import { type Peer, peerKey } from '../../coordination/peers.ts';
 import type { Services } from '../shared/services.ts';
@@ -74,7 +74,7 @@ export function createAbandonedRuns({ clusters, guestWatches, scratches }: Servi
   ): Promise<void> {
     const history = guestWatches.recordOf(key, context.identity).history;
     const migrations = entries.filter(
-      (entry) => entry.identity === context.identity && !isInHistory(history, entry),
+      (entry) => isIdentityOf(entry.identity, context) && !isInHistory(history, entry),
     );
     if (migrations.length > 0) {
       const endTime = await context.proxmox.readTime(context.signal);

@@ -16,6 +16,7 @@ import {
 } from '../../../migrations/watch/watch-guests.ts';
 import { isAcceptedBy, unacceptedGuests, withAcceptance } from '../../../migrations/watch/watch-record.ts';
 import { isMigratingAgain } from '../../../migrations/watch/watched-migrations.ts';
+import { isIdentityOf } from '../../../proxmox/access/identity.ts';
 import { clusterKeyOf, type StoredCluster } from '../../../resources/kinds.ts';
 import { activeMaintenanceNode } from '../../coordination/held-nodes.ts';
 import type { Services } from '../shared/services.ts';
@@ -45,7 +46,7 @@ export async function reconcileWatch(
   const inFlight = [...clusters.policies(), ...clusters.maintenances()]
     .filter((owner) => owner.metadata.namespace === object.metadata.namespace)
     .flatMap(({ status }) => status?.migrations ?? [])
-    .filter((entry) => entry.identity === identity);
+    .filter((entry) => isIdentityOf(entry.identity, connection));
   const context: WatchContext = {
     ...services,
     proxmox,
@@ -62,7 +63,7 @@ export async function reconcileWatch(
     announce: createWatchAnnouncer(key, object, services, logger),
   };
   try {
-    await services.harmKeeper.restoreRemembered({ ...context, identity }, object);
+    await services.harmKeeper.restoreRemembered({ ...context, ...connection }, object);
     await acceptIfRequested(context, object, services);
     const runsDelayMs = await abandoned.follow(key, { ...context, ...connection });
     const milliseconds = Math.min(runsDelayMs, (await watchGuests(context)) ?? Number.POSITIVE_INFINITY);

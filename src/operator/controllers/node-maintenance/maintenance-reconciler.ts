@@ -11,7 +11,13 @@ import { retryIfRequested } from '../../../maintenance/reboot/failed-node.ts';
 import { takeMaintenanceSteps } from '../../../maintenance/reconcile.ts';
 import { rebootingNode } from '../../../maintenance/state/node-entries.ts';
 import { clusterKeyOf, NODE_MAINTENANCES, type StoredMaintenance } from '../../../resources/kinds.ts';
-import { findCluster, hasUnprobedClusters, REQUEUE_UNTIL_PROBED } from '../../coordination/find-cluster.ts';
+import { rejectForeignWork } from '../../coordination/cluster-change.ts';
+import {
+  type FoundCluster,
+  findCluster,
+  hasUnprobedClusters,
+  REQUEUE_UNTIL_PROBED,
+} from '../../coordination/find-cluster.ts';
 import { clusterOfReboot } from '../../maintenance-lifecycle/clean-up.ts';
 import { finishDeletion, forget } from '../../maintenance-lifecycle/delete-maintenance.ts';
 import { followOrphan } from '../../maintenance-lifecycle/follow-orphan.ts';
@@ -66,7 +72,7 @@ export async function reconcileMaintenance(
         (reboots && isClusterGone ? clusterOfReboot(record.object, options.clusters) : undefined) ??
         findCluster(record.object, options.clusters);
       if (!cluster) return REQUEUE_UNTIL_PROBED;
-      rejectOtherCluster(record.object, cluster.identity);
+      rejectForeignReboot(record.object, cluster);
       if (!reboots && hasUnprobedClusters(record.object, options.clusters)) return REQUEUE_UNTIL_PROBED;
       // A read of a harmed guest that fails must not keep a reboot from being followed.
       if (!reboots && !cluster.notReady)
@@ -117,11 +123,13 @@ function rejectUnknownAction({ spec: { action } }: StoredMaintenance): void {
   throw new OperatorError('InvalidSpec', message);
 }
 
-function rejectOtherCluster({ spec, status = {} }: StoredMaintenance, identity: string): void {
+function rejectForeignReboot(maintenance: StoredMaintenance, cluster: FoundCluster): void {
+  const { status = {} } = maintenance;
   const node = rebootingNode(status);
-  if (!node || !status.reboot || status.reboot.identity === identity) return;
-  throw new OperatorError(
-    'ClusterChanged',
-    `PveCluster '${spec.clusterRef.name}' is now ${identity}, but ${node.name} reboots in ${status.reboot.identity}: point it back there, or delete this maintenance`,
+  if (!node || !status.reboot) return;
+  rejectForeignWork(
+    maintenance,
+    { identity: status.reboot.identity, clause: `${node.name} reboots` },
+    cluster,
   );
 }

@@ -6,7 +6,7 @@ import { manualUrl } from '../../../lib/manual.ts';
 import { abbreviateList } from '../../../lib/text/listing.ts';
 import { formatTime } from '../../../lib/timestamp.ts';
 import { notQuorate } from '../../../migrations/quorum.ts';
-import type { ClusterIdentity } from '../../../proxmox/access/identity.ts';
+import { type ClusterIdentity, isIdentityOf } from '../../../proxmox/access/identity.ts';
 import { describeMissing } from '../../../proxmox/access/missing-privileges.ts';
 import type { ClusterProbe } from '../../../proxmox/access/probe.ts';
 import { expiresSoon } from '../../../proxmox/access/token-expiry.ts';
@@ -146,12 +146,17 @@ function reachable(message: string, unverified: boolean): ConditionUpdate {
  * PveClusters that are being deleted are ignored.
  */
 export function olderDuplicate(
-  { metadata: own }: StoredCluster,
+  { metadata: own, status: ownStatus }: StoredCluster,
   found: ClusterIdentity,
   all: readonly StoredCluster[],
 ): string | undefined {
+  // Two PveClusters are probed one after the other, so the older one may still have the identity that both had.
+  const identities = [
+    found.identity,
+    ...(isIdentityOf(ownStatus?.identity, found) ? [ownStatus?.identity] : []),
+  ];
   const [oldest] = all
-    .filter(({ metadata, status }) => status?.identity === found.identity && compareAge(metadata, own) < 0)
+    .filter(({ metadata, status }) => identities.includes(status?.identity) && compareAge(metadata, own) < 0)
     .filter(({ metadata }) => metadata.uid !== own.uid && metadata.deletionTimestamp === undefined)
     .filter((other) => other.metadata.namespace === own.namespace || (found.identityProven && isInUse(other)))
     .sort((left, right) => compareAge(left.metadata, right.metadata));

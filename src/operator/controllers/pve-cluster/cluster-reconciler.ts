@@ -7,7 +7,7 @@ import {
 import { outcomeOfError } from '../../../api/error-outcomes.ts';
 import type { PveClusterStatus } from '../../../api/generated/pve-cluster.ts';
 import { requestAnnotation } from '../../../api/request-annotation.ts';
-import { REQUESTED_AT } from '../../../api/resource.ts';
+import { REQUESTED_AT, SAME_CLUSTER } from '../../../api/resource.ts';
 import { VERSION } from '../../../api/version.ts';
 import { parseKey } from '../../../kubernetes/client/kubernetes-object.ts';
 import type { EventRecorder, ObjectEvent } from '../../../kubernetes/events/event-recorder.ts';
@@ -19,12 +19,13 @@ import { isOperatorError, OperatorError } from '../../../lib/errors.ts';
 import type { Logger } from '../../../lib/logger.ts';
 import { isLongWait } from '../../../lib/long-wait.ts';
 import { formatTime } from '../../../lib/timestamp.ts';
-import { CLEARED_HISTORY, withHistoryRecord } from '../../../migrations/record/cluster-history.ts';
-import { withWatchRecord } from '../../../migrations/watch/watch-record.ts';
+import { CLEARED_HISTORY } from '../../../migrations/record/cluster-history.ts';
+import { withConfirmedChange } from '../../../proxmox/access/identity.ts';
 import { MissingPrivilegesError } from '../../../proxmox/access/missing-privileges.ts';
 import { readConnection } from '../../../resources/credentials.ts';
 import { PVE_CLUSTERS, type StoredCluster } from '../../../resources/kinds.ts';
 import { createStatusRecord, type StatusRecord } from '../../../resources/status-record.ts';
+import { fateOfRecords } from '../../coordination/cluster-change.ts';
 import type { ClusterState } from '../../coordination/cluster-directory.ts';
 import { findNodes } from '../../kubernetes-nodes/discovery/find-nodes.ts';
 import { nodesStatus } from '../../kubernetes-nodes/discovery/nodes-status.ts';
@@ -96,7 +97,7 @@ export async function reconcileCluster(
       'The operator has not probed the cluster yet.',
       CLUSTER_CONDITION_TYPES,
     ),
-    reconcile: async () => publish(await probe(key, record.object, services, signal)),
+    reconcile: async () => publish(await probe(key, record, services, signal)),
     fail: (error) => publish(failedProbeResult(error, record.object, clock.now())),
   });
 }
@@ -127,11 +128,8 @@ async function publishResult(
       ...known
     } = previous;
     const stops = stopKeeper.expireStops({ ...before, status: stored });
-    const { identity = known.identity } = result.statusFields;
-    // The watched guests and the history of another physical cluster have nothing to do with this one's.
-    const isSame = (known.identity ?? identity) === identity;
     const updated: PveClusterStatus = {
-      ...(isSame ? known : withHistoryRecord(withWatchRecord(known, {}), CLEARED_HISTORY)),
+      ...known,
       // After a failed probe, the last known expiry may be its explanation.
       ...(result.failure && tokenExpirationTime !== undefined && { tokenExpirationTime }),
       observedGeneration: generation,
@@ -158,10 +156,11 @@ async function publishResult(
 
 async function probe(
   key: string,
-  cluster: StoredCluster,
+  record: ClusterRecord,
   services: Services,
   signal: AbortSignal,
 ): Promise<ProbeResult> {
+  const cluster = record.object;
   const requestTimeoutMs = parseDuration(cluster.spec.requestTimeout);
   if (requestTimeoutMs === undefined) {
     const message = `\`spec.requestTimeout\` is '${cluster.spec.requestTimeout}', it must be a duration such as '35s'`;
@@ -171,14 +170,24 @@ async function probe(
   const request = requestAnnotation(cluster.metadata, REQUESTED_AT);
   const owned = { ...connection, requestTimeoutMs, tenant: cluster.metadata.namespace };
   const proxmox = await services.connections.open(key, owned, request);
-  const probe = await proxmox.probe(signal);
-  const { identity, identityProven, version, guests, missingPrivileges, offlineNodes } = probe;
+  const probe = withConfirmedChange(
+    await proxmox.probe(signal),
+    cluster.metadata.annotations?.[SAME_CLUSTER],
+  );
+  const { identity, identityProven, formerIdentities, version, guests, missingPrivileges, offlineNodes } =
+    probe;
+  const storedIdentity = cluster.status?.identity ?? services.harmKeeper.identityOfCopies(key);
+  if (fateOfRecords(cluster, storedIdentity, probe) === 'Discard') {
+    await services.guestWatches.store(key, identity, { lists: () => ({}), history: () => CLEARED_HISTORY });
+    // The identity is stored before any work starts, or the next probe would discard that work's records too.
+    await record.storeWithRetry((status) => ({ ...status, identity }));
+  }
   const offline = offlineNodes.slice(0, MAX_OFFLINE_NODES);
   const nodes = { ...probe.nodes, ...(offline.length > 0 && { offline }) };
   const tokenExpiresAt = await proxmox.readTokenExpiry(probe.proxmoxTime, signal);
   const problem = clusterProblemOf(probe, olderDuplicate(cluster, probe, services.caches.clusters.list()));
   const { namespace, name, uid, generation = 0 } = cluster.metadata;
-  const reachable = { identity, identityProven, proxmox };
+  const reachable = { identity, identityProven, formerIdentities, proxmox };
   const { activeEndpoint } = proxmox;
   // Find out which guests are Kubernetes nodes before any policy plans migrations. A guest must not migrate
   // while its Node is not Ready.

@@ -1,5 +1,6 @@
 import { objectKey } from '../../../kubernetes/client/kubernetes-object.ts';
 import type { ObjectEvent } from '../../../kubernetes/events/event-recorder.ts';
+import { isIdentityOf, type KnownCluster } from '../../../proxmox/access/identity.ts';
 import type { ClusterProbe } from '../../../proxmox/access/probe.ts';
 import type { ProxmoxCluster } from '../../../proxmox/proxmox-cluster.ts';
 import { ifReadable } from '../../../proxmox/responses/reader.ts';
@@ -13,12 +14,12 @@ import type { Caches } from '../shared/services.ts';
  */
 export async function findNodeEvents(
   cluster: StoredCluster,
-  { identity, nodes, offlineNodes }: Pick<ClusterProbe, 'identity' | 'nodes' | 'offlineNodes'>,
+  { nodes, offlineNodes, ...probed }: KnownCluster & Pick<ClusterProbe, 'nodes' | 'offlineNodes'>,
   { proxmox, caches }: { readonly proxmox: ProxmoxCluster; readonly caches: Caches },
   signal: AbortSignal,
 ): Promise<readonly ObjectEvent[]> {
   const before = cluster.status?.nodes;
-  if (!before || cluster.status?.identity !== identity) return [];
+  if (!before || !isIdentityOf(cluster.status?.identity, probed)) return [];
   const { offline: earlierNodes = [] } = before;
   const isOwn = (object: Parameters<typeof clusterKeyOf>[0]) => clusterKeyOf(object) === objectKey(cluster);
   const isDrained = (name: string) =>

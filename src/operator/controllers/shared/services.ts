@@ -123,7 +123,7 @@ export function createServices(
     scratches: createObjectScratches(),
     clusterLocks: createClusterLocks(),
     guestWatches,
-    harmKeeper: createHarmKeeper(guestWatches, clusters.cluster),
+    harmKeeper: createHarmKeeper(guestWatches, clusters),
     stopKeeper: createStopKeeper(options, caches),
     kubernetesNodes: new Map(),
     leadership: options.elector ?? SOLE_LEADERSHIP,

@@ -4,10 +4,12 @@ import {
   DRAFT,
   FAIL_GATE,
   GATED_NODES,
+  OTHER_CLUSTER,
   PASS_GATE,
   REQUESTED_AT,
   RESUMED,
   RETRY_NODES,
+  SAME_CLUSTER,
   STOPPED,
   STOPPED_BY,
 } from '../../../api/resource.ts';
@@ -29,6 +31,8 @@ export const ANNOTATIONS = [
   RESUMED,
   DRAFT,
   ACCEPT_HARM,
+  SAME_CLUSTER,
+  OTHER_CLUSTER,
   PASS_GATE,
   FAIL_GATE,
 ];

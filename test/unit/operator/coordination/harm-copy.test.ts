@@ -36,7 +36,7 @@ describe("the copy of a PveCluster's harmed guests", () => {
     it(title, () => {
       const annotations = { [ACCEPT_HARM]: accepted };
       const metadata = { namespace: 'lab', name: 'lab', uid, resourceVersion: '1', annotations };
-      expect(lostHarm(COPY, { metadata }, identity).harmedGuests ?? []).to.have.lengthOf(count);
+      expect(lostHarm(COPY, { metadata }, { identity }).harmedGuests ?? []).to.have.lengthOf(count);
     });
   }
 });

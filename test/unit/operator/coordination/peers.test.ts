@@ -59,7 +59,7 @@ function claim(uid: string, traits: Partial<Claim> = {}): Claim {
 describe('the lock of a physical cluster', () => {
   /** Returns the lock's holder after the first claimant tries to acquire it. */
   function holderOf([own, ...others]: readonly Claim[]): string | undefined {
-    const holder = own && createClusterLocks().acquire(PROVEN.identity, peer(own), others.map(peer), 0);
+    const holder = own && createClusterLocks().acquire(PROVEN, peer(own), others.map(peer), 0);
     return (others.find((other) => peerKey(peer(other)) === holder?.by) ?? own)?.uid;
   }
 
@@ -136,6 +136,19 @@ describe('the policies of one physical cluster', () => {
     expect(seesPeer(PROVEN, other, CLAIMED)).to.equal(true);
   });
 
+  it('are peers by a confirmed or keyless identity only within a namespace', () => {
+    const former = { identity: 'lab/key:aa', identityProven: true };
+    const keyless = { identity: 'lab/AA:BB', identityProven: true };
+    const own = { identity: 'lab/key:bb', identityProven: true, formerIdentities: [former.identity] };
+    for (const entry of [former, keyless]) {
+      const neighbour = policyIn('lab', entry);
+      expect(seesPeer(own, { ...neighbour, metadata: { ...neighbour.metadata, name: 'other' } })).to.equal(
+        true,
+      );
+      expect(seesPeer(own, policyIn('tenant', entry))).to.equal(false);
+    }
+  });
+
   it('are peers across namespaces only if both PveClusters have proven the identity', () => {
     for (const [own, other, expected] of [
       [PROVEN, PROVEN, true],
@@ -165,15 +178,14 @@ describe('the policies of one physical cluster', () => {
 
   it('keep their lock during a run although an unrelated policy claims the same identity', () => {
     const holds = createClusterLocks();
-    const { identity } = PROVEN;
     const youngPolicy = policyIn('young');
     const metadata = { ...youngPolicy.metadata, creationTimestamp: '2026-01-01T00:00:00Z' };
     const young = { ...youngPolicy, metadata };
     const old = policyIn('old');
-    expect(holds.acquire(identity, young, [], 0)).to.equal(undefined);
-    expect(holds.acquire(identity, policyIn('tenant'), [], 0)).to.equal(undefined);
-    expect(holds.acquire(identity, old, [young], 0)?.by).to.equal("BalancePolicy 'young/lab'");
+    expect(holds.acquire(PROVEN, young, [], 0)).to.equal(undefined);
+    expect(holds.acquire(PROVEN, policyIn('tenant'), [], 0)).to.equal(undefined);
+    expect(holds.acquire(PROVEN, old, [young], 0)?.by).to.equal("BalancePolicy 'young/lab'");
     holds.release(peerKey(young));
-    expect(holds.acquire(identity, old, [young], 0)).to.equal(undefined);
+    expect(holds.acquire(PROVEN, old, [young], 0)).to.equal(undefined);
   });
 });

@@ -1,4 +1,6 @@
+import { hash, X509Certificate } from 'node:crypto';
 import { expect } from 'chai';
+import { createIdentity } from '../../../../simulator/access/certificates.ts';
 import { probedConditions } from '../../../../src/operator/controllers/pve-cluster/cluster-conditions.ts';
 import {
   missingPrivileges,
@@ -11,8 +13,9 @@ import { operatorError } from '../../../support/proxmox-api/proxmox-client.ts';
 import { fixtureData } from '../../../support/proxmox-api/proxmox-fixture.ts';
 
 const signal = new AbortController().signal;
-const FINGERPRINT =
-  'A1:31:56:7B:A0:C5:EA:0F:34:59:7E:A3:C8:ED:12:37:5C:81:A6:CB:F0:15:3A:5F:84:A9:CE:F3:18:3D:62:87';
+const { authority } = await createIdentity('lab', [], PROXMOX_TIME);
+const { publicKey, fingerprint256 } = new X509Certificate(authority.certificate);
+const KEY = `key:${hash('sha256', publicKey.export({ type: 'spki', format: 'der' })).slice(0, 32)}`;
 const CERTIFICATES = '/nodes/localhost/certificates/info';
 
 function answers(change: Record<string, unknown> = {}): Record<string, unknown> {
@@ -21,8 +24,10 @@ function answers(change: Record<string, unknown> = {}): Record<string, unknown> 
     '/access/permissions': fixtureData('9.1/GET_access_permissions'),
     '/cluster/status': fixtureData('9.1/GET_cluster_status'),
     '/cluster/resources': fixtureData('9.1/GET_cluster_resources'),
-    [CERTIFICATES]: [{ filename: 'pve-root-ca.pem', fingerprint: FINGERPRINT }, { filename: 'pve-ssl.pem' }],
-    '/nodes': fixtureData('9.1/GET_nodes'),
+    [CERTIFICATES]: [
+      { filename: 'pve-root-ca.pem', pem: authority.certificate },
+      { filename: 'pve-ssl.pem' },
+    ],
     ...change,
   };
 }
@@ -37,7 +42,9 @@ describe('probe', () => {
     expect([...loads.nodes.keys()]).to.deep.equal(['pve1', 'pve2', 'pve3']);
     expect(found).to.deep.equal({
       version: '9.1.2',
-      identity: `lab/${FINGERPRINT}`,
+      identity: `lab/${KEY}`,
+      formerIdentities: [`pve1/${KEY}`, `pve2/${KEY}`, `pve3/${KEY}`],
+      caFingerprint: fingerprint256,
       identityProven: false,
       quorate: true,
       offlineNodes: [],
@@ -74,23 +81,19 @@ describe('probe', () => {
   it('of a standalone host is named after it', async () => {
     const found = await run({ '/cluster/status': fixtureData('9.1/GET_cluster_status_standalone') });
 
-    expect(found).to.deep.include({ quorate: true, identity: `solo/${FINGERPRINT}` });
+    expect(found).to.deep.include({ quorate: true, identity: `solo/${KEY}` });
   });
 
-  it('without the root CA falls back on the fingerprints of the nodes, in any order', async () => {
-    const nodes = fixtureData('9.1/GET_nodes');
-    const first = await run({ [CERTIFICATES]: fixtureError('501_not_implemented') });
-    const second = await run({
-      [CERTIFICATES]: fixtureError('403_permission_node'),
-      '/nodes': nodes.toReversed(),
+  for (const [situation, answer] of [
+    ['the endpoint lacks the call for certificates', fixtureError('501_not_implemented')],
+    ['the call for certificates is forbidden', fixtureError('403_permission_node')],
+    ['the root CA is not listed', [{ filename: 'pve-ssl.pem' }]],
+    ['the root CA is no certificate', [{ filename: 'pve-root-ca.pem', pem: 'abc' }]],
+  ] as const) {
+    it(`reports the name alone as an unproven identity if ${situation}`, async () => {
+      expect(await run({ [CERTIFICATES]: answer })).to.include({ identity: 'lab', identityProven: false });
     });
-    const third = await run({ [CERTIFICATES]: [{ filename: 'pve-ssl.pem' }] });
-    const other = await run({ [CERTIFICATES]: [], '/nodes': nodes.slice(1) });
-
-    expect(first.identity).to.match(/^lab\/sha256:[0-9a-f]{64}$/);
-    expect([second.identity, third.identity]).to.deep.equal([first.identity, first.identity]);
-    expect(other.identity).not.to.equal(first.identity);
-  });
+  }
 
   it('does not mistake an unreachable cluster for another one', async () => {
     const error = await operatorError(run({ [CERTIFICATES]: fixtureError('595_node_unreachable_refused') }));

@@ -338,6 +338,41 @@ describe('reconcileCluster', () => {
     expect(world.condition('Ready')).to.equal('True Succeeded');
   });
 
+  it('keeps its records if a single node has become a cluster', async () => {
+    const world = setUp();
+    const { probe } = world.proxmox;
+    world.proxmox.identity = 'pve1/key:aa';
+    await world.reconcile();
+    const found = { identity: 'lab/key:aa', formerIdentities: ['pve1/key:aa'] };
+    world.proxmox.probe = async (signal) => ({ ...(await probe(signal)), ...found });
+    await world.reconcile();
+
+    expect(world.condition('Ready')).to.equal('True Succeeded');
+    expect(world.stored().status?.identity).to.equal('lab/key:aa');
+  });
+
+  for (const [situation, olderIdentity, ready] of [
+    ['had the same identity', 'lab/AA:BB', 'False DuplicateCluster'],
+    ['is another cluster of that name', 'lab/CC:DD', 'True Succeeded'],
+  ] as const) {
+    it(`is ${ready} after an upgrade, beside an older PveCluster that ${situation} and is not probed yet`, async () => {
+      const world = setUp();
+      const own = world.stored();
+      const metadata = {
+        ...own.metadata,
+        name: 'older',
+        uid: 'older',
+        creationTimestamp: '2025-01-01T00:00:00Z',
+      };
+      world.client.put({ ...own, metadata, ...{ status: { identity: olderIdentity } } });
+      world.client.put({ ...own, ...{ status: { identity: 'lab/AA:BB' } } });
+      world.proxmox.identity = 'lab/key:aa';
+      await world.reconcile();
+
+      expect(world.condition('Ready')).to.equal(ready);
+    });
+  }
+
   describe('beside an older PveCluster of another namespace', () => {
     async function beside(change: (world: ReturnType<typeof setUp>) => void) {
       const world = setUp();

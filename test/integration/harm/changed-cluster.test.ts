@@ -1,0 +1,268 @@
+// @extended: It is slow.
+import { expect } from 'chai';
+import type { ScenarioDocument } from '../../../simulator/scenario/document.ts';
+import type { Simulator } from '../../../simulator/simulator.ts';
+import { findCondition } from '../../../src/api/condition-updates.ts';
+import type { ResourceKind } from '../../../src/kubernetes/client/resource-kind.ts';
+import {
+  BALANCE_POLICIES,
+  NODE_MAINTENANCES,
+  PVE_CLUSTERS,
+  type StoredCluster,
+} from '../../../src/resources/kinds.ts';
+import { type AdviceWorld, NAMESPACE, openAdviceWorld } from '../../support/advice/advice-world.ts';
+import { TWO_HOT_NODES } from '../../support/advice/clusters.ts';
+import { kubernetesUser } from '../../support/advice/operator-situation.ts';
+import { MAINTAINER_TOKEN } from '../../support/lab/balance-scenario.ts';
+import { MINUTE_MS } from '../../support/maintenance/host-world.ts';
+import {
+  container,
+  MAINTENANCE_PRIVILEGES,
+  ON_ZFS,
+  ordinaryCluster,
+  vm,
+} from '../../support/maintenance/ordinary-clusters.ts';
+import { fingerprintOf, renamed } from '../../support/released/resumed-cluster.ts';
+import { proxmoxDocument } from '../../support/scenarios/proxmox-document.ts';
+
+type Target = readonly [ResourceKind, string];
+
+const CLUSTER: Target = [PVE_CLUSTERS, 'lab'];
+const POLICY: Target = [BALANCE_POLICIES, 'lab'];
+const MAINTENANCE: Target = [NODE_MAINTENANCES, 'kernel'];
+const ONE_AT_A_TIME = { migration: { concurrency: { total: 1 } } };
+
+const migrationsOn = ({ cluster }: Simulator) => cluster.tasks().filter(({ source }) => source).length;
+
+function withViews(world: AdviceWorld) {
+  const condition = (target: Target, type: 'Ready' | 'Stalled' | 'Complete') =>
+    findCondition(world.read(...target)?.status?.conditions, type);
+  const status = () => (world.read(...CLUSTER) as StoredCluster).status ?? {};
+  const minutes = (count: number, isDone?: () => boolean) => world.pass(count * MINUTE_MS, isDone);
+  const { control, caCertificate } = world.simulator();
+  return {
+    ...world,
+    condition,
+    minutes,
+    control,
+    records: () => ({ harmedGuests: status().harmedGuests, history: status().history }),
+    stalledReason: (target: Target) => condition(target, 'Stalled')?.reason,
+    /** Runs the command with these words from the object's message. */
+    follow: (target: Target, words: string) =>
+      kubernetesUser(condition(target, 'Stalled')?.message ?? '', world, target).runs(words),
+    /** Gives the cluster a CA with a new key, and stores that CA in the Secret. */
+    async rotateCa() {
+      await world.editSecret({ 'ca.crt': await control.rotateCa() });
+      await minutes(3);
+    },
+    async pointAt(simulator: Simulator) {
+      await world.editSecret({ endpoints: simulator.url, 'ca.crt': simulator.caCertificate });
+      await world.patch(PVE_CLUSTERS, 'lab', { spec: { endpoints: [simulator.url] } });
+      await minutes(3);
+    },
+    /** Ends the operator, and gives every record the identity that builds up to 733725b have stored. */
+    storeFingerprints() {
+      world.killOperator();
+      const names = new Map([[status().identity ?? '', `lab/${fingerprintOf(caCertificate)}`]]);
+      for (const { kind } of [PVE_CLUSTERS, BALANCE_POLICIES, NODE_MAINTENANCES])
+        for (const object of world.api.all(kind)) world.api.put(renamed(object, names));
+    },
+    /** Creates the PveCluster again while no operator runs, so that only the owners' records are left. */
+    async recreateCluster() {
+      world.killOperator();
+      world.api.remove('PveCluster', `${NAMESPACE}/lab`);
+      await world.addCluster('lab');
+    },
+  };
+}
+
+type World = ReturnType<typeof withViews>;
+
+/** The orders of a renewal and our own upgrade. */
+const RENEWALS: Readonly<Record<string, (world: World) => Promise<unknown>>> = {
+  'a renewal of the CA': ({ control }) => control.renewCa(),
+  async 'a renewal of the CA and then our upgrade'(world) {
+    world.storeFingerprints();
+    await world.control.renewCa();
+    world.startOperator();
+  },
+  async 'our upgrade and then a renewal of the CA'(world) {
+    world.storeFingerprints();
+    world.startOperator();
+    await world.pass(5_000);
+    await world.control.renewCa();
+  },
+};
+
+describe("a change of the cluster's CA or endpoints", () => {
+  const worlds: World[] = [];
+  afterEach(() => Promise.all(worlds.splice(0).map((world) => world.close())));
+
+  async function open(scenario: ScenarioDocument): Promise<World> {
+    const world = withViews(await openAdviceWorld(scenario));
+    worlds.push(world);
+    world.startOperator();
+    return world;
+  }
+
+  async function stoppedAtHarm(): Promise<World> {
+    const world = await open(proxmoxDocument('lab', TWO_HOT_NODES));
+    world.control.addHarm({ when: 'arrival', effect: 'pause' });
+    await world.addPolicy(ONE_AT_A_TIME);
+    expect(await world.minutes(20, () => world.stalledReason(POLICY) === 'GuestHarmed')).to.equal(true);
+    await world.minutes(1);
+    return world;
+  }
+
+  function expectStop(world: World, records: ReturnType<World['records']>): void {
+    expect(world.stalledReason(POLICY)).to.equal('GuestHarmed');
+    expect(world.records()).to.deep.equal(records);
+    expect(records.history).to.have.lengthOf(1);
+    expect(migrationsOn(world.simulator())).to.equal(1);
+  }
+
+  /** Returns a world whose first node has just begun to reboot, with its container shut down. */
+  async function inReboot(): Promise<World> {
+    const guests = [1, 2, 3].flatMap((at) => [
+      vm(100 * at, `pve${at}`, 4),
+      container(100 * at + 1, `pve${at}`, 2, ON_ZFS),
+    ]);
+    const acl = [{ path: '/', privileges: MAINTENANCE_PRIVILEGES }];
+    const users = [
+      { name: 'balancer@pve', acl, tokens: [{ id: 'maintainer', secret: MAINTAINER_TOKEN.secret, acl }] },
+    ];
+    const world = await open(ordinaryCluster(guests, { users }));
+    await world.addMaintenance({
+      nodes: ['pve2', 'pve3'],
+      onlyIf: 'Always',
+      guestsThatCannotMove: 'Shutdown',
+    });
+    const hasBegun = () =>
+      world
+        .simulator()
+        .cluster.tasks()
+        .some(({ type }) => type === 'stopall');
+    expect(await world.minutes(30, hasBegun), world.condition(MAINTENANCE, 'Ready')?.message).to.equal(true);
+    return world;
+  }
+
+  async function expectCompleteReboot(world: World): Promise<void> {
+    const isComplete = await world.minutes(
+      60,
+      () => world.condition(MAINTENANCE, 'Complete')?.status === 'True',
+    );
+    expect(isComplete, world.condition(MAINTENANCE, 'Ready')?.message).to.equal(true);
+    const { cluster } = world.simulator();
+    for (const { vmid, node, status } of cluster.guests())
+      expect({ vmid, node, status }).to.deep.equal({
+        vmid,
+        node: `pve${String(vmid)[0]}`,
+        status: 'running',
+      });
+    expect(cluster.tasks().filter(({ type }) => type === 'stopall')).to.have.lengthOf(2);
+  }
+
+  for (const [title, renew] of Object.entries(RENEWALS)) {
+    it(`keeps a stop at harm and the history after ${title}`, async () => {
+      const world = await stoppedAtHarm();
+      const records = world.records();
+      await renew(world);
+      await world.minutes(6);
+      expectStop(world, records);
+    });
+
+    it(`follows a migration in flight after ${title}`, async () => {
+      const world = await open(proxmoxDocument('lab', { migrationBandwidth: '32Mi' }));
+      await world.addPolicy();
+      await world.minutes(5, () => migrationsOn(world.simulator()) > 0);
+      await renew(world);
+      await world.minutes(8);
+
+      expect(world.records().history?.map(({ outcome }) => outcome)).to.deep.equal(['Succeeded']);
+      expect(world.condition(POLICY, 'Ready')).to.include({ status: 'True' });
+    });
+
+    it(`completes a running reboot after ${title}`, async () => {
+      const world = await inReboot();
+      await renew(world);
+      await expectCompleteReboot(world);
+    });
+  }
+
+  it('stalls after a new key, and keeps the stop at harm once it is confirmed as the same cluster @core', async () => {
+    const world = await stoppedAtHarm();
+    const records = world.records();
+    await world.rotateCa();
+    expect([CLUSTER, POLICY].map(world.stalledReason)).to.deep.equal(['ClusterChanged', 'ClusterChanged']);
+    expect(world.records()).to.deep.equal(records);
+
+    await world.follow(CLUSTER, 'same-cluster');
+    await world.minutes(3);
+    expectStop(world, records);
+  });
+
+  it('migrates nothing on another cluster, and keeps the stop at harm once the endpoints are corrected', async () => {
+    const world = await stoppedAtHarm();
+    const records = world.records();
+    const other = await world.addSimulator({ scenario: proxmoxDocument('other') });
+    await world.pointAt(other);
+    expect(world.stalledReason(CLUSTER)).to.equal('ClusterChanged');
+    await world.pointAt(world.simulator());
+
+    expect(other.requests().filter(({ method }) => method !== 'GET')).to.deep.equal([]);
+    expectStop(world, records);
+  });
+
+  it('balances another cluster with an empty history once the user has said so, and stalls at a further change', async () => {
+    const world = await stoppedAtHarm();
+    const other = await world.addSimulator({
+      scenario: proxmoxDocument('lab', { guests: { 101: { name: 'new' } } }),
+    });
+    await world.pointAt(other);
+    await world.follow(POLICY, 'other-cluster');
+    await world.minutes(1);
+    expect(world.records().harmedGuests).to.equal(undefined);
+    expect(world.records().history?.filter(({ name }) => name !== 'new')).to.deep.equal([]);
+    expect(await world.minutes(20, () => world.records().history?.length === 1)).to.equal(true);
+    expect(migrationsOn(other)).to.equal(1);
+
+    await world.pointAt(world.simulator());
+    expect(world.stalledReason(CLUSTER)).to.equal('ClusterChanged');
+    expect(world.records().history).to.have.lengthOf(1);
+  });
+
+  it("starts a reboot's guests and completes it once a new key is confirmed", async () => {
+    const world = await inReboot();
+    await world.rotateCa();
+    await world.minutes(60);
+    expect(world.stalledReason(MAINTENANCE)).to.equal('ClusterChanged');
+    await world.follow(MAINTENANCE, 'same-cluster');
+    await expectCompleteReboot(world);
+  });
+
+  it('lets a reboot name the confirmation if its PveCluster was created again after a new key', async () => {
+    const world = await inReboot();
+    await world.rotateCa();
+    await world.recreateCluster();
+    world.startOperator();
+    await world.minutes(1);
+    expect([CLUSTER, MAINTENANCE].map(world.stalledReason)).to.deep.equal([undefined, 'ClusterChanged']);
+    await world.follow(MAINTENANCE, 'same-cluster');
+    await expectCompleteReboot(world);
+  });
+
+  it("keeps a policy's copy of the harm if the PveCluster was created again after a new key", async () => {
+    const world = await stoppedAtHarm();
+    const records = world.records();
+    await world.rotateCa();
+    await world.recreateCluster();
+    world.startOperator();
+    await world.minutes(3);
+    expect(world.stalledReason(CLUSTER)).to.equal('ClusterChanged');
+    await world.follow(CLUSTER, 'same-cluster');
+    await world.minutes(3);
+
+    expect(world.records().harmedGuests).to.deep.equal(records.harmedGuests);
+    expect(migrationsOn(world.simulator())).to.equal(1);
+  });
+});

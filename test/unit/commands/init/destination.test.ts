@@ -1,0 +1,41 @@
+import { expect } from 'chai';
+import { createIdentity } from '../../../../simulator/access/certificates.ts';
+import { isCreatedFor } from '../../../../src/commands/init/destination.ts';
+import { keyOfAuthority, parsePem } from '../../../../src/proxmox/access/identity.ts';
+import { createAuthority } from '../../../support/proxmox-api/certificate-authority.ts';
+
+const newCa = async () => (await createIdentity('lab', [], Date.now())).authority.certificate;
+const [OWN_CA, OTHER_CA] = [await newCa(), await newCa()];
+const COMPANY_CA = (await createAuthority()).certificate;
+const KEY = keyOfAuthority(parsePem(OWN_CA));
+const CLUSTER = { name: 'lab', identity: `lab/${KEY}`, formerIdentities: [`pve1/${KEY}`] };
+
+describe("init's destination", () => {
+  for (const [situation, recorded, known, isOwn] of [
+    ['has no mark', undefined, { ca: OWN_CA }, false],
+    ['records the identity', CLUSTER.identity, {}, true],
+    ['records another key', 'lab/key:bb', {}, false],
+    ['records another key, but stores the present CA', 'lab/key:bb', { ca: OWN_CA }, true],
+    ['stores the present CA behind another', 'lab/key:bb', { ca: OTHER_CA + OWN_CA }, true],
+    ['records another name, and stores the present CA', 'copy/key:bb', { ca: OWN_CA }, false],
+    [
+      'records another key, but has a confirmed PveCluster',
+      'lab/key:bb',
+      { identity: CLUSTER.identity },
+      true,
+    ],
+    ["records a fingerprint, and stores a company's CA", 'lab/A1:31', { ca: COMPANY_CA }, true],
+    ["records a fingerprint, and stores another cluster's CA", 'lab/A1:31', { ca: OTHER_CA }, false],
+    [
+      "records a fingerprint, and has another cluster's PveCluster",
+      'lab/A1:31',
+      { identity: 'lab/key:bb' },
+      false,
+    ],
+    ["records a single node's fingerprint, and stores the present CA", 'pve1/A1:31', { ca: OWN_CA }, true],
+  ] as const) {
+    it(`is ${isOwn ? '' : 'not '}the cluster's if it ${situation}`, () => {
+      expect(isCreatedFor(recorded, CLUSTER, known)).to.equal(isOwn);
+    });
+  }
+});
