@@ -74,6 +74,8 @@ export function createExaminationCache(
   const entries = new Map<number, Entry>();
   const deduplicate = createListDeduplicator();
   let nodes: ReadonlySet<string> = new Set();
+  /** The Proxmox VE version of each node that was online at the last `update`. */
+  let versions: ReadonlyMap<string, string> = new Map();
   let now = 0;
   let tokens = MAX_BURST_GUESTS;
   /** The entries that wait for a background read, the most urgent one last. */
@@ -140,6 +142,11 @@ export function createExaminationCache(
       const online = onlineNodes(cluster).map(({ name }) => name);
       const coversOnline = (known: ReadonlySet<string>) => online.every((name) => known.has(name));
       if (online.length !== nodes.size || !coversOnline(nodes)) nodes = new Set(online);
+      const lastVersions = versions;
+      versions = new Map(onlineNodes(cluster).map(({ name, stats }) => [name, stats.pveVersion]));
+      // A node that is back counts too, because its peers learn a new version only some seconds after the update.
+      const mayBeUpdated = (node: string) =>
+        versions.has(node) && versions.get(node) !== lastVersions.get(node);
       const fingerprintOf = fingerprints(cluster);
       const guests = cluster.guests.filter(({ template, node }) => !template && nodes.has(node));
       const obsolete = new Set(entries.values());
@@ -148,7 +155,8 @@ export function createExaminationCache(
         const fingerprint = fingerprintOf(guest);
         // A lower uptime means that the guest has restarted, which applies any pending configuration changes.
         const isSame = old?.fingerprint === fingerprint && guest.uptimeSeconds >= old.uptimeSeconds;
-        if (isSame && (old.nodes === nodes || coversOnline(old.nodes))) {
+        const isOutdated = nodesThatMayBeTooOld(old?.cached?.examination).some(mayBeUpdated);
+        if (isSame && !isOutdated && (old.nodes === nodes || coversOnline(old.nodes))) {
           old.uptimeSeconds = guest.uptimeSeconds;
           obsolete.delete(old);
           // Postpone the refresh of a locked guest, because Proxmox would reject its precondition request.
@@ -219,6 +227,14 @@ function maySoonChange({ ties, replicaDoubts, storageFaults }: ExaminedGuest): b
     ties?.some(({ harm }) => harm === 'Unread') ||
     replicaDoubts?.some(({ kind }) => kind !== 'Unread') === true
   );
+}
+
+/** Returns the nodes that cannot take the guest for a reason that their update may remove. */
+function nodesThatMayBeTooOld({ refusals = [], lacks = [] }: Partial<ExaminedGuest> = {}): readonly string[] {
+  return [
+    ...refusals.filter(({ isOnlyByHa }) => !isOnlyByHa),
+    ...lacks.filter(({ kind }) => kind === 'Machine'),
+  ].map(({ node }) => node);
 }
 
 function newEntry(guest: Guest, fingerprint: string, nodes: ReadonlySet<string>): Entry {

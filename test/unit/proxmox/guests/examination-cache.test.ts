@@ -74,6 +74,40 @@ describe('the cache of examinations', () => {
     });
   }
 
+  const REFUSAL = { node: 'pve2', reasons: ['it is too old'] };
+  const OLD_QEMU = { kind: 'Machine', node: 'pve2', machine: '11.1', newest: '10.2' } as const;
+  const withUpdated = (name: string) => ({
+    nodes: NODES.map((each) =>
+      each.name === name ? { ...each, stats: { ...each.stats, pveVersion: '9.3.1' } } : each,
+    ),
+  });
+  for (const [title, findings, states, cachedGuests] of [
+    ['forgets a refusal once its node is updated', { refusals: [REFUSAL] }, [withUpdated('pve2')], 0],
+    ['forgets a refusal once its node is back', { refusals: [REFUSAL] }, [{ nodes: [node('pve1')] }, {}], 0],
+    [
+      'forgets that a QEMU is too old once its node is updated',
+      { lacks: [OLD_QEMU] },
+      [withUpdated('pve2')],
+      0,
+    ],
+    ['keeps a refusal if another node is updated', { refusals: [REFUSAL] }, [withUpdated('pve1')], 1],
+    [
+      "keeps an HA rule's refusal if its node is updated",
+      { refusals: [{ ...REFUSAL, isOnlyByHa: true }] },
+      [withUpdated('pve2')],
+      1,
+    ],
+    ['keeps a guest without a refusal if a node is updated', {}, [withUpdated('pve2')], 1],
+  ] as const) {
+    it(title, async () => {
+      const { proxmox, cache, updateAtMinute, evaluateAtMinute } = lab();
+      proxmox.examine = async () => examined(findings);
+      await evaluateAtMinute(0);
+      for (const state of states) updateAtMinute(1, state);
+      expect(cache.examinations().size).to.equal(cachedGuests);
+    });
+  }
+
   it('discards a read that a migration has overtaken', async () => {
     const { cache, updateAtMinute, evaluateAtMinute } = lab();
     const reading = evaluateAtMinute(0);
