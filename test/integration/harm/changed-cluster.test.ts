@@ -215,15 +215,12 @@ describe("a change of the cluster's CA or endpoints", () => {
 
   it('balances another cluster with an empty history once the user has said so, and stalls at a further change', async () => {
     const world = await stoppedAtHarm();
-    const other = await world.addSimulator({
-      scenario: proxmoxDocument('lab', { guests: { 101: { name: 'new' } } }),
-    });
+    const other = await world.addSimulator({ scenario: proxmoxDocument('lab') });
     await world.pointAt(other);
     await world.follow(POLICY, 'other-cluster');
-    await world.minutes(1);
+    await world.minutes(3);
     expect(world.records().harmedGuests).to.equal(undefined);
-    expect(world.records().history?.filter(({ name }) => name !== 'new')).to.deep.equal([]);
-    expect(await world.minutes(20, () => world.records().history?.length === 1)).to.equal(true);
+    expect(world.records().history?.map(({ outcome }) => outcome)).to.deep.equal(['Succeeded']);
     expect(migrationsOn(other)).to.equal(1);
 
     await world.pointAt(world.simulator());

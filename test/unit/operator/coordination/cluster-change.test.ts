@@ -1,0 +1,52 @@
+import { expect } from 'chai';
+import { OTHER_CLUSTER } from '../../../../src/api/resource.ts';
+import { fateOfRecords, rejectForeignWork } from '../../../../src/operator/coordination/cluster-change.ts';
+import { storedCluster } from '../../../support/policies/stored-cluster.ts';
+import { policyWith } from '../../../support/policies/cluster-states.ts';
+
+const PROBED = { identity: 'lab/key:bb' };
+const CHANGE = 'lab/key:aa,lab/key:bb';
+
+function clusterWithAnswer(answer: string | undefined) {
+  const { metadata, ...cluster } = storedCluster({});
+  return {
+    ...cluster,
+    metadata: { ...metadata, ...(answer && { annotations: { [OTHER_CLUSTER]: answer } }) },
+  };
+}
+
+describe("a PveCluster's records", () => {
+  for (const [situation, stored, answer, fate] of [
+    ['that name no cluster', undefined, undefined, 'Keep'],
+    ['of the probed cluster', PROBED.identity, CHANGE, 'Keep'],
+    ['of another cluster, which the user has given up,', 'lab/key:aa', CHANGE, 'Discard'],
+  ] as const) {
+    it(`${situation} have the fate ${fate}`, () => {
+      expect(fateOfRecords(clusterWithAnswer(answer), stored, PROBED)).to.equal(fate);
+    });
+  }
+
+  for (const [situation, answer] of [
+    ['without an answer', undefined],
+    ['with the answer to an earlier change', 'lab/key:cc,lab/key:bb'],
+  ] as const) {
+    it(`of another cluster stall it ${situation}, and the message has both answers`, () => {
+      expect(() => fateOfRecords(clusterWithAnswer(answer), 'lab/key:aa', PROBED))
+        .to.throw(new RegExp(`same-cluster=${CHANGE}\`.*other-cluster=${CHANGE}\``))
+        .with.property('code', 'ClusterChanged');
+    });
+  }
+});
+
+describe("a policy's migration", () => {
+  const follow = (identity: string) => () =>
+    rejectForeignWork(policyWith({}), { identity, clause: 'guest 101 is migrating' }, PROBED);
+
+  it('is followed on the cluster where it began', () => {
+    expect(follow(PROBED.identity)).to.not.throw();
+  });
+
+  it('stalls the policy on another cluster, and the message has the confirmation', () => {
+    expect(follow('lab/key:aa')).to.throw(`same-cluster=${CHANGE}`);
+  });
+});
