@@ -609,7 +609,7 @@ spec:
                         enum: [Waiting, Draining, Drained, Rebooting, Settling, Returning, Done, Failed]
                         maxLength: 16
                       since:
-                        description: When the node entered this state, or passed a gate in it. A return adds its wait for backup jobs and harmed guests.
+                        description: When the node entered this state, or passed a gate in it.
                         type: string
                         format: date-time
                         maxLength: 20
@@ -648,9 +648,14 @@ spec:
                             reason:
                               description: Why the guest cannot move. Absent if it can.
                               type: string
-                              maxLength: 160
+                              maxLength: 512
                       drainTime:
                         description: When the drain started or resumed.
+                        type: string
+                        format: date-time
+                        maxLength: 20
+                      returnTime:
+                        description: The time from which a return counts `timeouts.drain`, if that is later than `since`.
                         type: string
                         format: date-time
                         maxLength: 20

@@ -168,10 +168,13 @@ export function fitStatus<S extends object>({ kind }: KindWithStatus, status: S)
 export const MAX_STATUS_BYTES = 596 * 1024;
 
 /**
- * Drops the oldest `status.history` entries until the status fits `MAX_STATUS_BYTES`. No other list needs
- * trimming, because the rest of the status fits even if every list has its maximum length.
+ * Drops the oldest `status.history` entries until the status fits `MAX_STATUS_BYTES`. A maintenance first drops its nodes'
+ * lists of guests, which only views read. The rest of the status fits even if every list has its maximum length.
  */
 export function trimToMaxSize<S extends object>(status: S): S {
+  const nodes = 'nodes' in status && Array.isArray(status.nodes) ? status.nodes : [];
+  if (nodes.some(({ guests }) => Array.isArray(guests)) && bytesOf(status) > MAX_STATUS_BYTES)
+    return trimToMaxSize({ ...status, nodes: nodes.map(({ guests: _, ...node }) => node) });
   if (!('history' in status) || !Array.isArray(status.history)) return status;
   let excess = bytesOf(status) - MAX_STATUS_BYTES;
   if (excess <= 0) return status;

@@ -450,7 +450,7 @@ export interface MaintainedNode {
    */
   readonly state: 'Waiting' | 'Draining' | 'Drained' | 'Rebooting' | 'Settling' | 'Returning' | 'Done' | 'Failed';
   /**
-   * When the node entered this state, or passed a gate in it. A return adds its wait for backup jobs and harmed guests.
+   * When the node entered this state, or passed a gate in it.
    */
   readonly since: string;
   /**
@@ -473,6 +473,10 @@ export interface MaintainedNode {
    * When the drain started or resumed.
    */
   readonly drainTime?: string;
+  /**
+   * The time from which a return counts `timeouts.drain`, if that is later than `since`.
+   */
+  readonly returnTime?: string;
   /**
    * When the reboot was requested.
    */

@@ -55,7 +55,7 @@ export const MAINTENANCE_LIMITS = {
   'nodes': 64,
   'nodes[].guests': 8,
   'nodes[].guests[].name': 32,
-  'nodes[].guests[].reason': 160,
+  'nodes[].guests[].reason': 512,
   'nodes[].message': 512,
   'preview.advice.message': 1400,
   'preview.blockers': 20,

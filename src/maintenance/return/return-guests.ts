@@ -114,7 +114,7 @@ async function renewTimer(
   const hasMissedTimeout =
     idleMs > IDLE_POLL_MS && hasTimedOut(node, timeoutOf(record.object.spec, 'drain'), clock.now());
   if (!hasProgressed && !hasMissedTimeout) return node;
-  const renewedNode = { ...node, since: formatTime(clock.now()) };
+  const renewedNode = { ...node, returnTime: formatTime(clock.now()) };
   await record.store((status) => withNode(status, renewedNode));
   return renewedNode;
 }

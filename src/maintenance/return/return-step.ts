@@ -7,7 +7,7 @@ import { isHeldByBackup } from '../../balancing/model/guest-activity.ts';
 import { indexCluster } from '../../balancing/rules/cluster-index.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
 import type { AbsentGuest } from '../homes/guest-homes.ts';
-import { hasTimedOut } from '../state/drain-timer.ts';
+import { hasTimedOut, returnTimerStart } from '../state/drain-timer.ts';
 import type { Maintenance } from '../state/maintenance.ts';
 import { timeoutOf } from '../state/maintenance-context.ts';
 import { mayBeDegraded } from '../state/node-defects.ts';
@@ -63,7 +63,7 @@ export function nextReturnStep(state: ReturnState, facts: ReturnFacts): ReturnSt
   if (!plans) return { kind: 'Plan' };
   if (plans.next.plan.migrations.length > 0) return { kind: 'Migrate', plans };
   // Only the wait for a backup job, during which the timer stands still, can last beyond the timeout.
-  const waitsBeyondTimeout = now - (facts.timerStartTime ?? Date.parse(node.since)) > timeoutMs;
+  const waitsBeyondTimeout = now - (facts.timerStartTime ?? returnTimerStart(node)) > timeoutMs;
   const fullNode = waitsBeyondTimeout ? nodeAwaitingRelief(state, facts, plans.running) : undefined;
   if (fullNode !== undefined) {
     const reason = `the wait for a backup job outlasted timeouts.drain, and ${fullNode} needs a relief of memory`;

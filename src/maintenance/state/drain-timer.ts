@@ -4,7 +4,7 @@ import { formatTime } from '../../lib/timestamp.ts';
 
 /**
  * The timer of `timeouts.drain`, which limits a drain and a return alike, and stands still while guests wait for a
- * backup job or a harmed guest. A drain counts from `drainTime`. A return counts from `since`, because
+ * backup job or a harmed guest. A drain counts from `drainTime`. A return has its own `returnTime`, because
  * `drainTime` still has to say how long the node was active. Times use the operator's clock.
  */
 
@@ -14,8 +14,13 @@ export type ReturnPause = 'NodeBusy' | 'GuestHarmed';
 export function timerStart(node: MaintainedNode): number | undefined {
   const state = entryState(node);
   if (state === 'Paused') return undefined;
-  const start = state === 'Returning' ? node.since : node.drainTime;
-  return start === undefined ? undefined : Date.parse(start);
+  if (state === 'Returning') return returnTimerStart(node);
+  return node.drainTime === undefined ? undefined : Date.parse(node.drainTime);
+}
+
+/** Returns when a return's timer last started, even during a pause. A new state and a passed gate start it too. */
+export function returnTimerStart({ since, returnTime = since }: MaintainedNode): number {
+  return Math.max(Date.parse(since), Date.parse(returnTime));
 }
 
 export function hasTimedOut(node: MaintainedNode, timeoutMs: number, now: number): boolean {
@@ -30,7 +35,7 @@ export function withReturnTime(
 ): MaintainedNode {
   const { reason: _, ...running } = node;
   if (pause) return { ...node, reason: pause };
-  return entryState(node) === 'Paused' ? { ...running, since: formatTime(startTime) } : node;
+  return entryState(node) === 'Paused' ? { ...running, returnTime: formatTime(startTime) } : node;
 }
 
 /** Stops a drain's timer while guests cannot move. Otherwise keeps it running, or starts it at `startTime`. */
