@@ -108,6 +108,10 @@ export interface ReportedGuest {
    */
   readonly detail?: string;
   /**
+   * When the reason expires, such as at the end of a cooldown.
+   */
+  readonly until?: string;
+  /**
    * If another tool manages the guest, what a migration risks and how to allow it.
    */
   readonly advice?: string;

@@ -1,3 +1,4 @@
+import { formatTime } from '../../lib/timestamp.ts';
 import { describeGuestBlock, type GuestBlock } from '../model/block.ts';
 import type { Guest } from '../model/cluster.ts';
 import { isDrained } from '../model/exclusions.ts';
@@ -26,12 +27,19 @@ export function partitionGuests(
     const isStopped = guest.status === 'stopped' && !guest.template;
     if (isStopped && !leavesForDrain(guest, index)) continue;
     const block = guestBlock(guest, index) ?? lastResortBlock(guest, index);
-    if (block !== undefined) skipped.push(skippedGuest(guest, block.kind, describeGuestBlock(block)));
+    if (block)
+      skipped.push({ ...skippedGuest(guest, block.kind, describeGuestBlock(block)), ...endOf(block) });
     else if (whyNotDrained !== undefined && isDrained(guest.node, settings.placement))
       skipped.push(skippedGuest(guest, 'NoRoom', whyNotDrained));
     else movable.push(guest);
   }
   return { movable, skipped };
+}
+
+/** Returns the time after which the block's description is no longer true. */
+function endOf(block: GuestBlock): Pick<SkippedGuest, 'until'> {
+  if (block.kind === 'BusyWithTask' && block.due) return { until: formatTime(block.due.startTime) };
+  return 'until' in block ? { until: block.until } : {};
 }
 
 /** Whether the plan should move the guest because its node is drained. The guest may be unreadable. */

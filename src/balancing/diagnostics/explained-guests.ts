@@ -62,11 +62,14 @@ export interface ExplainedGuest {
    * - `NotNeeded`: the guest can migrate, but that is unnecessary or would not improve the balance;
    * - `DailyLimitReached`: the guest would migrate if `maxMigrationsPerDay` allowed it;
    * - `Stopped`: the guest is stopped, so only a drain would migrate it;
-   * - `Planned`: the plan migrates the guest.
+   * - `Planned`: the plan migrates the guest;
+   * - `Expired`: a view has found that the reported reason has ended. No report has this code.
    */
   readonly reason: string;
   /** A phrase with the details of the reason. */
   readonly detail?: string;
+  /** When the reason expires, as an RFC 3339 time. */
+  readonly until?: string;
   /** If another tool manages the guest, what a migration risks and how to allow it, in sentences. */
   readonly advice?: string;
   /** Set if the guest's configuration has not been read, so that `obstacles` may be incomplete. */
@@ -117,7 +120,7 @@ export function explainNodes({ nodes }: Cluster, settings: BalanceSettings): rea
     .sort(byName);
 }
 
-const UNAVAILABLE_REASONS: Readonly<Record<UnavailableNode['availability'], string>> = {
+export const UNAVAILABLE_REASONS: Readonly<Record<UnavailableNode['availability'], string>> = {
   Offline: 'is offline',
   Maintenance: 'is in maintenance',
   Unknown: 'has an unknown load',
@@ -177,7 +180,7 @@ export function* explainOneByOne(
   }
 }
 
-type Skip = Pick<SkippedGuest, 'block' | 'reason'>;
+type Skip = Pick<SkippedGuest, 'block' | 'reason' | 'until'>;
 
 /**
  * Adds what a guest's configuration says to the plan's reason, which ends at a cooldown or a forbidden restart. Neither
@@ -206,7 +209,7 @@ function reasonOf(
   target: string | undefined,
   skip: Skip | undefined,
   isPostponed: boolean,
-): Pick<ExplainedGuest, 'reason' | 'detail' | 'target'> {
+): Pick<ExplainedGuest, 'reason' | 'detail' | 'until' | 'target'> {
   if (target !== undefined) return { reason: 'Planned', target };
   if (skip === undefined) {
     if (isPostponed)
@@ -218,7 +221,8 @@ function reasonOf(
   }
   // Omit the detail if it is about one target, because the best target changes often. `obstacles` covers all
   // targets and is more stable.
-  return { reason: skip.block, ...(!isAboutTarget(skip.block) && { detail: skip.reason }) };
+  const { block, reason, until } = skip;
+  return { reason: block, ...(!isAboutTarget(block) && { detail: reason }), ...(until && { until }) };
 }
 
 const NONE: readonly Obstacle[] = [];

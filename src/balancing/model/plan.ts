@@ -222,6 +222,8 @@ export interface SkippedGuest {
   readonly block: BlockKind;
   /** A phrase that explains why the guest may not move. */
   readonly reason: string;
+  /** When `reason` expires, as an RFC 3339 time, if it names one. */
+  readonly until?: string;
   /** The node that lacks memory for the guest, if `reason` names one. */
   readonly target?: string;
 }

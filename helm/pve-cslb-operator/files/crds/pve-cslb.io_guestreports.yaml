@@ -157,6 +157,11 @@ spec:
                     description: Details, such as `locked (backup)`.
                     type: string
                     maxLength: 512
+                  until:
+                    description: When the reason expires, such as at the end of a cooldown.
+                    type: string
+                    format: date-time
+                    maxLength: 20
                   advice:
                     description: If another tool manages the guest, what a migration risks and how to allow it.
                     type: string
