@@ -71,3 +71,14 @@ export function stopTime({ metadata }: Pick<Suspendable, 'metadata'>): number | 
 export function specInForce<T extends Suspendable>(object: T): T['spec'] {
   return isSuspended(object) ? { ...object.spec, suspend: true } : object.spec;
 }
+
+/** Returns what the user has done. The suspension of a tool's object has the cause `Stop` too. */
+export function decisionOf({
+  cause,
+  stoppedBy,
+}: {
+  readonly cause: 'Stop' | 'Spec';
+  readonly stoppedBy?: StoppedBy;
+}): 'Stopped' | 'Suspended' {
+  return cause === 'Stop' && stoppedBy !== 'suspend' ? 'Stopped' : 'Suspended';
+}

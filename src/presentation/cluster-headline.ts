@@ -15,10 +15,12 @@ import { findProblems } from './problems/find-problems.ts';
 import { withLeaseCaveat } from './problems/staleness.ts';
 import {
   approvalState,
+  describePause,
   exclusionWarnings,
   keptReliefNodes,
   maintenanceMessage,
   noteWithCommand,
+  predatesMaintenance,
   readyMessage,
   readyWarnings,
   type SuspensionNote,
@@ -60,7 +62,10 @@ export function summarizeCluster(
 ): Headline & Pick<ClusterView, 'problems' | 'movability'> & { readonly warnings: readonly string[] } {
   const problems = findProblems(facts, now);
   const described = describeActivity(facts, { messageOf, noteOf });
-  const activity = { ...described, why: withLeaseCaveat(described.why, facts) };
+  const open = leadingMaintenance(facts) ? undefined : describeOpenMaintenances(facts);
+  // Without its subject, the policy's wait would read as that of the maintenance before it.
+  const subject = open && facts.policy && described.why !== '' ? 'Balancing: ' : '';
+  const activity = { ...described, why: withLeaseCaveat(subject + described.why, facts) };
   const [worst] = problems;
   const { movability, plan } = facts.policy?.status ?? {};
   // A maintenance has settings of its own, so it may move the guests that the policy cannot.
@@ -78,14 +83,17 @@ export function summarizeCluster(
     ...exclusionWarnings(facts.policy),
     ...(isHidden ? [] : readyWarnings(facts.policy)),
   ];
-  const open = leadingMaintenance(facts) ? undefined : describeOpenMaintenances(facts);
+  const stop = describeStop(facts);
   if (!worst) {
     const own = { ...activity, ...withMovability(activity, summary, facts) };
-    return { ...own, ...(open && besideMaintenances(own, open, facts)), problems, warnings };
+    const summed = { ...own, ...(open && besideMaintenances(own, open, facts)), problems, warnings };
+    if (stop === undefined) return summed;
+    const remainder = own.indicator === 'Working' ? own.headline : open?.headline;
+    return { ...summed, headline: present([stop, remainder]).join(' ') };
   }
   return {
     indicator: SEVERITY_INDICATORS[worst.severity],
-    headline: `${describeStop(facts) ?? `${facts.name}:`} ${worst.title}.`,
+    headline: `${stop ?? `${facts.name}:`} ${worst.title}.`,
     why: isHidden ? '' : present([worst.severity === 'Warning' && open?.headline, activity.why]).join(' '),
     movability: summary && !isHidden ? movabilityText(summary) : undefined,
     problems,
@@ -159,6 +167,12 @@ function describeActivity(
       why: isProblem ? '' : maintenanceMessage(maintenance, noteOf),
     };
   }
+  if (policy && !isSuspended(policy) && !policy.status?.migrations?.length && predatesMaintenance(facts))
+    return {
+      indicator: 'Unknown',
+      headline: `${name} has not been evaluated since its maintenance.`,
+      why: `The last evaluation was at ${policy.status?.lastEvaluationTime}.`,
+    };
   if (policy) return describePolicy(name, policy, present([messageOf(policy), noteOf(policy)]).join(' '));
   return {
     indicator: 'Unknown',
@@ -196,7 +210,9 @@ function describePolicy(name: string, policy: PolicyFacts, why: string): Headlin
     headline: `${name} ${text}.`,
     why,
   });
-  const working = isSuspended(policy) ? 'is suspended, and starts no further migration' : 'is being balanced';
+  const working = isSuspended(policy)
+    ? `is ${describePause(policy)}, and starts no further migration`
+    : 'is being balanced';
   if (status.migrations?.length) return state('Working', `${working}. ${describeInFlight(policy)}`);
   if (status.lastEvaluationTime === undefined) return state('Unknown', 'has not been evaluated yet');
   const planned = countOf(status.plan?.migrationCount ?? 0, 'migration');
@@ -204,7 +220,7 @@ function describePolicy(name: string, policy: PolicyFacts, why: string): Headlin
   if (status.activity === 'Settling') return state('Working', working);
   const balanced = findCondition(status.conditions, 'Balanced')?.status ?? 'Unknown';
   const balance = BALANCES[balanced];
-  if (isSuspended(policy)) return state('Paused', `${balance}, and suspended`);
+  if (isSuspended(policy)) return state('Paused', `${balance}, and its policy is ${describePause(policy)}`);
   if (status.observedGeneration !== undefined && status.observedGeneration !== metadata?.generation) {
     return state('Unknown', 'has not been evaluated since its policy changed');
   }

@@ -5,6 +5,7 @@ import type {
   MigrationEntry,
 } from '../api/generated/balance-policy.ts';
 import type { PastReboot } from '../api/generated/pve-cluster.ts';
+import type { ExplainedNode } from '../balancing/diagnostics/explained-guests.ts';
 import type { LoadSeriesView } from './charts/load-chart.ts';
 import type { GuestHolds } from './guest-holds.ts';
 import type { JobEntry } from './stored-job.ts';
@@ -70,11 +71,15 @@ export interface ClusterView extends NodesView {
 export interface GuestWork extends GuestHolds {
   /** The migrations in flight, each with the name of its maintenance if it has one. */
   readonly migrations: readonly (MigrationEntry & { readonly maintenance?: string })[];
-  /** The migrations of the policy's plan, even while a maintenance holds it up. */
-  readonly planned: readonly JobEntry[];
+  /** The migrations of the policy's plan. Undefined while a maintenance has outdated it. */
+  readonly planned: readonly JobEntry[] | undefined;
   /** The policy's cooldowns that have not ended. */
   readonly cooldowns: readonly CooldownEntry[];
   readonly fates: readonly GuestFate[];
+  /** The nodes that take no guests at present. They replace the reports' nodes of the same name. */
+  readonly unavailableNodes: readonly ExplainedNode[];
+  /** When the policy last read the guests. Undefined if the view itself has just read them. */
+  readonly reportTime: string | undefined;
 }
 
 /** What a maintenance does with some guests. */

@@ -2,6 +2,7 @@ import { findCondition } from '../api/condition-updates.ts';
 import type { NodeEntry } from '../api/generated/balance-policy.ts';
 import type { MaintainedNode } from '../api/generated/node-maintenance.ts';
 import { isInMaintenance, isRebooting, traitsOfState } from '../api/node-states.ts';
+import { type ExplainedNode, UNAVAILABLE_REASONS } from '../balancing/diagnostics/explained-guests.ts';
 import { addTo } from '../lib/collections.ts';
 import { movedGuests } from '../migrations/record/companions.ts';
 import { wasRunning } from '../migrations/record/migration-record.ts';
@@ -71,6 +72,15 @@ export function offlineAtNewerProbe({ policy, cluster }: ClusterFacts): readonly
   const readTime = policy?.status?.lastEvaluationTime;
   if (readTime !== undefined && !(Date.parse(lastProbeTime) > Date.parse(readTime))) return undefined;
   return nodes.offline ?? [];
+}
+
+/** Returns the nodes that take no guests at present, in the form of a GuestReport, which may not know of them yet. */
+export function unavailableNodes(facts: ClusterFacts): readonly ExplainedNode[] {
+  return currentNodes(facts).flatMap(({ name, role }) =>
+    role === 'Offline' || role === 'Maintenance' || role === 'Unknown'
+      ? { name, closed: UNAVAILABLE_REASONS[role], offline: role === 'Offline' }
+      : [],
+  );
 }
 
 export function offlineNames(nodes: readonly CurrentNode[] = []): readonly string[] {

@@ -8,13 +8,29 @@ import { areAllNodesDone } from '../maintenance/homes/last-round.ts';
 import { activeNode } from '../maintenance/state/node-entries.ts';
 import type { StoredMaintenance } from '../resources/kinds.ts';
 import type { GuestFate } from './cluster-view.ts';
+import { movesGuest } from './guest-migrations.ts';
 import { shutDownVmids } from './maintenance-progress.ts';
+import { describePause, readyOf } from './readiness.ts';
 import { isRunning } from './view-maintenance.ts';
 
 /** Returns what a maintenance does with guests. The first fate that matches a guest is the most exact one. */
-export function guestFates(maintenance: StoredMaintenance): readonly GuestFate[] {
+export function guestFates(maintenance: StoredMaintenance, now: number): readonly GuestFate[] {
+  return isDraft(maintenance) ? [] : [...failures(maintenance, now), ...intentions(maintenance)];
+}
+
+/** Names the failure that delays a guest, on either way. The maintenance itself lists only its consequence, such as a cooldown. */
+function failures(maintenance: StoredMaintenance, now: number): readonly GuestFate[] {
+  const { status = {} } = maintenance;
+  return (status.cooldowns ?? []).flatMap(({ vmid, until, failures: count }) => {
+    if (areAllNodesDone(status) || count === 0 || Date.parse(until) <= now) return [];
+    const from = status.history?.find((entry) => movesGuest(vmid, entry))?.source;
+    const phrase = `has failed to migrate for ${nameOf(maintenance)}. It is not tried again before ${until}`;
+    return { kind: 'Blocked', vmids: [vmid], ...(from && { from }), phrase, overrulesPolicy: true };
+  });
+}
+
+function intentions(maintenance: StoredMaintenance): readonly GuestFate[] {
   const { metadata, spec, status = {} } = maintenance;
-  if (isDraft(maintenance)) return [];
   const nodes = status.nodes ?? [];
   if (endsDrain(spec.action)) return nodes.flatMap((node) => requestedReturns(maintenance, node));
   const vmids = shutDownVmids(maintenance);
@@ -36,7 +52,7 @@ function awaitsDrain(node: MaintainedNode, { spec }: StoredMaintenance): boolean
 
 /** Names the maintenance at the end of a sentence. */
 function nameOf(maintenance: StoredMaintenance): string {
-  return `the maintenance ${maintenance.metadata.name}${isSuspended(maintenance) ? ', which is suspended' : ''}`;
+  return `the maintenance ${maintenance.metadata.name}${isSuspended(maintenance) ? `, which is ${describePause(maintenance)}` : ''}`;
 }
 
 function departures(maintenance: StoredMaintenance, node: MaintainedNode): readonly GuestFate[] {
@@ -74,7 +90,8 @@ function departures(maintenance: StoredMaintenance, node: MaintainedNode): reado
 }
 
 function returns(maintenance: StoredMaintenance, turn: MaintainedNode | undefined): readonly GuestFate[] {
-  const isImminent = turn?.state === 'Returning' && !isSuspended(maintenance);
+  const isAtWork = readyOf(maintenance).reason === 'Maintaining' && !isSuspended(maintenance);
+  const isImminent = turn?.state === 'Returning' && isAtWork;
   const verb = isImminent ? 'is about to return' : 'is waiting to return';
   return byHome(guestsDueToReturn(maintenance)).map(({ to, vmids }) => ({
     kind: 'Returning',

@@ -28,6 +28,8 @@ export function reportedGuests(reports: readonly ReportFacts[]): ReportedGuests 
 
 /** A human-readable explanation of why a guest stays on its node. */
 export interface GuestExplanation {
+  /** The reason's code. */
+  readonly reason: string;
   /** The reason and any advice, in sentences. */
   readonly why: string;
   /** The rules that apply to the guest, such as `rule 'db'` or `HA rule 'apart'`. */
@@ -65,6 +67,7 @@ export function explainGuest(
   const unlessSaid = (detail: string) => (detail === guest.detail ? 'the same reason' : detail);
   const isUncertain = guest.unexamined === true && open.length > 0;
   return {
+    reason: guest.reason,
     why: present([describeReason(guest, strategyAdvice), guest.advice]).join(' '),
     rules: [...rules.map((name) => `rule '${name}'`), ...haRules.map((name) => `HA rule '${name}'`)],
     possible: isUncertain ? [] : open,
@@ -86,7 +89,7 @@ export function explainGuest(
 
 function introduceTargets({ reason }: ExplainedGuest): string {
   if (reason === 'Excluded' || reason === 'NodeExcluded') return 'Without the exclusion, it could go to';
-  const isFree = reason === 'NotNeeded' || reason === 'Planned' || reason === 'Stopped';
+  const isFree = ['NotNeeded', 'Planned', 'Stopped', 'Expired'].includes(reason);
   return isFree ? 'It could go to' : 'Otherwise, it could go to';
 }
 
@@ -109,6 +112,8 @@ function describeReason(explained: ExplainedGuest, advice: StrategyAdviceView | 
       if (advice) return `${guest} stays on ${node}: the strategy Cslb does not move it.`;
       if (explained.unexamined) return `${guest} stays on ${node}: the plan does not need it to migrate.`;
       return `${guest} stays on ${node}: it may migrate, but the plan does not need it to.`;
+    case 'Expired':
+      return `The policy decides about ${guest} again at its next evaluation.`;
     case 'Stopped':
       return `${guest} stays on ${node}: it is stopped, and stopped guests migrate only when their node is drained.`;
   }

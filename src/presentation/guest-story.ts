@@ -1,4 +1,5 @@
 import { meaningOf } from '../api/block-reasons.ts';
+import type { ExplainedNode } from '../balancing/diagnostics/explained-guests.ts';
 import { guestLabel } from '../balancing/model/guest-name.ts';
 import { present } from '../lib/text/listing.ts';
 import { asSentence } from '../lib/text/sentence.ts';
@@ -51,6 +52,8 @@ export interface GuestStory {
   readonly facts: readonly GuestFact[];
   /** The policy's view of the guest's rules and targets. Undefined unless the guest's report still applies. */
   readonly explanation: GuestExplanation | undefined;
+  /** When the policy made its report, because somebody may have moved the guest since. Set only if the policy speaks. */
+  readonly lastSeen: string | undefined;
   /** The guest's last migration. */
   readonly past: readonly GuestFact[];
   /** Set if the strategy is why the guest stays, or why it keeps moving. */
@@ -83,7 +86,7 @@ export function tellGuestStory(
   maxNamed?: number,
 ): GuestStory {
   const { vmid } = guest;
-  const { guestWork: work, history, nodes, strategyAdvice: advice } = sources;
+  const { guestWork: work, history, strategyAdvice: advice } = sources;
   const report = 'node' in guest ? guest : undefined;
   const last = history?.entries.find((entry) => movesGuest(vmid, entry));
   const node = unreportedArrival(vmid, sources)?.target ?? report?.node;
@@ -94,31 +97,63 @@ export function tellGuestStory(
   const isOverruled = fate?.overrulesPolicy === true;
   const planned = isDone || hasMoved || isOverruled ? [] : plannedFacts(vmid, work);
   const isOutdated = isDone || hasMoved || isOverruled || migrating.length + planned.length > 0;
-  // The policy's view of a guest that waits to return would say that the guest stays.
-  const isExplained = !isOutdated && fate?.kind !== 'Returning';
-  const explanation = report && isExplained ? explainGuest(report, nodes, advice, maxNamed) : undefined;
-  // A maintenance ignores the cooldown after a successful migration.
-  const resting = restingFacts(vmid, work, isOverruled || migrating.length > 0);
-  const reason = report && explanation ? [{ kind: kindOf(report), message: explanation.why }] : [];
+  // The policy would say that a guest stays or rests, although it is on its way or waits to return.
+  const isTaken = isOverruled || migrating.length > 0 || fate?.kind === 'Returning';
+  const explanation =
+    report && !isOutdated && !isTaken ? explainReport(report, sources, now, maxNamed) : undefined;
+  const policyFacts = [...planned, ...(isTaken ? [] : stayingFacts(vmid, report, explanation, work))];
   const facts = [
-    ...(fate ? [{ kind: fate.kind, message: asSentence(`Guest ${vmid} ${fate.phrase}`) }] : []),
+    ...(fate ? [fateFact(vmid, fate, policyFacts.length > 0)] : []),
     ...migrating,
-    ...planned,
-    // A cooldown has more detail than the report's reason, but a tie outlasts it.
-    ...(resting.length > 0 && report?.reason !== 'TiedToNode' ? resting : reason),
+    ...policyFacts,
     ...(report || isOutdated ? [] : blockedFacts(vmid, sources)),
   ];
+  const isDated = report && !hasMoved && policyFacts.length > 0 && work.reportTime !== undefined;
   const isKnown = facts.length > 0 || isDone || hasMoved;
   return {
     title: report && `${guestLabel(report)} on ${node}`,
     harm: describeHarmFor(vmid, work),
     facts,
     explanation,
+    lastSeen: isDated ? `The policy last saw it on ${node} at ${work.reportTime}.` : undefined,
     past: last ? pastFacts(vmid, last, sources, { isOpening: isKnown && facts.length === 0, now }) : [],
     strategyAdvice: report && concernsGuest(advice, report) ? advice : undefined,
     backoff: adviseOnBackoff(vmid, work),
     isKnown,
   };
+}
+
+/**
+ * Explains a report beside the nodes' present states. A reason that later facts have ended is left out: a wait that is
+ * over, a plan that a maintenance has outdated, or a reason from before the guest's node went off or came back.
+ */
+function explainReport(
+  report: ExplainedGuest,
+  { nodes: reportedNodes, guestWork: work, strategyAdvice }: GuestSources,
+  now: number,
+  maxNamed: number | undefined,
+): GuestExplanation {
+  const nodes = reportedNodes.map(
+    (node) => work.unavailableNodes.find(({ name }) => name === node.name) ?? node,
+  );
+  const isOfflineHome = ({ name, offline }: ExplainedNode) => name === report.node && offline;
+  const { detail: _, advice: __, until = '', ...lasting } = report;
+  const hasExpired =
+    Date.parse(until) <= now ||
+    (report.reason === 'Planned' && work.planned === undefined) ||
+    reportedNodes.some(isOfflineHome) !== nodes.some(isOfflineHome);
+  return explainGuest(
+    hasExpired ? { ...lasting, reason: 'Expired' } : report,
+    nodes,
+    strategyAdvice,
+    maxNamed,
+  );
+}
+
+/** @param isShared Whether the policy still balances the guest, as it does before the turn of a reboot. */
+function fateFact(vmid: number, { kind, phrase }: GuestFate, isShared: boolean): GuestFact {
+  const handover = isShared && kind !== 'Maintenance' && 'Until then, the policy decides about it.';
+  return { kind, message: present([asSentence(`Guest ${vmid} ${phrase}`), handover]).join(' ') };
 }
 
 /** Whether the policy's present plan has migrated the guest, or has tried to. Its report still announces that. */
@@ -150,31 +185,41 @@ function migratingFacts(vmid: number, { migrations }: GuestWork): readonly Guest
     });
 }
 
-function plannedFacts(vmid: number, { planned }: GuestWork): readonly GuestFact[] {
+function plannedFacts(vmid: number, { planned = [], unavailableNodes }: GuestWork): readonly GuestFact[] {
   return planned
     .filter((entry) => movesGuest(vmid, entry))
     .map(({ vmid: leader, source, target, reason, isForecast }) => {
       const subject = isForecast ? 'A later round is forecast to migrate' : 'The plan migrates';
       const along = leader === vmid ? '' : `, because Proxmox HA moves it along with guest ${leader}`;
+      const lostNode = unavailableNodes.find(
+        ({ name, offline }) => offline && [source, target].includes(name),
+      );
+      const rest = lostNode ? `, but not while ${lostNode.name} is offline.` : `${along}: ${reason}`;
       return {
         kind: 'Planned',
-        message: `${subject} guest ${vmid} from ${source} to ${target}${along}: ${reason}`,
+        message: `${subject} guest ${vmid} from ${source} to ${target}${rest}`,
       };
     });
 }
 
-function restingFacts(vmid: number, { cooldowns }: GuestWork, isMoving: boolean): readonly GuestFact[] {
-  return cooldowns
-    .filter((entry) => entry.vmid === vmid && !isMoving)
-    .map(({ until, failures }) => {
-      const cause = failures > 0 ? `its last migrations failed (${failures})` : 'it was migrated lately';
-      return { kind: 'Resting', message: `Guest ${vmid} is left alone until ${until}, because ${cause}.` };
-    });
+/** A cooldown has more detail than the report's reason, but a tie outlasts it. */
+function stayingFacts(
+  vmid: number,
+  report: ExplainedGuest | undefined,
+  explanation: GuestExplanation | undefined,
+  { cooldowns }: GuestWork,
+): readonly GuestFact[] {
+  const cooldown = cooldowns.find((entry) => entry.vmid === vmid);
+  if (!cooldown || report?.reason === 'TiedToNode')
+    return explanation ? [{ kind: kindOf(explanation), message: explanation.why }] : [];
+  const { until, failures } = cooldown;
+  const cause = failures > 0 ? `its last migrations failed (${failures})` : 'it was migrated lately';
+  return [{ kind: 'Resting', message: `Guest ${vmid} is left alone until ${until}, because ${cause}.` }];
 }
 
-function kindOf({ reason }: ExplainedGuest): GuestFact['kind'] {
+function kindOf({ reason }: GuestExplanation): GuestFact['kind'] {
   if (reason === 'Planned') return 'Planned';
-  return reason === 'NotNeeded' || reason === 'Stopped' ? 'Stays' : 'Blocked';
+  return ['NotNeeded', 'Stopped', 'Expired'].includes(reason) ? 'Stays' : 'Blocked';
 }
 
 /** Returns what the policy's status says about a guest that has no report. */

@@ -7,7 +7,7 @@ import { areAllNodesDone } from '../maintenance/homes/last-round.ts';
 import type { StoredMaintenance } from '../resources/kinds.ts';
 import type { ClusterFacts } from './cluster-facts.ts';
 import type { ClusterView } from './cluster-view.ts';
-import { readyOf } from './readiness.ts';
+import { describePause, readyOf } from './readiness.ts';
 import { hasPowerOffRisk, isOpen } from './view-maintenance.ts';
 
 type Statement = Pick<ClusterView, 'indicator' | 'headline'>;
@@ -40,7 +40,7 @@ function describeMaintenance(maintenance: StoredMaintenance, facts: ClusterFacts
 }
 
 function describeWait(maintenance: StoredMaintenance): string {
-  if (isSuspended(maintenance)) return 'is suspended';
+  if (isSuspended(maintenance)) return `is ${describePause(maintenance)}`;
   return readyOf(maintenance).reason === 'OutsideWindow' ? 'waits for its window' : 'is waiting';
 }
 
@@ -56,7 +56,10 @@ function describeDrainedNode(
   if (facts.cluster?.status?.nodes?.offline?.includes(node.name)) return state('Paused', ', and offline');
   if (hasPowerOffRisk(node)) return state('Warning', ', but must not be switched off yet');
   if (isConfirmedEmpty(node, maintenance)) return state('Paused', ', and may be switched off');
-  return state('Paused', isSuspended(maintenance) ? ', but its maintenance is suspended' : '');
+  return state(
+    'Paused',
+    isSuspended(maintenance) ? `, but its maintenance is ${describePause(maintenance)}` : '',
+  );
 }
 
 /** Whether the operator's last check of the present spec has found no guest and no risk. A paused drain checks nothing. */

@@ -1,7 +1,7 @@
 import type { BlockReason } from '../api/block-reasons.ts';
 import type { BudgetSetting } from '../balancing/constraints/budget.ts';
 import { parseBytes } from '../lib/bytes.ts';
-import { type ExplainedGuest, type ExplainedGuests, explainGuest } from './guest-reasons.ts';
+import type { ExplainedGuest, GuestExplanation } from './guest-reasons.ts';
 import { type GuestFact, type GuestSources, presentNode, tellGuestStory } from './guest-story.ts';
 
 /**
@@ -16,6 +16,8 @@ export interface NodeGuest extends ExplainedGuest {
   readonly bytes: number;
 }
 
+type OwnReason = 'Planned' | 'Stopped' | 'NotNeeded' | 'Expired' | 'DailyLimitReached';
+
 /** Maps the reason codes of a GuestReport to a `ShownMobility`. Any unlisted reason means `Blocked`. */
 const MOBILITIES = new Map<string, ShownMobility>(
   Object.entries({
@@ -23,6 +25,7 @@ const MOBILITIES = new Map<string, ShownMobility>(
     Stopped: 'Stopped',
     Template: 'Stopped',
     NotNeeded: 'Movable',
+    Expired: 'Movable',
     NotExamined: 'Unknown',
     HaUnclear: 'Unknown',
     RuleUncertain: 'Unknown',
@@ -37,7 +40,7 @@ const MOBILITIES = new Map<string, ShownMobility>(
     // The compiler asks for the reason of each budget, because a guest that a budget keeps could still be drained.
     Overcommitted: 'Held',
   } as const satisfies Record<BudgetSetting['reason'], 'Held'> &
-    Partial<Record<BlockReason | 'Planned' | 'Stopped' | 'NotNeeded' | 'DailyLimitReached', ShownMobility>>),
+    Partial<Record<BlockReason | OwnReason, ShownMobility>>),
 );
 
 /** The mobility of a guest whose report no longer applies, by the first fact of its story. */
@@ -63,20 +66,19 @@ export function guestsOfNode(node: string, sources: GuestSources, now: number): 
       const story = tellGuestStory(guest, sources, now);
       const { kind = 'Migrated' } = story.facts[0] ?? {};
       const { detail: _, target: __, ...lasting } = guest;
-      const isReportShown = story.explanation !== undefined || kind === 'Planned';
+      const isReportShown = story.explanation?.reason === guest.reason || kind === 'Planned';
       return {
         ...(isReportShown ? guest : lasting),
-        mobility: story.explanation ? mobilityOf(guest, sources.nodes) : OVERRULED_MOBILITIES[kind],
+        mobility: story.explanation ? mobilityOf(story.explanation) : OVERRULED_MOBILITIES[kind],
         bytes: parseBytes(guest.memory ?? '') ?? 0,
       };
     })
     .toSorted((a, b) => b.bytes - a.bytes);
 }
 
-function mobilityOf(guest: ExplainedGuest, nodes: ExplainedGuests['nodes']): ShownMobility {
-  const mobility = MOBILITIES.get(guest.reason) ?? 'Blocked';
+function mobilityOf({ reason, possible, uncertainty }: GuestExplanation): ShownMobility {
+  const mobility = MOBILITIES.get(reason) ?? 'Blocked';
   if (mobility !== 'Movable' && mobility !== 'Held') return mobility;
-  const { possible, uncertainty } = explainGuest(guest, nodes);
   if (uncertainty !== undefined) return mobility === 'Held' ? mobility : 'Unknown';
   return possible.length === 0 ? 'Blocked' : mobility;
 }

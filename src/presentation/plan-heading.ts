@@ -6,7 +6,7 @@ import { pendingPlan } from '../policy/evaluation/approval.ts';
 import type { StoredPolicy } from '../resources/kinds.ts';
 import { policyOf } from '../resources/stored-policy.ts';
 import type { PlanHeading, PlanView } from './cluster-view.ts';
-import { approvalState, keptReliefNodes } from './readiness.ts';
+import { approvalState, describePause, keptReliefNodes } from './readiness.ts';
 import { storedJob } from './stored-job.ts';
 
 const MAX_NAMED_MIGRATIONS = 3;
@@ -48,7 +48,7 @@ export function describeNextMigrations({ migrations, count }: PlanView): string 
 function describeState({ policy, isStale }: ShownPlan): string {
   const { metadata, status = {} } = policy;
   if (isStale) return 'may be outdated';
-  if (isSuspended(policy)) return 'is suspended';
+  if (isSuspended(policy)) return `is ${describePause(policy)}`;
   if (status.activity === 'Migrating') return 'is running';
   if (status.activity === 'Settling') return 'has ended';
   if (status.observedGeneration !== undefined && status.observedGeneration !== metadata.generation)

@@ -1,13 +1,14 @@
 import { findCondition } from '../api/condition-updates.ts';
 import type { Condition } from '../api/generated/condition.ts';
+import type { MaintainedNode } from '../api/generated/node-maintenance.ts';
 import { APPROVE } from '../api/resource.ts';
-import { isSuspended } from '../api/suspension.ts';
+import { decisionOf, hasEmergencyStop, isSuspended } from '../api/suspension.ts';
 import { abbreviateList, present } from '../lib/text/listing.ts';
+import { belongsToPlan } from '../migrations/record/migration-record.ts';
 import { cpuReliefNodes } from '../policy/evaluation/kept-relief.ts';
 import { isSuspendedByTool } from '../resources/deployment-tools.ts';
 import type { StoredMaintenance } from '../resources/kinds.ts';
-import { decisionOf } from '../resources/suspension-status.ts';
-import type { PolicyFacts } from './cluster-facts.ts';
+import type { ClusterFacts, PolicyFacts } from './cluster-facts.ts';
 
 /** Returns the Ready condition, or a placeholder if no operator has reconciled the object. */
 export function readyOf(
@@ -55,6 +56,35 @@ export function approvalState(policy: PolicyFacts): 'Approved' | 'Awaited' | und
   if (spec.mode === 'Approve' && metadata?.annotations?.[APPROVE] === plan.id) return 'Approved';
   const isEarly = spec.mode === 'Approve' && activity === 'OutsideWindow' && !awaitsMaintenance(policy);
   return isEarly || activity === 'AwaitingApproval' ? 'Awaited' : undefined;
+}
+
+type Owners = Pick<ClusterFacts, 'policy' | 'maintenances' | 'commands'>;
+
+/** Whether a maintenance works on a node, or has done so since the policy last read the cluster. */
+export function predatesMaintenance({ policy, maintenances }: Owners): boolean {
+  const evaluationTime = Date.parse(policy?.status?.lastEvaluationTime ?? '');
+  const hasChanged = ({ state, since }: MaintainedNode) =>
+    state !== 'Waiting' && Date.parse(since) > evaluationTime;
+  return maintenances.some(
+    ({ status }) => status?.node !== undefined || (status?.history?.length && status.nodes?.some(hasChanged)),
+  );
+}
+
+/** Whether a maintenance has outdated the policy's plan. A plan that runs, has run, is approved or is kept for a window stays. */
+export function isPlanOutdated(owners: Owners): boolean {
+  const { policy, commands } = owners;
+  const { plan, migrations = [], history = [] } = policy?.status ?? {};
+  const endedCount = history.filter((entry) => plan && belongsToPlan(entry, plan.id)).length;
+  const hasRun = endedCount > 0 && endedCount >= (plan?.migrationCount ?? 0);
+  if (!policy || migrations.length > 0 || hasRun) return false;
+  if (approvalState(policy) === 'Approved' || keptReliefNodes(policy)) return false;
+  // A view of a state file has just read the cluster, whatever the last run has found.
+  return predatesMaintenance(owners) || (!commands && awaitsMaintenance(policy));
+}
+
+/** Returns the word for an object that starts nothing, because an emergency stop has other commands than a suspension. */
+export function describePause(object: PolicyFacts | StoredMaintenance): 'stopped' | 'suspended' {
+  return hasEmergencyStop(object) ? 'stopped' : 'suspended';
 }
 
 /** Returns the nodes for whose relief an automatic policy keeps its plan until a window, or undefined if it keeps none. */

@@ -1,12 +1,10 @@
 import { stringify } from 'yaml';
-import { endsDrain } from '../api/maintenance-actions.ts';
 import { isSuspended } from '../api/suspension.ts';
 import { parseDuration } from '../lib/duration.ts';
 import { formatTime } from '../lib/timestamp.ts';
 import { planAwaitingApproval } from '../policy/evaluation/approval.ts';
 import { startCondition } from '../policy/evaluation/kept-relief.ts';
 import { earliestOpenTime, nextGap, windowProblem } from '../policy/windows.ts';
-import type { StoredMaintenance } from '../resources/kinds.ts';
 import { BALANCE_POLICIES, type StoredPolicy } from '../resources/kinds.ts';
 import { policyOf } from '../resources/stored-policy.ts';
 import { viewLoadSeries } from './charts/view-load-series.ts';
@@ -20,19 +18,24 @@ import {
 import { hidesActivity, leadingMaintenance, summarizeCluster } from './cluster-headline.ts';
 import {
   type ClusterView,
-  type GuestFate,
   type GuestWork,
   isOutdated,
   type PlanView,
   type PolicyView,
 } from './cluster-view.ts';
-import { currentNodes, offlineNames } from './current-nodes.ts';
+import { currentNodes, offlineNames, unavailableNodes } from './current-nodes.ts';
 import { guestFates } from './guest-fates.ts';
 import { viewGuestHolds } from './guest-holds.ts';
 import { hasHistory, withMergedHistory } from './merged-history.ts';
 import { describeNextMigrations, planHeading } from './plan-heading.ts';
 import { maintenanceProblems } from './problems/condition-problems.ts';
-import { approvalState, maintenanceMessage, noteBesideButton, readyRemarks } from './readiness.ts';
+import {
+  approvalState,
+  isPlanOutdated,
+  maintenanceMessage,
+  noteBesideButton,
+  readyRemarks,
+} from './readiness.ts';
 import { storedJob } from './stored-job.ts';
 import { viewStrategyAdvice } from './strategy-advice.ts';
 import { viewFailover } from './view-failover.ts';
@@ -114,7 +117,7 @@ export function viewCluster(facts: ClusterFacts, now: number): Omit<ClusterView,
     evaluated: status.lastEvaluationTime,
     ...viewNodes(facts, now),
     loadSeries: viewLoadSeries(withMergedHistory(facts), parseDuration(policy.spec.interval) ?? 0),
-    blocked: status.plan?.blocked ?? [],
+    blocked: isPlanOutdated(facts) ? [] : (status.plan?.blocked ?? []),
   };
 }
 
@@ -129,19 +132,13 @@ function viewGuestWork(facts: ClusterFacts, now: number): GuestWork {
         (status?.migrations ?? []).map((entry) => ({ ...entry, maintenance: metadata.name })),
       ),
     ],
-    planned: storedJob(plan).migrations,
+    planned: isPlanOutdated(facts) ? undefined : storedJob(plan).migrations,
     cooldowns: cooldowns.filter(({ until }) => Date.parse(until) > now),
-    fates: maintenances.flatMap((each) => [...failureFates(each, now), ...guestFates(each)]),
+    fates: maintenances.flatMap((each) => guestFates(each, now)),
+    unavailableNodes: unavailableNodes(facts),
+    // A view of a state file has just read the cluster.
+    reportTime: facts.commands ? undefined : policy?.status?.lastEvaluationTime,
   };
-}
-
-/** Names the failure that delays a guest's drain. The maintenance itself lists only its consequence, such as a cooldown. */
-function failureFates({ metadata, spec, status = {} }: StoredMaintenance, now: number): readonly GuestFate[] {
-  return (status.cooldowns ?? []).flatMap(({ vmid, until, failures }) => {
-    if (endsDrain(spec.action) || failures === 0 || Date.parse(until) <= now) return [];
-    const phrase = `has failed to migrate for the maintenance ${metadata.name}, which leaves it alone until ${until}`;
-    return { kind: 'Blocked', vmids: [vmid], phrase, overrulesPolicy: true };
-  });
 }
 
 /** Marks the waiting migrations that need an offline node. A plan that runs or awaits approval keeps them. */

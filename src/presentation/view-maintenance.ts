@@ -130,9 +130,10 @@ function remedyInReady(maintenance: StoredMaintenance, preview: PreviewStatus): 
   const { reason } = readyOf(maintenance);
   if (reason === 'HaTakesBack' && preview.advice) return preview.advice.remedy;
   const remedies = unique(preview.blockers.filter(needsPerson).map(({ remedy }) => remedy));
-  const isStalledByGuests = maintenance.status?.nodes?.some(
-    (node) => node.reason === reason && isBlockedIn(preview, node),
-  );
+  // A node lists its guests during any wait, such as that for another node's boot, whose advice is not for them.
+  const isStalledByGuests =
+    (reason === 'GuestsLeft' || reason === 'NoRoom') &&
+    maintenance.status?.nodes?.some((node) => node.reason === reason && isBlockedIn(preview, node));
   return isStalledByGuests && !isRunning(maintenance) && remedies.length === 1 ? remedies[0] : undefined;
 }
 

@@ -22,9 +22,10 @@ import {
   mergedReboots,
   withMergedHistory,
 } from './merged-history.ts';
+import { isPlanOutdated } from './readiness.ts';
 import { nodesOfJob, storedJob } from './stored-job.ts';
 
-type Owners = Pick<ClusterFacts, 'policy' | 'maintenances'>;
+type Owners = Pick<ClusterFacts, 'policy' | 'maintenances' | 'commands'>;
 
 /** Returns the status of every object that migrates guests in the cluster. */
 export function statusesOf({ policy, maintenances }: Owners) {
@@ -40,17 +41,18 @@ export function clusterHistory(sources: HistorySources): readonly PastMigration[
 }
 
 /**
- * Returns the current plan with the state of each migration, or undefined if there is no plan. During a
+ * Returns the current plan with the state of each migration, or undefined if there is none or it is outdated. During a
  * NodeMaintenance, the maintenance's migrations are shown instead, because the policy's plan cannot run.
  */
-export function viewPlan({ policy, maintenances }: Owners): PlanView | undefined {
+export function viewPlan(owners: Owners): PlanView | undefined {
+  const { policy, maintenances } = owners;
   const { status = {} } = policy ?? {};
   const maintenance =
     maintenances.find((each) => each.status?.migrations?.length) ??
     maintenances.find((each) => each.status?.node !== undefined);
   if (maintenance && !status.migrations?.length) return maintenancePlan(maintenance);
   const plan = policyPlan(status);
-  return plan.migrations.length === 0 ? undefined : plan;
+  return plan.migrations.length === 0 || isPlanOutdated(owners) ? undefined : plan;
 }
 
 /** Returns the migrations of a policy's plan that have not started. */

@@ -2,6 +2,7 @@ import { annotateCommand } from '../api/annotate-command.ts';
 import type { BalancePolicyStatus } from '../api/generated/balance-policy.ts';
 import { RESUMED, STOPPED } from '../api/resource.ts';
 import {
+  decisionOf,
   hasInheritedStop,
   hasStopAnnotation,
   isDraft,
@@ -57,14 +58,6 @@ export function suspensionOf(
     message,
     ...(inheritedFrom && { inheritedFrom }),
   };
-}
-
-/** Returns what the user has done. The suspension of a tool's object has the cause `Stop` too. */
-export function decisionOf({
-  cause,
-  stoppedBy,
-}: Pick<Suspension, 'cause' | 'stoppedBy'>): 'Stopped' | 'Suspended' {
-  return cause === 'Stop' && stoppedBy !== 'suspend' ? 'Stopped' : 'Suspended';
 }
 
 export function withSuspension<S extends { readonly suspension?: Suspension }>(

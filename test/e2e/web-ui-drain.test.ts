@@ -119,6 +119,24 @@ describe('the web UI in a real browser, beside the operator,', function () {
     expect(await button(`VMID ${moved}`).count()).to.equal(0);
   });
 
+  it("keeps the policy's old plan out of the search and the buttons until a drain has been evaluated", async () => {
+    const site = await openPlaygroundSite();
+    const { show } = await open(site);
+    await button(/^Approve/).waitFor();
+    await sees('7 guests');
+    expect(await search(101)).to.match(/The plan migrates guest 101.*The policy last saw it on pve1 at /s);
+    site.addMaintenance({ ...DRAIN, migration: { localDisks: true, containers: 'Restart' } });
+    await site.untilStarted(1);
+    await show('The policy decides about cloud (101) again at its next evaluation.');
+    await site.until(() => site.maintenance().node === undefined);
+    await show('soak has not been evaluated since its maintenance.');
+    expect(await button(/^Approve/).count()).to.equal(0);
+    expect(await search(101)).to.not.include('The plan migrates');
+    await site.pass(1);
+    await show('The plan migrates guest 101');
+    await button(/^Approve/).waitFor();
+  });
+
   it('fills the bar of a drain as its guests leave', async () => {
     const site = await openSite();
     site.addMaintenance(DRAIN);

@@ -9,7 +9,7 @@ import { type ClusterFacts, factsOfPolicy } from '../../presentation/cluster-fac
 import type { PlanView } from '../../presentation/cluster-view.ts';
 import { summarizeMovability } from '../../presentation/movability-summary.ts';
 import { planHeading } from '../../presentation/plan-heading.ts';
-import { approvalState, readyRemarks } from '../../presentation/readiness.ts';
+import { approvalState, isPlanOutdated, readyRemarks } from '../../presentation/readiness.ts';
 import { describePlanExpiry, describePlanState, relativeTime } from '../../presentation/relative-time.ts';
 import { viewPlan } from '../../presentation/view-migrations.ts';
 import type { StoredPolicy } from '../../resources/kinds.ts';
@@ -74,7 +74,7 @@ function clusterLines(
   request: PolicyCommandInput,
 ): readonly string[] {
   const plan = policy.status?.plan;
-  const view = viewPlan({ policy, maintenances: [] });
+  const view = isPlanOutdated(facts) ? undefined : viewPlan({ policy, maintenances: [] });
   const sections =
     plan && plan.migrationCount > 0 && view
       ? planSections({ policy, plan, view }, facts, request)
@@ -122,7 +122,8 @@ function planSections(
 /** Shows whether the cluster is balanced, and why the policy plans no migration. */
 function verdictSections(policy: StoredPolicy, facts: ClusterFacts, request: PolicyCommandInput): Sections {
   const { io, style, wrap } = request;
-  const { plan, evaluation } = policy.status ?? {};
+  const { evaluation } = policy.status ?? {};
+  const plan = isPlanOutdated(facts) ? undefined : policy.status?.plan;
   const table = tableViewOf(io, style);
   const { verdict, movability, activity } = verdictLines(facts, request);
   const view = viewPlan(facts);
@@ -139,7 +140,7 @@ function verdictSections(policy: StoredPolicy, facts: ClusterFacts, request: Pol
   return [
     ...(view ? [verdict, running, details] : [[...verdict, ...details]]),
     plan ? wrap(`Plan ${plan.id} ${made} and migrates nothing.`) : [],
-    stayingLines(blocked.map(describeBlock), table),
+    plan ? stayingLines(blocked.map(describeBlock), table) : [],
   ];
 }
 

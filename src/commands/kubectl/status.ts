@@ -10,7 +10,7 @@ import {
 import { summarizeCluster } from '../../presentation/cluster-headline.ts';
 import { currentNodes } from '../../presentation/current-nodes.ts';
 import { findProblems } from '../../presentation/problems/find-problems.ts';
-import { approvalState, readyOf } from '../../presentation/readiness.ts';
+import { approvalState, describePause, isPlanOutdated, readyOf } from '../../presentation/readiness.ts';
 import { isRunning } from '../../presentation/view-maintenance.ts';
 import { clusterHistory, statusesOf, viewPlan } from '../../presentation/view-migrations.ts';
 import type { StoredPolicy } from '../../resources/kinds.ts';
@@ -141,7 +141,9 @@ function render(
 function statusWithAllMigrations(policy: StoredPolicy, objects: VisibleObjects) {
   const facts = factsOfPolicy(policy, objects);
   const migrations = statusesOf(facts).flatMap((each) => each.migrations ?? []);
-  return { ...policy.status, migrations, history: clusterHistory(facts) };
+  const { plan, ...status } = policy.status ?? {};
+  const currentPlan = plan && !isPlanOutdated(facts) && { plan };
+  return { ...status, ...currentPlan, migrations, history: clusterHistory(facts) };
 }
 
 /**
@@ -176,13 +178,15 @@ function onePolicy(
   const { isStale, verdict, movability, activity } = verdictLines(facts, request);
   const outlook = isStale ? undefined : viewPlan(facts)?.outlook;
   const above = [
-    `${style('bold', titleOf(policy))}, ${policy.spec.mode}${isSuspended(policy) ? ', suspended' : ''}, strategy ${policy.spec.strategy}`,
+    `${style('bold', titleOf(policy))}, ${policy.spec.mode}${isSuspended(policy) ? `, ${describePause(policy)}` : ''}, strategy ${policy.spec.strategy}`,
     ...verdict,
     ...maintenanceLines(facts, request, { columns, rows }),
     ...movability,
     ...activity,
     ...(outlook ? request.wrap(outlook) : []),
-    ...(approvalState(policy) === 'Awaited' ? [`Approve it with: ${commandFor('approve', policy)}`] : []),
+    ...(approvalState(policy) === 'Awaited' && !isPlanOutdated(facts)
+      ? [`Approve it with: ${commandFor('approve', policy)}`]
+      : []),
     '',
   ];
   const caption = isStale ? ['Last known state, which may have changed:'] : [];

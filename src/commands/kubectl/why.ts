@@ -120,7 +120,7 @@ function factsAbout(
 ): readonly PrintedFact[] {
   const guest = reported.guests.find((each) => each.vmid === vmid) ?? { vmid };
   const story = tellGuestStory(guest, { ...viewCluster(cluster, now), ...reported }, now, MAX_NODES);
-  const { harm, facts, explanation, past, strategyAdvice, backoff, isKnown } = story;
+  const { harm, facts, explanation, lastSeen, past, strategyAdvice, backoff, isKnown } = story;
   const rules = explanation?.rules.length ? ` Rules that apply to it: ${explanation.rules.join(', ')}.` : '';
   return [
     ...(harm === undefined ? [] : [{ kind: 'Harmed', message: harm }]),
@@ -129,6 +129,7 @@ function factsAbout(
       : [{ kind: 'NotNamed', message: describeUnnamed(vmid, cluster.policy?.status ?? {}, reported) }]),
     ...facts.map((fact) => (fact === facts.at(-1) ? { ...fact, message: fact.message + rules } : fact)),
     ...(explanation ? [targetFact(explanation)] : []),
+    ...(lastSeen === undefined ? [] : [{ kind: 'LastSeen', message: lastSeen }]),
     ...past,
     ...(strategyAdvice ? [strategyFact(strategyAdvice)] : []),
     ...(backoff ? [{ kind: 'Backoff', message: backoff.message, change: backoff.command }] : []),

@@ -1,11 +1,10 @@
 import type { BalancePolicyStatus } from '../../api/generated/balance-policy.ts';
-import { isDraft } from '../../api/suspension.ts';
+import { decisionOf, isDraft } from '../../api/suspension.ts';
 import type { EventRecorder } from '../../kubernetes/events/event-recorder.ts';
 import type { Logger } from '../../lib/logger.ts';
 import { planAwaitingApproval } from '../../policy/evaluation/approval.ts';
 import type { Policy } from '../../policy/policy.ts';
 import type { StoredMaintenance, StoredPolicy } from '../../resources/kinds.ts';
-import { decisionOf } from '../../resources/suspension-status.ts';
 
 /** Each decision of a user, with its Event's action and its log message. */
 const DECISIONS = {

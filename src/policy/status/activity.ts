@@ -27,7 +27,7 @@ export interface ApprovalRequest {
 
 /** Whether a policy executes its plan, or why it does not. Times are on the operator's clock, unless noted. */
 export type Activity =
-  | { readonly kind: 'Suspended'; readonly howToResume?: string | undefined }
+  | { readonly kind: 'Suspended'; readonly isStopped?: boolean; readonly howToResume?: string | undefined }
   | { readonly kind: 'DryRun' }
   | { readonly kind: 'BulkShutdown'; readonly task: BulkShutdown }
   /** The policy is backing off after failed migrations. `until` is Proxmox time. */
@@ -95,7 +95,7 @@ function explainActivity(activity: Idle, terms: SettingTerms): Explanation {
   switch (activity.kind) {
     case 'Suspended':
       return {
-        cause: 'The policy is suspended:',
+        cause: `The policy is ${activity.isStopped ? 'stopped' : 'suspended'}:`,
         until: untilEvent('nothing migrates until it is resumed.'),
       };
     case 'DryRun':

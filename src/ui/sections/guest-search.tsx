@@ -97,7 +97,7 @@ export function Story({
   readonly sources: GuestSources;
 }) {
   const story = tellGuestStory(guest, sources, useNow());
-  const { title, harm, facts, explanation, past, strategyAdvice, backoff } = story;
+  const { title, harm, facts, explanation, lastSeen, past, strategyAdvice, backoff } = story;
   return (
     <div class="answer" role="status">
       <p class="said">
@@ -109,6 +109,7 @@ export function Story({
       ))}
       {strategyAdvice && <Message text={strategyAdvice.message} />}
       {explanation && <Targets {...explanation} />}
+      {lastSeen && <Message text={lastSeen} />}
       {past.map(({ message }) => (
         <Message key={message} text={message} />
       ))}

@@ -1,11 +1,7 @@
 // @extended: It runs the whole operator.
 import { expect } from 'chai';
-import { runCommandLine } from '../../../src/commands/command-line.ts';
-import { KUBECTL_COMMANDS, KUBECTL_CSLB } from '../../../src/commands/kubectl/kubectl-commands.ts';
-import { systemClock } from '../../../src/lib/clock.ts';
 import { guestsOfNode } from '../../../src/presentation/node-guests.ts';
-import { recordedIo } from '../../support/commands/command-io.ts';
-import { startPolicyServer } from '../../support/kubernetes/policy-server.ts';
+import { askPlugin as ask } from '../../support/maintenance/ask-plugin.ts';
 import { DRAIN, sitesToDrain } from '../../support/maintenance/drain-of-three.ts';
 import { container, ordinaryCluster, vm } from '../../support/maintenance/ordinary-clusters.ts';
 
@@ -17,19 +13,6 @@ describe('the views of a maintenance', function () {
   this.timeout(180_000);
   const openSite = sitesToDrain();
   type Site = Awaited<ReturnType<typeof openSite>>;
-
-  async function ask(site: Site, ...words: readonly string[]): Promise<string> {
-    const server = await startPolicyServer();
-    server.put(...site.stored());
-    const io = recordedIo({
-      env: { KUBECONFIG: server.kubeconfig },
-      clock: { ...systemClock, now: site.clock.now },
-    });
-    await runCommandLine([...words, '--all-namespaces'], io, KUBECTL_COMMANDS, KUBECTL_CSLB).finally(
-      server.close,
-    );
-    return (io.written.stdout + io.written.stderr).replaceAll(/\s+/g, ' ');
-  }
 
   async function drained(...cluster: Parameters<typeof openSite>): Promise<Site> {
     const site = await openSite(...cluster);

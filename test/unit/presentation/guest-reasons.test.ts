@@ -69,7 +69,7 @@ describe('the explanation of why a guest stays', () => {
   ] as const) {
     it(`is ${kind} during a cooldown if its report says ${reason}`, () => {
       const cooldowns = [{ vmid: 104, until: '01:00 UTC', failures: 0 }];
-      const guestWork = { migrations: [], planned: [], fates: [], cooldowns };
+      const guestWork = { migrations: [], planned: [], fates: [], unavailableNodes: [], cooldowns };
       const sources = { guestWork, nodes: [], guests: [] } as unknown as GuestSources;
       const { facts } = tellGuestStory({ ...GUEST, reason }, sources, 0);
       expect(facts.map((fact) => fact.kind)).to.deep.equal([kind]);

@@ -14,7 +14,14 @@ describe('the guests of a node', () => {
     obstacles: [],
   };
   const nodes = [{ name: 'pve1' }, { name: 'pve2' }, { name: 'pve3', offline: true, closed: 'is offline' }];
-  const guestWork = { migrations: [], planned: [], cooldowns: [], fates: [] };
+  const guestWork = {
+    migrations: [],
+    planned: [],
+    cooldowns: [],
+    fates: [],
+    unavailableNodes: [],
+    reportTime: undefined,
+  };
   const cases: readonly (readonly [ShownMobility, string, Partial<ExplainedGuest>])[] = [
     ['Movable', 'another node accepts them', {}],
     ['Blocked', 'no node accepts them', { obstacles: [{ detail: 'no bridge', nodes: ['pve2'] }] }],

@@ -55,7 +55,7 @@ const plan = {
 describe('what the web UI reports about a cluster', () => {
   const situations: readonly (readonly [ClusterView['indicator'], string, BalancePolicyStatus, object?])[] = [
     ['Good', 'lab is balanced.', { conditions: BALANCED }],
-    ['Paused', 'lab is balanced, and suspended.', { conditions: BALANCED }, { suspend: true }],
+    ['Paused', 'lab is balanced, and its policy is suspended.', { conditions: BALANCED }, { suspend: true }],
     ['Paused', 'lab is not balanced.', { conditions: UNEVEN, activity: 'OutsideWindow' }],
     [
       'Paused',

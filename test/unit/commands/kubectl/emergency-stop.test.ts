@@ -298,7 +298,7 @@ describe('a stop with kubectl cslb', () => {
     const suspension = { cause: 'Stop', since: SINCE, message } as const;
     put({ annotations: STOP }, { ...readyAt(1), lastEvaluationTime: SINCE, suspension });
     expect((await run('status')).text)
-      .to.include('Automatic, suspended')
+      .to.include('Automatic, stopped')
       .and.include(
         'Stopped since 03:00 UTC (0s ago). To resume: kubectl cslb resume lab --namespace proxmox',
       );

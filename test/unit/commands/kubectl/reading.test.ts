@@ -226,7 +226,7 @@ describe('kubectl cslb', () => {
       it('explains any guest, by VMID or name, and says where it could go', async () => {
         const { stdout } = await run('why', '500');
         expect(stdout.replaceAll('\n', ' ')).to.equal(
-          "db-500 (500) stays on pve1: locked (backup). Rules that apply to it: rule 'db'. Otherwise, it could go to pve3, if enough memory is free. Other nodes: rule 'db' of the policy does not allow this node (pve2), pve4 is offline. ",
+          "db-500 (500) stays on pve1: locked (backup). Rules that apply to it: rule 'db'. Otherwise, it could go to pve3, if enough memory is free. Other nodes: rule 'db' of the policy does not allow this node (pve2), pve4 is offline. The policy last saw it on pve1 at 23:57 UTC on Wed 7 Jan (3m ago). ",
         );
         expect(await run('why', 'db-500')).to.include({ stdout });
       });
