@@ -37,14 +37,8 @@ import { createOwnGuestFinder, identifyMachine } from './maintenance/own-guest.t
 import { mergeOptions, outputFormat } from './option-table.ts';
 import { writeReport } from './plan/plan-report.ts';
 import type { RunLock } from './state/cluster-lock.ts';
-import { createRunRecord, type RunRecord } from './state/run-record.ts';
-import {
-  NO_LOCK,
-  openRunState,
-  type StateLocation,
-  stateLocation,
-  takeSharedLock,
-} from './state/run-state.ts';
+import { createRunRecord, type RunRecord, readStoredState } from './state/run-record.ts';
+import { NO_LOCK, openRunState, readOnlyState, stateLocation, takeSharedLock } from './state/run-state.ts';
 import { detectPolicyChange } from './state/shared-state.ts';
 import { canRedraw } from './terminal/live-screen.ts';
 import { tableViewOf } from './terminal/plan-lines.ts';
@@ -71,7 +65,7 @@ export const balance: Command = {
         'and in the environment (CSLB_MAX_MIGRATIONS). The command line overrides the environment, which ' +
         'overrides the file. If any source asks for a dry run, nothing is migrated.',
       'Exit code: 0 done, 2 invalid input, 3 a plan needs approval and there is no terminal, 1 a failed ' +
-        'migration, a harmed guest, a concurrent run or any other error.',
+        'migration, a harmed guest, a concurrent balance or any other error.',
     ],
     examples: [
       'cslb balance',
@@ -116,13 +110,17 @@ async function balanceAs(program: BalanceProgram, args: readonly string[], io: C
     location.kind === 'Shared' && !(options.isPreview && isDryRun)
       ? await takeSharedLock(location.mountPoint)
       : NO_LOCK;
-  const skip = () => reportLocked(location, options, isDryRun, io);
-  if (sharedLock === undefined) return skip();
+  const skip = (holder: LockHolder) => reportLocked(holder, options, isDryRun, io);
+  if (sharedLock === undefined) return skip('AnyNode');
   const balanceNow = async (cluster: LiveCluster): Promise<ExitCode> => {
     const { identity, formerIdentities, quorate } = withConfirmedChange(cluster.probe, confirmedChange);
     if (location.kind === 'Shared' && !quorate) throw notQuorate();
     const state = await openRunState(location, { cluster: cluster.probe, isDryRun }, sharedLock, io.env);
-    if (state === undefined) return skip();
+    if (state === undefined) {
+      const store = await readOnlyState(location, cluster.probe, io.env);
+      const stored = await readStoredState(store, { identity, formerIdentities }, options.repeatedArgs);
+      return skip(stored?.maintenance === undefined ? 'Balance' : 'Maintenance');
+    }
     try {
       const retriesNodes = options.run['retry-nodes'] === true;
       const record = await createRunRecord({
@@ -184,23 +182,27 @@ async function acceptHarm(
   return 1;
 }
 
-/**
- * Reports that another run holds the lock. With `--shared-state` the exit code is 0, because a timer starts
- * the command on every node and only one node can get the lock.
- */
+/** `AnyNode` holds the lock of `--shared-state`, for which a timer on every node competes. */
+type LockHolder = 'AnyNode' | 'Maintenance' | 'Balance';
+
+/** Reports that another run holds the lock. Only a second `cslb balance` on one machine is a failure. */
 function reportLocked(
-  { kind }: StateLocation,
+  holder: LockHolder,
   options: BalanceOptions,
   isDryRun: boolean,
   io: CommandIo,
 ): ExitCode {
-  const message = 'Another run of cslb is in progress on this cluster.';
+  const message =
+    holder === 'Maintenance'
+      ? 'A drain or a reboot is in progress on this cluster, so this run migrates nothing.'
+      : 'Another run of cslb is in progress on this cluster.';
   if (storesOnly(options)) {
     io.stderr.write(`cslb: ${message} Nothing was accepted: repeat the command when that run has ended.\n`);
     return 1;
   }
-  progressSink(options, io).write(`${message}\n`);
-  if (kind === 'Local') return 1;
+  const isFailure = holder === 'Balance';
+  (isFailure && options.run.quiet ? io.stderr : progressSink(options, io)).write(`${message}\n`);
+  if (isFailure) return 1;
   if (options.run.output === 'json') writeReport(skippedReport(message, isDryRun), 'json', [], io);
   return 0;
 }
@@ -313,7 +315,7 @@ async function balanceOnce(
   // output mentions them.
   if (options.run.quiet && progress.plan === undefined && misspelledEntries.length > 0) {
     io.stderr.write(
-      `cslb: These exclusions match nothing now: ${printable(abbreviateList(misspelledEntries))}.\n`,
+      `cslb: These exclusions match nothing: ${printable(abbreviateList(misspelledEntries))}.\n`,
     );
   }
   const unaskedPlan = planTexts.join('');

@@ -84,6 +84,20 @@ describe('cslb drain and cslb reboot, without Kubernetes,', function () {
     expect(on('pve3')).not.to.deep.equal([]);
   });
 
+  it('let `cslb balance` exit with 0 while a reboot runs, and say why unless it is quiet', async () => {
+    const { cslb, clock } = await open(SKEWED);
+    const balanceRuns: Awaited<ReturnType<typeof cslb>>[] = [];
+    const reboot = standaloneCommand(running as Simulator, labs.folder, async (milliseconds) => {
+      if (balanceRuns.length === 0) balanceRuns.push(await cslb('balance'), await cslb('balance --quiet'));
+      await clock.advance(milliseconds);
+    });
+    await reboot('reboot pve3 --yes', { stopsWhen: () => balanceRuns.length > 0 });
+    expect(balanceRuns.map(({ code, text }) => [code, text.trim()])).to.deep.equal([
+      [0, 'A drain or a reboot is in progress on this cluster, so this run migrates nothing.'],
+      [0, ''],
+    ]);
+  });
+
   it("keep an operator's policy and maintenance off a drained node until the drain is ended", async () => {
     const world = await openWithOperator(SKEWED, { suspend: true, nodes: ['pve1'], onlyIf: 'Always' });
     await world.minutes(1);

@@ -131,7 +131,8 @@ describe('cslb status, history and why', () => {
     const writeCount = writes();
     const lock = takeFileLock(stateFile());
     try {
-      expect((await site.cron()).code).to.equal(1);
+      const { code, stderr } = await site.cron();
+      expect([code, stderr]).to.deep.equal([1, 'Another run of cslb is in progress on this cluster.\n']);
       await text(site, 'status');
       await text(site, 'history');
       expect(await text(site, 'why', String(moved?.vmid))).to.match(/last migration.*from pve1.*Succeeded/);
