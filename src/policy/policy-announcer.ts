@@ -90,7 +90,7 @@ export function createPolicyAnnouncer(
       logger.warn({ migration: entry }, 'Migration does not converge');
     },
     overdue(entry) {
-      const text = `${describeEntry(entry)} takes longer than spec.migration.timeout. The operator does not abort it (${entry.upid ?? 'its task is not known yet'})`;
+      const text = `${describeEntry(entry)} takes longer than spec.migration.timeout. The operator does not abort it, so check its task (${entry.upid ?? 'not known yet'}).`;
       emit('Warning', 'MigrationOverdue', 'Migrate', text);
       logger.warn({ migration: entry }, 'Migration is overdue');
     },
@@ -108,11 +108,12 @@ export function createPolicyAnnouncer(
       emit(isFault ? 'Warning' : 'Normal', 'MigrationsDropped', 'Plan', text);
       logger[isFault ? 'warn' : 'info']({ count, why }, 'Dropped planned migrations');
     },
-    approvalDiscarded(
-      planId,
-      why = 'that plan has expired, or was replaced after a change of the spec or the cluster',
-    ) {
-      emit('Normal', 'ApprovalDiscarded', 'Plan', `The approval of plan ${planId} is discarded: ${why}.`);
+    approvalDiscarded(planId, why) {
+      const text =
+        why === undefined
+          ? `The approval is discarded, because '${planId}' is not the current plan's ID.`
+          : `The approval of plan ${planId} is discarded: ${why}.`;
+      emit('Normal', 'ApprovalDiscarded', 'Plan', text);
       logger.info({ planId, why }, 'Discarded an approval');
     },
     balanced(message) {
@@ -145,5 +146,5 @@ export function describeEnd({ message, downtime }: MigrationEnd): string {
 /** Returns a warning if the migration paused a VM for too long, and undefined otherwise. */
 export function describeLongDowntime(entry: MigrationEntry, { downtime }: MigrationEnd): string | undefined {
   if (!downtime || !isLongDowntime(downtime)) return undefined;
-  return `${describeEntry(entry)} paused the VM for ${formatDowntime(downtime.milliseconds)}: check its services. It does not move for balance in the next ${HARD_TO_MIGRATE_DAYS} days.`;
+  return `${describeEntry(entry)} paused the VM for ${formatDowntime(downtime.milliseconds)}: check its services. Balancing leaves it alone for the next ${HARD_TO_MIGRATE_DAYS} days.`;
 }

@@ -8,7 +8,7 @@ import { countOf, present } from '../lib/text/listing.ts';
 const GROUP_PHRASES: Readonly<Record<StayGroup, readonly [string, string]>> = {
   Unexamined: ['was not examined', 'were not examined'],
   Excluded: ['is excluded', 'are excluded'],
-  Devices: ['uses devices', 'use devices'],
+  Devices: ['uses passthrough devices', 'use passthrough devices'],
   Volumes: [
     'has a mount, image or snapshot that cannot move',
     'have mounts, images or snapshots that cannot move',
@@ -24,7 +24,7 @@ const GROUP_PHRASES: Readonly<Record<StayGroup, readonly [string, string]>> = {
     'would move to another CPU vendor or an older Proxmox VE release',
   ],
   Rules: ['is held by HA or a rule', 'are held by HA or rules'],
-  NoTarget: ['suits no other node', 'suit no other node'],
+  NoTarget: ['has no suitable target node', 'have no suitable target node'],
 };
 /** A newer operator may store a reason that this version does not know. */
 const OTHER_PHRASES = ['stays for another reason', 'stay for other reasons'] as const;

@@ -49,7 +49,7 @@ export async function readSecret(
   const { type = 'Opaque', data = {} } = await read<SecretObject>(client, SECRETS, secret, signal);
   if (type === expectedType) return data;
   throw invalidCredentialsError(
-    `Secret '${secret.namespace}/${secret.name}' is of type '${type}', it must be '${expectedType}': recreate it with --type=${expectedType}`,
+    `Secret '${secret.namespace}/${secret.name}' is of type '${type}', but must be '${expectedType}': recreate it with --type=${expectedType}`,
   );
 }
 

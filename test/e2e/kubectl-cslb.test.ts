@@ -78,7 +78,7 @@ describe('kubectl cslb, with an operator running,', () => {
     expect(await answer('viewer', 'history --since 7d')).to.match(
       /^No migration has ended in this time\.\nThe record is shorter than this period: /,
     );
-    const refusal = `you may not change the BalancePolicies of namespace '${lab.namespace}': for that you need the role edit there.`;
+    const refusal = `You may not change the BalancePolicies of namespace '${lab.namespace}': for that you need the role edit there.`;
     for (const words of ['approve', 'run', 'suspend', 'resume']) {
       const refused = { code: 2, stdout: '', stderr: `kubectl cslb: ${refusal}\n` };
       expect(await as('viewer', words), words).to.deep.equal(refused);
@@ -134,7 +134,7 @@ describe('kubectl cslb, with an operator running,', () => {
     for (const words of ['status', 'plan', 'why 101', 'history', 'undo 101', 'run', 'stop --all']) {
       const { code, stdout, stderr } = await as('stranger', words);
       expect({ code, stdout }, words).to.deep.equal({ code: 2, stdout: '' });
-      expect(stderr, words).to.match(/^kubectl cslb: you may not look at [^\n]+ the role view there\.\n$/);
+      expect(stderr, words).to.match(/^kubectl cslb: You may not look at [^\n]+ the role view there\.\n$/);
     }
   });
 

@@ -263,7 +263,7 @@ describe('the web UI, in a real browser,', () => {
         const button = page.getByRole('button', { name });
         expect(await button.getAttribute('aria-disabled'), name).to.equal('true');
         await button.press('Enter');
-        const lack = `you may not change the BalancePolicies of namespace '${lab.namespace}': for that you need the role edit there.`;
+        const lack = `You may not change the BalancePolicies of namespace '${lab.namespace}': for that you need the role edit there.`;
         await page.getByRole('status').filter({ hasText: lack }).waitFor();
         await page.getByRole('button', { name: 'Close' }).click();
       }
@@ -339,7 +339,7 @@ describe('the web UI, in a real browser,', () => {
     it('gives an unauthorized user a one-sentence error', async () => {
       const refused = await openAs('stranger').catch((error: Error) => error.message);
       expect(refused).to.match(
-        /^cslb: you may not look at the BalancePolicies of namespace .* role view there\.\n$/,
+        /^cslb: You may not look at the BalancePolicies of namespace .* role view there\.\n$/,
       );
     });
   });

@@ -175,10 +175,12 @@ describe('what the views say after things have changed', () => {
     site.fail(site.firstMove().vmid);
     await site.approve();
     site.annotate({ [STOPPED]: formatTime(site.clock.now()) });
-    expect(site.view().headline).to.equal('soak: 1 migration failed.');
+    expect(site.view().headline).to.equal('soak: 1 migration failed recently.');
     await site.pass(1);
-    expect(site.view().headline).to.equal('All work in soak is stopped. 1 migration failed.');
-    expect((await textsOf(site))[1]).to.include('All work in soak is stopped. Warning: 1 migration failed.');
+    expect(site.view().headline).to.equal('All work in soak is stopped. 1 migration failed recently.');
+    expect((await textsOf(site))[1]).to.include(
+      'All work in soak is stopped. Warning: 1 migration failed recently.',
+    );
     site.addMaintenance({ action: 'Drain', nodes: ['pve3'] });
     expect(site.view().headline).to.not.include('stopped');
   });

@@ -92,7 +92,7 @@ const CASES: Readonly<Record<string, Case>> = {
   },
   'five containers rather than a small locked VM': {
     site: siteOf([[[1, OBSTACLES.locks], 8, 8, 8, 4, 2], [8], [8]], OBSTACLES.containers),
-    says: /^6 guests cannot leave pve1.*set `migration.containers: Restart`/,
+    says: /^(6 guests cannot leave pve1.*To let more|Several guests cannot leave pve1.*To let 7) guests move, set `migration.containers: Restart`/,
     follow: withSpec({ migration: { containers: 'Restart' } }),
   },
   'memory rather than CPUs if the busy targets lack memory': {
@@ -114,7 +114,7 @@ const CASES: Readonly<Record<string, Case>> = {
       [[[16, { ...OBSTACLES.devices, ...OBSTACLES['local disks'] }, 1], 2, 2, 2], [2], [2]],
       LOCAL_CONTAINER,
     ),
-    says: /^4 guests cannot leave pve1.*set `migration.containers: Restart`.* and `migration.localDisks: true`/,
+    says: /^Several guests cannot leave pve1.*To let 5 guests move, set `migration.containers: Restart`.* and `migration.localDisks: true`/,
     follow: withSpec({ migration: { containers: 'Restart', localDisks: true } }),
   },
   "four VMs' devices rather than one small container": {
@@ -176,7 +176,7 @@ const CASES: Readonly<Record<string, Case>> = {
       'exclusions.vmids',
       [100],
     ),
-    says: /^4 guests cannot leave pve1.*set `migration.containers: Restart`/,
+    says: /^Several guests cannot leave pve1.*To let 5 guests move, set `migration.containers: Restart`/,
     follow: (site) => withField(site, 'migration.containers', 'Restart'),
   },
   "the memory of a VM's own node if its device keeps it there anyway": {
@@ -247,7 +247,7 @@ describe('the cause that a stuck cluster is told', () => {
       { spec: { placement: { drainNodes: ['pve1'] } } },
     );
 
-    expect(await messageOf(site)).to.match(/\. Add memory to pve2.* Only Optimize repairs that/);
+    expect(await messageOf(site)).to.match(/\. Add memory to pve2.* Only the strategy Optimize repairs that/);
   });
 
   it('is placement.failures if every migration would take the room that HA needs for a large VM', async () => {
@@ -370,7 +370,7 @@ describe('the cause that a stuck cluster is told', () => {
     const followed = { ...spec, strategy: 'Optimize', migration: { containers: 'Restart' } };
 
     expect(await messageOf(site)).to.match(
-      /Only Optimize repairs that\. Optimize is stuck too\. 3 guests cannot leave pve1.*set `migration.containers: Restart`/,
+      /Only the strategy Optimize repairs that\. Optimize finds no migration either\. Several guests cannot leave pve1.*To let 7 guests move, set `migration.containers: Restart`/,
     );
     expect(await messageOf({ ...site, spec: followed })).to.include('migrations succeeded');
   });

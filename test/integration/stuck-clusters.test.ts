@@ -43,13 +43,13 @@ describe('the message of a cluster in which nothing moves', () => {
   it('blames the local disks, and neither the excluded router nor another mode @core', async () => {
     const site = routerSite(UNEVEN, OBSTACLES['local disks'], { mode: 'DryRun' });
     const expected =
-      /^5 guests cannot leave pve1, such as vm-10\d \(10\d\): it has disks on local storage\. To let 6 guests move, set `migration.localDisks: true` \(a copy of the disks per move\)\. The imbalance of [\d.]+% exceeds the tolerance of 15.0%\. This is a dry run\.\n?$/;
+      /^Several guests cannot leave pve1, such as vm-10\d \(10\d\): it has disks on local storage\. To let 6 guests move, set `migration.localDisks: true` \(each move copies the disks\)\. The imbalance of [\d.]+% exceeds the tolerance of 15.0%\. This is a dry run\.\n?$/;
 
     expect(await dryRun(site)).to.match(expected);
     await evaluated(site, async (world) => {
       expect(readyMessageOf(world)).to.match(expected);
       expect(await outputOf(world, 'plan')).to.match(
-        /5 guests cannot leave.*1 is excluded.*LocalDisk \(101/s,
+        /Several guests cannot leave.*1 is excluded.*LocalDisk \(101/s,
       );
     });
   });
@@ -162,7 +162,7 @@ describe('a mistyped exclusion', () => {
 
   function expectOneWarning(output: string): void {
     expect(output).to.match(
-      /^Warning: In [\w. ]*exclusions, names has entries that match nothing now:\svm_\*\.$/m,
+      /^Warning: In [\w. ]*exclusions, `names` has an entry that matches no guest:\svm_\*\.$/m,
     );
     expect(output.split('vm_*'), output).to.have.lengthOf(2);
   }

@@ -60,7 +60,7 @@ const CASES: Readonly<Record<string, readonly [Site, RegExp]>> = {
   ],
   'the containers that cause most of the load': [
     withHaPair(2, [6, 6, 6, 6]),
-    /^6 guests cannot leave pve1.*Restart/,
+    /^Several guests cannot leave pve1.*To let 6 guests move.*Restart/,
   ],
   'shared=1 for bind mounts': [
     BONDS['bind mounts'](UNEVEN),
@@ -72,7 +72,7 @@ const CASES: Readonly<Record<string, readonly [Site, RegExp]>> = {
   ],
   'the local disks of the VMs that nearly saturate a node with twelve idle containers': [
     siteOf([[LOCAL_HOT, LOCAL_HOT, ...idleContainers(12)], TEN_SMALL, TEN_SMALL], {}, { spec: RESTARTS }),
-    /^2 guests cannot leave pve1.*localDisks/,
+    /^Several guests cannot leave pve1.*To let 2 guests move.*localDisks/,
   ],
   'a ZFS cache that fills the targets': [withHiddenCache(siteOf(BESIDE_CACHE), '16Gi'), CACHE_ADVICE],
   'a ZFS cache beside a node that is out of CPU': [
@@ -189,7 +189,9 @@ describe('the first message of a stuck cluster with the default strategy', () =>
       { spec: { strategy: 'Optimize', weights: { cpu: 1, memory: 0 } } },
     );
 
-    expect(await messageOf(site)).to.match(/^24 guests cannot leave pve1.*Restart/);
+    expect(await messageOf(site)).to.match(
+      /^Several guests cannot leave pve1.*To let 22 guests move.*Restart/,
+    );
   });
 
   it("names the full node's guests, although a modest CPU load could be evened out between the other nodes", async () => {

@@ -43,7 +43,7 @@ export function violatedRules(
     .filter((rule) => !isTransitionRule(rule) && !evaluateRule(rule.rule, { self: toCel(schema, value) }))
     .map(({ message }) => ({
       path,
-      message: isRecord(value) ? message : `${message}; it is ${describeValue(value, path)}`,
+      message: typeof value === 'object' ? message : `${message}; it is ${describeValue(value, path)}`,
     }));
   for (const [segment, child, part] of children(schema, value)) {
     problems.push(...violatedRules(child, part, schemaProblems, [...segments, segment]));

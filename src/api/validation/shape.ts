@@ -61,15 +61,9 @@ function problemOf(error: ErrorObject, root: StructuralSchema, document: unknown
   // The cast is safe: the JSON Schema differs from the structural schema only in `additionalProperties`.
   const schema = error.parentSchema as StructuralSchema;
   if (error.keyword === 'additionalProperties') {
-    const fields = Object.keys(schema.properties ?? {}).join(', ');
     const name = String(error.params.additionalProperty);
-    // Messages and the manual name a field by its path, which users paste as a key.
-    const [, parent = '', child] = /^(\w+)\.(\w+)$/.exec(name) ?? [];
-    const isPath = Object.hasOwn(schema.properties ?? {}, parent);
-    return {
-      path: formatPath([...segments, name]),
-      message: `is not a known field; ${isPath ? `write \`${child}\` on its own, indented line below \`${parent}:\`` : `the known fields are ${fields}`}`,
-    };
+    const message = `is not a known field; ${adviseOnField(name, schema)}`;
+    return { path: formatPath([...segments, name]), message };
   }
   if (error.keyword === 'required') {
     const key = String(error.params.missingProperty);
@@ -78,10 +72,26 @@ function problemOf(error: ErrorObject, root: StructuralSchema, document: unknown
     return { path: formatPath([...segments, key]), message: `is required${allowed}` };
   }
   const parent = schemaAt(root, segments.slice(0, -1));
-  return {
-    path: formatPath(segments),
-    message: `${describeAllowed(schema, parent)}; it is ${describeValue(error.data, formatPath(segments))}`,
-  };
+  const path = formatPath(segments);
+  const isQuoted =
+    error.keyword === 'type' &&
+    /^(\d+|true|false)$/.test(String(error.data)) &&
+    typeof error.data === 'string';
+  const value = `${isQuoted ? 'the string ' : ''}${describeValue(error.data, path)}`;
+  return { path, message: `${describeAllowed(schema, parent)}; it is ${value}` };
+}
+
+/** Says where an unknown field of an object belongs, or else which fields the object has. */
+function adviseOnField(name: string, { properties = {} }: StructuralSchema): string {
+  // Messages and the manual name a field by its path, which users paste as a key.
+  const [, start, child = name] = /^(\w+)\.(\w+)$/.exec(name) ?? [];
+  const fields = Object.keys(properties);
+  const parents = fields.filter((field) =>
+    start ? field === start : Object.hasOwn(properties[field]?.properties ?? {}, name),
+  );
+  return parents.length === 1
+    ? `write \`${child}\` on its own, indented line below \`${parents[0]}:\``
+    : `the known fields are ${fields.join(', ')}`;
 }
 
 function schemaAt(

@@ -115,7 +115,12 @@ function countOutcomes(verdicts: readonly LossVerdict[]): string {
   const why = Object.entries(reasons)
     .map(([reason, guests]) => `${guests?.length} ${reason}`)
     .join(', ');
-  return `${countOf(outcomes.size, 'guest')}, HA restarts ${HA.length}, ${Admin.length} must be started by hand, and ${down} ${down === 1 ? 'stays' : 'stay'} down${down === 0 ? '' : ` (${why})`}`;
+  const fates = present([
+    HA.length > 0 && `HA restarts ${HA.length}`,
+    Admin.length > 0 && `you must start ${Admin.length} by hand`,
+    down > 0 && `${down} ${down === 1 ? 'stays' : 'stay'} down (${why})`,
+  ]);
+  return `${countOf(outcomes.size, 'guest')}, ${fates.join(', and ') || 'none is affected'}`;
 }
 
 /**

@@ -120,8 +120,8 @@ function describeCopy(migration: PlannedMigration, index: ClusterIndex): string 
     !guests.every(isKnown) && 'data of unknown size',
   ]).join(' and ');
   const containers = guests.filter(({ type, status }) => type === 'lxc' && status !== 'stopped');
-  if (!containers.every(isKnown)) return `It copies ${amounts}, so its downtime is unknown.`;
+  if (!containers.every(isKnown)) return `The migration copies ${amounts}, so its downtime is unknown.`;
   const lxcCopy = diskCopyOf(containers, index);
   const downtime = lxcCopy ? `, with a downtime of ${describeContainerDowntime(lxcCopy.seconds)}` : '';
-  return `It copies ${amounts}${downtime}.`;
+  return `The migration copies ${amounts}${downtime}.`;
 }

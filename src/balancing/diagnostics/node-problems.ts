@@ -34,7 +34,7 @@ function findDomainProblems(
     ...listProblem('domains', 'have nodes in common', shared),
     ...listProblem(
       'domains',
-      'leave out nodes, which rules across domains therefore cannot use',
+      'lack these nodes, so a rule with `across: Domains` cannot use them',
       left,
       'NoGuests',
     ),

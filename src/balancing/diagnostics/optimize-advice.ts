@@ -76,7 +76,7 @@ function describeRelief({ nodes, imbalance, evensOut }: Plan, count: string): st
 }
 
 function describeEmptyPlan({ result, countsTowardsDailyLimit, cpuSpread, imbalance }: Plan): string {
-  if (result.kind === 'Exhausted') return 'Optimize is stuck too';
+  if (result.kind === 'Exhausted') return 'Optimize finds no migration either';
   if (countsTowardsDailyLimit) return 'Optimize has a plan, but maxMigrationsPerDay is used up';
   if (cpuSpread === undefined) {
     return `Optimize would migrate nothing either: it accepts the spread of ${points(imbalance)} points`;

@@ -57,8 +57,9 @@ export function findPlacementProblems(index: ClusterIndex): readonly PlacementPr
     // would evict guests from the node that the user meant.
     const missing = missingNodes(nodes, names);
     if (missing.length > 0) return listProblem(subject, 'has nodes that are not in the cluster', missing);
-    const noMatch = describeNoMatch(entries.length > 0 && rule.possibleMembers.length > 0);
-    const warnings = listProblem(subject, noMatch, [...entries, ...unmatched(nodes, names)], 'NoGuests');
+    const allEntries = [...entries, ...unmatched(nodes, names)];
+    const noMatch = describeNoMatch(allEntries, entries.length > 0 && rule.possibleMembers.length > 0);
+    const warnings = listProblem(subject, noMatch, allEntries, 'NoGuests');
     // A preferred rule cannot conflict, because it yields to everything else.
     if (rule.enforcement === 'Preferred') return warnings;
     const reason = RULE_TYPES[rule.type].findConflict(rule, context);

@@ -23,13 +23,16 @@ export function findUnmatchedExclusions(
   exclusions: ExclusionLists,
 ): readonly PlacementProblem[] {
   return createListCheck(cluster)(exclusions).flatMap(({ list, isUncertain, ...found }) => {
-    const problems = listProblem(list, describeNoMatch(isUncertain), withSuggestions(found), 'Unmatched');
+    const entries = withSuggestions(found);
+    const reason = describeNoMatch(entries, isUncertain, list === 'nodes' ? 'no node' : 'no guest');
+    const problems = listProblem(list, reason, entries, 'Unmatched');
     return isUncertain ? problems.map((problem) => ({ ...problem, isUncertain })) : problems;
   });
 }
 
-export function describeNoMatch(isUncertain: boolean): string {
-  return `has entries that match ${isUncertain ? 'none of the guests that could be read' : 'nothing now'}`;
+export function describeNoMatch(entries: readonly string[], isUncertain: boolean, none = 'nothing'): string {
+  const phrase = entries.length === 1 ? 'has an entry that matches' : 'has entries that match';
+  return `${phrase} ${isUncertain ? 'none of the guests that could be read' : none}`;
 }
 
 /** Returns one problem that lists the entries, or no problem if there are no entries. */
@@ -117,7 +120,10 @@ function suggestionsFrom(existing: readonly string[]): Suggest {
 
 /** Adds the existing name that the user probably meant to each entry that a message names. The others are only counted. */
 export function withSuggestions({ missing, suggest }: Unmatched): readonly string[] {
-  return missing.map((entry, at) => (at < MAX_LISTED_ITEMS && describeMisspelled(entry, suggest)) || entry);
+  return missing.map((entry, at) => {
+    if (/\.[*+]|[\^$|]/.test(entry)) return `${entry} (patterns use *, and are not regular expressions)`;
+    return (at < MAX_LISTED_ITEMS && describeMisspelled(entry, suggest)) || entry;
+  });
 }
 
 function describeMisspelled(entry: string, suggest: Suggest): string | undefined {

@@ -33,7 +33,7 @@ export function describeRemainingWork({ leavesWork, unreadInForecast = 0 }: Plan
 export function describeEstimate({ estimatedNodes, leavesWork }: Plan): string | undefined {
   if (estimatedNodes === undefined) return undefined;
   const outlook = leavesWork ? '' : ' Another plan may follow.';
-  return `The predictions are estimates, because the CPUs of ${abbreviateList(estimatedNodes)} are saturated, and Proxmox does not report how much more the guests want.${outlook}`;
+  return `The predictions are estimates, because the CPUs of ${abbreviateList(estimatedNodes)} are saturated.${outlook}`;
 }
 
 /** Returns a plan together with its forecast, which is what people are shown. Nothing executes the result. */
@@ -54,6 +54,6 @@ export function describeForecast(plan: Plan): string | undefined {
   const count = plan.forecast?.migrations.length ?? 0;
   if (count === 0) return undefined;
   const after = announcedImbalance(wholeJob(plan));
-  const result = after === undefined ? '' : `, to an imbalance of ${formatPercent(after)}`;
-  return `Later rounds are forecast to add ${countOf(count, 'migration')}${result}.`;
+  const result = after === undefined ? '' : `, and to bring the imbalance to ${formatPercent(after)}`;
+  return `Later plans are expected to add ${countOf(count, 'migration')}${result}.`;
 }

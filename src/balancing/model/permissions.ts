@@ -36,7 +36,7 @@ export const PERMISSIONS = {
     granted: { containers: 'Restart' },
     withheld: { containers: 'Never' },
     neededBecause: 'it is a container and would have to restart',
-    costPerMove: 'a restart per move',
+    costPerMove: 'each move restarts the container',
   },
   UseReplicas: {
     storedAs: 'Replicas',
@@ -44,7 +44,7 @@ export const PERMISSIONS = {
     granted: { replicatedDisks: true },
     withheld: { replicatedDisks: false },
     neededBecause: 'it has replicated disks on local storage',
-    costPerMove: 'a sync of the replica per move',
+    costPerMove: 'each move syncs the replica',
   },
   CopyLocalDisks: {
     storedAs: 'LocalDisks',
@@ -52,7 +52,7 @@ export const PERMISSIONS = {
     granted: { localDisks: true },
     withheld: { localDisks: false },
     neededBecause: 'it has disks on local storage',
-    costPerMove: 'a copy of the disks per move',
+    costPerMove: 'each move copies the disks',
   },
 } as const satisfies Readonly<Record<string, PermissionTraits>>;
 

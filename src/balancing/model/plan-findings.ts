@@ -107,11 +107,8 @@ function describeDominant(guests: readonly DominantGuest[]): readonly string[] {
   const further = others.map(
     (guest) => `${describeNamedGuest(guest)} with ${formatPercent(guest.usedShare)} of ${guest.node}`,
   );
-  const also =
-    others.length === 0
-      ? ''
-      : `, and so ${others.length === 1 ? 'does guest' : 'do the guests'} ${further.join(' and ')}`;
-  return [`Guest ${describeNamedGuest(first)} alone uses ${used}, which is more than the tolerance${also}.`];
+  const also = others.length === 0 ? '' : ` The same goes for guest ${further.join(' and guest ')}.`;
+  return [`Guest ${describeNamedGuest(first)} alone uses ${used}, which is more than the tolerance.${also}`];
 }
 
 function describeNamedGuest({ vmid, name }: NamedGuest): string {

@@ -128,7 +128,7 @@ function settingsAfter(
 }
 
 const AFTER_EARLIER = 'the earlier migrations';
-const BY_ESTIMATE = `${AFTER_EARLIER}, and by an estimate of the CPU demand`;
+const BY_ESTIMATE = `${AFTER_EARLIER}, as far as can be estimated`;
 
 /** Marks the figures of a later round as predictions. Its texts begin with a node's name, so their case stays. */
 function asLaterRound(round: Plan, premise: string): Plan {

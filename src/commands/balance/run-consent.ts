@@ -37,6 +37,6 @@ export function asksFirst(options: BalanceOptions, policy: PolicyFile | undefine
   if (foundFile === undefined) return policy?.object.spec.mode === 'Approve';
   if (io.canPrompt) return true;
   throw invalidInput(
-    `${foundFile}: a set-up that you have not named needs a terminal, so nothing was migrated. Run this command on a terminal, add --dry-run, or pass \`--config-file ${shellQuote(foundFile)}\`.`,
+    `Nothing was migrated, because asking for your approval needs a terminal. Without one, pass \`--config-file ${shellQuote(foundFile)}\`, or add --dry-run.`,
   );
 }

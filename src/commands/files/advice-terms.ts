@@ -109,8 +109,8 @@ export function readingTerms(sources: SettingSources): SettingTerms {
   const { avoidBackupJob: _, ...terms } = balanceTerms(sources);
   const { exclusions, cooldowns } = SPEC_TERMS;
   if (sources.file !== undefined || sources.hasPolicy) {
-    const trial = TERMS.Flag.chooseOptimize;
-    const chooseOptimize = `${trial}; to keep it, ${terms.chooseOptimize}`;
+    const isFlag = terms.chooseOptimize === TERMS.Flag.chooseOptimize;
+    const chooseOptimize = `${terms.chooseOptimize}${isFlag ? '' : ' (preview it with --strategy Optimize)'}`;
     return { ...terms, chooseOptimize, ...(sources.hasPolicy && { exclusions }), cooldowns };
   }
   const { chooseOptimize, honourProxlbTags } = terms;

@@ -271,7 +271,8 @@ function notesOnInput(
 
 function describeProblem({ kind, subject, reason }: PlacementProblem): string {
   if (kind === 'UnstatedCache') return reason;
-  return `${kind === 'Unmatched' ? 'Warning: ' : ''}In ${fieldOf(kind)}, ${subject} ${reason}.`;
+  if (kind === 'Unmatched') return `Warning: In ${fieldOf(kind)}, \`${subject}\` ${reason}.`;
+  return `In ${fieldOf(kind)}, ${subject} ${reason}.`;
 }
 
 /** @param areAllBound Whether no guest can move, which explains an empty plan under any strategy. */

@@ -149,7 +149,7 @@ function imbalanceLines(
   const { conditions, imbalance } = status;
   const balanced = findCondition(conditions, 'Balanced');
   const trend = imbalances.length === 0 ? 'not known yet' : imbalances.slice(-6).join(' → ');
-  const tolerance = imbalance === undefined ? '' : `, tolerated ${imbalance.tolerance}`;
+  const tolerance = imbalance === undefined ? '' : `, tolerance ${imbalance.tolerance}`;
   const state = balanced?.status ?? 'Unknown';
   const imbalanceLine = `Imbalance  ${style('bold', trend)}${tolerance}`;
   const stateLine = `Balanced   ${style(state === 'True' ? 'green' : 'yellow', state)}`;

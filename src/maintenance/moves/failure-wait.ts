@@ -27,7 +27,7 @@ export function whyBackingOff(context: MaintenanceContext, proxmoxTime: number):
   const backoff = failureBackoff({ ...record.status, history }, proxmoxTime);
   const failure = lastFailure(history);
   if (!backoff || !failure) return undefined;
-  const cause = `${backoff.failures} migrations have failed. ${describeFailedMigration(failure)}`;
+  const cause = `${backoff.failures} migrations in a row have failed. ${describeFailedMigration(failure)}`;
   return waitForAttempt(context, cause, backoff.until);
 }
 

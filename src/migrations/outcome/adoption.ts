@@ -49,7 +49,7 @@ export async function adoptUntrackedMigrations(
   if (taskWithoutTarget && entries.length === 0) {
     throw new OperatorError(
       'DataIncomplete',
-      `A migration of guest ${taskWithoutTarget.vmid} runs as our Proxmox user, and its task does not show its target yet (${taskWithoutTarget.upid})`,
+      `A migration of guest ${taskWithoutTarget.vmid} is running under the balancer's Proxmox user, and its target node is not known yet (${taskWithoutTarget.upid})`,
     );
   }
   for (const entry of entries) {

@@ -103,10 +103,7 @@ export function evaluateGuest(guest: GuestFindings): Verdict {
 const UNDECIDED: Verdict = { kind: 'Undecided' };
 
 const VERDICTS_WITHOUT_TASK: Readonly<Record<GuestLocation, Verdict>> = {
-  Source: ended(
-    'NotStarted',
-    'Proxmox VE has no task for it and the guest is unlocked on its source: the request never arrived.',
-  ),
+  Source: ended('NotStarted', 'The request never arrived at Proxmox VE, so the guest has not moved.'),
   Target: ended('Succeeded', 'The guest was on the target; its task log was gone.'),
   Neither: ended(
     'Unknown',
@@ -185,7 +182,7 @@ function evaluateHaRequest(
   }
   if (sinceArrivalMs < MIN_TIME_ON_TARGET_MS) return UNDECIDED;
   const haState = haStateOf(target);
-  const finalState = wasStopped ? 'still stopped' : `and then ${describeHaState(haState)}`;
+  const finalState = wasStopped ? 'as a stopped guest' : `and then ${describeHaState(haState)}`;
   const detail =
     haState === 'started' ? `, and started on ${targetNode}` : ` to ${targetNode}, ${finalState}`;
   return ended('Succeeded', `Migrated by HA${detail}.${describeLeftLock(target)}`);
@@ -201,7 +198,7 @@ function evaluateOnSource(
   if (sinceArrivalMs !== undefined || succeeded(exitStatus))
     return ended(
       'Failed',
-      `HA moved the guest to ${targetNode} and back again: one of its rules wants it there, or the guest could not run on ${targetNode}.`,
+      `HA moved the guest to ${targetNode} and back again, because of an HA rule or because it could not run on ${targetNode}.`,
     );
   if (sinceRequestMs < HA_PICKUP_TIMEOUT_MS) return UNDECIDED;
   if (haState !== (wasStopped ? 'stopped' : 'started'))

@@ -61,10 +61,10 @@ export function evaluateMigration(
     ['neither node', lostGuests],
   ] as const;
   const placeTexts = places.flatMap(([node, group]) =>
-    group.length === 0 ? [] : [`On ${node}: ${listVmids(group)}`],
+    group.length === 0 ? [] : [`Guests on ${node}: ${listVmids(group)}`],
   );
   const reportedGuest = endedGuests.find((each) => each.outcome === 'Failed') ?? abnormalGuest;
-  return end(outcome, `${placeTexts.join('; ')}. Guest ${reportedGuest.vmid}: ${reportedGuest.message}`);
+  return end(outcome, `${placeTexts.join('. ')}. Guest ${reportedGuest.vmid}: ${reportedGuest.message}`);
 }
 
 function listVmids(guests: readonly GuestFindings[]): string {

@@ -1,8 +1,8 @@
 import type { HistoryEntry } from '../../api/generated/balance-policy.ts';
-import { vmidAndName } from '../../balancing/model/guest-name.ts';
+import { guestLabel } from '../../balancing/model/guest-name.ts';
 import { descending } from '../../lib/collections.ts';
 import { present } from '../../lib/text/listing.ts';
-import { asSentence } from '../../lib/text/sentence.ts';
+import { asSentence, uncapitalize } from '../../lib/text/sentence.ts';
 import { isFailure } from './migration-record.ts';
 
 /** Finds and describes the failed migration that a policy or a maintenance names while it backs off. */
@@ -15,6 +15,6 @@ export function lastFailure(history: readonly HistoryEntry[]): HistoryEntry | un
 }
 
 export function describeFailedMigration({ vmid, name, target, message }: HistoryEntry): string {
-  const failure = `The migration of ${vmidAndName({ vmid, name })} to ${target} has failed.`;
-  return present([failure, message && asSentence(message)]).join(' ');
+  const failure = `The migration of ${guestLabel({ vmid, name })} to ${target} has failed`;
+  return asSentence(present([failure, message && uncapitalize(message)]).join(': '));
 }

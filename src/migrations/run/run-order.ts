@@ -53,26 +53,25 @@ export function readinessOf(
   { before, inFlight, ended, relations }: RunState,
 ): Readiness {
   const ownMove = before.find(({ vmid }) => vmid === nextMove.vmid);
-  if (ownMove) return waits(`it goes to ${ownMove.target} first`);
-  if (inFlight.some((move) => leadsTo(move, nextMove)))
-    return waits(`it is on its way to ${nextMove.source}`);
+  if (ownMove) return waits(`it has moved to ${ownMove.target}`);
+  if (inFlight.some((move) => leadsTo(move, nextMove))) return waits(`it has arrived on ${nextMove.source}`);
   const previousMove = ended.findLast((move) => leadsTo(move, nextMove));
   if (previousMove && !previousMove.succeeded) {
     return { kind: 'Never', reason: `its migration to ${nextMove.source} did not succeed` };
   }
   const arrival = before.find(({ target }) => target === nextMove.target);
-  if (arrival) return waits(`guest ${arrival.vmid} comes to ${nextMove.target} first`);
+  if (arrival) return waits(`guest ${arrival.vmid} has started to migrate to ${nextMove.target}`);
   const departure = before.find(({ source }) => source === nextMove.target);
-  if (departure) return waits(`guest ${departure.vmid} leaves ${nextMove.target} first`);
+  if (departure) return waits(`guest ${departure.vmid} has started to leave ${nextMove.target}`);
   const ruleMove = before.find(({ vmid }) => relations.shareRule(vmid, nextMove.vmid));
-  if (ruleMove) return waits(`guest ${ruleMove.vmid} of the same rule goes first`);
+  if (ruleMove) return waits(`guest ${ruleMove.vmid} of the same rule has started to migrate`);
   for (const { vmid } of before) {
     const conflict = relations.concurrencyConflict(vmid, nextMove.vmid);
-    if (conflict !== undefined) return waits(`guest ${vmid}${conflict} goes first`);
+    if (conflict !== undefined) return waits(`guest ${vmid}${conflict} has migrated`);
   }
   for (const { vmid } of inFlight) {
     const conflict = relations.concurrencyConflict(vmid, nextMove.vmid);
-    if (conflict !== undefined) return waits(`guest ${vmid}${conflict} is being migrated`);
+    if (conflict !== undefined) return waits(`guest ${vmid}${conflict} has migrated`);
   }
   return { kind: 'Now' };
 }

@@ -132,8 +132,8 @@ export function firstGuestBefore(
 
 export function describeFirstGuest({ vmid, isOnTrial }: FirstGuest, node: string): string {
   return isOnTrial
-    ? `guest ${vmid} has to run on ${node} for ${WATCH_MS / 60_000} minutes first, because the last guest there came to harm`
-    : `guest ${vmid} has to run on ${node} for ${PROOF_TEXT} first`;
+    ? `guest ${vmid} has run on ${node} for ${WATCH_MS / 60_000} minutes, because the last guest there came to harm`
+    : `guest ${vmid} has run on ${node} for ${PROOF_TEXT}`;
 }
 
 /**

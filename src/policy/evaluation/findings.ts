@@ -161,8 +161,9 @@ function announceDiscardedApproval(
 ): void {
   const discardedId = strayApproval(record.policy);
   const isNew = discardedId !== undefined && discardedId !== scratch.discardedApproval;
-  const isForReplacedPlan = discardedId === before.plan?.id;
-  if (isNew) announce.approvalDiscarded(discardedId, isForReplacedPlan ? proposal.whyReplaced : undefined);
+  const { whyReplaced = 'that plan has expired or was replaced' } = proposal;
+  if (isNew)
+    announce.approvalDiscarded(discardedId, discardedId === before.plan?.id ? whyReplaced : undefined);
   scratch.discardedApproval = discardedId;
 }
 

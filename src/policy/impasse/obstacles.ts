@@ -133,12 +133,16 @@ function knownBond(guest: Guest, index: ClusterIndex): GuestBlock | undefined {
   return block && traitsOfGuestBlock(block).group !== 'Unexamined' ? block : undefined;
 }
 
-/** Says in a sentence how many guests cannot leave the group's node, and why the group's first guest cannot. */
-export function describeStaying(group: StayingGroup, stuckPlan: StuckPlan): string {
+/**
+ * Says in a sentence that guests cannot leave the group's node, and why the group's first guest cannot.
+ * @param stuckPlan The plan whose staying guests are counted. Omit it beside a remedy that has a count of its own.
+ */
+export function describeStaying(group: StayingGroup, stuckPlan?: StuckPlan): string {
   const [firstGuest] = group;
   const { node, reason } = firstGuest;
   if (group.length === 1) return `${guestLabel(firstGuest)} cannot leave ${node}: ${reason}.`;
-  return `${countOf(countStaying(group, stuckPlan), 'guest')} cannot leave ${node}, such as ${guestLabel(firstGuest)}: ${reason}.`;
+  const guests = stuckPlan ? countOf(countStaying(group, stuckPlan), 'guest') : 'Several guests';
+  return `${guests} cannot leave ${node}, such as ${guestLabel(firstGuest)}: ${reason}.`;
 }
 
 /**

@@ -57,6 +57,7 @@ export function grantPermissions(
   const knowsAllGuests = cluster.guests.every(
     ({ vmid, status, examination }) => status !== 'running' || examination || reasons.has(vmid),
   );
+  const isCertain = remedy.isCertain && knowsAllGuests;
   return {
     // Only the whole job shows whether these permissions are enough.
     change: (each) => ({ ...withPermissions(each, permissions), repeatsRounds: true }),
@@ -69,10 +70,13 @@ export function grantPermissions(
         maxBy(Map.groupBy(freedGuests, ({ reason }) => reason).values(), ({ length }) => length) ?? [];
       return (
         example && {
-          cause: describeStaying([example, ...freedGuests.filter((guest) => guest !== example)], stuckPlan),
+          cause: describeStaying(
+            [example, ...freedGuests.filter((guest) => guest !== example)],
+            isCertain ? undefined : stuckPlan,
+          ),
           remedy: present([
             adviseOnReplication(migration, cluster),
-            describeRemedy({ ...remedy, isCertain: remedy.isCertain && knowsAllGuests }, termsOf(settings)),
+            describeRemedy({ ...remedy, isCertain }, termsOf(settings)),
           ]).join(' '),
           permissions,
           isPartialGrant: cluster.guests.some(

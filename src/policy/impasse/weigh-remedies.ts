@@ -125,6 +125,5 @@ export function bestRemedy(remedies: readonly TriedRemedy[]): Impasse | undefine
 }
 
 function withOptimize({ remedy, ...impasse }: Impasse, { settings }: StuckPlan): Impasse {
-  const addition = `Cslb would still not help, so also ${termsOf(settings).chooseOptimize}.`;
-  return { ...impasse, remedy: `${remedy} ${addition}`, needsOptimize: true };
+  return { ...impasse, remedy: `${remedy} Also ${termsOf(settings).chooseOptimize}.`, needsOptimize: true };
 }

@@ -27,7 +27,7 @@ export function describeDailyLimit(
       `In the last 24 hours, ${countOf(exemptCount, 'migration')} for ${EXEMPT_PURPOSES} ${exemptCount === 1 ? 'was' : 'were'} exempt from ${limit}.`,
     plan.postponed !== undefined &&
       activity.kind !== 'DailyLimitReached' &&
-      `${limit} leaves ${countOf(plan.postponed.length, 'more guest')} for a later day.`,
+      `Because of ${limit}, ${countOf(plan.postponed.length, 'more guest')} must wait for a later day.`,
   ]);
 }
 

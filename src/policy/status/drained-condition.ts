@@ -77,7 +77,7 @@ export function withDrained(
   const isCurrent = status.observedGeneration === generation && balance.status !== 'Unknown';
   const lastFinding = isCurrent ? status.evaluation?.notDrained : undefined;
   if (lastFinding === undefined) return [...updates, { ...balance, type: 'Drained', status: 'Unknown' }];
-  const message = `${balance.message} The last evaluation found: ${lastFinding}`;
+  const message = `${balance.message} As of the last evaluation: ${lastFinding}`;
   return [...updates, { ...balance, type: 'Drained', status: 'False', message }];
 }
 
@@ -112,7 +112,7 @@ function describeRemaining(guestsLeft: readonly RemainingGuest[]): string {
   const counts = [...Map.groupBy(guestsLeft, ({ node }) => node)].map(
     ([node, { length }]) => `${length} on ${node}`,
   );
-  return `Guests left: ${abbreviateList(counts)}.`;
+  return `Guests that remain: ${abbreviateList(counts)}.`;
 }
 
 const MAX_LISTED_REASONS = 3;

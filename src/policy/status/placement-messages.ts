@@ -31,8 +31,9 @@ function describeSpecWarnings({ problems }: Pick<Plan, 'problems'>, terms = SPEC
     const matches = problems.filter(({ kind }) => kind === wantedKind);
     const field = wantedKind === 'Unmatched' ? terms.exclusions : `spec.${fieldOf(wantedKind)}`;
     if (matches.length === 0 || wantedKind === 'UnstatedCache') return matches.map(({ reason }) => reason);
-    const list = listViolations(matches, wantedKind === 'Unmatched' ? matches.length : MAX_LISTED_PROBLEMS);
-    return `In ${field}, ${list}.`;
+    if (wantedKind !== 'Unmatched') return `In ${field}, ${listViolations(matches)}.`;
+    const lists = matches.map(({ subject, reason }) => ({ subject: `\`${subject}\``, reason }));
+    return `In ${field}, ${listViolations(lists, lists.length)}.`;
   });
 }
 
@@ -105,7 +106,7 @@ export function describeUnmet(plan: Pick<Plan, 'unmet' | 'violations'>): string 
 export function describeViolations({ violations = [] }: Pick<Plan, 'violations'>): string | undefined {
   return violations.length === 0
     ? undefined
-    : `Not as required: ${listViolations(violations)}. Only Optimize repairs that.`;
+    : `The placement is not met: ${listViolations(violations)}. Only the strategy Optimize repairs that.`;
 }
 
 function listViolations(problems: readonly Violation[], maxListed = MAX_LISTED_PROBLEMS): string {

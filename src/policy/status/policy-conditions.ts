@@ -38,20 +38,24 @@ interface DataProblem {
   readonly message: string;
 }
 
+const MAX_GAPS = 5;
+
 /** Describes the nodes and guests whose data is missing or stale. Returns undefined if there are none. */
 export function dataProblem(cluster: Cluster): DataProblem | undefined {
   const nodes = cluster.nodes.flatMap((node) =>
     node.availability === 'Unknown'
-      ? [{ doubt: node.statsProblem, text: `node ${node.name}: ${node.detail}` }]
+      ? [{ doubt: node.statsProblem, text: `Node ${node.name} is left out of the plan: ${node.detail}` }]
       : [],
   );
-  const guests = cluster.unreadable.map(({ vmid, detail }) => `guest ${vmid}: ${detail}`);
+  const guests = cluster.unreadable.map(
+    ({ vmid, detail }) => `Guest ${vmid} is left out of the plan: ${detail}`,
+  );
   const gaps = [...nodes.map(({ text }) => text), ...guests];
   if (gaps.length === 0) return undefined;
   const isStale = guests.length === 0 && nodes.every(({ doubt }) => doubt === 'Stale');
   return {
     reason: isStale ? 'StaleData' : 'DataIncomplete',
-    message: `Left out of the plan: ${abbreviateList(gaps, 5, '; ')}.`,
+    message: `${gaps.slice(0, MAX_GAPS).join('. ')}.${gaps.length > MAX_GAPS ? ` The plan leaves out ${gaps.length - MAX_GAPS} more.` : ''}`,
   };
 }
 
@@ -217,10 +221,10 @@ const CPU_SPREADS = {
     reason: 'Burst',
     note: ', but counts as a CPU burst: it has not lasted long enough for a migration to pay off',
   },
-  Harmless: { reason: 'UnevenCpu', note: ', but it is in CPU load, and no node is short of CPU' },
+  Harmless: { reason: 'UnevenCpu', note: ', but only the CPU load is uneven, and no node is short of CPU' },
   NotWorthwhile: {
     reason: 'UnevenCpu',
-    note: ', but it is in CPU load, and no migration would help enough to pay off',
+    note: ', but only the CPU load is uneven, and no migration would help enough to pay off',
   },
   Unknown: { reason: 'Stabilizing', note: ', and the CPU history does not show yet whether it lasts' },
 } as const;
@@ -241,24 +245,28 @@ export function migratingConditions(
 ): readonly ConditionUpdate[] {
   const count = run?.remaining.length ?? 0;
   const toCome = count > 0 ? `, ${count} to come` : '';
+  const progress =
+    inFlight.length === 0 && count > 0
+      ? `${countOf(count, 'migration')} to come`
+      : `${countOf(inFlight.length, 'migration')} in flight${toCome}`;
   const wait = run?.obstacle ?? run?.wait;
   const waitNote = count > 0 && wait ? ` ${describeWait(wait)}` : '';
   const warnings = inFlight
     .filter(({ notConverging }) => notConverging)
-    .map((entry) => ` ${entry.type}/${entry.vmid} is ${describeNotConverging(entry)}.`)
+    .map((entry) => ` The migration of ${entry.type}/${entry.vmid} is ${describeNotConverging(entry)}.`)
     .join('');
   const overdueGuests = inFlight
     .filter(({ state }) => state === 'Overdue')
     .map((entry) => `${describeMovedGuest(entry)} (${entry.upid ?? 'task not found yet'})`);
-  const message = `${countOf(inFlight.length, 'migration')} in flight${toCome}.${warnings}${waitNote}`;
+  const message = `${progress}.${warnings}${waitNote}`;
   const overdueWait: Wait | undefined =
     overdueGuests.length === 0
       ? undefined
       : {
           reason: 'MigrationsOverdue',
-          cause: `Overdue: ${overdueGuests.join(', ')}.${warnings}`,
+          cause: `The migration of ${overdueGuests.join(', ')} takes longer than its timeout.${warnings}`,
           advice:
-            'Look at the task on its node. The operator does not abort it, and starts nothing new until it ends. If that node is gone for good, delete the policy and create it again.',
+            'Check its task in Proxmox. The operator starts nothing new until that task ends. If its node is gone for good, delete the policy and create it again.',
         };
   return [
     ...workingConditions('Migrating', message, conflict, overdueWait),
@@ -376,7 +384,9 @@ function describeLoad(plan: Plan): string {
   if (result.kind === 'Undecided') return describeWait(undecidedWait(result));
   const outlook = migrations.length === 0 ? '' : `: ${countOf(migrations.length, 'migration')} planned`;
   if (imbalance.value === undefined) {
-    return `Fewer than two nodes take part, so there is nothing to balance${outlook}.`;
+    return migrations.length === 0
+      ? 'Fewer than two nodes take part, so there is nothing to balance.'
+      : `${countOf(migrations.length, 'migration')} planned.`;
   }
   const isWithin = meetsTolerance(plan);
   const comparison = `The imbalance of ${formatPercent(imbalance.value)} ${isWithin ? 'is within' : 'exceeds'} the tolerance of ${formatPercent(imbalance.tolerance)}`;
@@ -384,8 +394,8 @@ function describeLoad(plan: Plan): string {
   const shortage = describeShortage(plan);
   const full = shortage === undefined ? '' : `, ${isWithin ? 'but' : 'and'} ${shortage}`;
   const newValue = migrations.length === 0 ? undefined : announcedImbalance(plan);
-  const figure = idle || full ? 'an imbalance of ' : '';
-  const prediction = newValue === undefined ? outlook : `${outlook}, to ${figure}${formatPercent(newValue)}`;
+  const prediction =
+    newValue === undefined ? outlook : `${outlook}, to bring the imbalance to ${formatPercent(newValue)}`;
   const burst = plan.cpuSpread === undefined || fullNodes.length > 0 ? '' : CPU_SPREADS[plan.cpuSpread].note;
   return present([`${comparison}${idle}${burst}${full}${prediction}.`, describeForecast(plan)]).join(' ');
 }

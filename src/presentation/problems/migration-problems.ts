@@ -70,7 +70,7 @@ function recentFailures(facts: ClusterFacts, now: number): readonly ProblemView[
     .filter((entry) => history.find((other) => movesGuest(entry.vmid, other)) === entry);
   if (failed.length === 0) return [];
   const verb = failed.some(({ outcome }) => outcome === 'Unknown') ? 'may have failed' : 'failed';
-  const title = `${countOf(failed.length, 'migration')} ${verb}`;
+  const title = `${countOf(failed.length, 'migration')} ${verb} recently`;
   const message = present([...describeErrors(failed), adviseOnFailures(failed, facts, now)]).join(' ');
   return [{ kind: 'MigrationFailed', severity: 'Warning', title, message }];
 }

@@ -122,7 +122,7 @@ function untrustedError(
     return new EndpointError(
       'CertificateUntrusted',
       `The certificate of ${endpoint} has the SHA-256 fingerprint ${pinned.fingerprint}, which ${settings.names.fingerprints} does not list.`,
-      'If `pvenode cert info` on that node shows the same one, it was renewed: add it there.',
+      'If `pvenode cert info` on that node shows the same fingerprint, the certificate was renewed: add the new fingerprint there.',
     );
   }
   const code = codeOf(error);

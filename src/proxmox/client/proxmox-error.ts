@@ -90,7 +90,7 @@ export function errorOf(
     case 403:
       return failed('Forbidden', describeForbidden(user, quote(text)));
     case 500:
-      return failed('ServerError', `${endpoint} failed at ${request}: ${quote(text)}`);
+      return failed('ServerError', `${endpoint} returned an error for ${request}: ${quote(text)}`);
     case 501: {
       const message = `${endpoint} does not know ${request}: ${quote(text)}. Its Proxmox VE may be too old.`;
       return failed('NotImplemented', message);

@@ -73,7 +73,7 @@ function readGuestEntry(entry: ResourceEntry, context: GuestContext): Guest | Un
   }
   // Mark the guests of an offline node as unknown, because PVE keeps reporting their last state for minutes.
   if (node.availability === 'Offline') return guestOf({ ...entry, status: 'unknown' }, context);
-  if (entry.status === 'unknown') return unreadable(entry, 'its node has no statistics of it');
+  if (entry.status === 'unknown') return unreadable(entry, 'Proxmox reports no statistics for it');
   const status = isHandedOver(entry, context) ? 'running' : entry.status;
   if (status === 'running') {
     const missing = missingStat(entry);

@@ -150,7 +150,7 @@ function onlineNode(
     return stale(
       version8Nodes.length > 0 && isNewer
         ? `/cluster/resources has no statistics of it: if the endpoint is ${version8Nodes.join(' or ')}, which runs Proxmox VE 8, update pve-manager there or use another node`
-        : 'its statistics are stale: /cluster/resources has none; check pvestatd on it if this persists',
+        : 'Proxmox reports no statistics for it; check pvestatd there if this lasts',
     );
   }
   if (isOperatorError(status)) return unreadable(`its status could not be read: ${asPhrase(status.message)}`);
@@ -166,7 +166,7 @@ function onlineNode(
     );
   }
   if (lagSeconds > STALE_AFTER_SECONDS) {
-    return stale(`its statistics are stale: ${lagSeconds} s behind its live uptime; check pvestatd on it`);
+    return stale(`its statistics are stale by ${lagSeconds} s; check pvestatd there`);
   }
   return { name, uptimeSeconds, availability: 'Online', stats: statsOf(status.data, resource.cpu) };
 }

@@ -75,7 +75,7 @@ for (const strategy of ['Cslb', 'Optimize'])
       expect(world.condition('Ready')?.message)
         .to.contain(plan.id)
         .and.contain(
-          `: ${plan.migrationCount} migrations planned, to ${world.status().plan?.predictedImbalance}.`,
+          `: ${plan.migrationCount} migrations planned, to bring the imbalance to ${world.status().plan?.predictedImbalance}.`,
         );
       expect(world.status().plan?.predictedImbalance).to.not.equal(plan.predictedImbalance);
     });

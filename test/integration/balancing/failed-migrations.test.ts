@@ -157,7 +157,7 @@ describe('the operator, while migrations fail,', function () {
     await site.pass(10);
     expect(site.ready())
       .to.match(/pve3 receives no guests until \S+, because the last 4 migrations to it failed/)
-      .and.include(`${site.failed.at(-1)?.vmid} to pve3 has failed. ${CAUSE}.`)
+      .and.include(`${site.failed.at(-1)?.vmid}) to pve3 has failed: ${CAUSE}.`)
       .and.include(RETRY)
       .and.not.include('Guests migrate');
   });
@@ -171,7 +171,7 @@ describe('the operator, while migrations fail,', function () {
       const site = await operate([...loneContainer(others), ...TWO_TARGETS], () => !isRepaired);
       await site.pass(60 * hours);
       expect(site.ready())
-        .to.match(/The migration of 100 vm-100 to pve\d has failed/)
+        .to.match(/The migration of vm-100 \(100\) to pve\d has failed/)
         .and.include(CAUSE)
         .and.include(RETRY)
         .and.not.include('migrate it yourself');

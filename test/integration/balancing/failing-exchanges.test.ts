@@ -75,7 +75,7 @@ describe('a node that an exchange has overfilled', () => {
       const world = await stuck();
       expect(message(world))
         .to.match(
-          /^The migration of 100 vm-100 to pve1 has failed\. simulated failure\. An exchange of guests has stopped halfway, and has left the memory of pve2 too full \(see relieveAbove\)\. After failed migrations, guest 100 may not return to pve1 until 2026-01-05T00:1\d:\d\dZ\./,
+          /^The migration of vm-100 \(100\) to pve1 has failed: simulated failure\. An exchange of guests has stopped halfway, and has left the memory of pve2 too full \(see relieveAbove\)\. After failed migrations, guest 100 may not return to pve1 until 2026-01-05T00:1\d:\d\dZ\./,
         )
         .and.include(RETRY);
       expect(message(world)?.match(/retry-nodes/g)).to.have.length(1);
@@ -169,7 +169,7 @@ describe('an exchange whose second migration has failed before', () => {
     expect(moves(world)).to.have.length(6);
     expect(message(world))
       .to.match(
-        /^The migration of 10\d vm-10\d to pve1 has failed\. simulated failure\. The exchange that would relieve the CPU of pve1 ends with moving guest 10\d to pve1\./,
+        /^The migration of vm-10\d \(10\d\) to pve1 has failed: simulated failure\. The exchange that would relieve the CPU of pve1 ends with moving guest 10\d to pve1\./,
       )
       .and.include('so it does not begin until 2026-01-06T00:')
       .and.include(RETRY);

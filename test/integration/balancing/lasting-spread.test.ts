@@ -35,7 +35,7 @@ describe('a spread that no placement can end', () => {
         status: 'True',
         reason: 'UnevenCpu',
         message:
-          "The imbalance of 46.3% exceeds the tolerance of 15.0%, but it is in CPU load, and no node is short of CPU. Guest 100 'recorder' alone uses 46.9% of the CPU of pve1, which is more than the tolerance.",
+          "The imbalance of 46.3% exceeds the tolerance of 15.0%, but only the CPU load is uneven, and no node is short of CPU. Guest 100 'recorder' alone uses 46.9% of the CPU of pve1, which is more than the tolerance.",
       });
     });
   }
@@ -52,7 +52,7 @@ describe('a spread that no placement can end', () => {
     const busy = { cpu: 7.5, memory: '2Gi' };
 
     expect(await verdictWith(busy, busy, { cpu: 0.1, memory: '2Gi' })).to.include(
-      "Guest 100 'vm-100' alone uses 46.9% of the CPU of pve1, which is more than the tolerance, and so does guest 101 'vm-101' with 46.9% of pve2.",
+      "Guest 100 'vm-100' alone uses 46.9% of the CPU of pve1, which is more than the tolerance. The same goes for guest 101 'vm-101' with 46.9% of pve2.",
     );
   });
 

@@ -123,7 +123,7 @@ describe('cslb balance', () => {
 
     expect(between.stdout + between.stderr)
       .to.match(/Optimize would take the spread from \d+ to \d+ points.*: try --strategy Optimize\./)
-      .and.include('In the exclusions, vmids ')
+      .and.include('In the exclusions, `vmids` ')
       .and.not.match(/spec\.|status\.|BalancePolicy/);
   });
 

@@ -56,7 +56,7 @@ describe('the commands with a container whose copy fails', () => {
     const { text } = await cslb(balance);
     expect(attempts()).to.have.length(1);
     expect(text)
-      .to.match(/The migration of 100 vm-100 to pve\d has failed\. cannot receive/)
+      .to.match(/The migration of vm-100 \(100\) to pve\d has failed: cannot receive/)
       .and.include('you can migrate it yourself')
       .and.not.include('--retry-nodes');
   });

@@ -116,7 +116,7 @@ describe('cslb reboot --return', function () {
     const stopTime = clock.now() + 240_000;
     const failed = await cslb('drain --end --return', { stopsWhen: () => clock.now() > stopTime });
     expect(absent(), failed.text).to.deep.equal([202]);
-    expect(failed.text).to.match(/202 media to pve2 has failed.*got timeout.*To retry now, press Ctrl-C/);
+    expect(failed.text).to.match(/media \(202\) to pve2 has failed.*got timeout.*To retry now, press Ctrl-C/);
     const { code, text } = await cslb('drain --end --return');
     expect([code, absent()], text).to.deep.equal([0, []]);
     expect(text).to.not.include('The next attempt');

@@ -26,7 +26,9 @@ describe('cslb init --strategy', () => {
     await init(await start());
     appendFileSync(join(files.folder, '.config/cslb/policy.yaml'), '  placement: {drainNodes: [pve1]}\n');
     const { stdout, stderr } = await runCslb(['plan'], { env: { HOME: files.folder } });
-    expect(`${stdout}${stderr}`.replaceAll(/\s+/g, ' ')).to.include('Only Optimize repairs that');
+    expect(`${stdout}${stderr}`.replaceAll(/\s+/g, ' ')).to.include(
+      'Only the strategy Optimize repairs that',
+    );
   });
 
   it('stores the strategy, which a later run without the option keeps', async () => {

@@ -44,7 +44,7 @@ const always = (outcome: Outcome) => ({ withTerminal: outcome, withoutTerminal: 
 const ASKS = { withTerminal: 'asks', withoutTerminal: 'refuses' } as const;
 const FOUND = { upgradeStep: 'To balance localhost with a typed password' };
 const NEW_INIT = { upgradeStep: 'After a new `cslb init`, set `mode: Automatic`' };
-const NAME_FILE = 'add --dry-run, or pass `--config-file FILE`.';
+const NAME_FILE = 'pass `--config-file FILE`, or add --dry-run.';
 const AWAITS_APPROVAL = {
   withTerminal: 'asks',
   withoutTerminal: 'exits with 3',

@@ -86,7 +86,7 @@ describe('the commands on a cluster that ProxLB has managed', () => {
 
   it('plan warns about an excluded name that matches nothing', async () => {
     expect((await run('plan', { exclusions: { names: ['lion-*'] } })).text).to.include(
-      'names has entries that match nothing now: lion-*',
+      '`names` has an entry that matches no guest: lion-*',
     );
   });
 });

@@ -36,7 +36,7 @@ describe('an excluded tag that no guest has', () => {
     const { env, clock } = await labs.start();
     const args = ['drain', 'pve1', '--dry-run', '--policy', '-'];
     const { stdout } = await runCslb(args, { stdin: POLICY, env, clock: clock() });
-    expect(stdout.replaceAll(/\s+/g, ' ')).to.include('match nothing now: prods (did you mean prod?)');
+    expect(stdout.replaceAll(/\s+/g, ' ')).to.include('matches no guest: prods (did you mean prod?)');
   });
 });
 

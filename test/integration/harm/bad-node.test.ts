@@ -171,7 +171,7 @@ describe('a maintenance that fills a node which harms its arrivals @extended', (
     await world.minutes(6);
     const ready = findCondition(world.maintenance().status?.conditions, 'Ready');
     expect(ready).to.include({ status: 'True' });
-    expect(ready?.message).to.contain('has to run on pve3 for 10 minutes first');
+    expect(ready?.message).to.contain('has run on pve3 for 10 minutes');
     await world.finish(30);
     expect(world.isComplete()).to.equal(true);
   });

@@ -41,7 +41,7 @@ describe('cslb drain after a failed migration', () => {
       };
       const { text } = await cslb('drain pve1 --yes --restart-containers', forMinutes(3));
       expect(text)
-        .to.match(/Waiting: The migration of 102 ct-102 to pve2 has failed/)
+        .to.match(/Waiting: The migration of ct-102 \(102\) to pve2 has failed/)
         .and.match(/The next attempt is at \d\d:\d\d \S+ \(in \w+\)\./);
       const [, retry = ''] =
         /To retry now, press Ctrl-C and run `cslb (drain pve1 --retry)`/.exec(text) ?? [];
@@ -71,7 +71,7 @@ describe('a NodeMaintenance whose targets refuse every start', () => {
     const { status, message = '' } = world.ready() ?? {};
     expect(status, message).to.equal('False');
     expect(message)
-      .to.match(/^\d migrations have failed.*QEMU exited/)
+      .to.match(/^\d migrations in a row have failed.*QEMU exited/)
       .and.include('retry-nodes');
 
     const [before, requests] = [attempts(world), world.simulator.requests().length];

@@ -11,7 +11,7 @@ import { patchNightLabs } from '../../support/maintenance/patch-night-lab.ts';
 const RETURN = { action: 'Return' };
 const REBOOT = { ...DRAIN, action: 'Reboot', onlyIf: 'Always' };
 const THREE_VMS = ordinaryCluster([100, 101, 102].map((vmid) => vm(vmid, 'pve1', 4)));
-const FIRST_GUEST = /guest \d+ has to run on pve\d for 90 s first\. That should be at \S+/;
+const FIRST_GUEST = /guest \d+ has run on pve\d for 90 s\. That should be at \S+/;
 
 describe('a return that is under way', function () {
   this.timeout(180_000);

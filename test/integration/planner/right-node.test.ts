@@ -63,7 +63,7 @@ const CASES: readonly FieldCase[] = [
     check({ migrations, problems }) {
       expect(migrations).to.have.length(4);
       expect(problems.map(({ subject, reason }) => `${subject} ${reason}`).join()).to.match(
-        /^drainNodes fills b to 96.5% of its memory, c to 96.5% of its memory, which is too full \(see relieveAbove\); to make room, shut down \d+, \d+/,
+        /^drainNodes fills b to 96.5% of its memory, c to 96.5% of its memory, which exceeds relieveAbove; to make room, shut down guests \d+, \d+/,
       );
     },
   },

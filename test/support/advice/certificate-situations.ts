@@ -107,7 +107,8 @@ export const renewedPin = operatorSituation(
   {
     'with the printed fingerprint': (user, { editSecret }) =>
       editSecret({
-        [user.reads(/which the key `(\w+)` .* add it there/)]: user.reads(/fingerprint ([\dA-F:]+)/),
+        [user.reads(/which the key `(\w+)` .* add the new fingerprint there/)]:
+          user.reads(/fingerprint ([\dA-F:]+)/),
       }),
   },
 );

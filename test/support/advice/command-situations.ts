@@ -161,7 +161,7 @@ export const onlyContainers = commandSituation(
   {
     proxmox: ONLY_CONTAINERS,
     words: 'balance --strategy Optimize --containers never',
-    says: /3 guests cannot leave pve1/,
+    says: /Several guests cannot leave pve1/,
   },
   { 'with the printed flag': (user) => user.runsAgain(user.reads(/set (--containers \w+)/)) },
 );

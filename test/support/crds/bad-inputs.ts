@@ -69,7 +69,7 @@ export const BAD_INPUTS: readonly BadInput[] = [
     name: 'opaque-secret',
     title: 'a Secret of the wrong type',
     reason: 'CredentialsInvalid',
-    message: /opaque-secret-pve' is of type 'Opaque', it must be 'pve-cslb.io\/credentials': recreate it/,
+    message: /opaque-secret-pve' is of type 'Opaque', but must be 'pve-cslb.io\/credentials': recreate it/,
     stalled: true,
     begin: async (place) => {
       await createSecret(place, OPERATOR_TOKEN, 'Opaque');

@@ -44,7 +44,7 @@ export const balanced = planOf([4, 4, 4]);
 export const imbalanced = planOf([2, 2, 14, 2, 2]);
 const exhausted = planOf([12, 14]);
 const undecided = planOf([4], 3);
-const problem = { reason: 'DataIncomplete', message: 'Left out of the plan: node pve9.' } as const;
+const problem = { reason: 'DataIncomplete', message: 'Node pve9 is left out of the plan.' } as const;
 export const acting: Activity = { kind: 'Acting' };
 
 export function failedPolicy(

@@ -196,7 +196,7 @@ export const PROBLEM_STATES: readonly ProblemState[] = [
     ],
   },
   {
-    title: '2 migrations failed',
+    title: '2 migrations failed recently',
     detail: 'vm-102 (102) to pve2: No bridge vmbr7',
     objects: [failedPlanPolicy()],
   },

@@ -33,7 +33,7 @@ export const FAILOVER_CASES: Readonly<Record<string, FailoverCase>> = {
   'guests of every kind': {
     ceph: { nameSuffix: '-ssd' },
     guests: [vm(100, 8, { ha }), vm(101, 8, { ha }), vm(200, 8), vm(300, 8, tank)],
-    says: /^Yes: the cluster survives the loss of any one node\. Of 4 guests, HA restarts 2, 1 must be started by hand, and 1 stays down \(1 with local disks\)\.$/,
+    says: /^Yes: the cluster survives the loss of any one node\. Of 4 guests, HA restarts 2, and you must start 1 by hand, and 1 stays down \(1 with local disks\)\.$/,
   },
   'two nodes': { nodes: nodesOf(64, 64), says: /^No: .*loses its quorum.* add a QDevice\.$/ },
   'two nodes with a QDevice': { nodes: nodesOf(64, 64), cluster: { qdevice: true }, says: /^Yes/ },

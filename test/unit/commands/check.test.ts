@@ -29,7 +29,7 @@ describe('cslb check', () => {
     expect([code, stderr]).to.deep.equal([3, '']);
     expect(stdout.split('\n\n').slice(0, 2)).to.deep.equal([
       'No: if a is lost, 2 guests have no place: 112 vm-13 (7.5Gi), 115 vm-16 (7.5Gi). ' +
-        'Of 6 guests, HA restarts 0, 4 must be started by hand, and 2 stay down (2 without a place). ' +
+        'Of 6 guests, you must start 4 by hand, and 2 stay down (2 without a place). ' +
         'To fix it, free or add 6Gi on b, 6Gi on c. ' +
         'This ignores Ceph, a QDevice and hidden guests, which the snapshot lacks: record it again.',
       `LOST  GUESTS  ANSWER  BY HA  BY HAND  DOWN

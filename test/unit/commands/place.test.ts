@@ -55,7 +55,7 @@ Not in the snapshot and assumed to be harmless: /cluster/replication.
       folder.save('gone.yaml', APART.replace('pve02', 'attic')),
     );
     expect(gone.code).to.equal(0);
-    expect(gone.stdout).to.include('spec.exclusions.nodes has entries that match nothing now: attic.\n');
+    expect(gone.stdout).to.include('spec.exclusions.nodes has an entry that matches no node: attic.\n');
   });
 
   it('prints the name of the node as JSON for scripts', async () => {

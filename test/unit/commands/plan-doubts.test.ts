@@ -62,7 +62,11 @@ describe('a preview that cannot show everything', () => {
 
   for (const [situation, snapshot, warning] of [
     ['without quorum', WITHOUT_QUORUM, 'has no quorum'],
-    ['with an unreadable node', failing(/^\/nodes\/pve1\/status/), 'node pve1: its status could not be read'],
+    [
+      'with an unreadable node',
+      failing(/^\/nodes\/pve1\/status/),
+      'Node pve1 is left out of the plan: its status could not be read',
+    ],
     ['with unreadable guests', failing(/\/qemu\/\d+\/config/), 'guests could not be read'],
     [
       'with hidden guests',

@@ -45,7 +45,7 @@ Up to 12 of 20 running guests can move. 12 were not examined. These cannot:
   7  ct-103 (103): it is a container and would have to restart. The same goes
      for ct-105 (105), ct-106 (106) and 4 more.
   1  vm-107 (107): excluded by VMID
-To let more guests move, set \`containers: Restart\` (a restart per move) under
+To let more guests move, set \`containers: Restart\` (each move restarts the container) under
 \`spec.migration\` in ${folder.path}/policy.yaml. Containers on local disks
 also need \`localDisks: true\`.
 
@@ -79,8 +79,8 @@ Not balanced: imbalance 47.7%, tolerance 20%; 4 migrations would bring it to
     expect(exhausted.slice(exhausted.lastIndexOf('', -3) + 1, -2).join(' ')).to.equal(
       'The best plan would bring the imbalance from 1.6% to 1.2%, which gains less than ' +
         'stabilization.minimumGain (1.0%). Optimize would take the spread from 6 to 4 ' +
-        'points with 5 migrations in its first run: try --strategy Optimize; to keep it, ' +
-        `set \`strategy: Optimize\` under \`spec\` in ${folder.path}/policy.yaml.`,
+        'points with 5 migrations in its first run: ' +
+        `set \`strategy: Optimize\` under \`spec\` in ${folder.path}/policy.yaml (preview it with --strategy Optimize).`,
     );
   });
 

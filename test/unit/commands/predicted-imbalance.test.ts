@@ -22,7 +22,7 @@ describe('the summary of a plan that relieves a full node', () => {
     });
 
     it(`names the node's use and then the predicted imbalance in the policy's conditions, with ${strategy}`, () => {
-      expect(summarize(plan())).to.match(/pve1 uses .* planned, to an imbalance of [\d.]+%\./);
+      expect(summarize(plan())).to.match(/pve1 uses .* planned, to bring the imbalance to [\d.]+%\./);
     });
   }
 });

@@ -24,7 +24,7 @@ describe('the explanation of why a guest stays', () => {
       'db (104, the Kubernetes node worker-1) stays on pve1: locked (backup).',
     ],
     [{ reason: 'Locked', detail: 'locked (backup)' }, 'db (104) stays on pve1: locked (backup).'],
-    [{ reason: 'NotReplicated' }, 'db (104) stays on pve1. It is replicated, but to none of the targets.'],
+    [{ reason: 'NotReplicated' }, 'db (104) stays on pve1. It is replicated, but not to any target node.'],
   ] as const) {
     it(`is: ${why}`, () => {
       expect(explainGuest({ ...GUEST, ...guest }, []).why).to.equal(why);

@@ -6,7 +6,7 @@ import { startPolicyServer } from '../../support/kubernetes/policy-server.ts';
 import { createPolicyWorld, type PolicyWorld } from '../../support/policies/policy-world.ts';
 
 const MINUTE = 60_000;
-const RESTART = 'need `migration.containers: Restart` (a restart per move).';
+const RESTART = 'need `migration.containers: Restart` (each move restarts the container).';
 
 /** Returns three evaluated nodes with ten guests, of which the first `containers` are containers. */
 async function worldWith(containers: number, prepare?: (world: PolicyWorld) => void): Promise<PolicyWorld> {

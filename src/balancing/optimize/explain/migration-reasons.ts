@@ -98,7 +98,7 @@ function describeRepair(
   if (detour) return `makes room on ${from} for another guest, and migrates again later`;
   if (isMisplaced(before, unit)) {
     const rule = problem.forbiddenBy[unit];
-    return rule === undefined ? `${from} is being drained` : `${rule} does not allow ${from}`;
+    return rule === undefined ? `${from} is being drained` : `${rule} does not allow it on ${from}`;
   }
   const separation = brokenSeparation(before, unit);
   if (separation?.behavior.relation === 'Apart') {

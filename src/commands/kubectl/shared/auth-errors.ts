@@ -41,5 +41,5 @@ export function describeMissingPermission(
 ): string {
   const [what, role] = verb === 'list' ? ['look at', 'view'] : ['change', 'edit'];
   const place = namespace === undefined ? 'all namespaces' : `namespace '${namespace}'`;
-  return `you may not ${what} the ${KINDS[resource] ?? resource} of ${place}: for that you need the role ${role} there.`;
+  return `You may not ${what} the ${KINDS[resource] ?? resource} of ${place}: for that you need the role ${role} there.`;
 }

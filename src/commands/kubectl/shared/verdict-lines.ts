@@ -25,7 +25,9 @@ export function verdictLines(facts: ClusterFacts, request: ViewInput, messageOf 
   // If the status is stale, hide a `nextEvaluationTime` in the future, because that evaluation may never run.
   // An overdue evaluation is still shown.
   const next = isStale && Date.parse(nextEvaluationTime ?? '') > now ? undefined : nextEvaluationTime;
-  const activity = `${why} ${next ? nextEvaluation(next, now) : ''}`.trim();
+  const nextNote = next ? nextEvaluation(next, now) : '';
+  // A message without a final period ends with a command, which nothing may follow on its line.
+  const activity = why.endsWith('.') ? [`${why} ${nextNote}`.trim()] : [why, nextNote].filter(Boolean);
   const movabilityLines = movability ? wrap(movability) : [];
   const warnings = [
     ...problemLines(problems, request),
@@ -43,7 +45,7 @@ export function verdictLines(facts: ClusterFacts, request: ViewInput, messageOf 
     movability: result === 'Exhausted' ? [] : movabilityLines,
     /** What the policy does or waits for. */
     activity: [
-      ...(activity === '' ? [] : wrap(activity)),
+      ...activity.flatMap(wrap),
       ...(advice
         ? [...wrap(`${advice.message} ${advice.instruction}`), `  ${printable(advice.change)}`]
         : []),

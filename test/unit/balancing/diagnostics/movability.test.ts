@@ -109,8 +109,8 @@ describe('what can move on three full nodes', () => {
     expect(summaryOf(guests)).to.deep.equal({
       isFew: true,
       text:
-        'Only 4 of 19 running guests can move. 8 containers need `migration.containers: Restart` (a restart per move); ' +
-        '4 use devices; 3 containers need `migration.containers: Restart` and `migration.localDisks: true` (a copy of the disks per move).',
+        'Only 4 of 19 running guests can move. 8 containers need `migration.containers: Restart` (each move restarts the container); ' +
+        '4 use passthrough devices; 3 containers need `migration.containers: Restart` and `migration.localDisks: true` (each move copies the disks).',
     });
   });
 

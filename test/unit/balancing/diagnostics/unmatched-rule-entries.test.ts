@@ -9,7 +9,7 @@ const GUESTS = [
   vm(201, 1, 0, { name: 'db-b' }),
   vm(202, 1, 0, { name: 'golden', template: true, status: 'stopped' }),
 ];
-const UNMATCHED = 'has entries that match nothing now:';
+const UNMATCHED = 'has an entry that matches nothing:';
 
 function planFor(rule: object, traits: Partial<Cluster> = {}) {
   const rules = [{ name: 'db', type: 'AntiAffinity', ...rule }];
@@ -22,7 +22,7 @@ describe('an entry of a placement rule that matches nothing', () => {
     [
       'a pool, a tag or a VMID',
       { guests: { vmids: [101, 999], tags: ['prdo'], pools: ['shop'] } },
-      `${UNMATCHED} shop (did you mean Shop?), prdo (did you mean prod?), 999`,
+      `has entries that match nothing: shop (did you mean Shop?), prdo (did you mean prod?), 999`,
     ],
     ['a template', { guests: { names: ['db-a', 'golden'] } }, `${UNMATCHED} golden`],
     ['in a preferred rule', { enforcement: 'Preferred', guests: { vmids: [101, 999] } }, `${UNMATCHED} 999`],
@@ -49,6 +49,6 @@ describe('an entry of a placement rule that matches nothing', () => {
   it('is reported as uncertain if an unreadable guest may match it', () => {
     const unreadable = [{ vmid: 203, node: 'pve2', detail: 'no stats' }];
     const [warning] = describeOtherWarnings(planFor({ guests: { names: ['DB-A', 'web'] } }, { unreadable }));
-    expect(warning).to.include('match none of the guests that could be read: web.');
+    expect(warning).to.include('matches none of the guests that could be read: web.');
   });
 });

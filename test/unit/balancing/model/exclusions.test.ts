@@ -91,12 +91,12 @@ describe('an exclusion that matches nothing', () => {
   });
 
   const CASES: readonly (readonly [Partial<Exclusions>, string])[] = [
-    [{ nodes: ['pve2', 'pve9', 'old*'] }, 'nodes has entries that match nothing now: pve9, old*'],
-    [{ nodes: ['PVE1', 'pve02'] }, 'nodes has entries that match nothing now: pve02 (did you mean pve2?)'],
-    [{ vmids: [101, 900] }, 'vmids has entries that match nothing now: 900'],
-    [{ types: ['lxc'] }, 'types has entries that match nothing now: lxc'],
-    [{ tags: ['db'] }, 'tags has entries that match nothing now: db'],
-    [{ pools: ['shop'] }, 'pools has entries that match nothing now: shop (did you mean Shop?)'],
+    [{ nodes: ['pve2', 'pve9', 'old*'] }, 'nodes has entries that match no node: pve9, old*'],
+    [{ nodes: ['PVE1', 'pve02'] }, 'nodes has an entry that matches no node: pve02 (did you mean pve2?)'],
+    [{ vmids: [101, 900] }, 'vmids has an entry that matches no guest: 900'],
+    [{ types: ['lxc'] }, 'types has an entry that matches no guest: lxc'],
+    [{ tags: ['db'] }, 'tags has an entry that matches no guest: db'],
+    [{ pools: ['shop'] }, 'pools has an entry that matches no guest: shop (did you mean Shop?)'],
   ];
   for (const [exclusions, problem] of CASES) {
     it(`is named: ${JSON.stringify(exclusions)}`, () => {

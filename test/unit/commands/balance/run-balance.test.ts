@@ -94,7 +94,7 @@ describe('a run of cslb balance', () => {
     expect(result?.isGood).to.equal(true);
     expect(world.proxmox.requests).to.have.lengthOf(2);
     expect(world.warnings).to.deep.equal([
-      'Warning: In the exclusions, nodes has entries that match nothing now: pve9; vmids has entries that match nothing now: 999.\n',
+      'Warning: In the exclusions, `nodes` has an entry that matches no node: pve9; `vmids` has an entry that matches no guest: 999.\n',
     ]);
   });
 

@@ -82,7 +82,7 @@ describe('kubectl cslb', () => {
       expect(stdout).to.include(
         `kubectl cslb approve lab --namespace proxmox --kubeconfig ${server.kubeconfig}\n`,
       );
-      expect(stdout).to.include('pve1  Source').and.to.include('61.5%, tolerated 20.0%');
+      expect(stdout).to.include('pve1  Source').and.to.include('61.5%, tolerance 20.0%');
       expect(stdout.split('\n').length).to.be.at.most(24);
     });
 
@@ -176,7 +176,7 @@ describe('kubectl cslb', () => {
       const migrations = [{ ...runningEntry(130), notConverging: true, allowedDowntime: '12.8s' }];
       server.put({ ...inNamespace('proxmox'), status: { ...STATUS, migrations } });
       expect((await run('why', '130')).stdout.replaceAll('\n', ' ')).to.include(
-        'not converging, pause allowed: 12.8s',
+        'not converging within the allowed pause of 12.8s',
       );
     });
 

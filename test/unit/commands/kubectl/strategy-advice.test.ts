@@ -159,7 +159,7 @@ describe('a policy whose strategy Cslb lets the cluster down', () => {
   it('does not blame the strategy if no guest can move', async () => {
     for (const [world, spec, cause] of [
       [twoNodes(), {}, 'it has disks on local storage'],
-      [lopsided(), LOPSIDED_SPEC, 'Optimize is stuck too'],
+      [lopsided(), LOPSIDED_SPEC, 'Optimize finds no migration either'],
     ] as const) {
       for (const vmid of world.proxmox.guests.keys()) world.proxmox.withLocalDisks.add(vmid);
       await evaluated(world, spec);

@@ -65,7 +65,9 @@ describe('the dashboard of a policy', () => {
 
   it('shows the allowed pause of a migration that does not converge', () => {
     const migrations = [runningEntry(101, { notConverging: true, allowedDowntime: '12.8s' })];
-    expect(screenOf({ nodes: NODES, migrations }).join()).to.include('not converging, pause allowed: 12.8s');
+    expect(screenOf({ nodes: NODES, migrations }).join()).to.include(
+      'not converging within the allowed pause of 12.8s',
+    );
   });
 
   it('shows current loads beside averages, and no weights if there are none, in 76 columns', () => {
@@ -115,7 +117,7 @@ describe('the dashboard of a policy', () => {
       NOW,
     );
     const text = dashboard(second, { columns: 80, rows: 24, now: NOW, style: plain }).join('\n');
-    expect(text).to.include('Imbalance  61.5% → 48.0%, tolerated 20.0%');
+    expect(text).to.include('Imbalance  61.5% → 48.0%, tolerance 20.0%');
     expect(text).to.include('Balanced   False  2 migrations in flight.');
   });
 

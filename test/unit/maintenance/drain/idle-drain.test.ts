@@ -49,8 +49,7 @@ describe('a maintenance that migrates nothing', () => {
   it('names the guest that a drain waits for, and stays Ready while that guest proves its target', async () => {
     const world = createPolicyWorld(3, 4);
     world.maintain(DRAIN);
-    const awaitsProof = () =>
-      /^True: pve1 is being drained.* has to run on pve\d for 90 s/.test(readyOf(world));
+    const awaitsProof = () => /^True: pve1 is being drained.* has run on pve\d for 90 s/.test(readyOf(world));
     expect(await world.run(10 * MINUTE, awaitsProof)).to.equal(true);
   });
 

@@ -105,8 +105,8 @@ describe("the next attempt of pve1's drain", () => {
   it('is explained by the last failure, and its details name only the guests that stay for another reason', () => {
     const status = { cooldowns: [cooling(100, 5)], history: [failure(100, 'pve2')] };
     const wait = waitOf(status, { guests: [WAITING, { ...WAITING, vmid: 101 }] });
-    expect(wait?.cause).to.equal('The migration of 100 web to pve2 has failed.');
-    expect(wait?.details).to.include('101 web').and.not.include('100 web');
+    expect(wait?.cause).to.equal('The migration of web (100) to pve2 has failed.');
+    expect(wait?.details).to.include('101 web').and.not.include('web (100)');
   });
 });
 
@@ -145,7 +145,7 @@ describe('the second attempt of guests', () => {
   it('is awaited until the first of their backoffs ends, whatever other guests wait for', () => {
     const wait = waitOf([cooling(100, 8), cooling(101, 5), cooling(102, 2)]);
     expect(wait?.until?.time).to.equal(Date.parse(inMinutes(5)));
-    expect(wait?.cause).to.include('100 web');
+    expect(wait?.cause).to.include('web (100)');
   });
 
   it('is not awaited for a guest that has failed twice', () => {

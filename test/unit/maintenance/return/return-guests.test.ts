@@ -24,7 +24,9 @@ async function rebootWithUnreadableGuest(milliseconds: number) {
   showCluster(world.proxmox, (cluster) => {
     const guest = cluster.guests.find(({ vmid }) => vmid === home[0]);
     if (!guest || world.clock.now() >= readableAt) return cluster;
-    const unreadable = [{ vmid: guest.vmid, node: guest.node, detail: 'its node has no statistics of it' }];
+    const unreadable = [
+      { vmid: guest.vmid, node: guest.node, detail: 'Proxmox reports no statistics for it' },
+    ];
     return { ...cluster, guests: cluster.guests.filter((each) => each !== guest), unreadable };
   });
   expect(await world.run(5 * HOUR, () => isComplete(world))).to.equal(true);

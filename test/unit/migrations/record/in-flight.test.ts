@@ -169,7 +169,7 @@ describe('the memory reserved for incoming guests', () => {
   });
 
   it('is taken from the status for a guest that is unreadable at the moment', () => {
-    const detail = 'its node has no statistics of it';
+    const detail = 'Proxmox reports no statistics for it';
     const unread = { ...base, guests: [], unreadable: [{ vmid: 100, node: 'pve1', detail }] };
     expect(withIncomingMemory(unread, [entry(100, { memory: '4Gi' })]).incoming).to.deep.equal([
       { node: 'pve2', vmid: 100, bytes: gib(4) },

@@ -353,5 +353,5 @@ describe('describeFirstGuest', () => {
     ['a suspect', true, '10 minutes'],
   ] as const)
     it(`names ${time} for ${trust} node`, () =>
-      expect(describeFirstGuest({ vmid: 101, isOnTrial }, 'pve2')).to.include(`on pve2 for ${time} first`));
+      expect(describeFirstGuest({ vmid: 101, isOnTrial }, 'pve2')).to.include(`has run on pve2 for ${time}`));
 });

@@ -146,7 +146,7 @@ describe('an evaluation', () => {
   const announcements = (given: Evaluated) => Object.keys(reported(given).announced);
 
   it('announces no balance while a guest is unreadable', () => {
-    const unreadable = [{ vmid: 101, node: 'pve1', detail: 'its node has no statistics of it' }];
+    const unreadable = [{ vmid: 101, node: 'pve1', detail: 'Proxmox reports no statistics for it' }];
     expect(announcements({ made: BALANCED, cluster: { unreadable } })).to.deep.equal([]);
   });
 

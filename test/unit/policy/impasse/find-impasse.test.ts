@@ -7,6 +7,7 @@ import { ballast, planWith, steadyNodes, vm } from '../../../support/balancing/s
 import { createVirtualClock } from '../../../support/virtual-time/virtual-clock.ts';
 
 const LOCAL = { examination: examined({ volumes: [volume({ storage: 'zfs' })] }) };
+const GPU = { examination: examined({ devices: ['hostpci0'] }) };
 const CONTAINER = { ...LOCAL, type: 'lxc' } as const;
 
 /** Returns the cause and the remedy for a stuck cluster with these guests on pve1. Only pve3 has much room. */
@@ -23,21 +24,24 @@ async function adviceFor(guests: readonly Guest[], spec: object = {}): Promise<s
 
 describe('the number of guests that cannot leave a node', () => {
   const twoVms = [vm(100, 25, 0, LOCAL), vm(101, 25, 0, LOCAL)];
+  const gpuVms = [vm(100, 25, 0, GPU), vm(101, 25, 0, GPU)];
 
-  it('includes the containers, although the remedy frees only the VMs', async () => {
+  it('is left out beside the number of guests that a setting frees', async () => {
     const advice = await adviceFor([...twoVms, vm(102, 10, 0, CONTAINER), vm(103, 10, 0, CONTAINER)]);
-    expect(advice).to.match(/^4 guests cannot leave pve1.* set `migration.localDisks: true`/);
+    expect(advice).to.match(
+      /^Several guests cannot leave pve1.* To let 2 guests move, set `migration.localDisks: true`/,
+    );
   });
 
   it('includes an excluded and a locked guest', async () => {
-    const advice = await adviceFor([...twoVms, ballast(102, 20), vm(103, 0.01, 0, { lock: 'backup' })]);
+    const advice = await adviceFor([...gpuVms, ballast(102, 20), vm(103, 0.01, 0, { lock: 'backup' })]);
     expect(advice).to.match(/^4 guests cannot leave pve1/);
   });
 
   it('leaves out a stopped guest, a template, and a guest that is only too small to help', async () => {
     const stopped = { ...LOCAL, status: 'stopped' } as const;
     const others = [vm(102, 1, 0, stopped), vm(103, 1, 0, { ...stopped, template: true }), vm(104, 0.01)];
-    expect(await adviceFor([...twoVms, vm(105, 20, 0, LOCAL), ...others])).to.match(
+    expect(await adviceFor([...gpuVms, vm(105, 20, 0, GPU), ...others])).to.match(
       /^3 guests cannot leave pve1/,
     );
   });

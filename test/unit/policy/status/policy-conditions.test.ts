@@ -56,7 +56,7 @@ describe('the conditions of a policy', () => {
   it('name exclusions that match nothing', () => {
     const problems = [{ subject: 'tags', kind: 'Unmatched' as const, reason: 'has no match: Prod' }];
     const updates = evaluatedConditions({ ...balanced, problems }, acting, undefined);
-    expect(messageOf(updates, 'Ready')).to.match(/ In spec\.exclusions, tags has no match: Prod\.$/);
+    expect(messageOf(updates, 'Ready')).to.match(/ In spec\.exclusions, `tags` has no match: Prod\.$/);
     expect(messageOf(updates, 'Stalled')).to.equal(undefined);
   });
 
@@ -83,7 +83,7 @@ describe('the conditions of a policy', () => {
     );
     const moving = { ...plan, migrations: imbalanced.migrations };
     expect(messageOf(evaluatedConditions(moving, acting, undefined), 'Balanced')).to.match(
-      /^Guests that break required rules .* is within the tolerance of [\d.]+%: 1 migration planned, to [\d.]+%\.$/,
+      /^Guests that break required rules .* is within the tolerance of [\d.]+%: 1 migration planned, to bring the imbalance to [\d.]+%\.$/,
     );
     const stuck: Plan = {
       ...plan,

@@ -121,7 +121,7 @@ describe('inventory', () => {
       const inventory = await inventoryOf(responses);
 
       expect(node(inventory, 'pve2')).to.deep.include({ availability: 'Unknown', statsProblem: 'Stale' });
-      expect(node(inventory, 'pve2')).to.have.property('detail').that.contains('31 s behind');
+      expect(node(inventory, 'pve2')).to.have.property('detail').that.contains('stale by 31 s');
       expect(node(inventory, 'pve1')?.availability).to.equal('Online');
     });
 
@@ -159,8 +159,7 @@ describe('inventory', () => {
 
       expect(node(await inventoryOf(responses), 'pve2')).to.deep.include({
         availability: 'Unknown',
-        detail:
-          'its statistics are stale: /cluster/resources has none; check pvestatd on it if this persists',
+        detail: 'Proxmox reports no statistics for it; check pvestatd there if this lasts',
         statsProblem: 'Stale',
       });
     });

@@ -49,7 +49,7 @@ const CASES: readonly Case[] = [
     what: 'any other error, after warnings',
     stderr: ['perl: warning: Setting locale failed.', 'VM is locked (backup)'],
     code: 'ServerError',
-    says: /failed at GET \/version: VM is locked \(backup\)$/,
+    says: /returned an error for GET \/version: VM is locked \(backup\)$/,
   },
   {
     what: 'an error of another node',

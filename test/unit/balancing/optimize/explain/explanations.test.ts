@@ -25,7 +25,7 @@ describe("Optimize's reason for a migration", () => {
 
     expect(reasonsOf(plan)).to.deep.equal([
       '102 makes room on pve2 for another guest',
-      "101 rule 'p' does not allow pve1",
+      "101 rule 'p' does not allow it on pve1",
     ]);
   });
 

@@ -16,7 +16,7 @@ function drain(leaving: number, there: number, waitsForCapacity = false) {
 
 describe('a drain that fills other nodes', () => {
   const reason =
-    'fills pve2 to 93.0% of its memory, which is too full (see relieveAbove); to make room, shut down 103';
+    'fills pve2 to 93.0% of its memory, which exceeds relieveAbove; to make room, shut down guest 103';
 
   it('continues, and names them with the guests whose shutdown would make room', () => {
     const plan = drain(30, 58);

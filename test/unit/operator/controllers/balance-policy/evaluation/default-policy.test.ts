@@ -59,14 +59,14 @@ describe('a policy whose strategy Cslb is stuck', () => {
     expect(messageOf(world, 'Ready')).to.include('with 2 migrations in its first run');
   });
 
-  it('names the obstacle if Optimize is stuck too, until the spec removes it', async () => {
+  it('names the obstacle if Optimize finds no migration either, until the spec removes it', async () => {
     const world = needingExchange();
     for (const vmid of world.proxmox.guests.keys()) world.proxmox.withLocalDisks.add(vmid);
     for (let vmid = 900; vmid < 920; vmid += 1)
       world.proxmox.addGuest(vmid, 'pve1', { template: true, status: 'stopped', memoryBytes: 0 });
     await world.run(10 * MINUTE_MS);
     expect(messageOf(world, 'Ready')).to.match(
-      /To let \d+ guests move, set `migration.localDisks: true`.* Cslb would still not help, so also set spec.strategy/,
+      /To let \d+ guests move, set `migration.localDisks: true`.* Also set spec.strategy/,
     );
     world.apply('lab', { spec: { migration: { localDisks: true } } });
     await world.run(1_000);

@@ -59,7 +59,7 @@ describe('a policy that drains nodes', () => {
     world.apply('lab', drain('pve1'));
     await world.run(MINUTE, () => inFlight(world).length > 0 && drained(world) === 'False Migrating');
     expect(messageOf(world, 'Drained')).to.match(
-      /^\d migrations? in flight, \d to come\..* The last evaluation found: Guests left: 8 on pve1\. These cannot leave now: 901 \(locked \(backup\)\)\.$/,
+      /^\d migrations? in flight, \d to come\..* As of the last evaluation: Guests that remain: 8 on pve1\. These cannot leave now: 901 \(locked \(backup\)\)\.$/,
     );
   });
 

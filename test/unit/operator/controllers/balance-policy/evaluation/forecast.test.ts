@@ -24,7 +24,9 @@ describe('the dry run of a policy that needs several rounds of Cslb', () => {
     const { world, plan, ready } = await evaluated({ mode: 'DryRun' });
     expect([plan?.migrationCount, vmidsOf(plan?.migrations)]).to.deep.equal([2, [100, 200]]);
     expect(vmidsOf(plan?.laterMigrations)).to.deep.equal([101, 201]);
-    expect(ready).to.include(`add 2 migrations, to an imbalance of ${plan?.laterPrediction?.imbalance}.`);
+    expect(ready).to.include(
+      `add 2 migrations, and to bring the imbalance to ${plan?.laterPrediction?.imbalance}.`,
+    );
     world.apply('lab', { spec: { mode: 'Automatic', tolerance: '30%' } });
     await world.run(1_200_000);
 

@@ -83,7 +83,7 @@ describe('planned migrations that depend on each other', () => {
     );
     await world.run(5_000);
     expect(messageOf(world, 'Ready')).to.equal(
-      "1 migration in flight, 2 to come. qemu/402 'vm-402' waits: pve1 has no room for its memory. It is checked again once the earlier migrations have ended.",
+      '1 migration in flight, 2 to come. vm-402 (402) waits: pve1 has no room for its memory. It is checked again once the earlier migrations have ended.',
     );
   });
 
@@ -210,7 +210,9 @@ describe('a stopped guest in a planned drain', () => {
     const world = await begin(['401 pve1 pve3'], { 401: ha }, drain);
     await world.run(10 * MINUTE, () => outcomes(world).length === 1);
     expect(outcomes(world)).to.deep.equal(['401 Succeeded']);
-    expect(world.policy().status?.history?.[0]?.message).to.equal('Migrated by HA to pve3, still stopped.');
+    expect(world.policy().status?.history?.[0]?.message).to.equal(
+      'Migrated by HA to pve3, as a stopped guest.',
+    );
   });
 
   it('gets the outcome Refused, not Failed, if HA drops the request', async () => {

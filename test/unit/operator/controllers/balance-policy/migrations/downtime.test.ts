@@ -65,7 +65,9 @@ describe('a migration that does not converge', () => {
     expect(inFlight(world)[0])
       .to.include({ state: 'Running', notConverging: true })
       .and.not.have.property('progress');
-    expect(messageOf(world, 'Ready')).to.include('qemu/100 is not converging, pause allowed: 12.8s.');
+    expect(messageOf(world, 'Ready')).to.include(
+      'qemu/100 is not converging within the allowed pause of 12.8s.',
+    );
     expect(eventsOf(world, 'MigrationNotConverging')).to.have.lengthOf(1);
   });
 
