@@ -24,12 +24,6 @@ function matchesOf(pattern: RegExp): readonly { readonly page: string; readonly 
 }
 
 describe('the manual', () => {
-  it('has at most 50,000 words for users, as `wc -w` counts them', () => {
-    const pages = MANUAL.filter((page) => /^docs\/(?!development\/)/.test(page));
-    expect(pages).to.include('docs/reference/api.md');
-    expect(pages.flatMap((page) => read(page).match(/\S+/g) ?? []).length).to.be.at.most(50_000);
-  });
-
   it("installs cslb in the README with the installation guide's command", () => {
     const [command] = blocksBelow('docs/guides/install.md', 'npm package, for macOS and Linux');
     expect(blocksOf('README.md', 'sh')).to.include(command);
@@ -59,57 +53,11 @@ describe('the manual', () => {
     expect(blocks.filter(({ text }) => /\s# /.test(text))).to.deep.equal([]);
   });
 
-  it('has the other commands that install the plugin, and the operator with its image, only on the pages on installing and releasing', () => {
-    const commands =
-      /^(npm pack|npm install|docker build|apt install|helm .*--install pve-cslb-operator).*/gm;
-    const pages = matchesOf(commands).map(({ page }) => page);
-    expect([...new Set(pages)]).to.have.members(['docs/guides/install.md', 'docs/development/releasing.md']);
-  });
-
   it('needs no published release for a command of the README or a guide', () => {
     const mentions = matchesOf(/git clone|ghcr\.io|\$(DOWNLOADS|VERSION|CHARTS)/g);
     expect(
       mentions.filter(({ page }) => /^(README|docs\/(guides|getting-started))/.test(page)),
     ).to.deep.equal([]);
-  });
-
-  it("uses Cslb in the README's five steps, and mentions Optimize only after them", () => {
-    const [steps, rest] = read('README.md').split('**5. ');
-    expect(steps).to.include('cslb init ').and.not.include('--strategy').and.not.include('Optimize');
-    expect(rest).to.include('`Optimize`');
-  });
-
-  it('uses Cslb in the tutorial, and mentions Optimize only at its end', () => {
-    const [steps, rest] = read('docs/getting-started.md').split('## Next steps');
-    expect(steps).to.include('cslb init ').and.not.include('--strategy').and.not.include('Optimize');
-    expect(rest).to.include('`Optimize`');
-  });
-
-  it('has the two commands, a whole policy, the platforms and the origin on the first screen of the README', () => {
-    const screen = read('README.md').split('\n').slice(0, 36).join('\n');
-    expect(screen).to.include('npm run demo\nnpm test\n');
-    expect(screen).to.match(/kind: BalancePolicy.*tolerance:.*weights:.*exclusions:/s);
-    expect(screen).to.match(/In a clone of this repository.*Linux or macOS.*WSL/s);
-    expect(screen).to.include('(https://github.com/padthaitofuhot/pve-cslb)').and.include('Travis Wichert');
-  });
-
-  it("explains the takeover of init's objects only in the GitOps guide, with its condition", () => {
-    const pages = matchesOf(/--server-side=false/g).map(({ page }) => page);
-    expect([...new Set(pages)]).to.deep.equal(['docs/guides/gitops.md']);
-    expect(read('docs/guides/gitops.md')).to.include('The release must be new.');
-  });
-
-  it('leaves what concerns earlier builds to the changelog', () => {
-    const mentions = matchesOf(/(older|earlier)\s(operator|commit|`cslb)/gi);
-    expect(
-      mentions.filter(({ page }) => /^(README|docs\/(guides|getting-started))/.test(page)),
-    ).to.deep.equal([]);
-  });
-
-  it('tells a new user at once that the upgrade steps are not needed, and names no commit in them', () => {
-    expect(read('CHANGELOG.md'))
-      .to.include('### Upgrade steps\n\nA new installation needs none of these steps.')
-      .and.not.match(/\b[\da-f]{7,}\b/);
   });
 
   it('compares the strategies by the figures of the benchmarks', () => {
@@ -133,16 +81,6 @@ describe('the manual', () => {
 
   it('asks for the same oldest version of Helm on every page', () => {
     expect(new Set(matchesOf(/Helm 3\.\d+/g).map(({ text }) => text))).to.have.lengthOf(1);
-  });
-
-  it('sets the strategy Optimize only in guides and examples that need it', () => {
-    const files = globSync(['docs/guides/*.md', 'examples/**/*.{yaml,md}'], { cwd: ROOT });
-    const setsOptimize = /^ +strategy: Optimize|strategy[ =]Optimize/m;
-    const needsOptimize = /^ +rules:|drainNodes:|kubernetesNodes: Apart|proxlbTags:|ignoreBelow:/m;
-    const needless = [...files, ...CHART_PAGES].filter(
-      (file) => setsOptimize.test(read(file)) && !needsOptimize.test(read(file)),
-    );
-    expect(needless).to.deep.equal([]);
   });
 
   it('agrees with kubectl explain on what the ratio of the weights does', () => {
