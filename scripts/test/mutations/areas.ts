@@ -265,6 +265,13 @@ export const AREAS: Readonly<Record<string, MutationScope>> = {
     sources: ['src/maintenance/reboot/early-boots.ts'],
     tests: ['test/unit/maintenance/reboot/outside-boots.test.ts'],
   },
+  'unsized-disks': {
+    sources: [
+      'src/balancing/constraints/volumes.ts#countsUnsizedDisks,unsizedDisks,neededBytes,unsizedObstacles',
+      'src/maintenance/drain/guessed-disks.ts',
+    ],
+    tests: ['test/unit/balancing/constraints/{unknown-copies,volumes}.test.ts'],
+  },
   'tried-kernels': {
     sources: ['src/maintenance/select/tried-kernels.ts'],
     tests: ['test/unit/maintenance/tried-kernels.test.ts'],

@@ -27,7 +27,7 @@ import { vouchesForNode } from '../rules/rule-types.ts';
 import { architectureMismatch, cpuIncompatibility, type NodeCpu } from './cpu-compatibility.ts';
 import { tieBlock } from './node-ties.ts';
 import { placementTargetBlock } from './placement-block.ts';
-import { fullStorage, isLocal, isVolumeUsed, lacksSpaceByGuess } from './volumes.ts';
+import { fullStorage, isLocal, isVolumeUsed, unsizedObstacles } from './volumes.ts';
 
 /** The minimum uptime of a target node. Before that, booting still distorts the node's stats. */
 export const TARGET_UPTIME_SECONDS = 300;
@@ -72,8 +72,8 @@ export function capacityBlock(
   if (hiddenBlock) return hiddenBlock;
   const storage = fullStorage(guests, target.name, index);
   if (storage === undefined) return undefined;
-  const isGuess = lacksSpaceByGuess(guests, target.name, index);
-  return { kind: 'StorageFull', storage, ...(isGuess && { isGuess }) };
+  const unsizedKeys = unsizedObstacles(guests, target.name, index);
+  return { kind: 'StorageFull', storage, ...(unsizedKeys.length > 0 && { unsizedKeys }) };
 }
 
 /** Like `targetBlock`, but ignores the target's free capacity and whether it currently accepts guests. */

@@ -52,18 +52,50 @@ export function guessedDiskBytes(guest: Guest): number | undefined {
   return sizes.length > 0 ? Math.max(...sizes) : undefined;
 }
 
+/** Whether the guest's disks of unknown size count. They do not on its way back to a home, which has held them. */
+function countsUnsizedDisks({ vmid }: Guest, { settings }: PlanningIndex): boolean {
+  const isReturning = settings.placement.rules.some(
+    (rule) => rule.isReturn && rule.guests.vmids.includes(vmid),
+  );
+  return settings.unknownCopies !== 'Ignore' && !isReturning;
+}
+
 /**
- * Returns the disk bytes that migrating the guests would copy, by storage. A disk of unknown size counts with its guess,
- * except on its way back to a home that has held it (docs/development/decisions/cslb.md#unknown-copies).
+ * Returns the disk bytes that migrating the guests would copy, by storage, for a comparison of costs. A disk of unknown
+ * size counts with its guess (docs/development/decisions/cslb.md#unknown-copies).
  */
 export function copiedBytes(guests: readonly Guest[], index: PlanningIndex): ReadonlyMap<string, number> {
-  const { unknownCopies, placement } = index.settings;
-  const isReturning = ({ vmid }: Guest) =>
-    placement.rules.some((rule) => rule.isReturn && rule.guests.vmids.includes(vmid));
-  const isGuessed = (guest: Guest) => unknownCopies !== 'Ignore' && !isReturning(guest);
   return sumByStorage(guests, index, (disk, guest) =>
-    disk.bytes === 'Unknown' && isGuessed(guest) ? likelyBytes(disk, guest, index) : knownBytes(disk),
+    disk.bytes === 'Unknown' && countsUnsizedDisks(guest, index)
+      ? likelyBytes(disk, guest, index)
+      : knownBytes(disk),
   );
+}
+
+/** Returns the copied disks that `neededBytes` has to bound, because they have no size. */
+export function unsizedDisks(guest: Guest, index: PlanningIndex): readonly GuestVolume[] {
+  const disks = copiedDisks(guest, index).filter(({ bytes }) => bytes === 'Unknown');
+  return disks.length > 0 && countsUnsizedDisks(guest, index) ? disks : [];
+}
+
+/**
+ * Returns the space that the guests need on one target, by storage. A disk of unknown size may hold all data of its
+ * storage on its node, so those data count once, in place of the known sizes. The need is infinite if that usage is unknown.
+ */
+export function neededBytes(guests: readonly Guest[], index: PlanningIndex): ReadonlyMap<string, number> {
+  const bytesByStorage = new Map<string, number>();
+  for (const [node, neighbours] of Map.groupBy(guests, (guest) => guest.node)) {
+    const disks = neighbours.flatMap((guest) => unsizedDisks(guest, index));
+    for (const [storage, bytes] of knownCopiedBytes(neighbours, index)) {
+      const isUnsized = disks.some((disk) => disk.storage === storage);
+      addTo(
+        bytesByStorage,
+        storage,
+        isUnsized ? Math.max(bytes, mostStoredBytes(storage, node, index)) : bytes,
+      );
+    }
+  }
+  return bytesByStorage;
 }
 
 /** Like `copiedBytes`, but every disk of unknown size counts with its guess. */
@@ -79,16 +111,16 @@ function likelyBytes(disk: GuestVolume, guest: Guest, index: StorageIndex): numb
   return Math.min(guessedDiskBytes(guest) ?? 0, mostUnsizedBytes(disk, guest, index));
 }
 
-/**
- * Limits a guess, because a guest's disks cannot hold more data than their storage does on its node. Returns Infinity if
- * Proxmox does not report that usage.
- */
+/** Limits a guess, because a guest's disks cannot hold more data than their storage does on its node. */
 function mostUnsizedBytes({ storage = '' }: GuestVolume, guest: Guest, index: StorageIndex): number {
-  const usedBytes = storageFillOn(storage, guest.node, index)?.usedBytes;
-  if (!usedBytes) return Number.POSITIVE_INFINITY;
   const disks = copiedDisks(guest, index).filter((disk) => disk.storage === storage);
-  const unsizedDisks = disks.filter(({ bytes }) => bytes === 'Unknown');
-  return Math.max(0, usedBytes - sumBy(disks, knownBytes)) / unsizedDisks.length;
+  const unsizedCount = disks.filter(({ bytes }) => bytes === 'Unknown').length;
+  return Math.max(0, mostStoredBytes(storage, guest.node, index) - sumBy(disks, knownBytes)) / unsizedCount;
+}
+
+/** Returns the used space of a node's storage, or Infinity if Proxmox does not report it. */
+function mostStoredBytes(storage: string, node: string, index: StorageIndex): number {
+  return storageFillOn(storage, node, index)?.usedBytes || Number.POSITIVE_INFINITY;
 }
 
 function storageFillOn(storage: string, node: string, index: StorageIndex) {
@@ -127,13 +159,20 @@ export function fullStorage(
   node: string,
   index: PlanningIndex,
 ): string | undefined {
-  const copies = [...copiedBytes(guests, index)];
+  const copies = [...neededBytes(guests, index)];
   return copies.find(([storage, bytes]) => bytes > availableDiskBytes(storage, node, index))?.[0];
 }
 
-/** Whether the node lacks space for the guests' disks, although those with a known size would fit. */
-export function lacksSpaceByGuess(guests: readonly Guest[], node: string, index: PlanningIndex): boolean {
+/** Returns the keys of the disks of unknown size for which alone the node lacks space. Those with a known size would fit. */
+export function unsizedObstacles(
+  guests: readonly Guest[],
+  node: string,
+  index: PlanningIndex,
+): readonly string[] {
   const storage = fullStorage(guests, node, index);
-  if (storage === undefined) return false;
-  return (knownCopiedBytes(guests, index).get(storage) ?? 0) <= availableDiskBytes(storage, node, index);
+  if (storage === undefined) return [];
+  if ((knownCopiedBytes(guests, index).get(storage) ?? 0) > availableDiskBytes(storage, node, index))
+    return [];
+  const disks = guests.flatMap((guest) => unsizedDisks(guest, index));
+  return disks.filter((disk) => disk.storage === storage).map(({ key }) => key);
 }

@@ -12,7 +12,7 @@ export interface AttemptSettings {
   /** The guests that stay in this attempt, because others are tried first. */
   readonly sparedVmids?: readonly number[];
   /**
-   * Overrides how a disk copy of unknown size counts. By default, it counts with a guess.
+   * Overrides how a disk copy of unknown size counts. By default, its cost is a guess, and its space an upper bound.
    * - `Avoid`: Optimize also makes no copy of unknown length that has an alternative.
    * - `Ignore`: only known sizes count.
    */

@@ -1,6 +1,8 @@
 import { abbreviateList, present } from '../../lib/text/listing.ts';
 import type { GuestVolume } from './guest-examination.ts';
 
+const isUnusedKey = (key: string) => /^unused\d+$/.test(key);
+
 /**
  * Names a guest's local disks and the remedy, if all of them are unused, EFI or TPM disks. Otherwise returns undefined.
  * Such disks are easily forgotten when the others move to shared storage. EFI and TPM disks hold boot entries and
@@ -8,7 +10,7 @@ import type { GuestVolume } from './guest-examination.ts';
  */
 export function describeLeftoverDisks(localDisks: readonly GuestVolume[]): string | undefined {
   const keys = localDisks.map(({ key }) => key);
-  const unused = keys.filter((key) => /^unused\d+$/.test(key));
+  const unused = keys.filter(isUnusedKey);
   const efi = keys.filter((key) => /^efidisk\d+$/.test(key));
   const tpm = keys.filter((key) => /^tpmstate\d+$/.test(key));
   const needed = [...efi, ...tpm];
@@ -21,4 +23,10 @@ export function describeLeftoverDisks(localDisks: readonly GuestVolume[]): strin
   ]);
   const subject = keys.length === 1 ? `disk ${keys[0]} is` : `disks ${abbreviateList(keys)} are`;
   return `only its ${subject} on local storage (you can ${remedies.join(', and ')})`;
+}
+
+/** Says that disks without a size keep their guest from a storage, and how to go on. */
+export function describeUnsizedDisks(keys: readonly string[], storage: string): string {
+  const removal = keys.every(isUnusedKey) ? 'remove that disk, or ' : '';
+  return `Proxmox reports no size for its ${abbreviateList(keys)}, which may fill ${storage}: ${removal}check its size and migrate the guest yourself`;
 }

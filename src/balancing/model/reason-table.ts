@@ -6,7 +6,7 @@ import { type Claimants, describeCommittedMemory } from './commitments.ts';
 import { describeDueBackup } from './guest-activity.ts';
 import type { GuestVolume, NeededRelease, StorageFault } from './guest-examination.ts';
 import { describeHidingPlaces, type HiddenMemory } from './hidden-memory.ts';
-import { describeLeftoverDisks } from './leftover-disks.ts';
+import { describeLeftoverDisks, describeUnsizedDisks } from './leftover-disks.ts';
 import { describeLack, type NetworkLack } from './network-defect.ts';
 import { reason, reasonTable } from './reason-row.ts';
 import { describeStorageFault } from './storage-fault.ts';
@@ -373,8 +373,10 @@ export const TARGET_REASONS = reasonTable({
   StorageFull: reason(
     'Capacity',
     'Momentary',
-    ({ storage, isGuess }: { storage: string; isGuess?: true }, target) =>
-      `storage ${storage} of ${target} has no space for its disks${isGuess ? ', if each unused or unlimited volume is as large as its largest disk' : ''}`,
+    ({ storage, unsizedKeys }: { storage: string; unsizedKeys?: readonly string[] }, target) =>
+      unsizedKeys
+        ? describeUnsizedDisks(unsizedKeys, `storage ${storage} of ${target}`)
+        : `storage ${storage} of ${target} has no space for its disks`,
   ),
   /** The guest would return to a node that it left less than a day ago. */
   LeftLately: reason(

@@ -1,6 +1,6 @@
 import { sumBy } from '../../lib/collections.ts';
 import { withoutHaRefusals } from '../constraints/mobility.ts';
-import { copiedBytes, knownCopiedBytes } from '../constraints/volumes.ts';
+import { knownCopiedBytes, neededBytes } from '../constraints/volumes.ts';
 import { withHiddenMemoryMoved } from '../load/hidden-memory.ts';
 import { asMigrated, currentLoad, memoryChanges } from '../load/load.ts';
 import { type Cluster, examined, type Guest, hasAverageCpu, withStats } from '../model/cluster.ts';
@@ -31,7 +31,7 @@ export function predictDuringRun(migrations: readonly PlannedMigration[], before
   const fillDisksAsPlanned = shiftDisks(
     ({ target }) => target,
     1,
-    (guests) => copiedBytes(guests, before),
+    (guests) => neededBytes(guests, before),
   );
   const steps = [reverseReplication, shiftMemory, shiftCpuDemand, fillDisksAsPlanned];
   return withHiddenMemoryMoved(predict(before.cluster, targetsOf(migrations), steps), before);

@@ -1,10 +1,13 @@
-import { copiedDisks, lacksSpaceByGuess } from '../../balancing/constraints/volumes.ts';
+import { unsizedObstacles } from '../../balancing/constraints/volumes.ts';
 import { onlineNodes } from '../../balancing/model/cluster.ts';
+import { describeUnsizedDisks } from '../../balancing/model/leftover-disks.ts';
 import { indexCluster } from '../../balancing/rules/cluster-index.ts';
+import { unique } from '../../lib/collections.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
 import type { LeavingGuest } from '../state/stuck-guests.ts';
-/** Says how to go on if a guest lacks room because of a disk whose size is a guess. This module does no I/O. */
+
+/** Says how to go on if a guest lacks room because of a disk of unknown size. This module does no I/O. */
 export function withGuessAdvice(leaving: LeavingGuest, { cluster, settings }: LivePlan): LeavingGuest {
   const { vmid, why } = leaving;
   if (why?.reason !== 'NoRoom') return leaving;
@@ -14,10 +17,10 @@ export function withGuessAdvice(leaving: LeavingGuest, { cluster, settings }: Li
   const otherNodes = onlineNodes(cluster)
     .map(({ name }) => name)
     .filter((name) => name !== guest.node);
-  const targets = otherNodes.filter((name) => lacksSpaceByGuess([guest], name, index));
+  const targets = otherNodes.filter((name) => unsizedObstacles([guest], name, index).length > 0);
   if (targets.length === 0) return leaving;
-  const keys = copiedDisks(guest, index).flatMap(({ key, bytes }) => (bytes === 'Unknown' ? key : []));
-  const advice = `Proxmox reports no size for its ${abbreviateList(keys)}, which may fill the storage of ${abbreviateList(targets)}: remove that disk, free space there, or check its size and migrate the guest yourself`;
+  const keys = unique(targets.flatMap((name) => unsizedObstacles([guest], name, index)));
+  const advice = describeUnsizedDisks(keys, `the storage of ${abbreviateList(targets)}`);
   if (targets.length < otherNodes.length)
     return { ...leaving, why: { ...why, message: `${why.message}, and ${advice}` } };
   const remedies = why.remedies.map((remedy) => (remedy === 'FreeCapacity' ? 'ActOnGuests' : remedy));

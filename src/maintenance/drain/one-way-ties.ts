@@ -44,7 +44,8 @@ export function findOneWayGuests(home: string, { drain, leaving }: PlannedGuests
   const reasons = new Map<Guest, string>();
   for (const tiedGuest of tiedGuests) {
     const { vmid } = tiedGuest;
-    const index = indexCluster(cluster, settings);
+    // As in the return itself, a disk of unknown size fits the home that has held it.
+    const index = indexCluster(cluster, { ...settings, unknownCopies: 'Ignore' as const });
     const [guest, node] = [index.guest(vmid), index.node(home)];
     if (!guest || guest.node === home || node?.availability !== 'Online') continue;
     const companions = companionsOf(guest, index);

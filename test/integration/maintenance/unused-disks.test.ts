@@ -185,9 +185,9 @@ describe('a VM whose moved disk of 400 GiB has left its original on a thin pool'
   const openSite = maintainedSites();
   const SHARED = { storage: 'ceph', size: '400Gi' };
   const COPYING = { nodes: ['pve1'], migration: { localDisks: true } };
-  const open = (unusedSize: string, used: string) =>
+  const open = (unusedSize: string, used: string, attachedDisk = SHARED) =>
     openSite(
-      [vm(100, 'pve1', 2, { disks: [SHARED, { storage: 'thin', size: unusedSize, kind: 'unused' }] })],
+      [vm(100, 'pve1', 2, { disks: [attachedDisk, { storage: 'thin', size: unusedSize, kind: 'unused' }] })],
       {
         storages: [
           { name: 'ceph', type: 'rbd', content: 'images', shared: true, size: '9Ti' },
@@ -206,6 +206,14 @@ describe('a VM whose moved disk of 400 GiB has left its original on a thin pool'
     expect(site.maintenance().preview?.blockers[0]?.message).to.include('remove that disk');
     site.proxmox.control.moveGuest(100, 'pve2');
     await site.complete();
+  });
+
+  it("begins no copy if the unused disk is far larger than the guest's other disks", async () => {
+    const site = await open('400Gi', '500Gi', { storage: 'thin', size: '32Gi' });
+    const ready = site.maintain({ ...COPYING, action: 'Drain' });
+    await site.pass(15);
+    expect(site.migrations).to.deep.equal([]);
+    expect(ready()).to.include('unused0').and.include('check its size and migrate the guest yourself');
   });
 
   it('migrates if a pool has the space', async () => {

@@ -89,6 +89,7 @@ function settingsAfter(settings: BalanceSettings, lost: ReadonlySet<string>): Ba
     ...settings,
     strategy: 'Optimize',
     goals: ['Drain'],
+    unknownCopies: 'Ignore',
     exclusions: { ...settings.exclusions, nodes: [] },
     relieveAbove: { cpu: 1, memory: 1 },
     placement: {

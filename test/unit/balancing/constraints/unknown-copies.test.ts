@@ -1,5 +1,6 @@
 import { expect } from 'chai';
 import { spillOver } from '../../../../src/balancing/capacity/model/sizing.ts';
+import { searchPlacement } from '../../../../src/balancing/capacity/recovery/search-placement.ts';
 import { longestMigrationMs, withCopyCosts } from '../../../../src/balancing/constraints/copy-time.ts';
 import { whyNoLongerPossible } from '../../../../src/balancing/constraints/recheck.ts';
 import type { Cluster, Guest } from '../../../../src/balancing/model/cluster.ts';
@@ -104,20 +105,23 @@ for (const strategy of ['Cslb', 'Optimize']) {
       expect(movesWith(vm(100, 20, 0, FAILING), stranded)).to.deep.equal(['100 pve3']);
     });
 
-    it('sends an unused disk to no storage that lacks space for the largest disk', () => {
+    it('sends an unused disk to no storage that lacks space for all data of the source', () => {
       const planFor = (...full: readonly string[]) =>
         planWith(withLittleSpace(clusterWith([vm(100, 20, 0, UNUSED)]), ...full), { ...COPIES, strategy });
       expect(planFor('pve3').moves).to.deep.equal(['100 pve2']);
       expect(planFor('pve2', 'pve3').plan.skipped[0]).to.include({ vmid: 100, block: 'StorageFull' });
     });
 
-    it('says so if only a guessed size does not fit', () => {
+    it('names the disk and the way on if only a disk without a size may not fit', () => {
       const reasonOf = (traits: Partial<Guest>) =>
         planWith(withLittleSpace(clusterWith([vm(100, 20, 0, traits)]), 'pve2', 'pve3'), {
           ...COPIES,
           strategy,
         }).plan.skipped[0]?.reason;
-      expect(reasonOf(UNUSED)).to.include('if each unused or unlimited volume is as large');
+      expect(reasonOf(UNUSED)).to.match(
+        /its unused0, which may fill storage zfs of pve\d: remove that disk, or check/,
+      );
+      expect(reasonOf(UNLIMITED)).to.include('its mp0, which may fill').and.not.include('remove');
       expect(reasonOf(disks(200)))
         .to.include('has no space')
         .and.not.include('unused');
@@ -214,6 +218,81 @@ describe('a guessed disk size', () => {
   it('makes a maintenance move a VM live to free the target that has the space', async () => {
     const cluster = withFullPoolOnPve3(vm(100, 20, 0, UNUSED), ballast(200, 60), vm(201, 20));
     expect(await rebootTargets(cluster)).to.deep.equal(['pve3', 'pve2']);
+  });
+
+  /** Returns a cluster whose pools have 1,000 GiB, of which these are used on pve1, pve2 and pve3. */
+  function withPools(guests: readonly Guest[], ...usedGib: readonly number[]): Cluster {
+    const fills = usedGib.map((used, at) => ({
+      node: `pve${at + 1}`,
+      totalBytes: gib(1_000),
+      usedBytes: gib(used),
+    }));
+    const storages = STORAGES.storages.map((each) => ({ ...each, fills }));
+    return steadyNodes([...guests, ballast(200, 10), ballast(300, 10)], { storages });
+  }
+  const SMALL_ROOT = { examination: examined({ volumes: [ROOT, unsized('unused0')] }) };
+  const DRAIN = { spec: { action: 'Drain', migration: MOVES } } as const;
+
+  it("blocks a drain if the source's data fit on no target, although the guest's largest disk does", async () => {
+    const { drain, guests } = await decidedDrain(
+      withPools([vm(100, 4, 0, SMALL_ROOT)], 460, 460, 460),
+      DRAIN,
+    );
+    expect(drain.plan.migrations).to.deep.equal([]);
+    expect(guests[0]?.why?.message).to.include('its unused0, which may fill the storage of pve2, pve3');
+  });
+
+  it("drains several guests with unused disks, because the source's data count only once", async () => {
+    const leavers = [100, 101, 102].map((vmid) => vm(vmid, 4, 0, SMALL_ROOT));
+    const cluster = withPools([...leavers, vm(103, 4, 0, disks(200))], 440, 440, 440);
+    const { drain } = await decidedDrain(cluster, DRAIN);
+    expect(drain.plan.migrations.map(({ vmid }) => vmid)).to.have.members([100, 101, 102, 103]);
+  });
+
+  it("asks no consent for a tied guest's round trip, although its target's data would not fit on its home", async () => {
+    const ties = [{ kind: 'OtherTool', harm: 'Later', detail: '', nodes: ['pve2', 'pve3'] }] as const;
+    const tiedGuest = vm(100, 4, 0, { examination: examined({ volumes: [ROOT, unsized('unused0')], ties }) });
+    const cluster = withPools([tiedGuest], 300, 500, 500);
+    const storages = cluster.storages.map((storage) => ({
+      ...storage,
+      fills: (storage.fills ?? []).map((fill) =>
+        fill.node === 'pve1' ? { ...fill, totalBytes: gib(400) } : fill,
+      ),
+    }));
+    const { drain } = await decidedDrain({ ...cluster, storages }, { spec: { migration: MOVES } });
+    expect(drain.plan.migrations.map(({ vmid }) => vmid)).to.deep.equal([100]);
+  });
+
+  it('does not keep the failover check from moving a guest to make room for a lost one', () => {
+    const guests = [vm(100, 50), vm(201, 30, 0, SMALL_ROOT), ballast(202, 20), ballast(301, 50)];
+    const cluster = withPools(guests, 460, 460, 460);
+    const { settings } = planWith(cluster, COPIES);
+    const { unplaced, migrations } = searchPlacement(cluster, new Set(['pve1']), settings, () => false);
+    expect([unplaced, migrations.map(({ guest }) => guest.vmid)]).to.deep.equal([[], [201]]);
+  });
+
+  it('gives no advice on an unused disk to a guest that stays for another reason', async () => {
+    const cluster = withPools([vm(100, 4, 0, { ...SMALL_ROOT, lock: 'backup' })], 460, 460, 460);
+    const { guests } = await decidedDrain(cluster, DRAIN);
+    expect(guests[0]?.why?.message).to.include('backup').and.not.include('unused0');
+  });
+
+  it('adds the advice on an unused disk to the lack of memory on another target, and only if a pool is too full', async () => {
+    const whyAt = async (usedOnPve2: number, usedOnPve3: number) => {
+      const cluster = withPools(
+        [vm(100, 40, 0, SMALL_ROOT), ballast(201, 70), ballast(301, 70)],
+        460,
+        usedOnPve2,
+        usedOnPve3,
+      );
+      return (await decidedDrain(cluster, DRAIN)).guests[0]?.why;
+    };
+    expect((await whyAt(10, 460))?.message).to.match(
+      /, and Proxmox reports no size for its unused0, .* of pve3:/,
+    );
+    expect((await whyAt(10, 10))?.message)
+      .to.be.a('string')
+      .and.not.include('unused0');
   });
 
   it('blocks a maintenance and `drainNodes` if no target has the space', async () => {
