@@ -4,8 +4,10 @@ import { expect } from 'chai';
 import type { ScenarioDocument } from '../../../simulator/scenario/document.ts';
 import type { Simulator } from '../../../simulator/simulator.ts';
 import { liveLabs } from '../../support/commands/live-lab.ts';
+import { homeRules } from '../../support/maintenance/bad-boot-site.ts';
 import {
   container,
+  HA,
   MAINTENANCE_PRIVILEGES,
   ON_ZFS,
   ordinaryCluster,
@@ -97,10 +99,23 @@ describe('cslb on a node that cannot start containers', function () {
     const { code, text } = await cslb('reboot pve1 --yes --shut-down-guests');
     expect([code, down()], text).to.deep.equal([0, []]);
     expect(text).to.match(
-      /`pct start 105` on pve1\..* This command waits for the guests of pve1 until about \d\d:\d\d/,
+      /`pct start 105` on pve1\..* This command waits only while it starts the guests that went down with pve1, until about \d\d:\d\d.* at the latest/,
     );
     expect(text).to.not.include('ends by itself').and.not.include('Stalled:');
     expect(text.slice(text.indexOf('No longer down'))).to.not.include('is stopped');
+  });
+
+  it('promises no wait for a guest of HA that does not start, because the node settles without it', async () => {
+    const guest = container(101, 'pve1', 1, HA);
+    const changes = {
+      ha: { rules: homeRules([guest]) },
+      options: { ha: { shutdown_policy: 'migrate' } },
+    } as const;
+    const { cslb, control } = await open(ordinaryCluster([guest, ...OTHERS], changes));
+    control.failStarts('pve1', { vmid: 101 });
+    const { code, text } = await cslb('reboot pve1 --yes --restart-containers');
+    expect(code, text).to.equal(3);
+    expect(text).to.include('This command ends by itself').and.not.include('This command waits');
   });
 
   it('ends a drain with the container running on its node, which is not called drained', async () => {

@@ -14,7 +14,7 @@ import { recoveryOf, retryIfRequested } from '../../../maintenance/reboot/failed
 import { followReboot } from '../../../maintenance/reboot/follow-reboot.ts';
 import { followTurn, type TurnFinding } from '../../../maintenance/reboot/follow-turn.ts';
 import { takeMaintenanceSteps } from '../../../maintenance/reconcile.ts';
-import { guestStartTimeoutMs } from '../../../maintenance/state/after-reboot.ts';
+import { guestStartTimeoutMs, rebootTimeoutOf } from '../../../maintenance/state/after-reboot.ts';
 import {
   IMMEDIATE_REQUEUE_MS,
   type MaintenanceContext,
@@ -201,10 +201,13 @@ export function createRetryOrThrow({
 /** Says when a stalled command ends. The commands in the stall's message need the lock of the state, which it holds. */
 function describeExit({ spec, status = {} }: StoredMaintenance): string {
   const { name, state, rebootTime } = rebootingNode(status) ?? {};
-  if (state !== 'Settling' || rebootTime === undefined)
+  // A node settles without HA's guests, and waits only for those that its reboot has shut down.
+  if (state !== 'Settling' || rebootTime === undefined || !status.reboot?.guests?.length)
     return 'This command ends by itself once no migration or reboot is under way: wait for that before you run cslb again.';
-  const deadline = formatTime(Date.parse(rebootTime) + guestStartTimeoutMs(timeoutOf(spec, 'reboot')));
-  return `This command waits for the guests of ${name} until about ${deadline}, and goes on once they run. Press Ctrl-C before you run cslb again.`;
+  const deadline = formatTime(
+    Date.parse(rebootTime) + guestStartTimeoutMs(rebootTimeoutOf(spec, status.reboot)),
+  );
+  return `This command waits only while it starts the guests that went down with ${name}, until about ${deadline} at the latest. It then exits, unless the cause is gone. Press Ctrl-C before you run cslb again.`;
 }
 
 function withWholeMessages(
