@@ -272,6 +272,10 @@ export const AREAS: Readonly<Record<string, MutationScope>> = {
     ],
     tests: ['test/unit/balancing/constraints/{unknown-copies,volumes}.test.ts'],
   },
+  'failed-starts': {
+    sources: ['src/proxmox/tasks/failed-start.ts#listFailedStarts,lastFailure'],
+    tests: ['test/unit/proxmox/failed-start.test.ts'],
+  },
   'tried-kernels': {
     sources: ['src/maintenance/select/tried-kernels.ts'],
     tests: ['test/unit/maintenance/tried-kernels.test.ts'],

@@ -35,9 +35,12 @@ export function newFailedStarts(
   );
 }
 
-/** Returns the entry with the newest failure as its defect, which outlasts whatever becomes of the guest. */
+/** Returns the entry with the newest failure as its defect, which outlasts whatever becomes of the guest. A refused start is no defect. */
 export function withFailedStarts(node: MaintainedNode, failures: readonly FailedStart[]): MaintainedNode {
-  const failure = maxBy(failures, ({ time }) => time);
+  const failure = maxBy(
+    failures.filter(({ isRefused }) => !isRefused),
+    ({ time }) => time,
+  );
   if (!failure) return node;
   const { vmid, time } = failure;
   const watchTime = formatTime(Math.max(time, Date.parse(node.watchTime ?? '')));

@@ -3,6 +3,7 @@ import { isRunning, type TaskEntry } from '../responses/cluster.ts';
 import type { GuestOnNode } from '../responses/guest-responses.ts';
 import type { BoundReader } from '../responses/reader.ts';
 import { isMigrateTask, parseUpid } from '../responses/upid.ts';
+import { isNeedlessStart } from '../tasks/failed-start.ts';
 import { failureCause } from '../tasks/failure-cause.ts';
 import { DOWN_TASK_TYPES, POWER_ON_TASK_TYPES } from '../tasks/power-tasks.ts';
 import { readLogTail } from '../tasks/task-log.ts';
@@ -51,7 +52,7 @@ export async function readDownCause(
     if (hasFailed(newest.status)) return { kind: 'ShutdownTimedOut' };
     return { kind: 'Intended', user: parseUpid(newest.upid)?.user ?? '' };
   }
-  if (!hasFailed(newest.status)) return { kind: 'Unexplained' };
+  if (!hasFailed(newest.status) || isNeedlessStart(newest)) return { kind: 'Unexplained' };
   const log = await readLogTail(reader, newest.upid);
   return { kind: 'StartFailed', errorText: failureCause(log) ?? newest.status };
 }

@@ -11,6 +11,7 @@ import { type GuestOnNode, guestPath, vmConfig } from '../responses/guest-respon
 import { isSet } from '../responses/lenient.ts';
 import { apiPath, type BoundReader } from '../responses/reader.ts';
 import { parseUpid } from '../responses/upid.ts';
+import { isNeedlessStart } from '../tasks/failed-start.ts';
 import { POWER_OFF_TASK_TYPES, POWER_ON_TASK_TYPES } from '../tasks/power-tasks.ts';
 import { readNodeTasks, readTaskList, succeeded } from '../tasks/tasks.ts';
 import { readShutdowns } from './shutdowns.ts';
@@ -94,7 +95,8 @@ function restartOf(tasks: readonly TaskEntry[], shutdownTime: number | undefined
     if (isRunning(start)) return { kind: 'Starting' };
     const status = start.status ?? 'unexpected status';
     const isStoppedSince = stop !== undefined && stop.starttime > start.starttime;
-    return succeeded(status) || isStoppedSince ? { kind: 'LeftAlone' } : { kind: 'Failed', message: status };
+    const hasRun = succeeded(status) || isNeedlessStart(start);
+    return hasRun || isStoppedSince ? { kind: 'LeftAlone' } : { kind: 'Failed', message: status };
   }
   // Without a successful stop task, the guest was still running when the node rebooted, so it needs a start.
   if (!stop || !succeeded(stop.status ?? '')) return { kind: 'Down' };

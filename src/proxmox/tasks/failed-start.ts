@@ -13,17 +13,34 @@ export interface FailedStart {
   readonly node: string;
   /** When the task began, on that node's clock. */
   readonly time: number;
+  /** Whether a lock of the guest has refused the start, which then says nothing about the node. */
+  readonly isRefused: boolean;
+}
+
+/** The exit statuses of a start that another task's hold on the guest has refused (docs/development/proxmox-api.md §14.3). */
+const REFUSED_BY_LOCK = /^(?:(?:VM|CT) is locked \(|can't lock file '[^']*\/(?:lock|pve-config)-\d+\.)/;
+
+/** Whether a task has failed only because its VM was running already. Proxmox refuses such a start of a container without a task. */
+export function isNeedlessStart({ status = '' }: TaskEntry): boolean {
+  return /^VM \d+ already running/.test(status);
 }
 
 /** Returns the failed starts among these tasks that no later start of the guest on the same node has followed. */
 export function listFailedStarts(tasks: readonly TaskEntry[]): readonly FailedStart[] {
   const starts = tasks.filter(({ type }) => POWER_ON_TASK_TYPES.includes(type));
   return [...Map.groupBy(starts, ({ node, id }) => `${node} ${id}`).values()].flatMap((guestStarts) => {
-    const task = maxBy(guestStarts, ({ starttime }) => starttime);
-    return task && hasFailed(task.status)
-      ? [{ vmid: Number(task.id), node: task.node, time: task.starttime * 1_000 }]
-      : [];
+    const task = lastFailure(guestStarts);
+    if (!task) return [];
+    // A refusal must not hide the failure of the attempt before it.
+    const isRefused = !lastFailure(guestStarts.filter(({ status = '' }) => !REFUSED_BY_LOCK.test(status)));
+    return [{ vmid: Number(task.id), node: task.node, time: task.starttime * 1_000, isRefused }];
   });
+}
+
+/** Returns the newest of a guest's starts, if it has failed and the guest was not running anyway. */
+function lastFailure(starts: readonly TaskEntry[]): TaskEntry | undefined {
+  const task = maxBy(starts, ({ starttime }) => starttime);
+  return task && hasFailed(task.status) && !isNeedlessStart(task) ? task : undefined;
 }
 
 /**

@@ -35,6 +35,11 @@ describe('why a guest is down', () => {
     ['nothing was done to it', [], { kind: 'Unexplained' }],
     ['it was started and has gone since', [task(5, 'vzstart', 'OK')], { kind: 'Unexplained' }],
     ['its start failed', [task(5, 'vzstart', FAILED)], { kind: 'StartFailed', errorText: FAILED }],
+    [
+      'it has gone since a needless start',
+      [task(5, 'qmstart', 'VM 200 already running')],
+      { kind: 'Unexplained' },
+    ],
     ['it is being started', [task(5, 'vzstart', FAILED), task(9, 'vzstart')], { kind: 'Pending' }],
     [
       'somebody stopped it',

@@ -42,6 +42,15 @@ describe('a guest that a user tried to stop just before the reboot', () => {
 });
 
 describe('a guest that a reboot shut down and that runs again', () => {
+  it('is left alone if its last start has failed only because it was running', async () => {
+    const tasks = [
+      task('stopall', '', 2, 'root@pam'),
+      task('qmstart', '901', 151, 'root@pam'),
+      { ...task('qmstart', '901', 200, 'root@pam'), status: 'VM 901 already running' },
+    ];
+    expect(await restartAfter(tasks)).to.deep.equal({ kind: 'LeftAlone' });
+  });
+
   it('is left alone when a user then stops all guests of the node', async () => {
     const tasks = [
       task('stopall', '', 2, 'root@pam'),
