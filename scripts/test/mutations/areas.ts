@@ -166,6 +166,7 @@ export const AREAS: Readonly<Record<string, MutationScope>> = {
       'src/api/node-states.ts#entryState',
       'src/maintenance/return/busy-guests.ts',
       'src/maintenance/moves/give-up-timer.ts',
+      'src/maintenance/return/moved-guests.ts',
       'src/maintenance/return/plan-return.ts',
       'src/maintenance/return/return-guests.ts',
       'src/maintenance/return/return-state.ts',
@@ -178,7 +179,7 @@ export const AREAS: Readonly<Record<string, MutationScope>> = {
     ],
     tests: [
       'test/unit/api/node-states.test.ts',
-      'test/unit/maintenance/return/{requested-return,return-guests,return-order,return-steps,return-timer}.test.ts',
+      'test/unit/maintenance/return/{moved-guests,requested-return,return-guests,return-order,return-steps,return-timer}.test.ts',
     ],
   },
   'failed-migrations': {

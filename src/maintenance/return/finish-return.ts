@@ -45,8 +45,10 @@ export function explainAbsence(
 export function finishReturn(
   context: MaintenanceContext,
   state: ReturnState,
-  absent: readonly StayingGuest[],
+  blockedGuests: readonly StayingGuest[],
 ): Promise<number> {
+  const reason = 'somebody has moved it since its return failed';
+  const absent = [...blockedGuests, ...state.movedGuests.map((guest) => ({ ...guest, reason }))];
   const { record, clock } = context;
   const {
     node,

@@ -13,6 +13,7 @@ import {
 } from '../homes/guest-homes.ts';
 import { hasForgottenAbsentGuest } from '../homes/guest-places.ts';
 import type { MaintenanceContext } from '../state/maintenance-context.ts';
+import { isMovedSinceFailure } from './moved-guests.ts';
 
 /**
  * Why guests return.
@@ -36,16 +37,18 @@ export interface ReturnState {
   readonly returning: Homes;
   /** The guests that are due to return, and are not at home. */
   readonly absent: readonly AbsentGuest[];
+  /** The guests that would be due, but stay because somebody has moved them since their first attempt. */
+  readonly movedGuests: readonly AbsentGuest[];
   /** Whether further guests are due, but wait for the next window. */
   readonly awaitsWindow: boolean;
-  /** Whether the window lets a guest migrate now, be it to its home or to make room. */
+  /** Whether a guest may migrate now, be it to its home or to make room. */
   mayMigrate(guest: { readonly vmid: number }): boolean;
   /** Whether no guest of the maintenance is away, including those that are not due to return. */
   readonly areAllHome: boolean;
 }
 
 export function returnStateOf(
-  { record, clock }: MaintenanceContext,
+  { record, clock, scratch }: MaintenanceContext,
   node: MaintainedNode,
   inventory: Inventory,
   cause: ReturnCause,
@@ -60,18 +63,34 @@ export function returnStateOf(
       .filter(({ type, status }) => type === 'qemu' && status !== 'stopped')
       .map(({ vmid }) => vmid),
   );
-  const mayMigrate = ({ vmid }: { readonly vmid: number }) =>
-    !isWindowClosed || liveVmids.has(vmid) || isTiedGuest(homes, vmid);
   const dueHomes = {
     Reboot: guestsDueToReturn(record.object),
     Release: filterHomes(homes, isTied),
     Request: homes,
   }[cause];
+  const movedGuests = absentGuests(dueHomes, cluster).filter((guest) =>
+    isMovedSinceFailure(guest, record.status.history ?? [], scratch.retried?.ids),
+  );
+  const mayMigrate = ({ vmid }: { readonly vmid: number }) =>
+    !movedGuests.some((guest) => guest.vmid === vmid) &&
+    (!isWindowClosed || liveVmids.has(vmid) || isTiedGuest(homes, vmid));
   const returning = filterHomes(dueHomes, mayMigrate);
   const absent = absentGuests(returning, cluster);
-  const awaitsWindow = absentGuests(dueHomes, cluster).length > absent.length;
+  const awaitsWindow = absentGuests(dueHomes, cluster).length > absent.length + movedGuests.length;
   const areAllHome = absentGuests(homes, cluster).length === 0 && !hasForgottenAbsentGuest(record.status);
-  return { node, cause, inventory, now, homes, returning, absent, awaitsWindow, mayMigrate, areAllHome };
+  return {
+    node,
+    cause,
+    inventory,
+    now,
+    homes,
+    returning,
+    absent,
+    movedGuests,
+    awaitsWindow,
+    mayMigrate,
+    areAllHome,
+  };
 }
 
 export function isAbsent({ absent }: ReturnState, { vmid }: { readonly vmid: number }): boolean {

@@ -45,6 +45,30 @@ describe('a reboot without `afterwards`', function () {
   ];
   const COMMAND = 'reboot pve1 --restart-containers --copy-local-disks';
 
+  for (const [kind, traits] of [
+    ['an untied', {}],
+    ['a tied', TERRAFORM],
+  ] as const)
+    it(`makes no second attempt for ${kind} guest that a user has moved since the first, and names it as away`, async () => {
+      const site = await openSite([vm(100, 'pve1', 4, traits), vm(101, 'pve1', 4)]);
+      site.maintain(REBOOT);
+      await site.until(() => site.maintenance().nodes?.[0]?.state === 'Settling');
+      site.proxmox.control.failNextMigration(100, 'migration aborted');
+      await site.until(() => site.condition('Ready')?.message.includes('The next attempt is at') === true);
+      const chosenNode = site.nodeOf(100) === 'pve2' ? 'pve3' : 'pve2';
+      site.proxmox.control.moveGuest(100, chosenNode);
+      await site.complete();
+      await site.pass(20);
+      expect([site.nodeOf(100), site.nodeOf(101)]).to.deep.equal([chosenNode, 'pve1']);
+      expect(site.condition('Complete')?.message).to.include(
+        `100 vm-100 is on ${chosenNode}, and was on pve1`,
+      );
+      expect(site.maintenance().nodes?.[0]?.message).to.include('somebody has moved it');
+      expect(site.maintenance().displaced?.map(({ vmid }) => vmid) ?? []).to.deep.equal(
+        'tags' in traits ? [100] : [],
+      );
+    });
+
   it('brings containers, local disks and excluded guests home in a rolling reboot', async () => {
     const guests = [
       ...GUESTS,
