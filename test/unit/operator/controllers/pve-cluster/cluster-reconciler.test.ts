@@ -1,85 +1,14 @@
 import { expect } from 'chai';
 import { REQUESTED_AT } from '../../../../../src/api/resource.ts';
-import type { ObjectEvent } from '../../../../../src/kubernetes/events/event-object.ts';
 import { type ErrorCode, OperatorError } from '../../../../../src/lib/errors.ts';
-import { reconcileCluster } from '../../../../../src/operator/controllers/pve-cluster/cluster-reconciler.ts';
-import type { ClusterState } from '../../../../../src/operator/coordination/cluster-directory.ts';
-import type { StoredCluster } from '../../../../../src/resources/kinds.ts';
-import { createRecordingLogger } from '../../../../support/commands/recording-logger.ts';
-import { statusProblems } from '../../../../support/crds/crd-status.ts';
-import { apiError, createFakeApiClient } from '../../../../support/kubernetes/fake-api-client.ts';
-import { probeServices } from '../../../../support/policies/probe-services.ts';
+import { apiError } from '../../../../support/kubernetes/fake-api-client.ts';
+import { createProbeWorld, KEY, TOKEN } from '../../../../support/policies/probe-world.ts';
 import { credentialsSecret, storedCluster } from '../../../../support/policies/stored-cluster.ts';
-import { createFakeProxmoxCluster } from '../../../../support/proxmox-cluster/fake-proxmox-cluster.ts';
 import { type KStatus, kstatus } from '../../../../support/third-party/kstatus.ts';
-import { createVirtualClock } from '../../../../support/virtual-time/virtual-clock.ts';
-
-const KEY = 'default/lab';
-const TOKEN = { tokenId: 'balancer@pve!operator', tokenSecret: 'secret' };
-
-function setUp() {
-  const clock = createVirtualClock();
-  const client = createFakeApiClient();
-  const proxmox = createFakeProxmoxCluster(clock, ['pve1', 'pve2', 'pve3']);
-  const logger = createRecordingLogger();
-  const events: ObjectEvent[] = [];
-  const told: (ClusterState | undefined)[] = [];
-  proxmox.addGuest(100, 'pve1');
-  client.put(credentialsSecret('lab-pve', TOKEN));
-  const { metadata, ...cluster } = storedCluster({});
-  client.put({ ...cluster, metadata: { ...metadata, creationTimestamp: '2026-01-01T00:00:00Z' } });
-  const opened: object[] = [];
-  const services = probeServices(client, events, {
-    clock,
-    logger,
-    openProxmox(connection) {
-      opened.push(connection);
-      return proxmox;
-    },
-  });
-  const maintenanceScratches = {
-    ...services.maintenanceScratches,
-    needCluster: (): boolean => world.isNeeded,
-  };
-  const { directory } = services.clusters;
-  directory.onChange((key) => told.push(directory.get(key)));
-  const stored = (key = KEY) => {
-    const found = client.read<StoredCluster>('PveCluster', key);
-    if (!found) throw new Error(`there is no ${key}`);
-    return found;
-  };
-  const world = {
-    isNeeded: false,
-    clock,
-    client,
-    proxmox,
-    events,
-    told,
-    opened,
-    directory,
-    stored,
-    writes: () => client.calls.filter(({ call }) => call === 'applyStatus').length,
-    condition(type: string, key = KEY) {
-      const found = stored(key).status?.conditions?.find((condition) => condition.type === type);
-      return found && `${found.status} ${found.reason}`;
-    },
-    async reconcile(key = KEY, signal = new AbortController().signal) {
-      const stopSignal = new AbortController().signal;
-      const context = { signal, stopSignal, logger };
-      const result = await reconcileCluster(key, context, { ...services, maintenanceScratches });
-      const problems = client
-        .all<StoredCluster>('PveCluster')
-        .flatMap(({ status }) => statusProblems('PveCluster', status));
-      expect(problems).to.deep.equal([]);
-      return result;
-    },
-  };
-  return world;
-}
 
 describe('reconcileCluster', () => {
   it('reports a probe timeout', async () => {
-    const world = setUp();
+    const world = createProbeWorld();
     const message = 'It took too long: look at the endpoints.';
     const late = new AbortController();
     world.proxmox.probe = async (signal) => {
@@ -94,7 +23,7 @@ describe('reconcileCluster', () => {
   });
 
   it('keeps the connection of a deleted cluster until guests that a reboot shut down run again', async () => {
-    const world = setUp();
+    const world = createProbeWorld();
     await world.reconcile();
     const closed: string[] = [];
     world.proxmox.close = async () => void closed.push(KEY);
@@ -108,7 +37,7 @@ describe('reconcileCluster', () => {
   });
 
   it('describes the cluster, notifies the policies, and requeues', async () => {
-    const world = setUp();
+    const world = createProbeWorld();
     const result = await world.reconcile();
     expect(result).to.deep.include({ kind: 'RequeueAfter', milliseconds: 60_000 });
     expect(world.stored().status).to.deep.include({
@@ -127,7 +56,7 @@ describe('reconcileCluster', () => {
   });
 
   it('writes and reports nothing when nothing but the time has changed', async () => {
-    const world = setUp();
+    const world = createProbeWorld();
     await world.reconcile();
     const before = world.writes();
     for (let probe = 0; probe < 5; probe += 1) {
@@ -141,7 +70,7 @@ describe('reconcileCluster', () => {
   });
 
   it('shows as in progress until the first probe ends', async () => {
-    const world = setUp();
+    const world = createProbeWorld();
     world.proxmox.onCall = () => {
       expect(world.condition('Ready')).to.equal('Unknown Progressing');
       expect(kstatus(world.stored())).to.equal('InProgress');
@@ -170,7 +99,7 @@ describe('reconcileCluster', () => {
     ],
   ] as readonly (readonly [ErrorCode, string, string, string, KStatus])[]) {
     it(`says ${ready} on ${code}, once, and recovers by itself`, async () => {
-      const world = setUp();
+      const world = createProbeWorld();
       world.proxmox.fail('probe', code, 2);
       await world.reconcile();
       await world.reconcile();
@@ -189,7 +118,7 @@ describe('reconcileCluster', () => {
   }
 
   it('explains what privileges are missing, and when there is no quorum', async () => {
-    const world = setUp();
+    const world = createProbeWorld();
     world.proxmox.missingPrivileges = ['VM.Migrate on /vms'];
     world.proxmox.quorate = false;
     await world.reconcile();
@@ -208,7 +137,7 @@ describe('reconcileCluster', () => {
   });
 
   it('reports that a Secret is missing, and takes it up when it is there', async () => {
-    const world = setUp();
+    const world = createProbeWorld();
     world.client.remove('Secret', 'default/lab-pve');
     await world.reconcile();
     expect(world.condition('Ready')).to.equal('False CredentialsNotFound');
@@ -223,7 +152,7 @@ describe('reconcileCluster', () => {
   });
 
   it('reconnects when the Secret changes, and not otherwise', async () => {
-    const world = setUp();
+    const world = createProbeWorld();
     await world.reconcile();
     world.client.put(credentialsSecret('lab-pve', { ...TOKEN, tokenSecret: 'new' }));
     await world.reconcile();
@@ -232,7 +161,7 @@ describe('reconcileCluster', () => {
   });
 
   it('writes a wiped status again', async () => {
-    const world = setUp();
+    const world = createProbeWorld();
     await world.reconcile();
     const { status, ...rest } = world.stored();
     world.client.put(rest);
@@ -242,7 +171,7 @@ describe('reconcileCluster', () => {
   });
 
   it('keeps what it knew of a cluster that does not respond now, but shows no active endpoint', async () => {
-    const world = setUp();
+    const world = createProbeWorld();
     await world.reconcile();
     expect(world.stored().status?.activeEndpoint).to.equal('https://pve1.example:8006');
     world.proxmox.fail('probe', 'Unauthorized');
@@ -255,7 +184,7 @@ describe('reconcileCluster', () => {
   });
 
   it('tries rejected credentials immediately when a user asks for it', async () => {
-    const world = setUp();
+    const world = createProbeWorld();
     await world.reconcile();
     const { metadata, ...cluster } = world.stored();
     world.client.put({ ...cluster, metadata: { ...metadata, annotations: { [REQUESTED_AT]: 'now' } } });
@@ -266,7 +195,7 @@ describe('reconcileCluster', () => {
   });
 
   it('leaves the status to the other writer when it was changed meanwhile', async () => {
-    const world = setUp();
+    const world = createProbeWorld();
     await world.reconcile();
     world.proxmox.quorate = false;
     world.proxmox.onCall = () => {
@@ -281,7 +210,7 @@ describe('reconcileCluster', () => {
   });
 
   it('does not mistake an API server outage for a missing Secret', async () => {
-    const world = setUp();
+    const world = createProbeWorld();
     await world.reconcile();
     const before = world.writes();
     world.client.failNth('get', 2, apiError(undefined));
@@ -295,7 +224,7 @@ describe('reconcileCluster', () => {
   });
 
   it('forgets a deleted or terminating cluster', async () => {
-    const world = setUp();
+    const world = createProbeWorld();
     await world.reconcile();
     const known = world.stored();
     world.client.put({
@@ -311,7 +240,7 @@ describe('reconcileCluster', () => {
   });
 
   it('uses the older of two duplicates until that one is terminating', async () => {
-    const world = setUp();
+    const world = createProbeWorld();
     const older = storedCluster({});
     const metadata = {
       ...older.metadata,
@@ -339,7 +268,7 @@ describe('reconcileCluster', () => {
   });
 
   it('keeps its records if a single node has become a cluster', async () => {
-    const world = setUp();
+    const world = createProbeWorld();
     const { probe } = world.proxmox;
     world.proxmox.identity = 'pve1/key:aa';
     await world.reconcile();
@@ -356,7 +285,7 @@ describe('reconcileCluster', () => {
     ['is another cluster of that name', 'lab/CC:DD', 'True Succeeded'],
   ] as const) {
     it(`is ${ready} after an upgrade, beside an older PveCluster that ${situation} and is not probed yet`, async () => {
-      const world = setUp();
+      const world = createProbeWorld();
       const own = world.stored();
       const metadata = {
         ...own.metadata,
@@ -374,8 +303,8 @@ describe('reconcileCluster', () => {
   }
 
   describe('beside an older PveCluster of another namespace', () => {
-    async function beside(change: (world: ReturnType<typeof setUp>) => void) {
-      const world = setUp();
+    async function beside(change: (world: ReturnType<typeof createProbeWorld>) => void) {
+      const world = createProbeWorld();
       const { metadata, ...older } = storedCluster({});
       const creationTimestamp = '2025-01-01T00:00:00Z';
       world.client.put({
