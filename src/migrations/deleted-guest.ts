@@ -1,3 +1,4 @@
+import { isListed } from '../balancing/model/cluster.ts';
 import type { Inventory } from '../proxmox/inventory/inventory.ts';
 import type { MigrationContext } from './migration-context.ts';
 
@@ -12,6 +13,6 @@ export async function readIsDeleted(
   vmid: number,
   isVisible?: boolean,
 ): Promise<boolean> {
-  if ([...cluster.guests, ...cluster.unreadable].some((guest) => guest.vmid === vmid)) return false;
+  if (isListed(cluster, vmid)) return false;
   return isVisible ?? (quorate && (await proxmox.seesAllGuests(signal)));
 }

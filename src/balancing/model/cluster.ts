@@ -347,6 +347,11 @@ export function isUp(node: ClusterNode | undefined): boolean {
   return node?.availability === 'Online' || node?.availability === 'Unknown';
 }
 
+/** Whether Proxmox lists the guest, even if its entry cannot be read. */
+export function isListed({ guests, unreadable }: Cluster, vmid: number): boolean {
+  return [guests, unreadable].some((list) => list.some((guest) => guest.vmid === vmid));
+}
+
 /** Returns the guest's examination, or undefined if there was none or it did not succeed. */
 export function examined({ examination }: Guest): ExaminedGuest | undefined {
   return examination?.kind === 'Examined' ? examination : undefined;

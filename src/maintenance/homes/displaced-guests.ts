@@ -4,7 +4,7 @@ import { rebootsNodes } from '../../api/maintenance-actions.ts';
 import type { Cluster } from '../../balancing/model/cluster.ts';
 import type { BalanceSettings } from '../../balancing/model/plan.ts';
 import { SPEC_TERMS } from '../../balancing/model/setting-terms.ts';
-import { displacedCondition, stillDisplaced } from '../../migrations/record/displaced.ts';
+import { displacedCondition, stillDisplaced, unlistedEntries } from '../../migrations/record/displaced.ts';
 import type { Displacement } from '../../migrations/record/migration-record.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { tiesIgnoredForGood } from '../moves/maintenance-migrations.ts';
@@ -18,7 +18,7 @@ import { lastingColocations } from './last-round.ts';
 /** Follows the ties that a maintenance has broken, and keeps the condition `GuestsDisplaced`. */
 
 /**
- * Compares the record with the cluster. It forgets the ties of guests that are gone, or at home and not about to
+ * Compares the record with the cluster. It forgets the ties of guests that are at home and not about to
  * leave. The condition names the others, except those that return after the reboot that is under way, and those whose
  * ties the maintenance itself accepts.
  *
@@ -38,7 +38,8 @@ export function assessDisplacedGuests(
   const stayingGuests = stillDisplaced(awayGuests, cluster, spec.migration?.ignoreTies).filter(
     ({ home }) => !rebootsNodes(spec.action) || home !== node?.name,
   );
-  const hasTie = (guest: GuestHome) => isLeaving(guest) || awayGuests.some(({ vmid }) => vmid === guest.vmid);
+  const keptGuests = [...awayGuests, ...unlistedEntries(entries, cluster)];
+  const hasTie = (guest: GuestHome) => isLeaving(guest) || keptGuests.some(({ vmid }) => vmid === guest.vmid);
   return {
     homes: toHomes([...homes.values()].map((guest) => (hasTie(guest) ? guest : { ...guest, ties: [] }))),
     condition: displacedCondition(stayingGuests, cluster, entries.length >= MAINTENANCE_LIMITS.displaced, {

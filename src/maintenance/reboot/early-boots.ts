@@ -120,8 +120,8 @@ export async function reportInterruptedGuests(
     guests: downGuests.filter((guest) => !isStale(guest)),
   });
   const message = ['A boot outside this maintenance has stopped guests.', ...descriptions].join(' ');
-  const unreadGuests = cluster.unreadable.filter(({ vmid }) => known.includes(vmid));
-  const vmids = unique([...downGuests, ...unreadGuests].map(({ vmid }) => vmid));
+  const unreadVmids = known.filter((vmid) => !listedGuests.some((guest) => guest.vmid === vmid));
+  const vmids = unique([...downGuests.map(({ vmid }) => vmid), ...unreadVmids]);
   const interrupted = vmids.slice(0, MAINTENANCE_LIMITS.interrupted);
   const condition: ConditionUpdate =
     downGuests.length === 0

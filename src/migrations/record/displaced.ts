@@ -1,7 +1,7 @@
 import type { ConditionUpdate } from '../../api/condition-updates.ts';
 import type { BalancePolicyStatus } from '../../api/generated/balance-policy.ts';
 import { isPlatformTie, platformTies } from '../../balancing/constraints/platform-ties.ts';
-import { type Cluster, onlineNodes } from '../../balancing/model/cluster.ts';
+import { type Cluster, isListed, onlineNodes } from '../../balancing/model/cluster.ts';
 import type { NodeTie } from '../../balancing/model/guest-examination.ts';
 import type { BalanceSettings } from '../../balancing/model/plan.ts';
 import { ignoreTiesTerm, type TieTerms } from '../../balancing/model/setting-terms.ts';
@@ -29,6 +29,14 @@ export function stillDisplaced<D extends Displacement>(
       ties.some((kind) => !ignoredTies.includes(kind) && !hasLapsed(kind, { vmid, home }, cluster)) &&
       entries.findIndex((each) => each.vmid === vmid) === position,
   );
+}
+
+/** Returns the entries whose guests the inventory omits. They stay until their guests are known to be deleted. */
+export function unlistedEntries<D extends Displacement>(
+  entries: readonly D[],
+  cluster: Cluster,
+): readonly D[] {
+  return entries.filter(({ vmid }) => !isListed(cluster, vmid));
 }
 
 /**
@@ -92,11 +100,12 @@ export function describeTieRisks(kinds: readonly NodeTie['kind'][]): string {
 
 /** @param isFull Whether the record has reached its limit, and so may have left guests out. */
 export function displacedCondition(
-  entries: readonly Displacement[],
+  allEntries: readonly Displacement[],
   cluster: Cluster,
   isFull: boolean,
   settings: TieTerms = {},
 ): ConditionUpdate {
+  const entries = allEntries.filter(({ vmid }) => isListed(cluster, vmid));
   if (entries.length === 0) return { type: 'GuestsDisplaced', status: 'Absent' };
   const overflow = isFull
     ? 'status.displaced is full, so check the other guests that were drained, too. '

@@ -6,10 +6,12 @@ import type {
 import { POLICY_LIMITS } from '../../api/generated/status-limits.ts';
 import { QUIET_MS } from '../../balancing/load/lasting-load.ts';
 import type { LoadSample } from '../../balancing/load/load-history.ts';
+import { ifNodeResponds } from '../../lib/local-error.ts';
+import { readIsDeleted } from '../../migrations/deleted-guest.ts';
 import type { OtherMigrations } from '../../migrations/migration-context.ts';
 import { forecastRounds } from '../../migrations/plan/forecast-rounds.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
-import { outlivingEntries, stillDisplaced } from '../../migrations/record/displaced.ts';
+import { outlivingEntries, stillDisplaced, unlistedEntries } from '../../migrations/record/displaced.ts';
 import { type UnavailableTarget, withEmptiedNodes } from '../../migrations/record/emptied-nodes.ts';
 import { stillFailing } from '../../migrations/record/failing-targets.ts';
 import { mergeHardToMigrate } from '../../migrations/record/hard-to-migrate.ts';
@@ -82,6 +84,7 @@ export async function assessPolicy(context: EvaluationContext, inventory: Invent
     spec,
     inventory,
     others,
+    await readDeletedDisplaced(context, inventory),
   );
   const before = mergeHardToMigrate(withDisplacedGuests, others.hardToMigrate, now);
   const status = { ...before, failingTargets };
@@ -122,15 +125,32 @@ function withoutGuestBackoffs({ record: { status }, runner }: EvaluationContext)
   return { ...status, ...(keptCooldowns && { cooldowns: keptCooldowns }) };
 }
 
+/** Returns the VMIDs of the displaced guests that are known to be deleted. It asks Proxmox only if one is missing. */
+async function readDeletedDisplaced(
+  context: EvaluationContext,
+  inventory: Inventory,
+): Promise<readonly number[]> {
+  const vmids = unlistedEntries(context.record.status.displaced ?? [], inventory.cluster).map(
+    ({ vmid }) => vmid,
+  );
+  const [first] = vmids;
+  return first !== undefined && (await ifNodeResponds(readIsDeleted(context, inventory, first))) ? vmids : [];
+}
+
 /** Copies the guests that maintenances have displaced, so that the policy knows them after those are deleted. */
 export function withDisplaced(
   status: BalancePolicyStatus,
   { migration }: BalancePolicySpec,
   { cluster }: Inventory,
   others: OtherMigrations,
+  deletedVmids: readonly number[] = [],
 ): BalancePolicyStatus {
-  const entries = [...others.displaced, ...outlivingEntries(status, others.maintenanceUids)];
-  const displaced = stillDisplaced(entries, cluster, migration.ignoreTies).slice(0, POLICY_LIMITS.displaced);
+  const ownEntries = outlivingEntries(status, others.maintenanceUids);
+  const awayEntries = stillDisplaced([...others.displaced, ...ownEntries], cluster, migration.ignoreTies);
+  const hiddenEntries = unlistedEntries(status.displaced ?? [], cluster).filter(
+    ({ vmid }) => !deletedVmids.includes(vmid),
+  );
+  const displaced = [...awayEntries, ...hiddenEntries].slice(0, POLICY_LIMITS.displaced);
   const { displaced: _, ...rest } = status;
   return displaced.length === 0 ? rest : { ...rest, displaced };
 }

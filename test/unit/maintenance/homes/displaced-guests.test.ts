@@ -41,6 +41,32 @@ describe('when a drain moves a guest off the node that it is tied to, the guest'
     });
   }
 
+  for (const [situation, hidesGuests, isDisplaced] of [
+    ['is still displaced after it was hidden from the token for a while', true, true],
+    ['is forgotten after its deletion, so that a new guest with its VMID has no home', false, false],
+  ] as const) {
+    it(situation, async () => {
+      const world = await afterDeletedDrain({ mode: 'DryRun' });
+      const tiedGuest = world.proxmox.guests.get(100) ?? expect.fail('The guest is missing.');
+      world.proxmox.hidesGuests = hidesGuests;
+      world.proxmox.removeGuest(100);
+      await world.run(HOUR);
+      expect(policyCondition(world)).to.equal(undefined);
+      world.proxmox.addGuest(100, tiedGuest.node, tiedGuest);
+      await world.run(HOUR);
+      expect(policyCondition(world) !== undefined).to.equal(isDisplaced);
+    });
+  }
+
+  it("keeps its tie in the drain's record while it is hidden from the token", () => {
+    const world = createPolicyWorld(3, 1);
+    world.maintain(DRAIN);
+    const displaced = [{ vmid: 100, home: 'a', ties: ['BackupJob'] as const }];
+    const known = cluster({ nodes: [node('a'), node('b')], guests: [] });
+    const { homes } = assessDisplacedGuests({ ...world.maintenance(), status: { displaced } }, known, []);
+    expect(homes.get(100)?.ties).to.deep.equal(['BackupJob']);
+  });
+
   it('is not displaced if the policy ignores the tie too', async () => {
     const world = await afterDeletedDrain({ mode: 'DryRun', migration: { ignoreTies: ['BackupJob'] } });
     expect(policyCondition(world)).to.equal(undefined);

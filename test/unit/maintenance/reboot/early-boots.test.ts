@@ -42,6 +42,16 @@ describe('a guest that stays down after a boot before the turn of its node', () 
     expect(world.maintenance().status).not.to.have.property('interrupted');
   });
 
+  it('is named again after it was hidden from the token for a while', async () => {
+    const world = await rebootBeforeTurn('KernelOutdated');
+    const downGuest = world.proxmox.guests.get(BOUND) ?? expect.fail('The guest is missing.');
+    world.proxmox.removeGuest(BOUND);
+    await world.run(HOUR);
+    world.proxmox.addGuest(BOUND, downGuest.node, downGuest);
+    await world.run(HOUR);
+    expect(conditionOf(world, 'GuestsInterrupted')?.message).to.include(`are down: ${BOUND}`);
+  });
+
   it("is named from the preview if the node's tasks cannot be read", async () => {
     const unreadable = boundWorld();
     unreadable.proxmox.readInterruptedGuests = () =>
