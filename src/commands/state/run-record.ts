@@ -223,6 +223,6 @@ function parseStateFile(text: string | undefined, name: string) {
       maintenance,
       endedMaintenance,
     };
-  const message = `${name}: is not a valid cslb state file. If no migration is running, remove the file.`;
+  const message = `${name}: is not a valid cslb state file. If a newer cslb wrote it, use that one. Otherwise move the file away, which forgets its history, harmed guests and unfinished work.`;
   throw invalidInput(message);
 }

@@ -84,7 +84,14 @@ export function createHarmKeeper(
       const cluster = cachedCluster(key);
       if (!cluster) return;
       await restoreRemembered(context, cluster);
-      await restore(context, cluster, parseHarmCopy(record.status.harmCopy));
+      const { harmCopy: storedText } = record.status;
+      const storedCopy = parseHarmCopy(storedText);
+      if (storedText !== undefined && !storedCopy)
+        context.logger.warn(
+          { harmCopy: storedText },
+          'Replacing a copy of the harmed guests that cannot be read',
+        );
+      await restore(context, cluster, storedCopy);
       const clusterUid = cluster.metadata.uid;
       // The lists are empty if the PveCluster has been deleted during the look.
       if (cachedCluster(key)?.metadata.uid !== clusterUid) return;

@@ -232,6 +232,7 @@ describe('cslb balance', () => {
 
       expect(code).to.equal(2);
       expect(stderr).to.match(/^cslb: [^\n]+state\.json: is not a valid cslb state file[^\n]+\n$/);
+      expect(stderr).to.include('forgets its history');
       expect(posts(lab)).to.deep.equal([]);
     });
   }

@@ -24,6 +24,26 @@ describe('cslb reboot --end and cslb drain --end', function () {
     expect((await cslb('reboot --end')).text).not.to.include('204');
   });
 
+  it('leave homes that the next maintenance names if it does not take them over', async () => {
+    const { cslb, clock } = await open();
+    await cslb([...NIGHT, '--before-reboot', 'false']);
+    await cslb('reboot --end');
+    const startedAt = clock.monotonic();
+    const next = await cslb(['reboot', 'pve1', '--yes', ...ACCEPTED_DOWNTIME], {
+      stopsWhen: () => clock.monotonic() - startedAt > 10_000,
+    });
+    expect(next.text.replaceAll(/\s+/g, ' ')).to.match(/migrate them back by hand: [^.]*204 to pve2/);
+  });
+
+  it('leave homes that the next maintenance of that node takes over without a word', async () => {
+    const { cslb } = await open();
+    await cslb([...NIGHT, '--before-reboot', 'false']);
+    await cslb('reboot --end');
+    expect((await cslb(NIGHT)).text)
+      .to.include('Started')
+      .and.not.include('the last one');
+  });
+
   it('name the hold, the lock and the guest that is down if the state file is lost', async () => {
     const { cslb, clock, down, folder } = await open();
     await cslb(NIGHT, { stopsWhen: () => down().includes(103) });

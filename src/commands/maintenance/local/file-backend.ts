@@ -30,6 +30,7 @@ import { createDriver, type MaintenanceDriver } from './drive-maintenance.ts';
 import { closeCompleteReboot } from './ending/end-maintenance.ts';
 import {
   createFiledRecord,
+  describeLostHomes,
   inPlaceOf,
   newMaintenance,
   parseMaintenance,
@@ -92,6 +93,8 @@ function fileBackend(run: LocalRun, wish: LocalWish, io: CommandIo): Maintenance
   const drive = (maintenance: StoredMaintenance) =>
     createDriver(createLocalEngine(run, createFiledRecord(maintenance, state.storeMaintenance, clock)));
   async function start(maintenance: StoredMaintenance): Promise<void> {
+    const lostHomes = describeLostHomes(parseMaintenance(state.endedMaintenance, stateName), maintenance);
+    if (lostHomes) io.stdout.write(paragraphs([noteLines([lostHomes])]));
     await state.storeMaintenance(maintenance);
     driver = drive(maintenance);
   }

@@ -84,6 +84,18 @@ export function withEndedHomes(
   return { ...maintenance, status: withHomes(maintenance.status ?? {}, withoutPromises(homesOf(status))) };
 }
 
+/** Names the homes of an ended maintenance that the next one has not taken over, because the state then forgets them. */
+export function describeLostHomes(
+  ended: StoredMaintenance | undefined,
+  next: StoredMaintenance,
+): string | undefined {
+  const keptHomes = homesOf(next.status ?? {});
+  const lostHomes = [...homesOf(ended?.status ?? {}).values()].filter(({ vmid }) => !keptHomes.has(vmid));
+  if (lostHomes.length === 0) return undefined;
+  const guests = lostHomes.map(({ vmid, home }) => `${vmid} to ${home}`).join(', ');
+  return `This maintenance does not return the guests of the last one. If they are still away, migrate them back by hand: ${guests}.`;
+}
+
 /** Restarts the timeout of a drain or a return, because no guest could move while no command ran. */
 export function withRestartedTimeout(maintenance: StoredMaintenance, now: number): StoredMaintenance {
   const { status = {} } = maintenance;

@@ -3,6 +3,7 @@ import type { HarmedGuest } from '../../../../src/api/generated/pve-cluster.ts';
 import { POLICY_LIMITS } from '../../../../src/api/generated/status-limits.ts';
 import { ACCEPT_HARM } from '../../../../src/api/resource.ts';
 import { formatHarmCopy, lostHarm, parseHarmCopy } from '../../../../src/operator/coordination/harm-copy.ts';
+import { createPolicyWorld } from '../../../support/policies/policy-world.ts';
 
 const TIME = '2026-01-01T12:00:00Z';
 const GUEST: HarmedGuest = {
@@ -25,6 +26,14 @@ describe("the copy of a PveCluster's harmed guests", () => {
       expect(parseHarmCopy(text)).to.equal(undefined);
     });
   }
+
+  it('is written to the log before it is replaced, if it cannot be read', async () => {
+    const world = createPolicyWorld(3, 1);
+    world.apply('lab', { spec: { mode: 'DryRun' } });
+    world.api.put({ ...world.policy(), ...{ status: { harmCopy: '{"damaged' } } });
+    await world.run(60_000);
+    expect(world.logger.lines.filter(({ fields }) => fields.harmCopy === '{"damaged')).to.have.lengthOf(1);
+  });
 
   for (const [title, uid, identity, accepted, count] of [
     ['has a guest for a PveCluster that was created again', 'new', 'lab', '', 1],
