@@ -7,7 +7,7 @@ import { formatTime } from '../../../../src/lib/timestamp.ts';
 import { NO_HISTORY, planningInput } from '../../../../src/migrations/plan/planning-input.ts';
 import { balanceSettings } from '../../../../src/policy/settings.ts';
 import type { Inventory } from '../../../../src/proxmox/inventory/inventory.ts';
-import { node } from '../../../support/balancing/cluster-model.ts';
+import { guest, node } from '../../../support/balancing/cluster-model.ts';
 import { policySpec } from '../../../support/policies/policy-spec.ts';
 import {
   BALANCED,
@@ -135,7 +135,9 @@ describe("a policy's conditions", () => {
   it('call the list of displaced guests full only at its limit', () => {
     function messageFor(length: number) {
       const displaced = Array.from({ length }, (_, vmid) => ({ vmid, home: 'pve1', ties: ['BackupJob'] }));
-      return findCondition(reported({ before: { displaced } }).status.conditions, 'GuestsDisplaced')?.message;
+      const cluster = { guests: [guest(0, 'pve2')] };
+      return findCondition(reported({ cluster, before: { displaced } }).status.conditions, 'GuestsDisplaced')
+        ?.message;
     }
     expect(messageFor(POLICY_LIMITS.displaced)).to.include('is full');
     expect(messageFor(POLICY_LIMITS.displaced - 1)).to.not.include('is full');
