@@ -13,6 +13,11 @@ export const HARMLESS: readonly HarmlessMutants[] = [
   ...HARMLESS_AFTER_FAILURES,
   ...HARMLESS_IN_RETURNS,
   {
+    file: 'src/balancing/constraints/volumes.ts',
+    mutants: ['unsizedObstacles: storage === undefined -> false'],
+    reason: NARROWS,
+  },
+  {
     file: 'src/maintenance/drain/guest-fate.ts',
     mutants: ['stayUntilChanged: block -> true'],
     reason: NARROWS,

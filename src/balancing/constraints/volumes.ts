@@ -74,8 +74,9 @@ export function copiedBytes(guests: readonly Guest[], index: PlanningIndex): Rea
 
 /** Returns the copied disks that `neededBytes` has to bound, because they have no size. */
 export function unsizedDisks(guest: Guest, index: PlanningIndex): readonly GuestVolume[] {
-  const disks = copiedDisks(guest, index).filter(({ bytes }) => bytes === 'Unknown');
-  return disks.length > 0 && countsUnsizedDisks(guest, index) ? disks : [];
+  return copiedDisks(guest, index).filter(
+    ({ bytes }) => bytes === 'Unknown' && countsUnsizedDisks(guest, index),
+  );
 }
 
 /**

@@ -31,4 +31,8 @@ describe("a guest's starts on a node", () => {
       const refusals = listFailedStarts(statuses.map(start)).map(({ isRefused }) => isRefused);
       expect(refusals).to.deep.equal(verdict === 'no failure' ? [] : [verdict === 'a refusal']);
     });
+
+  it('do not include a failed task of another type', () => {
+    expect(listFailedStarts([{ ...start('job errors', 0), type: 'vzdump' }])).to.deep.equal([]);
+  });
 });

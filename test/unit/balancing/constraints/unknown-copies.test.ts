@@ -6,6 +6,7 @@ import { whyNoLongerPossible } from '../../../../src/balancing/constraints/reche
 import type { Cluster, Guest } from '../../../../src/balancing/model/cluster.ts';
 import type { ReplicaDoubt } from '../../../../src/balancing/model/guest-examination.ts';
 import { indexCluster } from '../../../../src/balancing/rules/cluster-index.ts';
+import { withGuessAdvice } from '../../../../src/maintenance/drain/guessed-disks.ts';
 import { examined, gib, volume } from '../../../support/balancing/cluster-model.ts';
 import {
   COPIES,
@@ -271,6 +272,19 @@ describe('a guessed disk size', () => {
     expect([unplaced, migrations.map(({ guest }) => guest.vmid)]).to.deep.equal([[], [201]]);
   });
 
+  it('replaces only the remedy of freeing capacity if no target has the space', async () => {
+    const { drain } = await decidedDrain(withPools([vm(100, 4, 0, SMALL_ROOT)], 460, 460, 460), DRAIN);
+    const why = {
+      reason: 'NoRoom',
+      message: '',
+      stalled: true,
+      remedies: ['FreeCapacity', 'ShutDownGuests'],
+    } as const;
+    const adviceFor = (vmid: number) => withGuessAdvice({ vmid, name: 'vm', why }, drain).why;
+    expect(adviceFor(100)?.remedies).to.deep.equal(['ActOnGuests', 'ShutDownGuests']);
+    expect(adviceFor(999)).to.equal(why);
+  });
+
   it('gives no advice on an unused disk to a guest that stays for another reason', async () => {
     const cluster = withPools([vm(100, 4, 0, { ...SMALL_ROOT, lock: 'backup' })], 460, 460, 460);
     const { guests } = await decidedDrain(cluster, DRAIN);
@@ -292,7 +306,7 @@ describe('a guessed disk size', () => {
     );
     expect((await whyAt(10, 10))?.message)
       .to.be.a('string')
-      .and.not.include('unused0');
+      .and.not.include('reports no size');
   });
 
   it('blocks a maintenance and `drainNodes` if no target has the space', async () => {
