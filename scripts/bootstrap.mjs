@@ -32,7 +32,7 @@ import {
   requirePlatform,
   requireProjectNode,
 } from './setup/prerequisites.mjs';
-import { HELM_ALONE } from './tools/chart-tools.mjs';
+import { CHART_TOOLS } from './tools/chart-tools.mjs';
 import { CONTROL_PLANE } from './tools/control-plane.mjs';
 import { ANSWER_MS } from './tools/patience.mjs';
 import { downloadTools, findTools, provideTools } from './tools/tools.mjs';
@@ -42,7 +42,7 @@ const ROOT = fileURLToPath(new URL('..', import.meta.url));
 /** @type {ReadonlyMap<string, import('./tools/tools.mjs').ToolSet>} */
 const TOOL_SETS = new Map([
   ['--control-plane', CONTROL_PLANE],
-  ['--helm', HELM_ALONE],
+  ['--helm', CHART_TOOLS],
 ]);
 
 const ONLY_PROGRAM = '--only-program';

@@ -8,7 +8,7 @@ import { API_VERSION } from '../../src/api/resource.ts';
 import type { TextSink } from '../../src/commands/command.ts';
 import { messageOf } from '../../src/lib/errors.ts';
 import { shellQuote } from '../../src/lib/text/shell-quote.ts';
-import { chartTool } from '../../test/support/chart/helm.ts';
+import { helmPath } from '../../test/support/chart/helm.ts';
 import { startControlPlane } from '../../test/support/control-plane/control-plane.ts';
 import { schemalessCrd } from '../../test/support/crds/schemaless-crd.ts';
 import { ensureControlPlane } from '../tools/control-plane.mjs';
@@ -77,7 +77,7 @@ async function startProxmox(): Promise<Simulator> {
 async function linkPrograms(directory: string): Promise<void> {
   const programs = {
     kubectl: join(await ensureControlPlane(process.env), 'kubectl'),
-    helm: await chartTool('helm'),
+    helm: await helmPath(),
     cslb: CSLB_SCRIPT,
     'kubectl-cslb': CSLB_SCRIPT,
     playground: fileURLToPath(new URL('../playground.mjs', import.meta.url)),

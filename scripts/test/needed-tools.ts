@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { ARGOCD_DIFF } from '../tools/argocd-diff.mjs';
-import { HELM_ALONE, KUBECONFORM_ALONE } from '../tools/chart-tools.mjs';
+import { CHART_TOOLS } from '../tools/chart-tools.mjs';
 import { CONTROL_PLANE } from '../tools/control-plane.mjs';
 import { KREW } from '../tools/krew.mjs';
 import type { ToolSet } from '../tools/tools.mjs';
@@ -20,8 +20,7 @@ const STARTING_DEMO = [
 /** The modules through which tests get each set of tools. */
 const MODULES: readonly (readonly [ToolSet, readonly string[]])[] = [
   [CONTROL_PLANE, ['scripts/tools/control-plane.mjs', ...STARTING_DEMO]],
-  [HELM_ALONE, ['scripts/tools/chart-tools.mjs', ...STARTING_DEMO]],
-  [KUBECONFORM_ALONE, ['test/support/chart/kubeconform.ts']],
+  [CHART_TOOLS, ['scripts/tools/chart-tools.mjs', ...STARTING_DEMO]],
   [KREW, ['scripts/tools/krew.mjs']],
   [ARGOCD_DIFF, ['scripts/tools/argocd-diff.mjs']],
 ];

@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
 import { ensureControlPlane } from '../../scripts/tools/control-plane.mjs';
 import { createIdentity } from '../../simulator/access/certificates.ts';
-import { chartTool } from '../support/chart/helm.ts';
+import { helmPath } from '../support/chart/helm.ts';
 import { type ControlPlane, startControlPlane } from '../support/control-plane/control-plane.ts';
 import { kubernetesNode } from '../support/control-plane/kubernetes-node.ts';
 import { blocksBelow } from '../support/documentation/documented-blocks.ts';
@@ -34,7 +34,7 @@ describe(`the commands of ${PAGE} for a clone, on an empty cluster,`, () => {
 
   before(async () => {
     controlPlane = await startControlPlane();
-    const helm = dirname(await chartTool('helm'));
+    const helm = dirname(await helmPath());
     path = `${directory}:${await ensureControlPlane(process.env)}:${helm}:${process.env.PATH}`;
     const { authority } = await createIdentity('lab', [], Date.now());
     writeFileSync(join(directory, 'pve-root-ca.pem'), authority.certificate);

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
-import { chartTool } from '../support/chart/helm.ts';
+import { helmPath } from '../support/chart/helm.ts';
 import { builtMain } from '../support/commands/built-program.ts';
 import { openPluginShell } from '../support/commands/kubectl-plugin.ts';
 import { blocksBelow } from '../support/documentation/documented-blocks.ts';
@@ -31,7 +31,7 @@ async function checkPullRequest(mode: string) {
     symlinkSync(pathOf('helm'), join(directory, 'helm'));
     symlinkSync(pathOf('examples/snapshot.json'), join(directory, 'lab.json'));
     return await shell.run(
-      `set -e; PATH="${dirname(await chartTool('helm'))}:${directory}:$PATH"; cd '${directory}'\n${commands}`,
+      `set -e; PATH="${dirname(await helmPath())}:${directory}:$PATH"; cd '${directory}'\n${commands}`,
     );
   } finally {
     shell.close();

@@ -3,7 +3,7 @@
 import { delimiter, dirname } from 'node:path';
 import { expect } from 'chai';
 import { type ChartLab, openChartLab, portValues } from '../support/chart/chart-lab.ts';
-import { chartFolder, chartTool } from '../support/chart/helm.ts';
+import { chartFolder, helmPath } from '../support/chart/helm.ts';
 import { openPluginShell, type PluginShell } from '../support/commands/kubectl-plugin.ts';
 import { blocksBelow } from '../support/documentation/documented-blocks.ts';
 import {
@@ -72,7 +72,7 @@ describe('a policy that has moved from kubectl into Git', () => {
   }
 
   async function type(commands: string) {
-    const path = `${dirname(await chartTool('helm'))}${delimiter}$PATH`;
+    const path = `${dirname(await helmPath())}${delimiter}$PATH`;
     return shell.run(`set -e; PATH="${path}"; cd '${lab.directory}'\n${commands}`);
   }
 

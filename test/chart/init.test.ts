@@ -7,7 +7,7 @@ import { expect } from 'chai';
 import { parse, stringify } from 'yaml';
 import { findCondition } from '../../src/api/condition-updates.ts';
 import { type ChartLab, openChartLab, portValues } from '../support/chart/chart-lab.ts';
-import { chartTool } from '../support/chart/helm.ts';
+import { helmPath } from '../support/chart/helm.ts';
 import { builtMain } from '../support/commands/built-program.ts';
 import {
   ADMIN_PASSWORD,
@@ -56,7 +56,7 @@ describe('kubectl cslb init', () => {
   });
 
   async function paste(script: string): Promise<string> {
-    const path = `${lab.directory}:${dirname(await chartTool('helm'))}`;
+    const path = `${lab.directory}:${dirname(await helmPath())}`;
     const { code, stdout, stderr } = await shell.run(
       `set -e; cd '${lab.directory}'; PATH='${path}':$PATH\n${script}`,
     );

@@ -1,7 +1,7 @@
 // @extended: It is slow.
 
 import { expect } from 'chai';
-import { kubeconformProblems } from '../support/chart/kubeconform.ts';
+import { manifestProblems } from '../support/chart/manifest-problems.ts';
 import { helmTemplate, renderChart } from '../support/chart/render-chart.ts';
 import { EVERYTHING_ON, renderOperator } from '../support/chart/workload.ts';
 
@@ -78,7 +78,7 @@ describe('the names in the operator chart', () => {
       },
     });
     expect(code, stderr).to.equal(0);
-    expect(await kubeconformProblems(stdout)).to.deep.equal([]);
+    expect(await manifestProblems(stdout)).to.deep.equal([]);
   });
 
   it('are in the namespace of the release, or that of the values', async () => {
@@ -124,7 +124,7 @@ describe('the labels in the operator chart', () => {
     expect(deployment.metadata.labels).to.include({ revision: '01' });
     expect(spec.template.metadata.annotations).to.include({ says: `it's: "so"` });
     const { stdout } = await helmTemplate({ chart: CHART, values });
-    expect(await kubeconformProblems(stdout)).to.deep.equal([]);
+    expect(await manifestProblems(stdout)).to.deep.equal([]);
   });
 
   it('include two selector labels, which depend only on the names', async () => {

@@ -7,7 +7,7 @@ import { expect } from 'chai';
 import { parse } from 'yaml';
 import { type DocumentedValue, documentedValues } from '../../scripts/generate/charts/documented-values.ts';
 import { chartFolder } from '../support/chart/helm.ts';
-import { kubeconformProblems } from '../support/chart/kubeconform.ts';
+import { manifestProblems } from '../support/chart/manifest-problems.ts';
 import { chartRejection, helmTemplate } from '../support/chart/render-chart.ts';
 import { EVERYTHING_ON } from '../support/chart/workload.ts';
 
@@ -103,7 +103,7 @@ describe('null among the values of the operator chart', () => {
     const values = optional.map(({ key }) => withNull(key)).reduce(merged, EVERYTHING_ON);
     const { code, stdout, stderr } = await helmTemplate({ chart: 'pve-cslb-operator', values });
     expect(code, stderr).to.equal(0);
-    expect(await kubeconformProblems(stdout)).to.deep.equal([]);
+    expect(await manifestProblems(stdout)).to.deep.equal([]);
   });
 
   it('is rejected for a number, a string, a boolean, and the ports of a NetworkPolicy', async () => {

@@ -3,45 +3,47 @@
 import { expect } from 'chai';
 import { ciValues } from '../support/chart/ci-values.ts';
 import { chartFolder, runHelm } from '../support/chart/helm.ts';
-import { kubeconformProblems } from '../support/chart/kubeconform.ts';
+import { manifestProblems } from '../support/chart/manifest-problems.ts';
 import { helmTemplate } from '../support/chart/render-chart.ts';
 
-describe('kubeconform as the tests call it', () => {
+describe('the check of rendered manifests', () => {
   const deployment = (container: string) => `
 apiVersion: apps/v1
 kind: Deployment
-metadata: {name: x}
+metadata: {name: x, namespace: new}
 spec:
   selector: {matchLabels: {a: b}}
   template: {metadata: {labels: {a: b}}, spec: {containers: [{name: c, image: d${container}}]}}
 `;
 
   it('accepts valid objects', async () => {
-    expect(await kubeconformProblems(deployment(''))).to.deep.equal([]);
+    expect(await manifestProblems(deployment(''))).to.deep.equal([]);
   });
 
-  it('finds an unknown field, a wrong type, a key given twice and an unknown kind', async () => {
+  it('finds an unknown field, a wrong type, a key given twice, an unknown kind and an unquoted off', async () => {
     const problems = [
-      await kubeconformProblems(deployment(', imagePolicy: Always')),
-      await kubeconformProblems(deployment(', ports: [{containerPort: "http"}]')),
-      await kubeconformProblems(deployment(', image: e')),
-      await kubeconformProblems('apiVersion: apps/v1\nkind: Deploiment\nmetadata: {name: x}\n'),
+      await manifestProblems(deployment(', imagePolicy: Always')),
+      await manifestProblems(deployment(', ports: [{containerPort: "http"}]')),
+      await manifestProblems(deployment(', image: e')),
+      await manifestProblems('apiVersion: apps/v1\nkind: Deploiment\nmetadata: {name: x}\n'),
+      await manifestProblems(deployment(', workingDir: off')),
     ];
-    expect(problems.map((found) => found.length)).to.deep.equal([1, 1, 1, 1]);
-    expect(problems[0]?.[0]).to.include("additional properties 'imagePolicy' not allowed");
-    expect(problems[1]?.[0]).to.include('got string, want integer');
-    expect(problems[2]?.[0]).to.match(/already (set|defined)/);
-    expect(problems[3]?.[0]).to.include('could not find schema for Deploiment');
+    expect(problems.map((found) => found.length)).to.deep.equal([1, 1, 1, 1, 1]);
+    expect(problems[0]?.[0]).to.include('imagePolicy: field not declared in schema');
+    expect(problems[1]?.[0]).to.include('expected numeric');
+    expect(problems[2]?.[0]).to.include('keys must be unique');
+    expect(problems[3]?.[0]).to.include('Deploiment');
+    expect(problems[4]?.[0]).to.include('workingDir: expected string');
   });
 
   it('knows our own kinds and those of the Prometheus Operator', async () => {
     const cluster = (field: string) =>
-      `apiVersion: pve-cslb.io/v1alpha1\nkind: PveCluster\nmetadata: {name: x}\nspec: {endpoints: ["https://pve1:8006"], credentialsSecretRef: {name: lab}${field}}\n`;
-    expect(await kubeconformProblems(cluster(''))).to.deep.equal([]);
-    expect(await kubeconformProblems(cluster(', endpoint: x'))).to.have.length(1);
+      `apiVersion: pve-cslb.io/v1alpha1\nkind: PveCluster\nmetadata: {name: x, namespace: new}\nspec: {endpoints: ["https://pve1:8006"], credentialsSecretRef: {name: lab}${field}}\n`;
+    expect(await manifestProblems(cluster(''))).to.deep.equal([]);
+    expect(await manifestProblems(cluster(', endpoint: x'))).to.have.length(1);
     const rule =
       'apiVersion: monitoring.coreos.com/v1\nkind: PrometheusRule\nmetadata: {name: x}\nspec: {group: []}\n';
-    expect(await kubeconformProblems(rule)).to.have.length(1);
+    expect(await manifestProblems(rule)).to.have.length(1);
   });
 });
 
@@ -51,7 +53,7 @@ for (const chart of ['pve-cslb-operator', 'pve-cslb-policies']) {
       it(`ci/${name} renders what Kubernetes takes, and passes helm lint`, async () => {
         const { code, stdout, stderr } = await helmTemplate({ chart, files: [path] });
         expect(code, stderr).to.equal(0);
-        expect(await kubeconformProblems(stdout)).to.deep.equal([]);
+        expect(await manifestProblems(stdout)).to.deep.equal([]);
 
         const lint = await runHelm(['lint', '--strict', `--values=${path}`, chartFolder(chart)]);
         expect(lint.code, lint.stdout + lint.stderr).to.equal(0);

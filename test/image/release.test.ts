@@ -10,7 +10,7 @@ import { ensureControlPlane } from '../../scripts/tools/control-plane.mjs';
 import { KREW } from '../../scripts/tools/krew.mjs';
 import { ensureTools } from '../../scripts/tools/tools.mjs';
 import { type ChartLab, openChartLab } from '../support/chart/chart-lab.ts';
-import { chartFolder, chartTool } from '../support/chart/helm.ts';
+import { chartFolder, helmPath } from '../support/chart/helm.ts';
 import { blocksBelow } from '../support/documentation/documented-blocks.ts';
 import { missingForImage } from '../support/image/requirements.ts';
 import { runCommand } from '../support/processes/run-command.ts';
@@ -52,11 +52,7 @@ describe(`a release of the repository ${REPOSITORY}, which package.json does not
     hosts = await startLoopbackHosts(lab.directory, lab.reaper);
     image = `${hosts.registry}/acme-labs/balancer:${VERSION}`;
     release = await rehearseRelease(lab.directory, hosts, { repository: REPOSITORY, tag: `v${VERSION}` });
-    tools = [
-      dirname(process.execPath),
-      dirname(await chartTool('helm')),
-      await ensureControlPlane(process.env),
-    ];
+    tools = [dirname(process.execPath), dirname(await helmPath()), await ensureControlPlane(process.env)];
   });
 
   after(async () => {

@@ -2,7 +2,8 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { ensureChartTool } from '../../../scripts/tools/chart-tools.mjs';
+import { CHART_TOOLS } from '../../../scripts/tools/chart-tools.mjs';
+import { ensureTools } from '../../../scripts/tools/tools.mjs';
 import { type CommandResult, runCommand } from '../processes/run-command.ts';
 
 const CHARTS = new URL('../../../helm/', import.meta.url);
@@ -12,9 +13,9 @@ export function chartFolder(name: string): string {
   return fileURLToPath(new URL(name, CHARTS));
 }
 
-/** The path of a chart tool. Fetches it first when it is missing. */
-export function chartTool(name: 'helm' | 'kubeconform'): Promise<string> {
-  return ensureChartTool(name, process.env);
+/** Returns the path of helm. Fetches it first when it is missing. */
+export async function helmPath(): Promise<string> {
+  return join(await ensureTools(CHART_TOOLS, process.env), 'helm');
 }
 
 /**
@@ -36,7 +37,7 @@ export async function runHelm(
       HELM_DATA_HOME: join(home, 'data'),
       KUBECONFIG: kubeconfig,
     };
-    return await runCommand(await chartTool('helm'), args, environment, input);
+    return await runCommand(await helmPath(), args, environment, input);
   } finally {
     rmSync(home, { recursive: true, force: true });
   }

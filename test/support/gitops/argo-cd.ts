@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
 import type { ChartLab } from '../chart/chart-lab.ts';
-import { chartTool } from '../chart/helm.ts';
+import { helmPath } from '../chart/helm.ts';
 import { schemalessCrd } from '../crds/schemaless-crd.ts';
 import { freePort } from '../processes/free-port.ts';
 import { startServerProcess } from '../processes/server-process.ts';
@@ -66,7 +66,7 @@ export async function startArgoCd(
     '--namespace=argocd',
   ]);
   const environment = {
-    PATH: [dirname(await chartTool('helm')), process.env.PATH].join(delimiter),
+    PATH: [dirname(await helmPath()), process.env.PATH].join(delimiter),
     HOME: directory,
     TMPDIR: directory,
     KUBECONFIG: kubeconfig,

@@ -2,7 +2,7 @@ import { cpSync, globSync, mkdirSync, mkdtempSync, readFileSync, writeFileSync }
 import { delimiter, dirname, join } from 'node:path';
 import { parse } from 'yaml';
 import { withoutPackageCommands } from '../../../scripts/setup/packages.mjs';
-import { chartTool } from '../chart/helm.ts';
+import { helmPath } from '../chart/helm.ts';
 import { buildImage } from '../image/built-image.ts';
 import { nodeDirectory, OLDER_NODES } from '../processes/other-node.ts';
 import { copyCheckout } from './checkout-copy.ts';
@@ -85,7 +85,7 @@ export async function rehearseRelease(
       const version = OLDER_NODES.find((each) => each.startsWith(`${major}.`)) ?? process.versions.node;
       path.unshift(await nodeDirectory(version));
     },
-    'azure/setup-helm': async (_, { path }) => void path.unshift(dirname(await chartTool('helm'))),
+    'azure/setup-helm': async (_, { path }) => void path.unshift(dirname(await helmPath())),
     'sigstore/cosign-installer': nothing,
     'docker/setup-buildx-action': nothing,
     'docker/login-action': nothing,

@@ -14,8 +14,8 @@ const ALL_FILES = globSync('test/**/*.test.ts');
 describe('the tools that are fetched', () => {
   for (const [selection, files, names] of [
     ['the core tier', filesOfTier(ALL_FILES, 'core'), [...CONTROL_PLANE, 'helm']],
-    ['the extended tier', filesOfTier(ALL_FILES, 'extended'), [...CONTROL_PLANE, 'helm', 'kubeconform']],
-    ['all tiers', ALL_FILES, [...CONTROL_PLANE, 'helm', 'kubeconform', 'kubectl-krew', 'argocd-diff']],
+    ['the extended tier', filesOfTier(ALL_FILES, 'extended'), [...CONTROL_PLANE, 'helm']],
+    ['all tiers', ALL_FILES, [...CONTROL_PLANE, 'helm', 'kubectl-krew', 'argocd-diff']],
     [
       'the suites without a control plane',
       globSync('test/{unit,repo,property,integration}/**/*.test.ts'),
@@ -56,13 +56,10 @@ describe('npm test, with an empty cache and no downloads,', () => {
     expect(result).to.include({ status: 1, stdout: '' });
   });
 
-  it('names the core tier if only kubeconform is missing', () => {
-    for (const name of [...CONTROL_PLANE, 'helm']) writeFileSync(join(folder, name), '');
-    const result = npmTest('test/chart/validity.test.ts', {
-      KUBEBUILDER_ASSETS: folder,
-      CHART_TOOLS: folder,
-    });
-    expect(result.stderr).to.include('`npm test` works without kubeconform.');
+  it('names Helm if only that is missing', () => {
+    for (const name of CONTROL_PLANE) writeFileSync(join(folder, name), '');
+    const result = npmTest('test/chart/validity.test.ts', { KUBEBUILDER_ASSETS: folder });
+    expect(result.stderr).to.include('`npm run test:unit` works without helm.');
     expect(result).to.include({ status: 1, stdout: '' });
   });
 });

@@ -166,12 +166,6 @@ describe('tools of the tests and the demo', () => {
     );
   });
 
-  it('include a kubeconform that is downloaded in the version that would be built', () => {
-    const goMod = readFileSync('scripts/tools/kubeconform/go.mod', 'utf8');
-    const [, version] = /\/kubeconform (v\S+)/.exec(goMod) ?? [];
-    expect(CHART_TOOLS.archives?.['linux-amd64']?.[1]?.url).to.include(`/${version}/kubeconform-`);
-  });
-
   for (const set of [CONTROL_PLANE, CHART_TOOLS]) {
     const names = set.tools;
 
@@ -181,11 +175,10 @@ describe('tools of the tests and the demo', () => {
     });
 
     it(`are rejected in one line if ${set.variable} lacks one, naming it`, async () => {
-      writeFileSync(join(folder, String(names[0])), '');
-      const missing = names.slice(1).join(', no ');
+      for (const name of names.slice(1)) writeFileSync(join(folder, name), '');
       expect(await failure(ensureTools(set, { [set.variable]: folder }))).to.match(
         new RegExp(
-          `^${set.variable} is \\S+, which has no ${missing}: point it at a folder with .* and .*${ONE_LINE}`,
+          `^${set.variable} is \\S+, which has no ${names[0]}: point it at a folder with .*${names.at(-1)}${ONE_LINE}`,
         ),
       );
     });
