@@ -22,7 +22,7 @@ function documentOf(results: BenchmarkResults): string {
 function introduction(): string {
   return `${TITLE}
 
-\`npm run bench:planner -- --write\` writes this file; do not edit it. \`npm run bench\` prints a short version in about a minute, and
+\`npm run bench:planner -- --write\` writes this file; do not edit it. \`npm run bench:planner\` prints a short version in about a minute, and
 \`node bench/planner/main.ts --full\` prints all of it. The cases come from seeds, and the planner is deterministic. So every run and
 machine gets the same numbers, except in the columns with milliseconds, seconds and MiB. We measured those on a shared machine with
 ${availableParallelism()} cores and Node ${process.versions.node}: take them as orders of magnitude.`;
@@ -112,7 +112,7 @@ resident memory of that process. CASE ALONE is the memory of a process that only
 ${markdown(speedTable(speed))}`;
 }
 
-export function markdown({ columns, rows }: Table): string {
+function markdown({ columns, rows }: Table): string {
   const line = (cells: readonly string[]) => `| ${cells.join(' | ')} |`;
   return [
     line(columns.map(({ title }) => title)),

@@ -4,7 +4,7 @@ import { bursts, dailyRhythm, type LoadProfile, noise } from './load-profile.ts'
 import { policyBalancer, specOf } from './policy-balancer.ts';
 import { type BalancerFactory, type Replay, replay } from './replay.ts';
 
-export type PlannerName = keyof typeof BALANCERS;
+type PlannerName = keyof typeof BALANCERS;
 
 const BALANCERS = {
   Optimize: (spec) => policyBalancer(spec),
@@ -28,7 +28,6 @@ interface Scenario {
   readonly spec: object;
 }
 
-/** The first scenario is the public benchmark, which the chart shows. */
 const SCENARIOS: readonly Scenario[] = [
   {
     about: 'a week of daily rhythm, 8 nodes, 200 guests',

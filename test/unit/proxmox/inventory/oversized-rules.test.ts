@@ -1,8 +1,8 @@
 // @extended: It is slow.
 import { expect } from 'chai';
-import { largeClusterResponses } from '../../../../bench/large-cluster.ts';
 import { readInventory } from '../../../../src/proxmox/inventory/inventory.ts';
 import { createSnapshotReader } from '../../../../src/proxmox/snapshots/snapshot.ts';
+import { largeClusterResponses } from '../../../support/proxmox-api/large-cluster.ts';
 import { operatorError } from '../../../support/proxmox-api/proxmox-client.ts';
 
 /** A cluster of 5,000 guests, all in HA, with rules that each keep `members` guests apart. */
