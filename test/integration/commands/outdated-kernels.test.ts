@@ -6,7 +6,6 @@ import { NODE_MAINTENANCES } from '../../../src/resources/kinds.ts';
 import { liveLabs } from '../../support/commands/live-lab.ts';
 import { guestsOn, HOUR_MS, NODES, openScheduledSite } from '../../support/commands/scheduled-site.ts';
 import { blocksOf } from '../../support/documentation/documented-blocks.ts';
-import { PATCH_NIGHT } from '../../support/documentation/patch-night-commands.ts';
 import { openQuickCommandWorld } from '../../support/maintenance/command-world.ts';
 import { ordinaryCluster, vm } from '../../support/maintenance/ordinary-clusters.ts';
 
@@ -86,7 +85,7 @@ describe('cslb reboot --only-if KernelOutdated', () => {
   });
 
   it("runs as the guide's crontab line, which starts in none of the minutes of the guides' balancing", async () => {
-    const crontab = blocksOf(PATCH_NIGHT, 'crontab').join();
+    const crontab = blocksOf('docs/guides/scheduled-reboots.md', 'crontab').join();
     const [, minute = '', line = ''] = /^(\d+) \d+ \* \* \* cslb (.*)$/m.exec(crontab) ?? [];
     const [, step] = /^\*\/(\d+) /m.exec(blocksOf('docs/guides/home-lab.md', 'crontab').join()) ?? [];
     expect(Number(minute) % Number(step)).to.be.above(0);

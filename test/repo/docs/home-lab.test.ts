@@ -1,7 +1,8 @@
 // @extended: It is slow.
-import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
+import { appendFileSync, cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
+import { parse, stringify } from 'yaml';
 import { parseScenario } from '../../../simulator/scenario/read-document.ts';
 import type { Simulator } from '../../../simulator/simulator.ts';
 import { runCommandLine } from '../../../src/commands/command-line.ts';
@@ -29,6 +30,20 @@ const PRACTICE_COMMANDS = SHOWN_COMMANDS.filter((command) => command.includes(PR
 /** A command that waits sleeps at least this long, so that it sends fewer requests. */
 const MIN_WAIT_MS = 16_000;
 
+/** Follows the guide's steps for moving to another machine, and returns the new home directory. */
+function moveToAnotherHome(oldHome: string): string {
+  const newHome = join(oldHome, 'other-machine');
+  for (const folder of ['.config/cslb', '.local/state/cslb']) {
+    cpSync(join(oldHome, folder), join(newHome, folder), { recursive: true });
+    rmSync(join(oldHome, folder), { recursive: true });
+  }
+  const configFile = join(newHome, '.config/cslb/config.yaml');
+  const config = parse(readFileSync(configFile, 'utf8'));
+  for (const key of ['policy', 'ca_file']) config[key] = config[key].replace(oldHome, newHome);
+  writeFileSync(configFile, stringify(config));
+  return newHome;
+}
+
 describe(PAGE, function () {
   this.timeout(300_000);
   const labs = liveLabs();
@@ -42,11 +57,12 @@ describe(PAGE, function () {
     await advance(60_000);
     const clock = commandClock(time, (milliseconds) => advance(Math.max(milliseconds, MIN_WAIT_MS)));
     const typedCommands = new Set<string>();
+    let home = labs.folder;
     async function type(command: string, more: readonly string[] = [], code = 0): Promise<string> {
       typedCommands.add(command);
       const words = command.replace('~', labs.folder).replace('"$PVE_NODE"', simulator.url).split(' ');
       const run = await runCslb([...words.slice(1), ...more], {
-        env: { HOME: labs.folder },
+        env: { HOME: home },
         clock,
         typed: ['y'],
       });
@@ -90,7 +106,10 @@ describe(PAGE, function () {
     await advance(60_000);
     expectShown(await type('cslb drain pve3'), drained);
     expect(simulator.cluster.guests().filter(({ node }) => node === 'pve3')).to.deep.equal([]);
+
+    home = moveToAnotherHome(home);
     await type('cslb drain --end --return');
+    expect(simulator.cluster.guests().filter(({ node }) => node === 'pve3')).to.not.be.empty;
 
     expect([...typedCommands, ...PRACTICE_COMMANDS]).to.have.members(SHOWN_COMMANDS);
   });
