@@ -89,13 +89,14 @@ describe("the views of a policy's report beside later facts", function () {
     it('keeps its start time while its guests arrive', async () => {
       const site = await drainedSite();
       site.change(RETURN);
-      const starts = new Set<string | undefined>();
-      for (const count of [5, 6, 7, 8]) {
-        await site.until(() => site.migrations.length >= count);
-        starts.add(site.view().maintenances[0]?.nodes[0]?.since);
-      }
-      expect(starts.size).to.equal(1);
-      expect(Date.parse([...starts][0] ?? '')).to.be.at.most(site.migrations[4]?.time ?? 0);
+      const isReturning = () => site.maintenance().nodes?.[0]?.state === 'Returning';
+      await site.until(isReturning);
+      const start = site.view().maintenances[0]?.nodes[0]?.since;
+      await site.until(() => {
+        if (isReturning()) expect(site.view().maintenances[0]?.nodes[0]?.since).to.equal(start);
+        return !isReturning();
+      });
+      expect([100, 101, 102, 103].map(site.nodeOf)).to.deep.equal(['pve1', 'pve1', 'pve1', 'pve1']);
     });
 
     it('tells a guest whose migration has failed the time of the next attempt', async () => {
