@@ -88,7 +88,7 @@ export function summarizeCluster(
     const own = { ...activity, ...withMovability(activity, summary, facts) };
     const summed = { ...own, ...(open && besideMaintenances(own, open, facts)), problems, warnings };
     if (stop === undefined) return summed;
-    const remainder = own.indicator === 'Working' ? own.headline : open?.headline;
+    const remainder = leadingMaintenance(facts) ? own.headline : open?.headline;
     return { ...summed, headline: present([stop, remainder]).join(' ') };
   }
   return {

@@ -178,7 +178,7 @@ describe('kubectl cslb, with an operator running,', () => {
         async () => (await terminal.lines()).join('\n'),
         (screen) => screen.includes(what),
       );
-    await shows('Automatic, suspended');
+    await shows('Automatic, stopped');
     await answer('editor', 'resume slow');
     await shows(`BalancePolicy slow in namespace ${lab.namespace}, Automatic, strategy Cslb\n`);
     watching.stdin.write('\u0003');

@@ -246,7 +246,7 @@ describe('the web UI, in a real browser,', () => {
       await page.getByRole('button', { name: 'Stop everything' }).click();
       await page.getByRole('dialog').getByRole('button', { name: 'Stop everything' }).click();
       await page.getByText(/BalancePolicy lab in namespace \S+ is suspended/).waitFor();
-      await headline(page, /suspended/);
+      await headline(page, /is stopped/);
       await waitFor(
         "the operator's confirmation",
         () => lab.policy('lab'),
@@ -257,7 +257,7 @@ describe('the web UI, in a real browser,', () => {
 
     it('shows a viewer the same, and names the missing permission at each button', async () => {
       const { page, faults } = await openAs('viewer');
-      await headline(page, /suspended/);
+      await headline(page, /is stopped/);
       const { generation } = (await lab.policy('lab')).metadata;
       for (const name of ['Evaluate now', 'Resume', 'Stop everything']) {
         const button = page.getByRole('button', { name });
@@ -291,14 +291,14 @@ describe('the web UI, in a real browser,', () => {
 
     it('shows the age of its data while the API server is down, and then recovers', async () => {
       const { page } = await openAs('viewer');
-      await headline(page, /suspended/);
+      await headline(page, /is stopped/);
       await lab.killApiServer();
       await page.getByText('The Kubernetes API server does not respond.').waitFor({ timeout: 120_000 });
       await page.getByText(/^Stale data since \d\d:\d\d\.$/).waitFor();
       await lab.restartApiServer();
       await page.getByText('Stale data').waitFor({ state: 'hidden', timeout: 120_000 });
       await lab.patch(BALANCE_POLICIES, 'lab', { metadata: { annotations: { [STOPPED]: null } } });
-      await headline(page, /^lab(?!.*suspended)/);
+      await headline(page, /^lab(?!.*stopped)/);
     });
 
     it('calls its data stale after an outage of the API server until new data has arrived', async () => {
@@ -319,7 +319,7 @@ describe('the web UI, in a real browser,', () => {
       );
       shown.push(ui);
       const { page } = await open(ui.address);
-      await headline(page, /^lab(?!.*suspended)/);
+      await headline(page, /^lab(?!.*stopped)/);
       await lab.killApiServer();
       await page.getByText('Stale data').waitFor({ timeout: 120_000 });
       await lab.restartApiServer();

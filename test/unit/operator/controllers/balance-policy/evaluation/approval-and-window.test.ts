@@ -180,6 +180,17 @@ describe('a plan for approval with migration windows', () => {
     expect(moved()).to.deep.equal([]);
   });
 
+  it('has a policy that says whether it is stopped or suspended', async () => {
+    const { world, spec, timeAt } = await planAtMidnight();
+    world.apply('lab', { spec: { ...spec, suspend: true } });
+    await world.run(60_000);
+    expect(messageOf(world, 'Ready')).to.include('The policy is suspended');
+    const stopped = await planAtMidnight();
+    stopped.approve({ [STOPPED]: timeAt(0) });
+    await stopped.world.run(60_000);
+    expect(messageOf(stopped.world, 'Ready')).to.include('The policy is stopped');
+  });
+
   it('does not run if the cluster no longer needs it when the window opens', async () => {
     const { world, runUntil, approve, moved } = await planAtMidnight({ approvalTimeout: '1h' });
     approve();
