@@ -58,16 +58,16 @@ function describeFields(fields: readonly Field[], policyFields: readonly Field[]
   ];
 }
 
-/** Lists the validation rules. Rules that differ only in the first field that they name share a line. */
+/** Lists the validation rules. Rules that differ only in the field that they name share a line. */
 function constraintList(fields: readonly Field[]): string {
   const rules = fields.flatMap(({ path, constraints }) =>
     constraints.map((text) => {
-      const [, start = text, name = '', end = ''] = /^([^`]*)(`\w+`)( only with .*)$/.exec(text) ?? [];
-      return { start: `- ${code(path)} ${start}`, name, end };
+      const [, start = text, name = ''] = /^([^`]* to set )(`\w+`)$/.exec(text) ?? [];
+      return { start: `- ${code(path)} ${start}`, name };
     }),
   );
-  return [...Map.groupBy(rules, ({ start, end }) => `${start}${end}`).values()]
-    .map((group) => `${group[0]?.start}${group.map(({ name }) => name).join(', ')}${group[0]?.end}.`)
+  return [...Map.groupBy(rules, ({ start }) => start).values()]
+    .map((group) => `${group[0]?.start}${group.map(({ name }) => name).join(', ')}.`)
     .join('\n');
 }
 

@@ -12,6 +12,13 @@ export const INVALID_OBJECTS: readonly ManifestCase[] = [
     kubectlSays: 'unknown field "spec.tolerence"',
   },
   {
+    title: 'a field that belongs one level deeper',
+    manifest: policyManifest({ localDisks: true }),
+    refusedWith:
+      'spec.localDisks is not a known field; write `localDisks` on its own, indented line below `migration:`',
+    kubectlSays: 'unknown field "spec.localDisks"',
+  },
+  {
     title: 'an unknown field deep down',
     manifest: policyManifest({ migration: { concurrency: { node: 1 } } }),
     refusedWith: `spec.migration.concurrency.node ${KNOWN} total, perNode`,

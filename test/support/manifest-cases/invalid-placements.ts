@@ -25,7 +25,7 @@ export const INVALID_PLACEMENTS: readonly ManifestCase[] = [
     title: `the drain of every node, as ${node}`,
     manifest: policyManifest({ placement: { drainNodes: ['pve1', node] } }),
     refusedWith:
-      "spec.placement.drainNodes must leave nodes for the guests; '*' is every node, name those to drain, such as 'pve3'",
+      "spec.placement.drainNodes must not match every node; name the nodes to drain, such as 'pve3'",
   })),
   {
     title: 'two rules of one name',
@@ -69,7 +69,7 @@ export const INVALID_PLACEMENTS: readonly ManifestCase[] = [
   {
     title: 'a rule across domains where there are none',
     manifest: policyManifest({ placement: { rules: [{ ...SPREAD, across: 'Domains' }] } }),
-    refusedWith: 'spec.placement must have `domains` for rules across Domains, such as',
+    refusedWith: 'spec.placement must have `domains` if a rule is across Domains, such as',
   },
   {
     title: 'a node in two domains',
@@ -112,13 +112,13 @@ export const INVALID_PLACEMENTS: readonly ManifestCase[] = [
       title: `a rule of the type ${type} about ${vmids}`,
       manifest: policyManifest({ placement: { rules: [{ name: 'alone', type, guests: { vmids } }] } }),
       refusedWith:
-        'spec.placement.rules[0] must name two guests or more with this type, such as guests: {vmids: [101, 102]}',
+        'spec.placement.rules[0] must name at least two guests unless its type is Pin, such as guests: {vmids: [101, 102]}',
     })),
   ),
   {
     title: 'a Pin to no nodes',
     manifest: policyManifest({ placement: { rules: [{ ...PIN, nodes: [] }] } }),
-    refusedWith: 'spec.placement.rules[0] must have `nodes` with the type Pin, such as nodes: [pve1, pve2]',
+    refusedWith: 'spec.placement.rules[0] must have `nodes` if its type is Pin, such as nodes: [pve1, pve2]',
   },
   {
     title: 'an Affinity with nodes',

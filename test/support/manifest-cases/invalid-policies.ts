@@ -4,9 +4,9 @@ import type { ManifestCase } from './manifest-case.ts';
 const DURATION = "must be a duration such as '5m' or '1h30m', at least 10s and at most 168h";
 const PERCENTAGE = "must be a percentage from '0%' to '100%', such as '20%' or '12.5%'";
 const ONLY_OPTIMIZE =
-  'must have `ignoreBelow` and `load.window` only with the strategy Optimize, such as {strategy: Optimize, ignoreBelow: 50%}';
+  'must have the strategy Optimize to set `ignoreBelow` or `load.window`, such as {strategy: Optimize, ignoreBelow: 50%}';
 const MARKS_CROSS =
-  'must not have `ignoreBelow` above `relieveAbove` ({memory: 92%, cpu: 95%} when it is not given), such as {ignoreBelow: 50%, relieveAbove: {memory: 85%, cpu: 90%}}';
+  'must have `ignoreBelow` at or below `relieveAbove` (by default 92% memory and 95% CPU), such as {ignoreBelow: 50%, relieveAbove: {memory: 85%, cpu: 90%}}';
 
 /** BalancePolicies with invalid fields outside the placement. */
 export const INVALID_POLICIES: readonly ManifestCase[] = [
@@ -61,8 +61,7 @@ export const INVALID_POLICIES: readonly ManifestCase[] = [
   ...['cpu', 'memoryPressure', 'cpuPressure'].map((field) => ({
     title: `relieveAbove.${field} with the strategy Cslb`,
     manifest: policyManifest({ relieveAbove: { memory: '90%', [field]: '90%' } }),
-    refusedWith:
-      'spec must have other fields of `relieveAbove` than `memory` only with the strategy Optimize',
+    refusedWith: 'spec must have the strategy Optimize to set anything but `memory` in `relieveAbove`',
   })),
   {
     title: 'ignoreBelow with the strategy Cslb',
@@ -72,7 +71,7 @@ export const INVALID_POLICIES: readonly ManifestCase[] = [
   {
     title: 'speeds of CPUs with the strategy Cslb',
     manifest: policyManifest({ load: { cpuSpeeds: [{ nodes: ['laptop'], speed: '40%' }] } }),
-    refusedWith: 'spec must have `load.cpuSpeeds` only with the strategy Optimize',
+    refusedWith: 'spec must have the strategy Optimize to set `load.cpuSpeeds`',
   },
   {
     title: 'a CPU that does nothing',
@@ -275,7 +274,7 @@ export const INVALID_POLICIES: readonly ManifestCase[] = [
   {
     title: 'a VMID as a string',
     manifest: policyManifest({ exclusions: { vmids: ['100'] } }),
-    refusedWith: 'spec.exclusions.vmids[0] must be an integer from 100 to 999999999',
+    refusedWith: "spec.exclusions.vmids[0] must be an integer from 100 to 999999999; it is the string '100'",
     kubectlSays: 'spec.exclusions.vmids[0] in body must be of type integer',
   },
   {

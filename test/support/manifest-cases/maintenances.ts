@@ -43,25 +43,25 @@ export const MAINTENANCES: readonly ManifestCase[] = [
     title: 'a maintenance that keeps a node empty and has a gate',
     manifest: maintenance('nodes: [pve3], action: Drain, gates: [BeforeReboot]'),
     refusedWith:
-      'spec must have `gates` only with the action Reboot, such as {action: Reboot, gates: [BeforeReboot]}',
+      'spec must have the action Reboot to set `gates`, such as {action: Reboot, gates: [BeforeReboot]}',
   },
   {
     title: 'a maintenance that drains a node by its uptime',
     manifest: maintenance('nodes: [pve3], action: Drain, maxUptime: 60d'),
     refusedWith:
-      'spec must have `maxUptime` only with the action Reboot, such as {action: Reboot, maxUptime: 60d}',
+      'spec must have the action Reboot to set `maxUptime`, such as {action: Reboot, maxUptime: 60d}',
   },
   {
     title: 'a maintenance that keeps a node empty and brings guests back',
     manifest: maintenance('nodes: [pve3], action: Drain, afterwards: Return'),
     refusedWith:
-      'spec must have `afterwards` only with the action Reboot, such as {action: Reboot, afterwards: Return}',
+      'spec must have the action Reboot to set `afterwards`, such as {action: Reboot, afterwards: Return}',
   },
   {
     title: 'a maintenance that keeps a node empty and waits for stopped guests',
     manifest: maintenance('nodes: [pve3], action: Drain, stoppedGuestsWithOnboot: Wait'),
     refusedWith:
-      'spec must have `stoppedGuestsWithOnboot` only with the action Reboot, such as {action: Reboot, stoppedGuestsWithOnboot: Wait}',
+      'spec must have the action Reboot to set `stoppedGuestsWithOnboot`, such as {action: Reboot, stoppedGuestsWithOnboot: Wait}',
   },
   {
     title: 'a maintenance that reboots nodes that booted before a date',
@@ -89,7 +89,7 @@ export const MAINTENANCES: readonly ManifestCase[] = [
     title: 'a return with gates',
     manifest: maintenance('nodes: [pve3], action: Return, gates: [BeforeReboot]'),
     refusedWith:
-      'spec must have `gates` only with the action Reboot, such as {action: Reboot, gates: [BeforeReboot]}',
+      'spec must have the action Reboot to set `gates`, such as {action: Reboot, gates: [BeforeReboot]}',
   },
   { title: 'a maintenance that drains a node', manifest: maintenance('nodes: [pve3], action: Drain') },
   {
@@ -107,26 +107,25 @@ export const MAINTENANCES: readonly ManifestCase[] = [
   {
     title: 'a maintenance that drains a node only sometimes',
     manifest: maintenance('nodes: [pve3], action: Drain, onlyIf: Always'),
-    refusedWith:
-      'spec must have `onlyIf` only with the action Reboot, such as {action: Reboot, onlyIf: Always}',
+    refusedWith: 'spec must have the action Reboot to set `onlyIf`, such as {action: Reboot, onlyIf: Always}',
   },
   {
     title: 'a maintenance that drains a node and shuts down guests',
     manifest: maintenance('nodes: [pve3], action: Drain, guestsThatCannotMove: Shutdown'),
     refusedWith:
-      'spec must have `guestsThatCannotMove` only with the action Reboot, such as {action: Reboot, guestsThatCannotMove: Shutdown}',
+      'spec must have the action Reboot to set `guestsThatCannotMove`, such as {action: Reboot, guestsThatCannotMove: Shutdown}',
   },
   {
     title: 'a maintenance that drains a node and shuts down HA guests',
     manifest: maintenance('nodes: [pve3], action: Drain, haGuestsThatCannotMove: Shutdown'),
     refusedWith:
-      'spec must have `haGuestsThatCannotMove` only with the action Reboot, such as {action: Reboot, haGuestsThatCannotMove: Shutdown}',
+      'spec must have the action Reboot to set `haGuestsThatCannotMove`, such as {action: Reboot, haGuestsThatCannotMove: Shutdown}',
   },
   {
     title: 'a maintenance that drains a node and names guests that may shut down',
     manifest: maintenance('nodes: [pve3], action: Drain, guestsThatMayShutDown: [104]'),
     refusedWith:
-      'spec must have `guestsThatMayShutDown` only with the action Reboot, such as {action: Reboot, guestsThatMayShutDown: [104]}',
+      'spec must have the action Reboot to set `guestsThatMayShutDown`, such as {action: Reboot, guestsThatMayShutDown: [104]}',
   },
   {
     title: "a maintenance whose limit for a container's copy is no duration",

@@ -131,7 +131,7 @@ describe('cslb plan', () => {
     it('rejects a placement that contradicts itself', async () => {
       const { code, stderr } = await optimized('20%', { drainNodes: ['*'] });
       expect(code).to.equal(2);
-      expect(stderr).to.contain('spec.placement.drainNodes must leave nodes for the guests');
+      expect(stderr).to.contain('spec.placement.drainNodes must not match every node');
     });
   });
 });

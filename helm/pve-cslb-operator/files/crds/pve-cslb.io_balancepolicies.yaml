@@ -109,17 +109,17 @@ spec:
                 - rule: >-
                     self.strategy == 'Optimize' || !has(self.ignoreBelow) && !(has(self.load) && has(self.load.window))
                   message: >-
-                    must have `ignoreBelow` and `load.window` only with the strategy Optimize, such as
+                    must have the strategy Optimize to set `ignoreBelow` or `load.window`, such as
                     {strategy: Optimize, ignoreBelow: 50%}
                 - rule: >-
                     self.strategy == 'Optimize' || !has(self.relieveAbove) || !has(self.relieveAbove.cpu)
                     && !has(self.relieveAbove.memoryPressure) && !has(self.relieveAbove.cpuPressure)
                   message: >-
-                    must have other fields of `relieveAbove` than `memory` only with the strategy Optimize, such as
+                    must have the strategy Optimize to set anything but `memory` in `relieveAbove`, such as
                     {strategy: Optimize, relieveAbove: {cpu: 90%}}
                 - rule: self.strategy == 'Optimize' || !has(self.load) || !has(self.load.cpuSpeeds)
                   message: >-
-                    must have `load.cpuSpeeds` only with the strategy Optimize, such as
+                    must have the strategy Optimize to set `load.cpuSpeeds`, such as
                     {strategy: Optimize, load: {cpuSpeeds: [{nodes: [laptop], speed: 50%}]}}
                 # The numbers are the defaults of `relieveAbove`.
                 - rule: >-
@@ -128,7 +128,7 @@ spec:
                     && double(self.ignoreBelow.split('%')[0]) <= (has(self.relieveAbove)
                     && has(self.relieveAbove.cpu) ? double(self.relieveAbove.cpu.split('%')[0]) : 95.0)
                   message: >-
-                    must not have `ignoreBelow` above `relieveAbove` ({memory: 92%, cpu: 95%} when it is not given), such as
+                    must have `ignoreBelow` at or below `relieveAbove` (by default 92% memory and 95% CPU), such as
                     {ignoreBelow: 50%, relieveAbove: {memory: 85%, cpu: 90%}}
               properties:
                 clusterRef:
@@ -590,7 +590,7 @@ spec:
                         !has(self.rules) || has(self.domains) && size(self.domains) > 0
                         || !self.rules.exists(rule, has(rule.across) && rule.across == 'Domains')
                       message: >-
-                        must have `domains` for rules across Domains, such as
+                        must have `domains` if a rule is across Domains, such as
                         domains: [{name: room-a, nodes: [pve1, pve2]}, {name: room-b, nodes: [pve3]}]
                   properties:
                     domains:
@@ -658,7 +658,7 @@ spec:
                             message: >-
                               must have type Spread to set `maxSkew`, such as {type: Spread, maxSkew: 1}
                           - rule: self.type != 'Pin' || has(self.nodes) && size(self.nodes) > 0
-                            message: "must have `nodes` with the type Pin, such as nodes: [pve1, pve2]"
+                            message: "must have `nodes` if its type is Pin, such as nodes: [pve1, pve2]"
                           - rule: self.type == 'Pin' || !has(self.nodes) || size(self.nodes) == 0
                             message: >-
                               must have type Pin to set `nodes`, such as {type: Pin, nodes: [pve1, pve2]}
@@ -668,7 +668,7 @@ spec:
                               || has(self.guests.names) && size(self.guests.names) > 0
                               || !has(self.guests.vmids) || size(self.guests.vmids) == 0
                               || self.guests.vmids.exists(vmid, vmid != self.guests.vmids[0])
-                            message: "must name two guests or more with this type, such as guests: {vmids: [101, 102]}"
+                            message: "must name at least two guests unless its type is Pin, such as guests: {vmids: [101, 102]}"
                         properties:
                           name:
                             description: The rule's name.
@@ -784,7 +784,7 @@ spec:
                       x-kubernetes-list-type: atomic
                       x-kubernetes-validations:
                         - rule: "!self.exists(node, node.contains('*') && node.matches('^[*]*[?]?[*]*$'))"
-                          message: must leave nodes for the guests; '*' is every node, name those to drain, such as 'pve3'
+                          message: must not match every node; name the nodes to drain, such as 'pve3'
                       items:
                         description: A node name or pattern.
                         type: string

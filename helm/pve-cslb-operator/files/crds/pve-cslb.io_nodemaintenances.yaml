@@ -94,16 +94,16 @@ spec:
                 - rule: self.action != 'Return' || self.nodes == oldSelf.nodes
                   message: cannot be changed in `nodes` with the action Return; for another node create another NodeMaintenance
                 - rule: self.action == 'Reboot' || !has(self.onlyIf)
-                  message: "must have `onlyIf` only with the action Reboot, such as {action: Reboot, onlyIf: Always}"
+                  message: "must have the action Reboot to set `onlyIf`, such as {action: Reboot, onlyIf: Always}"
                 - rule: self.action == 'Reboot' || !has(self.afterwards)
-                  message: "must have `afterwards` only with the action Reboot, such as {action: Reboot, afterwards: Return}"
+                  message: "must have the action Reboot to set `afterwards`, such as {action: Reboot, afterwards: Return}"
                 - rule: self.action == 'Reboot' || !has(self.stoppedGuestsWithOnboot)
                   message: >-
-                    must have `stoppedGuestsWithOnboot` only with the action Reboot, such as {action: Reboot, stoppedGuestsWithOnboot: Wait}
+                    must have the action Reboot to set `stoppedGuestsWithOnboot`, such as {action: Reboot, stoppedGuestsWithOnboot: Wait}
                 - rule: self.action == 'Reboot' || !has(self.gates)
-                  message: "must have `gates` only with the action Reboot, such as {action: Reboot, gates: [BeforeReboot]}"
+                  message: "must have the action Reboot to set `gates`, such as {action: Reboot, gates: [BeforeReboot]}"
                 - rule: self.action == 'Reboot' || !has(self.maxUptime)
-                  message: "must have `maxUptime` only with the action Reboot, such as {action: Reboot, maxUptime: 60d}"
+                  message: "must have the action Reboot to set `maxUptime`, such as {action: Reboot, maxUptime: 60d}"
                 - rule: "!has(self.onlyIf) || self.onlyIf != 'EachWindow' || has(self.windows) && size(self.windows) > 0"
                   message: "must have windows with `onlyIf: EachWindow`, such as windows: [{schedule: '0 1 1 * *', duration: 5h}]"
                 - rule: "(has(self.onlyIf) && self.onlyIf == 'BootedBefore') == has(self.bootedBefore)"
@@ -112,13 +112,13 @@ spec:
                     {onlyIf: BootedBefore, bootedBefore: '2026-12-01T00:00:00Z'}
                 - rule: self.action == 'Reboot' || !has(self.guestsThatCannotMove)
                   message: >-
-                    must have `guestsThatCannotMove` only with the action Reboot, such as {action: Reboot, guestsThatCannotMove: Shutdown}
+                    must have the action Reboot to set `guestsThatCannotMove`, such as {action: Reboot, guestsThatCannotMove: Shutdown}
                 - rule: self.action == 'Reboot' || !has(self.guestsThatMayShutDown)
                   message: >-
-                    must have `guestsThatMayShutDown` only with the action Reboot, such as {action: Reboot, guestsThatMayShutDown: [104]}
+                    must have the action Reboot to set `guestsThatMayShutDown`, such as {action: Reboot, guestsThatMayShutDown: [104]}
                 - rule: self.action == 'Reboot' || !has(self.haGuestsThatCannotMove)
                   message: >-
-                    must have `haGuestsThatCannotMove` only with the action Reboot, such as {action: Reboot, haGuestsThatCannotMove: Shutdown}
+                    must have the action Reboot to set `haGuestsThatCannotMove`, such as {action: Reboot, haGuestsThatCannotMove: Shutdown}
                 - rule: >-
                     !has(self.windows) || !has(self.timeouts) || self.windows.all(window,
                     duration(window.duration) >= duration(self.timeouts.drain) + duration(self.timeouts.reboot))
